@@ -99,6 +99,7 @@ struct cli {
 	int no_env;
 	int dot;
 	int skipped; /* of runs */
+	int stale;   /* of runs and rerun */
 	int failed;  /* of rerun, as the next */
 	int latest;
 	int cancel; /* of schedule backfill */

@@ -289,7 +289,7 @@ const struct command commands[] = {
 	  0, 1, .run = command_runs },
 	{ "rerun", "[RUN]",
 	  "Run a finished workflow run again, or all runs of a period.\n"
-	  "Every condition is evaluated again. Either all selected tasks run or none does. The names of the runs are printed. See dtss_runs(7).",
+	  "Use --failed to repair a run. Either all selected tasks run or none does. The names of the runs are printed. See dtss_runs(7).",
 	  0, 1, .run = command_rerun, .groups = help_rerun_groups },
 	{ "graph", "FILE|GROUP|ID",
 	  "Show the dependencies and task states of a workflow.\n"

@@ -54,6 +54,11 @@ size_t answer_warning_count(const struct answer_held *held, size_t task_count);
 void answer_put_warnings(struct wire_out *out, const struct dtss_warning *warnings, size_t count);
 void answer_get_warnings(struct pass *p, struct answer_held *held);
 void answer_get_warning(struct pass *p, struct dtss_warning *w);
+/* body/run.c: the plan and the stale tasks of a page of runs. answer_repairs_news() returns LINKS_NEWS_REPAIRS or 0. */
+uint32_t answer_repairs_news(const struct dtss_answer *a);
+void answer_put_repairs(struct wire_out *out, const struct dtss_run_page *page);
+void answer_get_repairs(struct pass *p, const struct dtss_answer *a);
+
 /* body/schedule.c: the status of the first count schedules. answer_status_news() returns LINKS_NEWS_STATUS or 0. */
 uint32_t answer_status_news(const struct dtss_answer *a, size_t count);
 void answer_put_status(struct wire_out *out, const struct dtss_answer *a, size_t count);

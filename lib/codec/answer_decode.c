@@ -112,6 +112,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 		answer_get_warnings(p, held);
 	if (news & LINKS_NEWS_STATUS)
 		answer_get_status(p, &held->answer);
+	if (news & LINKS_NEWS_REPAIRS)
+		answer_get_repairs(p, &held->answer);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

@@ -137,7 +137,8 @@ enum links_news {
 	LINKS_NEWS_ERROR = 128,      /* the specific reason for an error */
 	LINKS_NEWS_WARNINGS = 65536, /* those of the request and of each task */
 	LINKS_NEWS_STATUS = 131072,  /* the status of each schedule */
-	LINKS_NEWS_KNOWN = 131072 + 65536 + 255
+	LINKS_NEWS_REPAIRS = 262144, /* the plan of a rerun, and the stale tasks of each run */
+	LINKS_NEWS_KNOWN = 262144 + 131072 + 65536 + 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

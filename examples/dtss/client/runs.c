@@ -68,6 +68,7 @@ static int page_path(const struct runs_query *query, uint64_t size, const char *
 	(void)filter_set(&filters, "state", query->states ? query->states : "");
 	(void)filter_set(&filters, "from", query->from_ns ? from : "");
 	(void)filter_set(&filters, "to", query->to_ns ? to : "");
+	(void)filter_set(&filters, "stale", query->stale ? "1" : "");
 	(void)filter_set(&filters, "after", after);
 	if (filter_query(&filters, text) != 0)
 		return -1;

@@ -12,6 +12,7 @@ struct runs_query {
 	int64_t from_ns;      /* 0: no limit */
 	int64_t to_ns;
 	uint64_t limit; /* 0: no limit */
+	int stale;      /* 1: only runs with stale tasks */
 };
 
 /* Returns 1 if the request failed because the scheduler is older than 0.4, or cannot record runs yet. */

@@ -24,12 +24,13 @@ static int check_usage(const struct cli *cli)
 
 	if ((cli->operand_count > 0) == (schedule != NULL))
 		return options_refuse(cli->program, "specify either a run, or --schedule NAME with --from TIME");
-	if (schedule && !cli->cron.from)
-		return options_refuse(cli->program, "--schedule requires --from TIME");
+	if (schedule && !cli->cron.from && !cli->stale)
+		return options_refuse(cli->program, "--schedule requires --from TIME or --stale");
 	if (!schedule && (cli->cron.from || cli->cron.to || filter_value(cli, "state")))
 		return options_refuse(cli->program, "--from, --to and --state require --schedule instead of a run");
-	if (cli->failed && filter_value(cli, "task"))
-		return options_refuse(cli->program, "--failed cannot be combined with --task");
+	if ((cli->failed || cli->stale) && filter_value(cli, "task"))
+		return options_refuse(cli->program, "--%s cannot be combined with --task",
+				      cli->failed ? "failed" : "stale");
 	if (cli->dry_run && cli->wait)
 		return options_refuse(cli->program, "--dry-run cannot be combined with --wait");
 	return CLI_OK;
@@ -48,7 +49,9 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	rfc3339_format(to, period->to_ns, 9);
 	if (task)
 		rc |= json_object_set_new(body, "task", json_string(task));
-	if (cli->cron.from)
+	if (cli->stale)
+		rc |= json_object_set_new(body, "stale", json_true());
+	if (filter_value(cli, "schedule"))
 		rc |= json_object_set_new(body, "from", json_string(from)) |
 		      json_object_set_new(body, "to", json_string(to));
 	if (states)
@@ -64,12 +67,46 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	return NULL;
 }
 
-static void print_selected(const struct cli *cli, const struct period *period, const json_t *runs)
+/* Prints each task that does not run once, however many runs have it. */
+static void print_unselected(const json_t *plan)
 {
-	char heading[sizeof period->zone.name + 16], scheduled[PERIOD_TEXT_LEN];
-	struct table t = { cli, { "RUN", period_heading(period, heading, sizeof heading), "TASK" }, .columns = 3 };
+	json_t *counts = json_object(), *step;
+	char line[4 * DTSS_NAME_LEN_MAX];
+	const char *text;
+	size_t i;
+
+	json_array_foreach (plan, i, step) {
+		snprintf(line, sizeof line, "%s is %s", task_text(step, "task"), task_text(step, "message"));
+		if (json_is_false(json_object_get(step, "selected")))
+			json_object_set_new(counts, line, json_integer(task_number(counts, line) + 1));
+	}
+	json_object_foreach (counts, text, step)
+		say("%s (%lld %s)", text, (long long)json_integer_value(step),
+		    json_integer_value(step) == 1 ? "run" : "runs");
+	json_decref(counts);
+}
+
+/* The plan has the selected tasks in the order of the runs. A scheduler of release 0.4 sends none. */
+static const char *next_reason(const json_t *plan, size_t *at, char text[TABLE_CELL_MAX])
+{
+	const json_t *step;
+
+	do
+		step = json_array_get(plan, (*at)++);
+	while (json_is_false(json_object_get(step, "selected")));
+	snprintf(text, TABLE_CELL_MAX, "%s%s%s", task_text(step, "message"),
+		 task_text(step, "indices")[0] ? "; indices " : "", task_text(step, "indices"));
+	return text;
+}
+
+static void print_plan(const struct cli *cli, const struct period *period, const json_t *runs, const json_t *plan)
+{
+	char heading[sizeof period->zone.name + 16], scheduled[PERIOD_TEXT_LEN], reason[TABLE_CELL_MAX];
+	struct table t = { cli,
+			   { "RUN", period_heading(period, heading, sizeof heading), "TASK", "REASON" },
+			   .columns = plan ? 4 : 3 };
 	const json_t *run, *task;
-	size_t i, k, tasks = 0;
+	size_t i, k, at = 0, tasks = 0;
 
 	json_array_foreach (runs, i, run) {
 		const json_t *selected = json_object_get(run, "selected");
@@ -80,12 +117,16 @@ static void print_selected(const struct cli *cli, const struct period *period, c
 			output_printf(stdout, "%s\n", task_text(run, "name"));
 		json_array_foreach (cli->dry_run ? selected : NULL, k, task)
 			table_add(&t, (const char *[]){ task_text(run, "name"), scheduled,
-							json_is_string(task) ? json_string_value(task) : "" });
+							json_is_string(task) ? json_string_value(task) : "",
+							next_reason(plan, &at, reason) });
 	}
 	if (t.count > 0)
 		table_print(&t);
+	print_unselected(plan);
 	if (i == 0)
-		say("no runs match; use dtss runs to list the runs");
+		say("no runs %s; use dtss runs to list the runs", cli->stale  ? "are stale" :
+								  cli->failed ? "match that need a repair" :
+										"match");
 	else if (tasks > 0) /* The response to a repeated request does not list them. */
 		say("%s %zu %s in %zu %s", cli->dry_run ? "would rerun" : "rerunning", tasks,
 		    tasks == 1 ? "task" : "tasks", i, i == 1 ? "run" : "runs");
@@ -122,7 +163,7 @@ static int rerun(const struct cli *cli, const char *path, const struct period *p
 		if (cli->json)
 			print_json(call.json);
 		else
-			print_selected(cli, period, runs);
+			print_plan(cli, period, runs, json_object_get(call.json, "plan"));
 		status = cli->wait ? wait_for_runs(cli, runs) : CLI_OK;
 	} else {
 		(void)runs_tell(cli, &call);

@@ -20,7 +20,8 @@ struct search {
 static void print_hint(const char *run, const char *name, const json_t *task, int is_marked)
 {
 	const char *dependent = task_text(task, "name");
-	json_t *words = json_pack("{s:[sssss]}", "argv", "dtss", "rerun", run, "--task", name);
+	json_t *words = json_pack("{s:[sssss*]}", "argv", "dtss", "rerun", run, is_marked ? "--task" : "--failed",
+				  is_marked ? name : NULL);
 	char command[COMMAND_TEXT_MAX];
 
 	task_command(words, command, sizeof command);
@@ -33,8 +34,8 @@ static void print_hint(const char *run, const char *name, const json_t *task, in
 				   name, dependent,
 				   json_is_true(json_object_get(task, "strict")) ? "fails" : "succeeds", command);
 	else
-		say("retrying %s does not repeat dependents such as %s; to repeat them, wait for the run to finish "
-		    "and run %s",
+		say("retrying %s does not repeat dependents such as %s, which become stale; to repeat them, wait for "
+		    "the run to finish and run %s",
 		    name, dependent, command);
 }
 
@@ -43,8 +44,7 @@ static void check_dependency(const struct search *s, const json_t *task, const j
 	const char *name = task_text(parent, "name"), *state = task_text(task, "state");
 	const json_t *replacement = json_object_get(s->chosen, name);
 	const int is_marked = strcmp(task_substitute(replacement), "marked") == 0;
-	const int was_met = task_is_allowed_failure(parent) ||
-			    (is_source && strcmp(task_text(parent, "state"), "succeeded") == 0);
+	const int was_met = task_is_allowed_failure(parent) || strcmp(task_text(parent, "state"), "succeeded") == 0;
 	const int is_pending = strcmp(state, "blocked") == 0 || strcmp(state, "held") == 0 ||
 			       (strcmp(state, "skipped") == 0 && !task_is_left_out(task));
 	const int is_outdated = was_met && !is_pending && task_number(parent, "retried_by") > 0;

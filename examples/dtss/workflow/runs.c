@@ -26,7 +26,12 @@ static void count_tasks(const json_t *run, char counts[TABLE_CELL_MAX])
 
 static void add_row(struct table *t, const struct period *period, const json_t *run)
 {
-	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32];
+	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32], note[48] = "";
+	const long long stale = task_number(run, "stale");
+	const char *other = json_is_true(json_object_get(run, "removed"))                   ? "tasks removed" :
+			    json_is_true(json_object_get(run, "incomplete"))                ? "incomplete" :
+			    json_array_size(json_object_get(run, "warnings")) > (stale > 0) ? "warnings" :
+											      "";
 	const char *commit = task_text(run, "commit");
 
 	snprintf(brief, sizeof brief, "%.12s%s", commit, strlen(commit) > 12 ? strchrnul(commit + 12, '-') : "");
@@ -34,12 +39,10 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
 	task_span(run, "started", "finished", runtime, sizeof runtime);
 	count_tasks(run, counts);
+	if (stale > 0)
+		snprintf(note, sizeof note, "%lld stale%s%s", stale, other[0] ? ", " : "", other);
 	table_add(t, (const char *[]){ task_text(run, "name"), scheduled, task_text(run, "state"),
-				       task_text(run, "trigger"), tries, runtime, counts,
-				       json_is_true(json_object_get(run, "removed"))    ? "tasks removed" :
-				       json_is_true(json_object_get(run, "incomplete")) ? "incomplete" :
-				       json_object_get(run, "warnings")                 ? "warnings" :
-											  "",
+				       task_text(run, "trigger"), tries, runtime, counts, stale > 0 ? note : other,
 				       brief });
 }
 
@@ -67,7 +70,8 @@ static void print_runs(const struct cli *cli, const struct period *period, const
 static int list(struct cli *cli, const char *name, const json_t *schedule)
 {
 	const uint64_t limit = cli->limit ? cli->limit : cli->cron.from ? 0 : LIST_PAGE_SHOWN;
-	struct runs_query query = { name, filter_value(cli, "state"), .limit = limit ? limit + !cli->limit : 0 };
+	struct runs_query query = { name, filter_value(cli, "state"), .limit = limit ? limit + !cli->limit : 0,
+				    .stale = cli->stale };
 	struct call call = { .quiet = 1 };
 	json_t *runs = json_array();
 	struct period period;
@@ -92,7 +96,7 @@ static int list(struct cli *cli, const char *name, const json_t *schedule)
 		say("schedule %s runs a single task, so it has no run records; use dtss ls --label schedule=%s", name,
 		    name);
 	}
-	if (rc == 0 && cli->terminal && !cli->json && !filter_value(cli, "state") && (schedule || !name))
+	if (rc == 0 && cli->terminal && !cli->json && !cli->stale && !filter_value(cli, "state") && (schedule || !name))
 		rc = skipped_print(cli, schedule, &period);
 	period_close(&period);
 	json_decref(runs);
@@ -102,12 +106,13 @@ static int list(struct cli *cli, const char *name, const json_t *schedule)
 
 static int show(const struct cli *cli, json_t *run)
 {
-	json_t *parameters, *parameter;
+	json_t *parameters, *parameter, *stale, *task;
 	char counts[TABLE_CELL_MAX];
 	size_t i;
 
-	if (cli->cron.from || cli->cron.to || cli->limit || filter_value(cli, "state"))
-		return options_refuse(cli->program, "%s is a run; --from, --to, --state and --limit apply to lists",
+	if (cli->cron.from || cli->cron.to || cli->limit || cli->stale || filter_value(cli, "state"))
+		return options_refuse(cli->program,
+				      "%s is a run; --from, --to, --state, --stale and --limit apply to lists",
 				      cli->operands[0]);
 	if (cli->json) {
 		print_json(run);
@@ -118,7 +123,13 @@ static int show(const struct cli *cli, json_t *run)
 	(void)json_object_set_new(run, "tasks", json_string(counts));
 	(void)json_object_del(run, "parameters");
 	(void)json_object_del(run, "allowed");
+	stale = json_incref(json_object_get(run, "stale_tasks"));
+	(void)json_object_del(run, "stale_tasks");
 	print_members(run);
+	json_array_foreach (stale, i, task)
+		output_printf(stdout, "%-18s%s: %s\n", "stale_task", task_text(task, "task"),
+			      task_text(task, "message"));
+	json_decref(stale);
 	json_array_foreach (parameters, i, parameter)
 		output_printf(stdout, "%-18s%s=%s%s\n", "parameter", task_text(parameter, "name"),
 			      task_text(parameter, "value"),
@@ -145,8 +156,8 @@ int command_runs(struct cli *cli)
 	int status = CLI_FAILED;
 	char *path;
 
-	if (cli->skipped && filter_value(cli, "state"))
-		return options_refuse(cli->program, "--skipped cannot be combined with --state");
+	if (cli->skipped && (cli->stale || filter_value(cli, "state")))
+		return options_refuse(cli->program, "--skipped cannot be combined with --state or --stale");
 	if (!name)
 		return cli->skipped ? list_skipped(cli, NULL) : list(cli, NULL, NULL);
 	if (!name[0])

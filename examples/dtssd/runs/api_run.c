@@ -65,9 +65,11 @@ static int states_read(struct json_reader *r, const json_t *value, const struct 
 #define RERUN_RANGE_FIELDS 3 /* The last ones apply only to a schedule. */
 static const struct json_field rerun_fields[] = {
 	{ RERUN("task", task), .kind = &kind_text, .min = 1,
-	  .about = "Run only the task of this name and everything downstream of it" },
+	  .about = "Run only this task, given as NAME or NAME[INDICES], and everything downstream of it" },
 	{ RERUN("failed", flags), .kind = &kind_truth, .bit = DTSS_RERUN_FAILED,
-	  .about = "Run only the tasks that did not succeed and everything downstream of them" },
+	  .about = "Run only the failed, stale and new tasks, and everything downstream of them" },
+	{ RERUN("stale", flags), .kind = &kind_truth, .bit = DTSS_RERUN_STALE, .since = "0.5",
+	  .about = "As failed, but only in runs that have stale tasks" },
 	{ RERUN("latest", flags), .kind = &kind_truth, .bit = DTSS_RERUN_LATEST,
 	  .about = "Use the schedule's current definition, with the same scheduled time" },
 	{ RERUN("dry_run", flags), .kind = &kind_truth, .bit = DTSS_RERUN_DRY,
@@ -106,6 +108,8 @@ static void rerun_send(struct exchange *x, void *base)
 	rerun->runs.op = DTSS_RUNS_RERUN;
 	if (rerun->runs.task && rerun->runs.flags & DTSS_RERUN_FAILED)
 		reply_field(x, DTSS_E_INVALID, "failed", "either \"task\" or \"failed\", not both");
+	else if (rerun->runs.task && rerun->runs.flags & DTSS_RERUN_STALE)
+		reply_field(x, DTSS_E_INVALID, "stale", "either \"task\" or \"stale\", not both");
 	else
 		ask_runs(x, rerun->runs, rerun->workflow.parameter_count ? &rerun->workflow : NULL, rerun_answered);
 }

@@ -48,16 +48,82 @@ static void nodes_write(struct text *t, const struct json_field *field, const vo
 static void run_warnings_write(struct text *t, const struct json_field *field, const void *base)
 {
 	const struct dtss_run *run = &((const struct shown_run *)base)->run;
-	struct dtss_warning w = { .reason = DTSS_WARNING_TASK_WARNINGS, .subject = DTSS_SUBJECT_RUN, .count = 1 };
+	struct dtss_warning w[2] = {
+		{ .reason = DTSS_WARNING_TASK_WARNINGS, .subject = DTSS_SUBJECT_RUN, .count = 1 }
+	};
+	const int is_removed = (run->flags & DTSS_RUN_REMOVED) != 0;
+	size_t count = (run->flags & DTSS_RUN_WARNINGS) != 0;
 
 	(void)field;
-	if (run->flags & DTSS_RUN_REMOVED)
-		snprintf(w.message, sizeof w.message, "tasks of this run had warnings before they were removed");
-	else
-		snprintf(w.message, sizeof w.message,
+	if (count > 0 && is_removed)
+		snprintf(w->message, sizeof w->message, "tasks of this run had warnings before they were removed");
+	else if (count > 0)
+		snprintf(w->message, sizeof w->message,
 			 "tasks of this run had warnings; see dtss ls --warnings --group %s", run->name);
-	json_warnings_put(t, &w, (run->flags & DTSS_RUN_WARNINGS) != 0);
+	if (run->stale_count > 0) {
+		w[count] =
+			(struct dtss_warning){ .reason = DTSS_WARNING_STALE, .subject = DTSS_SUBJECT_RUN, .count = 1 };
+		snprintf(w[count++].message, sizeof w->message,
+			 "%zu %s computed from outdated inputs; repair the run with dtss rerun %s %s", run->stale_count,
+			 run->stale_count == 1 ? "task was" : "tasks were", run->name,
+			 is_removed ? "--latest" : "--failed");
+	}
+	json_warnings_put(t, w, count);
 }
+
+static void repair_message_write(struct text *t, const struct json_field *field, const void *base)
+{
+#define WORDING(name, value, code, text) [value] = (text),
+	static const char *const wordings[] = { DTSS_REPAIR_MAP(WORDING) };
+#undef WORDING
+	const struct dtss_repair *repair = base;
+	char text[2 * DTSS_NAME_LEN_MAX];
+
+	snprintf(text, sizeof text, "%s%s", wordings[repair->reason], repair->subject ? repair->subject : "");
+	text_put_string(t, field->name, text);
+}
+
+static void repair_selected_write(struct text *t, const struct json_field *field, const void *base)
+{
+	kind_truth.write(t, field,
+			 &(struct dtss_repair){ .reason = json_number_at(field, base) < DTSS_REPAIR_DROPPED });
+}
+
+#define CODE(name, value, code, text) [value] = (code),
+static const char *const repair_codes[] = { DTSS_REPAIR_MAP(CODE) };
+#undef CODE
+static const struct json_words repair_reasons = { repair_codes, DTSS_REPAIR_REQUESTED, DTSS_REPAIR_END };
+#define REPAIR(member) JSON_MEMBER(struct dtss_repair, member)
+#define REPAIR_PLAN_FIELDS 2 /* The last ones apply only to a plan. */
+static const struct json_field repair_fields[] = {
+	{ REPAIR(run), .kind = &kind_text, .flags = JSON_THERE },
+	{ REPAIR(task), .kind = &kind_text, .flags = JSON_THERE, .about = "Name of the task" },
+	{ REPAIR(id), .kind = &kind_number,
+	  .about = "ID of its latest try before any rerun; absent if it is new or was removed" },
+	{ REPAIR(reason), .kind = &kind_word, .words = &repair_reasons, .flags = JSON_THERE },
+	{ REPAIR(subject), .kind = &kind_text,
+	  .about = "The task, run or part of the definition that the reason refers to" },
+	{ .name = "message",
+	  .kind = &kind_text,
+	  .write = repair_message_write,
+	  .flags = JSON_THERE,
+	  .about = "The reason and its subject, for people" },
+	{ REPAIR(indices), .kind = &kind_text, .about = "Present if only these indices of an array run" },
+	{ .name = "selected",
+	  JSON_AT(struct dtss_repair, reason),
+	  .kind = &kind_truth,
+	  .write = repair_selected_write,
+	  .flags = JSON_THERE,
+	  .about = "True if the task runs again" },
+};
+static const struct json_shape planned_task = { JSON_SHAPE("PlannedTask", repair_fields, struct dtss_repair),
+						.tolerant = 1 };
+static const struct json_shape stale_task = { .name = "StaleTask",
+					      .fields = repair_fields,
+					      .count = sizeof repair_fields / sizeof repair_fields[0] -
+						       REPAIR_PLAN_FIELDS,
+					      .size = sizeof(struct dtss_repair),
+					      .tolerant = 1 };
 
 #define AS(title, member) .name = (title), JSON_AT(struct shown_run, run.member)
 #define RUN(member) AS(#member, member)
@@ -92,7 +158,14 @@ static const struct json_field run_fields[] = {
 	  .write = run_warnings_write,
 	  .of = &json_warning,
 	  .since = "0.5",
-	  .about = "Present if a task has finished with a warning, in any try" },
+	  .about = "Present if a task has finished with a warning, in any try, or is stale" },
+	{ AS("stale", stale_count), .kind = &kind_number, .since = "0.5",
+	  .about = "Number of finished tasks with an input that has a newer successful try" },
+	{ .name = "stale_tasks",
+	  JSON_MANY(struct shown_run, run.stale, run.stale_count),
+	  .kind = &kind_objects,
+	  .of = &stale_task,
+	  .since = "0.5" },
 	{ AS("created", created_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	{ AS("first_started", first_started_ns), .kind = &kind_time_ms, .about = "Start of the first try" },
 	{ AS("first_finished", first_finished_ns), .kind = &kind_time_ms, .about = "End of the first try" },
@@ -115,6 +188,8 @@ const struct json_shape api_run = { JSON_SHAPE("WorkflowRun", run_fields, struct
 struct shown_page {
 	struct shown_run *runs;
 	size_t count;
+	const struct dtss_repair *plan;
+	size_t plan_count;
 	char next[CURSOR_CAP];
 	size_t at;    /* the run whose tasks are being read */
 	size_t nodes; /* of all runs before it */
@@ -125,6 +200,12 @@ static const struct json_field page_fields[] = {
 	  JSON_MANY(struct shown_page, runs, count),
 	  .flags = JSON_THERE,
 	  .of = &api_run },
+	{ .name = "plan",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct shown_page, plan, plan_count),
+	  .of = &planned_task,
+	  .since = "0.5",
+	  .about = "In the response to a rerun: why each task runs again, and which changed tasks do not" },
 	{ JSON_MEMBER(struct shown_page, next), .kind = &kind_text, .flags = JSON_WITHIN,
 	  .about = "Present if there may be more runs; pass it as the parameter after to get the next page" },
 };
@@ -146,7 +227,9 @@ static void show_page(struct shown_page *shown, const struct dtss_run_page *page
 
 void api_run_reply_page(struct exchange *x, const struct dtss_run_page *page)
 {
-	struct shown_page shown = { .runs = calloc(page->count + 1, sizeof *shown.runs) };
+	struct shown_page shown = { .runs = calloc(page->count + 1, sizeof *shown.runs),
+				    .plan = page->plan,
+				    .plan_count = page->plan_count };
 
 	if (!shown.runs) {
 		reply_nomem(x);
@@ -192,6 +275,20 @@ static void run_scanned(struct exchange *x, struct scan *scan)
 	read_next_run(x, scan);
 }
 
+/* The node's response ends with the first scan. */
+static void keep_stale_tasks(struct scan *scan, struct dtss_run *run)
+{
+	struct dtss_repair *copy = run->stale_count ? scan_alloc(scan, run->stale_count, sizeof *copy) : NULL;
+
+	for (size_t i = 0; copy && i < run->stale_count; i++) {
+		copy[i] = run->stale[i];
+		copy[i].run = run->name;
+		copy[i].task = scan_copy(scan, copy[i].task);
+		copy[i].subject = scan_copy(scan, copy[i].subject);
+	}
+	run->stale = copy;
+}
+
 static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 {
 	static struct brief none;
@@ -213,6 +310,7 @@ static void grid_fetched(struct exchange *x, const struct dtss_answer *answer)
 		for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++)
 			*texts[k] = scan_copy(scan, *texts[k]);
 		run->parameter_count = 0;
+		keep_stale_tasks(scan, run);
 		page->runs[i].nodes = run->flags & DTSS_RUN_REMOVED ? &none : NULL;
 	}
 	if (scan->memory.problem.code != 0) {
@@ -232,7 +330,7 @@ struct run_query {
 	struct dtss_run_request runs;
 	const char *state;
 	const char *after;
-	uint32_t tasks;
+	uint32_t tasks, stale;
 };
 #define QUERY(title, member) .name = (title), JSON_AT(struct run_query, runs.member)
 static const struct json_field query_fields[] = {
@@ -241,6 +339,8 @@ static const struct json_field query_fields[] = {
 	{ QUERY("to", to_ns), .kind = &kind_time, .about = "Only runs scheduled before this time" },
 	{ JSON_MEMBER(struct run_query, state), .kind = &kind_text,
 	  .about = "Only runs in these states, separated by commas: queued, running, succeeded, failed, cancelled" },
+	{ JSON_MEMBER(struct run_query, stale), .kind = &kind_number, .max = 1, .since = "0.5",
+	  .about = "Set to 1 to get only runs with stale tasks" },
 	{ QUERY("limit", limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of runs to return (default: 50)" },
 	{ JSON_MEMBER(struct run_query, after), .kind = &kind_text,
@@ -289,6 +389,7 @@ void api_runs_list(struct exchange *x)
 	    read_cursor(x, query.after, &query.runs) != 0)
 		return;
 	query.runs.states = (uint32_t)state_set;
+	query.runs.flags = query.stale ? DTSS_RERUN_STALE : 0;
 	if (query.runs.to_ns == INT64_MAX)
 		query.runs.to_ns = 0;
 	if (query.tasks && query.runs.limit > LIMIT_DEFAULT)

@@ -25,6 +25,14 @@
 	X(U64, cancelled, 0)                                                                                           \
 	X(U64, version, 0)
 
+#define FIELDS_REPAIR(X)                                                                                               \
+	X(NAME, run, DTSS_LABEL_VALUE_LEN_MAX)                                                                         \
+	X(TEXT, task, DTSS_NAME_LEN_MAX)                                                                               \
+	X(TEXT, indices, DTSS_ARRAY_LEN_MAX)                                                                           \
+	X(TEXT, subject, DTSS_NAME_LEN_MAX)                                                                            \
+	X(U64, id, 0)                                                                                                  \
+	X(KIND, reason, DTSS_REPAIR_END - 1)
+
 #define ANSWER_RUN_BYTES 128 /* A run takes at least this many. */
 
 int request_check_runs(const struct dtss_request *r, struct dtss_problem *ret)
@@ -86,4 +94,64 @@ void answer_get_runs(struct pass *p, struct dtss_answer *a)
 	}
 	to->workflow = wire_in_range(&p->in, wire_get8(&p->in), 0, 1) ? pass_workflow_description(p) : NULL;
 	a->u.runs = page;
+}
+
+uint32_t answer_repairs_news(const struct dtss_answer *a)
+{
+	const struct dtss_run_page *page = a->type == DTSS_REQUEST_RUNS && a->result >= 0 ? a->u.runs : NULL;
+	size_t count = page != NULL ? page->plan_count : 0;
+
+	for (size_t i = 0; page != NULL && i < page->count; i++)
+		count += page->runs[i]->stale_count;
+	return count > 0 ? LINKS_NEWS_REPAIRS : 0;
+}
+
+static void repairs_put(struct wire_out *out, const struct dtss_repair *from, size_t count)
+{
+	for (wire_put32(out, (uint32_t)count); count-- > 0; from++) {
+		FIELDS_REPAIR(FIELDS_PUT)
+	}
+}
+
+void answer_put_repairs(struct wire_out *out, const struct dtss_run_page *page)
+{
+	repairs_put(out, page->plan, page->plan_count);
+	wire_put32(out, (uint32_t)page->count);
+	for (size_t i = 0; i < page->count; i++)
+		repairs_put(out, page->runs[i]->stale, page->runs[i]->stale_count);
+}
+
+static const struct dtss_repair *repairs_get(struct pass *p, size_t *ret_count)
+{
+	const size_t count = pass_count(p, UINT32_MAX, (size_t)(0 FIELDS_REPAIR(FIELDS_MIN)));
+	struct dtss_repair *repairs = pass_array(p, count, sizeof *repairs), first;
+
+	for (size_t i = 0; i < count && !p->in.failed; i++) {
+		struct dtss_repair *to = repairs != NULL ? &repairs[i] : &first;
+
+		FIELDS_REPAIR(FIELDS_GET)
+	}
+	*ret_count = count;
+	return repairs;
+}
+
+/* The page exists only in the second pass, and the decoder still owns it. */
+void answer_get_repairs(struct pass *p, const struct dtss_answer *a)
+{
+	const int has_runs = a->type == DTSS_REQUEST_RUNS && a->result >= 0;
+	struct dtss_run_page first = { 0 },
+			     *page = has_runs && a->u.runs != NULL ? (struct dtss_run_page *)a->u.runs : &first;
+	struct dtss_run unused;
+	size_t count, total;
+
+	page->plan = repairs_get(p, &page->plan_count);
+	total = page->plan_count;
+	count = pass_count(p, DTSS_LIST_MAX, 4);
+	for (size_t i = 0; i < count && !p->in.failed; i++) {
+		struct dtss_run *run = i < page->count ? (struct dtss_run *)page->runs[i] : &unused;
+
+		run->stale = repairs_get(p, &run->stale_count);
+		total += run->stale_count;
+	}
+	p->in.failed |= !has_runs || total == 0 || (page != &first && count != page->count);
 }

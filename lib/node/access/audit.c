@@ -131,6 +131,8 @@ static const char *audit_rerun_detail(struct node_request *r, const struct dtss_
 			   (q->flags & DTSS_RERUN_LATEST) != 0);
 	audit_append_names(text, sizeof text, "; ", &(const char *){ "failed tasks" },
 			   (q->flags & DTSS_RERUN_FAILED) != 0);
+	audit_append_names(text, sizeof text, "; ", &(const char *){ "stale runs" },
+			   (q->flags & DTSS_RERUN_STALE) != 0);
 	audit_append_names(text, sizeof text, "; task ", &q->task, q->task != NULL);
 	return keep_string(&r->keep, text + strspn(text, "; "));
 }

@@ -111,7 +111,8 @@ int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *spe
 
 /* task/query.c: GET and EXPLAIN of a task from the store */
 void node_get_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
-void node_explain_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
+void node_explain_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_task_view *view);
 
 /* task/lookup.c: tasks that the engine no longer holds */
 void node_lookup(struct dtss_node *n, struct node_request *r);     /* r->task, once the store is current */

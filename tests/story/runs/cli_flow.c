@@ -212,11 +212,11 @@ START_TEST(a_retry_says_how_to_repeat_the_dependents)
 		      "  load: {run: echo $DTSS_ITEM, for_each: list}\n");
 	expect("dtss submit -f w --key k --wait; dtss retry 1 2>&1 | grep -o 'dtss rerun.*'",
 	       "w-k\n"
-	       "dtss rerun w-k --task 'a b'\n");
+	       "dtss rerun w-k --failed\n");
 	expect("dtss wait --group w-k; touch ok; dtss retry --group w-k 2>&1 | grep -o 'dtss rerun.*' | tee hint",
-	       "dtss rerun w-k --task 'a b'\n");
+	       "dtss rerun w-k --failed\n");
 	expect("dtss wait --group w-k; dtss retry $(dtss ls --name list --state succeeded --columns id) 2>&1 | grep -o 'dtss rerun.*'",
-	       "dtss rerun w-k --task list\n");
+	       "dtss rerun w-k --failed\n");
 	expect("dtss wait --group w-k; sh hint; dtss wait --group w-k; cat log", "w-k\n"
 										 "c\n"
 										 "c\n");

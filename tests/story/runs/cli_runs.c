@@ -223,7 +223,7 @@ START_TEST(a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents)
 		      "  c: {after: b, run: test -e ok && echo c$v >>log}\n"
 		      "  d: {after: c, run: echo d$v >>log}\n");
 	expect("dtss submit -f w.yaml --key k --wait; : >log; touch ok; dtss rerun w-k --task b --dry-run | cut -f1,3; "
-	       "dtss rerun w-k --failed --dry-run --json | grep -o '\"selected\":[^]]*.'; dtss ls | wc -l",
+	       "dtss rerun w-k --failed --dry-run --json | grep -o '\"selected\":[[][^]]*.'; dtss ls | wc -l",
 	       "w-k\nw-k\tb\nw-k\tc\nw-k\td\n\"selected\":[\"c\",\"d\"]\n4\n");
 	expect("dtss rerun w-k --failed --wait && dtss rerun w-k --task b --set v=y --wait && xargs <log; "
 	       "dtss runs w-k | grep ^parameter | tr -s ' '",

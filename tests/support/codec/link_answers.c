@@ -186,9 +186,8 @@ static const struct dtss_run run = {
 static const struct dtss_run *const runs[] = { &run };
 static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: {}\n", parameters, 2,
 					       "Loads sales.",  "shop", "4fe6486d" };
-static const struct dtss_run_page run_page = {
-	sizeof run_page, runs, 1, SAMPLE_NS, 42, 5, 0xfedcba9876543210, &workflow
-};
+static const struct dtss_run_page run_page = { sizeof run_page,    runs,      1,    SAMPLE_NS, 42, 5,
+					       0xfedcba9876543210, &workflow, NULL, 0 };
 
 #define ANSWER(answer_type, ...)                                                                                       \
 	[answer_type] = { .answer = { .size = sizeof(struct dtss_answer),                                              \

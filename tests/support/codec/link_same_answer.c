@@ -127,6 +127,18 @@ static void same_queue_counts(const struct dtss_queue_counts *sample, const stru
 	END();
 }
 
+static void same_repair(const struct dtss_repair *sample, const struct dtss_repair *got)
+{
+	struct dtss_repair copy;
+
+	BEGIN(got);
+	TEXT(run);
+	TEXT(task);
+	TEXT(indices);
+	TEXT(subject);
+	END();
+}
+
 static void same_run(const struct dtss_run *sample, const struct dtss_run *got)
 {
 	struct dtss_run copy;
@@ -143,6 +155,9 @@ static void same_run(const struct dtss_run *sample, const struct dtss_run *got)
 	SEEN(parameters);
 	link_same_texts(sample->selected, got->selected, sample->selected_count);
 	SEEN(selected);
+	for (size_t i = 0; i < sample->stale_count && i < got->stale_count; i++)
+		same_repair(&sample->stale[i], &got->stale[i]);
+	SEEN(stale);
 	END();
 }
 
@@ -154,6 +169,9 @@ static void same_run_page(const struct dtss_run_page *sample, const struct dtss_
 	for (size_t i = 0; i < sample->count && i < got->count; i++)
 		same_run(sample->runs[i], got->runs[i]);
 	SEEN(runs);
+	for (size_t i = 0; i < sample->plan_count && i < got->plan_count; i++)
+		same_repair(&sample->plan[i], &got->plan[i]);
+	SEEN(plan);
 	link_same_workflow(sample->workflow, got->workflow);
 	SEEN(workflow);
 	END();

@@ -3,6 +3,7 @@
 #include "codec/scope.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/run/stale.h"
 #include "node/ops/task/admission.h"
 
 /*
@@ -17,6 +18,7 @@ struct run_wait {
 	struct run_window window;
 	const struct node_request *reader; /* NULL: none */
 	enum { RUN_WAIT_UNKNOWN, RUN_WAIT_UNMET, RUN_WAIT_MET } state;
+	struct run_stamp stamp; /* of the runs on which the state rests */
 	int is_needed;
 	char schedule[DTSS_NAME_LEN_MAX + 1];
 };
@@ -99,9 +101,13 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 	char unused[1];
 
 	(void)now, (void)done;
-	if (wait != NULL)
+	if (wait != NULL) {
+		wait->stamp = (struct run_stamp){ 0 };
+		for (size_t i = 0; i < r->run_list->page.count; i++)
+			(void)run_stamp_add(&wait->stamp, r->run_list->page.runs[i]);
 		wait->state = after_run_is_met(n, r, &wait->window, &(struct sentence){ unused, 0 }) ? RUN_WAIT_MET :
 												       RUN_WAIT_UNMET;
+	}
 	node_answer(n, r, 0, 0);
 }
 
@@ -149,6 +155,7 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 	struct node_pending *p = &n->ops->pending;
 	uint8_t verdict = VERDICT_GAVE_UP;
 	char name[PENDING_NAME_MAX];
+	int rc;
 
 	if (after_run_window(n, owner, task, &key.window)) {
 		sentence_add(&(struct sentence){ key.schedule, DTSS_NAME_LEN_MAX }, task->spec->after_run);
@@ -160,6 +167,9 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 			return run_wait_read(n, wait);
 		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, task->spec))
 			verdict = VERDICT_RUN_SUCCEEDED;
+		if (verdict == VERDICT_RUN_SUCCEEDED &&
+		    (rc = run_input_record(n, now, task, key.window.times, wait->stamp)) < 0)
+			return rc;
 	}
 	if (verdict == VERDICT_RUN_SUCCEEDED || now.wall_ns >= deadline)
 		return node_engine_put(n, now, pending_name(name, task->id.v), &verdict, 1);

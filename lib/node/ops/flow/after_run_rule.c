@@ -19,15 +19,19 @@ struct rule_tally {
 	const struct dtss_run *failure; /* likewise, among the manual and the replaced runs */
 };
 
+struct dtss_run_request after_run_query(const char *schedule, struct span times)
+{
+	/* A bound of 0 would mean none. */
+	return (struct dtss_run_request){ .schedule = schedule,
+					  .from_ns = times.first_ns + (times.first_ns == 0),
+					  .to_ns = times.last_ns + (times.last_ns != -1),
+					  .limit = RULE_RUNS_MAX };
+}
+
 void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,
 		    node_resume *done)
 {
-	/* With a filter on states, the list is read in pages that the store accepts. A bound of 0 would mean none. */
-	const struct dtss_run_request query = { .schedule = schedule,
-						.from_ns = window->times.first_ns + (window->times.first_ns == 0),
-						.to_ns = window->times.last_ns + (window->times.last_ns != -1),
-						.states = ~0U,
-						.limit = RULE_RUNS_MAX };
+	const struct dtss_run_request query = after_run_query(schedule, window->times);
 
 	run_list(n, r, &query, 0, done);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/indices.h"
-#include "node/ops/ops.h"
+#include "node/ops/run/stale.h"
 
 /*
  * Retention of runs. Retention selects single tasks, and each one that is in a group comes here first:
@@ -117,6 +116,7 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
+	rc = run_inputs_settle(n, now, read->history, &entry->record.run);
 	run_insert(n, entry, 0);
 	for (try = read->tries; try != NULL && rc != DTSS_E_NOMEM; try = try->next)
 		rc = expire_task(n, now, read, try->view);
@@ -141,7 +141,7 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 		expire_decide(n, r, run);
 		return;
 	}
-	run_read_tries(n, r, read, expire_tries_read);
+	run_assess(n, now, r, read, 1, expire_tries_read);
 }
 
 void run_expire_next(struct dtss_node *n, struct dtss_time now)
@@ -182,7 +182,6 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 {
 	struct node_run *entry;
 
-	(void)now;
 	if (n->quiet || read->try_count > 0 || run_find(n, read->name) != NULL ||
 	    run_has_changed(n, read->name, r->retried)) {
 		n->ops->runs.passed++;
@@ -193,6 +192,7 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 	entry = run_new(n, read->run);
 	if (entry != NULL) {
 		entry->is_deleted = 1;
+		n->torn |= run_inputs_settle(n, now, read->history, &entry->record.run) < 0;
 		run_insert(n, entry, 0);
 	}
 	node_answer(n, r, entry != NULL ? 0 : DTSS_E_NOMEM, 0);
@@ -243,7 +243,7 @@ static void expire_records_resume(struct dtss_node *n, struct dtss_time now, str
 		block_free(record, &n->mem);
 	}
 	if (rc == EXPIRE_READ) {
-		run_read_tries(n, r, r->run_read, expire_record_read);
+		run_assess(n, now, r, r->run_read, 1, expire_record_read);
 		return;
 	}
 	if (rc != 0 || done->u.rows.count < EXPIRE_PAGE) {

@@ -8,6 +8,8 @@
 /* The RUNS request. */
 
 #define RUNS_CANCEL_MAX 10000 /* tasks that one request cancels */
+#define RUNS_TRIES_MAX 20000  /* A page ends early once so many tries have been read to find its stale tasks. */
+#define RUNS_RERUN_FLAGS (DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT | DTSS_RERUN_STALE)
 #define RUNS_STATES ((1U << DTSS_RUN_STATE_END) - (1U << DTSS_RUN_QUEUED))
 
 static void runs_answer(struct dtss_node *n, struct node_request *r, struct dtss_run_page page)
@@ -23,23 +25,59 @@ static void runs_hide_values(const struct dtss_parameter *parameters, size_t cou
 		((struct dtss_parameter *)parameters)[i].value = ""; /* They are a copy in the request's arena. */
 }
 
+static node_resume runs_listed;
+
+static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	struct run_list *l = r->run_list;
+
+	if (read->run->stale_count > 0 || !(l->query.flags & DTSS_RERUN_STALE))
+		l->runs[l->kept++] = read->run;
+	l->try_count += read->try_count;
+	if (++l->assessed < l->page.count && l->try_count > RUNS_TRIES_MAX) {
+		l->page.count = l->assessed;
+		l->page.next_ns = read->run->scheduled_ns;
+		l->page.next = read->run->id;
+	}
+	runs_listed(n, now, r, NULL);
+}
+
 static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_store_done *done)
 {
-	(void)now, (void)done;
-	runs_answer(n, r, r->run_list->page);
+	struct run_list *l = r->run_list;
+	struct run_read *read;
+
+	(void)done;
+	while (l->assessed < l->page.count && !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE))
+		l->runs[l->kept++] = l->runs[l->assessed++];
+	if (l->assessed < l->page.count && (read = keep_take(&r->keep, sizeof *read)) != NULL) {
+		read->run = (struct dtss_run *)l->runs[l->assessed]; /* the request's own copy */
+		read->name = read->run->name;
+		read->reads_engine = 1;
+		run_assess(n, now, r, read, 0, runs_one_assessed);
+		return;
+	}
+	l->page.count = l->kept;
+	runs_answer(n, r, l->page);
+}
+
+static void runs_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	(void)now;
+	runs_answer(n, r, (struct dtss_run_page){ .runs = (const struct dtss_run *const *)&read->run, .count = 1 });
 }
 
 static void runs_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
-	(void)now;
 	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
 		node_answer_error(n, r, DTSS_E_NOT_FOUND, "run", "there is no run with this name");
 		return;
 	}
 	if (!run_shows_values(r->principal, read->run->owner))
 		runs_hide_values(read->run->parameters, read->run->parameter_count);
-	runs_answer(n, r, (struct dtss_run_page){ .runs = (const struct dtss_run *const *)&read->run, .count = 1 });
+	read->reads_engine = 1;
+	run_assess(n, now, r, read, 0, runs_assessed);
 }
 
 static void runs_definition(struct dtss_node *n, struct node_request *r, const struct node_schedule *one)
@@ -122,11 +160,12 @@ static const char *runs_misfit(const struct node_request *r, const struct dtss_r
 		return "name";
 	if (!runs_is_name(q->schedule) || (q->op != DTSS_RUNS_LIST && (q->name == NULL) == (q->schedule == NULL)))
 		return "schedule";
-	if (q->flags & ~(is_rerun ? DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT : 0U))
+	if (q->flags & ~(is_rerun ? RUNS_RERUN_FLAGS : q->op == DTSS_RUNS_LIST ? DTSS_RERUN_STALE : 0U))
 		return "flags";
 	if (q->allow & ~(is_rerun ? WARNINGS_KNOWN : 0))
 		return "allow";
-	if (!runs_is_name(q->task) || (q->task != NULL && (!is_rerun || q->flags & DTSS_RERUN_FAILED)))
+	if (!runs_is_name(q->task) ||
+	    (q->task != NULL && (!is_rerun || q->flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE))))
 		return "task";
 	if (q->states & ~(has_range ? RUNS_STATES : 0))
 		return "state";

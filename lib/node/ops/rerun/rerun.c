@@ -15,17 +15,8 @@
  *         └──────────────────────────── one of them has changed meanwhile ──────────────────┘
  */
 #define RERUN_READS_MAX 5
-
-struct rerun {
-	struct dtss_run_request query;
-	struct rerun_plan *plans; /* the earliest scheduled time first */
-	size_t count, at;
-	size_t task_at, after_at;    /* the dependency outside plans[at] that is being read */
-	size_t task_count;           /* selected so far */
-	size_t array_at;             /* the task of plans[at] whose indices are being read */
-	struct dtss_task_spec array; /* its latest try */
-	uint32_t reads;
-};
+#define RERUN_TOO_MANY_RUNS "a rerun can have at most 1000 runs; choose a shorter period"
+#define RERUN_SEARCH_MAX 20000 /* runs that one request checks for stale tasks */
 
 static void rerun_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r);
@@ -219,18 +210,6 @@ static int rerun_warn(struct dtss_node *n, struct node_request *r, struct dtss_t
 	return 0;
 }
 
-static void rerun_page(struct node_request *r)
-{
-	const struct rerun *all = r->rerun;
-	const struct dtss_run **runs = keep_array(&r->keep, all->count, sizeof(const struct dtss_run *));
-	struct dtss_run_page page = { .size = sizeof page, .runs = runs };
-
-	for (size_t i = 0; runs != NULL && i < all->count; i++)
-		if (all->plans[i].selected > 0 || all->plans[i].order == NULL)
-			runs[page.count++] = &all->plans[i].run;
-	r->answer.u.runs = keep_bytes(&r->keep, &page, sizeof page);
-}
-
 static int rerun_is_outdated(const struct dtss_node *n, const struct rerun *all)
 {
 	for (size_t i = 0; i < all->count; i++)
@@ -242,7 +221,7 @@ static int rerun_is_outdated(const struct dtss_node *n, const struct rerun *all)
 /* Returns 1 if the request has been answered, because its idempotency key was known or for an error. */
 static int rerun_is_repeated(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	rerun_page(r);
+	rerun_report(r, 0);
 	if (!n->quiet)
 		return node_once_begin(n, now, r, 1);
 	node_answer(n, r, DTSS_E_NOSPC, 0);
@@ -269,6 +248,7 @@ static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_r
 		rerun_begin(n, now, r);
 		return;
 	}
+	rerun_report(r, 1);
 	if ((!r->keep.failed && all->task_count > 0 && rerun_warn(n, r, specs)) ||
 	    rerun_check(n, now, r, specs, all->task_count))
 		return;
@@ -391,50 +371,46 @@ static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct
 	}
 }
 
-/* ---- the unsuccessful indices of arrays ---- */
-
-static node_resume rerun_indices_read;
-
-static void rerun_read_indices(struct dtss_node *n, struct dtss_time now, struct node_request *r)
-{
-	struct rerun *all = r->rerun;
-	const struct rerun_plan *plan = &all->plans[all->at];
-
-	for (; all->query.flags & DTSS_RERUN_FAILED && all->array_at < plan->selected; all->array_at++) {
-		if (rerun_can_reduce(plan, plan->order[all->array_at])) {
-			const struct dtss_task_view *view = plan->order[all->array_at]->latest->view;
-			const uint64_t origin = spec_array_origin(view->spec);
-
-			all->array = *view->spec;
-			r->specs = &all->array;
-			r->links = *keep_links(view);
-			node_array_reduce(n, now, r, origin != 0 ? origin : view->id.v, rerun_indices_read);
-			return;
-		}
-	}
-	rerun_read_outside(n, now, r, NULL);
-}
-
-static void rerun_indices_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			       const struct dtss_store_done *done)
-{
-	struct rerun *all = r->rerun;
-	struct rerun_task *task = all->plans[all->at].order[all->array_at++];
-
-	(void)done;
-	task->is_reduced = all->array.array != NULL;
-	if (task->is_reduced) {
-		task->spec.array = all->array.array;
-		task->spec.env = all->array.env;
-		task->spec.env_count = all->array.env_count;
-	}
-	if (r->keep.failed)
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else
-		rerun_read_indices(n, now, r);
-}
-
 /* ---- reading ---- */
+
+static void rerun_reduced(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
+{
+	struct rerun_plan *plan = &r->rerun->plans[r->rerun->at];
+	uint32_t flags = plan->read->history->has_outside ? DTSS_RUN_UNVERIFIED : 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct rerun_task *task = &plan->tasks[i];
+
+		if (task->is_reduced || (!task->is_selected && !task->is_dropped))
+			flags |= (plan->run.flags & DTSS_RUN_MIXED) | (task->past->stale ? DTSS_RUN_UNVERIFIED : 0);
+	}
+	plan->run.flags = (plan->run.flags & ~(uint32_t)(DTSS_RUN_MIXED | DTSS_RUN_UNVERIFIED)) | flags;
+	rerun_read_outside(n, now, r, done);
+}
+
+static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan)
+{
+	const char *changed = NULL;
+
+	for (size_t i = 0; i < plan->count && changed == NULL; i++)
+		changed = rerun_leaves_alone(&plan->tasks[i]) ? plan->tasks[i].spec.name : NULL;
+	(void)rerun_refuse(
+		n, r, DTSS_E_STATE, &plan->run,
+		r->rerun->query.flags & DTSS_RERUN_STALE ?
+			"has no stale task" :
+		changed != NULL ?
+			"has no failed, cancelled or stale task; TASK has changed, but is left alone unless you name it with --task" :
+			"has no failed, cancelled or stale task",
+		changed);
+}
+
+/* Returns 1 for a run that is not stale, and cannot follow the repair of another. */
+static int rerun_passes_over(const struct rerun *all, const struct run_read *read)
+{
+	return all->query.flags & DTSS_RERUN_STALE && read->run->stale_count == 0 &&
+	       (!read->history->needs_tries || run_is_active(read->run) || !run_is_intact(read->run));
+}
 
 static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
@@ -448,17 +424,20 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 		rerun_begin(n, now, r);
 		return;
 	}
-	if (rerun_plan(n, r, &all->query, plan))
+	if (!rerun_passes_over(all, read) && rerun_plan(n, r, &all->query, plan))
 		return;
 	all->task_count += plan->selected;
+	all->run_count += plan->selected > 0;
 	all->task_at = all->after_at = all->array_at = 0;
 	if (all->task_count > DTSS_RERUN_TASKS_MAX)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
 				  "a rerun can have at most 10000 tasks; select fewer runs");
+	else if (all->run_count > DTSS_RERUN_RUNS_MAX)
+		node_answer_error(n, r, DTSS_E_TOO_BIG, "run", RERUN_TOO_MANY_RUNS);
 	else if (plan->selected == 0 && all->query.name != NULL)
-		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run, "has no failed or cancelled task", NULL);
+		rerun_refuse_empty(n, r, plan);
 	else
-		rerun_read_indices(n, now, r);
+		rerun_reduce(n, now, r, rerun_reduced);
 }
 
 static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
@@ -472,7 +451,8 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 	all->plans[all->at].read = read;
 	all->plans[all->at].run = *read->run;
 	if (all->at > 0 || !rerun_is_repeated(n, now, r))
-		run_read_tries(n, r, read, rerun_tries_read);
+		run_assess(n, now, r, read, !(all->query.flags & DTSS_RERUN_STALE) || all->waits_for_itself,
+			   rerun_tries_read);
 }
 
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -492,7 +472,7 @@ static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct nod
 
 	all->plans = keep_array(&r->keep, count, sizeof *all->plans);
 	all->count = count;
-	all->at = all->task_count = 0;
+	all->at = all->task_count = all->run_count = 0;
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
@@ -513,8 +493,11 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 	if (page->count == 0 && rerun_is_repeated(n, now, r))
 		return; /* Its own runs no longer have the states that it selects. */
 	if (page->next != 0)
-		node_answer_error(n, r, DTSS_E_TOO_BIG, "run",
-				  "a rerun can have at most 1000 runs; choose a shorter period");
+		node_answer_error(
+			n, r, DTSS_E_TOO_BIG, "run",
+			r->rerun->query.flags & DTSS_RERUN_STALE ?
+				"a rerun can search at most 20000 runs for stale tasks; choose a shorter period" :
+				RERUN_TOO_MANY_RUNS);
 	else if (page->count == 0 &&
 		 (one == NULL || !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def)))
 		schedule_missing(n, r);
@@ -545,7 +528,8 @@ void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	all.query.name = keep_string(&r->keep, query->name);
 	all.query.schedule = keep_string(&r->keep, query->schedule);
 	all.query.task = keep_string(&r->keep, query->task);
-	all.query.limit = DTSS_RERUN_RUNS_MAX;
+	all.query.limit = query->flags & DTSS_RERUN_STALE ? RERUN_SEARCH_MAX : DTSS_RERUN_RUNS_MAX;
+	all.query.flags |= query->flags & DTSS_RERUN_STALE ? DTSS_RERUN_FAILED : 0;
 	r->rerun = keep_bytes(&r->keep, &all, sizeof all);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);

@@ -1,8 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec_flow.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/rerun/rerun.h"
 
-/* Decides which tasks of a plan run again, and in which order. */
+/* Decides which tasks of a plan run again, and in which order: the requested, failed, stale and new ones, and all downstream. */
+
+enum select_mark {
+	SELECT_UPSTREAM = 1, /* a task, and everything that it depends on */
+	SELECT_OWN = 2,      /* the tasks that are left out together with it */
+	SELECT_OTHER = 4     /* the other branches of the joins of those */
+};
 
 /* Failure handlers wait for the ordinary tasks, and the other final tasks wait for both. */
 static int plan_rank(const struct rerun_task *task)
@@ -10,119 +17,232 @@ static int plan_rank(const struct rerun_task *task)
 	return !group_is_final(&task->spec) ? 0 : task->spec.on_failure ? 1 : 2;
 }
 
-static int plan_has_failed(const struct rerun_task *task)
+/* Returns 1 if the task was not selected before. The first reason stays. */
+static int select_task(struct rerun_task *task, uint32_t reason, const char *subject)
 {
-	const struct dtss_task_view *view = task->latest != NULL ? task->latest->view : NULL;
-
-	return view != NULL && view->state != DTSS_TASK_SUCCEEDED &&
-	       (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet);
+	if (task->is_selected || (task->is_dropped && rerun_is_absent(task)))
+		return 0;
+	task->is_selected = 1;
+	task->reason = task->is_dropped ? DTSS_REPAIR_DROPPED : reason;
+	task->subject = task->is_dropped ? NULL : subject;
+	return 1;
 }
 
-static const struct rerun_task *plan_source(const struct rerun_plan *plan, const struct rerun_task *task)
+/* The same for a task whose condition has to be evaluated again. Returns 1 if anything has changed. */
+static int select_anew(struct rerun_task *task, uint32_t reason, const char *subject)
 {
-	return spec_items_source(&task->spec) != NULL ? rerun_dependency(plan, spec_items_source(&task->spec)) : NULL;
+	const int is_news = select_task(task, reason, subject) || !task->reevaluates;
+
+	task->reevaluates = 1;
+	return is_news;
 }
 
-/* Returns 1 if the array has run for the items of an earlier try of its source. */
-static int plan_has_old_items(const struct rerun_plan *plan, const struct rerun_task *task)
+static int select_is_left_out(const struct rerun_task *task)
 {
-	const struct rerun_task *source = plan_source(plan, task);
-
-	return source != NULL && source->latest != NULL && task->latest != NULL && task->source != 0 &&
-	       task->source != source->latest->view->id.v && task->latest->view->state != DTSS_TASK_SKIPPED &&
-	       slot_label(task->latest->view->spec, DTSS_LABEL_MARKED) == NULL;
+	return task->latest != NULL && flow_is_left_out(task->latest->view->state, task->latest->view->cause);
 }
 
-/* An index gets the result of the same index of an array that it depends on, so both must have the same items. */
-static int plan_select_old_items(const struct rerun_plan *plan, const struct rerun_task *task)
+/* Every rerun takes the new tasks, and those that its definition makes stale, because the run then has that definition. */
+static void select_for_itself(const struct dtss_run_request *query, const struct rerun_plan *plan,
+			      struct rerun_task *task)
 {
-	const struct rerun_task *source = plan_source(plan, task);
-	int more = 0;
+	const int repairs = (query->flags & DTSS_RERUN_FAILED) != 0, is_whole = plan->named == NULL && !repairs;
+	const struct dtss_task_view *view;
 
-	for (size_t i = 0; source != NULL && i < task->spec.after_count; i++) {
-		struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
-
-		if (dependency != NULL && !dependency->is_selected && plan_source(plan, dependency) == source &&
-		    plan_has_old_items(plan, dependency))
-			more = dependency->is_selected = 1;
+	if (is_whole || task == plan->named)
+		(void)select_task(task, DTSS_REPAIR_REQUESTED, NULL);
+	if (rerun_is_absent(task)) {
+		(void)select_anew(task, DTSS_REPAIR_NEW, NULL);
+		return;
 	}
-	return more;
+	view = task->latest->view;
+	task->reevaluates = is_whole || task->past->stale || task->is_edited || task->is_rewired;
+	if (repairs && view->state != DTSS_TASK_SUCCEEDED &&
+	    (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet))
+		(void)select_task(task, DTSS_REPAIR_FAILED, NULL);
+	if (repairs && task->past->stale)
+		(void)select_task(task, task->past->stale, task->past->subject);
+	if (view->state != DTSS_TASK_SUCCEEDED && (task->is_edited || task->is_rewired))
+		(void)select_task(task, task->is_edited ? DTSS_REPAIR_CONDITION : DTSS_REPAIR_DEPENDENCIES, NULL);
 }
 
-static int plan_is_downstream(const struct rerun_plan *plan, const struct rerun_task *task)
+/* ---- other runs ---- */
+
+static int select_is_within(const struct dtss_run *run, const struct run_window *window)
 {
-	for (size_t i = 0; i < task->spec.after_count; i++) {
-		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
-
-		if (dependency != NULL && dependency->is_selected)
-			return 1;
-	}
-	return 0;
+	return run->scheduled_ns >= window->times.first_ns && run->scheduled_ns <= window->times.last_ns;
 }
 
-/* Returns 1 if the task is dropped, and no try of it is left to replace. */
-static int plan_is_gone(const struct rerun_task *task)
+/* Returns the name of a run that the task has waited for, and that is active again or is part of this rerun; or NULL. */
+static const char *select_awaited(struct dtss_node *n, struct node_request *r, const struct rerun_task *task)
 {
-	return task->is_dropped &&
-	       (task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL);
+	struct rerun *all = r->rerun;
+	const struct dtss_task_view *view = task->latest != NULL ? task->past->basis->view : NULL;
+	const struct node_schedule *target;
+	const struct node_run *first;
+	struct run_window window;
+
+	if (view == NULL || view->spec->after_run == NULL || !after_run_window(n, r->principal, view, &window))
+		return NULL;
+	all->waits_for_itself |= window.is_own;
+	if (!run_task_has_inputs(task->past) || keep_links(view)->flow & FLOW_NEEDS_RUN)
+		return NULL;
+	for (size_t i = all->at; window.is_own && i-- > 0;)
+		if (all->plans[i].selected > 0 && select_is_within(&all->plans[i].run, &window))
+			return all->plans[i].run.name;
+	target = after_run_target(n, r->principal, view->spec->after_run);
+	first = target != NULL ? run_line(n, target->plan.def.name, target->plan.def.task->owner) : NULL;
+	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
+		if (select_is_within(&entry->record.run, &window))
+			return keep_string(&r->keep, entry->record.run.name);
+	return NULL;
 }
 
-/* Selects everything downstream of the selected tasks. Any rerun also replaces the dropped and the rewired tasks. */
-static void plan_select_downstream(struct rerun_plan *plan)
+/* ---- branches ---- */
+
+/* Passes a mark on: SELECT_OWN to dependents, the others to dependencies. A branch ends at a join and at "any". */
+static void select_spread(const struct rerun_plan *plan, uint8_t mark)
 {
 	for (int more = 1; more;) {
-		int lowest = 3;
-
 		more = 0;
-		for (size_t i = 0; i < plan->count; i++)
-			if (plan->tasks[i].is_selected && plan_rank(&plan->tasks[i]) < lowest)
-				lowest = plan_rank(&plan->tasks[i]);
-		for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-			more |= task->is_selected && plan_select_old_items(plan, task);
-			if (task->is_selected || plan_is_gone(task))
-				continue;
-			task->is_selected = plan_rank(task) > lowest ||
-					    ((task->is_dropped || task->is_rewired) && lowest < 3) ||
-					    plan_is_downstream(plan, task);
-			more |= task->is_selected;
+		for (size_t at = 0; at < plan->count; at++) {
+			struct rerun_task *task = &plan->tasks[mark == SELECT_OWN ? at : plan->count - 1 - at];
+
+			for (size_t i = 0; i < task->spec.after_count; i++) {
+				struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
+				struct rerun_task *from = mark == SELECT_OWN ? dependency : task,
+						  *to = mark == SELECT_OWN ? task : dependency;
+				const uint32_t when = spec_when(&task->spec, i);
+
+				if (dependency == NULL || !(from->marks & mark) || to->marks != 0 ||
+				    (mark != SELECT_UPSTREAM && (when == DTSS_AFTER_JOIN || when == DTSS_AFTER_ANY)))
+					continue;
+				to->marks = mark;
+				more = 1;
+			}
 		}
 	}
 }
 
-int rerun_select(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
-		 struct rerun_plan *plan)
+/* Gives the unmarked tasks that a task joins the mark, which may be 0. Returns the marks of all that it joins. */
+static uint8_t select_mark_joined(const struct rerun_plan *plan, const struct rerun_task *task, uint8_t mark)
 {
-	struct rerun_task *named = query->task != NULL ? rerun_find_name(plan, query->task) : NULL;
+	uint8_t marks = 0;
 
-	if (query->task != NULL && (named == NULL || named->is_dropped))
-		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run,
-				    named != NULL ? "no longer has the task TASK in its definition" :
-						    "has no task TASK",
-				    query->task);
-	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
-		if (plan_is_gone(task))
+	for (size_t i = 0; i < task->spec.after_count; i++) {
+		struct rerun_task *joined = rerun_dependency(plan, &task->spec.after[i]);
+
+		if (joined == NULL || spec_when(&task->spec, i) != DTSS_AFTER_JOIN)
 			continue;
-		if (named != NULL)
-			task->is_selected |= task == named;
-		else
-			task->is_selected |= !(query->flags & DTSS_RERUN_FAILED) || plan_has_failed(task) ||
-					     plan_has_old_items(plan, task);
+		joined->marks = joined->marks != 0 ? joined->marks : mark;
+		marks |= joined->marks;
 	}
-	plan_select_downstream(plan);
-	/* The other branch stays left out when only this one runs again, so this one must stay chosen. */
-	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++)
-		task->reevaluates = (named == NULL && !(query->flags & DTSS_RERUN_FAILED)) ||
-				    plan_is_downstream(plan, task);
+	return marks;
+}
+
+/* An "if" and an "unless" with the same command are two branches even without a join. */
+static int select_is_opposite(const struct dtss_task_spec *one, const struct dtss_task_spec *other)
+{
+	return spec_has_condition(one) && rerun_same_text(one->run_if, other->run_unless) &&
+	       rerun_same_text(one->run_unless, other->run_if);
+}
+
+/*
+ * A condition that is evaluated may choose another branch, so the branches that were left out get their chance too. One that has
+ * run is questioned only if the user has edited a condition or asked for a left-out task. Returns as select_anew() does.
+ */
+static int select_branches(const struct rerun_plan *plan, struct rerun_task *task)
+{
+	const int chooses_again = task->is_edited || (task == plan->named && select_is_left_out(task));
+	int more = 0;
+
+	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
+	    (!task->reevaluates && keep_links(task->latest->view)->flow & FLOW_PASSED))
+		return 0;
+	task->has_branches = 1;
 	for (size_t i = 0; i < plan->count; i++)
-		if (!plan->tasks[i].is_selected && !plan->tasks[i].is_dropped)
-			return 0;
-	plan->run.flags &= ~(uint32_t)DTSS_RUN_MIXED;
+		plan->tasks[i].marks = 0;
+	task->marks = SELECT_UPSTREAM | SELECT_OWN;
+	select_spread(plan, SELECT_UPSTREAM);
+	select_spread(plan, SELECT_OWN);
+	for (size_t i = 0; i < plan->count; i++)
+		if (select_mark_joined(plan, &plan->tasks[i], 0) & SELECT_OWN)
+			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER);
+	select_spread(plan, SELECT_OTHER);
+	for (struct rerun_task *other = plan->tasks; other != plan->tasks + plan->count; other++)
+		if ((other->marks & SELECT_OTHER ||
+		     (other->marks == 0 && select_is_opposite(&task->spec, &other->spec))) &&
+		    (other->is_edited ||
+		     (spec_has_condition(&other->spec) && (chooses_again || select_is_left_out(other)))))
+			more |= select_anew(other, DTSS_REPAIR_BRANCH, task->spec.name);
+	return more;
+}
+
+/* ---- dependencies ---- */
+
+/* An index gets the result of the same index of an array that it depends on, so both must have the same items. */
+static int select_old_items(const struct rerun_plan *plan, const struct rerun_task *task)
+{
+	const struct dtss_after *source = spec_items_source(&task->spec);
+	int more = 0;
+
+	for (size_t i = 0; source != NULL && i < task->spec.after_count; i++) {
+		struct rerun_task *array = rerun_dependency(plan, &task->spec.after[i]);
+		const struct dtss_after *other = array != NULL ? spec_items_source(&array->spec) : NULL;
+
+		if (other != NULL && other->task.v == source->task.v && rerun_has_old_items(plan, array) &&
+		    array->past->stale)
+			more |= select_task(array, array->past->stale, array->past->subject);
+	}
+	return more;
+}
+
+/* A task that the definition has rewired was still computed from its former dependencies. */
+static int select_downstream(const struct rerun_plan *plan, struct rerun_task *task)
+{
+	const struct dtss_task_spec *old = task->is_rewired ? task->past->basis->view->spec : NULL;
+	const size_t count = task->spec.after_count;
+
+	for (size_t i = 0; i < count + (old != NULL ? old->after_count : 0); i++) {
+		const struct rerun_task *input = i < count ? rerun_dependency(plan, &task->spec.after[i]) :
+							     rerun_find_id(plan, old->after[i - count].task.v);
+
+		if (input != NULL && input->is_selected && !input->is_dropped)
+			return select_anew(task, DTSS_REPAIR_DOWNSTREAM, input->spec.name);
+	}
 	return 0;
 }
 
+/* The final tasks are downstream of all others. Dropped tasks are replaced as soon as anything runs. */
+static void select_consequences(const struct rerun_plan *plan)
+{
+	const struct rerun_task *lowest = NULL;
+
+	for (int more = 1; more;) {
+		more = 0;
+		for (size_t i = 0; i < plan->count; i++)
+			if (plan->tasks[i].is_selected &&
+			    (lowest == NULL || plan_rank(&plan->tasks[i]) < plan_rank(lowest)))
+				lowest = &plan->tasks[i];
+		for (size_t i = 0; lowest != NULL && i < plan->count; i++) {
+			struct rerun_task *task = &plan->tasks[i];
+
+			more |= select_downstream(plan, task);
+			if (task->is_dropped || plan_rank(task) > plan_rank(lowest))
+				more |= select_task(task, DTSS_REPAIR_DOWNSTREAM, lowest->spec.name);
+		}
+		if (more)
+			continue; /* "Downstream" is the plainer reason, so it goes first. */
+		for (size_t i = 0; i < plan->count; i++)
+			if (plan->tasks[i].is_selected)
+				more |= select_old_items(plan, &plan->tasks[i]) ||
+					select_branches(plan, &plan->tasks[i]);
+	}
+}
+
 /* The named task must not be skipped at once because of a dependency that does not run again. */
-int rerun_check_named(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
-		      const struct rerun_task *named)
+static int select_check_named(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
+			      const struct rerun_task *named)
 {
 	for (size_t i = 0; i < named->spec.after_count; i++) {
 		const struct rerun_task *dependency = rerun_dependency(plan, &named->spec.after[i]);
@@ -145,6 +265,63 @@ int rerun_check_named(struct dtss_node *n, struct node_request *r, const struct 
 	return 0;
 }
 
+/* Sets plan->named and plan->indices from "NAME" or "NAME[INDICES]". Returns 1 if it has answered the request. */
+static int select_find_named(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan, const char *text)
+{
+	const size_t len = strlen(text);
+	const char *bracket = text[len - 1] == ']' ? strrchr(text, '[') : NULL;
+
+	plan->named = rerun_find_name(plan, text, len);
+	if (plan->named == NULL && bracket != NULL) {
+		char *indices = keep_take(&r->keep, len);
+
+		if (indices == NULL) {
+			node_answer(n, r, DTSS_E_NOMEM, 0);
+			return 1;
+		}
+		plan->indices = memcpy(indices, bracket + 1, strlen(bracket) - 2);
+		plan->named = rerun_find_name(plan, text, (size_t)(bracket - text));
+	}
+	if (plan->named == NULL || plan->named->is_dropped)
+		return rerun_refuse(n, r, DTSS_E_NOT_FOUND, &plan->run,
+				    plan->named != NULL ? "no longer has the task TASK in its definition" :
+							  "has no task TASK",
+				    text);
+	if (plan->indices != NULL && (plan->named->spec.array == NULL || indices_count(plan->indices) == 0))
+		return rerun_refuse(
+			n, r, DTSS_E_INVALID, &plan->run,
+			"cannot rerun TASK: expected an array and ascending indices, such as load[3] or load[1,5-7]",
+			text);
+	return 0;
+}
+
+int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan)
+{
+	const struct dtss_run_request *query = &r->rerun->query;
+	int is_stale = plan->read->run->stale_count > 0;
+
+	if (query->task != NULL && select_find_named(n, r, plan, query->task))
+		return 1;
+	if (plan->named != NULL) {
+		plan->named->marks = SELECT_UPSTREAM;
+		select_spread(plan, SELECT_UPSTREAM);
+	}
+	for (size_t i = 0; i < plan->count; i++) {
+		struct rerun_task *task = &plan->tasks[i];
+		const char *run = plan->named == NULL || task->marks ? select_awaited(n, r, task) : NULL;
+
+		select_for_itself(query, plan, task);
+		task->waits_again = run != NULL;
+		if (run != NULL)
+			(void)select_anew(task, DTSS_REPAIR_DOWNSTREAM_RUN, run);
+		is_stale |= run != NULL;
+	}
+	if (query->flags & DTSS_RERUN_STALE && !is_stale)
+		plan->count = 0;
+	select_consequences(plan);
+	return plan->named != NULL && select_check_named(n, r, plan, plan->named);
+}
+
 static int plan_can_place(const struct rerun_plan *plan, const struct rerun_task *task)
 {
 	for (size_t i = 0; i < task->spec.after_count; i++) {
@@ -156,7 +333,6 @@ static int plan_can_place(const struct rerun_plan *plan, const struct rerun_task
 	return 1;
 }
 
-/* Returns 0 if the tasks have a cycle, which reruns of parts with different definitions can leave behind. */
 int rerun_order(struct rerun_plan *plan)
 {
 	size_t wanted = 0;

@@ -146,29 +146,74 @@ int run_has_task_in_engine(const struct dtss_node *n, const char *name)
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc < 0 ? rc : 1;
 }
 
-/* An array can have a million indices, so the next page starts after its block of IDs. */
-static void archive_add_try(struct node_request *r, const struct node_found *found)
+/* An array can have a million indices, so the search continues after its block of IDs. */
+static uint64_t archive_last_id(const struct dtss_task_view *view)
 {
-	const struct dtss_task_view *view = found->view;
-	struct run_read *read = r->run_read;
-	struct run_try *try;
+	return view->spec->array != NULL && view->spec->array_of == 0 ?
+		       DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array)) :
+		       view->id.v;
+}
 
-	if (view->id.v <= read->after)
-		return;
-	read->after = view->id.v;
-	if (view->spec->array_of != 0 && view->retry_of.v == 0)
-		return;
-	if (view->spec->array != NULL && view->spec->array_of == 0)
-		read->after = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
-	try = keep_take(&r->keep, sizeof *try);
-	if (try == NULL)
-		return;
-	try->view = keep_linked(&r->keep, view, &found->links);
-	try->record = (struct node_bytes){ keep_bytes(&r->keep, found->record->data, found->record->len),
-					   found->record->len };
+/* Returns NULL for the first try of an index, and if there is no memory. */
+static struct run_try *archive_new_try(struct keep *k, const struct dtss_task_view *view,
+				       const struct record_links *links)
+{
+	struct run_try *try = view->spec->array_of == 0 || view->retry_of.v != 0 ? keep_take(k, sizeof *try) : NULL;
+
+	if (try != NULL)
+		try->view = keep_linked(k, view, links);
+	return k->failed ? NULL : try;
+}
+
+static void archive_append(struct run_read *read, struct run_try *try)
+{
+	read->after = archive_last_id(try->view);
+	try->next = NULL;
 	*read->end = try;
 	read->end = &try->next;
 	read->try_count++;
+}
+
+/* The engine is read first, so a task that leaves it meanwhile is found at least once. */
+static void archive_read_engine(struct dtss_node *n, struct keep *k, struct run_read *read)
+{
+	struct dtss_task_filter filter = { .label_name = DTSS_LABEL_GROUP,
+					   .label_value = read->name,
+					   .after = read->after };
+	struct run_try **end = &read->held;
+	struct dtss_task_view view = { 0 };
+	struct record_links links;
+	int rc;
+
+	while ((rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
+		filter.after = archive_last_id(&view);
+		(void)retry_links(n->sched, view.id, &links);
+		if ((*end = archive_new_try(k, &view, &links)) != NULL)
+			end = &(*end)->next;
+	}
+	k->failed |= rc == DTSS_E_NOMEM;
+}
+
+/* Adds the tries from the engine up to this ID. */
+static void archive_merge(struct run_read *read, uint64_t id)
+{
+	for (struct run_try *try; (try = read->held) != NULL && try->view->id.v <= id;) {
+		read->held = try->next;
+		archive_append(read, try);
+	}
+}
+
+static void archive_add_try(struct node_request *r, const struct node_found *found)
+{
+	struct run_read *read = r->run_read;
+	struct run_try *try;
+
+	archive_merge(read, found->view->id.v);
+	if (found->view->id.v <= read->after || (try = archive_new_try(&r->keep, found->view, &found->links)) == NULL)
+		return;
+	try->record = (struct node_bytes){ keep_bytes(&r->keep, found->record->data, found->record->len),
+					   found->record->len };
+	archive_append(read, try);
 }
 
 static int archive_add_page(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
@@ -201,6 +246,7 @@ static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, stru
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 	} else if (done != NULL && (done->u.rows.next == 0 || read->is_cut)) {
+		archive_merge(read, UINT64_MAX);
 		read->done(n, now, r, read);
 	} else {
 		if (done != NULL && read->after < done->u.rows.next)
@@ -218,6 +264,8 @@ void run_read_tries(struct dtss_node *n, struct node_request *r, struct run_read
 	read->done = done;
 	read->end = &read->tries;
 	read->after = read->run != NULL ? read->run->id - 1 : 0;
+	if (read->reads_engine)
+		archive_read_engine(n, &r->keep, read);
 	if (!node_hold_unless_stored(n, r, archive_tries_resume))
 		archive_tries_resume(n, (struct dtss_time){ 0 }, r, NULL); /* It only asks the store. */
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/ops/ops.h"
+#include "node/ops/run/stale.h"
 
 /* Lists of runs, the latest scheduled time first. */
 
@@ -12,7 +12,8 @@ static uint32_t run_list_scan_limit(const struct node_request *r)
 {
 	const struct run_list *l = r->run_list;
 
-	return l->query.states != 0 || !access_reads_all(r->principal) || l->query.limit == DTSS_LIST_MAX ?
+	return l->query.states != 0 || l->query.flags & DTSS_RERUN_STALE || !access_reads_all(r->principal) ||
+			       l->query.limit >= DTSS_LIST_MAX ?
 		       DTSS_LIST_MAX :
 		       l->query.limit + 1;
 }
@@ -39,11 +40,15 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 	struct run_list *l = r->run_list;
 	const int is_superseded = l->newest_only && l->page.next != 0 && l->page.next_ns == run->scheduled_ns;
 	struct dtss_run *copy;
+	int is_wanted;
 
 	run_refresh(n, run);
-	if (!is_superseded && (l->query.states == 0 || l->query.states >> run->state & 1) &&
-	    (l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0) &&
-	    run_is_visible(r->principal, run)) {
+	is_wanted = !is_superseded && (!(l->query.flags & DTSS_RERUN_STALE) || run->flags & RUN_MAY_BE_STALE) &&
+		    (l->query.states == 0 || l->query.states >> run->state & 1) &&
+		    (l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0);
+	if (is_wanted && l->visit != NULL) {
+		l->visit(r, run);
+	} else if (is_wanted && run_is_visible(r->principal, run)) {
 		if (l->page.count == l->query.limit)
 			return 1;
 		copy = keep_take(&r->keep, sizeof *copy);
@@ -98,5 +103,17 @@ void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (!node_hold_unless_stored(n, r, run_list_resume))
+		run_list_scan(n, r);
+}
+
+void run_list_each(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+		   run_visitor *visit, node_resume *done)
+{
+	const struct run_list l = { .query = *query, .visit = visit, .done = done };
+
+	r->run_list = keep_bytes(&r->keep, &l, sizeof l);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
 		run_list_scan(n, r);
 }

@@ -60,7 +60,9 @@ struct node_runs {
 struct run_try {
 	struct run_try *next;
 	const struct dtss_task_view *view; /* keep_links() has its links. */
-	struct node_bytes record;
+	struct node_bytes record;          /* empty for a try from the engine */
+	struct run_task *task;             /* This and the previous try of that task are set by run_assess(). */
+	const struct run_try *earlier;
 };
 
 struct run_read;
@@ -73,12 +75,17 @@ struct run_read {
 	struct dtss_run *run;  /* NULL: there is no such run. */
 	struct run_try *tries; /* by ID, without the first tries of array indices */
 	size_t try_count;
-	int is_cut; /* 1: there are too many tries to read them all. */
+	int is_cut;                  /* 1: there are too many tries to read them all. */
+	int reads_engine;            /* The caller sets this to include the tasks that the engine still holds. */
+	struct run_history *history; /* see stale.h */
 	/* while reading */
+	struct run_try *held; /* the tries from the engine that have yet to be merged */
 	run_read_done *done;
 	struct run_try **end;
 	uint64_t after;
 };
+
+typedef void run_visitor(struct node_request *r, const struct dtss_run *run);
 
 /* A list of runs that a request reads. */
 struct run_list {
@@ -87,6 +94,8 @@ struct run_list {
 	struct dtss_run_page page;
 	const struct dtss_run **runs;
 	uint32_t scans;
+	run_visitor *visit;               /* NULL: the runs are copied to the page. */
+	size_t assessed, kept, try_count; /* while the stale tasks of the page are looked for */
 	node_resume *done;
 };
 
@@ -163,6 +172,9 @@ int run_has_task_in_engine(const struct dtss_node *n, const char *name); /* 1, 0
 
 void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query, int newest_only,
 	      node_resume *done);
+/* Passes every stored run that matches to visit instead, whoever may read it. The query's schedule must outlive the call of done. */
+void run_list_each(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query,
+		   run_visitor *visit, node_resume *done);
 
 /* ---- definition.c ---- */
 

@@ -78,7 +78,7 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 		node_get_task(n, r, found->view);
 		break;
 	case DTSS_REQUEST_EXPLAIN:
-		node_explain_task(n, r, found->view);
+		node_explain_task(n, now, r, found->view);
 		break;
 	case DTSS_REQUEST_RETRY:
 		if (!node_reopen_found(n, now, r, found))

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include "core/driver.h"
 #include "base/sentence.h"
 #include "node/ops/flow/after_run.h"
-#include "node/ops/ops.h"
+#include "node/ops/run/stale.h"
 
 /* GET and EXPLAIN. */
 
@@ -77,8 +78,38 @@ void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_requ
 
 #define QUERY_TEXT_MAX 1024
 
+static void query_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	struct dtss_explanation *e = (struct dtss_explanation *)r->answer.u.explanation; /* the request's own copy */
+	char text[2 * QUERY_TEXT_MAX];
+
+	(void)now;
+	for (size_t i = 0; i < read->run->stale_count; i++) {
+		const struct dtss_repair *stale = &read->run->stale[i];
+
+		if (stale->id != r->task.v)
+			continue;
+		(void)snprintf(text, sizeof text,
+			       "%s; it is stale because %s%s has a newer successful try (see dtss rerun %s --failed)",
+			       e->text, stale->reason == DTSS_REPAIR_STALE_RUN ? "run " : "", stale->subject,
+			       stale->run);
+		e->text = keep_string(&r->keep, text);
+	}
+	node_answer(n, r, 0, read->run->stale_count > 0 ? node_engine_seq(n) : 0);
+}
+
+static void query_run_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	read->reads_engine = 1;
+	if (read->run != NULL && run_is_visible(r->principal, read->run))
+		run_assess(n, now, r, read, 0, query_assessed);
+	else
+		node_answer(n, r, 0, 0);
+}
+
 /* The one thing that there is to say about history. */
-void node_explain_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
+void node_explain_task(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_task_view *view)
 {
 	struct dtss_explanation *e = keep_take(&r->keep, sizeof *e);
 	char *text = keep_take(&r->keep, QUERY_TEXT_MAX);
@@ -106,5 +137,8 @@ void node_explain_task(struct dtss_node *n, struct node_request *r, const struct
 		e->text = text;
 		r->answer.u.explanation = e;
 	}
-	node_answer(n, r, 0, 0);
+	if (n->sched != NULL && run_of_spec(n, view->spec) != NULL)
+		run_read_record(n, now, r, run_of_spec(n, view->spec), query_run_read);
+	else
+		node_answer(n, r, 0, 0);
 }

@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "node/ops/rerun/rerun.h"
+
+/* Compares the tasks of a run with a definition: which are the same tasks, and what has changed in them. */
+
+#define MATCH_NONE SIZE_MAX
+
+struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *name, size_t len)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const char *own = plan->tasks[i].spec.name != NULL ? plan->tasks[i].spec.name : "";
+
+		if (strncmp(own, name, len) == 0 && own[len] == '\0')
+			return &plan->tasks[i];
+	}
+	return NULL;
+}
+
+static int match_is_input_name(const struct dtss_pair *variable)
+{
+	return strncmp(variable->name, DTSS_INPUT_NAME_ENV, strlen(DTSS_INPUT_NAME_ENV)) == 0;
+}
+
+/* Returns the part that says what a task does: not its name and dependencies, nor what the scheduler or a queue adds. */
+static struct dtss_task_spec match_essence(struct keep *k, struct dtss_task_spec spec)
+{
+	struct dtss_pair *env = keep_array(k, spec.env_count, sizeof *env);
+	const char **tags = keep_array(k, spec.tag_count, sizeof *tags);
+	size_t env_count = 0, tag_count = 0;
+
+	for (size_t i = 0; env != NULL && i < spec.env_count; i++)
+		if (!match_is_input_name(&spec.env[i]))
+			env[env_count++] = spec.env[i];
+	for (size_t i = 0; tags != NULL && i < spec.tag_count; i++)
+		if (strcmp(spec.tags[i], DTSS_TAG_FILES) != 0)
+			tags[tag_count++] = spec.tags[i];
+	spec.env = env;
+	spec.env_count = env_count;
+	spec.tags = tags;
+	spec.tag_count = tag_count;
+	spec.after_group = group_is_final(&spec) ? spec.after_group : NULL;
+	spec.name = spec.key = NULL;
+	spec.after_count = spec.label_count = spec.resource_count = 0;
+	spec.timeout_ms = spec.start_deadline_ms = spec.delay_ms = spec.singleton = spec.flags = 0;
+	spec.not_before_ns = spec.priority = 0;
+	spec.retry = (struct dtss_retry){ 0 };
+	return spec;
+}
+
+/* indices translates the dependencies of spec to tasks of the plan, or is NULL if they are those already. */
+static int match_dependencies(const struct rerun_plan *plan, const struct rerun_task *task,
+			      const struct dtss_task_spec *spec, const size_t *indices)
+{
+	const struct dtss_task_spec *old = task->past->base->view->spec;
+	const size_t count = spec->after_count;
+	int is_same = old->after_count == count;
+
+	for (size_t i = 0; is_same && i < count; i++) {
+		const struct rerun_task *dependency = rerun_find_id(plan, old->after[i].task.v);
+		const uint64_t wanted = dependency != NULL ? (uint64_t)(dependency - plan->tasks) :
+							     old->after[i].task.v - DTSS_TASK_SIBLING;
+
+		is_same = 0;
+		for (size_t step = 0; !is_same && step < count; step++) { /* Their order has no meaning. */
+			const size_t at = (i + step) % count;
+			const uint64_t index = spec->after[at].task.v - DTSS_TASK_SIBLING;
+
+			is_same = (indices != NULL ? indices[index] : index) == wanted &&
+				  spec_when(old, i) == spec_when(spec, at);
+		}
+	}
+	return is_same;
+}
+
+void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task)
+{
+	const struct dtss_task_spec old = match_essence(k, *task->past->base->view->spec),
+				    now = match_essence(k, task->spec);
+	struct dtss_difference first;
+
+	task->is_edited = !rerun_same_text(old.run_if, now.run_if) || !rerun_same_text(old.run_unless, now.run_unless);
+	task->is_rewired = !match_dependencies(plan, task, &task->spec, NULL) || old.on_failure != now.on_failure ||
+			   !rerun_same_text(old.after_run, now.after_run) ||
+			   old.after_run_offset_ms != now.after_run_offset_ms ||
+			   old.after_run_same_time != now.after_run_same_time;
+	if (task->is_edited || task->is_rewired)
+		task->change = task->is_edited ? "condition" : "list of dependencies";
+	else if (dtss_spec_diff(&old, &now, DTSS_DIFF_KEY, &first, 1) > 0)
+		task->change = strcmp(first.field, "argv") == 0    ? "command" :
+			       strcmp(first.field, "env") == 0     ? "environment" :
+			       strcmp(first.field, "uploads") == 0 ? "upload" :
+								     "definition";
+}
+
+/* ---- identity ---- */
+
+static int match_is_free(const struct rerun_task *task)
+{
+	return task != NULL && task->is_dropped && !rerun_is_absent(task);
+}
+
+static struct rerun_task *match_former_name(const struct rerun_plan *plan, const struct dtss_task_spec *spec)
+{
+	for (const char *name = slot_label(spec, DTSS_LABEL_RENAMED_FROM); name != NULL; name = strchr(name, ',')) {
+		struct rerun_task *task;
+
+		name += *name == ',';
+		task = rerun_find_name(plan, name, strcspn(name, ","));
+		if (match_is_free(task))
+			return task;
+	}
+	return NULL;
+}
+
+/* All tasks of a workflow share its uploads and parameters, so those say nothing about a task's identity. */
+static struct rerun_task *match_twin(struct keep *k, const struct rerun_plan *plan, const struct dtss_task_spec *spec,
+				     const size_t *indices)
+{
+	struct dtss_task_spec now = match_essence(k, *spec), old;
+	struct rerun_task *twin = NULL;
+	struct keep scratch;
+
+	keep_init(&scratch, k->mem);
+	run_export(&plan->run, &now);
+	for (size_t i = 0; i < plan->count && twin == NULL; i++) {
+		if (!match_is_free(&plan->tasks[i]) || !match_dependencies(plan, &plan->tasks[i], spec, indices))
+			continue;
+		old = match_essence(&scratch, plan->tasks[i].spec);
+		old.uploads = now.uploads;
+		run_export(&plan->run, &old);
+		twin = dtss_spec_diff(&old, &now, DTSS_DIFF_KEY, NULL, 0) == 0 ? &plan->tasks[i] : NULL;
+	}
+	k->failed |= scratch.failed;
+	keep_fini(&scratch);
+	return twin;
+}
+
+static void match_take(struct rerun_plan *plan, struct rerun_task *task, size_t *ret_index)
+{
+	*ret_index = task != NULL ? (size_t)(task - plan->tasks) : MATCH_NONE;
+	if (task != NULL)
+		task->is_dropped = 0;
+}
+
+static int match_is_ready(const struct dtss_task_spec *spec, const size_t *indices)
+{
+	for (size_t i = 0; i < spec->after_count; i++)
+		if (indices[spec->after[i].task.v - DTSS_TASK_SIBLING] == MATCH_NONE)
+			return 0;
+	return 1;
+}
+
+void rerun_match(struct keep *k, struct rerun_plan *plan, const struct dtss_task_spec *specs, size_t count)
+{
+	size_t *indices = keep_array(k, count, sizeof *indices);
+
+	if (k->failed)
+		return;
+	for (size_t i = 0; i < plan->count; i++)
+		plan->tasks[i].is_dropped = 1;
+	for (size_t i = 0; i < count; i++)
+		match_take(plan, rerun_find_name(plan, specs[i].name, strlen(specs[i].name)), &indices[i]);
+	for (size_t i = 0; i < count; i++)
+		if (indices[i] == MATCH_NONE)
+			match_take(plan, match_former_name(plan, &specs[i]), &indices[i]);
+	for (int more = 1; more;) { /* A definition has no cycle, so every task gets its turn. */
+		more = 0;
+		for (size_t i = 0; i < count; i++) {
+			struct rerun_task *twin;
+
+			if (indices[i] != MATCH_NONE || !match_is_ready(&specs[i], indices))
+				continue;
+			twin = match_twin(k, plan, &specs[i], indices);
+			match_take(plan, twin != NULL ? twin : &plan->tasks[plan->count++], &indices[i]);
+			more = 1;
+		}
+	}
+	for (size_t i = 0; i < count; i++) {
+		struct dtss_after *after = (struct dtss_after *)specs[i].after;
+
+		DTSS_ASSERT(indices[i] != MATCH_NONE);
+		plan->tasks[indices[i]].spec = specs[i];
+		for (size_t at = 0; at < specs[i].after_count; at++)
+			after[at].task.v = DTSS_TASK_SIBLING + indices[after[at].task.v - DTSS_TASK_SIBLING];
+	}
+}
+
+void rerun_name_inputs(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task)
+{
+	struct dtss_task_spec *spec = &task->spec;
+	struct dtss_pair *env = keep_array(k, spec->env_count + spec->after_count, sizeof *env);
+	char name[sizeof DTSS_INPUT_NAME_ENV + 20];
+	size_t count = 0;
+
+	for (size_t i = 0; env != NULL && i < spec->env_count; i++)
+		if (!match_is_input_name(&spec->env[i]))
+			env[count++] = spec->env[i];
+	for (size_t i = 0; env != NULL && i < spec->after_count; i++) {
+		const struct rerun_task *input = rerun_dependency(plan, &spec->after[i]);
+
+		if (input == NULL || input->latest == NULL ||
+		    (rerun_same_text(input->spec.name, input->latest->view->spec->name) &&
+		     rerun_same_text(input->spec.name, input->past->base->view->spec->name)))
+			continue;
+		(void)snprintf(name, sizeof name, DTSS_INPUT_NAME_ENV "%lu", (unsigned long)i);
+		env[count++] = (struct dtss_pair){ keep_string(k, name), input->spec.name };
+	}
+	spec->env = env;
+	spec->env_count = k->failed ? 0 : count;
+}

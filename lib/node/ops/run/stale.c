@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/ops/run/stale.h"
+#include <stdio.h>
+#include "codec/spec_flow.h"
+#include "node/ops/flow/after_run.h"
+#include "node/ops/task/admission.h"
+
+/*
+ * Reads what is needed to find the stale tasks of a run:
+ *
+ *      its input records ──► the runs that each has waited for ──► its tries ──► their dependencies outside the run
+ */
+static void stale_set(struct run_task *task, uint32_t reason, const char *subject)
+{
+	task->stale = reason;
+	task->subject = subject;
+	task->behind = (struct index_set){ 0 };
+}
+
+static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct run_history *h = r->run_read->history;
+	struct dtss_run *run = r->run_read->run;
+	const int is_removed = (run->flags & DTSS_RUN_REMOVED) != 0;
+	struct dtss_repair *stale;
+	size_t most = h->count;
+
+	for (const struct run_input *input = h->inputs; input != NULL; input = input->next, most++)
+		if (input->newer != NULL && run_input_task(h, input) != NULL)
+			stale_set(run_input_task(h, input), input->reason, input->newer);
+	run->stale = stale = keep_array(&r->keep, most, sizeof *stale);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
+	for (const struct run_input *input = h->inputs; is_removed && input != NULL; input = input->next)
+		if (input->newer != NULL)
+			stale[run->stale_count++] =
+				(struct dtss_repair){ run->name, input->task, NULL, input->newer, 0, input->reason };
+	for (size_t i = 0; !is_removed && run->flags & RUN_MAY_BE_STALE && i < h->count; i++) {
+		const struct dtss_task_view *view = h->tasks[i].latest->view;
+
+		if (h->tasks[i].stale)
+			stale[run->stale_count++] = (struct dtss_repair){ run->name,  view->spec->name,
+									  NULL,       h->tasks[i].subject,
+									  view->id.v, h->tasks[i].stale };
+	}
+	r->run_list = h->list;
+	h->done(n, now, r, r->run_read);
+}
+
+/* ---- dependencies outside the run ---- */
+
+/* A rerun keeps a failure outside the run that it has handled, so the retry of that failure makes nothing stale. */
+static uint64_t stale_next_outside(struct run_history *h)
+{
+	for (; h->task_at < h->count; h->task_at++, h->after_at = 0) {
+		const struct dtss_task_spec *spec = h->tasks[h->task_at].basis->view->spec;
+
+		for (; h->after_at < spec->after_count; h->after_at++) {
+			const uint64_t id = spec->after[h->after_at].task.v;
+
+			if (spec_when_is_failure(spec_when(spec, h->after_at)) || run_history_find(h, id) != NULL)
+				continue;
+			h->has_outside = 1;
+			if (id != h->unchanged && run_task_has_inputs(&h->tasks[h->task_at]))
+				return id;
+		}
+	}
+	return 0;
+}
+
+/* Returns the next try to look at, or 0. An array follows the retries of failed indices by itself. */
+static uint64_t stale_take_outside(struct keep *k, struct run_history *h, const struct node_found *found)
+{
+	struct run_task *task = &h->tasks[h->task_at];
+	const struct dtss_task_spec *spec = task->basis->view->spec;
+	const int has_succeeded = found->view->state == DTSS_TASK_SUCCEEDED;
+	char subject[32];
+
+	if (h->asked == spec->after[h->after_at].task.v) {
+		h->unchanged = found->links.successor == 0 ? h->asked : 0;
+		if (!has_succeeded && spec_when(spec, h->after_at) == DTSS_AFTER_EACH)
+			return 0;
+	} else if (has_succeeded && slot_label(found->view->spec, DTSS_LABEL_MARKED) == NULL &&
+		   run_task_has_missed(task, h->after_at, found->view)) {
+		(void)snprintf(subject, sizeof subject, "task %llu", (unsigned long long)h->asked);
+		stale_set(task, DTSS_REPAIR_STALE, keep_string(k, subject));
+		return 0;
+	}
+	return found->links.successor > h->asked ? found->links.successor : 0;
+}
+
+static void stale_read_outside(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	struct run_history *h = r->run_read->history;
+	struct node_found found;
+	const int rc = done != NULL ? node_found_task(n, h->asked, done, &found) : DTSS_E_NOT_FOUND;
+
+	if (rc < 0 && rc != DTSS_E_NOT_FOUND) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	h->asked = rc == 0 ? stale_take_outside(&r->keep, h, &found) : 0;
+	if (rc == 0)
+		node_found_free(n, &found);
+	if (h->asked == 0) {
+		h->after_at += done != NULL;
+		h->asked = stale_next_outside(h);
+	}
+	if (h->asked != 0)
+		node_ask_task(n, r, h->asked, stale_read_outside);
+	else
+		stale_finish(n, now, r);
+}
+
+static void stale_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	run_history_build(&r->keep, read);
+	stale_read_outside(n, now, r, NULL);
+}
+
+/* ---- awaited runs ---- */
+
+static void stale_visit(struct node_request *r, const struct dtss_run *run)
+{
+	struct run_history *h = r->run_read->history;
+
+	if (!run_is_visible(h->owner, run))
+		return;
+	h->needs_tries |= r->rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
+	if (run_stamp_add(&h->stamp, run))
+		h->input->newer = run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) :
+								      h->input->source;
+}
+
+static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
+{
+	struct run_read *read = r->run_read;
+	struct run_history *h = read->history;
+	int is_doubtful = (read->run->flags & DTSS_RUN_UNVERIFIED) != 0;
+
+	(void)done;
+	if (h->input != NULL && h->stamp.tries <= h->input->stamp.tries &&
+	    h->stamp.finished_ns <= h->input->stamp.finished_ns)
+		h->input->newer = NULL;
+	for (h->input = h->input != NULL ? h->input->next : h->inputs; h->input != NULL; h->input = h->input->next) {
+		if (h->input->reason == DTSS_REPAIR_STALE_RUN) {
+			const struct dtss_run_request query = after_run_query(h->input->source, h->input->times);
+
+			h->stamp = (struct run_stamp){ 0 };
+			run_list_each(n, r, &query, stale_visit, stale_read_runs);
+			return;
+		}
+		h->input->newer = h->input->source;
+	}
+	for (const struct run_input *input = h->inputs; input != NULL; input = input->next)
+		is_doubtful |= input->newer != NULL;
+	if (h->needs_tries || (is_doubtful && !(read->run->flags & DTSS_RUN_REMOVED)))
+		run_read_tries(n, r, read, stale_tries_read);
+	else
+		stale_finish(n, now, r);
+}
+
+static void stale_read_inputs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	int rc = done != NULL ? run_inputs_take(n, r, done) : 1;
+
+	if (rc == 0)
+		rc = node_owner_rights(n, r->run_read->run->owner, &r->keep, &r->run_read->history->owner);
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+	else if (rc > 0)
+		run_inputs_ask(n, r, stale_read_inputs);
+	else
+		stale_read_runs(n, now, r, NULL);
+}
+
+void run_assess(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+		int needs_tries, run_read_done *done)
+{
+	const struct run_history empty = { .done = done, .needs_tries = needs_tries, .list = r->run_list };
+
+	r->run_read = read;
+	read->history = keep_bytes(&r->keep, &empty, sizeof empty);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (!(read->run->flags & DTSS_RUN_HAS_INPUTS))
+		stale_read_runs(n, now, r, NULL);
+	else if (run_find(n, read->name) == NULL || !node_hold_unless_stored(n, r, stale_read_inputs))
+		stale_read_inputs(n, now, r, NULL);
+}

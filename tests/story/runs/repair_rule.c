@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "suites.h"
+#include "support/outside.h"
+
+Suite *suite_story_repair_rule(void);
+
+static const char *const scenarios[] = {
+	"an_edited_condition_is_evaluated_again",   "only_the_newly_chosen_branch_runs",
+	"a_renamed_task_is_the_same_task",          "a_repair_keeps_the_order_of_days",
+	"a_fix_is_followed_into_the_next_workflow", "one_index_is_repeated_with_what_follows_it",
+	"a_dependency_outside_the_run_is_an_input",
+};
+
+START_TEST(a_repaired_run_is_consistent)
+{
+	char command[256];
+
+	snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE/tests/story/runs/repair_rule.py\" %s",
+		 scenarios[_i]);
+	outside_ok(command, "");
+}
+END_TEST
+
+Suite *suite_story_repair_rule(void)
+{
+	Suite *suite = suite_create("story/repair_rule");
+	TCase *tcase = tcase_create("all");
+
+	tcase_set_timeout(tcase, COMPILE_TIMEOUT_S);
+	tcase_add_checked_fixture(tcase, outside_enter, outside_leave);
+	tcase_add_loop_test(tcase, a_repaired_run_is_consistent, 0, sizeof scenarios / sizeof scenarios[0]);
+	suite_add_tcase(suite, tcase);
+	return suite;
+}

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: MIT
+"""Stale tasks and the plans of reruns, as dtss_runs(7) describes them."""
+
+import json
+from pathlib import Path
+
+from harness import Scheduler, has, main, same, until
+
+PERIOD = "--from", "2020-01-01", "--to", "2020-02-01"
+
+
+class Site(Scheduler):
+    def __init__(self):
+        super().__init__()
+        self.agent("w", "--slots", "6")
+
+    def deploy(self, tasks, name="etl", **schedule):
+        Path(f"{name}.json").write_text(json.dumps({
+            "name": name, "cwd": str(Path.cwd()), "tasks": tasks,
+            "schedule": {"cron": "0 3 1-5 1 *", "tz": "UTC", **schedule}}))
+        self.dtss("apply", f"{name}.json")
+
+    def backfill(self, name="etl", days=1):
+        self.dtss("schedule", "backfill", name, "--from", "2020-01-01", "--to", f"2020-01-0{days + 1}")
+        self.ran()
+        return self.runs(name)[-1]["name"]
+
+    def runs(self, name):
+        return self.call(f"/runs?schedule={name}")["runs"]
+
+    def ran(self):
+        """Wait for all runs, and return what the tasks have logged since the last call."""
+        until(lambda: not self.call("/runs?state=queued,running")["runs"], "all runs have finished")
+        log = Path("log")
+        words = log.read_text().split() if log.exists() else []
+        log.write_text("")
+        return words
+
+    def id(self, name):
+        return self.dtss("ls", "--name", name, "--columns", "id").split()[-1]
+
+    def stale(self, run):
+        return {task["task"]: task["subject"] for task in self.call(f"/runs/{run}").get("stale_tasks", [])}
+
+    def plan(self, *arguments):
+        return dict(line.split("\t")[2:] for line in self.dtss("rerun", *arguments, "--dry-run").splitlines())
+
+    def rerun(self, *arguments):
+        self.dtss("rerun", *arguments)
+        return self.ran()
+
+    def retry(self, task):
+        self.dtss("retry", task)
+        return self.ran()
+
+
+def logs(word, **more):
+    return {"run": f"echo {word} >>log", **more}
+
+
+def branches(when, unless, full="echo full >>log"):
+    return {"full": {"run": full, "if": when}, "index": logs("index", after="full"),
+            "delta": logs("delta", unless=unless), "publish": logs("publish", join=["index", "delta"]),
+            "other": logs("other", **{"if": "true"})}
+
+
+def an_edited_condition_is_evaluated_again():
+    """R2"""
+    site = Site()
+    site.deploy(branches("exit 2", ": typo"))
+    run = site.backfill()
+    site.deploy(branches("false", "false"))
+    same(site.plan(run, "--failed", "--latest"), {
+        "full": "failed", "delta": "stale because of its edited condition", "index": "downstream of full",
+        "publish": "downstream of index"})
+    same(site.rerun(run, "--failed", "--latest"), ["delta", "publish"])
+
+
+def only_the_newly_chosen_branch_runs():
+    """R3"""
+    site = Site()
+    failing = "echo full >>log && test -e ok"
+    site.deploy(branches("test ! -e monday", "test ! -e monday", failing))
+    run = site.backfill()
+    Path("monday").touch()
+    same(site.rerun(run, "--failed"), ["full"])
+    site.deploy(branches("test -e sunday", "test -e sunday", failing))
+    same(site.rerun(run, "--failed", "--latest"), ["delta", "publish"])
+    Path("sunday").touch()
+    Path("ok").touch()
+    same(site.plan(run, "--task", "full")["delta"], "stale because of the other branch full")
+    same(site.rerun(run, "--task", "full"), ["full", "index", "publish"])
+    same(site.call(f"/tasks/{site.id('delta')}")["reason"], "left_out")
+
+
+def a_renamed_task_is_the_same_task():
+    """R4"""
+    def workflow(name, **more):
+        return {name: {"run": 'echo fetch >>log && echo data >"$DTSS_RESULT"', **more},
+                f"{name}2": logs("second", after=name),
+                "load": {"run": f'test "$DTSS_SLOT" != "$(cat bad)" && cat "$DTSS_RESULTS/{name}" >>log',
+                         "after": [name, f"{name}2"]}}
+
+    site = Site()
+    Path("bad").write_text("2020-01-02T03:00:00Z")
+    site.deploy(workflow("get"))
+    run = site.backfill(days=3)
+    Path("bad").write_text("")
+    site.deploy(workflow("fetch"))
+    errors = site.spawn("rerun", "--schedule", "etl", *PERIOD, "--failed", "--latest").finish(0)[1]
+    has(errors, "fetch is left alone: renamed from get (3 runs)", "rerunning 1 task in 1 run",
+        "load is left alone: it has succeeded with another command (2 runs)")
+    same(site.ran(), ["data"])
+    has(site.dtss("rerun", run, "--failed", "--latest", status=1), "load has changed, but is left alone")
+    site.deploy(workflow("pull", env={"A": "1"}))
+    same(site.plan(run, "--failed", "--latest")["pull"], "new")
+    site.deploy(workflow("pull", env={"A": "1"}, renamed_from=["fetch", "get"]))
+    same(site.rerun("--schedule", "etl", *PERIOD, "--failed", "--latest"), [])
+    same(site.rerun(run, "--task", "pull", "--latest"), ["fetch", "second", "data"])
+
+
+def a_repair_keeps_the_order_of_days():
+    """R6"""
+    site = Site()
+    days = [f"2020-01-0{day}T03:00:00Z" for day in range(1, 6)]
+    site.deploy({"previous": {"after_run": {"schedule": "etl", "offset": "-1d"}},
+                 "total": logs("$DTSS_SLOT", after="previous")}, overlap="allow")
+    first = site.backfill(days=5)
+    has(site.plan("--schedule", "etl", *PERIOD, "--task", "total")["previous"], "downstream of run etl@")
+    same(site.rerun("--schedule", "etl", *PERIOD, "--task", "total"), days)
+    same(site.dtss("runs", "--stale"), "")
+    same(site.rerun(first, "--task", "total"), days[:1])
+    same([run.get("stale") for run in site.runs("etl")], [None, None, None, 1, None])
+    same(site.rerun("--schedule", "etl", "--stale"), days[1:])
+    same(site.dtss("runs", "--stale"), "")
+
+
+def a_fix_is_followed_into_the_next_workflow():
+    """R7"""
+    site = Site()
+    site.deploy({"get": logs("get"), "load": logs("load", after="get"), "aside": logs("aside")})
+    site.deploy({"wait": {"after_run": "etl"}, "sum": logs("sum", after="wait")}, "report")
+    etl, report = site.backfill(days=2), site.backfill("report", 2)
+    same(site.retry("1"), ["get"])
+    site.stop()
+    site.start()
+    same((site.stale(etl), site.stale(report)), ({"load": "get"}, {"wait": etl}))
+    rows = [line.split("\t") for line in site.dtss("runs", "--stale").splitlines()]
+    same([(row[0], row[2], row[7]) for row in rows], [(etl, "succeeded", "1 stale"), (report, "succeeded", "1 stale")])
+    has(site.dtss("runs", etl), "load: stale because of get", f"dtss rerun {etl} --failed")
+    has(site.dtss("why", "2"), "stale because get has a newer successful try")
+    same(site.plan("--schedule", "report", "--stale"),
+         {"wait": f"stale because of run {etl}", "sum": "downstream of wait"})
+    site.dtss("queue", "pause", "default")
+    site.dtss("rerun", etl, "--failed")
+    site.dtss("rerun", "--schedule", "report", "--stale")  # It follows a repair that has not finished.
+    site.dtss("queue", "resume", "default")
+    same((site.ran(), site.dtss("runs", "--stale")), (["load", "sum"], ""))
+    has(site.dtss("rerun", report, "--stale", status=1), "has no stale task")
+
+
+def one_index_is_repeated_with_what_follows_it():
+    site = Site()
+    site.deploy({"a": {"run": "echo a$DTSS_INDEX >>log && test ! -e bad", "array": "1-4"},
+                 "b": logs("b$DTSS_INDEX", array="1-4", after="each:a"), "sum": logs("sum", after="b")})
+    run = site.backfill()
+    same((site.retry("1[2]"), site.stale(run)), (["a2"], {"b": "a"}))
+    same(site.plan(run, "--failed"), {"b": "stale because of a; indices 2", "sum": "downstream of b"})
+    same(site.rerun(run, "--failed"), ["b2", "sum"])
+    same((site.rerun(run, "--task", "a[3]"), site.stale(run)), (["a3", "b3", "sum"], {}))
+    for task, message in ("a[5]", "no such index"), ("a[x]", "ascending indices"), ("sum[1]", "expected an array"):
+        has(site.dtss("rerun", run, "--task", task, status=1), message)
+    Path("bad").touch()
+    same(sorted(site.rerun(run, "--task", "a[1,4]")), ["a1", "a4"])
+    has(site.dtss("rerun", run, "--task", "a[1]", status=1), "other unsuccessful indices")
+    Path("bad").unlink()
+    same(sorted(site.rerun(run, "--failed")), ["a1", "a4", "b1", "b4", "sum"])
+
+
+def a_dependency_outside_the_run_is_an_input():
+    site = Site()
+    outside = site.submit()
+    tasks = {"a": logs("a", after=[outside]), "b": logs("b", after="a")}
+    Path("w.json").write_text(json.dumps({"cwd": str(Path.cwd()), "tasks": tasks}))
+    run = site.dtss("submit", "-f", "w.json").strip()
+    same((site.ran(), site.stale(run)), (["a", "b"], {}))
+    again = site.wait_state(site.dtss("retry", str(outside)).strip(), "succeeded")["id"]
+    same(site.stale(run)["a"], f"task {again}")
+    same((site.rerun(run, "--failed"), site.stale(run)), (["a", "b"], {}))
+
+
+main(globals())
