@@ -48,6 +48,7 @@
 #:                    CPU, at most 8)
 #: make check-rest    run the C suites that neither make check nor make check-asan covers
 #: make check-roundtrip  compare random tasks and schedules across all interfaces; ROUNDTRIP="--seed 7 cells" selects a run
+#: make check-repairs  edit and repair random workflow runs, and compare them with clean runs; takes SEED=N and ROUNDS=N
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI

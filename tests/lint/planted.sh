@@ -5,7 +5,7 @@
 set -u
 code=0
 command -v patch >/dev/null || { echo 'planted: skipped, patch is not installed; run make deps-proof'; [ -z "${CI:-}" ]; exit; }
-for file in tests/planted/*.patch tests/planted/cells/*.patch; do
+for file in tests/planted/*.patch tests/planted/*/*.patch; do
 	patch -p1 -s -f -F0 --dry-run <"$file" >/dev/null 2>&1 || { echo "planted: $file no longer applies without fuzz; update it"; code=1; }
 done
 exit $code

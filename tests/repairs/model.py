@@ -1,0 +1,154 @@
+# SPDX-License-Identifier: MIT
+"""The rule of dtss_runs(7), applied to the commands that really ran. Times are the numbers of a sequence's steps."""
+from collections import defaultdict
+
+from workflows import INDICES, Outcome, clean_run
+
+
+class Record:
+    """The history of one task in a run."""
+
+    def __init__(self):
+        self.task = self.id = self.state = None  # of its latest try; task is the definition
+        self.input_names = set()  # of its dependencies in that definition
+        self.is_marked = self.has_passed = False
+        self.tried = self.whole = 0  # the times of its latest try, and of the latest that kept no index or condition
+        self.ran, self.produced = {}, {}  # by part: the times of its last execution, and of its last successful one
+        self.ids, self.facts = {}, {}  # by part: of its last execution
+        self.outputs = {}  # by index: of its newest successful try
+
+    def done(self):
+        """Return the indices whose last execution succeeded."""
+        return {index for index in self.outputs if not self.facts[index][2]}
+
+
+class Model:
+    """One run. awaited is the model of the run that it waits for."""
+
+    def __init__(self, tasks, awaited):
+        self.tasks, self.awaited, self.records = tasks, awaited, {}
+        self.succeeded = self.total = 0  # the time and the total output of its last successful try
+        self.published = {}
+
+    def observe(self, now, nodes, executions, world, is_rerun):
+        """Take in the latest tries, and the log of a step. Return the keys of the tasks that have a new try."""
+        self.records = {key: self.records.get(key) or Record() for key in nodes}
+        renewed = {key for key, node in nodes.items() if node["id"] != self.records[key].id or key in executions}
+        for key in renewed:
+            record, node, parts = self.records[key], nodes[key], executions.get(key, {})
+            if is_rerun:
+                record.task = self.tasks[key]
+                record.input_names = {self.tasks[other].names[-1] for other in record.task.after}
+            record.id, record.tried, record.is_marked = node["id"], now, "marked" in node
+            record.state = "left_out" if node["reason"] == "left_out" else node["state"]
+            if record.is_marked:
+                record.produced.update(dict.fromkeys(INDICES, now))
+            elif not node["partial"]:
+                record.outputs, record.ran = {}, {}
+                if is_rerun or not record.has_passed or "if" in parts:
+                    record.whole, record.has_passed = now, bool(record.task.condition) and 0 in parts
+                if record.state == "succeeded":
+                    record.produced.update(dict.fromkeys(INDICES, now))
+            for part, (task_id, output, *names) in parts.items():
+                assert set(names) <= record.input_names, f"{key} expects {record.input_names}, but received {names}"
+                record.ran[part], record.ids[part] = now, task_id
+                record.facts[part] = record.task.version, *world[key, part]
+                if part != "if" and output != "failed":
+                    record.outputs[part] = self.published[key, part] = int(output)
+                    record.produced[part] = now
+        if renewed and self.has_succeeded():
+            self.succeeded, self.total = now, sum(self.published.values())
+        return renewed
+
+    def has_succeeded(self):
+        return all(record.state != "failed" or record.task.allow_failure for record in self.records.values())
+
+    def stale(self, surely):
+        """Return the stale indices by key.
+
+        A try that kept a condition or some indices may stay stale, although all of its commands have run since. Such
+        tasks are not surely stale.
+        """
+        found = defaultdict(set)
+        for key, record in self.records.items():
+            if record.is_marked or record.state == "skipped":
+                continue
+            since = min(record.ran.values(), default=record.tried) if surely else record.whole
+            if record.task.after_run and self.awaited.succeeded > since and (record.ran or not surely):
+                found[key] |= INDICES
+            for other in record.task.after.keys() & self.records:
+                for index, time in self.records[other].produced.items():
+                    if record.task.after[other] != "each" or self.records[other].whole > since:
+                        found[key] |= INDICES if time > since else set()
+                    elif time > record.ran.get(index, record.tried if surely else since):
+                        found[key].add(index)
+        return {key: indices for key, indices in found.items() if indices}
+
+    def select(self, tasks, requested, failed, surely):
+        """Return the indices that a rerun must (surely) or may run by key, and the conditions that it may evaluate."""
+        stale, old = self.stale(surely), {key: record for key, record in self.records.items() if key in tasks}
+        edited = {key for key in old if old[key].task.condition != tasks[key].condition}
+        rewired = {key for key in old if old[key].task.after != tasks[key].after}
+        evaluated = edited | rewired | set(stale) | {key for key in tasks if key not in old or not old[key].has_passed}
+        chosen, before = {key: set(requested.get(key, ())) for key in tasks}, None
+        for key in tasks:
+            if key not in old or key in edited | rewired and old[key].state != "succeeded":
+                chosen[key] |= INDICES
+            elif failed:
+                chosen[key] |= stale.get(key, set())
+                if old[key].state == "failed":
+                    chosen[key] |= INDICES - old[key].done() or INDICES
+        while before != (before := (sum(map(len, chosen.values())), len(evaluated))):
+            for key, task in tasks.items():
+                record = old.get(key)
+                for other, when in {**(record.task.after if record else {}), **task.after}.items():
+                    if chosen.get(other):
+                        chosen[key] |= chosen[other] if when == "each" else INDICES
+                        evaluated.add(key)
+                if not chosen[key]:
+                    continue
+                if record and key not in requested:
+                    chosen[key] |= stale.get(key, set())
+                    chosen[key] |= INDICES if record.task != task or record.is_marked else INDICES - record.done()
+                if key in edited or task.condition and key in evaluated:
+                    chooses_again = key in edited or key in requested and record and record.state == "left_out"
+                    for other in other_branches(tasks, key) & set(old):
+                        if other in edited or tasks[other].condition and (chooses_again or
+                                                                          old[other].state == "left_out"):
+                            chosen[other] |= INDICES
+                            evaluated.add(other)
+        return {key: indices for key, indices in chosen.items() if indices}, evaluated
+
+    def is_exempt(self, record):
+        """Only a success replaces data, so a task keeps its output if an index or input fails later, or is dropped."""
+        inputs = [self.records.get(other) for other in record.task.after]
+        return (record.is_marked or record.done() != set(record.outputs) or
+                any(not other or other.state != "succeeded" and other.tried > record.whole for other in inputs))
+
+    def compare(self, world):
+        """Compare the run with a clean one. A task that was left alone has its former definition there."""
+        def facts(key, part):
+            return self.records[key].facts.get(part) or (self.records[key].task.version, *world[key, part])
+
+        actual = {key: Outcome(record.state, record.outputs) for key, record in self.records.items()}
+        given = {key: actual[key] for key, record in self.records.items() if self.is_exempt(record)}
+        tasks = {key: record.task for key, record in self.records.items()}
+        for key, outcome in clean_run(tasks, given, facts, self.awaited.total if self.awaited else 0).items():
+            assert actual[key] == outcome, f"{key} has {actual[key]}, but a clean run gives {outcome}"
+
+
+def upstream(tasks, key, stop=()):
+    """Return a key and all that it depends on, except through the conditions in stop."""
+    return {key}.union(*(upstream(tasks, other, stop) for other, when in tasks[key].after.items() if when not in stop))
+
+
+def other_branches(tasks, key):
+    """Return the alternatives to a task: the other branches of its joins, and tasks with the opposite condition."""
+    branch = {other: upstream(tasks, other, ("join", "any")) for other in tasks}
+    own = tasks[key].condition
+    found = {other for other, task in tasks.items() if task.condition != own and task.condition[1:] == own[1:]}
+    for task in tasks.values():
+        joined = [branch[other] for other in task.inputs("join")]
+        if any(key in members for members in joined):
+            found.update(*(members for members in joined if key not in members))
+    return {other for other in found - upstream(tasks, key) if key not in branch[other]}
