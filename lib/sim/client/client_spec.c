@@ -212,7 +212,9 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	asked.labels = labels;
 	asked.label_count = 0;
 	for (size_t i = 0; i < spec->label_count; i++)
-		if (!retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
+		if (strcmp(spec->labels[i].name, "dtss:defaults") == 0 ?
+			    spec->priority != SIM_QUEUE_PRIORITY :
+			    !retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
 			labels[asked.label_count++] = spec->labels[i];
 	asked.tags = tags;
 	asked.tag_count = 0;
