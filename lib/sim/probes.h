@@ -349,6 +349,7 @@
 	X(SIM_PROBE_INDEX_EXPIRED, "retention removed an index after its array had ended")                             \
 	X(SIM_PROBE_RUN_REMOVED, "retention removed the tasks of a workflow run")                                      \
 	X(SIM_PROBE_RUN_FORGOTTEN, "retention removed the record of a workflow run")                                   \
+	X(SIM_PROBE_RUN_STALE, "a workflow run was shown with stale tasks")                                            \
 	X(SIM_PROBE_RERUN, "a workflow run was rerun")                                                                 \
 	X(SIM_PROBE_RERUN_REMOVED, "a workflow run was rerun after its tasks had been removed")                        \
 	X(SIM_PROBE_RERUN_MANY, "one request reran several workflow runs")                                             \

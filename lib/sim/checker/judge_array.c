@@ -83,6 +83,8 @@ static void array_retried(struct sim *s, struct judge_array *a, const struct jud
 	}
 	if (a->origin || judge_task(s, a->id)->flow.source)
 		judge_task(s, a->id)->flow.items_fence = judge_task(s, old->id)->flow.items_fence;
+	if (judge_task(s, a->id)->is_rerun)
+		return; /* S44 checks its indices. */
 	while (judge_task(s, first)->retry_of)
 		first = judge_task(s, first)->retry_of;
 	if (rest && !a->origin && a->all != rest &&

@@ -271,6 +271,16 @@ int judge_queued(const struct sim *s, const struct judge_task *t);
 void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e);
 void judge_run_settle(struct sim *s);
 
+/* --- judge_stale.c. seq is the last event that was durable when the request arrived. --- */
+/* Applies the rule to the latest try of a task of a run. */
+struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64_t seq);
+/* Checks the stale tasks in a response, unless the run has changed since the request. */
+void judge_stale_replied(struct sim *s, const struct judge_run *run, const struct dtss_run *said, uint64_t seq);
+
+/* --- judge_select.c --- */
+/* Returns 1 if the request selects exactly the tasks and indices of the rerun whose new tasks begin with this ID. */
+int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, uint32_t shape);
+
 /* --- judge_rerun.c --- */
 void judge_run_asked(struct sim *s, const struct sim_call *call, struct judge_asked *asked);
 int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t);

@@ -20,6 +20,7 @@ void judge_run_asked(struct sim *s, const struct sim_call *call, struct judge_as
 	client_run_request(s, call, &asked->rerun->request);
 	asked->rerun->is_open = !(asked->rerun->request.flags & DTSS_RERUN_DRY);
 	asked->rerun->is_stored = 0;
+	asked->rerun->seq = asked->seq;
 }
 
 /* A mark applies to the newest try of the task that it names. The retry of an array has the new tries of its indices. */
@@ -36,55 +37,6 @@ int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t)
 	return t->mark_asked;
 }
 
-/* Returns the tasks of its run on which a task depends. The continuation of an array does not list them. */
-static uint32_t rerun_dependencies(struct sim *s, const struct judge_task *t)
-{
-	uint32_t members = 0;
-
-	while (t->array && !t->after_count && t->retry_of)
-		t = judge_task(s, t->retry_of);
-	for (uint32_t i = 0; i < t->after_count; i++)
-		members |= (uint32_t)(judge_task(s, t->after[i])->run == t->run) << judge_task(s, t->after[i])->member;
-	return members;
-}
-
-/* Returns 1 if an array has run for the items of a source that was retried since. */
-static int rerun_has_old_items(struct sim *s, const struct judge_task *t)
-{
-	if (t->marked || t->state == DTSS_TASK_SKIPPED)
-		return 0;
-	while (t->array && !t->after_count && t->retry_of)
-		t = judge_task(s, t->retry_of);
-	return t->flow.source && judge_task(s, t->flow.source)->successor;
-}
-
-/* Returns the tasks that a request selects from the run whose new tasks begin with this ID, and in *ret_all all its tasks. */
-static uint32_t rerun_selects(struct sim *s, const struct dtss_run_request *request, uint64_t first, uint32_t *ret_all)
-{
-	const uint64_t run = judge_task(s, first)->run;
-	uint32_t selected = 0, finals = 0, before;
-
-	*ret_all = 0;
-	do {
-		before = selected;
-		for (const struct judge_task *t = judge_task(s, run); t < judge_task(s, first); t++) {
-			const int has_failed = t->state != DTSS_TASK_SUCCEEDED &&
-					       (t->state != DTSS_TASK_SKIPPED || t->unmet);
-			int is_selected = request->task ? strcmp(request->task, t->name) == 0 :
-							  has_failed || rerun_has_old_items(s, t) ||
-								  !(request->flags & DTSS_RERUN_FAILED);
-
-			if (t->run != run || t->successor || t->superseded || t->dropped)
-				continue;
-			is_selected |= (rerun_dependencies(s, t) & selected) != 0;
-			selected |= (uint32_t)is_selected << t->member;
-			finals |= (uint32_t)(t->awaited_run == run) << t->member;
-			*ret_all |= 1U << t->member;
-		}
-	} while (selected != before);
-	return selected | finals;
-}
-
 static int rerun_covers(const struct dtss_run_request *request, const struct judge_run *run)
 {
 	if (request->name)
@@ -93,32 +45,14 @@ static int rerun_covers(const struct dtss_run_request *request, const struct jud
 	       run->now.scheduled_ns < request->to_ns;
 }
 
-/* Returns 1 if an array of the rerun omits one of its indices. judge_array.c checks that this index has succeeded. */
-static int rerun_omits_index(struct sim *s, uint64_t first)
-{
-	const struct judge_task *head = judge_task(s, first);
-
-	for (const struct judge_task *t = head; t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
-		if (t->run == head->run && t->is_rerun && t->array && !judge_array_is_whole(&s->judge, t))
-			return 1;
-	return 0;
-}
-
 /* created: the new tasks, except for those that stand for a task which the latest definition lacks. */
 static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, uint32_t created, uint32_t shape)
 {
 	struct judge_rerun *match = NULL;
-	uint32_t matches = 0, all;
+	uint32_t matches = 0;
 
 	for (struct judge_rerun *r = s->judge.reruns; r < s->judge.reruns + JUDGE_RERUNS_MAX; r++) {
-		uint32_t selected;
-
-		if (!r->is_open || !rerun_covers(&r->request, run))
-			continue;
-		selected = rerun_selects(s, &r->request, first, &all);
-		if (r->request.flags & DTSS_RERUN_LATEST || run->was.flags & DTSS_RUN_MIXED)
-			selected = (selected | ~all) & shape;
-		if (created != selected || (!(r->request.flags & DTSS_RERUN_FAILED) && rerun_omits_index(s, first)))
+		if (!r->is_open || !rerun_covers(&r->request, run) || !judge_selects(s, r, first, shape))
 			continue;
 		match = r;
 		matches++;
@@ -189,7 +123,9 @@ static void replied_rerun(struct sim *s, const struct dtss_answer *a, struct jud
 static void replied_runs(struct sim *s, const struct sim_call *call, const struct dtss_run_page *page, uint64_t seq)
 {
 	uint8_t is_listed[JUDGE_TASKS_MAX] = { 0 };
+	struct dtss_run_request request;
 
+	client_run_request(s, call, &request);
 	for (size_t i = 0; i < page->count; i++) {
 		const struct dtss_run *said = page->runs[i];
 		const struct judge_run *run = judge_run_named(s, said->name);
@@ -199,12 +135,19 @@ static void replied_runs(struct sim *s, const struct sim_call *call, const struc
 		if (!run->now.state ||
 		    (run->changed_seq <= seq && (said->state != run->now.state || said->tries != run->now.tries)))
 			sim_violate(s, "S26", "a run is shown in a state that it was not in", said->id, said->state);
+		if (request.flags & DTSS_RERUN_STALE && said->stale_count == 0)
+			sim_violate(s, "S67", "a list of stale runs has one without a stale task", said->id, i);
+		judge_stale_replied(s, run, said, seq);
 	}
 	for (size_t at = 0; call->more == RUN_LIST && page->next == 0 && at < JUDGE_TASKS_MAX; at++) {
 		const struct judge_run *run = &s->judge.runs[at];
 
-		if (run->now.state && run->changed_seq <= seq && !run->forgotten && !is_listed[at] &&
-		    (call->kind % 2 == 0 || run->name[0] == 's'))
+		if (!run->now.state || run->changed_seq > seq || run->forgotten || is_listed[at] ||
+		    (request.schedule && run->name[0] != 's'))
+			continue;
+		if (request.flags & DTSS_RERUN_STALE)
+			judge_stale_replied(s, run, &(struct dtss_run){ 0 }, seq);
+		else
 			sim_violate(s, "S26", "a list of runs omits one", run->now.id, page->count);
 	}
 }

@@ -29,8 +29,14 @@ struct judge_run {
 
 struct judge_rerun {
 	struct dtss_run_request request;
+	uint64_t seq;      /* The last durable event when it arrived. */
 	uint8_t is_open;   /* The scheduler may still carry it out. */
 	uint8_t is_stored; /* A stored rerun matches no other request. */
+};
+
+/* The indices that have to count as stale, and those that are allowed to. A task as a whole has all bits. */
+struct judge_stale {
+	uint32_t must, may;
 };
 
 #endif

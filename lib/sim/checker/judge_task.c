@@ -85,6 +85,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	if (t->deadline_ms)
 		t->deadline_ns = j->event_ns ? j->event_ns + t->deadline_ms * NS_PER_MS : 0;
 	t->on_hold = t->held_asked;
+	t->flow.is_mark = t->marked;
 	t->heard = t->retry_of && judge_task(s, t->retry_of)->heard;
 	task_first_wait(s, t, e);
 	if (judge_doomed(s, t) || judge_leaves_out(s, t) ||
@@ -196,6 +197,15 @@ static void task_marked(struct sim *s, struct judge_task *t)
 	SOMETIMES(s, SIM_PROBE_MARKED);
 }
 
+static void task_note_grant(struct judge_flow *flow, const struct dtss_event *e)
+{
+	if (!flow->first_grant_seq || e->wall_ns < flow->least_grant_wall)
+		flow->least_grant_wall = e->wall_ns;
+	if (!flow->first_grant_seq)
+		flow->first_grant_seq = e->seq;
+	flow->last_grant_seq = e->seq;
+}
+
 static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	task_let_go(s, t, e);
@@ -228,6 +238,7 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 			judge_late_success(s, e->task, e);
 		break;
 	case DTSS_TASK_LEASED:
+		task_note_grant(&t->flow, e);
 		judge_grant(s, e->task, e);
 		break;
 	case DTSS_TASK_BLOCKED:

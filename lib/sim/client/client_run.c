@@ -98,6 +98,14 @@ void client_run_answer(struct sim *s)
 	s->clients[0].run_ns = s->true_ns + (20 + sim_choose(s, sim_choose(s, 2) ? 300 : 3000)) * SIM_MS;
 }
 
+/* The checker keeps requests, so the names with an index are constants. */
+static const char *run_task_name(const struct judge_task *t, uint32_t number)
+{
+	static const char *const names[][2] = { { "a5[0]", "a5[1]" }, { "a6[0]", "a6[1]" } };
+
+	return t->array && t->member >= 5 && number % 3 != 0 ? names[t->member - 5][number % 2] : t->name;
+}
+
 void client_run_request(const struct sim *s, const struct sim_call *call, struct dtss_run_request *ret)
 {
 	enum { BAD = 1 << DTSS_RUN_FAILED | 1 << DTSS_RUN_CANCELLED, FINISHED = BAD | 1 << DTSS_RUN_SUCCEEDED };
@@ -108,6 +116,7 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 	if (call->more == RUN_LIST) {
 		ret->limit = DTSS_LIST_MAX;
 		ret->schedule = call->kind % 2 ? ret->schedule : NULL;
+		ret->flags = call->kind % 3 == 2 ? DTSS_RERUN_STALE : 0;
 	} else if (call->more == RUN_STOP) {
 		ret->op = DTSS_RUNS_STOP_BACKFILL;
 	} else if (call->more == RUN_RERUN && call->kind & RUN_KIND_RANGE && t->schedule) {
@@ -125,7 +134,9 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 	ret->flags = call->kind & (DTSS_RERUN_FAILED | (t->schedule ? DTSS_RERUN_LATEST : 0));
 	ret->flags |= call->index % 11 == 0 ? DTSS_RERUN_DRY : 0;
 	if (ret->name && call->kind & RUN_KIND_TASK && !(ret->flags & DTSS_RERUN_FAILED))
-		ret->task = t->name;
+		ret->task = run_task_name(t, call->index);
+	if (ret->flags & DTSS_RERUN_FAILED && call->index % 3 == 1)
+		ret->flags ^= DTSS_RERUN_FAILED | DTSS_RERUN_STALE;
 }
 
 int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)

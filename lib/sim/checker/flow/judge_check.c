@@ -6,6 +6,7 @@
 void judge_check_spec(struct judge_task *t, const struct dtss_task_spec *spec)
 {
 	t->flow.needs_condition = spec->run_if || spec->run_unless;
+	t->flow.condition = spec->run_unless ? 2 : spec->run_if != NULL;
 	t->flow.passing_status = spec->run_unless != NULL;
 	t->flow.every_ms = spec->check_every_ms;
 	t->flow.give_up_ms = spec->give_up_ms;

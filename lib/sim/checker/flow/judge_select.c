@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/* S44: the tasks and indices that a rerun selects, by the rules of dtss_runs(7). A set has a bit for each member number. */
+#define MEMBERS 32
+
+struct selection {
+	const struct judge_task *old[MEMBERS],
+		*made[MEMBERS]; /* The latest try, and the one that the rerun has created. */
+	uint32_t inputs[MEMBERS], joined[MEMBERS];
+	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
+	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
+	uint32_t existing, created, named, finals, succeeded, failed, left_out, passed, edited;
+	struct judge_stale stale;
+	int repairs;
+};
+
+static void select_take_definition(struct sim *s, struct selection *m, const struct judge_task *t)
+{
+	m->conditions[t->flow.condition] |= 1U << t->member;
+	m->finals |= (uint32_t)(t->awaited_run == t->run) << t->member;
+	while (t->array && !t->after_count && t->retry_of) /* A continuation lists no dependencies. */
+		t = judge_task(s, t->retry_of);
+	for (uint32_t i = 0; i < t->after_count; i++) {
+		const struct judge_task *input = judge_task(s, t->after[i]);
+		const uint32_t bit = (uint32_t)(input->run == t->run) << input->member;
+
+		m->inputs[t->member] |= bit;
+		if (t->when[i] != DTSS_AFTER_ANY)
+			(t->when[i] == DTSS_AFTER_JOIN ? m->joined : m->needed)[t->member] |= bit;
+	}
+}
+
+static void select_take_outcome(struct sim *s, struct selection *m, const struct judge_rerun *r,
+				const struct judge_task *t)
+{
+	const struct judge_task *made = m->made[t->member];
+	const struct judge_stale stale = judge_stale(s, t, r->seq);
+	const uint32_t bit = 1U << t->member;
+
+	if (made && strcmp(made->name, t->name) != 0)
+		return; /* w2 and a2 are different tasks. */
+	m->existing |= bit;
+	m->succeeded |= t->state == DTSS_TASK_SUCCEEDED ? bit : 0;
+	m->failed |= t->state != DTSS_TASK_SUCCEEDED && (t->state != DTSS_TASK_SKIPPED || t->unmet) ? bit : 0;
+	m->left_out |= judge_is_left_out(t) ? bit : 0;
+	m->passed |= t->flow.has_passed ? bit : 0;
+	m->edited |= made && made->flow.condition != t->flow.condition ? bit : 0;
+	m->stale.must |= stale.must ? bit : 0;
+	m->stale.may |= stale.may ? bit : 0;
+}
+
+/* Extends a set along the edges, to the dependents or to the inputs, without entering the tasks to avoid. */
+static uint32_t select_reach(const uint32_t *edges, uint32_t set, int is_down, uint32_t avoid)
+{
+	for (uint32_t before = 0; before != set;) {
+		before = set;
+		for (uint32_t i = 0; i < MEMBERS; i++)
+			set |= (is_down ? (uint32_t)((edges[i] & set) != 0) << i : (set >> i & 1) * edges[i]) & ~avoid;
+	}
+	return set;
+}
+
+/* Returns the conditions that are evaluated again together with that of a task. All conditions have the same command. */
+static uint32_t select_branches(const struct selection *m, uint32_t bit)
+{
+	const uint32_t own = select_reach(m->needed, bit, 1, 0), related = own | select_reach(m->inputs, bit, 0, 0);
+	const int chooses_again = (bit & (m->edited | (m->named & m->left_out))) != 0;
+	uint32_t others = 0;
+
+	for (uint32_t i = 0; i < MEMBERS; i++)
+		others |= m->joined[i] & own ? m->joined[i] & ~related : 0;
+	others = select_reach(m->needed, others, 0, related);
+	if (!(bit & m->conditions[0]))
+		others |= m->conditions[bit & m->conditions[1] ? 2 : 1] & ~related;
+	return others & (m->edited | (~m->conditions[0] & (chooses_again ? ~0U : m->left_out)));
+}
+
+static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale)
+{
+	uint32_t selected = m->named ? m->named : m->repairs ? m->failed | stale : shape;
+	uint32_t anew = (~m->existing | (m->edited & ~m->succeeded)) & shape, before;
+
+	do {
+		before = anew;
+		selected = (selected | anew) & shape;
+		for (uint32_t i = 0; i < MEMBERS; i++) {
+			anew |= (uint32_t)((m->inputs[i] & selected) != 0) << i;
+			if ((selected & (m->edited | (~m->conditions[0] & (anew | stale | ~m->passed)))) >> i & 1)
+				anew |= select_branches(m, 1U << i);
+		}
+	} while (anew != before);
+	return (selected | m->finals) & shape;
+}
+
+/* An array may run as a whole unless indices were named, since the checker does not compare definitions. */
+static int select_has_indices(struct sim *s, const struct selection *m, const struct judge_rerun *r, uint32_t member)
+{
+	const struct judge_task *t = m->made[member], *old = m->old[member];
+	const char *index = r->request.task ? strchr(r->request.task, '[') : NULL;
+	const uint32_t indices = s->judge.arrays[t->array - 1].all;
+	struct judge_stale stale;
+	uint32_t needed;
+
+	if (judge_array_is_whole(&s->judge, t)) /* An array of items may have only the named index. */
+		return !index || !(m->named >> member & 1) || t->flow.source;
+	if ((!m->repairs && !index) || !((m->existing & ~m->finals) >> member & 1))
+		return 0;
+	needed = s->judge.arrays[old->array - 1].all & ~s->judge.arrays[old->array - 1].good;
+	if (m->inputs[member] & m->created) {
+		const struct judge_task *lead = judge_task(s, t->after[0]);
+
+		if (t->when[0] != DTSS_AFTER_EACH || judge_array_is_whole(&s->judge, lead))
+			return 0;
+		needed |= s->judge.arrays[lead->array - 1].all & 3; /* SIM_WORKFLOW_INDICES */
+	}
+	if (index && m->named >> member & 1)
+		return indices == 1U << (index[1] - '0') && !(needed & ~indices);
+	stale = judge_stale(s, old, r->seq);
+	return !((needed | stale.must) & ~indices) && !(indices & ~(needed | stale.may));
+}
+
+static void select_take_run(struct sim *s, struct selection *m, const struct judge_rerun *r, uint64_t first,
+			    uint32_t shape)
+{
+	const struct judge_task *head = judge_task(s, first);
+	const char *name = r->request.task;
+
+	for (const struct judge_task *t = judge_task(s, head->run); t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
+		if (t->run == head->run && !t->dropped && (t < head ? !t->successor && !t->superseded : t->is_rerun))
+			(t < head ? m->old : m->made)[t->member] = t;
+	for (uint32_t i = 0; i < MEMBERS; i++) {
+		const struct judge_task *t = m->made[i] ? m->made[i] : m->old[i];
+
+		m->created |= (uint32_t)(m->made[i] != NULL) << i;
+		if (m->old[i])
+			select_take_outcome(s, m, r, m->old[i]);
+		if (t && shape >> i & 1)
+			select_take_definition(s, m, t);
+		if (t && name && strlen(t->name) == strcspn(name, "[") && strncmp(name, t->name, strlen(t->name)) == 0)
+			m->named = 1U << i;
+	}
+}
+
+int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, uint32_t shape)
+{
+	const struct judge_run *run = &s->judge.runs[JUDGE_AT(judge_task(s, first)->run)];
+	const int is_latest = r->request.flags & DTSS_RERUN_LATEST || run->was.flags & DTSS_RUN_MIXED;
+	struct selection m = { .repairs = (r->request.flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE)) != 0 };
+
+	select_take_run(s, &m, r, first, is_latest ? shape : ~0U);
+	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may) ||
+	    (m.edited && !is_latest))
+		return 0;
+	for (uint32_t i = 0; i < MEMBERS; i++)
+		if (m.made[i] && m.made[i]->array && !select_has_indices(s, &m, r, i))
+			return 0;
+	for (uint32_t stale = m.stale.may;; stale = (stale - 1) & m.stale.may) { /* each of its subsets */
+		if (select_tasks(&m, is_latest ? shape : m.existing, stale | m.stale.must) == m.created)
+			return 1;
+		if (!stale)
+			return 0;
+	}
+}

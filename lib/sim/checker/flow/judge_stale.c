@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_impl.h"
+
+/*
+ * S67: a finished task is stale when one of its inputs has a newer successful try. The checker knows the order of all events. The
+ * scheduler has only the remaining records and their wall-clock times, so some tasks may be reported either way.
+ */
+static uint64_t stale_changed_seq(const struct judge_task *t)
+{
+	return t->past[(t->past_count - 1) % JUDGE_PAST_MAX].seq;
+}
+
+/* Returns the first try of a task, or of the array of an index. */
+static const struct judge_task *stale_first(struct sim *s, const struct judge_task *t)
+{
+	while (t->array_of || t->retry_of)
+		t = judge_task(s, t->array_of ? t->array_of : t->retry_of);
+	return t;
+}
+
+/* Returns 1 if a try was removed, other than together with its run. */
+static int stale_lacks_try(struct sim *s, const struct judge_task *t)
+{
+	const struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+
+	for (t = stale_first(s, t); !t->removed && t->successor;)
+		t = judge_task(s, t->successor);
+	return t->schedule ? run->lost_index : t->removed;
+}
+
+/* Returns 1 if a try keeps some indices of its predecessor, or the verdict of its condition. */
+static int stale_keeps_output(struct sim *s, const struct judge_task *t)
+{
+	if (t->array)
+		return s->judge.arrays[t->array - 1].origin || !judge_array_is_whole(&s->judge, t);
+	return t->retry_of && !t->is_rerun && judge_task(s, t->retry_of)->flow.has_passed;
+}
+
+/* Returns the indices of t that have got a try after the try p of another task. */
+static uint32_t stale_redone(struct sim *s, const struct judge_task *t, const struct judge_task *p)
+{
+	uint32_t indices = 0;
+
+	while (++p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)])
+		if (p->home == t->home && (p->array || p->array_of) && stale_first(s, p) == stale_first(s, t))
+			indices |= p->array_of                          ? 1U << p->array_index :
+				   s->judge.arrays[p->array - 1].origin ? 0 :
+									  s->judge.arrays[p->array - 1].all;
+	return indices;
+}
+
+/* The mark of a waiting task repeats a success, and an array has no output apart from that of its indices. */
+static int stale_has_output(struct sim *s, const struct judge_task *p)
+{
+	if (p->state != DTSS_TASK_SUCCEEDED)
+		return 0;
+	if (p->marked)
+		return !p->flow.is_mark || judge_task(s, p->retry_of)->state != DTSS_TASK_SUCCEEDED;
+	return !p->array || !s->judge.arrays[p->array - 1].all;
+}
+
+/* Returns the effect of p, a successful try of dependency i that is newer than the one which t names. */
+static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t, uint32_t i,
+				       const struct judge_task *p)
+{
+	const uint32_t when = t->when[i], all = t->array ? s->judge.arrays[t->array - 1].all : 0;
+	const int is_each = when == DTSS_AFTER_EACH || when == JUDGE_AFTER_FOLLOWED;
+
+	if (when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_EXCEPT || when == DTSS_AFTER_ELSE)
+		return p->home == t->home ? (struct judge_stale){ ~0U, ~0U } : (struct judge_stale){ 0 };
+	if (all && when != DTSS_AFTER_ITEMS) {
+		const int is_part = is_each && p->array_of;
+		const int is_alone = is_part && (p->retry_of || stale_keeps_output(s, judge_task(s, p->array_of)));
+		const uint32_t behind = all & ~stale_redone(s, t, p) & (is_part ? 1U << p->array_index : ~0U);
+
+		return (struct judge_stale){ behind, is_alone ? behind : ~0U };
+	}
+	if (!t->flow.last_grant_seq || stale_changed_seq(p) > t->flow.last_grant_seq)
+		return (struct judge_stale){ ~0U, ~0U };
+	/* A command reads the newest result when it starts, but the records do not always prove which came first. */
+	if (stale_changed_seq(p) > t->flow.first_grant_seq || p->finished_wall >= t->flow.least_grant_wall ||
+	    p->finished_wall >= t->started_wall || p->marked || p->array || p->array_of)
+		return (struct judge_stale){ 0, ~0U };
+	return (struct judge_stale){ 0 };
+}
+
+struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64_t seq)
+{
+	struct judge_stale sum = { 0 };
+
+	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark ||
+	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t)))
+		return sum;
+	while (stale_keeps_output(s, t))
+		t = judge_task(s, t->retry_of);
+	for (uint32_t i = 0; i < t->after_count; i++) {
+		const struct judge_task *named = judge_task(s, t->after[i]), *first = stale_first(s, named);
+		const int is_known = !stale_lacks_try(s, named) && !stale_lacks_try(s, t);
+
+		for (const struct judge_task *p = named + 1; p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; p++) {
+			struct judge_stale one;
+
+			if (!stale_has_output(s, p) || stale_first(s, p) != first ||
+			    (p->array_of == t->after[i] && (!p->retry_of || t->when[i] != JUDGE_AFTER_FOLLOWED)))
+				continue;
+			one = stale_effect(s, t, i, p);
+			sum.may |= one.may;
+			if (is_known && (p->home == t->home || (stale_changed_seq(p) <= seq && !p->flow.is_mark)))
+				sum.must |= one.must;
+		}
+	}
+	return sum;
+}
+
+void judge_stale_replied(struct sim *s, const struct judge_run *run, const struct dtss_run *said, uint64_t seq)
+{
+	const struct judge_task *const end = &s->judge.tasks[JUDGE_AT(s->judge.last_id) + 1];
+	size_t found = 0;
+
+	if (run->changed_seq > seq || run->forgotten || run->now.flags & DTSS_RUN_INCOMPLETE)
+		return;
+	for (const struct judge_task *t = judge_task(s, run->now.id); t < end; t++)
+		if (t->home == run->now.id && stale_changed_seq(t) > seq)
+			return;
+	for (const struct judge_task *t = judge_task(s, run->now.id); t < end; t++) {
+		const uint64_t id = judge_id_of(&s->judge, t);
+		int is_shown = 0;
+
+		if (t->run != run->now.id || t->successor || t->superseded)
+			continue;
+		for (size_t i = 0; i < said->stale_count; i++)
+			is_shown |= strcmp(said->stale[i].task, t->name) == 0 &&
+				    said->stale[i].id == (t->removed ? 0 : id);
+		found += (size_t)is_shown;
+		if (is_shown && !judge_stale(s, t, seq).may)
+			sim_violate(s, "S67", "a task is shown as stale, but no input has a newer try", id, t->run);
+		/* Retries from before the upgrade have left no trace in the run's record. */
+		if (!is_shown && !(run->now.flags & DTSS_RUN_UPGRADED) && judge_stale(s, t, seq).must)
+			sim_violate(s, "S67", "a stale task is not shown as stale", id, t->run);
+	}
+	if (found != said->stale_count)
+		sim_violate(s, "S67", "a stale task is shown twice, or is not a latest try", run->now.id, found);
+	if (found)
+		SOMETIMES(s, SIM_PROBE_RUN_STALE);
+}
