@@ -78,7 +78,8 @@ static void print_unselected(const json_t *plan)
 	json_array_foreach (plan, i, step) {
 		snprintf(line, sizeof line, "%s is %s", task_text(step, "task"), task_text(step, "message"));
 		if (json_is_false(json_object_get(step, "selected")))
-			json_object_set_new(counts, line, json_integer(task_number(counts, line) + 1));
+			json_object_set_new(counts, line,
+					    json_integer(json_integer_value(json_object_get(counts, line)) + 1));
 	}
 	json_object_foreach (counts, text, step)
 		say("%s (%lld %s)", text, (long long)json_integer_value(step),
@@ -99,12 +100,13 @@ static const char *next_reason(const json_t *plan, size_t *at, char text[TABLE_C
 	return text;
 }
 
+/* Scripts rely on three columns, so the reasons go to stderr unless stdout is a terminal. */
 static void print_plan(const struct cli *cli, const struct period *period, const json_t *runs, const json_t *plan)
 {
 	char heading[sizeof period->zone.name + 16], scheduled[PERIOD_TEXT_LEN], reason[TABLE_CELL_MAX];
 	struct table t = { cli,
 			   { "RUN", period_heading(period, heading, sizeof heading), "TASK", "REASON" },
-			   .columns = plan ? 4 : 3 };
+			   .columns = plan && cli->terminal ? 4 : 3 };
 	const json_t *run, *task;
 	size_t i, k, at = 0, tasks = 0;
 
@@ -115,10 +117,15 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 		period_run_text(period, run, cli->terminal, scheduled);
 		if (!cli->dry_run)
 			output_printf(stdout, "%s\n", task_text(run, "name"));
-		json_array_foreach (cli->dry_run ? selected : NULL, k, task)
-			table_add(&t, (const char *[]){ task_text(run, "name"), scheduled,
-							json_is_string(task) ? json_string_value(task) : "",
-							next_reason(plan, &at, reason) });
+		json_array_foreach (cli->dry_run ? selected : NULL, k, task) {
+			const char *row[] = { task_text(run, "name"), scheduled,
+					      json_is_string(task) ? json_string_value(task) : "",
+					      next_reason(plan, &at, reason) };
+
+			table_add(&t, row);
+			if (plan && !cli->terminal)
+				say("%s: %s: %s", row[0], row[2], reason);
+		}
 	}
 	if (t.count > 0)
 		table_print(&t);

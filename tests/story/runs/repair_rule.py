@@ -2,6 +2,7 @@
 """Stale tasks and the plans of reruns, as dtss_runs(7) describes them."""
 
 import json
+import re
 from pathlib import Path
 
 from harness import Scheduler, has, main, same, until
@@ -43,7 +44,8 @@ class Site(Scheduler):
         return {task["task"]: task["subject"] for task in self.call(f"/runs/{run}").get("stale_tasks", [])}
 
     def plan(self, *arguments):
-        return dict(line.split("\t")[2:] for line in self.dtss("rerun", *arguments, "--dry-run").splitlines())
+        errors = self.spawn("rerun", *arguments, "--dry-run").finish(0)[1]
+        return dict(re.findall(r"^dtss: \w+@\d+: (\w+): (.*)", errors, re.M))
 
     def rerun(self, *arguments):
         self.dtss("rerun", *arguments)
@@ -161,8 +163,8 @@ def a_fix_is_followed_into_the_next_workflow():
 
 def one_index_is_repeated_with_what_follows_it():
     site = Site()
-    site.deploy({"a": {"run": "echo a$DTSS_INDEX >>log && test ! -e bad", "array": "1-4"},
-                 "b": logs("b$DTSS_INDEX", array="1-4", after="each:a"), "sum": logs("sum", after="b")})
+    site.deploy({"a": {"run": "echo a$DTSS_ARRAY_INDEX >>log && test ! -e bad", "array": "1-4"},
+                 "b": logs("b$DTSS_ARRAY_INDEX", array="1-4", after="each:a"), "sum": logs("sum", after="b")})
     run = site.backfill()
     same((site.retry("1[2]"), site.stale(run)), (["a2"], {"b": "a"}))
     same(site.plan(run, "--failed"), {"b": "stale because of a; indices 2", "sum": "downstream of b"})

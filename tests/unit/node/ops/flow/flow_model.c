@@ -40,7 +40,8 @@ static struct task {
 	unsigned failed_checks, failing_indices, item_count;
 	/* the reference */
 	enum outcome outcome;
-	int has_passed, is_marked, is_selected;
+	int has_passed, is_marked, is_selected, is_named, has_output;
+	char produced, consumed; /* the rounds of its newest output, and of the oldest part that it still has */
 	struct items result, items;
 	unsigned failed_indices;
 	struct effects expected;
@@ -120,6 +121,11 @@ static enum outcome decide(const struct task *t)
 	return is_left_out || (joins > 0 && joined == 0) ? LEFT_OUT : SUCCEEDED;
 }
 
+static int has_condition(const struct task *t)
+{
+	return specs[t - tasks].run_if != NULL || specs[t - tasks].run_unless != NULL;
+}
+
 static enum outcome failure(const struct task *t)
 {
 	return specs[t - tasks].allow_failure ? ALLOWED : FAILED;
@@ -133,6 +139,12 @@ static enum outcome run_indices(struct task *t, unsigned indices)
 			t->expected.commands++;
 		}
 	}
+	if (!t->has_output)
+		t->consumed = letter;
+	if (indices == 0 || indices & ~t->failing_indices) {
+		t->produced = letter;
+		t->has_output = 1;
+	}
 	t->failed_indices = (t->failed_indices & ~indices) | (t->failing_indices & indices);
 	return t->failed_indices != 0 ? failure(t) : SUCCEEDED;
 }
@@ -142,12 +154,15 @@ static enum outcome run_task(struct task *t)
 	const struct dtss_task_spec *spec = &specs[t - tasks];
 
 	t->result = (struct items){ 0, letter };
+	if (!t->has_passed || !has_condition(t))
+		t->consumed = letter;
 	if (t->source != NULL) {
+		t->has_output = 0;
 		t->items = t->source->result;
 		t->failed_indices = 0;
 		return run_indices(t, (1U << t->items.count) - 1);
 	}
-	if ((spec->run_if != NULL || spec->run_unless != NULL) && !t->has_passed) {
+	if (has_condition(t) && !t->has_passed) {
 		t->expected.conditions++;
 		if (t->condition_status != (spec->run_unless != NULL))
 			return t->condition_status > 1 ? failure(t) : LEFT_OUT;
@@ -155,6 +170,8 @@ static enum outcome run_task(struct task *t)
 	t->has_passed = 1;
 	t->expected.commands = 1 + t->failed_checks;
 	t->result.count = t->fails ? 0 : t->item_count;
+	if (!t->fails)
+		t->produced = letter;
 	return t->fails ? failure(t) : SUCCEEDED;
 }
 
@@ -162,6 +179,50 @@ static int has_old_items(const struct task *t)
 {
 	return t->source != NULL && t->outcome <= FAILED && !t->is_marked &&
 	       t->items.letter != t->source->result.letter;
+}
+
+static int is_stale(const struct task *t)
+{
+	int stale = has_old_items(t);
+
+	for (size_t i = 0; i < specs[t - tasks].after_count; i++)
+		stale |= dependency(t, i)->produced > t->consumed;
+	return stale && t->outcome != SKIPPED && !t->is_marked;
+}
+
+/* Returns the set of the dependencies whose condition is in the set whens. */
+static unsigned parents(size_t at, unsigned whens)
+{
+	unsigned set = 0;
+
+	for (size_t i = 0; i < specs[at].after_count; i++)
+		set |= (whens >> tasks[at].when[i] & 1) << (dependency(&tasks[at], i) - tasks);
+	return set;
+}
+
+/* All conditions have the same text, so each "if" is the opposite of each "unless". */
+static void select_other_branches(const struct task *t)
+{
+	const unsigned join = 1U << DTSS_AFTER_JOIN, plain = ~(join | 1U << DTSS_AFTER_ANY);
+	unsigned before = 1U << (t - tasks), own = before, others = 0;
+
+	for (size_t at = 0; at < TASKS; at++) {
+		before |= before >> (TASKS - 1 - at) & 1 ? parents(TASKS - 1 - at, ~0U) : 0;
+		own |= parents(at, plain) & own ? 1U << at : 0;
+		others |= parents(at, join) & own ? parents(at, join) : 0;
+	}
+	for (size_t at = TASKS; at-- > 0;) {
+		const int is_opposite = (specs[at].run_if != NULL) != (specs[t - tasks].run_if != NULL);
+
+		if ((before | own) >> at & 1)
+			continue;
+		others |= others >> at & 1 ? parents(at, plain) : 0;
+		if ((others >> at & 1 || is_opposite) && has_condition(&tasks[at]) &&
+		    (tasks[at].outcome == LEFT_OUT || (t->is_named && t->outcome == LEFT_OUT))) {
+			tasks[at].is_selected = 1;
+			tasks[at].has_passed = 0;
+		}
+	}
 }
 
 static void complete_selection(void)
@@ -174,7 +235,11 @@ static void complete_selection(void)
 
 			t->is_selected |= before->is_selected;
 			before->is_selected |= t->is_selected && before->source == t->source && has_old_items(before);
+			t->has_passed &= !before->is_selected;
 		}
+		t->has_passed &= !(t->is_selected && is_stale(t));
+		if (t->is_selected && has_condition(t) && !t->has_passed)
+			select_other_branches(t);
 	}
 }
 
@@ -188,12 +253,11 @@ static void evaluate(int only_failed_indices)
 			is_downstream |= dependency(t, i)->is_selected;
 		if (!t->is_selected && t->outcome != SKIPPED)
 			continue;
-		if (only_failed_indices && !is_downstream && t->failed_indices != 0 &&
-		    t->items.letter == t->source->result.letter) {
+		if (only_failed_indices && !is_downstream && t->failed_indices != 0 && !is_stale(t)) {
 			t->outcome = run_indices(t, t->failed_indices);
 			continue;
 		}
-		t->has_passed &= !is_downstream;
+		t->consumed = letter;
 		t->is_marked = 0;
 		t->failed_indices = 0;
 		t->outcome = decide(t) == SUCCEEDED ? run_task(t) : decide(t);
@@ -265,6 +329,8 @@ static void compare(void)
 		.size = sizeof query, .group = RUN, .limit = 100, .flags = DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES
 	};
 	uint64_t counts[LEFT_OUT + 1] = { 0 };
+	const struct dtss_run *run;
+	unsigned stale = 0;
 
 	etl_request((struct dtss_request){ .type = DTSS_REQUEST_FIND, .u.find = &query }, NULL, 0);
 	ck_assert_uint_eq(slots.answer.u.list.count, TASKS);
@@ -280,7 +346,12 @@ static void compare(void)
 			      t->outcome, t->expected.conditions, t->expected.commands, t->expected.items, story);
 		t->id = view->id.v;
 		counts[t->outcome]++;
+		stale |= (unsigned)is_stale(t) << (t - tasks);
 	}
+	run = etl_get(RUN);
+	for (size_t i = 0; i < run->stale_count; i++)
+		stale ^= 1U << (run->stale[i].task[0] - 'a');
+	ck_assert_msg(stale == 0, "the staleness of the tasks in the set %#x is wrong:%s", stale, story);
 	ck_assert_uint_eq(etl_get(RUN)->state, counts[FAILED] > 0 ? DTSS_RUN_FAILED : DTSS_RUN_SUCCEEDED);
 	ck_assert_uint_eq(etl_get(RUN)->allowed, counts[ALLOWED]);
 	ck_assert_uint_eq(etl_get(RUN)->tasks[0], TASKS);
@@ -301,6 +372,7 @@ static void begin_round(int round)
 		t->item_count = roll(ITEMS + 1);
 		t->seen = t->expected = (struct effects){ .items = "----" };
 		t->is_selected = round == 0;
+		t->is_named = 0;
 	}
 }
 
@@ -317,6 +389,7 @@ static void retry_or_mark(struct task *t)
 		etl_retry(t->id, "by hand", 0);
 		t->outcome = SUCCEEDED;
 		t->is_marked = 1;
+		t->produced = letter;
 		t->result = (struct items){ 0, letter };
 		t->failed_indices = 0;
 	} else {
@@ -344,13 +417,13 @@ static void repair(void)
 
 		TELL(" rerun --failed");
 		for (t = tasks; t != tasks + TASKS; t++) {
-			t->is_selected = t->outcome == FAILED || t->outcome == ALLOWED || has_old_items(t);
+			t->is_selected = t->outcome == FAILED || t->outcome == ALLOWED || is_stale(t);
 			result = t->is_selected ? 0 : result;
 		}
 		etl_rerun(RUN, DTSS_RERUN_FAILED, NULL, result);
 	} else if (kind == 1 && decide(t) == SUCCEEDED) {
 		TELL(" rerun --task %s", t->name);
-		t->is_selected = 1;
+		t->is_selected = t->is_named = 1;
 		etl_rerun(RUN, 0, t->name, 0);
 	} else if (t->outcome <= FAILED) {
 		retry_or_mark(t);

@@ -119,6 +119,7 @@ START_TEST(a_dropped_task_neither_fails_the_run_nor_comes_back)
 	etl_work("extract");
 	etl_tasks[ETL_EXTRACT].name = "fetch";
 	etl_tasks[ETL_FINALLY].name = "cleanup";
+	etl_tasks[ETL_EXTRACT].cwd = etl_tasks[ETL_FINALLY].cwd = "/new"; /* A new name alone drops nothing. */
 	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
 	etl_rerun("etl@1", DTSS_RERUN_LATEST, _i ? "load" : NULL, 0);
 	ck_assert_str_eq(etl_work(""), "etl@1: fetch load report cleanup");
@@ -135,6 +136,7 @@ START_TEST(a_task_whose_dependency_was_dropped_is_not_retried)
 	etl_backfill(1, NULL, 0);
 	etl_work("report");
 	etl_tasks[ETL_EXTRACT].name = "fetch";
+	etl_tasks[ETL_EXTRACT].cwd = "/new";
 	etl_tasks[ETL_LOAD].after_count = 0;
 	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
 	etl_rerun("etl@1", DTSS_RERUN_FAILED | DTSS_RERUN_LATEST, NULL, 0);
@@ -408,7 +410,7 @@ START_TEST(all_indices_run_with_a_new_definition_or_after_a_removal)
 	etl_put(DTSS_OVERLAP_SKIP, 1);
 	etl_backfill(1, NULL, 0);
 	etl_work("1");
-	etl_tasks[ETL_EXTRACT].priority = _i;
+	etl_tasks[ETL_EXTRACT].cwd = _i ? "/new" : NULL;
 	etl_put(DTSS_OVERLAP_SKIP, 1);
 	if (_i == 0)
 		etl_request(remove, NULL, 0);
