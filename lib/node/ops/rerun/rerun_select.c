@@ -147,6 +147,13 @@ static int select_is_opposite(const struct dtss_task_spec *one, const struct dts
 	       rerun_same_text(one->run_unless, other->run_if);
 }
 
+/* Returns 1 if it would change anything to find that the task is another branch. */
+static int select_is_open(const struct rerun_task *task, int chooses_again)
+{
+	return !(task->is_selected && task->reevaluates) &&
+	       (task->is_edited || (spec_has_condition(&task->spec) && (chooses_again || select_is_left_out(task))));
+}
+
 /*
  * A condition that is evaluated may choose another branch, so the branches that were left out get their chance too. One that has
  * run is questioned only if the user has edited a condition or asked for a left-out task. Returns as select_anew() does.
@@ -154,12 +161,16 @@ static int select_is_opposite(const struct dtss_task_spec *one, const struct dts
 static int select_branches(const struct rerun_plan *plan, struct rerun_task *task)
 {
 	const int chooses_again = task->is_edited || (task == plan->named && select_is_left_out(task));
+	struct rerun_task *other = plan->tasks;
 	int more = 0;
 
 	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
 	    (!task->reevaluates && keep_links(task->latest->view)->flow & FLOW_PASSED))
 		return 0;
 	task->has_branches = 1;
+	while (!select_is_open(other, chooses_again)) /* The search is costly, and every task may have a condition. */
+		if (++other == plan->tasks + plan->count)
+			return 0;
 	for (size_t i = 0; i < plan->count; i++)
 		plan->tasks[i].marks = 0;
 	task->marks = SELECT_UPSTREAM | SELECT_OWN;
@@ -169,11 +180,10 @@ static int select_branches(const struct rerun_plan *plan, struct rerun_task *tas
 		if (select_mark_joined(plan, &plan->tasks[i], 0) & SELECT_OWN)
 			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER);
 	select_spread(plan, SELECT_OTHER);
-	for (struct rerun_task *other = plan->tasks; other != plan->tasks + plan->count; other++)
+	for (; other != plan->tasks + plan->count; other++)
 		if ((other->marks & SELECT_OTHER ||
 		     (other->marks == 0 && select_is_opposite(&task->spec, &other->spec))) &&
-		    (other->is_edited ||
-		     (spec_has_condition(&other->spec) && (chooses_again || select_is_left_out(other)))))
+		    select_is_open(other, chooses_again))
 			more |= select_anew(other, DTSS_REPAIR_BRANCH, task->spec.name);
 	return more;
 }
