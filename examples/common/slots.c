@@ -6,6 +6,7 @@
 #include "common/rfc3339.h"
 
 #define DAY_LEN 10 /* 2026-12-24 */
+#define DAY_S INT64_C(86400)
 
 /* Returns any scheduled time of an interval. A paused schedule has no next time, and a run that was started by hand or by
  * a signal does not fall on a whole second. */
@@ -28,6 +29,41 @@ int64_t slots_start(const struct dtss_schedule_view *view, const struct dtss_cro
 		return from_ns - 1;
 	ahead = (known_slot(view) % every - from_ns % every + every) % every;
 	return from_ns + (ahead - every);
+}
+
+/* Returns the first second of the local day that is so many days after that of ns. Some days have no midnight, or two. */
+static int64_t day_start(const struct dtss_zone *zone, int64_t ns, int64_t days)
+{
+	const int64_t local = ns / NS_PER_S + dtss_zone_offset(zone, ns);
+	const int64_t midnight = local - (local % DAY_S + DAY_S) % DAY_S + days * DAY_S;
+	int64_t low = ns / NS_PER_S - 2 * DAY_S * (1 - days), high = low + 2 * DAY_S;
+
+	while (high - low > 1) {
+		const int64_t middle = low + (high - low) / 2;
+
+		*(middle + dtss_zone_offset(zone, middle * NS_PER_S) < midnight ? &low : &high) = middle;
+	}
+	return high * NS_PER_S;
+}
+
+void slots_period(const struct dtss_schedule_view *view, const struct dtss_cron *cron, const struct dtss_zone *zone,
+		  int64_t slot_ns, struct slot_period *period)
+{
+	int64_t next;
+
+	if (period->length_ns == 0 || slot_ns >= period->day_end_ns) {
+		period->day_ns = day_start(zone, slot_ns, 0);
+		period->day_end_ns = day_start(zone, slot_ns, 1);
+		period->length_ns = period->day_end_ns - period->day_ns;
+		for (int64_t at = slots_start(view, cron, period->day_ns);
+		     dtss_cron_next(cron, zone, view->schedule->rules, at, &next) == 0 && next < period->day_end_ns;
+		     at = next)
+			if (at >= period->day_ns && next - at < period->length_ns)
+				period->length_ns = next - at;
+	}
+	period->from_ns = slot_ns - (slot_ns - period->day_ns) % period->length_ns;
+	next = period->from_ns + period->length_ns;
+	period->to_ns = next < period->day_end_ns ? next : period->day_end_ns;
 }
 
 /* The scheduler has validated the dates, and dates in this format compare as text. */

@@ -80,7 +80,7 @@ void help_subcommands(const char *first)
 const struct option_group help_task_groups[] = {
 	{ "Triggers", "cron every on-signal on-file" },
 	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
-	{ "Catch-up and overlap", "missed missed-max missed-within overlap" },
+	{ "Catch-up and overlap", "missed missed-max missed-within overlap max-active-runs" },
 	{ "Tasks from a file", "file lines set" },
 	{ "Identification", "name key unique queue group label header owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },

@@ -286,6 +286,8 @@ static const struct option_def options[] = {
 	  .commands = "runs rerun" },
 	{ "to", "TIME", "end of the period, exclusive (default: now)", TEXT(cron.to),
 	  .commands = "schedule.backfill runs rerun" },
+	{ "force", NULL, "also run a time whose day or hour has a run at another time", FLAG(force),
+	  .commands = "schedule.backfill" },
 	{ "cancel", NULL, "stop the schedule's backfills instead: cancel their unfinished runs", FLAG(cancel),
 	  .commands = "schedule.backfill" },
 	{ "set", "NAME=VALUE", "override a parameter of the workflow (repeatable)", .set = set_parameter,

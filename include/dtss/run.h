@@ -122,8 +122,9 @@ enum dtss_run_flag {
 	DTSS_RUN_WARNINGS = 16,  /* Since 0.5: in some try, one of its tasks has finished with a warning. */
 	/* Since 0.5. Only a run with one of these two flags can have stale tasks. */
 	DTSS_RUN_UNVERIFIED =
-		32,              /* It has had a retry or mark since its last repair, or depends on tasks outside it. */
-	DTSS_RUN_HAS_INPUTS = 64 /* The store has records of its inputs, such as the runs that it has waited for. */
+		32, /* It has had a retry or mark since its last repair, or depends on tasks outside it. */
+	DTSS_RUN_HAS_INPUTS = 64, /* The store has records of its inputs, such as the runs that it has waited for. */
+	DTSS_RUN_PAUSED = 128     /* Since 0.5: it was queued when its schedule was paused, and waits for the resume. */
 };
 
 /* A try lasts from when a run becomes active until it has finished. Times are 0 if they have not happened yet. */

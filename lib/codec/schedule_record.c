@@ -9,7 +9,12 @@
 
 /* A definition and the state of a schedule as bytes, which grow as wire.h says. */
 
-enum schedule_news { SCHEDULE_NEWS_EACH = 1, SCHEDULE_NEWS_WORKFLOW = 2, SCHEDULE_NEWS_EXPECT = 4 };
+enum schedule_news {
+	SCHEDULE_NEWS_EACH = 1,
+	SCHEDULE_NEWS_WORKFLOW = 2,
+	SCHEDULE_NEWS_EXPECT = 4,
+	SCHEDULE_NEWS_ACTIVE = 8
+};
 enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
 #define WHEN_LEN_MAX 256
@@ -101,6 +106,19 @@ static int check_files(const struct dtss_schedule *def, struct dtss_problem *pro
 	return 0;
 }
 
+static int check_runs(const struct dtss_schedule *def, struct dtss_problem *problem)
+{
+	if (def->max_active_runs > DTSS_MISSED_RUNS_MAX)
+		return plan_refuse(problem, DTSS_E_INVALID, "max_active_runs", "at most 1000");
+	if (def->max_active_runs != 0 && def->task_count == 0)
+		return plan_refuse(problem, DTSS_E_INVALID, "max_active_runs",
+				   "a workflow; limit a single command with overlap allow and a concurrency key");
+	if (def->max_active_runs > 1 && def->overlap == DTSS_OVERLAP_CANCEL)
+		return plan_refuse(problem, DTSS_E_INVALID, "max_active_runs",
+				   "1 with overlap cancel_old, under which a new run replaces all others");
+	return 0;
+}
+
 static int plan_check(const struct dtss_schedule *def, struct dtss_problem *problem)
 {
 	int error = check_words(def, problem);
@@ -130,7 +148,7 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time later than the schedule's start");
 	if (def->task == NULL)
 		return plan_refuse(problem, DTSS_E_INVALID, "task", "a task specification");
-	return 0;
+	return check_runs(def, problem);
 }
 
 /* The task of a slot is found by two labels, which the schedule must be able to add. */
@@ -207,13 +225,16 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 	plan_put_tasks(&out, def);
 	wire_put_news(&out, WIRE_NEWS_KIND | (def->each != NULL ? SCHEDULE_NEWS_EACH : 0) |
 				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0) |
-				    (def->expect_ms != 0 ? SCHEDULE_NEWS_EXPECT : 0));
+				    (def->expect_ms != 0 ? SCHEDULE_NEWS_EXPECT : 0) |
+				    (def->max_active_runs != 0 ? SCHEDULE_NEWS_ACTIVE : 0));
 	if (def->each != NULL)
 		wire_put_string(&out, def->each);
 	if (def->task_count > 0)
 		wire_put32(&out, (uint32_t)def->task_count);
 	if (def->expect_ms != 0)
 		wire_put64(&out, def->expect_ms);
+	if (def->max_active_runs != 0)
+		wire_put32(&out, (uint32_t)def->max_active_runs);
 	return wire_end(&out);
 }
 
@@ -243,7 +264,8 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	def->end_ns = (int64_t)wire_get64(&in);
 	*ret_len = wire_get_count(&in, DTSS_SCHEDULE_BYTES_MAX, 1);
 	*ret_spec = wire_get_bytes(&in, *ret_len);
-	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW | SCHEDULE_NEWS_EXPECT);
+	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW | SCHEDULE_NEWS_EXPECT |
+					  SCHEDULE_NEWS_ACTIVE);
 	if (news & SCHEDULE_NEWS_EACH)
 		def->each = wire_get_string(&in, DTSS_TAG_LEN_MAX);
 	if (news & SCHEDULE_NEWS_WORKFLOW)
@@ -252,6 +274,8 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 		def->expect_ms = wire_get64(&in);
 		in.failed |= def->expect_ms == 0;
 	}
+	if (news & SCHEDULE_NEWS_ACTIVE)
+		def->max_active_runs = wire_in_range(&in, wire_get32(&in), 1, DTSS_MISSED_RUNS_MAX);
 	return wire_close(&in);
 }
 

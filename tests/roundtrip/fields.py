@@ -219,6 +219,7 @@ SCHEDULE = {
     "missed_max": Field(number(1, 1000)),
     "missed_ms": Field(number(1, YEAR_MS)),
     "expect_ms": Field(number(DAY_MS, YEAR_MS)),
+    "max_active_runs": Field(number(1, 1000)),
     "splay_ms": Field(number(1, DAY_MS)),
     "begin": Field(future),
     "end": Field(lambda r: future(r) + 3 * YEAR_MS * 10 ** 6),
@@ -275,6 +276,7 @@ def is_valid(task):
 def is_valid_schedule(schedule):
     return (bool(schedule.keys() & {"cron", "signal"}) and not {"each", "signal"} <= schedule.keys()
             and ("expect_ms" not in schedule or "signal" in schedule)  # cron() leaves a gap of a year.
+            and ("max_active_runs" not in schedule or "tasks" in schedule and schedule.get("overlap") != "cancel_old")
             and not ({"each", "tasks"} <= schedule.keys())
             and not (schedule.get("overlap") == "queue_one" and schedule.keys() & {"each", "signal"}))
 

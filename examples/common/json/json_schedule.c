@@ -340,6 +340,15 @@ static const struct json_field schedule_fields[] = {
 		      "allow       run both (the default with --on-signal or --on-file)\n"
 		      "queue_one   start the new run when the previous run finishes\n"
 		      "cancel_old  cancel the previous run" } },
+	{ .name = "max_active_runs",
+	  .kind = &kind_number,
+	  AT(max_active_runs),
+	  .max = DTSS_MISSED_RUNS_MAX,
+	  .since = "0.5",
+	  .about =
+		  "Maximum number of runs of a workflow that execute at once; 0: as overlap implies (default: the stored value)",
+	  .option = { "max-active-runs", "NUMBER",
+		      "execute up to NUMBER runs of a workflow at once (default: 1; no limit with --overlap allow)" } },
 	{ .name = "splay_ms",
 	  .kind = &kind_ms,
 	  AT(splay_ms),

@@ -87,7 +87,7 @@ static int take_stored(void *ctx, const json_t *view)
 	if (rc != 0) /* Somebody may have just removed the schedule. */
 		return cells_is_plain_404(&d->call) ? json_object_del(d->stored, name) : report(d, name);
 	if (is_wanted)
-		return schedule_state_expect(json_object_get(d->wanted, name), view) |
+		return schedule_state_removed(json_object_get(d->wanted, name), view) |
 		       copy_description(definition, d->call.json);
 	if (strcmp(task_text(d->call.json, "project"), d->project) != 0)
 		return 0;
@@ -232,6 +232,7 @@ static int store(struct deployment *d, const char *name)
 		apply_print_differences(stored, checked);
 	apply_print_directories(checked);
 	(void)fflush(stdout);
+	schedule_note_queued(d->cli, stored, checked);
 	schedule_warn_long_wait(checked);
 	(void)schedule_warn_unwatched(d->cli, checked, 0);
 	return 0;

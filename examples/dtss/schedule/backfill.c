@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock.h"
 #include "common/rfc3339.h"
 #include "common/slots.h"
 #include "dtss/client/again.h"
@@ -19,13 +20,20 @@
  * So a backfill that was interrupted can be given again. The scheduler refuses a slot that got its run meanwhile.
  */
 
+struct backfill_time {
+	int64_t ns;
+	struct slot_period period;
+};
+
 struct backfill {
 	struct cli *cli;
 	const json_t *schedule;
 	struct period period;
-	json_int_t runs; /* of the schedule, as last heard */
-	json_t *slots;   /* its names are the slots to fire */
-	json_t *stored;  /* its names are the slots that have a task */
+	json_int_t runs;             /* of the schedule, as last heard */
+	json_t *slots;               /* its names are the slots to fire */
+	json_t *stored;              /* its names are the slots that have a task */
+	struct backfill_time *times; /* in order, with those of excluded days */
+	size_t count;
 };
 
 static uint32_t dst_rules(const json_t *schedule)
@@ -39,6 +47,7 @@ static int list_slots(struct backfill *b)
 {
 	const struct dtss_schedule schedule = { .when = task_text(b->schedule, "cron"),
 						.except = task_text(b->schedule, "except"),
+						.rules = dst_rules(b->schedule),
 						.begin_ns = task_time(b->schedule, "begin") };
 	const struct dtss_schedule_view view = { .schedule = &schedule,
 						 .created_ns = task_time(b->schedule, "created"),
@@ -46,6 +55,7 @@ static int list_slots(struct backfill *b)
 						 .last_ns = task_time(b->schedule, "last"),
 						 .skipped_ns = task_time(b->schedule, "skipped") };
 	char slot[RFC3339_LEN];
+	struct slot_period period = { 0 };
 	struct dtss_cron cron;
 	int64_t at;
 
@@ -55,20 +65,49 @@ static int list_slots(struct backfill *b)
 		return -1;
 	}
 	at = slots_start(&view, &cron, b->period.from_ns);
-	for (int count = 0;
-	     dtss_cron_next(&cron, b->period.clocks, dst_rules(b->schedule), at, &at) == 0 && at < b->period.to_ns;
-	     count++) {
+	b->times = calloc(SLOTS_MAX, sizeof *b->times);
+	if (!b->times)
+		return out_of_memory();
+	while (dtss_cron_next(&cron, b->period.clocks, schedule.rules, at, &at) == 0 && at < b->period.to_ns) {
 		rfc3339_format(slot, at, 0);
-		if (count == SLOTS_MAX) {
+		if (b->count == SLOTS_MAX) {
 			say("the period has more than %d scheduled times; shorten it, for example with --to %s",
 			    SLOTS_MAX, slot);
 			return -1;
 		}
+		if (b->cli->force)
+			period = (struct slot_period){ .from_ns = at, .to_ns = at + 1 };
+		else
+			slots_period(&view, &cron, b->period.clocks, at, &period);
+		b->times[b->count++] = (struct backfill_time){ at, period };
 		if (!slots_excluded(&schedule, b->period.clocks, at) &&
 		    json_object_set_new(b->slots, slot, json_true()) != 0)
 			return out_of_memory();
 	}
 	return 0;
+}
+
+static int compare_period(const void *key, const void *time)
+{
+	const struct slot_period *period = &((const struct backfill_time *)time)->period;
+
+	return *(const int64_t *)key < period->from_ns ? -1 : *(const int64_t *)key >= period->to_ns;
+}
+
+/* Drops the slot in whose period a run was scheduled. Manual runs and signals never fall on a whole second. */
+static void drop_period(struct backfill *b, int64_t ns)
+{
+	const struct backfill_time *time = bsearch(&ns, b->times, b->count, sizeof *time, compare_period);
+	char slot[RFC3339_LEN];
+
+	if (!time || ns % NS_PER_S != 0)
+		return;
+	rfc3339_format(slot, time->ns, 0);
+	(void)json_object_del(b->slots, slot);
+	if (ns < b->period.from_ns) /* The suggested rerun must include this run. */
+		b->period.from_ns = ns;
+	if (ns >= b->period.to_ns)
+		b->period.to_ns = time->period.to_ns;
 }
 
 static int drop_slot_of(void *backfill, json_t *task)
@@ -79,7 +118,7 @@ static int drop_slot_of(void *backfill, json_t *task)
 
 	if (json_object_get(b->schedule, "tasks") || !json_object_get(labels, "dtss:backfill") ||
 	    strcmp(task_text(task, "state"), "cancelled") != 0)
-		json_object_del(b->slots, slot);
+		drop_period(b, task_time(labels, "slot"));
 	(void)json_object_set_new(b->stored, slot, json_true()); /* A failure only causes a needless warning. */
 	return json_object_size(b->slots) == 0;
 }
@@ -113,19 +152,18 @@ static int drop_by_tasks(struct backfill *b)
 
 static void drop_by_records(struct backfill *b, const json_t *runs)
 {
-	char slot[RFC3339_LEN], from[PERIOD_TEXT_LEN], to[PERIOD_TEXT_LEN];
+	char from[PERIOD_TEXT_LEN], to[PERIOD_TEXT_LEN];
 	const size_t all = json_object_size(b->slots);
 	const json_t *run;
 	size_t i;
 
-	json_array_foreach (runs, i, run) {
-		rfc3339_format(slot, task_time(run, "scheduled"), 0);
+	json_array_foreach (runs, i, run)
 		if (strcmp(task_text(run, "state"), "cancelled") != 0)
-			json_object_del(b->slots, slot);
-	}
+			drop_period(b, task_time(run, "scheduled"));
 	if (json_object_size(b->slots) < all)
 		say("skipped %zu of %zu scheduled times, because they already have a run; to repeat the failed runs, use "
-		    "`dtss rerun --schedule %s --from %s --to %s --state failed`, and add --latest for the current definition",
+		    "`dtss rerun --schedule %s --from %s --to %s --state failed`, and add --latest for the current definition; "
+		    "omit --state to repeat them all",
 		    all - json_object_size(b->slots), all, task_text(b->schedule, "name"),
 		    period_text(&b->period, b->period.from_ns, 0, from),
 		    period_text(&b->period, b->period.to_ns, 0, to));
@@ -134,8 +172,8 @@ static void drop_by_records(struct backfill *b, const json_t *runs)
 static int drop_those_that_ran(struct backfill *b)
 {
 	const struct runs_query query = { .schedule = task_text(b->schedule, "name"),
-					  .from_ns = b->period.from_ns,
-					  .to_ns = b->period.to_ns };
+					  .from_ns = b->times[0].period.from_ns,
+					  .to_ns = b->times[b->count - 1].period.to_ns };
 	const int is_workflow = json_object_get(b->schedule, "tasks") != NULL;
 	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *runs = json_array();
@@ -230,9 +268,10 @@ static int backfill(struct cli *cli, const json_t *schedule)
 
 	if (period_open(&b.period, cli, schedule) == 0 && period_limit_to_past(&b.period) == 0 &&
 	    schedule_overrides(cli, cli->operands[0], &body) == 0 && list_slots(&b) == 0 &&
-	    drop_those_that_ran(&b) == 0)
+	    (b.count == 0 || drop_those_that_ran(&b) == 0))
 		rc = fire_all(&b, body);
 	free(body);
+	free(b.times);
 	json_decref(b.slots);
 	json_decref(b.stored);
 	period_close(&b.period);
@@ -265,9 +304,10 @@ int command_schedule_backfill(struct cli *cli)
 	char *path;
 	int rc;
 
-	if (cli->cancel && (cli->cron.from || cli->cron.to || cli->dry_run || json_object_size(cli->set) > 0))
+	if (cli->cancel &&
+	    (cli->cron.from || cli->cron.to || cli->dry_run || cli->force || json_object_size(cli->set) > 0))
 		return options_refuse(cli->program,
-				      "--cancel cannot be combined with --from, --to, --set or --dry-run");
+				      "--cancel cannot be combined with --from, --to, --set, --force or --dry-run");
 	if (cli->cancel)
 		return cancel(cli);
 	if (!cli->cron.from)

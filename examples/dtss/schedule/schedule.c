@@ -81,11 +81,15 @@ json_t *schedule_definition(const json_t *view)
 	return definition;
 }
 
-int schedule_state_expect(json_t *definition, const json_t *stored)
+int schedule_state_removed(json_t *definition, const json_t *stored)
 {
-	if (!json_object_get(stored, "expect_ms") || json_object_get(definition, "expect_ms"))
-		return 0;
-	return json_object_set_new(definition, "expect_ms", json_integer(0)) == 0 ? 0 : out_of_memory();
+	static const char *const members[] = { "expect_ms", "max_active_runs" };
+
+	for (size_t i = 0; i < LENGTH(members); i++)
+		if (json_object_get(stored, members[i]) && !json_object_get(definition, members[i]) &&
+		    json_object_set_new(definition, members[i], json_integer(0)) != 0)
+			return out_of_memory();
+	return 0;
 }
 
 static int put(struct cli *cli, struct call *call, const json_t *schedule, int is_new)

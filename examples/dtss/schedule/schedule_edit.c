@@ -227,7 +227,7 @@ int command_schedule_edit(struct cli *cli)
 		rc = status == CLI_OK && old ? merge(cli, definition, old) : -1;
 	}
 	if (rc == 0)
-		rc = schedule_state_expect(definition, old);
+		rc = schedule_state_removed(definition, old);
 	if (rc == 0 && owner)
 		rc = hand_over(cli, definition, owner);
 	if (rc == 0 && !cli->file && json_object_get(definition, "tasks") &&
@@ -237,6 +237,8 @@ int command_schedule_edit(struct cli *cli)
 		rc = schedule_put(cli, &call, definition, 0);
 	if (rc == 0)
 		schedule_told(cli, call.json);
+	if (rc == 0)
+		schedule_note_queued(cli, old, call.json);
 	if (rc == 0 && owner)
 		note_new_user(definition, call.json);
 	json_decref(definition);

@@ -224,6 +224,34 @@ int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 	return *ret_body ? 0 : out_of_memory();
 }
 
+/* ---- queued runs ---- */
+
+size_t schedule_count_queued(const struct cli *cli, const char *name)
+{
+	struct call call = { .quiet = 1, .advisory = 1 };
+	json_t *runs = json_array();
+	size_t count;
+
+	(void)runs_list(cli, &call, &(struct runs_query){ .schedule = name, .states = "queued" }, runs);
+	count = json_array_size(runs);
+	json_decref(runs);
+	call_fini(&call);
+	return count;
+}
+
+void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after)
+{
+	const json_t *tasks = json_object_get(before, "tasks");
+	const char *name = task_text(after, "name");
+	const size_t count =
+		tasks && !json_equal(tasks, json_object_get(after, "tasks")) ? schedule_count_queued(cli, name) : 0;
+
+	if (count > 0)
+		say("schedule %s: %zu queued %s the old definition; to use the new one, stop a backfill with "
+		    "`dtss schedule backfill %s --cancel` and repeat it, or use `dtss cancel RUN` and `dtss rerun RUN --failed --latest`",
+		    name, count, count == 1 ? "run keeps" : "runs keep", name);
+}
+
 /* ---- the schedule's name as an operand ---- */
 
 /* These commands do not use cli->schedule, so it can own the new operand. */

@@ -293,8 +293,8 @@ static void warn_of_overlap(const struct cli *cli, const json_t *schedule)
 	struct cli asks = *cli;
 	json_int_t oldest;
 
-	if (strcmp(task_text(schedule, "overlap"), "allow") == 0 || task_text(schedule, "each")[0] ||
-	    note_if_queued(cli, schedule))
+	if (note_if_queued(cli, schedule) || strcmp(task_text(schedule, "overlap"), "allow") == 0 ||
+	    task_text(schedule, "each")[0])
 		return;
 	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
 	(void)filter_set(&asks, "label", label);
@@ -326,10 +326,29 @@ int command_schedule_fire(struct cli *cli)
 	return each_schedule(cli, "POST", "/fire", fired);
 }
 
+/* Only a workflow has queued runs. The backfill of a single command consists of ordinary tasks. */
+static int paused(struct cli *cli, const json_t *schedule)
+{
+	const char *name = task_text(schedule, "name");
+	const size_t count = json_object_get(schedule, "tasks") ? schedule_count_queued(cli, name) : 0;
+	char label[sizeof "dtss:backfill=" + DTSS_NAME_LEN_MAX];
+	struct cli asks = *cli;
+
+	snprintf(label, sizeof label, "dtss:backfill=%s", name);
+	(void)filter_set(&asks, "label", label);
+	(void)filter_set(&asks, "state", "blocked,delayed,ready");
+	if (count > 0)
+		say("%zu queued %s until `dtss schedule resume %s`", count, count == 1 ? "run waits" : "runs wait",
+		    name);
+	else if (pages_first_id(&asks) > 0)
+		say("the tasks of a backfill continue; stop them with `dtss schedule backfill %s --cancel`", name);
+	return 0;
+}
+
 int command_schedule_verb(struct cli *cli)
 {
 	char rest[16];
 
 	snprintf(rest, sizeof rest, "/%s", cli->command->operation);
-	return each_schedule(cli, "POST", rest, NULL);
+	return each_schedule(cli, "POST", rest, strcmp(rest, "/pause") == 0 ? paused : NULL);
 }

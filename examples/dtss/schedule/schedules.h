@@ -17,8 +17,8 @@ int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedul
 int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_new);
 /* The members that a client may send, of what the API shows. NULL: out of memory. */
 json_t *schedule_definition(const json_t *view);
-/* The scheduler keeps an omitted expect_ms, so this sets it to 0 if only stored has it. Returns 0, or -1 after an error message. */
-int schedule_state_expect(json_t *definition, const json_t *stored);
+/* The scheduler keeps some omitted members, so this sets them to 0 if only stored has them. Returns 0, or -1 after an error message. */
+int schedule_state_removed(json_t *definition, const json_t *stored);
 /* Takes the first word of "schedule add NAME --every 5s -- COMMAND". 1: it did; 0: the words are the command. */
 int schedule_take_name(struct cli *cli, char **words, int count);
 /* Gives cli's task the current directory, which it must then use on this machine. 0, or -1 after an error message. */
@@ -54,6 +54,10 @@ void schedule_keep_source(const struct cli *cli, json_t *definition);
 void schedule_add_origin(const struct cli *cli, json_t *view);
 /* Makes the body of a request to fire a schedule, or NULL without --set. 0, or -1 after an error message. */
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
+/* Returns the number of the schedule's queued runs, or 0 if the scheduler cannot tell. */
+size_t schedule_count_queued(const struct cli *cli, const char *name);
+/* If the tasks differ between two stored definitions, prints how to move the queued runs to the new one. */
+void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);
 /* Prints the description and the schedule, if the file has them, as lines that start with the prefix. */

@@ -313,6 +313,8 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 	request.workflow = json_object_size(put->description) > 0 ? &put->workflow : NULL;
 	if (stored && !json_object_get(put->body, "expect_ms")) /* A client of 0.4 omits it when it edits a schedule. */
 		schedule.expect_ms = stored->expect_ms;
+	if (stored && !json_object_get(put->body, "max_active_runs"))
+		schedule.max_active_runs = stored->max_active_runs;
 	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0)
 		reply_problem(x, &put->reader.problem);
 	else
@@ -353,7 +355,8 @@ void api_schedules_put(struct exchange *x)
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
 	if (!put->body || read_description(put) != 0)
 		reply_problem(x, &put->reader.problem);
-	else if (!query.is_new && (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms")))
+	else if (!query.is_new && (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms") ||
+				   !json_object_get(put->body, "max_active_runs")))
 		ask_stored(x, json_string_value(json_object_get(put->body, "name")));
 	else
 		put_send(x, NULL);

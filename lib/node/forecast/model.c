@@ -174,17 +174,20 @@ static void model_singleton(struct forecast *f, struct forecast_task *t, struct 
 	name->task = t;
 }
 
-/* The tasks of a queued workflow run wait for the run before it in its schedule's line. */
+/* The tasks of a queued workflow run wait for the earlier run whose place it will probably take. */
 static void model_run(struct forecast *f, struct forecast_task *t, struct forecast_task *gate, const char *group)
 {
-	const struct node_run *entry = group != NULL ? run_find(f->node, group) : NULL;
+	const struct node_run *entry = group != NULL ? run_find(f->node, group) : NULL, *first;
 	const struct dtss_run *run = entry != NULL ? &entry->record.run : NULL;
 
 	if (entry == NULL || entry->prev == NULL)
 		return;
 	model_edge(f, t, model_group(f, FORECAST_RUN, group), 0);
-	if (run->state == DTSS_RUN_QUEUED && run_line(f->node, run->schedule, run->owner) != entry)
-		model_edge(f, model_group(f, FORECAST_RUN, entry->prev->record.run.name), gate, 0);
+	first = run->state == DTSS_RUN_QUEUED ? run_line(f->node, run->schedule, run->owner) : entry;
+	for (uint64_t places = run_limit(f->node, run); places > 0 && entry != first; places--)
+		entry = entry->prev;
+	if (&entry->record.run != run)
+		model_edge(f, model_group(f, FORECAST_RUN, entry->record.run.name), gate, 0);
 }
 
 struct forecast_task *forecast_add(struct forecast *f, const struct dtss_task_view *view)

@@ -42,7 +42,7 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 
 uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedule *old)
 {
-	uint32_t release = old->expect_ms != 0 ? 5 : old->task_count > 0 ? 3 : 2;
+	uint32_t release = old->expect_ms != 0 || old->max_active_runs != 0 ? 5 : old->task_count > 0 ? 3 : 2;
 
 	for (size_t i = 0; r->older_release != 0 && i < plan_task_count(old); i++) {
 		struct dtss_task_spec task = old->task[i];
@@ -59,6 +59,11 @@ static void older_strip(const void *release, struct dtss_task_spec *spec, const 
 {
 	(void)task;
 	spec_strip_for_client(spec, *(const uint32_t *)release);
+}
+
+static void older_strip_schedule(struct dtss_schedule *def)
+{
+	def->expect_ms = def->max_active_runs = 0;
 }
 
 /* A rule that is not in the set is not encoded. */
@@ -107,7 +112,7 @@ void node_older_response(struct node_request *r, uint32_t client_release)
 		node_answer_each_spec(r, older_strip, &release);
 	if (release < 5 && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.u.schedules.views != NULL)
 		for (size_t i = 0; i < r->answer.u.schedules.count; i++)
-			((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule)->expect_ms = 0;
+			older_strip_schedule((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule);
 	if (release < 5)
 		older_keep_rules(&r->answer, release < 4 ? 0 : QUEUE_RULES_0_4);
 	/* The text still gives the real reason. */

@@ -186,16 +186,18 @@ static void run_check_finished(struct sim *s, const struct judge_run *run)
 static void run_check_start(struct sim *s, const struct judge_run *run)
 {
 	const struct judge_schedule *sch = &s->judge.schedules[SIM_WORKFLOW_SCHEDULE];
+	uint32_t room = sch->max_active_runs ? sch->max_active_runs : (uint32_t)sch->runs_alone;
 
+	if (run->now.flags & DTSS_RUN_PAUSED && sch->now.paused)
+		sim_violate(s, "S43", "a paused run has started", run->now.id, 0);
 	if (run->was.state == DTSS_RUN_QUEUED)
 		SOMETIMES(s, SIM_PROBE_RUN_TURN);
-	if (run->name[0] != 's' || sch->edited || !sch->runs_alone ||
-	    (!run->was.state && run->now.flags & DTSS_RUN_UPGRADED))
+	if (run->name[0] != 's' || sch->edited || room == 0 || (!run->was.state && run->now.flags & DTSS_RUN_UPGRADED))
 		return;
 	for (const struct judge_run *other = s->judge.runs; other <= &s->judge.runs[JUDGE_AT(s->judge.last_id)];
 	     other++)
-		if (other != run && other->name[0] == 's' && other->now.state == DTSS_RUN_RUNNING)
-			sim_violate(s, "S43", "two runs of a schedule overlap", other->now.id, run->now.id);
+		if (other != run && other->name[0] == 's' && other->now.state == DTSS_RUN_RUNNING && --room == 0)
+			sim_violate(s, "S43", "too many runs of a schedule overlap", other->now.id, run->now.id);
 }
 
 static void run_check(struct sim *s, const struct judge_run *run)

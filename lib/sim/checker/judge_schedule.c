@@ -140,7 +140,7 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 
 	sch->now.created_ns = (int64_t)wire_get64(&in);
 	sch->now.decided_ns = (int64_t)wire_get64(&in);
-	(void)wire_get8(&in); /* paused */
+	sch->now.paused = wire_get8(&in) != 0;
 	skipped_for = wire_get8(&in);
 	(void)wire_take(&in, 3 * sizeof(uint64_t)); /* the last that ran, its task, the last that was skipped */
 	sch->now.runs = wire_get64(&in);
@@ -174,10 +174,11 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 			     uint32_t flags)
 {
 	struct wire_in in;
-	uint32_t overlap;
+	uint32_t overlap, news;
 
 	sch->edited = 1;
 	sch->subscribes = sch->runs_alone = sch->awaits_runs = 0;
+	sch->max_active_runs = 0;
 	if (flags & DTSS_RECORD_DELETE)
 		return;
 	in = wire_part(r->data, r->len);
@@ -189,8 +190,15 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 	(void)judge_skip_text(&in); /* except */
 	(void)wire_take(&in, 2);    /* rules and missed */
 	overlap = wire_get8(&in);
+	(void)wire_take(&in, 4 + 4 * 8);       /* from missed_max to end */
+	(void)wire_take(&in, wire_get32(&in)); /* the tasks */
+	news = wire_get32(&in);
+	if (news & 8) {
+		(void)wire_take(&in, news & 4 ? 4 + 8 : 4); /* task_count and expect_ms */
+		sch->max_active_runs = wire_get32(&in);
+	}
 	sch->runs_alone = overlap != DTSS_OVERLAP_ALLOW;
-	sch->awaits_runs = overlap == DTSS_OVERLAP_SKIP || overlap == DTSS_OVERLAP_QUEUE;
+	sch->awaits_runs = (overlap == DTSS_OVERLAP_SKIP || overlap == DTSS_OVERLAP_QUEUE) && sch->max_active_runs <= 1;
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's definition cannot be decoded", 0, 0);
 }

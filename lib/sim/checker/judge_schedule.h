@@ -49,7 +49,7 @@ struct judge_schedule {
 		uint64_t runs, skips, signals, signal;
 		int64_t open_ns; /* a time that is queued, or has not reached all workers yet; 0: none */
 		uint32_t queued;
-		int live;
+		int live, paused;
 		int overlapped;        /* The record's last skip is new, and was due to the overlap policy. */
 		uint32_t is_under_way; /* A slot for each worker has not reached all of them yet. */
 	} was, now;
@@ -66,14 +66,15 @@ struct judge_schedule {
 	uint64_t inherited;        /* tasks up to this one may be of a removed schedule of that name */
 	int was_too_big;           /* Some definition had more tasks than its queue can hold. */
 	int runs_alone;            /* Its definition allows no overlap. */
-	int awaits_runs;           /* Its overlap policy is skip or queue. */
-	uint64_t predecessor;      /* The run before this batch's last regular run; 0: none. */
-	uint64_t twice;            /* a task whose slot had one before; 0: none */
-	int64_t reached_ns;        /* the highest decided_ns so far */
-	int64_t made_ns;           /* the latest scheduled time that has got a task in this batch */
-	uint64_t again;            /* a task whose slot is not after that of the one before; 0: none */
-	char slot[32];             /* of its last task, and the worker that this is for; "": none */
-	int left_over;             /* the clock was set back by hours while a slot waited in the queue */
+	uint32_t max_active_runs;
+	int awaits_runs;      /* Its overlap policy is skip or queue. */
+	uint64_t predecessor; /* The run before this batch's last regular run; 0: none. */
+	uint64_t twice;       /* a task whose slot had one before; 0: none */
+	int64_t reached_ns;   /* the highest decided_ns so far */
+	int64_t made_ns;      /* the latest scheduled time that has got a task in this batch */
+	uint64_t again;       /* a task whose slot is not after that of the one before; 0: none */
+	char slot[32];        /* of its last task, and the worker that this is for; "": none */
+	int left_over;        /* the clock was set back by hours while a slot waited in the queue */
 };
 
 /* The schedule that runs on each worker with a tag. Bit sets are of workers, by their index. */

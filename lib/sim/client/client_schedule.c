@@ -131,6 +131,8 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 	if (client_flows(s))
 		schedule_flow(s, kind, def->task_count, w);
 	def->task = w->tasks;
+	if (s->sched_cfg.seed % 4 == 1 && def->overlap != DTSS_OVERLAP_CANCEL)
+		def->max_active_runs = kind % 3;
 }
 
 /* Whatever the offset, every third time of s1 matches one of s0. Only the wall clock ends the other waits. */

@@ -241,7 +241,9 @@ static const struct step {
 	/* a scheduled workflow */
 	{ "POST", SCHEDULES "?dry_run=1",
 	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}", 200 },
-	{ "POST", SCHEDULES, "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
+	{ "POST", SCHEDULES,
+	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"max_active_runs\":2,"
+	  "\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
 	  200 },
 	{ "POST", SCHEDULES "/w/fire", "", 200 },
 	{ "GET", SCHEDULES "/w/runs?limit=1", NULL, 200 },

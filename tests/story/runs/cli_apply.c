@@ -309,6 +309,32 @@ START_TEST(a_rename_ends_no_pause)
 }
 END_TEST
 
+START_TEST(queued_runs_are_mentioned_and_follow_the_limit)
+{
+	prints("timed '{cron: 0 0 1 1 *, max_active_runs: 2}'; apply f\n"
+	       "dtss schedule backfill z --from 2020-01-01 --to 2025-01-01 >/dev/null\n"
+	       "dtss schedule edit z --max-active-runs 3; dtss schedule pause z 2>&1\n"
+	       "timed '0 0 1 1 *'; echo 'env: {NEW: 1}' >>f/z.yaml; apply f; show z max_active_runs",
+	       "added z\nz\ndtss: 2 queued runs wait until `dtss schedule resume z`\nchanged z\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "2 queued runs keep the old definition"));
+	prints("dtss cancel z@5 >/dev/null; dtss rerun z@5 --failed --latest >/dev/null; dtss show 6 | grep -c NEW",
+	       "1\n");
+}
+END_TEST
+
+/* Berlin changed to summer time on March 31. */
+START_TEST(a_backfill_fills_only_the_gaps_after_the_time_has_moved)
+{
+	prints("at() { timed \"{cron: $1 * 3-4 *, tz: Europe/Berlin}\"; apply f >/dev/null; }\n"
+	       "fill() { a=$1 b=$2; shift 2; dtss schedule backfill z --from \"2024-$a\" --to \"2024-$b\" \"$@\" | cut -c6-16 | xargs; }\n"
+	       "at '0 0'; fill 03-30 03-31; fill 04-01 04-02\n"
+	       "at '30 23'; fill '03-30 12:00' 04-02 --dry-run; fill 03-30 03-31 --dry-run --force\n"
+	       "at '30 *'; fill 03-30 '03-30 03:00' --dry-run",
+	       "03-29T23:00\n03-31T22:00\n03-31T21:30\n03-30T22:30\n03-30T00:30 03-30T01:30\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "skipped 2 of 3 scheduled times"));
+}
+END_TEST
+
 START_TEST(conditions_are_shown)
 {
 	prints("flow a 'finally: {run: [x], if: old}'; apply f; show a task | tail -1\n"
@@ -353,6 +379,8 @@ Suite *suite_story_cli_apply(void)
 	tcase_add_test(tcase, a_skipped_file_is_not_gone);
 	tcase_add_test(tcase, a_rename_strands_no_run);
 	tcase_add_test(tcase, a_rename_ends_no_pause);
+	tcase_add_test(tcase, queued_runs_are_mentioned_and_follow_the_limit);
+	tcase_add_test(tcase, a_backfill_fills_only_the_gaps_after_the_time_has_moved);
 	tcase_add_test(tcase, conditions_are_shown);
 	tcase_add_test(tcase, a_wait_that_can_skip_a_week_gets_a_warning);
 	if (tls_available()) {

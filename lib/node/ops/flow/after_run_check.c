@@ -65,6 +65,11 @@ static int awaited_check(struct dtss_node *n, struct node_request *r, const stru
 				      "overlap allow in a schedule that waits for its own earlier run; otherwise the "
 				      "waiting run would block the repair of that run",
 				      index);
+	if (is_own && own->max_active_runs != 0)
+		return awaited_reject(n, r,
+				      "no max_active_runs in a schedule that waits for its own earlier run; the "
+				      "waiting runs would block the repair of that run",
+				      index);
 	if (awaited_needs_time(spec) && (own == NULL || own->signal != NULL))
 		return awaited_reject(n, r,
 				      "a scheduled time to match, which only a cron expression or " AFTER_RUN_LOCAL

@@ -127,6 +127,8 @@ void run_free(struct dtss_node *n, struct node_run *entry);
 void run_insert(struct dtss_node *n, struct node_run *entry, int is_new); /* It replaces a finished run of its name. */
 /* Adds an enum dtss_run_flag to the record. Returns 0, or DTSS_E_NOMEM if the run is not in the table. */
 int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag);
+/* Starts the queued runs that a change of their schedule permits. If pauses is 1, they all wait for the resume instead. */
+void run_schedule_changed(struct dtss_node *n, struct dtss_time now, const char *schedule, int pauses);
 void run_note_change(struct dtss_node *n, const char *name);
 int run_has_changed(const struct dtss_node *n, const char *name, uint64_t since);
 
@@ -142,6 +144,11 @@ void run_take_counts(struct dtss_run *run, const struct group_state *group);
 void run_count_task(struct group_state *group, const struct dtss_task_view *view, const struct record_links *links);
 uint32_t run_outcome(const struct dtss_run *run);    /* the state that the counts of a finished run imply */
 uint32_t run_task_state(const struct dtss_run *run); /* the task state that corresponds to that of a finished run */
+/* Returns how many runs of the run's schedule may execute at once. */
+uint64_t run_limit(const struct dtss_node *n, const struct dtss_run *run);
+int run_is_paused(const struct dtss_node *n, const struct dtss_run *run); /* 1: it waits for its schedule's resume. */
+/* Corrects the explanation of a task that waits because its run is paused. */
+void run_explain_pause(const struct dtss_node *n, struct dtss_explanation *e);
 struct group_state run_group(const struct dtss_run *run);
 int run_put_group(struct dtss_node *n, struct dtss_time now, const char *name, const struct group_state *group);
 /* Begins the next try of a run that is not in the table yet, and prepares its group for the tasks. */

@@ -84,11 +84,36 @@ int run_put_group(struct dtss_node *n, struct dtss_time now, const char *name, c
 			       group != NULL ? group_state_encode(group, bytes) : 0);
 }
 
+uint64_t run_limit(const struct dtss_node *n, const struct dtss_run *run)
+{
+	const struct node_schedule *one = schedule_find(n, run->schedule, &(size_t){ 0 });
+
+	if (one != NULL && one->plan.def.max_active_runs != 0)
+		return one->plan.def.max_active_runs;
+	return one != NULL && one->plan.def.overlap == DTSS_OVERLAP_ALLOW ? UINT64_MAX : 1;
+}
+
+/* A leader of release 0.4 leaves the flag in place when it starts the run or resumes the schedule. */
+int run_is_paused(const struct dtss_node *n, const struct dtss_run *run)
+{
+	const struct node_schedule *one =
+		run->flags & DTSS_RUN_PAUSED ? schedule_find(n, run->schedule, &(size_t){ 0 }) : NULL;
+
+	return one != NULL && one->slots.paused && run->state == DTSS_RUN_QUEUED;
+}
+
+void run_explain_pause(const struct dtss_node *n, struct dtss_explanation *e)
+{
+	const struct node_run *entry = e->why == DTSS_WHY_GROUP && e->subject != NULL ? run_find(n, e->subject) : NULL;
+
+	if (entry != NULL && run_is_paused(n, &entry->record.run))
+		e->text = "the task waits for a queued run whose schedule is paused (see dtss schedule resume)";
+}
+
 static int state_must_wait(struct dtss_node *n, const struct dtss_run *run, const struct group_state *group)
 {
 	const struct node_run *first = run->schedule != NULL ? run_line(n, run->schedule, run->owner) : NULL;
-	const struct node_schedule *one;
-	size_t at;
+	uint64_t room;
 
 	if (first == NULL || group->is_busy)
 		return 0;
@@ -97,8 +122,11 @@ static int state_must_wait(struct dtss_node *n, const struct dtss_run *run, cons
 	     entry = run_line_next(first, entry))
 		if (entry->record.run.flags & DTSS_RUN_UPGRADED && entry->record.run.tries == 1)
 			return 0;
-	one = schedule_find(n, run->schedule, &at);
-	return one == NULL || one->plan.def.overlap != DTSS_OVERLAP_ALLOW;
+	room = run_limit(n, run);
+	for (const struct node_run *entry = first; entry != NULL && room > 0 && room != UINT64_MAX;
+	     entry = run_line_next(first, entry))
+		room -= !run_is_paused(n, &entry->record.run);
+	return room == 0;
 }
 
 int run_begin_try(struct dtss_node *n, struct dtss_time now, struct dtss_run *run)
@@ -111,6 +139,7 @@ int run_begin_try(struct dtss_node *n, struct dtss_time now, struct dtss_run *ru
 	run->state = state_must_wait(n, run, &group) ? DTSS_RUN_QUEUED : DTSS_RUN_RUNNING;
 	run->started_ns = run->state == DTSS_RUN_RUNNING ? now.wall_ns : 0;
 	run->finished_ns = 0;
+	run->flags &= ~(uint32_t)DTSS_RUN_PAUSED;
 	if (++run->tries == 1)
 		run->first_started_ns = run->started_ns;
 	group = run_group(run);

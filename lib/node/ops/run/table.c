@@ -197,22 +197,52 @@ int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag)
 
 /* ---- before a batch ---- */
 
-/* The overlap rule: a queued run starts when it is the first, and no run of its schedule is running. */
+/* S43: queued runs start in their order, as long as their schedule has room for them. */
 static void table_start_next(struct dtss_node *n, struct dtss_time now, const struct dtss_run *of)
 {
-	struct node_run *first = run_line(n, of->schedule, of->owner);
+	struct node_run *first = run_line(n, of->schedule, of->owner), *entry;
+	uint64_t room = run_limit(n, of);
 
-	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
-		if (entry->record.run.state == DTSS_RUN_RUNNING)
-			return;
-	if (first == NULL)
-		return;
-	first->record.run.state = DTSS_RUN_RUNNING;
-	first->record.run.started_ns = now.wall_ns;
-	if (first->record.run.tries == 1)
-		first->record.run.first_started_ns = now.wall_ns;
-	first->is_changed = 1;
-	table_touch(&n->ops->runs, first);
+	for (entry = first; entry != NULL && room > 0; entry = run_line_next(first, entry))
+		room -= entry->record.run.state == DTSS_RUN_RUNNING;
+	for (entry = first; entry != NULL && room > 0; entry = run_line_next(first, entry)) {
+		struct dtss_run *run = &entry->record.run;
+
+		if (run->state != DTSS_RUN_QUEUED || run_is_paused(n, run))
+			continue;
+		room--;
+		run->state = DTSS_RUN_RUNNING;
+		run->started_ns = now.wall_ns;
+		if (run->tries == 1)
+			run->first_started_ns = now.wall_ns;
+		entry->is_changed = 1;
+		table_touch(&n->ops->runs, entry);
+	}
+}
+
+/* A schedule that was handed over has a line for each of its owners. */
+void run_schedule_changed(struct dtss_node *n, struct dtss_time now, const char *schedule, int pauses)
+{
+	size_t cursor = 0;
+	void *line;
+
+	while (map_next(&n->ops->runs.lines, &cursor, &line)) {
+		struct node_run *first = line;
+
+		if (strcmp(first->record.run.schedule, schedule) != 0)
+			continue;
+		for (struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry)) {
+			struct dtss_run *run = &entry->record.run;
+			const int waits = pauses ? run->state == DTSS_RUN_QUEUED : run_is_paused(n, run);
+
+			if (waits == !!(run->flags & DTSS_RUN_PAUSED))
+				continue;
+			run->flags ^= DTSS_RUN_PAUSED;
+			entry->is_changed = 1;
+			table_touch(&n->ops->runs, entry);
+		}
+		table_start_next(n, now, &first->record.run);
+	}
 }
 
 static void table_finish(struct dtss_node *n, struct dtss_time now, struct node_run *entry)
@@ -220,6 +250,7 @@ static void table_finish(struct dtss_node *n, struct dtss_time now, struct node_
 	struct dtss_run *run = &entry->record.run;
 
 	run->state = run_outcome(run);
+	run->flags &= ~(uint32_t)DTSS_RUN_PAUSED;
 	run->finished_ns = now.wall_ns;
 	if (run->first_finished_ns == 0)
 		run->first_finished_ns = now.wall_ns;

@@ -159,7 +159,7 @@ static int schedule_backlog(const struct dtss_node *n, const struct node_schedul
 
 	if (one->slots.live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || replaces_others(one))
 		return BACKLOG_NONE;
-	if (workflow_has_repair(n, one))
+	if (workflow_has_backlog(n, one))
 		return BACKLOG_BACKFILL;
 	for (backlog = BACKLOG_BACKFILL; backlog > BACKLOG_NONE; backlog--) {
 		filter = schedule_unfinished(backlog_label((enum backlog)backlog), one->plan.def.name);
@@ -197,7 +197,7 @@ static int schedule_awaits_report(struct dtss_node *n, struct dtss_time now, str
 		return 0;
 	if (one->plan.def.each == NULL)
 		slots_prune(n, one);
-	return one->slots.live_count > 0 ? schedule_is_in_doubt(n, now, one) : 0;
+	return schedule_is_full(n, one) ? schedule_is_in_doubt(n, now, one) : 0;
 }
 
 /* Submits a regular run, which waits if it has found a backlog or replaces other runs. */
@@ -257,9 +257,11 @@ static int slot_behind(struct dtss_node *n, struct node_schedule *one, int64_t c
 	if (one->plan.def.each != NULL)
 		return schedule_each_behind(n, one, came_ns);
 	slots_prune(n, one);
-	if (slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
+	if (slots->live_count == 0 || !schedule_is_full(n, one))
+		return 0;
+	if (workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
 		return workflow_run_since(n, one, slots->live[slots->live_count - 1], came_ns);
-	return slots->live_count > 0 ? schedule_task_since(n, slots->live[slots->live_count - 1], came_ns) : 0;
+	return schedule_task_since(n, slots->live[slots->live_count - 1], came_ns);
 }
 
 /* It is time for a slot: 0, or DTSS_E_NOMEM, and nothing was done. */
@@ -279,7 +281,7 @@ static int schedule_run(struct dtss_node *n, struct dtss_time now, struct node_s
 	backlog = schedule_backlog(n, one);
 	if (backlog < 0)
 		return backlog;
-	if (slots->live_count == 0 || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || backlog != BACKLOG_NONE)
+	if (!schedule_is_full(n, one) || one->plan.def.overlap == DTSS_OVERLAP_ALLOW || backlog != BACKLOG_NONE)
 		return schedule_try(n, now, one, slot_ns, backlog);
 	if (one->plan.def.overlap == DTSS_OVERLAP_CANCEL) {
 		rc = schedule_try(n, now, one, slot_ns, BACKLOG_NONE);
@@ -339,7 +341,7 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 	else if (node_pause_by_operator(&n->pause) ||
 		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && schedule_awaits_report(n, now, one)))
 		rc = DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
-	else if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
+	else if (schedule_is_full(n, one) && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
 		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_RUNNING);
 	else
 		rc = signal_submit(n, now, one, signal->at_ns, signal->payload, backlog);
@@ -362,10 +364,10 @@ static int schedule_queued(struct dtss_node *n, struct dtss_time now, struct nod
 	int64_t slot = slots->queued_ns;
 	int rc;
 
-	if (slot == 0)
+	if (slot == 0 || slots->paused)
 		return 0;
 	slots_prune(n, one);
-	if (slots->live_count > 0 && one->plan.def.overlap == DTSS_OVERLAP_QUEUE &&
+	if (schedule_is_full(n, one) && one->plan.def.overlap == DTSS_OVERLAP_QUEUE &&
 	    (rc = schedule_backlog(n, one)) <= BACKLOG_NONE)
 		return rc;
 	rc = schedule_awaits_report(n, now, one); /* The overlap policy may have been edited since. */
@@ -422,7 +424,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 		timetable_decide(&t, wall_ns, &d);
 		one->due_ns = d.slot_ns;
 		if (d.what == DECIDE_WAIT) {
-			if ((one->slots.queued_ns != 0 || one->owed.count > 0) &&
+			if (((one->slots.queued_ns != 0 && !one->slots.paused) || one->owed.count > 0) &&
 			    one->due_ns > now.wall_ns + SCHEDULE_QUEUED_NS)
 				one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;

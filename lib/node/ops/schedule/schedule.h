@@ -153,7 +153,10 @@ uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task
 uint64_t workflow_run_of_label(const struct dtss_task_spec *spec);
 /* Adds the repairs of earlier runs to the live list. */
 void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one);
-int workflow_has_repair(const struct dtss_node *n, const struct node_schedule *one);
+/* Returns 1 if a repair or a backfilled run is active. */
+int workflow_has_backlog(const struct dtss_node *n, const struct node_schedule *one);
+/* Returns 1 if the overlap policy applies to a new run. The live list must be up to date. */
+int schedule_is_full(const struct dtss_node *n, const struct node_schedule *one);
 /* Returns 0 if the run has finished, or if it is not the run of a workflow. */
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run);
 /* As schedule_task_since(), for an active run. */

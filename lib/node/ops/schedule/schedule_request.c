@@ -105,6 +105,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	schedule_expect_update(n, now, made, 0);
 	if (old == NULL) {
 		schedule_add(n, made);
+		run_schedule_changed(n, now, made->plan.def.name, 0);
 		return 0;
 	}
 	if (same_signal)
@@ -115,6 +116,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	all->names[at] = made;
 	schedule_enter(all, made);
 	schedule_free(n, old);
+	run_schedule_changed(n, now, made->plan.def.name, 0);
 	return 0;
 }
 
@@ -219,11 +221,12 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 	return node_warn(n, r, task, 0, DTSS_WARNING_SCHEDULE_REVERTED, message);
 }
 
-/* The success of a workflow is taken from the record of its run. Returns 1 if it has refused the request. */
-static int schedule_refuse_expect(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+/* In a workflow, the fields of release 0.5 rely on the records of its runs. Returns 1 if it has refused the request. */
+static int schedule_refuse_newer(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
 {
-	return def->expect_ms != 0 &&
-	       (node_gate_refuse(n, r, 5, "expect_ms") || (def->task_count > 0 && node_runs_refuse(n, r)));
+	const char *field = def->expect_ms != 0 ? "expect_ms" : def->max_active_runs != 0 ? "max_active_runs" : NULL;
+
+	return field != NULL && (node_gate_refuse(n, r, 5, field) || (def->task_count > 0 && node_runs_refuse(n, r)));
 }
 
 /* Returns 1 if it has refused an expect_ms that healthy runs would miss. A signal can start a run at any time. */
@@ -279,7 +282,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	}
 	old = schedule_find(n, def.name, &at);
 	if (schedule_refuse_put(n, r, what, old) || schedule_refuse_caps(n, r, &def) ||
-	    schedule_refuse_expect(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
+	    schedule_refuse_newer(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
 	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK) ||
 	    node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))
 		return;
@@ -344,6 +347,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		schedule_leave(all, one);
 		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
 		all->changes++;
+		run_schedule_changed(n, now, one->plan.def.name, 0);
 		schedule_free(n, one);
 		r->answer.u.schedules.count = 0;
 		if (r->once != NULL)
@@ -366,7 +370,11 @@ static void schedule_pause(struct dtss_node *n, struct dtss_time now, struct nod
 			schedule_expect_update(n, now, one, 1);
 		one->due_ns = now.wall_ns;
 		schedule_enter(&n->ops->schedules, one);
+	} else if (rc == 0 && paused) {
+		rc = schedule_save(n, now, one); /* The response must wait for the batch that pauses further runs. */
 	}
+	if (rc == 0)
+		run_schedule_changed(n, now, one->plan.def.name, (int)paused);
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else

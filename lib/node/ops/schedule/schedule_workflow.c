@@ -57,14 +57,26 @@ void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one)
 	}
 }
 
-int workflow_has_repair(const struct dtss_node *n, const struct node_schedule *one)
+int workflow_has_backlog(const struct dtss_node *n, const struct node_schedule *one)
 {
 	const struct node_run *first = workflow_line(n, one);
 
 	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
-		if (entry->record.run.tries > 1)
+		if (entry->record.run.tries > 1 || entry->record.run.trigger == DTSS_TRIGGER_BACKFILL)
 			return 1;
 	return 0;
+}
+
+int schedule_is_full(const struct dtss_node *n, const struct node_schedule *one)
+{
+	const struct node_run *first = workflow_line(n, one);
+	uint64_t room = one->plan.def.max_active_runs;
+
+	if (room <= 1)
+		return one->slots.live_count > 0;
+	for (const struct node_run *entry = first; entry != NULL && room > 0; entry = run_line_next(first, entry))
+		room -= (uint64_t)workflow_run_is_active(n, one, entry->record.run.id);
+	return room == 0;
 }
 
 int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule *one, uint64_t run)

@@ -63,6 +63,7 @@ static void query_explain(struct dtss_node *n, struct dtss_time now, struct node
 	(void)retry_links(n->sched, r->task, &r->links);
 	if (rc == 0 && n->cells != NULL)
 		n->ops->cells->explain(n, r, &explanation);
+	run_explain_pause(n, &explanation);
 	if (rc == 0)
 		r->answer.u.explanation = keep_explanation(&r->keep, &explanation);
 	if (rc != 0 || !after_run_explain(n, now, r, query_explain))
