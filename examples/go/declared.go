@@ -214,6 +214,7 @@ var warningCodes = map[uint32]string{
 	345: "skipping",
 	346: "signal_dropped",
 	347: "overdue",
+	348: "stale",
 }
 
 var subjectNames = map[uint32]string{
