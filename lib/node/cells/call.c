@@ -24,6 +24,7 @@ static struct cell_call *call_of(struct dtss_node *n, struct node_request *whole
 		call = whole->call = keep_take(&whole->keep, sizeof *call);
 		if (call == NULL)
 			return NULL;
+		call->cleanup = whole->cleanup;
 		whole->cleanup = call_free;
 		call->whole = whole;
 		call->next = n->calls->wholes;
@@ -86,6 +87,22 @@ static void call_free(struct dtss_node *n, struct node_request *whole)
 		call->next->prev = call->prev;
 }
 
+int cell_detour_begin(struct dtss_node *n, struct node_request *r)
+{
+	DTSS_ASSERT(r->call == NULL);
+	if (call_of(n, r) == NULL)
+		return DTSS_E_NOMEM;
+	r->call->is_detour = 1;
+	return 0;
+}
+
+void cell_detour_end(struct dtss_node *n, struct node_request *r)
+{
+	call_free(n, r);
+	r->cleanup = r->call->cleanup;
+	r->call = NULL;
+}
+
 /* A whole that has its response is in a queue, or has been handed out. */
 static int call_is_open(const struct dtss_node *n, const struct node_request *whole)
 {
@@ -100,7 +117,14 @@ void cell_calls_end(struct dtss_node *n, int answer)
 		struct node_request *whole = call->whole;
 
 		next = call->next;
-		if (!call_is_open(n, whole)) {
+		if (call->is_detour) {
+			cell_detour_end(n, whole);
+			if (answer)
+				node_answer(n, whole, DTSS_E_NOT_LEADER, 0);
+			else
+				node_queue_push(&n->later,
+						whole); /* It may be a part, so it is freed after the wholes. */
+		} else if (!call_is_open(n, whole)) {
 			if (!answer)
 				cell_forget(n, whole);
 		} else if (answer) {

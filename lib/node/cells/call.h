@@ -26,7 +26,8 @@ enum cell_ask_flag {
 	CELL_ASK_WAIT = 2,    /* The part has no time limit while the cell is reachable. */
 	CELL_ASK_SYSTEM = 4,  /* The part has no principal, and so all rights. */
 	CELL_ASK_PATIENT = 8, /* It waits DTSS_LINK_PATIENCE_MS for an unreachable cell. Only for a part that reads. */
-	CELL_ASK_LOOKUP = 16  /* SUBMIT: The cell only reports which names it has; see place/lookup.c. */
+	CELL_ASK_LOOKUP =
+		16 /* The cell only reports the names or runs that it has; see place/lookup.c and elsewhere.c. */
 };
 
 /* whole is NULL if the part has none. Such a part always gets its callback, also if the node has stopped leading,
@@ -56,6 +57,8 @@ struct cell_call {
 	cell_all_done *all_done;
 	int writes; /* 1: A part may have changed something. */
 	int paused; /* 1: all_done is due at n->cells->resume_ns. */
+	int is_detour;
+	node_callback *cleanup; /* of the whole, before its detour */
 	struct cell_call *prev, *next;
 };
 
@@ -84,6 +87,12 @@ void cell_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request
 		  const struct dtss_request *request, uint32_t flags, cell_all_done *done);
 /* Frees the parts of a whole that asks many times. Pending ones are cancelled. */
 void cell_forget(struct dtss_node *n, struct node_request *whole);
+/*
+ * Between these two calls, a request that this cell executes may ask for parts that read. It must not be answered meanwhile, and
+ * is no whole afterwards. The first returns 0 or DTSS_E_NOMEM, and the second frees the parts.
+ */
+int cell_detour_begin(struct dtss_node *n, struct node_request *r);
+void cell_detour_end(struct dtss_node *n, struct node_request *r);
 
 /* Answers the whole with the response of one of its finished parts, whether that is a success or a failure. */
 void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part);

@@ -41,6 +41,9 @@ struct access_hooks {
 		      const struct dtss_principal **ret_rights);
 };
 
+/* As the op of a query for run_list() that has only a schedule and both times, this includes the runs in other cells. */
+#define RUN_LIST_ALL_CELLS UINT32_MAX
+
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
 struct cell_hooks {
 	/* For operations, while n->cells exists. */
@@ -49,6 +52,9 @@ struct cell_hooks {
 	void (*submit_will_wait)(const struct dtss_node *n, struct node_request *r);
 	int (*retry_is_refused)(struct dtss_node *n, struct node_request *r, const char *queue);
 	int (*has_queue)(const struct dtss_node *n, const char *queue);
+	int (*list_elsewhere)(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+	int (*list_is_partial)(const struct node_request *r);
+	int (*is_lookup)(const struct node_request *r);
 	void (*explain)(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
 	const char *(*next_queue)(const struct dtss_node *n, size_t *at); /* while n->map exists */
 	/* For tokens. */

@@ -82,6 +82,54 @@ def a_day_from_before_a_move_is_repaired():
     same(states(a, "etl")[3:], ["succeeded"] * 2)
 
 
+def a_wait_sees_the_days_from_before_a_move():
+    a, b = pipeline()
+    move(a)
+    a.dtss("schedule", "backfill", "report", *days(5))
+    same(states(a, "report"), ["succeeded"])
+    waiting = a.dtss("schedule", "backfill", "report", *days(4)).split()[-1]
+    failed = runs(a, "schedule=etl")[1]["name"]
+    for cell in a, b:
+        has(cell.dtss("why", task(a, waiting, "send")), f"run {failed} has failed")
+    a.dtss("rerun", failed, "--latest")
+    same(states(a, "report"), ["succeeded"] * 2)
+
+
+def a_move_neither_invents_nor_hides_stale_tasks():
+    def stale(*expected):
+        for cell in a, b:
+            same([run["name"] for run in runs(cell, "stale=1")], list(expected))
+
+    def repeat(schedule, first, last=None):
+        b.dtss("rerun", "--schedule", schedule, *days(first, last), "--latest", "--wait")
+
+    def backfill(age):
+        a.dtss("schedule", "backfill", "report", *days(age))
+        return runs(a, "schedule=report")[-1]["name"]
+
+    def repair(cell, run):
+        has(cell.dtss("runs", "--stale"), run)
+        has(cell.dtss("why", task(cell, run, "send")), "stale")
+        has(cell.dtss("rerun", "--schedule", "report", "--stale", "--dry-run"), run, "stale because of run etl@")
+        cell.dtss("rerun", "--schedule", "report", "--stale", "--wait")
+        stale()
+
+    a, b = pipeline()
+    repeat("etl", 4, 3)
+    first, second = backfill(5), backfill(4)
+    repeat("etl", 5)
+    repair(a, first)
+    repeat("etl", 5)
+    move(a)
+    third = backfill(3)
+    stale(first)
+    repeat("etl", 4, 3)
+    stale(first, second, third)
+    repeat("report", 5, 4)
+    stale(third)
+    repair(b, third)
+
+
 def a_wait_in_a_spread_queue_goes_to_its_schedule():
     cells = deployment(3, {"west": "1", "all": "0,1,2"})
     cells[0].dtss("apply", workflow("etl", "west", get={"run": "true"}))

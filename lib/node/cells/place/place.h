@@ -35,8 +35,15 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 /* Notes that the submit belongs to this cell by the current map, before it waits for the store. */
 void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r);
 int cell_has_queue(const struct dtss_node *n, const char *queue);
+int cell_is_lookup(const struct node_request *r); /* 1: another cell has sent it with CELL_ASK_LOOKUP. */
 /* Adds the task's cell to an explanation that is about missing workers. */
 void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
+/*
+ * Returns 0 if the schedule of r->run_list has been in this cell at all the times of its query. Otherwise it adds the runs in
+ * other cells and calls the list's done, now or later, or answers the request with an error.
+ */
+int cell_list_elsewhere(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+int cell_list_is_partial(const struct node_request *r); /* 1: a cell has not responded to that. */
 
 /* claim.c */
 void cell_claims_round(struct dtss_node *n, struct dtss_time now);

@@ -22,7 +22,7 @@ struct place_submit {
 
 static cell_all_done place_again, place_looked_up;
 
-static int place_is_lookup(const struct node_request *r)
+int cell_is_lookup(const struct node_request *r)
 {
 	return r->origin != NULL && r->origin->flags & CELL_ASK_LOOKUP;
 }
@@ -172,7 +172,7 @@ static int place_key_is_reused(struct dtss_node *n, struct dtss_time now, struct
 /* Returns 0 if the request belongs to this cell and needs no lookup. */
 static int place_decide(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct place_plan *plan)
 {
-	if (place_is_lookup(r)) {
+	if (cell_is_lookup(r)) {
 		if (r->once != NULL && r->once->key != NULL && place_key_is_reused(n, now, r))
 			return 1;
 		if (!place_lookup_respond(n, now, r, plan->specs, plan->count))
@@ -285,7 +285,7 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 	if (specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0; /* The request is rejected as without cells. */
 	for (size_t i = 0; i < request->u.submit.count; i++)
-		if (specs->size != sizeof *specs || place_is_lookup(r) || place_has_own_once(r) ||
+		if (specs->size != sizeof *specs || cell_is_lookup(r) || place_has_own_once(r) ||
 		    !place_is_plainly_here(n, r, &specs[i]) ||
 		    (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0)))
 			return 1;

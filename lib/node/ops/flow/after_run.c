@@ -11,6 +11,7 @@
  * window clears the cache at once and disowns a read that is under way, so no verdict rests on an outdated record.
  */
 #define WAIT_READS_MAX 16
+#define WAIT_POLL_MS 5000 /* Other cells do not report changes of their runs. */
 #define WAIT_TEXT_MAX 1024
 
 struct run_wait {
@@ -19,6 +20,7 @@ struct run_wait {
 	const struct node_request *reader; /* NULL: none */
 	enum { RUN_WAIT_UNKNOWN, RUN_WAIT_UNMET, RUN_WAIT_MET } state;
 	struct run_stamp stamp; /* of the runs on which the state rests */
+	uint64_t poll_ns;       /* when to read them again; 0: only after a change */
 	int is_needed;
 	char schedule[DTSS_NAME_LEN_MAX + 1];
 };
@@ -98,13 +100,20 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 			    const struct dtss_store_done *done)
 {
 	struct run_wait *wait = run_wait_detach(n, r);
+	const int is_partial = n->cells != NULL && n->ops->cells->list_is_partial(r);
+	int must_poll = is_partial;
 	char unused[1];
 
-	(void)now, (void)done;
+	(void)done;
 	if (wait != NULL) {
 		wait->stamp = (struct run_stamp){ 0 };
-		for (size_t i = 0; i < r->run_list->page.count; i++)
+		for (size_t i = 0; i < r->run_list->page.count; i++) {
 			(void)run_stamp_add(&wait->stamp, r->run_list->page.runs[i]);
+			must_poll |= DTSS_TASK_CELL(r->run_list->page.runs[i]->id) != n->sched_cfg.cell;
+		}
+		wait->poll_ns = must_poll ? node_ns_after(now, WAIT_POLL_MS) : 0;
+		if (is_partial) /* The runs of that cell must not look new when it is back. */
+			wait->stamp.tries = UINT64_MAX;
 		wait->state = after_run_is_met(n, r, &wait->window, &(struct sentence){ unused, 0 }) ? RUN_WAIT_MET :
 												       RUN_WAIT_UNMET;
 	}
@@ -163,8 +172,10 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 		if (wait == NULL)
 			return DTSS_E_NOMEM;
 		wait->is_needed = 1;
-		if (wait->state == RUN_WAIT_UNKNOWN)
+		if (wait->state == RUN_WAIT_UNKNOWN || (wait->poll_ns != 0 && now.mono_ns >= wait->poll_ns))
 			return run_wait_read(n, wait);
+		if (wait->poll_ns != 0)
+			node_pending_wake(n, wait->poll_ns);
 		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, task->spec))
 			verdict = VERDICT_RUN_SUCCEEDED;
 		if (verdict == VERDICT_RUN_SUCCEEDED &&

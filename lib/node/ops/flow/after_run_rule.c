@@ -22,7 +22,8 @@ struct rule_tally {
 struct dtss_run_request after_run_query(const char *schedule, struct span times)
 {
 	/* A bound of 0 would mean none. */
-	return (struct dtss_run_request){ .schedule = schedule,
+	return (struct dtss_run_request){ .op = RUN_LIST_ALL_CELLS,
+					  .schedule = schedule,
 					  .from_ns = times.first_ns + (times.first_ns == 0),
 					  .to_ns = times.last_ns + (times.last_ns != -1),
 					  .limit = RULE_RUNS_MAX };
@@ -110,6 +111,7 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 	const struct node_schedule *one = after_run_target(n, r->principal, r->run_list->query.schedule);
 	const struct dtss_run_page *page = &r->run_list->page;
 	struct rule_tally t = { .last_ns = INT64_MIN, .regular_ns = INT64_MIN };
+	const int is_partial = n->cells != NULL && n->ops->cells->list_is_partial(r);
 	struct timetable timetable;
 
 	if (one == NULL || one->plan.def.task_count == 0) {
@@ -129,8 +131,9 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 			rule_count(&t, window, page->runs[i]);
 	if (t.obstacle == NULL && t.failure != NULL && rule_later(t.success, t.failure) != t.success)
 		t.obstacle = t.failure; /* It may have damaged the output of the successful run. */
-	if (t.obstacle == NULL && rule_is_complete(&t, one, window))
+	if (t.obstacle == NULL && (t.success != NULL || !is_partial) && rule_is_complete(&t, one, window))
 		return 1;
 	rule_describe(&t, one, out);
+	sentence_add(out, is_partial ? "; a cell that may have earlier runs is unreachable (see dtss cell ls)" : "");
 	return 0;
 }

@@ -45,11 +45,12 @@ static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct 
 static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_store_done *done)
 {
+	const int is_lookup = n->cells != NULL && n->ops->cells->is_lookup(r);
 	struct run_list *l = r->run_list;
 	struct run_read *read;
 
 	(void)done;
-	while (l->assessed < l->page.count && !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE))
+	while (l->assessed < l->page.count && (is_lookup || !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE)))
 		l->runs[l->kept++] = l->runs[l->assessed++];
 	if (l->assessed < l->page.count && (read = keep_take(&r->keep, sizeof *read)) != NULL) {
 		read->run = (struct dtss_run *)l->runs[l->assessed]; /* the request's own copy */

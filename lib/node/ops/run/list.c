@@ -86,7 +86,8 @@ static void run_list_resume(struct dtss_node *n, struct dtss_time now, struct no
 		run_list_scan(n, r);
 		return;
 	}
-	l->done(n, now, r, NULL);
+	if (l->query.op != RUN_LIST_ALL_CELLS || n->cells == NULL || !n->ops->cells->list_elsewhere(n, now, r))
+		l->done(n, now, r, NULL);
 }
 
 void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query, int newest_only,

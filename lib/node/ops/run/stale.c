@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/ops/run/stale.h"
 #include <stdio.h>
+#include "codec/scope.h"
 #include "codec/spec_flow.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
@@ -15,6 +16,24 @@ static void stale_set(struct run_task *task, uint32_t reason, const char *subjec
 	task->stale = reason;
 	task->subject = subject;
 	task->behind = (struct index_set){ 0 };
+}
+
+/* After its schedule has moved to another cell, a run is repaired by a new one there. */
+static void stale_visit_own(struct node_request *r, const struct dtss_run *other)
+{
+	struct dtss_run *run = r->run_read->run;
+
+	if (DTSS_TASK_CELL(other->id) != DTSS_TASK_CELL(run->id) && other->created_ns > run->created_ns &&
+	    other->state == DTSS_RUN_SUCCEEDED && scope_hash(other->owner) == scope_hash(run->owner))
+		run->stale_count = 0;
+}
+
+static void stale_done(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		       const struct dtss_store_done *done)
+{
+	(void)done;
+	r->run_list = r->run_read->history->list;
+	r->run_read->history->done(n, now, r, r->run_read);
 }
 
 static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -45,8 +64,14 @@ static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_
 									  NULL,       h->tasks[i].subject,
 									  view->id.v, h->tasks[i].stale };
 	}
-	r->run_list = h->list;
-	h->done(n, now, r, r->run_read);
+	if (run->stale_count > 0 && run->schedule != NULL && n->cells != NULL) {
+		const struct dtss_run_request query =
+			after_run_query(run->schedule, (struct span){ run->scheduled_ns, run->scheduled_ns });
+
+		run_list_each(n, r, &query, stale_visit_own, stale_done);
+	} else {
+		stale_done(n, now, r, NULL);
+	}
 }
 
 /* ---- dependencies outside the run ---- */

@@ -4,12 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 #include "support/cells/cell_net.h"
+#include "support/fail_mem.h"
 
 Suite *suite_unit_cell_runs(void);
 
 #define DAY_NS (INT64_C(86400) * 1000000000)
 
 static struct cell_net net;
+static struct fail_mem memory;
 static struct dtss_node *client; /* NULL: requests go straight to cell 0. */
 static struct dtss_answer answer;
 static const struct dtss_parameter day = { "day", "monday", 0 }, other_day = { "day", "friday", 0 };
@@ -18,6 +20,8 @@ static const struct dtss_pair env = { "day", "monday" };
 
 static void setup(void)
 {
+	fail_mem_init(&memory, 0);
+	net.mem = &memory.mem;
 	net_open(&net, 3);
 	net_place(&net, "one", "1");
 	net_place(&net, "two", "2");
@@ -29,6 +33,7 @@ static void teardown(void)
 	if (client != NULL)
 		dtss_node_close(client);
 	net_close(&net);
+	ck_assert_uint_eq(memory.blocks, 0);
 }
 
 static int ask(struct dtss_request request)
@@ -321,6 +326,66 @@ START_TEST(a_task_from_before_a_move_is_marked)
 }
 END_TEST
 
+static uint32_t state_after(dtss_task_id id, uint64_t ms)
+{
+	net_pass(&net, ms);
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_GET, id, &answer), 0);
+	return answer.u.task->state;
+}
+
+START_TEST(a_wait_for_a_run_in_the_old_cell_survives_outages)
+{
+	const struct dtss_task_spec waiter = {
+		.size = sizeof waiter, .queue = "two", .after_run = "x", .after_run_offset_ms = -2 * DAY_NS / 1000000
+	};
+	dtss_task_id id;
+	uint64_t run;
+
+	add_schedule("x", "two");
+	cancel(run = backfill("x", 2, NULL));
+	move_schedule();
+	net_cut(&net, 1, 2, 1);
+	id = net_submit(&net, 0, &waiter);
+	ck_assert_uint_eq(state_after(id, 100), DTSS_TASK_BLOCKED);
+	if (_i) { /* Its question to the old cell is under way. */
+		net_kill(&net, 1);
+		net_start(&net, 1);
+	}
+	ck_assert_uint_eq(state_after(id, 10000), DTSS_TASK_BLOCKED);
+	ck_assert_int_eq(net_ask_task(&net, 0, DTSS_REQUEST_EXPLAIN, id, &answer), 0);
+	ck_assert_ptr_nonnull(strstr(answer.u.explanation->text, "is unreachable"));
+	net_cut(&net, 1, 2, 0);
+	ck_assert_uint_eq(state_after(id, 10000), DTSS_TASK_BLOCKED);
+	mark(run);
+	ck_assert_uint_eq(state_after(id, 6000), DTSS_TASK_SUCCEEDED); /* It has no command. */
+}
+END_TEST
+
+START_TEST(requests_after_a_move_survive_any_failed_allocation)
+{
+	const struct dtss_task_spec waiter = {
+		.size = sizeof waiter, .queue = "two", .after_run = "x", .after_run_offset_ms = -2 * DAY_NS / 1000000
+	};
+	const struct dtss_run_request query = { sizeof query, DTSS_RUNS_RERUN, DTSS_RERUN_LATEST, .schedule = "x" };
+	struct dtss_request request = { .size = sizeof request, .type = _i ? DTSS_REQUEST_RUNS : DTSS_REQUEST_EXPLAIN };
+
+	add_schedule("x", "two");
+	cancel(backfill("x", 2, &overrides));
+	move_schedule();
+	request.u.task = net_submit(&net, 0, &waiter);
+	if (_i)
+		request.u.runs = &query;
+	for (size_t skip = 1; memory.count >= memory.fail_at; skip++) {
+		net_pass(&net, 1500);
+		memory.fail_at = memory.count + skip;
+		if (dtss_node_request(net.cells[1].node, net_now(&net), &request) == 0)
+			(void)net_await(&net, 1, &answer);
+	}
+	memory.fail_at = 0;
+	ck_assert_str_eq(list((struct dtss_run_request){ .limit = 9 }), _i ? "2/2 2/1 " : "2/2 ");
+}
+END_TEST
+
 Suite *suite_unit_cell_runs(void)
 {
 	Suite *suite = suite_create("unit/cell_runs");
@@ -334,6 +399,8 @@ Suite *suite_unit_cell_runs(void)
 	tcase_add_test(tcase, the_runs_of_a_moved_schedule_are_listed_but_not_rerun_together);
 	tcase_add_loop_test(tcase, runs_from_before_a_move_are_replaced_once_with_their_parameters, 0, 2);
 	tcase_add_test(tcase, a_task_from_before_a_move_is_marked);
+	tcase_add_loop_test(tcase, a_wait_for_a_run_in_the_old_cell_survives_outages, 0, 2);
+	tcase_add_loop_test(tcase, requests_after_a_move_survive_any_failed_allocation, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
