@@ -28,14 +28,12 @@ int task_spec_has_items(const struct dtss_task_spec *spec)
 }
 
 /*
- * A rerun runs all indices of its own definition, so it has no earlier array, and neither has an array that reads its items anew.
- * A later retry of some indices keeps the rerun's label and the source of the items, and is recognized by the size of the whole
- * array in its environment.
+ * A try of all indices has no earlier array. A try of only some is recognized by the size of the whole array in its
+ * environment.
  */
 uint64_t task_spec_earlier_array(const struct dtss_task_spec *array, uint64_t retry_of)
 {
-	const int is_whole = (task_spec_label(array, DTSS_LABEL_TRY) || task_spec_has_items(array)) &&
-			     !task_spec_label(array, DTSS_LABEL_MARKED) &&
+	const int is_whole = !task_spec_label(array, DTSS_LABEL_MARKED) &&
 			     !task_spec_label(array, DTSS_LABEL_CONTINUES) &&
 			     !task_spec_variable(array, "DTSS_ARRAY_COUNT");
 

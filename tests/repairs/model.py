@@ -10,9 +10,11 @@ class Record:
 
     def __init__(self):
         self.task = self.id = self.state = None  # of its latest try; task is the definition
-        self.input_names = set()  # of its dependencies in that definition
+        self.base = None  # the definition of the indices that a partial rerun has kept
+        self.input_names = set()  # of its dependencies in its latest definition
         self.is_marked = self.has_passed = False
         self.tried = self.whole = 0  # the times of its latest try, and of the latest that kept no index or condition
+        self.decided = self.marked = 0  # the times of its latest whole rerun, and of its latest mark
         self.ran, self.produced = {}, {}  # by part: the times of its last execution, and of its last successful one
         self.ids, self.facts = {}, {}  # by part: of its last execution
         self.outputs = {}  # by index: of its newest successful try
@@ -38,13 +40,15 @@ class Model:
             record, node, parts = self.records[key], nodes[key], executions.get(key, {})
             if is_rerun:
                 record.task = self.tasks[key]
+                record.base = record.base if node["partial"] else record.task
                 record.input_names = {self.tasks[other].names[-1] for other in record.task.after}
             record.id, record.tried, record.is_marked = node["id"], now, "marked" in node
             record.state = "left_out" if node["reason"] == "left_out" else node["state"]
             if record.is_marked:
-                record.produced.update(dict.fromkeys(INDICES, now))
+                record.marked = now
             elif not node["partial"]:
                 record.outputs, record.ran = {}, {}
+                record.decided = now if is_rerun else record.decided
                 if is_rerun or not record.has_passed or "if" in parts:
                     record.whole, record.has_passed = now, bool(record.task.condition) and 0 in parts
                 if record.state == "succeeded":
@@ -66,22 +70,25 @@ class Model:
     def stale(self, surely):
         """Return the stale indices by key.
 
-        A try that kept a condition or some indices may stay stale, although all of its commands have run since. Such
-        tasks are not surely stale.
+        A try that kept a condition, a met "else", its items or some indices may stay stale, although all of its
+        commands have run since. Such a task is not surely stale.
         """
         found = defaultdict(set)
+        is_current = self.awaited and self.awaited.has_succeeded()  # Only the latest try of an awaited run counts.
         for key, record in self.records.items():
             if record.is_marked or record.state == "skipped":
                 continue
             since = min(record.ran.values(), default=record.tried) if surely else record.whole
-            if record.task.after_run and self.awaited.succeeded > since and (record.ran or not surely):
+            if record.task.after_run and self.awaited.succeeded > since and (not surely or record.ran and is_current):
                 found[key] |= INDICES
             for other in record.task.after.keys() & self.records:
-                for index, time in self.records[other].produced.items():
-                    if record.task.after[other] != "each" or self.records[other].whole > since:
-                        found[key] |= INDICES if time > since else set()
-                    elif time > record.ran.get(index, record.tried if surely else since):
-                        found[key].add(index)
+                source, when = self.records[other], record.task.after[other]
+                read = record.decided if when in ("else", "items") and not surely else since
+                if when == "each" and source.whole <= read:
+                    found[key] |= {index for index, time in source.produced.items()
+                                   if time > record.ran.get(index, record.tried if surely else read)}
+                elif max([source.marked, *source.produced.values()]) > read:
+                    found[key] |= INDICES
         return {key: indices for key, indices in found.items() if indices}
 
     def select(self, tasks, requested, failed, surely):
@@ -109,7 +116,7 @@ class Model:
                     continue
                 if record and key not in requested:
                     chosen[key] |= stale.get(key, set())
-                    chosen[key] |= INDICES if record.task != task or record.is_marked else INDICES - record.done()
+                    chosen[key] |= INDICES if record.base != task or record.is_marked else INDICES - record.done()
                 if key in edited or task.condition and key in evaluated:
                     chooses_again = key in edited or key in requested and record and record.state == "left_out"
                     for other in other_branches(tasks, key) & set(old):

@@ -133,12 +133,10 @@ class Workflow:
         assert run["tries"] == self.run["tries"] and not (self.path / "log").read_text(), "it ran again by itself"
         assert (run["state"] == "succeeded") == model.has_succeeded(), "the run's state does not follow from its tasks"
         assert run.get("stale", 0) == len(self.stale), "the count of stale tasks is wrong"
-        if self.awaited and not self.awaited.model.has_succeeded():
-            return
         assert not (wrong := self.stale - set(model.stale(False))), f"{wrong} is stale, but no input has run again"
         assert not (wrong := set(model.stale(True)) - self.stale), f"{wrong} has a newer input, but is not stale"
         self.sequence.counts["stale runs"] += bool(self.stale)
-        if model.has_succeeded() and not self.stale:
+        if model.has_succeeded() and not self.stale and (not model.awaited or model.awaited.has_succeeded()):
             model.compare(self.world)
             self.sequence.counts["comparisons with a clean run"] += 1
 
@@ -172,7 +170,7 @@ class Workflow:
             "the plan names other tasks than those that ran"
         if renewed:
             alone = {key for key, record in model.records.items()
-                     if record.state == "succeeded" and record.task != tasks[key]}
+                     if record.base != tasks[key] and (record.state == "succeeded" or key in renewed)}
             assert alone == {key_of(entry["task"]) for entry in plan if entry["reason"] == "changed"}, \
                 f"the plan should report {alone or 'nothing'} as left alone"
         self.check()

@@ -6,9 +6,13 @@
 Suite *suite_story_repair_rule(void);
 
 static const char *const scenarios[] = {
-	"an_edited_condition_is_evaluated_again",   "only_the_newly_chosen_branch_runs",
-	"a_renamed_task_is_the_same_task",          "a_repair_keeps_the_order_of_days",
-	"a_fix_is_followed_into_the_next_workflow", "one_index_is_repeated_with_what_follows_it",
+	"an_edited_condition_is_evaluated_again",
+	"only_the_newly_chosen_branch_runs",
+	"a_renamed_task_is_the_same_task",
+	"a_repair_keeps_the_order_of_days",
+	"a_fix_is_followed_into_the_next_workflow",
+	"one_index_is_repeated_with_what_follows_it",
+	"a_mark_changes_no_index",
 	"a_dependency_outside_the_run_is_an_input",
 };
 

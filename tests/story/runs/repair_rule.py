@@ -177,6 +177,24 @@ def one_index_is_repeated_with_what_follows_it():
     has(site.dtss("rerun", run, "--task", "a[1]", status=1), "other unsuccessful indices")
     Path("bad").unlink()
     same(sorted(site.rerun(run, "--failed")), ["a1", "a4", "b1", "b4", "sum"])
+    site.deploy({"a": logs("new", array="1-4")})
+    plan = site.call(f"/runs/{run}/rerun", {"task": "a[1]", "latest": True, "dry_run": True})["plan"]
+    same([step["reason"] for step in plan if step["task"] == "a"], ["requested", "changed"])
+
+
+def a_mark_changes_no_index():
+    site = Site()
+    site.deploy({"a": {"run": "echo old >$DTSS_RESULT; test ! -e bad$DTSS_ARRAY_INDEX", "array": "1-2"},
+                 "b": logs("b$DTSS_ARRAY_INDEX$(cat $DTSS_RESULTS/a)", array="1-2", after="each:a")})
+    Path("bad2").touch()
+    run = site.backfill()
+    site.dtss("mark", "1", "succeeded")
+    same((site.ran(), site.stale(run)), (["b2"], {}))
+    Path("bad1").touch()
+    site.retry(site.call("/tasks/1")["retried_by"])
+    site.dtss("mark", "1", "succeeded")
+    same((site.ran(), site.stale(run)), ([], {"b": "a"}))
+    same(sorted(site.rerun(run, "--failed")), ["b1", "b2"])
 
 
 def a_dependency_outside_the_run_is_an_input():

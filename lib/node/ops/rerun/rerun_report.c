@@ -44,15 +44,22 @@ void rerun_report(struct node_request *r, int is_planned)
 
 		if ((plan->selected > 0 || (i >= all->at && is_likely)) && page.count < DTSS_RERUN_RUNS_MAX)
 			runs[page.count++] = &plan->run;
-		most += is_planned ? plan->count : 0;
+		most += is_planned ? plan->count + 1 : 0;
 	}
 	page.plan = steps = keep_array(&r->keep, most, sizeof *steps);
 	for (const struct rerun_plan *plan = all->plans; steps != NULL && plan != all->plans + all->count; plan++) {
 		for (size_t i = 0; i < plan->selected; i++)
 			steps[page.plan_count++] = report_step(plan, plan->order[i]);
 		for (size_t i = 0; i < plan->count; i++) {
-			const struct dtss_repair step = report_step(plan, &plan->tasks[i]);
+			const struct rerun_task *task = &plan->tasks[i];
+			struct dtss_repair step = report_step(plan, task);
 
+			/* The other indices of the named array keep their definition, so it gets a second step. */
+			if (task == plan->named && task->is_reduced && task->change != NULL) {
+				step.indices = NULL;
+				step.reason = DTSS_REPAIR_CHANGED;
+				step.subject = task->change;
+			}
 			if (step.reason >= DTSS_REPAIR_CHANGED && others++ < DTSS_RERUN_TASKS_MAX)
 				steps[page.plan_count++] = step;
 		}

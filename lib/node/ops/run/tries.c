@@ -142,11 +142,18 @@ static int tries_compare(struct keep *k, struct run_task *task, size_t i, const 
 	const uint64_t used = task->since != 0 && !is_pinned ? task->since : spec->after[i].task.v;
 	const struct run_try *own = task->newest;
 	struct index_set older = { 0 }; /* the indices of the task that have no try after the one of the input */
+	int has_mark = 0;
 
 	for (const struct run_try *try = input->newest; try != NULL && try->view->id.v > used; try = try->earlier) {
 		const struct dtss_task_view *view = try->view;
 
-		if (!tries_has_output(try))
+		/* A mark changes no index. It only makes an unsuccessful try of the whole array count. */
+		if (when == DTSS_AFTER_EACH && view->spec->array_of == 0 && tries_is_marked(view)) {
+			has_mark = 1;
+			continue;
+		}
+		if (!tries_has_output(try) &&
+		    (!has_mark || view->spec->array_of != 0 || run_is_partial_array(view->spec)))
 			continue;
 		if (when != DTSS_AFTER_EACH || spec->array == NULL || tries_indices(try) == NULL) {
 			if ((view->spec->array_of == 0 || view->spec->array_of > used) &&
