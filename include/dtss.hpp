@@ -2576,14 +2576,31 @@ class node
 		return !a.failed() && !(a.stalled_ && a.stopping());
 	}
 
+	/* Like latest(), but goes on to the newest successful try. */
+	task_info newest_success(std::uint64_t id, problem &why)
+	{
+		task_info found = latest(id, why);
+
+		for (task_info later = found; !why && later.retried_by != 0;) {
+			later = get(later.retried_by, why);
+			if (!why && later.ok())
+				found = later;
+			if (why.code == DTSS_E_NOT_FOUND) { /* The retry has been removed. */
+				why = problem();
+				break;
+			}
+		}
+		return found;
+	}
+
 	/* If an input failed, was retried and was then removed, only the dependencies of spec lead to its retry. */
 	task_info input_of(const dtss_task_spec &spec, std::uint64_t id, problem &why)
 	{
-		std::uint64_t newest = id;
-		const task_info found = latest(newest, why);
+		const task_info found = newest_success(id, why);
 
 		for (std::size_t i = 0; why.code == DTSS_E_NOT_FOUND && i < spec.after_count; i++) {
-			std::uint64_t earlier = newest = spec.after[i].task.v;
+			const std::uint64_t newest = spec.after[i].task.v;
+			std::uint64_t earlier = newest;
 			problem removed;
 
 			while (earlier > id)
@@ -2591,7 +2608,7 @@ class node
 			if (detail::is_outage(removed.code))
 				why = removed;
 			if (earlier == id && newest != id)
-				return latest(newest, why);
+				return newest_success(newest, why);
 		}
 		return found;
 	}

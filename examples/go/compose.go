@@ -175,7 +175,7 @@ func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 	defer cancel()
 	var result []byte
 	err := a.watch(ctx, func() (err error) {
-		result, err = a.jobs.Result(ctx, id)
+		result, err = a.jobs.result(ctx, id, true)
 		return err
 	})
 	if errors.Is(err, ErrNotFound) && !isOutage(err) {
@@ -211,7 +211,7 @@ func (a *Attempt) readRetried(ctx context.Context, removed uint64) ([]byte, erro
 			id = v.retryOf
 		}
 		if id == removed {
-			return j.Result(ctx, dependency)
+			return j.result(ctx, dependency, true)
 		}
 	}
 	return nil, ErrNotFound

@@ -232,6 +232,30 @@ func TestAnArgumentOutlastsTheRemovalOfItsFailedTask(t *testing.T) {
 	}
 }
 
+func TestAnArgumentComesFromTheNewestSuccessfulTry(t *testing.T) {
+	tries := make(chan string, 2)
+	tries <- "1"
+	tries <- "2"
+	ctx, j := working(t, Options{}, func(_ context.Context, a *Attempt) ([]byte, error) {
+		if len(a.Payload) > 0 {
+			return a.Payload, nil
+		} else if len(tries) == 0 {
+			return nil, Fatal(errors.New("broken"))
+		}
+		return []byte(<-tries), nil
+	})
+	id := submit(ctx, t, j, Task{Name: "part"})
+	payload, err := json.Marshal(Job[int]{ID: id})
+	must(t, err)
+	for until(ctx, t, j, id, finished).State == Succeeded {
+		id, err = j.Retry(ctx, id)
+		must(t, err)
+	}
+	if result, err := j.Result(ctx, submit(ctx, t, j, Task{Payload: payload})); string(result) != "2" {
+		t.Errorf("%s, %v", result, err)
+	}
+}
+
 func TestSharingOptionsArrive(t *testing.T) {
 	ctx, j := working(t, Options{}, nil)
 	kind := Define(Task{Name: "sync", Key: "k", Debounce: Debounce{"d", time.Second, time.Minute}, PreferTags: []string{"ssd"},

@@ -388,6 +388,11 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
+	return j.result(ctx, id, false)
+}
+
+// result reads the first successful try from id on, or for an input the newest one.
+func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) ([]byte, error) {
 	j, err := j.acting(ctx)
 	if err != nil {
 		return nil, err
@@ -398,6 +403,15 @@ func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
 	}
 	if v.State != Succeeded {
 		return nil, j.taskError(ctx, v)
+	}
+	for later := v; isInput && later.RetriedBy != 0; {
+		if later, err = j.view(ctx, later.RetriedBy); errors.Is(err, ErrNotFound) && !isOutage(err) {
+			break
+		} else if err != nil {
+			return nil, err
+		} else if later.State == Succeeded {
+			v = later
+		}
 	}
 	var r *reader
 	err = j.outlast(ctx, func() (err error) {

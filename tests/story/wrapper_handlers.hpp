@@ -113,6 +113,8 @@ inline void composition(dtss::node &jobs, const std::string &)
 	jobs.work(2, [&broken](dtss::attempt &a) {
 		if (a.name() == "flaky" && broken)
 			throw dtss::fatal("broken");
+		if (a.name() == "state")
+			return std::string(broken ? "broken" : "intact");
 		return a.name() == "join" ? a.payload() + " " + a.inputs().at(1) : a.payload();
 	});
 	const std::uint64_t data = jobs.submit({ "echo", "{\"$job\":1}" }), flaky = jobs.submit({ "flaky", "2" });
@@ -128,6 +130,15 @@ inline void composition(dtss::node &jobs, const std::string &)
 	remove.u.task.v = flaky;
 	jobs.ask(remove, [](const dtss_answer &) {});
 	print_outcome(jobs, jobs.retry(id));
+	const std::uint64_t state = jobs.submit({ "state" });
+	dtss::task reader("echo");
+
+	jobs.result(state);
+	broken = true;
+	jobs.result(jobs.retry(state));
+	reader.payload = reader.input(state);
+	if (jobs.result(jobs.submit(reader)) != "broken")
+		std::cout << "an input is not from the newest successful try\n";
 	stray.payload = stray.input(data) + "{\"$job\":2}";
 	jobs.submit(stray, why);
 	std::cout << dtss_errname(why.code) << "\n";

@@ -133,6 +133,14 @@ def _stored(queue: Queue, id: int, until: Optional[float]) -> Optional[bytes]:
     view = job._latest(id, with_result=True, until=until)
     if not view.ended:
         raise Refused(c.DTSS_E_AGAIN, f"its retry, job {view.id}, has not finished")
+    later = view
+    try:
+        while later.retried_by:  # The newest successful try counts.
+            later = queue._hub.task(later.retried_by)
+            view = later if later.state == "succeeded" else view
+    except Refused as error:
+        if not _is_removed(error):
+            raise
     return job._stored(view)
 
 

@@ -106,6 +106,22 @@ def test_the_failed_original_of_a_retried_dependency_can_be_removed(place, on_fi
     assert job.result(0) == 7
 
 
+def test_an_argument_comes_from_the_newest_successful_try(place, on_file):
+    values = [None, 2, 1]
+    source = on_file.task(name="fetch")(lambda: values.pop() + 0).submit()
+    echo = on_file.task(name="echo")(lambda value: value)
+    on_file.work(until_idle=True)
+    for id in (1, 2):
+        on_file.job(id).retry()
+        on_file.work(until_idle=True)
+    after_failure = echo.submit(source)
+    on_file.work(until_idle=True)
+    place.dtss("rm", "3")
+    after_removal = echo.submit(source)
+    on_file.work(until_idle=True)
+    assert (source.result(0), after_failure.result(0), after_removal.result(0)) == (1, 2, 2)
+
+
 def test_the_size_of_the_arguments_is_limited(memory):
     large = memory.task(name="large")(lambda: "x" * 65000).submit()
     job = memory.task(name="count", retries=3)(lambda texts: len(texts)).submit([large] * 1100)
