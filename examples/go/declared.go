@@ -130,6 +130,7 @@ var taskReasons = map[uint32]struct{ code, text string }{
 	87: {"starting", "starting"},
 	88: {"running", "running"},
 	89: {"strict", "failed on a warning, because it is strict"},
+	90: {"evaluating", "evaluating its condition"},
 }
 
 var etaStatusNames = map[uint8]string{

@@ -159,7 +159,6 @@ struct dtss_run {
 	const char *commit;              /* of the definition that version names; NULL: unknown */
 	const struct dtss_repair *stale; /* Since 0.5. LIST, GET: its stale tasks */
 	size_t stale_count;
-	uint64_t left_out; /* Since 0.5. The tasks that a condition has left out; tasks counts them as skipped. */
 };
 
 enum dtss_run_op {

@@ -66,7 +66,7 @@ def submit_all(cluster):
     crasher = new(**scripted({"kind": "started"}, retry={"lost_max": 1}))
     cluster.wait_state(crasher, "quarantined")
     ids = {
-        "lost_max": crasher,
+        "lost_max": crasher, "evaluating": new(run_if="sleep 600"),
         "succeeded": new(), "exit": new("exit 3"), "signal": new("kill -9 $$"), "held": new(hold=True),
         "timeout": new(run_if="sleep 30", check_every_ms=HOUR, timeout_ms=100), "running": new("sleep 600"),
         "start_failed": new(cwd="/nonexistent"), "no_program": new(argv=["/nonexistent"]),

@@ -218,16 +218,25 @@ static void add_words(struct graph_node *n, const json_t *task)
 	n->last = group_is_last(task);
 }
 
-/* The scheduler counts a task that was left out as skipped, and an allowed failure as succeeded. */
-static void recount(json_t *counts, const json_t *task)
+/* Gives each stale task the member "stale", with the scheduler's reason, and adds their number to counts. */
+static int note_stale(const struct cli *cli, const char *name, const struct found *found, char *counts, size_t cap)
 {
-	json_t *from = json_object_get(counts, task_is_left_out(task) ? "skipped" : "succeeded");
-	const char *to = task_state_text(task);
+	struct call call = { .quiet = 1 };
+	char path[CALL_PATH_MAX];
+	json_t *stale;
+	size_t i;
+	int rc = runs_path(path, name, "");
 
-	if (!task_is_left_out(task) && !task_is_allowed_failure(task))
-		return;
-	(void)json_integer_set(from, json_integer_value(from) - 1);
-	(void)json_object_set_new(counts, to, json_integer(json_integer_value(json_object_get(counts, to)) + 1));
+	if (rc == 0 && call_ask(cli, &call, "GET", path, NULL) != 0 && call.status != 404 && call.status != 403 &&
+	    !runs_are_unavailable(&call))
+		rc = runs_tell(cli, &call);
+	json_array_foreach (json_object_get(call.json, "stale_tasks"), i, stale)
+		(void)json_object_set(json_array_get(found->tasks, by_id(found->index, json_object_get(stale, "id"))),
+				      "stale", json_object_get(stale, "message"));
+	if (i > 0)
+		snprintf(counts + strlen(counts), cap - strlen(counts), " (%zu stale)", i);
+	call_fini(&call);
+	return rc;
 }
 
 static int graph_group(struct cli *cli, const char *name)
@@ -260,9 +269,10 @@ static int graph_group(struct cli *cli, const char *name)
 		fill(&g, tasks, index, by_id);
 		for (size_t i = 0; i < g.count; i++) {
 			add_words(&g.nodes[i], json_array_get(tasks, i));
-			recount(json_object_get(call.json, "tasks"), g.nodes[i].task);
+			group_recount(json_object_get(call.json, "tasks"), g.nodes[i].task);
 		}
 		group_counts(call.json, counts, sizeof counts);
+		rc = note_stale(cli, name, &found, counts, sizeof counts);
 		if (!cli->dot && !cli->json)
 			output_printf(stdout, "%s: %s\n", name, counts);
 		graph_print(cli, &g);

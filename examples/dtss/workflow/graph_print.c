@@ -49,13 +49,21 @@ static void print_string(const char *text)
 static const char *colour(const char *state)
 {
 	static const char *const colours[][2] = {
-		{ "succeeded", "#b7e1b5" },        { "failed", "#f4b6b0" },
-		{ "quarantined", "#f4b6b0" },      { "expired", "#f4b6b0" },
-		{ "running", "#bcd7f5" },          { "leased", "#bcd7f5" },
-		{ "cancelled", "#dddddd" },        { "skipped", "#dddddd" },
-		{ "dropped", "#dddddd" },          { "succeeded (marked)", "#b7e1b5" },
-		{ "left out", "#f5f5f5" },         { "gave up", "#f4b6b0" },
-		{ "failed (allowed)", "#f7dfa5" }, { "gave up (allowed)", "#f7dfa5" },
+		{ "succeeded", "#b7e1b5" },
+		{ "failed", "#f4b6b0" },
+		{ "quarantined", "#f4b6b0" },
+		{ "expired", "#f4b6b0" },
+		{ "running", "#bcd7f5" },
+		{ "leased", "#bcd7f5" },
+		{ "cancelled", "#dddddd" },
+		{ "skipped", "#dddddd" },
+		{ "dropped", "#dddddd" },
+		{ "succeeded (marked)", "#b7e1b5" },
+		{ "left out", "#f5f5f5" },
+		{ "gave up", "#f4b6b0" },
+		{ "failed (allowed)", "#f7dfa5" },
+		{ "gave up (allowed)", "#f7dfa5" },
+		{ "stale", "#f7dfa5" },
 	};
 
 	for (size_t i = 0; i < sizeof colours / sizeof colours[0]; i++)
@@ -90,13 +98,16 @@ static void graph_dot(const struct graph *g)
 	puts("\" {\n\trankdir=LR;\n\tnode [shape=box, style=\"rounded,filled\"];");
 	for (size_t i = 0; i < g->count; i++) {
 		const struct graph_node *n = &g->nodes[i];
+		const char *stale = task_text(n->task, "stale");
 
-		printf("\tn%zu [fillcolor=\"%s\", label=\"", i, colour(n->state));
+		printf("\tn%zu [fillcolor=\"%s\", label=\"", i, colour(stale[0] ? "stale" : n->state));
 		print_string(n->name);
 		flow_text(n->task, flow, sizeof flow);
 		fputs(flow[0] ? "\\n" : "", stdout);
 		print_string(flow);
-		printf("%s%s%s\"];\n", n->state[0] ? "\\n" : "", n->state, n->last ? "\", peripheries=\"2" : "");
+		printf("%s%s%s", n->state[0] ? "\\n" : "", n->state, stale[0] ? "\\n" : "");
+		print_string(stale);
+		printf("%s\"];\n", n->last ? "\", peripheries=\"2" : "");
 	}
 	print_last(g);
 	for (size_t i = 0; i < g->count; i++)
@@ -175,6 +186,8 @@ static void print_node(const struct graph *g, const struct graph_node *n, size_t
 		printf("%*s%s%s%s", indent < width ? (int)(width - indent) + 2 : 2, "", n->state,
 		       n->words[0] ? " " : "", clean);
 	}
+	if (task_text(n->task, "stale")[0])
+		output_printf(stdout, ", %s", task_text(n->task, "stale"));
 	print_edges(g, n);
 	flow_text(n->task, flow, sizeof flow);
 	if (flow[0])

@@ -37,6 +37,17 @@ void group_counts(const json_t *group, char *buf, size_t cap)
 						(long long)json_integer_value(count), state);
 }
 
+void group_recount(json_t *counts, const json_t *task)
+{
+	json_t *from = json_object_get(counts, task_is_left_out(task) ? "skipped" : "succeeded");
+	const char *to = task_state_text(task);
+
+	if (task_is_left_out(task) ? json_is_true(json_object_get(task, "on_failure")) : !task_is_allowed_failure(task))
+		return; /* A skipped failure handler is in no count. */
+	(void)json_integer_set(from, json_integer_value(from) - 1);
+	(void)json_object_set_new(counts, to, json_integer(json_integer_value(json_object_get(counts, to)) + 1));
+}
+
 static void add_group(struct table *t, const json_t *group)
 {
 	char all[24], counts[TABLE_CELL_MAX];

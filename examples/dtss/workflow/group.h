@@ -8,6 +8,8 @@
 int group_path(char path[CALL_PATH_MAX], const char *name, const char *rest);
 /* "3 running, 1 failed", of a group as the API shows it. */
 void group_counts(const json_t *group, char *buf, size_t cap);
+/* The scheduler counts a left-out task as skipped, and an allowed failure as succeeded. Moves such a task to its own count. */
+void group_recount(json_t *counts, const json_t *task);
 /* 1: a task in it has not ended. */
 int group_lives(struct cli *cli, const char *name);
 

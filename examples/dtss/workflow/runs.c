@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/pages.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"
@@ -14,10 +15,32 @@
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/group.h"
 
-static void count_tasks(const json_t *run, char counts[TABLE_CELL_MAX])
+static int count_left_out(void *counts, json_t *task)
+{
+	group_recount(counts, task);
+	return 0;
+}
+
+/* The record counts left-out tasks as skipped, so only the tasks themselves can tell them apart. */
+static void separate_left_out(const struct cli *cli, const json_t *run)
+{
+	json_t *counts = json_object_get(run, "tasks");
+	struct cli members = *cli;
+
+	if (task_number(counts, "skipped") <= 0 || json_is_true(json_object_get(run, "removed")))
+		return;
+	(void)filter_set(&members, "group", task_text(run, "name"));
+	members = group_members(&members);
+	(void)filter_set(&members, "state", "skipped");
+	(void)filter_set(&members, "cause", "rule");
+	(void)pages_each(&members, PAGES_OLDEST, count_left_out, counts);
+}
+
+static void count_tasks(const struct cli *cli, const json_t *run, char counts[TABLE_CELL_MAX])
 {
 	const long long allowed = task_number(run, "allowed");
 
+	separate_left_out(cli, run);
 	group_counts(run, counts, TABLE_CELL_MAX);
 	if (allowed > 0)
 		snprintf(counts + strlen(counts), TABLE_CELL_MAX - strlen(counts), " (%lld allowed %s)", allowed,
@@ -38,7 +61,7 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 	period_run_text(period, run, t->cli->terminal, scheduled);
 	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
 	task_span(run, "started", "finished", runtime, sizeof runtime);
-	count_tasks(run, counts);
+	count_tasks(t->cli, run, counts);
 	if (stale > 0)
 		snprintf(note, sizeof note, "%lld stale%s%s", stale, other[0] ? ", " : "", other);
 	table_add(t, (const char *[]){ task_text(run, "name"), scheduled, task_text(run, "state"),
@@ -119,7 +142,7 @@ static int show(const struct cli *cli, json_t *run)
 		return CLI_OK;
 	}
 	parameters = json_incref(json_object_get(run, "parameters"));
-	count_tasks(run, counts);
+	count_tasks(cli, run, counts);
 	(void)json_object_set_new(run, "tasks", json_string(counts));
 	(void)json_object_del(run, "parameters");
 	(void)json_object_del(run, "allowed");

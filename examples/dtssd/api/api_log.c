@@ -335,6 +335,17 @@ static void check_answered(struct exchange *x, const struct dtss_answer *answer)
 	}
 }
 
+/* The condition of a task has attempts of its own. Their output is followed only if the task finishes without its command. */
+static int awaits_command(const struct exchange *x, const struct dtss_task_view *view)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+	const struct follow *f = x->state;
+
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	return f->follow && !f->me.attempt && (view->spec->run_if || view->spec->run_unless) &&
+	       !dtss_task_state_terminal(view->state) && links.reason != DTSS_REASON_RUNNING;
+}
+
 static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
@@ -353,7 +364,7 @@ static void task_answered(struct exchange *x, const struct dtss_answer *answer)
 			    "(index 0 would be task %llu, index 1 task %llu, and so on)",
 			    x->segment, (unsigned long long)DTSS_ARRAY_TASK(x->task, 0),
 			    (unsigned long long)DTSS_ARRAY_TASK(x->task, 1));
-	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1)) {
+	} else if (view->attempt_count >= (f->me.attempt ? f->me.attempt : 1) && !awaits_command(x, view)) {
 		if (!f->me.attempt)
 			f->me.attempt = view->attempts[view->attempt_count - 1].attempt;
 		f->finished = dtss_task_state_terminal(view->state) && !view->stopping;

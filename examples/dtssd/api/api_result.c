@@ -58,7 +58,7 @@ struct look {
 	int64_t index;              /* of the agent's task; -1: it is no index */
 	uint64_t item;              /* item_hash() of the agent's task */
 	int64_t since_ns;           /* when the agent's attempt was assigned */
-	int is_pinned;              /* 1: the dependency lists the items, so its successful try is never replaced. */
+	int is_pinned;              /* 1: the first successful try counts, as it does for the source of the items. */
 	step_fn *step;              /* receives the task that is being read */
 	uint64_t must_exist;        /* a task of an array which was created, so that its absence is a loss; or 0 */
 	struct tries {
@@ -81,14 +81,16 @@ static void look_again(struct exchange *x);
 static void visit(struct exchange *x, uint64_t id, step_fn *step);
 static step_fn look_for_index, deliver;
 
-static const struct json_field wait_fields[] = {
-	{ .name = "wait_ms",
-	  .kind = &kind_number,
-	  .size = sizeof(uint64_t),
-	  .max = RESULT_WAIT_MS_MAX,
-	  .about = "How long to wait for the task to finish (default: 0)" },
+struct result_query {
+	uint64_t wait_ms, first;
 };
-const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", wait_fields, uint64_t) };
+static const struct json_field result_fields[] = {
+	{ JSON_MEMBER(struct result_query, wait_ms), .kind = &kind_number, .max = RESULT_WAIT_MS_MAX,
+	  .about = "How long to wait for the task to finish (default: 0)" },
+	{ JSON_MEMBER(struct result_query, first), .kind = &kind_number, .max = 1, .since = "0.5",
+	  .about = "Set to 1 to get the result of the first successful try from this task on, instead of the newest" },
+};
+const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", result_fields, struct result_query) };
 
 static void report_artifacts(struct exchange *x)
 {
@@ -583,14 +585,15 @@ static void look_free(void *state)
 
 void api_task_result(struct exchange *x)
 {
-	uint64_t wait_ms = 0;
+	struct result_query query = { 0 };
 	struct look *look;
 	dtss_task_id id;
 
-	if (exchange_task(x, &id) != 0 || exchange_query(x, &wait_ms) != 0 || (wait_ms > 0 && proxy_task(x, id)) ||
+	if (exchange_task(x, &id) != 0 || exchange_query(x, &query) != 0 || (query.wait_ms > 0 && proxy_task(x, id)) ||
 	    !(look = exchange_state(x, sizeof *look, look_free)))
 		return;
-	look->until_ns = x->server->now.mono_ns + wait_ms * NS_PER_MS;
+	look->until_ns = x->server->now.mono_ns + query.wait_ms * NS_PER_MS;
+	look->is_pinned = (int)query.first;
 	x->task = id.v;
 	look_again(x);
 }

@@ -98,7 +98,8 @@ uint32_t reason_of_task(const struct dtss_task_view *task, const struct record_l
 	case DTSS_TASK_LEASED:
 		return DTSS_REASON_STARTING;
 	case DTSS_TASK_RUNNING:
-		return DTSS_REASON_RUNNING;
+		return links->flow & FLOW_CONDITION && task->attempt_count > 0 ? DTSS_REASON_EVALUATING :
+										 DTSS_REASON_RUNNING;
 	case DTSS_TASK_SUCCEEDED:
 		return reason_of_success(task, links);
 	case DTSS_TASK_FAILED:

@@ -143,7 +143,7 @@ static const struct step {
 	/* what task 13 leaves, task 14 finds */
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"tags\":[\"r\"]}", 201 },
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"tags\":[\"r\"],\"after\":[13]}", 201 },
-	{ "GET", TASKS "/13/result?wait_ms=0", NULL, 409 },
+	{ "GET", TASKS "/13/result?first=1&wait_ms=0", NULL, 409 },
 	{ "POST", WORKERS "/r/poll?wait_ms=3000", AGENT_R "\"number\":1,\"fence_seen\":0}", 200 },
 	{ "POST", WORKERS "/r/log?task=13&fence=7&stream=result", "42", 200 },
 	{ "POST", WORKERS "/r/poll?wait_ms=3000",

@@ -91,6 +91,56 @@ START_TEST(the_files_of_a_failed_index_keep_their_warning_after_a_mark)
 }
 END_TEST
 
+/* The command ends only after its output has arrived. A retry does not evaluate the condition again. */
+START_TEST(a_followed_log_is_that_of_the_command)
+{
+	cluster_write(&c, "condition", _i ? "echo condition" : "");
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  a:\n"
+		      "    if: sh condition; until grep -qs '^> GET' trace; do sleep 0.01; done\n"
+		      "    run: echo command; until test -s got; do sleep 0.01; done; false\n");
+	expect("dtss submit -f w >/dev/null 2>&1; until dtss ls --columns reason_code | grep -q eval; do :; done\n"
+	       "follow() { curl -svN \"$DTSS_URL/api/v2/tasks/$1/log?follow=1\" >got 2>trace; cat got; }\n"
+	       "follow 1; dtss wait 1 2>/dev/null; rm got; follow $(dtss retry 1)",
+	       "command\ncommand\n");
+}
+END_TEST
+
+START_TEST(runs_tells_left_out_tasks_from_skipped_ones)
+{
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  a: {run: 'true', if: false}\n"
+		      "  b: {run: 'true', after: a}\n"
+		      "  c: 'false'\n"
+		      "  d: {run: 'true', after: c}\n");
+	expect("dtss submit -f w --key k" SETTLE "dtss rerun w-k" SETTLE
+	       "dtss runs --state failed --limit 1 | cut -f7; dtss runs w-k | sed -n 's/^tasks *//p'",
+	       "1 failed, 1 skipped, 2 left out\n1 failed, 1 skipped, 2 left out\n");
+}
+END_TEST
+
+START_TEST(graph_and_why_show_a_stale_task)
+{
+	cluster_write(&c, "w", "tasks:\n  a: 'true'\n  b: {run: 'true', after: a, array: 1-2}\n");
+	expect("dtss submit -f w --key k" SETTLE "dtss retry 1" SETTLE "dtss graph w-k | grep stale\n"
+	       "for how in 'graph --dot' 'graph --json' why; do dtss $how 2 | grep -c 'stale because'; done\n"
+	       "dtss rerun w-k --failed" SETTLE "! dtss graph w-k | grep stale",
+	       "w-k: 2 succeeded (1 stale)\n  b  succeeded 2 of 2 ended, stale because of a\n1\n1\n1\n");
+}
+END_TEST
+
+START_TEST(a_rerun_of_one_index_replaces_only_its_result)
+{
+	write_fan_out();
+	expect(SUBMIT "echo a2 >a; echo b2 >b; dtss rerun w-k --task 'map[1]'" SETTLE "cat sum\n"
+		      "echo bad >b; dtss rerun w-k --task 'map[1]'" SETTLE "dtss result '2[1]'\n"
+		      "dtss artifacts w-k --to d 2>/dev/null; echo $(cat d/map/*/out)",
+	       "a1 b2 c1 a1 b2 c1\nb2\na1 b2 c1\n");
+}
+END_TEST
+
 Suite *suite_story_cli_readers(void)
 {
 	Suite *s = suite_create("story/cli_readers");
@@ -105,6 +155,10 @@ Suite *suite_story_cli_readers(void)
 	tcase_add_test(tcase, an_unfinished_or_removed_retry_hides_no_result);
 	tcase_add_test(tcase, an_input_arrives_under_its_current_name);
 	tcase_add_test(tcase, the_files_of_a_failed_index_keep_their_warning_after_a_mark);
+	tcase_add_loop_test(tcase, a_followed_log_is_that_of_the_command, 0, 2);
+	tcase_add_test(tcase, runs_tells_left_out_tasks_from_skipped_ones);
+	tcase_add_test(tcase, graph_and_why_show_a_stale_task);
+	tcase_add_test(tcase, a_rerun_of_one_index_replaces_only_its_result);
 	suite_add_tcase(s, tcase);
 	return s;
 }
