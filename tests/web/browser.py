@@ -51,7 +51,7 @@ class Page:
     def __init__(self, driver):
         self.driver = driver
         # The API reports a task without a result, and a group that is not a run, as 404.
-        self.allowed = [r"/result - .* status of 404", r"/runs/[^/ ]+ - .* status of 404"]
+        self.allowed = [r"/result\?first=1 - .* status of 404", r"/runs/[^/ ]+ - .* status of 404"]
         self.errors = []
         self.home = driver.current_window_handle
         self.new_tab()

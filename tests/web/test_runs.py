@@ -119,6 +119,80 @@ def test_the_failed_days_of_a_period_are_repaired_with_the_latest_definition(pag
     assert ran(cluster)[3:] == ["v2 eu 2026-01-01T02:30:00Z", "v2 eu 2026-01-03T02:30:00Z"]
 
 
+def make_stale(cluster):
+    """Runs two days, and retries the task "load" of the first one."""
+    define(cluster)
+    cluster.dtss("schedule", "backfill", "etl", "--from", "2026-01-01", "--to", "2026-01-03")
+    wait_runs(cluster, "succeeded", "succeeded")
+    cluster.wait_state(cluster.api("POST", "tasks/1/retry")["id"], "succeeded")
+    wait_runs(cluster, "succeeded", "succeeded")
+
+
+def test_a_stale_task_is_shown_and_repaired(page, cluster):
+    make_stale(cluster)
+    define(cluster, "edit", "v2")
+    page.open(cluster, "#/tasks/2")
+    page.find(".why.tone-warn", "stale because load")
+    page.open(cluster, "#/schedules/etl")
+    page.find(".legend", "Stale")
+    assert len(page.all(".run-grid .state-mark.tone-warn")) == 2
+    page.click(".run-grid a[title^=report][title$=stale]")
+    page.find("h1", "report")
+    page.open(cluster, "#/workflows/etl%401")
+    page.find(".notice", "report: stale because of load")
+    assert not page.all(".notice", "had warnings")
+    page.click(".graph-node.tone-warn", "Succeeded · stale")
+    page.find(".side-panel .why", "stale because load")
+    page.click("button", "Rerun the stale tasks")
+    page.click("dialog input[name=latest]")
+    page.find("dialog", "1 task will run:\nreport: stale because of load\nWill not run:\nload: left alone")
+    page.check_accessibility()
+    page.click("dialog button", "Rerun")
+    page.find(".subtitle", "try 3 finished")
+    page.gone("main", "stale")
+
+
+def test_the_stale_runs_of_a_period_are_repaired(page, cluster):
+    make_stale(cluster)
+    page.open(cluster, "#/schedules/etl?from=2026-01-01&to=2026-01-02")
+    page.click("button", "Rerun a period")
+    set_value(page, "dialog select", "all")
+    page.find("dialog", "load: requested (2 times)")
+    set_value(page, "dialog select", "stale")
+    assert "report: stale because of load" in page.find("dialog", "1 task of 1 run will run").text
+    page.click("dialog button", "Rerun")
+    page.gone(".legend", "Stale")
+
+
+def test_the_page_of_an_earlier_try_shows_its_own_result(page, cluster):
+    first = cluster.submit("echo try-$DTSS_TASK >$DTSS_RESULT")
+    cluster.wait_state(first, "succeeded")
+    cluster.wait_state(cluster.api("POST", f"tasks/{first}/retry")["id"], "succeeded")
+    page.open(cluster, f"#/tasks/{first}")
+    page.find("main", f"try-{first}")
+
+
+def test_the_limit_of_active_runs_is_shown_and_survives_a_pause(page, cluster):
+    add(cluster, "s", max_active_runs=3, tasks=[{"name": "a", "argv": ["true"]}])
+    page.open(cluster, "#/schedules/s")
+    page.click("button", "Pause")
+    page.find("button", "Resume")
+    page.find("dd", "At most 3")
+
+
+def test_the_captions_of_a_definition_show_scripts_without_their_shell(page, cluster):
+    cluster.dtss("schedule", "add", "s", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-", input="""
+shell: bash -euo pipefail
+tasks:
+  a: {run: echo a, if: test -e 'x y'}
+  b: {run: BEGIN, shell: awk -f}
+  c: {run: [test, -e, c]}
+""")
+    page.open(cluster, "#/schedules/s")
+    page.find(".node-status")
+    assert [node.text for node in page.all(".node-status")] == ["if test -e 'x y' · echo a", "BEGIN", "test -e c"]
+
+
 def test_the_preview_of_a_period_shows_a_runs_own_time_after_a_change_of_zone(page, cluster):
     add(cluster, "s", tz="Europe/Berlin", tasks=[{"name": "a", "argv": ["false"]}])
     cluster.api("POST", "schedules/s/fire?slot=2026-01-02T01:30:00Z")
@@ -160,7 +234,7 @@ finally: echo finally >>ran
     page.open(cluster, f"#/workflows/{run}")
     page.click(".graph-node[title=merge]")
     page.click(".side-panel button", "Rerun from here")
-    page.find("dialog", "3 tasks will run: merge, load, finally.")
+    page.find("dialog", "3 tasks will run:\nmerge: requested\nload: downstream of merge\nfinally: ")
     page.click("dialog button", "Rerun")
     page.wait(lambda: ran(cluster) == everything + everything[1:], "the downstream tasks")
     page.click(".side-panel a", "Previous try")

@@ -45,7 +45,7 @@ def test_a_newcomer_finds_why_the_nightly_run_failed_and_runs_it_again(page, clu
 
     (cluster.dir / "fixed").touch()
     page.click("button", "Rerun the failed tasks")
-    page.find("dialog", "3 tasks will run: load, report, finally.")
+    page.find("dialog", "3 tasks will run:\nload: failed\nreport: downstream of load\nfinally: ")
     page.click("dialog button", "Rerun")
     page.find(".graph-node[title=report]", "Succeeded")
     page.find(".page-title", "Succeeded")

@@ -71,6 +71,11 @@ export function warningCodes({ warnings = [], warning_codes: codes }) {
   return codes || warnings.map(({ code }) => code);
 }
 
+/** @param {Stateful} task */
+export function isStale(task) {
+  return warningCodes(task).includes("stale");
+}
+
 /** @param {Warning} warning */
 export function warningText({ code, message }) {
   return [`${capitalize(message)} (`, h("code", null, code), ")"];
@@ -106,6 +111,8 @@ export function markOf({ reason, marked, labels = {} }) {
  * @param {Stateful} task @returns {{tone: Tone, icon: string, text: string}}
  */
 export function look(task) {
+  if (isStale(task) && (task.state === "succeeded" || shownState(task) !== task.state))
+    return { tone: "warn", icon: "retry", text: "Stale" };
   if (markOf(task) !== undefined) return { tone: "ok", icon: "marked", text: "Marked succeeded" };
   if (shownState(task) === "left_out") return { tone: "neutral", icon: "left_out", text: "Left out" };
   if (shownState(task) === "allowed") return { tone: "warn", icon: "allowed", text: "Failed (allowed)" };

@@ -3,16 +3,18 @@
 import { ApiError, optional } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { zone } from "../core/format.js";
-import { isLeftOut } from "../core/states.js";
+import { isLeftOut, warningCodes } from "../core/states.js";
 import { field } from "../core/widgets.js";
 
 /**
  * @typedef {{name: string, value: string, fixed?: boolean, set?: boolean}} Parameter
+ * @typedef {{run: string, task: string, id?: number, indices?: string, message: string, selected?: boolean}} Repair
  * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
  *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
  *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
  *   allowed?: number, commit?: string, warnings?: import("../core/states.js").Warning[],
- *   local_time?: string, selected?: string[], nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
+ *   local_time?: string, selected?: string[], stale_tasks?: Repair[],
+ *   nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
  */
 
 /** @param {RunRecord} run */
@@ -28,6 +30,16 @@ export function runCounts({ tasks, allowed = 0, nodes = [] }) {
   const { succeeded = 0, skipped = 0 } = tasks;
   const leftOut = nodes.filter((node) => isLeftOut(node) && !node.on_failure).length;
   return { ...tasks, succeeded: succeeded - allowed, allowed, skipped: skipped - leftOut, left_out: leftOut };
+}
+
+/**
+ * Adds the warning "stale" to the tasks or graph nodes that their run reports as stale.
+ * @template {import("../core/states.js").Stateful & {id: number}} T
+ * @param {RunRecord | null} run @param {T[]} tasks @returns {T[]}
+ */
+export function withStale(run, tasks) {
+  const ids = new Set(((run && run.stale_tasks) || []).map(({ id }) => id));
+  return tasks.map((task) => (ids.has(task.id) ? { ...task, warning_codes: ["stale", ...warningCodes(task)] } : task));
 }
 
 /**
@@ -56,6 +68,15 @@ export function recordLoader(page) {
     plain = !run;
     return run;
   };
+}
+
+/**
+ * Like withStale(), for one task of a run.
+ * @param {import("../core/page.js").Page} page @param {import("./task_model.js").Task} task
+ */
+export async function loadStale(page, task) {
+  const { group } = task.labels || {};
+  return group && task.finished_at ? withStale(await withRuns(page.get(runPath(group))), [task])[0] : task;
 }
 
 /**

@@ -28,6 +28,7 @@ import { hasFailed, nodeName } from "./workflow_node.js";
 
 const NEXT_SHOWN = 5;
 const TIME_LIMIT = "2201"; // The API accepts no time from this year on.
+const INTERPRETER = /^(\S*env (-S )?)?(\S*\/)?((a|ba|da|k|mk|z)?sh|python[\d.]*|node(js)?|perl|ruby) (.* )?-\w*[ce]$/;
 const OVERLAP = new Map([
   ["skip", "Skip the new run"],
   ["allow", "Run both"],
@@ -102,6 +103,7 @@ function definition(schedule, { project, commit }) {
       ["Delay", schedule.splay_ms ? `Up to ${duration(schedule.splay_ms)}` : null],
       ["Overdue after", schedule.expect_ms ? `${duration(schedule.expect_ms)} without a success` : null],
       ["On overlap", OVERLAP.get(schedule.overlap)],
+      ["Active runs", schedule.max_active_runs ? `At most ${number(schedule.max_active_runs)}` : null],
       ["Missed runs", cron && MISSED.get(schedule.missed)],
       ["Runs", `${number(schedule.runs)}${skips > 0 ? `, and ${number(skips)} skipped` : ""}`],
       ["Last skipped", schedule.skipped && [at(schedule.skipped), `, because ${skipReason(schedule)}`]],
@@ -109,14 +111,32 @@ function definition(schedule, { project, commit }) {
   );
 }
 
+/**
+ * The script in a command that a workflow's `shell` key has produced: the last argument, or a here-document.
+ * @param {string[]} argv
+ */
+function scriptOf(argv = []) {
+  const inFile = /^exec "\$@" \/dev\/fd\/9 9<<'(\w+)'\n([^]*)\n\1\n$/.exec(argv[2]);
+  return inFile ? inFile[2] : INTERPRETER.test(argv.slice(0, -1).join(" ")) && argv[argv.length - 1];
+}
+
+/**
+ * With the `shell` key, a condition is "exec" and the quoted words of such a command.
+ * @param {string} condition
+ */
+function conditionText(condition) {
+  const words = (condition.startsWith("exec '") && condition.match(/'(?:'\\''|[^'])*'/g)) || [];
+  return scriptOf(words.map((word) => word.slice(1, -1).replace(/'\\''/g, "'"))) || condition;
+}
+
 /** @param {import("./task_model.js").Task} task */
 function definedText(task) {
   return [
     task.after_run && `after a run of ${task.after_run}`,
-    task.run_if && `if ${task.run_if}`,
-    task.run_unless && `unless ${task.run_unless}`,
+    task.run_if && `if ${conditionText(task.run_if)}`,
+    task.run_unless && `unless ${conditionText(task.run_unless)}`,
     task.allow_failure && "may fail",
-    `${task.check_every_ms ? "until " : ""}${commandText(task)}`,
+    `${task.check_every_ms ? "until " : ""}${scriptOf(task.argv) || commandText(task)}`,
   ]
     .filter(Boolean)
     .join(" · ");

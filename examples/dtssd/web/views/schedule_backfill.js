@@ -123,7 +123,11 @@ function askToStart(schedule, { missing, existing, exact, removed }) {
         h(
           "p",
           null,
-          schedule.overlap === "allow" ? "The runs may overlap." : "The runs start one after another, oldest first.",
+          schedule.max_active_runs
+            ? `At most ${plural(schedule.max_active_runs, "run")} will be active at once, oldest first.`
+            : schedule.overlap === "allow"
+              ? "The runs may overlap."
+              : "The runs start one after another, oldest first.",
         ),
       removed &&
         notice(

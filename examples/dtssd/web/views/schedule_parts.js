@@ -8,12 +8,13 @@ import { href } from "../core/links.js";
 import { badge, capitalize, look, warningCodes } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { countStates, countsText, overallState, stateMark, toggleButton } from "./parts.js";
-import { overrides, parameterFields, runCounts, withRuns } from "./run_model.js";
+import { overrides, parameterFields, runCounts, withRuns, withStale } from "./run_model.js";
 
 /**
  * @typedef {{name: string, cron?: string, signal?: string, tz?: string, paused: boolean, next?: string,
  *   runs: number, skips: number, last_task?: number, last_group?: string, skipped?: string, skipped_for?: string,
- *   task?: any, tasks?: any[], each?: string, overlap: string, missed: string, except?: string, begin?: string,
+ *   task?: any, tasks?: any[], each?: string, overlap: string, max_active_runs?: number,
+ *   missed: string, except?: string, begin?: string,
  *   end?: string, splay_ms?: number, expect_ms?: number, created: string}} Schedule
  * @typedef {{slot: string, group?: string, tasks: import("./workflow_node.js").GraphNode[],
  *   record?: import("./run_model.js").RunRecord}} Run The run of a single task has no record.
@@ -39,7 +40,7 @@ export async function loadRuns(page, { name, tasks }, query) {
     const runs = found.runs.map((record) => ({
       slot: record.scheduled,
       group: record.name,
-      tasks: record.nodes || [],
+      tasks: withStale(record, record.nodes || []),
       record,
     }));
     return { runs, recorded: true, next: found.next };

@@ -6,7 +6,7 @@ import { ago, dated, setZone } from "../core/format.js";
 import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, isLeftOut, stateBadge, warningText } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
-import { recordLoader, zoneOf } from "./run_model.js";
+import { loadStale, recordLoader, zoneOf } from "./run_model.js";
 import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
 import { artifactsCard, artifactsLoader } from "./task_artifacts.js";
 import {
@@ -62,7 +62,7 @@ function header(page, task, inRun) {
  */
 async function loadProducts(page, task) {
   const readResult = () =>
-    request("GET", `/tasks/${task.id}/result`, { signal: page.signal }, (response) => response.arrayBuffer()).catch(
+    request("GET", `/tasks/${task.id}/result?first=1`, { signal: page.signal }, (reply) => reply.arrayBuffer()).catch(
       (error) =>
         error instanceof ApiError && error.status >= 400 && error.status < 500 ? null : Promise.reject(error),
     );
@@ -114,8 +114,9 @@ export default function taskPage(page) {
   let origin;
 
   const load = async () => {
-    /** @type {Task} */
-    const task = await page.get(`/tasks/${id}`);
+    let task = /** @type {Task} */ (await page.get(`/tasks/${id}`));
+    origin = origin || (await loadOrigin(page, task));
+    if (origin.inRun) task = await loadStale(page, task);
     latest = task;
     estimate.update(task);
     page.setTitle(`${taskName(task)} (${isLeftOut(task) ? "left out" : task.state})`);
@@ -128,7 +129,6 @@ export default function taskPage(page) {
       loadArtifacts(task),
     ]);
     products = produced;
-    origin = origin || (await loadOrigin(page, task));
     if (!page.signal.aborted) setZone(origin.zone);
     return { task, diagnosis, dependencies, dependents, artifacts, ...produced };
   };

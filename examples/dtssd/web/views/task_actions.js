@@ -80,7 +80,7 @@ async function applyToOne(name, task, signal) {
   const body = [
     h("p", null, h("strong", null, taskName(task))),
     h("p", null, effect),
-    inWorkflow && h("p", null, "In a run, “Rerun from here” repeats the dependents too."),
+    inWorkflow && h("p", null, "In a run, finished dependents become stale. “Rerun from here” repeats them too."),
   ];
   const risky = danger || task.state === "succeeded";
   if (risky && !(await confirm({ title: `${label} task ${task.id}?`, body, action: `${label} task`, danger })))

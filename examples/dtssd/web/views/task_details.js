@@ -396,7 +396,7 @@ export function resultCard({ id }, result) {
   const download = h(
     "a.button.quiet.small",
     {
-      href: apiUrl(`/tasks/${id}/result`),
+      href: apiUrl(`/tasks/${id}/result`, { first: 1 }),
       download: `task-${id}.result`,
       title: "Download",
       "aria-label": "Download the result",

@@ -7,7 +7,9 @@ import { ago, duration, elapsed, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, shellQuote, taskLink, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
-import { ACTIVE, FAILURES, capitalize, isFinished, isLeftOut, look, markOf, outcome, stateBadge } from "../core/states.js";
+import {
+  ACTIVE, FAILURES, capitalize, isFinished, isLeftOut, isStale, look, markOf, outcome, stateBadge,
+} from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
@@ -117,6 +119,7 @@ function headline({ task, explanation }) {
   if (task.reason === "timeout" && task.timeout_ms) return `${outcome(task)} after ${duration(task.timeout_ms)}`;
   if (task.state === "delayed" && task.due_at && task.reason !== "not_yet")
     return [outcome(task), last ? "; it runs again " : "; it starts ", ago(task.due_at)];
+  if (task.reason === "evaluating") return outcome(task);
   if (task.culprit) return "Skipped because of a dependency";
   return (isFinished(task.state) && outcome(task)) || capitalize(explanation.text);
 }
@@ -140,7 +143,7 @@ function particulars({ task, explanation }) {
   const limit = (task.retry && task.retry.attempts_max) || 1;
   const where = failed && failed.worker && [" on ", h("a", { href: href.worker(failed.worker) }, failed.worker)];
   return [
-    needsExplanation(task) && h("p", { key: "explanation" }, capitalize(explanation.text), "."),
+    (needsExplanation(task) || isStale(task)) && h("p", { key: "explanation" }, capitalize(explanation.text), "."),
     isLeftOut(task) ? h("p", { key: "left out" }, LEFT_OUT) : remark && h("p", { key: "remark" }, remark),
     failed &&
       h(

@@ -5,13 +5,13 @@ import { h } from "../core/dom.js";
 import { at, dated, elapsed, number, plural, setZone } from "../core/format.js";
 import { href } from "../core/links.js";
 import { can } from "../core/session.js";
-import { isFinished, stateBadge } from "../core/states.js";
+import { isFinished, stateBadge, warningCodes } from "../core/states.js";
 import { card, facts, notice, pageHeader } from "../core/widgets.js";
 import { countStates, countsText, overallBadge } from "./parts.js";
-import { recordLoader, runCounts, zoneOf } from "./run_model.js";
+import { recordLoader, runCounts, withStale, zoneOf } from "./run_model.js";
 import { slotOf } from "./task_model.js";
 import { sortNodes } from "./workflow_layout.js";
-import { rerunButton } from "./workflow_rerun.js";
+import { repairList, rerunButton } from "./workflow_rerun.js";
 import { TasksCard } from "./workflow_tasks.js";
 import { troubleLoader, troubleNotices, workflowActions } from "./workflow_trouble.js";
 
@@ -105,7 +105,7 @@ function loader(page, group) {
   return async () => {
     const run = await loadRecord(group);
     const graph = run ? !run.removed && (await optional(page.get(`${path}/graph`))) : await page.get(`${path}/graph`);
-    const nodes = sortNodes(graph ? graph.nodes : []);
+    const nodes = sortNodes(withStale(run, graph ? graph.nodes : []));
     const complete = !graph || graph.complete;
     const [trouble, whole, found] = await Promise.all([
       loadTrouble(nodes),
@@ -147,8 +147,11 @@ export default function workflow(page) {
           run.incomplete &&
           notice("warn", "Some tasks of this run were removed, so its state may be wrong."),
         run &&
-          run.warnings &&
+          warningCodes(run).includes("task_warnings") &&
           notice("warn", h("a", { href: href.tasks({ group, warnings: "yes" }) }, "Tasks of this run"), " had warnings."),
+        run &&
+          run.stale_tasks &&
+          notice("warn", "These tasks were computed from outdated inputs:", repairList(run.stale_tasks)),
         troubleNotices(group, trouble, counts),
         !complete &&
           notice(

@@ -4,8 +4,9 @@ import { element, h } from "../core/dom.js";
 import { at, elapsed } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { FAILURES, isLeftOut, outcome, stateBadge } from "../core/states.js";
+import { FAILURES, isLeftOut, isStale, outcome, stateBadge } from "../core/states.js";
 import { button } from "../core/widgets.js";
+import { loadStale } from "./run_model.js";
 import { markButton, taskButton } from "./task_actions.js";
 import { flowFacts } from "./task_flow.js";
 import { endOf, lastAttempt } from "./task_model.js";
@@ -46,9 +47,11 @@ export class Panel {
     const load = async () => {
       const wasNewest = task && !task.retried_by;
       task = await page.get(`/tasks/${id}`);
+      if (inRun) task = await loadStale(page, task);
       if (wasNewest && task.retried_by) page.setQuery({ task: task.retried_by, attempt: "", stream: "" });
       if (!output && lastAttempt(task)) output = outputCard(page, () => task);
-      return output && task.started_at && task.state !== "delayed" && !isLeftOut(task) ? null : diagnose(task);
+      const hasRun = output && task.started_at && task.state !== "delayed" && !isLeftOut(task);
+      return hasRun && !isStale(task) ? null : diagnose(task);
     };
     page.live({
       root: content,

@@ -7,17 +7,22 @@ import { dated, fromWallClock, number, plural, wallClock } from "../core/format.
 import { href } from "../core/links.js";
 import { can } from "../core/session.js";
 import { isFinished } from "../core/states.js";
-import { button } from "../core/widgets.js";
+import { button, field } from "../core/widgets.js";
 import { groupBy } from "./parts.js";
 import { overrides, parameterFields, periodFields, runPath, withRuns } from "./run_model.js";
 import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./run_model.js").RunRecord} RunRecord */
+/** @typedef {import("./run_model.js").Repair} Repair */
 /** @typedef {{task?: string, failed?: boolean, latest?: boolean}} Choice */
 
-const NAMES_SHOWN = 30;
 const RUNS_SHOWN = 10;
+const RUN_CHOICES = [
+  ["failed", "Failed runs"],
+  ["stale", "Stale runs (only their failed and stale tasks)"],
+  ["all", "All runs"],
+];
 const LATEST = "Use the schedule's latest definition";
 
 /** @param {string} name @param {string} label */
@@ -47,16 +52,29 @@ function taskCount(runs) {
   return plural(runs.flatMap((run) => run.selected || []).length, "task");
 }
 
+/**
+ * Lists tasks with the scheduler's reasons. A line that applies to several runs appears once.
+ * @param {Repair[]} repairs
+ */
+export function repairList(repairs) {
+  const lines = [...groupBy(repairs, ({ task, indices, message }) => JSON.stringify([task, indices, message])).values()];
+  const line = (/** @type {Repair[]} */ [{ task, indices, message }, ...others]) => [
+    h("bdi.mono", null, task, indices && `[${indices}]`),
+    `: ${message}`,
+    others.length > 0 && ` (${number(others.length + 1)} times)`,
+  ];
+  return h("ul.repairs", { tabindex: 0 }, lines.map((same) => h("li", null, line(same))));
+}
+
+/** @param {Repair[]} plan */
+function planLists(plan) {
+  const [selected, others] = [true, false].map((wanted) => plan.filter((step) => step.selected === wanted));
+  return [repairList(selected), others.length > 0 && [h("strong", null, "Will not run:"), repairList(others)]];
+}
+
 /** @param {RunRecord[]} runs */
-function selectedTasks([{ selected = [] }]) {
-  const more = selected.length - NAMES_SHOWN;
-  return h(
-    "p",
-    null,
-    h("strong", null, `${plural(selected.length, "task")} will run: `),
-    selected.slice(0, NAMES_SHOWN).join(", "),
-    more > 0 ? ` and ${number(more)} more.` : ".",
-  );
+function selectedTasks(runs) {
+  return h("strong", null, `${taskCount(runs)} will run:`);
 }
 
 /**
@@ -88,13 +106,16 @@ function selectedRuns(runs) {
  * @param {(runs: RunRecord[]) => import("../core/dom.js").Child} describe @returns {Promise<RunRecord[] | null>}
  */
 async function askAndRerun(path, question, requestOf, describe) {
-  const send = async (/** @type {object} */ body) => (await post(`${path}/rerun`, { body })).runs;
+  const send = (/** @type {object} */ body) => post(`${path}/rerun`, { body });
   const values = await confirm({
     ...question,
     action: "Rerun",
-    preview: async (typed) => describe(await send({ ...requestOf(typed), dry_run: true })),
+    preview: async (typed) => {
+      const { runs, plan } = await send({ ...requestOf(typed), dry_run: true });
+      return [describe(runs), plan && planLists(plan)];
+    },
   });
-  return values && send(requestOf(values));
+  return values && (await send(requestOf(values))).runs;
 }
 
 /** @param {Page} page @param {string} name @param {Choice} choice */
@@ -103,19 +124,15 @@ async function rerunOne(page, name, choice) {
   const { schedule, parameters: own = [], incomplete } = await get(runPath(name));
   const latest = schedule && (await withRuns(get(`${schedulePath(schedule)}/workflow`)));
   const { parameters, fields } = overrideForm([...own, ...((latest && latest.parameters) || [])]);
-  const what = choice.task
-    ? `“${choice.task}” and the downstream tasks`
-    : choice.failed
-      ? "the unsuccessful tasks"
-      : "all tasks";
+  const title = choice.task ? `Rerun ${name} from “${choice.task}”?` : `${choice.failed ? "Repair" : "Rerun"} ${name}?`;
   const body = [
-    h("p", null, "Conditions and dependencies are evaluated again. Earlier tries and their logs stay visible."),
+    h("p", null, "Earlier tries and their logs stay visible."),
     schedule && checkbox("latest", LATEST, Boolean(choice.latest || incomplete)),
     fields,
   ];
   const runs = await askAndRerun(
     runPath(name),
-    { title: `Rerun ${what} of ${name}?`, body },
+    { title, body },
     (values) => ({ ...choice, latest: Boolean(values.latest), ...overrides(parameters, values) }),
     selectedTasks,
   );
@@ -129,8 +146,8 @@ async function rerunRange(schedule, period) {
   const now = Date.now();
   const body = [
     periodFields(period),
-    checkbox("state", "Only the runs that failed", true),
-    checkbox("failed", "Only their unsuccessful tasks"),
+    field("Runs", h("select", { name: "runs" }, RUN_CHOICES.map(([value, text]) => h("option", { value }, text)))),
+    checkbox("failed", "Only their failed and stale tasks"),
     checkbox("latest", LATEST),
     fields,
   ];
@@ -138,7 +155,8 @@ async function rerunRange(schedule, period) {
   const requestOf = (values) => ({
     from: new Date(fromWallClock(values.from)).toISOString(),
     to: new Date(values.to ? fromWallClock(values.to) : now).toISOString(),
-    state: values.state && ["failed"],
+    state: values.runs === "failed" ? ["failed"] : undefined,
+    stale: values.runs === "stale" || undefined,
     failed: Boolean(values.failed),
     latest: Boolean(values.latest),
     ...overrides(parameters, values),

@@ -168,11 +168,13 @@ async function cancel(group) {
 export function workflowActions(page, run, nodes, counts) {
   const [group] = page.params;
   const failed = total(counts, FAILURES) > 0 || nodes.some(hasFailed);
-  if (can("submit") && run && hasEnded(run))
+  if (can("submit") && run && hasEnded(run)) {
+    const kinds = [run.state !== "succeeded" && run.state, run.stale_tasks && "stale"].filter(Boolean).join(" and ");
     return [
       rerunButton("Rerun…", page, group, {}),
-      run.state !== "succeeded" && rerunButton(`Rerun the ${run.state} tasks…`, page, group, { failed: true }),
+      kinds && rerunButton(`Rerun the ${kinds} tasks…`, page, group, { failed: true }),
     ];
+  }
   return (
     can("submit") && [
       total(counts, [...WAITING, ...ACTIVE]) > 0 &&
