@@ -54,6 +54,7 @@ struct run_history {
 	struct run_try **by_id; /* the tries of the run */
 	size_t try_count;
 	struct run_input *inputs;
+	int lacks_first; /* 1: the first try of a task has been removed. */
 	int has_outside; /* 1: a task depends on one outside the run. */
 	/* while reading */
 	run_read_done *done;

@@ -19,7 +19,7 @@ struct run_task *run_history_find(const struct run_history *h, uint64_t id)
 		else
 			high = middle;
 	}
-	for (size_t i = 0; i < h->count; i++)
+	for (size_t i = 0; h->lacks_first && i < h->count; i++)
 		if (h->tasks[i].first == id)
 			return &h->tasks[i];
 	return NULL;
@@ -69,6 +69,7 @@ static void tries_add(struct run_history *h, struct run_try *try)
 		if (task != NULL) {
 			tries_extend(task, try);
 		} else {
+			h->lacks_first |= first != 0;
 			task = &h->tasks[h->count++];
 			*task = (struct run_task){ .first = first != 0 ? first : view->id.v,
 						   .base = try,
