@@ -121,8 +121,9 @@ struct judge_flow {
 	int64_t awaited_ns;                       /* The scheduled time of the run that it still waits for, or 0. */
 	uint64_t first_grant_seq, last_grant_seq; /* of its attempts; 0: it has had none */
 	int64_t least_grant_wall;
-	uint8_t is_mark;   /* It has DTSS_LABEL_MARKED, unlike the waiting task that a mark has finished. */
-	uint8_t condition; /* of its specification. 0: none; 1: if; 2: unless */
+	uint8_t is_mark;     /* It has DTSS_LABEL_MARKED, unlike the waiting task that a mark has finished. */
+	uint8_t condition;   /* of its specification. 0: none; 1: if; 2: unless */
+	uint32_t conditions; /* likewise, in two bits for each member of its scheduled workflow */
 	uint8_t allows_failure, has_work;
 	uint8_t needs_condition, has_passed;
 	uint8_t said_passed;            /* Its record says that the condition has let it run. */

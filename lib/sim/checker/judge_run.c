@@ -24,7 +24,7 @@ static uint32_t label_number(const struct dtss_task_spec *spec, const char *name
 /* Is called for every new task, after judge_team_spec(). */
 void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
-	const char *group = judge_label(spec, DTSS_LABEL_GROUP);
+	const char *group = judge_label(spec, DTSS_LABEL_GROUP), *shape = judge_label(spec, SIM_LABEL_SHAPE);
 	struct judge_task *t = judge_task(s, id);
 	struct judge_run *run;
 
@@ -46,6 +46,8 @@ void judge_run_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spe
 			judge_id_at(&s->judge, (uint64_t)(judge_run_named(s, spec->after_group) - s->judge.runs));
 	t->try = label_number(spec, DTSS_LABEL_TRY);
 	t->shape = label_number(spec, SIM_LABEL_SHAPE);
+	if (shape && (shape = strchr(shape, '/')) != NULL)
+		t->flow.conditions = (uint32_t)strtoul(shape + 1, NULL, 10);
 	t->member = t->team ? t->job - t->team : (uint32_t)(spec->name[1] - '0');
 	if (t->team)
 		return;

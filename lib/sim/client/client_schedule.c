@@ -61,6 +61,8 @@ static void schedule_flow(const struct sim *s, uint32_t kind, size_t count, stru
 {
 	static const uint8_t fallback = DTSS_AFTER_ELSE, items = DTSS_AFTER_ITEMS;
 	static const uint8_t join[] = { DTSS_AFTER_JOIN, DTSS_AFTER_JOIN };
+	const size_t len = strlen(w->shape);
+	unsigned conditions = 0;
 
 	for (size_t i = 0; i < count; i++) {
 		struct dtss_task_spec *task = &w->tasks[i];
@@ -79,7 +81,10 @@ static void schedule_flow(const struct sim *s, uint32_t kind, size_t count, stru
 			task->array = DTSS_ITEMS_ARRAY;
 		}
 		client_flow_spec((uint32_t)s->sched_cfg.seed + kind + 13U * (uint8_t)task->name[1], task);
+		conditions |= (task->run_unless ? 2U : task->run_if != NULL) << 2 * (task->name[1] - '0');
 	}
+	/* The checker needs the conditions of the tasks that a rerun does not create, too. */
+	snprintf(w->shape + len, sizeof w->shape - len, "/%u", conditions);
 }
 
 /*

@@ -6,7 +6,8 @@
 
 struct selection {
 	const struct judge_task *old[MEMBERS],
-		*made[MEMBERS]; /* The latest try, and the one that the rerun has created. */
+		*made[MEMBERS];          /* The latest try, and the one that the rerun has created. */
+	const struct judge_task *sample; /* any created task; NULL: the rerun only drops tasks */
 	uint32_t inputs[MEMBERS], joined[MEMBERS];
 	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
 	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
@@ -17,7 +18,12 @@ struct selection {
 
 static void select_take_definition(struct sim *s, struct selection *m, const struct judge_task *t)
 {
-	m->conditions[t->flow.condition] |= 1U << t->member;
+	const uint32_t condition = m->sample && t->shape ? m->sample->flow.conditions >> 2 * t->member & 3 :
+							   t->flow.condition;
+
+	m->conditions[condition] |= 1U << t->member;
+	if (m->existing >> t->member & 1 && m->old[t->member]->flow.condition != condition)
+		m->edited |= 1U << t->member;
 	m->finals |= (uint32_t)(t->awaited_run == t->run) << t->member;
 	while (t->array && !t->after_count && t->retry_of) /* A continuation lists no dependencies. */
 		t = judge_task(s, t->retry_of);
@@ -45,7 +51,6 @@ static void select_take_outcome(struct sim *s, struct selection *m, const struct
 	m->failed |= t->state != DTSS_TASK_SUCCEEDED && (t->state != DTSS_TASK_SKIPPED || t->unmet) ? bit : 0;
 	m->left_out |= judge_is_left_out(t) ? bit : 0;
 	m->passed |= t->flow.has_passed ? bit : 0;
-	m->edited |= made && made->flow.condition != t->flow.condition ? bit : 0;
 	m->stale.must |= stale.must ? bit : 0;
 	m->stale.may |= stale.may ? bit : 0;
 }
@@ -129,6 +134,8 @@ static void select_take_run(struct sim *s, struct selection *m, const struct jud
 	for (const struct judge_task *t = judge_task(s, head->run); t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
 		if (t->run == head->run && !t->dropped && (t < head ? !t->successor && !t->superseded : t->is_rerun))
 			(t < head ? m->old : m->made)[t->member] = t;
+	for (uint32_t i = 0; i < MEMBERS && !m->sample; i++)
+		m->sample = m->made[i];
 	for (uint32_t i = 0; i < MEMBERS; i++) {
 		const struct judge_task *t = m->made[i] ? m->made[i] : m->old[i];
 

@@ -68,6 +68,8 @@ static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t
 
 	if (when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_EXCEPT || when == DTSS_AFTER_ELSE)
 		return p->home == t->home ? (struct judge_stale){ ~0U, ~0U } : (struct judge_stale){ 0 };
+	if (is_each && p->array && p->marked) /* A mark changes no index, but it can make a failed try count. */
+		return (struct judge_stale){ 0, p->flow.is_mark && p->retry_of == t->after[i] ? 0 : ~0U };
 	if (all && when != DTSS_AFTER_ITEMS) {
 		const int is_part = is_each && p->array_of;
 		const int is_alone = is_part && (p->retry_of || stale_keeps_output(s, judge_task(s, p->array_of)));
