@@ -98,10 +98,16 @@ int run_task_has_inputs(const struct run_task *task)
 /* A continuation only counts the retries of indices. The mark of a waiting task only says why that task has succeeded. */
 static int tries_has_output(const struct run_try *try)
 {
-	const struct dtss_task_view *view = try->view, *before = try->earlier != NULL ? try->earlier->view : NULL;
+	const struct dtss_task_view *view = try->view;
 
-	if (tries_is_marked(view))
-		return before == NULL || before->id.v != view->retry_of.v || before->state != DTSS_TASK_SUCCEEDED;
+	if (tries_is_marked(view)) {
+		while (try != NULL && try->view->id.v > view->retry_of.v)
+			try = try->earlier;
+		if (try != NULL && try->view->id.v == view->retry_of.v)
+			return try->view->state != DTSS_TASK_SUCCEEDED;
+		/* The first try of an index is not listed. If it is marked while its array runs, the array stands for it. */
+		return view->spec->array_of == 0 || view->retry_of.v < view->spec->array_of;
+	}
 	if (view->spec->array_of == 0 && spec_array_origin(view->spec) != 0)
 		return 0;
 	return view->state == DTSS_TASK_SUCCEEDED || keep_links(view)->array.succeeded > 0;

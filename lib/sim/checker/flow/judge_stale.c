@@ -59,6 +59,14 @@ static int stale_has_output(struct sim *s, const struct judge_task *p)
 	return !p->array || !s->judge.arrays[p->array - 1].all;
 }
 
+/* Returns 1 if p is an index that t has waited for as a part of dependency i. A mark may stand for its first try. */
+static int stale_is_awaited(struct sim *s, const struct judge_task *t, uint32_t i, const struct judge_task *p)
+{
+	if (p->array_of && p->flow.is_mark && judge_task(s, p->retry_of)->array_of == p->array_of)
+		p = judge_task(s, p->retry_of);
+	return p->array_of == t->after[i] && (!p->retry_of || t->when[i] != JUDGE_AFTER_FOLLOWED);
+}
+
 /* Returns the effect of p, a successful try of dependency i that is newer than the one which t names. */
 static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t, uint32_t i,
 				       const struct judge_task *p)
@@ -102,8 +110,7 @@ struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64
 		for (const struct judge_task *p = named + 1; p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; p++) {
 			struct judge_stale one;
 
-			if (!stale_has_output(s, p) || stale_first(s, p) != first ||
-			    (p->array_of == t->after[i] && (!p->retry_of || t->when[i] != JUDGE_AFTER_FOLLOWED)))
+			if (!stale_has_output(s, p) || stale_first(s, p) != first || stale_is_awaited(s, t, i, p))
 				continue;
 			one = stale_effect(s, t, i, p);
 			sum.may |= one.may;

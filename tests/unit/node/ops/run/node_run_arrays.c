@@ -51,6 +51,20 @@ static void start_with_each(const uint8_t *load_when)
 	start_with_array(ETL_LOAD);
 }
 
+START_TEST(the_mark_of_a_waiting_index_makes_nothing_stale)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+
+	etl_tasks[ETL_LOAD].after_when = &each;
+	etl_tasks[ETL_LOAD].array = "0-1";
+	start_with_array(ETL_EXTRACT);
+	slots_pass(1);
+	etl_retry(DTSS_ARRAY_TASK(1, 0), "checked", 0);
+	ck_assert_str_eq(etl_work(""), "etl@1: load extract load report finally");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 0);
+}
+END_TEST
+
 START_TEST(an_array_is_skipped_with_the_array_that_it_follows)
 {
 	static const uint8_t notok = DTSS_AFTER_NOTOK;
@@ -117,6 +131,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, a_retried_index_of_a_succeeded_array_counts_in_its_run);
 	tcase_add_loop_test(tcase, an_index_of_a_replaced_or_dropped_array_does_not_run, 0, 2);
+	tcase_add_test(tcase, the_mark_of_a_waiting_index_makes_nothing_stale);
 	tcase_add_loop_test(tcase, an_array_is_skipped_with_the_array_that_it_follows, 0, 2);
 	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
