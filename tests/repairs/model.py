@@ -10,8 +10,8 @@ class Record:
 
     def __init__(self):
         self.task = self.id = self.state = None  # of its latest try; task is the definition
-        self.base = None  # the definition of the indices that a partial rerun has kept
-        self.input_names = set()  # of its dependencies in its latest definition
+        self.input_names = set()  # of its dependencies in that definition
+        self.base = self.base_names = None  # the same for its latest whole try, which the retry of an array repeats
         self.is_marked = self.has_passed = False
         self.tried = self.whole = 0  # the times of its latest try, and of the latest that kept no index or condition
         self.decided = self.marked = 0  # the times of its latest whole rerun, and of its latest mark
@@ -20,8 +20,11 @@ class Record:
         self.outputs = {}  # by index: of its newest successful try
 
     def done(self):
-        """Return the indices whose last execution succeeded."""
-        return {index for index in self.outputs if not self.facts[index][2]}
+        """Return the indices whose latest try succeeded."""
+        return {index for index in self.outputs if index in self.ran and not self.facts[index][2]}
+
+    def has_older_output(self):
+        return self.done() != set(self.outputs)
 
 
 class Model:
@@ -30,25 +33,30 @@ class Model:
     def __init__(self, tasks, awaited):
         self.tasks, self.awaited, self.records = tasks, awaited, {}
         self.succeeded = self.total = 0  # the time and the total output of its last successful try
-        self.published = {}
+        self.history = defaultdict(Record)  # records, and those of the dropped tasks
+        self.published = {}  # the last output of each part, which the waiting run reads
 
     def observe(self, now, nodes, executions, world, is_rerun):
         """Take in the latest tries, and the log of a step. Return the keys of the tasks that have a new try."""
-        self.records = {key: self.records.get(key) or Record() for key in nodes}
+        dropped = self.records.keys() - nodes
+        self.records = {key: self.history[key] for key in nodes}
         renewed = {key for key, node in nodes.items() if node["id"] != self.records[key].id or key in executions}
         for key in renewed:
             record, node, parts = self.records[key], nodes[key], executions.get(key, {})
             if is_rerun:
                 record.task = self.tasks[key]
-                record.base = record.base if node["partial"] else record.task
                 record.input_names = {self.tasks[other].names[-1] for other in record.task.after}
+                if not node["partial"]:
+                    record.base, record.base_names, record.decided = record.task, record.input_names, now
             record.id, record.tried, record.is_marked = node["id"], now, "marked" in node
             record.state = "left_out" if node["reason"] == "left_out" else node["state"]
             if record.is_marked:
                 record.marked = now
-            elif not node["partial"]:
+            elif node["partial"]:
+                record.ran = {index: time for index, time in record.ran.items() if index not in node["again"]}
+            else:
                 record.outputs, record.ran = {}, {}
-                record.decided = now if is_rerun else record.decided
+                record.task, record.input_names = record.base, record.base_names
                 if is_rerun or not record.has_passed or "if" in parts:
                     record.whole, record.has_passed = now, bool(record.task.condition) and 0 in parts
                 if record.state == "succeeded":
@@ -60,7 +68,7 @@ class Model:
                 if part != "if" and output != "failed":
                     record.outputs[part] = self.published[key, part] = int(output)
                     record.produced[part] = now
-        if renewed and self.has_succeeded():
+        if (renewed or dropped) and self.has_succeeded():
             self.succeeded, self.total = now, sum(self.published.values())
         return renewed
 
@@ -81,8 +89,8 @@ class Model:
             since = min(record.ran.values(), default=record.tried) if surely else record.whole
             if record.task.after_run and self.awaited.succeeded > since and (not surely or record.ran and is_current):
                 found[key] |= INDICES
-            for other in record.task.after.keys() & self.records:
-                source, when = self.records[other], record.task.after[other]
+            for other, when in record.task.after.items():
+                source = self.history[other]
                 read = record.decided if when in ("else", "items") and not surely else since
                 if when == "each" and source.whole <= read:
                     found[key] |= {index for index, time in source.produced.items()
@@ -129,7 +137,8 @@ class Model:
     def is_exempt(self, record):
         """Only a success replaces data, so a task keeps its output if an index or input fails later, or is dropped."""
         inputs = [self.records.get(other) for other in record.task.after]
-        return (record.is_marked or record.done() != set(record.outputs) or
+        return (record.is_marked or record.has_older_output() or
+                any(self.history[other].has_older_output() for other in record.task.inputs("each")) or
                 any(not other or other.state != "succeeded" and other.tried > record.whole for other in inputs))
 
     def compare(self, world):

@@ -106,20 +106,23 @@ class Workflow:
         (self.path / "log").write_text("")
         assert set(nodes) == set(self.model.tasks), f"the run has the tasks {list(nodes)}"
         for key, node in nodes.items():
-            node["partial"] = self.is_partial(key, node)
+            node["partial"], node["again"] = self.extent(key, node)
         self.sequence.now += 1
         renewed = self.model.observe(self.sequence.now, nodes, executions, self.world, is_rerun)
         for key in sorted(renewed):
             self.note(f"    {key} is task {nodes[key]['id']}, {nodes[key]['reason']}; ran {executions.get(key, {})}")
         return renewed, executions
 
-    def is_partial(self, key, node):
-        """Return whether a try of an array keeps indices of the earlier tries."""
+    def extent(self, key, node):
+        """Return whether a try keeps indices of the earlier tries, and the indices that it replaces at least."""
         record = self.model.records.get(key)
         if not record or record.task.kind == "plain" or node["id"] == record.id:
-            return bool(record) and node["id"] == record.id
+            return bool(record) and node["id"] == record.id, ()
         view = self.scheduler.call(f"/tasks/{node['id']}")
-        return "DTSS_ARRAY_COUNT" in view.get("env", {}) or "dtss:continues" in view.get("labels", {})
+        if "dtss:continues" in view.get("labels", {}):
+            return True, ()
+        again = INDICES if view["array"] == "0-2" else set(map(int, re.findall(r"\d+", view["array"])))
+        return "DTSS_ARRAY_COUNT" in view.get("env", {}), again
 
     def check(self):
         """Check every run of the sequence, because a step in one can make the other stale."""
