@@ -51,6 +51,7 @@ static void start_with_each(const uint8_t *load_when)
 	start_with_array(ETL_LOAD);
 }
 
+/* S67 */
 START_TEST(the_mark_of_a_waiting_index_makes_nothing_stale)
 {
 	static const uint8_t each = DTSS_AFTER_EACH;
