@@ -11,7 +11,7 @@ class Record:
     def __init__(self):
         self.task = self.id = self.state = None  # of its latest try; task is the definition
         self.input_names = set()  # of its dependencies in that definition
-        self.base = self.base_names = None  # the same for its latest whole try, which the retry of an array repeats
+        self.base = None  # the definition of its latest whole rerun, with which a plan compares it
         self.is_marked = self.has_passed = False
         self.tried = self.whole = 0  # the times of its latest try, and of the latest that kept no index or condition
         self.decided = self.marked = 0  # the times of its latest whole rerun, and of its latest mark
@@ -47,7 +47,7 @@ class Model:
                 record.task = self.tasks[key]
                 record.input_names = {self.tasks[other].names[-1] for other in record.task.after}
                 if not node["partial"]:
-                    record.base, record.base_names, record.decided = record.task, record.input_names, now
+                    record.base, record.decided = record.task, now
             record.id, record.tried, record.is_marked = node["id"], now, "marked" in node
             record.state = "left_out" if node["reason"] == "left_out" else node["state"]
             if record.is_marked:
@@ -56,7 +56,6 @@ class Model:
                 record.ran = {index: time for index, time in record.ran.items() if index not in node["again"]}
             else:
                 record.outputs, record.ran = {}, {}
-                record.task, record.input_names = record.base, record.base_names
                 if is_rerun or not record.has_passed or "if" in parts:
                     record.whole, record.has_passed = now, bool(record.task.condition) and 0 in parts
                 if record.state == "succeeded":

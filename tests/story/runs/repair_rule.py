@@ -177,9 +177,12 @@ def one_index_is_repeated_with_what_follows_it():
     has(site.dtss("rerun", run, "--task", "a[1]", status=1), "other unsuccessful indices")
     Path("bad").unlink()
     same(sorted(site.rerun(run, "--failed")), ["a1", "a4", "b1", "b4", "sum"])
-    site.deploy({"a": logs("new", array="1-4")})
+    site.deploy({"a": logs("$WORD", array="1-4", env={"WORD": "new"})})
     plan = site.call(f"/runs/{run}/rerun", {"task": "a[1]", "latest": True, "dry_run": True})["plan"]
     same([step["reason"] for step in plan if step["task"] == "a"], ["requested", "changed"])
+    same(site.rerun(run, "--task", "a[1]", "--latest"), ["new"])
+    array, = [node["id"] for node in site.call(f"/groups/{run}/graph")["nodes"] if node["name"] == "a"]
+    same(site.retry(array), ["new"] * 4)
 
 
 def a_mark_changes_no_index():
