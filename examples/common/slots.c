@@ -7,6 +7,7 @@
 
 #define DAY_LEN 10 /* 2026-12-24 */
 #define DAY_S INT64_C(86400)
+#define SLOT_NS_MAX (INT64_MAX - 3 * DAY_S * NS_PER_S) /* The days around a later time would overflow. */
 
 /* Returns any scheduled time of an interval. A paused schedule has no next time, and a run that was started by hand or by
  * a signal does not fall on a whole second. */
@@ -51,6 +52,10 @@ void slots_period(const struct dtss_schedule_view *view, const struct dtss_cron 
 {
 	int64_t next;
 
+	if (slot_ns > SLOT_NS_MAX || slot_ns < -SLOT_NS_MAX) {
+		*period = (struct slot_period){ .from_ns = slot_ns, .to_ns = slot_ns + 1 };
+		return;
+	}
 	if (period->length_ns == 0 || slot_ns >= period->day_end_ns) {
 		period->day_ns = day_start(zone, slot_ns, 0);
 		period->day_end_ns = day_start(zone, slot_ns, 1);

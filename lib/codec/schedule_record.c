@@ -13,7 +13,8 @@ enum schedule_news {
 	SCHEDULE_NEWS_EACH = 1,
 	SCHEDULE_NEWS_WORKFLOW = 2,
 	SCHEDULE_NEWS_EXPECT = 4,
-	SCHEDULE_NEWS_ACTIVE = 8
+	SCHEDULE_NEWS_ACTIVE = 8,
+	SCHEDULE_NEWS_RENAMED = 16
 };
 enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
@@ -116,6 +117,11 @@ static int check_runs(const struct dtss_schedule *def, struct dtss_problem *prob
 	if (def->max_active_runs > 1 && def->overlap == DTSS_OVERLAP_CANCEL)
 		return plan_refuse(problem, DTSS_E_INVALID, "max_active_runs",
 				   "1 with overlap cancel_old, under which a new run replaces all others");
+	if (def->renamed_from != NULL &&
+	    (def->task_count == 0 || def->renamed_from[0] == '\0' || strlen(def->renamed_from) > DTSS_NAME_LEN_MAX ||
+	     strcmp(def->renamed_from, def->name) == 0))
+		return plan_refuse(problem, DTSS_E_INVALID, "renamed_from",
+				   "a workflow's former name of 1 to 255 bytes, which differs from its name");
 	return 0;
 }
 
@@ -226,7 +232,8 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 	wire_put_news(&out, WIRE_NEWS_KIND | (def->each != NULL ? SCHEDULE_NEWS_EACH : 0) |
 				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0) |
 				    (def->expect_ms != 0 ? SCHEDULE_NEWS_EXPECT : 0) |
-				    (def->max_active_runs != 0 ? SCHEDULE_NEWS_ACTIVE : 0));
+				    (def->max_active_runs != 0 ? SCHEDULE_NEWS_ACTIVE : 0) |
+				    (def->renamed_from != NULL ? SCHEDULE_NEWS_RENAMED : 0));
 	if (def->each != NULL)
 		wire_put_string(&out, def->each);
 	if (def->task_count > 0)
@@ -235,6 +242,8 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 		wire_put64(&out, def->expect_ms);
 	if (def->max_active_runs != 0)
 		wire_put32(&out, (uint32_t)def->max_active_runs);
+	if (def->renamed_from != NULL)
+		wire_put_string(&out, def->renamed_from);
 	return wire_end(&out);
 }
 
@@ -265,7 +274,7 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	*ret_len = wire_get_count(&in, DTSS_SCHEDULE_BYTES_MAX, 1);
 	*ret_spec = wire_get_bytes(&in, *ret_len);
 	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW | SCHEDULE_NEWS_EXPECT |
-					  SCHEDULE_NEWS_ACTIVE);
+					  SCHEDULE_NEWS_ACTIVE | SCHEDULE_NEWS_RENAMED);
 	if (news & SCHEDULE_NEWS_EACH)
 		def->each = wire_get_string(&in, DTSS_TAG_LEN_MAX);
 	if (news & SCHEDULE_NEWS_WORKFLOW)
@@ -276,6 +285,8 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	}
 	if (news & SCHEDULE_NEWS_ACTIVE)
 		def->max_active_runs = wire_in_range(&in, wire_get32(&in), 1, DTSS_MISSED_RUNS_MAX);
+	if (news & SCHEDULE_NEWS_RENAMED)
+		def->renamed_from = wire_get_string(&in, DTSS_NAME_LEN_MAX);
 	return wire_close(&in);
 }
 

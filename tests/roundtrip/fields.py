@@ -220,6 +220,7 @@ SCHEDULE = {
     "missed_ms": Field(number(1, YEAR_MS)),
     "expect_ms": Field(number(DAY_MS, YEAR_MS)),
     "max_active_runs": Field(number(1, 1000)),
+    "renamed_from": Field(unique(255)),
     "splay_ms": Field(number(1, DAY_MS)),
     "begin": Field(future),
     "end": Field(lambda r: future(r) + 3 * YEAR_MS * 10 ** 6),
@@ -277,6 +278,7 @@ def is_valid_schedule(schedule):
     return (bool(schedule.keys() & {"cron", "signal"}) and not {"each", "signal"} <= schedule.keys()
             and ("expect_ms" not in schedule or "signal" in schedule)  # cron() leaves a gap of a year.
             and ("max_active_runs" not in schedule or "tasks" in schedule and schedule.get("overlap") != "cancel_old")
+            and ("renamed_from" not in schedule or "tasks" in schedule)
             and not ({"each", "tasks"} <= schedule.keys())
             and not (schedule.get("overlap") == "queue_one" and schedule.keys() & {"each", "signal"}))
 

@@ -374,15 +374,16 @@ class Run:
             task = self.changed_task(old["task"], name)
             return task and {**old, "task": task}
 
-        for name in sorted(SCHEDULE.keys() - {"name", "task", "tasks", "max_active_runs"}):
+        for name in sorted(SCHEDULE.keys() - {"name", "task", "tasks", "max_active_runs", "renamed_from"}):
             change = partial(self.changed, name=name, table=SCHEDULE, is_valid=fields.is_valid_schedule)
             yield "dst" if name.startswith("dst_") else name, *pair(change)
         for name in sorted(writer.task_writes - NOT_IN_SCHEDULES):
             yield name.partition(".")[0], *pair(partial(in_task, name=name))
         base = {"name": fields.unique(20)(self.r), "signal": "never"}
         a, b = {"name": "a", "argv": ["a"]}, {"name": "b", "argv": ["b"]}
-        limited = {**base, "name": fields.unique(20)(self.r), "tasks": [a]}
-        yield "max_active_runs", limited, {**limited, "max_active_runs": 2}
+        for name in ("max_active_runs", "renamed_from"):
+            old = {**base, "name": fields.unique(20)(self.r), "tasks": [a]}
+            yield name, old, {**old, name: SCHEDULE[name].make(self.r)}
         versions = [[a], [a, b], [a, {**b, "after": ["a"]}], [a, {**b, "after": ["a"], "after_when": ["any"]}]]
         for name, old, new in zip(["tasks", "after", "after"], versions, versions[1:]):
             yield name, {**base, "tasks": old}, {**base, "tasks": new}

@@ -79,18 +79,15 @@ static int take_stored(void *ctx, const json_t *view)
 		return out_of_memory();
 	apply_put_hashes(definition, apply_take_hashes(definition));
 	(void)json_object_set(d->paused, name, json_object_get(view, "paused"));
-	if (!is_wanted && !d->cli->prune)
+	if (!is_wanted && !d->cli->prune && !apply_new_name(d->wanted, name))
 		return 0;
 	path = schedule_path(name, "/workflow");
 	rc = path ? call_ask(d->cli, &d->call, "GET", path, NULL) : -1;
 	free(path);
 	if (rc != 0) /* Somebody may have just removed the schedule. */
 		return cells_is_plain_404(&d->call) ? json_object_del(d->stored, name) : report(d, name);
-	if (is_wanted)
-		return schedule_state_removed(json_object_get(d->wanted, name), view) |
-		       copy_description(definition, d->call.json);
-	if (strcmp(task_text(d->call.json, "project"), d->project) != 0)
-		return 0;
+	if (is_wanted || !d->cli->prune || strcmp(task_text(d->call.json, "project"), d->project) != 0)
+		return copy_description(definition, d->call.json);
 	return json_object_set_new(d->gone, name, json_copy(definition)) == 0 ?
 		       copy_description(definition, d->call.json) :
 		       out_of_memory();
@@ -105,10 +102,10 @@ static int check_project(const struct deployment *d, const char *name)
 		return 0;
 	if (project[0])
 		say("%s: schedule %s belongs to project %s; specify that --project, or add --force to move it to project %s",
-		    path, name, project, d->project);
+		    path, task_text(stored, "name"), project, d->project);
 	else
 		say("%s: schedule %s was not created by dtss apply; add --force to replace it, or choose another \"name:\"",
-		    path, name);
+		    path, task_text(stored, "name"));
 	return -1;
 }
 
@@ -129,12 +126,16 @@ static int check_request(struct deployment *d, const char *name, const json_t *w
 }
 
 /* The scheduler would reject uploads that have not been sent, so it checks the definition without them. */
-static int check_wanted(struct deployment *d, const char *name, const json_t *wanted)
+static int check_wanted(struct deployment *d, const char *name, json_t *wanted)
 {
+	const json_t *stored = json_object_get(d->stored, name);
+	const int is_complete = schedule_state_removed(wanted, stored) == 0;
 	json_t *request = json_deep_copy(wanted), *hashes = apply_hash_uploads(d, name, request);
-	const int rc = hashes ? check_request(d, name, request) : -1;
+	const int rc = hashes && is_complete ? check_request(d, name, request) : -1;
 
 	apply_put_hashes(json_object_get(d->checked, name), hashes);
+	if (!stored)
+		apply_suggest_rename(d, name);
 	json_decref(request);
 	return rc;
 }
@@ -159,7 +160,7 @@ static int check(struct deployment *d)
 
 	if (call_ask(d->cli, &d->call, "GET", "/runs?limit=1", NULL) != 0) /* It identifies an older scheduler. */
 		return runs_tell(d->cli, &d->call);
-	if (schedules_each(d->cli, take_stored, d) != 0 || cells_missing_text()[0])
+	if (schedules_each(d->cli, take_stored, d) != 0 || cells_missing_text()[0] || apply_take_renames(d) != 0)
 		return -1;
 	json_object_foreach (d->wanted, name, definition)
 		if (rc == 0 || call_succeeded(&d->call) || is_refusal(&d->call))

@@ -36,6 +36,14 @@ enum apply_mode {
 
 /* read.c: adds a file to wanted. Returns 1, or 0 if the file was found in a directory and is not a workflow. */
 int apply_read(struct deployment *d, const char *path, enum apply_mode mode);
+/* rename.c: files each stored schedule that is being renamed under its new name. */
+int apply_take_renames(struct deployment *d);
+/* Returns the name of the first of these definitions that has this former name, or NULL. */
+const char *apply_new_name(json_t *definitions, const char *former);
+/* Suggests renamed_from if a new schedule equals one that no file defines. */
+void apply_suggest_rename(const struct deployment *d, const char *added);
+/* order.c: returns the name that the schedule in a task's after_run has after the deployment, or "". */
+const char *apply_awaited(const struct deployment *d, const json_t *task);
 /* order.c: checks the schedules that after_run names, and fills order. */
 int apply_order(struct deployment *d);
 /* guards.c: refuses changes that are probably accidents, or warns of them with --force. */

@@ -74,7 +74,7 @@ static void check_pruned(struct guards *g, const char *name, const json_t *defin
 		require_force(g, "deploy with the token that owns your files' schedules",
 			      "pruning schedule %s, which belongs to %s", name, schedule_owner(definition));
 	if (g->added && json_is_true(json_object_get(g->d->paused, name)))
-		require_force(g, "for a renamed file, keep the old name with \"name:\"",
+		require_force(g, "for a renamed file, give its old name with \"renamed_from:\"",
 			      "pruning the paused schedule %s and adding %s, which will not be paused", name, g->added);
 }
 
@@ -102,7 +102,7 @@ static void check_added(struct guards *g)
 static int check_waiting(void *ctx, json_t *task)
 {
 	struct guards *g = ctx;
-	const char *target = task_text(task, "after_run");
+	const char *target = apply_awaited(g->d, task);
 	const char *run = task_text(json_object_get(task, "labels"), DTSS_LABEL_GROUP);
 
 	if (!json_object_get(g->d->gone, target) || json_object_get(g->awaited, target))

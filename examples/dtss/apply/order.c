@@ -20,6 +20,17 @@ static const json_t *final_definition(const struct deployment *d, const char *na
 	return json_object_get(json_object_get(d->wanted, name) ? d->wanted : d->stored, name);
 }
 
+const char *apply_awaited(const struct deployment *d, const json_t *task)
+{
+	const char *name = task_text(task, "after_run"), *renamed;
+
+	if (final_definition(d, name))
+		return name;
+	renamed = apply_new_name(d->wanted, name);
+	renamed = renamed ? renamed : apply_new_name(d->stored, name);
+	return renamed ? renamed : name;
+}
+
 static int is_pruned(const struct deployment *d, const char *name)
 {
 	return json_object_get(d->gone, name) != NULL;
@@ -32,7 +43,7 @@ static int check_targets(const struct deployment *d, const char *name)
 
 	for (size_t i = 0; !is_pruned(d, name) && i < json_schedule_task_count(definition); i++) {
 		const json_t *task = json_schedule_task(definition, i);
-		const char *target = task_text(task, "after_run");
+		const char *target = apply_awaited(d, task);
 
 		if (is_pruned(d, target))
 			say("cannot prune schedule %s, because schedule %s waits for it with after_run", target, name);
@@ -71,7 +82,7 @@ static int add_in_order(struct deployment *d, struct frame *stack, json_t *done,
 		const json_t *definition = final_definition(d, top->name);
 		const int is_done = top->task == json_schedule_task_count(definition);
 		const json_t *task = json_schedule_task(definition, top->task++);
-		const char *target = task_text(task, "after_run");
+		const char *target = apply_awaited(d, task);
 
 		if (json_object_set_new(done, top->name, json_boolean(is_done)) != 0 ||
 		    (is_done && json_array_append_new(d->order, json_string(top->name)) != 0))

@@ -161,6 +161,8 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 		return out_of_memory();
 	if (task_has_files(json_object_get(definition, "task")) && !task_notifies(json_object_get(definition, "task")))
 		schedule_directory_forget(json_object_get(definition, "task"));
+	if (cli->file || cli->operand_count > 1)
+		(void)json_object_del(definition, "renamed_from");
 	if (cli->file && schedule_take_workflow(cli, definition) != 0)
 		return -1;
 	if (follows_on(cli, definition) && json_object_set_new(definition, "cron", json_string("@reboot")) != 0)

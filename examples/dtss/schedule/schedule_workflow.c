@@ -129,6 +129,7 @@ int schedule_define(const struct cli *cli, const struct workflow *w, json_t *def
 	    make_template(w, task_text(definition, "name")) != 0 || schedule_directory_check(cli, w->tasks) != 0 ||
 	    saved_parameters_store(cli, w) != 0)
 		return -1;
+	(void)json_object_set(definition, "renamed_from", w->renamed_from);
 	describe(definition, w, strlen(w->text));
 	json_object_del(definition, "task");
 	return json_object_set(definition, "tasks", w->tasks);
@@ -258,15 +259,20 @@ void schedule_note_queued(const struct cli *cli, const json_t *before, const jso
 static void replace_by_last_run(struct cli *cli, char **operand)
 {
 	char *path = schedule_path(*operand, "");
+	json_t *runs = json_array();
 	struct call call = { .quiet = 1 };
 
 	if (path && call_ask(cli, &call, "GET", path, NULL) == 0) {
 		const char *group = task_text(call.json, "last_group");
 
+		if (!group[0] && json_object_get(call.json, "tasks") &&
+		    runs_list(cli, &call, &(struct runs_query){ .schedule = *operand, .limit = 1 }, runs) == 0)
+			group = task_text(json_array_get(runs, 0), "name"); /* It has not run since its rename. */
 		if (group[0] && (json_object_get(cli->schedule, group) ||
 				 json_object_set_new(cli->schedule, group, json_string(group)) == 0))
 			*operand = (char *)task_text(cli->schedule, group);
 	}
+	json_decref(runs);
 	free(path);
 	call_fini(&call);
 }

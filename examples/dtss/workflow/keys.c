@@ -40,7 +40,7 @@ static const struct workflow_key declared[] = {
 	KEY("every", KEY_SINGLE, KEY_IN_TASK, "The pause between two checks of until (default: 1m)"),
 	KEY("give_up", KEY_SINGLE, KEY_IN_TASK, "Fail if until or after_run has waited this long (default: 7d)"),
 	KEY("after_run", KEY_RUN, KEY_IN_TASK, "A schedule whose run of the same day must succeed first"),
-	KEY("renamed_from", KEY_FORMER, KEY_IN_TASK, "The former name, whose history is kept"),
+	KEY("renamed_from", KEY_FORMER, KEY_ANYWHERE, "The former name, whose history is kept"),
 	KEY("uploads", KEY_REPEATED, KEY_ANYWHERE, "Files and directories to send, relative to the workflow file"),
 	KEY("after_when", KEY_MEMBER, KEY_IN_TASK, NULL),
 	KEY("after_group", KEY_SINGLE, KEY_IN_TASK, NULL),

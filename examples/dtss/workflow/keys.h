@@ -18,7 +18,7 @@ enum key_type {
 	KEY_SHELL,        /* a program and its arguments, in one string or in a list */
 	KEY_SCRIPT,       /* a script for /bin/sh */
 	KEY_DEPENDENCIES, /* one name or a list of names */
-	KEY_FORMER,       /* one former name or a list of them */
+	KEY_FORMER,       /* a task's former names; at the top level, that of the workflow */
 	KEY_SOURCE,       /* one name */
 	KEY_CONDITION,    /* a script, true or false */
 	KEY_RUN,          /* the name of a schedule, or a mapping that selects one of its runs */

@@ -206,7 +206,8 @@ static json_t *mapping_schema(unsigned scope)
 
 		if (!(key->scope & scope))
 			continue;
-		schema = described(key_schema(key), key->about);
+		schema = described(key->type == KEY_FORMER && scope == KEY_IN_FILE ? scalar() : key_schema(key),
+				   key->about);
 		add_spelling(properties, key->name, '_', schema);
 		if (key->option || key->type == KEY_SOURCE || key->type == KEY_FORMER)
 			add_spelling(properties, key->name, '-', schema);

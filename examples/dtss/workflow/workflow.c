@@ -322,6 +322,7 @@ void workflow_fini(struct workflow *w)
 {
 	json_decref(w->tasks);
 	json_decref(w->description);
+	json_decref(w->renamed_from);
 	json_decref(w->schedule);
 	json_decref(w->ordered);
 	json_decref(w->tasks_0_2);

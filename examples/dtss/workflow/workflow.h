@@ -15,6 +15,7 @@ struct workflow {
 	struct tree tree;
 	const char *name;         /* the base of its groups' names */
 	json_t *description;      /* a string, or NULL */
+	json_t *renamed_from;     /* likewise */
 	json_t *schedule;         /* the members of a schedule that the file sets, or NULL */
 	int is_deployed;          /* 1: the tasks must take nothing from the caller's directory or environment. */
 	json_t *tasks;            /* an array of objects in the order of the file, followed by the final tasks */

@@ -102,6 +102,18 @@ static const char *combine(json_t *settings, json_t *members)
 	return conflict;
 }
 
+static int read_former_name(struct workflow *w, const struct node *value)
+{
+	if (!value->text[0] || w->renamed_from)
+		return workflow_wrong(w, value, "renamed_from: expected one former name of the workflow");
+	w->renamed_from = parameters_text(w, value, TEXT_VALUE);
+	if (w->renamed_from && strcmp(json_string_value(w->renamed_from), w->name) == 0)
+		return workflow_wrong(w, value,
+				      "renamed_from: the workflow is still named %s; rename the file, or set \"name:\"",
+				      w->name);
+	return w->renamed_from ? 0 : -1;
+}
+
 static int read_key(struct workflow *w, const struct node *map, size_t i, unsigned scope, json_t *settings)
 {
 	const struct node *name = map->items[i], *value = map->items[i + 1];
@@ -118,6 +130,8 @@ static int read_key(struct workflow *w, const struct node *map, size_t i, unsign
 		return -1;
 	if (node_is_absent(value))
 		return 0;
+	if (key->type == KEY_FORMER && scope == KEY_IN_FILE)
+		return read_former_name(w, value);
 	members = json_object();
 	rc = workflow_value(w, key, value, members);
 	if (rc == 0 && json_object_get(json_object_get(members, "labels"), DTSS_LABEL_GROUP))

@@ -29,6 +29,7 @@ const struct json_shape api_schedule_times_query = { JSON_SHAPE("ScheduleTimesQu
 struct times {
 	char description[256];
 	int64_t *all_ns;
+	struct slot_period *periods;
 	size_t count;
 	int64_t next_ns;
 };
@@ -46,6 +47,13 @@ static void times_write(struct text *t, const struct json_field *field, const vo
 	text_close(t, ']');
 }
 
+static const struct json_field period_fields[] = {
+	{ .name = "from", .kind = &kind_time, JSON_AT(struct slot_period, from_ns) },
+	{ .name = "to", .kind = &kind_time, JSON_AT(struct slot_period, to_ns), .about = "Exclusive" },
+};
+static const struct json_shape period_shape = { JSON_SHAPE("SchedulePeriod", period_fields, struct slot_period),
+						.tolerant = 1 };
+
 static const struct json_field page_fields[] = {
 	{ JSON_MEMBER(struct times, description), .kind = &kind_text, .flags = JSON_WITHIN,
 	  .about = "The cron expression in words; absent if the schedule has none" },
@@ -55,6 +63,12 @@ static const struct json_field page_fields[] = {
 	  JSON_MANY(struct times, all_ns, count),
 	  .flags = JSON_THERE,
 	  .about = "The scheduled times in RFC 3339 format, oldest first" },
+	{ .name = "periods",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct times, periods, count),
+	  .of = &period_shape,
+	  .since = "0.5",
+	  .about = "For each time, the period in which a run makes its backfill unnecessary" },
 	{ .name = "next",
 	  .kind = &kind_time,
 	  JSON_AT(struct times, next_ns),
@@ -69,6 +83,7 @@ static int list_times(const struct dtss_schedule_view *view, const struct times_
 	const struct dtss_schedule *schedule = view->schedule;
 	struct dtss_zone stored;
 	const struct dtss_zone *zone = schedule->zone_len > 0 ? &stored : NULL;
+	struct slot_period period = { 0 };
 	struct dtss_cron cron;
 	int64_t at;
 
@@ -77,7 +92,8 @@ static int list_times(const struct dtss_schedule_view *view, const struct times_
 	if (zone && dtss_zone_open(&stored, schedule->zone_data, schedule->zone_len) != 0)
 		return DTSS_E_CORRUPT;
 	times->all_ns = calloc(query->limit, sizeof *times->all_ns);
-	if (!times->all_ns)
+	times->periods = calloc(query->limit, sizeof *times->periods);
+	if (!times->all_ns || !times->periods)
 		return DTSS_E_NOMEM;
 	if (dtss_cron_words(&cron, times->description, sizeof times->description) >= (int)sizeof times->description)
 		times->description[0] = '\0';
@@ -87,6 +103,8 @@ static int list_times(const struct dtss_schedule_view *view, const struct times_
 			times->next_ns = at;
 			break;
 		}
+		slots_period(view, &cron, zone, at, &period);
+		times->periods[times->count] = period;
 		if (!slots_excluded(schedule, zone, at))
 			times->all_ns[times->count++] = at;
 	}
@@ -107,6 +125,7 @@ static void schedule_answered(struct exchange *x, const struct dtss_answer *answ
 	else
 		reply_object(x, MHD_HTTP_OK, &api_schedule_times_page, &times);
 	free(times.all_ns);
+	free(times.periods);
 }
 
 void api_schedule_times(struct exchange *x)

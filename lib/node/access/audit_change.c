@@ -45,6 +45,7 @@ static void change_schedule(char text[CHANGE_CAP], const struct dtss_schedule *a
 	CHANGE_TEXT(signal);
 	CHANGE_TEXT(except);
 	CHANGE_TEXT(each);
+	CHANGE_TEXT(renamed_from);
 	CHANGE_NUMBER(overlap);
 	CHANGE_NUMBER(missed);
 	CHANGE_NUMBER(missed_max);

@@ -5,6 +5,7 @@
 #include "codec/scope.h"
 #include "node/access/access.h"
 #include "node/ops/schedule/schedule_preview.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* Schedules and signals. A schedule's owner is the owner of its tasks. Only an admin can change it. */
 #define ACCESS_BOOT_SIGNAL "boot:"
@@ -194,9 +195,11 @@ static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_
 	size_t at;
 
 	if (rc == 0)
-		old = schedule_find(n, def->name, &at);
+		old = schedule_find_replaced(n, def, &at);
 	if (old != NULL && !dtss_principal_may_schedule(r->principal, DTSS_RIGHT_CONTROL, &old->plan.def)) {
 		problem = (struct dtss_problem){ "name", "a name that no other schedule uses", 0 };
+		if (strcmp(old->plan.def.name, def->name) != 0)
+			problem = (struct dtss_problem){ "renamed_from", "a schedule that you may change", 0 };
 		rc = DTSS_E_CONFLICT;
 	}
 	if (rc < 0) {
@@ -204,7 +207,7 @@ static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_
 		return 1;
 	}
 	request->schedule = def;
-	if (old == NULL || request->what == DTSS_SCHEDULE_ADD)
+	if (old == NULL || (request->what == DTSS_SCHEDULE_ADD && strcmp(old->plan.def.name, def->name) == 0))
 		return schedules_stamp(n, r, def, NULL, r->principal);
 	return schedules_edit(n, now, r, def, &old->plan.def);
 }

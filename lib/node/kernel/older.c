@@ -64,6 +64,7 @@ static void older_strip(const void *release, struct dtss_task_spec *spec, const 
 static void older_strip_schedule(struct dtss_schedule *def)
 {
 	def->expect_ms = def->max_active_runs = 0;
+	def->renamed_from = NULL;
 }
 
 /* A rule that is not in the set is not encoded. */

@@ -309,6 +309,21 @@ START_TEST(a_rename_ends_no_pause)
 }
 END_TEST
 
+START_TEST(renamed_from_is_suggested_and_keeps_the_schedule)
+{
+	prints("flow a 'finally: x'; waits w a; apply f; dtss schedule fire a w; dtss schedule pause a",
+	       "added a\nadded w\na@1\nw@3\n");
+	refuses("mv f/a.yaml f/b.yaml; dtss apply --project p --prune f", "add \"renamed_from: a\"");
+	refuses("echo 'renamed_from: a' >>f/b.yaml; dtss apply f/b.yaml", "schedule a belongs to project p");
+	refuses("flow a; dtss apply --project p f", "still defines the schedule a");
+	refuses("rm f/a.yaml; flow c 'renamed_from: a'; dtss apply --project p f", "also has the former name a");
+	prints("rm f/c.yaml; apply --prune f; apply --prune f; show b 'paused|last_group'; dtss graph b | grep -c finally",
+	       "changed b\nunchanged w\nunchanged b\nunchanged w\ntrue\na@1\n1\n");
+	prints("flow a; apply f | grep added; apply --prune f; show a runs",
+	       "added a\nunchanged a\nunchanged b\nunchanged w\n0\n");
+}
+END_TEST
+
 START_TEST(queued_runs_are_mentioned_and_follow_the_limit)
 {
 	prints("timed '{cron: 0 0 1 1 *, max_active_runs: 2}'; apply f\n"
@@ -379,6 +394,7 @@ Suite *suite_story_cli_apply(void)
 	tcase_add_test(tcase, a_skipped_file_is_not_gone);
 	tcase_add_test(tcase, a_rename_strands_no_run);
 	tcase_add_test(tcase, a_rename_ends_no_pause);
+	tcase_add_test(tcase, renamed_from_is_suggested_and_keeps_the_schedule);
 	tcase_add_test(tcase, queued_runs_are_mentioned_and_follow_the_limit);
 	tcase_add_test(tcase, a_backfill_fills_only_the_gaps_after_the_time_has_moved);
 	tcase_add_test(tcase, conditions_are_shown);

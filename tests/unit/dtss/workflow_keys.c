@@ -58,9 +58,10 @@ __attribute__((format(printf, 1, 2))) static json_t *resolve(const char *fmt, ..
 	if (workflow_read(&cli, "w", text, strlen(text), &w) == 0 && workflow_group(&w, w.name) == 0 &&
 	    (!as_submitted || workflow_check(&w) == 0))
 		tasks = json_incref(w.tasks);
-	if (tasks && (w.schedule || w.description)) /* These keys change the workflow, but none of its tasks. */
-		json_array_append_new(tasks,
-				      json_pack("{s:O*, s:O*}", "schedule", w.schedule, "description", w.description));
+	if (tasks && (w.schedule || w.description ||
+		      w.renamed_from)) /* These keys change the workflow, but none of its tasks. */
+		json_array_append_new(tasks, json_pack("{s:O*, s:O*, s:O*}", "renamed_from", w.renamed_from, "schedule",
+						       w.schedule, "description", w.description));
 	ck_assert(dup2(saved, STDERR_FILENO) >= 0 && pread(fileno(log), said, sizeof said - 1, 0) >= 0);
 	ck_assert_msg(tasks || strncmp(said, "dtss: w:", strlen("dtss: w:")) == 0, "%s: %s", text, said);
 	ck_assert(close(saved) == 0 && fclose(log) == 0);
@@ -183,7 +184,7 @@ START_TEST(a_task_replaces_each_default_except_those_that_merge)
 		const char *const *values;
 		char both[256], word[64];
 
-		if (key->scope != KEY_ANYWHERE || !is_comparable(key))
+		if (key->scope != KEY_ANYWHERE || key->type == KEY_FORMER || !is_comparable(key))
 			continue;
 		values = samples_for(key, KEY_IN_TASK);
 		ck_assert_msg(equal(with(key, values[0], NULL), with(key, NULL, values[0])), "%s", key->name);

@@ -150,10 +150,9 @@ static int64_t run_wait_deadline(const struct dtss_task_spec *spec, uint64_t pen
 }
 
 /* The name may have passed to a schedule of another owner since the task was submitted. */
-static int run_wait_is_hidden(const struct dtss_node *n, const struct dtss_principal *owner,
-			      const struct dtss_task_spec *spec)
+static int run_wait_is_hidden(const struct dtss_node *n, const struct dtss_principal *owner, const char *name)
 {
-	return after_run_target(n, NULL, spec->after_run) != after_run_target(n, owner, spec->after_run);
+	return after_run_target(n, NULL, name) != after_run_target(n, owner, name);
 }
 
 static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct dtss_principal *owner,
@@ -167,7 +166,7 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 	int rc;
 
 	if (after_run_window(n, owner, task, &key.window)) {
-		sentence_add(&(struct sentence){ key.schedule, DTSS_NAME_LEN_MAX }, task->spec->after_run);
+		sentence_add(&(struct sentence){ key.schedule, DTSS_NAME_LEN_MAX }, after_run_name(n, task));
 		wait = run_wait_get(n, &key);
 		if (wait == NULL)
 			return DTSS_E_NOMEM;
@@ -176,7 +175,7 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 			return run_wait_read(n, wait);
 		if (wait->poll_ns != 0)
 			node_pending_wake(n, wait->poll_ns);
-		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, task->spec))
+		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, key.schedule))
 			verdict = VERDICT_RUN_SUCCEEDED;
 		if (verdict == VERDICT_RUN_SUCCEEDED &&
 		    (rc = run_input_record(n, now, task, key.window.times, wait->stamp)) < 0)
@@ -221,11 +220,11 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 	sentence_add(&out, e->text);
 	if (!after_run_window(n, owner, &task, &window)) {
 		sentence_add(&out, ", but " AFTER_RUN_LOCAL " is not a valid time");
-	} else if (run_wait_is_hidden(n, owner, task.spec) &&
-		   after_run_target(n, r->principal, task.spec->after_run) != NULL) {
+	} else if (run_wait_is_hidden(n, owner, after_run_name(n, &task)) &&
+		   after_run_target(n, r->principal, after_run_name(n, &task)) != NULL) {
 		sentence_add(&out, ", but the task's owner may not read that schedule");
 	} else if (r->run_list == NULL) {
-		after_run_list(n, r, task.spec->after_run, &window, resume);
+		after_run_list(n, r, after_run_name(n, &task), &window, resume);
 		return 1;
 	} else {
 		slot_text(when, task.spec->after_run_same_time ? window.times.first_ns :

@@ -31,6 +31,8 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 /* after_run_window.c */
 const struct node_schedule *after_run_target(const struct dtss_node *n, const struct dtss_principal *p,
 					     const char *name);
+/* Returns the current name of the schedule that the task waits for. */
+const char *after_run_name(const struct dtss_node *n, const struct dtss_task_view *task);
 /* owner has the rights of the task's owner, or is NULL. Returns 0 if the task's DTSS_SLOT_LOCAL is invalid. */
 int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
 		     struct run_window *ret_window);

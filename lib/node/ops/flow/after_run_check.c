@@ -3,6 +3,7 @@
 #include "codec/cut.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* Rejects submissions and schedule definitions whose wait for a run could never end. */
 
@@ -31,12 +32,20 @@ int after_run_check_manual(struct dtss_node *n, struct node_request *r, const st
 	return 0;
 }
 
+/* Returns 1 if the name will mean the schedule that def defines. */
+static int awaited_is(const struct dtss_node *n, const char *name, const struct dtss_schedule *def)
+{
+	const struct node_schedule *one = after_run_target(n, NULL, name);
+
+	return strcmp(name, def->name) == 0 || (one != NULL && one == schedule_find_replaced(n, def, &(size_t){ 0 }));
+}
+
 /* own is the schedule that is being defined, or NULL. A preview may name a schedule that is deployed with it. */
 static int awaited_check(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
 			 const struct dtss_schedule *own, size_t index, int is_preview)
 {
 	const struct node_schedule *one = after_run_target(n, r->principal, spec->after_run);
-	const int is_own = own != NULL && strcmp(own->name, spec->after_run) == 0;
+	const int is_own = own != NULL && awaited_is(n, spec->after_run, own);
 	const int64_t offset_ms = spec->after_run_offset_ms;
 	char text[sizeof r->expected], name[49];
 	struct run_window window;
@@ -147,11 +156,12 @@ static int awaited_check_cycle(struct dtss_node *n, struct node_request *r, cons
 		for (size_t i = 0; i < plan_task_count(step->def); i++) {
 			const char *name = plan_task(step->def, i)->after_run;
 
-			if (name == NULL || strcmp(name, step->def->name) == 0)
+			if (name == NULL || awaited_is(n, name, step->def))
 				continue;
-			if (strcmp(name, def->name) == 0)
+			if (awaited_is(n, name, def))
 				return awaited_reject_cycle(n, r, step);
-			if ((one = schedule_find(n, name, &at)) != NULL && !is_seen[at]) {
+			if ((one = schedule_find(n, schedule_name_awaited(n, name, UINT64_MAX), &at)) != NULL &&
+			    !is_seen[at]) {
 				is_seen[at] = 1;
 				*++last = (struct awaited_step){ &one->plan.def, step, NULL, i };
 			}

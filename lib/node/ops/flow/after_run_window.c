@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* Finds the day or the time whose runs a task waits for. cron/cron.h explains local seconds. */
 
@@ -18,9 +19,26 @@ const struct node_schedule *after_run_target(const struct dtss_node *n, const st
 					     const char *name)
 {
 	size_t at;
-	const struct node_schedule *one = schedule_find(n, name, &at);
+	const struct node_schedule *one = schedule_find(n, schedule_name_awaited(n, name, UINT64_MAX), &at);
 
 	return one != NULL && dtss_principal_may_schedule(p, DTSS_RIGHT_READ, &one->plan.def) ? one : NULL;
+}
+
+/* All tries of a run mean the same schedule, even if another has taken its name since. */
+static const char *window_name(const struct dtss_node *n, const struct dtss_task_view *task, const char *name)
+{
+	const char *group = run_of_spec(n, task->spec);
+	const struct node_run *entry = group != NULL ? run_find(n, group) : NULL;
+	uint64_t id = entry != NULL ? entry->record.run.id : workflow_run_of_label(task->spec);
+
+	if (id == 0)
+		id = task->id.v != 0 ? task->id.v : UINT64_MAX;
+	return name != NULL ? schedule_name_awaited(n, name, id) : NULL;
+}
+
+const char *after_run_name(const struct dtss_node *n, const struct dtss_task_view *task)
+{
+	return window_name(n, task, task->spec->after_run);
 }
 
 static int64_t window_local(const struct window_clock *clock)
@@ -102,10 +120,11 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 		     struct run_window *ret_window)
 {
 	const struct dtss_task_spec *spec = task->spec;
-	const char *own = slot_label(spec, SLOT_LABEL_SCHEDULE), *local = run_variable(spec, AFTER_RUN_LOCAL);
+	const char *own = window_name(n, task, slot_label(spec, SLOT_LABEL_SCHEDULE));
+	const char *local = run_variable(spec, AFTER_RUN_LOCAL);
 	const char *first = slot_label(spec, own != NULL ? SLOT_LABEL : WINDOW_LABEL), *group = run_of_spec(n, spec);
 	const struct node_schedule *one = own != NULL ? after_run_target(n, NULL, own) :
-							after_run_target(n, owner, spec->after_run);
+							after_run_target(n, owner, after_run_name(n, task));
 	const struct node_run *entry = group != NULL ? run_find(n, group) : NULL;
 	struct window_clock clock = { 0, one != NULL ? schedule_timetable(one).zone : NULL, 0 };
 
@@ -115,7 +134,7 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 		clock.ns = task->created_ns;
 	if (local != NULL && !window_parse(&clock, local))
 		return 0;
-	ret_window->is_own = own != NULL && strcmp(own, spec->after_run) == 0;
+	ret_window->is_own = own != NULL && strcmp(own, after_run_name(n, task)) == 0;
 	ret_window->is_manual = entry != NULL && entry->record.run.trigger == DTSS_TRIGGER_MANUAL;
 	window_select(clock, spec, ret_window);
 	return 1;

@@ -96,6 +96,8 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 	for (size_t i = 0; i < count && !k->failed; i++) {
 		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
 		slot_task_join(made, plan->run.name, NULL);
+		if (strcmp(plan->run.workflow, one->plan.def.name) != 0) /* The label must match the name of the run. */
+			run_set_label(k, &made->spec, SLOT_LABEL_SCHEDULE, plan->run.workflow);
 		if (plan->run.local_time != NULL) /* In another time zone, the run might process another day. */
 			(void)snprintf(made->local, sizeof made->local, "%s", plan->run.local_time);
 		keep_spec(k, &specs[i], &made->spec);

@@ -90,7 +90,7 @@ static const char *select_awaited(struct dtss_node *n, struct node_request *r, c
 	for (size_t i = all->at; window.is_own && i-- > 0;)
 		if (all->plans[i].selected > 0 && select_is_within(&all->plans[i].run, &window))
 			return all->plans[i].run.name;
-	target = after_run_target(n, r->principal, view->spec->after_run);
+	target = after_run_target(n, r->principal, after_run_name(n, view));
 	first = target != NULL ? run_line(n, target->plan.def.name, target->plan.def.task->owner) : NULL;
 	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
 		if (select_is_within(&entry->record.run, &window))

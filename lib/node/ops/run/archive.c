@@ -4,6 +4,7 @@
 #include "codec/indices.h"
 #include "codec/scope.h"
 #include "node/ops/ops.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /*
  * The records of runs in the store. A run has one under each of these keys, in which every number has 16 hexadecimal digits:
@@ -34,6 +35,7 @@ int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run
 	static const enum run_index indexes[] = { RUN_BY_SCHEDULE, RUN_BY_TIME, RUN_BY_ID, RUN_BY_NAME };
 	const size_t cap = run_record_encode(&entry->record, NULL, 0);
 	struct run_record record = entry->record;
+	const char *index = schedule_name_index(n, record.run.workflow, record.run.id);
 	void *bytes = n->mem.alloc(n->mem.ctx, cap);
 	char key[RUN_KEY_MAX];
 	int rc = 0;
@@ -44,8 +46,7 @@ int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run
 		const int is_whole = indexes[i] == RUN_BY_NAME;
 
 		record.run.parameter_count = is_whole ? entry->record.run.parameter_count : 0;
-		run_key(key, indexes[i], is_whole ? record.run.name : record.run.schedule, record.run.scheduled_ns,
-			record.run.id);
+		run_key(key, indexes[i], is_whole ? record.run.name : index, record.run.scheduled_ns, record.run.id);
 		rc = (is_whole ? node_engine_put : node_engine_attach)(n, now, key, entry->is_deleted ? NULL : bytes,
 								       run_record_encode(&record, bytes, cap));
 	}
@@ -72,6 +73,8 @@ int run_scanned(struct dtss_node *n, const struct dtss_record *row, struct run_r
 		     run_record_decode(body->u.archive.data, body->u.archive.len, &n->mem, ret_record) :
 		     DTSS_E_CORRUPT;
 	dtss_record_free(body, &n->mem);
+	if (rc == 0 && (*ret_record)->run.schedule != NULL)
+		(*ret_record)->run.schedule = schedule_name_now(n, (*ret_record)->run.workflow, (*ret_record)->run.id);
 	return rc;
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "codec/fields.h"
 #include "node/ops/run/stale.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /*
  * The input records of runs, under the keys "archive/w RUN-ID TASK-ID". They last as long as the record of their run. Release
@@ -63,6 +64,8 @@ int run_input_record(struct dtss_node *n, struct dtss_time now, const struct dts
 		return 0;
 	if (task->retry_of.v != 0)
 		input.first = links.first != 0 ? links.first : task->retry_of.v;
+	if (schedule_name_now(n, input.source, entry->record.run.id) == input.source) /* It may be a former name. */
+		input.source = schedule_name_awaited(n, input.source, entry->record.run.id);
 	(void)run_set_flag(n, &entry->record.run, DTSS_RUN_HAS_INPUTS);
 	return inputs_put(n, now, entry->record.run.id, &input);
 }

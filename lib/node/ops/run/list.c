@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/ops/run/stale.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* Lists of runs, the latest scheduled time first. */
 
@@ -24,13 +25,14 @@ static void run_list_scan(struct dtss_node *n, struct node_request *r)
 	const struct dtss_run_request *q = &l->query;
 	const enum run_index index = q->schedule != NULL ? RUN_BY_SCHEDULE : RUN_BY_TIME;
 	const int64_t to_ns = q->to_ns != 0 ? q->to_ns : INT64_MAX;
+	const char *name = schedule_name_index(n, q->schedule, UINT64_MAX);
 	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
 
-	run_key(from, index, q->schedule, q->from_ns != 0 ? q->from_ns : INT64_MIN, 0);
+	run_key(from, index, name, q->from_ns != 0 ? q->from_ns : INT64_MIN, 0);
 	if (l->page.next != 0 && l->page.next_ns < to_ns)
-		run_key(to, index, q->schedule, l->page.next_ns, l->page.next);
+		run_key(to, index, name, l->page.next_ns, l->page.next);
 	else
-		run_key(to, index, q->schedule, to_ns, 0);
+		run_key(to, index, name, to_ns, 0);
 	run_scan(n, r, &(struct dtss_scan){ from, to, run_list_scan_limit(r), DTSS_ORDER_NEWEST }, run_list_resume);
 }
 
@@ -38,14 +40,14 @@ static void run_list_scan(struct dtss_node *n, struct node_request *r)
 static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss_run *run)
 {
 	struct run_list *l = r->run_list;
-	const int is_superseded = l->newest_only && l->page.next != 0 && l->page.next_ns == run->scheduled_ns;
+	const int is_own = l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0;
+	const int is_superseded = l->newest_only && l->has_time && l->page.next_ns == run->scheduled_ns;
 	struct dtss_run *copy;
 	int is_wanted;
 
 	run_refresh(n, run);
 	is_wanted = !is_superseded && (!(l->query.flags & DTSS_RERUN_STALE) || run->flags & RUN_MAY_BE_STALE) &&
-		    (l->query.states == 0 || l->query.states >> run->state & 1) &&
-		    (l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0);
+		    (l->query.states == 0 || l->query.states >> run->state & 1) && is_own;
 	if (is_wanted && l->visit != NULL) {
 		l->visit(r, run);
 	} else if (is_wanted && run_is_visible(r->principal, run)) {
@@ -56,6 +58,7 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 			run_keep(&r->keep, copy, run);
 		l->runs[l->page.count++] = copy;
 	}
+	l->has_time = is_own || is_superseded;
 	l->page.next_ns = run->scheduled_ns;
 	l->page.next = run->id;
 	return 0;
@@ -93,7 +96,9 @@ static void run_list_resume(struct dtss_node *n, struct dtss_time now, struct no
 void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query, int newest_only,
 	      node_resume *done)
 {
-	struct run_list l = { .query = *query, .newest_only = newest_only, .done = done };
+	struct run_list l = {
+		.query = *query, .newest_only = newest_only, .has_time = query->after != 0, .done = done
+	};
 
 	l.query.schedule = keep_string(&r->keep, query->schedule);
 	l.runs = keep_array(&r->keep, query->limit, sizeof(const struct dtss_run *));

@@ -91,6 +91,7 @@ typedef void run_visitor(struct node_request *r, const struct dtss_run *run);
 struct run_list {
 	struct dtss_run_request query;
 	int newest_only; /* 1: of the runs of one scheduled time, only the newest is considered. */
+	int has_time;    /* 1: the schedule itself has a run at page.next_ns, not only one that shares its index. */
 	struct dtss_run_page page;
 	const struct dtss_run **runs;
 	uint32_t scans;
@@ -129,6 +130,7 @@ void run_insert(struct dtss_node *n, struct node_run *entry, int is_new); /* It 
 int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag);
 /* Starts the queued runs that a change of their schedule permits. If pauses is 1, they all wait for the resume instead. */
 void run_schedule_changed(struct dtss_node *n, struct dtss_time now, const char *schedule, int pauses);
+int run_schedule_renamed(struct dtss_node *n, const char *from, const char *to); /* 0 or DTSS_E_NOMEM */
 void run_note_change(struct dtss_node *n, const char *name);
 int run_has_changed(const struct dtss_node *n, const char *name, uint64_t since);
 

@@ -5,6 +5,7 @@
 #include "codec/spec_flow.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /*
  * Reads what is needed to find the stale tasks of a run:
@@ -173,7 +174,9 @@ static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct no
 		h->input->newer = NULL;
 	for (h->input = h->input != NULL ? h->input->next : h->inputs; h->input != NULL; h->input = h->input->next) {
 		if (h->input->reason == DTSS_REPAIR_STALE_RUN) {
-			const struct dtss_run_request query = after_run_query(h->input->source, h->input->times);
+			const struct dtss_run_request query = after_run_query(
+				keep_string(&r->keep, schedule_name_now(n, h->input->source, r->run_read->run->id)),
+				h->input->times);
 
 			h->stamp = (struct run_stamp){ 0 };
 			run_list_each(n, r, &query, stale_visit, stale_read_runs);

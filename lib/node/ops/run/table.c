@@ -8,6 +8,7 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_notify.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* The runs that the leader has in memory: the active ones, and those whose records have yet to be written. */
 
@@ -94,6 +95,8 @@ struct node_run *run_new(struct dtss_node *n, const struct dtss_run *run)
 	memset(entry, 0, sizeof *entry);
 	keep_init(&entry->keep, &n->mem);
 	run_keep(&entry->keep, &entry->record.run, run);
+	if (run->schedule != NULL) /* It may have been renamed since the record was written or read. */
+		entry->record.run.schedule = keep_string(&entry->keep, schedule_name_now(n, run->workflow, run->id));
 	if (!entry->keep.failed && map_reserve(&all->names, &n->mem, 1) == 0 &&
 	    map_reserve(&all->lines, &n->mem, 1) == 0)
 		return entry;
@@ -193,6 +196,36 @@ int run_set_flag(struct dtss_node *n, const struct dtss_run *run, uint32_t flag)
 	entry->is_changed = 1;
 	table_touch(&n->ops->runs, entry);
 	return 0;
+}
+
+static int table_rename(struct dtss_node *n, struct node_run *entry, const char *to)
+{
+	const char *name = keep_string(&entry->keep, to);
+
+	if (name == NULL || map_reserve(&n->ops->runs.lines, &n->mem, 1) != 0)
+		return DTSS_E_NOMEM;
+	if (entry->next != NULL)
+		table_leave_line(n, entry);
+	entry->record.run.schedule = name;
+	table_join_line(n, entry);
+	return 0;
+}
+
+/* A line moves from its head, which keeps its order. */
+int run_schedule_renamed(struct dtss_node *n, const char *from, const char *to)
+{
+	size_t cursor = 0;
+	void *item;
+	int rc = 0;
+
+	while (rc == 0 && map_next(&n->ops->runs.names, &cursor, &item)) {
+		struct node_run *entry = item;
+
+		while (rc == 0 && table_same_text(entry->record.run.schedule, from))
+			rc = table_rename(n, entry->next != NULL ? run_line(n, from, entry->record.run.owner) : entry,
+					  to);
+	}
+	return rc;
 }
 
 /* ---- before a batch ---- */

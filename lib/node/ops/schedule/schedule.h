@@ -18,6 +18,7 @@ struct node_request;
  *	slots/NAME      how far it has come            put beside each task that it submits, in the same batch
  *	skips/NAME      the times that it has skipped  put in the batch of the decision
  *	expect/NAME     its last success, if it has expect_ms; see schedule_notify.c
+ *	renames         the former names of all; see schedule_rename.h
  *	zone/NAME       the bytes of a time zone       as the program gave it when a schedule named it first
  */
 struct node_zone {
@@ -151,7 +152,7 @@ int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct 
 uint64_t workflow_run_of(const struct node_schedule *one, const struct dtss_task_view *task);
 /* The run that a task's labels name; 0: it is not a task of a scheduled workflow. */
 uint64_t workflow_run_of_label(const struct dtss_task_spec *spec);
-/* Adds the repairs of earlier runs to the live list. */
+/* Adds the repairs of earlier runs, and the runs from before a rename, to the live list. */
 void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one);
 /* Returns 1 if a repair or a backfilled run is active. */
 int workflow_has_backlog(const struct dtss_node *n, const struct node_schedule *one);

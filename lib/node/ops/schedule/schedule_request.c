@@ -11,6 +11,7 @@
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_notify.h"
 #include "node/ops/task/graph_warn.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 #define EXPECT_SAMPLES 3000 /* scheduled times; enough for each minute of a working week */
 #define EXPECT_YEAR_S (INT64_C(365) * 86400)
@@ -68,6 +69,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 			    struct node_schedule *old, size_t at)
 {
 	struct node_schedules *all = &n->ops->schedules;
+	const int renames = old != NULL && !same_text(old->plan.def.name, made->plan.def.name);
 	int same_signal = old != NULL && same_text(old->plan.def.signal, made->plan.def.signal);
 	int rc = schedule_reserve(n);
 
@@ -83,7 +85,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		old->is_ending = 0;
 		made->slots = old->slots;
 		made->is_unlogged = old->is_unlogged;
-		if ((def.task_count > 0) != (made->plan.def.task_count > 0))
+		if (renames || (def.task_count > 0) != (made->plan.def.task_count > 0))
 			made->slots.last_task = 0; /* Clients derive the last run's group from it. */
 		if (rc == 0)
 			rc = schedule_each_load(n, made);
@@ -96,9 +98,11 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
 	made->due_ns = now.wall_ns;
 	if (rc == 0)
-		rc = schedule_write(n, now, made, old != NULL);
+		rc = schedule_write(n, now, made, old != NULL && !renames);
 	if (rc != 0)
 		return rc;
+	if (renames)
+		schedule_rename(n, now, old->plan.def.name, made->plan.def.name);
 	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX);
 	if (old != NULL)
 		made->expect = old->expect;
@@ -113,8 +117,13 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 	else
 		schedule_owed_forget(all, old);
 	schedule_leave(all, old);
-	all->names[at] = made;
-	schedule_enter(all, made);
+	if (renames) {
+		memmove(all->names + at, all->names + at + 1, (all->count - at) * sizeof *all->names);
+		schedule_add(n, made);
+	} else {
+		all->names[at] = made;
+		schedule_enter(all, made);
+	}
 	schedule_free(n, old);
 	run_schedule_changed(n, now, made->plan.def.name, 0);
 	return 0;
@@ -141,14 +150,14 @@ static int schedule_decode(struct dtss_node *n, const struct dtss_schedule *def,
 	return rc;
 }
 
-/* old is the schedule that has the same name, or NULL. Returns 1 if it has refused the request. */
+/* old is the schedule that def replaces, or NULL. Returns 1 if it has refused the request. */
 static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint32_t what,
-			       const struct node_schedule *old)
+			       const struct dtss_schedule *def, const struct node_schedule *old)
 {
 	const uint32_t release = old != NULL ? node_older_drops(r, &old->plan.def) : 0;
 	char expected[sizeof r->expected];
 
-	if (old != NULL && what == DTSS_SCHEDULE_ADD) {
+	if (old != NULL && what == DTSS_SCHEDULE_ADD && same_text(old->plan.def.name, def->name)) {
 		node_answer_error(n, r, DTSS_E_CONFLICT, "name", "a name that no other schedule uses");
 	} else if (release != 0) {
 		(void)snprintf(
@@ -160,7 +169,7 @@ static int schedule_refuse_put(struct dtss_node *n, struct node_request *r, uint
 	} else if (old == NULL && n->ops->schedules.count == DTSS_SCHEDULES_MAX) {
 		node_answer_error(n, r, DTSS_E_FULL, "name", "at most 100000 schedules");
 	} else {
-		return 0;
+		return schedule_rename_refuse(n, r, def, old);
 	}
 	return 1;
 }
@@ -224,7 +233,10 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 /* In a workflow, the fields of release 0.5 rely on the records of its runs. Returns 1 if it has refused the request. */
 static int schedule_refuse_newer(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
 {
-	const char *field = def->expect_ms != 0 ? "expect_ms" : def->max_active_runs != 0 ? "max_active_runs" : NULL;
+	const char *field = def->expect_ms != 0       ? "expect_ms" :
+			    def->max_active_runs != 0 ? "max_active_runs" :
+			    def->renamed_from != NULL ? "renamed_from" :
+							NULL;
 
 	return field != NULL && (node_gate_refuse(n, r, 5, field) || (def->task_count > 0 && node_runs_refuse(n, r)));
 }
@@ -280,8 +292,8 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		node_answer_problem(n, r, rc, &problem);
 		return;
 	}
-	old = schedule_find(n, def.name, &at);
-	if (schedule_refuse_put(n, r, what, old) || schedule_refuse_caps(n, r, &def) ||
+	old = schedule_find_replaced(n, &def, &at);
+	if (schedule_refuse_put(n, r, what, &def, old) || schedule_refuse_caps(n, r, &def) ||
 	    schedule_refuse_newer(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
 	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK) ||
 	    node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))
@@ -319,6 +331,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 		else if (r->workflow != NULL && (rc = workflow_describe(n, now, made, r->workflow)) != 0)
 			n->torn = 1; /* The definition must not be stored without its parameters. */
 	}
+	(void)schedule_find(n, def.name, &at);
 	if (rc != 0)
 		node_answer(n, r, rc, 0);
 	else

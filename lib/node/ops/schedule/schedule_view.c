@@ -49,6 +49,7 @@ static void view_make(const struct dtss_node *n, struct dtss_time now, struct no
 	def->zone = keep_string(&r->keep, def->zone);
 	def->except = keep_string(&r->keep, def->except);
 	def->each = keep_string(&r->keep, def->each);
+	def->renamed_from = keep_string(&r->keep, def->renamed_from);
 	def->zone_data = zone != NULL ? keep_bytes(&r->keep, zone->bytes, zone->len) : NULL;
 	def->zone_len = zone != NULL ? zone->len : 0;
 	for (i = 0; i < plan_task_count(def); i++)

@@ -3,17 +3,29 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /*
  * The runs of a workflow schedule. A run is a closed group named after the schedule and the run's first task, such as
  * "nightly@8". The progress record therefore identifies it by one task ID, as it does the run of a single task.
  */
 #define GROUP_NAME_MAX (DTSS_NAME_LEN_MAX + 24)
+#define GROUP_NAME_FORMAT "%s" DTSS_SCHEDULE_RUN_MARK "%llu"
 
-static void run_group_name(char name[GROUP_NAME_MAX], const struct node_schedule *one, uint64_t run)
+/* A run from before a rename has a former name. Its ID alone is unique. */
+static void run_group_name(const struct dtss_node *n, char name[GROUP_NAME_MAX], const struct node_schedule *one,
+			   uint64_t run)
 {
-	(void)snprintf(name, GROUP_NAME_MAX, "%s" DTSS_SCHEDULE_RUN_MARK "%llu", one->plan.def.name,
-		       (unsigned long long)run);
+	struct schedule_rename entry = { 0 };
+
+	while (schedule_rename_next(n, &entry)) {
+		if (run >= entry.id)
+			continue;
+		(void)snprintf(name, GROUP_NAME_MAX, GROUP_NAME_FORMAT, entry.from, (unsigned long long)run);
+		if (run_find(n, name) != NULL)
+			return;
+	}
+	(void)snprintf(name, GROUP_NAME_MAX, GROUP_NAME_FORMAT, one->plan.def.name, (unsigned long long)run);
 }
 
 uint64_t workflow_run_of_label(const struct dtss_task_spec *spec)
@@ -52,7 +64,8 @@ void workflow_add_repairs(const struct dtss_node *n, struct node_schedule *one)
 
 		while (at < slots->live_count && slots->live[at] != entry->record.run.id)
 			at++;
-		if (at == slots->live_count && entry->record.run.tries > 1)
+		if (at == slots->live_count &&
+		    (entry->record.run.tries > 1 || strcmp(entry->record.run.workflow, one->plan.def.name) != 0))
 			slots->live[slots->live_count++] = entry->record.run.id;
 	}
 }
@@ -84,7 +97,7 @@ int workflow_run_is_active(const struct dtss_node *n, const struct node_schedule
 	char name[GROUP_NAME_MAX];
 	struct dtss_group group;
 
-	run_group_name(name, one, run);
+	run_group_name(n, name, one, run);
 	return group_get(n->sched, name, &group) == 0 && !group.ended;
 }
 
@@ -103,7 +116,7 @@ int workflow_run_since(const struct dtss_node *n, const struct node_schedule *on
 	struct dtss_task_view view;
 	int rc;
 
-	run_group_name(name, one, run);
+	run_group_name(n, name, one, run);
 	filter = unfinished_tasks(name, run);
 	rc = dtss_sched_task_next(n->sched, &filter, &view);
 	return rc == 0 ? view.created_ns >= wall_ns : rc;
@@ -116,7 +129,7 @@ void workflow_run_cancel(struct dtss_node *n, struct dtss_time now, const struct
 	struct dtss_task_view view;
 	int rc;
 
-	run_group_name(name, one, run);
+	run_group_name(n, name, one, run);
 	if (run_find(n, name) != NULL && run_find(n, name)->record.run.tries > 1)
 		return; /* A regular run waits for a repair. */
 	filter = unfinished_tasks(name, run);
@@ -213,11 +226,11 @@ int workflow_run_submit(struct dtss_node *n, struct dtss_time now, const struct 
 	int rc;
 
 	ret_first->v = f.first;
-	run_group_name(f.own, one, f.first);
+	run_group_name(n, f.own, one, f.first);
 	/* A task from before the schedule had a workflow is in no run. */
 	f.is_chained = run->in_order && (!has_record || (slots->live_count > 0 && workflow_line(n, one) == NULL));
 	if (f.is_chained && slots->live_count > 0 && workflow_run_is_active(n, one, slots->live[slots->live_count - 1]))
-		run_group_name(f.previous, one, slots->live[slots->live_count - 1]);
+		run_group_name(n, f.previous, one, slots->live[slots->live_count - 1]);
 	keep_init(&f.keep, &n->mem);
 	firing_make_tasks(&f, run);
 	rc = has_record && group_get(n->sched, f.own, &taken) != 0 ? firing_record(&f, run) : firing_submit(&f);

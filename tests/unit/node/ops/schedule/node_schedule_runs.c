@@ -157,6 +157,108 @@ START_TEST(a_pause_holds_the_time_of_queue_one)
 }
 END_TEST
 
+START_TEST(a_renamed_schedule_keeps_its_runs_and_its_pause)
+{
+	PUT(0, "a");
+	PUT(0, "m");
+	backfill("a", 9, 1, 0);
+	(void)etl_work("");
+	backfill("a", 8, 3, 0);
+	order(DTSS_SCHEDULE_PAUSE, "a");
+	PUT(0, "z", .renamed_from = "a");
+	ck_assert_str_eq(slots.answer.u.schedules.views->schedule->name, "z");
+	if (_i)
+		slots_restart();
+	PUT(0, "z", .renamed_from = "a");
+	ask((struct dtss_schedule_request){ .what = DTSS_SCHEDULE_GET, .name = "a" }, DTSS_E_NOT_FOUND);
+	backfill("z", 9, 4, DTSS_E_CONFLICT);
+	ck_assert_str_eq(etl_work(""), "a@2: job=");
+	STATES("z", "ssqq");
+	order(DTSS_SCHEDULE_RESUME, "z");
+	pass_days(1);
+	(void)etl_rerun("a@1", DTSS_RERUN_LATEST, NULL, 0);
+	ck_assert_str_eq(etl_work(""), "a@3: job= a@4: job= z@5: job= a@1: job=");
+	STATES("z", "sssss");
+	STATES("a", "");
+}
+END_TEST
+
+START_TEST(names_can_be_chained_reused_and_restored)
+{
+	PUT(0, "a");
+	backfill("a", 9, 1, 0);
+	PUT(0, "b", .renamed_from = "a");
+	backfill("b", 8, 1, 0);
+	PUT(0, "c", .renamed_from = "b");
+	PUT(0, "b");
+	PUT(0, "c", .renamed_from = "b");
+	backfill("b", 9, 1, 0);
+	STATES("b", "r");
+	STATES("c", "rq");
+	PUT(0, "a", .renamed_from = "c");
+	PUT(0, "c", .renamed_from = "b");
+	for (uint64_t id = 1; id <= 3; id++)
+		cancel(id);
+	slots_restart();
+	(void)etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_RERUN, .schedule = "a", .from_ns = 1 }, NULL, 0);
+	STATES("a", "rq");
+	STATES("b", "");
+	STATES("c", "c");
+}
+END_TEST
+
+START_TEST(waits_follow_a_rename)
+{
+	struct dtss_task_spec waiter = { .size = sizeof waiter, .name = "wait", .after_run = "a" };
+
+	PUT(0, "a");
+	PUT(0, "w", .task = &waiter);
+	backfill("a", 9, 1, 0);
+	backfill("w", 9, 2, 0);
+	(void)etl_work("");
+	STATES("w", "sr");
+	PUT(DTSS_E_INVALID, "b", .renamed_from = "a", .task = &waiter);
+	PUT(0, "b", .renamed_from = "a");
+	PUT(0, "c", .renamed_from = "b");
+	PUT(0, "w", .task = &waiter);
+	waiter.after_run = "w";
+	PUT(DTSS_E_INVALID, "c", .task = &waiter);
+	backfill("w", 7, 1, 0);
+	backfill("c", 8, 2, 0);
+	(void)etl_work("");
+	STATES("w", "sss");
+	PUT(0, "a");
+	for (size_t is_repaired = 0; is_repaired < 2; is_repaired++) {
+		ck_assert_uint_eq(etl_get("w@2")->stale_count, is_repaired);
+		ck_assert_uint_eq(etl_get("w@3")->stale_count, is_repaired);
+		ck_assert_uint_eq(etl_get("w@4")->stale_count, is_repaired);
+		(void)etl_ask((struct dtss_run_request){ .op = DTSS_RUNS_RERUN, .schedule = "c", .from_ns = 1 }, NULL,
+			      0);
+		(void)etl_work("");
+	}
+}
+END_TEST
+
+START_TEST(a_rename_needs_the_rights_and_a_free_name)
+{
+	static const struct dtss_principal ann = { .size = sizeof ann, .name = "ann", .role = DTSS_ROLE_SUBMITTER };
+	static const struct dtss_principal ops = { .size = sizeof ops, .name = "ops", .role = DTSS_ROLE_OPERATOR };
+
+	PUT(0, "a");
+	PUT(0, "b");
+	PUT(0, "files", .signal = "file:w:/in/", .overlap = DTSS_OVERLAP_ALLOW);
+	PUT(DTSS_E_INVALID, "c", .renamed_from = "files");
+	PUT(DTSS_E_INVALID, "b", .renamed_from = "a");
+	PUT(DTSS_E_INVALID, "b", .renamed_from = "b");
+	principal = &ann;
+	PUT(DTSS_E_CONFLICT, "c", .renamed_from = "a");
+	PUT(0, "c", .renamed_from = "unknown");
+	principal = &ops;
+	PUT(0, "d", .renamed_from = "c");
+	ck_assert_str_eq(slots_get("d")->schedule->task->owner, "ann");
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_runs(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_runs");
@@ -169,6 +271,10 @@ Suite *suite_unit_node_schedule_runs(void)
 	tcase_add_test(tcase, a_limit_that_cannot_work_is_refused);
 	tcase_add_loop_test(tcase, a_pause_holds_the_queued_runs_but_not_later_requests, 0, 2);
 	tcase_add_test(tcase, a_pause_holds_the_time_of_queue_one);
+	tcase_add_loop_test(tcase, a_renamed_schedule_keeps_its_runs_and_its_pause, 0, 2);
+	tcase_add_test(tcase, names_can_be_chained_reused_and_restored);
+	tcase_add_test(tcase, waits_follow_a_rename);
+	tcase_add_test(tcase, a_rename_needs_the_rights_and_a_free_name);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
