@@ -9,7 +9,7 @@
 
 struct times_query {
 	int64_t from_ns, to_ns;
-	uint32_t limit;
+	uint32_t limit, periods;
 };
 static const struct json_field query_fields[] = {
 	{ .name = "from",
@@ -22,6 +22,8 @@ static const struct json_field query_fields[] = {
 	  .about = "End of the period, exclusive (default: no end)" },
 	{ JSON_MEMBER(struct times_query, limit), .kind = &kind_number, .min = 1, .max = SLOTS_MAX,
 	  .about = "Maximum number of times to return (default: 10)" },
+	{ JSON_MEMBER(struct times_query, periods), .kind = &kind_truth, .since = "0.5",
+	  .about = "Also return the period of each time" },
 };
 const struct json_shape api_schedule_times_query = { JSON_SHAPE("ScheduleTimesQuery", query_fields,
 								struct times_query) };
@@ -30,7 +32,7 @@ struct times {
 	char description[256];
 	int64_t *all_ns;
 	struct slot_period *periods;
-	size_t count;
+	size_t count, period_count;
 	int64_t next_ns;
 };
 
@@ -65,7 +67,7 @@ static const struct json_field page_fields[] = {
 	  .about = "The scheduled times in RFC 3339 format, oldest first" },
 	{ .name = "periods",
 	  .kind = &kind_objects,
-	  JSON_MANY(struct times, periods, count),
+	  JSON_MANY(struct times, periods, period_count),
 	  .of = &period_shape,
 	  .since = "0.5",
 	  .about = "For each time, the period in which a run makes its backfill unnecessary" },
@@ -103,10 +105,12 @@ static int list_times(const struct dtss_schedule_view *view, const struct times_
 			times->next_ns = at;
 			break;
 		}
-		slots_period(view, &cron, zone, at, &period);
-		times->periods[times->count] = period;
 		if (!slots_excluded(schedule, zone, at))
 			times->all_ns[times->count++] = at;
+	}
+	while (query->periods && times->period_count < times->count) {
+		slots_period(view, &cron, zone, times->all_ns[times->period_count], &period);
+		times->periods[times->period_count++] = period;
 	}
 	return 0;
 }
@@ -136,7 +140,7 @@ void api_schedule_times(struct exchange *x)
 
 	if (!query)
 		return;
-	*query = (struct times_query){ dtss_now().wall_ns, INT64_MAX, LIMIT_DEFAULT };
+	*query = (struct times_query){ dtss_now().wall_ns, INT64_MAX, LIMIT_DEFAULT, 0 };
 	if (exchange_query(x, query) != 0)
 		return;
 	if (query->from_ns >= query->to_ns) {

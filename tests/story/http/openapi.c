@@ -188,7 +188,7 @@ static const struct step {
 	{ "GET", SCHEDULES "/s", NULL, 200 },
 	{ "GET", SCHEDULES "/s/zone", NULL, 200 },
 	{ "GET", SCHEDULES "/nobody/zone", NULL, 404 },
-	{ "GET", SCHEDULES "/s/times?from=2026-12-23T00:00:00Z&to=2026-12-30T00:00:00Z&limit=2", NULL, 200 },
+	{ "GET", SCHEDULES "/s/times?from=2026-12-23T00:00:00Z&to=2026-12-30T00:00:00Z&limit=2&periods=1", NULL, 200 },
 	{ "GET", SCHEDULES "/s/times?to=2020-01-01T00:00:00Z", NULL, 400 },
 	{ "GET", SCHEDULES "/nobody/times", NULL, 404 },
 	{ "GET", SCHEDULES "/nobody", NULL, 404 },
