@@ -242,7 +242,7 @@ static const struct step {
 	{ "POST", SCHEDULES "?dry_run=1",
 	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}", 200 },
 	{ "POST", SCHEDULES,
-	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"max_active_runs\":2,\"renamed_from\":\"v\","
+	  "{\"name\":\"w\",\"cron\":\"@yearly\",\"max_active_runs\":2,\"renamed_from\":\"w0\","
 	  "\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"]}]}",
 	  200 },
 	{ "POST", SCHEDULES "/w/fire", "", 200 },

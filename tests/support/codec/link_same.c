@@ -74,6 +74,7 @@ void link_same_schedule(const struct dtss_schedule *sample, const struct dtss_sc
 	TEXT(zone);
 	TEXT(except);
 	TEXT(each);
+	TEXT(renamed_from);
 	ck_assert_uint_eq(got->task_count, sample->task_count);
 	SEEN(task_count);
 	ck_assert_ptr_null(got->zone_data); /* The leader keeps the time zone file to itself. */

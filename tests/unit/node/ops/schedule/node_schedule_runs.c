@@ -160,7 +160,7 @@ END_TEST
 START_TEST(a_renamed_schedule_keeps_its_runs_and_its_pause)
 {
 	PUT(0, "a");
-	PUT(0, "m");
+	PUT(0, "m", .begin_ns = NOON + 9 * DAY); /* The rename moves the schedule past this one. */
 	backfill("a", 9, 1, 0);
 	(void)etl_work("");
 	backfill("a", 8, 3, 0);
@@ -172,6 +172,7 @@ START_TEST(a_renamed_schedule_keeps_its_runs_and_its_pause)
 	PUT(0, "z", .renamed_from = "a");
 	ask((struct dtss_schedule_request){ .what = DTSS_SCHEDULE_GET, .name = "a" }, DTSS_E_NOT_FOUND);
 	backfill("z", 9, 4, DTSS_E_CONFLICT);
+	slots_pass(120); /* A restart loses the attempt, which is then retried. */
 	ck_assert_str_eq(etl_work(""), "a@2: job=");
 	STATES("z", "ssqq");
 	order(DTSS_SCHEDULE_RESUME, "z");

@@ -288,6 +288,43 @@ START_TEST(a_lack_of_memory_does_not_make_a_bulk_cancel_spare_a_final_task)
 }
 END_TEST
 
+START_TEST(a_lack_of_memory_does_not_store_half_a_rename)
+{
+	static struct fail_mem memory;
+	const struct dtss_schedule def = { .size = sizeof def,
+					   .name = "new",
+					   .when = MINUTELY,
+					   .task = tasks,
+					   .task_count = 1,
+					   .renamed_from = "etl" };
+	const struct dtss_schedule_request what = { .size = sizeof what, .what = DTSS_SCHEDULE_PUT, .schedule = &def };
+	const struct dtss_request request = { .size = sizeof request,
+					      .type = DTSS_REQUEST_SCHEDULE,
+					      .u.schedule = &what };
+	int has_failed = 1;
+
+	for (size_t n = 2; has_failed; n++) {
+		const char *name;
+
+		slots.now.wall_ns = NOON;
+		open_with(&memory);
+		put((struct dtss_schedule){ 0 }, 0);
+		fire("etl", 0, 0);
+		memory.fail_at = memory.count + n;
+		ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &request), 0);
+		while (dtss_node_answer(slots.node, &slots.answer) == 0)
+			(void)dtss_node_step(slots.node, slots.now);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		slots_pass(5);
+		ck_assert_uint_eq(slots.node->ops->schedules.count, 1);
+		name = slots.answer.result == 0 ? "new" : slots.node->ops->schedules.names[0]->plan.def.name;
+		ck_assert_ptr_nonnull(run_line(slots.node, name, NULL));
+		ck_assert_uint_eq(slots_get(name)->runs, 1);
+	}
+}
+END_TEST
+
 /* S17: the definition and the progress of a schedule are added, and removed, in one batch. */
 START_TEST(a_lack_of_memory_does_not_store_half_a_schedule)
 {
@@ -625,6 +662,7 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_loop_test(tcase, a_past_run_does_not_expire_while_it_waits_its_turn, 0, 2);
 	tcase_add_loop_test(tcase, the_local_time_has_the_offset_of_its_day, 0, 3);
 	tcase_add_loop_test(tcase, the_local_time_gives_way_in_a_full_environment, 0, 2);
+	tcase_add_test(tcase, a_lack_of_memory_does_not_store_half_a_rename);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
