@@ -110,7 +110,8 @@ def a_move_neither_invents_nor_hides_stale_tasks():
     def repair(cell, run):
         has(cell.dtss("runs", "--stale"), run)
         has(cell.dtss("why", task(cell, run, "send")), "stale")
-        has(cell.dtss("rerun", "--schedule", "report", "--stale", "--dry-run"), run, "stale because of run etl@")
+        has(cell.dtss("rerun", "--schedule", "report", "--stale", "--dry-run", "--json"), run,
+            "stale because of run etl@")
         cell.dtss("rerun", "--schedule", "report", "--stale", "--wait")
         stale()
 
@@ -128,6 +129,20 @@ def a_move_neither_invents_nor_hides_stale_tasks():
     repeat("report", 5, 4)
     stale(third)
     repair(b, third)
+
+
+def a_renamed_workflow_stays_in_its_cell():
+    def renamed(queue):
+        file = Path(workflow("load", queue, get={"run": "true"}))
+        file.write_text(file.read_text() + "renamed_from: etl\n")
+        return file
+
+    a, b = deployment(2, {"west": "1", "all": "0,1"})
+    a.dtss("apply", workflow("etl", "west", get={"run": "true"}))
+    has(a.dtss("apply", renamed("default"), "--dry-run", status=1), 'schedule "etl" is in cell 1')
+    a.dtss("apply", renamed("all"))
+    same([schedule["name"] for schedule in b.call("/schedules")["schedules"]], ["load"])
+    same(cell_of(a.submit(queue="all", after_run="etl")), 1)
 
 
 def a_wait_in_a_spread_queue_goes_to_its_schedule():

@@ -6,6 +6,7 @@
 #include "core/driver.h"
 #include "node/access/access.h"
 #include "node/cells/map_change.h"
+#include "node/ops/flow/after_run.h"
 
 /*
  * Finds the cells that have the keys, groups and workers of a submit. The question is a SUBMIT with CELL_ASK_LOOKUP, whose
@@ -35,7 +36,6 @@ static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_s
 	const uint32_t status = tag != NULL ? worker_status_on(n->sched, *tag + strlen(DTSS_TAG_ON)) : 0;
 	struct dtss_group found;
 	uint64_t bits = 1;
-	size_t at;
 
 	bits |= status != 0 ? LOOKUP_BIT(PLACE_KNOWN_WORKER) : 0;
 	bits |= status == DTSS_WORKER_ONLINE ? LOOKUP_BIT(PLACE_ONLINE_WORKER) : 0;
@@ -50,7 +50,7 @@ static uint64_t lookup_names(const struct dtss_node *n, const struct dtss_task_s
 		bits |= LOOKUP_BIT(PLACE_ITS_GROUP);
 	if (spec->after_group != NULL && group_get(n->sched, spec->after_group, &found) == 0)
 		bits |= LOOKUP_BIT(PLACE_AWAITED_GROUP);
-	if (spec->after_run != NULL && schedule_find(n, spec->after_run, &at) != NULL)
+	if (spec->after_run != NULL && after_run_target(n, NULL, spec->after_run) != NULL)
 		bits |= LOOKUP_BIT(PLACE_AWAITED_SCHEDULE);
 	return bits;
 }

@@ -73,13 +73,14 @@ static void place_tie_watcher(struct node_request *r, struct place_put *put)
 	}
 }
 
-/* Returns the cell that has the schedule already, or PLACE_NOWHERE. */
-static uint32_t place_holder(const struct dtss_node *n, struct node_request *r)
+/* Returns the cell that has a schedule of this name, or PLACE_NOWHERE. */
+static uint32_t place_holder(const struct dtss_node *n, struct node_request *r, const char *name)
 {
 	uint32_t holder = PLACE_NOWHERE;
 
 	CELL_PARTS_EACH (part, r)
-		if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->answer.result == 0 && holder != cell_self(n))
+		if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->answer.result == 0 && holder != cell_self(n) &&
+		    strcmp(part->answer.u.schedules.views->schedule->name, name) == 0)
 			holder = part->part->cell;
 	return holder;
 }
@@ -109,11 +110,13 @@ static int place_put_is_refused(struct dtss_node *n, struct node_request *r, str
 static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct place_put *put = r->route;
-	const uint32_t holder = place_holder(n, r);
-	const struct place_tie held = { PLACE_SCHEDULE, holder, put->def.name, 0 };
+	const int is_rename = put->def.renamed_from != NULL && place_holder(n, r, put->def.name) == PLACE_NOWHERE;
+	const char *name = is_rename ? put->def.renamed_from : put->def.name;
+	const uint32_t holder = place_holder(n, r, name);
+	const struct place_tie held = { PLACE_SCHEDULE, holder, name, 0 };
 	struct node_request *unheard;
 
-	if (holder != PLACE_NOWHERE && put->request->u.schedule->what == DTSS_SCHEDULE_ADD) {
+	if (holder != PLACE_NOWHERE && !is_rename && put->request->u.schedule->what == DTSS_SCHEDULE_ADD) {
 		cell_forward(n, now, r, holder, put->request, CELL_ASK_LOCAL); /* That cell reports the conflict. */
 		return;
 	}
@@ -144,6 +147,9 @@ static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct 
 	const struct dtss_request schedule = { .size = sizeof schedule,
 					       .type = DTSS_REQUEST_SCHEDULE,
 					       .u.schedule = &get };
+	const struct dtss_schedule_request get_former = { sizeof get, DTSS_SCHEDULE_GET,
+							  .name = put->def.renamed_from };
+	const struct dtss_request former = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get_former };
 	const struct dtss_request workers = { .size = sizeof workers, .type = DTSS_REQUEST_WORKERS };
 	const uint32_t flags = CELL_ASK_LOCAL | CELL_ASK_SYSTEM;
 
@@ -156,6 +162,7 @@ static void place_put_look_up(struct dtss_node *n, struct dtss_time now, struct 
 	}
 	CELL_SET_EACH (cell, &n->cells->members) {
 		if (cell_ask(n, now, r, cell, &schedule, flags, NULL) == NULL ||
+		    (get_former.name != NULL && cell_ask(n, now, r, cell, &former, flags, NULL) == NULL) ||
 		    (put->watcher[0] != '\0' && cell_ask(n, now, r, cell, &workers, flags, NULL) == NULL)) {
 			node_answer(n, r, DTSS_E_NOMEM, 0);
 			return;
