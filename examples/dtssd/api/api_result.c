@@ -523,7 +523,7 @@ static void task_chosen(struct exchange *x, const struct dtss_task_view *task)
 	} else if (task && task->spec->array_of && dtss_task_state_terminal(task->state) && !look->is_pinned) {
 		look->own_try = x->task;
 		look->own_item = item_hash(task->spec);
-		look->index = atoll(task->spec->array);
+		look->index = strtoll(task->spec->array, NULL, 10);
 		visit(x, task->spec->array_of, look_for_newer_array);
 	} else if (look->agent && is_array(task) && look->index >= 0) {
 		look_for_index(x, task);
