@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/size.h"
+#include "codec/answer.h"
 #include "codec/body/body.h"
 #include "codec/run_record.h"
 

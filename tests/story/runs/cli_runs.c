@@ -230,7 +230,7 @@ START_TEST(a_rerun_selects_a_task_or_the_failed_ones_with_their_dependents)
 	       "w-k\nw-k\ncx dx by cy dy\nparameter v=y (overridden)\n");
 	exits("dtss rerun w-k --task nope", 1, "has no task nope");
 	exits("dtss rerun nope", 1, "run nope does not exist");
-	exits("dtss rerun w-k --failed", 1, "has no failed or cancelled task");
+	exits("dtss rerun w-k --failed", 1, "has no failed, cancelled or stale task");
 	exits("dtss rerun w-k --latest", 1, "has no schedule");
 	exits("dtss runs nope", 1, "there is no schedule or run nope");
 	exits("dtss runs --state nope", 1, "nope");

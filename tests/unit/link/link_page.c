@@ -45,6 +45,18 @@ static void walk_warnings(void)
 	page_walk(&page, bytes, answer_encode_held(&held, 0, bytes, sizeof bytes));
 }
 
+static void walk_repairs(void)
+{
+	static const struct dtss_repair repair = { "etl@1", "load", "3", "extract", 2, DTSS_REPAIR_STALE };
+	struct answer_held held = *linked_answer(DTSS_REQUEST_RUNS);
+	struct dtss_run_page runs = *held.answer.u.runs;
+
+	runs.plan = &repair;
+	runs.plan_count = 1;
+	held.answer.u.runs = &runs;
+	page_walk(&page, bytes, answer_encode_held(&held, 0, bytes, sizeof bytes));
+}
+
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
@@ -93,6 +105,7 @@ START_TEST(the_tables_lead_through_everything_that_is_sent)
 	page_tables_open(&page);
 	walk_samples();
 	walk_warnings();
+	walk_repairs();
 	for (i = 0; i < page.count; i++)
 		ck_assert_msg(page.rows[i].seen, "%s of %s is never sent", page.rows[i].cells[0], page.rows[i].table);
 	page_tables_close(&page);
