@@ -251,8 +251,8 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&schedules[0], sizeof schedules[0]);
 	link_is_full(&queue, offsetof(struct dtss_queue_view, policy)); /* The sample has the bytes of 0.3. */
 	link_is_full(&limit, sizeof limit);
-	link_is_full(&run, sizeof run);
-	link_is_full(&run_page, sizeof run_page);
+	link_is_full(&run, offsetof(struct dtss_run, stale)); /* These two have the bytes of 0.4. */
+	link_is_full(&run_page, offsetof(struct dtss_run_page, plan));
 	return answers[type].answer.size != 0 ? &answers[type] : NULL;
 }
 
