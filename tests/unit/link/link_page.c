@@ -37,6 +37,8 @@ static void walk_warnings(void)
 	struct dtss_schedule schedule = *view.schedule;
 
 	schedule.status = &status;
+	schedule.max_active_runs = 2;
+	schedule.renamed_from = "old";
 	view.schedule = &schedule;
 	held.answer.u.schedules.views = &view;
 	held.answer.u.schedules.count = 1;

@@ -283,13 +283,14 @@ static int select_find_named(struct dtss_node *n, struct node_request *r, struct
 
 	plan->named = rerun_find_name(plan, text, len);
 	if (plan->named == NULL && bracket != NULL) {
-		char *indices = keep_take(&r->keep, len);
+		char *indices = keep_bytes(&r->keep, bracket + 1, strlen(bracket));
 
 		if (indices == NULL) {
 			node_answer(n, r, DTSS_E_NOMEM, 0);
 			return 1;
 		}
-		plan->indices = memcpy(indices, bracket + 1, strlen(bracket) - 2);
+		indices[strlen(indices) - 1] = '\0';
+		plan->indices = indices;
 		plan->named = rerun_find_name(plan, text, (size_t)(bracket - text));
 	}
 	if (plan->named == NULL || plan->named->is_dropped)

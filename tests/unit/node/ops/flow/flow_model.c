@@ -35,13 +35,13 @@ static struct task {
 	struct dtss_after after[DEPS];
 	uint8_t when[DEPS];
 	char name[2];
+	char produced, consumed; /* the rounds of its newest output, and of the oldest part that it still has */
 	/* what its commands do in this round */
 	int condition_status, fails;
 	unsigned failed_checks, failing_indices, item_count;
 	/* the reference */
 	enum outcome outcome;
 	int has_passed, is_marked, is_selected, is_named, has_output;
-	char produced, consumed; /* the rounds of its newest output, and of the oldest part that it still has */
 	struct items result, items;
 	unsigned failed_indices;
 	struct effects expected;
