@@ -158,6 +158,7 @@ class Run:
             if tasks and self.r.random() < 0.7:
                 task["after"] = [other["name"] for other in self.r.sample(tasks, self.r.randint(1, at))]
                 task["after_when"] = self.r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
+                task.pop("strict", None)  # A random condition may be a doubtful dependency.
             tasks.append(canonical(task))
         return tasks
 

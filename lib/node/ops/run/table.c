@@ -30,7 +30,7 @@ static int table_has_line(const void *item, const void *key)
 {
 	const struct dtss_run *a = &((const struct node_run *)item)->record.run, *b = key;
 
-	return strcmp(a->schedule, b->schedule) == 0 && table_same_text(a->owner, b->owner);
+	return table_same_text(a->schedule, b->schedule) && table_same_text(a->owner, b->owner);
 }
 
 struct node_run *run_find(const struct dtss_node *n, const char *name)
