@@ -119,7 +119,8 @@ static int check_request(struct deployment *d, const char *name, const json_t *w
 		    task_text(d->paths, name), name);
 		return -1;
 	}
-	if (json_object_set_new(d->checked, name, schedule_definition(d->call.json)) != 0)
+	if (json_object_set_new(d->checked, name, schedule_definition(d->call.json)) != 0 ||
+	    json_object_set_new(d->cells, name, json_integer(cells_response_cell())) != 0)
 		return out_of_memory();
 	return check_project(d, name) | copy_description(json_object_get(d->checked, name), wanted) |
 	       saved_parameters_compare(d->cli, json_object_get(d->stored, name), wanted);
@@ -284,8 +285,8 @@ int command_apply(struct cli *cli)
 {
 	const char *project = filter_value(cli, "project");
 	struct deployment d = { .cli = cli, .call.quiet = 1, .project = project ? project : "default" };
-	json_t **const objects[] = { &d.unused, &d.commits, &d.paths, &d.wanted, &d.checked,
-				     &d.stored, &d.paused,  &d.gone,  &d.skipped };
+	json_t **const objects[] = { &d.unused, &d.commits, &d.paths, &d.wanted,  &d.checked,
+				     &d.stored, &d.paused,  &d.gone,  &d.skipped, &d.cells };
 	int rc = -1;
 
 	if (cli->prune && !project)

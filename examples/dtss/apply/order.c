@@ -4,6 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_schedule.h"
+#include "dtss/client/again.h"
+#include "dtss/client/cells.h"
+#include "dtss/client/runs.h"
+#include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
 /*
@@ -36,7 +40,30 @@ static int is_pruned(const struct deployment *d, const char *name)
 	return json_object_get(d->gone, name) != NULL;
 }
 
-static int check_targets(const struct deployment *d, const char *name)
+/* The scheduler cannot check this in advance, because the target may not exist yet. */
+static int check_cell(struct deployment *d, const char *name, const json_t *task, const char *target)
+{
+	const json_int_t own = json_object_get(d->cells, name) ? task_number(d->cells, name) : -1;
+	json_int_t other = json_object_get(d->cells, target) ? task_number(d->cells, target) : -1;
+
+	if (own >= 0 && !json_object_get(d->wanted, target)) {
+		char *path = schedule_path(target, "");
+		const int rc = path ? call_ask(d->cli, &d->call, "GET", path, NULL) : -1;
+
+		free(path);
+		if (rc != 0)
+			return runs_tell(d->cli, &d->call);
+		other = cells_response_cell();
+	}
+	if (own < 0 || other < 0 || own == other)
+		return 0;
+	say("%s: %s: after_run: schedule %s is in cell %lld, but this workflow is in cell %lld; use a queue that is only in cell %lld",
+	    task_text(d->paths, name), task_text(task, "name"), target, (long long)other, (long long)own,
+	    (long long)other);
+	return -1;
+}
+
+static int check_targets(struct deployment *d, const char *name)
 {
 	const json_t *definition = final_definition(d, name);
 	const char *path = task_text(d->paths, name);
@@ -52,7 +79,7 @@ static int check_targets(const struct deployment *d, const char *name)
 		else if (target[0] && path[0] && !json_object_get(final_definition(d, target), "tasks"))
 			say("%s: %s: after_run: schedule %s does not run a workflow", path, task_text(task, "name"),
 			    target);
-		else
+		else if (!target[0] || check_cell(d, name, task, target) == 0)
 			continue;
 		return -1;
 	}

@@ -145,6 +145,18 @@ def a_renamed_workflow_stays_in_its_cell():
     same(cell_of(a.submit(queue="all", after_run="etl")), 1)
 
 
+def apply_refuses_a_wait_across_cells():
+    a, b = deployment(2, {"west": "1"})
+    etl, other = workflow("etl", "west", get={"run": "true"}), workflow("other", "west", get={"run": "true"})
+    report = workflow("report", "default", send={"run": "true", "after_run": "etl"})
+    for stored, first in enumerate((etl, other)):
+        for cell, options in (a, ["--dry-run"]), (b, []):
+            has(cell.dtss("apply", first, report, *options, status=1), "schedule etl is in cell 1", "nothing was changed")
+        same(len(a.call("/schedules")["schedules"]), stored)
+        a.dtss("apply", etl)
+    a.dtss("apply", workflow("report", "west", send={"run": "true", "after_run": "etl"}))
+
+
 def a_wait_in_a_spread_queue_goes_to_its_schedule():
     cells = deployment(3, {"west": "1", "all": "0,1,2"})
     cells[0].dtss("apply", workflow("etl", "west", get={"run": "true"}))
