@@ -81,12 +81,11 @@ class Model:
         commands have run since. Such a task is not surely stale.
         """
         found = defaultdict(set)
-        is_current = self.awaited and self.awaited.has_succeeded()  # Only the latest try of an awaited run counts.
         for key, record in self.records.items():
             if record.is_marked or record.state == "skipped":
                 continue
             since = min(record.ran.values(), default=record.tried) if surely else record.whole
-            if record.task.after_run and self.awaited.succeeded > since and (not surely or record.ran and is_current):
+            if record.task.after_run and self.awaited.succeeded > since and (not surely or record.ran):
                 found[key] |= INDICES
             for other, when in record.task.after.items():
                 source = self.history[other]

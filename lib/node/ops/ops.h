@@ -43,6 +43,8 @@ struct access_hooks {
 
 /* As the op of a query for run_list() that has only a schedule and both times, this includes the runs in other cells. */
 #define RUN_LIST_ALL_CELLS UINT32_MAX
+/* Likewise, this lists the copies of run_archive_success() instead. */
+#define RUN_LIST_SUCCESSES (UINT32_MAX - 1)
 
 /* What cells add to the parts below them. The function of the same name in node/cells describes each. */
 struct cell_hooks {

@@ -108,8 +108,13 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 	if (wait != NULL) {
 		wait->stamp = (struct run_stamp){ 0 };
 		for (size_t i = 0; i < r->run_list->page.count; i++) {
-			(void)run_stamp_add(&wait->stamp, r->run_list->page.runs[i]);
-			must_poll |= DTSS_TASK_CELL(r->run_list->page.runs[i]->id) != n->sched_cfg.cell;
+			const struct dtss_run *run = r->run_list->page.runs[i];
+
+			(void)run_stamp_add(&wait->stamp, run);
+			if (run->finished_ns >
+			    wait->stamp.finished_ns) /* An earlier success of this run is not new either. */
+				wait->stamp.finished_ns = run->finished_ns;
+			must_poll |= DTSS_TASK_CELL(run->id) != n->sched_cfg.cell;
 		}
 		wait->poll_ns = must_poll ? node_ns_after(now, WAIT_POLL_MS) : 0;
 		if (is_partial) /* The runs of that cell must not look new when it is back. */

@@ -13,20 +13,38 @@
  *      archive/s SCHEDULE-HASH TIME ID   to list the runs of its schedule
  *      archive/t TIME ID                 to list all runs
  *      archive/i ID                      to remove the oldest records
+ *      archive/p SCHEDULE-HASH TIME ID   its last success before its latest try, if any; release 0.4 ignores this one
  *
  * A name can be used again once its run's idempotency keys have expired. It then means the newest run that has it.
  */
 #define ARCHIVE_TRIES_MAX 100000
+#define ARCHIVE_BRIEF_BYTES 2048 /* A record without parameters has six names, a time and some numbers. */
 
 void run_key(char key[RUN_KEY_MAX], enum run_index index, const char *text, int64_t ns, uint64_t id)
 {
 	int len = snprintf(key, RUN_KEY_MAX, RECORD_VALUE_ARCHIVE "%c", (char)index);
 
-	if (index == RUN_BY_NAME || index == RUN_BY_SCHEDULE)
+	if (index != RUN_BY_TIME && index != RUN_BY_ID)
 		len += snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)scope_hash(text));
-	if (index == RUN_BY_SCHEDULE || index == RUN_BY_TIME)
+	if (index != RUN_BY_NAME && index != RUN_BY_ID)
 		len += snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)ns ^ 1ULL << 63);
 	(void)snprintf(key + len, RUN_KEY_MAX - (size_t)len, "%016llx", (unsigned long long)id);
+}
+
+int run_archive_success(struct dtss_node *n, struct dtss_time now, const struct dtss_run *run, int removes)
+{
+	struct run_record record = { .run = *run };
+	uint8_t bytes[ARCHIVE_BRIEF_BYTES];
+	char key[RUN_KEY_MAX];
+	size_t len;
+
+	if (run->schedule == NULL)
+		return 0; /* No task can wait for it. */
+	record.run.parameter_count = 0;
+	len = run_record_encode(&record, bytes, sizeof bytes);
+	DTSS_ASSERT(len <= sizeof bytes);
+	run_key(key, RUN_BY_SUCCESS, schedule_name_index(n, run->workflow, run->id), run->scheduled_ns, run->id);
+	return node_engine_attach(n, now, key, removes ? NULL : bytes, len);
 }
 
 /* The last copy has an event, without which the batch would not be stored. */
@@ -42,6 +60,8 @@ int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run
 
 	if (bytes == NULL)
 		return DTSS_E_NOMEM;
+	if (entry->is_deleted)
+		rc = run_archive_success(n, now, &record.run, 1);
 	for (size_t i = record.run.schedule == NULL; rc == 0 && i < sizeof indexes / sizeof indexes[0]; i++) {
 		const int is_whole = indexes[i] == RUN_BY_NAME;
 

@@ -23,7 +23,9 @@ static void run_list_scan(struct dtss_node *n, struct node_request *r)
 {
 	const struct run_list *l = r->run_list;
 	const struct dtss_run_request *q = &l->query;
-	const enum run_index index = q->schedule != NULL ? RUN_BY_SCHEDULE : RUN_BY_TIME;
+	const enum run_index index = q->op == RUN_LIST_SUCCESSES ? RUN_BY_SUCCESS :
+				     q->schedule != NULL         ? RUN_BY_SCHEDULE :
+								   RUN_BY_TIME;
 	const int64_t to_ns = q->to_ns != 0 ? q->to_ns : INT64_MAX;
 	const char *name = schedule_name_index(n, q->schedule, UINT64_MAX);
 	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
@@ -45,7 +47,8 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 	struct dtss_run *copy;
 	int is_wanted;
 
-	run_refresh(n, run);
+	if (l->query.op != RUN_LIST_SUCCESSES)
+		run_refresh(n, run);
 	is_wanted = !is_superseded && (!(l->query.flags & DTSS_RERUN_STALE) || run->flags & RUN_MAY_BE_STALE) &&
 		    (l->query.states == 0 || l->query.states >> run->state & 1) && is_own;
 	if (is_wanted && l->visit != NULL) {

@@ -164,11 +164,13 @@ int run_shows_values(const struct dtss_principal *p, const char *owner); /* 1: i
 
 /* ---- archive.c ---- */
 
-enum run_index { RUN_BY_NAME = 'n', RUN_BY_SCHEDULE = 's', RUN_BY_TIME = 't', RUN_BY_ID = 'i' };
+enum run_index { RUN_BY_NAME = 'n', RUN_BY_SCHEDULE = 's', RUN_BY_TIME = 't', RUN_BY_ID = 'i', RUN_BY_SUCCESS = 'p' };
 
 /* text is the name of a run or a schedule. Each index uses only what it needs. */
 void run_key(char key[RUN_KEY_MAX], enum run_index index, const char *text, int64_t ns, uint64_t id);
 int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run *entry);
+/* Keeps the record of a succeeded run that begins another try, or removes that copy. Returns 0 or DTSS_E_NOMEM. */
+int run_archive_success(struct dtss_node *n, struct dtss_time now, const struct dtss_run *run, int removes);
 void run_scan(struct dtss_node *n, struct node_request *r, const struct dtss_scan *scan, node_resume *resume);
 int run_scanned(struct dtss_node *n, const struct dtss_record *row,
 		struct run_record **ret_record); /* for block_free() */

@@ -156,9 +156,12 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 	if (!run_is_visible(h->owner, run))
 		return;
 	h->needs_tries |= r->rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
+	h->may_hide_success |= run->tries > 1 && run->state != DTSS_RUN_SUCCEEDED;
 	if (run_stamp_add(&h->stamp, run))
 		h->input->newer = run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) :
 								      h->input->source;
+	if (r->run_list->query.op == RUN_LIST_SUCCESSES)
+		h->stamp.tries = 0; /* The recorded sum may not include these runs, so only their times count. */
 }
 
 static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -170,8 +173,18 @@ static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct no
 
 	(void)done;
 	if (h->input != NULL && h->stamp.tries <= h->input->stamp.tries &&
-	    h->stamp.finished_ns <= h->input->stamp.finished_ns)
+	    h->stamp.finished_ns <= h->input->stamp.finished_ns) {
+		struct dtss_run_request earlier = r->run_list->query;
+
 		h->input->newer = NULL;
+		if (h->may_hide_success && earlier.op != RUN_LIST_SUCCESSES) {
+			earlier.op = RUN_LIST_SUCCESSES;
+			h->stamp = (struct run_stamp){ 0 };
+			run_list_each(n, r, &earlier, stale_visit, stale_read_runs);
+			return;
+		}
+	}
+	h->may_hide_success = 0;
 	for (h->input = h->input != NULL ? h->input->next : h->inputs; h->input != NULL; h->input = h->input->next) {
 		if (h->input->reason == DTSS_REPAIR_STALE_RUN) {
 			const struct dtss_run_request query = after_run_query(

@@ -63,6 +63,7 @@ struct run_history {
 	const struct dtss_principal *owner;
 	struct run_input *input;
 	struct run_stamp stamp;
+	int may_hide_success; /* 1: an awaited run has earlier tries, and its latest has not succeeded. */
 	size_t task_at, after_at;
 	uint64_t asked, unchanged; /* tasks outside the run */
 };

@@ -133,6 +133,8 @@ int run_begin_try(struct dtss_node *n, struct dtss_time now, struct dtss_run *ru
 {
 	struct group_state group = { 0 };
 
+	if (run->state == DTSS_RUN_SUCCEEDED && run_archive_success(n, now, run, 0) < 0)
+		return DTSS_E_NOMEM;
 	/* A group can have tasks of which its finished run does not know if they were submitted while it was open. */
 	if (group_state_get(n->sched, run->name, &group) == 0 && group.is_busy)
 		run_take_counts(run, &group);

@@ -71,11 +71,11 @@ START_TEST(staleness_outlives_the_tasks)
 }
 END_TEST
 
-static size_t count_input_records(void)
+static size_t count_records(const char *from, const char *to)
 {
 	const struct dtss_store_op op = { .size = sizeof op,
 					  .type = DTSS_STORE_SCAN,
-					  .u.scan = { "archive/w", "archive/x", 10, DTSS_ORDER_OLDEST } };
+					  .u.scan = { from, to, 10, DTSS_ORDER_OLDEST } };
 	struct dtss_store *store = slots.node->store;
 	struct dtss_store_done done = { 0 };
 
@@ -88,9 +88,22 @@ static size_t count_input_records(void)
 START_TEST(input_records_are_removed_with_their_run)
 {
 	run_both();
-	ck_assert_uint_eq(count_input_records(), 1);
+	etl_rerun("etl@1", 0, NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(count_records("archive/p", "archive/q") + count_records("archive/w", "archive/x"), 2);
 	expire(1000);
-	ck_assert_uint_eq(count_input_records(), 0);
+	ck_assert_uint_eq(count_records("archive/p", "archive/q") + count_records("archive/w", "archive/x"), 0);
+}
+END_TEST
+
+START_TEST(a_failed_try_of_the_awaited_run_changes_nothing)
+{
+	run_both();
+	for (int i = 0; i < 3; i++) {
+		etl_rerun("etl@1", 0, NULL, 0);
+		etl_work(i == 1 ? "" : "load");
+		expect_stale("sum@6", i > 0 ? "wait" : NULL, "etl@1");
+	}
 }
 END_TEST
 
@@ -142,6 +155,7 @@ Suite *suite_unit_node_stale(void)
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, staleness_outlives_the_tasks);
 	tcase_add_test(tcase, input_records_are_removed_with_their_run);
+	tcase_add_test(tcase, a_failed_try_of_the_awaited_run_changes_nothing);
 	tcase_add_test(tcase, a_clock_that_is_set_back_hides_nothing);
 	tcase_add_test(tcase, a_task_that_starts_after_the_retry_is_not_stale);
 	tcase_add_test(tcase, a_run_of_release_0_4_is_not_shown_as_stale_but_can_be_repaired);
