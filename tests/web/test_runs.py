@@ -292,6 +292,10 @@ def test_a_stopped_backfill_can_be_started_again(page, new_cluster):
     count_runs(page, "2026-01-01T00:00", "2026-01-04T00:00")
     page.click("dialog button", "Start 3 runs")
     page.find(".toast", "Started 3 runs of etl.")
+    cluster.dtss("schedule", "edit", "etl", "--cron", "0 3 * * *")
+    page.click("button", "Backfill…")
+    count_runs(page, "2026-01-01T00:00", "2026-01-06T00:00")
+    page.find("dialog button", "Start 2 runs")
 
 
 def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):

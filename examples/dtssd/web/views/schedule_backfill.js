@@ -94,13 +94,25 @@ async function plan(schedule, period) {
   if (from >= Date.now()) return "“From” must be in the past.";
   if (from >= to) return "“Until” must be later than “From”. To backfill one day, give the next day as “Until”.";
   const range = { from: new Date(from).toISOString(), to: new Date(to).toISOString() };
-  /** @type {{times: string[], next?: string}} */
-  const { times, next } = await get(`${schedulePath(schedule.name)}/times`, { ...range, limit: SLOTS_MAX });
+  /** @type {{times: string[], periods: {from: string, to: string}[], next?: string}} */
+  const { times, periods, next } = await get(`${schedulePath(schedule.name)}/times`, {
+    ...range,
+    limit: SLOTS_MAX,
+    periods: 1,
+  });
   if (next)
     return `The period has more than ${number(SLOTS_MAX)} scheduled times. End it at ${fullTime(next)} or earlier.`;
   if (times.length === 0) return "The schedule has no scheduled time in this period. Choose a longer one.";
-  const { slots, exact, removed } = (await recordedSlots(schedule, range)) || (await storedSlots(schedule, from));
-  const missing = times.filter((time) => !slots.has(millis(time)));
+  const whole = { from: periods[0].from, to: periods[periods.length - 1].to };
+  const { slots, exact, removed } =
+    (await recordedSlots(schedule, whole)) || (await storedSlots(schedule, millis(whole.from)));
+  // Manual runs and signals never fall on a whole second.
+  const ran = [...slots].filter((slot) => slot % 1000 === 0).sort((a, b) => a - b);
+  let at = 0;
+  const missing = times.filter((_, i) => {
+    while (ran[at] < millis(periods[i].from)) at++;
+    return at === ran.length || ran[at] >= millis(periods[i].to);
+  });
   if (missing.length === 0)
     return `Every scheduled time of this period has already run (${number(times.length)} in all). To repeat a run, open it and rerun or retry its tasks.`;
   return { missing, existing: times.length - missing.length, exact, removed };
