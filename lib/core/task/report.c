@@ -138,11 +138,13 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 
 static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct task *t, struct dtss_typed_outcome o)
 {
+	struct dtss_time steady = now;
 	int has_passed, error;
 
 	DTSS_ASSERT(t->kin != NULL);
-	wall_note(s, now, t); /* A step of the wall clock is not time that a sensor has waited. */
-	has_passed = check_interpret(now, t, &o);
+	/* A step of the wall clock is not time that a sensor has waited. S25: the task must not change yet. */
+	steady.wall_ns = (int64_t)((uint64_t)now.wall_ns - wall_offset_at(s, now) + t->tries->wall_offset);
+	has_passed = check_interpret(steady, t, &o);
 	if (has_passed)
 		report_explain(&o, "the condition lets the task run");
 	else if (flow_of(t) & FLOW_CONDITION && o.cause == DTSS_CAUSE_EXIT && !dtss_task_state_terminal(t->state))

@@ -62,6 +62,20 @@ START_TEST(a_sensor_survives_a_step_of_the_wall_clock)
 }
 END_TEST
 
+/* S25: the fixture checks that the refused report leaves no trace, and repeats it. */
+START_TEST(a_verdict_that_lacks_memory_leaves_the_times_of_its_task)
+{
+	dtss_task_id id;
+
+	spec.run_if = "condition";
+	id = start();
+	e.now.wall_ns += INT64_C(3600000000000);
+	e.mem.fail_at = e.mem.count + 1;
+	ck_assert_int_eq(engine_exit(&e, id, 0), 0);
+	ck_assert_uint_ge(e.mem.count, e.mem.fail_at);
+}
+END_TEST
+
 START_TEST(a_check_that_cannot_be_killed_uses_no_retry)
 {
 	dtss_task_id id;
@@ -101,6 +115,7 @@ Suite *suite_unit_flow_check(void)
 	tcase_add_checked_fixture(t, setup, engine_teardown);
 	tcase_add_loop_test(t, a_task_has_not_started_while_its_condition_runs, 0, 3);
 	tcase_add_test(t, a_sensor_survives_a_step_of_the_wall_clock);
+	tcase_add_test(t, a_verdict_that_lacks_memory_leaves_the_times_of_its_task);
 	tcase_add_test(t, a_check_that_cannot_be_killed_uses_no_retry);
 	tcase_add_test(t, two_dependencies_on_one_stopping_task_skip_their_dependent);
 	suite_add_tcase(s, t);
