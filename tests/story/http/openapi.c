@@ -388,8 +388,9 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Principal.run_as",
 				   "SessionCode.code", /* these two need a bearer token; see story/session */
 				   "SignInRequest.code",
-				   "Task.payload",  /* needs a link; see test_calls.py */
-				   "Spec.array_of", /* of an index, which begins at a worker */
+				   "Task.payload",        /* needs a link; see test_calls.py */
+				   "Spec.array_of",       /* of an index, which begins at a worker */
+				   "PlannedTask.indices", /* likewise; see story/repair_rule */
 				   NULL };
 
 static void submit_control_flow(struct described *d, struct http_reply *reply, struct dtssd_run *run)
@@ -457,6 +458,33 @@ static void call_run_routes(struct described *d, struct http_reply *reply, const
 		described_call(d, reply, run, calls[i][0], mark ? path : target, calls[i][2]);
 		ck_assert_msg(reply->status / 100 == 2, "%s: %s", target, reply->body);
 	}
+}
+
+/* The mark of the first task is newer than the cancellation of the second. */
+static void call_stale_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	char path[128];
+	int id;
+
+	described_call(
+		d, reply, run, "POST", SCHEDULES,
+		"{\"name\":\"y\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"],\"hold\":true},"
+		"{\"name\":\"b\",\"argv\":[\"b\"],\"hold\":true,\"after\":[\"any:a\"]},"
+		"{\"name\":\"c\",\"argv\":[\"c\"],\"hold\":true,\"after\":[\"b\"]}]}");
+	described_call(d, reply, run, "POST", SCHEDULES "/y/fire?slot=2020-01-01T00:00:00Z", "");
+	id = (int)http_int(reply, "last_task");
+	for (int i = 0; i < 3; i++) {
+		snprintf(path, sizeof path, TASKS "/%d/%s", id + i % 2, i < 2 ? "cancel" : "mark");
+		described_call(d, reply, run, "POST", path, i < 2 ? "" : "{\"state\":\"succeeded\"}");
+	}
+	do
+		described_call(d, reply, run, "GET", "/api/v2/runs?stale=1", NULL);
+	while (strstr(reply->body, "\"state\":\"running\""));
+	ck_assert_msg(strstr(reply->body, "stale because of a"), "%s", reply->body);
+	snprintf(path, sizeof path, "/api/v2/runs/y@%d/rerun", id);
+	described_call(d, reply, run, "POST", path, "{\"stale\":true,\"dry_run\":true}");
+	described_call(d, reply, run, "POST", SCHEDULES "/y/rerun", "{" PERIOD ",\"stale\":true,\"dry_run\":true}");
+	ck_assert_msg(strstr(reply->body, "downstream of b"), "%s", reply->body);
 }
 
 #define BLOCK "982d9e3eb996f559e633f4d194def3761d909f5a3b647d1a851fead67c32c9d1" /* the SHA-256 of "text" */
@@ -585,6 +613,7 @@ START_TEST(what_is_described_is_what_comes)
 		described_call(&d, &reply, &run, "GET", SCHEDULES "/u", NULL);
 	while (!strstr(reply.body, "\"skipped_for\":\"running\""));
 	call_run_routes(&d, &reply, &run);
+	call_stale_routes(&d, &reply, &run);
 	submit_control_flow(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS these routes are described, but cannot succeed. */
 		call_file_routes(&d, &reply, &run);
