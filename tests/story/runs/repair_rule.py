@@ -159,6 +159,11 @@ def a_fix_is_followed_into_the_next_workflow():
     site.dtss("queue", "resume", "default")
     same((site.ran(), site.dtss("runs", "--stale")), (["load", "sum"], ""))
     has(site.dtss("rerun", report, "--stale", status=1), "has no stale task")
+    Path("sales.json").write_text(Path("etl.json").read_text().replace('"etl"', '"sales", "renamed_from": "etl"'))
+    site.dtss("apply", "sales.json")
+    site.deploy({"sales": {"after_run": "sales"}, "sum": logs("sum", after="sales")}, "report")
+    same(site.rerun("--schedule", "report", *PERIOD, "--failed", "--latest"), [])
+    same((site.rerun(etl, "--task", "load"), site.rerun(report, "--stale", "--latest")), (["load"], ["sum"]))
 
 
 def one_index_is_repeated_with_what_follows_it():

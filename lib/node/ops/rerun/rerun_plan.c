@@ -3,6 +3,7 @@
 #include <string.h>
 #include "codec/cut.h"
 #include "node/ops/rerun/rerun.h"
+#include "node/ops/schedule/schedule_rename.h"
 
 /* Finds the tasks of a run, and the definitions with which a rerun creates them. It changes nothing. */
 
@@ -84,6 +85,18 @@ static const char *plan_payload(const struct rerun_plan *plan)
 	return payload;
 }
 
+/* Returns the name under which the run already waits for this schedule, so that its new name does not count as a change. */
+static const char *plan_awaited(const struct dtss_node *n, const struct rerun_plan *plan, const char *name)
+{
+	for (size_t i = 0; name != NULL && i < plan->count; i++) {
+		const char *former = plan->tasks[i].spec.after_run;
+
+		if (former != NULL && strcmp(schedule_name_awaited(n, former, plan->run.id), name) == 0)
+			return former;
+	}
+	return name;
+}
+
 static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rerun_plan *plan,
 				 const struct node_schedule *one)
 {
@@ -100,6 +113,7 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 			run_set_label(k, &made->spec, SLOT_LABEL_SCHEDULE, plan->run.workflow);
 		if (plan->run.local_time != NULL) /* In another time zone, the run might process another day. */
 			(void)snprintf(made->local, sizeof made->local, "%s", plan->run.local_time);
+		made->spec.after_run = plan_awaited(n, plan, made->spec.after_run);
 		keep_spec(k, &specs[i], &made->spec);
 	}
 	rerun_match(k, plan, specs, count);
