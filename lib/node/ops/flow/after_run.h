@@ -40,6 +40,8 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 
 /* after_run_rule.c */
+/* Prepends a timetable that is being replaced to the value "former/NAME", which 0.4 ignores. Returns 0 or an engine error. */
+int after_run_keep_times(struct dtss_node *n, struct dtss_time now, const struct dtss_schedule *def);
 /* Returns the query for a schedule's runs at those times. It borrows the name. */
 struct dtss_run_request after_run_query(const char *schedule, struct span times);
 void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,

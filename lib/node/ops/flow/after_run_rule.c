@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/scope.h"
+#include "core/driver.h"
 #include "node/ops/flow/after_run.h"
 
 /*
@@ -13,6 +14,7 @@ struct rule_tally {
 	int64_t last_ns;    /* the last of them */
 	uint64_t succeeded; /* the times whose regular run has succeeded */
 	int64_t regular_ns; /* the time of the previous regular run in the list */
+	int64_t created_ns; /* of the newest regular run */
 	int is_replaced;    /* 1: a manual run has succeeded in place of the only regular one. */
 	const struct dtss_run *obstacle;
 	const struct dtss_run *success; /* the one that finished last */
@@ -49,6 +51,8 @@ static void rule_count(struct rule_tally *t, const struct run_window *window, co
 	const int is_manual = run->trigger == DTSS_TRIGGER_MANUAL;
 	const int is_superseded = is_regular && t->regular_ns == run->scheduled_ns;
 
+	if (is_regular && run->created_ns > t->created_ns)
+		t->created_ns = run->created_ns;
 	if (is_regular)
 		t->regular_ns = run->scheduled_ns;
 	if (!run_is_active(run) && (is_superseded || (!is_regular && run->state == DTSS_RUN_CANCELLED)))
@@ -105,6 +109,47 @@ static int rule_is_complete(const struct rule_tally *t, const struct node_schedu
 	return t->is_replaced || (t->succeeded >= t->expected && t->last_ns <= one->slots.decided_ns);
 }
 
+int after_run_keep_times(struct dtss_node *n, struct dtss_time now, const struct dtss_schedule *def)
+{
+	uint8_t bytes[4096]; /* The oldest entry is cut off here, and is then not read. */
+	struct wire_out out = { bytes, sizeof bytes, 0 };
+	char name[SCHEDULE_NAME_MAX];
+	const void *data = "";
+	size_t len = 0;
+
+	wire_put64(&out, (uint64_t)now.wall_ns);
+	wire_put_string(&out, def->when);
+	schedule_value_name(name, "former/", def->name);
+	(void)value_get(n->sched, name, &data, &len);
+	len = len < sizeof bytes - out.len ? len : sizeof bytes - out.len;
+	memcpy(bytes + out.len, data, len);
+	return node_engine_put(n, now, name, bytes, out.len + len);
+}
+
+/* Counts again, without the edits that came after both the day's last time and the creation of its newest run. */
+static int rule_was_complete(const struct dtss_node *n, const struct node_schedule *one, struct span day,
+			     struct rule_tally t)
+{
+	struct plan plan = one->plan;
+	const struct slots in_step = { .decided_ns = t.regular_ns };
+	const struct timetable former = { &plan, schedule_timetable(one).zone, &in_step };
+	char name[SCHEDULE_NAME_MAX];
+	const void *data = "";
+	size_t len = 0;
+
+	schedule_value_name(name, "former/", plan.def.name);
+	(void)value_get(n->sched, name, &data, &len);
+	for (struct wire_in in = wire_part(data, len);;) {
+		const int64_t edited_ns = (int64_t)wire_get64(&in);
+		const char *when = wire_get_string(&in, len);
+
+		if (when == NULL || edited_ns <= t.created_ns || edited_ns < t.last_ns ||
+		    dtss_cron_parse(&plan.cron, when, NULL) != 0)
+			return t.expected > 0 && t.expected <= t.succeeded;
+		t.expected = timetable_count(&former, day, RULE_RUNS_MAX + 1, &t.last_ns);
+	}
+}
+
 int after_run_is_met(const struct dtss_node *n, const struct node_request *r, const struct run_window *window,
 		     struct sentence *out)
 {
@@ -129,6 +174,8 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 		if (page->runs[i]->created_ns > one->slots.created_ns ||
 		    scope_hash(page->runs[i]->owner) == scope_hash(one->plan.def.task->owner))
 			rule_count(&t, window, page->runs[i]);
+	if (t.succeeded > 0 && t.succeeded < t.expected && rule_was_complete(n, one, window->times, t))
+		t.expected = t.succeeded;
 	if (t.obstacle == NULL && t.failure != NULL && rule_later(t.success, t.failure) != t.success)
 		t.obstacle = t.failure; /* It may have damaged the output of the successful run. */
 	if (t.obstacle == NULL && (t.success != NULL || !is_partial) && rule_is_complete(&t, one, window))

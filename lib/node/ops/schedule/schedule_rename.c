@@ -145,8 +145,8 @@ void schedule_rename(struct dtss_node *n, struct dtss_time now, const char *from
 	keep_init(&k, &n->mem);
 	n->torn |= rename_move(n, now, &k, "schedule/", from, NULL) || rename_move(n, now, &k, "slots/", from, NULL) ||
 		   rename_move(n, now, &k, "skips/", from, to) || rename_move(n, now, &k, "expect/", from, to) ||
-		   rename_move(n, now, &k, "workflow/", from, to) || rename_log(n, now, &k, from, to) ||
-		   run_schedule_renamed(n, from, to);
+		   rename_move(n, now, &k, "workflow/", from, to) || rename_move(n, now, &k, "former/", from, to) ||
+		   rename_log(n, now, &k, from, to) || run_schedule_renamed(n, from, to);
 	keep_fini(&k);
 	after_run_outdate(n, from, INT64_MIN, INT64_MAX);
 	schedule_fires_outdate(n, 0);

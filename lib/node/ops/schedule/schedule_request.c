@@ -89,6 +89,8 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 			made->slots.last_task = 0; /* Clients derive the last run's group from it. */
 		if (rc == 0)
 			rc = schedule_each_load(n, made);
+		if (rc == 0 && def.task_count > 0 && def.when != NULL && !same_text(made->plan.def.when, def.when))
+			rc = after_run_keep_times(n, now, &def);
 	} else {
 		made->slots.created_ns = now.wall_ns;
 	}
@@ -353,6 +355,8 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0) {
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		schedule_skips_delete(n, now, one);
+		schedule_value_name(name, "former/", one->plan.def.name);
+		(void)node_engine_attach(n, now, name, NULL, 0); /* One that stays applies only to earlier runs. */
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);
 		one->plan.def.expect_ms = 0;
 		schedule_expect_update(n, now, one, 0);

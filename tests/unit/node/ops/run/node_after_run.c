@@ -186,6 +186,28 @@ START_TEST(an_hourly_target_needs_every_run_of_the_local_day)
 }
 END_TEST
 
+START_TEST(a_complete_day_stays_complete_when_times_are_added)
+{
+	fire("fx", utc("2025-12-01T02:00:00Z"));
+	fire("fx", MIDNIGHT + 2 * HOUR);
+	slots_pass(1);
+	PUT(0, &job, "fx", "0 2,14 * * *");
+	fire("fx", utc("2025-12-02T02:00:00Z"));
+	fire("fx", utc("2025-12-03T02:00:00Z"));
+	fire("fx", utc("2025-12-03T14:00:00Z"));
+	etl_work("");
+	WAITS(submit("2025-12-02", 0), "1 of 2 runs");
+	WAITS(submit("2026-01-01", 0), "1 of 2 runs");
+	PUT(0, &job, "rates", "0 2,14,20 * * *", .renamed_from = "fx");
+	waiter.after_run = "rates";
+	slots_restart();
+	PASSED(submit("2025-12-01", 0));
+	WAITS(submit("2025-12-02", 0), "1 of 3 runs");
+	PASSED(submit("2025-12-03", 0));
+	WAITS(submit("2025-12-04", 0), "0 of 3 runs");
+}
+END_TEST
+
 START_TEST(the_same_time_is_an_instant)
 {
 	PUT(0, &job, "fx", "@hourly", .zone = "Europe/Berlin");
@@ -511,6 +533,7 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_checked_fixture(tcase, setup, slots_teardown);
 	tcase_add_loop_test(tcase, a_task_continues_when_the_run_is_repaired, 0, 5);
 	tcase_add_loop_test(tcase, an_hourly_target_needs_every_run_of_the_local_day, 0, 4);
+	tcase_add_test(tcase, a_complete_day_stays_complete_when_times_are_added);
 	tcase_add_test(tcase, the_same_time_is_an_instant);
 	tcase_add_test(tcase, an_early_manual_run_serves_only_a_manual_run);
 	tcase_add_test(tcase, every_signalled_run_counts);
