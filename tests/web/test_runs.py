@@ -298,6 +298,18 @@ def test_a_stopped_backfill_can_be_started_again(page, new_cluster):
     page.find("dialog button", "Start 2 runs")
 
 
+def test_a_backfill_counts_runs_by_their_own_day(page, new_cluster):
+    cluster = new_cluster(agents=())
+    define(cluster)
+    cluster.dtss("schedule", "edit", "etl", "--cron", "0 22 * * *", "--tz", "UTC")
+    cluster.dtss("schedule", "backfill", "etl", "--from", "2026-01-01", "--to", "2026-01-04")
+    cluster.dtss("schedule", "edit", "etl", "--tz", "Asia/Tokyo")
+    page.open(cluster, "#/schedules/etl")
+    page.click("button", "Backfill…")
+    count_runs(page, "2026-01-02T00:00", "2026-01-06T00:00")
+    page.find("dialog button", "Start 2 runs")
+
+
 def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
     def keep(rule):
         (cluster.dir / "dtssd.conf").write_text(f"{SETTINGS}keep = {rule}\n")

@@ -34,6 +34,7 @@ struct backfill {
 	json_t *stored;              /* its names are the slots that have a task */
 	struct backfill_time *times; /* in order, with those of excluded days */
 	size_t count;
+	int64_t margin_ns; /* how far a run from another time zone may be from its period; 0: it counts by its instant */
 };
 
 static uint32_t dst_rules(const json_t *schedule)
@@ -80,6 +81,8 @@ static int list_slots(struct backfill *b)
 		else
 			slots_period(&view, &cron, b->period.clocks, at, &period);
 		b->times[b->count++] = (struct backfill_time){ at, period };
+		b->margin_ns = period.length_ns >= 3600 * NS_PER_S ? ZONES_APART_NS :
+								     0; /* Frequent runs are too many. */
 		if (!slots_excluded(&schedule, b->period.clocks, at) &&
 		    json_object_set_new(b->slots, slot, json_true()) != 0)
 			return out_of_memory();
@@ -95,11 +98,16 @@ static int compare_period(const void *key, const void *time)
 }
 
 /* Drops the slot in whose period a run was scheduled. Manual runs and signals never fall on a whole second. */
-static void drop_period(struct backfill *b, int64_t ns)
+static void drop_period(struct backfill *b, int64_t ns, const char *local)
 {
-	const struct backfill_time *time = bsearch(&ns, b->times, b->count, sizeof *time, compare_period);
-	char slot[RFC3339_LEN];
+	const struct backfill_time *time;
+	char slot[PERIOD_TEXT_LEN], wall[WALL_LEN + 1];
+	int64_t own = ns;
 
+	snprintf(wall, sizeof wall, "%.*s", (int)WALL_LEN, local);
+	if (b->margin_ns && wall[0] && strncmp(wall, period_text(&b->period, ns, 0, slot), WALL_LEN) != 0)
+		(void)zoneinfo_time(wall, b->period.clocks, &own); /* The run processed its own local time. */
+	time = bsearch(&own, b->times, b->count, sizeof *time, compare_period);
 	if (!time || ns % NS_PER_S != 0)
 		return;
 	rfc3339_format(slot, time->ns, 0);
@@ -107,7 +115,7 @@ static void drop_period(struct backfill *b, int64_t ns)
 	if (ns < b->period.from_ns) /* The suggested rerun must include this run. */
 		b->period.from_ns = ns;
 	if (ns >= b->period.to_ns)
-		b->period.to_ns = time->period.to_ns;
+		b->period.to_ns = time->period.to_ns + (ns - own);
 }
 
 static int drop_slot_of(void *backfill, json_t *task)
@@ -118,9 +126,18 @@ static int drop_slot_of(void *backfill, json_t *task)
 
 	if (json_object_get(b->schedule, "tasks") || !json_object_get(labels, "dtss:backfill") ||
 	    strcmp(task_text(task, "state"), "cancelled") != 0)
-		drop_period(b, task_time(labels, "slot"));
+		drop_period(b, task_time(labels, "slot"), task_text(json_object_get(task, "env"), "DTSS_SLOT_LOCAL"));
 	(void)json_object_set_new(b->stored, slot, json_true()); /* A failure only causes a needless warning. */
 	return json_object_size(b->slots) == 0;
+}
+
+static int warn_unseen(const struct backfill *b, size_t seen)
+{
+	if (json_object_size(b->slots) == 0 || (json_int_t)seen >= b->runs)
+		return 0;
+	return warn_request(b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
+			    "some earlier runs of this schedule were removed from the history, or have another owner; "
+			    "if they were in this period, the backfill repeats them; check the times with --dry-run");
 }
 
 /* A single task has no run record, and neither has a workflow before release 0.4, so only the remaining tasks can tell. */
@@ -142,12 +159,7 @@ static int drop_by_tasks(struct backfill *b)
 		    all - json_object_size(b->slots), all,
 		    json_object_get(b->schedule, "tasks") ? "dtss retry --group GROUP --state failed,cancelled" :
 							    "dtss retry ID");
-	if (rc == 0 && json_object_size(b->slots) > 0 && (json_int_t)json_object_size(b->stored) < b->runs)
-		rc = warn_request(
-			b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
-			"some earlier runs of this schedule were removed from the history, or have another owner; "
-			"if they were in this period, the backfill repeats them; check the times with --dry-run");
-	return rc;
+	return rc == 0 ? warn_unseen(b, json_object_size(b->stored)) : rc;
 }
 
 static void drop_by_records(struct backfill *b, const json_t *runs)
@@ -159,7 +171,7 @@ static void drop_by_records(struct backfill *b, const json_t *runs)
 
 	json_array_foreach (runs, i, run)
 		if (strcmp(task_text(run, "state"), "cancelled") != 0)
-			drop_period(b, task_time(run, "scheduled"));
+			drop_period(b, task_time(run, "scheduled"), task_text(run, "local_time"));
 	if (json_object_size(b->slots) < all)
 		say("skipped %zu of %zu scheduled times, because they already have a run; to repeat the failed runs, use "
 		    "`dtss rerun --schedule %s --from %s --to %s --state failed`, and add --latest for the current definition; "
@@ -169,11 +181,45 @@ static void drop_by_records(struct backfill *b, const json_t *runs)
 		    period_text(&b->period, b->period.to_ns, 0, to));
 }
 
+/* The scheduler does not wait for a missing predecessor from before the schedule's creation, even if older runs exist. */
+static int warn_gap(const struct backfill *b, const json_t *task, const json_t *runs)
+{
+	const int len = json_is_true(json_object_get(task, "after_run_same_time")) ? 16 : 10; /* a minute or a day */
+	const int64_t ns = b->times[0].ns + task_number(task, "after_run_offset_ms") * (NS_PER_S / 1000);
+	char needed[RFC3339_LEN];
+	int order = 1;
+
+	rfc3339_format(needed, ns + dtss_zone_offset(b->period.clocks, b->times[0].ns) * NS_PER_S, 0);
+	for (size_t i = 0; i < json_array_size(runs) && order > 0; i++)
+		order = strncmp(task_text(json_array_get(runs, i), "local_time"), needed, (size_t)len);
+	if (order >= 0 || ns > task_time(b->schedule, "created"))
+		return 0;
+	return warn_request(b->cli->task, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+			    "%s does not wait for the missing run of %.*s; backfill it, then use dtss rerun --stale",
+			    task_text(task, "name"), len, needed);
+}
+
+static int warn_about_history(const struct backfill *b, struct call *call, json_t *runs)
+{
+	const struct runs_query all = { .schedule = task_text(b->schedule, "name"), .limit = DTSS_LIST_MAX };
+	int rc = json_array_clear(runs) == 0 && runs_list(b->cli, call, &all, runs) == 0 ? 0 : runs_tell(b->cli, call);
+	int is_known = json_array_size(runs) == all.limit;
+	const json_t *each;
+	size_t i;
+
+	json_array_foreach (runs, i, each) /* The history is visible from the creation of any visible run on. */
+		is_known |= task_time(each, "created") <= b->times[0].ns;
+	json_array_foreach (json_object_get(b->schedule, "tasks"), i, each)
+		if (rc == 0 && strcmp(task_text(each, "after_run"), all.schedule) == 0)
+			rc = warn_gap(b, each, runs);
+	return rc == 0 && !is_known ? warn_unseen(b, json_array_size(runs)) : rc;
+}
+
 static int drop_those_that_ran(struct backfill *b)
 {
 	const struct runs_query query = { .schedule = task_text(b->schedule, "name"),
-					  .from_ns = b->times[0].period.from_ns,
-					  .to_ns = b->times[b->count - 1].period.to_ns };
+					  .from_ns = b->times[0].period.from_ns - b->margin_ns,
+					  .to_ns = b->times[b->count - 1].period.to_ns + b->margin_ns };
 	const int is_workflow = json_object_get(b->schedule, "tasks") != NULL;
 	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *runs = json_array();
@@ -181,6 +227,8 @@ static int drop_those_that_ran(struct backfill *b)
 
 	if (rc == 0)
 		drop_by_records(b, runs);
+	if (rc == 0)
+		rc = json_object_size(b->slots) > 0 ? warn_about_history(b, &call, runs) : 0;
 	else
 		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : runs_tell(b->cli, &call);
 	json_decref(runs);

@@ -10,8 +10,6 @@
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
-#define WALL_LEN (sizeof "2027-01-05T03:00:00" - 1)
-#define ZONES_APART_NS (26 * INT64_C(3600000000000)) /* the largest difference between two time zones */
 #define FREQUENT_RUNS 100
 
 /* Returns 0, or -1 if the scheduler did not provide the file, as release 0.2 does not. */

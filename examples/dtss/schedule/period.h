@@ -6,6 +6,8 @@
 #include "dtss/cli.h"
 
 #define PERIOD_TEXT_LEN 40
+#define WALL_LEN (sizeof "2027-01-05T03:00:00" - 1)
+#define ZONES_APART_NS (26 * INT64_C(3600000000000)) /* the largest difference between two time zones */
 
 /* The scheduled times that --from and --to select, and the zone in which they are read and printed. */
 struct period {

@@ -243,6 +243,11 @@ int command_schedule_edit(struct cli *cli)
 		schedule_note_queued(cli, old, call.json);
 	if (rc == 0 && owner)
 		note_new_user(definition, call.json);
+	if (rc == 0 && owner && task_number(call.json, "runs") > 0 &&
+	    strcmp(owner, task_text(json_schedule_task(old, 0), "owner")) != 0)
+		say("note: earlier runs keep their owner; if %s may not read them, its reruns omit them and its backfills "
+		    "repeat them, even those that succeeded; an admin or operator can repair them, but not with --latest",
+		    owner);
 	json_decref(definition);
 	json_decref(old);
 	free(path);

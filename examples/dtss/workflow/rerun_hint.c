@@ -12,9 +12,10 @@
 
 struct search {
 	const char *run;
-	const json_t *chosen; /* the replacements by name; NULL: the whole group was retried */
-	json_t *tries;        /* the tasks so far by ID; a dependency is listed before its dependents */
-	json_t *reported;     /* the names that already have a hint */
+	const json_t *chosen;     /* the replacements by name; NULL: the whole group was retried */
+	json_t *tries;            /* the tasks so far by ID; a dependency is listed before its dependents */
+	json_t *reported;         /* the names that already have a hint */
+	const json_t *parameters; /* of the run */
 };
 
 static void print_hint(const char *run, const char *name, const json_t *task, int is_marked)
@@ -26,7 +27,6 @@ static void print_hint(const char *run, const char *name, const json_t *task, in
 
 	task_command(words, command, sizeof command);
 	json_decref(words);
-	warn_accepted();
 	if (is_marked)
 		(void)warn_request(task, DTSS_WARNING_NO_RESULT,
 				   "the marked task %s has no result, so %s gets no items and %s without running; "
@@ -55,6 +55,42 @@ static void check_dependency(const struct search *s, const json_t *task, const j
 	print_hint(s->run, name, task, is_marked);
 }
 
+static const json_t *find_try(const struct search *s, json_int_t number)
+{
+	char id[24];
+
+	snprintf(id, sizeof id, "%lld", (long long)number);
+	return json_object_get(s->tries, id);
+}
+
+/* Warns if a retry or a mark has kept something that the run has superseded. */
+static void check_replacement(const struct search *s, const json_t *task, const char *name)
+{
+	const int is_marked = strcmp(task_substitute(task), "marked") == 0;
+	const json_t *try = find_try(s, task_number(task, "retry_of")), *env = json_object_get(task, "env"), *p;
+	size_t i;
+
+	json_array_foreach (try && !is_marked ? s->parameters : NULL, i, p)
+		if (json_is_true(json_object_get(p, "set")) && json_object_get(env, task_text(p, "name")) &&
+		    strcmp(task_text(env, task_text(p, "name")), task_text(p, "value")) != 0)
+			(void)warn_request(
+				task, DTSS_WARNING_OLD_DEFINITION,
+				"the retry of %s keeps its earlier value of %s; dtss rerun uses the run's value", name,
+				task_text(p, "name"));
+	/* Only a try of some indices has this variable. If it has more than had failed, it repeats succeeded ones. */
+	while (is_marked && json_object_get(json_object_get(try, "env"), "DTSS_ARRAY_COUNT")) {
+		const json_int_t count = task_number(json_object_get(try, "indices"), "count");
+
+		try = find_try(s, task_number(try, "retry_of"));
+		p = json_object_get(try, "indices");
+		if (p && count > task_number(p, "count") - task_number(p, "succeeded"))
+			(void)warn_request(
+				task, DTSS_WARNING_NO_RESULT,
+				"for an index whose rerun failed, %s passes on the output of its earlier try; see dtss rerun --task",
+				name);
+	}
+}
+
 static int check_task(void *ctx, json_t *task)
 {
 	const struct search *s = ctx;
@@ -62,20 +98,22 @@ static int check_task(void *ctx, json_t *task)
 	char id[24];
 	size_t i;
 
-	json_array_foreach (after, i, element) {
-		snprintf(id, sizeof id, "%lld", (long long)json_integer_value(element));
-		check_dependency(s, task, json_object_get(s->tries, id), task_after_when(task, i) == DTSS_AFTER_ITEMS);
-	}
+	if (task_number(task, "retried_by") <= 0 && (!s->chosen || json_object_get(s->chosen, task_text(task, "name"))))
+		check_replacement(s, task, task_text(task, "name"));
+	json_array_foreach (after, i, element)
+		check_dependency(s, task, find_try(s, json_integer_value(element)),
+				 task_after_when(task, i) == DTSS_AFTER_ITEMS);
 	snprintf(id, sizeof id, "%lld", (long long)task_number(task, "id"));
 	return json_object_set(s->tries, id, task);
 }
 
 static void check_run(const struct cli *cli, const char *group, const json_t *chosen)
 {
-	struct search s = { group, chosen, json_object(), json_object() };
 	json_t *run = group[0] ? runs_get(cli, group) : NULL;
+	struct search s = { group, chosen, json_object(), json_object(), json_object_get(run, "parameters") };
 	struct cli all = *cli;
 
+	warn_accepted();
 	all.advisory = 1;
 	all.filter_count = 0;
 	(void)filter_set(&all, "group", group);

@@ -283,6 +283,51 @@ def apply_and_rerun_warn():
     has(server.dtss(*backfill, status=1), "allow repeated_backfill")
 
 
+def backfills_follow_the_history():
+    server = Scheduler("memory")
+
+    def backfill(name, first, end, *options, status=0):
+        return dtss(server, "schedule", "backfill", name, "--from", f"2020-01-0{first}", "--to", f"2020-01-0{end}",
+                    *options, status=status)
+
+    for hour, zone in (22, "Asia/Tokyo"), (2, "America/New_York"):
+        for name, work in (f"w{hour}", ["-f", write({"tasks": {"a": "true"}})]), (f"c{hour}", ["--", "true"]):
+            server.dtss("schedule", "add", name, "--cron", f"0 {hour} * * *", "--tz", "UTC", *work)
+            backfill(name, 1, 4)
+            server.dtss("schedule", "edit", name, "--tz", zone)
+            same([time[8:10] for time in backfill(name, 1, 6, "--dry-run")[0].split()], ["04", "05"])
+            same(backfill(name, 1, 4, "--dry-run")[0], "")
+
+    total = {"tasks": {"sum": {"run": "true", "after_run": {"schedule": "t", "offset": "-1d"}}}}
+    server.dtss("schedule", "add", "t", "--cron", "0 2 * * *", "--overlap", "allow", "-f", write(total))
+    same(backfill("t", 2, 3)[1] + backfill("t", 3, 4)[1], "")
+    has(backfill("t", 5, 7, "--strict", status=1)[1], "missing run of 2020-01-04")
+    prints_once(backfill("t", 5, 7)[1], "warning: sum does not wait for the missing run of 2020-01-04")
+    same(backfill("t", 4, 5)[1] + backfill("t", 1, 2)[1], "")
+
+
+def retry_and_mark_warn_about_old_data():
+    server = Scheduler("memory")
+    server.agent("a")
+    tasks = {"x": "echo $r", "p": {"array": "1-2", "run": "test $r = 1"},
+             "q": {"array": "1-2", "run": "test $DTSS_ARRAY_INDEX = 1"}}
+    group = dtss(server, "submit", "--wait", "-f", write({"set": {"r": "1"}, "tasks": tasks}), status=1)[0].strip()
+
+    def replace(command, name, *more):
+        task = server.call(f"/tasks?group={group}&name={name}&indices=no&order=newest")["tasks"][0]
+        errors = dtss(server, command, str(task["id"]), *more)[1]
+        dtss(server, "wait", "--group", group, status=None)
+        return errors
+
+    same("warning" in replace("retry", "q") + replace("mark", "q", "succeeded"), False)
+    dtss(server, "rerun", group, "--wait", "--task", "p[2]", "--set", "r=2", status=1)
+    same("warning" in replace("retry", "p"), False)
+    prints_once(replace("mark", "p", "succeeded"), "passes on the output of its earlier try")
+    prints_once(replace("retry", "x"), "warning: the retry of x keeps its earlier value of r")
+    dtss(server, "rerun", group, "--wait", "--task", "x")
+    same(replace("retry", "x"), "")
+
+
 # ---- correct workflows ----
 
 # The tasks that do not succeed.

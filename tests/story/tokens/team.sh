@@ -88,6 +88,11 @@ an_admin_hands_a_schedule_over() {
 	ok as ci schedule fire flow
 	same "$(dtss ls --columns owner | xargs)" "ci ci"
 	same "$(dtss audit --action schedule.change | cut -f 5,6 | xargs)" "old timeout_ms old owner (now ci), queue flow owner (now ci)"
+	token eve submitter
+	ok as ci schedule backfill flow --from 2020-01-01 --to 2020-01-02 --strict
+	dtss schedule edit flow --owner eve >out 2>&1
+	has out 'earlier runs keep their owner'
+	refused 1 'have another owner' as eve schedule backfill flow --from 2020-01-01 --to 2020-01-02 --strict
 }
 
 a_task_learns_that_its_owner_is_revoked_or_absent() {

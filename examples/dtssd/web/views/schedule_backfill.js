@@ -4,17 +4,19 @@
 import { ApiError, get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { element, h, patch } from "../core/dom.js";
-import { fromWallClock, fullTime, millis, number, plural, wallClock } from "../core/format.js";
+import { fromWallClock, fullTime, millis, number, plural, wallClock, zone } from "../core/format.js";
 import { button, errorText, facts, notice } from "../core/widgets.js";
 import { overrides, parameterFields, periodFields, withRuns } from "./run_model.js";
 import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 
 /** @typedef {import("./schedule_parts.js").Schedule} Schedule */
 /** @typedef {Record<string, string>} Period The values of the inputs "from" and "to", and of the parameters. */
+/** @typedef {Record<string, string>} Pairs */
 
 const SLOTS_MAX = 10000;
 const HISTORY_PAGES_MAX = 50;
 const DAY_MS = 86400000;
+const HOUR_MS = 3600000;
 
 /**
  * @param {Schedule} schedule @param {import("./run_model.js").Parameter[]} parameters @param {Period} period
@@ -43,13 +45,13 @@ function askPeriod(schedule, parameters, period, problem) {
  */
 async function recordedSlots({ name, tasks }, range) {
   const query = { schedule: name, ...range, state: "queued,running,succeeded,failed", limit: 1000 };
-  const slots = new Set();
+  const slots = new Map();
   let after = "";
   for (let count = 0; count < HISTORY_PAGES_MAX && (count === 0 || after); count++) {
-    /** @type {{runs: {scheduled: string}[], next?: string} | null | undefined} */
+    /** @type {{runs: {scheduled: string, local_time?: string}[], next?: string} | null | undefined} */
     const found = tasks && (await withRuns(get("/runs", { ...query, after })));
     if (!found) return null;
-    for (const run of found.runs) slots.add(millis(run.scheduled));
+    for (const run of found.runs) slots.set(millis(run.scheduled), run.local_time);
     after = found.next || "";
   }
   return { slots, exact: !after, removed: false };
@@ -61,11 +63,11 @@ async function recordedSlots({ name, tasks }, range) {
  * @param {Schedule} schedule @param {number} from
  */
 async function storedSlots(schedule, from) {
-  const slots = new Set();
+  const slots = new Map();
   let stopped = 0;
   let after = null;
   for (let count = 0; count < HISTORY_PAGES_MAX; count++) {
-    /** @type {{tasks: {state: string, created_at: string, labels: Record<string, string>}[], next: number | null}} */
+    /** @type {{tasks: {state: string, created_at: string, labels: Pairs, env?: Pairs}[], next: number | null}} */
     const { tasks, next } = await get("/tasks", {
       label: `schedule=${schedule.name}`,
       indices: "no",
@@ -73,9 +75,9 @@ async function storedSlots(schedule, from) {
       limit: 1000,
       after,
     });
-    for (const { state, labels } of tasks) {
+    for (const { state, labels, env = {} } of tasks) {
       if (state === "cancelled" && "dtss:backfill" in labels && !labels.group) stopped++;
-      else slots.add(millis(labels.slot || 0));
+      else slots.set(millis(labels.slot || 0), env.DTSS_SLOT_LOCAL);
     }
     if (tasks.some((task) => millis(task.created_at) < from)) return { slots, exact: true, removed: false };
     if (!next) return { slots, exact: true, removed: slots.size + stopped < schedule.runs };
@@ -103,11 +105,17 @@ async function plan(schedule, period) {
   if (next)
     return `The period has more than ${number(SLOTS_MAX)} scheduled times. End it at ${fullTime(next)} or earlier.`;
   if (times.length === 0) return "The schedule has no scheduled time in this period. Choose a longer one.";
-  const whole = { from: periods[0].from, to: periods[periods.length - 1].to };
+  // A run from another time zone counts for its own local time, which can be 26 hours away.
+  const isLocal = zone === (schedule.tz || "UTC") && periods.some((p) => millis(p.to) - millis(p.from) >= HOUR_MS);
+  const widen = (time = "", hours = 0) => new Date(millis(time) + (isLocal ? hours * HOUR_MS : 0)).toISOString();
+  const whole = { from: widen(periods[0].from, -26), to: widen(periods[periods.length - 1].to, 26) };
   const { slots, exact, removed } =
     (await recordedSlots(schedule, whole)) || (await storedSlots(schedule, millis(whole.from)));
   // Manual runs and signals never fall on a whole second.
-  const ran = [...slots].filter((slot) => slot % 1000 === 0).sort((a, b) => a - b);
+  const ran = [...slots]
+    .filter(([slot]) => slot % 1000 === 0)
+    .map(([slot, own]) => (isLocal && own && !own.startsWith(wallClock(slot)) ? fromWallClock(own.slice(0, 19)) : slot))
+    .sort((a, b) => a - b);
   let at = 0;
   const missing = times.filter((_, i) => {
     while (ran[at] < millis(periods[i].from)) at++;
