@@ -34,7 +34,7 @@ struct backfill {
 	json_t *stored;              /* its names are the slots that have a task */
 	struct backfill_time *times; /* in order, with those of excluded days */
 	size_t count;
-	int64_t margin_ns; /* how far a run from another time zone may be from its period; 0: it counts by its instant */
+	int64_t margin_ns; /* how far a run from another time zone may be from its period; 0 if runs are too frequent */
 };
 
 static uint32_t dst_rules(const json_t *schedule)
@@ -81,8 +81,7 @@ static int list_slots(struct backfill *b)
 		else
 			slots_period(&view, &cron, b->period.clocks, at, &period);
 		b->times[b->count++] = (struct backfill_time){ at, period };
-		b->margin_ns = period.length_ns >= 3600 * NS_PER_S ? ZONES_APART_NS :
-								     0; /* Frequent runs are too many. */
+		b->margin_ns = period.length_ns >= 3600 * NS_PER_S ? ZONES_APART_NS : 0;
 		if (!slots_excluded(&schedule, b->period.clocks, at) &&
 		    json_object_set_new(b->slots, slot, json_true()) != 0)
 			return out_of_memory();
@@ -184,10 +183,9 @@ static void drop_by_records(struct backfill *b, const json_t *runs)
 /* The scheduler does not wait for a missing predecessor from before the schedule's creation, even if older runs exist. */
 static int warn_gap(const struct backfill *b, const json_t *task, const json_t *runs)
 {
-	const int len = json_is_true(json_object_get(task, "after_run_same_time")) ? 16 : 10; /* a minute or a day */
 	const int64_t ns = b->times[0].ns + task_number(task, "after_run_offset_ms") * (NS_PER_S / 1000);
 	char needed[RFC3339_LEN];
-	int order = 1;
+	int order = 1, len = json_is_true(json_object_get(task, "after_run_same_time")) ? 16 : 10; /* minute or day */
 
 	rfc3339_format(needed, ns + dtss_zone_offset(b->period.clocks, b->times[0].ns) * NS_PER_S, 0);
 	for (size_t i = 0; i < json_array_size(runs) && order > 0; i++)
