@@ -216,6 +216,7 @@ var warningCodes = map[uint32]string{
 	346: "signal_dropped",
 	347: "overdue",
 	348: "stale",
+	349: "unfinished_work",
 }
 
 var subjectNames = map[uint32]string{

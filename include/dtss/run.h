@@ -63,10 +63,11 @@
 	X(DTSS_REPAIR_DROPPED, 11, "dropped",                                                                          \
 	  "dropped from the definition") /* From here on, the task does not run. */                                    \
 	X(DTSS_REPAIR_CHANGED, 12, "changed", "left alone: it has succeeded with another ")                            \
-	X(DTSS_REPAIR_RENAMED, 13, "renamed", "left alone: renamed from ")
+	X(DTSS_REPAIR_RENAMED, 13, "renamed", "left alone: renamed from ")                                             \
+	X(DTSS_REPAIR_REMOVED, 14, "removed", "stale, but the tasks were removed; use dtss rerun --latest ")
 
 #define DTSS_REPAIR_ENUM(name, value, code, text) name = (value),
-enum dtss_repair_reason { DTSS_REPAIR_MAP(DTSS_REPAIR_ENUM) DTSS_REPAIR_END = 14 };
+enum dtss_repair_reason { DTSS_REPAIR_MAP(DTSS_REPAIR_ENUM) DTSS_REPAIR_END = 15 };
 #undef DTSS_REPAIR_ENUM
 
 /* A stale task, or a step in the plan of a rerun. Since 0.5. This struct never grows. */

@@ -130,10 +130,12 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 	if (t.count > 0)
 		table_print(&t);
 	print_unselected(plan);
-	if (i == 0)
-		say("no runs %s; use dtss runs to list the runs", cli->stale  ? "are stale" :
-								  cli->failed ? "match that need a repair" :
-										"match");
+	if (i == 0 && plan)
+		say("nothing runs again");
+	else if (i == 0)
+		say("no runs that you may read %s; use dtss runs to list the runs", cli->stale  ? "are stale" :
+										    cli->failed ? "need a repair" :
+												  "match");
 	else if (tasks > 0) /* The response to a repeated request does not list them. */
 		say("%s %zu %s in %zu %s", cli->dry_run ? "would rerun" : "rerunning", tasks,
 		    tasks == 1 ? "task" : "tasks", i, i == 1 ? "run" : "runs");
@@ -165,13 +167,17 @@ static int rerun(const struct cli *cli, const char *path, const struct period *p
 	int status = CLI_FAILED;
 
 	if (body && call_post(cli, &call, path, body) == 0) {
-		const json_t *runs = json_object_get(call.json, "runs");
+		const json_t *runs = json_object_get(call.json, "runs"), *step;
+		size_t i;
 
 		if (cli->json)
 			print_json(call.json);
 		else
 			print_plan(cli, period, runs, json_object_get(call.json, "plan"));
 		status = cli->wait ? wait_for_runs(cli, runs) : CLI_OK;
+		json_array_foreach (json_object_get(call.json, "plan"), i, step)
+			if (strcmp(task_text(step, "reason"), "removed") == 0)
+				status = CLI_FAILED; /* That run stays stale. */
 	} else {
 		(void)runs_tell(cli, &call);
 	}

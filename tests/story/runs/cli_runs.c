@@ -71,7 +71,7 @@ START_TEST(a_regular_run_waits_for_a_repair)
 		      "tasks:\n  a: test -e ok || exit 1; echo begin >>log; " AWAIT_GO "echo end >>log\n");
 	expect(ADD BACKFILL(01, 02) IDLE "touch ok; dtss rerun w@1; " UNTIL("test -e log"), "w@1\n");
 	expect(". ./rule; dtss schedule edit w --every 1s --begin '' --overlap $rule", "w\n");
-	expect(UNTIL("dtss runs w --state queued | grep -q schedule") "dtss schedule pause w >/dev/null; cat log",
+	expect(UNTIL("dtss runs w --state queued | grep -q schedule") "dtss schedule edit w --cron '0 0 29 2 *' >/dev/null; cat log",
 	       "begin\n");
 	expect("touch go; " IDLE "head -n 4 log | xargs; dtss runs w | head -n 1 | cut -f3,5",
 	       "begin end begin end\nsucceeded\t2\n");

@@ -8,6 +8,8 @@ Suite *suite_story_repair_rule(void);
 static const char *const scenarios[] = {
 	"an_edited_condition_is_evaluated_again",
 	"only_the_newly_chosen_branch_runs",
+	"a_new_parameter_or_script_chooses_again",
+	"a_repair_finishes_guarded_work",
 	"a_renamed_task_is_the_same_task",
 	"a_repair_keeps_the_order_of_days",
 	"a_fix_is_followed_into_the_next_workflow",

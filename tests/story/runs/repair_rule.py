@@ -15,9 +15,9 @@ class Site(Scheduler):
         super().__init__()
         self.agent("w", "--slots", "6")
 
-    def deploy(self, tasks, name="etl", **schedule):
+    def deploy(self, tasks, name="etl", top=(), **schedule):
         Path(f"{name}.json").write_text(json.dumps({
-            "name": name, "cwd": str(Path.cwd()), "tasks": tasks,
+            "name": name, "cwd": str(Path.cwd()), "tasks": tasks, **dict(top),
             "schedule": {"cron": "0 3 1-5 1 *", "tz": "UTC", **schedule}}))
         self.dtss("apply", f"{name}.json")
 
@@ -93,6 +93,27 @@ def only_the_newly_chosen_branch_runs():
     same(site.plan(run, "--task", "full")["delta"], "stale because of the other branch full")
     same(site.rerun(run, "--task", "full"), ["full", "index", "publish"])
     same(site.call(f"/tasks/{site.id('delta')}")["reason"], "left_out")
+
+
+def a_new_parameter_or_script_chooses_again():
+    site = Site()
+    Path("choose").write_text("true")
+    for name, condition in ("a", "test $mode = full"), ("b", f"sh {Path.cwd()}/choose"):
+        site.deploy(branches(condition, condition, "false"), name, {"set": {"mode": "full"}})
+        run = site.backfill(name)
+        Path("choose").write_text("test $mode = full")
+        same(site.rerun(run, "--failed", "--set", "mode=delta"), ["delta", "publish"])
+
+
+def a_repair_finishes_guarded_work():
+    site = Site()
+    site.deploy({"optional": {"run": "false", "allow_failure": True}, "publish": logs("publish", after="load"),
+                 "load": {"run": "touch out && test -e ok", "unless": "test -e out", "after": "optional"},
+                 "copy": {"run": "test -e ok", "unless": "false", "after": "optional"}})
+    run = site.backfill()
+    Path("ok").touch()
+    has(site.dtss("rerun", run, "--failed", "--strict", status=1), "the condition of copy is evaluated again")
+    same(site.rerun(run, "--failed"), ["publish"])
 
 
 def a_renamed_task_is_the_same_task():

@@ -405,11 +405,16 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 		changed);
 }
 
-/* Returns 1 for a run that is not stale, and cannot follow the repair of another. */
+/* Returns 1 for a run that needs no repair, or is stale but has lost its tasks. The response names the latter. */
 static int rerun_passes_over(const struct rerun *all, const struct run_read *read)
 {
-	return all->query.flags & DTSS_RERUN_STALE && read->run->stale_count == 0 &&
-	       (!read->history->needs_tries || run_is_active(read->run) || !run_is_intact(read->run));
+	const struct dtss_run *run = read->run;
+
+	if (all->query.name == NULL && all->query.flags & DTSS_RERUN_FAILED && run->flags & DTSS_RUN_REMOVED &&
+	    (run->state == DTSS_RUN_SUCCEEDED || all->query.flags & DTSS_RERUN_STALE))
+		return 1;
+	return all->query.flags & DTSS_RERUN_STALE && run->stale_count == 0 &&
+	       (!read->history->needs_tries || run_is_active(run) || !run_is_intact(run));
 }
 
 static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)

@@ -15,15 +15,16 @@ struct rerun_task {
 	const char *subject; /* of that reason */
 	const char *change;  /* the part of spec that differs from its past definition, such as "command"; or NULL */
 	uint8_t is_selected;
-	uint8_t is_dropped;   /* 1: the definition does not have it. */
-	uint8_t is_edited;    /* 1: the definition gives it another condition. */
-	uint8_t is_rewired;   /* 1: the definition gives it other dependencies. */
-	uint8_t is_reduced;   /* 1: it is an array that runs only some indices. */
-	uint8_t waits_again;  /* 1: a run that it has waited for is being repaired. */
-	uint8_t reevaluates;  /* 1: an earlier verdict of its condition no longer counts. */
-	uint8_t has_branches; /* 1: the other branches of its joins have been considered. */
-	uint8_t marks;        /* for searches in the graph */
-	size_t position;      /* in order, from 1; 0: it is not there */
+	uint8_t is_dropped;     /* 1: the definition does not have it. */
+	uint8_t is_edited;      /* 1: the definition gives it another condition. */
+	uint8_t has_new_script; /* 1: its condition names a file, and its uploads or environment have changed. */
+	uint8_t is_rewired;     /* 1: the definition gives it other dependencies. */
+	uint8_t is_reduced;     /* 1: it is an array that runs only some indices. */
+	uint8_t waits_again;    /* 1: a run that it has waited for is being repaired. */
+	uint8_t reevaluates;    /* 1: an earlier verdict of its condition no longer counts. */
+	uint8_t has_branches;   /* 1: the other branches of its joins have been considered. */
+	uint8_t marks;          /* for searches in the graph */
+	size_t position;        /* in order, from 1; 0: it is not there */
 };
 
 /* The rerun of one run. */
@@ -91,7 +92,11 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *name, size_t len);
 /* Gives the tasks of the plan the specifications of a definition, which are in k. The plan has room for the new ones. */
 void rerun_match(struct keep *k, struct rerun_plan *plan, const struct dtss_task_spec *specs, size_t count);
-/* Sets change, is_edited and is_rewired of a task that has a past. */
+/* Returns 1 if the text of the task's condition refers to this environment variable. */
+int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variable);
+/* Returns 1 if that text has one of the operators -d, -e, -f and -s of test(1). */
+int rerun_condition_tests_file(const struct dtss_task_spec *spec);
+/* Sets change, is_edited, has_new_script and is_rewired of a task that has a past. */
 void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task);
 /* Adds DTSS_INPUT_NAME_ENV for each dependency that has output under a former name. */
 void rerun_name_inputs(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/spec_flow.h"
 #include "node/ops/rerun/rerun.h"
 
 /* Compares the tasks of a run with a definition: which are the same tasks, and what has changed in them. */
 
 #define MATCH_NONE SIZE_MAX
+#define MATCH_NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 
 struct rerun_task *rerun_find_name(const struct rerun_plan *plan, const char *name, size_t len)
 {
@@ -73,6 +75,46 @@ static int match_dependencies(const struct rerun_plan *plan, const struct rerun_
 	return is_same;
 }
 
+static const char *match_condition(const struct dtss_task_spec *spec)
+{
+	return spec_has_text(spec->run_if) ? spec->run_if : spec->run_unless != NULL ? spec->run_unless : "";
+}
+
+int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variable)
+{
+	const size_t len = strlen(variable);
+
+	for (const char *at = match_condition(spec); (at = strpbrk(at, "${\"'")) != NULL;)
+		if (strncmp(++at, variable, len) == 0 && strspn(at + len, MATCH_NAME_CHARACTERS) == 0)
+			return 1;
+	return 0;
+}
+
+int rerun_condition_tests_file(const struct dtss_task_spec *spec)
+{
+	static const char *const starts[] = { "test -", "test ! -", "[ -", "[ ! -" };
+
+	for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
+		const char *at = strstr(match_condition(spec), starts[i]);
+
+		if (at != NULL && strspn(at + strlen(starts[i]), "defs") == 1)
+			return 1;
+	}
+	return 0;
+}
+
+/* A new value of a variable edits the condition that refers to it. A script that the condition calls may read any. */
+static void match_variables(struct rerun_task *task, const struct dtss_task_spec *one,
+			    const struct dtss_task_spec *other)
+{
+	for (size_t i = 0; spec_has_condition(one) && i < one->env_count; i++) {
+		if (rerun_same_text(one->env[i].value, run_variable(other, one->env[i].name)))
+			continue;
+		task->is_edited |= (uint8_t)rerun_condition_reads(one, one->env[i].name);
+		task->has_new_script = 1;
+	}
+}
+
 void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task)
 {
 	const struct dtss_task_spec old = match_essence(k, *task->past->base->view->spec),
@@ -80,6 +122,10 @@ void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_t
 	struct dtss_difference first;
 
 	task->is_edited = !rerun_same_text(old.run_if, now.run_if) || !rerun_same_text(old.run_unless, now.run_unless);
+	task->has_new_script = !rerun_same_text(old.uploads, now.uploads);
+	match_variables(task, &old, &now);
+	match_variables(task, &now, &old);
+	task->has_new_script &= strpbrk(match_condition(&now), "./") != NULL;
 	task->is_rewired = !match_dependencies(plan, task, &task->spec, NULL) || old.on_failure != now.on_failure ||
 			   !rerun_same_text(old.after_run, now.after_run) ||
 			   old.after_run_offset_ms != now.after_run_offset_ms ||

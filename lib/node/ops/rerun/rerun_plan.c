@@ -225,7 +225,12 @@ static int plan_check_run(struct dtss_node *n, struct node_request *r, const str
 	const struct dtss_run *run = &plan->run;
 
 	if (run_is_active(run) || run_has_task_in_engine(n, run->name) > 0)
-		return rerun_refuse(n, r, DTSS_E_STATE, run, "is still active; wait for it or cancel it", NULL);
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			query->name != NULL ?
+				"is still active; wait for it or cancel it" :
+				"is still active; wait for it, cancel it, or leave it out with --state succeeded,failed",
+			NULL);
 	if (plan->read->is_cut)
 		return rerun_refuse(n, r, DTSS_E_TOO_BIG, run, "has more than 100000 tries of tasks", NULL);
 	if (!(query->flags & DTSS_RERUN_LATEST) && run->flags & DTSS_RUN_MIXED &&
@@ -246,8 +251,10 @@ static int plan_check_run(struct dtss_node *n, struct node_request *r, const str
 					    "has no latest definition, because its schedule no longer runs a workflow",
 				    NULL);
 	if (!access_same_owner(one->plan.def.task, &(struct dtss_task_spec){ .owner = run->owner }))
-		return rerun_refuse(n, r, DTSS_E_STATE, run,
-				    "belongs to an earlier owner of its schedule; backfill its time instead", NULL);
+		return rerun_refuse(
+			n, r, DTSS_E_STATE, run,
+			"belongs to an earlier owner of its schedule; rerun it without --latest, or backfill only its time",
+			NULL);
 	return 0;
 }
 

@@ -48,6 +48,11 @@ void rerun_report(struct node_request *r, int is_planned)
 	}
 	page.plan = steps = keep_array(&r->keep, most, sizeof *steps);
 	for (const struct rerun_plan *plan = all->plans; steps != NULL && plan != all->plans + all->count; plan++) {
+		if (plan->count == 0 && plan->read->run->stale_count > 0) {
+			steps[page.plan_count] = plan->read->run->stale[0];
+			steps[page.plan_count].subject = plan->run.name;
+			steps[page.plan_count++].reason = DTSS_REPAIR_REMOVED;
+		}
 		for (size_t i = 0; i < plan->selected; i++)
 			steps[page.plan_count++] = report_step(plan, plan->order[i]);
 		for (size_t i = 0; i < plan->count; i++) {

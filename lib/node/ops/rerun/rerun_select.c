@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "codec/cut.h"
 #include "codec/spec_flow.h"
+#include "node/kernel/warn.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/rerun/rerun.h"
 
@@ -147,6 +150,55 @@ static int select_is_opposite(const struct dtss_task_spec *one, const struct dts
 	       rerun_same_text(one->run_unless, other->run_if);
 }
 
+/* Gives the other branches of a task SELECT_OTHER. Returns 1 if one of them has a condition. */
+static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task *task)
+{
+	int has_other = 0;
+
+	for (size_t i = 0; i < plan->count; i++)
+		plan->tasks[i].marks = 0;
+	task->marks = SELECT_UPSTREAM | SELECT_OWN;
+	select_spread(plan, SELECT_UPSTREAM);
+	select_spread(plan, SELECT_OWN);
+	for (size_t i = 0; i < plan->count; i++)
+		if (select_mark_joined(plan, &plan->tasks[i], 0) & SELECT_OWN)
+			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER);
+	select_spread(plan, SELECT_OTHER);
+	for (struct rerun_task *other = plan->tasks; other != plan->tasks + plan->count; other++) {
+		if (other->marks == 0 && select_is_opposite(&task->spec, &other->spec))
+			other->marks = SELECT_OTHER;
+		has_other |= other->marks & SELECT_OTHER && spec_has_condition(&other->spec);
+	}
+	return has_other;
+}
+
+/*
+ * If a task has begun its work and has no other branch, its condition could mistake the partial output for finished work. A test
+ * for a file, such as "unless: test -e out", is therefore kept. Any other may depend on the new inputs, so it gets a warning.
+ * Returns 1 if that has answered the request.
+ */
+static int select_protect(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
+			  struct rerun_task *task)
+{
+	const struct dtss_run_request *query = &r->rerun->query;
+	const struct dtss_task_spec asked = { .size = sizeof asked,
+					      .strict = (query->flags & DTSS_RERUN_STRICT) != 0,
+					      .allow = query->allow | task->spec.allow };
+	char text[DTSS_WARNING_LEN_MAX + 1], name[65];
+
+	if (!task->is_selected || !task->reevaluates || task->is_dropped || task->is_edited || task->latest == NULL ||
+	    task->latest->view->state == DTSS_TASK_SUCCEEDED || !(keep_links(task->latest->view)->flow & FLOW_PASSED) ||
+	    rerun_condition_reads(&task->spec, "DTSS_RESULTS") || select_mark_branches(plan, task))
+		return 0;
+	task->reevaluates = task->spec.after_run != NULL || !rerun_condition_tests_file(&task->spec);
+	cut_text(name, sizeof name, task->spec.name);
+	(void)snprintf(text, sizeof text,
+		       "the condition of %s is evaluated again for its new inputs; if that leaves it out, "
+		       "remove its partial output and rerun it with --task",
+		       name);
+	return task->reevaluates && node_warn(n, r, &asked, 0, DTSS_WARNING_UNFINISHED_WORK, text);
+}
+
 /* Returns 1 if it would change anything to find that the task is another branch. */
 static int select_is_open(const struct rerun_task *task, int chooses_again)
 {
@@ -164,6 +216,8 @@ static int select_branches(const struct rerun_plan *plan, struct rerun_task *tas
 	struct rerun_task *other = plan->tasks;
 	int more = 0;
 
+	if (task->has_new_script && !task->reevaluates)
+		task->reevaluates = (uint8_t)select_mark_branches(plan, task);
 	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
 	    (!task->reevaluates && keep_links(task->latest->view)->flow & FLOW_PASSED))
 		return 0;
@@ -171,19 +225,9 @@ static int select_branches(const struct rerun_plan *plan, struct rerun_task *tas
 	while (!select_is_open(other, chooses_again)) /* The search is costly, and every task may have a condition. */
 		if (++other == plan->tasks + plan->count)
 			return 0;
-	for (size_t i = 0; i < plan->count; i++)
-		plan->tasks[i].marks = 0;
-	task->marks = SELECT_UPSTREAM | SELECT_OWN;
-	select_spread(plan, SELECT_UPSTREAM);
-	select_spread(plan, SELECT_OWN);
-	for (size_t i = 0; i < plan->count; i++)
-		if (select_mark_joined(plan, &plan->tasks[i], 0) & SELECT_OWN)
-			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER);
-	select_spread(plan, SELECT_OTHER);
+	(void)select_mark_branches(plan, task);
 	for (; other != plan->tasks + plan->count; other++)
-		if ((other->marks & SELECT_OTHER ||
-		     (other->marks == 0 && select_is_opposite(&task->spec, &other->spec))) &&
-		    select_is_open(other, chooses_again))
+		if (other->marks & SELECT_OTHER && select_is_open(other, chooses_again))
 			more |= select_anew(other, DTSS_REPAIR_BRANCH, task->spec.name);
 	return more;
 }
@@ -330,6 +374,9 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 	if (query->flags & DTSS_RERUN_STALE && !is_stale)
 		plan->count = 0;
 	select_consequences(plan);
+	for (size_t i = 0; query->flags & DTSS_RERUN_FAILED && i < plan->count; i++)
+		if (select_protect(n, r, plan, &plan->tasks[i]))
+			return 1;
 	return plan->named != NULL && select_check_named(n, r, plan, plan->named);
 }
 

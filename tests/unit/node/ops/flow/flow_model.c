@@ -42,6 +42,8 @@ static struct task {
 	/* the reference */
 	enum outcome outcome;
 	int has_passed, is_marked, is_selected, is_named, has_output;
+	int has_followed,
+		may_overtake; /* Skipped tasks follow a retry side by side, and "any" accepts the skipped try. */
 	struct items result, items;
 	unsigned failed_indices;
 	struct effects expected;
@@ -154,7 +156,8 @@ static enum outcome run_task(struct task *t)
 	const struct dtss_task_spec *spec = &specs[t - tasks];
 
 	t->result = (struct items){ 0, letter };
-	if (!t->has_passed || !has_condition(t))
+	if ((!t->has_passed || !has_condition(t)) &&
+	    t->when[0] != DTSS_AFTER_ELSE) /* A retry keeps a handled failure. */
 		t->consumed = letter;
 	if (t->source != NULL) {
 		t->has_output = 0;
@@ -253,6 +256,9 @@ static void evaluate(int only_failed_indices)
 			is_downstream |= dependency(t, i)->is_selected;
 		if (!t->is_selected && t->outcome != SKIPPED)
 			continue;
+		for (size_t i = 0; !t->is_selected && i < specs[t - tasks].after_count; i++)
+			t->may_overtake |= t->when[i] == DTSS_AFTER_ANY && dependency(t, i)->has_followed;
+		t->has_followed = !t->is_selected;
 		if (only_failed_indices && !is_downstream && t->failed_indices != 0 && !is_stale(t)) {
 			t->outcome = run_indices(t, t->failed_indices);
 			continue;
@@ -346,12 +352,17 @@ static void compare(void)
 			      t->outcome, t->expected.conditions, t->expected.commands, t->expected.items, story);
 		t->id = view->id.v;
 		counts[t->outcome]++;
-		stale |= (unsigned)is_stale(t) << (t - tasks);
 	}
 	run = etl_get(RUN);
 	for (size_t i = 0; i < run->stale_count; i++)
-		stale ^= 1U << (run->stale[i].task[0] - 'a');
-	ck_assert_msg(stale == 0, "the staleness of the tasks in the set %#x is wrong:%s", stale, story);
+		stale |= 1U << (run->stale[i].task[0] - 'a');
+	for (size_t i = 0; i < TASKS; i++) {
+		if (tasks[i].may_overtake && stale >> i & 1)
+			tasks[i].consumed--;
+		stale ^= (unsigned)is_stale(&tasks[i]) << i;
+	}
+	ck_assert_msg(stale == 0, "the staleness of the tasks in the set %#x is wrong (%zu are shown):%s", stale,
+		      run->stale_count, story);
 	ck_assert_uint_eq(etl_get(RUN)->state, counts[FAILED] > 0 ? DTSS_RUN_FAILED : DTSS_RUN_SUCCEEDED);
 	ck_assert_uint_eq(etl_get(RUN)->allowed, counts[ALLOWED]);
 	ck_assert_uint_eq(etl_get(RUN)->tasks[0], TASKS);
@@ -372,7 +383,7 @@ static void begin_round(int round)
 		t->item_count = roll(ITEMS + 1);
 		t->seen = t->expected = (struct effects){ .items = "----" };
 		t->is_selected = round == 0;
-		t->is_named = 0;
+		t->is_named = t->has_followed = t->may_overtake = 0;
 	}
 }
 

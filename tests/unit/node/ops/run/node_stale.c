@@ -71,6 +71,25 @@ START_TEST(staleness_outlives_the_tasks)
 }
 END_TEST
 
+START_TEST(a_removed_run_does_not_block_the_repair_of_a_period)
+{
+	const struct dtss_run_request period = { .op = DTSS_RUNS_RERUN, .schedule = "etl", .flags = DTSS_RERUN_FAILED };
+	const struct dtss_run_page *page;
+
+	etl_backfill(2, NULL, 0);
+	etl_work("");
+	if (_i)
+		etl_retry(1, NULL, 0);
+	etl_work("");
+	expire(0);
+	etl_backfill(1, NULL, 0);
+	etl_work("load");
+	page = etl_ask(period, NULL, 0);
+	ck_assert_uint_eq(page->count, 1);
+	ck_assert_uint_eq(page->plan->reason, _i ? DTSS_REPAIR_REMOVED : DTSS_REPAIR_FAILED);
+}
+END_TEST
+
 static size_t count_records(const char *from, const char *to)
 {
 	const struct dtss_store_op op = { .size = sizeof op,
@@ -154,6 +173,7 @@ Suite *suite_unit_node_stale(void)
 	tcase_set_timeout(tcase, 60);
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, staleness_outlives_the_tasks);
+	tcase_add_loop_test(tcase, a_removed_run_does_not_block_the_repair_of_a_period, 0, 2);
 	tcase_add_test(tcase, input_records_are_removed_with_their_run);
 	tcase_add_test(tcase, a_failed_try_of_the_awaited_run_changes_nothing);
 	tcase_add_test(tcase, a_clock_that_is_set_back_hides_nothing);
