@@ -8,7 +8,7 @@ Suite *suite_story_repair_rule(void);
 static const char *const scenarios[] = {
 	"an_edited_condition_is_evaluated_again",
 	"only_the_newly_chosen_branch_runs",
-	"a_new_parameter_or_script_chooses_again",
+	"a_new_parameter_chooses_again_or_warns",
 	"a_repair_finishes_guarded_work",
 	"a_renamed_task_is_the_same_task",
 	"a_repair_keeps_the_order_of_days",

@@ -95,14 +95,13 @@ def only_the_newly_chosen_branch_runs():
     same(site.call(f"/tasks/{site.id('delta')}")["reason"], "left_out")
 
 
-def a_new_parameter_or_script_chooses_again():
+def a_new_parameter_chooses_again_or_warns():
     site = Site()
-    Path("choose").write_text("true")
-    for name, condition in ("a", "test $mode = full"), ("b", f"sh {Path.cwd()}/choose"):
+    Path("choose").write_text("test $mode = full")
+    for name, condition, expected in ("a", "test $mode = full", ["delta", "publish"]), ("b", "sh ./choose", []):
         site.deploy(branches(condition, condition, "false"), name, {"set": {"mode": "full"}})
-        run = site.backfill(name)
-        Path("choose").write_text("test $mode = full")
-        same(site.rerun(run, "--failed", "--set", "mode=delta"), ["delta", "publish"])
+        errors = site.spawn("rerun", site.backfill(name), "--failed", "--set", "mode=delta").finish(0)[1]
+        same((site.ran(), "full keeps the verdict of its condition" in errors), (expected, not expected))
 
 
 def a_repair_finishes_guarded_work():
@@ -112,7 +111,7 @@ def a_repair_finishes_guarded_work():
                  "copy": {"run": "test -e ok", "unless": "false", "after": "optional"}})
     run = site.backfill()
     Path("ok").touch()
-    has(site.dtss("rerun", run, "--failed", "--strict", status=1), "the condition of copy is evaluated again")
+    has(site.dtss("rerun", run, "--failed", "--strict", status=1), "copy had begun its work")
     same(site.rerun(run, "--failed"), ["publish"])
 
 

@@ -17,7 +17,7 @@ struct rerun_task {
 	uint8_t is_selected;
 	uint8_t is_dropped;     /* 1: the definition does not have it. */
 	uint8_t is_edited;      /* 1: the definition gives it another condition. */
-	uint8_t has_new_script; /* 1: its condition names a file, and its uploads or environment have changed. */
+	uint8_t has_new_script; /* 1: its condition may call a script, and its uploads or environment have changed. */
 	uint8_t is_rewired;     /* 1: the definition gives it other dependencies. */
 	uint8_t is_reduced;     /* 1: it is an array that runs only some indices. */
 	uint8_t waits_again;    /* 1: a run that it has waited for is being repaired. */

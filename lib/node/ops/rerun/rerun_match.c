@@ -125,7 +125,7 @@ void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_t
 	task->has_new_script = !rerun_same_text(old.uploads, now.uploads);
 	match_variables(task, &old, &now);
 	match_variables(task, &now, &old);
-	task->has_new_script &= strpbrk(match_condition(&now), "./") != NULL;
+	task->has_new_script &= strpbrk(match_condition(&now), "./") != NULL && !rerun_condition_tests_file(&now);
 	task->is_rewired = !match_dependencies(plan, task, &task->spec, NULL) || old.on_failure != now.on_failure ||
 			   !rerun_same_text(old.after_run, now.after_run) ||
 			   old.after_run_offset_ms != now.after_run_offset_ms ||

@@ -173,9 +173,9 @@ static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task
 }
 
 /*
- * If a task has begun its work and has no other branch, its condition could mistake the partial output for finished work. A test
- * for a file, such as "unless: test -e out", is therefore kept. Any other may depend on the new inputs, so it gets a warning.
- * Returns 1 if that has answered the request.
+ * An unchanged condition that has passed may be wrong to keep, since it may read what has changed. It may also be wrong to
+ * evaluate, since it may mistake partial output for finished work. A repair keeps a mere test for a file, such as
+ * "unless: test -e out"; the other doubtful cases get a warning. Returns 1 if that has answered the request.
  */
 static int select_protect(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
 			  struct rerun_task *task)
@@ -186,15 +186,25 @@ static int select_protect(struct dtss_node *n, struct node_request *r, const str
 					      .allow = query->allow | task->spec.allow };
 	char text[DTSS_WARNING_LEN_MAX + 1], name[65];
 
-	if (!task->is_selected || !task->reevaluates || task->is_dropped || task->is_edited || task->latest == NULL ||
-	    task->latest->view->state == DTSS_TASK_SUCCEEDED || !(keep_links(task->latest->view)->flow & FLOW_PASSED) ||
-	    rerun_condition_reads(&task->spec, "DTSS_RESULTS") || select_mark_branches(plan, task))
+	if (!task->is_selected || task->is_dropped || task->is_edited || task->latest == NULL ||
+	    group_is_final(&task->spec) || !(keep_links(task->latest->view)->flow & FLOW_PASSED))
 		return 0;
-	task->reevaluates = task->spec.after_run != NULL || !rerun_condition_tests_file(&task->spec);
 	cut_text(name, sizeof name, task->spec.name);
+	if (!task->reevaluates) {
+		(void)snprintf(text, sizeof text,
+			       "%s keeps the verdict of its condition, although its uploads or variables have "
+			       "changed; to choose again, rerun the whole run, or the other branch with --task",
+			       name);
+		return task->has_new_script && node_warn(n, r, &asked, 0, DTSS_WARNING_OLD_DEFINITION, text);
+	}
+	if (!(query->flags & DTSS_RERUN_FAILED) || task->latest->view->state == DTSS_TASK_SUCCEEDED ||
+	    rerun_condition_reads(&task->spec, "DTSS_RESULTS"))
+		return 0;
+	task->reevaluates = task->spec.after_run != NULL || !rerun_condition_tests_file(&task->spec) ||
+			    select_mark_branches(plan, task);
 	(void)snprintf(text, sizeof text,
-		       "the condition of %s is evaluated again for its new inputs; if that leaves it out, "
-		       "remove its partial output and rerun it with --task",
+		       "%s had begun its work, and its condition is evaluated again; if partial output "
+		       "leaves it out, remove that output and rerun it with --task",
 		       name);
 	return task->reevaluates && node_warn(n, r, &asked, 0, DTSS_WARNING_UNFINISHED_WORK, text);
 }
@@ -216,8 +226,6 @@ static int select_branches(const struct rerun_plan *plan, struct rerun_task *tas
 	struct rerun_task *other = plan->tasks;
 	int more = 0;
 
-	if (task->has_new_script && !task->reevaluates)
-		task->reevaluates = (uint8_t)select_mark_branches(plan, task);
 	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
 	    (!task->reevaluates && keep_links(task->latest->view)->flow & FLOW_PASSED))
 		return 0;
@@ -374,7 +382,7 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 	if (query->flags & DTSS_RERUN_STALE && !is_stale)
 		plan->count = 0;
 	select_consequences(plan);
-	for (size_t i = 0; query->flags & DTSS_RERUN_FAILED && i < plan->count; i++)
+	for (size_t i = 0; i < plan->count; i++)
 		if (select_protect(n, r, plan, &plan->tasks[i]))
 			return 1;
 	return plan->named != NULL && select_check_named(n, r, plan, plan->named);

@@ -259,6 +259,7 @@ void run_schedule_changed(struct dtss_node *n, struct dtss_time now, const char 
 	size_t cursor = 0;
 	void *line;
 
+	pauses = pauses && node_gate_pass(n, 5); /* A leader of release 0.4 would never start them. */
 	while (map_next(&n->ops->runs.lines, &cursor, &line)) {
 		struct node_run *first = line;
 
@@ -329,6 +330,8 @@ static void table_decide(struct dtss_node *n, struct dtss_time now, struct node_
 	}
 	if (!group.is_busy && !group_is_followed(n->sched, run->name))
 		table_finish(n, now, entry);
+	else if (run->flags & DTSS_RUN_PAUSED && entry == run_line(n, run->schedule, run->owner))
+		table_start_next(n, now, run); /* Release 0.4 starts no run when it resumes a schedule. */
 }
 
 /* It can be repeated after an error. */
