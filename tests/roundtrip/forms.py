@@ -187,8 +187,8 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     "retry.rules": ("retry.rules", each(c_rule), each(rule_of_c)),
     "after_when": ("after_when", each(WORDS["after_when"].index), each(WORDS["after_when"].__getitem__)),
     "rate": rows("rates", "key", "count", "period_ms", "burst")})
-C_SCHEDULE = Form("name signal except missed_max missed_ms splay_ms expect_ms max_active_runs each task tasks "
-                  "renamed_from", {
+C_SCHEDULE = Form("""name signal except missed_max missed_ms splay_ms expect_ms max_active_runs each task tasks
+    renamed_from""", {
     **{name: word(name, WORDS[name]) for name in ("missed", "overlap", "dst_gap", "dst_fold")},
     "cron": "when", "tz": "zone", "begin": "begin_ns", "end": "end_ns"}, SCHEDULE)
 
