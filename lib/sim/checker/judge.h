@@ -119,6 +119,8 @@ struct judge_flow {
 	uint64_t source;                          /* The task that lists this array's items, or 0. */
 	uint64_t items_fence;                     /* The attempt that has listed its items, or 0. */
 	int64_t awaited_ns;                       /* The scheduled time of the run that it still waits for, or 0. */
+	int64_t waited_ns;                        /* The same after a successful wait, */
+	uint64_t waited_seq;                      /* which ended in the batch with this last event. */
 	uint64_t first_grant_seq, last_grant_seq; /* of its attempts; 0: it has had none */
 	int64_t least_grant_wall;
 	uint8_t is_mark;     /* It has DTSS_LABEL_MARKED, unlike the waiting task that a mark has finished. */

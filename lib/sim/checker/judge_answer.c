@@ -194,6 +194,9 @@ static void replied_submit_error(struct sim *s, const struct sim_call *call, con
 		SOMETIMES(s, a->result == DTSS_E_NOT_FOUND ? SIM_PROBE_UNKNOWN_PARENT : SIM_PROBE_INVALID_REFUSED);
 		return;
 	}
+	if (a->result == DTSS_E_INVALID && s->clients[0].removes_workflow && a->problem.field &&
+	    strcmp(a->problem.field, "after_run") == 0)
+		return;
 	if (a->result == DTSS_E_INVALID ||
 	    (a->result == DTSS_E_NOT_FOUND && !replied_younger(job, call->ask, asked) &&
 	     !replied_parent_removed(s, job, call->ask)) ||

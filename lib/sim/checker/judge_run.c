@@ -100,6 +100,9 @@ void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, ui
 	} else {
 		run->forgotten = 0;
 		run->changed_seq = s->judge.last_seq;
+		if (run->now.state == DTSS_RUN_SUCCEEDED &&
+		    (run->was.state != run->now.state || run->was.tries != run->now.tries))
+			run->succeeded_seq = run->changed_seq;
 		run->created_seq = run->created_seq ? run->created_seq : run->changed_seq;
 	}
 }

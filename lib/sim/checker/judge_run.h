@@ -10,7 +10,7 @@
 struct judge_run {
 	char name[24];
 	struct dtss_run now, was; /* Its record without the strings, and the same before this batch. State 0: none. */
-	uint64_t created_seq, changed_seq;
+	uint64_t created_seq, changed_seq, succeeded_seq;
 	uint64_t counts[DTSS_TASK_STATES], unmet, allowed; /* The latest tries of its tasks. */
 	uint64_t rerun_batch; /* of its last rerun, which had this label and so many tasks */
 	uint32_t rerun_try, rerun_count;
@@ -37,6 +37,7 @@ struct judge_rerun {
 /* The indices that have to count as stale, and those that are allowed to. A task as a whole has all bits. */
 struct judge_stale {
 	uint32_t must, may;
+	int may_wait; /* A run that it has waited for may have been active since the request. */
 };
 
 #endif

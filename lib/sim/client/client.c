@@ -144,7 +144,7 @@ static void client_job_turn(struct sim *s, uint32_t index, uint32_t at)
 		job->next_ns = DTSS_NEVER;
 		return;
 	}
-	if (!job->id && (!job->group || !client_parents_known(c, at))) {
+	if (!job->id && (!job->group || !client_parents_known(c, at) || !client_job_await(s, job))) {
 		job->next_ns = s->true_ns + 3000 * SIM_MS; /* the first of its group submits it, once all is known */
 		return;
 	}

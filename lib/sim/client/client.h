@@ -151,6 +151,7 @@ struct sim_job {
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
 	uint32_t flow;                 /* The number for client_flow_spec(), or 0. */
+	int64_t awaited_ns;            /* The scheduled time of the run of s0 that it waits for, or 0. */
 	uint8_t rounds[ASK_RETRY + 1]; /* how often each was decided */
 };
 
@@ -171,6 +172,7 @@ struct sim_files {
 };
 
 struct sim_client {
+	uint8_t removes_workflow;       /* It has asked to remove s0, so a wait for its runs may be refused. */
 	uint32_t scheduler;             /* the one that it talks to */
 	uint32_t uses;                  /* bit set of enum client_use, the same for all */
 	int walls_agree;                /* The wall clocks of the schedulers are right, and are never set. */
@@ -309,6 +311,9 @@ int client_retains(const struct sim *s);        /* 1: the schedulers have retent
 int client_limits_history(const struct sim *s); /* 1: a rule limits the count of tasks */
 int client_retention(const struct sim *s, struct dtss_node *node);
 const struct dtss_workflow *client_job_workflow(const struct sim *s, const struct sim_job *job, uint32_t count);
+int client_awaits_runs(const struct sim *s); /* 1: jobs of submitted workflows wait for runs of s0 */
+/* Chooses that run for the group that begins with job. Returns 0 to put off the submission until a run has succeeded. */
+int client_job_await(const struct sim *s, struct sim_job *job);
 void client_run_turn(struct sim *s);
 void client_run_answer(struct sim *s);
 void client_run_request(const struct sim *s, const struct sim_call *call, struct dtss_run_request *ret);

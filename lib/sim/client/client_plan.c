@@ -280,6 +280,11 @@ void client_plan(struct sim *s, uint32_t index)
 			c->jobs[i].keyed = c->jobs[group_begin].keyed;
 		c->jobs[i].held = c->jobs[i].held && c->jobs[i].keyed;
 		plan_team(&c->jobs[group_begin], &c->jobs[i]);
+		if (c->jobs[i].team && client_awaits_runs(s)) { /* It has to finish early to become stale. */
+			c->jobs[i].parent_count = c->jobs[i].awaits = 0;
+			c->jobs[i].next_ns = s->true_ns + SIM_S;
+			c->jobs[i].work = 1;
+		}
 		if (--group_left > (c->jobs[i].team != 0)) /* the last of a team waits for the others */
 			plan_sibling(s, &c->jobs[i], i + 1 - group_begin);
 		plan_delay(s, &c->jobs[i]);

@@ -47,6 +47,28 @@ const struct dtss_workflow *client_job_workflow(const struct sim *s, const struc
 	return client_runs(s) && count > 1 && job->team % 2 == 1 ? &workflow : NULL;
 }
 
+/* A submitter with access rules may not read s0. */
+int client_awaits_runs(const struct sim *s)
+{
+	return client_runs(s) && client_flows(s) && s->clients[0].walls_agree && client_uses(s, USE_GROUPS) &&
+	       !client_access(s);
+}
+
+int client_job_await(const struct sim *s, struct sim_job *job)
+{
+	int64_t ns = 0;
+
+	if (!client_awaits_runs(s) || !client_job_workflow(s, job, job->group) || job->last || !s->faults_on)
+		return 1;
+	for (const struct judge_run *run = s->judge.runs; !ns && run < s->judge.runs + JUDGE_TASKS_MAX; run++)
+		if (run->name[0] == 's' && run->now.state == DTSS_RUN_SUCCEEDED &&
+		    run->now.scheduled_ns % (int64_t)(15 * SIM_S) == 0)
+			ns = run->now.scheduled_ns;
+	for (uint32_t i = 0; i + 1 < job->group; i++)
+		job[i].awaited_ns = job[i].flow && !(job[i].limited && job[i].debounced) ? ns : 0;
+	return ns != 0;
+}
+
 static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t op, int is_choosy)
 {
 	const struct dtss_run *run = &s->judge.runs[JUDGE_AT(op == RUN_RETRY ? t->home : t->run)].now;
@@ -56,6 +78,8 @@ static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t
 		return 0;
 	if (op == RUN_MARK)
 		return t->state != DTSS_TASK_SUCCEEDED && (t->run || t->job || t->array || t->array_of);
+	if (op == RUN_RERUN && t->flow.waited_ns && run->state >= DTSS_RUN_SUCCEEDED)
+		return 1;
 	if (op == RUN_RERUN && is_choosy)
 		return t->schedule && run->state >= DTSS_RUN_SUCCEEDED;
 	return run->state && is_finished == (op != RUN_CANCEL);

@@ -151,6 +151,16 @@ static void schedule_after_run(uint32_t kind, struct dtss_schedule *def, struct 
 	task->payload_len = def->each ? 0 : kind % 3; /* An older agent could never run its own task. */
 }
 
+/* Returns 1 if a job that waits for a run has yet to be accepted, which needs the schedule. */
+static int schedule_is_needed(const struct sim *s)
+{
+	for (const struct sim_client *c = s->clients; c < s->clients + s->client_count; c++)
+		for (const struct sim_job *job = c->jobs; job < c->jobs + c->job_count; job++)
+			if (job->awaited_ns && !job->id && !job->ended)
+				return 1;
+	return 0;
+}
+
 void client_schedule_turn(struct sim *s)
 {
 	static const uint32_t verbs[] = { DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PUT,    DTSS_SCHEDULE_PAUSE,
@@ -165,6 +175,10 @@ void client_schedule_turn(struct sim *s)
 	if (s->faults_on)
 		verb = c->schedule_turns <= SIM_SCHEDULES ? DTSS_SCHEDULE_PUT :
 							    verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
+	if (verb == DTSS_SCHEDULE_REMOVE && which == SIM_WORKFLOW_SCHEDULE && client_awaits_runs(s)) {
+		c->removes_workflow = !s->faults_on && !schedule_is_needed(s);
+		verb = c->removes_workflow ? verb : s->faults_on ? DTSS_SCHEDULE_GET : DTSS_SCHEDULE_PAUSE;
+	}
 	client_ask(s, 0, ASK_SCHEDULE, which, 0, verb,
 		   verb == DTSS_SCHEDULE_PUT ? (uint32_t)sim_choose(s, 24) : c->schedule_turns % 3);
 }

@@ -118,6 +118,20 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 			     !m->spec.start_deadline_ms;
 }
 
+/* An offset is at most a year, so backfills and current runs need different origins. */
+static void spec_after_run(int64_t awaited_ns, struct dtss_task_spec *spec)
+{
+	static const struct dtss_pair origins[] = { { "DTSS_SLOT_LOCAL", "1970-01-02T00:00:00Z" },
+						    { "DTSS_SLOT_LOCAL", "2023-11-14T00:00:00Z" } };
+
+	spec->env = &origins[awaited_ns > 2 * SIM_PAST_SLOT_NS];
+	spec->env_count = 1;
+	spec->after_run = "s0";
+	spec->after_run_same_time = 1;
+	spec->after_run_offset_ms = awaited_ns / (int64_t)SIM_MS - (spec->env == origins ? 86400000 : 1699920000000);
+	spec->give_up_ms = 20000;
+}
+
 void client_spec(const struct sim_job *job, enum client_variant variant, struct client_spec *m)
 {
 	static const char *const argv[] = { "work" }, *const volumes[] = { "/in:/in:ro" };
@@ -163,6 +177,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		client_limit_spec(job->number, job->debounced, spec);
 	if (job->flow)
 		client_flow_spec(job->flow, spec);
+	if (job->awaited_ns)
+		spec_after_run(job->awaited_ns, spec);
 	if (job->limited && spec->strict) /* The tasks disagree about their limits on purpose. */
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 }

@@ -7,7 +7,8 @@ void judge_after_run_spec(struct judge_task *t, const struct dtss_task_spec *spe
 {
 	if (spec->after_run)
 		t->flow.awaited_ns =
-			judge_slot_ns(judge_label(spec, "slot")) + spec->after_run_offset_ms * (int64_t)NS_PER_MS;
+			judge_slot_ns(spec->name[0] == 'j' ? spec->env->value : judge_label(spec, "slot")) +
+			spec->after_run_offset_ms * (int64_t)NS_PER_MS;
 	t->flow.has_work = spec->argc || spec->payload_len;
 }
 
@@ -33,5 +34,7 @@ void judge_after_run_ends(struct sim *s, struct judge_task *t, const struct dtss
 			    e->to);
 	}
 	SOMETIMES(s, e->to == DTSS_TASK_FAILED ? SIM_PROBE_RUN_GIVEN_UP : SIM_PROBE_RUN_AWAITED);
+	t->flow.waited_ns = e->to == DTSS_TASK_FAILED ? 0 : t->flow.awaited_ns;
+	t->flow.waited_seq = s->judge.last_seq;
 	t->flow.awaited_ns = 0;
 }

@@ -11,7 +11,7 @@ struct selection {
 	uint32_t inputs[MEMBERS], joined[MEMBERS];
 	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
 	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
-	uint32_t existing, created, named, finals, succeeded, failed, left_out, passed, edited;
+	uint32_t existing, created, named, finals, succeeded, failed, left_out, passed, edited, may_wait;
 	struct judge_stale stale;
 	int repairs;
 };
@@ -51,6 +51,7 @@ static void select_take_outcome(struct sim *s, struct selection *m, const struct
 	m->failed |= t->state != DTSS_TASK_SUCCEEDED && (t->state != DTSS_TASK_SKIPPED || t->unmet) ? bit : 0;
 	m->left_out |= judge_is_left_out(t) ? bit : 0;
 	m->passed |= t->flow.has_passed ? bit : 0;
+	m->may_wait |= stale.may_wait ? bit : 0;
 	m->stale.must |= stale.must ? bit : 0;
 	m->stale.may |= stale.may ? bit : 0;
 }
@@ -81,10 +82,10 @@ static uint32_t select_branches(const struct selection *m, uint32_t bit)
 	return others & (m->edited | (~m->conditions[0] & (chooses_again ? ~0U : m->left_out)));
 }
 
-static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale)
+static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale, uint32_t waiting)
 {
 	uint32_t selected = m->named ? m->named : m->repairs ? m->failed | stale : shape;
-	uint32_t anew = (~m->existing | (m->edited & ~m->succeeded)) & shape, before;
+	uint32_t anew = (~m->existing | waiting | (m->edited & ~m->succeeded)) & shape, before;
 
 	do {
 		before = anew;
@@ -156,15 +157,19 @@ int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, ui
 	struct selection m = { .repairs = (r->request.flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE)) != 0 };
 
 	select_take_run(s, &m, r, first, is_latest ? shape : ~0U);
-	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may) ||
+	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may && !m.may_wait) ||
 	    (m.edited && !is_latest))
 		return 0;
 	for (uint32_t i = 0; i < MEMBERS; i++)
 		if (m.made[i] && m.made[i]->array && !select_has_indices(s, &m, r, i))
 			return 0;
+	if (m.named)
+		m.may_wait &= select_reach(m.inputs, m.named, 0, 0);
 	for (uint32_t stale = m.stale.may;; stale = (stale - 1) & m.stale.may) { /* each of its subsets */
-		if (select_tasks(&m, is_latest ? shape : m.existing, stale | m.stale.must) == m.created)
-			return 1;
+		for (uint32_t waiting = 0; waiting <= m.may_wait; waiting++)
+			if (select_tasks(&m, is_latest ? shape : m.existing, stale | m.stale.must,
+					 waiting & m.may_wait) == m.created)
+				return 1;
 		if (!stale)
 			return 0;
 	}
