@@ -55,7 +55,9 @@ START_TEST(each_end_is_told_once)
 	for (int i = 0; i < 4; i++) {
 		cluster_scheduler_kill(&c);
 		cluster_scheduler_start(&c);
-		cli_shell(&c, &run, "have=$(wc -l <told); until [ $(wc -l <told) -gt $have ]; do sleep 0.01; done");
+		cli_shell(&c, &run,
+			  "touch told; have=$(wc -l <told); "
+			  "until [ $have -ge 60 ] || [ $(wc -l <told) -gt $have ]; do sleep 0.01; done");
 	}
 	expect("until [ $(wc -l <told) -ge 60 ]; do sleep 0.01; done; dtss wait --name notice; sort -n told | uniq | wc -l; "
 	       "wc -l <told; dtss ls --name notice | wc -l",

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "core/driver.h"
 #include "node/kernel/node.h"
 #include "schedule/schedule.h"
 #include "support/schedule/etl.h"
@@ -524,6 +525,34 @@ START_TEST(only_a_schedule_that_the_owner_may_read_ends_a_wait)
 }
 END_TEST
 
+/* S46. The dependency succeeds while the store reads the task. */
+START_TEST(a_task_that_is_left_out_during_its_mark_stays_left_out)
+{
+	static const uint8_t when = DTSS_AFTER_ELSE;
+	const struct dtss_after after = { .task = { fire("fx", 0) } };
+	struct dtss_request mark = { .size = sizeof mark, .type = DTSS_REQUEST_RETRY, .mark = "" };
+	const struct dtss_task_spec done = job;
+	const struct retry_from succeeds = { .spec = &done, .follows = RETRY_SUCCEEDS };
+	dtss_task_id unused;
+
+	waiter = (struct dtss_task_spec){
+		.size = sizeof waiter, .after = &after, .after_when = &when, .after_count = 1
+	};
+	mark.u.task.v = submit(NULL, 0);
+	slots_pass(1);
+	watch_store();
+	completions_left = 0;
+	ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &mark), 0);
+	ck_assert_int_eq(retry_task(slots.node->sched, slots.now, after.task, &succeeds, &unused), 0);
+	ck_assert_int_ge(dtss_sched_tick(slots.node->sched, slots.now), 0);
+	completions_left = -1;
+	while (dtss_node_answer(slots.node, &slots.answer) == 0)
+		ck_assert_int_eq(dtss_node_step(slots.node, slots.now), 0);
+	ck_assert_int_eq(slots.answer.result, DTSS_E_STATE);
+	REJECTED("left out");
+}
+END_TEST
+
 Suite *suite_unit_node_after_run(void)
 {
 	Suite *suite = suite_create("unit/node_after_run");
@@ -547,6 +576,7 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_test(tcase, a_wait_that_cannot_end_is_rejected);
 	tcase_add_test(tcase, the_schedules_and_runs_of_another_owner_are_unknown);
 	tcase_add_test(tcase, only_a_schedule_that_the_owner_may_read_ends_a_wait);
+	tcase_add_test(tcase, a_task_that_is_left_out_during_its_mark_stays_left_out);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
