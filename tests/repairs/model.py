@@ -82,8 +82,8 @@ class Model:
         """
         found = defaultdict(set)
         for key, record in self.records.items():
-            if record.is_marked or record.state == "skipped":
-                continue
+            if record.is_marked or record.state == "skipped" and (surely or record.task.kind == "plain"):
+                continue  # A skipped try of some indices keeps the output of the others.
             since = min(record.ran.values(), default=record.tried) if surely else record.whole
             if record.task.after_run and self.awaited.succeeded > since and (not surely or record.ran):
                 found[key] |= INDICES

@@ -15,6 +15,7 @@ static const char *const scenarios[] = {
 	"a_fix_is_followed_into_the_next_workflow",
 	"one_index_is_repeated_with_what_follows_it",
 	"a_mark_changes_no_index",
+	"a_skipped_retry_does_not_hide_stale_indices",
 	"a_dependency_outside_the_run_is_an_input",
 };
 

@@ -225,6 +225,17 @@ def a_mark_changes_no_index():
     same(sorted(site.rerun(run, "--failed")), ["b1", "b2"])
 
 
+def a_skipped_retry_does_not_hide_stale_indices():
+    site = Site()
+    site.deploy({"get": logs("get"), "a": {"run": "test $DTSS_ARRAY_INDEX = 1 -o -e ok", "array": "1-2"},
+                 "b": logs("b$DTSS_ARRAY_INDEX", array="1-2", after=["get", "each:a"])})
+    run = site.backfill()
+    site.retry("1")
+    same((site.retry("6"), site.stale(run)), ([], {"b": "get"}))
+    Path("ok").touch()
+    same((sorted(site.rerun(run, "--failed")), site.stale(run)), (["b1", "b2"], {}))
+
+
 def a_dependency_outside_the_run_is_an_input():
     site = Site()
     outside = site.submit()

@@ -74,7 +74,7 @@ struct run_history {
 void run_history_build(struct keep *k, const struct run_read *read);
 /* Returns the task that has or had a try with this ID, or NULL. */
 struct run_task *run_history_find(const struct run_history *h, uint64_t id);
-/* Returns 1 if the task has finished, and was neither marked nor skipped for a failure. Only such a task can be stale. */
+/* Returns 1 if the task has finished, and was neither marked nor skipped as a whole. Only such a task can be stale. */
 int run_task_has_inputs(const struct run_task *task);
 /* Returns 1 if a successful try of dependency i, later than the one that the task names, was too late for the task. */
 int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try);

@@ -92,7 +92,8 @@ int run_task_has_inputs(const struct run_task *task)
 
 	return dtss_task_state_terminal(view->state) && !tries_is_marked(view) &&
 	       slot_label(view->spec, DTSS_LABEL_DROPPED) == NULL &&
-	       (view->state != DTSS_TASK_SKIPPED || flow_is_left_out(view->state, view->cause));
+	       (view->state != DTSS_TASK_SKIPPED || flow_is_left_out(view->state, view->cause) ||
+		(view->spec->array != NULL && task->latest != task->basis));
 }
 
 /* A continuation only counts the retries of indices. The mark of a waiting task only says why that task has succeeded. */

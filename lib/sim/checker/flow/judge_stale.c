@@ -117,7 +117,7 @@ struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64
 	struct judge_stale sum = { 0 };
 
 	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark ||
-	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t)))
+	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t) && !(t->array && stale_keeps_output(s, t))))
 		return sum;
 	while (stale_keeps_output(s, t))
 		t = judge_task(s, t->retry_of);
