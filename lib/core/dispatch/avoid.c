@@ -3,6 +3,7 @@
 #include "core/dispatch/decline.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/isolate.h"
+#include "core/dispatch/spare.h"
 #include "core/worker/health.h"
 
 /*
@@ -48,7 +49,7 @@ const struct attempt *avoid_last(const struct task *t, const struct intern *work
 }
 
 /* A trial should not use up the last attempt of a task, so a paused worker ranks below those in service. */
-static enum avoid_rank worker_rank(const struct task *t, const struct worker *w)
+enum avoid_rank avoid_worker_rank(const struct task *t, const struct worker *w)
 {
 	const struct attempt *a = avoid_last(t, w->name);
 	enum avoid_rank rank = a ? avoid_rank_of(a) : AVOID_UNTRIED;
@@ -64,7 +65,7 @@ static struct worker *place_within(const struct dtss_sched *s, const struct task
 	struct worker *w, *hidden = NULL;
 
 	while ((w = (struct worker *)pool_best(s->pool, &t->lane->requirement->pool)) != NULL &&
-	       (worker_rank(t, w) > rank || reserve_blocks(w, t))) {
+	       (avoid_worker_rank(t, w) > rank || reserve_blocks(w, t))) {
 		w->entry.for_task = 0;
 		pool_update(s->pool, &w->entry);
 		w->next_hidden = hidden;
@@ -87,7 +88,7 @@ static const struct worker *find_within(const struct dtss_sched *s, const struct
 										  DTSS_WORKER_ONLINE;
 
 	for (const struct worker *w = s->first_worker; w; w = w->next)
-		if (w->status <= status && health_could_run(w, t) && worker_rank(t, w) <= rank)
+		if (w->status <= status && health_could_run(w, t) && avoid_worker_rank(t, w) <= rank)
 			return w;
 	return NULL;
 }
@@ -111,8 +112,19 @@ struct worker *avoid_choose(const struct dtss_sched *s, const struct task *t, st
 	if (!sched_since(s, RULES_0_4))
 		return decline_choose(s, t, best);
 	for (enum avoid_rank rank = AVOID_UNTRIED; !w && rank < AVOID_UNABLE; rank++)
-		w = worker_rank(t, best) == rank ? best : place_within(s, t, rank);
+		w = avoid_worker_rank(t, best) == rank ? best : place_within(s, t, rank);
 	return w ? w : decline_choose(s, t, best);
+}
+
+/* No worker has a free slot. A retry that cannot get a spare slot either waits like any other task. */
+static const struct worker *find_better_than_spare(const struct dtss_sched *s, const struct task *t)
+{
+	const struct worker *spare = spare_place(s, t);
+	const enum avoid_rank rank = spare ? avoid_worker_rank(t, spare) : AVOID_UNTRIED;
+
+	if (rank == AVOID_UNTRIED || (avoid_has_expired(t) && rank != AVOID_PAUSED))
+		return NULL;
+	return find_within(s, t, rank - 1);
 }
 
 const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task *t)
@@ -123,7 +135,7 @@ const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task
 	if (isolate_waits(s, t))
 		return isolate_awaited(s, t);
 	if (!pool_best(s->pool, &t->lane->requirement->pool))
-		return NULL; /* It waits like any other task. */
+		return find_better_than_spare(s, t);
 	if (avoid_has_expired(t)) {
 		const int is_trial = s->paused && !place_within(s, t, AVOID_FAILED) && place_within(s, t, AVOID_PAUSED);
 

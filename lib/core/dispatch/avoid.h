@@ -45,6 +45,8 @@ int avoid_excuses(const struct dtss_sched *s, const struct task *t);
 struct worker *avoid_choose(const struct dtss_sched *s, const struct task *t, struct worker *best);
 /* Returns a busy worker that the task prefers to all workers with room, or NULL. Requires avoid_applies(). */
 const struct worker *avoid_awaited(const struct dtss_sched *s, const struct task *t);
+/* Returns how well the worker suits the task, given the task's attempts and the worker's health. */
+enum avoid_rank avoid_worker_rank(const struct task *t, const struct worker *w);
 /* Is 0 for an attempt that says nothing about its worker. */
 enum avoid_rank avoid_rank_of(const struct attempt *a);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/spare.h"
+#include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
 
 /*
@@ -28,12 +29,19 @@ int spare_takes(const struct worker *w, const struct task *t)
 	return pool_fits(&idle, &t->lane->requirement->pool) && !reserve_blocks(w, t);
 }
 
+static int spare_before(const struct task *t, const struct worker *a, const struct worker *b)
+{
+	const enum avoid_rank rank_a = avoid_worker_rank(t, a), rank_b = avoid_worker_rank(t, b);
+
+	return rank_a != rank_b ? rank_a < rank_b : a->entry.stamp < b->entry.stamp; /* S21 */
+}
+
 struct worker *spare_place(const struct dtss_sched *s, const struct task *t)
 {
 	struct worker *best = NULL;
 
 	for (struct worker *w = s->first_worker; w && t->lane->requirement->pool.is_notice; w = w->next)
-		if (spare_takes(w, t) && (!best || w->entry.stamp < best->entry.stamp))
+		if (spare_takes(w, t) && (!best || spare_before(t, w, best)))
 			best = w;
 	return best;
 }

@@ -378,7 +378,7 @@ static void explain_ready(struct dtss_sched *s, struct dtss_time now, const stru
 	if (!explain_pause(s, e, out) && !explain_limit(s, now, t, e, out) && !explain_gate(s, t, e, out) &&
 	    !explain_avoid(s, now, t, e, out))
 		explain_waits_for_worker(s, t, e, out);
-	if (e->why == DTSS_WHY_BUSY && spare_place(s, t)) {
+	if (e->why == DTSS_WHY_BUSY && spare_place(s, t) && !(avoid_applies(s, t) && avoid_awaited(s, t))) {
 		e->why = DTSS_WHY_DISPATCHING;
 		sentence_add(out, "; this notification is about to get a spare slot");
 	}

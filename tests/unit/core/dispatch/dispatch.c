@@ -353,6 +353,37 @@ START_TEST(everything_that_was_lost_runs_elsewhere)
 }
 END_TEST
 
+/* S21: the other worker becomes free (0), stays busy (1), or has a spare slot too (2). */
+START_TEST(a_retry_avoids_the_spare_slot_in_which_it_failed)
+{
+	struct engine_agent *bad = engine_join(&e, "bad", 1, DTSS_TAG_SPARE_SLOT), *good;
+	struct dtss_task_spec spec = engine_spec("notice");
+	dtss_task_id notice, busy;
+
+	settles_in(engine_task(&e, "long"), DTSS_TASK_LEASED);
+	spec.labels = &(struct dtss_pair){ "notice_of", "1" };
+	spec.label_count = 1;
+	spec.retry.attempts_max = 2;
+	notice = engine_submit(&e, &spec);
+	settles_in(notice, DTSS_TASK_LEASED);
+	busy = engine_task(&e, "busy");
+	good = engine_join(&e, "good", 1, _i == 2 ? DTSS_TAG_SPARE_SLOT : NULL);
+	engine_started(&e, (dtss_task_id){ 1 });
+	engine_started(&e, busy);
+	engine_exit(&e, notice, 1);
+	engine_pass(&e, 2000);
+	if (_i < 2) {
+		settles_in(notice, DTSS_TASK_READY);
+		ck_assert_uint_eq(engine_why(&e, notice), DTSS_WHY_BUSY);
+	}
+	if (_i == 0)
+		engine_exit(&e, busy, 0);
+	if (_i == 1)
+		engine_pass(&e, 300000);
+	ck_assert_ptr_eq(engine_holder(&e, notice), _i == 1 ? bad : good);
+}
+END_TEST
+
 Suite *suite_unit_dispatch(void)
 {
 	Suite *s = suite_create("unit_dispatch");
@@ -362,6 +393,7 @@ Suite *suite_unit_dispatch(void)
 	tcase_add_test(c, the_higher_priority_goes_first_and_then_the_lower_id);
 	tcase_add_test(c, the_best_of_all_requirements_goes_first);
 	tcase_add_test(c, a_retry_keeps_its_place);
+	tcase_add_loop_test(c, a_retry_avoids_the_spare_slot_in_which_it_failed, 0, 3);
 	tcase_add_test(c, a_task_that_fits_nowhere_blocks_nobody);
 	tcase_add_test(c, what_waits_in_vain_costs_no_tick);
 	tcase_add_test(c, slots_are_never_exceeded);
