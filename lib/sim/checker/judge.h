@@ -99,6 +99,7 @@ struct judge_fair {
 struct judge_loss_task {
 	uint8_t is_command;
 	uint8_t was_lost; /* The last attempt that a worker could start was lost. */
+	uint8_t had_lost; /* was_lost before its last attempt, which the next one may overwrite */
 	uint8_t may_wait; /* It was a suspect then, so it may wait for an idle worker. */
 	uint32_t excuses; /* Its losses that did not count because it did not run alone. */
 	uint64_t

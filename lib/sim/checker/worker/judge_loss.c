@@ -44,6 +44,7 @@ void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is
 	struct sim_judge *j = &s->judge;
 	struct judge_task *t = judge_task(s, id);
 	const int must_wait = t->loss.was_lost && is_suspect(t);
+	int is_alone;
 
 	if (w->leased == 1 && w->loss.suspect && w->loss.alone_reign == j->reign.count && j->event_ns &&
 	    w->loss.alone_incarnation == w->now.incarnation && j->event_ns < w->loss.alone_until_ns)
@@ -54,9 +55,13 @@ void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is
 		sim_violate(s, "S11", "a suspect did not wait for an idle worker", id, w->now.number);
 	if (must_wait && w->leased == 0)
 		SOMETIMES(s, SIM_PROBE_SUSPECT_ALONE);
-	if (t->loss.may_wait)
+	if (t->replaceable) /* An overwritten attempt no longer hides the loss before it. */
+		t->loss.was_lost = t->loss.had_lost;
+	t->loss.had_lost = t->loss.was_lost;
+	is_alone = t->loss.was_lost && is_suspect(t);
+	if (t->loss.may_wait || is_alone)
 		w->loss.suspect = id;
-	w->loss.alone_until_ns = must_wait && w->leased == 0 && j->event_ns ? j->event_ns + JUDGE_ALONE_NS : 0;
+	w->loss.alone_until_ns = is_alone && w->leased == 0 && j->event_ns ? j->event_ns + JUDGE_ALONE_NS : 0;
 	w->loss.alone_reign = j->reign.count;
 	w->loss.alone_incarnation = w->changes <= 1 ? w->now.incarnation : 0;
 	t->loss.shared_reign = w->leased > 0 ? j->reign.count : 0;
