@@ -194,6 +194,7 @@ static void grant_fence(struct sim *s, uint64_t id, const struct dtss_event *e, 
 	f->is_condition = t->flow.needs_condition;
 	f->worker = (uint32_t)(w - s->judge.workers);
 	f->renewed_ns = s->judge.event_ns ? judge_now(s, s->judge.reign.scheduler).mono_ns : 0;
+	f->stood = s->judge.silence_ns > s->judge.event_ns; /* The leader stalled before the grant was stored. */
 }
 
 static void grant_probe(struct sim *s, const struct judge_task *t, const struct judge_worker *w)
