@@ -103,6 +103,7 @@ class Model:
         edited = {key for key in old if old[key].task.condition != tasks[key].condition}
         rewired = {key for key in old if old[key].task.after != tasks[key].after}
         evaluated = edited | rewired | set(stale) | {key for key in tasks if key not in old or not old[key].has_passed}
+        evaluated |= {key for key in old if old[key].is_marked}
         chosen, before = {key: set(requested.get(key, ())) for key in tasks}, None
         for key in tasks:
             if key not in old or key in edited | rewired and old[key].state != "succeeded":

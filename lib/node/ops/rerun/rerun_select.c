@@ -60,6 +60,9 @@ static void select_for_itself(const struct dtss_run_request *query, const struct
 	}
 	view = task->latest->view;
 	task->reevaluates = is_whole || task->past->stale || task->is_edited || task->is_rewired;
+	/* A marked task is never stale, so its inputs may have changed unnoticed. */
+	task->reevaluates |= slot_label(view->spec, DTSS_LABEL_MARKED) != NULL &&
+			     !rerun_condition_tests_file(&task->spec);
 	if (repairs && view->state != DTSS_TASK_SUCCEEDED &&
 	    (view->state != DTSS_TASK_SKIPPED || keep_links(view)->unmet))
 		(void)select_task(task, DTSS_REPAIR_FAILED, NULL);

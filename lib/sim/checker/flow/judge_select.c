@@ -50,7 +50,7 @@ static void select_take_outcome(struct sim *s, struct selection *m, const struct
 	m->succeeded |= t->state == DTSS_TASK_SUCCEEDED ? bit : 0;
 	m->failed |= t->state != DTSS_TASK_SUCCEEDED && (t->state != DTSS_TASK_SKIPPED || t->unmet) ? bit : 0;
 	m->left_out |= judge_is_left_out(t) ? bit : 0;
-	m->passed |= t->flow.has_passed ? bit : 0;
+	m->passed |= t->flow.has_passed && !t->flow.is_mark ? bit : 0;
 	m->may_wait |= stale.may_wait ? bit : 0;
 	m->stale.must |= stale.must ? bit : 0;
 	m->stale.may |= stale.may ? bit : 0;

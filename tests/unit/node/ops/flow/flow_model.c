@@ -240,7 +240,7 @@ static void complete_selection(void)
 			before->is_selected |= t->is_selected && before->source == t->source && has_old_items(before);
 			t->has_passed &= !before->is_selected;
 		}
-		t->has_passed &= !(t->is_selected && is_stale(t));
+		t->has_passed &= !(t->is_selected && (is_stale(t) || t->is_marked));
 		if (t->is_selected && has_condition(t) && !t->has_passed)
 			select_other_branches(t);
 	}
