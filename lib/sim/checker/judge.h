@@ -267,6 +267,7 @@ struct judge_fence {
 	uint8_t live, ran, reported_count, started_reported, unlisted;
 	uint8_t stop_told, is_condition;
 	uint8_t heard_early;        /* told_ns is only an upper bound, and renewed_ns is the lower one. */
+	uint8_t told_assumed;       /* told_ns is from a turn without memory; no assignment was seen. */
 	uint8_t launched, recalled; /* Its agent has begun to start it; it was told to return it before that. */
 	uint64_t received_ns;       /* on the clock of its agent; 0: not yet */
 	uint8_t charged;            /* Its loss counts against lost_max. */

@@ -146,7 +146,7 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 	}
 	if (cause == DTSS_CAUSE_CANCEL) { /* it was never given out */
 		SOMETIMES(s, SIM_PROBE_CANCEL_UNTOLD);
-		return t->live == DTSS_ATTEMPT_STOPPING && !f->told_ns;
+		return t->live == DTSS_ATTEMPT_STOPPING && (!f->told_ns || f->told_assumed);
 	}
 	if (cause == DTSS_CAUSE_TIMEOUT || (cause == DTSS_CAUSE_RELEASED && t->flow.every_ms && !f->is_condition)) {
 		f->given_up = 1;

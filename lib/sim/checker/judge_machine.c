@@ -202,6 +202,7 @@ int judge_starved(struct sim *s, uint32_t scheduler)
 
 		if (!f || t->live_seq > dtss_node_stored(node))
 			continue;
+		f->told_assumed |= !f->told_ns;
 		told_first(s, scheduler, f);
 		f->assign_owed = 0;
 	}
@@ -220,6 +221,7 @@ static void told_assign(struct sim *s, uint32_t scheduler, const struct dtss_mes
 	if (!f)
 		return;
 	SOMETIMES(s, f->told_ns ? SIM_PROBE_ASSIGNED_AGAIN : SIM_PROBE_ASSIGNED);
+	f->told_assumed = 0;
 	told_first(s, scheduler, f);
 }
 

@@ -26,6 +26,7 @@ static void reign_live(struct sim *s, struct judge_task *t)
 	if (!f)
 		return;
 	f->renewed_ns = f->told_ns = s->judge.silence_ns;
+	f->told_assumed = 0;
 	f->renewed_true_ns = s->judge.reign.event_true;
 	f->forgotten = 0;
 	f->renewed_max_ns = heard > s->judge.silence_ns ? heard : s->judge.silence_ns;
