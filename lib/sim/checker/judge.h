@@ -50,8 +50,7 @@
 #define JUDGE_PAST_MAX 8 /* transitions of a task that are remembered */
 #define JUDGE_SCHEDULERS_MAX DTSS_SIM_SCHEDULERS_MAX
 #define JUDGE_EPOCHS_MAX 1024
-#define JUDGE_SENT_MAX 64 /* heartbeats of a worker whose answer may still come */
-#define JUDGE_HELD_MAX 24
+#define JUDGE_SENT_MAX 64      /* heartbeats of a worker whose answer may still come */
 #define JUDGE_HEARD_MAX 16     /* moments at which a worker was heard */
 #define JUDGE_ASKED_MAX 512    /* requests of a scheduler that are not yet answered: SIM_OPEN_CALLS_MAX */
 #define JUDGE_WALLS_MAX 64     /* settings of a wall clock; the time of an event before them is not known */
@@ -260,6 +259,8 @@ struct judge_fence {
 	uint64_t renewed_true_ns; /* that heartbeat on the true clock; 0: none yet */
 	uint64_t renewed_max_ns;  /* the same, but of all that it may have taken */
 	uint64_t term_ns;         /* true: when its agent is to end it by its assignment; 0: it got none */
+	uint64_t listed_first;    /* number of the first heartbeat that listed it */
+	uint64_t listed_last;     /* and of the last one; all between them did too */
 	uint64_t acked_true_ns;   /* sending of the last heartbeat that listed it and was answered */
 	uint64_t told_ns; /* on the clock of the leader: its assignment was sent, or the leader began; 0: not yet */
 	uint64_t task;
@@ -340,8 +341,7 @@ struct judge_heard {
 
 struct judge_sent {
 	uint64_t number, incarnation, true_ns;
-	uint32_t count;
-	uint64_t fences[JUDGE_HELD_MAX];
+	uint64_t fence_min, fence_max; /* of the attempts that it lists */
 };
 
 /* What is durable of a worker. */

@@ -283,6 +283,19 @@ void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const str
 		told_answer(s, scheduler, worker, &m->u.answer);
 }
 
+static void sent_lists(struct judge_sent *sent, struct judge_fence *f)
+{
+	if (!f)
+		return;
+	if (!f->listed_first)
+		f->listed_first = sent->number;
+	f->listed_last = sent->number;
+	if (f->fence < sent->fence_min)
+		sent->fence_min = f->fence;
+	if (f->fence > sent->fence_max)
+		sent->fence_max = f->fence;
+}
+
 void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m)
 {
 	const struct dtss_heartbeat *hb = &m->u.heartbeat.heartbeat;
@@ -293,9 +306,10 @@ void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m)
 	sent->number = hb->number;
 	sent->incarnation = hb->incarnation;
 	sent->true_ns = s->true_ns;
-	sent->count = 0;
-	for (i = 0; i < hb->held_count && sent->count < JUDGE_HELD_MAX; i++)
-		sent->fences[sent->count++] = hb->held[i].fence;
+	sent->fence_min = UINT64_MAX;
+	sent->fence_max = 0;
+	for (i = 0; i < hb->held_count; i++)
+		sent_lists(sent, judge_fence(s, hb->held[i].fence));
 	for (i = 0; i < m->u.heartbeat.report_count; i++)
 		judge_reported(s, &m->u.heartbeat.reports[i]);
 }
@@ -320,10 +334,13 @@ void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m
 	sent = &w->sent[a->number % JUDGE_SENT_MAX];
 	if (sent->number != a->number || sent->incarnation != a->incarnation)
 		return;
-	for (i = 0; i < sent->count; i++) {
-		struct judge_fence *f = judge_fence(s, sent->fences[i]);
+	/* At most once around the ring, because a promotion skips fences. */
+	for (i = 0; i < JUDGE_FENCES_MAX && sent->fence_min + i <= sent->fence_max; i++) {
+		struct judge_fence *f = &s->judge.fences[(sent->fence_min + i) & (JUDGE_FENCES_MAX - 1)];
 
-		if (f && f->acked_true_ns < sent->true_ns)
+		if (&s->judge.workers[f->worker] != w || f->incarnation != a->incarnation)
+			continue;
+		if (f->listed_first <= a->number && a->number <= f->listed_last && f->acked_true_ns < sent->true_ns)
 			f->acked_true_ns = sent->true_ns;
 	}
 	judge_answered_leave(s, worker, a, sent->true_ns);
