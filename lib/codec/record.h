@@ -75,6 +75,7 @@ struct record_links {
 	uint64_t snoozes;     /* how often the task has snoozed */
 	uint64_t flow;        /* enum record_flow */
 	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
+	uint64_t last_fence;  /* Of a succeeded retry: the newest fencing token of any task when it succeeded, or 0. */
 };
 
 /* The state of a task's control flow; see core/flow/flow.h. */
@@ -118,8 +119,9 @@ enum flow_verdict {
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 /*
- * The flow selects the meaning of the number that follows it in a record: pending_ns if this returns 1, and otherwise the
- * warnings of an array, which cannot have indices earlier. Release 0.4 ignores that number then, so it needs no release gate.
+ * The flow selects the meaning of the number that follows it in a record: pending_ns if this returns 1. Otherwise it holds
+ * the warnings of an array, which cannot have indices earlier, or last_fence of any other task. Release 0.4 ignores that
+ * number then, so it needs no release gate.
  */
 static inline int record_is_pending(uint64_t flow)
 {
@@ -152,7 +154,8 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.snoozes = values[RECORD_SNOOZES];
 	links.flow = values[RECORD_FLOW];
 	links.pending_ns = record_is_pending(links.flow) ? values[RECORD_FLOW + 1] : 0;
-	links.array.warnings = record_is_pending(links.flow) ? 0 : values[RECORD_FLOW + 1];
+	links.array.warnings = !links.pending_ns && links.array.count ? values[RECORD_FLOW + 1] : 0;
+	links.last_fence = !links.pending_ns && !links.array.count ? values[RECORD_FLOW + 1] : 0;
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;

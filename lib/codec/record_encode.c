@@ -194,12 +194,13 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 	const struct record_array *a = &links->array;
 	const uint64_t array[RECORD_ARRAY] = { a->count,  a->begun,     a->next,   a->succeeded,
 					       a->failed, a->cancelled, a->skipped };
+	const uint64_t after_flow = a->count ? a->warnings : links->last_fence;
 	uint32_t news = (links->follows ? TASK_NEWS_FOLLOWS : 0) | (links->heard ? TASK_NEWS_HEARD : 0) |
 			(uint32_t)links->hold | (a->count ? TASK_NEWS_ARRAY : 0) |
 			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0) |
 			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
 			(links->replaced_by ? TASK_NEWS_REPLACED : 0) | (links->snoozes ? TASK_NEWS_SNOOZES : 0) |
-			(links->flow || a->warnings ? TASK_NEWS_FLOW : 0);
+			(links->flow || after_flow ? TASK_NEWS_FLOW : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -224,7 +225,7 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 		wire_put64(out, links->snoozes);
 	if (news & TASK_NEWS_FLOW) {
 		wire_put64(out, links->flow);
-		wire_put64(out, record_is_pending(links->flow) ? links->pending_ns : a->warnings);
+		wire_put64(out, record_is_pending(links->flow) ? links->pending_ns : after_flow);
 	}
 }
 

@@ -110,6 +110,9 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	batch_event(s, now, &e);
 	if (ends) {
 		t->finished_ns = now.wall_ns;
+		if (to == DTSS_TASK_SUCCEEDED && t->attempt_count && t->kin && t->kin->retry_of &&
+		    sched_since(s, RULES_0_5))
+			t->kin->links.last_fence = s->meta.fence; /* S67 */
 		depend_unlink_all(s, t);
 		signal_forget(s, t);
 		if (t->key)

@@ -109,7 +109,7 @@ static uint64_t stale_take_outside(struct keep *k, struct run_history *h, const 
 		if (!has_succeeded && spec_when(spec, h->after_at) == DTSS_AFTER_EACH)
 			return 0;
 	} else if (has_succeeded && slot_label(found->view->spec, DTSS_LABEL_MARKED) == NULL &&
-		   run_task_has_missed(task, h->after_at, found->view)) {
+		   run_task_has_missed(task, h->after_at, found->view, found->links.last_fence)) {
 		(void)snprintf(subject, sizeof subject, "task %llu", (unsigned long long)h->asked);
 		stale_set(task, DTSS_REPAIR_STALE, keep_string(k, subject));
 		return 0;

@@ -77,7 +77,7 @@ struct run_task *run_history_find(const struct run_history *h, uint64_t id);
 /* Returns 1 if the task has finished, and was neither marked nor skipped as a whole. Only such a task can be stale. */
 int run_task_has_inputs(const struct run_task *task);
 /* Returns 1 if a successful try of dependency i, later than the one that the task names, was too late for the task. */
-int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try);
+int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try, uint64_t last_fence);
 /* Returns 1 for a continuation of an array, and for a retry that may lack some of the indices. */
 int run_is_partial_array(const struct dtss_task_spec *spec);
 /* Returns the set of all indices of a task whose basis is an array. */

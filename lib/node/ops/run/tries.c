@@ -114,13 +114,16 @@ static int tries_has_output(const struct run_try *try)
 	return view->state == DTSS_TASK_SUCCEEDED || keep_links(view)->array.succeeded > 0;
 }
 
-/* A command reads the newest successful try when it starts. The fencing tokens guard against a clock that was set back. */
-int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try)
+/* A command reads the newest successful try when it starts. Only the tries of release 0.4 are ordered by the clock. */
+int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try, uint64_t last_fence)
 {
 	const struct dtss_task_view *own = task->basis->view;
 
-	return spec_when_is_failure(spec_when(own->spec, i)) || own->attempt_count == 0 || try->attempt_count == 0 ||
-	       try->attempts[try->attempt_count - 1].fence > own->attempts[0].fence ||
+	if (spec_when_is_failure(spec_when(own->spec, i)) || own->attempt_count == 0 || try->attempt_count == 0)
+		return 1;
+	if (last_fence != 0)
+		return own->attempts[0].fence <= last_fence;
+	return try->attempts[try->attempt_count - 1].fence > own->attempts[0].fence ||
 	       try->finished_ns >= own->attempts[0].granted_ns || try->finished_ns >= own->started_ns;
 }
 
@@ -165,7 +168,7 @@ static int tries_compare(struct keep *k, struct run_task *task, size_t i, const 
 			continue;
 		if (when != DTSS_AFTER_EACH || spec->array == NULL || tries_indices(try) == NULL) {
 			if ((view->spec->array_of == 0 || view->spec->array_of > used) &&
-			    run_task_has_missed(task, i, view))
+			    run_task_has_missed(task, i, view, keep_links(view)->last_fence))
 				return 1;
 			continue;
 		}

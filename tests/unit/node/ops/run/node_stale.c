@@ -151,6 +151,33 @@ START_TEST(a_task_that_starts_after_the_retry_is_not_stale)
 }
 END_TEST
 
+/* The task starts while the retry of its input runs. The clock jumps while only one of the two is still running. */
+START_TEST(a_clock_jump_between_overlapping_tries_hides_nothing)
+{
+	struct dtss_work work[2];
+
+	etl_tasks[ETL_LOAD].flags = DTSS_SPEC_HELD;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_TASKS);
+	etl_backfill(1, NULL, 0);
+	etl_work("");
+	etl_retry(1, NULL, 0);
+	slots_pass(0.1);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work[0]), 1);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_RELEASE, .u.task = { 2 } }, NULL, 0);
+	slots_pass(0.1);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work[1]), 1);
+	slots_pass(0.1);
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work[_i].fence, NULL), 0);
+	slots_pass(0.1);
+	slots.now.wall_ns += _i ? -60 * S : 60 * S;
+	slots_pass(0.1);
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work[!_i].fence, NULL), 0);
+	etl_work("");
+	slots_restart();
+	expect_stale("etl@1", "load", "extract");
+}
+END_TEST
+
 START_TEST(a_run_of_release_0_4_is_not_shown_as_stale_but_can_be_repaired)
 {
 	etl_backfill(1, NULL, 0);
@@ -177,6 +204,7 @@ Suite *suite_unit_node_stale(void)
 	tcase_add_test(tcase, input_records_are_removed_with_their_run);
 	tcase_add_test(tcase, a_failed_try_of_the_awaited_run_changes_nothing);
 	tcase_add_test(tcase, a_clock_that_is_set_back_hides_nothing);
+	tcase_add_loop_test(tcase, a_clock_jump_between_overlapping_tries_hides_nothing, 0, 2);
 	tcase_add_test(tcase, a_task_that_starts_after_the_retry_is_not_stale);
 	tcase_add_test(tcase, a_run_of_release_0_4_is_not_shown_as_stale_but_can_be_repaired);
 	suite_add_tcase(suite, tcase);
