@@ -27,7 +27,7 @@ asan-programs: stage
 # The in-process tests of libdtss-app have a small runner of their own.
 asan-app: asan-programs
 	@+$(in_asan_build) SUITES=unit/runtime $(asan_build)/check-app
-	@sh tests/asan/run.sh $(abspath $(asan_build))/check-app
+	@DTSS_BUILD=$(abspath $(asan_build)) sh tests/asan/run.sh $(abspath $(asan_build))/check-app
 
 check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan asan-app)
 	@$(test_environment) DTSS_BUILD=$(abspath $(asan_build)) DTSS_PYTHON=$(abspath $(asan_build))/python CC='$(CC)' \

@@ -15,12 +15,13 @@ scenario() {
 	(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b PYTHONPATH=$source/tests/support/python python3 -B "$source/tests/app/scenarios.py" "$@")
 }
 
+$MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd"
 for sanitizers in address,undefined thread; do
 	name=${sanitizers%,*}
 	b=$BUILD/proof/app-$name
 	$MAKE -s --no-print-directory BUILD="$b" SANITIZE=$sanitizers SUITES=unit/runtime "$b/app-member" "$b/check-app"
 	b=$(cd "$b" && pwd)
-	"$b/check-app" >"$b/check.log" 2>&1 || {
+	DTSS_BUILD=$(cd "$BUILD" && pwd) "$b/check-app" >"$b/check.log" 2>&1 || {
 		cat "$b/check.log"
 		exit 1
 	}

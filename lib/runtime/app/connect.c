@@ -10,6 +10,7 @@
 #define CONNECT_TEXT(number) #number
 #define CONNECT_SUFFIX(major) ".so." CONNECT_TEXT(major)
 #define CONNECT_PATH_MAX 4096
+#define CONNECT_SHARED "shared:"
 
 enum connect_kind {
 	CONNECT_MEMORY = 1,
@@ -32,10 +33,16 @@ static int connect_is_secure(const char *location)
 	return connect_starts(location, "dtsss://") || connect_starts(location, "https://");
 }
 
+static const char *connect_path(const char *location)
+{
+	return connect_starts(location, CONNECT_SHARED) ? location + strlen(CONNECT_SHARED) : location;
+}
+
 /* A mistyped address must not create a file. The message shows only its start, because the rest may contain a password. */
 static int connect_kind_of(const char *location, const struct dtss_app_options *options)
 {
 	struct dtss_store_info info = { .size = sizeof info };
+	const char *path;
 	size_t len;
 
 	if (location == NULL && options->store != NULL)
@@ -53,13 +60,15 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 	}
 	if (connect_starts(location, "postgres:") || connect_starts(location, "postgresql://"))
 		return CONNECT_POSTGRES;
-	len = strcspn(location, ":=/");
-	if (location[len] == ':' || location[len] == '=')
-		return app_fail(DTSS_E_INVALID,
-				"location starts with \"%.*s\"; expected NULL for memory, a path, dtss://HOST:PORT or "
-				"postgres:CONNINFO (for a file of that name, start the path with ./)",
-				(int)len + 1, location);
-	return options->shared ? CONNECT_SHARED_FILE : CONNECT_FILE;
+	path = connect_path(location);
+	len = (size_t)(path - location) + strcspn(path, ":=/");
+	if (path[0] == '\0' || location[len] == ':' || location[len] == '=')
+		return app_fail(
+			DTSS_E_INVALID,
+			"location starts with \"%.*s\"; expected NULL for memory, a path, shared:PATH, "
+			"dtss://HOST:PORT or postgres:CONNINFO (for a file of that name, start the path with ./)",
+			(int)len + 1, location);
+	return options->shared || path != location ? CONNECT_SHARED_FILE : CONNECT_FILE;
 }
 
 static int connect_check_options(int kind, const struct dtss_app_options *options)
@@ -177,7 +186,7 @@ int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_a
 	int rc = kind < 0 ? kind : connect_check_options(kind, options);
 
 	if (rc == 0 && !(kind & CONNECT_HOSTED))
-		return connect_client(ret_wire, location, options->token);
+		return connect_client(ret_wire, connect_path(location), options->token);
 	if (rc == 0 && (rc = connect_open_store(kind, location, options)) == 0 &&
 	    (rc = host_open(ret_wire, options)) < 0)
 		return rc;

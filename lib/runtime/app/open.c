@@ -114,7 +114,7 @@ static int open_add_advice(int error)
 		reason == DTSS_REASON_STORE_OPEN ?
 			"close it first, and call dtss_app_close() again if it returned DTSS_E_BUSY" :
 			"if the file was shared until now, its dtssd exits 10 seconds after the last client and job; "
-			"to use a file from several processes, set options.shared in all of them";
+			"to use a file from several processes, open it as shared:PATH in all of them";
 
 	return error == DTSS_E_BUSY ? app_because(reason, app_fail(error, "%s; %s", dtss_app_error(), advice)) : error;
 }

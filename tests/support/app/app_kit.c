@@ -5,8 +5,10 @@
 #include <ftw.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -21,6 +23,63 @@ static pthread_cond_t counter_changed = PTHREAD_COND_INITIALIZER;
 static struct dtss_job_info *last_info;
 static char directory[64];
 static int descriptors_before, refusing_fd;
+
+/* ---- the dtssd of a shared file or a cluster ---- */
+
+enum app_place app_place;
+static pid_t server;
+static char server_address[64];
+static struct dtss_config server_config;
+
+static void write_server_config(void)
+{
+	FILE *file = fopen("dtssd.conf", "w");
+
+	ck_assert_ptr_nonnull(file);
+	fputs("listen = 127.0.0.1:0\nstore = sqlite:jobs.db\ntrace = off\nlog-file = dtssd.log\n", file);
+	if (server_config.lease_ms != 0)
+		fprintf(file, "lease_ms = %d\n", (int)server_config.lease_ms);
+	if (server_config.kill_grace_ms != 0)
+		fprintf(file, "kill_grace_ms = %d\n", (int)server_config.kill_grace_ms);
+	ck_assert_int_eq(fclose(file), 0);
+}
+
+void app_serve(void)
+{
+	char program[4096], line[128], port[8];
+	FILE *output;
+	int ends[2];
+
+	if (app_place < APP_SHARED || server != 0)
+		return;
+	ck_assert_ptr_nonnull(getenv("DTSS_BUILD"));
+	(void)snprintf(program, sizeof program, "%s/dtssd", getenv("DTSS_BUILD"));
+	write_server_config();
+	ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+	server = fork();
+	if (server == 0)
+		_exit(dup2(ends[1], 1) < 0 || execl(program, "dtssd", "--config", "dtssd.conf", (char *)NULL) < 0);
+	ck_assert_int_gt(server, 0);
+	close(ends[1]);
+	output = fdopen(ends[0], "r");
+	ck_assert_ptr_nonnull(fgets(line, sizeof line, output));
+	ck_assert_int_eq(sscanf(line, "listening on http://127.0.0.1:%7[0-9]", port), 1);
+	(void)snprintf(server_address, sizeof server_address, "dtss://127.0.0.1:%s", port);
+	ck_assert_int_eq(fclose(output), 0);
+}
+
+static void stop_server(void)
+{
+	if (server > 0)
+		ck_assert(kill(server, SIGKILL) == 0 && waitpid(server, NULL, 0) == server);
+	server = 0;
+}
+
+const char *app_location(void)
+{
+	app_serve();
+	return app_place == APP_CLUSTER ? server_address : app_place == APP_SHARED ? "shared:jobs.db" : "jobs.db";
+}
 
 /* ---- the fixture ---- */
 
@@ -72,6 +131,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 static void tear_down(void)
 {
 	app_close_now();
+	stop_server();
 	dtss_job_info_free(last_info);
 	last_info = NULL;
 	ck_assert_int_eq(count_descriptors(), descriptors_before);
@@ -80,10 +140,38 @@ static void tear_down(void)
 	ck_assert_int_eq(nftw(directory, remove_entry, 4, FTW_DEPTH | FTW_PHYS), 0);
 }
 
+static void at_file(void)
+{
+	app_place = APP_FILE;
+}
+
+static void at_shared(void)
+{
+	app_place = APP_SHARED;
+}
+
+static void at_cluster(void)
+{
+	app_place = APP_CLUSTER;
+}
+
+Suite *app_suite(const char *name, void (*add_tests)(TCase *tcase))
+{
+	Suite *suite = suite_create(name);
+
+	for (app_place = APP_MEMORY; app_place <= APP_CLUSTER; app_place++)
+		add_tests(app_case(suite));
+	app_place = APP_MEMORY;
+	return suite;
+}
+
 TCase *app_case(Suite *suite)
 {
-	TCase *tcase = tcase_create("app");
+	static const char *const names[] = { "app", "file", "shared", "cluster" };
+	static const SFun places[] = { NULL, at_file, at_shared, at_cluster };
+	TCase *tcase = tcase_create(names[app_place]);
 
+	tcase_add_checked_fixture(tcase, places[app_place], NULL);
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
 	suite_add_tcase(suite, tcase);
 	return tcase;
@@ -117,7 +205,18 @@ void app_close_now(void)
 
 void app_reopen(const char *location, const struct dtss_app_options *options)
 {
+	struct dtss_app_options remote;
+
 	app_close_now();
+	if (app_place >= APP_SHARED && options != NULL && options->scheduler != NULL) {
+		stop_server();
+		server_config = *options->scheduler;
+		remote = *options;
+		remote.scheduler = NULL;
+		options = &remote;
+	}
+	if (app_place != APP_MEMORY && (location == NULL || strcmp(location, "jobs.db") == 0))
+		location = app_location();
 	SUCCEEDS(dtss_app_open(&app, location, options));
 }
 

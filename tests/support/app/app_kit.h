@@ -22,6 +22,17 @@ extern char app_refusing[32], app_refusing_client[64], app_refusing_cluster[64];
 /* Each test runs in an empty directory, without a dtssd program, and must leave no descriptor open. */
 TCase *app_case(Suite *suite);
 
+enum app_place { APP_MEMORY, APP_FILE, APP_SHARED, APP_CLUSTER };
+extern enum app_place app_place; /* of the running test, or of the case that is being filled */
+
+/*
+ * Returns a suite that runs its tests at each of the four places. Except at APP_MEMORY, app_reopen() then replaces the
+ * locations NULL and "jobs.db" with app_location(), and passes options.scheduler to the test's dtssd if there is one.
+ */
+Suite *app_suite(const char *name, void (*add_tests)(TCase *tcase));
+const char *app_location(void); /* It keeps its jobs, so it is a file at APP_MEMORY too. */
+void app_serve(void);           /* Starts the place's dtssd unless it runs. app_location() calls it. */
+
 #define JOB_OPTIONS(...) (&(struct dtss_job_options){ .size = sizeof(struct dtss_job_options), __VA_ARGS__ })
 #define APP_OPTIONS(...) (&(struct dtss_app_options){ .size = sizeof(struct dtss_app_options), __VA_ARGS__ })
 #define JOB_FILTER(...) (&(struct dtss_job_filter){ .size = sizeof(struct dtss_job_filter), __VA_ARGS__ })

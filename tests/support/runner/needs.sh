@@ -15,7 +15,7 @@ while read -r word pattern; do
 	# shellcheck disable=SC2086 # scripts is a list of files.
 	! grep -qE -e "$pattern" "$@" $scripts || echo "$word"
 done <<'END'
-programs suite_(story|release)_|DTSS_BUILD|#include "(common|dtss[a-z-]*|conform/transport|support/(fixture/)?(bundle|cli|cluster|described|dtssd|ha|http|outside|raw|script|shared|tls|tokens))[./]
+programs suite_(story|release)_|DTSS_BUILD|app_suite|#include "(common|dtss[a-z-]*|conform/transport|support/(fixture/)?(bundle|cli|cluster|described|dtssd|ha|http|outside|raw|script|shared|tls|tokens))[./]
 simulator dtss[-_]sim|#include (<dtss/(sim|conform)[.]h|"(sim|conform|support/memory)/)|suite_(conform|sim)_|dtss_(faulty|[a-z]+_conform)
 strained -strained
 stage DTSS_STAGE|pkg-config|dtss_embed|MAKE|suite_release_

@@ -304,11 +304,8 @@ START_TEST(a_long_error_is_cut_to_its_limit)
 }
 END_TEST
 
-Suite *suite_unit_app_arguments(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_arguments");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_test(tcase, every_function_rejects_a_null_app);
 	tcase_add_test(tcase, every_function_survives_a_null_job);
 	tcase_add_test(tcase, handlers_and_threads_are_checked);
@@ -321,5 +318,9 @@ Suite *suite_unit_app_arguments(void)
 	tcase_add_test(tcase, a_handler_can_go_on_after_invalid_calls);
 	tcase_add_test(tcase, an_error_belongs_to_its_thread_until_another_call_fails);
 	tcase_add_test(tcase, a_long_error_is_cut_to_its_limit);
-	return suite;
+}
+
+Suite *suite_unit_app_arguments(void)
+{
+	return app_suite("unit/app_arguments", add_tests);
 }

@@ -110,9 +110,16 @@ static int begin_and_hang(struct dtss_job *job, void *ctx)
 START_TEST(an_exit_is_a_crash_unless_the_app_was_closing)
 {
 	const dtss_task_id id = { 1 };
-	const pid_t child = fork();
+	const struct dtss_config config = { .size = sizeof config, .lease_ms = 2000, .kill_grace_ms = 100 };
+	pid_t child;
 	int status;
 
+	if (app_place == APP_CLUSTER) { /* Over a network, only the end of the lease reveals a crash. */
+		app_reopen(NULL, APP_OPTIONS(.scheduler = &config));
+		app_close_now();
+	}
+	app_serve();
+	child = fork();
 	if (child == 0) {
 		app_reopen("jobs.db", NULL);
 		app_add("job", "done", JOB_OPTIONS(.spec = JOB_SPEC(.retry.lost_max = 1)));
@@ -299,11 +306,8 @@ START_TEST(accepted_submissions_are_stored_although_their_events_are_never_read)
 }
 END_TEST
 
-Suite *suite_unit_app_close(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_close");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_loop_test(tcase, a_running_handler_finishes_and_unstarted_jobs_stay, 0, 2);
 	tcase_add_test(tcase, an_attempt_that_stops_for_the_close_does_not_count);
 	tcase_add_test(tcase, clean_stops_add_no_delay_and_keep_the_steps);
@@ -316,5 +320,9 @@ Suite *suite_unit_app_close(void)
 	tcase_add_test(tcase, a_handler_cannot_close_its_app);
 	tcase_add_test(tcase, a_handler_can_wait_for_and_close_another_app);
 	tcase_add_test(tcase, accepted_submissions_are_stored_although_their_events_are_never_read);
-	return suite;
+}
+
+Suite *suite_unit_app_close(void)
+{
+	return app_suite("unit/app_close", add_tests);
 }

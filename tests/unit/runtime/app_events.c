@@ -279,17 +279,20 @@ START_TEST(no_event_is_lost_among_blocking_calls_and_handlers)
 }
 END_TEST
 
-Suite *suite_unit_app_events(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_events");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_test(tcase, a_submission_and_a_watch_each_bring_one_event);
 	tcase_add_test(tcase, an_event_carries_the_largest_result);
 	tcase_add_test(tcase, events_report_the_errors_of_the_blocking_calls);
-	tcase_add_test(tcase, no_call_waits_for_a_commit_and_no_event_comes_before_it);
-	tcase_add_test(tcase, unstored_bytes_are_limited);
+	if (app_place == APP_MEMORY) { /* These need a custom store. */
+		tcase_add_test(tcase, no_call_waits_for_a_commit_and_no_event_comes_before_it);
+		tcase_add_test(tcase, unstored_bytes_are_limited);
+	}
 	tcase_add_test(tcase, unread_events_are_limited);
 	tcase_add_test(tcase, no_event_is_lost_among_blocking_calls_and_handlers);
-	return suite;
+}
+
+Suite *suite_unit_app_events(void)
+{
+	return app_suite("unit/app_events", add_tests);
 }

@@ -612,11 +612,8 @@ START_TEST(a_wait_goes_on_while_another_thread_can_become_free)
 }
 END_TEST
 
-Suite *suite_unit_app_handlers(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_handlers");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_test(tcase, a_handler_sees_its_job_and_any_nonzero_value_is_a_failure);
 	tcase_add_test(tcase, as_many_jobs_run_at_once_as_there_are_threads);
 	tcase_add_test(tcase, a_job_without_a_handler_waits_for_one);
@@ -636,12 +633,17 @@ Suite *suite_unit_app_handlers(void)
 	tcase_add_test(tcase, a_hung_handler_takes_only_its_own_thread);
 	tcase_add_loop_test(tcase, a_hung_handler_does_not_block_the_retry_of_its_cancelled_job, 0, 2);
 	tcase_add_test(tcase, a_retry_waits_for_a_cancelled_handler_during_the_grace_period);
-	tcase_add_test(tcase, an_app_explains_that_it_is_closing_or_has_not_started);
+	if (app_place <= APP_FILE) /* Elsewhere, another process could run the job. */
+		tcase_add_test(tcase, an_app_explains_that_it_is_closing_or_has_not_started);
 	tcase_add_test(tcase, steps_last_for_all_attempts_of_one_job);
 	tcase_add_test(tcase, recording_a_step_keeps_those_of_earlier_attempts);
 	tcase_add_loop_test(tcase, a_wait_fails_if_all_threads_wait_for_children, 1, 4);
 	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);
 	tcase_add_test(tcase, a_wait_goes_on_while_another_thread_can_become_free);
 	tcase_add_test(tcase, a_retry_cannot_wait_for_its_original);
-	return suite;
+}
+
+Suite *suite_unit_app_handlers(void)
+{
+	return app_suite("unit/app_handlers", add_tests);
 }

@@ -384,11 +384,8 @@ START_TEST(a_wait_that_times_out_does_not_disturb_others_for_the_same_job)
 }
 END_TEST
 
-Suite *suite_unit_app_jobs(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_jobs");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_test(tcase, a_job_has_the_documented_defaults);
 	tcase_add_test(tcase, a_snapshot_has_every_option_and_outlives_the_app);
 	tcase_add_test(tcase, one_backoff_bound_is_enough);
@@ -404,5 +401,9 @@ Suite *suite_unit_app_jobs(void)
 	tcase_add_test(tcase, the_id_of_a_succeeded_job_stands_for_its_retry);
 	tcase_add_test(tcase, many_threads_get_their_own_results);
 	tcase_add_test(tcase, a_wait_that_times_out_does_not_disturb_others_for_the_same_job);
-	return suite;
+}
+
+Suite *suite_unit_app_jobs(void)
+{
+	return app_suite("unit/app_jobs", add_tests);
 }

@@ -73,7 +73,7 @@ START_TEST(a_file_in_use_names_the_missing_option)
 	ck_assert_int_eq(flock(foreign_lock, LOCK_EX), 0);
 	RETURNS(dtss_app_open(&second, "jobs.db", NULL), DTSS_E_BUSY,
 		"jobs.db: the store is in use by another process");
-	CONTAINS(dtss_app_error(), "set options.shared");
+	CONTAINS(dtss_app_error(), "shared:PATH");
 	CONTAINS(dtss_app_error(), "exits 10 seconds after");
 	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_OF_ERROR(DTSS_E_BUSY));
 	close(foreign_lock);
@@ -122,6 +122,8 @@ START_TEST(an_invalid_location_creates_no_file)
 	INVALID(dtss_app_open(&app, "", NULL), "location");
 	INVALID(dtss_app_open(&app, "dtss://", NULL), "dtss://");
 	INVALID(dtss_app_open(&app, "dtss://127.0.0.1:port", NULL), "127.0.0.1:port");
+	INVALID(dtss_app_open(&app, "shared:", NULL), "shared:PATH");
+	INVALID(dtss_app_open(&app, "shared:sqlite:jobs.db", NULL), "shared:PATH");
 	INVALID(dtss_app_open(&app, "sqlite:jobs.db", NULL), "location");
 	ck_assert_int_eq(count_entries("."), 0);
 }

@@ -87,7 +87,7 @@ START_TEST(the_policy_for_missed_times_is_stored)
 	app_reopen("jobs.db", NULL);
 	SUCCEEDS(dtss_app_schedule(app, "@daily", "report", NULL, 0, SCHEDULE_OPTIONS(.missed = DTSS_MISSED_ALL)));
 	app_close_now();
-	SUCCEEDS(dtss_app_connect(&config.wire, "jobs.db", NULL));
+	SUCCEEDS(dtss_app_connect(&config.wire, app_location(), NULL));
 	SUCCEEDS(dtss_node_open(&node, &config, dtss_now()));
 	SUCCEEDS(dtss_node_request(node, dtss_now(), &request));
 	EVENTUALLY(dtss_node_step(node, dtss_now()) >= 0 && dtss_node_answer(node, &answer) == 1);
@@ -134,14 +134,15 @@ START_TEST(warnings_about_requests_can_be_read)
 }
 END_TEST
 
-Suite *suite_unit_app_schedules(void)
+static void add_tests(TCase *tcase)
 {
-	Suite *suite = suite_create("unit/app_schedules");
-	TCase *tcase = app_case(suite);
-
 	tcase_add_test(tcase, a_schedule_is_replaced_by_name_and_stored);
 	tcase_add_test(tcase, zone_overlap_and_removal_decide_which_times_run);
 	tcase_add_test(tcase, the_policy_for_missed_times_is_stored);
 	tcase_add_test(tcase, warnings_about_requests_can_be_read);
-	return suite;
+}
+
+Suite *suite_unit_app_schedules(void)
+{
+	return app_suite("unit/app_schedules", add_tests);
 }
