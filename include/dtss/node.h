@@ -162,7 +162,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_RELAY = 36,  /* u.relay, for another cell's server; the response is u.log; not over a link */
 	DTSS_REQUEST_FORGET = 37, /* u.worker: declares it dead; since 0.4 */
 	DTSS_REQUEST_RUNS = 38,   /* u.runs; since 0.4 */
-	DTSS_REQUEST_USAGE = 39   /* u.usage; since 0.4, not over a link */
+	DTSS_REQUEST_USAGE = 39,  /* u.usage; since 0.4, not over a link */
+	DTSS_REQUEST_CHECK = 40   /* u.submit: validates one task without creating it; since 0.5 */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };

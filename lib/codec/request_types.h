@@ -140,7 +140,10 @@
 	  ROUTE(route_local), node_op_relay) \
 	X(RUNS, REQUEST_ONCE | REQUEST_OWN_ONCE | REQUEST_DEFERS | REQUEST_LINK, ENCODING(runs, runs, runs), \
 	  ACCESS(READERS, "for this query", ROLE, ALL), AUDIT(NULL, CONTROL, RUNS), \
-	  ROUTE(cell_route_runs), node_op_runs)
+	  ROUTE(cell_route_runs), node_op_runs) \
+	X(CHECK, REQUEST_QUERY, ENCODING(specs, specs, none), \
+	  ACCESS(EVERYONE, "for this request", ROLE, ALL), NO_AUDIT, \
+	  ROUTE(route_local), node_op_check)
 /* clang-format on */
 
 enum request_flag {

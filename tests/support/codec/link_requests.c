@@ -100,6 +100,7 @@ static const struct dtss_workflow workflow = { sizeof workflow, "etl",  "tasks: 
 static struct dtss_task_spec specs[2];
 static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_SUBMIT, .u.submit = { specs, 2 }),
+	REQUEST(DTSS_REQUEST_CHECK, .u.submit = { specs, 1 }),
 	REQUEST(DTSS_REQUEST_CANCEL, .u.task = { 42 }),
 	REQUEST(DTSS_REQUEST_RETRY, .u.task = { 43 }),
 	REQUEST(DTSS_REQUEST_HOLD, .u.task = { 44 }),
@@ -169,6 +170,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_LIMIT_SET:
 	case DTSS_REQUEST_WAIT_CHECK:
 	case DTSS_REQUEST_RUNS:
+	case DTSS_REQUEST_CHECK:
 		return 1;
 	case DTSS_REQUEST_WHAT_IF:
 	case DTSS_REQUEST_RELAY:

@@ -255,7 +255,7 @@ void link_same_request(const struct dtss_request *sample, const struct dtss_requ
 	TEXT(actor);
 	same_once(sample->once, got->once);
 	SEEN(once);
-	if (sample->type == DTSS_REQUEST_SUBMIT) {
+	if (sample->type == DTSS_REQUEST_SUBMIT || sample->type == DTSS_REQUEST_CHECK) {
 		same_submit(sample, got);
 		SEEN(u.submit.specs);
 	} else if (sample->type == DTSS_REQUEST_LIST) {

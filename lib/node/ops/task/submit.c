@@ -172,6 +172,21 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_submit_run(n, now, r, specs, count);
 }
 
+void node_op_check(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		   const struct dtss_request *request)
+{
+	const struct dtss_task_spec *specs = request->u.submit.specs;
+	struct dtss_problem problem = { "tasks", "one task specification", 0 };
+	const int rc = specs != NULL && request->u.submit.count == 1 ? dtss_spec_check(specs, &problem) :
+								       DTSS_E_INVALID;
+
+	(void)now;
+	if (rc < 0)
+		node_answer_problem(n, r, rc, &problem);
+	else
+		node_answer(n, r, 0, 0);
+}
+
 int dtss_node_submit(struct dtss_node *node, struct dtss_time now, const struct dtss_task_spec *spec,
 		     dtss_task_id *ret_id)
 {

@@ -35,6 +35,7 @@ static const struct row {
 } rows[] = {
 	/* clang-format off */
 	{ R(SUBMIT), 0,                   "YY YY YD DD DD DD YD YY" },
+	{ R(CHECK), 0,                    "YY YY YY YY YY DD YY YY" },
 	{ R(CANCEL), 0,                   "YY YY YN DD DD DD YN YY" },
 	{ R(RETRY), 0,                    "YY YY YN DD DD DD YN YY" },
 	{ R(HOLD), 0,                     "YY YY YN DD DD DD YN YY" },
@@ -217,6 +218,7 @@ static int ask_request(const struct dtss_principal *p, const struct side *side, 
 	/* clang-format off */
 	const struct dtss_request requests[] = {
 		{ .type = R(SUBMIT), .u.submit = { &spec, 1 } },
+		{ .type = R(CHECK), .u.submit = { &spec, 1 } },
 		{ .type = R(MANY), .u.many = &many },
 		{ .type = R(WHAT_IF), .u.what_if = &what_if },
 		{ .type = R(LIST), .u.list.limit = 100 },
