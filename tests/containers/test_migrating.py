@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: MIT
-"""Runs every row of the section on the container job runner in dtss_migrating(7)."""
+"""Runs every row of the section on the container job runner in man/guide/migrating.md."""
 import re
 
 from engine import IMAGE
 from guide import Shell
 from harness import blocks, session, until
-from migrating import FUNCTIONS, PAGE, table_rows
+from migrating import FUNCTIONS, section, table_rows
 
-SECTION = PAGE.split("\n.Sh CONTAINER JOB RUNNER\n")[1].split("\n.Sh ")[0] + "\n"
+SECTION = section("Container job runner")
 FINISHED = "ID=$(dtss submit --wait --network none --image $IMAGE); "
 WAITING = "ID=$(dtss submit --hold --image $IMAGE); "
 

@@ -22,13 +22,15 @@ def write(name, text):
 class Shell:
     """A shell that keeps its variables, its directory and $? between commands, as a terminal does."""
 
+    program = ["sh"]
+
     def __enter__(self):
         env = {name: value for name, value in os.environ.items() if name not in ("DTSS_URL", "DTSS_PATH", "DTSS_TOKEN")}
         env.update(PATH=env["DTSS_BUILD"] + ":" + env["PATH"], HOME=os.getcwd(),
                    XDG_STATE_HOME=os.path.abspath("state"))
         self.files = tempfile.mkdtemp(dir=os.getcwd())
         self.status = 0
-        self.process = subprocess.Popen(["sh"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env, text=True,
+        self.process = subprocess.Popen(self.program, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=env, text=True,
                                         start_new_session=True)
         return self
 

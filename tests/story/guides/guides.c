@@ -5,7 +5,7 @@
 
 Suite *suite_story_guides(void);
 
-/* Each script in this directory extracts the examples from one man page and runs them in an empty directory. */
+/* Each script in this directory extracts the examples from one page and runs them in an empty directory. */
 static void run_script(const char *script, const char *argument)
 {
 	char command[256];
@@ -16,9 +16,11 @@ static void run_script(const char *script, const char *argument)
 	outside_ok(command, "");
 }
 
-START_TEST(the_tutorial_works_from_top_to_bottom)
+static const char *const chapters[] = { "first-steps", "cron", "workflows", "cluster", "production", "how-it-works" };
+
+START_TEST(a_chapter_works_from_top_to_bottom)
 {
-	run_script("tutorial.py", "");
+	run_script("chapters.py", chapters[_i]);
 }
 END_TEST
 
@@ -46,6 +48,12 @@ START_TEST(the_slurm_equivalents_work)
 }
 END_TEST
 
+START_TEST(the_pueue_equivalents_work)
+{
+	run_script("migrating.py", "pueue");
+}
+END_TEST
+
 START_TEST(the_gnu_parallel_equivalents_work)
 {
 	run_script("migrating.py", "parallel");
@@ -65,11 +73,12 @@ Suite *suite_story_guides(void)
 
 	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
-	tcase_add_test(t, the_tutorial_works_from_top_to_bottom);
+	tcase_add_loop_test(t, a_chapter_works_from_top_to_bottom, 0, sizeof chapters / sizeof *chapters);
 	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
 	tcase_add_test(t, the_cron_equivalents_work);
 	tcase_add_test(t, the_celery_equivalents_work);
 	tcase_add_test(t, the_slurm_equivalents_work);
+	tcase_add_test(t, the_pueue_equivalents_work);
 	tcase_add_test(t, the_gnu_parallel_equivalents_work);
 	tcase_add_test(t, the_titan_equivalents_work);
 	suite_add_tcase(s, t);

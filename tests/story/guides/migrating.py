@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Run every row of the tables in one section of dtss_migrating(7).
+"""Run every row of the guide's tables of equivalents for one tool.
 
 A check is a shell script and its expected output, listed under the left cell of its row. "CELL" in the script stands
 for the right cell. A row without a check, or a check without a row, fails the test. The checks under DIFFERENCES test
@@ -12,10 +12,10 @@ import re
 import sys
 
 from guide import Shell, write
-from harness import blocks, require, session, source, unescape
+from harness import blocks, require, session, source
 
 DIFFERENCES = "differences"
-PAGE = source("dtss_migrating.7")
+PAGE = source("guide/migrating.md")
 UP = "dtss up --listen 127.0.0.1:0 --slots 4 --tags ssd,big --resource cpu=4000 --resource memory=16G --resource gpu=1"
 
 # "member A.B" prints a member of the JSON on standard input. "eventually COMMAND" repeats a command until it succeeds.
@@ -236,7 +236,7 @@ PARALLEL = {
     "--joblog": ("CELL | cut -f 1; CELL | cut -f 3 | grep -c fixed", "exit 0\nexit 1\nexit 0\n1\n"),
     "--retry-failed": ("touch fixed; CELL >&2; dtss wait --group g; dtss ls --group g | wc -l", "4\n"),
     "parallel gzip ::: *.log": ("touch a.log 'b c.log'; { CELL; } >&2; ls *.gz", "a.log.gz\nb c.log.gz\n"),
-    "seq 9 | parallel ./job": ("dtss logs --array $(CELL)", "".join(f"{i}\n" for i in range(1, 10))),
+    "parallel ./job ::: {1..9}": ("dtss logs --array $(CELL)", "".join(f"{i}\n" for i in range(1, 10))),
     # Each index needs one of two locks, so a third index that ran at the same time would fail.
     "--jobs 2": ("""
         dtss submit --wait --array 1-8 CELL -- sh -c 'flock -n a sleep 0.05 || flock -n b sleep 0.05' >&2""", ""),
@@ -266,21 +266,39 @@ TITAN = {
     "memory_mb: 256": option("resources.memory", 256 << 20),
 }
 
-SECTIONS = {"cron": ("CRON", CRON), "celery": ("CELERY", CELERY), "slurm": ("SLURM", SLURM),
-            "parallel": ("GNU PARALLEL", PARALLEL), "titan": ("TITAN", TITAN)}
+PUEUE = {
+    "pueue add ./job.sh": SLURM["sbatch job.sh"],
+    "pueue status": ("CELL | cut -f 1,2", "1\tsucceeded\n"),
+    "pueue follow ID": ("ID=$(dtss submit ./job.sh); CELL", "done\n"),
+    "pueue kill ID": SLURM["scancel ID"],
+    "pueue restart ID": SLURM["scontrol requeue ID"],
+    "pueue stash ID": SLURM["scontrol hold ID"],
+    "pueue enqueue ID": SLURM["scontrol release ID"],
+    "pueue parallel 2 -g video": ("CELL; dtss queue ls | grep ^video | cut -f 1,6", "video\t2\n"),
+    "pueue add -g video ./job.sh": ("id=$(CELL); dtss wait $id; dtss show --json $id | member queue", "video\n"),
+    "pueue pause --wait -g video": ("CELL >&2; dtss queue ls | grep ^video | cut -f 2", "paused\n"),
+    "pueue clean -s": ("CELL >&2; dtss ls | cut -f 2", "cancelled\nheld\n"),
+}
+
+SECTIONS = {"cron": ("Your cron habits", CRON), "celery": ("Celery", CELERY), "slurm": ("Slurm", SLURM),
+            "pueue": ("pueue", PUEUE), "parallel": ("GNU parallel", PARALLEL), "titan": ("Titan", TITAN)}
+
+
+def section(heading: str) -> str:
+    return (PAGE + source("guide/cron.md")).split(f"\n## {heading}\n")[1].split("\n## ")[0]
 
 
 def cell_text(cell):
-    literal = re.match(r'Li (?:"(.*)"|(\S+))', cell)
-    return unescape(literal[1] or literal[2]) if literal else cell
+    literal = re.match(r"`(.*?)`", cell)
+    return literal[1] if literal else cell
 
 
 def table_rows(text):
     """Return the right cell for each left cell of the tables whose second column is headed "libdtss"."""
     rows = {}
-    for table in re.findall(r"^\.It Sy .* Ta Sy libdtss\n((?:.*\n)*?)\.El$", text, re.M):
+    for table in re.findall(r"^\|.*\| libdtss \|\n.*\n((?:\|.*\n)*)", text, re.M):
         for line in table.splitlines():
-            left, right = map(cell_text, line[len(".It "):].split(" Ta "))
+            left, right = map(cell_text, line.strip("| ").split(" | "))
             require(left not in rows, f"two rows are named {left}")
             rows[left] = right
     return rows
@@ -300,14 +318,14 @@ def prepare(shell, name, text):
     shell.expect('PATH="$PWD/bin:$PATH"; unset MODE CUDA_VISIBLE_DEVICES; ' + UP)
     shell.expect("NODE=$(dtss workers | cut -f 1)")
     if name == "slurm":
-        (command, _), = session(blocks(PAGE)[0])
+        (command, _), = session(blocks(text)[0])
         task = shell.expect(f"id=$({command}) && dtss wait $id && dtss show --json $id").out
         require(json.loads(task)["timeout_ms"] == 90 * 60 * 1000, f"{command}: stored as {task}")
 
 
 def main(name):
     heading, checks = SECTIONS[name]
-    text = PAGE.split(f"\n.Sh {heading}\n")[1].split("\n.Sh ")[0] + "\n"
+    text = section(heading)
     rows = table_rows(text)
     unmatched = (set(rows) ^ set(checks)) - {DIFFERENCES}
     require(not unmatched, f"rows without a check, or checks without a row: {unmatched}")

@@ -16,6 +16,9 @@ DROPPED = {"--wait": 0, "--force": 0, "-n": 0, "--dry-run": 0, "--cron": 1, "--e
 def listings():
     yield from re.findall(r"^```yaml\n(.*?)^```$", (SOURCE / "README.md").read_text(), re.M | re.S)
     yield from re.findall(r"^    (.*)", (SOURCE / "README.md").read_text(), re.M)
+    for chapter in sorted(SOURCE.glob("man/guide/*.md")):
+        yield from blocks(chapter.read_text())
+        yield from re.findall(r"\| `(dtss .*?)` \|$", chapter.read_text(), re.M)
     for page in sorted(path.name for path in (SOURCE / "man").glob("*.[1578]")):
         text = source(page)
         if page != "dtss_warnings.7":

@@ -354,6 +354,7 @@ def ported_pipelines_cause_no_warning():
 
 def documented_workflows_cause_no_warning():
     pages = [source(page.name) for page in SOURCE.glob("man/*.[1578]")]
+    pages += [chapter.read_text() for chapter in SOURCE.glob("man/guide/*.md")]
     examples = [block for page in pages for block in blocks(page)]
     examples += re.findall(r"^```\w*\n(.*?)^```", (SOURCE / "README.md").read_text(), re.M | re.S)
     examples += [(SOURCE / "examples/demo/nightly.yaml").read_text()]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Listings and shell sessions of the man pages."""
+"""Listings and shell sessions of the man pages and the guide."""
 import re
 
 from .process import SOURCE
@@ -8,7 +8,8 @@ ESCAPES = {"\\e": "\\", "\\&": "", "\\-": "-", "\\ ": " ", "\\(dq": '"', "\\(aq"
 
 
 def source(page):
-    return (SOURCE / "man" / page).read_text(encoding="utf-8").replace("\\\n", "")
+    text = (SOURCE / "man" / page).read_text(encoding="utf-8")
+    return text if page.endswith(".md") else text.replace("\\\n", "")
 
 
 def unescape(text):
@@ -16,8 +17,9 @@ def unescape(text):
 
 
 def blocks(text):
-    """Return the literal blocks of mdoc source."""
-    return [unescape(block) for block in re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed$", text, re.M | re.S)]
+    """Return the literal blocks of mdoc source, or the fenced blocks of Markdown."""
+    fenced = re.findall(r"^```\w*\n(.*?)^```$", text, re.M | re.S)
+    return fenced + [unescape(block) for block in re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed$", text, re.M | re.S)]
 
 
 def session(block):

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: MIT
+"""Run one chapter of the guide; see reader.py. With DTSS_UPDATE_GUIDE=1, write the real output into the chapter."""
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from harness import BUILD, SOURCE, Postgres, Site, blocks, require, same, source
+from reader import Reader, Step, Terminal
+
+UPDATE = bool(os.environ.get("DTSS_UPDATE_GUIDE"))
+
+FIRST_STEPS = [
+    Step("dtss run -- sh -c 'exit 3'", status=3),
+    Step("dtss submit --name first", when="dtss ls --state failed | grep -q sort"),
+    Step("dtss why 5", then="dtss ls --state failed --since 12h --columns id,end", prints="2\texit 3\n4\texit 2\n"),
+]
+
+CRON = [
+    Step("mv notes Notes"),
+    Step("dtss wait backup", status=1, then="dtss schedule ls | cut -f 1,8", prints="backup\tfailed, exit 2\n"),
+    Step("cat alerts.txt", when="test -s alerts.txt"),
+    Step("dtss schedule ls", then="dtss down >&2 && dtss up >&2 && dtss schedule ls | cut -f 1,2,8",
+         prints="backup\t30 2 * * *\tsucceeded\n"),
+]
+
+WORKFLOWS = [
+    Step("dtss runs sales", when='test -z "$(dtss runs sales --state queued,running)"'),
+    Step("dtss graph sales@", then="ls data/*/total", prints="data/2025-03-01/total\ndata/2025-03-03/total\n"),
+    Step("grep . data/*/report", when='test -z "$(dtss runs report --state queued,running)"',
+         then="cat data/*/total; dtss runs sales | cut -f 3 | uniq", prints="8\n3\n8\nsucceeded\n"),
+    Step("cat data/2025-03-01/report", then="""
+        dtss runs --stale
+        rm flows/report.yaml hello.txt
+        dtss apply --project shop --prune --set data="$PWD/data" flows | cut -f 1,2
+        dtss schedule add hello --cron '30 2 * * *' -f hello.yaml
+        echo '  stats: {run: exit 1, allow_failure: true}' >>hello.yaml
+        dtss schedule edit hello -f hello.yaml
+        dtss schedule fire hello >&2 && dtss wait hello && cat hello.txt
+        dtss ls --label schedule=hello | wc -l""",
+         prints="unchanged\tsales\nremoved\treport\nhello\nhello\n2\t4\n5\n"),
+]
+
+CLUSTER = [
+    Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation; cp .config/dtss/ca.pem ."),
+    Step("dtss run -- whoami", when="dtss workers | grep -q online"),
+    Step("dtss run --mem 100G", status=125),
+    Step("dtss drain", then="dtss workers --json | grep -c 'ECC errors'", prints="1\n"),
+    Step("dtss uncordon", then="dtss run -- true; DTSS_TOKEN=$(cat bob.token) dtss ls"),
+    Step("dtss ls", status=1),
+]
+
+STANDBYS = "[ $(dtss cluster status | grep -cw standby) = 2 ]"
+PRODUCTION = [
+    Step("dtss run -- echo hello", when="dtss workers | grep -q online"),
+    Step("dtss cluster status", when=STANDBYS),
+    Step("kill -9", when="test -s starts.txt && disown $(cat 8081.pid)"),
+    Step("pg_dump", when=STANDBYS),
+    Step("dtss ls", when="dtss cluster status && " + STANDBYS),
+    Step("dtss cell add", when="dtss --url http://127.0.0.1:8091 workers | grep -q online"),
+]
+
+
+def free_ports(*shown: int) -> dict[str, str]:
+    with Site() as site:
+        free = sorted(site.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in shown)
+    return dict(zip(map(str, shown), map(str, free)))
+
+
+def available(present: object, what: str) -> bool:
+    if not present:
+        require(not os.environ.get("CI"), f"this test needs {what}")
+    return bool(present)
+
+
+def on_one_machine(chapter: str, steps: list[Step]) -> None:
+    address = "127.0.0.1:" + free_ports(8080)["8080"]
+    local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address}
+    if time.gmtime().tm_hour in (2, 3):  # A real run would shift the task IDs, so move the schedules by 12 hours.
+        local.update({"30 2 *": "30 14 *", "02:30": "14:30", "0 3 ": "0 15 ", "03:00": "15:00"})
+    with Terminal() as terminal:
+        terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state")
+        Reader({"": terminal}, steps, local, UPDATE).follow(chapter)
+        terminal.expect_no_stored_warning()
+
+
+def cluster() -> None:
+    """The scheduler listens on all addresses, so this runs in namespaces with only loopback and with their own users."""
+    unshare = ["unshare", "--net", "--mount"]
+    if sys.argv[-1] != "isolated":
+        if available(subprocess.run([*unshare, "true"], capture_output=True).returncode == 0, "root"):
+            os.execvp("unshare", [*unshare, sys.executable, "-B", *sys.argv, "isolated"])
+        return
+    os.chmod(".", 0o755)
+    Path("hosts").write_text("127.0.0.1 localhost sched.example.org\n")
+    Path("passwd").write_text(Path("/etc/passwd").read_text() + "".join(
+        f"{name}:x:{uid}:65534::/:/bin/sh\n" for uid, name in enumerate(("ann", "bob", "cho"), 61001)))
+    # Control groups are not available everywhere; the agent's own tests cover --enforce.
+    local = {"'https://sched.example.org:8443#dtss_...'": '"$(cat invitation)"',
+             "--enforce": "--name node1 --work-dir $PWD/node1"}
+    with Terminal() as sched, Terminal() as node1, Terminal() as ann:
+        sched.expect("ip link set lo up && mount --bind hosts /etc/hosts && mount --bind passwd /etc/passwd")
+        sched.expect("export XDG_CONFIG_HOME=$HOME/.config XDG_STATE_HOME=$HOME/.local/state")
+        node1.expect('sudo() { "$@" >node1.log 2>&1 & }')
+        ann.expect("export XDG_CONFIG_HOME=$HOME/ann")
+        # tests/containers runs the section on containers.
+        omit = ("Container jobs",) + (() if available(shutil.which("grpcurl"), "grpcurl") else ("Submit over gRPC",))
+        try:
+            Reader({"sched": sched, "node1": node1, "ann": ann}, CLUSTER, local, UPDATE).follow("cluster", omit)
+            node1.expect("kill $! && wait")
+        finally:
+            subprocess.run([BUILD / "dtss", "down"], capture_output=True,
+                           env=dict(os.environ, XDG_STATE_HOME=os.path.abspath(".local/state")))
+
+
+def production() -> None:
+    page, rules = source("guide/production.md"), (SOURCE / "examples/dtssd/alerts.yml").read_text()
+    critical, warnings = page.split("\n## Alerts\n")[1].split("These are warnings")
+    same({name: severity for severity, table in (("critical", critical), ("warning", warnings))
+          for name in re.findall(r"`(Dtss\w+)`", table)},
+         dict(re.findall(r"(?s)- alert: (\w+).*?severity: (\w+)", rules)))
+    with Site() as site, Terminal() as terminal:
+        if available(shutil.which("promtool"), "promtool"):
+            Path("scrape.yml").write_text(next(block for block in blocks(page) if "scrape_configs" in block))
+            terminal.expect("promtool check config --syntax-only scrape.yml")
+        database = Postgres(site)
+        database.start()
+        programs = Path((database.dir / "data/postmaster.opts").read_text().split()[0]).parent
+        terminal.expect(f"PATH={programs}:$PATH")
+        local = {"localhost/dtss": f"127.0.0.1:{(database.dir / 'port').read_text().strip()}/dtss", "808?.pid": "*.pid",
+                 "dtss-agent ": "dtss-agent --allow-root ", **free_ports(6380, 8081, 8082, 8083, 8091)}
+        Reader({"": terminal}, PRODUCTION, local, UPDATE).follow("production")
+
+
+CHAPTERS = {
+    "first-steps": lambda: on_one_machine("first-steps", FIRST_STEPS),
+    "cron": lambda: on_one_machine("cron", CRON),
+    "workflows": lambda: on_one_machine("workflows", WORKFLOWS),
+    "cluster": cluster,
+    "production": production,
+    "how-it-works": lambda: on_one_machine("how-it-works", []),
+}
+
+if __name__ == "__main__":
+    CHAPTERS[sys.argv[1]]()
