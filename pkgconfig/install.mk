@@ -14,7 +14,8 @@ libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(cal
 workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 # A page is installed under each name in its NAME section. Under the names other than its own, it is only a .so request.
 pages := $(wildcard man/*.[1-8])
-manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages)))
+guide_pages := $(if $(shell command -v lowdown),$(patsubst %,$(BUILD)/man/dtss_%.7,tutorial admin migrating))
+manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages))) $(call in,share/man/man7,$(guide_pages))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
@@ -50,8 +51,17 @@ cmake_place = sed -e 's|^set(dtss_prefix .*|set(dtss_prefix "$(call above,$${dts
 $(BUILD)/workflow.schema.json: $(BUILD)/dtss
 	@$< workflow schema >$@.new && mv $@.new $@
 
+summary_tutorial := from a first task to a scheduled workflow
+summary_admin := set up and operate a cluster
+summary_migrating := equivalents for Celery, Airflow, Slurm, pueue and other job runners
+$(BUILD)/man/dtss_tutorial.7: $(patsubst %,man/guide/%.md,first-steps cron workflows)
+$(BUILD)/man/dtss_admin.7: $(patsubst %,man/guide/%.md,cluster production)
+$(BUILD)/man/dtss_migrating.7: man/guide/migrating.md
+$(BUILD)/man/dtss_%.7: pkgconfig/guide.sh
+	@mkdir -p $(@D) && sh $< dtss_$* '$(summary_$*)' $(filter %.md,$^) >$@.new && mv $@.new $@
+
 # Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
-install: all $(workflow_schema)
+install: all $(workflow_schema) $(guide_pages)
 	@for m in $(installed); do \
 		from=$${m%%:*} to=$${m#*:}; [ -d "$${to%/*}" ] || mkdir -p "$${to%/*}" || exit 1; \
 		rm -f "$$to" || exit 1; \
@@ -86,5 +96,5 @@ deb: all-packages all
 # These programs search their own directory for libraries first. RPATH, unlike RUNPATH, also covers indirect dependencies.
 movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent)
 $(movable): RPATH := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
-dist: all-packages $(movable)
-	@BUILD=$(BUILD) sh pkgconfig/dist/make.sh $(movable)
+dist: all-packages $(movable) $(guide_pages)
+	@BUILD=$(BUILD) GUIDE_PAGES='$(guide_pages)' sh pkgconfig/dist/make.sh $(movable)

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""Runs every row of the section on the container job runner in man/guide/migrating.md."""
+"""Runs the section on the container job runner in man/guide/migrating.md, and the guide's job."""
 import re
 
 from engine import IMAGE
 from guide import Shell
-from harness import blocks, session, until
+from harness import blocks, session, source, until
 from migrating import FUNCTIONS, section, table_rows
 
 SECTION = section("Container job runner")
@@ -53,3 +53,6 @@ def test_every_row_works(cluster, monkeypatch):
         (command, _), = session(blocks(SECTION)[0])
         command = command.replace("alpine:3", IMAGE).replace("http://127.0.0.1:8080", cluster.url)
         shell.expect(f"ID=$({{ {command}\n}} | member id); dtss wait $ID; dtss logs $ID", "hello\n")
+        (job,) = [block for block in blocks(source("guide/cluster.md")) if "--image" in block]
+        (command, shown), = session(job.replace("ann$", "$"))
+        shell.expect(command.replace("alpine:3", IMAGE), shown)

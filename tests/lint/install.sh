@@ -46,6 +46,11 @@ served() { # DIRECTORY: what pkg-config finds there
 
 quietly install DESTDIR="$tmp/root" PREFIX=/usr
 served "$tmp/root/usr/lib"
+if command -v lowdown >/dev/null || [ -n "${CI:-}" ]; then
+	for page in dtss_tutorial dtss_admin dtss_migrating; do
+		mandoc -W error "$tmp/root/usr/share/man/man7/$page.7" | grep -q 'dtss submit' || complain "$page(7) is missing or empty"
+	done
+fi
 quietly uninstall DESTDIR="$tmp/root" PREFIX=/usr
 gone "$tmp/root" /usr
 

@@ -7,7 +7,9 @@ tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
 complain() { echo "man: $*"; code=1; }
 
-(cd man && mandoc -T lint -W style ./*.[1-8]) | sed 's/^mandoc: /man: /' | grep . && code=1
+# make install generates these pages from the guide.
+generated='Xr dtss_(tutorial|admin|migrating) 7'
+(cd man && mandoc -T lint -W style ./*.[1-8]) | grep -vE "manual not found: $generated" | sed 's/^mandoc: /man: /' | grep . && code=1
 
 section() { awk -v name="$1" '/^\.Sh /{ on = substr($0, 5) == name; next } on' "$2"; }
 
@@ -17,7 +19,7 @@ LC_ALL=C uniq -d "$tmp/named" | sed 's/.*/man: & is documented by more than one 
 LC_ALL=C comm -13 "$tmp/named" "$tmp/exported" | sed 's/.*/man: & has no page/' | grep . && code=1
 LC_ALL=C comm -23 "$tmp/named" "$tmp/exported" | sed 's/.*/man: & has a page and is not exported/' | grep . && code=1
 
-grep -HoE '^\.Xr dtss[a-z0-9_.-]* [1-8]' man/*.[1-8] | sed 's/:\.Xr / /' | while read -r from name number; do
+grep -HoE '^\.Xr dtss[a-z0-9_.-]* [1-8]' man/*.[1-8] | grep -vE "$generated" | sed 's/:\.Xr / /' | while read -r from name number; do
 	[ -e "man/$name.$number" ] || echo "man: $from: there is no page $name($number)"
 done | grep . && code=1
 

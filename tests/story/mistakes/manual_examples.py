@@ -17,7 +17,8 @@ def listings():
     yield from re.findall(r"^```yaml\n(.*?)^```$", (SOURCE / "README.md").read_text(), re.M | re.S)
     yield from re.findall(r"^    (.*)", (SOURCE / "README.md").read_text(), re.M)
     for chapter in sorted(SOURCE.glob("man/guide/*.md")):
-        yield from blocks(chapter.read_text())
+        # The files in flows/ are deployed, not submitted. The chapter's own test rejects their warnings.
+        yield from (block for block in blocks(chapter.read_text()) if not block.startswith("# flows/"))
         yield from re.findall(r"\| `(dtss .*?)` \|$", chapter.read_text(), re.M)
     for page in sorted(path.name for path in (SOURCE / "man").glob("*.[1578]")):
         text = source(page)

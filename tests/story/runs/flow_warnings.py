@@ -355,7 +355,8 @@ def ported_pipelines_cause_no_warning():
 def documented_workflows_cause_no_warning():
     pages = [source(page.name) for page in SOURCE.glob("man/*.[1578]")]
     pages += [chapter.read_text() for chapter in SOURCE.glob("man/guide/*.md")]
-    examples = [block for page in pages for block in blocks(page)]
+    # The guide deploys its files in flows/, and its own test rejects their warnings.
+    examples = [block for page in pages for block in blocks(page) if not block.startswith("# flows/")]
     examples += re.findall(r"^```\w*\n(.*?)^```", (SOURCE / "README.md").read_text(), re.M | re.S)
     examples += [(SOURCE / "examples/demo/nightly.yaml").read_text()]
     workflows = [re.sub(r"(?s).*?<<'?EOF'?\n(.*?)\nEOF\n.*", r"\1", text) for text in examples
