@@ -204,7 +204,6 @@ void reopen_index_ended(struct dtss_sched *s, const struct array *a, struct task
 /* The smallest index that is not below from, of which there is one, and its specification: until the next call. */
 int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
 		 uint64_t *ret_index);
-uint64_t array_sample_next(const struct array *a, uint64_t from); /* that index alone, of one that has a sample */
 void array_sample_free(struct dtss_sched *s, struct array *a);
 
 /* --- signal.c: snapshot.h has the rest --- */

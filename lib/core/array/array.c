@@ -274,6 +274,25 @@ static int array_has_unused_items(const struct task *t)
 	return flow_of(t) & FLOW_HAS_ITEMS && dtss_task_state_terminal(t->state);
 }
 
+/* Returns an array that this one follows and that was skipped, so that no index can run, or NULL. */
+static const struct task *array_skipped_lead(const struct dtss_sched *s, const struct array *a)
+{
+	if (!sched_since(s, RULES_0_4) || a->task->state != DTSS_TASK_RUNNING || array_far(a)->begun)
+		return NULL;
+	for (uint32_t i = 0; i < a->lead_count; i++)
+		if (a->leads[i].lead && a->leads[i].lead->task->state == DTSS_TASK_SKIPPED)
+			return a->leads[i].lead->task;
+	return NULL;
+}
+
+/* S62: no snapshot has the sample, so only the rules of earlier releases depend on whether it exists. */
+static int array_awaits_lead(const struct dtss_sched *s, const struct array *a)
+{
+	if (sched_since(s, RULES_0_5) ? array_skipped_lead(s, a) != NULL : !a->sample)
+		return 0;
+	return !follow_may(s, a, indices_from(a->indices, array_far(a)->next), NULL, NULL);
+}
+
 /* Has it something to do by itself? */
 static int array_wants(const struct dtss_sched *s, const struct array *a)
 {
@@ -283,7 +302,7 @@ static int array_wants(const struct dtss_sched *s, const struct array *a)
 		return a->task->state == DTSS_TASK_CANCELLED && a->live > 0;
 	if (!array_more(a))
 		return a->live + a->stopping == 0 || array_gives_up(s, a);
-	if (a->lead_count && a->sample && !follow_may(s, a, array_sample_next(a, array_far(a)->next), NULL, NULL))
+	if (a->lead_count && array_awaits_lead(s, a))
 		return 0;
 	return (!a->max_active || a->live + a->stopping < a->max_active) && a->waiting < ARRAY_AHEAD &&
 	       !array_keeps_too_many(a);
@@ -417,17 +436,6 @@ static void array_end(struct dtss_sched *s, struct dtss_time now, struct array *
 		task_move(s, now, a->task, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_NONE);
 	else
 		task_move(s, now, a->task, DTSS_TASK_FAILED, DTSS_CAUSE_DEPENDENCY);
-}
-
-/* Returns an array that this one follows and that was skipped, so that no index can run, or NULL. */
-static const struct task *array_skipped_lead(const struct dtss_sched *s, const struct array *a)
-{
-	if (!sched_since(s, RULES_0_4) || a->task->state != DTSS_TASK_RUNNING || array_far(a)->begun)
-		return NULL;
-	for (uint32_t i = 0; i < a->lead_count; i++)
-		if (a->leads[i].lead && a->leads[i].lead->task->state == DTSS_TASK_SKIPPED)
-			return a->leads[i].lead->task;
-	return NULL;
 }
 
 /* S15: the outcome is the same as if the lead had been skipped before this array was submitted. */

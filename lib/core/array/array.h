@@ -44,6 +44,7 @@ struct array {
 	uint64_t origin;            /* of a continuation: the array that made its indices; else 0 */
 	struct array_index *sample; /* from which its indices are made; NULL: none was yet */
 	struct array_lead *leads;   /* whom it follows */
+	const char *indices;        /* its own index list, in the block of leads; NULL if it follows no array */
 	uint32_t lead_count;
 	uint32_t kept_count;
 	int is_checked; /* 1: no index has failed since the last success. It only saves work; see health.c. */

@@ -106,10 +106,11 @@ int follow_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, stru
 		count += spec_when(spec, i) == DTSS_AFTER_EACH;
 	if (!count)
 		return 0;
-	a->leads = sched_alloc(s, count * sizeof *a->leads);
+	a->leads = sched_alloc(s, count * sizeof *a->leads + strlen(spec->array) + 1);
 	if (!a->leads)
 		return DTSS_E_NOMEM;
 	memset(a->leads, 0, count * sizeof *a->leads);
+	a->indices = memcpy(a->leads + count, spec->array, strlen(spec->array) + 1);
 	a->lead_count = (uint32_t)count;
 	DTSS_ASSERT(a->lead_count == count);
 	return 0;
@@ -152,7 +153,8 @@ void follow_free(struct dtss_sched *s, struct array *a)
 		if (l->next)
 			l->next->link = l->link;
 	}
-	sched_free(s, a->leads, a->lead_count * sizeof *a->leads);
+	if (a->leads)
+		sched_free(s, a->leads, a->lead_count * sizeof *a->leads + strlen(a->indices) + 1);
 	DTSS_ASSERT(a->lead_count == 0 || a->leads);
 	while (a->followers) { /* it has left, or the whole engine goes */
 		struct array_lead *l = a->followers;

@@ -182,12 +182,6 @@ void array_sample_free(struct dtss_sched *s, struct array *a)
 	a->sample = NULL;
 }
 
-uint64_t array_sample_next(const struct array *a, uint64_t from)
-{
-	DTSS_ASSERT(a->sample != NULL);
-	return indices_from(a->sample->whole->array, from);
-}
-
 int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
 		 uint64_t *ret_index)
 {

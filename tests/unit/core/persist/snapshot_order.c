@@ -91,6 +91,37 @@ START_TEST(the_digest_ignores_the_room_for_a_first_attempt)
 }
 END_TEST
 
+/* S62: in a crowded engine, an array that tries to create an index sets a timer. */
+START_TEST(a_restored_array_still_waits_for_the_array_that_it_follows)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+	struct dtss_task_spec spec = { .size = sizeof spec, .array = "0-9", .max_active = 2 };
+	struct dtss_after lead = { 0 };
+	uint64_t digests[2];
+
+	for (int restores = 0; restores < 2; restores++) {
+		const struct dtss_task_spec follower = {
+			.size = sizeof spec, .array = "1,9", .after = &lead, .after_when = &each, .after_count = 1
+		};
+
+		engine_open(&e, &(struct dtss_config){ .size = sizeof(struct dtss_config), .tasks_max = 12 });
+		lead.task = engine_submit(&e, &spec);
+		(void)engine_submit(&e, &follower);
+		engine_pump(&e);
+		for (int i = 0; i < 3; i++)
+			(void)engine_task(&e, "filler");
+		engine_pump(&e);
+		if (restores)
+			engine_restore(&e);
+		ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, (dtss_task_id){ DTSS_ARRAY_TASK(1, 0) }, NULL), 0);
+		engine_pump(&e);
+		digests[restores] = dtss_sched_digest_all(e.s);
+		engine_close(&e);
+	}
+	ck_assert_uint_eq(digests[0], digests[1]);
+}
+END_TEST
+
 Suite *suite_unit_snapshot_order(void)
 {
 	Suite *suite = suite_create("unit/snapshot_order");
@@ -100,6 +131,7 @@ Suite *suite_unit_snapshot_order(void)
 	tcase_add_test(tcase, the_copy_of_a_standby_keeps_the_slots_of_its_workers);
 	tcase_add_test(tcase, no_snapshot_begins_while_a_value_waits_for_a_batch);
 	tcase_add_test(tcase, the_digest_ignores_the_room_for_a_first_attempt);
+	tcase_add_test(tcase, a_restored_array_still_waits_for_the_array_that_it_follows);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
