@@ -339,8 +339,8 @@ int schedule_signal(struct dtss_node *n, struct dtss_time now, struct node_sched
 	else if (slots->paused)
 		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_PAUSED);
 	else if (node_pause_by_operator(&n->pause) ||
-		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && schedule_awaits_report(n, now, one)))
-		rc = DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
+		 (one->plan.def.overlap != DTSS_OVERLAP_QUEUE && (rc = schedule_awaits_report(n, now, one)) != 0))
+		rc = rc < 0 ? rc : DTSS_E_FULL; /* The schedule owes the run, as if its queue were full. */
 	else if (schedule_is_full(n, one) && one->plan.def.overlap == DTSS_OVERLAP_SKIP && backlog == BACKLOG_NONE)
 		schedule_skip(n, now, one, signal->at_ns, DTSS_SLOT_RUNNING);
 	else
@@ -429,12 +429,12 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 				one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}
-		if (d.what == DECIDE_RUN_NEXT && slot_behind(n, one, d.came_ns) != 0) {
-			one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
-			return 0;
-		}
-		if (d.what != DECIDE_SKIP && schedule_awaits_report(n, now, one)) {
+		rc = d.what == DECIDE_RUN_NEXT ? slot_behind(n, one, d.came_ns) : 0;
+		if (rc == 0 && d.what != DECIDE_SKIP && (rc = schedule_awaits_report(n, now, one)) != 0)
 			one->waits_since_ns = wall_ns;
+		if (rc == DTSS_E_NOMEM)
+			return rc;
+		if (rc != 0) {
 			one->due_ns = now.wall_ns + SCHEDULE_QUEUED_NS;
 			return 0;
 		}
@@ -460,6 +460,8 @@ int schedule_settle(struct dtss_node *n, struct dtss_time now, struct node_sched
 
 	while ((rc = schedule_step(n, now, one)) == 1)
 		;
+	if (rc < 0)
+		one->due_ns = now.wall_ns; /* The next round continues. */
 	schedule_heap_moved(&n->ops->schedules, one);
 	return rc;
 }

@@ -86,6 +86,7 @@ static int fire_each(struct dtss_node *n, struct dtss_time now, struct node_sche
 	one->each_in_order_ns = run->in_order ? run->slot_ns : 0;
 	rc = schedule_settle(n, now, one);
 	one->each_in_order_ns = 0;
+	n->torn |= rc != 0; /* P12: a request that fails must not run on some of the workers, now or later. */
 	return rc;
 }
 
@@ -116,8 +117,10 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 		one->slots.last_ns = before.last_ns;
 		one->slots.last_task = before.last_task;
 	}
-	if (rc == 0)
+	if (rc == 0) {
 		rc = schedule_save(n, now, one);
+		n->torn |= rc != 0;
+	}
 	if (rc != 0) {
 		node_answer_engine(n, r, rc, 0);
 		return;

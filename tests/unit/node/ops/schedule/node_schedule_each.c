@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include "core/driver.h"
 #include "node/ops/ops.h"
+#include "support/fail_mem.h"
 #include "support/fixture/node.h"
 
 Suite *suite_unit_node_schedule_each(void);
@@ -234,6 +236,44 @@ START_TEST(a_time_that_only_some_workers_skip_has_one_partial_record)
 }
 END_TEST
 
+/* S17, P12 */
+START_TEST(a_manual_run_without_memory_reaches_all_workers_or_none)
+{
+	static struct fail_mem memory;
+	const struct dtss_schedule_request fire = { .size = sizeof fire, .what = DTSS_SCHEDULE_FIRE, .name = "a" };
+	int has_failed = 1;
+
+	for (size_t n = 1; has_failed; n++) {
+		struct dtss_request request = rig_request(DTSS_REQUEST_SCHEDULE);
+		struct dtss_answer answer;
+		uint64_t runs;
+
+		if (n > 1)
+			rig_close(&r);
+		fail_mem_init(&memory, 0);
+		r.mem = &memory.mem;
+		rig_open(&r);
+		beat("v");
+		beat("w");
+		(void)schedule_with(DTSS_SCHEDULE_PUT, DTSS_OVERLAP_ALLOW);
+		request.u.schedule = &fire;
+		memory.fail_at = memory.count + n;
+		(void)dtss_node_request(r.node, rig_now(&r), &request);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		rig_pass(&r, 2000);
+		(void)rig_answered(&r, request.token, &answer);
+		runs = schedule(DTSS_SCHEDULE_GET).runs;
+		ck_assert(runs == 2 || (runs == 0 && has_failed));
+		ck_assert_uint_eq(snapshot_next_task(r.node->sched), runs + 1);
+		r.wall_ns += HOUR_NS;
+		rig_step(&r);
+		ck_assert_uint_eq(schedule(DTSS_SCHEDULE_GET).runs, runs + 2);
+	}
+	r.mem = NULL;
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_each(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_each");
@@ -246,6 +286,7 @@ Suite *suite_unit_node_schedule_each(void)
 	tcase_add_test(tcase, past_runs_are_assigned_to_an_older_worker_in_any_cell);
 	tcase_add_test(tcase, a_refused_run_does_not_cancel_the_earlier_one);
 	tcase_add_loop_test(tcase, a_time_that_only_some_workers_skip_has_one_partial_record, 0, 2);
+	tcase_add_test(tcase, a_manual_run_without_memory_reaches_all_workers_or_none);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

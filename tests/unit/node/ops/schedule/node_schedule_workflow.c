@@ -630,6 +630,32 @@ START_TEST(a_lack_of_memory_does_not_repeat_a_single_task)
 }
 END_TEST
 
+/* S17: a scheduled time or a signal is decided in the first round that has memory again. */
+START_TEST(a_lack_of_memory_is_not_taken_for_a_missing_report)
+{
+	static struct fail_mem memory;
+	int has_failed = 1;
+
+	for (size_t n = 1; has_failed; n++) {
+		slots.now.wall_ns = NOON;
+		open_with(&memory);
+		put((struct dtss_schedule){ .signal = _i ? "go" : NULL, .overlap = DTSS_OVERLAP_SKIP }, 0);
+		fire("etl", 0, 0);
+		take("extract etl@1");
+		slots.now.wall_ns += 60 * S;
+		ck_assert_int_eq(schedule_signal_put(slots.node, slots.now, "go", NULL, &(size_t){ 0 }, &(size_t){ 0 }),
+				 0);
+		memory.fail_at = memory.count + n;
+		memory.fail_on = 1;
+		(void)node_schedules_run(slots.node, slots.now);
+		has_failed = memory.count >= memory.fail_at;
+		memory.fail_at = 0;
+		ck_assert_int_ge(node_schedules_run(slots.node, slots.now), 0);
+		ck_assert_uint_eq(slots.node->ops->schedules.names[0]->slots.skips, 1);
+	}
+}
+END_TEST
+
 Suite *suite_unit_node_schedule_workflow(void)
 {
 	Suite *suite = suite_create("unit/node_schedule_workflow");
@@ -663,6 +689,7 @@ Suite *suite_unit_node_schedule_workflow(void)
 	tcase_add_loop_test(tcase, the_local_time_has_the_offset_of_its_day, 0, 3);
 	tcase_add_loop_test(tcase, the_local_time_gives_way_in_a_full_environment, 0, 2);
 	tcase_add_test(tcase, a_lack_of_memory_does_not_store_half_a_rename);
+	tcase_add_loop_test(tcase, a_lack_of_memory_is_not_taken_for_a_missing_report, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
