@@ -124,6 +124,26 @@ START_TEST(a_final_array_runs_all_indices_again)
 }
 END_TEST
 
+/* S67: both indices failed before their input was retried. One of them is then retried or marked. */
+START_TEST(an_array_is_stale_while_a_failed_index_has_an_old_input)
+{
+	etl_tasks[ETL_LOAD].array = "0-1";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_LOAD + 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("load");
+	etl_retry(1, NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+	etl_retry(DTSS_ARRAY_TASK(2, 0), _i ? "checked" : NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+	ck_assert_str_eq(etl_get("etl@1")->stale->task, "load");
+	etl_retry(DTSS_ARRAY_TASK(2, 1), NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 0);
+}
+END_TEST
+
 Suite *suite_unit_node_run_arrays(void)
 {
 	Suite *suite = suite_create("unit/node_run_arrays");
@@ -137,6 +157,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
 	tcase_add_loop_test(tcase, arrays_that_are_cancelled_together_leave_the_engine, 0, 2);
+	tcase_add_loop_test(tcase, an_array_is_stale_while_a_failed_index_has_an_old_input, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
