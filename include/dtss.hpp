@@ -21,6 +21,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
+#include <deque>
 #include <exception>
 #include <functional>
 #include <map>
@@ -175,6 +176,7 @@ struct task {
 	bool unique = false;            /* The key matches only an unfinished task, and compares only the name. */
 	bool strict = false;            /* A warning refuses or fails the task; see dtss_warnings(7). */
 	std::uint64_t allow = 0;        /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
+	std::uint32_t lost_max = 0; /* The task is quarantined after this many lost attempts; 0: 3 */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -263,9 +265,16 @@ class incomplete : public error
 /* The C views of dtss/share.h. Their string pointers are null; use these strings instead. */
 struct queue_info : dtss_queue_view {
 	std::string name;
+	std::uint64_t by_state[DTSS_TASK_STATES]; /* its stored tasks by enum dtss_task_state; [0]: all */
 };
 struct limit_info : dtss_limit_view {
 	std::string name, owner_name;
+};
+
+/* The view of dtss/schedule.h. Its schedule pointer is null; use these strings instead. */
+struct schedule_info : dtss_schedule_view {
+	std::string name, cron, zone;
+	std::string task_name; /* "" for a workflow */
 };
 
 /* The estimate of dtss/forecast.h. Its text is null; use note instead. */
@@ -324,6 +333,18 @@ namespace detail
 
 inline void ignore(const dtss_answer &)
 {
+}
+
+/* Both ends are non-blocking, and are closed on exec. */
+inline bool open_pipe(int (&ends)[2])
+{
+	if (pipe(ends) < 0)
+		return false;
+	for (int fd : ends) {
+		(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+		(void)fcntl(fd, F_SETFL, O_NONBLOCK);
+	}
+	return true;
 }
 
 /* Pointers into strings, for as long as these stay. */
@@ -462,6 +483,7 @@ class spec_of
 		spec.after_count = after_.size();
 		spec.priority = t.priority;
 		spec.retry.attempts_max = t.attempts;
+		spec.retry.lost_max = t.lost_max;
 		spec.retry.backoff_ms_min = t.backoff_ms;
 		spec.timeout_ms = t.timeout_ms;
 		spec.delay_ms = t.delay_ms;
@@ -878,13 +900,9 @@ class core
 		cfg.tag_count = tags.size();
 		cfg.message = message;
 		cfg.message_cap = sizeof message;
-		if (pipe(bell_) < 0) {
+		if (!open_pipe(bell_)) {
 			why.set(DTSS_E_IO, "cannot create a pipe");
 			return;
-		}
-		for (int fd : bell_) {
-			(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
-			(void)fcntl(fd, F_SETFL, O_NONBLOCK);
 		}
 		if (!check_deployment(string_of(path), o, why) || !open_tls(cfg, o, why))
 			return;
@@ -1131,8 +1149,8 @@ class core
 			tags.count(DTSS_TAG_TAKES_TAGGED));
 	}
 
-	/* Whether the task, or the dependency that blocks it, needs a thread of this node, given that no other worker is free. */
-	bool needs_thread(std::uint64_t task, const wait_map &waits, std::size_t visible_workers)
+	/* Whether the task, or the dependency that blocks it, needs a worker thread, given that no other worker is free. */
+	bool needs_thread(std::uint64_t task, const wait_map &waits, const std::set<std::string> &peers, std::size_t visible_workers)
 	{
 		dtss_explanation reason = dtss_explanation();
 		auto is_blocked = [&reason](const dtss_answer &answer) {
@@ -1140,13 +1158,16 @@ class core
 			return reason.why == DTSS_WHY_DEPENDENCY;
 		};
 		auto is_stuck = [&](const dtss_answer &answer) {
-			const dtss_task_spec &spec = *answer.u.task->spec;
+			const dtss_task_view &view = *answer.u.task;
+			const dtss_task_spec &spec = *view.spec;
+			const bool is_local = DTSS_TASK_CELL(task) == DTSS_TASK_CELL(waits.begin()->first);
+			const bool is_on_peer = is_local && view.attempt_count > 0 && peers.count(view.attempts[view.attempt_count - 1].worker) != 0;
 
 			if (reason.why == DTSS_WHY_RUNNING)
-				return waits.count(task) != 0 && spec.timeout_ms == 0;
+				return (waits.count(task) != 0 || is_on_peer) && spec.timeout_ms == 0;
 			return reason.why == DTSS_WHY_BUSY && reason.candidates <= visible_workers && spec.argc == 0 &&
 			       spec.image == nullptr && spec.start_deadline_ms == 0 &&
-			       DTSS_TASK_CELL(task) == DTSS_TASK_CELL(waits.begin()->first) &&
+is_local &&
 			       (names_.count(string_of(spec.name)) != 0 || (any_name_ && !program_declines()));
 		};
 
@@ -1155,21 +1176,21 @@ class core
 		return lookup(DTSS_REQUEST_GET, task, is_stuck);
 	}
 
-	/* With the lock. A node whose threads all wait for tasks that need a thread offers no slots, which other workers can see. */
+	/* With the lock. A node whose threads all wait for tasks that need a thread has a tag, which other workers can see. */
 	void set_stuck(bool stuck)
 	{
-		if (stuck == stuck_ || stopped_)
+		if (stuck == stuck_)
 			return;
 		stuck_ = stuck;
-		(void)dtss_node_slots(node_, dtss_now(), stuck ? 0 : working_);
+		(void)dtss_node_stuck(node_, dtss_now(), stuck);
 		settle();
 	}
 
-	/* A stuck worker of <dtss/app.h> has a tag instead. */
+	/* A stuck node of release 0.4 offers no slots instead. */
 	static bool can_progress(const dtss_worker_view &w)
 	{
 		return runs_handlers(w) && w.max_tasks > 0 &&
-		       std::count(w.tags, w.tags + w.tag_count, std::string("dtss:app:stuck")) == 0;
+		       std::count(w.tags, w.tags + w.tag_count, std::string(DTSS_TAG_STUCK)) == 0;
 	}
 
 	/* The state of other workers may be out of date, so three checks in a row must agree. strikes counts them. */
@@ -1178,6 +1199,7 @@ class core
 		std::unique_lock<std::mutex> lock(mutex_);
 		const wait_map waits = handler_waits(own);
 		std::size_t visible = 0; /* A token with the worker role does not see all workers. */
+		std::set<std::string> peers; /* the workers that count as making progress unless they have that tag */
 		bool alone = false, all_stuck = false;
 		auto survey = [&](const dtss_answer &answer) {
 			const dtss_worker_view *all = answer.u.workers.workers;
@@ -1185,6 +1207,9 @@ class core
 			visible = answer.u.workers.count;
 			alone = std::count_if(all, all + visible, runs_handlers) == 1;
 			all_stuck = std::none_of(all, all + visible, can_progress);
+			for (const dtss_worker_view *w = all; !alone && w < all + visible; w++)
+				if (runs_handlers(*w) && w->max_tasks > 0 && std::count(w->tags, w->tags + w->tag_count, std::string(DTSS_TAG_TAKES_PAYLOADS)) != 0)
+					peers.insert(w->name);
 			/* A node that takes commands may not be the worker that is counted. */
 			return std::count(options_.tags.begin(), options_.tags.end(), DTSS_TAG_TAKES_COMMANDS) == 0;
 		};
@@ -1193,7 +1218,7 @@ class core
 		bool stuck = !waits.empty() && lookup(DTSS_REQUEST_WORKERS, 0, survey);
 
 		for (const auto &wait : waits)
-			stuck = stuck && needs_thread(wait.second, waits, visible);
+			stuck = stuck && needs_thread(wait.second, waits, peers, visible);
 		lock.lock();
 		stuck = stuck && handler_waits(own) == waits;
 		if (!waits.empty())
@@ -1554,6 +1579,11 @@ class attempt : public detail::declinable<attempt>
 	{
 		return inputs_;
 	}
+	/* The results of the task's dependencies, in the order of task::after. This also works after stop(). */
+	std::vector<std::string> dependency_results(problem &why);
+#ifdef DTSS_EXCEPTIONS
+	std::vector<std::string> dependency_results();
+#endif
 	pairs headers() const
 	{
 		return detail::pairs_of(spec_->headers, spec_->header_count);
@@ -2016,7 +2046,8 @@ inline void core::work(unsigned threads, const handlers *names, const std::funct
 	if (names != nullptr)
 		for (const auto &named : *names)
 			names_.insert(named.first);
-	stopped_ = stuck_ = false;
+	stopped_ = false;
+	set_stuck(false);
 	(void)dtss_node_slots(node_, dtss_now(), working_ += threads);
 	settle();
 	for (unsigned i = 0; i < threads; i++)
@@ -2311,6 +2342,7 @@ class node
 				static_cast<dtss_queue_view &>(found.back()) = *answer.u.queues.queues[i].view;
 				found.back().name = answer.u.queues.queues[i].name;
 				found.back().queue = nullptr;
+				std::copy_n(answer.u.queues.queues[i].tasks, DTSS_TASK_STATES, found.back().by_state);
 			}
 			more = answer.u.queues.more != 0;
 		};
@@ -2324,6 +2356,62 @@ class node
 			ask(request, take, why);
 		} while (!why && more);
 		return found;
+	}
+
+	/* One queue. All counts of an unused queue are 0. */
+	queue_info queue(const std::string &name, problem &why)
+	{
+		queue_info unused = queue_info();
+
+		for (const queue_info &found : queues(why))
+			if (found.name == name)
+				return found;
+		unused.name = name;
+		return unused;
+	}
+
+	std::vector<schedule_info> schedules(problem &why)
+	{
+		dtss_request request = dtss_request();
+		dtss_schedule_request page = dtss_schedule_request();
+		std::vector<schedule_info> found;
+		bool more = false;
+		auto take = [&](const dtss_answer &answer) {
+			for (std::size_t i = 0; i < answer.u.schedules.count; i++) {
+				const dtss_schedule &s = *answer.u.schedules.views[i].schedule;
+
+				found.emplace_back();
+				static_cast<dtss_schedule_view &>(found.back()) = answer.u.schedules.views[i];
+				found.back().schedule = nullptr;
+				found.back().name = s.name;
+				found.back().cron = detail::string_of(s.when);
+				found.back().zone = s.zone != nullptr ? s.zone : "UTC";
+				if (s.task_count == 0 && s.task != nullptr)
+					found.back().task_name = detail::string_of(s.task->name);
+			}
+			more = answer.u.schedules.more != 0;
+		};
+
+		page.size = sizeof page;
+		page.what = DTSS_SCHEDULE_LIST;
+		page.limit = DTSS_LIST_MAX;
+		request.type = DTSS_REQUEST_SCHEDULE;
+		request.u.schedule = &page;
+		do {
+			page.name = found.empty() ? nullptr : found.back().name.c_str();
+			ask(request, take, why);
+		} while (!why && more);
+		return found;
+	}
+
+	/* Deletes a finished task, but not its retries. It fails with DTSS_E_CONFLICT while another task needs it. */
+	void remove(std::uint64_t id, problem &why)
+	{
+		dtss_request request = dtss_request();
+
+		request.type = DTSS_REQUEST_REMOVE;
+		request.u.task.v = id;
+		ask(request, detail::ignore, why);
 	}
 
 	/* The concurrency and rate keys that are in use or overridden. */
@@ -2469,6 +2557,18 @@ class node
 	{
 		return checked([&](problem &why) { return queues(why); });
 	}
+	queue_info queue(const std::string &name)
+	{
+		return checked([&](problem &why) { return queue(name, why); });
+	}
+	std::vector<schedule_info> schedules()
+	{
+		return checked([&](problem &why) { return schedules(why); });
+	}
+	void remove(std::uint64_t id)
+	{
+		checked([&](problem &why) { return remove(id, why), 0; });
+	}
 	std::vector<limit_info> limits()
 	{
 		return checked([&](problem &why) { return limits(why); });
@@ -2488,6 +2588,8 @@ class node
 #endif
 
       private:
+	friend class attempt;
+	friend class events;
 	friend node open(const char *path, const options &o, problem &why);
 
 #ifdef DTSS_EXCEPTIONS
@@ -2530,6 +2632,23 @@ class node
 #endif
 	}
 
+	/* Returns a node that may read the attempt's inputs, which a worker's own token may not. */
+	static std::shared_ptr<node> reader_of(attempt &a, problem &why)
+	{
+		const std::string token = a.core_.path().empty() ? std::string() : a.token();
+		const attempt::stall_watch watch(a);
+
+		if (!token.empty())
+			return std::make_shared<node>(open(a.core_.path().c_str(), a.core_.options_with(token), why));
+		std::shared_ptr<node> borrowed(new node, [](node *n) {
+			n->core_ = nullptr;
+			delete n;
+		});
+
+		borrowed->core_ = &a.core_;
+		return borrowed;
+	}
+
 	/* Replaces the references in the payload. If that is impossible, it fails the attempt and returns false. */
 	static bool load_inputs(attempt &a)
 	{
@@ -2538,26 +2657,18 @@ class node
 
 		if (std::find(tags, end, std::string(detail::inputs_tag())) == end)
 			return true;
-		const std::string token = a.core_.path().empty() ? std::string() : a.token();
-		node owner = [&] {
-			const attempt::stall_watch watch(a);
-
-			return token.empty() ? node() : open(a.core_.path().c_str(), a.core_.options_with(token), why);
-		}();
-		node borrowed;
-		const std::unique_ptr<node, void (*)(node *)> give_back(&borrowed, [](node *n) { n->core_ = nullptr; });
+		const std::shared_ptr<node> reader = reader_of(a, why);
 		const std::size_t size_max = 64 << 20;
 		std::size_t size = a.payload_.size();
 		const bool is_down = why && why.code != DTSS_E_DENIED; /* open() reports that as DTSS_E_NOT_FOUND. */
 
-		borrowed.core_ = token.empty() ? &a.core_ : owner.core_;
 		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
 			if (size > size_max)
 				return std::string();
 			const attempt::stall_watch watch(a);
-			const task_info input = why ? task_info() : borrowed.input_of(a.spec(), id, why);
+			const task_info input = why ? task_info() : reader->input_of(a.spec(), id, why);
 
-			a.inputs_.push_back(why ? std::string() : borrowed.result_of(input, why));
+			a.inputs_.push_back(why ? std::string() : reader->result_of(input, why));
 			size += a.inputs_.back().size();
 			if (why && a.failure_.empty())
 				a.failure_ = "cannot read the result of task " + std::to_string(id) +
@@ -2868,6 +2979,167 @@ class node
 
 	detail::core *core_ =
 		nullptr; /* The destructor leaves it valid for the threads that run during a handler's exit(). */
+};
+
+inline std::vector<std::string> attempt::dependency_results(problem &why)
+{
+	const std::shared_ptr<node> reader = node::reader_of(*this, why = problem());
+	std::vector<std::string> results;
+
+	if (why && why.code != DTSS_E_DENIED)
+		why.set(DTSS_E_NOT_LEADER, why.text);
+	for (std::size_t i = 0; !why && i < spec_->after_count; i++) {
+		const stall_watch watch(*this);
+		const task_info input = reader->newest_success(spec_->after[i].task.v, why);
+
+		results.push_back(why ? std::string() : reader->result_of(input, why));
+	}
+	if (detail::is_outage(why.code))
+		outage_ = true;
+	return results;
+}
+
+#ifdef DTSS_EXCEPTIONS
+inline std::vector<std::string> attempt::dependency_results()
+{
+	return node::checked([this](problem &why) { return dependency_results(why); });
+}
+#endif
+
+/* The completion of a non-blocking call, or the progress of a watched task. */
+struct event {
+	dtss_app_event_type type; /* DTSS_APP_PROGRESS, DTSS_APP_FINISHED or DTSS_APP_CANCELLED */
+	std::uint64_t id;
+	problem why;        /* as node::result() or node::cancel() would have set it */
+	task_info info;     /* of a watched task */
+	std::string result; /* of a watched task that has succeeded */
+};
+
+/* Non-blocking calls for an event loop. The node must outlive this object, whose destructor completes its cancellations. */
+class events
+{
+      public:
+	explicit events(node &jobs) : jobs_(jobs)
+	{
+		const detail::signal_mask blocked;
+
+		if (detail::open_pipe(pipe_))
+			thread_ = std::thread(&events::run, this);
+	}
+	~events()
+	{
+		std::unique_lock<std::mutex> lock(mutex_);
+
+		closing_ = true;
+		lock.unlock();
+		if (!thread_.joinable())
+			return;
+		wake_.notify_one();
+		thread_.join();
+		for (int end : pipe_)
+			(void)close(end);
+	}
+
+	/* It is readable while next() has an event. It is -1 if the process has no descriptor left; every call fails then. */
+	int fd() const
+	{
+		return pipe_[0];
+	}
+	/* Both return false if DTSS_APP_PENDING_MAX calls are pending. Otherwise exactly one last event follows. */
+	bool cancel(std::uint64_t id)
+	{
+		return begin(cancels_, DTSS_APP_CANCELLED, id);
+	}
+	bool watch(std::uint64_t id)
+	{
+		return begin(due_, DTSS_APP_PROGRESS, id);
+	}
+	/* Returns true and the oldest unread event, or false if there is none. */
+	bool next(event &e)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+		char byte;
+
+		if (unread_.empty())
+			return false;
+		e = std::move(unread_.front());
+		unread_.pop_front();
+		if (e.type == DTSS_APP_PROGRESS) /* A watch rests while its report is unread, so reports cannot pile up. */
+			resting_.push_back(e);
+		else
+			pending_--;
+		if (unread_.empty())
+			(void)!read(pipe_[0], &byte, 1);
+		return true;
+	}
+
+      private:
+	bool begin(std::deque<event> &list, dtss_app_event_type type, std::uint64_t id)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+
+		if (pipe_[0] < 0 || pending_ == DTSS_APP_PENDING_MAX)
+			return false;
+		list.push_back(event{ type, id, problem(), task_info(), std::string() });
+		pending_++;
+		wake_.notify_one();
+		return true;
+	}
+
+	/* Reads a watched task, and returns whether that has made an event. A watch lasts through an outage. */
+	bool look(event &e)
+	{
+		const task_info last = e.info;
+
+		e.info = jobs_.info(e.id, e.why);
+		if (!e.why && !dtss_task_state_terminal(e.info.state))
+			return e.info.has_progress && (e.info.done != last.done || e.info.total != last.total || e.info.message != last.message);
+		if (!e.why)
+			e.result = jobs_.result_of(e.info, e.why);
+		if (e.why.code != DTSS_E_NOT_LEADER && e.why.code != DTSS_E_UNKNOWN)
+			e.type = DTSS_APP_FINISHED;
+		return e.type == DTSS_APP_FINISHED;
+	}
+
+	void run()
+	{
+		std::unique_lock<std::mutex> lock(mutex_);
+		auto round_at = std::chrono::steady_clock::now();
+
+		while (!closing_ || !cancels_.empty()) {
+			std::deque<event> &list = cancels_.empty() ? due_ : cancels_;
+
+			if (list.empty()) {
+				if (wake_.wait_until(lock, round_at) == std::cv_status::no_timeout)
+					continue;
+				round_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(250);
+				for (; due_.size() < 200 && !resting_.empty(); resting_.pop_front())
+					due_.push_back(std::move(resting_.front()));
+				continue;
+			}
+			event e = std::move(list.front());
+
+			list.pop_front();
+			lock.unlock();
+			if (e.type == DTSS_APP_CANCELLED)
+				jobs_.cancel(e.id, e.why);
+			const bool is_ready = e.type == DTSS_APP_CANCELLED || look(e);
+
+			lock.lock();
+			if (is_ready && unread_.empty())
+				(void)!write(pipe_[1], "", 1);
+			(is_ready ? unread_ : resting_).push_back(std::move(e));
+		}
+	}
+
+	node &jobs_;
+	int pipe_[2] = { -1, -1 };
+	std::thread thread_;
+	std::mutex mutex_; /* protects the rest */
+	std::condition_variable wake_;
+	std::deque<event> cancels_, due_, resting_, unread_;
+	std::size_t pending_ = 0;
+	bool closing_ = false;
 };
 
 /* path: a file that programs share, "dtss://HOST:PORT", a cluster as in "dtss://a:8080,b:8080", or NULL: in memory, for this

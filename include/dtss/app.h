@@ -106,6 +106,8 @@ struct dtss_job_options {
 	uint64_t unique;
 	uint64_t strict; /* Since 0.5. 1: a warning refuses or fails the job; see dtss_warnings(7). */
 	uint64_t allow;  /* Since 0.5. The warnings to omit, as a set of DTSS_WARNING_BIT(). */
+	/* Since 0.5. The job is quarantined after this many lost attempts, as in crashes. At most 1000; the default is 3. */
+	uint64_t lost_max;
 };
 
 /* One job of a batch. The fields are the arguments of dtss_app_submit(). */
@@ -157,16 +159,42 @@ struct dtss_job_info {
 	const struct dtss_task_spec *spec; /* All settings of the job, including its dependencies. */
 };
 
+/* Since 0.5. A snapshot of a schedule. Free it with dtss_schedule_info_free(). No string is NULL. */
+struct dtss_schedule_info {
+	struct dtss_schedule_info *next; /* The next schedule of the list, or NULL. */
+	const char *name;
+	const char *cron;
+	const char *zone;
+	const char *job; /* The name of its jobs, or "" for a workflow. */
+	uint64_t paused;
+	int64_t next_ns; /* The next scheduled time, or 0. */
+	int64_t last_ns; /* The last time for which a job was submitted, or 0. */
+	dtss_task_id last_job;
+	uint64_t runs;  /* The number of times for which a job was submitted. */
+	uint64_t skips; /* The number of times that were skipped. */
+};
+
+/* Since 0.5. The jobs of a queue. Finished jobs count until they are removed. */
+struct dtss_job_counts {
+	uint64_t paused;  /* 1 after dtss_app_pause(). */
+	uint64_t waiting; /* Jobs that are blocked, held, delayed or ready. */
+	uint64_t running;
+	uint64_t by_state[DTSS_TASK_STATES]; /* The index is an enum dtss_task_state, or 0 for all jobs. */
+};
+
 enum dtss_app_event_type {
 	DTSS_APP_SUBMITTED = 1, /* The event of dtss_app_submit_async(): the job is stored, unless error is set. */
 	DTSS_APP_FINISHED = 2,  /* The event of dtss_app_watch(): the job has succeeded, unless error is set. */
-	DTSS_APP_FAILED = 3     /* Since 0.5. The app cannot run jobs; error is set. Needs options.failure_user. */
+	DTSS_APP_FAILED = 3,    /* Since 0.5. The app cannot run jobs; error is set. Needs options.failure_user. */
+	DTSS_APP_CANCELLED =
+		4,            /* Since 0.5. The event of dtss_app_cancel_async(): it is stored, unless error is set. */
+	DTSS_APP_PROGRESS = 5 /* Since 0.5. A job has reported progress; see dtss_app_watch_progress(). */
 };
 
 /* The completion of a non-blocking call. */
 struct dtss_app_event {
 	uint32_t type; /* An enum dtss_app_event_type. */
-	int32_t error; /* 0, or the error that dtss_app_submit() or dtss_app_wait() would have returned. */
+	int32_t error; /* 0, or the error that the blocking function would have returned. */
 	dtss_task_id id;
 	void *user;   /* The pointer that was passed to the call. */
 	void *result; /* The result of a succeeded job, followed by a NUL byte; otherwise NULL. Free it with free(). */
@@ -243,9 +271,14 @@ DTSS_API int dtss_app_schedule(struct dtss_app *app, const char *cron, const cha
 /* Removes a schedule. The jobs that it has already submitted remain. */
 DTSS_API int dtss_app_unschedule(struct dtss_app *app, const char *name);
 
+/* Since 0.5. Lists all schedules by name, and returns their number. The list is NULL if there is none. */
+DTSS_API int dtss_app_schedules(struct dtss_app *app, struct dtss_schedule_info **ret_list);
+/* Since 0.5. Frees a list of schedules. NULL is allowed. */
+DTSS_API void dtss_schedule_info_free(struct dtss_schedule_info *list);
+
 /* ---- Inspecting and controlling jobs ---- */
 
-/* After dtss_app_retry(), a job's ID stands for its newest retry in every function except dtss_app_get(). */
+/* After dtss_app_retry(), a job's ID stands for its newest retry except in dtss_app_get() and dtss_app_remove(). */
 
 /*
  * Waits for a job to finish. Returns 0 if it succeeded, DTSS_E_FAILED if it finished in another state, and DTSS_E_AGAIN
@@ -282,6 +315,19 @@ DTSS_API int dtss_app_cancel(struct dtss_app *app, dtss_task_id id);
 /* Runs a finished job again as a new job, together with the jobs that its failure skipped. ret_id may be NULL. */
 DTSS_API int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id);
 
+/*
+ * Since 0.5. Deletes a finished job with its payload, result and steps. Returns DTSS_E_STATE if it has not finished, and
+ * DTSS_E_CONFLICT if another job still needs it.
+ */
+DTSS_API int dtss_app_remove(struct dtss_app *app, dtss_task_id id);
+
+/* Since 0.5. No job of a paused queue starts, even after a restart. Running jobs continue, and submissions are accepted. */
+DTSS_API int dtss_app_pause(struct dtss_app *app, const char *queue);
+DTSS_API int dtss_app_resume(struct dtss_app *app, const char *queue);
+
+/* Since 0.5. Counts the jobs of a queue. All counts of an unused queue are 0. */
+DTSS_API int dtss_app_counts(struct dtss_app *app, const char *queue, struct dtss_job_counts *ret_counts);
+
 /* ---- Event loops: these functions never wait for the disk or the network ---- */
 
 /* Returns a descriptor that is readable while dtss_app_next_event() has an event. Do not read or close it. */
@@ -294,6 +340,15 @@ DTSS_API int dtss_app_submit_async(struct dtss_app *app, const char *name, const
 /* Begins to wait for a job, which may have finished already. If this returns 0, exactly one DTSS_APP_FINISHED event follows. */
 DTSS_API int dtss_app_watch(struct dtss_app *app, dtss_task_id id, void *user);
 
+/* Since 0.5. Like dtss_app_watch(), but DTSS_APP_PROGRESS events precede the last event, up to four a second. */
+DTSS_API int dtss_app_watch_progress(struct dtss_app *app, dtss_task_id id, void *user);
+
+/* Since 0.5. Returns the report in a DTSS_APP_PROGRESS event, or else zeros and "". Its message points into the event. */
+DTSS_API struct dtss_progress dtss_app_event_progress(const struct dtss_app_event *event);
+
+/* Since 0.5. Begins to cancel a job. If this returns 0, exactly one DTSS_APP_CANCELLED event follows. */
+DTSS_API int dtss_app_cancel_async(struct dtss_app *app, dtss_task_id id, void *user);
+
 /* Returns 1 and the oldest unread event, or 0 if there is none. */
 DTSS_API int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event);
 
@@ -301,6 +356,12 @@ DTSS_API int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *re
 
 /* Returns the payload, which is aligned for any type and followed by a NUL byte. ret_len may be NULL. */
 DTSS_API const void *dtss_job_payload(const struct dtss_job *job, size_t *ret_len);
+
+/*
+ * Since 0.5. Returns 1 and the result of the dependency options.after[i], followed by a NUL byte, or 0 if the job has no such
+ * dependency. Free the result with free(). ret_len may be NULL. Unlike dtss_app_result(), this works while the app is closing.
+ */
+DTSS_API int dtss_job_input(struct dtss_job *job, size_t i, void **ret_result, size_t *ret_len);
 
 /* Returns the job's ID. */
 DTSS_API dtss_task_id dtss_job_id(const struct dtss_job *job);

@@ -473,6 +473,10 @@ DTSS_API int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_
 			   const struct dtss_outcome *outcome);
 /* Another number than cfg.slots, from now on; 0: it is given nothing. What was taken is not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots);
+/* Since 0.5. A worker has this tag while all its handlers wait for other tasks, so that workers can detect a deadlock. */
+#define DTSS_TAG_STUCK "dtss:app:stuck"
+/* Since 0.5. Adds that tag to the worker in this process, or removes it. DTSS_E_FULL: it has too many tags; DTSS_E_NOMEM. */
+DTSS_API int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck);
 
 /* 0: there will be exactly one answer. DTSS_E_FULL, DTSS_E_NOMEM, DTSS_E_INVALID: not begun. */
 DTSS_API int dtss_node_request(struct dtss_node *node, struct dtss_time now, const struct dtss_request *request);

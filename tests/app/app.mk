@@ -9,7 +9,10 @@ app_link := -pthread -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
 
 .PHONY: for-app
 check-programs: for-app
-for-app: $(BUILD)/app-member
+for-app: $(BUILD)/app-member $(BUILD)/app-daemon
+
+$(BUILD)/app-daemon: $(BUILD)/examples/embed/daemon.o $(app_libraries) | $(app_loaded)
+	$(call link,-pie $^ $(app_link))
 
 $(BUILD)/app-member: $(BUILD)/tests/app/member.o $(app_libraries) | $(app_loaded)
 	$(call link,-pie $^ $(app_link))

@@ -105,6 +105,26 @@ static int parent(struct dtss_job *job, void *ctx)
 	return rc < 0 ? dtss_job_fatal(job, dtss_app_error()) : 0;
 }
 
+static int forward(struct dtss_job *job, void *ctx)
+{
+	void *input = NULL;
+	size_t len;
+	const int rc = dtss_job_input(job, 0, &input, &len) == 1 ? dtss_job_set_result(job, input, len) : 1;
+
+	(void)ctx;
+	free(input);
+	return rc;
+}
+
+/* Jobs 1 and 2 wait for each other. */
+static int mutual(struct dtss_job *job, void *ctx)
+{
+	(void)hold(job, ctx);
+	note("waiting %" PRIu64, dtss_job_id(job).v);
+	note("waited %s", dtss_errname(dtss_app_wait(app, (dtss_task_id){ 3 - dtss_job_id(job).v }, -1)));
+	return 0;
+}
+
 /* Its result is the value of a step: the number of the attempt that performed the step. */
 static int steps(struct dtss_job *job, void *ctx)
 {
@@ -135,6 +155,8 @@ static int start(int threads)
 	    (rc = dtss_app_handle(app, "crash", crash, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "obey", obey, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "parent", parent, NULL)) < 0 ||
+	    (rc = dtss_app_handle(app, "mutual", mutual, NULL)) < 0 ||
+	    (rc = dtss_app_handle(app, "forward", forward, NULL)) < 0 ||
 	    (rc = dtss_app_handle(app, "steps", steps, NULL)) < 0)
 		return rc;
 	return dtss_app_start(app, threads);

@@ -234,14 +234,27 @@ def start_two_workers(first_job, second_job):
     return members
 
 
-def a_deadlock_across_processes_is_an_error():
-    members = start_two_workers("parent", "parent")
+def a_deadlock_across_processes_is_an_error(handler="parent"):
+    members = start_two_workers(handler, handler)
     for member in members:
         member.call("release")
     members[0].call("wait_all")
     close(*members)
     outcomes = {outcome for member in members for outcome, in member.noted("waited")}
     assert "DTSS_E_STATE" in outcomes and outcomes <= {"DTSS_E_STATE", "DTSS_OK"}, outcomes
+
+
+def a_cycle_across_processes_is_an_error():
+    a_deadlock_across_processes_is_an_error("mutual")
+
+
+def a_job_in_a_closing_process_is_no_deadlock():
+    waiting, closing = start_two_workers("mutual", "hold")
+    closing.process.stdin.close()
+    waiting.call("release")
+    until(lambda: waiting.noted("waiting"))
+    waiting.call("result 1 2500", "DTSS_E_AGAIN")
+    assert not waiting.noted("waited")
 
 
 def a_busy_process_is_no_deadlock():
@@ -253,6 +266,34 @@ def a_busy_process_is_no_deadlock():
     assert busy.call("result 1") == "done"
     close(waiting, busy)
     assert waiting.noted("waited") == [["DTSS_OK"]] and ["child"] in busy.noted("ran")
+
+
+def the_example_daemon_works():
+    daemon = Member("jobs.db", BUILD / "app-daemon")
+
+    def prints(text, *commands):
+        daemon.send(*commands)
+        until(lambda: any(" ".join(note).startswith(text) for note in daemon.notes[:]))
+
+    prints("paused: 3 waiting, 0 succeeded", "pause", "sum 2 3", "status")
+    prints("schedule count: 0 0 29 2 *")
+    prints("job 3 = 5", "resume")
+    prints("job 4: counting,", "count 9999")
+    prints("job 4 (count) was cancelled", "cancel 4")
+    prints("active: 0 waiting, 2 succeeded", "remove 3", "status")
+    daemon.process.stdin.close()
+    daemon.ended()
+
+
+def a_worker_token_reads_inputs():
+    dtssd = start_dtssd(token=TOKEN)
+    token = dtssd.dtss("token", "create", "app", "--role", "worker").strip()
+    worker = Member(dtssd.link, token=token).opened(1)
+    submitter = Member(dtssd.link, token=TOKEN).opened()
+    submitter.call("submit work upstream")
+    dtssd.call("/tasks", {"name": "forward", "after": [1]})
+    assert submitter.call("result 2") == "upstream"
+    close(worker, submitter)
 
 
 # ---- PostgreSQL ----

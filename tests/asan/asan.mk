@@ -22,7 +22,8 @@ asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli
 	story/app story/app_cluster)
 $(eval $(call runner_rules,-asan,$(asan_suites),programs))
 asan-programs: stage
-	@+$(in_asan_build) $(addprefix $(asan_build)/,dtssd dtss dtss-agent probe supervise wrapper-cpp wrapper-python app-member) python
+	@+$(in_asan_build) $(addprefix $(asan_build)/,dtssd dtss dtss-agent probe supervise wrapper-cpp wrapper-python app-member \
+		app-daemon) python
 
 # The in-process tests of libdtss-app have a small runner of their own.
 asan-app: asan-programs

@@ -17,7 +17,11 @@ static const char *const scenarios[] = {
 	"a_client_rejects_a_store_that_reissues_ids",
 	"a_handler_learns_that_its_lease_is_lost",
 	"a_deadlock_across_processes_is_an_error",
+	"a_cycle_across_processes_is_an_error",
 	"a_busy_process_is_no_deadlock",
+	"a_job_in_a_closing_process_is_no_deadlock",
+	"the_example_daemon_works",
+	"a_worker_token_reads_inputs",
 	"no_message_shows_the_password",
 	"only_postgres_needs_its_library",
 };

@@ -159,7 +159,7 @@ START_TEST(the_cpp_readme_and_example_application_work)
 }
 END_TEST
 
-/* All scenarios share one test, so that the program is compiled once. Only the last two can find dtssd. */
+/* All scenarios share one test, so that the program is compiled once. Only the last three can find dtssd. */
 START_TEST(cpp_runs_the_scheduler_in_its_process)
 {
 	struct postgres pg;
@@ -190,6 +190,7 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 	}
 	outside_ok("PATH=$DTSS_BUILD ./a.out declining", "failed failed done\n");
 	outside_ok("PATH=$DTSS_BUILD ./a.out deadlock", "detected\ndetected\n");
+	outside_ok("PATH=$DTSS_BUILD ./a.out nested", "detected\n");
 }
 END_TEST
 

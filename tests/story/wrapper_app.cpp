@@ -169,6 +169,27 @@ static void deadlock(const std::string &)
 	}
 }
 
+/* A task in one process waits for a task in another process, which waits for a task that has no thread left. */
+static void nested(const std::string &)
+{
+	const pid_t child = fork();
+	dtss::node jobs = dtss::open("nested.db");
+	dtss::task first("nest", "2");
+
+	jobs.work(1, dtss::handlers{ { "nest", [&](dtss::attempt &a) {
+		return a.payload() == "0" ? "" : jobs.result(jobs.submit({ "nest", a.payload() == "2" ? "1" : "0" }));
+	} } });
+	first.key = child == 0 ? "child" : "parent"; /* Each process reports that it works, with a task that never runs. */
+	first.tags = { "never" };
+	jobs.submit(first);
+	while (child == 0 || jobs.list().size() < 2)
+		poll(nullptr, 0, 10);
+	const std::string detail = jobs.wait(jobs.submit({ "nest", "2" })).detail;
+
+	std::cout << (detail.find("would deadlock") != std::string::npos ? "detected" : detail) << "\n";
+	kill(child, SIGKILL);
+}
+
 static int (*healthy_poll)(dtss_store *, dtss_store_done *);
 static std::atomic<std::uint32_t> faulty_type(0);
 static std::atomic<int> stall_ms(0);
@@ -231,7 +252,7 @@ int main(int argc, char **argv)
 	const std::map<std::string, void (*)(const std::string &)> all = {
 		{ "crash", crash },       { "resume", resume },       { "settings", settings }, { "errors", errors },
 		{ "cluster", cluster },   { "declining", declining }, { "hold", hold },         { "held", held },
-		{ "deadlock", deadlock }, { "outage", outage },
+		{ "deadlock", deadlock }, { "outage", outage }, { "nested", nested },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");

@@ -354,6 +354,8 @@ inline int run(const std::string &path, const std::string &name)
 		{ "middleware", middleware },
 		{ "composition", composition },
 		{ "listing", listing },
+		{ "managing", managing },
+		{ "event_loop", event_loop },
 		{ "limits", limits },
 	};
 	dtss::node jobs = dtss::open(path);

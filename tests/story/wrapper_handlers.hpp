@@ -144,6 +144,75 @@ inline void composition(dtss::node &jobs, const std::string &)
 	std::cout << dtss_errname(why.code) << "\n";
 }
 
+inline void managing(dtss::node &jobs, const std::string &)
+{
+	dtss_task_spec spec = dtss_task_spec();
+	dtss_schedule leap = dtss_schedule();
+	const dtss_schedule_request put = { sizeof put, DTSS_SCHEDULE_PUT, 0, nullptr, &leap, 0, nullptr, nullptr };
+	dtss_request request = dtss_request();
+	dtss::task join("join");
+
+	spec.size = sizeof spec;
+	spec.name = "tick";
+	leap.size = sizeof leap;
+	leap.name = "leap";
+	leap.when = "0 0 29 2 *";
+	leap.task = &spec;
+	request.type = DTSS_REQUEST_SCHEDULE;
+	request.u.schedule = &put;
+	jobs.ask(request, [](const dtss_answer &) {});
+	for (const dtss::schedule_info &s : jobs.schedules())
+		std::cout << s.name << " " << s.cron << " " << s.zone << " " << s.task_name << "\n";
+	const std::uint64_t first = jobs.submit({ "echo", "a" });
+
+	join.after = { jobs.submit({ "echo", "b" }), first };
+	join.lost_max = 7;
+	const std::uint64_t last = jobs.submit(join);
+
+	jobs.work(1, [&](dtss::attempt &a) -> std::string {
+		dtss::problem why;
+
+		if (a.name() == "echo")
+			return a.payload();
+		jobs.remove(first, why);
+		std::cout << dtss_errname(why.code) << "\n";
+		jobs.stop();
+		const std::vector<std::string> results = a.dependency_results();
+
+		return results.at(0) + " " + results.at(1) + " " + std::to_string(a.spec().retry.lost_max);
+	});
+	jobs.join();
+	std::cout << jobs.result(last) << "\n";
+	jobs.remove(last);
+	std::cout << jobs.queue("default").by_state[DTSS_TASK_SUCCEEDED] << " " << jobs.queue("unused").waiting << "\n";
+}
+
+inline void event_loop(dtss::node &jobs, const std::string &)
+{
+	std::map<int, const char *> errors;
+	dtss::events loop(jobs);
+	pollfd ready = { loop.fd(), POLLIN, 0 };
+	dtss::task later("copy");
+	dtss::event e;
+	auto next = [&] { return poll(&ready, 1, -1) == 1 && loop.next(e); };
+
+	jobs.work(1, [](dtss::attempt &a) {
+		while (a.payload().empty() && !a.stopping() && poll(nullptr, 0, 10) == 0)
+			a.progress(1, 2, "copying");
+		return a.payload();
+	});
+	if (loop.watch(jobs.submit({ "copy" })) && next() && e.type == DTSS_APP_PROGRESS && loop.cancel(e.id))
+		std::cout << e.info.done << " of " << e.info.total << ", " << e.info.message << "\n";
+	for (int i = 0; i < 2 && next(); i++)
+		errors[e.type] = dtss_errname(e.why.code);
+	std::cout << errors.at(DTSS_APP_CANCELLED) << " " << errors.at(DTSS_APP_FINISHED) << "\n";
+	if (loop.watch(jobs.submit({ "copy", "done" })) && next())
+		std::cout << e.result << " " << poll(&ready, 1, 0) << "\n";
+	later.delay_ms = 3600000;
+	dtss::events(jobs).cancel(jobs.submit(later));
+	std::cout << dtss_task_state_name(jobs.info(3).state) << "\n";
+}
+
 inline void listing(dtss::node &jobs, const std::string &)
 {
 	dtss::task task("mail");

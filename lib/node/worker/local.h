@@ -69,6 +69,7 @@ struct node_local {
 	uint32_t stale;            /* 1: a newer incarnation is registered elsewhere */
 	int admitted;              /* 1: the scheduler has accepted a heartbeat */
 	int denied;                /* 1: the scheduler has denied the last heartbeat */
+	const char **stuck_tags;   /* NULL, or DTSS_TAG_STUCK and then the configured tags */
 	uint32_t start_delay_ms;   /* see dtss_private_delay_starts() */
 	uint32_t news;             /* 1: something came that the program has to look at */
 	uint64_t progress_due_ns;  /* when progress is sent next; 0: no attempt has any */

@@ -17,6 +17,25 @@ void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **
 		agent_retag(n->agent, now, tags, all < DTSS_WORKER_TAGS_MAX ? all : DTSS_WORKER_TAGS_MAX);
 }
 
+int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck)
+{
+	const char **tags = node->local->stuck_tags;
+	const size_t count = node->cfg.tag_count - (tags != NULL && node->cfg.tags == tags);
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (count + DTSS_SPEC_RELEASE > DTSS_WORKER_TAGS_MAX)
+		return DTSS_E_FULL;
+	node_enter(node);
+	if (tags == NULL && (tags = keep_array(&node->keep, count + DTSS_SPEC_RELEASE, sizeof *tags)) == NULL)
+		return DTSS_E_NOMEM;
+	for (size_t i = 0; node->local->stuck_tags == NULL && i <= count; i++)
+		tags[i] = i > 0 ? node->cfg.tags[i - 1] : DTSS_TAG_STUCK;
+	node->local->stuck_tags = tags;
+	dtss_private_retag(node, now, is_stuck ? tags : tags + 1, is_stuck ? count + 1 : count);
+	return 0;
+}
+
 void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms)
 {
 	n->local->start_delay_ms = n->linked->wire != NULL ? ms : 0;

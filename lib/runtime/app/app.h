@@ -16,10 +16,9 @@
  * so the non-blocking functions take only the last one.
  */
 
-/* A worker has this tag while all its threads wait for jobs that need one of them; see deadlock.c. */
-#define APP_TAG_STUCK "dtss:app:stuck"
 #define APP_TAGS_MAX 32      /* in the options */
 #define APP_PREFERRED_MAX 16 /* jobs that a worker asks for by ID */
+#define APP_ALREADY_FINISHED "job %" PRIu64 " has already finished in the state %s"
 #define APP_KEY_CONFLICT "options.key already belongs to job %" PRIu64 ", which is a different job"
 
 struct app_handler {
@@ -34,7 +33,7 @@ struct dtss_job {
 	struct hub_work *work;
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
 	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
-	atomic_int stalled;     /* 1: an outage has delayed one of its steps */
+	atomic_int stalled;     /* 1: an outage has delayed one of its steps or inputs */
 	pthread_mutex_t lock;   /* protects the rest */
 	void *result;           /* NULL: none */
 	size_t result_len;
@@ -42,15 +41,23 @@ struct dtss_job {
 	uint32_t control;
 	uint64_t delay_ms;
 	char message[DTSS_APP_ERROR_MAX];
-	struct hub_work *steps; /* of this and earlier attempts, oldest first */
+	struct hub_work *steps;  /* of this and earlier attempts, oldest first */
+	struct hub_entry *entry; /* the job's snapshot, once it is needed */
+	struct dtss_app *owner;  /* a connection with the attempt's token, once it is needed */
 	int steps_read;
 	uint64_t steps_offset; /* the bytes that this attempt has stored */
 	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */
 };
 
-enum app_phase { APP_SUBMIT, APP_FIND, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT };
+enum app_phase { APP_SUBMIT, APP_FIND, APP_GET, APP_GET_CULPRIT, APP_READ_RESULT, APP_CANCEL };
 
-/* A submission or a wait that makes progress in the hub's turns; see pending.c. */
+/* The size of struct dtss_app_event is fixed, so a progress event keeps this in the unused space after its empty message. */
+struct app_progress {
+	uint64_t done, total;
+	char message[DTSS_PROGRESS_MESSAGE_LEN_MAX + 1];
+};
+
+/* A submission, a cancellation or a wait that makes progress in the hub's turns; see pending.c. */
 struct app_call {
 	struct hub_waiter watch; /* It must be the first member. */
 	struct app_call *next, *prev;
@@ -58,15 +65,17 @@ struct app_call {
 	struct dtss_app *app;
 	struct app_waiter *waiter; /* the thread that waits for it, or NULL */
 	int abandoned;             /* 1: that thread has given up */
+	struct app_call *partner;  /* It links a watch and its unread progress event, in both directions. */
 	int has_read;              /* 1: the job has been read at least once */
 	int done;
 	/* The next fields belong to whoever holds the hub's lock, until the call is done. */
 	enum app_phase phase;
 	uint32_t reason; /* of event.error; 0: the general one */
 	int watching;    /* 1: watch was added to the hub */
-	int wants_result, has_no_result;
-	int waits_for_all; /* 1: it waits for one unfinished job after another, until it finds none */
-	int rereads;       /* of a skipped job whose failed dependency has been retried */
+	int wants_result, has_no_result, wants_progress;
+	struct app_progress progress; /* the last one that was announced */
+	int waits_for_all;            /* 1: it waits for one unfinished job after another, until it finds none */
+	int rereads; /* of a skipped job whose failed dependency has been retried, or of a job to cancel */
 	uint64_t task, culprit, retried_by, conflict, cursor;
 	uint32_t state;
 	struct dtss_task_spec *spec; /* to submit */
@@ -78,6 +87,7 @@ struct app_call {
 
 struct app_calls {
 	struct app_call *first, *last;
+	uint64_t recheck_ns; /* when some of them are read again; 0: not planned */
 };
 
 /* A thread in dtss_app_wait(). */
@@ -101,6 +111,7 @@ struct app_survey {
 struct dtss_app {
 	struct hub *hub;
 	struct dtss_wire *wire; /* belongs to the hub */
+	char *address;          /* the location, if that is the address of a scheduler; otherwise NULL */
 	pid_t pid;
 	int is_alone;      /* 1: no other worker can connect to its scheduler */
 	const char **tags; /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
@@ -128,9 +139,9 @@ struct dtss_app {
 	int is_stuck;
 	int declines;             /* consecutive jobs without a handler */
 	struct app_survey survey; /* the last one */
-	struct app_calls queued, parked, events;
-	size_t in_flight, unread, unstored, unstored_bytes;
-	uint64_t recheck_ns;
+	struct app_calls submissions, queued, parked, polled, events;
+	const struct app_call *barrier; /* a submission in flight that later ones must wait for, or NULL */
+	size_t turns, in_flight, unread, unstored, unstored_bytes;
 };
 
 /* A specification, and the memory that it points to. */
@@ -148,6 +159,7 @@ int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline
 
 /* connect.c. Takes ownership of the store and the transport. Returns 1 if no other worker can connect to the scheduler. */
 int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options);
+int app_is_address(const char *location); /* Returns 1 if the location is the address of a scheduler. */
 void app_options_drop(const struct dtss_app_options *options);
 
 /* message.c. message is the hub's description of the error, or "". task is the job that the request was about, or 0. */
@@ -169,6 +181,7 @@ void app_warnings_set(struct hub_warnings *warnings);
 /* pending.c */
 struct app_call *app_call_new(struct dtss_app *app, uint32_t type, uint64_t task);
 void app_call_free(struct app_call *call);
+int app_call_writes(const struct app_call *call);                  /* Returns 1 for a submission or a cancellation. */
 void app_call_queue(struct app_call *call);                        /* with the lock */
 void app_call_move(struct app_call *call, struct app_calls *list); /* with the lock; list may be NULL */
 uint64_t app_calls_turn(void *app, struct dtss_time now);
@@ -176,7 +189,7 @@ void app_event_add(struct dtss_app *app, struct app_call *call); /* with the loc
 
 /* failure.c */
 void app_failure_turn(struct dtss_app *app); /* With the hub's lock: announces that the app cannot run jobs. */
-/* Returns an error, with its message, if the app has failed or has an unread event of a rejected submission; or 0. */
+/* Returns an error, with its message, if the app has failed or has an unread event of a failed submission or cancellation; or 0. */
 int app_failure_check(struct dtss_app *app);
 
 /* wait.c */
@@ -195,5 +208,7 @@ int app_offer(struct dtss_app *app); /* sends the worker's slots and tags to the
 
 /* job.c */
 int app_job_check(const struct dtss_job *job);
+/* Returns the time from which a request that begins now counts as stalled. After the timeout, a delay excuses nothing. */
+uint64_t app_job_stall_ns(const struct dtss_job *job);
 
 #endif

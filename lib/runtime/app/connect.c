@@ -33,6 +33,12 @@ static int connect_is_secure(const char *location)
 	return connect_starts(location, "dtsss://") || connect_starts(location, "https://");
 }
 
+int app_is_address(const char *location)
+{
+	return connect_starts(location, "dtss://") || connect_starts(location, "http://") ||
+	       connect_is_secure(location);
+}
+
 static const char *connect_path(const char *location)
 {
 	return connect_starts(location, CONNECT_SHARED) ? location + strlen(CONNECT_SHARED) : location;
@@ -51,7 +57,7 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 		return info.shared ? CONNECT_SHARED_STORE : CONNECT_MEMORY;
 	if (location[0] == '\0')
 		return app_fail(DTSS_E_INVALID, "location is empty; for a queue in memory, pass NULL");
-	if (connect_starts(location, "dtss://") || connect_starts(location, "http://") || connect_is_secure(location)) {
+	if (app_is_address(location)) {
 		if (strchr(location, '@') != NULL)
 			return app_fail(DTSS_E_INVALID,
 					"location has a user or password; expected dtss://HOST:PORT, with the "

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "runtime/app/app.h"
 
 /*
  * Detects handlers that wait for jobs which no thread is left to run. A worker is stuck if every thread waits for a job that
- * needs one of those threads. That is a deadlock if all other workers are stuck too, which they show with a tag.
+ * needs one of those threads, or that another handler is running. That is a deadlock if all other workers are stuck too,
+ * which they show with a tag.
  *
  * The wait with the earliest deadline fails, because nothing frees a thread before then. Among equals, the newest one fails.
  */
@@ -47,7 +49,45 @@ static int deadlock_runs_here(struct deadlock *d, const struct dtss_task_spec *s
 	       dtss_tags_serve(queues->tags, queues->count, spec->queue != NULL ? spec->queue : "default");
 }
 
-/* Returns 1 if the job cannot finish before one of this app's threads is free. DEADLOCK_READS_MAX bounds the recursion. */
+struct deadlock_runner {
+	char name[DTSS_NAME_LEN_MAX + 1];
+	int is_peer;
+};
+
+static void deadlock_keep_runner(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	const struct dtss_task_view *task = answer->u.task;
+	struct deadlock_runner *runner = ask->out;
+
+	if (task->state == DTSS_TASK_RUNNING && task->attempt_count > 0 && task->spec->timeout_ms == 0)
+		(void)snprintf(runner->name, sizeof runner->name, "%s", task->attempts[task->attempt_count - 1].worker);
+}
+
+static void deadlock_keep_peer(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	struct deadlock_runner *runner = ask->out;
+
+	for (size_t i = 0; i < answer->u.workers.count; i++) {
+		const struct dtss_worker_view *w = &answer->u.workers.workers[i];
+
+		if (strcmp(w->name, runner->name) == 0)
+			runner->is_peer = w->status != DTSS_WORKER_OFFLINE && !w->stopping && w->max_tasks > 0 &&
+					  deadlock_has_tag(w->tags, w->tag_count, DTSS_TAG_TAKES_PAYLOADS);
+	}
+}
+
+/* Returns 1 if the job is running on a worker that deadlock_is_everywhere() counts unless it is stuck. */
+static int deadlock_runs_on_peer(struct deadlock *d, uint64_t task)
+{
+	struct deadlock_runner runner = { "", 0 };
+	struct hub_ask get = { .keep = deadlock_keep_runner, .out = &runner, .request.u.task.v = task };
+	struct hub_ask workers = { .keep = deadlock_keep_peer, .out = &runner };
+
+	return hub_ask(d->app->hub, &get, DTSS_REQUEST_GET) == 0 &&
+	       hub_ask(d->app->hub, &workers, DTSS_REQUEST_WORKERS) == 0 && runner.is_peer;
+}
+
+/* Returns 1 if the job cannot finish before a worker thread is free. DEADLOCK_READS_MAX bounds the recursion. */
 static int deadlock_needs_thread(struct deadlock *d, uint64_t task)
 {
 	struct hub_entry *entry;
@@ -62,6 +102,8 @@ static int deadlock_needs_thread(struct deadlock *d, uint64_t task)
 		needs = !d->has_free_thread && deadlock_runs_here(d, entry->spec);
 	if (needs)
 		d->unstarted = task;
+	if (entry->task.state == DTSS_TASK_RUNNING && !d->has_free_thread && !d->app->is_alone)
+		needs = deadlock_runs_on_peer(d, task);
 	if (entry->task.retried_by != 0)
 		needs = deadlock_needs_thread(d, entry->task.retried_by);
 	for (size_t i = 0; entry->task.state == DTSS_TASK_BLOCKED && i < entry->spec->after_count && !needs; i++)
@@ -102,7 +144,7 @@ static void deadlock_keep_workers(struct hub_ask *ask, const struct dtss_answer 
 
 		d->others += worker->kind == DTSS_WORKER_AGENT && worker->status != DTSS_WORKER_OFFLINE &&
 			     !worker->stopping && worker->max_tasks > 0 && deadlock_takes_jobs(d, worker) &&
-			     !deadlock_has_tag(worker->tags, worker->tag_count, APP_TAG_STUCK);
+			     !deadlock_has_tag(worker->tags, worker->tag_count, DTSS_TAG_STUCK);
 	}
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "runtime/app/app.h"
 
@@ -29,7 +30,7 @@ static int events_begin(struct dtss_app *app, struct app_call *call, void *user)
 			      app->unstored_bytes);
 	if (rc == 0) {
 		app->unread++;
-		app->unstored += call->phase == APP_SUBMIT;
+		app->unstored += (size_t)app_call_writes(call);
 		app->unstored_bytes += call->spec_bytes;
 		app_call_queue(call);
 	}
@@ -67,18 +68,45 @@ int dtss_app_submit_async(struct dtss_app *app, const char *name, const void *pa
 	return app_leave(app, rc);
 }
 
-int dtss_app_watch(struct dtss_app *app, dtss_task_id id, void *user)
+static int events_follow(struct dtss_app *app, uint32_t type, dtss_task_id id, int wants_progress, void *user)
 {
 	struct app_call *call;
 	int rc;
 
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	call = app_call_new(app, DTSS_APP_FINISHED, id.v);
+	call = app_call_new(app, type, id.v);
 	if (call == NULL)
 		return app_leave(app, app_no_memory());
 	call->wants_result = 1;
+	call->wants_progress = wants_progress;
 	return app_leave(app, events_begin(app, call, user));
+}
+
+int dtss_app_watch(struct dtss_app *app, dtss_task_id id, void *user)
+{
+	return events_follow(app, DTSS_APP_FINISHED, id, 0, user);
+}
+
+int dtss_app_watch_progress(struct dtss_app *app, dtss_task_id id, void *user)
+{
+	return events_follow(app, DTSS_APP_FINISHED, id, 1, user);
+}
+
+int dtss_app_cancel_async(struct dtss_app *app, dtss_task_id id, void *user)
+{
+	return events_follow(app, DTSS_APP_CANCELLED, id, 0, user);
+}
+
+struct dtss_progress dtss_app_event_progress(const struct dtss_app_event *event)
+{
+	struct app_progress report;
+
+	if (event == NULL || event->type != DTSS_APP_PROGRESS)
+		return (struct dtss_progress){ 0, 0, "" };
+	memcpy(&report, event->message + 1, sizeof report);
+	return (struct dtss_progress){ report.done, report.total,
+				       event->message + 1 + offsetof(struct app_progress, message) };
 }
 
 int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event)
@@ -93,7 +121,10 @@ int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *ret_event)
 	call = app->events.first;
 	if (call != NULL) {
 		app_call_move(call, NULL);
-		app->unread--;
+		if (call->event.type == DTSS_APP_PROGRESS) /* Its watch is freed later, with the last event. */
+			call->partner->partner = NULL;
+		else
+			app->unread--;
 		if (app->events.first == NULL)
 			(void)!read(app->events_pipe[0], &byte, 1);
 	}

@@ -56,12 +56,12 @@ int app_failure_check(struct dtss_app *app)
 
 	pthread_mutex_lock(&app->lock);
 	for (const struct app_call *call = app->events.first; call != NULL; call = call->next)
-		if (call->event.type == DTSS_APP_SUBMITTED && call->event.error < 0 && count++ == 0)
+		if (app_call_writes(call) && call->event.error < 0 &&
+		    (call->phase == APP_SUBMIT || call->reason != DTSS_REASON_TASK_FINISHED) && count++ == 0)
 			first = &call->event;
-	rc = first == NULL ?
-		     app->failure :
-		     app_fail(first->error, "%zu non-blocking submission%s failed, with unread events; the first: %s",
-			      count, count == 1 ? "" : "s", first->message);
+	rc = first == NULL ? app->failure :
+			     app_fail(first->error, "%zu non-blocking call%s failed, with unread events; the first: %s",
+				      count, count == 1 ? "" : "s", first->message);
 	pthread_mutex_unlock(&app->lock);
 	return count > 0 ? rc : app_refused(app, rc, 0, "");
 }

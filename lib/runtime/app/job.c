@@ -8,6 +8,15 @@
 
 /* The functions that a handler calls on its job. The app stays open while a handler runs, so they need not enter it. */
 
+#define JOB_STALL_MS 1000 /* A request for steps or inputs that takes this long has waited for an outage. */
+
+uint64_t app_job_stall_ns(const struct dtss_job *job)
+{
+	if (job->work->timeout_ms == 0 || hub_stopping(job->app->hub, job->work->fence) != 0)
+		return DTSS_NEVER;
+	return dtss_now().mono_ns + JOB_STALL_MS * NS_PER_MS;
+}
+
 int app_job_check(const struct dtss_job *job)
 {
 	if (job == NULL)

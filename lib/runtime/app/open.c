@@ -89,7 +89,7 @@ static const char **app_copy_tags(const char *const *tags, size_t count)
 
 static void app_free(struct dtss_app *app)
 {
-	struct app_calls *const lists[] = { &app->queued, &app->parked, &app->events };
+	struct app_calls *const lists[] = { &app->submissions, &app->queued, &app->parked, &app->polled, &app->events };
 
 	for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
 		for (struct app_call *call = lists[i]->first, *next; call != NULL; call = next) {
@@ -102,6 +102,7 @@ static void app_free(struct dtss_app *app)
 	}
 	hub_unpipe(app->events_pipe);
 	free(app->threads);
+	free(app->address);
 	free((void *)app->tags);
 	free(app);
 }
@@ -184,6 +185,9 @@ int dtss_app_open(struct dtss_app **ret_app, const char *location, const struct 
 		app = calloc(1, sizeof *app);
 		rc = app != NULL ? app_prepare(app, &copy) : app_no_memory();
 	}
+	if (rc == 0 && app != NULL && location != NULL && app_is_address(location) &&
+	    (app->address = strdup(location)) == NULL)
+		rc = app_no_memory();
 	if (rc < 0)
 		app_options_drop(&copy);
 	else if (app != NULL && ret_app != NULL && (rc = app_open_hub(app, location, &copy)) == 0)
@@ -247,7 +251,7 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 	pthread_mutex_unlock(&app->lock);
 	if (submissions > 0)
 		return app_fail(DTSS_E_UNKNOWN,
-				"the scheduler has not confirmed %zu non-blocking submission%s, which may be lost%s",
+				"the scheduler has not confirmed %zu non-blocking call%s, which may be lost%s",
 				submissions, submissions == 1 ? "" : "s",
 				outcomes > 0 ? "; some finished jobs may also run again" : "");
 	if ((rc = app_failure_check(app)) < 0)

@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include "base/check.h"
 #include "runtime/app/app.h"
 
 /*
- * Submissions and waits that no thread has to drive. The caller only queues one; the hub's turns do the rest.
+ * Submissions, cancellations and waits that no thread has to drive. The caller only queues one; the hub's turns do the rest.
  *
  *      queued ──► a request is in flight ──► done: an event, or a waiting thread wakes
  *        ▲                │
  *        └──── parked ◄───┘  The job is unfinished. It is read again when the scheduler reports its completion.
  *
- * That report can be lost with a connection, so parked calls are also read again in rotation.
+ * That report can be lost with a connection, so parked calls are also read again in rotation. The scheduler announces
+ * no progress, so a watch for it rests in the list "polled" instead, whose rotation is faster.
  */
 
 #define PENDING_IN_FLIGHT_MAX 256
 #define PENDING_RECHECK_MS 1000
+#define PENDING_POLL_MS 250
 #define PENDING_RECHECKS_MAX 200 /* in each such period */
 #define PENDING_REREADS_MAX 3
 #define PENDING_UNFINISHED ((1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED))
@@ -38,9 +41,16 @@ void app_call_move(struct app_call *call, struct app_calls *list)
 
 void app_call_queue(struct app_call *call)
 {
-	if (call->app->queued.first == NULL)
+	struct app_calls *list = call->phase == APP_SUBMIT ? &call->app->submissions : &call->app->queued;
+
+	if (list->first == NULL)
 		hub_poke(call->app->hub);
-	app_call_move(call, &call->app->queued);
+	app_call_move(call, list);
+}
+
+int app_call_writes(const struct app_call *call)
+{
+	return call->event.type == DTSS_APP_SUBMITTED || call->event.type == DTSS_APP_CANCELLED;
 }
 
 /* A call whose request is in flight notices this when the response arrives. */
@@ -50,7 +60,7 @@ static void pending_heard(struct hub_waiter *watch)
 
 	call->watching = 0;
 	pthread_mutex_lock(&call->app->lock);
-	if (call->list == &call->app->parked)
+	if (call->list == &call->app->parked || call->list == &call->app->polled)
 		app_call_move(call, &call->app->queued);
 	pthread_mutex_unlock(&call->app->lock);
 }
@@ -95,7 +105,9 @@ void app_event_add(struct dtss_app *app, struct app_call *call)
 static int pending_deliver(struct dtss_app *app, struct app_call *call)
 {
 	call->done = 1;
-	if (call->phase == APP_SUBMIT) {
+	if (app->barrier == call)
+		app->barrier = NULL;
+	if (app_call_writes(call)) {
 		app->unstored--;
 		app->unstored_bytes -= call->spec_bytes;
 		if (app->closing)
@@ -113,6 +125,25 @@ static int pending_deliver(struct dtss_app *app, struct app_call *call)
 
 /* ---- responses, with the hub's lock ---- */
 
+/* With both locks. A newer report replaces an unread one. Without memory, the next poll tries again. */
+static void pending_announce(struct app_call *call, const struct hub_task *task)
+{
+	struct app_progress report = { task->done, task->total, "" };
+
+	memcpy(report.message, task->progress, sizeof report.message);
+	if (memcmp(&report, &call->progress, sizeof report) == 0)
+		return;
+	if (call->partner == NULL) {
+		if ((call->partner = app_call_new(call->app, DTSS_APP_PROGRESS, call->event.id.v)) == NULL)
+			return;
+		call->partner->partner = call;
+		call->partner->event.user = call->event.user;
+		app_event_add(call->app, call->partner);
+	}
+	call->progress = report;
+	memcpy(call->partner->event.message + 1, &report, sizeof report);
+}
+
 static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	struct app_call *call = ask->owner;
@@ -126,7 +157,7 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 	} else if (call->phase == APP_READ_RESULT) {
 		call->event.result = app_copy(answer->u.log.data, answer->u.log.len);
 		call->event.result_len = answer->u.log.len;
-	} else {
+	} else if (call->phase != APP_CANCEL) {
 		hub_task_of(call->app->hub, answer->u.task, 0, &task);
 		call->retried_by = task.retried_by;
 		if (call->phase == APP_GET_CULPRIT)
@@ -135,15 +166,17 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 		call->culprit = task.culprit;
 		pthread_mutex_lock(&call->app->lock); /* A waiting thread shows this text after its timeout. */
 		app_describe_job(&task, answer->u.task->spec->name, call->event.message);
+		if (call->wants_progress && task.has_progress)
+			pending_announce(call, &task);
 		pthread_mutex_unlock(&call->app->lock);
 	}
 }
 
-/* The next four functions return the list to which the call moves, or NULL if it is done. */
+/* The next five functions return the list to which the call moves, or NULL if it is done. */
 static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call *call)
 {
 	if (!dtss_task_state_terminal(call->state))
-		return call->watching ? &app->parked : &app->queued;
+		return !call->watching ? &app->queued : call->wants_progress ? &app->polled : &app->parked;
 	pending_unwatch(call);
 	if (call->retried_by != 0 && !call->has_no_result) {
 		call->task = call->retried_by;
@@ -182,8 +215,30 @@ static struct app_calls *pending_after_find(struct dtss_app *app, struct app_cal
 	return call->task != 0 || call->cursor != 0 ? &app->queued : NULL;
 }
 
+/* The scheduler cancels only jobs that it has in memory, so only a read tells a finished or retried job from an unknown one. */
+static struct app_calls *pending_after_cancel(struct dtss_app *app, struct app_call *call, int error)
+{
+	const int has_read = call->phase == APP_GET && error == 0;
+
+	if (has_read && call->retried_by != 0) {
+		call->task = call->retried_by;
+	} else if (has_read && !dtss_task_state_terminal(call->state)) {
+		call->phase = APP_CANCEL;
+	} else if (call->phase == APP_CANCEL && (error == DTSS_E_NOT_FOUND || error == DTSS_E_STATE) &&
+		   call->rereads++ < PENDING_REREADS_MAX) {
+		call->phase = APP_GET;
+	} else {
+		call->event.error = has_read ? DTSS_E_STATE : error;
+		call->reason = has_read ? DTSS_REASON_TASK_FINISHED : DTSS_REASON_NONE;
+		return NULL;
+	}
+	return &app->queued;
+}
+
 static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int error)
 {
+	if (call->event.type == DTSS_APP_CANCELLED)
+		return pending_after_cancel(app, call, error);
 	if (call->phase == APP_GET_CULPRIT)
 		return pending_after_culprit(app, call, error);
 	if (call->phase != APP_SUBMIT &&
@@ -218,6 +273,9 @@ static void pending_describe(struct app_call *call)
 		event->message[0] = '\0';
 	else if (event->error == DTSS_E_CONFLICT && call->conflict != 0)
 		(void)snprintf(event->message, sizeof event->message, APP_KEY_CONFLICT, call->conflict);
+	else if (call->reason == DTSS_REASON_TASK_FINISHED && call->phase == APP_GET)
+		(void)snprintf(event->message, sizeof event->message, APP_ALREADY_FINISHED, call->task,
+			       dtss_task_state_name(call->state));
 	else if (event->error != DTSS_E_FAILED)
 		app_describe_error(call->app, event->error, call->task, call->app->hub_message, event->message);
 }
@@ -236,7 +294,7 @@ static void pending_answered(struct hub_ask *ask)
 	pthread_mutex_lock(&app->lock);
 	app->in_flight--;
 	if (list == NULL) {
-		call->reason = call->event.error == ask->result ? ask->reason : DTSS_REASON_NONE;
+		call->reason = call->event.error == ask->result ? ask->reason : call->reason;
 		pending_describe(call);
 		unwanted = pending_deliver(app, call);
 	} else {
@@ -279,8 +337,8 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		ask->request.u.log_read.chunk.stream = DTSS_LOG_RESULT;
 		ask->request.u.log_read.chunk.len = DTSS_RESULT_LEN_MAX;
 	} else {
-		ask->request.type = DTSS_REQUEST_GET;
-		ask->request.u.task.v = call->phase == APP_GET ? call->task : call->culprit;
+		ask->request.type = call->phase == APP_CANCEL ? DTSS_REQUEST_CANCEL : DTSS_REQUEST_GET;
+		ask->request.u.task.v = call->phase == APP_GET_CULPRIT ? call->culprit : call->task;
 	}
 	if (call->phase == APP_GET && !call->watching) { /* It watches first, so that it cannot miss the completion. */
 		call->watching = 1;
@@ -294,27 +352,43 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		pending_answered(ask);
 }
 
-static void pending_recheck(struct dtss_app *app, struct dtss_time now)
+/* Returns when the list needs its next turn. */
+static uint64_t pending_recheck(struct dtss_app *app, struct app_calls *list, struct dtss_time now, uint64_t period_ms)
 {
-	if (app->parked.first != NULL && now.mono_ns < app->recheck_ns)
-		return;
-	for (int i = 0; i < PENDING_RECHECKS_MAX && app->recheck_ns != 0 && app->parked.first != NULL; i++)
-		app_call_move(app->parked.first, &app->queued);
-	app->recheck_ns = app->parked.first != NULL ? now.mono_ns + PENDING_RECHECK_MS * NS_PER_MS : 0;
+	if (list->first != NULL && now.mono_ns < list->recheck_ns)
+		return list->recheck_ns;
+	for (int i = 0; i < PENDING_RECHECKS_MAX && list->recheck_ns != 0 && list->first != NULL; i++)
+		app_call_move(list->first, &app->queued);
+	list->recheck_ns = list->first != NULL ? now.mono_ns + period_ms * NS_PER_MS : 0;
+	return list->first != NULL ? list->recheck_ns : DTSS_NEVER;
+}
+
+/* While the scheduler reads a job's dependencies from its store, a later submission would overtake that job. */
+static struct app_call *pending_next(struct dtss_app *app)
+{
+	struct app_call *call = app->submissions.first;
+
+	/* Submissions and the other calls take turns, so that neither kind can starve the other. */
+	if (call == NULL || app->barrier != NULL || (app->queued.first != NULL && app->turns++ % 2 == 0))
+		return app->queued.first;
+	if (call->spec->after_count > 0)
+		app->barrier = call;
+	return call;
 }
 
 uint64_t app_calls_turn(void *ctx, struct dtss_time now)
 {
 	struct dtss_app *app = ctx;
 	struct app_call *call;
-	uint64_t due_ns;
+	uint64_t due_ns, poll_ns;
 
 	hub_abandon(app->hub, now);
 	app_failure_turn(app);
 	pthread_mutex_lock(&app->lock);
-	pending_recheck(app, now);
-	due_ns = app->recheck_ns != 0 ? app->recheck_ns : DTSS_NEVER;
-	while (app->in_flight < PENDING_IN_FLIGHT_MAX && (call = app->queued.first) != NULL) {
+	due_ns = pending_recheck(app, &app->parked, now, PENDING_RECHECK_MS);
+	poll_ns = pending_recheck(app, &app->polled, now, PENDING_POLL_MS);
+	due_ns = poll_ns < due_ns ? poll_ns : due_ns;
+	while (app->in_flight < PENDING_IN_FLIGHT_MAX && (call = pending_next(app)) != NULL) {
 		const int abandoned = call->abandoned;
 
 		app_call_move(call, NULL);

@@ -255,8 +255,7 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 	if ((rc == DTSS_E_NOT_FOUND || rc == DTSS_E_STATE) && hub_task(app->hub, id.v, &task) == 0 &&
 	    dtss_task_state_terminal(task.state))
 		return app_leave(app, app_because(DTSS_REASON_TASK_FINISHED,
-						  app_fail(DTSS_E_STATE,
-							   "job %" PRIu64 " has already finished in the state %s", id.v,
+						  app_fail(DTSS_E_STATE, APP_ALREADY_FINISHED, id.v,
 							   dtss_task_state_name(task.state))));
 	return app_leave(app, app_refused(app, rc, id.v, message));
 }

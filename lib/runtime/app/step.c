@@ -1,26 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "base/units.h"
 #include "runtime/app/app.h"
 
 /* The completed steps of a job; see dtss_steps(7). */
-
-#define STEP_STALL_MS 1000 /* A read or write of steps that takes this long has waited for an outage. */
-
-/* Returns the time from which a request that begins now counts as stalled. After the timeout, a delay excuses nothing. */
-static uint64_t app_step_begin(const struct dtss_job *job)
-{
-	if (job->work->timeout_ms == 0 || hub_stopping(job->app->hub, job->work->fence) != 0)
-		return DTSS_NEVER;
-	return dtss_now().mono_ns + STEP_STALL_MS * NS_PER_MS;
-}
 
 /* With the job's lock. Sets *ret_link to the link that points to the step, or to the NULL at the end of the list. */
 static int app_step_find(struct dtss_job *job, const char *name, struct hub_work ***ret_link)
 {
 	struct hub_work **link = &job->steps;
-	const uint64_t stall_ns = job->steps_read ? DTSS_NEVER : app_step_begin(job);
+	const uint64_t stall_ns = job->steps_read ? DTSS_NEVER : app_job_stall_ns(job);
 	const int rc = job->steps_read ? 0 : hub_steps(job->app->hub, job->work->task, link);
 
 	job->stalled |= dtss_now().mono_ns >= stall_ns;
@@ -55,7 +44,7 @@ int dtss_job_recall(struct dtss_job *job, const char *step, void **ret_value, si
 /* Stores the steps from this one to the end of the list. */
 static int app_steps_store(struct dtss_job *job, const struct hub_work *first)
 {
-	const uint64_t stall_ns = app_step_begin(job);
+	const uint64_t stall_ns = app_job_stall_ns(job);
 	struct dtss_step *steps;
 	size_t count = 1, i = 0;
 	int rc;

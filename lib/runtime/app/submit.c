@@ -19,6 +19,9 @@ static int submit_check_options(const struct dtss_job_options *options)
 	if (options->retries >= DTSS_ATTEMPTS_MAX)
 		return app_fail(DTSS_E_TOO_BIG, "options.retries is %" PRIu32 "; expected at most %d", options->retries,
 				DTSS_ATTEMPTS_MAX - 1);
+	if (options->lost_max > DTSS_ATTEMPTS_MAX)
+		return app_fail(DTSS_E_TOO_BIG, "options.lost_max is %" PRIu64 "; expected at most %d",
+				options->lost_max, DTSS_ATTEMPTS_MAX);
 	if (options->backoff_ms > DTSS_DURATION_MS_MAX || options->backoff_max_ms > DTSS_DURATION_MS_MAX)
 		return app_fail(DTSS_E_TOO_BIG, "options.%s must be at most a year",
 				options->backoff_ms > DTSS_DURATION_MS_MAX ? "backoff_ms" : "backoff_max_ms");
@@ -44,6 +47,7 @@ static int submit_apply(struct app_spec *made, const struct dtss_job_request *jo
 	SUBMIT_SET(key, options->key, "options.key");
 	SUBMIT_SET(priority, options->priority, "options.priority");
 	SUBMIT_SET(retry.attempts_max, options->retries + (options->retries > 0), "options.retries");
+	SUBMIT_SET(retry.lost_max, (uint32_t)options->lost_max, "options.lost_max");
 	SUBMIT_SET(retry.backoff_ms_min, options->backoff_ms, "options.backoff_ms");
 	SUBMIT_SET(retry.backoff_ms_max, options->backoff_max_ms, "options.backoff_max_ms");
 	SUBMIT_SET(timeout_ms, options->timeout_ms, "options.timeout_ms");

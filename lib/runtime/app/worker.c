@@ -83,7 +83,7 @@ int app_offer(struct dtss_app *app)
 	pthread_mutex_lock(&app->lock);
 	slots = app->closing ? 0 : app->thread_count;
 	if (app->is_stuck)
-		tags[count++] = APP_TAG_STUCK;
+		tags[count++] = DTSS_TAG_STUCK;
 	survey = app->survey;
 	pthread_mutex_unlock(&app->lock);
 	for (size_t i = 0; i < survey.count; i++)
@@ -211,12 +211,8 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 /* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
 static void app_renumber(struct dtss_job *job)
 {
-	struct hub_entry *entry;
-
-	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &entry) == 0) {
-		job->work->attempt = entry->runs > 0 ? entry->runs : 1;
-		hub_entries_free(entry);
-	}
+	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &job->entry) == 0)
+		job->work->attempt = job->entry->runs > 0 ? job->entry->runs : 1;
 }
 
 static void app_count_running(struct dtss_app *app, int change)
@@ -255,6 +251,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 		next = step->next;
 		hub_free(step);
 	}
+	(void)dtss_app_close(job.owner, 0); /* It has only read. */
+	hub_entries_free(job.entry);
 	free(job.result);
 	hub_free(work);
 }

@@ -279,8 +279,96 @@ START_TEST(no_event_is_lost_among_blocking_calls_and_handlers)
 }
 END_TEST
 
+/* The scheduler has to read the finished dependency from its store. */
+START_TEST(a_dependency_does_not_change_the_order_of_submissions)
+{
+	static char users[30];
+	dtss_task_id done;
+
+	app_reopen("jobs.db", NULL);
+	start_echo(1);
+	app_result_is(done = app_add("echo", "a", NULL), "a");
+	for (size_t i = 0; i < sizeof users; i++)
+		SUCCEEDS(dtss_app_submit_async(app, "echo", "", 0,
+					       i % 3 == 0 ? JOB_OPTIONS(.after = &done, .after_count = 1) : NULL,
+					       &users[i]));
+	for (size_t i = 0; i < sizeof users; i++) {
+		const struct dtss_app_event event = next_event();
+
+		ck_assert_int_eq(event.id.v, 2 + ((char *)event.user - users));
+	}
+}
+END_TEST
+
+static void check_cancel(dtss_task_id id, int error, const char *text)
+{
+	struct dtss_app_event event;
+
+	SUCCEEDS(dtss_app_cancel_async(app, id, &store));
+	event = next_event();
+	ck_assert(event.type == DTSS_APP_CANCELLED && event.id.v == id.v && event.user == &store);
+	ck_assert_int_eq(event.error, error);
+	CONTAINS(event.message, text);
+}
+
+START_TEST(a_cancellation_brings_one_event_and_survives_closing)
+{
+	dtss_task_id id, retry;
+
+	app_reopen("jobs.db", NULL);
+	check_cancel(id = app_add("echo", "", NULL), 0, "");
+	check_cancel(id, DTSS_E_STATE, "already finished in the state cancelled");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_TASK_FINISHED);
+	check_cancel((dtss_task_id){ 99 }, DTSS_E_NOT_FOUND, "does not exist");
+	check_no_event();
+	SUCCEEDS(dtss_app_retry(app, id, &retry));
+	SUCCEEDS(dtss_app_cancel_async(app, id, NULL));
+	app_reopen("jobs.db", NULL);
+	ck_assert_uint_eq(app_info(retry)->state, DTSS_TASK_CANCELLED);
+}
+END_TEST
+
+static int report_twice(struct dtss_job *job, void *seen)
+{
+	for (int i = 1; i <= 2; i++) {
+		SUCCEEDS(dtss_job_progress(job, (uint64_t)i, 2, "copying"));
+		app_await(seen, i);
+	}
+	return 0;
+}
+
+START_TEST(progress_events_precede_the_end_of_a_watch)
+{
+	static atomic_int seen;
+	struct dtss_app_event event;
+	dtss_task_id id;
+
+	app_reopen(NULL, NULL);
+	SUCCEEDS(dtss_app_handle(app, "report", report_twice, &seen));
+	SUCCEEDS(dtss_app_watch_progress(app, id = app_add("report", "", NULL), &seen));
+	SUCCEEDS(dtss_app_watch(app, id, NULL));
+	start_echo(1);
+	for (uint64_t i = 1; i <= 2; i++) {
+		event = next_event();
+		ck_assert(event.type == DTSS_APP_PROGRESS && event.id.v == id.v && event.user == &seen);
+		ck_assert(dtss_app_event_progress(&event).done == i && dtss_app_event_progress(&event).total == 2);
+		ck_assert_str_eq(dtss_app_event_progress(&event).message, "copying");
+		app_increment(&seen);
+	}
+	for (int i = 0; i < 2; i++) {
+		event = next_event();
+		ck_assert(event.type == DTSS_APP_FINISHED && dtss_app_event_progress(&event).total == 0);
+		free(event.result);
+	}
+	check_no_event();
+}
+END_TEST
+
 static void add_tests(TCase *tcase)
 {
+	tcase_add_test(tcase, a_dependency_does_not_change_the_order_of_submissions);
+	tcase_add_test(tcase, a_cancellation_brings_one_event_and_survives_closing);
+	tcase_add_test(tcase, progress_events_precede_the_end_of_a_watch);
 	tcase_add_test(tcase, a_submission_and_a_watch_each_bring_one_event);
 	tcase_add_test(tcase, an_event_carries_the_largest_result);
 	tcase_add_test(tcase, events_report_the_errors_of_the_blocking_calls);

@@ -131,7 +131,7 @@ START_TEST(the_close_reports_rejected_submissions_that_nobody_has_seen)
 	open_store();
 	store.error = DTSS_E_NOSPC;
 	SUCCEEDS(dtss_app_submit_async(app, "job", NULL, 0, NULL, NULL));
-	RETURNS(dtss_app_close(app, 0), DTSS_E_NOSPC, "1 non-blocking submission failed");
+	RETURNS(dtss_app_close(app, 0), DTSS_E_NOSPC, "1 non-blocking call failed");
 	app = NULL;
 	CONTAINS(logged(), "no space");
 }
