@@ -94,6 +94,8 @@ int spec_canonical(const struct wire_in *in, size_t len, const struct dtss_task_
 const char *spec_queue(const uint8_t *spec, size_t len);
 /* Returns the owner in an encoded specification whose checksum was verified, or NULL. */
 const char *spec_owner(const void *spec, size_t len);
+/* Returns 1 if an encoded specification whose checksum was verified has this payload. */
+int spec_has_payload(const uint8_t *spec, size_t len, const void *payload, size_t payload_len);
 /* Is b, whose sum was checked, the same as a, which was decoded, but for the payload? Then it needs no decoding. */
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len);
 /* dtss_spec_check() of a resolved one, but for the length of its encoding. */

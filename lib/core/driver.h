@@ -95,6 +95,13 @@ uint64_t key_stored_bytes(const struct dtss_sched *s);
 /* Returns the finished task that has the key of spec, or 0. Its state is DTSS_TASK_NEW if it finished before the engine was
  * loaded, until the driver reads the state from the store and sets it. */
 uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state);
+/*
+ * Writes the key under which a valid unique task is looked up and stored. A stranded task, which the workers cannot run although
+ * they may run the new one, keeps its key, and the new task gets that key with a suffix. Returns the ID of a stranded task, or 0
+ * if there is none or the submission finds a task that can run.
+ */
+uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+			   char ret_key[DTSS_NAME_LEN_MAX + 1]);
 void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state);
 /* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);

@@ -339,6 +339,7 @@ static void keep_why(struct hub_ask *ask, const struct dtss_answer *answer)
 	keep_text(out, e->text, strlen(e->text));
 	snprintf(out->missing_tag, sizeof out->missing_tag, "%s",
 		 e->why == DTSS_WHY_NO_TAG && e->subject ? e->subject : "");
+	out->lacks_worker = e->why >= DTSS_WHY_NO_WORKERS && e->why <= DTSS_WHY_NOT_ONLINE;
 }
 
 int hub_why(struct hub *h, uint64_t task, struct hub_text *ret_text)

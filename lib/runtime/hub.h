@@ -103,6 +103,7 @@ struct hub_text {
 	size_t len;
 	char text[65536];
 	char missing_tag[72]; /* from hub_why(): a tag of the task that no worker has, or "" */
+	int lacks_worker;     /* hub_why(): the task is ready, but no online worker has its tags. */
 };
 
 int hub_open(struct hub **ret_hub, const struct hub_config *cfg, char *message);

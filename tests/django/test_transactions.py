@@ -178,3 +178,59 @@ def test_a_key_conflict_after_the_commit_causes_a_warning(atomic_project):
                 time.sleep(0.01)
         assert [(each.message.code, each.filename) for each in found] == [("rejected_late", "<string>")]
     """)
+
+
+@pytest.mark.parametrize("on_commit", [False, True])
+def test_a_chain_is_validated_and_has_refs_before_the_commit(atomic_project, on_commit):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.configure(f"DTSS['on_commit'] = {on_commit}")
+    refs = atomic_project.run("""
+        with transaction.atomic():
+            lost = note.submit("lost").ref
+            transaction.set_rollback(True)
+        with transaction.atomic():
+            first = note.submit("a")
+            with pytest.raises(dtss.Refused, match="debounce"), transaction.atomic():
+                note.options(debounce=1).submit(first)
+            print([lost, first.ref, note.submit(first).ref])
+    """)
+    atomic_project.run(f"""
+        lost, first, last = map(q.job, {refs.strip()})
+        assert first.id < last.id
+        work()
+        assert last.result(30) == "a"
+        with pytest.raises(dtss.Uncommitted):
+            lost.state
+    """)
+
+
+def test_an_inline_async_job_uses_the_transaction_of_the_test(project):
+    project.run("")
+    project.write("test_inline.py", """
+        import asyncio, os, django
+        os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+        django.setup()
+        from django.db import transaction
+        from django.test import TestCase
+        from dtss.django import q
+        from dtss.testing import dtss_inline
+        from shop.models import Order
+        loops = set()
+        @q.task
+        async def order(more):
+            loops.add(asyncio.get_running_loop())
+            await Order.objects.acreate()
+            if more:
+                await order.asubmit(False)
+            return await Order.objects.acount()
+        def test(dtss_inline):
+            with transaction.atomic():
+                Order.objects.create()
+                with TestCase.captureOnCommitCallbacks(execute=True):
+                    ref = order.submit(True).ref
+                assert (q.job(ref).result(), Order.objects.count(), len(loops)) == (2, 3, 1)
+                transaction.set_rollback(True)
+            assert Order.objects.count() == 0
+            assert order.submit(True).result() == 2
+    """)
+    project.python("-m", "pytest", "test_inline.py")

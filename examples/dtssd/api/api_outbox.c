@@ -7,6 +7,7 @@
 #include "dtssd/api/api_audit.h"
 #include "dtssd/store/outbox.h"
 #include "dtssd/store/outbox_table.h"
+#include "dtssd/store/sql_outbox.h"
 
 struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;
@@ -56,12 +57,17 @@ const struct json_shape api_outbox_page = { JSON_SHAPE("OutboxList", page_fields
 struct row {
 	uint64_t task_id;
 	const char *rejected;
+	uint32_t pending, missing;
 };
 static const struct json_field row_fields[] = {
 	{ JSON_MEMBER(struct row, task_id), .kind = &kind_number, .flags = JSON_ALWAYS,
 	  .about = "ID of the row's task; 0 if the row is unknown, still waiting or rejected" },
 	{ JSON_MEMBER(struct row, rejected), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Why the row was rejected; empty if it was not" },
+	{ JSON_MEMBER(struct row, pending), .kind = &kind_truth, .since = "0.5",
+	  .about = "PostgreSQL: the outcome is not known yet, so ask again within 2 seconds" },
+	{ JSON_MEMBER(struct row, missing), .kind = &kind_truth, .since = "0.5",
+	  .about = "PostgreSQL: no committed row has this ref" },
 };
 const struct json_shape api_outbox_row = { JSON_SHAPE("OutboxRow", row_fields, struct row), .tolerant = 1 };
 
@@ -182,14 +188,33 @@ static int check_ref(const char *ref, struct problem *p)
 			   "%s: expected the \"ref\" column of an outbox row, in hexadecimal (at most 32 digits)", ref);
 }
 
+/* The database chooses a random ref, so any client that knows it may look it up. */
+static void reply_sql_row(struct exchange *x)
+{
+	struct sql_lookup row = { .task_id = 0 };
+
+	(void)snprintf(row.ref, sizeof row.ref, "%s", x->segment);
+	if (strlen(row.ref) == sizeof row.ref - 1)
+		sql_outbox_find(x->server->sql_outbox, &row);
+	reply_object(x, MHD_HTTP_OK, &api_outbox_row,
+		     &(struct row){ row.task_id, row.error, row.is_pending != 0,
+				    !row.is_pending && !row.task_id && !row.error[0] });
+}
+
 void api_outbox_row_get(struct exchange *x)
 {
 	struct outbox_outcome outcome;
 	struct problem p;
 
-	if (check_store(x, &p) != 0 || check_ref(x->segment, &p) != 0 ||
+	if (x->server->sql_outbox && check_ref(x->segment, &p) == 0) {
+		reply_sql_row(x);
+		return;
+	}
+	if (rule_refuses(x, ROUTE_RULE_ADMIN))
+		return;
+	if (check_ref(x->segment, &p) != 0 || check_store(x, &p) != 0 ||
 	    outboxes_outcome(x->server->outboxes, x->segment, &outcome, &p) != 0)
 		reply_problem(x, &p);
 	else
-		reply_object(x, MHD_HTTP_OK, &api_outbox_row, &(struct row){ outcome.task_id, outcome.error });
+		reply_object(x, MHD_HTTP_OK, &api_outbox_row, &(struct row){ outcome.task_id, outcome.error, 0, 0 });
 }

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <time.h>
 #include <unistd.h>
@@ -13,6 +14,14 @@
 
 #define STANDBY_MS 60000 /* A change of the epoch ends the pause. */
 #define JOIN_MS 500
+#define LOOKUPS_MAX 64
+#define LOOKUP_KEPT_MS 2000
+
+struct lookup {
+	struct sql_lookup row;
+	int is_wanted;     /* 1: it belongs to the reader's thread. */
+	uint64_t until_ns; /* Otherwise it is free from this time on. */
+};
 
 struct sql_outbox {
 	pthread_t thread;
@@ -26,6 +35,7 @@ struct sql_outbox {
 	const struct dtss_request *request; /* for the main thread to take */
 	uint64_t request_epoch;             /* in which its rows were read */
 	struct problem *outcome;            /* NULL: no response is awaited */
+	struct lookup lookups[LOOKUPS_MAX];
 };
 
 static struct timespec time_after(clockid_t clock, unsigned ms)
@@ -67,6 +77,18 @@ static int submit(void *ctx, uint64_t epoch, const struct dtss_request *request,
 	return ret_problem->code;
 }
 
+/* The caller holds the lock. */
+static void look_up(struct sql_outbox *o, struct lookup *l)
+{
+	struct sql_lookup row = l->row;
+	int rc;
+
+	pthread_mutex_unlock(&o->lock);
+	rc = sql_reader_find(o->reader, &row);
+	pthread_mutex_lock(&o->lock);
+	*l = (struct lookup){ row, 0, rc == 0 ? dtss_now().mono_ns + LOOKUP_KEPT_MS * NS_PER_MS : 0 };
+}
+
 static void *run(void *ctx)
 {
 	struct sql_outbox *o = ctx;
@@ -81,6 +103,9 @@ static void *run(void *ctx)
 		pause_ms = sql_reader_work(o->reader, epoch);
 		until = time_after(CLOCK_MONOTONIC, epoch ? pause_ms : STANDBY_MS);
 		pthread_mutex_lock(&o->lock);
+		for (size_t i = 0; i < LOOKUPS_MAX; i++)
+			if (o->lookups[i].is_wanted)
+				look_up(o, &o->lookups[i]);
 		while (!o->stop && o->epoch == epoch && pthread_cond_timedwait(&o->changed, &o->lock, &until) == 0)
 			;
 	}
@@ -143,6 +168,27 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	request.principal = caller_of_outbox(s->auth);
 	if (o->request_epoch != epoch || !known || dtss_node_request(s->node, s->now, &request) != 0)
 		respond(o, &(struct problem){ .code = DTSS_E_AGAIN });
+}
+
+void sql_outbox_find(struct sql_outbox *o, struct sql_lookup *row)
+{
+	const uint64_t now_ns = dtss_now().mono_ns;
+	struct lookup *found = NULL, *unused = NULL;
+
+	row->is_pending = 1;
+	pthread_mutex_lock(&o->lock);
+	for (struct lookup *l = o->lookups; l < o->lookups + LOOKUPS_MAX; l++)
+		if (!l->is_wanted && now_ns >= l->until_ns)
+			unused = l;
+		else if (strcmp(l->row.ref, row->ref) == 0)
+			found = l;
+	if (found) { /* Each outcome is used once, because a missing row may be committed at any time. */
+		*row = found->row;
+		found->until_ns = 0;
+	} else if (unused) {
+		*unused = (struct lookup){ *row, 1, 0 };
+	}
+	pthread_mutex_unlock(&o->lock);
 }
 
 int sql_outbox_fd(const struct sql_outbox *o)

@@ -310,6 +310,15 @@ void sql_reader_close(struct sql_reader *r)
 	free(r);
 }
 
+int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
+{
+	const int rc = r->table.conn ? sql_table_find(&r->table, row) : DTSS_E_AGAIN;
+
+	if (rc != 0)
+		start_over(r);
+	return rc;
+}
+
 #else /* Without libpq there is no PostgreSQL store, and so no reader. */
 
 struct sql_reader *sql_reader_open(const char *conninfo, const char *schema, const struct sql_leader *leader)
@@ -330,6 +339,13 @@ unsigned sql_reader_work(struct sql_reader *r, uint64_t epoch)
 	(void)r;
 	(void)epoch;
 	return 0;
+}
+
+int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
+{
+	(void)r;
+	(void)row;
+	return DTSS_E_AGAIN;
 }
 
 #endif

@@ -156,6 +156,23 @@ int sql_table_reject(struct sql_table *table, const char *json)
 	return rc;
 }
 
+int sql_table_find(struct sql_table *table, struct sql_lookup *row)
+{
+	const char *values[] = { NULL, row->ref };
+	PGresult *result = table_call(table, "submission_states WHERE $1::bigint > 0 AND ref = $2::uuid", values, 2);
+	int found;
+
+	if (!result)
+		return DTSS_E_AGAIN;
+	found = PQntuples(result) > 0;
+	row->is_pending = found && PQgetisnull(result, 0, PQfnumber(result, "processed_at"));
+	row->task_id = found ? number_at(result, 0, PQfnumber(result, "task_id")) : 0;
+	(void)snprintf(row->error, sizeof row->error, "%s",
+		       found ? PQgetvalue(result, 0, PQfnumber(result, "error")) : "");
+	PQclear(result);
+	return 0;
+}
+
 int sql_table_prune(struct sql_table *table)
 {
 	const char *values[] = { NULL };

@@ -38,6 +38,14 @@ struct sql_page {
 	struct sql_row rows[SQL_PAGE_ROWS];
 };
 
+/* The outcome of one row. */
+struct sql_lookup {
+	char ref[33];   /* 32 hexadecimal digits */
+	int is_pending; /* 1: the row is waiting, or has not been looked up yet. */
+	uint64_t task_id;
+	char error[PROBLEM_SENTENCE_MAX];
+};
+
 struct sql_table {
 	char *conninfo;
 	char *schema;
@@ -52,7 +60,8 @@ struct sql_table {
 int sql_table_read(struct sql_table *table, struct sql_position from, const char *full_queues,
 		   struct sql_page *ret_page);
 int sql_table_reject(struct sql_table *table, const char *json);
-int sql_table_prune(struct sql_table *table); /* Returns the number of deleted rows. */
+int sql_table_find(struct sql_table *table, struct sql_lookup *row); /* Fills in the members after ref. */
+int sql_table_prune(struct sql_table *table);                        /* Returns the number of deleted rows. */
 void sql_table_disconnect(struct sql_table *table);
 
 #endif

@@ -35,7 +35,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
                     cast, overload)
 
 from . import _declared as c
-from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _schedule, _steps
+from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _schedule, _steps, _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, running, waiter
 from ._call import CONVERTED, RawShape, Shape, from_json, name_of
@@ -50,8 +50,9 @@ from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Sto
                       lacks_cell, tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
-from ._postgres import Row, Uncommitted, driver_of
+from ._postgres import REF, REF_LABEL, Row, Uncommitted, driver_of
 from ._rejections import Rejections
+from ._row_check import check_row
 from ._run import declare, work
 from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
                     use_start_times, with_unique_key)
@@ -133,12 +134,13 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
                  keyed: bool = False, shape: Optional[Shape] = None) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
+        self._ref = id.ref if isinstance(id, Row) else None
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -148,6 +150,11 @@ class Job(Generic[R]):
     def id(self) -> int:
         """The job's ID. A job submitted with tx= gets it just after the commit; until then, Uncommitted is raised."""
         return self._resolve(None)
+
+    @property
+    def ref(self) -> str:
+        """A string that Queue.job() accepts in any process. Unlike `id`, it is available before the commit."""
+        return self._ref() if self._ref else str(self.id)
 
     def _resolve(self, timeout: Optional[float]) -> int:
         patience = time_left(PATIENCE_S) if timeout is None else timeout
@@ -463,7 +470,8 @@ class Task(Generic[P, R]):
             return Job(self.queue, self._insert(tx, call), self._raw, shape=self.shape)
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
-        return Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
+        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
+        return _unique.runnable(self, call, job) if call.options.unique else job
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
@@ -580,7 +588,15 @@ class Task(Generic[P, R]):
 
     def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
-        return self.queue._insert(tx, made, lambda: self._submit(self._specs([call], group) if made.refs else made))
+        return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group)))
+
+    def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
+        """Complete the result of _row_spec() once its dependencies have IDs. Job.ref may have added a label."""
+        if not made.refs:
+            return made
+        linked = self._specs([call], group)
+        linked[0].labels, linked[0].label_count = made[0].labels, made[0].label_count
+        return linked
 
     def _row_spec(self, call: Packed, group: Optional[str], ref_of: Callable[[Any], Optional[str]]) -> Any:
         call, refs = self.queue._link(self.name, call, ref_of)
@@ -780,10 +796,9 @@ class Queue:
         """The task is checked first, while the caller can still roll back. Only dtss.django calls submit()."""
         spec = made[0]
         with self._submit_deadline():
-            if driver_of(tx) and is_remote(self.path):  # A PostgreSQL store needs no running scheduler.
-                Hub.check(made)
-            else:
-                self._hub_to_submit().check(made)
+            check_row(made)
+            if not (driver_of(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
+                self._hub_to_submit()
             if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
                 use_start_times(made)
             if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
@@ -1009,9 +1024,21 @@ class Queue:
             return Job(self, self._submit(made)[0], True, chosen.key is not None and not chosen.unique)
         return Job(self, self._insert(tx, made, lambda: self._submit(made)), True)
 
-    def job(self, id: int, *, raw: bool = False) -> Job[Any]:
-        """Return a handle for the job with this ID. With raw=True, its result is returned as bytes."""
-        return Job(self, int(id), raw)
+    def job(self, id: Union[int, str], *, raw: bool = False) -> Job[Any]:
+        """Return a handle for the job with this ID or Job.ref. With raw=True, its result is returned as bytes."""
+        if isinstance(id, str) and REF.fullmatch(id):
+            return Job(self, Row(functools.partial(self._id_of, id), id.__str__), raw)
+        try:
+            return Job(self, int(id), raw)
+        except ValueError:
+            raise ValueError(f"job({id!r}): expected the id or the ref of a job") from None
+
+    def _id_of(self, ref: str) -> Optional[int]:
+        if ref.startswith("row-") and self.path is not None:
+            return self._outboxes.find(ref[4:])
+        for job in self.jobs(labels={REF_LABEL: ref}, limit=1):
+            return job.id
+        raise Uncommitted()
 
     def jobs(self, *, state: Union[str, Sequence[str], None] = None, queue: Optional[str] = None,
              task: Union[str, Task[Any, Any], None] = None, labels: Optional[Mapping[str, str]] = None,
@@ -1075,7 +1102,7 @@ class Queue:
         Run jobs until SIGINT or SIGTERM arrives, then wait for the running jobs and return.
 
         threads     number of threads that run jobs
-        processes   number of child processes, each running one job at a time; required for tasks with a timeout
+        processes   number of child processes, each running one job; a synchronous task's timeout needs them
         prefetch    maximum number of jobs to hold in advance, which speeds up very short jobs
         until_idle  also return when no jobs are left
         queues      run only jobs of these queues (default: all queues)

@@ -530,6 +530,12 @@ class Hub:
         _ok(self._ask(_lib.hub_why, task, why))
         return why.text.decode(errors="replace"), why.missing_tag.decode(errors="replace")
 
+    def lacks_worker(self, task: int) -> bool:
+        """Whether the task is ready, but no online worker has its tags."""
+        why = c.hub_text()
+        _ok(self._ask(_lib.hub_why, task, why))
+        return bool(why.lacks_worker)
+
     def wait_conflict(self, task: int, waiter: int, fence: int) -> str:
         """Return why the wait could deadlock, or "". After an error, the wait itself reports what is wrong."""
         return self._text(_lib.hub_wait_check, task, waiter, fence)[1].decode(errors="replace")

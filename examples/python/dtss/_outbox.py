@@ -118,7 +118,7 @@ class Outboxes:
             if prune:
                 cursor.execute(prune)
             cursor.execute("INSERT INTO dtss_outbox(task, payload, ref) VALUES (?, ?, ?)", (task, payload, ref))
-            return Row(functools.partial(self._job_id, tx, file, cursor.lastrowid, ref),
+            return Row(functools.partial(self._job_id, tx, file, cursor.lastrowid, ref), lambda: f"row-{ref.hex()}",
                        functools.partial(self._ref_in, file, cursor.lastrowid, ref))
 
     def _ref_in(self, file: str, row: int, ref: bytes, tx: Any) -> Optional[str]:
@@ -128,6 +128,36 @@ class Outboxes:
                 if tx.execute("SELECT 1 FROM dtss_outbox WHERE id = ? AND ref = ?", (row, ref)).fetchall():
                     return ref.hex()
         return None
+
+    def find(self, ref: str) -> Optional[int]:
+        """Return the job ID of a row that any process has inserted, or None while the row waits for the scheduler."""
+        try:
+            entry = self._request("GET", f"/outboxes/rows/{ref}")
+            if "error" in entry:
+                raise Error(f"{self.store} cannot look up the job: {entry['error']}")
+            if not (entry["task_id"] or entry["rejected"] or entry.get("pending")):
+                entry = {} if entry.get("missing") else self._find_in_files(ref)
+        except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+            return None
+        if not entry:
+            raise Uncommitted("cannot find the job: its transaction has not been committed yet or was rolled back, "
+                              "or the ref has expired")
+        if entry["rejected"]:
+            raise Rejected(f"the scheduler rejected the job: {entry['rejected']}")
+        return entry["task_id"] or None
+
+    def _find_in_files(self, ref: str) -> Dict[str, Any]:
+        """The scheduler knows only the processed rows of read-only SQLite outboxes."""
+        locked = False
+        for file in (outbox["path"] for outbox in self._request("GET", "/outboxes").get("outboxes", [])):
+            try:
+                columns = "task_id, error" if _writes_back(file) else "NULL, NULL"
+                if row := _select(file, f"SELECT {columns} FROM dtss_outbox WHERE ref = ?", bytes.fromhex(ref)):
+                    return {"task_id": row[0], "rejected": row[1]}
+            except sqlite3.Error as error:  # The file may belong to another application.
+                locked = locked or _is_locked(error)
+        entry = self._request("GET", f"/outboxes/rows/{ref}")  # The row may have been processed and deleted meanwhile.
+        return entry if "error" not in entry and (locked or entry["task_id"] or entry["rejected"]) else {}
 
     def waiting(self) -> bool:
         """Whether a committed row has not been taken yet, as far as this machine can tell."""

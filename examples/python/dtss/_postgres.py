@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import json
 import os
+import re
 import sys
 import threading
 import uuid
@@ -16,6 +17,8 @@ from ._native import BadTransaction, Error, Rejected
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
 NO_STORE = ("3F000", "42883")  # The schema or the function does not exist.
+REF = re.compile("(row|job)-[0-9a-f]{32}")  # A Job.ref names a row of an outbox, or is the value of REF_LABEL.
+REF_LABEL = "dtss-ref"
 
 
 class Uncommitted(Error):
@@ -29,9 +32,10 @@ class Uncommitted(Error):
 class Row:
     """A job in an outbox. Calling it returns the job's ID, or None while the row waits for the scheduler."""
 
-    def __init__(self, job_id: Callable[[], Optional[int]], ref_in: Callable[[Any], Optional[str]]) -> None:
-        """ref_in(tx) returns the row's ref if a row of that transaction can depend on it."""
-        self.job_id, self.ref_in = job_id, ref_in
+    def __init__(self, job_id: Callable[[], Optional[int]], ref: Callable[[], str],
+                 ref_in: Callable[[Any], Optional[str]] = lambda tx: None) -> None:
+        """ref() returns Job.ref. ref_in(tx) returns the row's ref if a row of that transaction can depend on it."""
+        self.job_id, self.ref, self.ref_in = job_id, ref, ref_in
 
     def __call__(self) -> Optional[int]:
         return self.job_id()
@@ -155,7 +159,8 @@ class SqlOutbox:
         self._queues.add(json.loads(task)["queue"])
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
-        return Row(functools.partial(self._job_id, reader, ref), functools.partial(self._ref_in, ref))
+        return Row(functools.partial(self._job_id, reader, ref), lambda: f"row-{uuid.UUID(ref).hex}",
+                   functools.partial(self._ref_in, ref))
 
     def _ref_in(self, ref: str, tx: Any) -> Optional[str]:
         """A schema of release 0.3 lacks the function. A row of another open transaction is not visible."""

@@ -8,10 +8,11 @@ looks at the jobs that are ready, and adds the tags of those that it can run.
 """
 from __future__ import annotations
 
+import inspect
 import shlex
 import threading
 import time
-from typing import TYPE_CHECKING, Dict, Iterable, List, Optional, Sequence, Set
+from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Sequence, Set
 
 from . import _declared as c
 from . import _inputs, _options
@@ -20,7 +21,7 @@ from ._native import Error, Hub, Work
 from ._slots import PREFERRED_MAX, Offer
 
 if TYPE_CHECKING:
-    from . import Queue
+    from . import Queue, Task
 
 TAKES_TAGGED = "dtss:takes:tagged"
 TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
@@ -35,6 +36,11 @@ PAUSE_FACTOR = 50  # A worker keeps the scheduler busy with these pages for at m
 WARNINGS_MAX = 20
 NO_TASK = "it has no task of that name"
 NEEDS_PROCESS = "it has a timeout, and a thread cannot be stopped; use work(processes=N) or --processes N"
+
+
+def needs_process(task: Task[Any, Any]) -> bool:
+    """A coroutine is cancelled at its timeout, but a thread cannot be stopped."""
+    return task._options.timeout is not None and not inspect.iscoroutinefunction(task.function)
 
 
 class Routes:
@@ -63,7 +69,7 @@ class Routes:
 
     def runs(self, name: str) -> bool:
         task = self.queue.tasks.get(name)
-        return task is not None and not (self.threaded and task._options.timeout is not None)
+        return task is not None and not (self.threaded and needs_process(task))
 
     def problem(self, job: Work) -> Optional[str]:
         """Return the reason why this worker cannot run the job, or None."""

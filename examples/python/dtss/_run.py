@@ -16,6 +16,7 @@ from . import _declared as c
 from . import _signals
 from ._attempt import log
 from ._native import Error, Hub, Refused
+from ._routes import needs_process
 from ._slots import Slots
 from ._worker import Runner, ThreadRunner, Worker
 
@@ -123,7 +124,7 @@ def _check_timeouts(queue: Queue, served: List[str]) -> None:
     """If a job of such a task is submitted to a served queue anyway, the worker reports it and leaves it waiting."""
     for task in queue.tasks.values():
         usual = None if "queue" in task._options.computed else task._options.queue or queue.name
-        if task._options.timeout is not None and (not served or usual in served):
+        if needs_process(task) and (not served or usual in served):
             raise Error(f"{task.name} has a timeout, and a thread cannot be stopped; "
                         "use work(processes=N) or --processes N, or exclude its queue with queues= or --queues")
 

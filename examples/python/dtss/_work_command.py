@@ -26,7 +26,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     add("--threads", type=int, default=1, metavar="N", help="run jobs in N threads (default: 1)")
     add("--processes", type=int, default=0, metavar="N",
-        help="run jobs in N child processes instead of threads; required for tasks with a timeout")
+        help="run jobs in N child processes instead of threads; required for synchronous tasks with a timeout")
     add("--prefetch", type=int, default=0, metavar="N",
         help="hold up to N jobs in advance, which speeds up very short jobs (default: 0)")
     add("--queues", action="append", metavar="NAME,NAME", help="run only jobs of these queues (default: all queues)")

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol,
 from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, log
+from ._loop import POLL_S
 from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
 from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
@@ -66,9 +67,12 @@ class ThreadRunner:
         if self.blocked:  # The job's subprocesses inherit the signal mask.
             self.blocked = False
             _signals.set_mask(self.worker.mask)
+        began = time.monotonic()
         outcome = Attempt(self.worker, self.worker.queue.tasks[work.name], work)._run()
         if outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling:
-            log.warning("dtss: job %d (%s) was cancelled or lost its lease, and has stopped", work.task, work.name)
+            late = 0 < work.timeout_ms <= (time.monotonic() - began + POLL_S) * 1000
+            log.warning("dtss: job %d (%s) %s, and has stopped", work.task, work.name,
+                        "timed out" if late else "was cancelled or lost its lease")
         return outcome
 
     def close(self) -> None:

@@ -17,13 +17,15 @@ from __future__ import annotations
 import asyncio
 import ctypes
 import functools
+import hashlib
+import importlib
 import sqlite3
 import sys
 import threading
 import time
 import uuid
 import warnings
-from contextlib import suppress
+from contextlib import closing, suppress
 from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Set, Tuple, cast
 
 import pytest
@@ -31,11 +33,13 @@ import pytest
 from . import Queue, Task, Uncommitted
 from . import _declared as c
 from . import _loop
+from ._access import Files
 from ._attempt import Attempt
 from ._info import STATES
 from ._native import Error, Hub, Refused, View, Work, cut
-from ._postgres import commit_probe, driver_of
-from ._spec import AFTER_WHEN, Packed, pairs_of, texts_of
+from ._postgres import REF_LABEL, Row, commit_probe, driver_of
+from ._row_check import check_row
+from ._spec import AFTER_WHEN, Packed, pairs_of, payload_of, spec_from, texts_of
 
 SNOOZES_MAX = 10_000
 REASONS = {code: number for number, code in c.REASONS.items()}
@@ -82,7 +86,8 @@ class Inline:
     def __init__(self) -> None:
         self.kill = False
         self.runs: List[Run] = []
-        self._keys: Dict[str, int] = {}
+        self._keys: Dict[Tuple[Any, ...], int] = {}
+        self._refs: Dict[str, Callable[[], Optional[int]]] = {}
         self._later: List[Callable[[], int]] = []
         self._queue = threading.local()
         self._notes: List[str] = []
@@ -95,6 +100,8 @@ class Inline:
         return self
 
     def submit(self, specs: Any, count: int) -> List[int]:
+        for spec in specs:
+            Hub.check(spec)
         return [self._submit(spec) for spec in specs]
 
     def _submit(self, spec: Any) -> int:
@@ -102,10 +109,12 @@ class Inline:
             raise Error("dtss_inline cannot run containers; replace submit_container() with a mock in this test")
         if spec.name.decode() not in self._queue.now.tasks:
             raise Error(f"dtss_inline cannot run the remote task {spec.name.decode()}; replace it with a mock")
-        key = spec.key and (spec.queue + b"/" + spec.key).decode()
-        if key in self._keys and not (spec.flags & c.DTSS_SPEC_UNIQUE and self.runs[self._keys[key] - 1].view.ended):
+        unique = spec.flags & c.DTSS_SPEC_UNIQUE
+        key = self._queue.now.path or self._queue.now, spec.queue, spec.key, unique and spec.name
+        if key in self._keys and not (unique and self._run(self._keys[key]).view.ended):
+            _check_repeated(self._run(self._keys[key]), spec)
             return self._keys[key]
-        if key:
+        if spec.key:
             self._keys[key] = len(self.runs) + 1
         return self._start(self._queue.now, spec)
 
@@ -153,6 +162,8 @@ class Inline:
         self._loop = self._loop or asyncio.new_event_loop()
         if self._loop.is_running() or asyncio._get_running_loop() is not None:
             return _loop.run(coroutine, job, stopping)
+        if "django.db" in sys.modules:
+            return _drive_for_django(coroutine, job, stopping)
         return self._loop.run_until_complete(coroutine)
 
     def close(self) -> None:
@@ -177,6 +188,9 @@ class Inline:
 
     def why(self, id: int) -> Tuple[str, str]:
         return f"the task has ended: {self._run(id).view.state}", ""
+
+    def lacks_worker(self, id: int) -> bool:
+        return False
 
     def eta(self, id: int) -> Any:
         raise Error("dtss_inline makes no estimates; use an in-memory queue, dtss.open(), in this test")
@@ -242,16 +256,14 @@ class Inline:
     def resume(self, fence: int, force: bool) -> bool:
         return True
 
-    def later(self, task: Task[Any, Any], tx: Any, call: Packed,
-              group: Optional[str] = None) -> Callable[[], int]:
+    def later(self, task: Task[Any, Any], tx: Any, call: Packed, group: Optional[str] = None) -> Row:
         """Simulate the outbox: once tx has committed, the job runs when it is queried or when work() is called."""
         made = task._row_spec(call, group, lambda job: str(id(job)) if callable(getattr(job, "_id", 0)) else None)
-
-        def linked() -> Any:
-            return task._specs([call], group) if made.refs else made
-
+        check_row(made)
+        linked = functools.partial(task._linked, made, call, group)
         if hasattr(tx, "postpone"):  # a transaction of dtss.django
-            return cast(Callable[[], int], tx.postpone(made, lambda: task._submit(linked())))
+            row: Row = tx.postpone(made, lambda: task._submit(linked()))
+            return row if getattr(task.queue, "on_commit") else self._row(row)
         committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
 
         @functools.lru_cache(maxsize=None)
@@ -262,12 +274,49 @@ class Inline:
             raise Uncommitted()
 
         self._later.append(job_id)
-        return job_id
+        return self._row(job_id)
+
+    def _row(self, job_id: Callable[[], Optional[int]]) -> Row:
+        ref = f"row-{uuid.uuid4().hex}"
+        self._refs[ref] = job_id
+        return Row(job_id, lambda: ref)
+
+    def id_of(self, ref: str) -> Optional[int]:
+        if ref in self._refs:
+            return self._refs[ref]()
+        for run in self.runs:
+            if run.labels.get(REF_LABEL) == ref:
+                return run.id
+        raise Uncommitted()
 
     def work(self) -> None:
         for job_id in self._later:
             with suppress(Uncommitted):
                 job_id()
+
+
+def _check_repeated(run: Run, spec: Any) -> None:
+    """Let a real scheduler decide whether a key conflicts. It lacks the dependencies, so the payload covers them."""
+    with closing(Hub(None, None, None, Files())) as hub:
+        for each in run.spec, spec:
+            after = [(each.after[i].task, each.after_when[i] if each.after_when else 0)
+                     for i in range(each.after_count)]
+            made = spec_from(each, hashlib.sha256(repr(after).encode() + payload_of(each)).digest())
+            made[0].after_count, made[0].after_when = 0, None
+            try:
+                hub.submit(made, 1)
+            except Refused as error:
+                raise Refused(error.code, f"key: job {run.id} has this key, but other arguments or options") from None
+
+
+def _drive_for_django(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
+    """Under async_to_sync(), the job's queries run in the test's thread, and so in the test's transaction."""
+    async def run() -> Any:
+        # Before 3.8, asgiref cannot find the test's thread from the shared loop.
+        if _loop.current() or tuple(map(int, sys.modules["asgiref"].__version__.split(".")[:2])) < (3, 8):
+            return await coroutine
+        return _loop.run(coroutine, job, stopping)
+    return importlib.import_module("asgiref.sync").async_to_sync(run)()
 
 
 def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
@@ -299,6 +348,7 @@ def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
     monkeypatch.setattr(Queue, "_hub", property(inline.of))
     monkeypatch.setattr(Queue, "_join", lambda queue: inline.of(queue))
     monkeypatch.setattr(Queue, "work", lambda *args, **options: inline.work())
+    monkeypatch.setattr(Queue, "_id_of", lambda queue, ref: inline.id_of(ref))
     monkeypatch.setattr(Task, "_insert", lambda *args: inline.later(*args))
     yield inline
     inline.close()

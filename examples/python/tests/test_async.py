@@ -119,3 +119,15 @@ def test_a_stop_is_noticed_after_a_signal_delays_the_wait(place):
         signal.signal(signal.SIGALRM, outlast_the_poll)
         print(_loop.run(job(), 1, stop.is_set))
     """) == "cancelled\n"
+
+
+def test_a_worker_with_threads_enforces_the_timeout_of_an_async_task(any_store):
+    @any_store.task(name="nap", timeout=30)
+    async def nap(seconds):
+        return await asyncio.sleep(seconds, "awake")
+
+    slow, quick = nap.options(timeout=0.2).submit(3600), nap.submit(0)
+    any_store.work(threads=2, until_idle=True)
+    with pytest.raises(dtss.Failed) as failed:
+        slow.result(0)
+    assert (failed.value.reason, quick.result(0)) == ("timeout", "awake")

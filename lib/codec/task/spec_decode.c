@@ -223,7 +223,7 @@ static void spec_peek_news(struct wire_in in, struct dtss_task_spec *spec)
 	spec_skip_strings(&in, 2 * (spec->label_count + spec->env_count) + spec->argc);
 	(void)wire_take(&in, spec->after_count * sizeof(uint64_t));
 	(void)wire_take(&in, spec->retry.rule_count * SPEC_RULE_BYTES);
-	(void)wire_take(&in, spec->payload_len);
+	spec->payload = spec->payload_len > 0 ? wire_take(&in, spec->payload_len) : NULL;
 	spec_get_news(&in, NULL, spec);
 }
 
@@ -367,6 +367,18 @@ const char *spec_owner(const void *spec, size_t len)
 	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
 		return NULL;
 	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? fixed.owner : NULL;
+}
+
+int spec_has_payload(const uint8_t *spec, size_t len, const void *payload, size_t payload_len)
+{
+	struct dtss_task_spec fixed;
+	struct wire_in in;
+
+	if (spec_enter(&in, spec, len, &fixed) != DTSS_OK || fixed.payload_len != payload_len)
+		return 0;
+	/* Without extension fields, the payload is the end. */
+	return payload_len == 0 ||
+	       memcmp(fixed.payload != NULL ? fixed.payload : spec + len - payload_len, payload, payload_len) == 0;
 }
 
 int spec_alike(const uint8_t *a, size_t a_len, const uint8_t *b, size_t b_len)

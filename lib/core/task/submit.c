@@ -369,6 +369,8 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 			  const dtss_task_id *ids, struct prepare *how, struct task **ret_task, uint64_t *ret_known)
 {
 	const uint64_t delay_ms = in->specs[i].delay_ms;
+	const char *const key = in->specs[i].key;
+	char unique_key[DTSS_NAME_LEN_MAX + 1];
 	int error = spec_check_fields(&in->specs[i], &s->problem);
 
 	DTSS_ASSERT(i < in->count && how->id >= s->meta.next_task);
@@ -379,8 +381,13 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 		sibling_resolve(s, &in->specs[i], in->room, ids);
 		in->room += in->specs[i].after_count;
 	}
-	if (in->specs[i].flags & DTSS_SPEC_UNIQUE)
+	if (!error && in->specs[i].flags & DTSS_SPEC_UNIQUE) {
 		how->hash = 0;
+		if (!in->is_check) {
+			(void)unique_choose_key(s, &in->specs[i], unique_key);
+			in->specs[i].key = unique_key;
+		}
+	}
 	if (!error && delay_ms) {
 		error = prepare_asked_hash(s, &in->specs[i], &how->hash);
 		delay_resolve(now, &in->specs[i]);
@@ -393,6 +400,7 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 				task_prepare(s, &in->specs[i], how, ret_task, ret_known);
 	if (!error && how->waits)
 		delay_extend(*ret_task, now, delay_ms * NS_PER_MS);
+	in->specs[i].key = key;
 	return error;
 }
 

@@ -382,6 +382,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "OutboxStatus.processed_ref",
 				   "OutboxRow.task_id",
 				   "OutboxRow.rejected",
+				   "OutboxRow.pending", /* these two need PostgreSQL; see story/sql_wrappers */
+				   "OutboxRow.missing",
 				   "POST /api/v2/join 201", /* these four need a bearer token; see story/tokens */
 				   "JoinRequest.name",
 				   "Principal.queues",

@@ -48,6 +48,8 @@ def test_a_job_exists_only_after_the_commit(echo: Any, db: Any) -> None:
     assert [job.result(timeout=30) for job in jobs] == [f"é%s{n}" for n in range(8)]
     with pytest.raises(dtss.Uncommitted):
         lost.id
+    with pytest.raises(dtss.Uncommitted):
+        echo.queue.job(lost.ref).id
 
 
 def test_options_and_jobs_as_arguments(echo: Any, db: Any) -> None:
@@ -68,7 +70,17 @@ def test_keys_delays_and_rejections(echo: Any, db: Any) -> None:
     assert (same.id, same.state) == (first.id, "delayed")
     with pytest.raises(dtss.Error, match=f"rejected the job: key: already used for task {first.id}"):
         other.id
+    with closing(dtss.open(SCHEDULER)) as elsewhere:
+        assert elsewhere.job(same.ref).id == first.id
+        with pytest.raises(dtss.Error, match="rejected the job: key"):
+            elsewhere.job(other.ref).id
     first.cancel()
+
+
+def test_sql_rejects_a_debounced_dependent(db: Any) -> None:
+    with pytest.raises(Exception, match="debounce: expected"):
+        db.cursor().execute(f"SELECT {SCHEMA}.submit(%s::jsonb)",
+                            ['{"argv": ["true"], "debounce": "d", "debounce_ms": 1, "after": [1]}'])
 
 
 def test_a_chain_and_a_fan_in_in_one_transaction(echo: Any, db: Any) -> None:

@@ -19,7 +19,10 @@ from .. import Error, Queue, Uncommitted
 from .._native import BadTransaction
 from .._access import is_remote
 from .._attempt import log
-from .._spec import use_start_times
+from .._declared import DTSS_LABELS_MAX
+from .._postgres import REF_LABEL, Row
+from .._row_check import check_row
+from .._spec import _pairs, pairs_of, use_start_times
 from .._step_django import note_use
 from . import _discovery
 
@@ -47,6 +50,20 @@ class Postponed:
             raise Uncommitted()
         return self.ids[0]
 
+    def ref(self) -> str:
+        """There is no outbox row, so the job gets a label. A key would compare that label, or return another job."""
+        spec = self.made[0]
+        labels = pairs_of(spec.labels, spec.label_count)
+        if REF_LABEL not in labels:
+            if self.ids:
+                return str(self.ids[0])
+            if spec.key is not None or len(labels) == DTSS_LABELS_MAX:
+                raise Uncommitted(f'with "on_commit": True, a job with key=, unique= or {DTSS_LABELS_MAX} labels has '
+                                  "no ref until its transaction has committed")
+            labels[REF_LABEL] = f"job-{os.urandom(16).hex()}"
+            spec.labels, spec.label_count = _pairs(labels)
+        return labels[REF_LABEL]
+
 
 class DjangoTransaction:
     """An open transaction of a Django connection."""
@@ -54,10 +71,10 @@ class DjangoTransaction:
     def __init__(self, connection: Any) -> None:
         self.connection = connection
 
-    def postpone(self, made: Any, submit: Callable[[], List[int]]) -> Callable[[], int]:
+    def postpone(self, made: Any, submit: Callable[[], List[int]]) -> Row:
         postponed = Postponed(submit, made)
         self.connection.on_commit(postponed)
-        return postponed.job_id
+        return Row(postponed.job_id, postponed.ref)
 
 
 class ProjectQueue(Queue):
@@ -95,7 +112,8 @@ class ProjectQueue(Queue):
     def _ref_of(self, tx: Any, job: Any) -> Optional[str]:
         if not isinstance(tx, DjangoTransaction):
             return super()._ref_of(tx, job)
-        postponed = getattr(getattr(job, "_id", None), "__self__", None)
+        row = getattr(job, "_id", None)
+        postponed = getattr(row.job_id, "__self__", None) if isinstance(row, Row) else None
         if self.on_commit and any(entry[1] is postponed for entry in tx.connection.run_on_commit):
             return str(id(postponed))  # It has an ID by the time that the dependent job is submitted.
         return None if self.on_commit else super()._ref_of(tx.connection.connection, job)
@@ -106,8 +124,9 @@ class ProjectQueue(Queue):
             return super()._insert(tx, made, submit)
         connection = tx.connection
         if self.on_commit:
+            check_row(made)
             with self._submit_deadline():
-                self._hub_to_submit().check(made)
+                self._hub_to_submit()
             if made[0].key is None:  # A delay counts from now, not from the commit.
                 use_start_times(made)
             return tx.postpone(made, submit)

@@ -91,6 +91,20 @@ static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, cons
 	return 0;
 }
 
+static int submit_warn_stranded(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
+				size_t i)
+{
+	char text[DTSS_NAME_LEN_MAX + 1];
+	unsigned long long id;
+
+	if (!(spec->flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(spec, NULL) != 0 ||
+	    (id = unique_choose_key(n->sched, spec, text)) == 0)
+		return 0;
+	(void)snprintf(text, sizeof text,
+		       "task %llu has the same unique key, but no worker can run it; cancel it if it is obsolete", id);
+	return node_warn(n, r, spec, i, DTSS_WARNING_NO_WORKER, text);
+}
+
 int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	char text[DTSS_WARNING_LEN_MAX + 1];
@@ -106,7 +120,7 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			r->spec_at = r->after_at = i;
 			return -1;
 		}
-		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) ||
+		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_stranded(n, r, &spec, i) ||
 		    submit_warn_unkeyed(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)

@@ -1,0 +1,37 @@
+# SPDX-License-Identifier: MIT
+"""
+Bypasses a unique job whose signature a deploy has removed. The scheduler does that by the tags of its workers
+(lib/core/task/unique.c), but while no worker runs, only the submitter knows the current signature.
+"""
+from contextlib import suppress
+from typing import Any, TypeVar, cast
+
+from . import _declared as c
+from ._native import Refused, because, tag_prefix
+from ._spec import Packed
+from ._warnings import DtssWarning, warn
+
+J = TypeVar("J")
+SUFFIX, SUFFIXES_MAX = "~dtss", 3
+
+
+def _is_stranded(task: Any, call: Packed, job: Any) -> bool:
+    with suppress(Refused, TimeoutError), task.queue._submit_deadline():  # The submission itself has succeeded.
+        if task.queue._hub.lacks_worker(job.id):
+            info = job.info()
+            return any(tag != call.tag and tag.startswith(tag_prefix(task.name + "("))
+                       and task.shape.problem(info.payload, tag) for tag in info.tags)
+    return False
+
+
+def runnable(task: Any, call: Packed, job: J) -> J:
+    """Return the job that a unique call has found, or a new one if neither this code nor any worker accepts it."""
+    key = f"{call.options.key}{SUFFIX}"
+    if key.count(SUFFIX) > SUFFIXES_MAX or len(key.encode()) > c.DTSS_NAME_LEN_MAX or not _is_stranded(task, call, job):
+        return job
+    if "no_worker" not in call.options.allow:
+        text = f"{task.name}: {job} has the same unique key, but no worker can run it; cancel it if it is obsolete"
+        if call.options.strict:
+            raise Refused(because(c.DTSS_E_INVALID, "no_worker"), f"strict: {text}")
+        warn([DtssWarning(text, "no_worker")])
+    return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))

@@ -1,0 +1,80 @@
+/* SPDX-License-Identifier: MIT */
+#include "codec/spec.h"
+#include "core/dispatch/decline.h"
+#include "core/driver.h"
+
+#define UNIQUE_SUFFIX "~dtss"
+#define UNIQUE_SUFFIXES_MAX 3
+
+static int unique_worker_fits(const struct dtss_sched *s, const struct worker *w, const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->tag_count; i++) {
+		const struct intern *tag = intern_find(&s->tags, spec->tags[i]);
+
+		if (!tag || !worker_has_tag(w, tag->number))
+			return 0;
+	}
+	return 1;
+}
+
+static int unique_adds_tag(const struct requirement *old, const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->tag_count; i++) {
+		uint32_t at = 0;
+
+		while (at < old->tag_names && strcmp(old->names[at]->text, spec->tags[i]) != 0)
+			at++;
+		if (at == old->tag_names)
+			return 1;
+	}
+	return 0;
+}
+
+static int unique_is_stranded(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
+{
+	int fits = 0;
+
+	if (!task_waits(t->state))
+		return 0;
+	if (decline_was_last(t) && !spec_has_payload(task_spec(t), t->spec_len, spec->payload, spec->payload_len))
+		return 1;
+	if (!unique_adds_tag(t->lane->requirement, spec))
+		return 0;
+	for (const struct worker *w = s->first_worker; w; w = w->next) {
+		if (w->kind != DTSS_WORKER_AGENT || w->status == DTSS_WORKER_OFFLINE ||
+		    !pool_serves(&w->entry, &t->lane->requirement->pool))
+			continue;
+		if (pool_matches(&w->entry, &t->lane->requirement->pool))
+			return 0;
+		fits = fits || unique_worker_fits(s, w, spec);
+	}
+	return fits;
+}
+
+uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+			   char ret_key[DTSS_NAME_LEN_MAX + 1])
+{
+	const size_t given = strlen(spec->key), step = sizeof UNIQUE_SUFFIX - 1;
+	struct dtss_task_spec probe = *spec;
+	size_t free_len = 0, len = given;
+	uint64_t stranded = 0;
+
+	DTSS_ASSERT(spec->flags & DTSS_SPEC_UNIQUE);
+	DTSS_ASSERT(given > 0 && given <= DTSS_NAME_LEN_MAX);
+	probe.key = memcpy(ret_key, spec->key, given + 1);
+	for (int i = 0; sched_since(s, RULES_0_5); i++, len += step) {
+		const struct key *k = key_of(s, &probe);
+
+		if (k && !unique_is_stranded(s, k->task, spec))
+			return 0;
+		if (k)
+			stranded = k->id;
+		else if (!free_len)
+			free_len = len;
+		if (i == UNIQUE_SUFFIXES_MAX || len + step > DTSS_NAME_LEN_MAX)
+			break;
+		memcpy(ret_key + len, UNIQUE_SUFFIX, step + 1);
+	}
+	ret_key[free_len ? free_len : given] = '\0';
+	return stranded;
+}
