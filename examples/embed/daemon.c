@@ -128,7 +128,7 @@ int main(int argc, char **argv)
 		dtss_app_close(app, 0);
 		return 1;
 	}
-	setvbuf(stdin, NULL, _IONBF, 0); /* poll() would not see buffered lines. */
+	(void)setvbuf(stdin, NULL, _IONBF, 0); /* poll() would not see buffered lines. */
 	fds[1].fd = dtss_app_fd(app);
 	while (fflush(stdout) == 0 && poll(fds, 2, -1) > 0 &&
 	       (fds[0].revents == 0 || fgets(line, sizeof line, stdin) != NULL)) {

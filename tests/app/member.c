@@ -146,6 +146,13 @@ static int steps(struct dtss_job *job, void *ctx)
 
 /* ---- commands ---- */
 
+static int submit_forward(dtss_task_id after)
+{
+	const struct dtss_job_options options = { .size = sizeof options, .after = &after, .after_count = 1 };
+
+	return dtss_app_submit(app, "forward", NULL, 0, &options, NULL);
+}
+
 static int start(int threads)
 {
 	int rc;
@@ -249,6 +256,8 @@ static int execute(const char *line, char text[TEXT_MAX])
 		return start((int)a);
 	if (strcmp(command, "submit") == 0)
 		return submit(first, second, text);
+	if (strcmp(command, "forward") == 0)
+		return submit_forward((dtss_task_id){ (uint64_t)a });
 	if (strcmp(command, "submit_range") == 0)
 		return submit_range(a, b);
 	if (strcmp(command, "submit_async") == 0)

@@ -291,7 +291,7 @@ def a_worker_token_reads_inputs():
     worker = Member(dtssd.link, token=token).opened(1)
     submitter = Member(dtssd.link, token=TOKEN).opened()
     submitter.call("submit work upstream")
-    dtssd.call("/tasks", {"name": "forward", "after": [1]})
+    submitter.call("forward 1")
     assert submitter.call("result 2") == "upstream"
     close(worker, submitter)
 
