@@ -37,8 +37,8 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
 from . import _declared as c
 from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _schedule, _steps, _unique
 from ._access import Files, is_remote, uses_tls
-from ._attempt import Attempt, current, log, running, waiter
-from ._call import CONVERTED, RawShape, Shape, from_json, name_of
+from ._attempt import Attempt, current, log, progress, running, waiter
+from ._call import CONVERTED, RawShape, Shape, from_json, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
@@ -80,7 +80,7 @@ Around = TypeVar("Around", bound=Callable[[Call, Callable[[], Any]], Any])
 OnSubmit = TypeVar("OnSubmit", bound=Callable[[Call], None])
 Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 
-__all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "Error",
+__all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
@@ -238,7 +238,9 @@ class Job(Generic[R]):
 
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
-        data = from_json(self._stored(self._warn(self._finished(_options.seconds(timeout)))))
+        data = unchecked(self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
+        if data.origin is _convert.Origin.UNTYPED:  # The caller may ask for the JSON form.
+            data.origin = _convert.Origin.CONVERTED
         try:
             return cast(T, _convert.decode(data, kind))
         except Exception as error:
@@ -361,11 +363,11 @@ class Job(Generic[R]):
 
     def _result(self, view: View) -> R:
         result = self._stored(view)
-        if self._raw or not (result and result.endswith(CONVERTED)):
+        if self._raw or not (result and (result.endswith(CONVERTED) or self.queue._remote)):
             return cast(R, result if self._raw else from_json(result))
-        if self._shape is None and (task := self.queue.tasks.get(self.info().name)):
-            self._shape = task.shape
-        return cast(R, self._shape.unpack_result(result) if self._shape else from_json(result))
+        name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
+        self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
+        return cast(R, self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result))
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:

@@ -19,9 +19,9 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 from . import _declared as c
 from . import _inputs, _loop, _schedule
 from ._control import Fatal, Retry, Snooze
-from ._convert import UnknownField
 from ._interrupt import holding
 from ._middleware import Call
+from ._models import UnknownField
 from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
 from ._spec import CONVERTED_HEADER, EXPIRES_HEADER
 
@@ -44,6 +44,12 @@ os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays 
 def current() -> Optional[Attempt]:
     """Return the Attempt that the calling thread is running, or None outside a job."""
     return _attempt.get()
+
+
+def progress(done: int, total: Optional[int] = None, message: str = "") -> None:
+    """Report the progress of the current job, like Attempt.progress(). Outside a job, do nothing."""
+    if attempt := current():
+        attempt.progress(done, total, message)
 
 
 def _add_job_to_log_records() -> None:
@@ -119,7 +125,8 @@ class Attempt:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
-        self._converted, self._expires = self.headers.pop(CONVERTED_HEADER, ""), self.headers.pop(EXPIRES_HEADER, "")
+        self._converted = self.headers.pop(CONVERTED_HEADER, None)
+        self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._steps: Optional[Steps] = None
@@ -202,9 +209,9 @@ class Attempt:
         task, work, hooks = self._task, self._work, self._task.queue._hooks
         if self._expires and self.number == 1 and datetime.fromisoformat(self._expires).timestamp() <= time.time():
             raise Fatal(f"the job expired at {self._expires}, before it started")
-        if self._converted or work.tags:
+        if self._converted or work.tags or task.shape.typed:
             try:
-                args, kwargs = _inputs.unpack(task, work, self._converted.split(",") if self._converted else ())
+                args, kwargs = _inputs.unpack(task, work, self._converted)
             except UnknownField as error:
                 raise _Declined(error) from None
         else:

@@ -1,22 +1,29 @@
 # SPDX-License-Identifier: MIT
 """What a call is outside of Python: the name of its function, the names of its arguments, and their values as JSON."""
+import functools
 import hashlib
 import inspect
 import json
 import logging
 import os
 import sys
+import warnings
 from contextlib import suppress
-from typing import Any, Callable, Dict, Iterable, List, Optional, Tuple
+from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert
+from . import _convert, _json
+from ._annotations import annotation_of, parts_of, signature_of
+from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
+from ._models import UnknownField
 from ._native import Error, Unstorable, tag_prefix
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
-INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
+INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result. Only release 0.4 writes this.
+UNTYPED = b"\t" + INEXACT  # The same, but only a reader with an annotation of its own may use the result.
+EQUIVALENT = b"\n" + CONVERTED  # The return annotation restores an equivalent value, such as a list for a tuple.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -98,6 +105,20 @@ def _is_json(value: Any) -> bool:
     return True
 
 
+def _is_plain(value: Any) -> bool:
+    return _is_json(value) and _json.is_plain(value)
+
+
+def unchecked(result: bytes) -> Returned:
+    """Prepare a result for another annotation than the one that its worker has checked."""
+    origin = Origin.CONVERTED if result.endswith(CONVERTED) else Origin.RESULT
+    return Returned(_json.loads(result), Origin.UNTYPED if result.endswith(UNTYPED) else origin)
+
+
+def _describe(name: str) -> str:
+    return "the result" if name == "return" else f"argument {name}"
+
+
 def from_json(text: Optional[bytes]) -> Any:
     return None if text is None else json.loads(text)
 
@@ -113,8 +134,8 @@ class Shape:
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
         self.name, self._function = name, function
         self._annotations: Dict[str, Any] = {}
-        self._warned = False
-        self.signature = inspect.signature(function)
+        self._warned: Set[str] = set()
+        self.signature = signature_of(function)
         self.parameters = list(self.signature.parameters.values())
         self.names = list(self.signature.parameters)
         self._stars = {p.name: STARS.get(p.kind, "") for p in self.parameters}
@@ -145,51 +166,93 @@ class Shape:
         if len(given) < count:
             bound.apply_defaults()
         return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
-                for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_json(p.default)}
+                for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_plain(p.default)}
 
     def is_annotated(self, name: str) -> bool:
         return name in self._stars and self.signature.parameters[name].annotation is not self.signature.empty
 
-    def names_a_class(self, name: str) -> bool:
+    def _parts(self, name: str) -> List[Tuple[Any, Tuple[Any, ...]]]:
         try:
-            return _convert.names_a_class(self._annotation(name))
+            return parts_of(self._annotation(name))
         except Exception:  # The annotation may use names that only a type checker imports.
-            return False
+            return [(None, ())]
+
+    def names_a_class(self, name: str, test: Callable[[Any], bool] = _convert.is_class) -> bool:
+        return any(test(kind) for kind, _ in self.typed.get(name, ()))
+
+    @functools.cached_property
+    def typed(self) -> Dict[str, List[Tuple[Any, Tuple[Any, ...]]]]:
+        """The parts of each annotation that asks for more than JSON, by parameter name or "return"."""
+        every = {name: self._parts(name) for name in (*self.names, "return")}
+        return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
     def _annotation(self, name: str) -> Any:
         """Return the type of a parameter's value or, for "return", of the result."""
         if name not in self._annotations:
             given = self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
-            kind = Any if given is self.signature.empty else _convert.annotation_of(self._function, given)
+            kind = Any if given is self.signature.empty else annotation_of(self._function, given)
             of: Any = {"*": lambda item: List[item], "**": lambda item: Dict[str, item]}  # type: ignore[valid-type]
             self._annotations[name] = of[self._stars[name]](kind) if self._stars.get(name) else kind
         return self._annotations[name]
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[List[str]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, bool]] = None) -> Tuple[str, bytes]:
         """
         Return the tag and the payload of a call. Raise TypeError if Python would reject the call.
 
-        With `converted`, convert the arguments that are not JSON values, and append their names to that list.
+        `converted` gets True for each argument that was converted, and False for each JSON value that a worker must
+        not convert despite its annotation. Without `converted`, raise Error if the call has either.
         """
         values = self._bind(arguments, named)
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
         tag = self._tags[len(values)] if complete else self._tag(values)
         if converted is None:
-            return tag, to_json(values, self.name)
+            payload = to_json(values, self.name)
+            if not _json.is_plain(values) or any(values.get(name) is not None for name in self.typed):
+                raise Error(f"{self.name}: the call depends on type annotations")
+            return tag, payload
         for name, value in values.items():
             try:
-                to_json(value, f"{self.name}: argument {name}")
+                text = to_json(value, f"{self.name}: argument {name}")
             except Error as refusal:
-                values[name] = self._convert_argument(name, value, refusal)
-                converted.append(name)
-        return tag, _compact(values, _encode(values))
+                values[name], converted[name] = self._convert_argument(name, value, refusal), True
+                continue
+            if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
+                converted[name] = restores
+        return tag, _compact(values, _encode(values)) + _json.trailer_for(values)
+
+    def restores(self, name: str, value: Any) -> bool:
+        """Whether a value that equals its JSON, such as a StrEnum, needs the annotation and is restored by it."""
+        if _json.is_plain(value):
+            return False
+        with suppress(Exception):
+            copy = self.decode(name, _convert.encode(value))
+            if not _json.is_plain(copy) and copy == value:
+                self._check(name, value, copy)
+                return True
+        self._warn_of_type(name)
+        return False
+
+    def _check(self, name: str, value: Any, copy: Any) -> None:
+        if not _convert.check(value, copy):
+            self._warn_of_type(name)
+
+    def _warn_of_type(self, name: str) -> None:
+        """Released programs pass such values, so this cannot be an error."""
+        warnings.warn(f"{self.name}: {_describe(name)} becomes an equivalent value of another type, such as a str for "
+                      "an enum, a list for a tuple or an offset for a time zone; annotate the exact type, or convert "
+                      "the value yourself", RuntimeWarning)
+
+    def _log_once(self, name: str, text: str) -> None:
+        if name not in self._warned:
+            self._warned.add(name)
+            logging.getLogger("dtss").warning("dtss: %s", text)
 
     def _convert_argument(self, name: str, value: Any, refusal: Error) -> Any:
         data = None
         try:
             _encode(data := _convert.encode(value))
-            _convert.check(value, data, self._annotation(name))
+            self._check(name, value, _convert.decode(data, self._annotation(name)))
             return data
         except Exception as error:
             annotation, problem = self.signature.parameters[name].annotation, str(error)
@@ -203,23 +266,39 @@ class Shape:
         try:
             return _convert.decode(data, self._annotation(name))
         except Exception as error:
-            what = "the result" if name == "return" else f"argument {name}"
-            kind = type(error) if isinstance(error, _convert.UnknownField) else Error
-            raise kind(f"{self.name}: {what} does not match its type annotation: {error}") from None
+            kind = type(error) if isinstance(error, UnknownField) else Error
+            raise kind(f"{self.name}: {_describe(name)} does not match its type annotation: {error}") from None
 
-    def unpack_result(self, result: bytes) -> Any:
-        data = from_json(result)
-        return self.decode("return", _convert.Returned(data, False) if result.endswith(INEXACT) else data)
+    def adopt(self, name: str, data: Any) -> Any:
+        """Like decode(), for JSON of another program. Release 0.4 may be that program, so only classes are enforced."""
+        try:
+            return self.decode(name, data)
+        except Error as error:
+            if self.names_a_class(name):
+                raise
+            self._log_once(name, f"{error}; it is passed as plain JSON")
+            return _convert.untyped(data)
+
+    def unpack_result(self, result: bytes, remote: bool = False) -> Any:
+        if not result.endswith(CONVERTED):
+            return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
+        if result.endswith(EQUIVALENT):
+            self._warn_of_type("return")
+        if remote and "return" not in self.typed:  # The declaration asks for JSON.
+            return from_json(result)
+        if result.endswith(UNTYPED) and not remote:
+            raise Error(f"{self.name}: {_convert.NO_TYPES}")
+        return self.decode("return", unchecked(result) if result.endswith(INEXACT) else _json.loads(result))
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
-        values, text = json.loads(payload), json.JSONEncoder(sort_keys=True).encode
+        values, text = _json.loads(payload), _json.canonical
         for p in self.parameters:
             with suppress(Exception):  # A default need not have a JSON form.
                 if p.name in values and p.default is not p.empty \
                         and text(values[p.name]) == text(_convert.encode(p.default)):
                     del values[p.name]
-        return text(values).encode()
+        return text(values)
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
@@ -231,12 +310,7 @@ class Shape:
         """Rebuild a call, which another version of the function may have submitted."""
         return self.call_of(_decode(payload.decode()), tag)
 
-    def call_of(self, values: Dict[str, Any], tag: str, converted: Iterable[str] = ()) -> Tuple[Tuple[Any, ...], Any]:
-        for name in converted:
-            if not self.is_annotated(name):
-                raise Error(f"{self.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
-                            "with a type annotation")
-            values[name] = self.decode(name, values[name])
+    def call_of(self, values: Dict[str, Any], tag: str) -> Tuple[Tuple[Any, ...], Any]:
         if self._ordinary and list(values) == self.names and "*" not in tag:
             return tuple(values.values()), {}
         positional: List[Any] = []
@@ -273,27 +347,35 @@ class Shape:
         return None
 
     def pack_result(self, value: Any) -> bytes:
-        what = f"the result of {self.name}"
+        what, raw = f"the result of {self.name}", isinstance(self, RawShape)
         try:
-            return to_result(value, what, DTSS_RESULT_LEN_MAX, isinstance(self, RawShape))
+            text = to_result(value, what, DTSS_RESULT_LEN_MAX, raw)
+            if raw or not self.restores("return", value):
+                return text
         except Unstorable:
-            if isinstance(self, RawShape) or _is_json(value):
+            if raw or _is_json(value):
                 raise
         try:
             data = _convert.encode(value)
-            plain = _decode(_encode(data))
+            text, trailer = _encode(data).encode(), _json.trailer_for(data)
+            mark = trailer + self._mark(value, _json.loads(text + trailer))
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
+        return to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)) + mark
+
+    def _mark(self, value: Any, data: Any) -> bytes:
+        """Raise an exception if a reader would get a wrong value. If only types are lost, readers can supply them."""
+        copy = None
         try:
-            _convert.check(value, data, self._annotation("return"))
-            mark = CONVERTED
-        except Exception as error:  # The function has done its work, so its job should not fail.
-            mark = INEXACT
-            if not self._warned:
-                self._warned = True
-                logging.getLogger("dtss").warning("dtss: %s is stored as plain JSON, and the function has no return "
-                                                  "annotation that restores it: %s", what, error)
-        return to_result(plain, what, DTSS_RESULT_LEN_MAX - len(mark)) + mark
+            copy = _convert.decode(data, self._annotation("return"))
+            return CONVERTED if _convert.check(value, copy) else EQUIVALENT
+        except Exception as error:
+            if not _json.is_plain(copy):
+                raise
+            _convert.check_models(value, data)
+            self._log_once("return", f"the result of {self.name} is stored as plain JSON, and the function has no "
+                                     f"return annotation that restores it: {error}")
+            return UNTYPED
 
 
 class RawShape(Shape):
@@ -311,7 +393,7 @@ class RawShape(Shape):
         return payload
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[List[str]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, bool]] = None) -> Tuple[str, bytes]:
         payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
         return "", _raw(payload, f"the payload of {self.name}")
 

@@ -7,45 +7,50 @@ from __future__ import annotations
 
 import base64
 import dataclasses
-import functools
 import json
 import re
-import sys
-import types
-import typing
 from collections import abc
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
-from typing import Any, Callable, Dict, Literal, NamedTuple, Optional, Tuple, Type, TypeVar, Union
+from typing import Any, Callable, Dict, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
 from uuid import UUID
 
+from . import _models
+from ._annotations import UNIONS, fields_of, is_model, split
+from ._json import Number, Reference, Unset
+from ._models import UnknownField
 from ._native import Error
 
 T = TypeVar("T")
-UNIONS = (Union, getattr(types, "UnionType", Union))
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (int, float), bool: (bool,),
                                         type(None): ()}
 LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
 SETS: Dict[Any, type] = {set: set, frozenset: frozenset, abc.Set: set, abc.MutableSet: set}
 DICTS = (dict, abc.Mapping, abc.MutableMapping)
 MICROSECOND = timedelta(microseconds=1)
+NO_TYPES = ("the result is not a JSON value, and its function has no return annotation that restores it; add one, or "
+            "specify the full type where you read the result, as in job.result_as(TYPE)")
 
 
-class Reference(Dict[str, int]):
-    """Stands for the result of a job. Like the exception of a failed job, it matches any annotation."""
+class Origin(Enum):
+    EXACT = "a value that has its original types"
+    CONVERTED = "the JSON of a result whose annotation is not known"
+    UNTYPED = "the JSON of a result that has lost its types, so that Any cannot receive it"
+    RESULT = "the JSON that another program has returned"
+    ARGUMENT = "the JSON that another program has submitted"
 
 
 @dataclasses.dataclass(eq=False)
 class Returned:
-    """A job's result, or a part of it. If `exact`, the value has its original types; otherwise it is JSON."""
+    """A value, or a part of it, that no submitter has checked against the annotation that receives it."""
 
     value: Any
-    exact: bool
+    origin: Origin
 
-
-class UnknownField(Error):
-    """The data comes from another version of a class."""
+    @property
+    def exact(self) -> bool:
+        return self.origin is Origin.EXACT
 
 
 class Codec(NamedTuple):
@@ -96,12 +101,6 @@ def _codec_of(kind: type) -> Optional[Codec]:
     return next((_codecs[base] for base in kind.__mro__ if base in _codecs), None)
 
 
-def _is_model(kind: type) -> bool:
-    """Pydantic is never imported here. A program that has a model has imported it."""
-    modules = sys.modules.get("pydantic.main"), sys.modules.get("pydantic.v1.main")
-    return any(module and issubclass(kind, module.BaseModel) for module in modules)
-
-
 def _fields(value: Any) -> Dict[str, Any]:
     return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
 
@@ -113,7 +112,7 @@ def _text(data: Any) -> str:
 def encode(value: Any) -> Any:
     """Return the value's JSON form. Tuples remain, so that decode() can reject those that have no annotation."""
     kind = type(value)
-    if kind in SCALARS or kind is Reference:
+    if kind in SCALARS or kind in (Reference, Unset):
         return value
     if kind is Returned:
         return encode(value.value)
@@ -134,9 +133,8 @@ def encode(value: Any) -> Any:
         return data
     if dataclasses.is_dataclass(kind):
         return encode(_fields(value))
-    if _is_model(kind):
-        return json.loads(value.model_dump_json(by_alias=True, round_trip=True) if hasattr(kind, "model_dump_json")
-                          else value.json(by_alias=True))
+    if is_model(kind):
+        return _models.encode(value)
     raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
 
 
@@ -150,31 +148,41 @@ def decode(data: Any, annotation: Any) -> Any:
         return data
     if isinstance(data, Returned) and data.value is None:
         return None
-    kind, arguments = typing.get_origin(annotation) or annotation, typing.get_args(annotation)
-    if kind in (Any, object) or isinstance(kind, TypeVar):
-        return _untyped(data)
+    kind, arguments = split(annotation)
+    if kind is Any:
+        return untyped(data)
     if kind in UNIONS:
         return _decode_union(data, arguments)
     if kind is Literal:
         return _member(data, arguments, annotation)
-    if not isinstance(kind, type):  # NewType, or a type statement
-        return decode(data, getattr(kind, "__supertype__", None) or kind.__value__)
+    if not isinstance(kind, type):
+        raise ValueError(f"{annotation} is not a supported annotation")
+    if kind is Decimal and type(number := getattr(data, "value", data)) is Number:
+        return Decimal(number.text)
+    is_result = isinstance(data, Returned) and data.origin is not Origin.ARGUMENT
     if isinstance(data, Returned):
         if data.exact and _is_record(type(data.value)) and _is_record(kind):
             if not isinstance(data.value, kind):
                 raise ValueError(f"expected {kind.__name__}, not {type(data.value).__name__}")
             return data.value
         data = _parts(data)
+    try:
+        return _decode_class(untyped(data) if type(data) in (Number, Unset) else data, kind, arguments, is_result)
+    except UnknownField as error:  # No submitter has checked a result, so a newer worker is unlikely to accept it.
+        raise (ValueError(error) if is_result else error) from None
+
+
+def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], is_result: bool) -> Any:
     if kind in SCALARS:
         return _expect(data, *SCALARS[kind] or (kind,))
     if codec := _codec_of(kind):
-        if not isinstance(value := codec.decode(encode(data)), kind):
+        if not isinstance(value := codec.decode(json.loads(_dumps(data))), kind):
             raise ValueError(f"{kind.__name__} needs its own dtss.register_type()")
         return value
     if issubclass(kind, Enum):
-        return kind(data) if issubclass(kind, Flag) else _member(data, kind, annotation)
-    if _is_model(kind):
-        return (getattr(kind, "model_validate_json", None) or getattr(kind, "parse_raw"))(_dumps(data))
+        return kind(data) if issubclass(kind, Flag) else _member(data, kind, kind)
+    if is_model(kind):
+        return _models.decode(encode(data), kind, is_result)
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
         items = [decode(item, arguments[0] if arguments else Any) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
@@ -185,54 +193,64 @@ def decode(data: Any, annotation: Any) -> Any:
 
 
 def _is_record(kind: type) -> bool:
-    return dataclasses.is_dataclass(kind) or _is_model(kind) or issubclass(kind, Enum) or hasattr(kind, "_fields")
+    return dataclasses.is_dataclass(kind) or is_model(kind) or issubclass(kind, Enum) or hasattr(kind, "_fields")
 
 
-def names_a_class(annotation: Any) -> bool:
-    """Whether the annotation contains a class that no JSON value can stand in for."""
-    kind = typing.get_origin(annotation) or getattr(annotation, "__supertype__", annotation)
-    if isinstance(kind, type) and (_is_record(kind) or _codec_of(kind)):
-        return True
-    return any(map(names_a_class, typing.get_args(annotation)))
+def is_class(kind: Any) -> bool:
+    """Whether this is a supported class that no JSON value can stand in for."""
+    return isinstance(kind, type) and bool(_is_record(kind) or _codec_of(kind))
+
+
+def is_json_type(kind: Any, arguments: Tuple[Any, ...]) -> bool:
+    """Whether the outermost level of an annotation needs no conversion."""
+    if kind in DICTS:
+        return not arguments or split(arguments[0])[0] in (str, Any)
+    return kind in (Any, Literal, *UNIONS, *SCALARS, *LISTS) or hasattr(kind, "__total__")
 
 
 def _parts(whole: Returned) -> Any:
     """Return the outermost level of a result as JSON, so that each part is decoded by its own annotation."""
-    value, exact = whole.value, whole.exact
+    value, origin = whole.value, whole.origin
     if _codec_of(type(value)):
         return encode(value)
     if dataclasses.is_dataclass(value):
         value = _fields(value)
     if isinstance(value, dict):
-        return {key if type(key) is str else Returned(key, exact): Returned(item, exact) for key, item in value.items()}
+        return {Returned(key, origin): Returned(item, origin) for key, item in value.items()}
     if isinstance(value, (list, tuple, set, frozenset)):
-        return [Returned(item, exact) for item in value]
+        return [Returned(item, origin) for item in value]
     return encode(value)
 
 
-def _untyped(data: Any) -> Any:
+def untyped(data: Any) -> Any:
+    """Decode data that has no annotation."""
     if isinstance(data, Returned):
-        return data.value
+        if data.origin is Origin.UNTYPED:
+            raise ValueError(NO_TYPES)
+        return data.value if data.exact else untyped(data.value)
     if isinstance(data, tuple):
         raise ValueError("a tuple becomes a list")
     if type(data) is dict:
-        return {key: _untyped(item) for key, item in data.items()}
-    return list(map(_untyped, data)) if isinstance(data, list) else data
+        return {str(key): untyped(item) for key, item in data.items()}
+    if isinstance(data, list):
+        return list(map(untyped, data))
+    return float(data) if type(data) is Number else str(data) if type(data) is Unset else data
 
 
 def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
     """Types of JSON come last, because a value of such a type usually needs no conversion."""
     problems = []
-    matches: typing.List[Any] = []
+    matches: List[Any] = []
     for member in sorted(members, key=lambda member: member in SCALARS):
         try:
             value = decode(data, member)
         except Exception as error:
             problems.append(error)
             continue
-        if not isinstance(data, Returned) or (data.exact and _essence(value) == _essence(data.value)):
+        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.UNTYPED)
+                                              and _essence(value, True) == _essence(untyped(data), True)):
             return value
-        if not matches or member not in SCALARS:
+        if not (matches and data.exact and member in SCALARS):
             matches.append(value)
     if len(set(map(_essence, matches))) > 1:
         raise ValueError("several members of the union match, and no return annotation identifies the right one")
@@ -253,28 +271,26 @@ def _decode_key(key: Any, annotation: Any) -> Any:
     try:
         return decode(key, annotation)
     except Exception:
-        return decode(json.loads(key) if isinstance(key, str) else _text(encode(key)), annotation)
-
-
-@functools.lru_cache(maxsize=1000)
-def _hints(kind: type) -> Dict[str, Any]:
-    return typing.get_type_hints(kind)
+        text = key.value if isinstance(key, Returned) else key
+        if split(annotation)[0] is Any:
+            raise
+        return decode(json.loads(text) if isinstance(text, str) else _text(encode(key)), annotation)
 
 
 def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...]) -> Any:
     """Decode a tuple of fixed length, a NamedTuple, a TypedDict or a dataclass."""
+    hints = fields_of(kind, arguments)
     if issubclass(kind, tuple):
-        arguments = tuple(_hints(kind).get(name, Any) for name in getattr(kind, "_fields", ())) or arguments
+        arguments = tuple(hints.get(name, Any) for name in getattr(kind, "_fields", ())) or arguments
         if len(_expect(data, list, tuple)) != len(arguments):
             raise ValueError(f"expected {len(arguments)} items, not {len(data)}")
         return getattr(kind, "_make", tuple)(list(map(decode, data, arguments)))
     if not (dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")):
         raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
-    for name in _expect(data, dict).keys() - _hints(kind).keys():
-        # No submitter has checked a result against this annotation, so a newer worker is unlikely to accept it.
-        error = ValueError if isinstance(data[name], Returned) else UnknownField
-        raise error(f"{kind.__name__} has no field {name}")
-    values = {name: decode(item, _hints(kind)[name]) for name, item in data.items()}
+    data = {str(encode(name)): item for name, item in _expect(data, dict).items()}
+    for name in data.keys() - hints.keys():
+        raise UnknownField(f"{kind.__name__} has no field {name}")
+    values = {name: decode(item, hints[name]) for name, item in data.items()}
     if issubclass(kind, dict):
         return values
     later = {field.name: values.pop(field.name) for field in dataclasses.fields(kind)
@@ -285,44 +301,55 @@ def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...]) -> Any:
     return record
 
 
-def _essence(value: Any) -> Any:
-    """Return what a round trip must preserve. Unlike ==, this also works for classes that compare by identity."""
+def _essence(value: Any, strict: bool = False) -> Any:
+    """
+    Return what a round trip must preserve. Unlike ==, this also works for classes that compare by identity.
+
+    `strict` adds what tells equivalent values apart: subclasses, a Decimal's trailing zeros and a time zone's rules.
+    """
     kind = type(value)
-    if value is None or isinstance(value, (str, int, float)):
-        return value
+    detail: Any = strict and (float if kind is int else kind)
+    if value is None or isinstance(value, (str, int, float)) or (kind is Decimal and value.is_finite() and not strict):
+        return detail, kind is Decimal, value
+    if strict and isinstance(value, datetime) and value.tzinfo:
+        detail = kind, value.tzinfo.utcoffset(None)
     if _codec_of(kind) or isinstance(value, Enum):
-        return _codec_of(kind) or kind, json.dumps(encode(value))
-    if isinstance(value, (list, tuple)):
-        return tuple(map(_essence, value))
-    if isinstance(value, (set, frozenset)):
-        return frozenset(map(_essence, value))
+        return detail, _codec_of(kind) or kind, json.dumps(encode(value))
+    if isinstance(value, (list, tuple, set, frozenset)):
+        items = [_essence(item, strict) for item in value]
+        return detail, tuple(items) if isinstance(value, (list, tuple)) else frozenset(items)
     if isinstance(value, dict):
-        return dict, frozenset((_essence(key), _essence(item)) for key, item in value.items())
-    return kind, _essence(_fields(value)) if dataclasses.is_dataclass(kind) else _Model(value)
+        return detail, dict, frozenset(_essence(item, strict) for item in value.items())
+    if dataclasses.is_dataclass(kind) or is_model(kind):
+        return kind, _essence(_models.state(value) if is_model(kind) else _fields(value), strict)
+    return _Opaque(value)
 
 
-class _Model:
-    """Compares the fields of a Pydantic model. Its JSON would not show that a secret was masked."""
+@dataclasses.dataclass
+class _Opaque:
+    """A value that only Pydantic can convert. It need not be hashable."""
 
-    def __init__(self, model: Any) -> None:
-        self.fields = vars(model)
-
-    def __eq__(self, other: Any) -> bool:
-        return isinstance(other, _Model) and self.fields == other.fields
+    value: Any
 
     def __hash__(self) -> int:
         return 0
 
 
-def check(value: Any, data: Any, annotation: Any) -> None:
-    """Raise an exception unless the annotation turns the data back into the value."""
-    if _essence(decode(data, annotation)) != _essence(value):
-        raise ValueError("it would change when converted to JSON and back")
+def check(value: Any, copy: Any) -> bool:
+    """Return True if the copy is the same as the value, and False if it is equivalent. Otherwise, raise ValueError."""
+    if _essence(copy, True) == _essence(value, True):
+        return True
+    if _essence(copy) == _essence(value):
+        return False
+    what = "it"
+    if is_model(type(value)) and type(copy) is type(value):
+        old, new = _models.state(value), _models.state(copy)
+        what = "its field " + min(name for name in {*old, *new} if _essence(old.get(name)) != _essence(new.get(name)))
+    raise ValueError(f"{what} would change when converted to JSON and back")
 
 
-def annotation_of(function: Callable[..., Any], annotation: Any) -> Any:
-    """Evaluate one annotation of a function. Its other annotations may use names that only a type checker imports."""
-    while isinstance(function, functools.partial) or hasattr(function, "__wrapped__"):
-        function = getattr(function, "__wrapped__", None) or getattr(function, "func")
-    holder: Any = types.SimpleNamespace(__annotations__={"value": annotation})
-    return typing.get_type_hints(holder, getattr(function, "__globals__", {}))["value"]
+def check_models(value: Any, data: Any) -> None:
+    """Raise an exception if the value contains a model that no annotation could restore."""
+    for part, _ in _models.pairs(value, data):
+        if is_model(type(part)):
+            check(part, decode(encode(part), type(part)))

@@ -10,17 +10,18 @@ A job of an open transaction has no ID yet. Its reference is {"$row":N}, which t
 from __future__ import annotations
 
 import functools
-import json
 import re
 import time
 from collections import Counter
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Sequence, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
-from ._call import CONVERTED, INEXACT, RawShape, from_json
+from . import _json
+from ._annotations import is_model
+from ._call import CONVERTED, INEXACT, UNTYPED, RawShape, from_json, to_json, unchecked
 from ._control import Fatal
-from ._convert import Reference, Returned
+from ._convert import Origin, Returned, untyped
 from ._info import info_of
 from ._interrupt import deadline
 from ._native import Error, Outage, Refused, Work
@@ -33,22 +34,28 @@ if TYPE_CHECKING:
 
 TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
+EXACT_TAG = "dtss:exact"  # A worker of release 0.4 would set all fields of a model, and not convert a remote result.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
 
 def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
-    from . import Job
+    from . import Job, Jobs
     if isinstance(value, Job):
         return refer(value)
-    if isinstance(value, list):
-        return [_replace(item, refer) for item in value]
-    if type(value) is tuple:
-        return tuple(_replace(item, refer) for item in value)
-    if isinstance(value, dict):
-        return {key: _replace(item, refer) for key, item in value.items()}
+    if isinstance(value, (list, dict)) or type(value) is tuple:
+        old = list(value.values() if isinstance(value, dict) else value)
+        new = [_replace(item, refer) for item in old]
+        if isinstance(value, Jobs) or any(a is not b for a, b in zip(old, new)):
+            return dict(zip(value, new)) if isinstance(value, dict) else new if isinstance(value, list) else tuple(new)
     return value
+
+
+def _needs_exact(job: Job[Any]) -> bool:
+    shape = job._shape
+    return shape is not None and "return" in shape.typed and (shape.name not in job.queue.tasks
+                                                              or shape.names_a_class("return", is_model))
 
 
 def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
@@ -66,19 +73,23 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
             raise Error(f"{shape.name}: a raw task cannot receive a failure; pass {job} in after= instead")
         after.append(job)
         uses += 1
-        return b'{"$row":%d}' % len(after) if raw else Reference({"$row": len(after)})
+        return b'{"$row":%d}' % len(after) if raw else _json.Reference({"$row": len(after)})
 
     with suppress(RecursionError):  # Shape.pack() names the argument.
         args, kwargs = _replace(args, refer), _replace(kwargs, refer)
-    converted: List[str] = []
-    tag, payload = shape.pack(args, kwargs, converted)
+    typed: Dict[str, bool] = {}
+    tag, payload = shape.pack(args, kwargs, typed)
+    converted = [name for name in typed if typed[name]]
     if uses and (len(ROW.findall(payload)) != uses or REFERENCE.search(payload)):
         raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}} or '
                     '{"$row": 1}')
     tags = [TAG] if uses else []
     if (converted and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
         tags.append(TYPED_TAG)
-    if converted:
+    if shape.name in task.queue.tasks and not raw and (_json.TRAILER.search(payload)
+                                                       or any(map(_needs_exact, after[len(options.after):]))):
+        tags.append(EXACT_TAG)
+    if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         options = options._replace(headers={**options.headers, CONVERTED_HEADER: ",".join(converted)}, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
@@ -213,41 +224,69 @@ def _producer(queue: Queue, work: Work, id: bytes) -> str:
 
 
 def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) -> Returned:
-    """Restore a converted result by the return annotation of its own function, as far as this worker knows that."""
-    shape = task.queue.tasks[producer].shape if producer in task.queue.tasks else task.queue._remote.get(producer)
-    if shape is None and not task.shape.is_annotated(name):
+    """Restore a result by the return annotation of its own function, as far as this worker knows that."""
+    remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
+    shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
+    if shape is None and result.endswith(CONVERTED) and not annotated:
         raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
-    doubtful = task.shape.is_annotated(name) and (producer not in task.queue.tasks or result.endswith(INEXACT))
-    if shape is None or (doubtful and (task.shape.names_a_class(name) or not shape.names_a_class("return"))):
-        return Returned(from_json(result), False)
-    return Returned(shape.unpack_result(result), True)
+    doubtful = annotated and (remote or result.endswith(INEXACT))
+    if shape is None or (result.endswith(UNTYPED) and not remote) \
+            or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):
+        return unchecked(result)
+    try:
+        return Returned(shape.unpack_result(result, remote), Origin.EXACT)
+    except Error as error:
+        raise Error(f"{task.name}: argument {name}: {error}") from None
 
 
-def unpack(task: Task[Any, Any], work: Work, converted: Sequence[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
-    """Rebuild a call, with the result of each job in place of its reference."""
-    results = _read(task.queue, work) if TAG in work.tags else {}
-    typed = {id for id, result in results.items() if isinstance(result, bytes) and result.endswith(CONVERTED)}
-    if task._raw or not (converted or typed or any(isinstance(result, Error) for result in results.values())):
+def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: Callable[[bytes], Any]) -> Any:
+    """Replace each reference with get(ID). With an origin, wrap the largest parts that have no reference."""
+    if results and isinstance(data, (list, dict)) and REFERENCE.search(to_json(data, "an argument")):
+        if isinstance(data, list):
+            return [_fill(item, origin, results, get) for item in data]
+        if len(data) == 1 and (id := repr(data.get("$job")).encode()) in results:
+            return get(id)
+        return {key: _fill(item, origin, results, get) for key, item in data.items()}
+    return Returned(untyped(data) if origin is Origin.EXACT else data, origin) if origin else data
+
+
+def unpack(task: Task[Any, Any], work: Work, converted: Optional[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+    """
+    Rebuild a call, with the result of each job in place of its reference.
+
+    `converted` is the header that lists the converted arguments. Without it, all annotations apply.
+    """
+    shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
+    remote = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
+    if task._raw or not (converted or remote or shape.typed.keys() - {"return"} or any(
+            isinstance(result, Error) or (result or b"").endswith(CONVERTED) for result in results.values())):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
-        return task.shape.unpack(payload, work.tag)
-    values, names = json.loads(work.payload), set(converted)
+        return shape.unpack(payload, work.tag)
+    values, checked = _json.loads(work.payload), converted.split(",") if converted else []
+    strict, foreign = set(checked), set(shape.typed if converted is None else ())
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
-    def fill(name: str, data: Dict[str, Any]) -> Any:
-        id = repr(data.get("$job")).encode()
-        if len(data) != 1 or id not in results:
-            return data
-        if isinstance(results[id], Error):
-            return results[id]
-        if id not in typed:
-            return from_json(results[id] or None)
-        returned = _as_returned(task, name, producer(id), results[id])
-        if not task.shape.is_annotated(name):
-            return returned.value
-        names.add(name)
-        return returned
+    def get(name: str, id: bytes) -> Any:
+        result = results[id]
+        if isinstance(result, Error) or not result:
+            return result or None
+        if result.endswith(CONVERTED):
+            strict.add(name)
+        elif (remote or name in shape.typed) and producer(id) not in task.queue.tasks:
+            foreign.add(name)
+        else:
+            return Returned(from_json(result), Origin.EXACT)
+        return _as_returned(task, name, producer(id), result)
 
-    for name in values if results else ():
-        values[name] = json.loads(json.dumps(values[name]), object_hook=functools.partial(fill, name))
-    return task.shape.call_of(values, work.tag, names)
+    for name in values:
+        if name in checked and not shape.is_annotated(name):
+            raise Error(f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
+                        "with a type annotation")
+        origin = None if name in checked else Origin.ARGUMENT if name in foreign else Origin.EXACT
+        data = _fill(values[name], origin, results, functools.partial(get, name))
+        if name in shape.names and (name in strict or name in foreign):
+            values[name] = shape.decode(name, data) if name in strict else shape.adopt(name, data)
+        else:
+            values[name] = untyped(data)
+    return shape.call_of(values, work.tag)

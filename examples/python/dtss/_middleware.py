@@ -8,6 +8,7 @@ import os
 import re
 from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence, Tuple
 
+from ._annotations import signature_of
 from ._native import Error
 from ._options import NOTHING, Options, pairs
 
@@ -104,7 +105,7 @@ def require_async(name: str, function: Callable[..., Any]) -> None:
 
 def _check(decorator: str, function: Any, *parameters: str) -> None:
     try:
-        inspect.signature(function).bind(*parameters)
+        signature_of(function).bind(*parameters)
     except TypeError:
         raise TypeError(f"{decorator}: expected a function with the parameters ({', '.join(parameters)})") from None
     if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):

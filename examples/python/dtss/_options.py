@@ -2,13 +2,13 @@
 """The options of Queue.task() and Task.options(), and the checks of their values."""
 from __future__ import annotations
 
-import inspect
 import re
 from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import (Any, Callable, Dict, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type,
                     Union)
 
+from ._annotations import signature_of
 from ._warnings import BITS
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
@@ -158,7 +158,7 @@ class Computed:
 
     def __init__(self, option: str, function: Callable[..., Any], known: Sequence[str]) -> None:
         self.function, self.names = function, []
-        for p in inspect.signature(function).parameters.values():
+        for p in signature_of(function).parameters.values():
             if p.kind is p.VAR_KEYWORD:
                 self.names = list(known)
             elif p.name in known and p.kind is not p.POSITIONAL_ONLY:

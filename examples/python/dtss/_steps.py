@@ -8,7 +8,7 @@ modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short nam
 
 The stored value is the result as JSON, followed by digests of the arguments and of the full name. The digests are
 written as white space, so release 0.2 can still read the value. A leading tab marks a step that was part of a Django
-transaction.
+transaction. A newline before the JSON marks a result that the return annotation restores, such as a StrEnum.
 """
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Opt
 from . import _declared as c
 from . import _step_django, _step_tx
 from ._attempt import Attempt, current, log, running
-from ._call import from_json, name_of, to_result
+from ._call import Shape, from_json, name_of, to_result
 from ._interrupt import aside
 from ._native import Error, Refused, Unstorable, outages
 
@@ -43,7 +43,7 @@ DIGEST_LEN = 16  # Each blank holds two bits.
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
                pathlib.PurePath, complex, range)
 FULL = "@"  # the first character of a full name
-TRANSACTIONAL = b"\t"
+TRANSACTIONAL, TYPED = b"\t", b"\n"
 
 _defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
 
@@ -290,9 +290,10 @@ class Step:
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
-            self.signature = inspect.signature(function)
+            self.shape = Shape(f"step {self.name}", function)
         except ValueError:  # Some built-in functions have none.
-            self.signature = inspect.signature(lambda *args, **kwargs: None)
+            self.shape = Shape(f"step {self.name}", lambda *args, **kwargs: None)
+        self.signature = self.shape.signature
         if not (key is None or isinstance(key, bool) or callable(key)
                 or (isinstance(key, str) and key in self.signature.parameters)):
             raise ValueError(f"step {self.name}: key={key!r}: expected a function of the step's arguments, "
@@ -393,10 +394,15 @@ class Step:
             raise Error(text)
         _report(attempt, text)
 
-    @staticmethod
-    def pack(call: Call, result: Any) -> Tuple[str, bytes]:
+    def unpack(self, value: bytes) -> Any:
+        data = from_json(value)
+        return self.shape.decode("return", data) if value.lstrip(TRANSACTIONAL).startswith(TYPED) else data
+
+    def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
         value = to_result(result, f"the result of step {call.name}", c.DTSS_STEP_VALUE_LEN_MAX)
+        if self.shape.restores("return", result):
+            value = TYPED + to_result(result, f"the result of step {call.name}", c.DTSS_STEP_VALUE_LEN_MAX - len(TYPED))
         value += call.digest + _digest(call.path.full)
         name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
         return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]
@@ -452,7 +458,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         if call.stored is not None:
             if call.stored.startswith(TRANSACTIONAL):
                 steps.watch_unrecorded(call, {})
-            return from_json(call.stored)
+            return step.unpack(call.stored)
         before = _step_django.marks()
         try:
             with _inside(attempt, call):
@@ -460,7 +466,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         except Exception:
             steps.watch_unrecorded(call, before)
             raise
-        return from_json(steps.complete(call, before, *step.pack(call, result)))
+        return step.unpack(steps.complete(call, before, *step.pack(call, result)))
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -471,7 +477,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         if call.stored is not None:
             if call.stored.startswith(TRANSACTIONAL):
                 await _in_django(steps.watch_unrecorded, call, {})
-            return from_json(call.stored)
+            return step.unpack(call.stored)
         before = await _in_django(_step_django.marks) or {}
         try:
             with _inside(attempt, call):
@@ -480,7 +486,7 @@ def decorate(step: Step) -> Callable[..., Any]:
             await _in_django(steps.watch_unrecorded, call, before)
             raise
         if _step_django.has_django():
-            return from_json(await _in_django(steps.complete, call, before, *step.pack(call, result)))
-        return from_json(await aside(steps.record, *step.pack(call, result)))
+            return step.unpack(await _in_django(steps.complete, call, before, *step.pack(call, result)))
+        return step.unpack(await aside(steps.record, *step.pack(call, result)))
 
     return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)

@@ -21,6 +21,7 @@ from django.utils.json import normalize_json
 
 from .. import Snooze
 from .. import Task as DtssTask
+from .._annotations import signature_of
 from .._call import Shape
 from .._inputs import TYPED_TAG
 from .._options import Options
@@ -90,6 +91,7 @@ def _register(task: Any, options: Mapping[str, Any]) -> None:
     _results.tasks[name] = task
     queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner),
                                  Options(timeout=options.get("timeout"), queue=task.queue_name))
+    queue.tasks[name].shape.typed = {}  # Django passes JSON, whatever the annotations say.
 
 
 def register_all() -> None:
@@ -127,7 +129,7 @@ def _runner(task: Any) -> Any:
         return await sync_to_async(_finish)(result, value, None)
 
     runner: Any = functools.wraps(task.func)(run_async if inspect.iscoroutinefunction(task.func) else run)
-    runner.__signature__ = inspect.signature(functools.partial(task.func, None) if task.takes_context else task.func)
+    runner.__signature__ = signature_of(functools.partial(task.func, None) if task.takes_context else task.func)
     return runner
 
 

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: MIT
+"""Converts models of Pydantic 1 and 2. Pydantic is never imported here: a program that has a model has imported it."""
+from __future__ import annotations
+
+import dataclasses
+import json
+from collections import deque
+from contextlib import suppress
+from typing import Any, Dict, Iterator, List, Set, Tuple
+
+from ._annotations import is_model, parts_of
+from ._json import Unset
+from ._native import Error
+
+
+class UnknownField(Error):
+    """The data comes from another version of a class."""
+
+
+def _is_v2(kind: type) -> bool:
+    return hasattr(kind, "model_dump_json")
+
+
+def _set_fields(model: Any) -> Set[str]:
+    names: Set[str] = model.model_fields_set if _is_v2(type(model)) else model.__fields_set__
+    return names
+
+
+def _names(kind: Any) -> Dict[str, str]:
+    """Map each JSON key that may stand for a field to the field's name."""
+    if is_model(kind):
+        fields = kind.model_fields if _is_v2(kind) else kind.__fields__
+    else:
+        fields = getattr(kind, "__pydantic_fields__", kind.__dataclass_fields__)
+    names = {name: name for name in fields}
+    for name, field in fields.items():
+        read = getattr(field, "validation_alias", None)
+        written = getattr(field, "serialization_alias", None)
+        for alias in (getattr(field, "alias", None), written, *getattr(read, "choices", [read])):
+            if alias:
+                names[getattr(alias, "path", [alias])[0]] = name
+    return names
+
+
+def _has_root(kind: type) -> bool:
+    return bool(getattr(kind, "__pydantic_root_model__", False) or getattr(kind, "__custom_root_type__", False))
+
+
+def state(model: Any) -> Dict[str, Any]:
+    """Return everything that a copy of the model must have. Its JSON would not show that a secret was masked."""
+    names = {*_names(type(model)).values(), *_set_fields(model), *model.__private_attributes__}
+    values = {**vars(model), **(getattr(model, "model_extra", None) or {})}
+    return {name: (values[name] if name in values else getattr(model, name, None),
+                   name in _set_fields(model) or _has_root(type(model))) for name in names}
+
+
+def _validate(kind: Any, data: Any) -> Any:
+    return (kind.model_validate_json if _is_v2(kind) else kind.parse_raw)(json.dumps(data))
+
+
+def pairs(value: Any, data: Any, parsed: bool = False) -> Iterator[Tuple[Any, Any]]:
+    """Yield each part of a value with its JSON, innermost first. `parsed` means that the value was made from that."""
+    kind = type(value)
+    inner: List[Tuple[Any, Any]] = []
+    if _has_root(kind):
+        inner = [(value.root if _is_v2(kind) else value.__root__, data)]
+    elif isinstance(data, dict) and isinstance(value, dict):
+        inner = [(item, data.get(key, part)) for (key, item), part in zip(value.items(), data.values())]
+    elif _has_fields(value, data):
+        inner = [(getattr(value, name, None), data[key]) for key, name in _names(kind).items() if key in data]
+    elif isinstance(data, list) and isinstance(value, (set, frozenset)) and parsed:  # The order is lost.
+        items = {item: item for item in value}
+        for member in filter(is_model, set(map(type, value))):
+            for part in data:
+                with suppress(ValueError, KeyError):
+                    inner.append((items[_validate(member, part)], part))
+    elif isinstance(data, (list, tuple)) and isinstance(value, (list, tuple, deque, set, frozenset)):
+        inner = list(zip(value, data))
+    for item, part in inner:
+        yield from pairs(item, part, parsed)
+    yield value, data
+
+
+def _has_fields(value: Any, data: Any) -> bool:
+    kind = type(value)
+    return isinstance(data, dict) and (is_model(kind) or dataclasses.is_dataclass(kind)) and not _has_root(kind)
+
+
+def encode(model: Any) -> Any:
+    """Unset fields are included, because other languages lack the defaults and a factory would make other values."""
+    whole = json.loads(model.model_dump_json(by_alias=True, round_trip=True) if _is_v2(type(model))
+                       else model.json(by_alias=True))
+    for value, data in pairs(model, whole):
+        if isinstance(value, (set, frozenset)) and isinstance(data, list):
+            data.sort(key=json.dumps)
+        elif _has_fields(value, data) and is_model(type(value)):
+            names = _names(type(value))
+            for key in list(data):
+                data[Unset(key) if key in names and names[key] not in _set_fields(value) else key] = data.pop(key)
+    return whole
+
+
+def _rewrites_input(kind: Any) -> bool:
+    validators = kind.__pydantic_decorators__.model_validators.values() if _is_v2(kind) else ()
+    return any(each.info.mode != "after" for each in validators) or bool(getattr(kind, "__pre_root_validators__", ()))
+
+
+def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
+    """Whether a validation error is about an unknown key, or about a missing field beside one."""
+    if problem["type"] not in ("missing", "value_error.missing"):
+        return problem["type"] in ("extra_forbidden", "value_error.extra")
+    for step in problem["loc"][:-1]:
+        with suppress(LookupError, TypeError):  # A step may name a member of a union.
+            data = data[step]
+    known = [_names(part).keys() for part, _ in parts_of(kind) if is_model(part)]
+    return isinstance(data, dict) and any(problem["loc"][-1] in keys and data.keys() - keys for keys in known)
+
+
+def decode(whole: Any, kind: Any, is_result: bool) -> Any:
+    """Raise UnknownField for a key that Pydantic ignores. A result may have such keys if it fills all fields."""
+    try:
+        model = _validate(kind, whole)
+    except ValueError as error:
+        if any(_is_other_version(each, kind, whole) for each in getattr(error, "errors", list)()):
+            raise UnknownField(str(error)) from None
+        raise
+    for value, data in pairs(model, whole, parsed=True):
+        if not _has_fields(value, data):
+            continue
+        names = _names(type(value))
+        used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
+        ignored = [key for key in data if names.get(key, key) not in used]
+        complete = used >= set(names.values())
+        migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
+        if ignored and not (migrated or (is_result and complete)):
+            raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
+        used -= {names.get(key) for key in data if type(key) is Unset}
+    return model
