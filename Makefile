@@ -59,6 +59,8 @@
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
 #: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package
 #: make deps-telemetry  like deps, plus the SDKs of both from conda-forge (needs micromamba)
+#: make check-values  test Python's arguments and results on Python 3.8 and 3.14; PYTHONS=3.14 selects one
+#: make deps-values   like deps, plus both interpreters from conda-forge (needs micromamba)
 #: make check-django  test the Django integration; DJANGO=6.0 selects a release, and DJANGO_TESTS=WORD selects tests
 #: make deps-django   like deps, plus Django 4.2, 5.2 and 6.0 from conda-forge (needs micromamba)
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests

@@ -4,7 +4,7 @@
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libcurl3-gnutls libyaml-dev check \
 	libgnutls28-dev mandoc lowdown python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
-	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic \
+	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic python3-hypothesis \
 	libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
 	libarchive-dev libexpat1-dev zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack \
 	$(if $(shell command -v go),,golang-go)
@@ -19,7 +19,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-files deps-launch deps-portability,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability deps-values,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -47,12 +47,13 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
-		$(if $(filter deps-portability,$(wanted)),zig) $(if $(filter deps-files,$(wanted)),seaweedfs)
+		$(if $(filter deps-portability,$(wanted)),zig) $(if $(filter deps-files,$(wanted)),seaweedfs) \
+		$(if $(filter deps-values,$(wanted)),pythons)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -128,6 +129,15 @@ django:
 		echo "deps: installing Django $$version from conda-forge in $(TOOLS)"; \
 		micromamba create -qy -p $(TOOLS)/django-$$version --override-channels -c conda-forge python=3.12 django=$$version \
 			pytest psycopg sqlalchemy >/dev/null || exit 1; \
+	done
+# Debian 12 has only Python 3.11 and Pydantic 1. Hypothesis 6.114 needs Python 3.9, but its package does not say so.
+pythons:
+	@for version in $(or $(PYTHONS),3.8 3.14); do \
+		[ ! -x $(TOOLS)/python-$$version/bin/pytest ] || continue; \
+		command -v micromamba >/dev/null || { echo 'deps: micromamba is missing; put it in PATH' >&2; exit 1; }; \
+		echo "deps: installing Python $$version from conda-forge in $(TOOLS)"; \
+		micromamba create -qy -p $(abspath $(TOOLS))/python-$$version --override-channels -c conda-forge python=$$version \
+			'pydantic>=2' "hypothesis$$([ $$version != 3.8 ] || echo '<6.114')" pytest >/dev/null || exit 1; \
 	done
 # Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
 zig:

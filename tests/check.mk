@@ -179,6 +179,19 @@ check-telemetry: python $(BUILD)/supervise
 	@[ -x $(TOOLS)/telemetry/bin/python ] || { echo 'make check-telemetry needs the SDKs; run make deps-telemetry' >&2; exit 1; }
 	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/telemetry
 
+# ---- Python's arguments and results, with interpreters and Pydantic 2 from conda-forge ------------------------------
+
+# Pydantic 1 does not support Python 3.14.
+.PHONY: check-values
+check-values: python $(BUILD)/supervise
+	@$(test_environment) for version in $(or $(PYTHONS),3.8 3.14); do \
+		python=$(abspath $(TOOLS))/python-$$version/bin/python; \
+		[ -x $$python ] || { echo "make check-values needs Python $$version; run make deps-values" >&2; exit 1; }; \
+		PYDANTIC="pydantic $$([ $$version = 3.14 ] || echo pydantic.v1)" VALUES_SEED=$(or $(SEED),1) \
+		VALUES_EXAMPLES=$(or $(ROUNDS),60) PYTHONPATH=$(or $(VALUES_PACKAGE),$$DTSS_PYTHON) $(supervise) $$python -B -m pytest \
+			-q -p no:cacheprovider --tb=short examples/python/tests/test_values.py $(VALUES_TESTS) || exit 1; \
+	done
+
 # ---- grpcurl, which Debian does not package -----------------------------------------------------------------------
 
 .PHONY: check-grpcurl

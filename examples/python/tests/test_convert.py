@@ -160,7 +160,8 @@ def test_a_call_that_0_3_accepts_is_stored_and_passed_as_before(on_file):
 
 def test_jobs_that_0_3_has_queued_still_run(on_file):
     @on_file.task(name="shop.ship")
-    def ship(order: Union[UUID, str], price: Decimal, *sizes: Tuple[int, int], level: Level = Level.LOW) -> Tuple[str, ...]:
+    def ship(order: Union[UUID, str], price: Decimal, *sizes: Tuple[int, int],
+             level: Level = Level.LOW) -> Tuple[str, ...]:
         return [repr(value) for value in (order, price, sizes, level)]
 
     with sqlite3.connect("app.db") as db:

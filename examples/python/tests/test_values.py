@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The same value or an error, whoever has submitted the job. tests/proof/values.sh runs this on other versions."""
+"""The same value or an error, whoever has submitted the job. make check-values runs this on other versions."""
 import collections
 import dataclasses
 import enum
@@ -20,11 +20,13 @@ from test_convert import echo_of, exact
 
 Status = enum.Enum("Status", {"PAID": "paid"}, type=str)
 T = TypeVar("T")
+Self = getattr(typing, "Self", "Node")
+require = importlib.import_module if os.environ.get("CI") else pytest.importorskip
 
 
 @pytest.fixture(params=os.environ.get("PYDANTIC", "pydantic").split())
 def pydantic(request):
-    return (importlib.import_module if os.environ.get("CI") else pytest.importorskip)(request.param)
+    return require(request.param)
 
 
 def finish(job):
@@ -47,6 +49,7 @@ def returning(q, annotation, value):
 
 
 def test_generated_values(place, pydantic):
+    require("hypothesis")
     subprocess.run([sys.executable, Path(__file__).with_name("values_property.py"), pydantic.__name__,
                     os.environ.get("VALUES_SEED", "1"), os.environ.get("VALUES_EXAMPLES", "60")], check=True)
 
@@ -194,7 +197,7 @@ def test_an_equivalent_value_warns_the_caller(memory):
 class Node(Generic[T]):
     price: Final[Decimal]
     item: T
-    next: Optional[getattr(typing, "Self", "Node")] = None
+    next: Optional[Self] = None
 
 
 def test_final_self_and_type_variables(memory):
