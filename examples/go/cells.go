@@ -48,7 +48,7 @@ func (q queueCells) obstacle(t *Task) string {
 			return fmt.Sprintf("the task depends on task %d, which is in cell %d", id, id>>cellShift)
 		}
 	}
-	if len(q.cells) > 1 && (t.Labels["group"] != "" || t.Debounce.Key != "" || (t.Key != "" && len(t.After) == 0)) {
+	if len(q.cells) > 1 && (t.Labels["group"] != "" || t.Debounce.Key != "" || (t.Key != "" && len(t.After)+len(t.AfterRefs) == 0)) {
 		return fmt.Sprintf("the task's queue is in the cells %v, and a Key, Group or Debounce can choose any of them; "+
 			"use a queue that is only in cell %d", q.cells, q.own)
 	}

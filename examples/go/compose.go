@@ -28,13 +28,19 @@ type Job[T any] struct {
 	// ID is the task's ID. Submit sets it. In a handler's arguments, the job has finished, and ID is 0.
 	ID uint64
 
-	// Value is the job's result. It is set in a handler's arguments. If you submit a Job whose ID is 0, the new task
+	// Value is the job's result. It is set in a handler's arguments. If you submit a Job without ID and Ref, the new task
 	// receives Value and waits for nothing.
 	Value T
+
+	// Ref stands for the ID of a job that SubmitTx or SubmitPgx submitted. Only those calls accept such a job as an argument.
+	Ref Ref
 }
 
 // Result waits for the job and decodes its JSON result. If the job did not succeed, the error is a *TaskError.
 func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
+	if job.ID == 0 && job.Ref != "" {
+		return out, fail(ErrInvalid.Code, "submission %s has no ID; commit, and set Job.ID to the result of Accepted", job.Ref)
+	}
 	if job.ID == 0 {
 		return job.Value, nil
 	}
@@ -42,7 +48,7 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 	if err != nil || result == nil {
 		return out, err
 	}
-	if err := json.Unmarshal(result, &out); err != nil {
+	if _, err := decode(result, &out); err != nil {
 		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
 	}
 	return out, nil
@@ -51,8 +57,10 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 // A Job is marshalled with a random member name, which linkInputs replaces. Data from outside can therefore not pass for one.
 var (
 	jobPrefix = randomPrefix()
-	anyJob    = regexp.MustCompile(`^\{"\$job\.[0-9a-f]+":([1-9][0-9]{0,15})\}$`)
+	anyJob    = regexp.MustCompile(`^\{"\$job\.[0-9a-f]+":(?:([1-9][0-9]{0,15})|"([0-9a-f-]+)")\}$`)
 	ownJob    = regexp.MustCompile(regexp.QuoteMeta(jobPrefix) + `([1-9][0-9]{0,15})\}`)
+	ownRow    = regexp.MustCompile(regexp.QuoteMeta(jobPrefix) + `"[0-9a-f-]+"\}`)
+	row       = regexp.MustCompile(`\{"\$row":[0-9]+\}`)
 	reference = regexp.MustCompile(`\{"\$job":([1-9][0-9]{0,15})\}`)
 )
 
@@ -67,8 +75,15 @@ func randomPrefix() string {
 // MarshalJSON writes a reference to the job, which Submit turns into a dependency. The reference has a random member name;
 // Submit replaces it with "$job".
 func (job Job[T]) MarshalJSON() ([]byte, error) {
+	if job.ID == 0 && job.Ref != "" {
+		text := []byte(jobPrefix + `"` + string(job.Ref) + `"}`)
+		if !anyJob.Match(text) {
+			return nil, fmt.Errorf("%q is not a Ref from SubmitTx", job.Ref)
+		}
+		return text, nil
+	}
 	if job.ID == 0 {
-		return json.Marshal(job.Value)
+		return encode(job.Value, true)
 	}
 	return []byte(jobPrefix + strconv.FormatUint(job.ID, 10) + "}"), nil
 }
@@ -77,9 +92,13 @@ func (job Job[T]) MarshalJSON() ([]byte, error) {
 func (job *Job[T]) UnmarshalJSON(text []byte) error {
 	*job = Job[T]{}
 	if found := anyJob.FindSubmatch(text); found != nil {
+		if job.Ref = Ref(found[2]); job.Ref != "" {
+			return nil
+		}
 		return json.Unmarshal(found[1], &job.ID)
 	}
-	return json.Unmarshal(text, &job.Value)
+	_, err := decode(text, &job.Value)
+	return err
 }
 
 // referenced returns the IDs that the pattern finds and that are not among the known ones, each once.
@@ -101,14 +120,38 @@ func (t *Task) linkInputs() error {
 	if !bytes.Contains(t.Payload, []byte(jobPrefix)) {
 		return nil
 	}
-	if found := reference.Find(t.Payload); found != nil {
+	found := reference.Find(t.Payload)
+	if found == nil && (len(t.AfterRefs) > 0 || ownRow.Match(t.Payload)) {
+		found = row.Find(t.Payload)
+	}
+	if found != nil {
 		return fail(ErrInvalid.Code, "the payload has both a Job and the data %s, which would be mistaken for one", found)
 	}
+	t.linkRows()
 	t.After = append(t.After[:len(t.After):len(t.After)], referenced(ownJob, t.Payload, t.After)...)
 	t.Tags = append(t.Tags[:len(t.Tags):len(t.Tags)], inputsTag)
 	t.Payload = bytes.ReplaceAll(t.Payload, []byte(jobPrefix), []byte(`{"$job":`))
 	return nil
 }
+
+// linkRows replaces each job that has only a Ref with its position in AfterRefs, for which the outbox fills in the ID.
+func (t *Task) linkRows() {
+	t.AfterRefs = append([]Ref(nil), t.AfterRefs...)
+	positions := map[Ref]int{}
+	for i, ref := range t.AfterRefs {
+		positions[ref] = i + 1
+	}
+	t.Payload = ownRow.ReplaceAllFunc(t.Payload, func(found []byte) []byte {
+		ref := Ref(bytes.Trim(found[len(jobPrefix):], `"}`))
+		if positions[ref] == 0 {
+			t.AfterRefs = append(t.AfterRefs, ref)
+			positions[ref] = len(t.AfterRefs)
+		}
+		return []byte(fmt.Sprintf(`{"$row":%d}`, positions[ref]))
+	})
+}
+
+var errRefs = fail(ErrInvalid.Code, "only SubmitTx and SubmitPgx accept a dependency by its Ref; get its ID from Accepted")
 
 // readInputs replaces the references in the payload with the results of their tasks.
 func (a *Attempt) readInputs(ctx context.Context) error {

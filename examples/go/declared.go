@@ -358,6 +358,7 @@ const (
 	cellsPartial      = 1                     // DTSS_CELLS_PARTIAL
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
+	askCheck          = 40                    // DTSS_REQUEST_CHECK
 	askCells          = 35                    // DTSS_REQUEST_CELLS
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE
 	askETA            = 22                    // DTSS_REQUEST_ETA

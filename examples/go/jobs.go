@@ -129,6 +129,9 @@ type Task struct {
 	// See the man page dtss_warnings(7) for these two.
 	Strict bool     // a warning refuses or fails the task
 	Allow  []string // codes of the warnings to omit
+
+	// AfterRefs is like After, for tasks that have no ID yet. Only SubmitTx and SubmitPgx accept it.
+	AfterRefs []Ref
 }
 
 func ms(d time.Duration) uint64 {
@@ -245,8 +248,16 @@ func (j *Jobs) Submit(ctx context.Context, tasks ...Task) ([]uint64, error) {
 		if err = j.prepare(ctx, &tasks[i]); err != nil {
 			return nil, err
 		}
+		if len(tasks[i].AfterRefs) > 0 {
+			return nil, errRefs
+		}
 	}
 	if record := recorder(ctx); record != nil {
+		for _, t := range tasks {
+			if err := j.validate(ctx, t); err != nil {
+				return nil, err
+			}
+		}
 		ids := make([]uint64, len(tasks))
 		for i, t := range tasks {
 			ids[i] = record(t)

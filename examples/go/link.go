@@ -62,6 +62,8 @@ type Jobs struct {
 
 	submitted bool      // It has submitted tasks, on which later ones may depend.
 	elsewhere time.Time // since when the address has led to another cell; only the goroutine that connects uses it
+
+	checkMissed time.Time // when the scheduler last failed to validate a task in time
 }
 
 type greeting struct {

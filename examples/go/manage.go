@@ -236,6 +236,9 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if err := s.Task.linkInputs(); err != nil {
 		return err
 	}
+	if len(s.Task.AfterRefs) > 0 {
+		return errRefs
+	}
 	if err := s.Task.check(); err != nil {
 		return err
 	}

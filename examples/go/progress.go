@@ -18,13 +18,13 @@ type Progress struct {
 // of 0 means unknown. The message is cut to 255 bytes.
 //
 // Progress never waits and causes no commit, so you can call it in a tight loop. On a nil Attempt, which Current returns
-// outside a handler, it only checks its arguments.
+// outside a handler, or on one that you have built yourself, it only checks its arguments.
 func (a *Attempt) Progress(done, total int, message string) error {
 	if done < 0 || total < 0 || (total > 0 && done > total) || uint64(done|total) > progressMax {
 		return fail(ErrInvalid.Code, "Progress: done is %d and total is %d, but 0 <= done <= total must hold; "+
 			"if the total is unknown, pass 0", done, total)
 	}
-	if a == nil {
+	if a == nil || (a.jobs == nil && a.offline == nil) {
 		return nil
 	}
 	if a.offline != nil {

@@ -5,7 +5,6 @@ package dtss
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
 	"sync"
 )
@@ -65,8 +64,8 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	}
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {
-		if err := json.Unmarshal(done, &value); err != nil {
-			return value, fail(-13, "step %q: %v", full, err)
+		if _, err := decode(done, &value); err != nil {
+			return value, declineIf(err, fail(-13, "step %q: %v", full, err))
 		}
 		return value, nil
 	}
@@ -77,9 +76,9 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 		a.scope.use(full, -1)
 		return value, err
 	}
-	text, err := marshalResult(value)
-	if err != nil {
-		return value, fail(-2, "step %q: %v", full, err)
+	text, err := encode(value, false)
+	if err != nil { // A retry would only repeat the side effects of f.
+		return value, Fatal(fail(-2, "step %q: %v", full, err))
 	}
 	if len(text) > stepMax {
 		return value, fail(-3, "step %q: the result is %d bytes, but the limit is %d", full, len(text), stepMax)

@@ -9,7 +9,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"time"
 )
@@ -41,8 +40,9 @@ func (q rowQuery) exec(ctx context.Context, statement string) error {
 	return nil
 }
 
-// inSavepoint runs a query whose rejection must not abort the transaction.
-func (q rowQuery) inSavepoint(ctx context.Context, query string, args []any, dest ...any) error {
+// inSavepoint runs a query whose rejection must not abort the transaction. If PostgreSQL accepts the query but invalid is
+// not nil, it undoes the query and returns invalid.
+func (q rowQuery) inSavepoint(ctx context.Context, invalid error, query string, args []any, dest ...any) error {
 	if err := q.exec(ctx, "SAVEPOINT dtss_submit"); err != nil {
 		return err
 	}
@@ -54,6 +54,10 @@ func (q rowQuery) inSavepoint(ctx context.Context, query string, args []any, des
 			return result
 		}
 		result = rejection{result, fail(rejections[driver.SQLState()].Code, "%v", result)}
+	} else if result = invalid; result != nil {
+		if err := q.exec(ctx, "ROLLBACK TO SAVEPOINT dtss_submit"); err != nil {
+			return err
+		}
 	}
 	if err := q.exec(ctx, "RELEASE SAVEPOINT dtss_submit"); err != nil {
 		return err
@@ -61,8 +65,9 @@ func (q rowQuery) inSavepoint(ctx context.Context, query string, args []any, des
 	return result
 }
 
-// rejections maps the SQLSTATE codes with which PostgreSQL rejects a task. 22P05 is for a NUL in a string.
-var rejections = map[string]*Error{"22023": ErrInvalid, "22P05": ErrInvalid, "54000": ErrTooBig, "42501": ErrDenied}
+// rejections maps the SQLSTATE codes with which PostgreSQL rejects a task. 22P05 is for a NUL in a string, and 22P02
+// for a malformed Ref.
+var rejections = map[string]*Error{"22023": ErrInvalid, "22P02": ErrInvalid, "22P05": ErrInvalid, "54000": ErrTooBig, "42501": ErrDenied}
 
 // A rejection is a driver's error that also matches an error of this package.
 type rejection struct {
@@ -92,7 +97,14 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	if err := j.prepare(ctx, &t); err != nil {
 		return "", err
 	}
+	text, err := t.json()
+	if err != nil {
+		return "", err
+	}
 	if record := recorder(ctx); record != nil {
+		if err := j.validate(ctx, t); err != nil {
+			return "", err
+		}
 		return Ref(fmt.Sprint(record(t))), nil
 	}
 	if j == nil || j.cluster == nil {
@@ -100,10 +112,6 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	}
 	if tx == nil {
 		return "", fail(ErrInvalid.Code, "SubmitTx needs a transaction, but tx is nil")
-	}
-	text, err := t.json()
-	if err != nil {
-		return "", err
 	}
 	if err := j.checkStore(ctx, tx); err != nil {
 		return "", err
@@ -113,7 +121,7 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	}
 	var ref string
 	query := "SELECT " + j.schema() + ".submit($1::text::jsonb, decode($2, 'hex'))::text"
-	if err := tx.inSavepoint(ctx, query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
+	if err := tx.inSavepoint(ctx, j.validate(ctx, t), query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
 		return "", fmt.Errorf("SubmitTx: %w", err)
 	}
 	return Ref(ref), nil
@@ -209,6 +217,9 @@ func (t *Task) json() (string, error) {
 	if err := t.checkEarly(); err != nil {
 		return "", err
 	}
+	if err := t.eachText(checkUTF8); err != nil {
+		return "", err
+	}
 	type retry struct {
 		Attempts int    `json:"attempts_max,omitempty"`
 		Backoff  uint64 `json:"backoff_ms_min,omitempty"`
@@ -261,34 +272,10 @@ func (t *Task) json() (string, error) {
 		Unique       bool              `json:"unique,omitempty"`
 		Strict       bool              `json:"strict,omitempty"`
 		Allow        []string          `json:"allow,omitempty"`
+		AfterRefs    []Ref             `json:"after_refs,omitempty"`
 	}{t.Name, t.Queue, t.Key, t.Argv, t.Env, t.Dir, t.Tags, t.Needs, t.Labels, t.After, t.Priority,
 		retry{t.Attempts, ms(t.Backoff), ms(t.maxBackoff())}, ms(t.Timeout), start, t.Secrets, t.Image, t.Pull, t.Network, t.Volumes,
 		t.Entrypoint, t.Headers, t.Concurrency, rates, t.Debounce.Key, ms(t.Debounce.Wait), ms(t.Debounce.MaxWait),
-		t.FairKey, t.PreferTags, t.AvoidTags, t.Unique, t.Strict, t.Allow})
+		t.FairKey, t.PreferTags, t.AvoidTags, t.Unique, t.Strict, t.Allow, t.AfterRefs})
 	return string(text), err
-}
-
-var variable = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
-
-// checkEarly finds mistakes that PostgreSQL accepts, and that the scheduler would reject only after the commit.
-func (t *Task) checkEarly() error {
-	if len(t.Secrets) > 0 && len(t.Argv) == 0 && t.Image == "" {
-		return fail(ErrInvalid.Code, "Secrets apply only to commands; set Argv or Image")
-	}
-	for _, name := range t.Secrets {
-		if _, inEnv := t.Env[name]; inEnv || !variable.MatchString(name) || strings.HasPrefix(name, "DTSS_") {
-			return fail(ErrInvalid.Code, "Secrets: expected variable names that are not in Env and do not start with DTSS_")
-		}
-	}
-	for name := range t.Env {
-		if name == "" || strings.Contains(name, "=") {
-			return fail(ErrInvalid.Code, "Env: expected non-empty variable names without '='")
-		}
-	}
-	for name, amount := range t.Needs {
-		if name == "" || amount == 0 {
-			return fail(ErrInvalid.Code, "Needs[%q] is %d, but needs a name and a positive amount", name, amount)
-		}
-	}
-	return t.eachText(checkUTF8)
 }

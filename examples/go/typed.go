@@ -3,12 +3,12 @@
 package dtss
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"database/sql"
 	"errors"
 	"fmt"
 	"strconv"
+	"sync"
 )
 
 // Names maps task names to their handlers. Pass its Handle method to Jobs.Work.
@@ -26,24 +26,35 @@ func (n Names) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 	return nil, noHandler{fail(-5, "no handler for task name %q", a.Name)}
 }
 
-// A noHandler is both ErrNoHandler and ErrNotFound.
+// A noHandler is both ErrNoHandler and the error that it wraps.
 type noHandler struct{ error }
 
 func (e noHandler) Is(target error) bool { return target == ErrNoHandler }
 func (e noHandler) Unwrap() error        { return e.error }
 
 // Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
+// A value that would change is an error; see "Values" in dtss_go(7).
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
+	var warn sync.Once
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
-		if err := json.Unmarshal(a.Payload, &in); err != nil {
-			return nil, fail(-2, "payload: %v", err)
+		skipped, err := decode(a.Payload, &in)
+		if err == nil && skipped != nil && a.strict {
+			err = mismatch{skipped}
+		}
+		if err != nil {
+			return nil, declineIf(err, fail(-2, "payload: %v", err))
+		}
+		if skipped != nil {
+			warn.Do(func() {
+				a.Logger().Printf("dtss: warning: payload: %v; set Task.Strict to decline such tasks", skipped)
+			})
 		}
 		out, err := f(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		result, err := marshalResult(out)
+		result, err := encode(out, false)
 		if err != nil { // A retry would only repeat the side effects of f.
 			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
 		}
@@ -51,20 +62,10 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	}
 }
 
-// marshalResult is json.Marshal without the six-byte escapes for <, > and &. Payloads keep them, because idempotency keys
-// compare payloads.
-func marshalResult(value any) ([]byte, error) {
-	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(value)
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), err
-}
-
 // Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
 // counterpart of Func.
 func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err error) {
-	if t.Payload, err = json.Marshal(in); err != nil {
+	if t.Payload, err = encode(in, true); err != nil {
 		return out, fail(-2, "payload: %v", err)
 	}
 	ids, err := j.Submit(ctx, t)
@@ -75,7 +76,7 @@ func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err e
 	if err != nil {
 		return out, err
 	}
-	if err := json.Unmarshal(result, &out); err != nil {
+	if _, err := decode(result, &out); err != nil {
 		return out, fail(-13, "result of task %d: %v", ids[0], err)
 	}
 	return out, nil
@@ -86,6 +87,7 @@ type Kind[In, Out any] struct {
 	task      Task
 	handle    Handler
 	configure []func(In, *Task)
+	isPython  bool
 }
 
 // Define returns a Kind whose tasks are like t and run f. Arguments and results are encoded as JSON.
@@ -111,17 +113,21 @@ func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 // Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks.
 func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	t = k.task
-	if t.Payload, err = json.Marshal(in); err != nil {
+	if t.Payload, err = encode(in, true); err != nil {
 		return t, fail(ErrInvalid.Code, "payload: %v", err)
 	}
 	if len(k.configure) > 0 {
 		t.Headers, t.Labels, t.Concurrency, t.Rates = clone(t.Headers), clone(t.Labels), clone(t.Concurrency), clone(t.Rates)
 		t.Tags, t.After = append([]string{}, t.Tags...), append([]uint64{}, t.After...)
+		t.AfterRefs = append([]Ref(nil), t.AfterRefs...)
 	}
 	for _, configure := range k.configure {
 		configure(in, &t)
 	}
-	return t, nil
+	if k.isPython {
+		err = t.tagCall()
+	}
+	return t, err
 }
 
 // Submit submits one task with these arguments.
@@ -131,6 +137,15 @@ func (k Kind[In, Out]) Submit(ctx context.Context, j *Jobs, in In) (Job[Out], er
 		return Job[Out]{}, err
 	}
 	return jobs[0], nil
+}
+
+// SubmitTx submits one task as part of tx; see Jobs.SubmitTx. The job has a Ref instead of an ID.
+func (k Kind[In, Out]) SubmitTx(ctx context.Context, j *Jobs, tx *sql.Tx, in In) (job Job[Out], err error) {
+	t, err := k.Task(in)
+	if err == nil {
+		job.Ref, err = j.SubmitTx(ctx, tx, t)
+	}
+	return job, err
 }
 
 // SubmitMany atomically submits one task for each element, up to 10,000.

@@ -47,6 +47,7 @@ type Attempt struct {
 	deadline  time.Time // zero without a timeout
 	after     []uint64
 	hasInputs bool
+	strict    bool
 	link      ownerLink
 	book      book
 	scope     scope

@@ -437,6 +437,7 @@ func (a *Attempt) specified(r *reader) string {
 	t, owner, mask := decodeOwnedTask(r)
 	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
+	a.strict = t.Strict
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag
 	}

@@ -12,7 +12,6 @@ package dtsstest
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"sync"
 	"time"
@@ -67,11 +66,15 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 	if err != nil {
 		return out, err
 	}
+	recording, _ := Record(ctx)
+	if _, err := (*dtss.Jobs)(nil).Submit(recording, task); err != nil {
+		return out, err
+	}
 	last := New(dtss.Handlers(kind), task).Run(ctx)
 	if last.Err != nil {
 		return out, last.Err
 	}
-	err = json.Unmarshal(last.Value, &out)
+	_, err = offline.Decode(last.Value, &out)
 	return out, err
 }
 
@@ -150,6 +153,8 @@ type store struct {
 	result Result
 	over   bool // The attempt has crashed or ended.
 }
+
+func (s *store) Strict() bool { return s.job.task.Strict }
 
 func (s *store) Steps() []byte { return append([]byte{}, s.job.steps...) }
 

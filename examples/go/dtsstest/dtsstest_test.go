@@ -114,3 +114,39 @@ func TestRecordHonoursKeys(t *testing.T) {
 		t.Error(ids, err)
 	}
 }
+
+func TestChainsAreValidated(t *testing.T) {
+	ctx, recorder := dtsstest.Record(ctx)
+	kind := dtss.Define(dtss.Task{Name: "n"}, func(context.Context, []any) (int, error) { return 0, nil })
+	first, _ := kind.SubmitTx(ctx, nil, nil, nil)
+	if _, err := kind.SubmitTx(ctx, nil, nil, []any{first}); err != nil || recorder.Tasks()[1].AfterRefs[0] != first.Ref {
+		t.Error(err, recorder.Tasks())
+	}
+	debounced := kind.With(func(_ []any, t *dtss.Task) { t.Debounce = dtss.Debounce{Key: "k", Wait: time.Second} })
+	rejected := func(_ any, err error) {
+		if t.Helper(); !errors.Is(err, dtss.ErrInvalid) {
+			t.Error(err)
+		}
+	}
+	rejected(debounced.SubmitTx(ctx, nil, nil, []any{first}))
+	rejected(debounced.Submit(ctx, nil, []any{dtss.Job[int]{ID: 1}}))
+	rejected(dtsstest.Call(ctx, debounced, []any{dtss.Job[int]{ID: 1}}))
+	rejected(kind.Submit(ctx, nil, []any{first}))
+	rejected(kind.SubmitTx(ctx, nil, nil, []any{first, map[string]int{"$row": 1}}))
+	rejected(first.Result(ctx, nil))
+}
+
+func TestAStepWithARenamedFieldDeclines(t *testing.T) {
+	job := dtsstest.New(func(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {
+		if a.Number == 1 {
+			_, err = dtss.Step(ctx, "s", func() (any, error) { return struct{ Cents int }{500}, nil })
+		} else {
+			_, err = dtss.Step(ctx, "s", func() (none struct{ Amount int }, _ error) { return })
+		}
+		return nil, err
+	}, dtss.Task{})
+	job.CrashAfter("s")
+	if last := job.Run(ctx); !errors.Is(last.Err, dtss.ErrNoHandler) {
+		t.Errorf("%+v", last)
+	}
+}

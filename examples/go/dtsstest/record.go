@@ -19,6 +19,8 @@ type Recorder struct {
 // Record returns a context with which Submit, SubmitTx and SubmitPgx record their tasks instead of sending them. Use it to
 // test code that submits tasks; that code's *dtss.Jobs may be nil. The tasks get the IDs 1001, 1002 and so on. A task with the
 // Queue and Key of an earlier one gets that task's ID, and is not recorded again.
+//
+// If the *dtss.Jobs is connected, its scheduler validates each task. Otherwise only common mistakes are rejected.
 func Record(ctx context.Context) (context.Context, *Recorder) {
 	r := &Recorder{}
 	return context.WithValue(ctx, offline.RecorderKey{}, r.add), r

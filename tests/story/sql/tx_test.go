@@ -94,6 +94,41 @@ func TestEveryFieldArrives(t *testing.T) {
 	}
 }
 
+func TestAChainInOneTransaction(t *testing.T) {
+	jobs, db, tx := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	join := dtss.Define(dtss.Task{Name: "join"}, func(_ context.Context, parts []dtss.Job[string]) (text string, _ error) {
+		for _, part := range parts {
+			text += part.Value
+		}
+		return text, nil
+	})
+	a := must(join.Submit(ctx, jobs, []dtss.Job[string]{{Value: "a"}}))
+	b := must(join.SubmitTx(ctx, jobs, tx, []dtss.Job[string]{{Value: "b"}}))
+	ab := must(join.SubmitTx(ctx, jobs, tx, []dtss.Job[string]{a, b}))
+	other := must(join.SubmitTx(ctx, jobs, tx, nil))
+	task := must(join.Task([]dtss.Job[string]{b, ab, a, b}))
+	task.AfterRefs = []dtss.Ref{other.Ref}
+	last := must(jobs.SubmitTx(ctx, tx, task))
+	for _, invalid := range []dtss.Task{{Name: "invalid", AfterRefs: []dtss.Ref{"x"}}, {Name: "invalid", Attempts: 5000},
+		{Name: "invalid", AfterRefs: []dtss.Ref{last}, Debounce: dtss.Debounce{Key: "d", Wait: time.Second}},
+		{Name: "invalid", Debounce: dtss.Debounce{Key: "d", Wait: time.Hour, MaxWait: time.Second}}} {
+		if _, err := jobs.SubmitTx(ctx, tx, invalid); !errors.Is(err, dtss.ErrInvalid) && !errors.Is(err, dtss.ErrTooBig) {
+			t.Errorf("%+v: %v", invalid, err)
+		}
+	}
+	commit(t, tx)
+	var left int
+	check(t, db.QueryRow(`SELECT count(*) FROM "`+os.Getenv("TX_SCHEMA")+`".submissions WHERE task ->> 'name' = 'invalid'`).Scan(&left))
+	if left != 0 {
+		t.Errorf("%d invalid tasks were committed", left)
+	}
+	go jobs.Work(ctx, 1, dtss.Handlers(join))
+	id := must(jobs.Accepted(ctx, db, last))
+	if text, after := must(jobs.Result(ctx, id)), must(jobs.Info(ctx, id)).Task.After; string(text) != `"babab"` || len(after) != 4 {
+		t.Errorf("%s after %v", text, after)
+	}
+}
+
 // sqliteScheduler starts a scheduler and returns its address.
 func sqliteScheduler(t *testing.T, options ...string) string {
 	options = append(options, "--listen", "127.0.0.1:0", "--store", "sqlite:"+filepath.Join(t.TempDir(), "s.db"))

@@ -9,12 +9,16 @@ import "context"
 type Store interface {
 	Steps() []byte                          // the encoded steps that are complete
 	Record(name string, steps []byte) error // steps includes the new one
+	Strict() bool
 	Log(text string)
 	Progress(done, total uint64, message string)
 }
 
 // RecorderKey is the context key of a func(dtss.Task) uint64, which receives submitted tasks and returns their IDs.
 type RecorderKey struct{}
+
+// Decode reads a result as package dtss does.
+var Decode func(text []byte, into any) (skipped, err error)
 
 // Run calls a dtss.Handler for a *dtss.Attempt. Package dtss sets it, because this package cannot import those types.
 var Run func(ctx context.Context, store Store, attempt, handler any) ([]byte, error)

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// A mismatch reports a value that was written for another version of its type.
+type mismatch struct{ error }
+
+// declineIf makes err decline the attempt if its cause is a mismatch, because a worker with other code can read the value.
+func declineIf(cause, err error) error {
+	if errors.As(cause, &mismatch{}) {
+		return noHandler{err}
+	}
+	return err
+}
+
+// A decoding compares a decoded value with its JSON data.
+type decoding struct {
+	text    []byte
+	checked bool // The text has been searched for invalid Unicode.
+	skipped error
+	err     error
+}
+
+// decode is like json.Unmarshal, but fails if the value would change. Programs may read only a part of a value, so
+// data for which the type has no place is reported separately, in skipped.
+func decode(text []byte, into any) (skipped, err error) {
+	if err := json.Unmarshal(text, into); err != nil {
+		return nil, err
+	}
+	var data any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	d, v := decoding{text: text, err: decoder.Decode(&data)}, reflect.ValueOf(into).Elem()
+	d.value(v, data, rootName(v.Type()))
+	return d.skipped, d.err
+}
+
+func (d *decoding) value(v reflect.Value, data any, path string) {
+	switch methods(v).(type) {
+	case json.Unmarshaler, encoding.TextUnmarshaler:
+		return
+	}
+	object, _ := data.(map[string]any)
+	list, isList := data.([]any)
+	switch kind := v.Kind(); {
+	case data == nil:
+		if kind <= reflect.Array || kind == reflect.String || (kind == reflect.Struct && v.NumField() > 0) {
+			d.skipped = fmt.Errorf("%s is null, which its type cannot hold", path)
+		}
+	case kind == reflect.String:
+		d.checkText(v.String(), path)
+	case kind == reflect.Pointer:
+		d.value(v.Elem(), data, path)
+	case kind == reflect.Interface:
+		v.Set(reflect.ValueOf(d.untyped(data, path)))
+	case kind == reflect.Struct:
+		d.fields(v, object, path)
+	case kind == reflect.Map && !v.IsNil():
+		for name, item := range object {
+			d.checkText(name, path)
+			key, element := mapKey(v.Type().Key(), name), reflect.New(v.Type().Elem()).Elem()
+			if found := v.MapIndex(key); found.IsValid() {
+				element.Set(found)
+				d.value(element, item, path+"."+name)
+				v.SetMapIndex(key, element)
+			}
+		}
+	case isList && (kind == reflect.Slice || kind == reflect.Array):
+		if len(list) != v.Len() {
+			d.skipped = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
+		}
+		for i := 0; i < len(list) && i < v.Len(); i++ {
+			d.value(v.Index(i), list[i], path+"["+strconv.Itoa(i)+"]")
+		}
+	}
+}
+
+// mapKey converts a member name that json.Unmarshal has already accepted as a key.
+func mapKey(t reflect.Type, name string) reflect.Value {
+	if t == reflect.TypeOf(name) {
+		return reflect.ValueOf(name)
+	}
+	text, _ := json.Marshal(map[string]int{name: 0})
+	one := reflect.New(reflect.MapOf(t, reflect.TypeOf(0)))
+	if json.Unmarshal(text, one.Interface()) != nil {
+		return reflect.Zero(t)
+	}
+	return one.Elem().MapKeys()[0]
+}
+
+// fields takes an unknown member together with a missing field for a renamed field.
+func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
+	fields, unknown := fieldsOf(v.Type()), ""
+	given := make([]bool, len(fields))
+	for _, name := range names(object) {
+		at := -1
+		for i := range fields {
+			if f := &fields[i]; f.omitted == "" && (f.member == name || (at < 0 && strings.EqualFold(f.member, name))) {
+				at = i
+			}
+		}
+		if at < 0 {
+			if object[name] != nil {
+				unknown = fmt.Sprintf("%s has the unknown field %q", path, name)
+				d.skipped = errors.New(unknown)
+			}
+		} else if part, err := v.FieldByIndexErr(fields[at].Index); err == nil {
+			given[at] = true
+			d.value(part, object[name], path+"."+name)
+		}
+	}
+	for i, f := range fields {
+		if unknown != "" && f.omitted == "" && !given[i] {
+			d.err = mismatch{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
+		}
+	}
+}
+
+// untyped returns the value for an interface. A number becomes a float64, unless it is an integer that could lose digits.
+func (d *decoding) untyped(data any, path string) any {
+	switch data := data.(type) {
+	case string:
+		d.checkText(data, path)
+	case []any:
+		for i := range data {
+			data[i] = d.untyped(data[i], path)
+		}
+	case map[string]any:
+		for name := range data {
+			d.checkText(name, path)
+			data[name] = d.untyped(data[name], path+"."+name)
+		}
+	case json.Number:
+		f, _ := data.Float64()
+		if (-1<<53 < f && f < 1<<53) || strings.ContainsAny(string(data), ".eE") {
+			return f
+		} else if n, err := data.Int64(); err == nil {
+			return n
+		} else if n, err := strconv.ParseUint(string(data), 10, 64); err == nil {
+			return n
+		} else if strconv.FormatFloat(f, 'f', -1, 64) == string(data) {
+			return f
+		}
+	}
+	return data
+}
+
+// surrogate matches a pair of escaped surrogates, a single one, or an escaped backslash.
+var surrogate = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|\\ud[89a-f]..|\\\\`)
+
+// checkText fails if json.Unmarshal has put U+FFFD in place of invalid UTF-8 or of a lone surrogate.
+func (d *decoding) checkText(decoded, path string) {
+	if d.checked || !strings.Contains(decoded, "\uFFFD") {
+		return
+	}
+	valid := utf8.Valid(d.text)
+	for _, escape := range surrogate.FindAll(d.text, -1) {
+		valid = valid && len(escape) != len(`\ud800`)
+	}
+	if d.checked = true; !valid {
+		d.err = fmt.Errorf("%s is not valid Unicode", path)
+	}
+}

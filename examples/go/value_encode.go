@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"bytes"
+	"encoding"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"sync"
+	"unicode/utf8"
+)
+
+// encode returns the JSON form of a value, or an error that names the part that JSON would lose. Payloads keep the
+// six-byte escapes for <, > and &, because idempotency keys compare payloads.
+func encode(value any, isPayload bool) ([]byte, error) {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(isPayload)
+	if err := encoder.Encode(value); err != nil { // This also rules out cycles.
+		return nil, err
+	}
+	if lost := loss(reflect.ValueOf(value)); lost != "" {
+		return nil, fmt.Errorf("%s%s", rootName(reflect.TypeOf(value)), lost)
+	}
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), nil
+}
+
+func rootName(t reflect.Type) string {
+	if t.Name() == "" {
+		return "value"
+	}
+	return t.Name()
+}
+
+// methods returns v with the methods that encoding/json can call, or nil.
+func methods(v reflect.Value) any {
+	if !v.IsValid() || !v.CanInterface() || v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		return nil
+	}
+	if v.CanAddr() {
+		v = v.Addr()
+	}
+	return v.Interface()
+}
+
+// loss returns the path and the problem of the first part of v that JSON does not keep, or "".
+func loss(v reflect.Value) string {
+	switch methods(v).(type) {
+	case json.Marshaler, encoding.TextMarshaler:
+		return promotionLoss(v)
+	}
+	switch v.Kind() {
+	case reflect.String:
+		if !utf8.ValidString(v.String()) {
+			return " is not valid UTF-8; use []byte for binary data"
+		}
+	case reflect.Pointer, reflect.Interface:
+		return loss(v.Elem())
+	case reflect.Slice, reflect.Array:
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() > reflect.Float64; i++ {
+			if lost := loss(v.Index(i)); lost != "" {
+				return fmt.Sprintf("[%d]%s", i, lost)
+			}
+		}
+	case reflect.Map:
+		for entry := v.MapRange(); entry.Next(); {
+			if lost := loss(entry.Key()) + loss(entry.Value()); lost != "" {
+				return fmt.Sprintf("[%#v]%s", entry.Key(), lost)
+			}
+		}
+	case reflect.Struct:
+		for _, f := range fieldsOf(v.Type()) {
+			part, err := v.FieldByIndexErr(f.Index)
+			if err != nil { // An embedded pointer is nil.
+				continue
+			}
+			if f.omitted == "" {
+				if lost := loss(part); lost != "" {
+					return "." + f.Name + lost
+				}
+			} else if !part.IsZero() {
+				return fmt.Sprintf(`.%s would be lost, because %s; if that is intended, tag it json:"-"`, f.Name, f.omitted)
+			}
+		}
+	}
+	return ""
+}
+
+// promotionLoss finds the fields that a struct loses by inheriting the encoding of an embedded type, such as time.Time.
+func promotionLoss(v reflect.Value) string {
+	for i := 0; v.Kind() == reflect.Struct && i < v.NumField(); i++ {
+		embedded := v.Type().Field(i)
+		if !embedded.Anonymous {
+			continue
+		}
+		whole, _ := json.Marshal(methods(v))
+		part, _ := json.Marshal(methods(reflect.Indirect(v.Field(i))))
+		if !bytes.Equal(whole, part) {
+			continue
+		}
+		back := restored(v.Type(), whole) // The struct's own decoder may restore a field, such as Valid.
+		for _, f := range fieldsOf(v.Type()) {
+			if at := f.Index[0]; at != i && !v.Field(at).IsZero() && back.Field(at).IsZero() {
+				return fmt.Sprintf(".%s would be lost, because only the embedded %s is encoded", f.Name, embedded.Name)
+			}
+		}
+	}
+	return ""
+}
+
+// restored decodes as much as it can. A decoder that is inherited through a nil pointer panics.
+func restored(t reflect.Type, text []byte) (v reflect.Value) {
+	defer func() { _ = recover() }()
+	v = reflect.New(t).Elem()
+	_ = json.Unmarshal(text, v.Addr().Interface())
+	return v
+}
+
+// A jsonField is a field of a struct, or of a struct that it embeds.
+type jsonField struct {
+	reflect.StructField
+	member  string // its name in JSON
+	rank    int    // Of the fields with one name, JSON has the one with the lowest rank, unless there is a tie.
+	omitted string // why JSON does not have it, or ""
+}
+
+var knownFields sync.Map // from reflect.Type to []jsonField
+
+// fieldsOf applies the rules of encoding/json. It skips the fields that are not data: those with the tag json:"-", locks,
+// and the caches of a protobuf message.
+func fieldsOf(t reflect.Type) []jsonField {
+	if known, ok := knownFields.Load(t); ok {
+		return known.([]jsonField)
+	}
+	fields := flatten(t, nil, map[reflect.Type]bool{})
+	for i, f := range fields {
+		for k, other := range fields {
+			if k != i && f.member != "" && other.member == f.member && other.rank <= f.rank {
+				fields[i].omitted = "another field has the same JSON name"
+			}
+		}
+	}
+	knownFields.Store(t, fields)
+	return fields
+}
+
+func flatten(t reflect.Type, index []int, enclosing map[reflect.Type]bool) (fields []jsonField) {
+	enclosing[t] = true
+	defer delete(enclosing, t)
+	_, isMessage := reflect.PointerTo(t).MethodByName("ProtoReflect")
+	for i := 0; i < t.NumField(); i++ {
+		f := t.Field(i)
+		f.Index = append(index[:len(index):len(index)], i)
+		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		inner := f.Type
+		if inner.Kind() == reflect.Pointer {
+			inner = inner.Elem()
+		}
+		embeds := f.Anonymous && inner.Kind() == reflect.Struct
+		switch {
+		case f.Tag.Get("json") == "-" || (inner.PkgPath() == "sync" && inner.Name() != "Map") || (isMessage && !f.IsExported()):
+		case embeds && name == "" && enclosing[inner]:
+			fields = append(fields, jsonField{StructField: f, omitted: "its type embeds itself"})
+		case embeds && name == "":
+			fields = append(fields, flatten(inner, f.Index, enclosing)...)
+		case !embeds && !f.IsExported():
+			fields = append(fields, jsonField{StructField: f, omitted: "it is not exported"})
+		case name == "":
+			fields = append(fields, jsonField{f, f.Name, 2*len(index) + 1, ""})
+		default:
+			fields = append(fields, jsonField{f, name, 2 * len(index), ""})
+		}
+	}
+	return fields
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: MIT
+
+package dtss
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"math"
+	"math/big"
+	"math/rand"
+	"net"
+	"reflect"
+	"strings"
+	"sync"
+	"testing"
+	"testing/quick"
+	"time"
+
+	"dtss/internal/offline"
+)
+
+type charge struct {
+	Amount int `json:"amount"`
+}
+
+func identity[T any](_ context.Context, in T) (T, error) { return in, nil }
+
+func mentions(t *testing.T, err error, text string) {
+	if t.Helper(); err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("expected an error with %q, not %v", text, err)
+	}
+}
+
+func TestAValueThatWouldChangeIsAnError(t *testing.T) {
+	type stamped struct {
+		*time.Time
+		Note string
+	}
+	type shadowing struct {
+		charge
+		Other int `json:"amount"`
+	}
+	values := map[string]any{
+		".cents would be lost":         struct{ cents int }{500},
+		".Names[1] is not valid UTF-8": &struct{ Names []string }{[]string{"", "\xff"}},
+		`["\xff"] is not valid UTF-8`:  map[string]int{"\xff": 1},
+		`["error"].s would be lost`:    map[string]any{"error": io.EOF},
+		".N.abs would be lost":         struct{ N big.Int }{*big.NewInt(5)},
+		".Note would be lost":          stamped{&time.Time{}, "x"},
+		".Amount would be lost":        shadowing{charge{1}, 2},
+		"string is not valid UTF-8":    Job[string]{Value: "\xff"},
+	}
+	result := Define(Task{Name: "result", Attempts: 3}, func(_ context.Context, name string) (any, error) { return values[name], nil })
+	step := Define(Task{Name: "step", Attempts: 3}, func(ctx context.Context, name string) (any, error) {
+		_, err := Step(ctx, "s", func() (any, error) { return values[name], nil })
+		return nil, err
+	})
+	ctx, j := working(t, Options{}, Handlers(result, step))
+	for message, value := range values {
+		_, err := Define(Task{}, identity[any]).Submit(ctx, j, value)
+		mentions(t, err, message)
+		for _, kind := range []Kind[string, any]{result, step} {
+			var failed *TaskError
+			_, err = Call[any](ctx, j, kind.task, message)
+			if mentions(t, err, message); !errors.As(err, &failed) || failed.Attempts != 1 {
+				t.Errorf("%s: %+v", message, failed)
+			}
+		}
+	}
+}
+
+func TestValuesArriveUnchanged(t *testing.T) {
+	type Random struct {
+		Texts  map[int8][]string
+		Bytes  []byte
+		Nested []*charge
+		Pair   [2]float64
+		Quoted uint64 `json:"q,string,omitempty"`
+	}
+	type instant struct{ time.Time }
+	type value struct {
+		*Random
+		charge
+		sync.Mutex
+		unset int
+		cache int `json:"-"`
+		When  instant
+		IP    net.IP
+		Big   *big.Int
+		Any   map[uint]struct{ V any }
+	}
+	kind := Define(Task{Name: "identity", Strict: true}, identity[*value])
+	ctx, j := working(t, Options{}, Handlers(kind))
+	must(t, quick.Check(func(random *Random, n int64) bool {
+		in := &value{Random: random, charge: charge{1}, cache: 1, IP: net.IPv6loopback, Big: big.NewInt(n),
+			Any: map[uint]struct{ V any }{1: {n | 1<<62}, 2: {nil}, 3: {[]any{2.0, 1e20, 1e300, "\uFFFD \\ud800", int64(1<<53 + 1),
+				map[string]any{"n": uint64(math.MaxUint64)}, json.Number("123456789012345678901234567890")}}}}
+		in.When.Time = time.Unix(1e9, 1).UTC()
+		in.Lock()
+		out, err := Call[*value](ctx, j, kind.task, in)
+		in.Unlock()
+		in.cache = 0
+		must(t, err)
+		return reflect.DeepEqual(in, out)
+	}, &quick.Config{MaxCount: 20, Rand: rand.New(rand.NewSource(1))}))
+}
+
+func TestPayloadsOfOtherPrograms(t *testing.T) {
+	type order struct {
+		Items []charge
+		Paid  Job[charge]
+		Note  string
+		Pair  [2]int
+	}
+	const runs, warns, declines, fails = 0, 1, 2, 3
+	for _, c := range []struct {
+		payload, message string
+		outcome          int
+	}{
+		{`{"items":[{},{"cents":null}],"note":"\ud83d\ude00\ufffd"}`, "", runs},
+		{`{"items":[{"amount":1,"removed":1}]}`, `"removed"`, warns},
+		{`{"note":null}`, "order.note is null", warns},
+		{`{"pair":[1,2,3]}`, "order.pair has 3", warns},
+		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
+		{`{"paid":{"cents":500}}`, `"cents"`, declines},
+		{`{"items":[{"amount":"2"}]}`, "amount", fails},
+		{`{"note":"\udc80"}`, "order.note is not valid", fails},
+		{"{\"note\":\"\xff\"}", "order.note is not valid", fails},
+	} {
+		for _, strict := range []bool{false, true} {
+			_, err := Func(identity[order])(context.Background(), &Attempt{Payload: []byte(c.payload), strict: strict})
+			if c.outcome == runs || (c.outcome == warns && !strict) {
+				must(t, err)
+			} else if mentions(t, err, c.message); errors.Is(err, ErrNoHandler) == (c.outcome == fails) {
+				t.Errorf("%s: %v", c.payload, err)
+			}
+		}
+	}
+}
+
+func TestATaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
+	type old struct{ Cents int }
+	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
+		if a.Number == 1 {
+			return Func(identity[charge])(ctx, a)
+		}
+		return Func(identity[old])(ctx, a)
+	})
+	id := submit(ctx, t, j, Task{Payload: []byte(`{"Cents":500}`)})
+	if out, err := (Job[old]{ID: id}).Result(ctx, j); out.Cents != 500 {
+		t.Error(out, err)
+	}
+	_, err := Job[charge]{ID: id}.Result(ctx, j)
+	mentions(t, err, `unknown field "Cents"`)
+}
+
+func TestADeclinedUniqueTaskDoesNotSwallowANewOne(t *testing.T) {
+	kind := Define(Task{Name: "charge", Key: "k", Unique: true}, identity[charge])
+	ctx, j := working(t, Options{}, Handlers(kind))
+	old := kind.task
+	old.Payload = []byte(`{"cents":500}`)
+	id := submit(ctx, t, j, old)
+	for { // The old task matches until the worker has declined it.
+		job, err := kind.Submit(ctx, j, charge{7})
+		if must(t, err); job.ID != id {
+			if out, err := job.Result(ctx, j); out.Amount != 7 {
+				t.Error(out, err)
+			}
+			return
+		}
+	}
+}
+
+func TestTheSchedulerValidatesARecordedTask(t *testing.T) {
+	ctx, j := working(t, Options{}, nil)
+	ctx = context.WithValue(ctx, offline.RecorderKey{}, func(Task) uint64 { return 1 })
+	_, err := j.Submit(ctx, Task{Attempts: 5000})
+	mentions(t, err, "retry.attempts_max")
+	_, err = j.SubmitTx(ctx, nil, Task{After: []uint64{1}, AfterRefs: []Ref{"2", "3"}})
+	must(t, err)
+}
+
+func TestProgressInADirectCallDoesNothing(t *testing.T) {
+	must(t, Current(context.Background()).Progress(1, 2, "half"))
+	must(t, (&Attempt{}).Progress(1, 2, "half"))
+}
