@@ -241,7 +241,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
 
 def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: Callable[[bytes], Any]) -> Any:
     """Replace each reference with get(ID). With an origin, wrap the largest parts that have no reference."""
-    if results and isinstance(data, (list, dict)) and REFERENCE.search(to_json(data, "an argument")):
+    if results and isinstance(data, (list, dict)) and REFERENCE.search(to_json(data, "argument")):
         if isinstance(data, list):
             return [_fill(item, origin, results, get) for item in data]
         if len(data) == 1 and (id := repr(data.get("$job")).encode()) in results:
