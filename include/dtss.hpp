@@ -311,6 +311,7 @@ struct options {
 	const dtss_config *scheduler = nullptr;
 	/* The thread that has made a request, such as submit(), calls this for each warning about it. It works on any node. */
 	std::function<void(const dtss_warning &)> on_warning;
+	std::uint64_t store_bytes_max = 0; /* as in struct dtss_app_options; it needs dtss::in_process() */
 };
 
 /*
@@ -904,11 +905,26 @@ class core
 			why.set(DTSS_E_IO, "cannot create a pipe");
 			return;
 		}
-		if (!check_deployment(string_of(path), o, why) || !open_tls(cfg, o, why))
+		const std::string location = string_of(path), setting = app_setting(location, o);
+		const std::size_t prefix = starts_with(location, "shared:") ? std::strlen("shared:") : 0;
+		const bool hosts = o.app_connect != nullptr && prefix == 0 && !is_address(location);
+
+		if (!setting.empty() && o.app_connect == nullptr)
+			why.set(DTSS_E_INVALID,
+				setting + " needs options from dtss::in_process() and the library libdtss-app");
+		if (why || (hosts && !open_tls(cfg, o, why)))
 			return;
 		(void)parts.release(); /* If there are any, dtss_app_connect() takes them. */
-		if (o.app_connect != nullptr && !open_in_process(cfg, o, why))
+		if ((hosts || !setting.empty()) && !open_in_process(cfg, o, why))
 			return;
+		if (!hosts) { /* The settings are applied, and the node makes its own connection. */
+			if (cfg.wire != nullptr)
+				cfg.wire->ops->close(cfg.wire);
+			cfg.wire = nullptr;
+			cfg.path = path + prefix;
+			if (!open_tls(cfg, o, why))
+				return;
+		}
 		std::uint32_t reason = DTSS_REASON_NONE;
 
 		cfg.reason = &reason;
@@ -925,7 +941,11 @@ class core
 		options_ = o;
 		for (std::string *file : { &options_.ca, &options_.client_cert, &options_.client_key })
 			*file = absolute(*file);
-		path_ = o.app_connect != nullptr ? "" : absolute(string_of(path));
+		if (!hosts) { /* A forked child opens path_ as an ordinary client. */
+			options_.app_connect = nullptr;
+			options_.store_bytes_max = 0;
+			path_ = absolute(location.substr(prefix));
+		}
 		signal_mask blocked;
 
 		keeper_ = std::thread(&core::keep, this);
@@ -1270,8 +1290,8 @@ is_local &&
 			o->transport->ops->close(o->transport);
 	}
 
-	/* The messages do not show the location, which may contain a password. */
-	static bool check_deployment(const std::string &path, const options &o, problem &why)
+	/* Returns the name of a setting that needs libdtss-app, or "". It omits the location, which may contain a password. */
+	static std::string app_setting(const std::string &path, const options &o)
 	{
 		const std::pair<const char *, bool> in_process_only[] = {
 			{ "a postgres: location",
@@ -1284,15 +1304,13 @@ is_local &&
 			{ "options.transport", o.transport != nullptr },
 			{ "options.retention", o.retention != nullptr },
 			{ "options.scheduler", o.scheduler != nullptr },
+			{ "options.store_bytes_max", o.store_bytes_max != 0 },
 		};
-		const std::string advice = " needs options from dtss::in_process() and the library libdtss-app";
 
 		for (const auto &setting : in_process_only)
-			if (setting.second && o.app_connect == nullptr && !why)
-				why.set(DTSS_E_INVALID, setting.first + advice);
-		if (o.app_connect != nullptr && is_address(path))
-			why.set(DTSS_E_INVALID, "dtss::in_process() does not apply to the address of a scheduler");
-		return !why;
+			if (setting.second)
+				return setting.first;
+		return "";
 	}
 
 	/* Starts a scheduler in this process, and replaces cfg.path with a wire to it. */
@@ -1314,6 +1332,7 @@ is_local &&
 		app.transport = o.transport;
 		app.retention = o.retention;
 		app.scheduler = o.scheduler;
+		app.store_bytes_max = o.store_bytes_max;
 		const int rc = o.app_connect(&cfg.wire, cfg.path, &app);
 
 		cfg.path = nullptr;
@@ -1328,8 +1347,7 @@ is_local &&
 		else if (rc == DTSS_E_BUSY)
 			why.text +=
 				"; if the file was shared until now, its dtssd exits 10 seconds after the last client and "
-				"job; to use a file from several processes, open it without dtss::in_process() in all "
-				"of them";
+				"job; to use a file from several processes, open it as shared:PATH in all of them";
 		return false;
 	}
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include <dtss/app.h>
+#include <dtss.h>
 #include <stdio.h>
 
 static int greet(struct dtss_job *job, void *ctx)

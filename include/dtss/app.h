@@ -84,6 +84,8 @@ struct dtss_app_options {
 	uint64_t stack_bytes;
 	/* Since 0.5. If it is not NULL, the app produces DTSS_APP_FAILED events, with this pointer as their user. */
 	void *failure_user;
+	/* Since 0.5. Limits a file with its write-ahead log, or the store in memory; at least 1 MiB. A file keeps its limit. */
+	uint64_t store_bytes_max;
 };
 
 /* Options for submitting a job. */
@@ -220,6 +222,7 @@ extern "C" {
  *
  *      NULL                  In memory, in this process.
  *      "jobs.db"             An SQLite file, in this process. The file is created if it does not exist.
+ *      "shared:jobs.db"      The same file, shared with other processes. This needs the dtssd program.
  *      "dtss://HOST:PORT"    A client of a scheduler. For a cluster, separate the addresses with commas.
  *      "postgres:CONNINFO"   A member of a cluster whose processes elect a leader. This needs listen and a token.
  */

@@ -444,6 +444,10 @@ DTSS_API int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_m
 DTSS_API int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap);
 /* Since 0.5. Returns 1 if this process has the store at path open, which explains DTSS_E_BUSY; otherwise 0. */
 DTSS_API int dtss_sqlite_is_open(const char *path);
+#define DTSS_STORE_BYTES_MIN 1048576
+/* Since 0.5. Saves a size limit in the store at path, which it creates if necessary; UINT64_MAX removes the limit. It fails
+ * like dtss_sqlite_open(), but with DTSS_E_BUSY only if the store is in use with another limit. */
+DTSS_API int dtss_sqlite_limit(const char *path, uint64_t bytes_max, char *message, size_t message_cap);
 
 struct dtss_postgres_config {
 	size_t size;

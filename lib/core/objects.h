@@ -435,6 +435,7 @@ struct dtss_sched {
 	uint32_t reason;
 	struct ids tasks;
 	uint64_t task_count; /* not done */
+	uint64_t spec_bytes; /* of those tasks */
 	uint64_t awaiting;   /* of them, those that wait for a signal */
 	struct map keys, workers, queues, requirements, policies, onces, clients, values, removals;
 	struct map staged;                      /* keys of loaded tasks: persist/staged_key.c */

@@ -33,7 +33,9 @@ static void end_without_result(struct hub_end *end, int error)
 	};
 
 	snprintf(message, sizeof message, "its result cannot be stored: %s",
-		 is_too_new ? HUB_RESULT_TOO_NEW : dtss_strerror(error));
+		 end->append.reason == DTSS_REASON_STORE_FULL ? "it exceeds an eighth of store_bytes_max" :
+		 is_too_new                                   ? HUB_RESULT_TOO_NEW :
+								dtss_strerror(error));
 	if (!is_too_new && !end_may_come(error)) {
 		o.cause = DTSS_CAUSE_RELEASED;
 		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;

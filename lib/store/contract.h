@@ -16,6 +16,8 @@
 
 /* A private feature, which provisional successes need: a COMMIT fails while the failure of a result has not been polled. */
 #define STORE_CHAINS_RESULTS 0x80000000u
+/* Another one: the store must stay below twice its bytes_max, so the node also limits unfinished tasks, results and steps. */
+#define STORE_IS_BOUNDED 0x40000000u
 
 /* Resets the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
 static inline void contract_info_reset(struct dtss_store_info *info)
@@ -26,6 +28,22 @@ static inline void contract_info_reset(struct dtss_store_info *info)
 	info->size = size;
 	if (size == sizeof *info)
 		info->reserved = DTSS_STORE_HAS_ARCHIVE;
+}
+
+/* Reports the size of a store that must stay below limit. A limit of 0 means none, here and in the next function. */
+static inline void contract_info_bound(struct dtss_store_info *info, uint64_t bytes, uint64_t limit)
+{
+	if (info->size != sizeof *info || limit == 0)
+		return;
+	info->reserved |= STORE_IS_BOUNDED;
+	info->bytes = bytes;
+	info->bytes_max = limit / 2;
+}
+
+/* Returns how many of the wanted bytes of events such a store keeps. */
+static inline uint64_t contract_event_bytes(uint64_t wanted, uint64_t limit)
+{
+	return limit != 0 && limit / 16 < wanted ? limit / 16 : wanted;
 }
 
 enum contract_batch { CONTRACT_NEXT, CONTRACT_RESENT, CONTRACT_FOREIGN };

@@ -21,7 +21,7 @@ START_TEST(the_first_program_is_two_files_and_sqlite_and_may_use_any_private_nam
 	outside_ok("cc -I. -DDTSS_FULL durable.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 	outside_ok("./a.out", "task 1 is known\n");
-	outside_ok("sed 's|<dtss/app.h>|<dtss.h>|' $DTSS_SOURCE/examples/embed/hello.c >hello.c", "");
+	outside_ok("sed -n '/^```c$/,/^```$/{/^```/!p}' $DTSS_SOURCE/README.md >hello.c", "");
 	outside_ok("cc -I. hello.c dtss.o -lsqlite3 -ldl -pthread && ./a.out", "hello, world\n");
 	outside_names();
 	outside_ok("cc -I. -DDTSS_FULL node.c dtss.o names.o -lsqlite3", "");

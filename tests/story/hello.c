@@ -167,6 +167,8 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 	outside_ok("c++ -std=c++11 -Wall -Wextra -Werror $DTSS_SOURCE/tests/story/wrapper_app.cpp "
 		   "$(pkg-config --cflags --libs libdtss-app)",
 		   "");
+	outside_ok("DTSSD=$DTSS_BUILD/dtssd ./a.out limit && rm s.db",
+		   "store_full\nstore_full\nstore_full\nstore_full\n");
 	unsetenv("DTSSD");
 	outside_ok("{ PATH= ./a.out crash; echo $?; } 2>killed", "137\n");
 	outside_ok("PATH= ./a.out resume",
@@ -174,15 +176,16 @@ START_TEST(cpp_runs_the_scheduler_in_its_process)
 		   "store_open: use the dtss::node that has it open, or destroy that node first\n"
 		   "DTSS_E_FORKED\n");
 	outside_ok("PATH= ./a.out hold ./a.out",
-		   "to use a file from several processes, open it without dtss::in_process() in all of them\n");
+		   "to use a file from several processes, open it as shared:PATH in all of them\n");
 	outside_ok("PATH= ./a.out settings", "DTSS_E_FULL\n2\n");
 	outside_ok("PATH= ./a.out outage 2>log; grep -c 'store failed' log",
 		   "hello!! 0\nhello!! 0\nstep 0\nDTSS_E_IO\n1\n");
-	outside_ok("PATH= ./a.out errors",
-		   "a postgres: location needs options from dtss::in_process() and the library libdtss-app\n"
-		   "options.store needs options from dtss::in_process() and the library libdtss-app\n"
-		   "dtss::in_process() does not apply to the address of a scheduler\n"
-		   "options.listen applies only to a postgres: location or a custom shared store\n");
+	outside_ok(
+		"PATH= ./a.out errors",
+		"a postgres: location needs options from dtss::in_process() and the library libdtss-app\n"
+		"options.store needs options from dtss::in_process() and the library libdtss-app\n"
+		"options.listen applies only to a postgres: location or a custom shared store; set listen in dtssd.conf(5)\n"
+		"options.listen applies only to a postgres: location or a custom shared store\n");
 	if (postgres_available()) {
 		postgres_database(&pg);
 		setenv("CONNINFO", pg.conninfo, 1);

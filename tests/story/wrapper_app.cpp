@@ -63,6 +63,21 @@ static void held(const std::string &)
 	std::cout << why.text.substr(why.text.rfind("; ") + 2) << "\n";
 }
 
+/* The same options work at each location. The second node on the shared file finds its dtssd running. */
+static void limit(const std::string &)
+{
+	dtss::options options = dtss::in_process();
+
+	options.store_bytes_max = DTSS_STORE_BYTES_MIN;
+	for (const char *location : { static_cast<const char *>(nullptr), "f.db", "shared:s.db", "shared:s.db" }) {
+		dtss::problem why;
+
+		dtss::open(location, options).submit({ "large", std::string(200000, 'x') }, why);
+		std::cout << why.reason << "\n";
+	}
+	dtss::open("shared:s.db").submit({ "small" });
+}
+
 static void settings(const std::string &)
 {
 	dtss::options options = dtss::in_process();
@@ -106,7 +121,7 @@ static void errors(const std::string &)
 		std::exit(1);
 	show("postgres://me:secret@127.0.0.1/jobs", dtss::options());
 	show(nullptr, store);
-	show("dtss://127.0.0.1:1", dtss::in_process());
+	show("dtss://127.0.0.1:1", listen);
 	show("jobs.db", listen);
 	dtss::open("closed.db", dtss::in_process()); /* The failed call has closed that store. */
 }
@@ -252,7 +267,7 @@ int main(int argc, char **argv)
 	const std::map<std::string, void (*)(const std::string &)> all = {
 		{ "crash", crash },       { "resume", resume },       { "settings", settings }, { "errors", errors },
 		{ "cluster", cluster },   { "declining", declining }, { "hold", hold },         { "held", held },
-		{ "deadlock", deadlock }, { "outage", outage }, { "nested", nested },
+		{ "deadlock", deadlock }, { "outage", outage },       { "nested", nested },     { "limit", limit },
 	};
 
 	all.at(argv[1])(argc > 2 ? argv[2] : "");

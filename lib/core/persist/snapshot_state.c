@@ -28,6 +28,11 @@ uint64_t snapshot_seq(const struct dtss_sched *s)
 	return s->meta.seq;
 }
 
+uint64_t snapshot_task_bytes(const struct dtss_sched *s)
+{
+	return s->spec_bytes + s->task_count * TASK_STORED_BYTES;
+}
+
 uint64_t snapshot_next_task(const struct dtss_sched *s)
 {
 	return s->meta.next_task;

@@ -276,6 +276,7 @@ static void task_admit(struct dtss_sched *s, struct dtss_time now, struct task *
 		s->meta.next_task = t->ready.id + 1 + array_span(t);
 	s->meta.totals[0]++;
 	s->task_count++;
+	s->spec_bytes += t->spec_len;
 	find_add(s, t, task_spec(t), t->spec_len);
 	t->created_ns = now.wall_ns;
 	if (spec->start_deadline_ms)

@@ -37,6 +37,7 @@ void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
 	DTSS_ASSERT(t->lane != NULL && t->queue != NULL);
 	s->task_count++;
+	s->spec_bytes += t->spec_len;
 	if (!dtss_task_state_terminal(t->state))
 		s->stats.live[t->state]++;
 	if (task_waits(t->state))
@@ -323,6 +324,8 @@ void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	t->ready.higher = NULL;
 	wheel_cancel(&s->wheel, &t->timer);
 	s->task_count--;
+	DTSS_ASSERT(s->spec_bytes >= t->spec_len && (s->task_count > 0 || s->spec_bytes == t->spec_len));
+	s->spec_bytes -= t->spec_len;
 	t->queue->counts[t->state]--;
 	if (s->retiring_tail)
 		s->retiring_tail->ready.higher = &t->ready;

@@ -10,6 +10,7 @@
 #define CONNECT_TEXT(number) #number
 #define CONNECT_SUFFIX(major) ".so." CONNECT_TEXT(major)
 #define CONNECT_PATH_MAX 4096
+#define CONNECT_NOT_DTSSD "a scheduler in this process; with dtssd, "
 #define CONNECT_SHARED "shared:"
 
 enum connect_kind {
@@ -80,28 +81,47 @@ static int connect_kind_of(const char *location, const struct dtss_app_options *
 static int connect_check_options(int kind, const struct dtss_app_options *options)
 {
 	static const char member[] = "a postgres: location or a custom shared store";
-	static const char hosted[] = "a scheduler in this process, not to dtssd";
 	const struct {
 		const char *name;
 		int is_set, kinds;
 		const char *scope;
+		const char *key; /* the setting of dtssd that a client is referred to, or NULL */
 	} rules[] = {
-		{ "shared", options->shared != 0, CONNECT_SHARED_FILE, "a file" },
+		{ "shared", options->shared != 0, CONNECT_SHARED_FILE, "a file; use the location shared:PATH instead",
+		  NULL },
 		{ "token", options->token != NULL, CONNECT_SHARED_FILE | CONNECT_CLIENT | CONNECT_MEMBER,
-		  "a cluster or a shared file" },
-		{ "listen", options->listen != NULL, CONNECT_MEMBER, member },
-		{ "advertise", options->advertise != NULL, CONNECT_MEMBER, member },
-		{ "lead_ms", options->lead_ms != 0, CONNECT_MEMBER, member },
-		{ "schema", options->schema != NULL, CONNECT_POSTGRES, "a postgres: location" },
-		{ "store", options->store != NULL, CONNECT_MEMORY | CONNECT_SHARED_STORE, "the location NULL" },
-		{ "transport", options->transport != NULL, CONNECT_HOSTED, hosted },
-		{ "retention", options->retention != NULL, CONNECT_HOSTED, hosted },
-		{ "scheduler", options->scheduler != NULL, CONNECT_HOSTED, hosted },
+		  "a cluster or a shared file; set DTSS_TOKEN instead, which is valid at every location", NULL },
+		{ "listen", options->listen != NULL, CONNECT_MEMBER, member, "listen" },
+		{ "advertise", options->advertise != NULL, CONNECT_MEMBER, member, "advertise" },
+		{ "lead_ms", options->lead_ms != 0, CONNECT_MEMBER, member, "lead_ms" },
+		{ "schema", options->schema != NULL, CONNECT_POSTGRES, "a postgres: location", "store-schema" },
+		{ "store", options->store != NULL, CONNECT_MEMORY | CONNECT_SHARED_STORE, "the location NULL",
+		  "store" },
+		{ "transport", options->transport != NULL, CONNECT_HOSTED,
+		  CONNECT_NOT_DTSSD "let each worker open this location", NULL },
+		{ "retention", options->retention != NULL, CONNECT_HOSTED,
+		  CONNECT_NOT_DTSSD "set keep in dtssd.conf(5), or options.store_bytes_max for a shared file", NULL },
+		{ "scheduler", options->scheduler != NULL, CONNECT_HOSTED,
+		  CONNECT_NOT_DTSSD "set the keys of the same names in dtssd.conf(5)", NULL },
+		{ "store_bytes_max", options->store_bytes_max != 0,
+		  options->store == NULL ? CONNECT_MEMORY | CONNECT_FILE | CONNECT_SHARED_FILE : 0,
+		  kind == CONNECT_CLIENT ?
+			  "memory or a file; set keep and event_bytes_max in dtssd.conf(5), or store_bytes_max for Redis and Raft" :
+			  "memory or a file; set bytes_max in options.retention",
+		  NULL },
 	};
 
-	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
-		if (rules[i].is_set && !(rules[i].kinds & kind))
-			return app_fail(DTSS_E_INVALID, "options.%s applies only to %s", rules[i].name, rules[i].scope);
+	for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
+		if (!rules[i].is_set || rules[i].kinds & kind)
+			continue;
+		if (kind == CONNECT_CLIENT && rules[i].key != NULL)
+			return app_fail(DTSS_E_INVALID, "options.%s applies only to %s; set %s in dtssd.conf(5)",
+					rules[i].name, rules[i].scope, rules[i].key);
+		return app_fail(DTSS_E_INVALID, "options.%s applies only to %s", rules[i].name, rules[i].scope);
+	}
+	if (options->store_bytes_max != 0 && options->store_bytes_max < DTSS_STORE_BYTES_MIN)
+		return app_fail(DTSS_E_INVALID, "options.store_bytes_max is %" PRIu64 "; expected at least %d",
+				options->store_bytes_max, DTSS_STORE_BYTES_MIN);
 	if (options->lead_ms != 0 && (options->lead_ms < DTSS_LEAD_MS_MIN || options->lead_ms > DTSS_DURATION_MS_MAX))
 		return app_fail(DTSS_E_INVALID, "options.lead_ms must be from %d ms to a year", DTSS_LEAD_MS_MIN);
 	return options->worker != NULL ? app_check_name(options->worker, "options.worker") : 0;
@@ -170,6 +190,8 @@ static int connect_open_store(int kind, const char *location, struct dtss_app_op
 		rc = postgres_open(&options->store, &config, message, sizeof message);
 	} else if (kind == CONNECT_FILE) {
 		rc = dtss_sqlite_open(&options->store, location, message, sizeof message);
+	} else if (options->store_bytes_max != 0) {
+		rc = host_memory_open(&options->store, options->store_bytes_max);
 	} else if (options->store == NULL) {
 		rc = dtss_memory_open(&options->store, NULL);
 	}
@@ -179,6 +201,14 @@ static int connect_open_store(int kind, const char *location, struct dtss_app_op
 	if (rc == DTSS_E_BUSY && kind == CONNECT_FILE && dtss_sqlite_is_open(location))
 		return app_because(DTSS_REASON_STORE_OPEN, rc);
 	return rc;
+}
+
+static int connect_limit(const char *path, uint64_t bytes_max)
+{
+	char message[DTSS_APP_ERROR_MAX] = "";
+	const int rc = dtss_sqlite_limit(path, bytes_max, message, sizeof message);
+
+	return rc < 0 ? app_fail(rc, "options.store_bytes_max: %s", message) : 0;
 }
 
 void app_options_drop(const struct dtss_app_options *options)
@@ -191,6 +221,8 @@ int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_a
 	const int kind = connect_kind_of(location, options);
 	int rc = kind < 0 ? kind : connect_check_options(kind, options);
 
+	if (rc == 0 && location != NULL && options->store_bytes_max != 0)
+		rc = connect_limit(connect_path(location), options->store_bytes_max);
 	if (rc == 0 && !(kind & CONNECT_HOSTED))
 		return connect_client(ret_wire, connect_path(location), options->token);
 	if (rc == 0 && (rc = connect_open_store(kind, location, options)) == 0 &&

@@ -74,8 +74,10 @@ static int app_step_append(struct dtss_job *job, struct hub_work **link, const s
 	hub_free(*link);
 	*link = NULL;
 	if (rc == DTSS_E_TOO_BIG)
-		return app_fail(rc, "step \"%s\": all steps of a job can have at most %d bytes", step->name,
-				DTSS_STEPS_BYTES_MAX);
+		return app_fail(
+			rc,
+			"step \"%s\": all steps of a job can have at most %d bytes, or an eighth of store_bytes_max",
+			step->name, DTSS_STEPS_BYTES_MAX);
 	if (rc == DTSS_E_UNKNOWN)
 		job->steps_error = rc;
 	return app_refused(job->app, app_job_note(job, rc), job->work->task, "");

@@ -111,6 +111,7 @@ static int sqlite_info(struct dtss_store *store, struct dtss_store_info *ret_inf
 	ret_info->durability = DTSS_DURABILITY_D2;
 	if (ret_info->size == sizeof *ret_info)
 		ret_info->reserved |= STORE_CHAINS_RESULTS;
+	contract_info_bound(ret_info, sqlite_of(store)->limit.used, sqlite_of(store)->limit.bytes_max);
 	return sqlite_of(store)->failed == DTSS_E_REPLACED ? DTSS_E_REPLACED : sqlite_moved_check(sqlite_of(store));
 }
 
@@ -214,7 +215,7 @@ static const struct dtss_store_ops sqlite_ops = { sizeof(struct dtss_store_ops),
 
 /* An existing lock is tried first: looking into a file that this process has open would drop SQLite's locks on it. A new
  * one is made only next to a file that is ours, or where nothing is yet. */
-static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message *message)
+static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message *message, int page_bytes)
 {
 	int error = sqlite_lock(s, message, 0);
 
@@ -230,7 +231,7 @@ static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message 
 	if (error == 1) {
 		error = sqlite_beside_check_new(message);
 		if (error == DTSS_OK)
-			error = sqlite_file_create(message);
+			error = sqlite_file_create(message, page_bytes);
 	}
 	if (error == DTSS_OK) {
 		sqlite_beside_protect(message);
@@ -243,9 +244,8 @@ static int sqlite_open_file(struct sqlite_store *s, const struct sqlite_message 
 	return error == DTSS_OK ? sqlite_connect_first(s, message) : error;
 }
 
-int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap)
+int sqlite_store_open(struct dtss_store **ret_store, struct sqlite_message say, int page_bytes)
 {
-	struct sqlite_message say = { message, message_cap, path };
 	struct sqlite_store *s = calloc(1, sizeof *s);
 	int error;
 
@@ -258,11 +258,11 @@ int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *mess
 	s->known = calloc(SQLITE_KNOWN_MAX, sizeof s->known[0]);
 	s->index = sqlite_index_new();
 	error = s->known != NULL && s->index != NULL ?
-			sqlite_file_resolve(&say, path, s->path) :
+			sqlite_file_resolve(&say, say.path, s->path) :
 			sqlite_say(&say, DTSS_E_NOMEM, "cannot open the store: out of memory");
 	if (error == DTSS_OK) {
 		say.path = s->path;
-		error = sqlite_open_file(s, &say);
+		error = sqlite_open_file(s, &say, page_bytes);
 	}
 	if (error < 0) {
 		sqlite_close(&s->base);
@@ -270,4 +270,9 @@ int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *mess
 	}
 	*ret_store = &s->base;
 	return DTSS_OK;
+}
+
+int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap)
+{
+	return sqlite_store_open(ret_store, (struct sqlite_message){ message, message_cap, path }, 0);
 }

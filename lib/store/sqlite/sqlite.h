@@ -157,6 +157,13 @@ struct sqlite_watch {
 	int is_sound; /* nothing else had failed when it was unlinked */
 };
 
+struct sqlite_limit {
+	uint64_t bytes_max; /* 0: there is none, and the rest is not maintained */
+	uint64_t page_bytes;
+	uint64_t used;     /* bytes of the pages that hold data */
+	int cannot_shrink; /* 1: a VACUUM has failed, and is not repeated */
+};
+
 struct sqlite_store {
 	struct dtss_store base;
 	struct sqlite_store *next; /* of those that are locked */
@@ -164,6 +171,7 @@ struct sqlite_store {
 	int lock_fd;
 	int claim_fd; /* of the database, for sqlite_claim(); valid only while lock_fd is */
 	struct sqlite_watch watch;
+	struct sqlite_limit limit;
 	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
 	struct sqlite_vfs vfs;    /* of the writer */
 	struct sqlite_rows *rows; /* likewise */
@@ -235,10 +243,10 @@ int sqlite_file_check_header(const struct sqlite_message *message, const unsigne
 int sqlite_file_uses_wal(const unsigned char *header);
 /* The format of the tables, as the header has it. */
 int sqlite_file_format(const struct sqlite_message *message);
-/* Puts a new store there, whole or not at all. */
-int sqlite_file_create(const struct sqlite_message *message);
+/* Puts a new store there, whole or not at all. page_bytes 0 selects the default. */
+int sqlite_file_create(const struct sqlite_message *message, int page_bytes);
 /* The two halves of that: an empty store, *ret_path of SQLITE_FILE_PATH_MAX + 8 bytes; and its name. */
-int sqlite_file_new(const struct sqlite_message *message, char *ret_path);
+int sqlite_file_new(const struct sqlite_message *message, int page_bytes, char *ret_path);
 int sqlite_file_place(const struct sqlite_message *message, const char *path);
 int sqlite_file_sync(int fd);                                 /* like fsync() */
 int sqlite_file_sync_directory(const char *path);             /* a new name must survive a power cut too */
@@ -448,5 +456,13 @@ int sqlite_find(struct sqlite_store *s, const struct dtss_task_query *query, str
 /* ---- sqlite_load.c ---- */
 
 int sqlite_load(struct dtss_store *store, const void **ret_data, size_t *ret_len);
+
+/* sqlite.c: dtss_sqlite_open() for say.path, with the page size of sqlite_file_create(). */
+int sqlite_store_open(struct dtss_store **ret_store, struct sqlite_message say, int page_bytes);
+
+/* sqlite_limit.c: applies the file's size limit to a new connection. Returns an SQLite result code. */
+int sqlite_limit_load(struct sqlite_store *s);
+/* Measures the file after a commit, and may shrink it. Returns the mode of the checkpoint that the limit needs, or -1. */
+int sqlite_limit_checkpoint(struct sqlite_store *s);
 
 #endif

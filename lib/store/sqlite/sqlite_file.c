@@ -180,9 +180,10 @@ int sqlite_file_sync_directory(const char *path)
 }
 
 /* Without a journal: until it has its name nobody misses it, and a journal would have to be moved together with it. */
-static int sqlite_file_fill(const struct sqlite_message *message, const char *path)
+static int sqlite_file_fill(const struct sqlite_message *message, int page_bytes, const char *path)
 {
 	static const char format[] =
+		"PRAGMA page_size=%d;"
 		"PRAGMA journal_mode=OFF; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; BEGIN; PRAGMA application_id=%d;"
 		" PRAGMA user_version=%d; " SQLITE_STORE_SCHEMA
 		" INSERT INTO meta VALUES('epoch', 0), ('seq', 0); COMMIT";
@@ -190,7 +191,7 @@ static int sqlite_file_fill(const struct sqlite_message *message, const char *pa
 	sqlite3 *db = NULL;
 	int rc, error = DTSS_OK;
 
-	if (snprintf(sql, sizeof sql, format, SQLITE_FILE_ID, SQLITE_FILE_VERSION) < 0)
+	if (snprintf(sql, sizeof sql, format, page_bytes, SQLITE_FILE_ID, SQLITE_FILE_VERSION) < 0)
 		return DTSS_E_IO;
 	rc = sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
 	if (rc == SQLITE_OK)
@@ -202,7 +203,7 @@ static int sqlite_file_fill(const struct sqlite_message *message, const char *pa
 	return error;
 }
 
-int sqlite_file_new(const struct sqlite_message *message, char *ret_path)
+int sqlite_file_new(const struct sqlite_message *message, int page_bytes, char *ret_path)
 {
 	int fd, error;
 
@@ -214,7 +215,7 @@ int sqlite_file_new(const struct sqlite_message *message, char *ret_path)
 	fd = open(ret_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || close(fd) < 0)
 		return sqlite_file_say(message, "cannot create the store");
-	error = sqlite_file_fill(message, ret_path);
+	error = sqlite_file_fill(message, page_bytes, ret_path);
 	if (error < 0)
 		(void)unlink(ret_path); /* Safe to delete: this call has created it. */
 	return error;
@@ -235,10 +236,10 @@ int sqlite_file_place(const struct sqlite_message *message, const char *path)
 	return error;
 }
 
-int sqlite_file_create(const struct sqlite_message *message)
+int sqlite_file_create(const struct sqlite_message *message, int page_bytes)
 {
 	char path[SQLITE_FILE_PATH_MAX + 8];
-	int error = sqlite_file_new(message, path);
+	int error = sqlite_file_new(message, page_bytes, path);
 
 	return error == DTSS_OK ? sqlite_file_place(message, path) : error;
 }

@@ -293,6 +293,8 @@ static int sqlite_load_head(struct sqlite_store *s)
 		rc = sqlite_logged_load(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_events_load(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_limit_load(s);
 	return rc == SQLITE_DONE ? SQLITE_CORRUPT : rc;
 }
 

@@ -221,7 +221,7 @@ int sqlite_upgrade(const struct sqlite_message *message)
 	format = sqlite_upgrade_settle(message);
 	if (format != SQLITE_OLDEST_FORMAT)
 		return format < 0 ? format : DTSS_OK;
-	error = sqlite_file_new(message, path);
+	error = sqlite_file_new(message, 0, path);
 	if (error < 0)
 		return error;
 	error = sqlite_upgrade_copy(message, path);

@@ -65,7 +65,8 @@ int sqlite_group_begin(struct sqlite_store *s)
 		return sqlite_fail(s, s->writer, rc);
 	s->group = s->head;
 	s->group_open = 1;
-	s->sweep_left = SQLITE_SWEEP_BYTES;
+	/* With a limit, output that lingers would make the node remove further tasks. */
+	s->sweep_left = s->limit.bytes_max != 0 ? INT32_MAX : SQLITE_SWEEP_BYTES;
 	rc = sqlite_number_get(s, "epoch", &s->group.epoch);
 	if (rc == SQLITE_OK)
 		rc = sqlite_number_get(s, "seq", &seq);
@@ -80,11 +81,12 @@ int sqlite_group_begin(struct sqlite_store *s)
  */
 static void sqlite_checkpoint(struct sqlite_store *s)
 {
+	const int mode = sqlite_limit_checkpoint(s);
 	int rc;
 
-	if (s->wal_pages < SQLITE_WAL_PAGES_MAX)
+	if (s->failed || (mode < 0 && s->wal_pages < SQLITE_WAL_PAGES_MAX))
 		return;
-	rc = sqlite3_wal_checkpoint_v2(s->writer, NULL, SQLITE_CHECKPOINT_PASSIVE, NULL, NULL);
+	rc = sqlite3_wal_checkpoint_v2(s->writer, NULL, mode < 0 ? SQLITE_CHECKPOINT_PASSIVE : mode, NULL, NULL);
 	if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY && (rc & 0xff) != SQLITE_LOCKED)
 		(void)sqlite_fail(s, s->writer, rc); /* what was committed stays so */
 	(void)sqlite_moved_check(s);                 /* It notes the file's new contents. */
@@ -122,6 +124,7 @@ static int sqlite_lead(struct sqlite_store *s, const struct dtss_store_op *op, s
 	s->event_bytes = event_bytes > DTSS_EVENT_BYTES_MIN ? event_bytes : DTSS_EVENT_BYTES_MIN;
 	if (event_bytes == 0)
 		s->event_bytes = DTSS_SQLITE_EVENT_BYTES_DEFAULT;
+	s->event_bytes = contract_event_bytes(s->event_bytes, s->limit.bytes_max);
 	s->group.epoch++;
 	s->group.leads = 1;
 	o->u.epoch = s->group.epoch;

@@ -364,6 +364,8 @@ static int store_submit(struct dtss_store *base, const struct dtss_store_op *op,
 {
 	struct app_store *store = (struct app_store *)base;
 
+	if (op->type == store->lacks)
+		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_SUMS)
 		app_increment(&store->sums);
 	if (op->type == DTSS_STORE_COMMIT) {

@@ -96,6 +96,7 @@ struct app_store {
 	atomic_int commits;         /* that have begun */
 	atomic_int sums;            /* how often the scheduler asked for the size of the history */
 	atomic_int closes;
+	uint32_t lacks;   /* an operation that it rejects, or 0 */
 	atomic_int error; /* the result of each commit, unless it is 0 */
 };
 

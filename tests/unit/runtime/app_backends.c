@@ -113,6 +113,26 @@ START_TEST(a_custom_store_receives_the_commits_and_is_closed_once)
 }
 END_TEST
 
+START_TEST(opening_names_an_operation_that_the_store_lacks)
+{
+	static const char *const names[] = { "DTSS_STORE_FIND", "DTSS_STORE_ENDED", "DTSS_STORE_SUMS" };
+	const int output = open("output", O_RDWR | O_CREAT, 0600), saved = dup(2);
+	struct dtss_job_info *list;
+	char text[256] = "";
+
+	app_store_init(&store);
+	store.lacks = DTSS_STORE_FIND + (uint32_t)_i;
+	ck_assert_int_eq(dup2(output, 2), 2);
+	app_reopen(NULL, APP_OPTIONS(.store = &store.base));
+	ck_assert(dup2(saved, 2) == 2 && pread(output, text, sizeof text - 1, 0) > 0);
+	ck_assert(close(output) == 0 && close(saved) == 0);
+	for (int i = 0; i < 3; i++)
+		ck_assert_int_eq(strstr(text, names[i]) != NULL, i == _i);
+	RETURNS(dtss_app_list(app, NULL, &list), _i == 0 ? DTSS_E_INVALID : 0, names[0]);
+	app_add("echo", "", NULL);
+}
+END_TEST
+
 START_TEST(a_worker_behind_a_custom_transport_runs_a_job)
 {
 	const struct dtss_agent_config config = {
@@ -208,6 +228,7 @@ Suite *suite_unit_app_backends(void)
 	TCase *tcase = app_case(suite);
 
 	tcase_add_test(tcase, a_custom_store_receives_the_commits_and_is_closed_once);
+	tcase_add_loop_test(tcase, opening_names_an_operation_that_the_store_lacks, 0, 3);
 	tcase_add_loop_test(tcase, a_worker_behind_a_custom_transport_runs_a_job, 0, 2);
 	tcase_add_loop_test(tcase, a_failed_open_closes_both, 0, 5);
 	tcase_add_test(tcase, a_transport_needs_a_scheduler_in_this_process);

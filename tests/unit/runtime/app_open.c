@@ -168,7 +168,16 @@ static const struct {
 	{ CLIENT, { .scheduler = &defaults }, "scheduler" },
 	{ CLIENT, { .lead_ms = 1000 }, "lead_ms" },
 	{ CLUSTER, { MEMBER, .shared = 1 }, "shared" },
+	/* The message names the setting to use instead. */
+	{ NULL, { .token = "secret" }, "DTSS_TOKEN" },
+	{ "shared:jobs.db", { .retention = &keep_all }, "options.store_bytes_max" },
+	{ CLIENT, { .retention = &keep_all }, "keep in dtssd.conf" },
+	{ CLIENT, { .scheduler = &defaults }, "dtssd.conf" },
+	{ CLIENT, { .schema = "jobs" }, "store-schema in dtssd.conf" },
+	{ CLIENT, { .store_bytes_max = DTSS_STORE_BYTES_MIN }, "event_bytes_max in dtssd.conf" },
+	{ CLUSTER, { MEMBER, .store_bytes_max = DTSS_STORE_BYTES_MIN }, "options.retention" },
 	/* These are missing or invalid. */
+	{ "jobs.db", { .store_bytes_max = DTSS_STORE_BYTES_MIN - 1 }, "store_bytes_max" },
 	{ CLUSTER, { .token = "a-token-of-the-test" }, "listen" },
 	{ CLUSTER, { .listen = "127.0.0.1:0" }, "token" },
 	{ CLUSTER, { .listen = "127.0.0.1:0", .token = "" }, "token" },

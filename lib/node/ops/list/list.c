@@ -280,9 +280,9 @@ static void node_list_ask(struct dtss_node *n, struct node_request *r)
 		rc = r->list->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
 	while (rc == DTSS_E_INVALID && node_list_simplify(r->list));
 	if (rc == DTSS_E_INVALID)
-		node_answer_invalid(
-			n, r, "",
-			"a filter by state, queue, name or label, oldest first (all that this store supports)");
+		node_answer_invalid(n, r, "query",
+				    "a filter by state, queue, name or label, oldest first "
+				    "(all that this store supports without DTSS_STORE_FIND)");
 	else if (rc < 0)
 		node_answer(n, r, rc, 0);
 }

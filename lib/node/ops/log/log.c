@@ -111,6 +111,11 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_answer_full(n, r, DTSS_E_TOO_BIG);
 		return;
 	}
+	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) &&
+	    chunk.offset + chunk.len > node_store_share(n)) {
+		node_answer_oversize(n, r);
+		return;
+	}
 	r->task = request->u.log_append.task;
 	r->chunk = chunk;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "store/contract.h"
 
 /*
  * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
@@ -12,11 +13,51 @@
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
 #define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
-#define PRUNE_REST_MS 1000     /* after the whole history has been looked at */
+#define PRUNE_TASK_PARTS 4 /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
+#define PRUNE_REST_MS 1000 /* after the whole history has been looked at */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 {
 	return n->store_info.bytes_max / 100 * percent;
+}
+
+static int prune_is_bounded(const struct dtss_node *n)
+{
+	return (n->store_info.reserved & STORE_IS_BOUNDED) != 0;
+}
+
+uint64_t node_store_share(const struct dtss_node *n)
+{
+	return prune_is_bounded(n) ? n->store_info.bytes_max / PRUNE_TASK_PARTS : UINT64_MAX;
+}
+
+int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
+{
+	const uint64_t share = node_store_share(n);
+	struct dtss_task_spec known;
+	uint64_t bytes = 0;
+
+	for (size_t i = 0; i < count && share != UINT64_MAX; i++) {
+		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0)
+			return 0; /* The engine reports that. */
+		if (node_submit_adds(n, &known, 1) > 0)
+			bytes += dtss_spec_encode(&known, NULL, 0) + TASK_STORED_BYTES;
+	}
+	if (bytes == 0 || bytes + snapshot_task_bytes(n->sched) <= share)
+		return 0;
+	if (bytes > share)
+		node_answer_oversize(n, r);
+	else
+		node_answer_because(
+			n, r, DTSS_E_FULL, DTSS_REASON_STORE_FULL, "store",
+			"room for more unfinished tasks; wait for some to finish, or raise store_bytes_max");
+	return 1;
+}
+
+void node_answer_oversize(struct dtss_node *n, struct node_request *r)
+{
+	node_answer_because(n, r, DTSS_E_TOO_BIG, DTSS_REASON_STORE_FULL, "store",
+			    "data of at most an eighth of store_bytes_max");
 }
 
 int node_store_is_full(const struct dtss_node *n)
@@ -24,6 +65,8 @@ int node_store_is_full(const struct dtss_node *n)
 	const struct node_prune *p = &n->ops->prune;
 	uint64_t limit = p->exhausted ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
 
+	if (n->sched != NULL && snapshot_task_bytes(n->sched) > node_store_share(n))
+		return 1;
 	if (p->removing || n->stored < p->seq)
 		limit += p->freed;
 	return n->store_info.bytes_max != 0 && n->store_info.bytes >= limit;
@@ -44,6 +87,8 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 		return DTSS_NEVER;
 	if (p->removing)
 		return 0;
+	if (p->active && prune_is_bounded(n) && n->stored > p->seq)
+		return 0; /* A small store could overflow during a rest. */
 	return p->active || n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT) ? p->due_ns : DTSS_NEVER;
 }
 
@@ -58,7 +103,9 @@ static void prune_rest(struct node_prune *p, struct dtss_time now)
 /* Forgets a page of keys. Returns 1 if more must follow. */
 static int prune_keys(struct dtss_node *n, struct dtss_time now)
 {
-	const uint64_t share = n->store_info.bytes_max / PRUNE_KEY_PARTS, before = key_stored_bytes(n->sched);
+	const uint64_t share = prune_is_bounded(n) ? node_store_share(n) / 2 :
+						     n->store_info.bytes_max / PRUNE_KEY_PARTS;
+	const uint64_t before = key_stored_bytes(n->sched);
 	struct node_prune *p = &n->ops->prune;
 	int rc = 0;
 
@@ -92,6 +139,7 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 		memset(p, 0, sizeof *p);
 		return;
 	}
+	p->seq = n->stored;
 	/* A full store accepts no tasks, but an array goes on creating indices. */
 	p->overflows |= p->exhausted && n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
 	if (prune_keys(n, now))

@@ -24,6 +24,11 @@ struct node_prune {
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_is_full(const struct dtss_node *n);
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
+/* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps; UINT64_MAX: no limit. */
+uint64_t node_store_share(const struct dtss_node *n);
+void node_answer_oversize(struct dtss_node *n, struct node_request *r); /* for data that is larger than that */
+/* Responds with an error and returns 1 if the new tasks would exceed that share. */
+int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);

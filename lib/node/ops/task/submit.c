@@ -85,6 +85,8 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct dtss_problem problem;
 	int rc;
 
+	if (node_store_refuse(n, r, specs, count))
+		return;
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;

@@ -74,6 +74,9 @@ int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *option
 void host_free(struct host *host);
 void host_close_parts(struct dtss_store *store, struct dtss_transport *transport); /* Both may be NULL. */
 
+/* memory.c: dtss_memory_open() with options.store_bytes_max. */
+int host_memory_open(struct dtss_store **ret_store, uint64_t bytes_max);
+
 /* loop.c */
 void *host_run(void *host);
 

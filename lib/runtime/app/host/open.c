@@ -21,10 +21,14 @@ static void host_pause(struct dtss_store *store)
 	(void)poll(&(struct pollfd){ store->ops->fd(store), POLLIN, 0 }, 1, HOST_POLL_MS);
 }
 
-/* Waits until the store responds. Returns its enum dtss_sums_flag, which is 0 if a custom store has no such operation. */
-static int host_probe_store(struct dtss_store *store)
+/*
+ * Waits until the store responds to an optional operation. Returns the enum dtss_sums_flag of a SUMS, or 0. A missing
+ * operation is only a warning, because programs of release 0.4 run on such stores.
+ */
+static int host_probe_store(struct dtss_store *store, uint32_t type, const char *if_missing)
 {
-	static const struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_SUMS };
+	static const struct dtss_task_query query = { .size = sizeof query, .limit = 1 };
+	const struct dtss_store_op op = { .size = sizeof op, .type = type, .u.find = &query };
 	const uint64_t start_ns = dtss_now().mono_ns;
 	char problem[DTSS_STORE_PROBLEM_MAX] = "";
 	int asked = 0, rc;
@@ -33,12 +37,15 @@ static int host_probe_store(struct dtss_store *store)
 		struct dtss_store_done done = { .size = sizeof done };
 		struct dtss_store_info info = { .size = sizeof info };
 
-		if (!asked && store->ops->submit(store, &op, 0) < 0)
+		if (!asked && (rc = store->ops->submit(store, &op, 0)) < 0) {
+			if (rc == DTSS_E_INVALID)
+				(void)fprintf(stderr, "dtss: options.store lacks DTSS_STORE_%s\n", if_missing);
 			return 0;
+		}
 		asked = store->ops->poll(store, &done) != 1;
 		rc = store->ops->info(store, &info);
 		if (!asked && done.result != DTSS_E_AGAIN && rc == 0)
-			return done.result == 0 ? (int)done.u.sums.flags : 0;
+			return done.result == 0 && type == DTSS_STORE_SUMS ? (int)done.u.sums.flags : 0;
 		if (info.problem[0] != '\0')
 			memcpy(problem, info.problem, sizeof problem);
 		host_pause(store);
@@ -184,7 +191,10 @@ static int host_prepare(struct host *host, const struct dtss_app_options *option
 	(void)host->store->ops->info(host->store, &info); /* The probe reports a failure. */
 	if (info.shared && (rc = host_listen(host, options)) < 0)
 		return rc;
-	sums_flags = host_probe_store(host->store);
+	if ((rc = host_probe_store(host->store, DTSS_STORE_FIND, "FIND, so dtss_app_list() will fail")) < 0 ||
+	    (rc = host_probe_store(host->store, DTSS_STORE_ENDED, "ENDED, so retention removes no jobs")) < 0)
+		return rc;
+	sums_flags = host_probe_store(host->store, DTSS_STORE_SUMS, "SUMS, so retention removes no jobs");
 	if (sums_flags < 0)
 		return sums_flags;
 	if ((rc = host_open_node(host, options)) < 0 || (rc = host_await_node(host, &cluster)) < 0)

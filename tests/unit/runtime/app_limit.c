@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: MIT */
+/* options.store_bytes_max. */
+#include <stdio.h>
+#include <sys/stat.h>
+#include "support/app/app_kit.h"
+
+Suite *suite_unit_app_limit(void);
+
+#define LIMIT DTSS_STORE_BYTES_MIN
+#define LIMITED APP_OPTIONS(.store_bytes_max = LIMIT)
+
+static char bytes[LIMIT];
+static const size_t sizes[] = { 10, 500, 30000 };
+
+static int64_t file_bytes(void)
+{
+	static const char *const names[] = { "jobs.db", "jobs.db-wal", "jobs.db-shm" };
+	struct stat status;
+	int64_t total = 0;
+
+	for (int i = 0; i < 3; i++)
+		total += stat(names[i], &status) == 0 ? status.st_size : 0;
+	return total;
+}
+
+/* The fixture starts the dtssd of a shared file, so the limit has to be in the file before that. */
+static void open_limited(void)
+{
+	struct dtss_wire *wire;
+
+	if (app_place == APP_SHARED) {
+		SUCCEEDS(dtss_app_connect(&wire, "shared:jobs.db", LIMITED));
+		wire->ops->close(wire);
+	}
+	app_reopen(NULL, LIMITED);
+}
+
+static int echo_within_limit(struct dtss_job *job, void *counter)
+{
+	ck_assert_int_le(file_bytes(), LIMIT);
+	return app_echo(job, counter);
+}
+
+static void start(int (*handler)(struct dtss_job *job, void *ctx), void *ctx)
+{
+	SUCCEEDS(dtss_app_handle(app, "job", handler, ctx));
+	SUCCEEDS(dtss_app_start(app, 2));
+}
+
+static void run_jobs(int count, size_t size)
+{
+	static int serial;
+	dtss_task_id id;
+	char key[16];
+
+	for (int i = 0; i < count; i++) {
+		(void)snprintf(key, sizeof key, "%d", serial++);
+		SUCCEEDS(dtss_app_submit(app, "job", bytes, size, JOB_OPTIONS(.key = key), &id));
+		SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	}
+}
+
+START_TEST(old_jobs_keys_and_events_make_room)
+{
+	struct dtss_job_info *info;
+
+	open_limited();
+	start(echo_within_limit, NULL);
+	run_jobs((int[]){ 4000, 1000, 100 }[_i], sizes[_i]);
+	RETURNS(dtss_app_get(app, (dtss_task_id){ 1 }, &info), DTSS_E_NOT_FOUND, "");
+	ck_assert_int_ge(app_count(NULL), _i < 2 ? 50 : 2);
+}
+END_TEST
+
+START_TEST(a_full_store_refuses_jobs_and_finishes_the_accepted_ones)
+{
+	static atomic_int runs;
+	struct dtss_app_event event;
+	dtss_task_id last;
+	int accepted = 1;
+
+	open_limited();
+	last = app_add("job", "", JOB_OPTIONS(.key = "first"));
+	for (int i = 0; i < 1000; i++) /* Many of these share a commit. */
+		SUCCEEDS(dtss_app_submit_async(app, "job", bytes, sizes[_i], NULL, NULL));
+	for (int i = 0; i < 1000; i++) {
+		EVENTUALLY(dtss_app_next_event(app, &event) == 1);
+		ck_assert(event.error == 0 || event.error == DTSS_E_FULL);
+		accepted += event.error == 0;
+		last = event.error == 0 ? event.id : last;
+	}
+	ck_assert_int_ge(accepted, _i < 2 ? 100 : 5);
+	if (app_place != APP_MEMORY)
+		app_reopen(NULL, NULL); /* The file keeps its limit. */
+	RETURNS(dtss_app_submit(app, "job", bytes, sizes[_i], NULL, NULL), DTSS_E_FULL, "store_bytes_max");
+	ck_assert_uint_eq(dtss_app_reason(), DTSS_REASON_STORE_FULL);
+	ck_assert_int_ge(dtss_app_submit(app, "job", "", 0, JOB_OPTIONS(.key = "first"), NULL), 0);
+	start(echo_within_limit, &runs);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	SUCCEEDS(dtss_app_wait(app, last, APP_WAIT_MS));
+	ck_assert_int_eq(runs, accepted);
+	run_jobs(1, sizes[_i]);
+}
+END_TEST
+
+static int return_much(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	ck_assert_int_le(file_bytes(), LIMIT);
+	return dtss_job_set_result(job, bytes, 20000);
+}
+
+START_TEST(the_results_of_a_backlog_stay_within_the_limit)
+{
+	open_limited();
+	for (int i = 0; i < 300; i++)
+		app_add("job", "", NULL);
+	start(return_much, NULL);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+}
+END_TEST
+
+static int store_too_much(struct dtss_job *job, void *ctx)
+{
+	int rc = 0;
+
+	(void)ctx;
+	for (char name[] = "A"; rc == 0 && name[0] < 'z'; name[0]++)
+		rc = dtss_job_record(job, name, bytes, DTSS_STEP_VALUE_LEN_MAX);
+	TOO_BIG(rc, "store_bytes_max");
+	return dtss_job_set_result(job, bytes, LIMIT);
+}
+
+START_TEST(data_that_can_never_fit_is_refused)
+{
+	open_limited();
+	TOO_BIG(dtss_app_submit(app, "job", bytes, LIMIT / 4, NULL, NULL), "store_bytes_max");
+	start(store_too_much, NULL);
+	RETURNS(dtss_app_wait(app, app_add("job", "", NULL), APP_WAIT_MS), DTSS_E_FAILED, "store_bytes_max");
+	ck_assert_int_le(file_bytes(), LIMIT);
+}
+END_TEST
+
+START_TEST(a_larger_file_shrinks_and_the_limit_can_be_removed)
+{
+	struct dtss_sqlite_summary summary;
+
+	app_reopen(NULL, NULL);
+	start(app_echo, NULL);
+	run_jobs(100, 30000);
+	app_reopen(NULL, LIMITED);
+	EVENTUALLY(file_bytes() <= LIMIT);
+	start(echo_within_limit, NULL);
+	run_jobs(100, 500);
+	SUCCEEDS(dtss_sqlite_check("jobs.db", &summary, NULL, 0));
+	app_reopen(NULL, APP_OPTIONS(.store_bytes_max = UINT64_MAX));
+	SUCCEEDS(dtss_app_submit(app, "job", bytes, LIMIT, NULL, NULL));
+}
+END_TEST
+
+START_TEST(a_backup_has_the_limit)
+{
+	struct dtss_sqlite_summary summary;
+
+	open_limited();
+	SUCCEEDS(dtss_sqlite_backup("jobs.db", "backup.db", &summary, NULL, 0));
+	SUCCEEDS(dtss_sqlite_restore("restored.db", "backup.db", &summary, NULL, 0));
+	app_reopen("restored.db", NULL);
+	TOO_BIG(dtss_app_submit(app, "job", bytes, LIMIT, NULL, NULL), "store_bytes_max");
+}
+END_TEST
+
+START_TEST(the_limit_of_a_served_file_cannot_change)
+{
+	RETURNS(dtss_app_open(&app, app_location(), LIMITED), DTSS_E_BUSY, "size limit cannot change");
+}
+END_TEST
+
+static void add_tests(TCase *tcase)
+{
+	if (app_place == APP_CLUSTER)
+		return;
+	tcase_add_loop_test(tcase, old_jobs_keys_and_events_make_room, 0, 3);
+	tcase_add_loop_test(tcase, a_full_store_refuses_jobs_and_finishes_the_accepted_ones, 0, 3);
+	tcase_add_test(tcase, the_results_of_a_backlog_stay_within_the_limit);
+	tcase_add_test(tcase, data_that_can_never_fit_is_refused);
+	if (app_place == APP_FILE) {
+		tcase_add_test(tcase, a_larger_file_shrinks_and_the_limit_can_be_removed);
+		tcase_add_test(tcase, a_backup_has_the_limit);
+	}
+	if (app_place == APP_SHARED)
+		tcase_add_test(tcase, the_limit_of_a_served_file_cannot_change);
+}
+
+Suite *suite_unit_app_limit(void)
+{
+	return app_suite("unit/app_limit", add_tests);
+}
