@@ -190,6 +190,7 @@
 	X(SIM_PROBE_KEY_PUSHED_OUT, "an idempotency key was dropped because there were too many")                      \
 	X(SIM_PROBE_KEY_USED_AGAIN, "a dropped idempotency key was used again")                                        \
 	X(SIM_PROBE_UNIQUE_KNOWN, "a unique task was submitted again while it was unfinished")                         \
+	X(SIM_PROBE_UNIQUE_BYPASSED, "a unique task that no worker could run was bypassed")                            \
 	X(SIM_PROBE_UNIQUE_RETRIED, "the retry of a unique task took its key again")                                   \
 	X(SIM_PROBE_ONCE_KNOWN, "an already executed request was repeated")                                            \
 	X(SIM_PROBE_RECEIPT, "a submit got a receipt")                                                                 \

@@ -31,8 +31,7 @@ uint64_t decline_backoff_ns(const struct task *t)
 	return (half_ms + hash_word(t->ready.id * DTSS_ATTEMPTS_MAX + t->attempt_count) % half_ms) * NS_PER_MS;
 }
 
-/* Returns the number of the last attempt that the worker declined, or 0. */
-static uint32_t last_declined(const struct task *t, const struct worker *w)
+uint32_t decline_last_by(const struct task *t, const struct worker *w)
 {
 	uint32_t number = t->attempt_count;
 
@@ -44,7 +43,7 @@ static uint32_t last_declined(const struct task *t, const struct worker *w)
 
 struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, struct worker *best)
 {
-	uint32_t slot, oldest = last_declined(t, best);
+	uint32_t slot, oldest = decline_last_by(t, best);
 
 	for (slot = 0; oldest > 0 && slot < pool_slots(s->pool); slot++) {
 		struct pool_entry *e = pool_at(s->pool, slot);
@@ -52,7 +51,7 @@ struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, 
 
 		if (e == NULL || !pool_fits(e, &t->lane->requirement->pool) || reserve_blocks((struct worker *)e, t))
 			continue;
-		declined = last_declined(t, (struct worker *)e);
+		declined = decline_last_by(t, (struct worker *)e);
 		if (declined < oldest) {
 			oldest = declined;
 			best = (struct worker *)e;

@@ -3,6 +3,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "core/engine.h"
+#include "core/task/unique.h"
 
 /*
  * The caller's own ids: unique for a queue and an owner, and remembered for key_ttl after the task has finished, so that a
@@ -111,9 +112,28 @@ struct key *key_of(const struct dtss_sched *s, const struct dtss_task_spec *spec
 	return key_search(s, spec, key_equal);
 }
 
+static int key_same_unique(const void *item, const void *name)
+{
+	return ((const struct key *)item)->is_unique && key_same_text(item, name);
+}
+
+/* A task that has bypassed a stranded one may outlast it, and other cells must still find the key here. */
 int key_is_used(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
-	return key_search(s, spec, key_same_text) != NULL;
+	char key[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_task_spec probe = *spec;
+	int is_used = key_search(s, spec, key_same_text) != NULL;
+
+	for (int i = 0; spec->key && !is_used && i < UNIQUE_SUFFIXES_MAX; i++) {
+		const size_t len = strlen(probe.key);
+
+		if (len + UNIQUE_SUFFIX_LEN > DTSS_NAME_LEN_MAX)
+			break;
+		probe.key = memmove(key, probe.key, len);
+		memcpy(key + len, UNIQUE_SUFFIX, sizeof UNIQUE_SUFFIX);
+		is_used = key_search(s, &probe, key_same_unique) != NULL;
+	}
+	return is_used;
 }
 
 uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t *ret_state)

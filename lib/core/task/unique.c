@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/task/unique.h"
 #include "codec/spec.h"
+#include "core/deps/retry.h"
 #include "core/dispatch/decline.h"
 #include "core/driver.h"
-
-#define UNIQUE_SUFFIX "~dtss"
-#define UNIQUE_SUFFIXES_MAX 3
 
 static int unique_worker_fits(const struct dtss_sched *s, const struct worker *w, const struct dtss_task_spec *spec)
 {
@@ -32,29 +31,31 @@ static int unique_adds_tag(const struct requirement *old, const struct dtss_task
 
 static int unique_is_stranded(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
 {
-	int fits = 0;
+	int fits = 0, is_declined;
 
 	if (!task_waits(t->state))
 		return 0;
-	if (decline_was_last(t) && !spec_has_payload(task_spec(t), t->spec_len, spec->payload, spec->payload_len))
-		return 1;
-	if (!unique_adds_tag(t->lane->requirement, spec))
+	is_declined = decline_was_last(t) &&
+		      !spec_has_payload(task_spec(t), t->spec_len, spec->payload, spec->payload_len);
+	if (!is_declined && !unique_adds_tag(t->lane->requirement, spec))
 		return 0;
 	for (const struct worker *w = s->first_worker; w; w = w->next) {
 		if (w->kind != DTSS_WORKER_AGENT || w->status == DTSS_WORKER_OFFLINE ||
 		    !pool_serves(&w->entry, &t->lane->requirement->pool))
 			continue;
-		if (pool_matches(&w->entry, &t->lane->requirement->pool))
+		/* During a deploy only some workers decline the task. A closed worker never gets the chance to. */
+		if (pool_matches(&w->entry, &t->lane->requirement->pool) &&
+		    !(is_declined && (decline_last_by(t, w) || w->cordoned || w->draining)))
 			return 0;
 		fits = fits || unique_worker_fits(s, w, spec);
 	}
-	return fits;
+	return is_declined || fits;
 }
 
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1])
 {
-	const size_t given = strlen(spec->key), step = sizeof UNIQUE_SUFFIX - 1;
+	const size_t given = strlen(spec->key), step = UNIQUE_SUFFIX_LEN;
 	struct dtss_task_spec probe = *spec;
 	size_t free_len = 0, len = given;
 	uint64_t stranded = 0;
@@ -77,4 +78,19 @@ uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_sp
 	}
 	ret_key[free_len ? free_len : given] = '\0';
 	return stranded;
+}
+
+int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	char key[DTSS_NAME_LEN_MAX + 1];
+	struct dtss_task_spec asked = *spec;
+	size_t len = strlen(spec->key);
+
+	DTSS_ASSERT(len < sizeof key);
+	asked.key = memcpy(key, spec->key, len + 1);
+	while (len > UNIQUE_SUFFIX_LEN && strcmp(key + len - UNIQUE_SUFFIX_LEN, UNIQUE_SUFFIX) == 0) {
+		len -= UNIQUE_SUFFIX_LEN;
+		key[len] = '\0';
+	}
+	return sched_since(s, RULES_0_5) && retry_keyed(s, &asked).v != 0;
 }

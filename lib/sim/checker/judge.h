@@ -174,6 +174,7 @@ struct judge_task {
 	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
 	uint8_t prefetched, returned;  /* Its last attempt had no slot and no reported start; it was given back. */
 	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
+	uint32_t declined_on;          /* bit set of the workers that have declined it */
 	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */
 	uint32_t live;                 /* enum dtss_attempt_state of the last attempt; 0: none is live */
 	uint64_t fence;                /* of the last attempt */
@@ -227,7 +228,7 @@ struct judge_task {
 	uint64_t deadline_ns;              /* to start first */
 	uint64_t phase_ns;                 /* leased or running since */
 	uint8_t is_counted;                /* in the usage totals */
-	char name[12], queue[12], key[12]; /* of its specification; no key: "" */
+	char name[12], queue[12], key[20]; /* of its specification; no key: "" */
 	uint32_t past_count;
 	struct judge_past past[JUDGE_PAST_MAX];
 };
@@ -303,7 +304,7 @@ struct judge_once {
 };
 
 struct judge_key {
-	char queue[12], key[12];
+	char queue[12], key[20];
 	uint64_t task;           /* 0: this entry is free */
 	uint64_t finished_order; /* 0: it lives */
 	int64_t finished_wall;

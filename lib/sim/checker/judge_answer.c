@@ -127,7 +127,8 @@ static void replied_submit(struct sim *s, const struct sim_call *call, const str
 
 		if (!t || t->state == DTSS_TASK_NEW)
 			sim_violate(s, "S1", "a task was acknowledged before it was stored", id, job[i].number);
-		else if (t->asked_hash != job[i].hash[v])
+		else if (t->asked_hash != job[i].hash[v] &&
+			 !(job[i].redeployed && a->u.submit.known[i] && t->asked_hash == job[i].hash[!v]))
 			sim_violate(s, "S2", "a submit was acknowledged with the ID of a different task", id, t->job);
 		else if (a->u.submit.known[i] && !job[i].keyed)
 			sim_violate(s, "S2", "a task without an idempotency key was reported as a duplicate", id,

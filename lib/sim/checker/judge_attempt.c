@@ -262,6 +262,7 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 	attempt_wait(t, 0);
 	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED) { /* 50 to 100 ms for each attempt so far */
 		t->declined = t->attempts;
+		t->declined_on |= 1u << (t->worker - 1);
 		judge_limit_refund(s, t);
 		t->wait_low_ns = (uint64_t)t->attempts * 50 * NS_PER_MS;
 		t->wait_high_ns = 2 * t->wait_low_ns;

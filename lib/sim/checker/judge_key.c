@@ -47,6 +47,28 @@ static void key_taken_again(struct sim *s, uint64_t id)
 		sim_violate(s, "S2", "the retry of a unique task did not take its free key", t->retry_of, id);
 }
 
+/* A submission has created a task although the unique task old_id of the same job is unfinished. */
+static void key_bypassed(struct sim *s, uint64_t old_id, uint64_t id)
+{
+	const struct judge_task *old = judge_task(s, old_id);
+	const struct judge_requirement *needs = &s->judge.requirements[old->requirement];
+
+	SOMETIMES(s, SIM_PROBE_UNIQUE_BYPASSED);
+	if (old->state > DTSS_TASK_READY || old->asked_hash == judge_task(s, id)->asked_hash)
+		sim_violate(s, "S2", "a running or identical unique task was bypassed", old_id, id);
+	for (uint32_t i = 0; i < s->judge.worker_count; i++) {
+		const struct judge_worker *w = &s->judge.workers[i];
+
+		if (w->changes || !w->now.number || w->now.kind != DTSS_WORKER_AGENT ||
+		    w->now.status == DTSS_WORKER_OFFLINE)
+			continue;
+		if (old->declined && (old->declined_on >> i & 1 || w->now.cordoned || w->now.draining))
+			continue;
+		if (judge_serves(w, needs) && judge_matches(w, needs))
+			sim_violate(s, "S2", "a unique task was bypassed although a worker can run it", old_id, id);
+	}
+}
+
 void judge_key_begin(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -65,6 +87,9 @@ void judge_key_begin(struct sim *s, uint64_t id)
 		sim_violate(s, "S2", "two tasks have the same idempotency key", k->task, id);
 		return;
 	}
+	for (i = 0; t->unique && !t->retry_of && i < j->key_count; i++)
+		if (j->keys[i].task && judge_task(s, j->keys[i].task)->job == t->job)
+			key_bypassed(s, j->keys[i].task, id);
 	for (i = 0; i < j->key_count && j->keys[i].task; i++)
 		;
 	DTSS_ASSERT(i < JUDGE_KEYS_MAX);

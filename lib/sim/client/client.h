@@ -148,6 +148,7 @@ struct sim_job {
 	uint8_t fair;              /* 1: it may have a fair key and tag preferences */
 	uint8_t large;             /* 1: its payload is too large for release 0.3 */
 	uint8_t unique;            /* It has DTSS_SPEC_UNIQUE. */
+	uint8_t redeployed;        /* It is unique, and CLIENT_OTHER has other tags and another payload. */
 	uint8_t keyed, held, news; /* news: it uses what the first release did not know */
 	uint8_t limited, debounced;
 	uint32_t flow;                 /* The number for client_flow_spec(), or 0. */

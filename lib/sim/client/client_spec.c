@@ -72,6 +72,8 @@ static void spec_requirements(const struct sim_job *job, struct client_spec *m)
 		m->tags[spec->tag_count++] = "one";
 	if (job->tags & 2)
 		m->tags[spec->tag_count++] = "two";
+	if (job->tags & 4)
+		m->tags[spec->tag_count++] = "gone";
 	spec->tags = m->tags;
 	m->gpus.name = "gpu";
 	m->gpus.amount = job->gpus;
@@ -181,6 +183,12 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		spec_after_run(job->awaited_ns, spec);
 	if (job->limited && spec->strict) /* The tasks disagree about their limits on purpose. */
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
+	if (job->redeployed && spec->strict)
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NO_WORKER);
+	if (job->redeployed && variant == CLIENT_OTHER) {
+		m->tags[0] = "one";
+		spec->payload_len++;
+	}
 }
 
 static uint64_t spec_encoded_hash(struct sim *s, const struct dtss_task_spec *spec)
@@ -242,6 +250,8 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		asked.not_before_ns = 0;
 		asked.delay_ms = job->delay_ms;
 	}
+	if (job->redeployed) /* S2 checks the suffix. */
+		asked.key = made.spec.key;
 	if (retry) {
 		asked.key = made.spec.key;
 		asked.flags = made.spec.flags;

@@ -60,17 +60,12 @@ static int node_submit_keep(struct dtss_node *n, struct node_request *r, const s
 int node_submit_adds(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count)
 {
 	struct dtss_task_spec known;
-	char key[DTSS_NAME_LEN_MAX + 1];
 	size_t i;
 
 	for (i = 0; i < count; i++) {
 		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
 		    dtss_spec_check(&known, NULL) != 0)
 			return DTSS_E_INVALID;
-		if (known.flags & DTSS_SPEC_UNIQUE) {
-			(void)unique_choose_key(n->sched, &known, key);
-			known.key = key;
-		}
 		if (retry_keyed(n->sched, &known).v == 0)
 			return 1;
 	}

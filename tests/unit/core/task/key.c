@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "core/deps/retry.h"
+#include "core/driver.h"
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_key(void);
@@ -250,6 +252,56 @@ START_TEST(the_retry_of_a_unique_task_takes_the_key_again)
 }
 END_TEST
 
+START_TEST(a_bypassing_task_keeps_the_key_after_the_stranded_one_has_finished)
+{
+	const struct retry_from requested = { .follows = RETRY_FOLLOW_SKIPPED };
+	const char *tag = "old";
+	dtss_task_id old, fresh, id;
+
+	engine_join(&e, "w", 1, "new");
+	spec.flags = DTSS_SPEC_UNIQUE;
+	spec.tags = &tag;
+	spec.tag_count = 1;
+	old = engine_submit(&e, &spec);
+	tag = "new";
+	id = engine_submit(&e, &spec);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
+	ck_assert_int_eq(dtss_sched_retry(e.s, e.now, id, NULL, &fresh), 0);
+	engine_pump(&e);
+	if (_i)
+		engine_takeover(&e);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, old, NULL), 0);
+	ck_assert_int_eq(again("k", &id), 1);
+	ck_assert_uint_eq(id.v, fresh.v);
+	ck_assert(submit_has_key(e.s, &(struct dtss_task_spec){ .key = "k" })); /* Other cells ask like this. */
+	ck_assert_int_eq(retry_task(e.s, e.now, old, &requested, &id), DTSS_E_STATE);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, fresh, NULL), 0);
+	ck_assert_int_eq(again("k", &id), 0);
+	ck_assert_int_eq(retry_task(e.s, e.now, fresh, &requested, &id), DTSS_E_STATE);
+}
+END_TEST
+
+START_TEST(a_unique_task_is_bypassed_once_all_workers_have_declined_it)
+{
+	const struct dtss_outcome declined = { .cause = DTSS_CAUSE_RELEASED, .err = 65537 /* declined */ };
+	dtss_task_id old, id;
+
+	engine_join(&e, "a", 1, NULL);
+	engine_join(&e, "b", 1, NULL);
+	spec.flags = DTSS_SPEC_UNIQUE;
+	old = engine_submit(&e, &spec);
+	spec.payload = "other";
+	spec.payload_len = 5;
+	for (int left = 1; left >= 0; left--) {
+		engine_wait(&e, old, DTSS_TASK_LEASED, 10000);
+		ck_assert_int_eq(engine_ended(&e, old, &declined), 0);
+		if (_i && !left)
+			engine_restart(&e);
+		ck_assert_int_eq(again("k", &id), left);
+	}
+}
+END_TEST
+
 Suite *suite_unit_key(void)
 {
 	Suite *s = suite_create("unit_key");
@@ -267,6 +319,8 @@ Suite *suite_unit_key(void)
 	tcase_add_loop_test(c, a_unique_key_matches_other_options_until_its_task_has_finished, 0, 2);
 	tcase_add_test(c, a_unique_key_is_separate_from_ordinary_keys_and_for_each_name);
 	tcase_add_loop_test(c, the_retry_of_a_unique_task_takes_the_key_again, 0, 2);
+	tcase_add_loop_test(c, a_bypassing_task_keeps_the_key_after_the_stranded_one_has_finished, 0, 2);
+	tcase_add_loop_test(c, a_unique_task_is_bypassed_once_all_workers_have_declined_it, 0, 2);
 	suite_add_tcase(s, c);
 	return s;
 }

@@ -195,6 +195,84 @@ START_TEST(a_task_whose_end_is_on_the_way_is_not_seen_running)
 }
 END_TEST
 
+START_TEST(a_bypassing_task_has_its_own_dependencies_and_dependents)
+{
+	const struct dtss_after finished = { .task = rig_history(&r, "a", 0) },
+				sibling = { .task = { DTSS_TASK_SIBLING } };
+	struct dtss_task_spec specs[] = { rig_spec("unique"), rig_spec("dependent") };
+	const char *tag = "gone";
+	struct dtss_answer answer;
+	dtss_task_id old, dependent;
+
+	r.knows = 1;
+	rig_heartbeat(&r);
+	specs[0].flags = DTSS_SPEC_UNIQUE;
+	specs[0].key = "k";
+	specs[0].tags = &tag;
+	specs[0].tag_count = 1;
+	old = rig_local_submit(&r, specs);
+	tag = DTSS_TAG_RELEASE_2;
+	specs[0].after = &finished;
+	specs[1].after = &sibling;
+	specs[0].after_count = specs[1].after_count = 1;
+	ck_assert_int_eq(ask_submit(specs, 2, &answer), 0);
+	dependent = answer.u.submit.ids[1];
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_CANCEL, old, &answer), 0);
+	rig_pass(&r, 100);
+	ck_assert_uint_eq(rig_task_state(&r, dependent), DTSS_TASK_BLOCKED);
+}
+END_TEST
+
+START_TEST(a_check_takes_one_valid_task_and_creates_nothing)
+{
+	const struct dtss_task_spec specs[] = { rig_spec("a"), { .size = sizeof *specs, .flags = DTSS_SPEC_UNIQUE } };
+	const struct {
+		const struct dtss_task_spec *specs;
+		size_t count;
+		const char *field;
+	} cases[] = { { NULL, 1, "tasks" },
+		      { specs, 0, "tasks" },
+		      { specs, 2, "tasks" },
+		      { specs + 1, 1, "unique" },
+		      { specs, 1, NULL } };
+	struct dtss_request request = rig_request(DTSS_REQUEST_CHECK);
+	struct dtss_answer answer;
+
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		request.u.submit.specs = cases[i].specs;
+		request.u.submit.count = cases[i].count;
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), cases[i].field ? DTSS_E_INVALID : 0);
+		ck_assert_pstr_eq(answer.problem.field, cases[i].field);
+	}
+	ck_assert_uint_eq(rig_submit(&r, "first").v, 1);
+}
+END_TEST
+
+START_TEST(the_stuck_tag_is_added_and_removed)
+{
+	static const int steps[] = { 1, 1, 0, 0, 1, 0 };
+	struct dtss_request request = rig_request(DTSS_REQUEST_WORKERS);
+	struct dtss_answer answer;
+	struct dtss_work work;
+
+	for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
+		const struct dtss_worker_view *w;
+		int found = 0;
+
+		ck_assert_int_eq(dtss_node_stuck(r.node, rig_now(&r), steps[i]), 0);
+		ck_assert_int_eq(rig_take(&r, &work), 0); /* The first call starts the worker. */
+		rig_pass(&r, 100);
+		ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+		ck_assert_uint_eq(answer.u.workers.count, 1);
+		w = answer.u.workers.workers;
+		for (size_t at = 0; at < w->tag_count; at++)
+			found += strcmp(w->tags[at], DTSS_TAG_STUCK) == 0;
+		ck_assert_int_eq(found, steps[i]);
+		ck_assert_uint_eq(w->tag_count - (size_t)found, DTSS_SPEC_RELEASE - 1); /* The release tags stay. */
+	}
+}
+END_TEST
+
 Suite *suite_unit_node_request(void)
 {
 	Suite *s = suite_create("unit_node_request");
@@ -209,6 +287,9 @@ Suite *suite_unit_node_request(void)
 	tcase_add_test(t, an_unknown_task_is_not_found_by_any_of_them);
 	tcase_add_test(t, history_is_found_in_the_store);
 	tcase_add_test(t, a_task_whose_end_is_on_the_way_is_not_seen_running);
+	tcase_add_test(t, a_bypassing_task_has_its_own_dependencies_and_dependents);
+	tcase_add_test(t, a_check_takes_one_valid_task_and_creates_nothing);
+	tcase_add_test(t, the_stuck_tag_is_added_and_removed);
 	suite_add_tcase(s, t);
 	return s;
 }

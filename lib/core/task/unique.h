@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CORE_UNIQUE_H
+#define DTSS_CORE_UNIQUE_H
+
+#include "core/engine.h"
+
+/* A unique task that bypasses a stranded one has its key with this suffix; see unique_choose_key(). */
+#define UNIQUE_SUFFIX "~dtss"
+#define UNIQUE_SUFFIX_LEN (sizeof UNIQUE_SUFFIX - 1)
+#define UNIQUE_SUFFIXES_MAX 3
+
+/* Returns 1 if a new submission of this stored unique task, without the suffixes of its key, would find another task. */
+int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+
+#endif
