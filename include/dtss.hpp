@@ -176,7 +176,7 @@ struct task {
 	bool unique = false;            /* The key matches only an unfinished task, and compares only the name. */
 	bool strict = false;            /* A warning refuses or fails the task; see dtss_warnings(7). */
 	std::uint64_t allow = 0;        /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
-	std::uint32_t lost_max = 0; /* The task is quarantined after this many lost attempts; 0: 3 */
+	std::uint32_t lost_max = 0;     /* The task is quarantined after this many lost attempts; 0: 3 */
 
 	task(std::string its_name = std::string(), std::string its_payload = std::string())
 	    : name(std::move(its_name)), payload(std::move(its_payload)), priority(0), attempts(0), backoff_ms(0),
@@ -1170,7 +1170,8 @@ class core
 	}
 
 	/* Whether the task, or the dependency that blocks it, needs a worker thread, given that no other worker is free. */
-	bool needs_thread(std::uint64_t task, const wait_map &waits, const std::set<std::string> &peers, std::size_t visible_workers)
+	bool needs_thread(std::uint64_t task, const wait_map &waits, const std::set<std::string> &peers,
+			  std::size_t visible_workers)
 	{
 		dtss_explanation reason = dtss_explanation();
 		auto is_blocked = [&reason](const dtss_answer &answer) {
@@ -1181,13 +1182,13 @@ class core
 			const dtss_task_view &view = *answer.u.task;
 			const dtss_task_spec &spec = *view.spec;
 			const bool is_local = DTSS_TASK_CELL(task) == DTSS_TASK_CELL(waits.begin()->first);
-			const bool is_on_peer = is_local && view.attempt_count > 0 && peers.count(view.attempts[view.attempt_count - 1].worker) != 0;
+			const bool is_on_peer = is_local && view.attempt_count > 0 &&
+						peers.count(view.attempts[view.attempt_count - 1].worker) != 0;
 
 			if (reason.why == DTSS_WHY_RUNNING)
 				return (waits.count(task) != 0 || is_on_peer) && spec.timeout_ms == 0;
 			return reason.why == DTSS_WHY_BUSY && reason.candidates <= visible_workers && spec.argc == 0 &&
-			       spec.image == nullptr && spec.start_deadline_ms == 0 &&
-is_local &&
+			       spec.image == nullptr && spec.start_deadline_ms == 0 && is_local &&
 			       (names_.count(string_of(spec.name)) != 0 || (any_name_ && !program_declines()));
 		};
 
@@ -1218,7 +1219,7 @@ is_local &&
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
 		const wait_map waits = handler_waits(own);
-		std::size_t visible = 0; /* A token with the worker role does not see all workers. */
+		std::size_t visible = 0;     /* A token with the worker role does not see all workers. */
 		std::set<std::string> peers; /* the workers that count as making progress unless they have that tag */
 		bool alone = false, all_stuck = false;
 		auto survey = [&](const dtss_answer &answer) {
@@ -1228,7 +1229,9 @@ is_local &&
 			alone = std::count_if(all, all + visible, runs_handlers) == 1;
 			all_stuck = std::none_of(all, all + visible, can_progress);
 			for (const dtss_worker_view *w = all; !alone && w < all + visible; w++)
-				if (runs_handlers(*w) && w->max_tasks > 0 && std::count(w->tags, w->tags + w->tag_count, std::string(DTSS_TAG_TAKES_PAYLOADS)) != 0)
+				if (runs_handlers(*w) && w->max_tasks > 0 &&
+				    std::count(w->tags, w->tags + w->tag_count, std::string(DTSS_TAG_TAKES_PAYLOADS)) !=
+					    0)
 					peers.insert(w->name);
 			/* A node that takes commands may not be the worker that is counted. */
 			return std::count(options_.tags.begin(), options_.tags.end(), DTSS_TAG_TAKES_COMMANDS) == 0;
@@ -3082,7 +3085,8 @@ class events
 			return false;
 		e = std::move(unread_.front());
 		unread_.pop_front();
-		if (e.type == DTSS_APP_PROGRESS) /* A watch rests while its report is unread, so reports cannot pile up. */
+		if (e.type ==
+		    DTSS_APP_PROGRESS) /* A watch rests while its report is unread, so reports cannot pile up. */
 			resting_.push_back(e);
 		else
 			pending_--;
@@ -3111,7 +3115,8 @@ class events
 
 		e.info = jobs_.info(e.id, e.why);
 		if (!e.why && !dtss_task_state_terminal(e.info.state))
-			return e.info.has_progress && (e.info.done != last.done || e.info.total != last.total || e.info.message != last.message);
+			return e.info.has_progress && (e.info.done != last.done || e.info.total != last.total ||
+						       e.info.message != last.message);
 		if (!e.why)
 			e.result = jobs_.result_of(e.info, e.why);
 		if (e.why.code != DTSS_E_NOT_LEADER && e.why.code != DTSS_E_UNKNOWN)

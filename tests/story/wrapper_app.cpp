@@ -192,9 +192,13 @@ static void nested(const std::string &)
 	dtss::task first("nest", "2");
 
 	jobs.work(1, dtss::handlers{ { "nest", [&](dtss::attempt &a) {
-		return a.payload() == "0" ? "" : jobs.result(jobs.submit({ "nest", a.payload() == "2" ? "1" : "0" }));
-	} } });
-	first.key = child == 0 ? "child" : "parent"; /* Each process reports that it works, with a task that never runs. */
+					      return a.payload() == "0" ?
+							     "" :
+							     jobs.result(jobs.submit(
+								     { "nest", a.payload() == "2" ? "1" : "0" }));
+				      } } });
+	first.key = child == 0 ? "child" :
+				 "parent"; /* Each process reports that it works, with a task that never runs. */
 	first.tags = { "never" };
 	jobs.submit(first);
 	while (child == 0 || jobs.list().size() < 2)
