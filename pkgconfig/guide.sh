@@ -9,6 +9,7 @@ shift 2
 	for chapter; do
 		echo
 		# Links lead nowhere in a man page, and the tables are too wide for one, so each row becomes a list item.
+		# shellcheck disable=SC2016  # The backquotes are Markdown's.
 		sed -E 's/\[([^][]+)\]\([^() ]+\)/\1/g; /^```./,/^```$/b; /^\|---/d; /^\| /{s/^\| (.*) \|$/* \1/; s/ \| / \&mdash; /g;}' "$chapter"
 	done
 } | lowdown -s -tman --out-no-smarty -M "title=$(echo "$name" | tr '[:lower:]' '[:upper:]')" -M section=7

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The application of dtss_django(7), with a redeployment and a restart of its database."""
+"""The application of the guide and dtss_django(7), with a redeployment and a restart of its database."""
 import http.server
 import re
 import threading
@@ -8,7 +8,10 @@ from pathlib import Path
 import django
 import pytest
 
+from harness import blocks, source
+
 PAGE = Path(__file__).resolve().parents[2] / "man/dtss_django.7"
+GUIDE = source("guide/jobs.md").split("\n## Django\n")[1].split("\n## ")[0]
 
 
 @pytest.fixture
@@ -37,7 +40,8 @@ def shop(project, api, monkeypatch):
         INSTALLED_APPS, PRICE_API = ["shop", "reports"], {api!r}
         EMAIL_BACKEND, EMAIL_FILE_PATH = "django.core.mail.backends.filebased.EmailBackend", "mail"
     """)
-    for name, only_six, text in re.findall(r"indent\n# ([\w/.]+)(, Django 6)?\n(.*?)\.Ed", PAGE.read_text(), re.S):
+    for listing in blocks(GUIDE) + blocks(PAGE.read_text()):
+        name, only_six, text = re.match(r"# ([\w/.]+)(, Django 6)?\n(.*)", listing, re.S).groups()
         if django.VERSION >= (6,) or not only_six:
             project.write(name, project.read(name) + text)
     return project

@@ -47,6 +47,23 @@ WORKFLOWS = [
          prints="unchanged\tsales\nremoved\treport\nhello\nhello\n2\t4\n5\n"),
 ]
 
+EMBEDDING = [
+    Step("cat log", when="grep -q alice: log"),
+    Step("./mailer dtss://", when="dtss workers"),
+    Step("dtss ls", when="grep -q bob: log", then="dtss schedule ls | cut -f 1", prints="render\n"),
+]
+STRICT_COMPILERS = """
+cc() { command cc -std=c99 -pedantic -Wall -Wextra -Werror "$@"; }
+c++() { command c++ -std=c++11 -pedantic -Wall -Wextra -Werror "$@"; }
+"""
+
+JOBS = [Step("cat shipping.log", when="test -s shipping.log")]
+PACKAGES = """
+python3 -c "import pytest" || python3() { /usr/bin/python3 "$@"; }  # make deps equips only the system's Python.
+export PYTHONPATH=$DTSS_PYTHON PYTEST_PLUGINS=dtss.testing PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 PYTHONDONTWRITEBYTECODE=1
+export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache DTSS_PATH=jobs.db
+"""
+
 CLUSTER = [
     Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation; cp .config/dtss/ca.pem ."),
     Step("dtss run -- whoami", when="dtss workers | grep -q online"),
@@ -64,6 +81,10 @@ PRODUCTION = [
     Step("pg_dump", when=STANDBYS),
     Step("dtss ls", when="dtss cluster status && " + STANDBYS),
     Step("dtss cell add", when="dtss --url http://127.0.0.1:8091 workers | grep -q online"),
+    Step("dtss ls --queue renders", then="""
+        echo '{queue: renders, schedule: {on_signal: go}, tasks: {a: echo a}}' >west.yaml
+        dtss apply west.yaml >&2 && dtss schedule fire west >&2 && dtss wait west && dtss schedule rm west >&2
+        dtss ls --label schedule=west --columns worker""", prints="w2\n"),
 ]
 
 
@@ -79,19 +100,23 @@ def available(present: object, what: str) -> bool:
     return bool(present)
 
 
-def on_one_machine(chapter: str, steps: list[Step]) -> None:
+def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: str = ":") -> None:
     address = "127.0.0.1:" + free_ports(8080)["8080"]
-    local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address}
+    local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address,
+             "/usr/local/share/gocode/src/dtss": f"{SOURCE}/examples/go"}
     if time.gmtime().tm_hour in (2, 3):  # A real run would shift the task IDs, so move the schedules by 12 hours.
         local.update({"30 2 *": "30 14 *", "02:30": "14:30", "0 3 ": "0 15 ", "03:00": "15:00"})
     with Terminal() as terminal:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state")
-        Reader({"": terminal}, steps, local, UPDATE).follow(chapter)
+        terminal.expect(before)
+        # tests/django runs the section on Django.
+        Reader({"": terminal}, steps, local, UPDATE).follow(chapter, omit=("Django",))
         terminal.expect_no_stored_warning()
+        terminal.expect(after)
 
 
 def cluster() -> None:
-    """The scheduler listens on all addresses, so this runs in namespaces with only loopback and with their own users."""
+    """The scheduler listens on all addresses, so this runs in namespaces with only loopback and their own users."""
     unshare = ["unshare", "--net", "--mount"]
     if sys.argv[-1] != "isolated":
         if available(subprocess.run([*unshare, "true"], capture_output=True).returncode == 0, "root"):
@@ -142,6 +167,8 @@ CHAPTERS = {
     "first-steps": lambda: on_one_machine("first-steps", FIRST_STEPS),
     "cron": lambda: on_one_machine("cron", CRON),
     "workflows": lambda: on_one_machine("workflows", WORKFLOWS),
+    "embedding": lambda: on_one_machine("embedding", EMBEDDING, STRICT_COMPILERS),
+    "jobs": lambda: available(shutil.which("go"), "go") and on_one_machine("jobs", JOBS, PACKAGES, "go build"),
     "cluster": cluster,
     "production": production,
     "how-it-works": lambda: on_one_machine("how-it-works", []),

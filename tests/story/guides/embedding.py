@@ -20,7 +20,7 @@ def main():
             write(listing[1], block)
             programs += re.findall(r"(\w+)\.c", listing[1])
         commands += session(block)
-    require(len(programs) == 7, f"expected seven programs, found {programs}")
+    require(len(programs) == 5, f"expected five programs, found {programs}")
     for program in programs:
         require(any(command.startswith("./" + program) for command, _ in commands), f"the page never runs {program}")
 

@@ -16,7 +16,8 @@ static void run_script(const char *script, const char *argument)
 	outside_ok(command, "");
 }
 
-static const char *const chapters[] = { "first-steps", "cron", "workflows", "cluster", "production", "how-it-works" };
+static const char *const chapters[] = { "first-steps", "cron",    "workflows",  "embedding",
+					"jobs",        "cluster", "production", "how-it-works" };
 
 START_TEST(a_chapter_works_from_top_to_bottom)
 {
