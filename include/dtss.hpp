@@ -3103,7 +3103,7 @@ class events
 		if (pipe_[0] < 0 || pending_ == DTSS_APP_PENDING_MAX)
 			return false;
 		list.push_back(event{ type, id, problem(), task_info(), std::string() });
-		pending_++;
+		pause_ms_ = static_cast<int>(std::min<std::size_t>(++pending_, 250)); /* Most tasks are brief. */
 		wake_.notify_one();
 		return true;
 	}
@@ -3127,15 +3127,17 @@ class events
 	void run()
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		auto round_at = std::chrono::steady_clock::now();
+		auto round_at = std::chrono::steady_clock::now(); /* when the last round of reads began */
 
 		while (!closing_ || !cancels_.empty()) {
 			std::deque<event> &list = cancels_.empty() ? due_ : cancels_;
 
 			if (list.empty()) {
-				if (wake_.wait_until(lock, round_at) == std::cv_status::no_timeout)
+				if (wake_.wait_until(lock, round_at + std::chrono::milliseconds(pause_ms_)) ==
+				    std::cv_status::no_timeout)
 					continue;
-				round_at = std::chrono::steady_clock::now() + std::chrono::milliseconds(250);
+				round_at = std::chrono::steady_clock::now();
+				pause_ms_ = std::min(2 * pause_ms_, 250);
 				for (; due_.size() < 200 && !resting_.empty(); resting_.pop_front())
 					due_.push_back(std::move(resting_.front()));
 				continue;
@@ -3162,6 +3164,7 @@ class events
 	std::condition_variable wake_;
 	std::deque<event> cancels_, due_, resting_, unread_;
 	std::size_t pending_ = 0;
+	int pause_ms_ = 250;
 	bool closing_ = false;
 };
 

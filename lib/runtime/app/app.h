@@ -184,6 +184,8 @@ void app_call_free(struct app_call *call);
 int app_call_writes(const struct app_call *call);                  /* Returns 1 for a submission or a cancellation. */
 void app_call_queue(struct app_call *call);                        /* with the lock */
 void app_call_move(struct app_call *call, struct app_calls *list); /* with the lock; list may be NULL */
+int app_is_awaited(struct dtss_app *app,
+		   uint64_t task); /* Without a lock: returns 1 while a call still has to read the job. */
 uint64_t app_calls_turn(void *app, struct dtss_time now);
 void app_event_add(struct dtss_app *app, struct app_call *call); /* with the lock */
 

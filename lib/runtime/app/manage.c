@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,17 +7,33 @@
 
 /* Removing jobs, controlling queues and listing schedules. */
 
+/* This app's watches and waits get a finished job's result before the job is removed. */
+static int manage_await_readers(struct dtss_app *app, uint64_t id)
+{
+	const uint64_t deadline_ns = app_deadline_ns(DTSS_LINK_PATIENCE_MS);
+	struct hub_task task;
+
+	for (; app_is_awaited(app, id); (void)poll(NULL, 0, 1)) {
+		const int rc = dtss_now().mono_ns < deadline_ns ? hub_task(app->hub, id, &task) : DTSS_E_AGAIN;
+
+		if (rc < 0 || !dtss_task_state_terminal(task.state))
+			return rc < 0 ? rc : DTSS_E_STATE;
+	}
+	return 0;
+}
+
 int dtss_app_remove(struct dtss_app *app, dtss_task_id id)
 {
-	char message[HUB_MESSAGE_MAX];
+	char message[HUB_MESSAGE_MAX] = "";
 	struct hub_ask ask = { .message = message, .renamed_field = "dependents", .request.u.task = id };
 	int rc;
 
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
-	rc = app_refused(app, hub_ask(app->hub, &ask, DTSS_REQUEST_REMOVE), id.v, message);
+	rc = manage_await_readers(app, id.v);
+	rc = app_refused(app, rc < 0 ? rc : hub_ask(app->hub, &ask, DTSS_REQUEST_REMOVE), id.v, message);
 	if (rc == DTSS_E_STATE)
-		rc = app_because(ask.reason,
+		rc = app_because(DTSS_REASON_TASK_UNFINISHED,
 				 app_fail(rc, "job %" PRIu64 " has not finished, or its handler is still running",
 					  id.v));
 	return app_leave(app, rc);

@@ -352,6 +352,23 @@ static void pending_begin(struct dtss_app *app, struct app_call *call)
 		pending_answered(ask);
 }
 
+int app_is_awaited(struct dtss_app *app, uint64_t task)
+{
+	const struct app_calls *const lists[] = { &app->queued, &app->parked, &app->polled };
+	int found = 0;
+
+	pthread_mutex_lock(&app->hub->lock);
+	pthread_mutex_lock(&app->lock);
+	for (const struct hub_ask *ask = app->hub->asks; ask != NULL; ask = ask->next)
+		found |= ask->answered == pending_answered && ((const struct app_call *)ask->owner)->task == task;
+	for (size_t i = 0; i < sizeof lists / sizeof lists[0] && !app->closed; i++)
+		for (const struct app_call *call = lists[i]->first; call != NULL; call = call->next)
+			found |= call->task == task;
+	pthread_mutex_unlock(&app->lock);
+	pthread_mutex_unlock(&app->hub->lock);
+	return found;
+}
+
 /* Returns when the list needs its next turn. */
 static uint64_t pending_recheck(struct dtss_app *app, struct app_calls *list, struct dtss_time now, uint64_t period_ms)
 {

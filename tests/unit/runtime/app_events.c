@@ -300,6 +300,24 @@ START_TEST(a_dependency_does_not_change_the_order_of_submissions)
 }
 END_TEST
 
+START_TEST(a_removal_waits_for_the_watches_of_its_job)
+{
+	app_reopen(NULL, NULL);
+	start_echo(1);
+	for (int i = 0; i < 20; i++) {
+		const dtss_task_id id = app_add("echo", "a", NULL);
+		struct dtss_app_event event;
+
+		SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+		SUCCEEDS(dtss_app_watch(app, id, NULL));
+		SUCCEEDS(dtss_app_remove(app, id));
+		event = next_event();
+		ck_assert_pstr_eq(event.result, "a");
+		free(event.result);
+	}
+}
+END_TEST
+
 static void check_cancel(dtss_task_id id, int error, const char *text)
 {
 	struct dtss_app_event event;
@@ -368,6 +386,7 @@ static void add_tests(TCase *tcase)
 {
 	tcase_add_test(tcase, a_dependency_does_not_change_the_order_of_submissions);
 	tcase_add_test(tcase, a_cancellation_brings_one_event_and_survives_closing);
+	tcase_add_test(tcase, a_removal_waits_for_the_watches_of_its_job);
 	tcase_add_test(tcase, progress_events_precede_the_end_of_a_watch);
 	tcase_add_test(tcase, a_submission_and_a_watch_each_bring_one_event);
 	tcase_add_test(tcase, an_event_carries_the_largest_result);
