@@ -11,7 +11,7 @@
 #> make            build everything that the installed packages allow
 #> make deps       install the Debian packages for building and testing
 #> make install    install under PREFIX (default: /usr/local)
-#> make html       render the manual to build/html/index.html
+#> make html       build the guide and the manual in build/html
 #> make clean      remove build/
 #>
 #> Try it
@@ -51,6 +51,7 @@
 #: make check-repairs  edit and repair random workflow runs, and compare them with clean runs; takes SEED=N and ROUNDS=N
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
+#: make deps-html     like deps, plus MkDocs and its Material theme, for make html
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
 #: make check-containers  test container tasks on a private Podman service, as root; ENGINE=docker uses Docker, and
 #:                    CONTAINER_TESTS="test_pull.py -k timeout" selects tests

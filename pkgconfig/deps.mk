@@ -13,13 +13,16 @@ PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multil
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
+PACKAGES_deps-html := mkdocs mkdocs-material
+PACKAGES_deps-proof += $(PACKAGES_deps-html)
+PACKAGES_deps-web += $(PACKAGES_deps-html)
 PACKAGES_deps-grpcurl := openssl
 PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-files deps-launch deps-portability deps-values,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability deps-values deps-html,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their

@@ -16,7 +16,7 @@ $(bare_assets): FORCE
 $(BUILD)/dtssd-without-libraries: $(bare_assets) $(BUILD)/examples/dtssd/main.o $(BUILD)/dtssd.a $(links_dtssd) $(BUILD)/private/libdtss.a
 	$(call link,-pie $^ $(as_needed) $(call package_libs,$(needs_dtssd)) -lm)
 
-check-web: $(web_programs) lib $(BUILD)/libdtss-app.so python $(BUILD)/wrapper-cpp $(BUILD)/wrapper-go $(BUILD)/dtssd-without-libraries $(BUILD)/supervise
+check-web: $(web_programs) html lib $(BUILD)/libdtss-app.so python $(BUILD)/wrapper-cpp $(BUILD)/wrapper-go $(BUILD)/dtssd-without-libraries $(BUILD)/supervise
 	@$(test_environment) cd tests/web && $(web_environment) $(supervise) $(web_python) -m pytest -q -p no:cacheprovider --tb=short $(WEB_TESTS)
 
 screenshot: $(web_programs)

@@ -1,0 +1,27 @@
+# SPDX-License-Identifier: MIT
+"""The site of "make html", opened from the disk. The page fixture fails on any request to the network."""
+import os
+from pathlib import Path
+
+import pytest
+from browser import Page
+
+SITE = Path(os.environ["DTSS_BUILD"], "html")
+
+
+def test_the_guide_links_to_the_reference_and_search_works_offline(page: Page) -> None:
+    page.driver.get((SITE / "index.html").as_uri())
+    assert page.text(".md-tabs").split() == ["Guide", "Reference", "Internals"]
+    page.click("article a", "dtss_runs(7)")
+    page.find("h1", "dtss_runs(7)")
+    page.type(".md-search__input", "dtss_zone_offset")
+    page.click(".md-search-result__link", "dtss_cron_next(3)")
+    page.find(".md-content h1", "dtss_cron_next(3)")
+
+
+@pytest.mark.parametrize("name", ["production", "dtss-submit.1", "dtss_http.7"])
+def test_a_page_fits_a_phone(page: Page, name: str) -> None:
+    page.resize(375)
+    page.driver.get((SITE / f"{name}.html").as_uri())
+    page.find(".md-content h1")
+    assert page.js("return document.querySelector('.md-content').scrollWidth") <= 375
