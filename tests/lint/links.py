@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""links.py SITE: print the broken links of the README, the guide and the site. Links to other hosts are not followed."""
+"""links.py SITE: print the broken links of the README, the guide and the site. Other hosts are not checked."""
 import html
 import re
 import sys
