@@ -54,5 +54,5 @@ def test_every_row_works(cluster, monkeypatch):
         command = command.replace("alpine:3", IMAGE).replace("http://127.0.0.1:8080", cluster.url)
         shell.expect(f"ID=$({{ {command}\n}} | member id); dtss wait $ID; dtss logs $ID", "hello\n")
         (job,) = [block for block in blocks(source("guide/cluster.md")) if "--image" in block]
-        (command, shown), = session(job.replace("ann$", "$"))
+        (command, shown), = session(job.replace("[ann]$", "$"))
         shell.expect(command.replace("alpine:3", IMAGE), shown)

@@ -22,7 +22,7 @@ from harness import SOURCE, require
 
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.M | re.S)
 FILE_NAME = re.compile(r"(?:#!.*\n)?(?:#|//|/\*) ([\w./]+)(?: \*/)?\n")
-COMMAND = re.compile(r"^(\w*)\$ (.*<<'EOF'\n(?:.*\n)*?EOF|(?:.*\\\n)*.*)\n((?:(?!\w*\$ ).*\n)*)", re.M)
+COMMAND = re.compile(r"^([][\w]*)\$ (.*<<'EOF'\n(?:.*\n)*?EOF|(?:.*\\\n)*.*)\n((?:(?![][\w]*\$ ).*\n)*)", re.M)
 VARIABLE = re.compile(r"""
     ^done\ .*\(waited\ .*\)                                     # printed only if a wait has had to wait
   | (\b[A-Z][a-z]{2}\ )?(?<!\S)\d\d:\d\d(:\d\d)?(?!\S)          # times
@@ -110,7 +110,7 @@ class Reader:
 
     def command(self, match: re.Match[str]) -> str:
         prompt, command, shown = match.groups()
-        terminal = self.terminals[prompt]
+        terminal = self.terminals[prompt.strip("[]")]
         step = self.steps.pop(0) if self.steps and command.startswith(self.steps[0].start) else Step(command)
         if step.when:
             terminal.run(f"until {self.localize(step.when)}; do sleep 0.05; done")
