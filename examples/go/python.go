@@ -39,6 +39,8 @@ func (t *Task) tagCall() error {
 		digest := fmt.Sprintf("~%.5x", sha256.Sum256([]byte(tag)))
 		tag = strings.ToValidUTF8(tag[:tagMax-len(digest)], "") + digest
 	}
+	t.Headers = clone(t.Headers)
+	t.Headers["dtss-nil"] = "empty" // The worker reads null as an empty list or dict if the annotation asks for one.
 	t.Tags = append([]string{tag}, t.Tags...)
 	return nil
 }

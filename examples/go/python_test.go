@@ -18,6 +18,8 @@ def bill(qty: int, price: Decimal, note="", discount: int = 0) -> str:
 for name in sys.argv[2:]:
     q.task(name=name)(bill)
 q.task(name="nothing")(lambda: None)
+@q.task(name="empty")
+def empty(ids: list, names: dict, other): return repr((ids, names, other))
 q.work(threads=1)
 `
 
@@ -47,6 +49,7 @@ func TestCallingPython(t *testing.T) {
 		Price string `json:"price"`
 	}
 	check(Task{Name: "nothing"}, args(nil), "")
+	check(Task{Name: "empty"}, args{"ids": []int(nil), "names": args(nil), "other": nil}, "([], {}, None)")
 	check(Task{Name: long}, call{2, "19.99"}, "39.98")
 	first := check(Task{Name: "py.bill"}, call{2, "19.99"}, "39.98")
 	check(Task{Name: "py.bill"}, args{"discount": 1, "price": first, "qty": 2}, "78.96")

@@ -29,7 +29,8 @@ func declineIf(cause, err error) error {
 // A decoding compares a decoded value with its JSON data.
 type decoding struct {
 	text    []byte
-	checked bool // The text has been searched for invalid Unicode.
+	checked bool            // The text has been searched for invalid Unicode.
+	texts   map[string]bool // See isText.
 	skipped error
 	err     error
 }
@@ -44,7 +45,9 @@ func decode(text []byte, into any) (skipped, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	decoder.UseNumber()
 	d, v := decoding{text: text, err: decoder.Decode(&data)}, reflect.ValueOf(into).Elem()
-	d.value(v, data, rootName(v.Type()))
+	if data != nil { // A task without arguments or without a result has null.
+		d.value(v, data, rootName(v.Type()))
+	}
 	return d.skipped, d.err
 }
 
@@ -57,7 +60,9 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 	list, isList := data.([]any)
 	switch kind := v.Kind(); {
 	case data == nil:
-		if kind <= reflect.Array || kind == reflect.String || (kind == reflect.Struct && v.NumField() > 0) {
+		if kind <= reflect.Array {
+			d.err = fmt.Errorf("%s is null, which its type cannot hold; use a pointer or omitempty", path)
+		} else if kind == reflect.String || (kind == reflect.Struct && v.NumField() > 0) {
 			d.skipped = fmt.Errorf("%s is null, which its type cannot hold", path)
 		}
 	case kind == reflect.String:
@@ -78,14 +83,32 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 				v.SetMapIndex(key, element)
 			}
 		}
+	case kind == reflect.Slice && !isList:
+		if text, _ := data.(string); d.isText(text) {
+			d.err = fmt.Errorf("%s is text, not Base64; use a string, or pydantic.Base64Bytes in Python", path)
+		}
 	case isList && (kind == reflect.Slice || kind == reflect.Array):
 		if len(list) != v.Len() {
-			d.skipped = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
+			d.err = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
 		}
 		for i := 0; i < len(list) && i < v.Len(); i++ {
 			d.value(v.Index(i), list[i], path+"["+strconv.Itoa(i)+"]")
 		}
 	}
+}
+
+var escapedStart = regexp.MustCompile(`"\\u00[2-7][0-9a-f][A-Za-z0-9+/=]+"`)
+
+// isText reports whether Python has marked the string as the bytes of a Pydantic model, by escaping its first character.
+func (d *decoding) isText(s string) bool {
+	if d.texts == nil {
+		d.texts = map[string]bool{}
+		for _, found := range escapedStart.FindAll(d.text, -1) {
+			text, _ := strconv.Unquote(string(found))
+			d.texts[text] = true
+		}
+	}
+	return d.texts[s]
 }
 
 // mapKey converts a member name that json.Unmarshal has already accepted as a key.
@@ -118,12 +141,17 @@ func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
 				d.skipped = errors.New(unknown)
 			}
 		} else if part, err := v.FieldByIndexErr(fields[at].Index); err == nil {
-			given[at] = true
-			d.value(part, object[name], path+"."+name)
+			if given[at] = true; object[name] != nil || !fields[at].isOptional() {
+				d.value(part, object[name], path+"."+name)
+			}
 		}
 	}
 	for i, f := range fields {
-		if unknown != "" && f.omitted == "" && !given[i] {
+		switch {
+		case unknown == "" || f.omitted != "" || given[i]:
+		case f.isOptional():
+			warnOnce("a value for %v lacks the optional field %q and has an unknown one; check for a renamed field", v.Type(), f.member)
+		default:
 			d.err = mismatch{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
+	"log"
 	"reflect"
 	"strings"
 	"sync"
@@ -81,12 +82,32 @@ func loss(v reflect.Value) string {
 				if lost := loss(part); lost != "" {
 					return "." + f.Name + lost
 				}
+			} else if !part.IsZero() && hasMembers(v.Type()) { // The field may well be a cache, or hidden on purpose.
+				warnOnce(`%v.%s is not stored, because %s; if that is intended, tag it json:"-"`, v.Type(), f.Name, f.omitted)
 			} else if !part.IsZero() {
 				return fmt.Sprintf(`.%s would be lost, because %s; if that is intended, tag it json:"-"`, f.Name, f.omitted)
 			}
 		}
 	}
 	return ""
+}
+
+func hasMembers(t reflect.Type) bool {
+	for _, f := range fieldsOf(t) {
+		if f.omitted == "" {
+			return true
+		}
+	}
+	return false
+}
+
+var warned sync.Map // Its keys name types and fields, never data, so the program's code bounds its size.
+
+func warnOnce(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if _, known := warned.LoadOrStore(text, true); !known {
+		log.Print("dtss: warning: ", text)
+	}
 }
 
 // promotionLoss finds the fields that a struct loses by inheriting the encoding of an embedded type, such as time.Time.
@@ -126,6 +147,8 @@ type jsonField struct {
 	rank    int    // Of the fields with one name, JSON has the one with the lowest rank, unless there is a tie.
 	omitted string // why JSON does not have it, or ""
 }
+
+func (f jsonField) isOptional() bool { return strings.Contains(f.Tag.Get("json"), ",omit") }
 
 var knownFields sync.Map // from reflect.Type to []jsonField
 

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"log"
 	"math"
 	"math/big"
 	"math/rand"
@@ -38,10 +39,6 @@ func TestAValueThatWouldChangeIsAnError(t *testing.T) {
 		*time.Time
 		Note string
 	}
-	type shadowing struct {
-		charge
-		Other int `json:"amount"`
-	}
 	values := map[string]any{
 		".cents would be lost":         struct{ cents int }{500},
 		".Names[1] is not valid UTF-8": &struct{ Names []string }{[]string{"", "\xff"}},
@@ -49,7 +46,6 @@ func TestAValueThatWouldChangeIsAnError(t *testing.T) {
 		`["error"].s would be lost`:    map[string]any{"error": io.EOF},
 		".N.abs would be lost":         struct{ N big.Int }{*big.NewInt(5)},
 		".Note would be lost":          stamped{&time.Time{}, "x"},
-		".Amount would be lost":        shadowing{charge{1}, 2},
 		"string is not valid UTF-8":    Job[string]{Value: "\xff"},
 	}
 	result := Define(Task{Name: "result", Attempts: 3}, func(_ context.Context, name string) (any, error) { return values[name], nil })
@@ -67,6 +63,26 @@ func TestAValueThatWouldChangeIsAnError(t *testing.T) {
 			if mentions(t, err, message); !errors.As(err, &failed) || failed.Attempts != 1 {
 				t.Errorf("%s: %+v", message, failed)
 			}
+		}
+	}
+}
+
+func TestAHiddenFieldBesideOthersOnlyWarns(t *testing.T) {
+	type cached struct {
+		charge
+		Other int `json:"amount"`
+		cache int
+	}
+	var output strings.Builder
+	warned.Range(func(text, _ any) bool { warned.Delete(text); return true })
+	before := log.Writer()
+	log.SetOutput(&output)
+	_, err := Define(Task{}, identity[[]cached]).Task([]cached{{charge{1}, 2, 3}, {cache: 1}})
+	log.SetOutput(before)
+	must(t, err)
+	for _, name := range []string{"cached.cache is not stored", "cached.Amount is not stored"} {
+		if strings.Count(output.String(), name) != 1 {
+			t.Error(output.String())
 		}
 	}
 }
@@ -113,6 +129,10 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 		Paid  Job[charge]
 		Note  string
 		Pair  [2]int
+		Data  []byte
+		Part  struct {
+			N int `json:"n,omitempty"`
+		}
 	}
 	const runs, warns, declines, fails = 0, 1, 2, 3
 	for _, c := range []struct {
@@ -122,7 +142,11 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 		{`{"items":[{},{"cents":null}],"note":"\ud83d\ude00\ufffd"}`, "", runs},
 		{`{"items":[{"amount":1,"removed":1}]}`, `"removed"`, warns},
 		{`{"note":null}`, "order.note is null", warns},
-		{`{"pair":[1,2,3]}`, "order.pair has 3", warns},
+		{`{"pair":[1,2,3]}`, "order.pair has 3", fails},
+		{`{"items":[{"amount":null}]}`, "amount is null", fails},
+		{`{"part":{"n":null},"data":"abcd","paid":null}`, "", runs},
+		{`{"part":{"other":1}}`, `"other"`, warns},
+		{`{"data":"\u0061bcd"}`, "order.data is text", fails},
 		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
 		{`{"paid":{"cents":500}}`, `"cents"`, declines},
 		{`{"items":[{"amount":"2"}]}`, "amount", fails},

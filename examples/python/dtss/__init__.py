@@ -50,7 +50,7 @@ from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Sto
                       lacks_cell, tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
-from ._postgres import REF, REF_LABEL, Row, Uncommitted, driver_of
+from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, driver_of
 from ._rejections import Rejections
 from ._row_check import check_row
 from ._run import declare, work
@@ -149,6 +149,9 @@ class Job(Generic[R]):
     @property
     def id(self) -> int:
         """The job's ID. A job submitted with tx= gets it just after the commit; until then, Uncommitted is raised."""
+        if isinstance(self._id, Lookup):  # A web request that polls must not wait longer than one that submits.
+            with deadline(time.monotonic() + time_left(self.queue.submit_timeout)):
+                return self._resolve(None)
         return self._resolve(None)
 
     @property
@@ -164,7 +167,8 @@ class Job(Generic[R]):
         self.queue._join()
         while (id := source()) is None:
             if time.monotonic() >= until:
-                raise TimeoutError(f"the scheduler did not read the job from the outbox within {patience} s")
+                raise TimeoutError("the scheduler is unavailable, or did not read the job from the outbox within "
+                                   f"{patience:.3g} s")
             time.sleep(0.005)
         self._id = id
         return id
@@ -239,8 +243,6 @@ class Job(Generic[R]):
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
         data = unchecked(self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
-        if data.origin is _convert.Origin.UNTYPED:  # The caller may ask for the JSON form.
-            data.origin = _convert.Origin.CONVERTED
         try:
             return cast(T, _convert.decode(data, kind))
         except Exception as error:
@@ -1029,7 +1031,7 @@ class Queue:
     def job(self, id: Union[int, str], *, raw: bool = False) -> Job[Any]:
         """Return a handle for the job with this ID or Job.ref. With raw=True, its result is returned as bytes."""
         if isinstance(id, str) and REF.fullmatch(id):
-            return Job(self, Row(functools.partial(self._id_of, id), id.__str__), raw)
+            return Job(self, Lookup(functools.partial(self._id_of, id), id.__str__), raw)
         try:
             return Job(self, int(id), raw)
         except ValueError:

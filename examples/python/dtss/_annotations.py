@@ -8,10 +8,14 @@ import inspect
 import sys
 import types
 import typing
+from collections import abc
 from contextlib import suppress
 from typing import Any, Callable, Dict, List, Literal, Tuple, TypeVar, Union
 
 UNIONS = (Union, getattr(types, "UnionType", Union))
+LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
+SETS: Dict[Any, type] = {set: set, frozenset: frozenset, abc.Set: set, abc.MutableSet: set}
+DICTS = (dict, abc.Mapping, abc.MutableMapping)
 QUALIFIERS = ("Final", "Required", "NotRequired", "ReadOnly")
 PARTS_MAX = 1000  # A recursive generic alias can have infinitely many.
 

@@ -23,7 +23,7 @@ from ._interrupt import holding
 from ._middleware import Call
 from ._models import UnknownField
 from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
-from ._spec import CONVERTED_HEADER, EXPIRES_HEADER
+from ._spec import CONVERTED_HEADER, EXPIRES_HEADER, NIL_HEADER, UNSET_HEADER
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -125,7 +125,8 @@ class Attempt:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
-        self._converted = self.headers.pop(CONVERTED_HEADER, None)
+        self._encoding = {name: self.headers.pop(name) for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER)
+                          if name in self.headers}
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
@@ -209,9 +210,9 @@ class Attempt:
         task, work, hooks = self._task, self._work, self._task.queue._hooks
         if self._expires and self.number == 1 and datetime.fromisoformat(self._expires).timestamp() <= time.time():
             raise Fatal(f"the job expired at {self._expires}, before it started")
-        if self._converted or work.tags or task.shape.typed:
+        if self._encoding or work.tags or task.shape.typed:
             try:
-                args, kwargs = _inputs.unpack(task, work, self._converted)
+                args, kwargs = _inputs.unpack(task, work, self._encoding)
             except UnknownField as error:
                 raise _Declined(error) from None
         else:

@@ -11,18 +11,19 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _json
-from ._annotations import annotation_of, parts_of, signature_of
+from . import _convert, _foreign, _json
+from ._annotations import UNIONS, annotation_of, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._models import UnknownField
 from ._native import Error, Unstorable, tag_prefix
+from ._warnings import caller
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decode = json.JSONDecoder().decode
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
-INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result. Only release 0.4 writes this.
-UNTYPED = b"\t" + INEXACT  # The same, but only a reader with an annotation of its own may use the result.
+INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
+WIDER = b"\t" + INEXACT  # The return annotation lacks fields of this result, which no reader may drop.
 EQUIVALENT = b"\n" + CONVERTED  # The return annotation restores an equivalent value, such as a list for a tuple.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
@@ -97,7 +98,7 @@ def _raw(value: Any, what: str) -> bytes:
     return value
 
 
-def _is_json(value: Any) -> bool:
+def is_json(value: Any) -> bool:
     try:
         to_json(value, "")
     except Error:
@@ -105,14 +106,10 @@ def _is_json(value: Any) -> bool:
     return True
 
 
-def _is_plain(value: Any) -> bool:
-    return _is_json(value) and _json.is_plain(value)
-
-
 def unchecked(result: bytes) -> Returned:
     """Prepare a result for another annotation than the one that its worker has checked."""
     origin = Origin.CONVERTED if result.endswith(CONVERTED) else Origin.RESULT
-    return Returned(_json.loads(result), Origin.UNTYPED if result.endswith(UNTYPED) else origin)
+    return Returned(_json.loads(result), Origin.WIDER if result.endswith(WIDER) else origin)
 
 
 def _describe(name: str) -> str:
@@ -166,7 +163,8 @@ class Shape:
         if len(given) < count:
             bound.apply_defaults()
         return {p.name: list(bound.arguments[p.name]) if p.kind is p.VAR_POSITIONAL else bound.arguments[p.name]
-                for p in self.parameters[:count] if p.name in given or p.kind in STARS or _is_plain(p.default)}
+                for p in self.parameters[:count] if p.name in given or p.kind in STARS
+                or (is_json(p.default) and (p.name in self.typed or _json.is_plain(p.default)))}
 
     def is_annotated(self, name: str) -> bool:
         return name in self._stars and self.signature.parameters[name].annotation is not self.signature.empty
@@ -186,22 +184,25 @@ class Shape:
         every = {name: self._parts(name) for name in (*self.names, "return")}
         return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
+    def _given(self, name: str) -> Any:
+        return self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
+
     def _annotation(self, name: str) -> Any:
         """Return the type of a parameter's value or, for "return", of the result."""
         if name not in self._annotations:
-            given = self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
+            given = self._given(name)
             kind = Any if given is self.signature.empty else annotation_of(self._function, given)
             of: Any = {"*": lambda item: List[item], "**": lambda item: Dict[str, item]}  # type: ignore[valid-type]
             self._annotations[name] = of[self._stars[name]](kind) if self._stars.get(name) else kind
         return self._annotations[name]
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, bool]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None) -> Tuple[str, bytes]:
         """
         Return the tag and the payload of a call. Raise TypeError if Python would reject the call.
 
-        `converted` gets True for each argument that was converted, and False for each JSON value that a worker must
-        not convert despite its annotation. Without `converted`, raise Error if the call has either.
+        `converted` gets "encoded" for each argument that JSON lacks, "restored" for one that equals its JSON, and ""
+        for a JSON value that a worker must not convert. Without `converted`, raise Error if the call has any of these.
         """
         values = self._bind(arguments, named)
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
@@ -215,10 +216,10 @@ class Shape:
             try:
                 text = to_json(value, f"{self.name}: argument {name}")
             except Error as refusal:
-                values[name], converted[name] = self._convert_argument(name, value, refusal), True
+                values[name], converted[name] = self.convert(name, value, refusal), "encoded"
                 continue
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
-                converted[name] = restores
+                converted[name] = "restored" if restores else ""
         return tag, _compact(values, _encode(values)) + _json.trailer_for(values)
 
     def restores(self, name: str, value: Any) -> bool:
@@ -240,26 +241,27 @@ class Shape:
     def _warn_of_type(self, name: str) -> None:
         """Released programs pass such values, so this cannot be an error."""
         warnings.warn(f"{self.name}: {_describe(name)} becomes an equivalent value of another type, such as a str for "
-                      "an enum, a list for a tuple or an offset for a time zone; annotate the exact type, or convert "
-                      "the value yourself", RuntimeWarning)
+                      "an enum or a Decimal, a list for a tuple or an offset for a time zone; annotate the exact type, "
+                      "or convert the value yourself", RuntimeWarning, caller()[1])
 
     def _log_once(self, name: str, text: str) -> None:
         if name not in self._warned:
             self._warned.add(name)
             logging.getLogger("dtss").warning("dtss: %s", text)
 
-    def _convert_argument(self, name: str, value: Any, refusal: Error) -> Any:
+    def convert(self, name: str, value: Any, refusal: Error) -> Any:
+        """Return the JSON form of an argument or of a step's result, or raise the refusal with the reason."""
         data = None
         try:
             _encode(data := _convert.encode(value))
             self._check(name, value, _convert.decode(data, self._annotation(name)))
             return data
         except Exception as error:
-            annotation, problem = self.signature.parameters[name].annotation, str(error)
+            annotation, problem = self._given(name), str(error)
             if data is not None:
                 problem = ("the parameter has no type annotation" if annotation is self.signature.empty else
                            f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}")
-            raise Error(f"{refusal}; it cannot be converted: {problem}") from None
+            raise type(refusal)(f"{refusal}; it cannot be converted: {problem}") from None
 
     def decode(self, name: str, data: Any) -> Any:
         """Convert an argument or, for "return", a result back."""
@@ -268,6 +270,18 @@ class Shape:
         except Exception as error:
             kind = type(error) if isinstance(error, UnknownField) else Error
             raise kind(f"{self.name}: {_describe(name)} does not match its type annotation: {error}") from None
+
+    def decode_stored(self, name: str, data: Any) -> Any:
+        """Like decode(), but only warn of a field that a model has lost since, unless it may have been renamed."""
+        try:
+            return self.decode(name, data)
+        except UnknownField as error:
+            try:
+                value = self.decode(name, Returned(data, Origin.CONVERTED))
+            except Error:
+                raise error from None
+            warnings.warn(f"{error}; the field is skipped", RuntimeWarning, caller()[1])
+            return value
 
     def adopt(self, name: str, data: Any) -> Any:
         """Like decode(), for JSON of another program. Release 0.4 may be that program, so only classes are enforced."""
@@ -282,23 +296,23 @@ class Shape:
     def unpack_result(self, result: bytes, remote: bool = False) -> Any:
         if not result.endswith(CONVERTED):
             return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
-        if result.endswith(EQUIVALENT):
-            self._warn_of_type("return")
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
             return from_json(result)
-        if result.endswith(UNTYPED) and not remote:
-            raise Error(f"{self.name}: {_convert.NO_TYPES}")
-        return self.decode("return", unchecked(result) if result.endswith(INEXACT) else _json.loads(result))
+        inexact, data = result.endswith(INEXACT), unchecked(result)
+        value = self.decode("return", data) if inexact else self.decode_stored("return", data.value)
+        if result.endswith(EQUIVALENT) or (inexact and not remote):
+            self._warn_of_type("return")
+        return value
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
-        values, text = _json.loads(payload), _json.canonical
+        values, text = json.loads(payload), json.JSONEncoder(sort_keys=True).encode
         for p in self.parameters:
             with suppress(Exception):  # A default need not have a JSON form.
                 if p.name in values and p.default is not p.empty \
                         and text(values[p.name]) == text(_convert.encode(p.default)):
                     del values[p.name]
-        return text(values)
+        return text(values).encode()
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
@@ -353,7 +367,7 @@ class Shape:
             if raw or not self.restores("return", value):
                 return text
         except Unstorable:
-            if raw or _is_json(value):
+            if raw or is_json(value):
                 raise
         try:
             data = _convert.encode(value)
@@ -361,21 +375,27 @@ class Shape:
             mark = trailer + self._mark(value, _json.loads(text + trailer))
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
-        return to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)) + mark
+        text = _foreign.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
+        return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
     def _mark(self, value: Any, data: Any) -> bytes:
         """Raise an exception if a reader would get a wrong value. If only types are lost, readers can supply them."""
         copy = None
         try:
+            if _json.trailer_for(data):  # Even the unset fields of a subclass must not pass for removed ones.
+                _convert.decode(_convert.untyped(data), self._annotation("return"))
             copy = _convert.decode(data, self._annotation("return"))
-            return CONVERTED if _convert.check(value, copy) else EQUIVALENT
+            typed = not _json.is_plain(copy)
+            ambiguous = any(kind in UNIONS and len(members) - (type(None) in members) > 1
+                            for kind, members in self.typed.get("return", ()))
+            return CONVERTED if _convert.check(value, copy, typed, typed and not ambiguous) else EQUIVALENT
         except Exception as error:
             if not _json.is_plain(copy):
                 raise
             _convert.check_models(value, data)
             self._log_once("return", f"the result of {self.name} is stored as plain JSON, and the function has no "
                                      f"return annotation that restores it: {error}")
-            return UNTYPED
+            return WIDER if isinstance(error, UnknownField) else INEXACT
 
 
 class RawShape(Shape):
@@ -393,7 +413,7 @@ class RawShape(Shape):
         return payload
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, bool]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None) -> Tuple[str, bytes]:
         payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
         return "", _raw(payload, f"the payload of {self.name}")
 

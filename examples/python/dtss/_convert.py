@@ -9,34 +9,29 @@ import base64
 import dataclasses
 import json
 import re
-from collections import abc
+from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
 from typing import Any, Callable, Dict, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
 from uuid import UUID
 
-from . import _models
-from ._annotations import UNIONS, fields_of, is_model, split
-from ._json import Number, Reference, Unset
+from . import _foreign, _models
+from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
+from ._json import Number, Reference, Unset, is_plain
 from ._models import UnknownField
 from ._native import Error
 
 T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (int, float), bool: (bool,),
                                         type(None): ()}
-LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
-SETS: Dict[Any, type] = {set: set, frozenset: frozenset, abc.Set: set, abc.MutableSet: set}
-DICTS = (dict, abc.Mapping, abc.MutableMapping)
 MICROSECOND = timedelta(microseconds=1)
-NO_TYPES = ("the result is not a JSON value, and its function has no return annotation that restores it; add one, or "
-            "specify the full type where you read the result, as in job.result_as(TYPE)")
 
 
 class Origin(Enum):
     EXACT = "a value that has its original types"
     CONVERTED = "the JSON of a result whose annotation is not known"
-    UNTYPED = "the JSON of a result that has lost its types, so that Any cannot receive it"
+    WIDER = "the JSON of a result that has more fields than its return annotation, such as a subclass"
     RESULT = "the JSON that another program has returned"
     ARGUMENT = "the JSON that another program has submitted"
 
@@ -159,20 +154,22 @@ def decode(data: Any, annotation: Any) -> Any:
         raise ValueError(f"{annotation} is not a supported annotation")
     if kind is Decimal and type(number := getattr(data, "value", data)) is Number:
         return Decimal(number.text)
-    is_result = isinstance(data, Returned) and data.origin is not Origin.ARGUMENT
+    origin = data.origin if isinstance(data, Returned) else Origin.ARGUMENT
     if isinstance(data, Returned):
         if data.exact and _is_record(type(data.value)) and _is_record(kind):
             if not isinstance(data.value, kind):
                 raise ValueError(f"expected {kind.__name__}, not {type(data.value).__name__}")
             return data.value
+        if data.origin in (Origin.ARGUMENT, Origin.RESULT) and _is_record(kind):
+            data = Returned(_foreign.adapt(data.value, annotation, is_model(kind), kind.__name__), data.origin)
         data = _parts(data)
     try:
-        return _decode_class(untyped(data) if type(data) in (Number, Unset) else data, kind, arguments, is_result)
+        return _decode_class(untyped(data) if type(data) in (Number, Unset) else data, kind, arguments, origin)
     except UnknownField as error:  # No submitter has checked a result, so a newer worker is unlikely to accept it.
-        raise (ValueError(error) if is_result else error) from None
+        raise (error if origin is Origin.ARGUMENT else ValueError(error)) from None
 
 
-def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], is_result: bool) -> Any:
+def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin) -> Any:
     if kind in SCALARS:
         return _expect(data, *SCALARS[kind] or (kind,))
     if codec := _codec_of(kind):
@@ -182,7 +179,7 @@ def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], is_result: 
     if issubclass(kind, Enum):
         return kind(data) if issubclass(kind, Flag) else _member(data, kind, kind)
     if is_model(kind):
-        return _models.decode(encode(data), kind, is_result)
+        return _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, origin is Origin.WIDER)
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
         items = [decode(item, arguments[0] if arguments else Any) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
@@ -225,8 +222,6 @@ def _parts(whole: Returned) -> Any:
 def untyped(data: Any) -> Any:
     """Decode data that has no annotation."""
     if isinstance(data, Returned):
-        if data.origin is Origin.UNTYPED:
-            raise ValueError(NO_TYPES)
         return data.value if data.exact else untyped(data.value)
     if isinstance(data, tuple):
         raise ValueError("a tuple becomes a list")
@@ -247,7 +242,7 @@ def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
         except Exception as error:
             problems.append(error)
             continue
-        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.UNTYPED)
+        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.WIDER)
                                               and _essence(value, True) == _essence(untyped(data), True)):
             return value
         if not (matches and data.exact and member in SCALARS):
@@ -310,7 +305,7 @@ def _essence(value: Any, strict: bool = False) -> Any:
     kind = type(value)
     detail: Any = strict and (float if kind is int else kind)
     if value is None or isinstance(value, (str, int, float)) or (kind is Decimal and value.is_finite() and not strict):
-        return detail, kind is Decimal, value
+        return detail, Decimal(str(value)) if kind is float and not value.is_integer() else value
     if strict and isinstance(value, datetime) and value.tzinfo:
         detail = kind, value.tzinfo.utcoffset(None)
     if _codec_of(kind) or isinstance(value, Enum):
@@ -335,21 +330,43 @@ class _Opaque:
         return 0
 
 
-def check(value: Any, copy: Any) -> bool:
-    """Return True if the copy is the same as the value, and False if it is equivalent. Otherwise, raise ValueError."""
+def _members(value: Any) -> Dict[Any, Any]:
+    if is_model(type(value)):
+        return _models.state(value)
+    if isinstance(value, (list, tuple)):
+        return dict(enumerate(value))
+    return _fields(value) if dataclasses.is_dataclass(value) else value if isinstance(value, dict) else {}
+
+
+def check(value: Any, copy: Any, loses_types: bool = False, gains_types: bool = False, path: str = "") -> bool:
+    """
+    Return True if the copy is the same as the value, and False if it is equivalent. Otherwise, raise ValueError.
+
+    With `loses_types`, a part may become its JSON form. With `gains_types`, a string or dict may become a class.
+    """
     if _essence(copy, True) == _essence(value, True):
         return True
     if _essence(copy) == _essence(value):
         return False
-    what = "it"
-    if is_model(type(value)) and type(copy) is type(value):
-        old, new = _models.state(value), _models.state(copy)
-        what = "its field " + min(name for name in {*old, *new} if _essence(old.get(name)) != _essence(new.get(name)))
-    raise ValueError(f"{what} would change when converted to JSON and back")
+    if (loses_types and is_plain(copy)) or (gains_types and type(value) in (str, int, dict)):
+        with suppress(ValueError):
+            if json.loads(_dumps(encode(value))) == json.loads(_dumps(encode(copy))):
+                check_models(value, encode(value))
+                return False
+    old, new = _members(value), _members(copy)
+    if gains_types and type(value) is dict and _is_record(type(copy)):  # The other fields get their defaults.
+        new = {name: getattr(copy, name) for name in old if name in new}
+    if not old or old.keys() != new.keys() or (_is_record(type(value)) and type(copy) is not type(value)):
+        kinds = "" if type(copy) is type(value) else f" ({type(value).__name__} becomes {type(copy).__name__})"
+        raise ValueError(f"{'its field ' + path[1:] if path else 'it'} would change when converted to JSON and back"
+                         + kinds)
+    for name in old:
+        check(old[name], new[name], loses_types, gains_types, f"{path}.{name}" if isinstance(name, str) else path)
+    return False
 
 
 def check_models(value: Any, data: Any) -> None:
     """Raise an exception if the value contains a model that no annotation could restore."""
     for part, _ in _models.pairs(value, data):
         if is_model(type(part)):
-            check(part, decode(encode(part), type(part)))
+            check(part, decode(encode(part), type(part)), True, True)

@@ -17,16 +17,16 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
-from . import _json
+from . import _foreign, _json
 from ._annotations import is_model
-from ._call import CONVERTED, INEXACT, UNTYPED, RawShape, from_json, to_json, unchecked
+from ._call import CONVERTED, INEXACT, RawShape, from_json, to_json, unchecked
 from ._control import Fatal
-from ._convert import Origin, Returned, untyped
+from ._convert import Origin, Returned, encode, untyped
 from ._info import info_of
 from ._interrupt import deadline
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
-from ._spec import AFTER_WHEN, CONVERTED_HEADER, Packed, dependency_id
+from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, UNSET_HEADER, Packed, dependency_id
 from ._stall import watching
 
 if TYPE_CHECKING:
@@ -34,7 +34,6 @@ if TYPE_CHECKING:
 
 TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
-EXACT_TAG = "dtss:exact"  # A worker of release 0.4 would set all fields of a model, and not convert a remote result.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
@@ -50,12 +49,6 @@ def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
         if isinstance(value, Jobs) or any(a is not b for a, b in zip(old, new)):
             return dict(zip(value, new)) if isinstance(value, dict) else new if isinstance(value, list) else tuple(new)
     return value
-
-
-def _needs_exact(job: Job[Any]) -> bool:
-    shape = job._shape
-    return shape is not None and "return" in shape.typed and (shape.name not in job.queue.tasks
-                                                              or shape.names_a_class("return", is_model))
 
 
 def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
@@ -77,20 +70,22 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
 
     with suppress(RecursionError):  # Shape.pack() names the argument.
         args, kwargs = _replace(args, refer), _replace(kwargs, refer)
-    typed: Dict[str, bool] = {}
+    typed: Dict[str, str] = {}
     tag, payload = shape.pack(args, kwargs, typed)
     converted = [name for name in typed if typed[name]]
     if uses and (len(ROW.findall(payload)) != uses or REFERENCE.search(payload)):
         raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}} or '
                     '{"$row": 1}')
     tags = [TAG] if uses else []
-    if (converted and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
+    if ("encoded" in typed.values() and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
         tags.append(TYPED_TAG)
-    if shape.name in task.queue.tasks and not raw and (_json.TRAILER.search(payload)
-                                                       or any(map(_needs_exact, after[len(options.after):]))):
-        tags.append(EXACT_TAG)
+    if converted and shape.name not in task.queue.tasks:
+        payload = _foreign.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
-        options = options._replace(headers={**options.headers, CONVERTED_HEADER: ",".join(converted)}, inherited=False)
+        headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
+        if any(shape.names_a_class(name, is_model) for name in converted):
+            payload, headers[UNSET_HEADER] = _json.detach(payload)
+        options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
 
@@ -230,8 +225,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
     if shape is None and result.endswith(CONVERTED) and not annotated:
         raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
     doubtful = annotated and (remote or result.endswith(INEXACT))
-    if shape is None or (result.endswith(UNTYPED) and not remote) \
-            or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):
+    if shape is None or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):
         return unchecked(result)
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
@@ -250,20 +244,21 @@ def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: C
     return Returned(untyped(data) if origin is Origin.EXACT else data, origin) if origin else data
 
 
-def unpack(task: Task[Any, Any], work: Work, converted: Optional[str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
     """
     Rebuild a call, with the result of each job in place of its reference.
 
-    `converted` is the header that lists the converted arguments. Without it, all annotations apply.
+    Without the header that lists the converted arguments, all annotations apply.
     """
+    converted, unset, has_nil = headers.get(CONVERTED_HEADER), headers.get(UNSET_HEADER), NIL_HEADER in headers
     shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
     remote = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
-    if task._raw or not (converted or remote or shape.typed.keys() - {"return"} or any(
+    if task._raw or not (converted or has_nil or remote or shape.typed.keys() - {"return"} or any(
             isinstance(result, Error) or (result or b"").endswith(CONVERTED) for result in results.values())):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return shape.unpack(payload, work.tag)
-    values, checked = _json.loads(work.payload), converted.split(",") if converted else []
+    values, checked = _json.loads(_json.attach(work.payload, unset)), converted.split(",") if converted else []
     strict, foreign = set(checked), set(shape.typed if converted is None else ())
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
@@ -283,9 +278,14 @@ def unpack(task: Task[Any, Any], work: Work, converted: Optional[str]) -> Tuple[
         if name in checked and not shape.is_annotated(name):
             raise Error(f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
                         "with a type annotation")
+        if has_nil:
+            with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
+                values[name] = _foreign.adapt(values[name], shape._annotation(name))
         origin = None if name in checked else Origin.ARGUMENT if name in foreign else Origin.EXACT
         data = _fill(values[name], origin, results, functools.partial(get, name))
-        if name in shape.names and (name in strict or name in foreign):
+        if name in checked and unset is None and data is values[name]:
+            values[name] = shape.decode_stored(name, data)
+        elif name in shape.names and (name in strict or name in foreign):
             values[name] = shape.decode(name, data) if name in strict else shape.adopt(name, data)
         else:
             values[name] = untyped(data)

@@ -4,15 +4,19 @@ Keeps two things that the json module would lose: the digits of a number, and wh
 
 If a field is unset, the JSON is followed by white space, which other readers ignore: between two carriage returns,
 one character for each object member in document order, a tab if the member is unset and otherwise a space.
+Idempotency keys compare payloads, so for arguments this trailer moves to a header if it fits.
 """
 from __future__ import annotations
 
+import base64
 import json
 import re
-from typing import Any, Dict, Iterator
+import zlib
+from typing import Any, Dict, Iterator, Optional, Tuple
 
 SCALARS = (str, int, float, bool, type(None))
 TRAILER = re.compile(rb"\r([ \t]+)\r")
+HEADER_MAX = 512
 
 
 class Reference(Dict[str, int]):
@@ -56,16 +60,15 @@ def trailer_for(data: Any) -> bytes:
     return flags and b"\r" + flags + b"\r"
 
 
-def _sorted(data: Any) -> Any:
-    if isinstance(data, dict):
-        return {key: _sorted(data[key]) for key in sorted(data)}
-    return list(map(_sorted, data)) if isinstance(data, (list, tuple)) else data
+def detach(payload: bytes) -> Tuple[bytes, str]:
+    """Return the payload without its trailer, and the trailer as the value of a header."""
+    text = payload.rstrip()
+    header = base64.b64encode(zlib.compress(payload[len(text):])).decode() if text != payload else ""
+    return (text, header) if len(header) <= HEADER_MAX else (payload, "")
 
 
-def canonical(data: Any) -> bytes:
-    """Return a text that does not depend on the order of keys."""
-    data = _sorted(data)
-    return json.dumps(data).encode() + trailer_for(data)
+def attach(payload: bytes, header: Optional[str]) -> bytes:
+    return payload + zlib.decompress(base64.b64decode(header)) if header else payload
 
 
 def _mark(data: Any, flags: Iterator[str]) -> Any:

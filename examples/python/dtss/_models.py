@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import re
 from collections import deque
 from contextlib import suppress
-from typing import Any, Dict, Iterator, List, Set, Tuple
+from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ._annotations import is_model, parts_of
 from ._json import Unset
@@ -26,7 +27,7 @@ def _set_fields(model: Any) -> Set[str]:
     return names
 
 
-def _names(kind: Any) -> Dict[str, str]:
+def names_of(kind: Any) -> Dict[str, str]:
     """Map each JSON key that may stand for a field to the field's name."""
     if is_model(kind):
         fields = kind.model_fields if _is_v2(kind) else kind.__fields__
@@ -42,16 +43,16 @@ def _names(kind: Any) -> Dict[str, str]:
     return names
 
 
-def _has_root(kind: type) -> bool:
+def has_root(kind: type) -> bool:
     return bool(getattr(kind, "__pydantic_root_model__", False) or getattr(kind, "__custom_root_type__", False))
 
 
 def state(model: Any) -> Dict[str, Any]:
     """Return everything that a copy of the model must have. Its JSON would not show that a secret was masked."""
-    names = {*_names(type(model)).values(), *_set_fields(model), *model.__private_attributes__}
+    names = {*names_of(type(model)).values(), *_set_fields(model), *model.__private_attributes__}
     values = {**vars(model), **(getattr(model, "model_extra", None) or {})}
     return {name: (values[name] if name in values else getattr(model, name, None),
-                   name in _set_fields(model) or _has_root(type(model))) for name in names}
+                   name in _set_fields(model) or has_root(type(model))) for name in names}
 
 
 def _validate(kind: Any, data: Any) -> Any:
@@ -62,12 +63,12 @@ def pairs(value: Any, data: Any, parsed: bool = False) -> Iterator[Tuple[Any, An
     """Yield each part of a value with its JSON, innermost first. `parsed` means that the value was made from that."""
     kind = type(value)
     inner: List[Tuple[Any, Any]] = []
-    if _has_root(kind):
+    if has_root(kind):
         inner = [(value.root if _is_v2(kind) else value.__root__, data)]
     elif isinstance(data, dict) and isinstance(value, dict):
         inner = [(item, data.get(key, part)) for (key, item), part in zip(value.items(), data.values())]
     elif _has_fields(value, data):
-        inner = [(getattr(value, name, None), data[key]) for key, name in _names(kind).items() if key in data]
+        inner = [(getattr(value, name, None), data[key]) for key, name in names_of(kind).items() if key in data]
     elif isinstance(data, list) and isinstance(value, (set, frozenset)) and parsed:  # The order is lost.
         items = {item: item for item in value}
         for member in filter(is_model, set(map(type, value))):
@@ -83,7 +84,7 @@ def pairs(value: Any, data: Any, parsed: bool = False) -> Iterator[Tuple[Any, An
 
 def _has_fields(value: Any, data: Any) -> bool:
     kind = type(value)
-    return isinstance(data, dict) and (is_model(kind) or dataclasses.is_dataclass(kind)) and not _has_root(kind)
+    return isinstance(data, dict) and (is_model(kind) or dataclasses.is_dataclass(kind)) and not has_root(kind)
 
 
 def encode(model: Any) -> Any:
@@ -94,7 +95,7 @@ def encode(model: Any) -> Any:
         if isinstance(value, (set, frozenset)) and isinstance(data, list):
             data.sort(key=json.dumps)
         elif _has_fields(value, data) and is_model(type(value)):
-            names = _names(type(value))
+            names = names_of(type(value))
             for key in list(data):
                 data[Unset(key) if key in names and names[key] not in _set_fields(value) else key] = data.pop(key)
     return whole
@@ -105,6 +106,30 @@ def _rewrites_input(kind: Any) -> bool:
     return any(each.info.mode != "after" for each in validators) or bool(getattr(kind, "__pre_root_validators__", ()))
 
 
+def hints(kind: Any) -> Dict[str, Any]:
+    """Return the annotation for each JSON key, unless the model has its own way to parse that field."""
+    if _rewrites_input(kind):
+        return {}
+    if _is_v2(kind):
+        parsed = {name for each in kind.__pydantic_decorators__.field_validators.values() if each.info.mode != "after"
+                  for name in each.info.fields}
+        own = "EncodedBytes|(Before|Plain|Wrap)Validator"
+        own += "" if kind.model_config.get("val_json_bytes", "utf8") == "utf8" else r"|\bbytes\b"
+        found = {name: field.annotation for name, field in kind.model_fields.items()
+                 if not (parsed & {name, "*"} or re.search(own, repr((field.annotation, field.metadata))))}
+    else:
+        found = {name: Optional[field.outer_type_] if field.allow_none else field.outer_type_
+                 for name, field in kind.__fields__.items() if not field.pre_validators}
+    return {key: found[name] for key, name in names_of(kind).items() if name in found}
+
+
+def _ignores_extra(kind: Any) -> bool:
+    """Whether the class itself says extra="ignore", which is also Pydantic's default."""
+    if _is_v2(kind):
+        return bool(kind.model_config.get("extra") == "ignore")
+    return is_model(kind) and kind.Config.__name__ != "BaseConfig" and getattr(kind.Config, "extra", "") == "ignore"
+
+
 def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     """Whether a validation error is about an unknown key, or about a missing field beside one."""
     if problem["type"] not in ("missing", "value_error.missing"):
@@ -112,12 +137,16 @@ def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     for step in problem["loc"][:-1]:
         with suppress(LookupError, TypeError):  # A step may name a member of a union.
             data = data[step]
-    known = [_names(part).keys() for part, _ in parts_of(kind) if is_model(part)]
+    known = [names_of(part).keys() for part, _ in parts_of(kind) if is_model(part)]
     return isinstance(data, dict) and any(problem["loc"][-1] in keys and data.keys() - keys for keys in known)
 
 
-def decode(whole: Any, kind: Any, is_result: bool) -> Any:
-    """Raise UnknownField for a key that Pydantic ignores. A result may have such keys if it fills all fields."""
+def decode(whole: Any, kind: Any, partial: bool, strict: bool) -> Any:
+    """
+    Raise UnknownField for data that Pydantic drops.
+
+    `partial` allows that if all fields are filled. `strict` overrides it, and also counts unset fields as data.
+    """
     try:
         model = _validate(kind, whole)
     except ValueError as error:
@@ -127,12 +156,14 @@ def decode(whole: Any, kind: Any, is_result: bool) -> Any:
     for value, data in pairs(model, whole, parsed=True):
         if not _has_fields(value, data):
             continue
-        names = _names(type(value))
+        names = names_of(type(value))
         used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
-        ignored = [key for key in data if names.get(key, key) not in used]
         complete = used >= set(names.values())
+        # An unset field may have been renamed, and a list or dict stays unset when it is filled in place.
+        ignored = [key for key, item in data.items() if names.get(key, key) not in used
+                   and (strict or type(key) is not Unset or (not complete and item and isinstance(item, (list, dict))))]
         migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
-        if ignored and not (migrated or (is_result and complete)):
+        if ignored and not (migrated or (partial and complete and not strict) or _ignores_extra(type(value))):
             raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
         used -= {names.get(key) for key in data if type(key) is Unset}
     return model

@@ -41,6 +41,10 @@ class Row:
         return self.job_id()
 
 
+class Lookup(Row):
+    """A job that is known only by its ref."""
+
+
 def driver_of(tx: object) -> Any:
     """Return the module psycopg or psycopg2 if tx is one of its synchronous connections. Neither is imported."""
     three, two = sys.modules.get("psycopg"), sys.modules.get("psycopg2")

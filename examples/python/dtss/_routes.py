@@ -50,7 +50,7 @@ class Routes:
         if len(self.own) > OWN_TAGS_MAX or not all(1 <= len(tag.encode()) <= c.DTSS_TAG_LEN_MAX for tag in self.own):
             raise Error(f"tags={tags!r}: expected at most {OWN_TAGS_MAX} tags of 1 to {c.DTSS_TAG_LEN_MAX} bytes")
         self.queue, self.hub, self.tags_max = queue, hub, TAGS_MAX - queue_tags - len(self.own)
-        self.own += [_inputs.TAG, _inputs.TYPED_TAG, _inputs.EXACT_TAG]
+        self.own += [_inputs.TAG, _inputs.TYPED_TAG]
         self.shared = queue.path is not None  # The jobs of an in-memory queue have no tags.
         self.threaded = threaded
         tasks = [task for name, task in queue.tasks.items() if self.runs(name)]

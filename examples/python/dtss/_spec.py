@@ -20,6 +20,8 @@ AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 # The package sets these headers for the worker. The task and middleware do not see them.
 CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
+UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _json.py.
+NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
 
 
 class Packed(NamedTuple):

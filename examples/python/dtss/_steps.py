@@ -8,7 +8,8 @@ modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short nam
 
 The stored value is the result as JSON, followed by digests of the arguments and of the full name. The digests are
 written as white space, so release 0.2 can still read the value. A leading tab marks a step that was part of a Django
-transaction. A newline before the JSON marks a result that the return annotation restores, such as a StrEnum.
+transaction. A newline before the JSON marks a result that the return annotation restores, and may be followed by the
+trailer of _json.py.
 """
 from __future__ import annotations
 
@@ -31,9 +32,9 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _step_django, _step_tx
+from . import _json, _step_django, _step_tx
 from ._attempt import Attempt, current, log, running
-from ._call import Shape, from_json, name_of, to_result
+from ._call import Shape, from_json, is_json, name_of, to_result
 from ._interrupt import aside
 from ._native import Error, Refused, Unstorable, outages
 
@@ -395,14 +396,24 @@ class Step:
         _report(attempt, text)
 
     def unpack(self, value: bytes) -> Any:
-        data = from_json(value)
-        return self.shape.decode("return", data) if value.lstrip(TRANSACTIONAL).startswith(TYPED) else data
+        if not value.lstrip(TRANSACTIONAL).startswith(TYPED):
+            return from_json(value)
+        trailer = value[value.index(TYPED) + 1:-len(value.lstrip())]
+        return self.shape.decode_stored("return", _json.loads(value.strip() + trailer))
 
     def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
-        value = to_result(result, f"the result of step {call.name}", c.DTSS_STEP_VALUE_LEN_MAX)
-        if self.shape.restores("return", result):
-            value = TYPED + to_result(result, f"the result of step {call.name}", c.DTSS_STEP_VALUE_LEN_MAX - len(TYPED))
+        what = f"the result of step {call.name}"
+        try:
+            value = to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
+            mark = TYPED if self.shape.restores("return", result) else b""
+        except Unstorable as refusal:
+            if "return" not in self.shape.typed or is_json(result):
+                raise
+            data = self.shape.convert("return", result, refusal)
+            mark, result = TYPED + _json.trailer_for(data), json.loads(json.dumps(data))
+        if mark:
+            value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
         value += call.digest + _digest(call.path.full)
         name = call.name if len(value) <= c.DTSS_STEP_VALUE_LEN_MAX else _fit(call.path.full)
         return name, value[:c.DTSS_STEP_VALUE_LEN_MAX]

@@ -3,11 +3,14 @@
 import collections
 import dataclasses
 import enum
+import hashlib
 import importlib
 import os
+import random
 import subprocess
 import sys
 import typing
+from datetime import timedelta
 from decimal import Decimal
 from pathlib import Path
 from typing import Any, Dict, Final, FrozenSet, Generic, List, Optional, Set, Tuple, TypeVar, Union
@@ -34,10 +37,11 @@ def finish(job):
     return job.result(0.001)
 
 
-def foreign(q, tag, payload):
+def foreign(q, tag, payload, *tags, **options):
     """Submit a job as Go, C, SQL and HTTP do: with a name, a tag and JSON."""
     other = dtss.open(q.path)
-    job = other.task(name=tag.partition("(")[0], raw=True, remote=True, tags=[tag])(lambda data: b"").submit(payload)
+    task = other.task(name=tag.partition("(")[0], raw=True, remote=True, tags=[tag, *tags])(lambda data: b"")
+    job = task.options(**options).submit(payload)
     other.close()
     return q.job(job.id)
 
@@ -66,9 +70,92 @@ def test_unset_fields_stay_unset(on_file, pydantic):
     for got in finish(last)[0], last.result_as(List[Patch])[0]:
         dump = getattr(got, "model_dump", None) or got.dict
         assert (dump(exclude_unset=True), got.id) == ({"name": "x"}, patch.id)
-    assert "dtss:exact" in first.info().tags and "dtss:exact" in last.info().tags
-    unique = echo.options(unique=True)
-    assert unique.submit([Patch(id=patch.id)]).id != unique.submit([Patch(id=patch.id, email=None)]).id
+    r = random.Random(1)
+    many = [Patch(**dict.fromkeys(r.sample(["name", "email"], r.randrange(3)))) for _ in range(1200)]
+    assert echo.submit(many).info().payload.endswith(b"\r")  # The marks do not fit in a header.
+
+
+def test_equal_arguments_have_the_keys_of_release_0_4(on_file, pydantic):
+    Customer = pydantic.create_model("Customer", lang=(str, "en"))
+    echo, status = echo_of(on_file, Customer), echo_of(on_file, Status)
+    digest = hashlib.sha256(b'echo0{"value": {"lang": "en"}}').hexdigest()[:32]
+    for options in {"key": "k"}, {"unique": True}:
+        old = foreign(on_file, "echo0(value)", b'{"value":{"lang":"en"}}', "dtss:typed",
+                      **{"key": "echo0:" + digest, **options})
+        assert {echo.options(**options).submit(each).id for each in (Customer(), Customer(lang="en"))} == {old.id}
+    old = foreign(on_file, "echo1(value)", b'{"value":"paid"}', key="s")
+    assert status.options(key="s").submit(Status.PAID).id == old.id
+
+
+@pytest.mark.filterwarnings("ignore:.*the field is skipped")
+def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
+    class Ignoring(pydantic.BaseModel):
+        a: int
+        if pydantic.VERSION.startswith("1."):
+            Config = type("Config", (), {"extra": "ignore"})
+        else:
+            model_config = {"extra": "ignore"}
+
+    Old, New = pydantic.create_model("Old", a=(int, 0), b=(int, 0)), pydantic.create_model("New", a=(int, 0))
+    old = dtss.open(on_file.path)
+    first, second = echo_of(old, Old), echo_of(old, Old)
+    finish(done := first.submit(Old(a=1, b=2)))
+    jobs = [done, first.submit(done), first.submit(Old(a=1)), second.submit(Old(a=1, b=2)),
+            foreign(old, "echo0(value)", b'{"value":{"a":1,"b":0}}', headers={"dtss-converted": "value"})]
+    old.close()
+    echo_of(on_file, New), echo_of(on_file, Ignoring)
+    assert [finish(on_file.job(job.id)).a for job in jobs] == [1] * 5
+
+
+def test_a_subclass_does_not_lose_its_fields(memory, pydantic):
+    Base = pydantic.create_model("Base", a=(int, 0))
+    Sub = pydantic.create_model("Sub", __base__=Base, b=(int, 0))
+    for value in Sub(), Sub(b=1):
+        first = returning(memory, Base, value).submit()
+        assert finish(echo_of(memory, Sub).submit(first)) == value
+        for job in first, echo_of(memory, Base).submit(first):
+            with pytest.raises(dtss.Error, match="Base has no field b"):
+                finish(job)
+
+
+def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic):
+    fields = {"waits": List[timedelta], "data": Optional[bytes], "tags": List[str], "none": Optional[List[str]]}
+    for kind in (pydantic.create_model("Model", **{name: (hint, ...) for name, hint in fields.items()}),
+                 dataclasses.make_dataclass("Record", fields.items())):
+        job = foreign(on_file, echo_of(on_file, kind).name + "(value)",
+                      b'{"value":{"waits":[-5000001000,172800000000000],"data":"YWJjZA==","tags":null,"none":null}}')
+        assert finish(job) == kind(waits=[-timedelta(0, 5, 1), timedelta(2)], data=b"abcd", tags=[], none=None)
+        assert (b"YWJjZA==" if kind.__name__ == "Record" else rb"\u0061bcd") in on_file.job(job.id, raw=True).result()
+    with pytest.raises(dtss.Failed, match="Model.data: expected Base64 of UTF-8"):
+        finish(foreign(on_file, "echo0(value)", b'{"value":{"data":"/w=="}}'))
+
+
+def test_a_typed_step_runs_once(memory):
+    value, calls, seen = (Decimal("1.10"), timedelta(1)), [], []
+
+    @memory.step
+    def charge() -> Tuple[Decimal, timedelta]:
+        calls.append(1)
+        return value
+
+    @memory.task(retries=1, backoff=0.001)
+    def order():
+        seen.append(charge())
+        assert dtss.current().number == 2
+
+    finish(order.submit())
+    assert (calls, seen) == ([1], [value] * 2)
+
+
+def test_looking_up_a_ref_respects_the_submit_timeout(on_file, monkeypatch):
+    def refuse(*arguments):
+        raise ConnectionRefusedError
+
+    on_file.jobs()
+    on_file.submit_timeout = 0.05
+    monkeypatch.setattr(on_file._outboxes, "_connect", refuse)
+    with pytest.raises(TimeoutError, match="unavailable.* within 0.0"):
+        on_file.job("row-" + "0" * 32).state
 
 
 @pytest.mark.parametrize("name", ["_note", "cost", "secret"])
@@ -98,10 +185,20 @@ def test_a_string_never_becomes_another_member_of_a_union(memory):
     assert seen == {job.id: ["007", "007", Decimal(1)]}
 
 
-@pytest.mark.parametrize("annotation, value", [(Any, Decimal(1)), (dict, {"a": Decimal(1)}), (Dict[Any, int], {1: 1})])
-def test_a_result_that_has_lost_its_types_needs_them_from_its_reader(memory, annotation, value):
-    with pytest.raises(dtss.Failed, match="argument value .* no return annotation"):
-        finish(echo_of(memory, annotation).submit(returning(memory, Any, value).submit()))
+@pytest.mark.filterwarnings("ignore:.*equivalent value")
+def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydantic):
+    Invoice, one = dataclasses.make_dataclass("Invoice", [("total", Decimal)]), Decimal(1)
+    Meta = pydantic.create_model("Meta", m=(Dict[str, Any], ...))
+    for annotation, value, expected in [
+            (Any, one, "1"), (dict, {"a": one}, {"a": "1"}), (Any, {1: 1}, {"1": 1}),
+            (Invoice, Invoice(1), Invoice(one)), (Invoice, Invoice("1"), Invoice(one)),
+            (Node, {"price": one, "item": 1}, Node(one, 1)),
+            (Meta, Meta(m={"a": UUID(int=1)}), Meta(m={"a": str(UUID(int=1))}))]:
+        first = returning(memory, annotation, value).submit()
+        assert finish(echo_of(memory, annotation).submit(first)) == expected
+        with pytest.warns(RuntimeWarning, match="the result becomes") as caught:
+            assert first.result() == expected
+        assert caught[0].filename == __file__
 
 
 @pytest.mark.parametrize("annotation, text, expected", [

@@ -7,7 +7,6 @@ Usage: values_property.py PYDANTIC_MODULE SEED EXAMPLES
 import dataclasses
 import enum
 import importlib
-import json
 import logging
 import sys
 import warnings
@@ -118,14 +117,10 @@ def same_value_or_error(data):
         return value
 
     untyped, step = q.task(name="untyped")(lambda parameter: observe(parameter)), q.step(produce.function)
-    try:
-        is_json = json.loads(json.dumps(value)) == value
-    except (TypeError, ValueError):
-        is_json = False
     first = produce.submit()
     jobs = {"result": (first, kind.safe), "dependent": (receive.submit(first), kind.safe),
             "dependent without annotation": (untyped.submit(first), kind.safe),
-            "step": (q.task(name="step")(lambda: observe(step())).submit(), kind.safe and is_json)}
+            "step": (q.task(name="step")(lambda: observe(step())).submit(), kind.safe)}
     try:
         jobs["argument"] = receive.submit(value), True
     except (dtss.Error, RuntimeWarning) as error:

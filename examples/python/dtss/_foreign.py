@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: MIT
+"""Go writes null for an empty slice or map, and Pydantic has its own JSON for durations and bytes."""
+from __future__ import annotations
+
+import base64
+import dataclasses
+import re
+from datetime import timedelta
+from typing import Any
+
+from . import _models
+from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
+
+BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
+
+
+def adapt(data: Any, annotation: Any, for_model: bool = False, path: str = "value") -> Any:
+    """Replace null with an empty collection. For a model, also convert nanoseconds and Base64."""
+    kind, arguments = split(annotation)
+    is_list = kind in LISTS or kind in SETS or arguments[-1:] == (...,)
+    if data is None:
+        return [] if is_list else {} if kind in DICTS else "" if kind is bytes else None
+    if kind in UNIONS and type(data) not in arguments:
+        forms = [adapt(data, each, for_model, path) for each in arguments if each is not type(None) and not (
+            is_model(each) and isinstance(data, dict) and data.keys() - _models.names_of(each))]
+        if forms and forms.count(forms[0]) == len(forms):
+            return forms[0]
+        if for_model and any(adapt(data, each, True, path) != adapt(data, each) for each in arguments):
+            raise ValueError(f"{path}: the members of the union read durations or bytes differently")
+    elif for_model and kind is timedelta and type(data) is int:
+        return "%sP%dDT%d.%06dS" % ("-" * (data < 0), *divmod(abs(data) // 10 ** 9, 86400), abs(data) // 1000 % 10 ** 6)
+    elif for_model and kind is bytes and isinstance(data, str):
+        try:
+            return base64.b64decode(data, validate=True).decode()
+        except ValueError:
+            raise ValueError(f"{path}: expected Base64 of UTF-8; for binary data, use pydantic.Base64Bytes") from None
+    elif _models.has_root(kind):
+        return adapt(data, next(iter(_models.hints(kind).values()), Any), for_model, path)
+    elif isinstance(data, list) and arguments and (is_list or (kind is tuple and len(data) == len(arguments))):
+        return [adapt(item, arguments[0 if is_list else at], for_model, path) for at, item in enumerate(data)]
+    elif isinstance(data, dict):
+        is_record = dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")
+        hints = _models.hints(kind) if is_model(kind) else fields_of(kind, arguments) if is_record else {}
+        other = arguments[1] if kind in DICTS and arguments else Any
+        return {key: adapt(item, hints.get(key, other), for_model, f"{path}.{key}") for key, item in data.items()}
+    return data
+
+
+def mark_text(text: bytes, value: Any, data: Any) -> bytes:
+    """Pydantic writes bytes as text. If that looks like Base64, escape its first character, so that Go can tell."""
+    found = {part for part, form in _models.pairs(value, data) if type(part) is bytes and part == str(form).encode()}
+    if not found:
+        return text
+    return BASE64.sub(lambda m: b'"\\u%04x%s"' % (m[1][0], m[1][1:]) if m[1] in found else m[0], text)
