@@ -21,7 +21,7 @@ def adapt(data: Any, annotation: Any, for_model: bool = False, path: str = "valu
     if data is None:
         return [] if is_list else {} if kind in DICTS else "" if kind is bytes else None
     if kind in UNIONS and type(data) not in arguments:
-        forms = [adapt(data, each, for_model, path) for each in arguments if each is not type(None) and not (
+        forms = [adapt(data, each, for_model, path) for each in arguments if each not in (type(None),) and not (
             is_model(each) and isinstance(data, dict) and data.keys() - _models.names_of(each))]
         if forms and forms.count(forms[0]) == len(forms):
             return forms[0]

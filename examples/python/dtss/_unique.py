@@ -19,7 +19,7 @@ def _is_stranded(task: Any, call: Packed, job: Any) -> bool:
     with suppress(Refused, TimeoutError), task.queue._submit_deadline():  # The submission itself has succeeded.
         if task.queue._hub.lacks_worker(job.id):
             info = job.info()
-            return any(tag != call.tag and tag.startswith(tag_prefix(task.name + "("))
+            return any(tag not in (call.tag, *call.options.tags) and tag.startswith(tag_prefix(task.name + "("))
                        and task.shape.problem(info.payload, tag) for tag in info.tags)
     return False
 
