@@ -87,7 +87,7 @@ _dtss() {
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--schedule) COMPREPLY=($(compgen -W "$(dtss schedule ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--columns | --sort) COMPREPLY=($(compgen -W "$_dtss_columns" -- "$word")) && return ;;
-	--file | -f | --lines | --path | --token-file | --cell-token-file | --ca | --client-cert | --client-key | --cwd | --upload | --artifact | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
+	--file | -f | --lines | --each | --path | --token-file | --cell-token-file | --ca | --client-cert | --client-key | --cwd | --upload | --artifact | --config | --secrets-dir | --allow-volume) COMPREPLY=($(compgen -f -- "$word")) && return ;;
 	esac
 	if [[ $word == -* ]]; then
 		COMPREPLY=($(compgen -W "$(_dtss_options "$command")" -- "$word"))

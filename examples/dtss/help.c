@@ -91,7 +91,7 @@ const struct option_group help_task_groups[] = {
 	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
 	{ "Control flow", "if unless allow-failure check-every after-run give-up" },
 	{ "Retries and time limits", "retries timeout start-deadline" },
-	{ "Arrays", "array max-active max-failed" },
+	{ "Arrays", "each array max-active max-failed" },
 	{ "Notification", "notify-run notify-on expect" },
 	{ "Warnings", "strict allow" },
 	{ "Output", "dry-run wait json" },

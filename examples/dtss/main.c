@@ -16,6 +16,7 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/tasks/warnings.h"
+#include "dtss/run/each.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/workflow/group.h"
 #include "dtss/workflow/rehearse.h"
@@ -36,6 +37,8 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 		if (strcmp(argv[at - 1], "--") == 0 || at == argc)
 			break;
 		if (cli->command->take_name && cli->command->take_name(cli, argv + at, argc - at))
+			continue;
+		if (each_take(cli, argv + at - 1))
 			continue;
 		if (!mixed)
 			break;
@@ -70,6 +73,9 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	rc = parse_operands(cli, &o, argc, argv);
 	if (rc != 0)
 		return rc;
+	if (json_object_get(cli->given, "each") && (!json_object_get(cli->given, "--") || cli->operand_count == 0))
+		return -1 -
+		       options_refuse(o.program, "--each needs -- before the command, as in --each *.log -- gzip {}");
 	if (cli->operand_count < command->operands_min &&
 	    !(command->flags & COMMAND_WRAPS && json_task_has_image(cli->task)))
 		return -1 - options_refuse(o.program, "missing argument: expected %s", command->operands);
@@ -214,7 +220,10 @@ static int check_option_pairs(const struct cli *cli)
 	for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
 		if (json_object_get(cli->task, pairs[i].field) && !json_object_get(cli->task, pairs[i].needs) &&
 		    !(strcmp(pairs[i].needs, "array") == 0 && task_has_items(cli->task))) {
-			say("%s", pairs[i].message);
+			const int needs_each = cli->command->flags & COMMAND_WRAPS &&
+					       strcmp(pairs[i].needs, "array") == 0;
+
+			say("%s", needs_each ? "--max-active and --max-failed need --each" : pairs[i].message);
 			return -1;
 		}
 	}
@@ -284,7 +293,7 @@ int main(int argc, char **argv)
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)
 		rc = parse_command(&cli, argc - at, argv + at);
-	if (rc >= 0 && check_option_pairs(&cli) != 0)
+	if (rc >= 0 && (each_read(&cli) != 0 || check_option_pairs(&cli) != 0))
 		return finish(&cli, cli.command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED);
 	if (rc >= 0 && prepare(&cli) == 0)
 		return finish(&cli, run_command(&cli));

@@ -10,6 +10,7 @@
 #include "common/json/json_token.h"
 #include "common/units.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/run/each.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/up/up.h"
@@ -129,7 +130,7 @@ static const char *set_dst_fold(const struct option_arg *arg)
  */
 static const struct option_def options[] = {
 	{ "name", "NAME", "select tasks with this name", .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "search", "TEXT", "select tasks whose name contains TEXT, ignoring case", .set = set_filter,
+	{ "search", "TEXT", "select tasks whose name, or else command, contains TEXT, ignoring case", .set = set_filter,
 	  .flags = COMMAND_SELECTS },
 	{ "key", "KEY", "select tasks that were submitted with this idempotency key", .set = set_filter,
 	  .flags = COMMAND_SELECTS },
@@ -237,6 +238,9 @@ static const struct option_def options[] = {
 	  .set = set_timeout, .commands = "drain" },
 	{ "keep", NULL, "record the command's stdout (at most 4 KiB) and print it again when the step is skipped",
 	  FLAG(keep), .commands = "step" },
+	{ "each", "ITEM...",
+	  "run the command for each ITEM, which replaces {} ({.}: without its extension); use - for the lines of stdin",
+	  .set = each_set, .commands = "run submit" },
 	{ "on-each", "TAG", "submit one task for each online worker that has this tag", TEXT(on),
 	  .commands = "submit" },
 	{ "no-input", NULL, "do not forward standard input to the command (-n)", FLAG(no_input), .commands = "run" },
@@ -248,7 +252,8 @@ static const struct option_def options[] = {
 	  COUNT(attempt, DTSS_TASKS_MAX_DEFAULT), .commands = "logs" },
 	{ "tail", "NUMBER", "print only the last NUMBER lines", COUNT(tail, DTSS_TASKS_MAX_DEFAULT),
 	  .commands = "logs" },
-	{ "stderr", NULL, "print the task's stderr instead of its stdout", FLAG(from_stderr), .commands = "logs" },
+	{ "stderr", NULL, "print only stderr (default: both streams on a terminal, otherwise stdout)",
+	  FLAG(from_stderr), .commands = "logs" },
 	{ "to", "DIR", "download the files into DIR, which is created if necessary", TEXT(to),
 	  .commands = "artifacts" },
 	{ "force", NULL, "let artifacts replace local files that differ", FLAG(force), .commands = "run artifacts" },
@@ -443,7 +448,7 @@ static const struct described {
 	const char *without;
 	const char *only; /* NULL: all other options */
 } described[] = {
-	{ "run", &json_task, offsetof(struct cli, task), "array max-active max-failed", NULL },
+	{ "run", &json_task, offsetof(struct cli, task), "array", NULL },
 	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
 	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
 	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },

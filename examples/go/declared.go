@@ -278,6 +278,7 @@ var specFields = [...]byte{
 	50: 'S', // artifacts
 	51: 'N', // strict
 	52: 'N', // allow
+	53: 'T', // items
 }
 
 // The output streams that Jobs.Output can read.

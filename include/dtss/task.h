@@ -231,6 +231,9 @@ struct dtss_task_spec {
 	uint64_t
 		strict; /* 1: a warning refuses the submission or fails the attempt. It requires a worker of release 5. */
 	uint64_t allow; /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
+	/* The items of an array, one per line, from index 0; \n stands for a newline and \\ for a backslash. An index gets its
+	 * item in DTSS_ITEM, and in place of {} in argv; {.} is the item without its extension. */
+	const char *items;
 };
 
 /* The newest release that has added a field to a task. Workers have a tag for each release from 2 to this one. Since 0.5. */

@@ -95,7 +95,8 @@ static inline int query_unfinished_only(const struct dtss_task_query *q)
 /* Returns 1 if a store has to decode a task to know whether it matches. */
 static inline int query_needs_records(const struct dtss_task_query *q)
 {
-	return q->label_name != NULL || q->group != NULL || q->worker != NULL || q->key != NULL || q->depends_on.v != 0;
+	return q->label_name != NULL || q->group != NULL || q->worker != NULL || q->key != NULL ||
+	       q->depends_on.v != 0 || q->search != NULL;
 }
 
 #define QUERY_LABELS_EXPECTED "at most 32 labels, each with a name"
@@ -127,6 +128,34 @@ static inline int query_in_name(const struct dtss_task_query *q, const char *nam
 			return 1;
 	}
 	return 0;
+}
+
+/* A task without a name is listed, and found, by the start of its command. Set len to 0, then add each argument. */
+struct query_command {
+	size_t len;
+	char text[1024];
+};
+
+/* Lists quote a command for a shell, so the search ignores the characters that quoting adds. */
+static inline void query_command_add(struct query_command *c, const char *word, size_t len)
+{
+	if (c->len > 0 && c->len < sizeof c->text - 1)
+		c->text[c->len++] = ' ';
+	for (size_t i = 0; i < len && c->len < sizeof c->text - 1; i++)
+		if (word[i] != '\'' && word[i] != '\\')
+			c->text[c->len++] = word[i];
+	c->text[c->len] = '\0';
+}
+
+/* Returns 1 if the command contains the search text. */
+static inline int query_in_command(const char *search, const struct query_command *c)
+{
+	struct query_command wanted;
+	const struct dtss_task_query q = { .search = wanted.text };
+
+	wanted.len = 0;
+	query_command_add(&wanted, search, strlen(search));
+	return wanted.len > 0 && query_in_name(&q, c->text, c->len);
 }
 
 /* State and cause of a task in a byte, for whoever keeps one for each; 0: there is none. Causes from QUERY_CAUSES on look

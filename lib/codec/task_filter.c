@@ -71,6 +71,16 @@ static int filter_id(const struct dtss_task_query *q, uint64_t id)
 	return q->id_count == 0;
 }
 
+static int filter_command(const char *search, const struct dtss_task_spec *spec)
+{
+	struct query_command command;
+
+	command.len = 0;
+	for (size_t i = 0; i < spec->argc; i++)
+		query_command_add(&command, spec->argv[i], strlen(spec->argv[i]));
+	return query_in_command(search, &command);
+}
+
 static int filter_match(const struct dtss_task_query *q, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
@@ -78,10 +88,12 @@ static int filter_match(const struct dtss_task_query *q, const struct dtss_task_
 
 	return query_in_sets(q, view->state, view->cause) && query_in_time(q, view->finished_ns) &&
 	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") && filter_string(q->name, name) &&
-	       query_in_name(q, name, strlen(name)) && filter_string(q->key, spec->key != NULL ? spec->key : "") &&
-	       filter_dependency(q->depends_on.v, spec) && filter_id(q, view->id.v) &&
-	       (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) && filter_labels(q, spec) &&
-	       filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) && filter_worker(q, view);
+	       (q->search == NULL || query_in_name(q, name, strlen(name)) ||
+		(name[0] == '\0' && filter_command(q->search, spec))) &&
+	       filter_string(q->key, spec->key != NULL ? spec->key : "") && filter_dependency(q->depends_on.v, spec) &&
+	       filter_id(q, view->id.v) && (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) &&
+	       filter_labels(q, spec) && filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) &&
+	       filter_worker(q, view);
 }
 
 int dtss_task_query_match(const struct dtss_task_query *query, const struct dtss_task_view *view)

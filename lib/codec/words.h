@@ -253,6 +253,22 @@ static inline int words_depend_on(const struct words_spec *s, uint64_t id)
 	return 0;
 }
 
+static inline int words_in_command(const struct words_spec *s, const char *search)
+{
+	const uint64_t first = 2 * ((uint64_t)s->labels + wire_load32(s->counts + 12));
+	struct wire_in in = words_at_labels(s);
+	struct query_command command;
+
+	command.len = 0;
+	for (uint64_t i = 0; i < first + wire_load32(s->counts + 16) && !in.failed; i++) {
+		const struct words_text word = words_get_text(&in);
+
+		if (i >= first)
+			query_command_add(&command, word.text, word.len);
+	}
+	return query_in_command(search, &command);
+}
+
 /* Does it have the name, the queue, the key and the dependency that the query asks for? */
 static inline int words_match(const struct dtss_task_query *q, const void *spec, size_t len)
 {
@@ -265,7 +281,8 @@ static inline int words_match(const struct dtss_task_query *q, const void *spec,
 		return 0;
 	key = s.rest;
 	return words_text_is(s.name, q->name) && words_text_is(s.queue, q->queue) &&
-	       query_in_name(q, s.name.text, s.name.len) &&
+	       (q->search == NULL || query_in_name(q, s.name.text, s.name.len) ||
+		(s.name.len == 0 && words_in_command(&s, q->search))) &&
 	       (q->key == NULL || words_text_is(words_get_text(&key), q->key)) &&
 	       (q->depends_on.v == 0 || words_depend_on(&s, q->depends_on.v));
 }

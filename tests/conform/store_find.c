@@ -50,7 +50,7 @@ static const char *const queues[] = { "default", "nightly", "q3", "" };
 static const char *const names[] = { "resize", "import", "a name that is longer than forty-eight bytes are", "x" };
 static const char *const teams[] = { "red", "blue", "green" };
 static const char *const keys[] = { "k", "k2", "true" };
-static const char *const searches[] = { "SIZ", "r", "X", "%", "resizes" };
+static const char *const searches[] = { "SIZ", "r", "X", "%", "resizes", "UE 'A b", "true b" };
 static const char *const workers[] = { "w1", "w2", "w3", "w4" };
 
 static void put_attempts(const struct fact *f, uint32_t flags)
@@ -100,14 +100,14 @@ static int in_group(const struct fact *f)
 
 static void put(const struct fact *f)
 {
-	static const char *const argv[] = { "true" };
+	static const char *const argv[] = { "true", "a B" };
 	static const struct dtss_pair env = { "A", "b" };
 	const struct dtss_pair label = { in_group(f) ? "group" : "team", f->label };
 	const struct dtss_after after[] = { { .task = { 900 } }, { .task = { f->depends_on } } };
 	struct dtss_task_spec spec = { .size = sizeof spec, .name = f->name, .queue = f->queue, .key = f->key };
 
 	spec.argv = argv;
-	spec.argc = 1;
+	spec.argc = 2;
 	spec.env = &env;
 	spec.env_count = f->id % 3 == 0;
 	spec.labels = &label;
@@ -134,6 +134,7 @@ static struct fact fact_of(uint64_t id)
 	f.finished_ns = DAY_NS + (int64_t)(id / 7 * 10 + rand_below(&dice, 100)); /* some at the same time */
 	f.queue = pick(queues, 3);
 	f.name = pick(names, 4);
+	f.name = id % 11 == 0 ? "" : f.name;
 	f.label = rand_below(&dice, 10) == 0 ? pick(teams, 3) : NULL;
 	if (rand_below(&dice, 10) != 0)
 		f.workers[0] = pick(workers, 4);
@@ -227,8 +228,8 @@ static int passes(const struct dtss_task_query *q, const struct fact *f)
 		return 0;
 	if (q->group != NULL && (!in_group(f) || !is(q->group, f->label)))
 		return 0;
-	if ((q->search != NULL && strcasestr(f->name, q->search) == NULL) || !is(q->key, f->key) ||
-	    (q->depends_on.v != 0 && q->depends_on.v != f->depends_on))
+	if ((q->search != NULL && strcasestr(f->name[0] ? f->name : "true 'a B'", q->search) == NULL) ||
+	    !is(q->key, f->key) || (q->depends_on.v != 0 && q->depends_on.v != f->depends_on))
 		return 0;
 	return is(q->queue, f->queue) && is(q->name, f->name) && is(q->label_value, f->label) &&
 	       (is(q->worker, f->workers[0]) || is(q->worker, f->workers[1]));
@@ -377,7 +378,7 @@ START_TEST(names_keys_and_dependents_are_searched)
 		if (i >= 15)
 			q = draw_query();
 		if (i % 3 == 0)
-			q.search = searches[i / 3 % 5];
+			q.search = searches[(i / 3 + 5) % 7];
 		else if (i % 3 == 1)
 			q.key = keys[i / 3 % 3];
 		else

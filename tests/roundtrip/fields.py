@@ -174,6 +174,7 @@ TASK = {
     "notify_run": Field(text(1000, TEXT)),
     "notify_on": Field(some_of(FINISHED), is_set=True),
     "array": Field(indices),
+    "items": Field(lambda r: "\n".join(text(40)(r) for _ in range(12))),
     "max_active": Field(number(1, 9999999)),
     "max_failed": Field(number(1, 9999999)),
     "image": Field(image),
@@ -236,6 +237,7 @@ WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HT
     "commit": Field(text(255)),
 }
 CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min"}  # Only dtss(1) is meant to set these.
+HTTP_ONLY = {"items", *CALLED}  # gRPC and SQL lack these.
 SET_BY_SCHEDULER = {"owner", "array_of"}
 
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",
@@ -243,7 +245,7 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
          "debounce_ms": "debounce", "debounce_max_ms": "debounce", "after_when": "after", "on_failure": "after_group",
          "singleton": "name", "unique": "key", "run_if": "argv", "run_unless": "argv", "check_every_ms": "argv",
          "give_up_ms": "check_every_ms", "after_run_same_time": "after_run", "after_run_offset_ms": "after_run",
-         "uploads": "argv", "artifacts": "argv"}
+         "uploads": "argv", "artifacts": "argv", "items": "array"}
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
             # Another task may have a lower limit for the key, and a long wait makes a schedule skip its runs.

@@ -4,7 +4,7 @@ import base64
 from collections import namedtuple
 from datetime import datetime, timezone
 
-from fields import CALLED, CAUSES, FINISHED, SCHEDULE, TASK, WARNINGS, WORDS, canonical
+from fields import CAUSES, FINISHED, HTTP_ONLY, SCHEDULE, TASK, WARNINGS, WORDS, canonical
 
 STATES = [None, "blocked", "held", "delayed", "ready", "leased", "running", *FINISHED]
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000}
@@ -126,7 +126,7 @@ JSON = Form([name for name in TASK if name != "payload"], {
 JSON_SCHEDULE = Form(SCHEDULE, {
     "begin": ("begin", time_text, time_ns), "end": ("end", time_text, time_ns), "task": ("task", JSON.write, JSON.read),
     "tasks": ("tasks", each(JSON.write), each(JSON.read))}, SCHEDULE)
-GRPC = Form([], {**{name: member for name, member in JSON.items() if name not in CALLED},
+GRPC = Form([], {**{name: member for name, member in JSON.items() if name not in HTTP_ONLY},
                  "after": ("after", each(str), each(int))})
 
 
@@ -174,7 +174,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     retry.backoff_ms_min retry.backoff_ms_max output_max here here_boot here_host input input_min user awaits here_env
     notify_run array array_of max_active max_failed after_group delay_ms owner secrets image volumes entrypoint
     debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags run_if run_unless check_every_ms give_up_ms
-    after_run after_run_offset_ms uploads artifacts""", {
+    after_run after_run_offset_ms uploads artifacts items""", {
     **{name: (name, int, bool)
        for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time", "strict")},
     "allow": ("allow", *bits(WARNINGS)),

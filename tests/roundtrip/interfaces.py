@@ -21,7 +21,7 @@ import psycopg
 
 import forms
 from deployments import stubs
-from fields import CALLED, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
+from fields import CALLED, HTTP_ONLY, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
 from harness import BUILD, SOURCE, WAIT_S, Process, cleanup, until
 
 Record = namedtuple("Record", "id state task")
@@ -228,7 +228,7 @@ class Cli(Interface):
     task_writes = forms.CLI.keys() - {"name", "singleton", "hold", "not_before", "delay_ms"}
     # These options set no field, are another way to write one, or need a workflow file.
     OTHERS = set("""file lines set group no-env on on-each cpus mem gpus at every on-file dry-run wait json url server
-        path token-file ca client-cert client-key upload version help max-active-runs""".split())
+        path token-file ca client-cert client-key upload version help max-active-runs each""".split())
 
     def unknown(self):
         usage = self.cell.dtss("submit", "--help") + self.cell.dtss("schedule", "add", "--help")
@@ -283,7 +283,7 @@ class Sql(Interface):
     """dtss.submit() and the view dtss.tasks. Only cell 0 is on PostgreSQL. The view escapes backslashes."""
 
     # The submitter dtss:outbox cannot see the schedules or use the uploads of other owners.
-    writes = TASK.keys() - CALLED - {"user", "uploads", "after_run", "after_run_same_time", "after_run_offset_ms"}
+    writes = TASK.keys() - HTTP_ONLY - {"user", "uploads", "after_run", "after_run_same_time", "after_run_offset_ms"}
     reads, filters = {"name", "queue"}, {"queue", "name", "state"}
 
     def __init__(self, deployment, cell):

@@ -65,6 +65,13 @@ def covering(count, names, make):
     raise AssertionError(f"the generator never sets {sorted(missing)}")
 
 
+def is_found(task, text):
+    if "name" in task:
+        return text in task["name"].encode().lower()
+    text, command = (each.translate(None, b"'\\") for each in (text, " ".join(task.get("argv", [])).encode().lower()))
+    return bool(text) and text in command[:1023]
+
+
 class Run:
     def __init__(self, kind, seed, count):
         self.r, self.count, self.deployment = random.Random(seed), count, Deployment(kind)
@@ -274,7 +281,7 @@ class Run:
                  "label": lambda label: label[0] in labels and label[1:] in ([], [labels[label[0]]]),
                  "labels": lambda wanted: wanted.items() <= labels.items(),
                  "group": lambda group: labels.get("group") == group,
-                 "search": lambda text: text.encode().lower() in task.get("name", "").encode().lower(),
+                 "search": lambda text: is_found(task, text.encode().lower()),
                  "state": lambda states: (id in self.cancelled) == (states != UNFINISHED),
                  "depends_on": lambda other: other in task.get("after", ()), "ids": lambda ids: id in ids}
         return all(tests[name](value) if name in tests else task.get(name) == value for name, value in filters.items())

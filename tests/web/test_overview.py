@@ -33,6 +33,18 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     page.wait(lambda: len(page.all("tbody .task-link", "load")) == 2, "the two failures")
 
 
+def test_failures_without_a_name_are_grouped_by_command(page, new_cluster):
+    cluster = new_cluster()
+    cluster.shell("for n in 3 4 3; do dtss submit --wait -- sh -c \"exit $n\"; done; "
+                  "! dtss submit --wait --each a.log -- false")
+    page.open(cluster)
+    page.find(".problem", "exit 4 failed")
+    page.find(".problem", "exit 3 failed 2 times")
+    page.find(".problem", "(a.log)")
+    page.click(".problem a", "2 times")
+    page.wait(lambda: len(page.all("tbody .task-link", "exit")) == 2, "the two failures")
+
+
 def test_an_overdue_schedule_needs_attention(page, cluster):
     cluster.shell("dtss schedule add backup --on-signal go --expect 1ms -- true; "
                   "until dtss schedule show backup --json | grep -q overdue; do sleep 0.05; done")

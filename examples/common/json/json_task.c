@@ -395,6 +395,8 @@ static const struct json_field task_fields[] = {
 	PLAIN(max_failed, kind_number, 0, DTSS_ARRAY_INDEX_MAX, "0.2",
 	      "Start no further array indices after this many have failed (default: 0, no limit)",
 	      OPTION("max-failed", "NUMBER", "start no more array indices after NUMBER have failed")),
+	{ JSON_MEMBER(struct dtss_task_spec, items), .kind = &kind_text, .since = "0.5",
+	  .about = "Items of the array, one per line, which replace {} and {.} in argv; see dtss_http(7)" },
 	CALLED(array_of, kind_number, DTSS_TASK_ID_MAX,
 	       "ID of the task array that this index belongs to; set by the scheduler"),
 	{ .name = "owner",

@@ -35,8 +35,9 @@ int input_warn_ignored(const json_t *task)
 	    unread == 0)
 		return 0;
 	return warn_request(task, DTSS_WARNING_IGNORED_INPUT,
-			    "standard input is not passed to the task; use dtss run to forward it, or add </dev/null "
-			    "to silence this warning");
+			    "standard input is not passed to the task; %s, or add </dev/null to silence this warning",
+			    json_object_get(task, "items") ? "use --each - to read items from it" :
+							     "use dtss run to forward it");
 }
 
 /* An open pipe that stays empty deserves no warning. */

@@ -13,8 +13,8 @@
 #define SCRIPT_HEAD_BYTES 8192
 
 /* Options that few other programs have, and the programs that do have them. */
-#define OWN_OPTIONS                                                                                                    \
-	" queue after after-group after-run on on-each array max-active retries priority wait upload artifact mem "    \
+#define OWN_OPTIONS                                                                                                      \
+	" queue after after-group after-run on on-each each array max-active retries priority wait upload artifact mem " \
 	"notify-run notify-on fair-key singleton start-deadline cron every on-signal on-file "
 #define SIMILAR_PROGRAMS " dtss sbatch srun docker podman kubectl helm pip pip3 celery "
 

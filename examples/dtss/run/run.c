@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include "dtss/files/files.h"
 #include "dtss/run/caller.h"
+#include "dtss/run/each.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/run/input.h"
 #include "dtss/run/needs.h"
@@ -25,8 +26,14 @@ int command_run(struct cli *cli)
 		say("--force applies only to artifacts; add --artifact PATTERN");
 		return CLI_NOT_RUN;
 	}
-	if (indices_after(cli) == 0 && caller_place(cli) == 0 && caller_env(cli) == 0 && caller_output(cli) == 0 &&
-	    input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
+	if (indices_after(cli) != 0 || caller_place(cli) != 0 || caller_env(cli) != 0 || caller_output(cli) != 0)
+		return CLI_NOT_RUN;
+	if (json_object_get(cli->task, "items")) {
+		if ((cli->no_input || input_warn_ignored(cli->task) == 0) && task_complete(cli, &body) == 0) {
+			(void)needs_check_zeros(cli);
+			status = each_run(cli, body);
+		}
+	} else if (input_open(cli, &input) == 0 && task_complete(cli, &body) == 0) {
 		(void)needs_check_zeros(cli); /* A strict task has passed it already. */
 		plan.body = body;
 		plan.input = &input;

@@ -459,7 +459,7 @@ int command_submit(struct cli *cli)
 		return CLI_USAGE;
 	if (cli->dry_run)
 		return submit_dry_run(cli);
-	if (indices_after(cli) != 0 || (has_command && input_warn_ignored(cli->task) != 0))
+	if (indices_after(cli) != 0 || (has_command && !cli->no_input && input_warn_ignored(cli->task) != 0))
 		return CLI_FAILED;
 	cli->waited = cli->wait ? &set : NULL;
 	status = cli->on     ? submit_on_each(cli, &call) :
@@ -468,7 +468,7 @@ int command_submit(struct cli *cli)
 	call_fini(&call);
 	/* By now, the writer of a pipe has had time to start. A slower one is noticed after the wait. */
 	warn_accepted();
-	ignores_input = status == CLI_OK && has_command;
+	ignores_input = status == CLI_OK && has_command && !cli->no_input;
 	if (ignores_input)
 		(void)input_warn_ignored(cli->task);
 	if (status == CLI_OK)

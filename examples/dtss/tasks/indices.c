@@ -159,6 +159,41 @@ void indices_name(const json_t *task, char *buf, size_t cap)
 		snprintf(buf, cap, "%lld", (long long)task_number(task, "id"));
 }
 
+/* ---- failed items ---- */
+
+void indices_report(const json_t *task)
+{
+	char name[64], sentence[SENTENCE_MAX];
+
+	indices_name(task, name, sizeof name);
+	(void)task_status(task, sentence, sizeof sentence);
+	if (!sentence[0])
+		task_end(task, sentence, sizeof sentence);
+	say("task %s (%.200s): %s%s%s", name, task_item(task), sentence, task_words(task)[0] ? ": " : "",
+	    task_words(task));
+}
+
+static int report_index(void *count, json_t *task)
+{
+	if (task_item(task)[0])
+		indices_report(task);
+	return ++*(int *)count == JOBS_TOLD_MAX;
+}
+
+void indices_report_failed(const struct cli *cli, const json_t *task)
+{
+	const char *origin = task_text(json_object_get(task, "labels"), DTSS_LABEL_CONTINUES);
+	struct cli failed = *cli;
+	char id[24];
+	int count = 0;
+
+	snprintf(id, sizeof id, "%lld", (long long)task_number(task, "id"));
+	failed.filter_count = 0;
+	if (json_object_get(task, "items") && !filter_set(&failed, "array", origin[0] ? origin : id) &&
+	    !filter_set(&failed, "state", FILTER_RETRY_STATES) && !filter_set(&failed, "retried", "no"))
+		(void)pages_each(&failed, PAGES_OLDEST, report_index, &count);
+}
+
 /* ---- how far ---- */
 
 static size_t number(const json_t *indices, const char *member)

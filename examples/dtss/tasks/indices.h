@@ -22,5 +22,9 @@ int indices_filter(struct cli *cli);
 int indices_check(const struct cli *cli);
 /* Returns 0 if the array and all index tasks that it has created still exist. Otherwise prints an error and returns -1. */
 int indices_check_stored(const struct cli *cli, json_int_t array);
+/* Prints the item and the outcome of an index that did not succeed. */
+void indices_report(const json_t *task);
+/* Does that for the first JOBS_TOLD_MAX failed indices, if the task is an array from --each. */
+void indices_report_failed(const struct cli *cli, const json_t *task);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/tasks/logs.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
+#include "dtss/output/live.h"
 #include "dtss/output/merge.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/view.h"
@@ -108,12 +109,49 @@ static void tell_elsewhere(const json_t *task)
 		say("task %lld has no output; it was retried as task %lld", id, (long long)next);
 }
 
-static void tell_nothing(const struct cli *cli, struct call *call, json_int_t id)
+/* A terminal gets stderr after stdout. */
+static int stream_count(const struct cli *cli)
 {
-	call->quiet = 1;
-	/* A group includes the indices of its arrays. */
-	if (call_ask_task(cli, call, id) == 0 && !(json_object_get(cli->given, "group") && task_is_array(call->json)))
-		tell_elsewhere(call->json);
+	return cli->terminal && !cli->from_stderr ? 2 : 1;
+}
+
+/* Prints the first or second of those streams, and leaves it in call. Otherwise like fetch_log(). */
+static int print_stream(const struct cli *cli, struct call *call, json_int_t id, uint64_t attempt, int is_second,
+			uint64_t *ret_end)
+{
+	struct cli one = *cli;
+	size_t at;
+
+	one.from_stderr |= is_second;
+	if (fetch_log(&one, call, id, attempt, ret_end) != 0)
+		return -1;
+	at = cli->tail ? tail_at(call->text, call->len, cli->tail) : 0;
+	/* Without --tail a script gets the bytes alone, as it did from the first release. */
+	if (at < call->len && !cli->follow && cli->operand_count > 1 && (cli->terminal || cli->tail))
+		merge_print(id, call->text + at, call->len - at);
+	else if (at < call->len)
+		fwrite(call->text + at, 1, call->len - at, stdout); /* A failed write is noticed at the end. */
+	return 0;
+}
+
+/* Points to a task's stderr if that was left out, at most once for each command. Returns 1 if it has done so now. */
+static int hint_stderr(const struct cli *cli, json_int_t id)
+{
+	static int hinted;
+	struct call call = { .quiet = 1, .reached = 1 };
+	char path[128];
+
+	if (hinted || cli->terminal || cli->from_stderr)
+		return 0;
+	snprintf(path, sizeof path, "/tasks/%lld/log?stream=stderr&attempt=%" PRIu64, (long long)id, cli->attempt);
+	if (!cli->attempt)
+		*strrchr(path, '&') = '\0';
+	hinted = call_fetch(cli, &call, path) == 0 && call.len > 0;
+	call_fini(&call);
+	fflush(stdout);
+	if (hinted)
+		say("task %lld wrote to stderr; add --stderr to print that", (long long)id);
+	return hinted;
 }
 
 static int logs_of(struct cli *cli, json_int_t id);
@@ -198,7 +236,7 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 		.id = id,
 		.attempt = (unsigned)cli->attempt,
 		.one_attempt = cli->attempt != 0,
-		.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT,
+		.streams = cli->from_stderr ? WATCH_STDERR : WATCH_STDOUT | (cli->terminal ? WATCH_STDERR : 0),
 		.to_stdout = 1,
 	};
 	json_t *end;
@@ -214,22 +252,25 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	if (plan.attempt == 0 && !cli->new_tasks)
 		plan.attempt = (unsigned)json_array_size(json_object_get(call->json, "attempts"));
 	if (cli->tail && plan.attempt) {
-		int final = task_is_final(call->json);
-		size_t at;
+		int final = task_is_final(call->json), ended = 0;
 
-		if (fetch_log(cli, call, id, plan.attempt, &plan.offsets[0]) != 0)
-			return CLI_FAILED;
-		at = tail_at(call->text, call->len, cli->tail);
-		if (at < call->len)
-			fwrite(call->text + at, 1, call->len - at, stdout);
-		if (call->left_out && (final || plan.one_attempt))
+		for (int i = 0; i < stream_count(cli); i++) {
+			if (print_stream(cli, call, id, plan.attempt, i, &plan.offsets[i]) != 0)
+				return CLI_FAILED;
+			ended |= call->left_out != 0;
+		}
+		if (ended && (final || plan.one_attempt))
 			return CLI_OK;
-		plan.attempt += call->left_out != 0;
+		if (ended)
+			plan.offsets[0] = plan.offsets[1] = 0;
+		plan.attempt += (unsigned)ended;
 	}
 	plan.attempt += plan.attempt == 0;
 	end = watch_task(cli, &plan);
 	if (json_array_size(json_object_get(end, "attempts")) == 0 || task_gave_up(end))
 		tell_elsewhere(end);
+	else if (task_words(end)[0])
+		(void)hint_stderr(cli, id);
 	json_decref(end);
 	return end ? CLI_OK : CLI_FAILED;
 }
@@ -237,24 +278,44 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 static int print_log(struct cli *cli, struct call *call, json_int_t id)
 {
 	uint64_t end;
-	size_t at;
+	size_t len = 0;
 
 	if (cli->json)
 		return call_ask_task(cli, call, id) == 0 ? print_records(cli, call->json) : CLI_FAILED;
-	if (fetch_log(cli, call, id, cli->attempt, &end) != 0)
-		return CLI_FAILED;
-	at = cli->tail ? tail_at(call->text, call->len, cli->tail) : 0;
-	if (call->len == 0) {
-		tell_nothing(cli, call, id);
-		return CLI_OK;
+	for (int i = 0; i < stream_count(cli); i++) {
+		if (print_stream(cli, call, id, cli->attempt, i, &end) != 0)
+			return CLI_FAILED;
+		len += call->len;
 	}
-	/* Without --tail a script gets the bytes alone, as it did from the first release. */
-	if (cli->operand_count > 1 && (cli->terminal || cli->tail))
-		merge_print(id, call->text + at, call->len - at);
-	else
-		fwrite(call->text + at, 1, call->len - at,
-		       stdout); /* what stdout does not take is noticed at the end */
+	call->quiet = 1;
+	if ((len > 0 && cli->operand_count > 1) || call_ask_task(cli, call, id) != 0)
+		return CLI_OK;
+	if ((len == 0 || task_words(call->json)[0]) && hint_stderr(cli, id))
+		return CLI_OK;
+	/* A group includes the indices of its arrays. */
+	if (len == 0 && !(json_object_get(cli->given, "group") && task_is_array(call->json)))
+		tell_elsewhere(call->json);
 	return CLI_OK;
+}
+
+int logs_replay(const struct cli *cli, json_int_t id)
+{
+	struct cli one = *cli;
+	struct call call = { .reached = 1 };
+	uint64_t end;
+	int rc = 0;
+
+	for (one.from_stderr = 0; rc == 0 && one.from_stderr <= 1; one.from_stderr++) {
+		rc = fetch_log(&one, &call, id, 0, &end);
+		if (rc == 0 && call.len > 0)
+			fwrite(call.text, 1, call.len, one.from_stderr ? stderr : stdout);
+		if (rc == 0 && call.len > 0 && call.text[call.len - 1] != '\n' && live_is_on() &&
+		    (cli->terminal || one.from_stderr))
+			fputc('\n', one.from_stderr ? stderr : stdout); /* The progress bar would erase that line. */
+		fflush(stdout);
+	}
+	call_fini(&call);
+	return rc;
 }
 
 static int logs_of(struct cli *cli, json_int_t id)

@@ -11,6 +11,7 @@
 #include "common/rfc3339.h"
 #include "common/utf8.h"
 #include "dtss/files/files.h"
+#include "dtss/run/each.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/run/needs.h"
 #include "dtss/tasks/flow.h"
@@ -418,7 +419,8 @@ int task_complete(struct cli *cli, char **ret_body)
 {
 	if (needs_note(cli->task) != 0 || (!cli->dry_run && needs_refuse(cli) != 0))
 		return -1;
-	if (cli->operand_count > 0 && task_take_command(cli, cli->operands, cli->operand_count) != 0)
+	if (cli->operand_count > 0 &&
+	    (task_take_command(cli, cli->operands, cli->operand_count) != 0 || each_complete(cli->task) != 0))
 		return -1;
 	if (uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
 		return -1;

@@ -392,6 +392,7 @@ static int tell(struct wait *w, const struct task_set_one *one)
 	}
 	if (quiet || one->state == TASK_SET_GONE)
 		return 0;
+	indices_report_failed(w->cli, w->call.json);
 	task_end(w->call.json, end, sizeof end);
 	(void)task_status(w->call.json, sentence, sizeof sentence);
 	why_add_reason(w->cli, w->call.json, sentence, sizeof sentence);

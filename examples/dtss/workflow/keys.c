@@ -130,7 +130,7 @@ const struct workflow_key *workflow_keys(void)
 	add_options(keys, &json_task);
 	add_options(keys, &json_task_asked);
 	for (const struct json_field *field = json_task.fields; field < json_task.fields + json_task.count; field++)
-		if (!is_indirect(field->name))
+		if (!is_indirect(field->name) && strcmp(field->name, "items") != 0) /* Workflows have for_each. */
 			entry(keys, field->name, KEY_MEMBER, field->about)->member = field;
 	add_plural(keys, "volumes", "volume");
 	add_plural(keys, "uploads", "upload");

@@ -17,9 +17,10 @@ struct failure {
 #define LATEST(title, member) .name = (title), JSON_AT(struct failure, latest.member)
 static const struct json_field failure_fields[] = {
 	{ LATEST("name", name), .kind = &kind_text, .flags = JSON_THERE },
+	{ LATEST("command", command), .kind = &kind_text, .about = "Start of the command, if the tasks have no name" },
 	{ LATEST("cause", cause), .kind = &kind_word, .words = &json_causes },
 	{ JSON_MEMBER(struct failure, count), .kind = &kind_number, .flags = JSON_THERE,
-	  .about = "Number of tasks with this name and cause; the other members describe the latest of them" },
+	  .about = "Number of tasks with this name, command and cause; the other members describe the latest of them" },
 	{ LATEST("task", id), .kind = &kind_number, .flags = JSON_THERE },
 	{ LATEST("state", state), .kind = &kind_word, .words = &summary_states, .flags = JSON_THERE },
 	JSON_REASON(struct failure, latest.reason),
@@ -73,6 +74,12 @@ static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *
 	return shown->links.retried_by.v || spec->array_of || spec->allow_failure ? SCAN_SKIP : SCAN_KEEP;
 }
 
+static int is_same_failure(const struct brief *a, const struct brief *b)
+{
+	return a->cause == b->cause && strcmp(a->name, b->name) == 0 &&
+	       strcmp(a->command ? a->command : "", b->command ? b->command : "") == 0;
+}
+
 static void reply_failures(struct exchange *x, struct scan *scan)
 {
 	struct failures all = { scan_alloc(scan, scan->count + 1, sizeof *all.failures), 0, scan->count,
@@ -85,8 +92,7 @@ static void reply_failures(struct exchange *x, struct scan *scan)
 	for (const struct brief *task = scan->tasks; task < scan->tasks + scan->count; task++) {
 		struct failure *same = all.failures;
 
-		while (same->count > 0 &&
-		       (same->latest.cause != task->cause || strcmp(same->latest.name, task->name) != 0))
+		while (same->count > 0 && !is_same_failure(&same->latest, task))
 			same++;
 		if (same->count++ == 0)
 			all.failures[all.count++].latest = *task;

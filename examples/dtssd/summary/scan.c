@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/summary/scan.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/utf8.h"
 
+#define COMMAND_BYTES 200
 #define PAGE_MIN 16
 #define PAGE_FIRST 256
 
@@ -66,6 +69,17 @@ static void copy_edges(struct scan *scan, struct brief *task, const struct dtss_
 	}
 }
 
+static const char *copy_command(struct scan *scan, const struct dtss_task_spec *spec)
+{
+	const int is_script = spec->argc == 3 && strcmp(basename(spec->argv[0]), "sh") == 0 &&
+			      strcmp(spec->argv[1], "-c") == 0;
+	char text[2 * COMMAND_BYTES] = "", cut[COMMAND_BYTES];
+
+	for (size_t i = is_script ? 2 : 0, len = 0; i < spec->argc && len < sizeof text; i++)
+		len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", len ? " " : "", spec->argv[i]);
+	return scan_copy(scan, utf8_cut(cut, sizeof cut, text));
+}
+
 static void copy_task(struct scan *scan, const struct json_shown *shown)
 {
 	const struct dtss_task_view *view = shown->task;
@@ -76,6 +90,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 	*task = (struct brief){
 		.id = view->id.v,
 		.name = name ? name : "",
+		.command = name ? NULL : copy_command(scan, view->spec),
 		.queue = scan_copy(scan, view->spec->queue ? view->spec->queue : "default"),
 		.group = scan_copy(scan, scan_label(view->spec, DTSS_LABEL_GROUP)),
 		.slot = scan_copy(scan, scan_label(view->spec, "slot")),

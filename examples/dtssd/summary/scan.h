@@ -12,6 +12,7 @@
 struct brief {
 	uint64_t id;
 	const char *name;
+	const char *command; /* the start of it, if the task has no name */
 	const char *queue;
 	const char *group;
 	const char *slot;   /* the scheduled time of its run */

@@ -52,7 +52,7 @@ static int flow_check_condition(const struct dtss_task_spec *spec, struct dtss_p
 	return DTSS_OK;
 }
 
-static int flow_check_items(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+static int flow_check_source(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
 	for (size_t i = (size_t)(spec_items_source(spec) - spec->after) + 1; i < spec->after_count; i++)
 		if (spec_when(spec, i) == DTSS_AFTER_ITEMS)
@@ -60,6 +60,14 @@ static int flow_check_items(const struct dtss_task_spec *spec, struct dtss_probl
 	if (!spec_has_text(spec->array) || (spec_has_all_items(spec) && strcmp(spec->array, DTSS_ITEMS_ARRAY) != 0))
 		return problem_say(ret, DTSS_E_INVALID, "array",
 				   DTSS_ITEMS_ARRAY ", because the items decide the number of indices", 0);
+	return DTSS_OK;
+}
+
+static int flow_check_items(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+{
+	if (spec_has_text(spec->items) &&
+	    (!spec_has_text(spec->array) || spec->array_of != 0 || spec_items_source(spec) != NULL))
+		return problem_say(ret, DTSS_E_INVALID, "items", "an array that has no other source of items", 0);
 	if (spec->array_of == 0 && flow_has_variable(spec, SPEC_ITEM_ENV))
 		return problem_say(ret, DTSS_E_INVALID, "env", "no " SPEC_ITEM_ENV " (reserved for the item)", 0);
 	if (spec->array_of == 0 && spec->env_count + SPEC_ARRAY_ENVS >= DTSS_ENV_MAX)
@@ -107,6 +115,8 @@ int spec_check_flow(const struct dtss_task_spec *spec, struct dtss_problem *ret_
 	if (error == DTSS_OK && spec_has_condition(spec))
 		error = flow_check_condition(spec, ret_problem);
 	if (error == DTSS_OK && spec_items_source(spec) != NULL)
+		error = flow_check_source(spec, ret_problem);
+	if (error == DTSS_OK && (spec_items_source(spec) != NULL || spec_has_text(spec->items)))
 		error = flow_check_items(spec, ret_problem);
 	if (error == DTSS_OK &&
 	    (spec_has_text(spec->after_run) || spec->after_run_same_time != 0 || spec->after_run_offset_ms != 0))

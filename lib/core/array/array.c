@@ -3,6 +3,7 @@
 #include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/spec.h"
+#include "core/array/array_items.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 
@@ -178,7 +179,9 @@ int array_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec, struc
 		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 261632 bytes in total for an array", 0);
 	if (spec_items_source(spec) && t->spec_len + SPEC_ARRAY_BYTES + DTSS_ITEM_LEN_MAX > DTSS_SPEC_SMALL_MAX)
 		return sched_problem(s, DTSS_E_TOO_BIG, "", "at most 228864 bytes in total for an array of items", 0);
-	error = array_new(s, spec, t);
+	error = spec_has_text(spec->items) ? array_items_check(s, spec, t->spec_len) : 0;
+	if (!error)
+		error = array_new(s, spec, t);
 	if (error)
 		return error;
 	t->kin->links.array.count = spec_has_all_items(spec) ? 0 : indices_count(spec->array);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/indices.h"
 #include "codec/spec.h"
+#include "core/array/array_items.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/deps/retry.h"
@@ -25,6 +26,8 @@ struct array_index {
 	uint8_t *when;
 	struct dtss_pair *item; /* NULL: the array has no items. */
 	struct item_cursor cursor;
+	const char **argv; /* These two are for array_items_expand(). */
+	char *text;
 	struct dtss_pair pairs[];
 };
 
@@ -116,6 +119,7 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	spec->notify_on = 0;
 	spec->max_active = 0;
 	spec->max_failed = 0;
+	spec->items = NULL;
 	spec->array = m->index;
 	spec->array_of = a->task->ready.id;
 	sample_number(m->task, a->task->ready.id);
@@ -123,7 +127,7 @@ static void sample_spec(struct array_index *m, const struct array *a)
 	sample_number(m->min, indices_from(m->whole->array, 0));
 	sample_number(m->max, spec_has_all_items(m->whole) ? count - 1 : indices_last(m->whole->array));
 	sample_env(m, m->pairs);
-	if (flow_of(a->task) & FLOW_HAS_ITEMS)
+	if (flow_of(a->task) & FLOW_HAS_ITEMS || m->whole->items)
 		m->item = &m->pairs[spec->env_count++];
 	sample_labels(m, m->pairs + spec->env_count);
 }
@@ -144,7 +148,7 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 {
 	struct dtss_task_spec *whole;
 	struct array_index *m;
-	size_t pairs, size;
+	size_t pairs, size, argc;
 	int error = dtss_spec_decode(task_spec(a->task), a->task->spec_len, &s->mem, &whole);
 
 	if (error)
@@ -154,6 +158,8 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 	pairs = whole->env_count + SPEC_ARRAY_ENVS + whole->label_count + SPEC_ARRAY_LABELS +
 		2; /* The item and the final label may follow. */
 	size = sizeof *m + pairs * sizeof *m->pairs + whole->after_count * (sizeof *m->after + sizeof *m->when);
+	argc = whole->items ? whole->argc : 0;
+	size += whole->items ? argc * sizeof *m->argv + (size_t)array_items_room(whole) : 0;
 	m = sched_alloc(s, size);
 	if (!m) {
 		dtss_spec_free(whole, &s->mem);
@@ -163,7 +169,9 @@ static int sample_make(struct dtss_sched *s, struct array *a)
 	m->size = size;
 	m->whole = whole;
 	m->after = (struct dtss_after *)(void *)(m->pairs + pairs);
-	m->when = (uint8_t *)(m->after + whole->after_count);
+	m->argv = (const char **)(void *)(m->after + whole->after_count);
+	m->when = (uint8_t *)(m->argv + argc);
+	m->text = (char *)m->when + whole->after_count;
 	sample_spec(m, a);
 	if (sched_since(s, RULES_0_4))
 		sample_label_final(m);
@@ -193,7 +201,11 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 	*ret_index = indices_from(a->sample->whole->array, from);
 	DTSS_ASSERT(*ret_index != INDICES_END);
 	sample_number(a->sample->index, *ret_index);
-	if (a->sample->item) {
+	if (a->sample->item && a->sample->whole->items) {
+		array_items_expand(a->sample->whole, &a->sample->cursor, *ret_index, a->sample->text, a->sample->argv);
+		*a->sample->item = (struct dtss_pair){ SPEC_ITEM_ENV, a->sample->text };
+		a->sample->spec.argv = a->sample->argv;
+	} else if (a->sample->item) {
 		*a->sample->item =
 			(struct dtss_pair){ SPEC_ITEM_ENV, pending_item(s, a->task, &a->sample->cursor, *ret_index) };
 		if (!a->sample->item->value)

@@ -143,7 +143,7 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 					       .ids = &id,
 					       .id_count = 1 };
 	const struct dtss_many rerun = { .size = sizeof rerun, .verb = DTSS_REQUEST_RETRY, .query = &query };
-	char name[8], queue[8];
+	char name[8], queue[8], list[32 * sizeof "0.31\n"];
 
 	snprintf(name, sizeof name, "a%u", (unsigned)call->index);
 	snprintf(queue, sizeof queue, "q%u", (unsigned)call->index % SIM_QUEUES);
@@ -181,6 +181,11 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	}
 	if (client_flows(s))
 		client_flow_spec((uint32_t)s->sched_cfg.seed + call->index, &spec);
+	if (spec.strict && spec.after_when != &items) { /* Like strict, the field needs release 5. */
+		for (size_t i = 0, len = 0; i < 32; i++)
+			len += (size_t)snprintf(list + len, sizeof list - len, "0.%zu\n", i);
+		spec.items = list;
+	}
 	if (client_limits(s))
 		client_limit_spec(call->index + 1, 0, &spec);
 	r->type = call->more;

@@ -60,12 +60,6 @@ static int scan(struct pg_conn *conn, struct lane_op *o)
 
 enum { FOUND_ID, FOUND_NS, FOUND_QUEUE, FOUND_STATE, FOUND_SIZE, FOUND_RECORDS };
 
-/* SQL matches labels, workers, keys, dependencies and searches only approximately. */
-static int needs_decoding(const struct dtss_task_query *q)
-{
-	return query_needs_records(q) || q->search != NULL;
-}
-
 static void add_string(struct pg_params *params, const char *text)
 {
 	pg_bytes(params, text, text != NULL ? strlen(text) : 0);
@@ -111,18 +105,18 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 	add_string(params, q->worker);
 	add_range(params, q);
 	(void)pg_int(params, q->limit);
-	(void)pg_int(params, !brief || needs_decoding(q));
+	(void)pg_int(params, !brief || query_needs_records(q));
 	pg_text(params, q->search);
 	add_string(params, q->key);
 }
 
-/* Adds the task's records if it matches. Returns 1, 0 or an error. */
+/* Adds the task's records if it matches, which SQL decides only approximately. Returns 1, 0 or an error. */
 static int add_if_matching(struct lane_op *o, int row)
 {
 	size_t start = o->items.len;
 	int error = add_records(o, row, FOUND_RECORDS), matches;
 
-	if (error < 0 || !needs_decoding(o->op.u.find))
+	if (error < 0 || !query_needs_records(o->op.u.find))
 		return error < 0 ? error : 1;
 	matches = contract_records_match(o->op.u.find, (const void *)(o->items.data + start),
 					 (o->items.len - start) / sizeof(struct dtss_record), dtss_mem_libc());

@@ -5,7 +5,7 @@
 
 const char *const pg_schema_read[] = {
 	/* Returns the positions, then the batches or events after p_after; NULL means after the checkpoint. */
-	"CREATE FUNCTION @.read_log(p_events bigint, p_after bigint, p_bytes bigint)\n"
+	"CREATE OR REPLACE FUNCTION @.read_log(p_events bigint, p_after bigint, p_bytes bigint)\n"
 	"  RETURNS TABLE (bytes bytea, newest bigint, applied bigint, fork bigint, sweep boolean) STABLE\n" PG_FUNCTION
 	" DECLARE\n"
 	"  entries refcursor;\n"
@@ -27,14 +27,14 @@ const char *const pg_schema_read[] = {
 	"  CLOSE entries;\n"
 	"END $fn$;\n",
 
-	"CREATE FUNCTION @.read_task(p_id bigint) RETURNS bytea STABLE\n" PG_FUNCTION " BEGIN\n"
+	"CREATE OR REPLACE FUNCTION @.read_task(p_id bigint) RETURNS bytea STABLE\n" PG_FUNCTION " BEGIN\n"
 	"  RETURN (SELECT record || coalesce(spec, '') || coalesce(attempt, '')\n"
 	"    || (SELECT coalesce(string_agg(a.record, '' ORDER BY n), '') FROM attempt a WHERE id = p_id)\n"
 	"    FROM (SELECT record, spec, attempt FROM history WHERE id = p_id\n"
 	"      UNION ALL SELECT record, spec, attempt FROM task WHERE id = p_id LIMIT 1) t);\n"
 	"END $fn$;\n",
 
-	"CREATE FUNCTION @.read_output(p_fence bigint, p_stream bigint, p_start bigint, p_len bigint) RETURNS bytea STABLE\n" PG_FUNCTION
+	"CREATE OR REPLACE FUNCTION @.read_output(p_fence bigint, p_stream bigint, p_start bigint, p_len bigint) RETURNS bytea STABLE\n" PG_FUNCTION
 	" DECLARE\n"
 	"  origin bigint := (SELECT max(start) FROM output WHERE fence = p_fence AND stream = p_stream AND start <= p_start);\n"
 	"BEGIN\n"
@@ -46,7 +46,7 @@ const char *const pg_schema_read[] = {
 	/* One page of the history. One index drives the scan, and the other conditions filter it. The caller repeats those
 	 * that are only approximate here. A last row without a queue is the cursor of the next page. If p_states has a single
 	 * bit, $13 is that state. */
-	"CREATE FUNCTION @.find(p_states bigint, p_causes bigint, p_queue text, p_name text, p_labels bigint[],\n"
+	"CREATE OR REPLACE FUNCTION @.find(p_states bigint, p_causes bigint, p_queue text, p_name text, p_labels bigint[],\n"
 	"  p_label_name bytea, p_worker bytea, p_after_ns bigint, p_after bigint, p_end_ns bigint, p_newest bigint,\n"
 	"  p_limit bigint, p_records bigint, p_search text, p_key bytea)\n"
 	"  RETURNS TABLE (id bigint, finished_ns bigint, queue text, state int, size bigint, records bytea) STABLE\n"
@@ -78,7 +78,9 @@ const char *const pg_schema_read[] = {
 	"      AND ($3 IS NULL OR h.queue = $3) AND ($4 IS NULL OR h.name = $4)\n"
 	"      AND (cardinality($5) = 0 OR arraycontains(h.labels, $5))\n"
 	"      AND ($6 IS NULL OR (h.labels IS NOT NULL AND position($6 IN h.spec) > 0))\n"
-	"      AND ($11 IS NULL OR position(lower($11 COLLATE \"C\") IN lower(h.name)) > 0)\n"
+	"      AND ($11 IS NULL OR position(lower($11 COLLATE \"C\") IN lower(h.name)) > 0\n"
+	"        OR (h.name = '''' AND position(coalesce(substring(lower($11 COLLATE \"C\"), ''[a-z0-9]+''), '''')\n"
+	"          IN lower(translate(encode(h.spec, ''escape''), chr(39) || chr(92), '''') COLLATE \"C\")) > 0))\n"
 	"      AND ($12 IS NULL OR position($12 IN h.spec) > 0)\n"
 	"      AND ($7 IS NULL OR position($7 IN h.attempt) > 0\n"
 	"        OR (SELECT bool_or(position($7 IN a.record) > 0) FROM attempt a WHERE a.id = h.id)) matches\n"

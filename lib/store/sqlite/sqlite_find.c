@@ -38,7 +38,8 @@ int sqlite_name_passes(sqlite3_stmt *st, int column, const struct dtss_task_quer
 {
 	const char *name = q->search != NULL ? (const char *)sqlite3_column_text(st, column) : "";
 
-	return name != NULL && query_in_name(q, name, strlen(name)) && sqlite_text_is(st, column, q->name);
+	return name != NULL && (name[0] == '\0' || query_in_name(q, name, strlen(name))) &&
+	       sqlite_text_is(st, column, q->name);
 }
 
 /* 1 when it passes what the columns tell, 0, or an error. */

@@ -46,7 +46,7 @@ int sqlite_find_task(struct sqlite_find *f, uint64_t id);
 int sqlite_span_has(const struct sqlite_find *f, sqlite3_stmt *st);
 /* Is the text in that column the wanted one? NULL: any is. */
 int sqlite_text_is(sqlite3_stmt *st, int column, const char *wanted);
-/* Does the name in that column pass the query? */
+/* Does the name in that column pass the query? An empty name leaves the search to the records. */
 int sqlite_name_passes(sqlite3_stmt *st, int column, const struct dtss_task_query *q);
 /* The index of finished tasks in that order, behind begin and not beyond end. SQLITE_ROW, or what it answered. */
 int sqlite_find_index(struct sqlite_find *f, uint32_t order, struct spot begin, int64_t end, sqlite3_stmt **ret_st);

@@ -79,7 +79,8 @@ int sqlite_find_sift(struct sqlite_find *f, uint64_t first, const uint8_t *marks
 		return DTSS_OK;
 	if (q->queue != NULL || q->name != NULL || q->search != NULL || q->worker != NULL)
 		error = sift_rows(f, q->worker != NULL ? STATEMENT_ROWS_OF : STATEMENT_NAMES_OF, first, ret_may);
-	if (error == DTSS_OK && (q->label_name != NULL || q->group != NULL || q->key != NULL || q->depends_on.v != 0))
+	if (error == DTSS_OK && (q->label_name != NULL || q->group != NULL || q->key != NULL || q->depends_on.v != 0 ||
+				 (q->search != NULL && memchr(ret_may, 1, SPAN_IDS) != NULL)))
 		error = sift_rows(f, STATEMENT_SPECS_OF, first, ret_may);
 	return error;
 }

@@ -413,6 +413,8 @@ static void submit_control_flow(struct described *d, struct http_reply *reply, s
 		 (int)http_int(reply, "id"));
 	described_call(d, reply, run, "POST", TASKS, text);
 	ck_assert_msg(strstr(reply->body, "\"left_out\":true"), "%s", reply->body);
+	described_call(d, reply, run, "POST", TASKS,
+		       "{\"argv\":[\"a\"],\"array\":\"0\",\"items\":\"a\",\"hold\":true}");
 }
 
 /* The tasks are held, so they need no worker. $ in a path stands for the ID of the run's first task. */
@@ -568,9 +570,11 @@ START_TEST(what_is_described_is_what_comes)
 	struct http_reply reply = { 0 };
 	struct dtssd_run run;
 	struct described d;
-	static const char *const of_flow[] = { "run_if",     "run_unless", "allow_failure",       "check_every_ms",
-					       "give_up_ms", "after_run",  "after_run_same_time", "after_run_offset_ms",
-					       "uploads",    "artifacts" };
+	static const char *const of_flow[] = {
+		"run_if",    "run_unless",          "allow_failure",       "check_every_ms", "give_up_ms",
+		"after_run", "after_run_same_time", "after_run_offset_ms", "uploads",        "artifacts",
+		"items"
+	};
 	json_t *sample = sample_of(&json_task);
 	char path[64], *all;
 

@@ -216,6 +216,13 @@ static size_t encode_spec_strict(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_listed_items(void *buf, size_t cap)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .array = "0-1", .items = "a\nb\n" };
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_items(void *buf, size_t cap)
 {
 	static const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
@@ -668,6 +675,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_unless", encode_spec_unless, again_spec },
 	{ "spec_files", encode_spec_files, again_spec },
 	{ "spec_strict", encode_spec_strict, again_spec },
+	{ "spec_listed_items", encode_spec_listed_items, again_spec },
 	{ "spec_items", encode_spec_items, again_spec },
 	{ "record_task_flow", encode_task_flow, again_task_links },
 	{ "message_assign_token", encode_assign_token, again_message },

@@ -85,7 +85,7 @@ static const char *set_option(struct cli *cli, const char *name, const char *val
 	return "no such option";
 }
 
-/* A field that a command line could not say would have to go into a file; the operands are argv. */
+/* A field that a command line could not say would have to go into a file; the operands are argv, and --each sets items. */
 START_TEST(each_field_of_a_task_has_an_option_and_the_scheduler_takes_it)
 {
 	struct cli cli = { .command = command_find("submit"), .task = json_object() };
@@ -96,7 +96,8 @@ START_TEST(each_field_of_a_task_has_an_option_and_the_scheduler_takes_it)
 		const struct json_field *field = &json_task.fields[i];
 		const char *refusal;
 
-		if (strcmp(field->name, "argv") == 0 || field->flags & (JSON_CALLED | JSON_BESIDE))
+		if (strcmp(field->name, "argv") == 0 || strcmp(field->name, "items") == 0 ||
+		    field->flags & (JSON_CALLED | JSON_BESIDE))
 			continue;
 		ck_assert_msg(field->option.name != NULL, "%s has no option", field->name);
 		refusal = set_option(&cli, field->option.name, some_value(&field->option));

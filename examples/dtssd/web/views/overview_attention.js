@@ -8,6 +8,7 @@ import { href, taskName } from "../core/links.js";
 import { FAILURES, capitalize, outcome } from "../core/states.js";
 import { button, card, tabs } from "../core/widgets.js";
 import { groupBy, listAll, rowDetails } from "./parts.js";
+import { itemOf } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { detailText, lastAttempt, slotOf } from "./task_model.js";
 
@@ -16,6 +17,7 @@ import { detailText, lastAttempt, slotOf } from "./task_model.js";
 /** @typedef {import("./worker_parts.js").Worker} Worker */
 /**
  * @typedef {{name: string, cause: string, state: string, count: number, task: number, finished_at: string,
+ *   command?: string,
  *   group?: string, exit_code?: number, signal?: number, detail?: string, reason?: string, reason_text?: string}} Failure
  */
 
@@ -65,8 +67,9 @@ function causeOf(failure, indices) {
   const [first] = indices.tasks;
   const last = lastAttempt(first);
   const cause = outcome(first).replace(/^./, (letter) => letter.toLowerCase());
+  const which = [indices.count > 1 && `. Index ${first.array}`, itemOf(first) && ` (${itemOf(first)})`];
   return {
-    text: [failedIndicesText(indices), indices.count > 1 ? `. Index ${first.array}: ` : ": ", cause],
+    text: [failedIndicesText(indices), which, ": ", cause],
     code: detailText(last),
   };
 }
@@ -77,21 +80,22 @@ function causeOf(failure, indices) {
  */
 function failureItem(failure, particulars, complete, since) {
   const { slot, indices } = particulars || { slot: "", indices: null };
-  const { name, cause, state, count, task, group } = failure;
-  const all = href.tasks({ name, cause, state: FAILURES.join(), retried: "no", indices: "no", since });
+  const { name, command = "", cause, state, count, task, group } = failure;
+  const [title, search] = [name || command, command.replace(/…$/, "")];
+  const all = href.tasks({ name, search, cause, state: FAILURES.join(), retried: "no", indices: "no", since });
   const verb = state === "quarantined" ? "was quarantined" : state;
   const subject = h(
     "a",
     { href: href.task(task) },
-    h("bdi", null, name || (count > 1 ? "Unnamed tasks" : `Task ${task}`)),
+    h("bdi", null, title || (count > 1 ? "Unnamed tasks" : `Task ${task}`)),
   );
   return item({
-    key: `failure ${cause} ${name}`,
+    key: `failure ${cause} ${name} ${command}`,
     tone: "bad",
     icon: state,
     title: [
       subject,
-      ` ${name || count === 1 ? verb : verb.replace("was", "were")}`,
+      ` ${title || count === 1 ? verb : verb.replace("was", "were")}`,
       count > 1 && [" ", h("a", { href: all }, `${number(count)}${complete ? "" : "+"} times`)],
       group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))],
       slot && [", scheduled for ", dated(slot)],

@@ -204,6 +204,7 @@ static void plan_prepare_specs(struct keep *k, struct rerun_plan *plan)
 		task->spec.after_count = 0;
 		task->spec.array = NULL;
 		task->spec.max_active = task->spec.max_failed = 0;
+		task->spec.items = NULL;
 		run_set_label(k, &task->spec, DTSS_LABEL_CONTINUES, NULL);
 	}
 }

@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss/run/each.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "common/saved.h"
+#include "dtss/tasks/view.h"
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define EACH_BYTES_MAX 250000 /* This leaves 11 KiB of an array's specification for the command and the options. */
+
+static struct {
+	const char *last_end; /* of the latest item on the command line; NULL: there is no --each */
+	size_t count, len;
+	char text[EACH_BYTES_MAX + 4]; /* in the format of the field items */
+	struct problem problem;        /* the first one */
+} items;
+
+static void add_item(const char *item)
+{
+	char *error = items.problem.sentence;
+
+	if (error[0])
+		return;
+	items.count++;
+	for (const char *at = item; *at && items.len <= EACH_BYTES_MAX; at++) {
+		if (*at == '\n' || *at == '\\')
+			items.text[items.len++] = '\\';
+		items.text[items.len++] = (char)(*at == '\n' ? 'n' : *at);
+	}
+	items.text[items.len++] = '\n';
+	if (!item[0] || !saved_is_utf8(item))
+		snprintf(error, sizeof items.problem.sentence, "item %zu, \"%.100s\", is %s", items.count, item,
+			 item[0] ? "not valid UTF-8" : "empty");
+	else if (items.count > DTSS_ITEMS_MAX || items.len > EACH_BYTES_MAX)
+		snprintf(error, sizeof items.problem.sentence,
+			 "the limit is %d items and %d bytes, so only the first %zu items fit; split the list",
+			 DTSS_ITEMS_MAX, EACH_BYTES_MAX, items.count - 1);
+}
+
+const char *each_set(const struct option_arg *arg)
+{
+	if (items.last_end)
+		return "give this option only once, followed by all items";
+	if (arg->value[0] == '-' && arg->value[1])
+		return "expected at least one item (put ./ before a file name that starts with a dash)";
+	add_item(arg->value);
+	items.last_end = strchr(arg->value, '\0');
+	return NULL;
+}
+
+int each_take(const struct cli *cli, char **words)
+{
+	if (strchr(words[0], '\0') != items.last_end)
+		return 0;
+	if (strcmp(words[1], "-") == 0 || strcmp(task_text(cli->given, "each"), "-") == 0)
+		snprintf(items.problem.sentence, sizeof items.problem.sentence, "- (stdin) must be the only item");
+	add_item(words[1]);
+	items.last_end = strchr(words[1], '\0');
+	return 1;
+}
+
+static void read_input(void)
+{
+	char *text, *line;
+	size_t len;
+
+	items.count = items.len = 0;
+	if (file_read("/dev/stdin", JOBS_BYTES_MAX, &text, &len, &items.problem) != 0)
+		return;
+	if (strlen(text) != len)
+		snprintf(items.problem.sentence, sizeof items.problem.sentence,
+			 "standard input has a NUL byte; expected one item per line, in UTF-8");
+	for (char *rest = text + (strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0); (line = strsep(&rest, "\n"));) {
+		len = strlen(line);
+		if (len > 0 && line[len - 1] == '\r')
+			line[len - 1] = '\0';
+		if (line[strspn(line, " \t\r")])
+			add_item(line);
+	}
+	free(text);
+}
+
+static int has_placeholder(const char *text)
+{
+	return strstr(text, "{}") || strstr(text, "{.}");
+}
+
+int each_read(struct cli *cli)
+{
+	const char *option;
+	json_t *value;
+
+	if (!items.last_end)
+		return 0;
+	json_object_foreach (cli->given, option, value) {
+		if (strcmp(option, "array") == 0 || strcmp(option, "on-each") == 0) {
+			say("--each cannot be combined with --%s", option);
+			return -1;
+		}
+		if (strcmp(option, "each") != 0 && json_is_string(value) && has_placeholder(json_string_value(value))) {
+			say("--each replaces {} and {.} only in the command, not in --%s", option);
+			return -1;
+		}
+	}
+	if (!items.problem.sentence[0] && strcmp(task_text(cli->given, "each"), "-") == 0) {
+		read_input();
+		cli->no_input = 1;
+	}
+	if (items.problem.sentence[0] || items.count == 0) {
+		say("--each: %s", items.problem.sentence[0] ? items.problem.sentence : "standard input has no items");
+		return -1;
+	}
+	if (json_object_set_new(cli->task, "array", json_sprintf("0-%zu", items.count - 1)) != 0 ||
+	    json_object_set_new(cli->task, "items", json_stringn(items.text, items.len)) != 0)
+		return out_of_memory();
+	return 0;
+}
+
+/* ---- the command ---- */
+
+static int is_shell(const char *word)
+{
+	char padded[16];
+
+	snprintf(padded, sizeof padded, " %s ", basename(word));
+	return strstr(" sh ash bash csh dash fish ksh mksh tcsh zsh ", padded) != NULL;
+}
+
+/* Returns the script of a command such as "nice bash -ec SCRIPT", or NULL. */
+static const char *shell_script(const json_t *task)
+{
+	int in_shell = is_shell(task_text(task, "entrypoint")), has_c = 0, is_value = 0;
+	const json_t *value;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "argv"), i, value) {
+		const char *word = json_string_value(value);
+
+		if (in_shell && (word[0] == '-' || word[0] == '+')) {
+			has_c |= word[1] != '-' && strchr(word, 'c');
+			is_value = word[1] != '-' && strpbrk(word, "oO");
+		} else if (is_value) {
+			is_value = 0;
+		} else if (has_c) {
+			return word;
+		} else {
+			in_shell = is_shell(word);
+		}
+	}
+	return NULL;
+}
+
+int each_complete(json_t *task)
+{
+	json_t *argv = json_object_get(task, "argv"), *value;
+	const char *word = "", *script;
+	int uses_item = 0;
+	size_t i;
+
+	if (!items.last_end)
+		return 0;
+	json_array_foreach (argv, i, value) {
+		word = json_string_value(value);
+		uses_item |= has_placeholder(word) || strstr(word, "DTSS_ITEM");
+		if (strstr(word, "{/}") || strstr(word, "{//}") || strstr(word, "{/.}") || strstr(word, "{#}")) {
+			say("--each has only the placeholders {} and {.}, so it cannot complete \"%.64s\"", word);
+			return -1;
+		}
+	}
+	/* The first argument after a script is $0, but the item is to be $1. */
+	if (!uses_item && ((shell_script(task) == word && json_array_append_new(argv, json_string("sh")) != 0) ||
+			   json_array_append_new(argv, json_string("{}")) != 0))
+		return out_of_memory();
+	script = shell_script(task);
+	if (!script || !has_placeholder(script))
+		return 0;
+	say("--each: the shell would run the item as code; pass it as an argument instead, as in: "
+	    "sh -c 'sort \"$1\" >\"$2\"' sh {} {.}.out");
+	return -1;
+}
