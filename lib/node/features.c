@@ -188,6 +188,7 @@ static int features_work(struct dtss_node *n, struct dtss_time now)
 		node_retention(n, now);
 		node_prune(n, now);
 	}
+	node_parked_resume(n, now);
 	more = node_follow(n, now);
 	more |= node_runs_work(n, now);
 	more |= node_pending_work(n, now);
@@ -240,6 +241,7 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 				DTSS_NEVER :
 				node_earlier(node_retention_next_ns(n), node_prune_next_ns(n));
 
+	next = node_earlier(next, node_parked_next_ns(n));
 	for (const struct node_request *r = n->guests->watchers.head; r != NULL; r = r->next)
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) /* See node_guest_await(). */
 			next = node_earlier(next, r->watch_after);

@@ -9,6 +9,7 @@
 /* The ends of attempts are stored in the background, so that the thread that worked can take its next one. */
 
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
+#define HUB_FULL_NS UINT64_C(100000000)   /* A store that is being pruned has room sooner. */
 #define HUB_RESULT_TOO_NEW "a result over 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
 
 int hub_is_outage(int error)
@@ -27,21 +28,26 @@ static int end_may_come(int error)
 static void end_without_result(struct hub_end *end, int error)
 {
 	const int is_too_new = error == DTSS_E_UNSUPPORTED || error == DTSS_E_VERSION || error == DTSS_E_TOO_BIG;
+	const int is_full = end->append.reason == DTSS_REASON_STORE_FULL,
+		  never_fits = is_full && error == DTSS_E_TOO_BIG;
 	char message[sizeof end->detail];
 	struct dtss_typed_outcome o = {
 		.size = sizeof o, .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .message = message
 	};
 
 	snprintf(message, sizeof message, "its result cannot be stored: %s",
-		 end->append.reason == DTSS_REASON_STORE_FULL ? "it exceeds an eighth of store_bytes_max" :
-		 is_too_new                                   ? HUB_RESULT_TOO_NEW :
-								dtss_strerror(error));
-	if (!is_too_new && !end_may_come(error)) {
+		 never_fits ? "it exceeds an eighth of store_bytes_max" :
+		 is_full    ? "the results that other jobs need fill the store; raise store_bytes_max" :
+		 is_too_new ? HUB_RESULT_TOO_NEW :
+			      dtss_strerror(error));
+	if (!is_too_new && !is_full && !end_may_come(error)) {
 		o.cause = DTSS_CAUSE_RELEASED;
 		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 		o.exit_code = 0;
 	}
 	(void)dtss_outcome_pack(&o, &end->outcome, end->detail);
+	if (never_fits)
+		(void)dtss_outcome_set_control(&end->outcome, DTSS_CONTROL_FATAL, 0);
 }
 
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
@@ -70,7 +76,7 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		rc = end->append.result;
 		if (end_may_come(rc) && now.mono_ns < end->give_up_ns) {
 			end->state = HUB_END_NEW;
-			end->again_ns = now.mono_ns + HUB_AGAIN_NS;
+			end->again_ns = now.mono_ns + (rc == DTSS_E_FULL ? HUB_FULL_NS : HUB_AGAIN_NS);
 			return 0;
 		}
 		if (end->is_log) /* The attempt does not fail if its output is rejected. */

@@ -207,6 +207,7 @@ int once_forget_oldest(struct dtss_sched *s, struct dtss_time now)
 	struct open_batch *o = &s->open;
 	struct dtss_event e = { 0 };
 
+	once_cancel(s); /* The last request may have been refused or deferred. */
 	DTSS_ASSERT(s->once_first != NULL && !s->begun.once);
 	if (sched_grow(s, (void **)&o->onces, &o->once_cap, o->once_count + 1, sizeof *o->onces) != 0 ||
 	    batch_reserve(s, 1, BATCH_BYTES + ONCE_BYTES) != 0)

@@ -161,10 +161,11 @@ struct dtss_node {
 	uint64_t commit_seq;
 	uint64_t stored;
 
-	struct node_queue held;  /* by seq */
-	struct node_queue asked; /* by serial */
-	struct node_queue later; /* lists that look further, one with each step */
-	struct node_queue parts; /* of other requests, answered */
+	struct node_queue held;   /* by seq */
+	struct node_queue asked;  /* by serial */
+	struct node_queue later;  /* lists that look further, one with each step */
+	struct node_queue parked; /* submissions that wait, in order, while a bounded store is pruned */
+	struct node_queue parts;  /* of other requests, answered */
 	struct node_queue ready;
 	struct node_queue waited;   /* answers that a call in progress waits for */
 	struct node_request *given; /* its answer was handed out by the last call */

@@ -158,7 +158,7 @@ struct sqlite_watch {
 };
 
 struct sqlite_limit {
-	uint64_t bytes_max; /* 0: there is none, and the rest is not maintained */
+	uint64_t bytes_max; /* 0: there is none, and used is not maintained */
 	uint64_t page_bytes;
 	uint64_t used;     /* bytes of the pages that hold data */
 	int cannot_shrink; /* 1: a VACUUM has failed, and is not repeated */
@@ -464,5 +464,7 @@ int sqlite_store_open(struct dtss_store **ret_store, struct sqlite_message say, 
 int sqlite_limit_load(struct sqlite_store *s);
 /* Measures the file after a commit, and may shrink it. Returns the mode of the checkpoint that the limit needs, or -1. */
 int sqlite_limit_checkpoint(struct sqlite_store *s);
+/* Call this after adding op to the transaction. Returns SQLITE_FULL if its new data would use the disk's reserve. */
+int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op);
 
 #endif

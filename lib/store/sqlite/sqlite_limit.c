@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <poll.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 #include "store/sqlite/sqlite.h"
 
 /*
@@ -8,6 +10,8 @@
  *
  * No write is refused for it, because accepted tasks must finish. Instead, the node keeps the used pages below half of the limit,
  * and the WAL is restarted at an eighth. The rest is room for one commit, which is written to both files.
+ *
+ * With or without a limit, new tasks and output leave a reserve on the disk, because opening the store and removing tasks write too.
  */
 #define LIMIT_KEY "bytes_max"
 #define LIMIT_PAGE_BYTES 1024        /* Small pages waste less space, and a commit writes fewer bytes. */
@@ -16,6 +20,9 @@
 #define LIMIT_VACUUM_BYTES_MAX 67108864 /* Rewriting more would stall a running scheduler. */
 #define LIMIT_WAIT_MS 2000              /* for another process that is setting the same limit */
 #define LIMIT_POLL_MS 20
+#define LIMIT_DISK_LOW_BYTES 134217728 /* With more free space, the disk needs no attention. */
+#define LIMIT_RESERVE_BYTES 262144     /* plus this part of the file, for the progress of accepted tasks: */
+#define LIMIT_RESERVE_PARTS 16
 
 static int limit_number(sqlite3 *db, const char *sql, uint64_t *ret_number)
 {
@@ -50,13 +57,14 @@ int sqlite_limit_load(struct sqlite_store *s)
 	char sql[64];
 	int rc = limit_read(s->writer, &s->limit.bytes_max);
 
+	if (rc == SQLITE_OK)
+		rc = limit_number(s->writer, "PRAGMA page_size", &s->limit.page_bytes);
 	if (rc != SQLITE_OK || s->limit.bytes_max == 0)
 		return rc;
-	rc = limit_number(s->writer, "PRAGMA page_size", &s->limit.page_bytes);
 	(void)limit_measure(s);
 	(void)snprintf(sql, sizeof sql, "PRAGMA journal_size_limit=%llu",
 		       (unsigned long long)(s->limit.bytes_max / LIMIT_WAL_PARTS));
-	return rc == SQLITE_OK ? sqlite3_exec(s->writer, sql, NULL, NULL, NULL) : rc;
+	return sqlite3_exec(s->writer, sql, NULL, NULL, NULL);
 }
 
 /* Shrinks a file that is too large, once the node has removed enough. Returns 1 if it has tried. */
@@ -78,15 +86,44 @@ static int limit_shrink(struct sqlite_store *s, uint64_t used_max)
 	return 1;
 }
 
+/* Returns the free bytes of the disk, or UINT64_MAX if they are unknown. */
+static uint64_t limit_disk_free(const struct sqlite_store *s)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(s->lock_fd, &disk) < 0 || disk.f_blocks == 0)
+		return UINT64_MAX;
+	return (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+}
+
+int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op)
+{
+	const uint64_t file = (uint64_t)s->watch.database.st_size;
+	int adds = op->type == DTSS_STORE_LOG_APPEND;
+	uint64_t room, pages = 0, size;
+
+	for (size_t i = 0; op->type == DTSS_STORE_COMMIT && !adds && i < op->u.commit->record_count; i++)
+		adds = op->u.commit->records[i].kind == DTSS_RECORD_SPEC && op->u.commit->records[i].flags == 0;
+	if (!adds || (room = limit_disk_free(s)) > LIMIT_DISK_LOW_BYTES)
+		return SQLITE_OK;
+	const int rc = limit_number(s->writer, "PRAGMA page_count", &pages);
+
+	size = pages * s->limit.page_bytes;
+	if (rc != SQLITE_OK || size <= file)
+		return rc;
+	return size - file + s->group_bytes + LIMIT_RESERVE_BYTES + file / LIMIT_RESERVE_PARTS > room ? SQLITE_FULL :
+													SQLITE_OK;
+}
+
 int sqlite_limit_checkpoint(struct sqlite_store *s)
 {
 	const uint64_t share = s->limit.bytes_max / LIMIT_WAL_PARTS, wal = (uint64_t)s->wal_pages * s->limit.page_bytes;
 
-	if (share == 0)
-		return -1;
-	if (limit_shrink(s, LIMIT_VACUUM_BYTES_MAX) || wal >= 2 * share)
+	if (share != 0 && (limit_shrink(s, LIMIT_VACUUM_BYTES_MAX) || wal >= 2 * share))
 		return SQLITE_CHECKPOINT_TRUNCATE;
-	return wal >= share ? SQLITE_CHECKPOINT_PASSIVE : -1;
+	/* A WAL that has filled the disk could not be copied into the file any more. */
+	return (share != 0 && wal >= share) || wal >= limit_disk_free(s) / LIMIT_WAL_PARTS ? SQLITE_CHECKPOINT_PASSIVE :
+											     -1;
 }
 
 /* Returns 1 if a file that another scheduler has open has this limit. */

@@ -248,6 +248,8 @@ void sqlite_write(struct sqlite_store *s, const struct dtss_store_op *op, struct
 	if (o->result < 0)
 		return;
 	rc = sqlite_group_add(s, op, o);
+	if (rc == SQLITE_OK)
+		rc = sqlite_limit_reserve(s, op);
 	o->grouped = 1;
 	if (rc != SQLITE_OK)
 		(void)sqlite_group_fail(s, rc); /* o has it */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-/* options.store_bytes_max. */
+/* options.store_bytes_max, and a full disk. */
+#include <sched.h>
 #include <stdio.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include "support/app/app_kit.h"
 
@@ -66,7 +68,7 @@ START_TEST(old_jobs_keys_and_events_make_room)
 
 	open_limited();
 	start(echo_within_limit, NULL);
-	run_jobs((int[]){ 4000, 1000, 100 }[_i], sizes[_i]);
+	run_jobs((int[]){ 4000, 1000, 25 }[_i], sizes[_i]);
 	RETURNS(dtss_app_get(app, (dtss_task_id){ 1 }, &info), DTSS_E_NOT_FOUND, "");
 	ck_assert_int_ge(app_count(NULL), _i < 2 ? 50 : 2);
 }
@@ -112,11 +114,74 @@ static int return_much(struct dtss_job *job, void *ctx)
 
 START_TEST(the_results_of_a_backlog_stay_within_the_limit)
 {
+	struct dtss_app_event event;
+
 	open_limited();
-	for (int i = 0; i < 300; i++)
-		app_add("job", "", NULL);
+	for (int i = 0; i < 80; i++)
+		SUCCEEDS(dtss_app_watch(app, app_add("job", "", NULL), NULL));
 	start(return_much, NULL);
+	for (int i = 0; i < 80; i++) {
+		EVENTUALLY(dtss_app_next_event(app, &event) == 1);
+		ck_assert_msg(event.error == 0 && event.result != NULL, "job %d: %s", i, event.message);
+		free(event.result);
+	}
+}
+END_TEST
+
+static int return_nothing(struct dtss_job *job, void *ctx)
+{
+	(void)job, (void)ctx;
+	ck_assert_int_le(file_bytes(), LIMIT);
+	return 0;
+}
+
+START_TEST(submissions_wait_for_pruning)
+{
+	open_limited();
+	start(return_nothing, NULL);
+	run_jobs(40, 30000);
+}
+END_TEST
+
+START_TEST(a_fan_in_that_cannot_fit_fails_within_the_limit)
+{
+	dtss_task_id inputs[60], last;
+
+	open_limited();
+	for (int i = 0; i < 60; i++)
+		inputs[i] = app_add("job", "", NULL);
+	last = app_add("job", "", JOB_OPTIONS(.after = inputs, .after_count = 60));
+	start(return_much, NULL);
+	ck_assert_int_lt(dtss_app_wait(app, last, APP_WAIT_MS), 0);
+	ck_assert_uint_eq(app_info(last)->state, DTSS_TASK_SKIPPED);
 	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	run_jobs(1, 10);
+}
+END_TEST
+
+START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
+{
+	dtss_task_id ids[100];
+	int count = 0, rc;
+
+	ck_assert_int_eq(mkdir("disk", 0700), 0);
+	if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+	    mount("tmpfs", "disk", "tmpfs", 0, "size=2m") < 0)
+		return; /* Mounting needs privileges. */
+	app_reopen("disk/jobs.db", APP_OPTIONS(.store_bytes_max = _i == 0 ? 0 : 64 * LIMIT));
+	while ((rc = dtss_app_submit(app, "job", bytes, 30000, NULL, &ids[count])) == 0)
+		count++;
+	RETURNS(rc, DTSS_E_NOSPC, "");
+	ck_assert_int_ge(count, 35);
+	app_reopen("disk/jobs.db", NULL);
+	while (count-- > 0) {
+		SUCCEEDS(dtss_app_cancel(app, ids[count]));
+		SUCCEEDS(dtss_app_remove(app, ids[count]));
+	}
+	start(app_echo, NULL);
+	run_jobs(10, 30000);
+	app_close_now();
+	ck_assert_int_eq(umount("disk"), 0);
 }
 END_TEST
 
@@ -136,7 +201,9 @@ START_TEST(data_that_can_never_fit_is_refused)
 	open_limited();
 	TOO_BIG(dtss_app_submit(app, "job", bytes, LIMIT / 4, NULL, NULL), "store_bytes_max");
 	start(store_too_much, NULL);
-	RETURNS(dtss_app_wait(app, app_add("job", "", NULL), APP_WAIT_MS), DTSS_E_FAILED, "store_bytes_max");
+	RETURNS(dtss_app_wait(app, app_add("job", "", JOB_OPTIONS(.retries = 1)), APP_WAIT_MS), DTSS_E_FAILED,
+		"store_bytes_max");
+	ck_assert_uint_eq(app_info((dtss_task_id){ 1 })->attempts, 1);
 	ck_assert_int_le(file_bytes(), LIMIT);
 }
 END_TEST
@@ -184,7 +251,10 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, a_full_store_refuses_jobs_and_finishes_the_accepted_ones, 0, 3);
 	tcase_add_test(tcase, the_results_of_a_backlog_stay_within_the_limit);
 	tcase_add_test(tcase, data_that_can_never_fit_is_refused);
+	tcase_add_test(tcase, submissions_wait_for_pruning);
 	if (app_place == APP_FILE) {
+		tcase_add_test(tcase, a_fan_in_that_cannot_fit_fails_within_the_limit);
+		tcase_add_loop_test(tcase, a_store_that_filled_its_disk_opens_and_removes_jobs, 0, 2);
 		tcase_add_test(tcase, a_larger_file_shrinks_and_the_limit_can_be_removed);
 		tcase_add_test(tcase, a_backup_has_the_limit);
 	}

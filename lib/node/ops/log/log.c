@@ -85,7 +85,6 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct dtss_log_chunk chunk = request->u.log_append.chunk;
 	int live, rc;
 
-	(void)now;
 	if (chunk.stream == DTSS_LOG_PROGRESS) {
 		node_log_progress(n, r, request->u.log_append.task, &chunk);
 		return;
@@ -111,13 +110,10 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_answer_full(n, r, DTSS_E_TOO_BIG);
 		return;
 	}
-	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) &&
-	    chunk.offset + chunk.len > node_store_share(n)) {
-		node_answer_oversize(n, r);
-		return;
-	}
 	r->task = request->u.log_append.task;
 	r->chunk = chunk;
+	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) && node_store_refuse_chunk(n, now, r))
+		return;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);

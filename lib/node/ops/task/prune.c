@@ -13,8 +13,13 @@
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
 #define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
-#define PRUNE_TASK_PARTS 4 /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
-#define PRUNE_REST_MS 1000 /* after the whole history has been looked at */
+#define PRUNE_TASK_PARTS 4  /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
+#define PRUNE_REST_MS 1000  /* after the whole history has been looked at */
+#define PRUNE_GRACE_MS 1000 /* A bounded store keeps a finished task this long, so that its waiters can read it. */
+#define PRUNE_GRACE_POLL_MS 50
+#define PRUNE_PARK_MS 2000
+#define PRUNE_STUCK_MS 10000
+#define PRUNE_SMALL_BYTES 256 /* Such a result is always stored, so that its task can release its inputs. */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 {
@@ -26,9 +31,16 @@ static int prune_is_bounded(const struct dtss_node *n)
 	return (n->store_info.reserved & STORE_IS_BOUNDED) != 0;
 }
 
-uint64_t node_store_share(const struct dtss_node *n)
+/* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps. */
+static uint64_t node_store_share(const struct dtss_node *n)
 {
 	return prune_is_bounded(n) ? n->store_info.bytes_max / PRUNE_TASK_PARTS : UINT64_MAX;
+}
+
+static void node_answer_oversize(struct dtss_node *n, struct node_request *r)
+{
+	node_answer_because(n, r, DTSS_E_TOO_BIG, DTSS_REASON_STORE_FULL, "store",
+			    "data of at most an eighth of store_bytes_max");
 }
 
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
@@ -54,10 +66,65 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 	return 1;
 }
 
-void node_answer_oversize(struct dtss_node *n, struct node_request *r)
+int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	node_answer_because(n, r, DTSS_E_TOO_BIG, DTSS_REASON_STORE_FULL, "store",
-			    "data of at most an eighth of store_bytes_max");
+	struct node_prune *p = &n->ops->prune;
+	uint64_t writing = r->chunk.len;
+
+	if (!prune_is_bounded(n) || r->chunk.offset + r->chunk.len <= PRUNE_SMALL_BYTES)
+		return 0;
+	for (const struct node_request *other = n->asked.head; other != NULL; other = other->next)
+		writing += other->answer.type == DTSS_REQUEST_LOG_APPEND ? other->chunk.len : 0;
+	if (r->chunk.offset + r->chunk.len > node_store_share(n)) {
+		node_answer_oversize(n, r);
+	} else if (writing <= node_store_share(n) &&
+		   n->store_info.bytes + writing <= prune_mark(n, PRUNE_LATE_PERCENT) &&
+		   (!p->waits || n->store_info.bytes < n->store_info.bytes_max)) {
+		p->give_up_ns = 0;
+		return 0;
+	} else if (p->give_up_ns != 0 && now.mono_ns >= p->give_up_ns && (p->exhausted || p->waits)) {
+		p->give_up_ns = 0; /* The task's failure may release the inputs of its dependents. */
+		node_answer_because(n, r, DTSS_E_CONFLICT, DTSS_REASON_STORE_FULL, "store",
+				    "room beside the results that other tasks need; raise store_bytes_max");
+	} else {
+		p->give_up_ns = p->give_up_ns != 0 ? p->give_up_ns : node_ns_after(now, PRUNE_STUCK_MS);
+		node_answer_full(n, r, DTSS_E_FULL);
+	}
+	return 1;
+}
+
+static int prune_is_behind(const struct dtss_node *n)
+{
+	return prune_is_bounded(n) && !n->ops->prune.exhausted && n->store_info.bytes >= n->store_info.bytes_max;
+}
+
+int node_store_delays(const struct dtss_node *n)
+{
+	return n->parked.head != NULL || prune_is_behind(n);
+}
+
+void node_store_park(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	if (n->parked.head == NULL)
+		n->ops->parked_until_ns = node_ns_after(now, PRUNE_PARK_MS);
+	node_queue_push(&n->parked, r);
+}
+
+uint64_t node_parked_next_ns(const struct dtss_node *n)
+{
+	if (n->parked.head == NULL)
+		return DTSS_NEVER;
+	return prune_is_behind(n) ? n->ops->parked_until_ns : 0;
+}
+
+void node_parked_resume(struct dtss_node *n, struct dtss_time now)
+{
+	while (n->parked.head != NULL && node_parked_next_ns(n) <= now.mono_ns) {
+		struct node_request *r = n->parked.head;
+
+		node_queue_remove(r);
+		node_request_resume(n, now, r, NULL);
+	}
 }
 
 int node_store_is_full(const struct dtss_node *n)
@@ -87,7 +154,7 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 		return DTSS_NEVER;
 	if (p->removing)
 		return 0;
-	if (p->active && prune_is_bounded(n) && n->stored > p->seq)
+	if (p->active && !p->waits && prune_is_bounded(n) && n->stored > p->seq)
 		return 0; /* A small store could overflow during a rest. */
 	return p->active || n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT) ? p->due_ns : DTSS_NEVER;
 }
@@ -172,11 +239,20 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 	}
 	p->removing = 1;
 	p->freed = 0;
+	p->waits = 0;
 	for (i = 0; i < done->u.ended.count; i++) {
 		const struct dtss_ended *task = &done->u.ended.tasks[i];
 
 		if (prune_mark(n, PRUNE_LOW_PERCENT) + p->freed >= n->store_info.bytes) {
 			p->exhausted = 0;
+			return 1;
+		}
+		if (prune_is_bounded(n) &&
+		    (uint64_t)now.wall_ns - (uint64_t)task->finished_ns < PRUNE_GRACE_MS * NS_PER_MS) {
+			prune_rest(p, now); /* The next pass starts with the oldest task, which may be free by then. */
+			p->exhausted = 0;
+			p->waits = 1;
+			p->due_ns = node_ns_after(now, PRUNE_GRACE_POLL_MS);
 			return 1;
 		}
 		rc = node_remove_expired(n, (dtss_task_id){ task->id },

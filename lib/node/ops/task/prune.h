@@ -15,19 +15,26 @@ struct node_prune {
 	uint64_t freed; /* bytes of those removals */
 	uint64_t after; /* the cursor; the tasks before it are removed, or still needed */
 	int64_t after_ns;
-	uint8_t active;    /* 1: the store is not yet back at the lower mark */
-	uint8_t exhausted; /* 1: removing the whole history was not enough for that */
-	uint8_t overflows; /* 1: the store has then grown far beyond its limit; see EXPIRY_OVERFLOW. */
-	uint8_t removing;  /* 1: seq is not known yet */
+	uint64_t give_up_ns; /* If no result finds room until then, one is rejected; 0: none is waiting. */
+	uint8_t waits;       /* 1: the last pass stopped at a task that has only just finished */
+	uint8_t active;      /* 1: the store is not yet back at the lower mark */
+	uint8_t exhausted;   /* 1: removing the whole history was not enough for that */
+	uint8_t overflows;   /* 1: the store has then grown far beyond its limit; see EXPIRY_OVERFLOW. */
+	uint8_t removing;    /* 1: seq is not known yet */
 };
 
+/* Returns 1 if a new submission must wait. node_store_park() queues it, and r->resume runs within two seconds. */
+int node_store_delays(const struct dtss_node *n);
+void node_store_park(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+uint64_t node_parked_next_ns(const struct dtss_node *n);
+void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_is_full(const struct dtss_node *n);
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
-/* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps; UINT64_MAX: no limit. */
-uint64_t node_store_share(const struct dtss_node *n);
-void node_answer_oversize(struct dtss_node *n, struct node_request *r); /* for data that is larger than that */
-/* Responds with an error and returns 1 if the new tasks would exceed that share. */
+/* Responds and returns 1 if the result or steps in r->chunk do not fit a bounded store: never (DTSS_E_TOO_BIG), not yet
+ * (DTSS_E_FULL), or not after ten seconds of waiting (DTSS_E_CONFLICT). */
+int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r);
+/* Responds with an error and returns 1 if the new tasks would exceed their share of such a store. */
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */

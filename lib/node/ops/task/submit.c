@@ -146,6 +146,18 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 	return count;
 }
 
+static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	const struct dtss_request request = { .u.submit = { .specs = r->specs, .count = r->spec_count } };
+
+	(void)done;
+	r->specs = NULL;
+	r->hashes = NULL;
+	if (!node_once_begin(n, now, r, r->spec_count))
+		node_op_submit(n, now, r, &request);
+}
+
 void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_request *request)
 {
@@ -162,6 +174,12 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return;
 	if (count > 1 && spec_check_payloads(specs, count, &problem) < 0) {
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
+		return;
+	}
+	if (node_store_delays(n) && r->workflow == NULL && r->resume != node_submit_unpark) {
+		r->resume = node_submit_unpark;
+		if (!node_submit_keep(n, r, specs, count))
+			node_store_park(n, now, r);
 		return;
 	}
 	problem.index = node_submit_too_new(n, specs, count, &problem);
