@@ -7,6 +7,9 @@
 
 /* Removing jobs, controlling queues and listing schedules. */
 
+#define MANAGE_FULL_MS 6000
+#define MANAGE_FULL_POLL_MS 50
+
 /* This app's watches and waits get a finished job's result before the job is removed. */
 static int manage_await_readers(struct dtss_app *app, uint64_t id)
 {
@@ -22,6 +25,17 @@ static int manage_await_readers(struct dtss_app *app, uint64_t id)
 	return 0;
 }
 
+/* After a full disk has refused a commit, the scheduler writes nothing for up to five seconds. A removal may fit after that. */
+static int manage_ask_removal(struct dtss_app *app, struct hub_ask *ask)
+{
+	const uint64_t deadline_ns = app_deadline_ns(MANAGE_FULL_MS);
+	int rc;
+
+	while ((rc = hub_ask(app->hub, ask, DTSS_REQUEST_REMOVE)) == DTSS_E_NOSPC && dtss_now().mono_ns < deadline_ns)
+		(void)poll(NULL, 0, MANAGE_FULL_POLL_MS);
+	return rc;
+}
+
 int dtss_app_remove(struct dtss_app *app, dtss_task_id id)
 {
 	char message[HUB_MESSAGE_MAX] = "";
@@ -31,7 +45,7 @@ int dtss_app_remove(struct dtss_app *app, dtss_task_id id)
 	if ((rc = app_check_id(id)) < 0 || (rc = app_enter(app)) < 0)
 		return rc;
 	rc = manage_await_readers(app, id.v);
-	rc = app_refused(app, rc < 0 ? rc : hub_ask(app->hub, &ask, DTSS_REQUEST_REMOVE), id.v, message);
+	rc = app_refused(app, rc < 0 ? rc : manage_ask_removal(app, &ask), id.v, message);
 	if (rc == DTSS_E_STATE)
 		rc = app_because(DTSS_REASON_TASK_UNFINISHED,
 				 app_fail(rc, "job %" PRIu64 " has not finished, or its handler is still running",

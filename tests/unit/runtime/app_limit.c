@@ -161,7 +161,7 @@ END_TEST
 
 START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
 {
-	dtss_task_id ids[100];
+	dtss_task_id ids[100], first;
 	int count = 0, rc;
 
 	ck_assert_int_eq(mkdir("disk", 0700), 0);
@@ -169,10 +169,13 @@ START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
 	    mount("tmpfs", "disk", "tmpfs", 0, "size=2m") < 0)
 		return; /* Mounting needs privileges. */
 	app_reopen("disk/jobs.db", APP_OPTIONS(.store_bytes_max = _i == 0 ? 0 : 64 * LIMIT));
+	first = app_add("job", "", NULL);
+	SUCCEEDS(dtss_app_cancel(app, first));
 	while ((rc = dtss_app_submit(app, "job", bytes, 30000, NULL, &ids[count])) == 0)
 		count++;
 	RETURNS(rc, DTSS_E_NOSPC, "");
 	ck_assert_int_ge(count, 35);
+	SUCCEEDS(dtss_app_remove(app, first));
 	app_reopen("disk/jobs.db", NULL);
 	while (count-- > 0) {
 		SUCCEEDS(dtss_app_cancel(app, ids[count]));
