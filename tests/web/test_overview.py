@@ -35,7 +35,7 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
 
 def test_failures_without_a_name_are_grouped_by_command(page, new_cluster):
     cluster = new_cluster()
-    cluster.shell("for n in 3 4 3; do dtss submit --wait -- sh -c \"exit $n\"; done; "
+    cluster.shell("for n in 3 4 3; do ! dtss submit --wait -- sh -c \"exit $n\"; done; "
                   "! dtss submit --wait --each a.log -- false")
     page.open(cluster)
     page.find(".problem", "exit 4 failed")
