@@ -320,6 +320,8 @@ int options_parse(const struct options *o, int argc, char **argv)
 	do {
 		int at = optind > 0 ? optind : 1;
 
+		if (o->negative_operands && at < argc && argv[at][0] == '-' && strspn(argv[at] + 1, "0123456789") > 0)
+			return at;
 		found = getopt_long(argc, argv, letters, table, NULL);
 		if (found == -1)
 			return optind;

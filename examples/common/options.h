@@ -79,6 +79,7 @@ struct options {
 	const struct option_help *helps;       /* optional */
 	/* Optional. Returns advice for an unknown option, such as "--rm", or NULL. */
 	const char *(*advise)(const char *option);
+	int negative_operands; /* 1: a dash and a digit begin an operand, not an option. */
 };
 
 #define OPTIONS_EXIT_USAGE 2

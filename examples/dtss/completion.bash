@@ -7,7 +7,7 @@ _dtss_options() {
 	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result artifacts step progress wait why eta events top cancel retry mark hold release rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
+_dtss_commands='run submit ls show logs result artifacts step progress wait why eta events top cancel retry mark hold release priority rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -37,7 +37,7 @@ _dtss_columns='id state name queue worker tries age runtime end waits created st
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {
 	case $1 in
-	show | logs | result | wait | why | eta | cancel | retry | hold | release | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
+	show | logs | result | wait | why | eta | cancel | retry | hold | release | priority | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
 	artifacts) dtss ls --limit 200 --columns id 2>/dev/null; dtss runs 2>/dev/null | cut -f1 ;;
 	store\ gc) ;;
 	mark) [[ $3 == [0-9]* ]] && echo succeeded || dtss ls --limit 200 --columns id 2>/dev/null ;;

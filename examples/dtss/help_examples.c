@@ -81,6 +81,7 @@ static const struct {
 	      "dtss retry --queue nightly --state failed --since 12h" } } },
 	{ "mark",
 	  { { "Let the dependents of the failed task 42 run", "dtss mark 42 succeeded --reason 'loaded by hand'" } } },
+	{ "priority", { { "Run task 42 before the tasks with the default priority", "dtss priority 42 10" } } },
 	{ "hold", { { "Hold all waiting tasks of a queue", "dtss hold --queue nightly" } } },
 	{ "release",
 	  { { "Release task 42", "dtss release 42" },

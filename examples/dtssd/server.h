@@ -366,6 +366,8 @@ void api_task_remove(struct exchange *x);
 void api_task_retry(struct exchange *x);
 void api_task_hold(struct exchange *x);
 void api_task_release(struct exchange *x);
+void api_task_priority(struct exchange *x);
+extern const struct json_shape api_priority;
 void api_workers_list(struct exchange *x);
 void api_worker_verb(struct exchange *x);
 void api_worker_poll(struct exchange *x);

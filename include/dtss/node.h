@@ -159,11 +159,12 @@ enum dtss_request_type {
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
-	DTSS_REQUEST_RELAY = 36,  /* u.relay, for another cell's server; the response is u.log; not over a link */
-	DTSS_REQUEST_FORGET = 37, /* u.worker: declares it dead; since 0.4 */
-	DTSS_REQUEST_RUNS = 38,   /* u.runs; since 0.4 */
-	DTSS_REQUEST_USAGE = 39,  /* u.usage; since 0.4, not over a link */
-	DTSS_REQUEST_CHECK = 40   /* u.submit: validates one task without creating it; since 0.5 */
+	DTSS_REQUEST_RELAY = 36,   /* u.relay, for another cell's server; the response is u.log; not over a link */
+	DTSS_REQUEST_FORGET = 37,  /* u.worker: declares it dead; since 0.4 */
+	DTSS_REQUEST_RUNS = 38,    /* u.runs; since 0.4 */
+	DTSS_REQUEST_USAGE = 39,   /* u.usage; since 0.4, not over a link */
+	DTSS_REQUEST_CHECK = 40,   /* u.submit: validates one task without creating it; since 0.5 */
+	DTSS_REQUEST_PRIORITY = 41 /* u.priority; since 0.5 */
 };
 
 enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
@@ -250,6 +251,10 @@ struct dtss_request {
 			dtss_task_id waiter; /* the running task */
 			uint64_t fence;      /* of the waiter's attempt */
 		} wait_check;
+		struct {
+			dtss_task_id task; /* a waiting task, or an unfinished array */
+			int32_t value;
+		} priority;
 		struct {
 			const void *data;
 			size_t len;

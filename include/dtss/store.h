@@ -19,7 +19,8 @@
 	X(DTSS_EVENT_BLAMED, 8, "blamed")   /* a skipped task waits for the retry of another than before */            \
 	X(DTSS_EVENT_REMOVED, 9, "removed") /* a finished task left the store; from: how it had ended */               \
 	X(DTSS_EVENT_VALUE, 10, "value")    /* a value was put, or removed: to is 0 */                                 \
-	X(DTSS_EVENT_HEARD, 11, "heard")    /* the signal came that a task awaits, which still waits for others */
+	X(DTSS_EVENT_HEARD, 11, "heard")    /* the signal came that a task awaits, which still waits for others */     \
+	X(DTSS_EVENT_PRIORITY, 12, "priority") /* the priority of a task was changed; since 0.5 */
 
 enum dtss_event_type {
 #define DTSS_EVENT_ENUM(name, value, text) name = value,

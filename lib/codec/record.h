@@ -5,9 +5,9 @@
 #include <dtss/store.h>
 #include "codec/wire.h"
 
-#define BATCH_EVENT_BYTES (6 * 8 + 4 + 4) /* of each event in a batch */
-#define BATCH_EVENT_LAST DTSS_EVENT_HEARD /* the newest type; one after LEAD sets WIRE_NEWS_VALUE */
-#define META_NEWS_CELL 1                  /* an extension bit without a field: the next task ID is not in cell 0 */
+#define BATCH_EVENT_BYTES (6 * 8 + 4 + 4)    /* of each event in a batch */
+#define BATCH_EVENT_LAST DTSS_EVENT_PRIORITY /* the newest type; one after LEAD sets WIRE_NEWS_VALUE */
+#define META_NEWS_CELL 1                     /* an extension bit without a field: the next task ID is not in cell 0 */
 
 void batch_put_event(struct wire_out *out, const struct dtss_event *event);
 void batch_get_event(struct wire_in *in, struct dtss_event *event);
@@ -76,7 +76,16 @@ struct record_links {
 	uint64_t flow;        /* enum record_flow */
 	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
 	uint64_t last_fence;  /* Of a succeeded retry: the newest fencing token of any task when it succeeded, or 0. */
+	uint64_t priority;    /* A priority that overrides the specification's, plus RECORD_PRIORITY_BIAS. */
 };
+
+#define RECORD_PRIORITY_BIAS (INT64_C(1) - INT32_MIN) /* The lowest priority is stored as 1. */
+
+/* Returns the current priority of a task, given the one in its specification. */
+static inline int32_t record_priority(const struct record_links *links, int32_t submitted)
+{
+	return links->priority ? (int32_t)((int64_t)links->priority - RECORD_PRIORITY_BIAS) : submitted;
+}
 
 /* The state of a task's control flow; see core/flow/flow.h. */
 enum record_flow {
@@ -115,7 +124,8 @@ enum flow_verdict {
 #define RECORD_REPLACED (RECORD_DEBOUNCE + 2)
 #define RECORD_SNOOZES (RECORD_REPLACED + 1)
 #define RECORD_FLOW (RECORD_SNOOZES + 1)
-#define RECORD_NUMBERS (RECORD_FLOW + 2)
+#define RECORD_PRIORITY (RECORD_FLOW + 2)
+#define RECORD_NUMBERS (RECORD_PRIORITY + 1)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 /*
@@ -156,6 +166,7 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.pending_ns = record_is_pending(links.flow) ? values[RECORD_FLOW + 1] : 0;
 	links.array.warnings = !links.pending_ns && links.array.count ? values[RECORD_FLOW + 1] : 0;
 	links.last_fence = !links.pending_ns && !links.array.count ? values[RECORD_FLOW + 1] : 0;
+	links.priority = values[RECORD_PRIORITY];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -186,8 +197,10 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[RECORD_REPLACED] = wire_next64(&p);
 	if (news & TASK_NEWS_SNOOZES && end - p >= 8)
 		values[RECORD_SNOOZES] = wire_next64(&p);
-	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_NUMBERS && end - p >= 8; i++)
+	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_PRIORITY && end - p >= 8; i++)
 		values[i] = wire_next64(&p);
+	if (news & TASK_NEWS_PRIORITY && end - p >= 8)
+		values[RECORD_PRIORITY] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

@@ -120,7 +120,7 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
 					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
 					  TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED |
-					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW);
+					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -138,14 +138,16 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[RECORD_REPLACED] = wire_get64(in);
 	if (news & TASK_NEWS_SNOOZES)
 		values[RECORD_SNOOZES] = wire_get64(in);
-	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_NUMBERS; i++)
+	for (i = RECORD_FLOW; news & TASK_NEWS_FLOW && i < RECORD_PRIORITY; i++)
 		values[i] = wire_get64(in);
+	if (news & TASK_NEWS_PRIORITY)
+		values[RECORD_PRIORITY] = wire_get64(in);
 	*links = record_links_of(values, news);
 	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
 	    (links->replaced_by && links->replaced_by <= id))
 		in->failed = 1;
 	if (links->snoozes > DTSS_SNOOZES_MAX || links->tolerated > links->array.count ||
-	    links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED))
+	    links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED) || links->priority > INT32_MAX + RECORD_PRIORITY_BIAS)
 		in->failed = 1;
 	if (news & TASK_NEWS_ARRAY && !record_array_sound(&links->array))
 		in->failed = 1;

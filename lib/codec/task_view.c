@@ -96,6 +96,7 @@ static void view_fill(struct dtss_task_view *view, const struct dtss_task_record
 static int view_build(const struct dtss_record *records, size_t attempts, const struct dtss_task_record *task,
 		      const struct dtss_mem *mem, struct dtss_task_view **ret_view)
 {
+	const struct record_links links = record_links(records[0].data, records[0].len);
 	struct dtss_attempt_view *array;
 	struct dtss_task_view *view;
 	struct dtss_task_spec *spec;
@@ -104,6 +105,7 @@ static int view_build(const struct dtss_record *records, size_t attempts, const 
 
 	if (error < 0)
 		return error;
+	spec->priority = record_priority(&links, spec->priority);
 	block_init(&b);
 	block_add(&b, 1, sizeof *view);
 	block_add(&b, attempts, sizeof *array);

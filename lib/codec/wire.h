@@ -110,7 +110,8 @@ enum task_news {
 	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
 	TASK_NEWS_REPLACED = 2097152, /* one number, after those */
 	TASK_NEWS_SNOOZES = 4194304,  /* one number, after replaced */
-	TASK_NEWS_FLOW = 8388608      /* two numbers, after snoozes */
+	TASK_NEWS_FLOW = 8388608,     /* two numbers, after snoozes */
+	TASK_NEWS_PRIORITY = 16777216 /* one number, after those */
 };
 enum group_news {
 	GROUP_NEWS_UNMET = 1,  /* one number */

@@ -125,6 +125,12 @@ int limit_has_other_owner(const struct dtss_sched *s, const char *key, const cha
 uint32_t sched_problem_reason(const struct dtss_sched *s);
 /* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */
 int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t index);
+
+/*
+ * Sets the priority of a waiting task, or of an unfinished array and its unfinished indices. An error changes nothing:
+ * DTSS_E_NOT_LEADER, DTSS_E_NOT_FOUND, DTSS_E_STATE, DTSS_E_INVALID (above the queue's cap) or DTSS_E_NOMEM.
+ */
+int priority_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, int32_t priority);
 int caps_in_use(const struct dtss_sched *s); /* 0: no queue has a cap or a default. */
 
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */

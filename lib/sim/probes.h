@@ -339,6 +339,7 @@
 	X(SIM_PROBE_LOSS_PROVEN, "a scheduler proved that a promotion had lost batches")
 
 #define SIM_PROBE_LIMIT_MAP(X)                                                                                         \
+	X(SIM_PROBE_PRIORITY_CHANGED, "the priority of a task was changed")                                            \
 	X(SIM_PROBE_QUEUE_DEFAULT, "a task got its queue's default priority")                                          \
 	X(SIM_PROBE_LIMIT_FULL, "an assignment filled a concurrency limit")                                            \
 	X(SIM_PROBE_RATE_OVER_LEADERS, "a new leader continued the debt of a rate limit")                              \

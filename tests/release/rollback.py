@@ -36,6 +36,15 @@ def paused_store_is_refused(old, new):
             site.run(old, "dtss show 1")
 
 
+def changed_priority_is_refused(old: pathlib.Path, new: pathlib.Path) -> None:
+    with Deployment("sqlite", "/dev/null") as site, site.server():
+        site.env["DTSS_URL"] = "http://" + site.address(0)
+        with site.scheduler(new, 0):
+            site.run(new, "dtss submit true && dtss priority 1 -3")
+            has(site.run(old, "dtss ls --columns priority"), "-3")
+        has(site.member(old, 0).fails(), "newer")
+
+
 def old_member_of_a_paused_cluster_is_reported(old, new):
     def warns(url):
         return any(f"{site.address(0)} runs a release before 0.5" in w for w in site.get(url, "cluster")["warnings"])
@@ -54,5 +63,5 @@ if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
     builds = [pathlib.Path(build).resolve() for build in sys.argv[1:]]
-    for check in main, paused_store_is_refused, old_member_of_a_paused_cluster_is_reported:
+    for check in main, paused_store_is_refused, changed_priority_is_refused, old_member_of_a_paused_cluster_is_reported:
         check(*builds)

@@ -88,6 +88,24 @@ def test_failed_array_shows_a_failed_index(cluster, page):
     page.wait(lambda: len(page.all("tbody tr")) == 5)
 
 
+def test_change_the_priority(cluster, page):
+    page.allow("status of 400")
+    cluster.dtss("queue", "set", "default", "--max-priority", "5")
+    task = cluster.submit("sleep 600", hold=True, priority=2)
+    page.open(cluster, f"#/tasks/{task}")
+    for typed, message in ("6", "at most 5"), ("-3", "now has priority -3"):
+        page.click(".page-header button", "Priority")
+        assert page.find("dialog input[name=priority]").get_attribute("value") == "2"
+        page.find("dialog input[name=priority]").clear()
+        page.type("dialog input[name=priority]", typed)
+        page.click("dialog button", "Change priority")
+        page.find("body", message)
+    page.find("dd", "-3")
+    assert cluster.api("GET", f"tasks/{task}")["priority"] == -3
+    page.click(".page-header button", "Release")
+    page.gone(".page-header button", "Priority")
+
+
 def test_hold_release_cancel_and_remove(cluster, page):
     page.allow("status of 404")
     task = cluster.submit("sleep 600", tags=["later"])

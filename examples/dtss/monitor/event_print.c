@@ -15,6 +15,7 @@ static const struct {
 	{ "blamed", "still skipped, because of another failed dependency" },
 	{ "removed", "removed" },
 	{ "heard", "received its signal" },
+	{ "priority", "priority changed" },
 };
 
 static int is_type(const json_t *event, const char *type)

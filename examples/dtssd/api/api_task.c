@@ -145,6 +145,30 @@ void api_task_release(struct exchange *x)
 	ask_task(x, DTSS_REQUEST_RELEASE, verb_answered);
 }
 
+static const struct json_field priority_fields[] = {
+	{ .name = "priority",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_request, u.priority.value),
+	  .min = INT32_MIN,
+	  .max = INT32_MAX,
+	  .flags = JSON_REQUIRED,
+	  .about = "The new priority, at most the queue's max_priority; a higher one runs first" },
+};
+const struct json_shape api_priority = { JSON_SHAPE("Priority", priority_fields, struct dtss_request) };
+
+static void priority_send(struct exchange *x, void *base)
+{
+	struct dtss_request *request = base;
+
+	if (exchange_task(x, &request->u.priority.task) == 0)
+		exchange_ask(x, request, verb_answered);
+}
+
+void api_task_priority(struct exchange *x)
+{
+	exchange_body(x, &(struct dtss_request){ .type = DTSS_REQUEST_PRIORITY }, priority_send);
+}
+
 static void retried_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	reply_task(x, MHD_HTTP_CREATED, answer);

@@ -82,6 +82,8 @@ const struct route routes[] = {
 	      "Hold a waiting task so that it does not start", NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/release", NODE, api_task_release, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Release a held task", NULL, &json_task_view),
+	ROUTE("POST", V2 "/tasks/{id}/priority", NODE, api_task_priority, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Change the priority of a waiting task or an unfinished array", &api_priority, &json_task_view),
 	ROUTE("GET", V2 "/workers", NODE, api_workers_list, 0, NULL, "List workers, sorted by name", NULL,
 	      &api_worker_page),
 	VERB_ROUTE(DTSS_REQUEST_DRAIN, "POST", V2 "/workers/{name}/drain", NODE, api_worker_verb,

@@ -136,3 +136,15 @@ void answer_get_eta(struct pass *p, struct dtss_answer *a)
 	FIELDS_ETA(FIELDS_GET)
 	a->u.eta = eta;
 }
+
+void request_put_priority(struct wire_out *out, const struct dtss_request *r)
+{
+	wire_put64(out, r->u.priority.task.v);
+	wire_put32(out, (uint32_t)r->u.priority.value);
+}
+
+void request_get_priority(struct pass *p, struct dtss_request *r)
+{
+	r->u.priority.task.v = wire_get64(&p->in);
+	r->u.priority.value = (int32_t)wire_get32(&p->in);
+}

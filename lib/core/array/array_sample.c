@@ -190,6 +190,14 @@ void array_sample_free(struct dtss_sched *s, struct array *a)
 	a->sample = NULL;
 }
 
+/* Among equals the lower ID goes first, so the whole lead would run before the first index of its follower. */
+int32_t array_index_priority(const struct array *a)
+{
+	const int32_t priority = a->task->ready.priority;
+
+	return a->lead_count && priority < INT32_MAX && follow_competes(a) ? priority + 1 : priority;
+}
+
 int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
 		 uint64_t *ret_index)
 {
@@ -214,11 +222,8 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 	if (a->lead_count) { /* else it waits for nobody */
 		sample_after(a->sample);
 		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);
-		/* Among equals the lower id goes first, so the whole lead would run before the first of these. */
-		a->sample->spec.priority = a->task->ready.priority;
-		if (a->sample->spec.priority < INT32_MAX && follow_competes(a))
-			a->sample->spec.priority++;
 	}
+	a->sample->spec.priority = array_index_priority(a);
 	*ret_spec = &a->sample->spec;
 	return 0;
 }

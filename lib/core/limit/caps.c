@@ -159,6 +159,13 @@ int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t i
 	return 0;
 }
 
+int caps_check_priority(struct dtss_sched *s, const struct queue *q, int32_t priority)
+{
+	const char *expected = caps_problem(s, &q->policy, DTSS_QUEUE_DEFAULT_PRIORITY, priority);
+
+	return expected ? sched_problem(s, DTSS_E_INVALID, "priority", expected, 0) : 0;
+}
+
 /* A value of 0 removes the quantity. */
 static void caps_set(struct dtss_task_spec *spec, int rule, int64_t value, struct dtss_resource *room)
 {

@@ -8,6 +8,8 @@
 
 /* Applies a valid change to a policy. DTSS_E_INVALID: a default would exceed its cap. */
 int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const struct dtss_queue_policy *change);
+/* Returns 0, or DTSS_E_INVALID if the priority exceeds the queue's cap. Here 0 is a value, and selects no default. */
+int caps_check_priority(struct dtss_sched *s, const struct queue *q, int32_t priority);
 
 #define CAPS_NOTE_MAX 36 /* bytes of one ",NAME=VALUE" */
 

@@ -64,7 +64,9 @@ static void explain_overtaking(const struct dtss_sched *s, const struct task *t,
 	priority = (int64_t)rival->ready.priority + 1;
 	if (priority > INT32_MAX || rival->ready.aged)
 		return;
-	sentence_add(out, priority < 0 ? "; submit with --priority -" : "; submit with --priority ");
+	sentence_add(out, "; use dtss priority ");
+	sentence_number(out, task_kin(t)->array ? t->kin->array->task->ready.id : t->ready.id);
+	sentence_add(out, priority < 0 ? " -" : " ");
 	sentence_number(out, (uint64_t)(priority < 0 ? -priority : priority));
 	sentence_add(out, " to run first");
 }

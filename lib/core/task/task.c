@@ -36,6 +36,7 @@ void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
 {
 	DTSS_ASSERT(t->state != DTSS_TASK_NEW);
 	DTSS_ASSERT(t->lane != NULL && t->queue != NULL);
+	t->ready.priority = record_priority(&task_kin(t)->links, t->ready.priority);
 	s->task_count++;
 	s->spec_bytes += t->spec_len;
 	if (!dtss_task_state_terminal(t->state))

@@ -14,6 +14,7 @@ enum audit_subject {
 	AUDIT_OF_WORKER,  /* u.worker */
 	AUDIT_OF_SUBMIT,
 	AUDIT_OF_RETRY,
+	AUDIT_OF_PRIORITY,
 	AUDIT_OF_BULK,
 	AUDIT_OF_GROUP,
 	AUDIT_OF_SCHEDULE,
@@ -156,6 +157,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 {
 	struct dtss_token_request tokens;
 	struct dtss_many many;
+	char priority[sizeof "to -2147483648"];
 
 	AUDIT_NAME(entry, request_actions, request->type);
 	switch (audit_subjects[request->type]) {
@@ -180,6 +182,10 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		break;
 	case AUDIT_OF_RETRY:
 		entry->action = request->mark != NULL ? "task.mark" : entry->action;
+		break;
+	case AUDIT_OF_PRIORITY:
+		(void)snprintf(priority, sizeof priority, "to %d", (int)request->u.priority.value);
+		entry->detail = keep_string(&r->keep, priority);
 		break;
 	case AUDIT_OF_SHARE:
 		audit_describe_share(r, entry, request);
@@ -289,6 +295,7 @@ static int audit_done(struct dtss_node *n, const struct node_request *r, struct 
 			       r->mark != NULL && r->mark[0] != '\0' ? ": " : "", r->mark != NULL ? r->mark : "");
 		entry.detail = r->whole == NULL ? detail : entry.detail;
 		return r->known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
+	case AUDIT_OF_PRIORITY:
 	case AUDIT_OF_TASK:
 		return audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_TOKEN:

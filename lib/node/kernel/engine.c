@@ -80,6 +80,19 @@ int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 	return engine_number(n, TRACE_HOLD, now, dtss_sched_hold(n->sched, now, id), id.v);
 }
 
+int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority)
+{
+	const int rc = priority_set(n->sched, now, id, priority);
+	struct wire_out out;
+
+	if (rc < 0 || !node_trace_call(n, &out, TRACE_PRIORITY, 0, now, rc, 8 + 4))
+		return rc;
+	wire_put64(&out, id.v);
+	wire_put32(&out, (uint32_t)priority);
+	node_trace_done(n, &out);
+	return rc;
+}
+
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited)
 {
 	(void)engine_number(n, TRACE_YIELD, now, isolate_yield(n->sched, now, waiter), waiter.v);

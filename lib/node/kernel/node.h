@@ -211,6 +211,7 @@ int node_engine_put(struct dtss_node *n, struct dtss_time now, const char *name,
 int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 /* A live attempt waits for another task, so the isolation of suspects must not keep that task from starting. */
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited);
+int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);

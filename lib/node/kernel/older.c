@@ -105,6 +105,30 @@ static void older_refuse_large(struct node_request *r)
 	}
 }
 
+/* Releases before 0.5 cannot decode a priority event. The events may be shared with other requests, so a copy is changed. */
+static void older_hide_priorities(struct node_request *r)
+{
+	struct dtss_answer *a = &r->answer;
+	struct dtss_event *copy = NULL;
+
+	for (size_t i = 0; i < a->u.events.count; i++) {
+		const struct dtss_event *e = &a->u.events.events[i];
+
+		if (e->type != DTSS_EVENT_PRIORITY)
+			continue;
+		if (copy == NULL)
+			copy = keep_bytes(&r->keep, a->u.events.events, a->u.events.count * sizeof *copy);
+		if (copy == NULL) {
+			memset(&a->u, 0, sizeof a->u);
+			a->result = DTSS_E_NOMEM;
+			return;
+		}
+		copy[i] = (struct dtss_event){ .seq = e->seq, .wall_ns = e->wall_ns, .type = DTSS_EVENT_VALUE };
+	}
+	if (copy != NULL)
+		a->u.events.events = copy;
+}
+
 void node_older_response(struct node_request *r, uint32_t client_release)
 {
 	const uint32_t release = client_release > 2 ? client_release : 2;
@@ -116,6 +140,8 @@ void node_older_response(struct node_request *r, uint32_t client_release)
 			older_strip_schedule((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule);
 	if (release < 5)
 		older_keep_rules(&r->answer, release < 4 ? 0 : QUEUE_RULES_0_4);
+	if (release < 5 && r->answer.type == DTSS_REQUEST_EVENTS)
+		older_hide_priorities(r);
 	/* The text still gives the real reason. */
 	if (release < 3 && r->answer.type == DTSS_REQUEST_EXPLAIN && r->answer.u.explanation->why > DTSS_WHY_GROUP)
 		((struct dtss_explanation *)r->answer.u.explanation)->why = DTSS_WHY_BUSY;

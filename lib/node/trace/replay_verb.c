@@ -212,6 +212,14 @@ static int replay_actions(struct dtss_replay *r, struct wire_in *in)
 	return calls == 0 ? 0 : DTSS_E_BUG;
 }
 
+static int replay_priority(struct dtss_replay *r, struct wire_in *in)
+{
+	const dtss_task_id id = { wire_get64(in) };
+	const int32_t priority = (int32_t)wire_get32(in);
+
+	return replay_whole(in) ? priority_set(r->sched, r->info.now, id, priority) : 0;
+}
+
 /* A call with a single argument names the engine's function. Any other call has a function that decodes its frame. */
 static const struct replay_method {
 	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
@@ -234,6 +242,7 @@ static const struct replay_method {
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
+	[TRACE_PRIORITY] = { .decode = replay_priority },
 	[TRACE_RETRY] = { .decode = replay_retry },
 	[TRACE_HEARTBEAT] = { .decode = replay_heartbeat },
 	[TRACE_REJECTED] = { .decode = replay_rejected },

@@ -203,6 +203,9 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	case DTSS_EVENT_HEARD:
 		judge_heard_event(s, e);
 		break;
+	case DTSS_EVENT_PRIORITY:
+		judge_priority_event(s, e);
+		break;
 	case DTSS_EVENT_VALUE:
 		break;
 	default:

@@ -170,6 +170,9 @@ struct judge_task {
 	uint8_t lost_last;    /* the last attempt ended as lost, and nothing was decided since */
 	uint8_t after_lead;   /* it backs off, and a leader began meanwhile */
 	int32_t priority;
+	int32_t said_priority;   /* the override in its newest record, or 0 */
+	int32_t former_priority; /* before the event priority_seq changed it */
+	uint64_t priority_seq;
 	uint32_t attempts, failed, lost, free;
 	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
 	uint8_t prefetched, returned;  /* Its last attempt had no slot and no reported start; it was given back. */

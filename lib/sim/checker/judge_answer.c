@@ -385,6 +385,10 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		sim_violate(s, "P9", "a scheduler returned DTSS_E_BUG or DTSS_E_CORRUPT", call->ask,
 			    (uint64_t)-a->result);
 	replied_probe(s, a->result);
+	if (a->type == DTSS_REQUEST_PRIORITY) {
+		judge_priority_replied(s, asked_task(s, call), a->result);
+		return;
+	}
 	if (call->ask <= ASK_INVALID && a->result == 0)
 		replied_submit(s, call, a, asked);
 	else if (call->ask <= ASK_INVALID)

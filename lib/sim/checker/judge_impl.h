@@ -366,4 +366,9 @@ void judge_fold_compare(struct sim *s, const struct dtss_sched *sched);
 void judge_fold_store(struct sim *s);
 void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t flags);
 
+/* --- flow/judge_priority.c: these check a new task, a priority event, and the response to a change --- */
+void judge_priority_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_priority_event(struct sim *s, const struct dtss_event *e);
+void judge_priority_replied(struct sim *s, uint64_t id, int32_t result);
+
 #endif

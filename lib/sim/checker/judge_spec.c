@@ -124,7 +124,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->container = spec->image != NULL;
 	t->loss.is_command = spec->argc || spec->image;
 	t->requirement = judge_requirement_intern(s, spec);
-	t->priority = spec->priority;
+	judge_priority_spec(s, id, spec);
 	judge_fair_spec(s, t, spec);
 	t->awaits = spec->awaits != NULL;
 	t->singleton = spec->singleton != 0;

@@ -30,8 +30,10 @@ void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t sin
 	t = judge_task(s, v->id.v);
 	if (!view_was(t, v->state, since_seq))
 		sim_violate(s, "S26", "a task is shown in a state that it was not in", v->id.v, v->state);
-	if (v->spec->priority != t->priority || v->spec->after_count != t->after_count ||
-	    strcmp(v->spec->queue, t->queue) != 0 || v->retry_of.v != t->retry_of)
+	if ((v->spec->priority != t->priority &&
+	     (v->spec->priority != t->former_priority || since_seq >= t->priority_seq)) ||
+	    v->spec->after_count != t->after_count || strcmp(v->spec->queue, t->queue) != 0 ||
+	    v->retry_of.v != t->retry_of)
 		sim_violate(s, "S26", "a task is shown with the wrong specification", v->id.v, 0);
 	if (!rest || t->past[(t->past_count - 1) % JUDGE_PAST_MAX].seq > since_seq)
 		return;

@@ -16,6 +16,7 @@ struct sim;
 #define SIM_TENANTS 3 /* of a queue, including the tasks without a fair key */
 #define SIM_LIMIT_KEYS 2
 #define SIM_QUEUE_PRIORITY (-7) /* A queue's default. No task asks for it, so the checker can recognize it. */
+#define SIM_NEW_PRIORITY 20     /* Likewise for a changed priority, which is this or its negative. */
 #define SIM_SCHEDULES 2
 #define SIM_EACH_SCHEDULE 1
 #define SIM_EACH_TAG "one"
@@ -291,6 +292,11 @@ int client_uses(const struct sim *s, enum client_use use);
 int client_uses_large(const struct sim *s);
 int client_uses_containers(const struct sim *s);
 void client_plan(struct sim *s, uint32_t index); /* draws the jobs of a client */
+
+/* --- client_priority.c --- */
+int32_t client_priority_of(uint64_t id); /* Returns the only priority to which that task is changed. */
+/* In some runs, turns a query about r->u.task into a change of its priority. */
+void client_priority_swap(const struct sim *s, struct dtss_request *r);
 
 /* --- client_other.c: what is about no job --- */
 void client_other(struct sim *s, uint32_t index);

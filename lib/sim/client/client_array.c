@@ -197,5 +197,7 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	} else {
 		r->u.task = id;
 	}
+	if (r->type == DTSS_REQUEST_GET)
+		client_priority_swap(s, r);
 	return link_request(s, scheduler, r);
 }

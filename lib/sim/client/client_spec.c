@@ -218,6 +218,7 @@ void client_spec_note(struct sim *s, struct sim_job *job, enum client_variant va
 uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int retry)
 {
 	const struct sim_job *job = spec->name[0] == 'j' ? client_job(s, (uint32_t)atoi(spec->name + 1)) : NULL;
+	const int inherits = retry && abs(spec->priority) == SIM_NEW_PRIORITY; /* See judge_priority_spec(). */
 	struct dtss_task_spec asked = *spec;
 	struct dtss_pair labels[DTSS_LABELS_MAX];
 	const char *tags[DTSS_TASK_TAGS_MAX];
@@ -232,12 +233,14 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		SOMETIMES(s, SIM_PROBE_QUEUE_DEFAULT);
 		asked.priority = 0;
 	}
+	if (inherits)
+		asked.priority = job->priority;
 	asked.owner = NULL;
 	asked.labels = labels;
 	asked.label_count = 0;
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (strcmp(spec->labels[i].name, "dtss:defaults") == 0 ?
-			    spec->priority != SIM_QUEUE_PRIORITY :
+			    spec->priority != SIM_QUEUE_PRIORITY && !inherits :
 			    !retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
 			labels[asked.label_count++] = spec->labels[i];
 	asked.tags = tags;

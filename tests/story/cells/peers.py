@@ -24,6 +24,7 @@ def a_task_is_reached_through_another_cell():
     response = a.request(f"/tasks/{task}")
     same((response.text, response.headers["Dtss-Missing-Cells"]), (b.request(f"/tasks/{task}").text, None))
     same(a.call(f"/tasks/{task}/hold", {})["state"], "held")
+    same(a.call(f"/tasks/{task}/priority", {"priority": -4})["priority"], -4)
     b.kill()
     unreachable(a.request(f"/tasks/{task}"), "NOT_LEADER")
     unreachable(a.request(f"/tasks/{task}/cancel", {}), "NOT_LEADER")

@@ -98,6 +98,7 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/remove", V2 "/tasks/$X/remove", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/retry", V2 "/tasks/$X/retry", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/mark", V2 "/tasks/$X/mark", "{\"state\":\"succeeded\"}", CONTROL },
+	{ "POST", V2 "/tasks/{id}/priority", V2 "/tasks/$T/priority", "{\"priority\":1}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/hold", V2 "/tasks/$T/hold", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/release", V2 "/tasks/$H/release", "", CONTROL },
 	{ "GET", V2 "/workers", NULL, NULL, EVERYBODY },

@@ -117,6 +117,7 @@ static const struct step {
 	{ "GET", TASKS "/9/explain?at=99999", NULL, 400 },
 	{ "POST", TASKS "/8/release", "", 200 },
 	{ "GET", TASKS "/8/explain", NULL, 200 },
+	{ "POST", TASKS "/8/priority", "{\"priority\":-3}", 200 },
 	{ "POST", TASKS "/8/hold", "", 200 },
 	/* many tasks at once */
 	{ "POST", TASKS "/hold?state=ready" MANY, "", 200 },

@@ -102,6 +102,23 @@ START_TEST(a_zero_that_becomes_a_default_is_reported)
 }
 END_TEST
 
+START_TEST(a_changed_priority_is_capped_audited_and_durable)
+{
+	expect("dtss queue set default --max-priority -1; dtss submit --hold --key k true; dtss submit --hold true",
+	       "1\n2\n");
+	expect("dtss priority 1 0", "at most -1 (the queue's cap), not 0");
+	expect("dtss priority 1 -2147483649", "invalid priority");
+	expect("dtss priority 1", "expected ID... N");
+	expect("dtss priority 1 99 2 -5; echo status $?", "task 2 now has priority -5\nstatus 1");
+	expect("dtss priority 2 --json -2147483648", "\"priority\":-2147483648");
+	crash_and_restart();
+	expect("dtss audit | cut -f 4-6", "task.priority\t2\tto -2147483648");
+	expect("echo id $(dtss submit --hold --key k true)", "id 1\n");
+	expect("dtss cancel 1; dtss priority 1 -2", "task 1 has already finished");
+	expect("dtss retry 1; dtss ls --columns id,priority", "1\t-5\n2\t-2147483648\n3\t-5\n");
+}
+END_TEST
+
 START_TEST(a_queue_has_default_retries)
 {
 	expect("dtss queue set default --default-retries 1000", "from 1 to 999");
@@ -184,6 +201,7 @@ Suite *suite_story_cli_policy(void)
 	tcase_add_loop_test(t, a_repair_gets_the_current_defaults, 0, 4);
 	tcase_add_test(t, a_lowered_cap_skips_timed_runs_but_allows_marks_and_notifications);
 	tcase_add_test(t, a_zero_that_becomes_a_default_is_reported);
+	tcase_add_test(t, a_changed_priority_is_capped_audited_and_durable);
 	tcase_add_test(t, a_queue_has_default_retries);
 	tcase_add_test(t, a_task_is_told_its_resources);
 	tcase_add_test(t, commands_get_the_default_user_of_their_token);

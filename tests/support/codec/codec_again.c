@@ -396,6 +396,16 @@ static size_t encode_task_snoozed(void *buf, size_t cap)
 	return len;
 }
 
+static size_t encode_task_priority(void *buf, size_t cap)
+{
+	static const struct record_links links = { .flow = FLOW_ALLOWED, .priority = RECORD_PRIORITY_BIAS - 5 };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
 static size_t encode_task_flow(void *buf, size_t cap)
 {
 	static const struct record_links links = { .flow = FLOW_ALLOWED | FLOW_NEEDS_RUN, .pending_ns = 1700000000 };
@@ -664,6 +674,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_array", encode_spec_array, again_spec },
 	{ "spec_index", encode_spec_index, again_spec },
 	{ "record_task_array", encode_task_array, again_task_links },
+	{ "record_task_priority", encode_task_priority, again_task_links },
 	{ "record_task_snoozed", encode_task_snoozed, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "record_task_debounced", encode_task_debounced, again_task_links },

@@ -207,6 +207,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_CANCEL, .u.cancel = { 1 }),
 	LINKED(DTSS_REQUEST_RETRY, 1, .u.retry = { 43 }),
 	ANSWER(DTSS_REQUEST_CHECK, .u.retry = { 0 }),
+	ANSWER(DTSS_REQUEST_PRIORITY, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_HOLD, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_RELEASE, .u.retry = { 0 }),
 	LINKED(DTSS_REQUEST_GET, 1, .u.task = &task),

@@ -103,6 +103,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_CHECK, .u.submit = { specs, 1 }),
 	REQUEST(DTSS_REQUEST_CANCEL, .u.task = { 42 }),
 	REQUEST(DTSS_REQUEST_RETRY, .u.task = { 43 }),
+	REQUEST(DTSS_REQUEST_PRIORITY, .u.priority = { { 44 }, -5 }),
 	REQUEST(DTSS_REQUEST_HOLD, .u.task = { 44 }),
 	REQUEST(DTSS_REQUEST_RELEASE, .u.task = { 45 }),
 	REQUEST(DTSS_REQUEST_GET, .u.task = { 46 }),
@@ -141,6 +142,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_SUBMIT:
 	case DTSS_REQUEST_CANCEL:
 	case DTSS_REQUEST_RETRY:
+	case DTSS_REQUEST_PRIORITY:
 	case DTSS_REQUEST_HOLD:
 	case DTSS_REQUEST_RELEASE:
 	case DTSS_REQUEST_GET:

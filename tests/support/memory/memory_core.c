@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "core/driver.h"
 #include "support/engine.h"
 #include "support/memory/memory_case.h"
 
@@ -160,6 +161,8 @@ static int verb_task(const struct memory_case *c)
 		return dtss_sched_cancel(e.s, e.now, id_of(1), NULL);
 	case DTSS_REQUEST_RETRY:
 		return dtss_sched_retry(e.s, e.now, id_of(6), &spec, &id);
+	case DTSS_REQUEST_PRIORITY:
+		return priority_set(e.s, e.now, id_of(5), 3);
 	case DTSS_REQUEST_HOLD:
 		return dtss_sched_hold(e.s, e.now, id_of(5));
 	case DTSS_REQUEST_RELEASE:
@@ -313,6 +316,7 @@ const struct memory_case memory_core[] = {
 	FRESH("submit_many, just loaded", verb_submit_many, 0),
 	FRESH("cancel, just loaded", verb_task, DTSS_REQUEST_CANCEL),
 	FRESH("retry, just loaded", verb_task, DTSS_REQUEST_RETRY),
+	FRESH("priority, just loaded", verb_task, DTSS_REQUEST_PRIORITY),
 	FRESH("hold, just loaded", verb_task, DTSS_REQUEST_HOLD),
 	FRESH("release, just loaded", verb_task, DTSS_REQUEST_RELEASE),
 	FRESH("remove, just loaded", verb_task, DTSS_REQUEST_REMOVE),

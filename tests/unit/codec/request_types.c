@@ -8,8 +8,8 @@ Suite *suite_unit_request_types(void);
 #define TYPE(name) (UINT64_C(1) << DTSS_REQUEST_##name)
 #define RELEASED ((TYPE(RUNS) << 1) - 2)
 #define ACTIONS                                                                                                        \
-	(TYPE(SUBMIT) | TYPE(CANCEL) | TYPE(RETRY) | TYPE(HOLD) | TYPE(RELEASE) | TYPE(REMOVE) | TYPE(DRAIN) |         \
-	 TYPE(CORDON) | TYPE(UNCORDON) | TYPE(FORGET))
+	(TYPE(SUBMIT) | TYPE(CANCEL) | TYPE(RETRY) | TYPE(HOLD) | TYPE(PRIORITY) | TYPE(RELEASE) | TYPE(REMOVE) |      \
+	 TYPE(DRAIN) | TYPE(CORDON) | TYPE(UNCORDON) | TYPE(FORGET))
 
 static const struct {
 	enum request_flag flag;

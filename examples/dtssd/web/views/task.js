@@ -7,7 +7,7 @@ import { href, taskName } from "../core/links.js";
 import { FAILURES, isFinished, isLeftOut, stateBadge, warningText } from "../core/states.js";
 import { notice, pageHeader } from "../core/widgets.js";
 import { loadStale, recordLoader, zoneOf } from "./run_model.js";
-import { OPERATIONS, markButton, taskButton } from "./task_actions.js";
+import { OPERATIONS, markButton, priorityButton, taskButton } from "./task_actions.js";
 import { artifactsCard, artifactsLoader } from "./task_artifacts.js";
 import {
   commandCard,
@@ -52,6 +52,7 @@ function header(page, task, inRun) {
       !(name === "retry" && task.culprit) &&
         taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" }),
       name === "retry" && [inRun && downstreamButton(page, task), markButton(task, page.signal)],
+      name === "release" && priorityButton(task),
     ]),
   });
 }

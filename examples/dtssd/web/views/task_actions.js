@@ -134,6 +134,26 @@ export function markButton(task, signal, kind = "") {
   );
 }
 
+/** @param {Task} task */
+async function changePriority(task) {
+  const limits = { type: "number", required: true, min: -(2 ** 31), max: 2 ** 31 - 1 };
+  const input = h("input", { name: "priority", value: String(task.priority || 0), ...limits });
+  const body = [
+    h("p", null, h("strong", null, taskName(task))),
+    field("Priority", input, "A higher priority starts first. It may be negative."),
+  ];
+  const values = await confirm({ title: `Change the priority of task ${task.id}`, body, action: "Change priority" });
+  if (!values) return null;
+  const priority = Number(values.priority);
+  await post(`/tasks/${task.id}/priority`, { body: { priority } });
+  return `Task ${task.id} now has priority ${priority}.`;
+}
+
+/** @param {Task} task */
+export function priorityButton(task) {
+  return (allows("hold", task) || allows("release", task)) && button("Priority…", () => act(() => changePriority(task)));
+}
+
 /**
  * Repeats a bulk request until it has covered all tasks.
  * @param {string} name @param {Query} query @param {(found: number) => void} report @param {AbortSignal} [signal]

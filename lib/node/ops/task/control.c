@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "node/kernel/cluster/gate.h"
 #include "node/ops/ops.h"
 
 /* The operations on one task. */
@@ -28,6 +29,18 @@ void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_requ
 	const int rc = node_engine_release(n, now, request->u.task);
 
 	r->task = request->u.task;
+	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+}
+
+void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
+{
+	int rc;
+
+	if (node_gate_refuse(n, r, 5, "priority"))
+		return;
+	r->task = request->u.priority.task;
+	rc = node_engine_priority(n, now, r->task, request->u.priority.value);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 

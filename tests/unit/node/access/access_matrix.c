@@ -38,6 +38,7 @@ static const struct row {
 	{ R(CHECK), 0,                    "YY YY YY YY YY DD YY YY" },
 	{ R(CANCEL), 0,                   "YY YY YN DD DD DD YN YY" },
 	{ R(RETRY), 0,                    "YY YY YN DD DD DD YN YY" },
+	{ R(PRIORITY), 0,                 "YY YY YN DD DD DD YN YY" },
 	{ R(HOLD), 0,                     "YY YY YN DD DD DD YN YY" },
 	{ R(RELEASE), 0,                  "YY YY YN DD DD DD YN YY" },
 	{ R(REMOVE), 0,                   "YY YY YN DD DD DD YN YY" },

@@ -520,6 +520,7 @@ END_TEST
  * notifications and timed runs above. Anything else that is new must get a row in the matrix.
  */
 static const uint32_t harmless[][2] = {
+	{ R(PRIORITY) },
 	{ R(HOLD) },
 	{ R(RELEASE) },
 	{ R(REMOVE) },

@@ -111,6 +111,21 @@ START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
 }
 END_TEST
 
+START_TEST(an_older_program_gets_no_priority_event)
+{
+	static const struct dtss_event events[] = { { .seq = 1, .task = 1, .type = DTSS_EVENT_TASK },
+						    { .seq = 2, .task = 1, .type = DTSS_EVENT_PRIORITY } };
+	struct node_request response = { .answer = { .type = DTSS_REQUEST_EVENTS,
+						     .u.events = { .events = events, .count = 2 } } };
+
+	node_older_response(&response, 4);
+	ck_assert_uint_eq(response.answer.u.events.events[0].type, DTSS_EVENT_TASK);
+	ck_assert_uint_eq(response.answer.u.events.events[1].type, DTSS_EVENT_VALUE);
+	ck_assert_uint_eq(response.answer.u.events.events[1].seq, 2);
+	keep_fini(&response.keep);
+}
+END_TEST
+
 START_TEST(an_older_program_sees_a_queue_without_its_policy)
 {
 	struct dtss_queue_view view = { .size = sizeof view, .policy.set = 1U << DTSS_QUEUE_MAX_GPU };
@@ -250,6 +265,7 @@ Suite *suite_unit_node_older(void)
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
+	tcase_add_test(tc, an_older_program_gets_no_priority_event);
 	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_policy);
 	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
 	tcase_add_test(tc, an_older_client_sees_a_task_without_its_control_flow);

@@ -52,12 +52,19 @@ static const char *refusal(struct peer *peer)
 
 START_TEST(each_release_has_its_own_gate)
 {
+	const struct dtss_request priority = { .size = sizeof priority, .type = DTSS_REQUEST_PRIORITY };
+	struct dtss_answer answer = { .size = sizeof answer };
+
 	ck_assert_uint_eq(node_gate_release(a->node), 3);
 	p.server.members[0].release = 4;
 	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
 	ck_assert_uint_eq(node_gate_release(a->node), 4);
 	ck_assert_ptr_null(refusal_of(a, 4));
 	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "release 0.5 on every scheduler"));
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &priority), 0);
+	peers_pass(&p, 100);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	ck_assert_int_eq(answer.result, DTSS_E_UNSUPPORTED);
 	peers_close(b);
 	peers_pass(&p, GATE_SETTLE_MS - 2000);
 	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "upgrade to 0.5; try again"));

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: MIT */
+/* dtss priority. The scheduler checks each task's state and its queue's cap. */
+#include "dtss/cli.h"
+
+#include <stdio.h>
+#include "dtss/client/again.h"
+
+int command_priority(struct cli *cli)
+{
+	const char *number = cli->operands[cli->operand_count - 1];
+	struct call call = { .once = 1 };
+	int status = CLI_OK;
+	int64_t priority;
+	json_t *body;
+
+	if (option_number(number, INT32_MIN, INT32_MAX, &priority) != 0)
+		return options_refuse(cli->program, "invalid priority \"%.64s\": expected an integer from %d to %d",
+				      number, INT32_MIN, INT32_MAX);
+	body = json_pack("{s:I}", "priority", (json_int_t)priority);
+	for (int i = 0; i < cli->operand_count - 1; i++) {
+		const json_int_t id = operand_id(cli, cli->operands[i]);
+		char path[64];
+
+		snprintf(path, sizeof path, "/tasks/%lld/priority", (long long)id);
+		if (id == 0 || call_post(cli, &call, path, body) != 0)
+			status = CLI_FAILED;
+		else if (cli->json)
+			print_json(call.json);
+		else /* If N was forgotten, this shows that the last ID was taken for it. */
+			printf("task %s now has priority %lld\n", cli->operands[i], (long long)priority);
+	}
+	json_decref(body);
+	call_fini(&call);
+	return status;
+}
