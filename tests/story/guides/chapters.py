@@ -131,6 +131,8 @@ def cluster() -> None:
              "--enforce": "--name node1 --work-dir $PWD/node1"}
     with Terminal() as sched, Terminal() as node1, Terminal() as ann:
         sched.expect("ip link set lo up && mount --bind hosts /etc/hosts && mount --bind passwd /etc/passwd")
+        # Tasks of other users find dtss only in the system's default PATH.
+        sched.expect('mount -t tmpfs tmpfs /usr/local/sbin && install "$DTSS_BUILD/dtss" /usr/local/sbin')
         sched.expect("export XDG_CONFIG_HOME=$HOME/.config XDG_STATE_HOME=$HOME/.local/state")
         node1.expect('sudo() { "$@" >node1.log 2>&1 & }')
         ann.expect("export XDG_CONFIG_HOME=$HOME/ann")
