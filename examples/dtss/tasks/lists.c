@@ -290,6 +290,8 @@ static void label_items(json_t *task)
 {
 	const long long count = task_number(json_object_get(task, "indices"), "count");
 
+	if (json_object_get(task, "items")) /* The list may be very long, and --json has it. */
+		(void)json_object_set_new(task, "items", json_integer(count));
 	if (task_has_items(task) && strcmp(task_text(task, "array"), DTSS_ITEMS_ARRAY) == 0)
 		(void)json_object_set_new(task, "array",
 					  count > 0 ? json_sprintf("%lld item%s", count, count == 1 ? "" : "s") :

@@ -61,6 +61,7 @@ START_TEST(retries_keep_their_items_after_a_restart)
 {
 	prints("echo A >a; dtss submit --hold --each a b c -- cat", "1\n");
 	crash_and_restart();
+	expect_output("dtss show 1", "\nitems             3\n");
 	exits("dtss release 1; dtss wait 1", 1, "task 1[1] (b): exit 1: cat: b: No such file");
 	prints("dtss ls --array 1 --state failed --columns name,item", "cat b\tb\ncat c\tc\n");
 	exits("echo B >b; dtss retry '1[1]'; dtss wait '1[1]'; dtss wait 1", 1, "[2] (c): exit 1");
