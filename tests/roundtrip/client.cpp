@@ -46,7 +46,7 @@ static dtss::task task_of(json_t *json)
 	READ(attempts), READ(backoff_ms), READ(timeout_ms), READ(delay_ms), READ(image), READ(pull), READ(network);
 	READ(volumes), READ(entrypoint), READ(clear_entrypoint), READ(labels), READ(headers), READ(concurrency);
 	READ(rates), READ(debounce), READ(debounce_ms), READ(debounce_max_ms), READ(fair_key), READ(prefer_tags);
-	READ(avoid_tags), READ(unique), READ(strict), READ(allow);
+	READ(avoid_tags), READ(unique), READ(strict), READ(allow), READ(lost_max);
 	return to;
 }
 

@@ -249,7 +249,8 @@ NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": 
 EXCLUDES = {"delay_ms": {"not_before"}, "debounce": {"array", "on_failure", "after", "after_group", "awaits"},
             "unique": {"debounce"}, "after_run": {"debounce", "on_failure"}, "cwd": {"uploads", "artifacts"},
             # Another task may have a lower limit for the key, and a long wait makes a schedule skip its runs.
-            "strict": {"concurrency", "rate", "after_run", "check_every_ms"},
+            # Random conditions on dependencies cause warnings too.
+            "strict": {"concurrency", "rate", "after_run", "check_every_ms", "after_when"},
             "run_if": {"run_unless", "array", "debounce", "on_failure"},
             "run_unless": {"array", "debounce", "on_failure"},
             "on_failure": {"after", "awaits", "singleton", "array", "start_deadline_ms"}}
@@ -299,6 +300,8 @@ def prune(r, task):
                 task.pop(loser, None)
     while lacking := [name for name, needed in NEEDS.items() if name in task and needed not in task]:
         del task[lacking[0]]
+    if "strict" in task and "argv" in task:  # dtss(1) refuses a program name that looks like a shell command.
+        task["argv"] = [task["argv"][0].translate(str.maketrans(" &;", "___")), *task["argv"][1:]]
     if "after_run_same_time" in task:
         task["env"] = {**task.get("env", {}), "DTSS_SLOT_LOCAL": "2096-01-05T03:00:00+01:00"}
     return task

@@ -195,7 +195,7 @@ C_SCHEDULE = Form("""name signal except missed_max missed_ms splay_ms expect_ms 
 CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image volumes entrypoint labels headers
     concurrency debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags owner""", {
     **{name: C[name] for name in ("payload", "pull", "network", "strict", "allow")}, "unique": ("unique", int),
-    "retry.attempts_max": "attempts", "retry.backoff_ms_min": "backoff_ms",
+    "retry.attempts_max": "attempts", "retry.backoff_ms_min": "backoff_ms", "retry.lost_max": "lost_max",
     "rate": ("rates", values(lambda rate: dict(zip(("count", "period_ms", "burst"), rate))))})
 
 

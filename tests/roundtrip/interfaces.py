@@ -425,12 +425,13 @@ class Go(Program):
 
     def unknown(self):
         zero = self.ask()
-        return ((forms.GO.flat(zero["task"]).keys() - forms.GO.names() - {"Group"})
+        return ((forms.GO.flat(zero["task"]).keys() - forms.GO.names() - {"Group", "AfterRefs"})
                 | (zero["schedule"].keys() - forms.GO_SCHEDULE.names()))
 
     def record(self, task):
         group = task["spec"].pop("Group")
         assert group in ("", (task["spec"]["Labels"] or {}).get("group"))
+        assert not task["spec"].pop("AfterRefs")  # The outbox stores these as After.
         return Record(task["id"], task["state"], forms.GO.read({**task["spec"], "Owner": task["owner"]}))
 
     def filter(self, filters, size, last):
