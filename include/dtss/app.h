@@ -24,7 +24,7 @@
  * Timeouts  For timeout_ms and grace_ms, -1 means no limit. Functions that have no such parameter wait up to 60 seconds for an
  *           unreachable scheduler, and then fail.
  *
- * See dtss_embedding(7) for a guide, and dtss_app_open(3) for the reference.
+ * See "Embedding in C and C++" in the guide, and dtss_app_open(3) for the reference.
  */
 #include <stddef.h>
 #include <stdint.h>

@@ -19,12 +19,14 @@ def test_examples_of_the_manual(place):
 
 
 def test_the_session_of_the_readme(place):
-    """The pauses between attempts are shortened, and a tick may take the number 2."""
+    """The pauses between attempts are shortened."""
     readme = (PAGE.parents[1] / "README.md").read_text()
-    tasks, session = re.findall(r"```py(?:thon|con)\n(.*?)```", readme, re.S)
+    tasks, = re.findall(r"```python\n(.*?)```", readme, re.S)
+    call, value = re.search(r"`(tasks[.].*?)` returns `(.*?)`", readme).groups()
     place.write("tasks.py", tasks.replace("retries=2", "retries=2, backoff=0.01"))
-    place.write("session", session.replace("job 2", "job ..."))
-    worker = place.begin(*re.search(r"    python (-m dtss .*)", readme).group(1).split())
+    place.write("session", f">>> import tasks\n>>> {call}\n{value}\n>>> tasks.divide.submit(1, 0).result()\n"
+                "Traceback (most recent call last):\ndtss.Failed: job 2 failed: ZeroDivisionError: division by zero\n")
+    worker = place.begin(*re.search(r"`python (-m dtss .*?)`", readme).group(1).split())
     assert place.begin("-m", "doctest", "-o", "ELLIPSIS", "session").communicate(timeout=60) == ("", "")
     worker.terminate()
     assert worker.communicate(timeout=60)[1].count("ZeroDivisionError") == 3

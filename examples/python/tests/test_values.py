@@ -128,6 +128,8 @@ def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic):
         assert (b"YWJjZA==" if kind.__name__ == "Record" else rb"\u0061bcd") in on_file.job(job.id, raw=True).result()
     with pytest.raises(dtss.Failed, match="Model.data: expected Base64 of UTF-8"):
         finish(foreign(on_file, "echo0(value)", b'{"value":{"data":"/w=="}}'))
+    with pytest.raises(dtss.Failed, match="30 could be seconds or nanoseconds"):
+        finish(foreign(on_file, "echo0(value)", b'{"value":{"waits":[30]}}'))
 
 
 def test_a_typed_step_runs_once(memory):
