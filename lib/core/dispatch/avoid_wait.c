@@ -58,8 +58,7 @@ static int avoiders_equal(const void *item, const void *key)
 
 	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count ||
 	    avoid_has_expired(a) != avoid_has_expired(b) || a->lost_count != b->lost_count ||
-	    (a->lost_count && a->policy != b->policy) ||
-	    (a->policy->retry.lost_max == 1) != (b->policy->retry.lost_max == 1))
+	    (a->lost_count && a->policy != b->policy))
 		return 0;
 	for (uint32_t i = 0; i < a->attempt_count; i++)
 		if (a->tries->at[i].worker_name != b->tries->at[i].worker_name ||

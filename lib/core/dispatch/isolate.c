@@ -17,8 +17,7 @@ static uint64_t isolate_period_ms(const struct task *t)
 {
 	uint64_t ms = ISOLATE_MS;
 
-	/* With a lost_max of 1, the first excuse precedes any isolation. */
-	for (uint32_t i = loss_excuses(t); i > (t->lost_count == 0 ? 1u : 0u); i--)
+	for (uint32_t i = loss_excuses(t); i > 0; i--)
 		ms *= 10;
 	return ms;
 }
@@ -117,7 +116,7 @@ void isolate_cancel(struct dtss_sched *s, struct task *t)
 /* If the worker has several attempts, all of them have been marked already. */
 void isolate_link(const struct dtss_sched *s, struct task *t, struct worker *w)
 {
-	w->isolated = !w->live && t->attempt_count > 1 && isolate_ms(s, t) ? t : NULL;
+	w->isolated = !w->live && t->lost_count && isolate_ms(s, t) ? t : NULL;
 	if (w->live && sched_since(s, RULES_0_5)) {
 		task_live(t)->notes |= ATTEMPT_SHARED;
 		task_live(w->live)->notes |= ATTEMPT_SHARED;

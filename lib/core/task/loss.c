@@ -6,8 +6,8 @@
 
 int loss_is_suspect(const struct dtss_sched *s, const struct task *t)
 {
-	return t->lost_count + 1u >= t->policy->retry.lost_max && t->lane->requirement->pool.sort != TAKES_COMMAND &&
-	       sched_since(s, RULES_0_5);
+	return t->lost_count > 0 && t->lost_count + 1u >= t->policy->retry.lost_max &&
+	       t->lane->requirement->pool.sort != TAKES_COMMAND && sched_since(s, RULES_0_5);
 }
 
 uint32_t loss_excuses(const struct task *t)

@@ -6,7 +6,7 @@
 
 #define LOSS_EXCUSES_MAX 3 /* Further losses of a suspect count even if it did not run alone. */
 
-/* Returns 1 for a task that runs in its worker's own process and would be quarantined by one more loss. */
+/* Returns 1 for a task that runs in its worker's own process, has been lost, and would be quarantined by one more loss. */
 int loss_is_suspect(const struct dtss_sched *s, const struct task *t);
 /* Returns how many losses of the task were excused because it did not run alone. */
 uint32_t loss_excuses(const struct task *t);

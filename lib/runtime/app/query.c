@@ -260,22 +260,6 @@ int dtss_app_cancel(struct dtss_app *app, dtss_task_id id)
 	return app_leave(app, app_refused(app, rc, id.v, message));
 }
 
-/* A job keeps its dependencies in the store only until it succeeds. */
-static int query_check_inputs(struct dtss_app *app, uint64_t id)
-{
-	struct hub_entry *entry = NULL;
-	struct hub_task task;
-	int rc = app_refused(app, hub_describe(app->hub, id, &entry), id, "");
-
-	for (size_t i = 0; rc == 0 && i < entry->spec->after_count; i++)
-		if (hub_task(app->hub, entry->spec->after[i].task.v, &task) == DTSS_E_NOT_FOUND)
-			rc = app_fail(DTSS_E_STATE,
-				      "job %" PRIu64 " depends on job %" PRIu64 ", which was removed; submit a new job",
-				      id, entry->spec->after[i].task.v);
-	hub_entries_free(entry);
-	return rc;
-}
-
 int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 {
 	char message[HUB_MESSAGE_MAX];
@@ -289,8 +273,6 @@ int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id)
 		rc = app_because(DTSS_REASON_TASK_UNFINISHED,
 				 app_fail(DTSS_E_STATE, "job %" PRIu64 " has not finished, so it cannot be retried",
 					  id.v));
-	if (rc == DTSS_TASK_SUCCEEDED)
-		rc = query_check_inputs(app, id.v);
 	if (rc >= 0)
 		rc = app_refused(app, hub_retry(app->hub, id.v, &retry, message), id.v, message);
 	if (rc == 0 && ret_id != NULL)

@@ -137,20 +137,6 @@ START_TEST(a_handler_reads_its_inputs_in_order_even_while_closing)
 }
 END_TEST
 
-START_TEST(a_job_whose_input_was_removed_cannot_be_retried)
-{
-	dtss_task_id input, id;
-
-	start();
-	input = app_add("echo", "a", NULL);
-	id = app_add("join", "", JOB_OPTIONS(.after = &input, .after_count = 1));
-	app_result_is(id, "a:1,");
-	SUCCEEDS(dtss_app_remove(app, input));
-	RETURNS(dtss_app_retry(app, id, NULL), DTSS_E_STATE, "job 1, which was removed");
-	app_result_is(id, "a:1,");
-}
-END_TEST
-
 START_TEST(an_unsuccessful_dependency_has_no_result)
 {
 	static const uint8_t when = DTSS_AFTER_ANY;
@@ -178,7 +164,6 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, a_paused_queue_keeps_its_jobs_across_a_restart);
 	tcase_add_test(tcase, schedules_are_listed_by_name);
 	tcase_add_test(tcase, a_handler_reads_its_inputs_in_order_even_while_closing);
-	tcase_add_test(tcase, a_job_whose_input_was_removed_cannot_be_retried);
 	tcase_add_test(tcase, an_unsuccessful_dependency_has_no_result);
 	tcase_add_test(tcase, the_limit_on_lost_attempts_is_an_option);
 }

@@ -13,7 +13,7 @@
 
 static int is_suspect(const struct judge_task *t)
 {
-	return !t->loss.is_command && t->lost + 1 >= t->policy.lost_max;
+	return !t->loss.is_command && t->lost > 0 && t->lost + 1 >= t->policy.lost_max;
 }
 
 int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w)
@@ -46,7 +46,6 @@ void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is
 	const int must_wait = t->loss.was_lost && is_suspect(t);
 	int is_alone;
 
-	j->has_suspects |= is_suspect(t);
 	if (w->leased == 1 && w->loss.suspect && w->loss.alone_reign == j->reign.count && j->event_ns &&
 	    w->loss.alone_incarnation == w->now.incarnation && j->event_ns < w->loss.alone_until_ns)
 		sim_violate(s, "S11", "a task was assigned beside a suspect that must run alone", id, w->loss.suspect);

@@ -114,24 +114,6 @@ START_TEST(suspects_run_one_at_a_time)
 }
 END_TEST
 
-START_TEST(a_lost_max_of_one_spares_the_neighbour)
-{
-	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "job", .retry.lost_max = 1 };
-	const dtss_task_id healthy = engine_submit(&e, &spec), guilty = engine_submit(&e, &spec);
-
-	engine_pump(&e);
-	if (_i == 1)
-		engine_restart(&e);
-	crash();
-	STATE_IS(healthy, LEASED);
-	STATE_IS(guilty, READY);
-	ck_assert_int_eq(engine_exit(&e, healthy, 0), 0);
-	STATE_IS(add_job("later"), READY);
-	crash();
-	STATE_IS(guilty, QUARANTINED);
-}
-END_TEST
-
 /* Returns a suspect that waits while the worker runs *ret_other. */
 static dtss_task_id add_waiting_suspect(dtss_task_id *ret_other)
 {
@@ -256,7 +238,6 @@ Suite *suite_unit_loss(void)
 	tcase_add_test(tcase, a_late_report_of_an_excused_loss_refunds_nothing);
 	tcase_add_test(tcase, a_task_that_is_lost_in_every_stop_still_ends);
 	tcase_add_loop_test(tcase, suspects_run_one_at_a_time, 0, 2);
-	tcase_add_loop_test(tcase, a_lost_max_of_one_spares_the_neighbour, 0, 2);
 	tcase_add_loop_test(tcase, a_busy_worker_is_emptied_first, 0, 2);
 	tcase_add_test(tcase, the_wait_for_an_idle_worker_is_bounded);
 	tcase_add_test(tcase, a_long_suspect_is_alone_for_longer_after_each_excuse);
