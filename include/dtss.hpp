@@ -1070,7 +1070,7 @@ class core
 			int rc = server_is_away() ? DTSS_E_NOT_LEADER : f(node_);
 
 			settle();
-			if (!is_outage(rc) || out_of_time() || clock::now() >= until)
+			if ((!is_outage(rc) && rc != DTSS_E_FULL) || out_of_time() || clock::now() >= until)
 				return rc;
 			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
 		}
@@ -1915,7 +1915,9 @@ class attempt : public detail::declinable<attempt>
 				(detail::is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) &&
 				dtss_now().mono_ns < until_ns;
 		} while (unanswered && !core_.given_up() && poll(nullptr, 0, 250) <= 0);
-		if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
+		if (why.code == DTSS_E_TOO_BIG && why.reason == "store_full")
+			fatal("the result could not be stored: " + why.text);
+		else if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
 			fail("the result could not be stored: " + why.text);
 		return !unanswered;
 	}
