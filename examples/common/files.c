@@ -28,7 +28,7 @@ const char *env_value(const char *name)
 	return value && value[0] ? value : NULL;
 }
 
-static int make_parents(char *path)
+int file_make_directory(char *path)
 {
 	for (char *slash = strchr(path + 1, '/');; slash = strchr(slash + 1, '/')) {
 		if (slash)
@@ -60,7 +60,7 @@ int statedir_open(char path[PATH_LEN_MAX], struct problem *p)
 {
 	if (statedir_name(path) != 0)
 		return problem_set(p, DTSS_E_INVALID, "neither XDG_STATE_HOME nor HOME is set: set one of them");
-	if (make_parents(path) != 0)
+	if (file_make_directory(path) != 0)
 		return problem_set(p, DTSS_E_IO, "cannot create the state directory %s: %s", path, strerror(errno));
 	return 0;
 }

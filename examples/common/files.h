@@ -16,6 +16,9 @@ void program_beside(const char *name, char path[PATH_LEN_MAX]);
 /* Returns the value of an environment variable, or NULL if it is unset or empty. */
 const char *env_value(const char *name);
 
+/* Creates a directory and its parents, with mode 0700. Returns 0, or -1 with errno and path cut to the one that failed. */
+int file_make_directory(char *path);
+
 /* The state directory: $XDG_STATE_HOME/dtss when that is set, else /var/lib/dtss for root and ~/.local/state/dtss for
  * others. 0, or -1: no variable says where it is. */
 int statedir_name(char path[PATH_LEN_MAX]);

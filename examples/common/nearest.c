@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define NEAREST_LEN_MAX 64
+#define PREFIX_LEN_MIN 3
 
 static unsigned least(unsigned a, unsigned b, unsigned c)
 {
@@ -60,25 +61,30 @@ static const struct {
 	{ "retries", " retry max-retries " },
 	{ "mem", " memory ram " },
 	{ "in", " delay " },
+	{ "max-active", " j jobs parallel " },
+	{ "slots", " j jobs parallel " },
+	{ "all", " a " },
 	/* kinds of dependencies */
 	{ "ok", " afterok success succeeded " },
 	{ "any", " afterany always done ended finished " },
 	{ "notok", " afternotok error fail failed failure " },
 	{ "each", " aftercorr " },
 	/* commands */
-	{ "ls", " list ps jobs tasks " },
-	{ "rm", " remove delete del " },
+	{ "ls", " list ps jobs tasks squeue sl " },
+	{ "rm", " remove delete del clean purge prune " },
 	{ "cancel", " kill stop abort scancel " },
 	{ "submit", " add queue enqueue batch sbatch " },
 	{ "run", " exec srun " },
 	{ "retry", " rerun restart resubmit " },
-	{ "logs", " output cat tail " },
+	{ "logs", " output cat tail follow " },
 	{ "show", " info status inspect describe " },
 	{ "why", " explain " },
 	{ "hold", " pause " },
 	{ "release", " resume unhold " },
-	{ "workers", " nodes agents hosts " },
+	{ "workers", " nodes agents hosts sinfo " },
 	{ "up", " start " },
+	{ "down", " shutdown " },
+	{ "--version", " version " },
 	/* of schedules */
 	{ "schedule", " cron crontab schedules " },
 	{ "add", " create new " },
@@ -114,13 +120,16 @@ void nearest_try(struct nearest *n, const char *known)
 	n->distance = d;
 }
 
-void nearest_try_any(struct nearest *n, const char *known)
+void nearest_try_typed(struct nearest *n, const char *known)
 {
-	size_t word_len = strnlen(n->word, NEAREST_LEN_MAX), known_len = strnlen(known, NEAREST_LEN_MAX);
-	unsigned d = strncmp(n->word, known, word_len) == 0 ? 0 : distance(n->word, word_len, known, known_len);
+	const size_t len = strlen(n->word);
+	struct nearest one = { n->word, NULL, 0 };
 
-	if (n->best && d >= n->distance)
-		return;
-	n->best = known;
-	n->distance = d;
+	nearest_try(&one, known);
+	if (len >= PREFIX_LEN_MIN && strncmp(n->word, known, len) == 0)
+		one = (struct nearest){ n->word, known, one.best ? one.distance : NEAREST_LEN_MAX };
+	else if (one.distance * 3 > len)
+		return; /* Any short word is near some short name. */
+	if (one.best && (!n->best || one.distance < n->distance))
+		*n = one;
 }

@@ -10,7 +10,7 @@ struct nearest {
 };
 
 void nearest_try(struct nearest *n, const char *known);
-/* Like nearest_try(), but accepts a name however different it is. A name that starts with the word is preferred. */
-void nearest_try_any(struct nearest *n, const char *known);
+/* Like nearest_try(), for commands and options: stricter with short words, but it also accepts the start of a name. */
+void nearest_try_typed(struct nearest *n, const char *known);
 
 #endif

@@ -201,9 +201,15 @@ static void help(const struct options *o)
 	char shown[OPTIONS_MAX] = { 0 };
 	size_t grouped = 0;
 
+	if (o->brief) {
+		fputs(o->brief, stdout);
+		return;
+	}
 	printf("usage: %s [OPTION]...%s%s\n", o->program, o->operands[0] ? " " : "", o->operands);
 	for (const char *text = o->summary; *text;)
 		text = print_wrapped(text, 0, text[0] == ' ' ? 4 : 0);
+	if (o->examples && o->examples->text)
+		print_examples(o->examples);
 	for (const struct option_group *group = o->groups; group && group->title; group++)
 		grouped += print_group(o, group, shown);
 	printf("\n%s:\n", grouped ? "Other options" : "Options");
@@ -212,8 +218,6 @@ static void help(const struct options *o)
 			print_option(o, &o->defs[i]);
 	for (size_t i = 0; i < BUILTINS; i++)
 		print_option(o, &builtins[i]);
-	if (o->examples && o->examples->text)
-		print_examples(o->examples);
 }
 
 static int unknown(const struct options *o, const char *word)
@@ -221,21 +225,22 @@ static int unknown(const struct options *o, const char *word)
 	const char *name = word + strspn(word, "-");
 	int len = (int)strcspn(word, "="); /* The value may be a password. */
 	char bare[64];
-	struct nearest near = { bare, NULL, 0 }, any = near;
+	struct nearest near = { bare, NULL, 0 };
 
 	snprintf(bare, sizeof bare, "%.*s", len, word);
 	if (o->advise && o->advise(bare))
 		return options_refuse(o->program, "unknown option %s (%s)", bare, o->advise(bare));
 	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(name, "="), name);
+	if (name == word + 1 && name[0] && !name[1 + strspn(name + 1, "0123456789")])
+		bare[1] = '\0'; /* -j2 is the option -j with a value. */
 	for (size_t i = 0; i < o->count + BUILTINS; i++) {
 		const char *known = i < o->count ? o->defs[i].name : builtins[i - o->count].name;
 
-		nearest_try(&near, known);
-		nearest_try_any(&any, known);
+		nearest_try_typed(&near, known);
 	}
 	if (near.best)
 		return options_refuse(o->program, "unknown option %.*s (did you mean --%s?)", len, word, near.best);
-	return options_refuse(o->program, "unknown option %.*s (the closest match is --%s)", len, word, any.best);
+	return options_refuse(o->program, "unknown option %.*s", len, word);
 }
 
 /* The number of the option that a letter stands for, or the letter itself: nobody's. */

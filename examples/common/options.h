@@ -80,6 +80,7 @@ struct options {
 	/* Optional. Returns advice for an unknown option, such as "--rm", or NULL. */
 	const char *(*advise)(const char *option);
 	int negative_operands; /* 1: a dash and a digit begin an operand, not an option. */
+	const char *brief;     /* Optional. --help prints only this text. */
 };
 
 #define OPTIONS_EXIT_USAGE 2

@@ -29,14 +29,14 @@ static int units_parse(const char *text, const struct unit *units, size_t count,
 /* As for timeout(1) and sleep(1). */
 int units_time_ms(const char *text, int64_t max, int64_t *ret)
 {
-	static const struct unit units[] = { { "", 1000 },   { "ms", 1 },      { "s", 1000 },
-					     { "m", 60000 }, { "h", 3600000 }, { "d", 86400000 } };
+	static const struct unit units[] = { { "", 1000 },     { "ms", 1 },       { "s", 1000 },   { "m", 60000 },
+					     { "h", 3600000 }, { "d", 86400000 }, { "sec", 1000 }, { "min", 60000 } };
 
 	size_t len = strspn(text, "0123456789");
 	char part[32];
 	int64_t more;
 
-	len += strspn(text + len, "msdh");
+	len += strspn(text + len, "msdhecin");
 	if (!text[len] || len >= sizeof part)
 		return units_parse(text, units, sizeof units / sizeof units[0], max, ret);
 	memcpy(part, text, len); /* "1h30m" */

@@ -116,6 +116,7 @@ struct cli {
 	size_t up_count;
 	size_t up_given; /* so many of them by this command line, the others by those before */
 	int defaults;    /* nothing of before holds */
+	int install, uninstall;
 	struct {
 		const char *zone; /* NULL: that of this machine */
 		const char *from; /* NULL: now */

@@ -4,7 +4,8 @@
 
 # The options of a command, as it says itself; of dtss when there is none.
 _dtss_options() {
-	dtss $1 --help 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
+	[[ $1 == help ]] && echo --all && return
+	dtss help ${1:---all} 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
 _dtss_commands='run submit ls show logs result artifacts step progress wait why eta events top cancel retry mark hold release priority rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
@@ -19,7 +20,7 @@ _dtss_seconds() {
 	queue) echo ls pause resume set ;;
 	store) echo backup restore check copy gc ;;
 	token) echo create ls rotate revoke ;;
-	workers) echo forget ;;
+	workers) echo ls forget ;;
 	workflow) echo schema ;;
 	schedule) echo add edit ls show pause resume fire rm backfill import ;;
 	esac
@@ -37,7 +38,11 @@ _dtss_columns='id state name queue worker tries age runtime end waits created st
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {
 	case $1 in
-	show | logs | result | wait | why | eta | cancel | retry | hold | release | priority | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
+	show | logs | result | wait | why | eta | retry | rm) dtss ls --limit 200 --columns id 2>/dev/null ;;
+	cancel) dtss ls --state blocked,held,delayed,ready,leased,running --limit 200 --columns id 2>/dev/null ;;
+	hold) dtss ls --state blocked,delayed,ready --limit 200 --columns id 2>/dev/null ;;
+	release) dtss ls --state held --limit 200 --columns id 2>/dev/null ;;
+	priority) dtss ls --state blocked,held,delayed,ready --limit 200 --columns id 2>/dev/null ;;
 	artifacts) dtss ls --limit 200 --columns id 2>/dev/null; dtss runs 2>/dev/null | cut -f1 ;;
 	store\ gc) ;;
 	mark) [[ $3 == [0-9]* ]] && echo succeeded || dtss ls --limit 200 --columns id 2>/dev/null ;;

@@ -7,6 +7,31 @@
 
 #define WORD_MAX 32
 
+/* This text and the next prompt must fit in 24 lines of 80 columns. */
+const char help_brief[] = "usage: dtss [OPTION]... COMMAND\n"
+			  "Run commands now, later or on a schedule. Try: dtss up && dtss run -- uname -a\n"
+			  "\n"
+			  "  up, down       Start or stop your scheduler (up --install: also at boot)\n"
+			  "  run            Run a command and stream its output\n"
+			  "  submit         Queue a command or a workflow (--each: one task per item)\n"
+			  "  schedule       Run a command regularly (schedule add, ls, edit, rm)\n"
+			  "\n"
+			  "  ls             List tasks\n"
+			  "  logs           Print a task's output\n"
+			  "  show           Show a task's details\n"
+			  "  why            Explain why a task is waiting, or why it failed\n"
+			  "  wait           Wait for tasks to finish\n"
+			  "  top, ui        Watch the tasks and workers, here or in a browser\n"
+			  "\n"
+			  "  cancel         Cancel tasks\n"
+			  "  retry          Run finished tasks again\n"
+			  "  hold, release  Keep waiting tasks from starting, or let them start\n"
+			  "  priority       Change the priority of waiting tasks\n"
+			  "  rm             Remove finished tasks\n"
+			  "\n"
+			  "Use \"dtss help COMMAND\" for the examples and options of a command,\n"
+			  "and \"dtss help --all\" for all commands and the connection options.\n";
+
 /* ---- commands by topic ---- */
 
 static const struct {
@@ -78,33 +103,34 @@ void help_subcommands(const char *first)
 #define CONNECTION "url server path token-file ca client-cert client-key"
 
 const struct option_group help_task_groups[] = {
-	{ "Triggers", "cron every on-signal on-file" },
+	{ "Common options", "cron every name each max-active at retries timeout cpus mem wait" },
+	{ "Triggers", "on-signal on-file" },
 	{ "Calendar", "tz begin end except splay dst-gap dst-fold" },
 	{ "Catch-up and overlap", "missed missed-max missed-within overlap max-active-runs" },
 	{ "Tasks from a file", "file lines set" },
-	{ "Identification", "name key unique queue group label header owner" },
+	{ "Identification", "key unique queue group label header owner" },
 	{ "Process environment", "cwd env secret no-env user no-input output-max" },
 	{ "Files", "upload artifact force" },
 	{ "Container", "image entrypoint pull network volume" },
-	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag cpus mem gpus resource priority" },
+	{ "Placement and resources", "on on-each tag prefer-tag avoid-tag gpus resource priority" },
 	{ "Limits and fair share", "concurrency rate debounce debounce-max fair-key" },
-	{ "Start conditions", "at in not-before after after-group on-failure await singleton hold" },
+	{ "Start conditions", "in not-before after after-group on-failure await singleton hold start-deadline" },
 	{ "Control flow", "if unless allow-failure check-every after-run give-up" },
-	{ "Retries and time limits", "retries timeout start-deadline" },
-	{ "Arrays", "each array max-active max-failed" },
+	{ "Arrays", "array max-failed" },
 	{ "Notification", "notify-run notify-on expect" },
 	{ "Warnings", "strict allow" },
-	{ "Output", "dry-run wait json" },
+	{ "Output", "dry-run json" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
 
 static const struct option_group filter_groups[] = {
+	{ "Common options", "follow tail stderr all state name since limit" },
 	{ "Filters (a task must match all that you give)",
-	  "state name search key queue label group owner mine worker array cause warnings since until" },
-	{ "Selection", "all retried indices limit cell" },
+	  "search key queue label group owner mine worker array cause warnings until" },
+	{ "Selection", "retried indices cell" },
 	{ "Confirmation", "dry-run yes" },
-	{ "Output", "follow new tail stderr attempt at sort columns json jsonl" },
+	{ "Output", "new attempt at sort columns json jsonl" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
@@ -129,7 +155,8 @@ const struct option_group help_rerun_groups[] = {
 
 /* These commands accept the connection options like all others, but do not talk to a scheduler that they name. */
 static const struct option_group local_groups[] = {
-	{ "Agent", "slots tags resource users secrets-dir container-engine allow-volume allow-host-network" },
+	{ "Common options", "slots install uninstall" },
+	{ "Agent", "tags resource users secrets-dir container-engine allow-volume allow-host-network" },
 	{ "Scheduler", "listen config" },
 	{ "Options",
 	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes" },
@@ -163,27 +190,27 @@ const struct option_group *help_groups_for(const struct command *command)
 
 /* ---- suggestions ---- */
 
-static int refuse(const char *prefix, const char *word, const struct nearest *near, const struct nearest *any)
+static int refuse(const char *prefix, const char *word, const struct nearest *near)
 {
 	if (near->best)
 		return options_refuse("dtss", "unknown command %s%s (did you mean %s%s?)", prefix, word, prefix,
 				      near->best);
-	return options_refuse("dtss", "unknown command %s%s (the closest match is %s%s)", prefix, word, prefix,
-			      any->best);
+	return options_refuse("dtss", "unknown command %s%s", prefix, word);
 }
 
 int help_unknown(const char *word)
 {
-	struct nearest near = { word, NULL, 0 }, any = near;
+	struct nearest near = { word, NULL, 0 };
 	char firsts[COMMANDS_MAX][WORD_MAX];
 
 	for (size_t i = 0; i < command_count && i < COMMANDS_MAX; i++) {
 		const char *name = commands[i].name;
 
 		(void)next_word(&name, firsts[i]);
-		nearest_try(&near, firsts[i]);
-		nearest_try_any(&any, firsts[i]);
+		nearest_try_typed(&near, firsts[i]);
 	}
+	nearest_try_typed(&near, "--version");
+	nearest_try_typed(&near, "help");
 	/* "dtss backfill" means "dtss schedule backfill", unless the word is a synonym of another command. */
 	for (size_t i = 0; i < command_count && !(near.best && near.distance == 0); i++) {
 		const char *space = strchr(commands[i].name, ' ');
@@ -191,12 +218,12 @@ int help_unknown(const char *word)
 		if (space && strcmp(space + 1, word) == 0)
 			near = (struct nearest){ word, commands[i].name, 0 };
 	}
-	return refuse("", word, &near, &any);
+	return refuse("", word, &near);
 }
 
 int help_unknown_subcommand(const char *first, const char *word)
 {
-	struct nearest near = { word, NULL, 0 }, any = near;
+	struct nearest near = { word, NULL, 0 };
 	char prefix[WORD_MAX], known[SENTENCE_MAX] = "";
 	size_t len = (size_t)snprintf(prefix, sizeof prefix, "%s ", first);
 
@@ -205,10 +232,9 @@ int help_unknown_subcommand(const char *first, const char *word)
 			continue;
 		snprintf(known + strlen(known), sizeof known - strlen(known), "%s%s", known[0] ? ", " : "",
 			 c->name + len);
-		nearest_try(&near, c->name + len);
-		nearest_try_any(&any, c->name + len);
+		nearest_try_typed(&near, c->name + len);
 	}
 	if (!word[0] || word[0] == '-')
 		return options_refuse("dtss", "%s needs a subcommand: %s", first, known);
-	return refuse(prefix, word, &near, &any);
+	return refuse(prefix, word, &near);
 }

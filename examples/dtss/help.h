@@ -4,7 +4,9 @@
 
 #include "dtss/cli.h"
 
-/* Writes the summary of dtss --help, which lists the commands by topic, and returns text. */
+/* The whole text of dtss --help. */
+extern const char help_brief[];
+/* Writes the summary of dtss help --all, which lists the commands by topic, and returns text. */
 const char *help_overview(char *text, size_t cap);
 /* Prints the commands that start with a word such as "schedule". */
 void help_subcommands(const char *first);

@@ -215,7 +215,7 @@ static const struct {
 	  { { "Open the web UI of your scheduler", "dtss ui" },
 	    { "Look at a store file", "dtss ui --path jobs.db" } } },
 	{ "up",
-	  { { "Start with the default settings, or with those of the last dtss up", "dtss up" },
+	  { { "Start now, and after every reboot", "dtss up --install" },
 	    { "Run up to 8 tasks at a time and offer two GPUs", "dtss up --slots 8 --tags gpu --resource gpu=2" } } },
 	{ "down",
 	  { { "Restart with another number of slots", "dtss down\n"

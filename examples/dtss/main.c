@@ -104,6 +104,8 @@ static int command_second(struct cli *cli, const char *first, const char *word)
 	}
 	if (!known)
 		return 0;
+	if (strcmp(word, "ls") == 0 && (cli->command = command_find(first)))
+		return 1; /* "workers ls" means "workers". */
 	if (strcmp(word, "--help") != 0)
 		return -1 - help_unknown_subcommand(first, word);
 	help_subcommands(first);
@@ -115,7 +117,7 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 {
 	struct option_def defs[COMMAND_OPTIONS_MAX];
 	char text[8192];
-	const struct options o = {
+	struct options o = {
 		.program = "dtss",
 		.operands = "COMMAND",
 		.summary = help_overview(text, sizeof text),
@@ -125,6 +127,7 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		.ctx = cli,
 		.groups = help_groups_for(NULL),
 		.examples = help_examples_for(NULL),
+		.brief = help_brief,
 	};
 	char *help[] = { argv[0], (char *)"--help", NULL };
 	int at = options_parse(&o, argc, argv), second = 0;
@@ -132,7 +135,9 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 
 	if (at >= argc)
 		return -1 - options_refuse("dtss", "no command given");
-	if (at > 0 && strcmp(argv[at], "help") == 0 && at + 1 >= argc)
+	if (at > 0 && at + 2 == argc && strcmp(argv[at + 1], "--all") == 0)
+		o.brief = NULL;
+	if (at > 0 && strcmp(argv[at], "help") == 0 && (at + 1 >= argc || !o.brief))
 		return options_parse(&o, 2, help);
 	if (at > 0 && strcmp(argv[at], "help") == 0) {
 		memmove(argv + at, argv + at + 1, (size_t)(argc - at - 1) * sizeof *argv);

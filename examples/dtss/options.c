@@ -399,6 +399,10 @@ static const struct option_def options[] = {
 	  .commands = "store.backup store.restore" },
 	{ "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)", TEXT(store_schema),
 	  .commands = "store.copy" },
+	{ "install", NULL, "install and start systemd user units, so that tasks and schedules survive a reboot",
+	  FLAG(install), .commands = "up" },
+	{ "uninstall", NULL, "stop and remove those units; tasks and schedules are kept", FLAG(uninstall),
+	  .commands = "up" },
 	{ "defaults", NULL, "discard the options saved by earlier calls of dtss up", FLAG(defaults), .commands = "up" },
 	{ "json", NULL, "print the API response as JSON", FLAG(json),
 	  .commands =

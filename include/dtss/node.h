@@ -537,6 +537,8 @@ DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);
 /* Since 0.5. Returns 1 if the member has no file storage although another one of its cluster has, else 0. member is one from
  * the last dtss_node_cluster(), or NULL for this node. Such a member leads only while no other can. */
 DTSS_API int dtss_node_lacks_files(const struct dtss_node *node, const struct dtss_member *member);
+/* Since 0.5. Returns the newest release whose data the node's cluster may store, or 0 unless the node leads a cluster. */
+DTSS_API uint32_t dtss_node_cluster_release(const struct dtss_node *node);
 /* Since 0.5. Returns a set of enum dtss_pause. It is 0 for a client, and while the store is not loaded. */
 DTSS_API uint32_t dtss_node_paused(const struct dtss_node *node);
 /* Since 0.5. Ends DTSS_PAUSE_OPERATOR. Returns 0 if that is durable, and 1 if you must step and call it again.

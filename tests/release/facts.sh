@@ -37,7 +37,9 @@ functions() {
 help_of() { # PROGRAM [COMMAND]...: its help, without the examples
 	path=$build/$1
 	shift
-	"$path" "$@" --help | sed '/^Examples:/,$d'
+	{ # Before 0.5, dtss has no help --all, and --help lists everything.
+		if [ "$path $#" != "$build/dtss 0" ] || ! "$path" help --all 2>/dev/null; then "$path" "$@" --help; fi
+	} | sed '/^Examples:/,/^$/d'
 }
 
 options() { # PROGRAM [COMMAND]...: its options, whether they take a value, and their short forms

@@ -81,11 +81,13 @@ def upgrade(site, cluster, old, new):
                               (0, new), (1, new), (2, new)):
             if number is None:
                 time.sleep(SETTLE_S + 3)
+                assert not any("is final" in log.read_text() for log in site.logs)
             else:
                 cluster.restart(number, build)
             cluster.work(old)
             cluster.work(new)
         time.sleep(SETTLE_S + 3)
+        has("".join(log.read_text() for log in site.logs), "is final: older releases")
         cluster.members.pop(2).close()
         has(site.member(old, 2, None, *cluster.options(2)).fails(), "newer")
         cluster.work(new)

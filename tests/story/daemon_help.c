@@ -75,6 +75,7 @@ static int examples_run(const char *dir, const char *program, const char *more, 
 	help_of(program, help);
 	rest = strstr(help, EXAMPLES);
 	ck_assert_ptr_nonnull(rest);
+	*strstr(rest, "\n\n") = '\0';
 	while ((line = strsep(&rest, "\n"))) {
 		line += strspn(line, " ");
 		if (strncmp(line, program, len) == 0 && line[len] == ' ') {

@@ -16,7 +16,7 @@ static void seconds_text(char text[32], json_int_t ms)
 static void add_member(struct table *t, const struct cli *cli, const json_t *member, const json_t *raft)
 {
 	const char *url = task_text(raft ? raft : member, "url"), *state = task_text(member, "state");
-	char seq[24] = "", lag[32] = "", seen[32] = "", behind[24];
+	char seq[24] = "", lag[32] = "", seen[32] = "", behind[24], version[24];
 
 	if (member) {
 		snprintf(seq, sizeof seq, "%lld", (long long)task_number(member, "seq"));
@@ -30,8 +30,19 @@ static void add_member(struct table *t, const struct cli *cli, const json_t *mem
 	else if (!member)
 		state = "loading";
 	snprintf(behind, sizeof behind, "%lld", (long long)task_number(raft, "behind"));
-	table_add(t, (const char *[]){ url[0] ? url : cli->url, state, seq, lag, seen, task_text(member, "holder"),
-				       task_text(raft, "role"), behind, task_text(raft, "id") });
+	const char *cells[COLUMNS_MAX] = { url[0] ? url : cli->url,
+					   state,
+					   seq,
+					   lag,
+					   seen,
+					   task_text(member, "holder"),
+					   task_text(raft, "role"),
+					   behind,
+					   task_text(raft, "id") };
+
+	if (cli->terminal)
+		cells[t->columns - 1] = table_version(version, sizeof version, member);
+	table_add(t, cells);
 }
 
 static const json_t *member_at(const json_t *cluster, const char *url)
@@ -51,11 +62,14 @@ static void print_cluster(const struct cli *cli, const json_t *cluster)
 	const json_t *raft = json_object_get(cluster, "raft_members");
 	struct table t = { cli,
 			   { "URL", "STATE", "EVENT", "LAG", "SEEN", "PROCESS", "ROLE", "BEHIND", "ID" },
-			   .columns = raft ? 9 : 6 };
+			   .columns = raft ? 9 : 6,
+			   .whole = 1 };
 	const char *name;
 	json_t *one;
 	size_t i;
 
+	if (cli->terminal) /* Programs count on the released columns, and get the release with --json. */
+		t.heads[t.columns++] = "VERSION";
 	json_array_foreach (raft ? raft : json_object_get(cluster, "members"), i, one)
 		add_member(&t, cli, raft ? member_at(cluster, task_text(one, "url")) : one, raft ? one : NULL);
 	table_print(&t);

@@ -21,8 +21,8 @@ static void shrink(const struct table *t, size_t *widths)
 	for (size_t i = 0; i < t->columns; i++)
 		line += widths[i] + (i > 0 ? 2 : 0);
 	for (; line > size.ws_col; line--) {
-		widest = 0;
-		for (size_t i = 1; i < t->columns; i++)
+		widest = t->whole;
+		for (size_t i = widest + 1; i < t->columns; i++)
 			widest = widths[i] > widths[widest] ? i : widest;
 		if (widths[widest] <= TABLE_WIDTH_MIN)
 			return;
@@ -85,7 +85,7 @@ void table_print(struct table *t)
 	for (size_t i = 0; i < t->columns; i++)
 		widths[i] = strlen(t->heads[i]);
 	for (size_t i = 0; i < t->count; i++) {
-		w = utf8_width(t->cells[i], TABLE_WIDTH_MAX, &cut);
+		w = utf8_width(t->cells[i], i % t->columns < t->whole ? TABLE_CELL_MAX : TABLE_WIDTH_MAX, &cut);
 		widths[i % t->columns] = w > widths[i % t->columns] ? w : widths[i % t->columns];
 	}
 	shrink(t, widths);
@@ -98,6 +98,16 @@ void table_print(struct table *t)
 	free(t->cells);
 	t->cells = NULL;
 	t->count = t->cap = 0;
+}
+
+const char *table_version(char *buf, size_t cap, const json_t *object)
+{
+	const long long release = json_integer_value(json_object_get(object, "release"));
+
+	buf[0] = '\0';
+	if (release > 0)
+		snprintf(buf, cap, "0.%lld", release);
+	return buf;
 }
 
 const char *table_join(char *buf, size_t cap, const json_t *array)

@@ -9,6 +9,7 @@ struct table {
 	const struct cli *cli;
 	const char *heads[COLUMNS_MAX];
 	size_t columns;
+	size_t whole; /* the number of leading columns that are never cut, because other commands need their text */
 	char **cells; /* row by row, for a terminal */
 	size_t count;
 	size_t cap;
@@ -18,6 +19,8 @@ struct table {
 void table_add(struct table *t, const char *const *texts);
 /* Writes the strings of an array as one cell, separated by commas. Returns buf. */
 const char *table_join(char *buf, size_t cap, const json_t *array);
+/* Writes the version of a worker or a cluster member, such as "0.5", or "" if it is unknown. Returns buf. */
+const char *table_version(char *buf, size_t cap, const json_t *object);
 /* Prints what is left to print, and empties it. */
 void table_print(struct table *t);
 

@@ -170,7 +170,8 @@ int command_schedule_ls(struct cli *cli)
 {
 	struct table t = { cli,
 			   { "NAME", "WHEN", "NEXT", "LAST", "RESULT", "RUNS", "SKIPPED", "COMMAND", "OWNER" },
-			   .columns = 8 };
+			   .columns = 8,
+			   .whole = 1 };
 	json_t *all = json_array();
 	const char *owner = filter_value(cli, "owner");
 	int rc = schedules_each(cli, collect, all);

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
@@ -89,7 +90,7 @@ int command_workers(struct cli *cli)
 			     "CONTAINERS", "ENFORCE", "CELL", "REASON" },
 			   .columns = cli->terminal ? 8 : 7 }; /* programs count on those of the first release */
 	char status[64], used[24], slots[24], tags[TABLE_CELL_MAX], seen[32], resources[TABLE_CELL_MAX];
-	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX], cell[24], reason[96];
+	char queues[TABLE_CELL_MAX], containers[TABLE_CELL_MAX], cell[24], reason[96], version[24];
 	struct call call = { 0 };
 	const json_t *worker;
 	size_t i;
@@ -111,23 +112,33 @@ int command_workers(struct cli *cli)
 	if (!cli->terminal && (any_has(json_object_get(call.json, "workers"), "reason") ||
 			       any_has(json_object_get(call.json, "workers"), "pauses")))
 		t.columns = 13;
+	if (cli->terminal)
+		t.heads[t.columns++] = "VERSION";
 	json_array_foreach (cli->json ? NULL : json_object_get(call.json, "workers"), i, worker) {
 		worker_status_text(worker, status, sizeof status);
 		number_text(used, sizeof used, task_number(worker, "used"));
 		number_text(slots, sizeof slots, task_number(worker, "max_tasks"));
 		task_span(worker, "last_seen_at", NULL, seen, sizeof seen);
-		table_add(&t, (const char *[]){
-				      task_text(worker, "name"), status, used, slots,
-				      table_join(tags, sizeof tags, json_object_get(worker, "tags")),
-				      task_text(worker, "address"), seen,
-				      resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
-				      queues_text(queues, sizeof queues, worker),
-				      table_join(containers, sizeof containers, json_object_get(worker, "containers")),
-				      json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "",
-				      json_object_get(worker, "cell") ?
-					      number_text(cell, sizeof cell, task_number(worker, "cell")) :
-					      "",
-				      reason_text(reason, sizeof reason, worker) });
+		const char *cells[] = {
+			task_text(worker, "name"),
+			status,
+			used,
+			slots,
+			table_join(tags, sizeof tags, json_object_get(worker, "tags")),
+			task_text(worker, "address"),
+			seen,
+			resources_text(resources, sizeof resources, json_object_get(worker, "resources")),
+			queues_text(queues, sizeof queues, worker),
+			table_join(containers, sizeof containers, json_object_get(worker, "containers")),
+			json_is_true(json_object_get(worker, "enforce")) ? "mem,cpus" : "",
+			json_object_get(worker, "cell") ? number_text(cell, sizeof cell, task_number(worker, "cell")) :
+							  "",
+			reason_text(reason, sizeof reason, worker)
+		};
+
+		if (cli->terminal)
+			cells[t.columns - 1] = table_version(version, sizeof version, worker);
+		table_add(&t, cells);
 	}
 	table_print(&t);
 	/* On a terminal, a column would be too narrow for a sentence. */
@@ -232,6 +243,17 @@ static void print_attempts(const struct cli *cli, const json_t *attempts)
 	table_print(&t);
 }
 
+/* Only the agent has a use for these fields of a task. */
+static int is_internal(const char *name)
+{
+	static const char *const names[] = { "here_boot", "here_host", "here_env", "input", "input_min", "one_output" };
+
+	for (size_t i = 0; i < LENGTH(names); i++)
+		if (strcmp(name, names[i]) == 0)
+			return 1;
+	return 0;
+}
+
 void print_members(const json_t *object)
 {
 	char command[COMMAND_TEXT_MAX];
@@ -240,6 +262,7 @@ void print_members(const json_t *object)
 
 	json_object_foreach ((json_t *)object, name, value) {
 		if (strcmp(name, "attempts") == 0 || strcmp(name, "warnings") == 0 ||
+		    (is_internal(name) && isatty(STDOUT_FILENO)) ||
 		    (json_object_get(object, "attempts") &&
 		     (strcmp(name, "reason") == 0 || strcmp(name, "reason_text") == 0)))
 			continue;

@@ -94,7 +94,7 @@ static void put(FILE *file, const char *option, const char *value)
 }
 
 /* Whole or not at all, also when the power fails. */
-void chosen_write(const struct cli *cli, const struct home *h)
+int chosen_write(const struct cli *cli, const struct home *h)
 {
 	char path[PATH_LEN_MAX + 32], fresh[PATH_LEN_MAX + 32];
 	FILE *file;
@@ -109,13 +109,15 @@ void chosen_write(const struct cli *cli, const struct home *h)
 		put(file, cli->up[i].option, cli->up[i].value ? cli->up[i].value : "");
 	if (file) {
 		put(file, "--path", h->path);
-		put(file, "--url", cli->url);
+		put(file, "--url", cli->url ? cli->url : h->last_url);
 	}
 	ok = file && fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
 	if (file)
 		ok = fclose(file) == 0 && ok;
-	if (!ok || rename(fresh, path) != 0)
-		say("cannot save the options for the next dtss up in %s: %s", path, strerror(errno));
+	if (ok && rename(fresh, path) == 0)
+		return 0;
+	say("cannot save the options for the next dtss up in %s: %s", path, strerror(errno));
+	return -1;
 }
 
 /* ---- where programs are ---- */

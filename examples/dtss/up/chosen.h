@@ -14,8 +14,8 @@ struct cli;
 
 /* Adds to cli->up what earlier calls chose and this one does not say. 0, or -1: told. *ret_text holds it, to be freed. */
 int chosen_read(struct cli *cli, struct home *h, char **ret_text);
-/* Keeps all of it; when that fails, it is told. */
-void chosen_write(const struct cli *cli, const struct home *h);
+/* Saves the options and the PATH. Returns 0, or -1 after printing an error. */
+int chosen_write(const struct cli *cli, const struct home *h);
 /* What earlier calls chose, as a shell would take it. */
 void chosen_text(const struct cli *cli, char *buf, size_t cap);
 /* Puts the caller's PATH in place of that of before; but cron's, which lacks most of it, does not change anything. */

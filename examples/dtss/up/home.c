@@ -45,7 +45,7 @@ static int home_check(const struct home *h)
 	return -1;
 }
 
-static int home_lock(struct home *h)
+int home_lock(struct home *h)
 {
 	char path[PATH_LEN_MAX + 32];
 

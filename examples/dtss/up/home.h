@@ -12,6 +12,8 @@ struct home {
 	struct service scheduler;
 	struct service agent;
 	int lock_fd;                /* of home_open() */
+	int has_units;              /* 1: systemd starts the services; see units.h */
+	int is_unit;                /* 1: this process is the command of a unit */
 	char path[PATH_LEN_MAX];    /* where the agent looks for programs: see chosen.h */
 	char last_url[URL_LEN_MAX]; /* from chosen_read(): the address of the last dtss up, even after dtss down */
 };
@@ -24,5 +26,7 @@ int home_url(const struct home *h, char url[URL_LEN_MAX]);
 /* Makes what is missing, and keeps other calls of dtss up and down away until home_close(). 0, or -1: told. */
 int home_open(struct home *h);
 void home_close(struct home *h);
+/* Takes the lock again after home_close(). Returns 0, or -1 after printing an error. */
+int home_lock(struct home *h);
 
 #endif

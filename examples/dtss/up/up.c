@@ -13,6 +13,7 @@
 #include "dtss/client/again.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/home.h"
+#include "dtss/up/units.h"
 #include "dtss/tasks/view.h"
 
 #define ARGS_MAX (2 * UP_OPTIONS_MAX + 24)
@@ -94,13 +95,39 @@ static int takes_any_port(const struct cli *cli)
 	return 0;
 }
 
+/* The unit runs another dtss up, which needs the lock and reads the saved options. Options that fail do not stay saved. */
+static int start_unit(const struct cli *cli, struct home *h, const struct service *s)
+{
+	struct cli old = { 0 };
+	struct home old_home = *h;
+	char *text = NULL;
+	int rc = chosen_read(&old, &old_home, &text) == 0 ? chosen_write(cli, h) : -1;
+
+	home_close(h);
+	if (rc == 0 && (rc = units_control("restart", s)) != 0) {
+		say("%s failed to start; see %s", s->program, s->log);
+		(void)units_control("stop", s); /* Otherwise, systemd would keep trying. */
+	}
+	if (home_lock(h) != 0)
+		rc = -1;
+	else
+		(void)chosen_write(&old, &old_home); /* bring_up() saves the new ones once both services run. */
+	free(text);
+	return rc;
+}
+
 static int start_scheduler(const struct cli *cli, struct home *h)
 {
 	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX] = "", listen[32];
 	size_t n = add_options(cli, 0, args, 1);
 	int any = takes_any_port(cli);
 
+	if (h->has_units)
+		return start_unit(cli, h, &h->scheduler);
 	(void)home_url(h, before);
+	if (service_end(&h->scheduler, "waiting for dtssd to stop") !=
+	    0) /* A unit replaces one from outside systemd. */
+		return -1;
 	snprintf(listen, sizeof listen, HOST ":%u", up_port(before, any ? 0 : PORT_FIRST));
 	if (n == 1 || any) /* else it is said there */
 		n = add(args, n, "--listen", listen);
@@ -131,10 +158,11 @@ static int start_agent(const struct cli *cli, struct home *h)
 	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX];
 	size_t n = add(args, 1, "--secrets-dir", h->secrets_dir); /* The user's own option follows and replaces it. */
 
+	if (h->has_units)
+		return start_unit(cli, h, &h->agent);
 	if (!has_option(cli, "--container-engine"))
 		n = add(args, n, "--container-engine", "auto");
 	n = add_options(cli, UP_AGENT, args, n);
-	chosen_path(h->path);
 	if (gethostname(host, sizeof host - 1) == 0 && host[0])
 		n = add(args, n, "--name", host);
 	if (h->path[0])
@@ -236,6 +264,8 @@ static int bring_agent(struct cli *cli, struct home *h, char about[SENTENCE_MAX]
 		return -1;
 	if (service_pid(&h->agent) == 0) {
 		since_ms = (uint64_t)(dtss_now().wall_ns / 1000000);
+		if (!h->is_unit)
+			chosen_path(h->path);
 		if (start_agent(cli, h) != 0)
 			return -1;
 	}
@@ -287,8 +317,101 @@ static int bring_up(struct cli *cli, struct home *h)
 		return -1;
 	}
 	output_printf(stdout, "scheduler at %s, %s; state and logs in %s\n", cli->url, about, h->dir);
-	chosen_write(cli, h);
+	(void)chosen_write(cli, h);
 	return 0;
+}
+
+/* ---- under systemd ---- */
+
+/* The command of a unit starts one service, and reports its PID. Tasks keep the saved PATH instead of that of systemd. */
+static int run_unit(struct cli *cli, struct home *h, struct service *s)
+{
+	const char *pid_file = getenv("PIDFILE");
+	FILE *file;
+
+	unsetenv(UNIT_VARIABLE); /* A task may run dtss up too. */
+	cli->url = cli->own_url;
+	cli->token_file = h->token_file;
+	if (service_pid(&h->scheduler) && home_url(h, cli->own_url) == 0 && refuse_tls(cli, h) != 0)
+		return -1;
+	if ((s == &h->scheduler && start_scheduler(cli, h) != 0) || wait_until(cli, h, NULL, 0) != 0 ||
+	    refuse_tls(cli, h) != 0)
+		return -1;
+	if (s == &h->agent && (address_find(cli) != 0 || service_end(s, agent_grace) != 0 ||
+			       bring_agent(cli, h, (char[SENTENCE_MAX]){ 0 }) != 0))
+		return -1;
+	file = pid_file ? fopen(pid_file, "we") : NULL; /* Safe to overwrite: systemd names it for this unit. */
+	if (file)
+		fprintf(file, "%d\n", (int)s->child);
+	if (file && fclose(file) == 0)
+		return 0;
+	say("cannot write the unit's PID file: %s", pid_file ? strerror(errno) : "this needs systemd 243 or later");
+	return -1;
+}
+
+static int is_idle(const struct cli *cli)
+{
+	struct call call = { 0 };
+	int idle = call_ask(cli, &call, "GET", "/workers", NULL) == 0;
+	const json_t *worker;
+	size_t i;
+
+	json_array_foreach (json_object_get(call.json, "workers"), i, worker)
+		idle &= task_number(worker, "used") == 0;
+	call_fini(&call);
+	return idle;
+}
+
+/* systemd cannot adopt a process, so services that were already up must restart. That is not worth interrupting a task. */
+static int hand_over(const struct cli *cli, struct home *h)
+{
+	if (unit_is_active(&h->scheduler) && unit_is_active(&h->agent))
+		return 0;
+	if (!is_idle(cli)) {
+		say("tasks are running, so systemd has not taken over yet; when they have finished, run dtss up --install again");
+		return 0;
+	}
+	if (service_end(&h->agent, agent_grace) != 0 || start_unit(cli, h, &h->scheduler) != 0)
+		return -1;
+	return start_unit(cli, h, &h->agent);
+}
+
+static int install(struct cli *cli, struct home *h)
+{
+	const int was_installed = units_installed(h);
+
+	h->has_units = units_available();
+	if (!h->has_units) {
+		if (bring_up(cli, h) == 0 && fflush(stdout) == 0)
+			units_print_crontab(h);
+		return -1;
+	}
+	if (check_options(cli, h) != 0 || units_install(h) != 0)
+		return -1;
+	if (bring_up(cli, h) != 0 || hand_over(cli, h) != 0) {
+		if (!was_installed)
+			(void)units_remove(h);
+		return -1;
+	}
+	units_explain();
+	return 0;
+}
+
+static int start(struct cli *cli, struct home *h)
+{
+	const char *unit = env_value(UNIT_VARIABLE);
+
+	h->is_unit = unit != NULL;
+	if (unit)
+		return run_unit(cli, h, strcmp(unit, h->agent.program) == 0 ? &h->agent : &h->scheduler);
+	if (cli->install)
+		return install(cli, h);
+	if (units_installed(h) && !(service_pid(&h->scheduler) && service_pid(&h->agent))) {
+		h->has_units = units_available();
+		if (!h->has_units)
+			say("systemctl --user does not work here, so the scheduler and agent start outside their units");
+	}
+	return bring_up(cli, h);
 }
 
 /* The programs run in another directory. 0, or -1: told. */
@@ -323,13 +446,20 @@ int command_up(struct cli *cli)
 		say("--ca, --client-cert and --client-key cannot be used with dtss up; for TLS, see dtss cluster init");
 		return CLI_USAGE;
 	}
+	if (cli->uninstall && (cli->install || cli->defaults || cli->up_count > 0))
+		return options_refuse(cli->program, "--uninstall cannot be combined with other options");
 	if (resolve_paths(cli) != 0)
 		return CLI_USAGE;
 	if (home_open(&home) != 0)
 		return CLI_FAILED;
+	if (cli->uninstall) {
+		rc = units_remove(&home);
+		home_close(&home);
+		return rc == 0 ? CLI_OK : CLI_FAILED;
+	}
 	rc = chosen_read(cli, &home, &before);
 	if (rc == 0)
-		rc = bring_up(cli, &home);
+		rc = start(cli, &home);
 	free(before);
 	home_close(&home);
 	if (rc == 0 && url && url[0] && strcmp(url, cli->own_url) != 0 && fflush(stdout) == 0)
@@ -373,6 +503,10 @@ int command_down(struct cli *cli)
 	rc = service_end(&home.agent, agent_grace);
 	if (rc == 0) /* the agent has told it all */
 		rc = service_end(&home.scheduler, "waiting for dtssd to finish its requests and stop");
+	if (rc == 0 && units_installed(&home) && units_available()) {
+		rc = units_control("stop", NULL); /* systemd may be about to restart a service that has crashed. */
+		say("the systemd units start again after a reboot; to remove them, run dtss up --uninstall");
+	}
 	if (rc == 0)
 		output_printf(stdout,
 			      any ? "scheduler and agent stopped; unfinished tasks are kept in %s\n" :

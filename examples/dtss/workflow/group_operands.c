@@ -10,6 +10,8 @@
 
 /* The name of a group in place of a task ID, as in "dtss wait etl-x7k2qm", means the same as --group. */
 
+#define RANGE_IDS_MAX 10000
+
 /* Returns 1 or 0, or -1 if the scheduler is unreachable, which was reported. */
 static int exists(const struct cli *cli, const char *path)
 {
@@ -53,6 +55,52 @@ static int run_for_group(const struct cli *cli, const char *group)
 	return cli->command->run(&one);
 }
 
+/* Returns 1 for a range of IDs, such as 100-103. A schedule of that name comes first. */
+static int is_range(const struct cli *cli, const char *operand, int64_t *first, int64_t *last)
+{
+	char from[16], to[16], more, *schedule;
+	int found;
+
+	if (sscanf(operand, "%15[0-9]-%15[0-9]%c", from, to, &more) != 2 || from[0] == '0' || to[0] == '0' ||
+	    option_number(from, 1, DTSS_TASK_ID_MAX, first) != 0 || option_number(to, 1, DTSS_TASK_ID_MAX, last) != 0)
+		return 0;
+	schedule = schedule_path(operand, "");
+	found = exists(cli, schedule);
+	free(schedule);
+	return found == 0;
+}
+
+/* Runs the command with each range among its first id_count operands replaced by its IDs. */
+static int run_for_ids(struct cli *cli, int id_count)
+{
+	static char ids[RANGE_IDS_MAX][24];
+	char **given = cli->operands, **all = calloc((size_t)cli->operand_count + RANGE_IDS_MAX + 1, sizeof *all);
+	int count = 0, used = 0, status = CLI_OK;
+	int64_t id, last;
+
+	if (!all)
+		abort();
+	for (int i = 0; i < cli->operand_count && status == CLI_OK; i++) {
+		if (i >= id_count || !is_range(cli, given[i], &id, &last))
+			all[count++] = given[i];
+		else if (last < id || last - id >= RANGE_IDS_MAX - used)
+			status = options_refuse(cli->program,
+						"invalid range %s: expected ascending IDs, at most %d in total",
+						given[i], RANGE_IDS_MAX);
+		else
+			for (; id <= last; all[count++] = ids[used++])
+				snprintf(ids[used], sizeof ids[used], "%lld", (long long)id++);
+	}
+	cli->operands = all;
+	cli->operand_count = count;
+	if (status == CLI_OK)
+		status = cli->command->run(cli);
+	cli->operands = given;
+	cli->operand_count = 0;
+	free(all);
+	return status;
+}
+
 int group_run_command(struct cli *cli)
 {
 	int count = cli->command->flags & COMMAND_SELECTS ? cli->operand_count : 0;
@@ -71,8 +119,10 @@ int group_run_command(struct cli *cli)
 			cli->operands[ids++] = cli->operands[i];
 	}
 	cli->operand_count -= groups;
+	if (cli->command->run == command_priority)
+		ids = cli->operand_count - 1;
 	if (status == CLI_OK && (groups == 0 || ids > 0))
-		status = cli->command->run(cli);
+		status = ids > 0 ? run_for_ids(cli, ids) : cli->command->run(cli);
 	for (int i = 0; i < groups && status != CLI_USAGE; i++) {
 		int next = run_for_group(cli, names[i]);
 

@@ -250,6 +250,22 @@ static void update_pause(struct server *s, const struct dtss_cluster *cluster)
 		log_line(LOG_ERROR, "%s", m->pause_warning);
 }
 
+/* release is 0 on a standby, which can only tell from the members that an upgrade is under way. */
+static void update_upgrade(struct membership *m, const struct dtss_cluster *cluster, uint32_t release)
+{
+	int is_upgrading = release ? release < DTSS_RELEASE : m->is_upgrading;
+
+	for (size_t i = 0; !release && i < cluster->member_count; i++)
+		is_upgrading |= cluster->members[i].release < DTSS_RELEASE;
+	if (is_upgrading && !m->is_upgrading)
+		log_line(LOG_INFO, "the upgrade to 0.%d becomes final 10 seconds after the last older scheduler stops",
+			 DTSS_RELEASE);
+	if (!is_upgrading && m->is_upgrading)
+		log_line(LOG_INFO, "the upgrade to 0.%d is final: older releases can no longer use this store",
+			 DTSS_RELEASE);
+	m->is_upgrading = is_upgrading;
+}
+
 /* A leader at this member's own URL is its killed predecessor. Redirecting to it would be a loop. */
 static const char *other_leader(const struct membership *m, const struct dtss_cluster *cluster)
 {
@@ -374,6 +390,7 @@ void membership_update(struct server *s)
 	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
 	update_pause(s, &cluster);
+	update_upgrade(m, &cluster, dtss_node_cluster_release(s->node));
 	if (has_read) {
 		clock_watch_update(&m->clocks, &cluster, self);
 		update_missing(m, &cluster);

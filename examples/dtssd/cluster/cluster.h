@@ -38,6 +38,8 @@ struct membership {
 	char pause_warning[DTSS_MEMBER_URL_MAX + 160]; /* "": no running member would ignore a pause */
 	int wants_pause; /* 1: --paused was given, and the pause is not in the store yet */
 
+	int is_upgrading; /* 1: an older member or an older store was seen, and the end of the upgrade is not logged yet */
+
 	uint64_t unproven; /* a hash of the leader's entry in the first reading; 0: that entry has changed since */
 
 	int token_checking;      /* a check is running */

@@ -97,9 +97,9 @@ START_TEST(columns_answer_what_the_filters_ask)
 	ck_assert_ptr_nonnull(strstr(seen, "  2\r\n"));
 	ck_assert_ptr_nonnull(strstr(seen, "  release\r\n"));
 	(void)ON_TERMINAL(workers);
-	ck_assert_ptr_nonnull(strstr(seen, "  RESOURCES\r\n"));
+	ck_assert_ptr_nonnull(strstr(seen, "  RESOURCES  "));
 	ck_assert_ptr_nonnull(strstr(seen, " cpus, "));
-	ck_assert_ptr_nonnull(strstr(seen, "G mem\r\n"));
+	ck_assert_ptr_nonnull(strstr(seen, "G mem  0."));
 	cli(&c, &run, "ls", "--state", "failed", "--columns", "end,finished,id", NULL);
 	ck_assert_msg(strncmp(run.out, "exit 3\t20", 9) == 0 && strstr(run.out, "Z\t1\n"), "%s", run.out);
 	close(creat(go, 0600));

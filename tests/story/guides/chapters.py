@@ -11,6 +11,7 @@ import sys
 import time
 from pathlib import Path
 
+import mock_systemd
 from harness import BUILD, SOURCE, Postgres, Site, blocks, require, same, source
 from reader import Reader, Step, Terminal
 
@@ -108,6 +109,7 @@ def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: st
         local.update({"30 2 *": "30 14 *", "02:30": "14:30", "0 3 ": "0 15 ", "03:00": "15:00"})
     with Terminal() as terminal:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state")
+        terminal.expect(mock_systemd.install())
         terminal.expect(before)
         # tests/django runs the section on Django.
         Reader({"": terminal}, steps, local, UPDATE).follow(chapter, omit=("Django",))

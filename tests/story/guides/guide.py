@@ -40,7 +40,8 @@ class Shell:
         self.process.wait()
         for directory, _, names in os.walk("."):
             if "up.options" in names:
-                env = dict(os.environ, XDG_STATE_HOME=os.path.abspath(os.path.dirname(directory)))
+                env = dict(os.environ, XDG_STATE_HOME=os.path.abspath(os.path.dirname(directory)),
+                           XDG_CONFIG_HOME=self.files)  # There are no units, so the real systemctl is not called.
                 subprocess.run([env["DTSS_BUILD"] + "/dtss", "down"], env=env, capture_output=True, check=False)
 
     def run(self, command):

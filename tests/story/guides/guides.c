@@ -31,6 +31,14 @@ START_TEST(the_embedding_programs_print_the_documented_output)
 }
 END_TEST
 
+static const char *const situations[] = { "reboot", "already_up", "foreign_units", "no_systemd", "habits" };
+
+START_TEST(the_everyday_commands_work)
+{
+	run_script("everyday.py", situations[_i]);
+}
+END_TEST
+
 START_TEST(the_cron_equivalents_work)
 {
 	run_script("migrating.py", "cron");
@@ -76,6 +84,7 @@ Suite *suite_story_guides(void)
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_loop_test(t, a_chapter_works_from_top_to_bottom, 0, sizeof chapters / sizeof *chapters);
 	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
+	tcase_add_loop_test(t, the_everyday_commands_work, 0, sizeof situations / sizeof *situations);
 	tcase_add_test(t, the_cron_equivalents_work);
 	tcase_add_test(t, the_celery_equivalents_work);
 	tcase_add_test(t, the_slurm_equivalents_work);

@@ -86,7 +86,7 @@ START_TEST(the_overview_lists_each_command_once_under_its_topic)
 		{ "graph ", "Workflows:" }, { "drain ", "Cluster:" },
 	};
 
-	ck_assert_int_eq(dtss("--help", ""), 0);
+	ck_assert_int_eq(dtss("help", "--all"), 0);
 	for (size_t i = 0; i < sizeof topics / sizeof topics[0]; i++)
 		ck_assert_str_eq(heading_of(topics[i][0]), topics[i][1]);
 	ck_assert_uint_le(command_count, COMMANDS_MAX);
@@ -102,15 +102,27 @@ START_TEST(the_overview_lists_each_command_once_under_its_topic)
 }
 END_TEST
 
+START_TEST(the_short_help_and_a_prompt_fit_on_one_screen)
+{
+	int lines = 0;
+
+	ck_assert_int_eq(dtss("--help", ""), 0);
+	ck_assert_ptr_nonnull(strstr(output, "dtss help --all"));
+	for (char *rest = output, *line; (line = strsep(&rest, "\n")); lines++)
+		ck_assert_msg(strlen(line) <= 80, "too long: %s", line);
+	ck_assert_int_le(lines, 24);
+}
+END_TEST
+
 START_TEST(options_are_grouped_by_purpose)
 {
 	ck_assert_int_eq(dtss("submit", "--help"), 0);
 	ck_assert_str_eq(heading_of("-f, --file FILE "), "Tasks from a file:");
-	ck_assert_str_eq(heading_of("--retries "), "Retries and time limits:");
+	ck_assert_str_eq(heading_of("--retries "), "Common options:");
 	ck_assert_str_eq(heading_of("--url "), "Connection:");
 	ck_assert_ptr_null(strstr(output, "Triggers:"));
 	ck_assert_int_eq(dtss("help", "schedule add"), 0);
-	ck_assert_str_eq(heading_of("--cron "), "Triggers:");
+	ck_assert_str_eq(heading_of("--on-file "), "Triggers:");
 	for (size_t i = 0; i < command_count; i++) {
 		ck_assert_int_eq(dtss(commands[i].name, "--help"), 0);
 		ck_assert_msg(strstr(output, "\nOther options:\n  --version "), "dtss %s has an option without a group",
@@ -123,7 +135,7 @@ END_TEST
 START_TEST(help_is_wrapped_and_only_options_start_with_a_dash)
 {
 	for (size_t i = 0; i <= command_count; i++) {
-		ck_assert_int_eq(dtss(i < command_count ? commands[i].name : "", "--help"), 0);
+		ck_assert_int_eq(dtss("help", i < command_count ? commands[i].name : "--all"), 0);
 		for (char *rest = output, *line; (line = strsep(&rest, "\n"));) {
 			size_t indent = strspn(line, " ");
 
@@ -134,7 +146,7 @@ START_TEST(help_is_wrapped_and_only_options_start_with_a_dash)
 }
 END_TEST
 
-START_TEST(each_command_ends_its_help_with_an_example_whose_options_exist)
+START_TEST(each_command_starts_its_help_with_an_example_whose_options_exist)
 {
 	for (size_t i = 0; i < command_count; i++) {
 		const char *at;
@@ -142,7 +154,8 @@ START_TEST(each_command_ends_its_help_with_an_example_whose_options_exist)
 
 		ck_assert_int_eq(dtss(commands[i].name, "--help"), 0);
 		at = strstr(output, "\n\nExamples:\n");
-		ck_assert_msg(at && !strstr(at + 2, "\n\n"), "dtss %s does not end with examples", commands[i].name);
+		ck_assert_msg(at && at == strstr(output, "\n\n"), "dtss %s does not start with examples",
+			      commands[i].name);
 		for (const struct option_example *e = help_examples_for(&commands[i]); e->text; e++)
 			for (at = e->command; (at = strstr(at, "dtss ")); at++)
 				uses += check_call(at + strlen("dtss ")) == &commands[i];
@@ -161,15 +174,22 @@ START_TEST(an_unknown_word_gets_a_suggestion)
 		{ "pause", "unknown command pause (did you mean hold?)" },
 		{ "uncor", "unknown command uncor (did you mean uncordon?)" },
 		{ "sched", "unknown command sched (did you mean schedule?)" },
-		{ "sub", "unknown command sub (the closest match is submit)" },
+		{ "sub", "unknown command sub (did you mean submit?)" },
 		{ "help wokers", "unknown command wokers (did you mean workers?)" },
 		{ "schedule improt", "unknown command schedule improt (did you mean schedule import?)" },
-		{ "schedule back", "unknown command schedule back (the closest match is schedule backfill)" },
+		{ "schedule back", "unknown command schedule back (did you mean schedule backfill?)" },
 		{ "group", "group needs a subcommand: ls, close;" },
 		{ "ls --sate x", "dtss ls: unknown option --sate (did you mean --state?); try dtss ls --help\n" },
 		{ "ls --hlep", "unknown option --hlep (did you mean --help?)" },
 		{ "submit --notify x", "unknown option --notify (did you mean --notify-on?)" },
-		{ "submit --max 1", "unknown option --max (the closest match is --max-active)" },
+		{ "submit --max 1", "unknown option --max (did you mean --max-active?)" },
+		{ "version", "(did you mean --version?)" },
+		{ "clean", "(did you mean rm?)" },
+		{ "frobnicate", "unknown command frobnicate; try" },
+		{ "schedule xyz", "unknown command schedule xyz; try" },
+		{ "ls -a", "unknown option -a; try" },
+		{ "cancel -a", "(did you mean --all?)" },
+		{ "submit -j2", "unknown option -j2 (did you mean --max-active?)" },
 		{ "ls --json=1", "--json does not take a value" },
 	};
 
@@ -187,9 +207,10 @@ Suite *suite_unit_cli_help(void)
 
 	tcase_set_timeout(tcase, 60);
 	tcase_add_test(tcase, the_overview_lists_each_command_once_under_its_topic);
+	tcase_add_test(tcase, the_short_help_and_a_prompt_fit_on_one_screen);
 	tcase_add_test(tcase, options_are_grouped_by_purpose);
 	tcase_add_test(tcase, help_is_wrapped_and_only_options_start_with_a_dash);
-	tcase_add_test(tcase, each_command_ends_its_help_with_an_example_whose_options_exist);
+	tcase_add_test(tcase, each_command_starts_its_help_with_an_example_whose_options_exist);
 	tcase_add_test(tcase, an_unknown_word_gets_a_suggestion);
 	suite_add_tcase(suite, tcase);
 	return suite;

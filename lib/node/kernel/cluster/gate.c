@@ -59,6 +59,14 @@ uint32_t node_gate_release(const struct dtss_node *n)
 	return lowest < release ? lowest : release;
 }
 
+uint32_t dtss_node_cluster_release(const struct dtss_node *node)
+{
+	DTSS_ASSERT(node != NULL);
+	return node->cluster != NULL && node->sched != NULL && node->state == DTSS_NODE_LEADING ?
+		       node_gate_release(node) :
+		       0;
+}
+
 int node_gate_refuse(struct dtss_node *n, struct node_request *r, uint32_t release, const char *feature)
 {
 	const struct gate *gate = gate_row(release);

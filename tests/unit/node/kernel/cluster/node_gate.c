@@ -59,6 +59,8 @@ START_TEST(each_release_has_its_own_gate)
 	p.server.members[0].release = 4;
 	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
 	ck_assert_uint_eq(node_gate_release(a->node), 4);
+	ck_assert_uint_eq(dtss_node_cluster_release(a->node), 4);
+	ck_assert_uint_eq(dtss_node_cluster_release(b->node), 0);
 	ck_assert_ptr_null(refusal_of(a, 4));
 	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "release 0.5 on every scheduler"));
 	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &priority), 0);
@@ -71,6 +73,7 @@ START_TEST(each_release_has_its_own_gate)
 	peers_pass(&p, 4000);
 	ck_assert_ptr_null(refusal_of(a, 5));
 	ck_assert_uint_eq(node_gate_release(a->node), 5);
+	ck_assert_uint_eq(dtss_node_cluster_release(a->node), 5);
 }
 END_TEST
 

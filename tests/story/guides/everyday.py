@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: MIT
+"""Test the everyday command line on a terminal, beyond the path that the guide takes."""
+from __future__ import annotations
+
+import re
+import shutil
+import sys
+from pathlib import Path
+
+import mock_systemd
+from chapters import available
+from harness import has, same
+from reader import Terminal
+
+UP = "dtss up --listen 127.0.0.1:0 --container-engine none"
+BOTH = "dtss-up-agent.service dtss-up-scheduler.service"
+ACTIVE = f"systemctl --user is-active {BOTH}"
+UNITS = Path(".config/systemd/user")
+
+
+def use_awkward_paths(t: Terminal) -> None:
+    t.expect("""bin=$HOME/'my 100%h bin' && mkdir "$bin" && cp "$DTSS_BUILD/dtss" "$bin" && PATH=$bin:$PATH &&
+        ln -s "$DTSS_BUILD/dtssd" "$DTSS_BUILD/dtss-agent" "$bin" && export XDG_STATE_HOME=$HOME/'a %u $state'""")
+
+
+def reboot(t: Terminal) -> None:
+    use_awkward_paths(t)
+    has(t.expect(f"{UP} --slots 3 --install").out, "3 slots", "loginctl enable-linger")
+    if available(shutil.which("systemd-analyze"), "systemd-analyze"):
+        t.expect(f"XDG_RUNTIME_DIR=$HOME/mock systemd-analyze --user --man=no verify {UNITS}/*.service 2>&1", "")
+    t.expect("""dtss submit --hold --no-env -- sh -c 'echo "$DTSS_UP_UNIT$PATH"'""")
+    t.expect(f"systemctl --user stop {BOTH} && systemctl --user start default.target && {ACTIVE}")
+    t.expect("dtss release 1 && dtss wait 1 && dtss logs 1 | cut -d : -f 1", f"{Path.cwd()}/my 100%h bin\n")
+    pids = t.expect("cat mock/*.pid").out
+    has(t.expect("loginctl enable-linger && dtss up --install").out, "3 slots", "lingering is on")
+    t.expect("cat mock/*.pid", pids)
+    has(t.expect("dtss down").err, "--uninstall")
+    t.expect(ACTIVE, status=3)
+    has(t.expect("dtss up --slots many", status=1).err, "dtss-agent failed to start")
+    has(t.expect(f"dtss up --tags new && {ACTIVE}").out, "3 slots")
+    t.expect("dtss workers | cut -f 5", "new\n")
+    t.expect("dtss up --uninstall --slots 1", status=2)
+    t.expect("dtss up --uninstall")
+    same(list(UNITS.rglob("dtss*")), [])
+    has(t.expect("dtss up --uninstall && dtss down").out, "no units", "no scheduler")
+    t.expect("dtss up >&2 && dtss ls --columns state", "succeeded\n")
+
+
+def already_up(t: Terminal) -> None:
+    address = t.expect(UP).out
+    t.expect("mkfifo go && dtss submit -- cat go && exec 7>go")
+    has(t.expect("dtss up --install --slots 77", status=1).err, "dtss down first")
+    same(list(UNITS.rglob("dtss*")), [])
+    has(t.expect("dtss up --install").err, "tasks are running")
+    t.expect("exec 7>&- && dtss wait 1 && dtss ls --columns tries", "1\n")
+    has(t.expect(f"dtss up --install && {ACTIVE} && dtss run -- true && dtss up").out[-len(address):], address)
+
+
+def foreign_units(t: Terminal) -> None:
+    t.expect(f"{UP} --install --slots many", status=1)
+    same(list(UNITS.rglob("dtss*")), [])
+    has(t.expect(f"""XDG_STATE_HOME="$HOME/it's" {UP} --install""", status=1).err, "contains a quote")
+    t.expect(f"{UP} --install && XDG_STATE_HOME=$HOME/other dtss down")
+    unit = UNITS / "dtss-up-agent.service"
+    ours = unit.read_text()
+    for text, prefix, message in ((ours + "# mine\n", "", "was edited"), ("[Service]\n", "", "was not installed"),
+                                  (ours, "XDG_STATE_HOME=$HOME/other", "was not installed")):
+        unit.write_text(text)
+        for option in ("--install", "--uninstall"):
+            has(t.expect(f"{prefix} dtss up {option}", status=1).err, message)
+            same(unit.read_text(), text)
+    t.expect(f"{ACTIVE} && dtss down && touch mock/absent")
+    has(t.expect("dtss up").err, "outside their units")
+
+
+def no_systemd(t: Terminal) -> None:
+    use_awkward_paths(t)
+    line = t.expect(f"touch mock/absent && {UP} --slots 3 --install", status=1).out.split("\n@reboot ")[1]
+    assert not UNITS.exists() and not re.search(r"(?<!\\)%", line)
+    Path("boot").write_text(line.replace("\\%", "%"))
+    has(t.expect("dtss down && env -i sh boot").out, "3 slots")
+    Path("tab").write_text("@reboot " + line)
+    t.run("dtss schedule import tab")
+    t.expect("dtss schedule ls", "")
+
+
+def habits(t: Terminal) -> None:
+    t.expect(f"{UP} && for i in 1 2 3 4 5; do dtss submit --in 5min --timeout 1min30sec -- true; done")
+    t.expect("dtss priority 2-3 -7 >&2 && dtss ls --columns priority | grep -c 7", "2\n")
+    t.expect("dtss submit --hold --group 1-5 -- true && dtss cancel 1-5 2-4")
+    t.expect("dtss ls --state cancelled --columns id", "2\n3\n4\n6\n")
+    for bad in ("5-1", "1-10001", "1-6000 1-6000"):
+        has(t.expect(f"dtss cancel 1 {bad}", status=2).err, "invalid range")
+    t.expect('. "$DTSS_SOURCE/examples/dtss/completion.bash" && _dtss_operands cancel', "1\n5\n")
+    has(t.expect("dtss show 1").out, "here_boot", " 90000\n")
+    assert "here_" not in t.type("dtss show 1")[1]
+    name = "nightly-backup-of-the-photo-library-to-the-second-disk"
+    t.expect(f"dtss schedule add {name} --every 1d -- echo {name}")
+    has(t.type("dtss schedule ls")[1], name + "  ")
+    version = t.expect("dtss --version").out.split()[-1].rpartition(".")[0]
+    for command in ("dtss workers ls", "dtss cluster status"):
+        has(t.type(command)[1], "  VERSION\n", f"  {version}\n")
+
+
+if __name__ == "__main__":
+    with Terminal() as terminal:
+        terminal.expect(mock_systemd.install())
+        globals()[sys.argv[1]](terminal)
