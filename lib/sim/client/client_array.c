@@ -129,6 +129,13 @@ void client_array_answer(struct sim *s, const struct sim_call *call, const struc
 		c->arrays[call->index] = reply->ids[0];
 }
 
+static const char *client_array_items(char *list, size_t cap)
+{
+	for (size_t i = 0, len = 0; i < 32; i++)
+		len += (size_t)snprintf(list + len, cap - len, "0.%zu\n", i);
+	return list;
+}
+
 int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	static const char *const indices[SIM_ARRAYS] = { "0-5", "1-9:2", "0,3,4,7", "2-6" };
@@ -181,11 +188,8 @@ int client_array_deliver(struct sim *s, uint32_t scheduler, const struct sim_cal
 	}
 	if (client_flows(s))
 		client_flow_spec((uint32_t)s->sched_cfg.seed + call->index, &spec);
-	if (spec.strict && spec.after_when != &items) { /* Like strict, the field needs release 5. */
-		for (size_t i = 0, len = 0; i < 32; i++)
-			len += (size_t)snprintf(list + len, sizeof list - len, "0.%zu\n", i);
-		spec.items = list;
-	}
+	if (spec.strict && spec.after_when != &items) /* Like strict, the field needs release 5. */
+		spec.items = client_array_items(list, sizeof list);
 	if (client_limits(s))
 		client_limit_spec(call->index + 1, 0, &spec);
 	r->type = call->more;
