@@ -161,7 +161,7 @@ struct dtss_job_info {
 	const struct dtss_task_spec *spec; /* All settings of the job, including its dependencies. */
 };
 
-/* Since 0.5. A snapshot of a schedule. Free it with dtss_schedule_info_free(). No string is NULL. */
+/* Since 0.5. A snapshot of a schedule. Free it with dtss_app_schedules_free(). No string is NULL. */
 struct dtss_schedule_info {
 	struct dtss_schedule_info *next; /* The next schedule of the list, or NULL. */
 	const char *name;
@@ -277,7 +277,7 @@ DTSS_API int dtss_app_unschedule(struct dtss_app *app, const char *name);
 /* Since 0.5. Lists all schedules by name, and returns their number. The list is NULL if there is none. */
 DTSS_API int dtss_app_schedules(struct dtss_app *app, struct dtss_schedule_info **ret_list);
 /* Since 0.5. Frees a list of schedules. NULL is allowed. */
-DTSS_API void dtss_schedule_info_free(struct dtss_schedule_info *list);
+DTSS_API void dtss_app_schedules_free(struct dtss_schedule_info *list);
 
 /* ---- Inspecting and controlling jobs ---- */
 

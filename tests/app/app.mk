@@ -11,7 +11,7 @@ app_link := -pthread -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
 check-programs: for-app
 for-app: $(BUILD)/app-member $(BUILD)/app-daemon
 
-$(BUILD)/app-daemon: $(BUILD)/examples/embed/daemon.o $(app_libraries) | $(app_loaded)
+$(BUILD)/app-daemon: $(BUILD)/examples/daemon/daemon.o $(app_libraries) | $(app_loaded)
 	$(call link,-pie $^ $(app_link))
 
 $(BUILD)/app-member: $(BUILD)/tests/app/member.o $(app_libraries) | $(app_loaded)

@@ -120,7 +120,7 @@ int dtss_app_counts(struct dtss_app *app, const char *queue, struct dtss_job_cou
 	return app_leave(app, app_refused(app, rc, 0, message));
 }
 
-void dtss_schedule_info_free(struct dtss_schedule_info *list)
+void dtss_app_schedules_free(struct dtss_schedule_info *list)
 {
 	for (struct dtss_schedule_info *next; list != NULL; list = next) {
 		next = list->next;
@@ -193,7 +193,7 @@ int dtss_app_schedules(struct dtss_app *app, struct dtss_schedule_info **ret_lis
 	while ((rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SCHEDULE)) == 0 && (rc = found.count) >= 0 && found.more)
 		;
 	if (rc < 0)
-		dtss_schedule_info_free(list);
+		dtss_app_schedules_free(list);
 	else
 		*ret_list = list;
 	return app_leave(app, app_refused(app, rc, 0, message));

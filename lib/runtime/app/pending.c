@@ -381,7 +381,7 @@ static uint64_t pending_recheck(struct dtss_app *app, struct app_calls *list, st
 }
 
 /* While the scheduler reads a job's dependencies from its store, a later submission would overtake that job. */
-static struct app_call *pending_next(struct dtss_app *app)
+static struct app_call *pending_choose(struct dtss_app *app)
 {
 	struct app_call *call = app->submissions.first;
 
@@ -405,7 +405,7 @@ uint64_t app_calls_turn(void *ctx, struct dtss_time now)
 	due_ns = pending_recheck(app, &app->parked, now, PENDING_RECHECK_MS);
 	poll_ns = pending_recheck(app, &app->polled, now, PENDING_POLL_MS);
 	due_ns = poll_ns < due_ns ? poll_ns : due_ns;
-	while (app->in_flight < PENDING_IN_FLIGHT_MAX && (call = pending_next(app)) != NULL) {
+	while (app->in_flight < PENDING_IN_FLIGHT_MAX && (call = pending_choose(app)) != NULL) {
 		const int abandoned = call->abandoned;
 
 		app_call_move(call, NULL);

@@ -115,7 +115,7 @@ START_TEST(schedules_are_listed_by_name)
 	ck_assert_str_eq(list->zone, "UTC");
 	ck_assert_str_eq(list->job, "echo");
 	ck_assert(list->next_ns > dtss_now().wall_ns && list->runs == 0 && !list->paused);
-	dtss_schedule_info_free(list);
+	dtss_app_schedules_free(list);
 }
 END_TEST
 

@@ -65,7 +65,7 @@ static int print_status(struct dtss_app *app)
 		return rc;
 	for (const struct dtss_schedule_info *schedule = list; schedule != NULL; schedule = schedule->next)
 		printf("schedule %s: %s\n", schedule->name, schedule->cron);
-	dtss_schedule_info_free(list);
+	dtss_app_schedules_free(list);
 	printf("%s: %" PRIu64 " waiting, %" PRIu64 " succeeded\n", counts.paused ? "paused" : "active", counts.waiting,
 	       counts.by_state[DTSS_TASK_SUCCEEDED]);
 	return 0;
