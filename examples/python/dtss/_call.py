@@ -24,6 +24,8 @@ _decode = json.JSONDecoder().decode
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
 INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
 WIDER = b"\t" + INEXACT  # The return annotation lacks fields of this result, which no reader may drop.
+UNTYPED = b"\n" + INEXACT  # As INEXACT, which release 0.4 wrote, but a parameter without an annotation rejects it.
+SETS_DEFAULT = b"\n"  # This suffix makes a payload's marks of unset fields count for its key.
 EQUIVALENT = b"\n" + CONVERTED  # The return annotation restores an equivalent value, such as a list for a tuple.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
@@ -312,7 +314,7 @@ class Shape:
                 if p.name in values and p.default is not p.empty \
                         and text(values[p.name]) == text(_convert.encode(p.default)):
                     del values[p.name]
-        return text(values).encode()
+        return text(values).encode() + (payload[len(payload.rstrip()):] if payload.endswith(SETS_DEFAULT) else b"")
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
@@ -395,7 +397,7 @@ class Shape:
             _convert.check_models(value, data)
             self._log_once("return", f"the result of {self.name} is stored as plain JSON, and the function has no "
                                      f"return annotation that restores it: {error}")
-            return WIDER if isinstance(error, UnknownField) else INEXACT
+            return WIDER if isinstance(error, UnknownField) else UNTYPED
 
 
 class RawShape(Shape):

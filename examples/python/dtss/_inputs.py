@@ -19,11 +19,12 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional,
 from . import _declared as c
 from . import _foreign, _json
 from ._annotations import is_model
-from ._call import CONVERTED, INEXACT, RawShape, from_json, to_json, unchecked
+from ._call import CONVERTED, INEXACT, SETS_DEFAULT, UNTYPED, RawShape, from_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, untyped
 from ._info import info_of
 from ._interrupt import deadline
+from ._models import sets_a_default
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, UNSET_HEADER, Packed, dependency_id
@@ -84,7 +85,10 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
         if any(shape.names_a_class(name, is_model) for name in converted):
-            payload, headers[UNSET_HEADER] = _json.detach(payload)
+            if (options.key or options.unique) and sets_a_default([args, kwargs], encode([args, kwargs])):
+                payload, headers[UNSET_HEADER] = payload + SETS_DEFAULT, ""
+            else:
+                payload, headers[UNSET_HEADER] = _json.detach(payload)
         options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
@@ -222,7 +226,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
     """Restore a result by the return annotation of its own function, as far as this worker knows that."""
     remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
     shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
-    if shape is None and result.endswith(CONVERTED) and not annotated:
+    if result.endswith(CONVERTED if shape is None else UNTYPED) and not annotated:
         raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
     doubtful = annotated and (remote or result.endswith(INEXACT))
     if shape is None or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):

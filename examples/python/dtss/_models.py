@@ -101,6 +101,19 @@ def encode(model: Any) -> Any:
     return whole
 
 
+def sets_a_default(whole: Any, data: Any) -> bool:
+    """Whether a model in this value has a field that was set to its default, which the JSON alone does not show."""
+    for value, _ in pairs(whole, data):
+        kind: Any = type(value)
+        if is_model(kind):
+            for name, field in (kind.model_fields if _is_v2(kind) else kind.__fields__).items():
+                if name in _set_fields(value) and not getattr(field, "required", False):
+                    given = getattr(value, name)
+                    if given in ([], {}, set()) if field.default_factory else given == field.default:
+                        return True
+    return False
+
+
 def _rewrites_input(kind: Any) -> bool:
     validators = kind.__pydantic_decorators__.model_validators.values() if _is_v2(kind) else ()
     return any(each.info.mode != "after" for each in validators) or bool(getattr(kind, "__pre_root_validators__", ()))
@@ -159,9 +172,9 @@ def decode(whole: Any, kind: Any, partial: bool, strict: bool) -> Any:
         names = names_of(type(value))
         used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
         complete = used >= set(names.values())
-        # An unset field may have been renamed, and a list or dict stays unset when it is filled in place.
-        ignored = [key for key, item in data.items() if names.get(key, key) not in used
-                   and (strict or type(key) is not Unset or (not complete and item and isinstance(item, (list, dict))))]
+        # An unset field may have been renamed, with another default.
+        ignored = [key for key in data if names.get(key, key) not in used
+                   and (strict or type(key) is not Unset or not complete)]
         migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
         if ignored and not (migrated or (partial and complete and not strict) or _ignores_extra(type(value))):
             raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")

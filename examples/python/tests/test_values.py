@@ -82,9 +82,35 @@ def test_equal_arguments_have_the_keys_of_release_0_4(on_file, pydantic):
     for options in {"key": "k"}, {"unique": True}:
         old = foreign(on_file, "echo0(value)", b'{"value":{"lang":"en"}}', "dtss:typed",
                       **{"key": "echo0:" + digest, **options})
-        assert {echo.options(**options).submit(each).id for each in (Customer(), Customer(lang="en"))} == {old.id}
+        assert echo.options(**options).submit(Customer()).id == old.id
     old = foreign(on_file, "echo1(value)", b'{"value":"paid"}', key="s")
     assert status.options(key="s").submit(Status.PAID).id == old.id
+
+
+def test_patches_that_set_different_fields_are_different_jobs(on_file, pydantic):
+    Patch = pydantic.create_model("Patch", name=(Optional[str], None), mail=(Optional[str], None))
+    echo, calls = echo_of(on_file, Patch), [{}, {"name": None}, {"mail": None}, {"name": None, "mail": None}]
+    jobs = [echo.options(unique=True).submit(Patch(**fields)) for fields in calls * 2]
+    assert [job.id for job in jobs] == [1, 2, 3, 4] * 2
+    got = [finish(job) for job in jobs[:4]]
+    assert [(getattr(each, "model_dump", None) or each.dict)(exclude_unset=True) for each in got] == calls
+    echo.options(key="k").submit(Patch(name=None))
+    with pytest.raises(dtss.Error, match="key"):
+        echo.options(key="k").submit(Patch(mail=None))
+
+
+def test_a_renamed_unset_field_does_not_take_the_new_default(on_file, pydantic):
+    Old, New = pydantic.create_model("Old", cur=(str, "EUR")), pydantic.create_model("New", currency=(str, "USD"))
+    job = echo_of(on_file, Old).submit(Old())
+    finish(job)
+    with pytest.raises(dtss.Error, match="New has no field cur"):
+        job.result_as(New)
+
+
+def test_an_untyped_result_needs_an_annotated_parameter(memory):
+    twice = memory.task(name="twice")(lambda price: price * 2)
+    with pytest.raises(dtss.Failed, match="argument price .* needs a type annotation"):
+        finish(twice.submit(memory.task(name="price")(lambda: Decimal("19.99")).submit()))
 
 
 @pytest.mark.filterwarnings("ignore:.*the field is skipped")
