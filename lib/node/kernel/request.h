@@ -91,6 +91,7 @@ struct node_request {
 	struct node_bytes record;       /* the TASK of the old one */
 	uint8_t ran;                    /* 1: the old one had all that it waited for */
 	uint8_t known;                  /* 1: it had been retried before */
+	uint8_t must_exist;             /* 1: a submission was admitted only because all its tasks existed */
 	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
 	uint8_t rewired;                /* 1: a dependency has been replaced by its retry */
 	uint8_t lacks_array;            /* 1: the task is an index whose array was removed or replaced */

@@ -9,7 +9,7 @@
  *      the run is active, or too young ────► the task stays
  *      otherwise ──────────────────────────► all tasks of the run go, in one commit
  *
- * A count or size limit forces the removal of a finished run, whatever its age.
+ * A count or size limit forces the removal of a finished run, whatever its age, unless node_prune_spares() it.
  */
 #define EXPIRE_PAGE 100      /* records at a time */
 #define EXPIRE_REST_MS 60000 /* between two searches for old records */
@@ -136,6 +136,7 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 	}
 	until_ns = node_retention_until(n, now, run->queue, run_task_state(run));
 	if (run_is_active(run) || run_has_task_in_engine(n, run->name) != 0 ||
+	    node_prune_spares(n, now, run->finished_ns) ||
 	    (r->expiry->reason == EXPIRY_AGE && run->finished_ns >= until_ns)) {
 		n->ops->needed.kept |= run->finished_ns < until_ns + EXPIRY_SOON_NS;
 		expire_decide(n, r, run);

@@ -31,6 +31,11 @@ static int prune_is_bounded(const struct dtss_node *n)
 	return (n->store_info.reserved & STORE_IS_BOUNDED) != 0;
 }
 
+int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns)
+{
+	return prune_is_bounded(n) && (uint64_t)now.wall_ns - (uint64_t)finished_ns < PRUNE_GRACE_MS * NS_PER_MS;
+}
+
 /* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps. */
 static uint64_t node_store_share(const struct dtss_node *n)
 {
@@ -93,9 +98,16 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 	return 1;
 }
 
+static int prune_can_run(const struct dtss_node *n)
+{
+	return n->state == DTSS_NODE_LEADING && !n->quiet && !n->leaving && !node_pause_by_operator(&n->pause);
+}
+
+/* A parked submission must not outlast a recovery, during which its repetition is told that nothing was done. */
 static int prune_is_behind(const struct dtss_node *n)
 {
-	return prune_is_bounded(n) && !n->ops->prune.exhausted && n->store_info.bytes >= n->store_info.bytes_max;
+	return prune_is_bounded(n) && prune_can_run(n) && !n->ops->prune.exhausted &&
+	       n->store_info.bytes >= n->store_info.bytes_max;
 }
 
 int node_store_delays(const struct dtss_node *n)
@@ -148,7 +160,7 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 {
 	const struct node_prune *p = &n->ops->prune;
 
-	if (n->store_info.bytes_max == 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
+	if (n->store_info.bytes_max == 0 || !prune_can_run(n) || n->starved)
 		return DTSS_NEVER;
 	if (p->serial != 0 || n->ops->needed.expiring > 0 || n->stored < p->seq)
 		return DTSS_NEVER;
@@ -247,8 +259,7 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 			p->exhausted = 0;
 			return 1;
 		}
-		if (prune_is_bounded(n) &&
-		    (uint64_t)now.wall_ns - (uint64_t)task->finished_ns < PRUNE_GRACE_MS * NS_PER_MS) {
+		if (node_prune_spares(n, now, task->finished_ns)) {
 			prune_rest(p, now); /* The next pass starts with the oldest task, which may be free by then. */
 			p->exhausted = 0;
 			p->waits = 1;

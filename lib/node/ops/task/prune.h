@@ -36,6 +36,8 @@ void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 /* Responds with an error and returns 1 if the new tasks would exceed their share of such a store. */
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
+/* Returns 1 if a bounded store must still keep a task that finished at this time, so that its waiters can read it. */
+int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);

@@ -80,6 +80,11 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct dtss_problem problem;
 	int rc;
 
+	if (r->must_exist && node_submit_adds(n, specs, count) > 0) {
+		/* A key was forgotten meanwhile. When the client repeats the request, its dependencies are checked. */
+		node_answer(n, r, DTSS_E_UNKNOWN, 0);
+		return;
+	}
 	if (node_store_refuse(n, r, specs, count))
 		return;
 	if (r->keep.failed) {
@@ -154,8 +159,19 @@ static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct
 	(void)done;
 	r->specs = NULL;
 	r->hashes = NULL;
-	if (!node_once_begin(n, now, r, r->spec_count))
-		node_op_submit(n, now, r, &request);
+	r->spec_count = 0; /* Otherwise the outcomes of its keys would count as read. */
+	if (node_once_begin(n, now, r, request.u.submit.count) ||
+	    (n->cells != NULL && n->ops->cells->submit_is_stale(n, r, request.u.submit.specs, request.u.submit.count)))
+		return;
+	node_op_submit(n, now, r, &request);
+}
+
+/* No time passes during a blocking call. A repetition needs no room, and pruning could forget its key meanwhile. */
+static int node_submit_parks(const struct dtss_node *n, const struct node_request *r,
+			     const struct dtss_task_spec *specs, size_t count)
+{
+	return node_store_delays(n) && r->workflow == NULL && r->resume != node_submit_unpark && !r->waited &&
+	       node_submit_adds(n, specs, count) > 0;
 }
 
 void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -176,7 +192,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return;
 	}
-	if (node_store_delays(n) && r->workflow == NULL && r->resume != node_submit_unpark) {
+	if (node_submit_parks(n, r, specs, count)) {
 		r->resume = node_submit_unpark;
 		if (!node_submit_keep(n, r, specs, count))
 			node_store_park(n, now, r);
