@@ -116,6 +116,12 @@ int draw_is_brief(const struct sim *s)
 	return !s->cfg.sched && !s->sweep.on && s->sched_cfg.seed % 7 == 5;
 }
 
+/* One run in 29, unless the store is shared. This is not drawn either. */
+int draw_is_bounded(const struct sim *s)
+{
+	return !s->cfg.sched && !s->sweep.on && !s->shared.on && s->sched_cfg.seed % 29 == 17;
+}
+
 static void draw_config(struct sim *s)
 {
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };

@@ -162,6 +162,7 @@ struct judge_task {
 	uint8_t container;    /* It has an image. */
 	uint8_t key_gone;     /* its key was forgotten */
 	uint8_t removed;      /* it left the store */
+	uint8_t prunable;     /* See judge_run_prunable(). */
 	uint8_t tell_later;   /* there was no room for that */
 	uint8_t once;         /* the request that made it is remembered, or was */
 	uint8_t rerun_asked;  /* A bulk retry may run all indices of this array again. */
@@ -598,6 +599,8 @@ uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be r
 /* --- judge_group.c --- */
 uint64_t judge_final_owed(const struct sim *s); /* a final task that has yet to run again, or 0 */
 /* --- judge_run.c --- */
+/* A bounded store has listed this task under pressure, so the task and its run may go before their age limits. */
+void judge_run_prunable(struct sim *s, uint64_t id);
 uint64_t judge_run_active(const struct sim *s); /* a run that is queued or running, or 0 */
 /* --- judge_answer.c: P --- */
 void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);

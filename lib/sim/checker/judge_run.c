@@ -127,6 +127,14 @@ static const struct judge_task *run_latest_array(struct sim *s, const struct jud
 	return array->removed ? t : array;
 }
 
+void judge_run_prunable(struct sim *s, uint64_t id)
+{
+	struct judge_task *t = judge_task(s, id);
+
+	t->prunable = 1;
+	s->judge.runs[JUDGE_AT(t->home)].prunable = t->home != 0;
+}
+
 /* S45: no request has asked for this removal. The ages mean nothing under a count limit, or once the clock was set. */
 void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
 {
@@ -144,6 +152,12 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 	run->expired = 1;
 	if (client_limits_history(s) || s->judge.clocks[s->judge.reign.scheduler].count > 1)
 		return;
+	if (t->prunable || run->prunable) {
+		if (e->wall_ns >= t->finished_wall && e->wall_ns - t->finished_wall < (int64_t)SIM_S)
+			sim_violate(s, "S45", "a task was pruned within a second of finishing", e->task, t->run);
+		SOMETIMES(s, SIM_PROBE_PRUNED);
+		return;
+	}
 	if (e->wall_ns - t->finished_wall < ms * (int64_t)NS_PER_MS)
 		sim_violate(s, "S45", "a task was removed before its age limit", e->task, t->state);
 	if (!t->home && e->wall_ns - array->finished_wall < array_ms * (int64_t)NS_PER_MS)

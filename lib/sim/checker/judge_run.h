@@ -24,6 +24,7 @@ struct judge_run {
 	uint8_t may_warn;   /* A task has had a warning. */
 	uint8_t lost_index; /* The retry of an index was removed before the run. */
 	uint8_t expired;    /* Retention has removed a task in this batch. */
+	uint8_t prunable;   /* See judge_run_prunable(). */
 	uint8_t forgotten;  /* Retention has removed the record. */
 };
 

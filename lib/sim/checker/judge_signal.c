@@ -48,7 +48,7 @@ void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint3
 	}
 }
 
-/* S17: at rest a signal is stored only while a subscriber owes it a run, because its queue is full or because of S61. */
+/* S17: at rest a signal is stored only while a subscriber owes it a run, because its queue or the store is full, or for S61. */
 void judge_signals_rest(struct sim *s)
 {
 	const struct judge_signals *all = &s->judge.signals;
@@ -56,7 +56,8 @@ void judge_signals_rest(struct sim *s)
 	uint32_t i;
 
 	for (i = 0; i < SIM_SCHEDULES; i++)
-		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max) &&
+		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
+		     draw_is_bounded(s)) &&
 		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
 	for (i = 0; i < all->count; i++) {

@@ -183,6 +183,9 @@ static void plan_uses(struct sim *s)
 		s->clients[0].uses = 1u << USE_BURST;
 	if (draw_is_brief(s) && s->sched_cfg.seed % 3 != 0) /* Tasks with these features hold up prefetching. */
 		s->clients[0].uses &= ~(1u << USE_GPUS | 1u << USE_DEADLINE | 1u << USE_CHAINS);
+	if (draw_is_bounded(s)) /* It needs the history that schedules and client_retains() provide. */
+		s->clients[0].uses |= 1u << USE_LATE | 1u << USE_VIEWS | 1u << USE_PLACES | 1u << USE_CANCEL |
+				      1u << USE_EXPLAIN;
 	s->clients[0].walls_agree = plan_walls_agree(s);
 	if (!s->clients[0].walls_agree)
 		s->clients[0].uses &= ~(1u << USE_NOT_BEFORE);

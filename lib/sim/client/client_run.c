@@ -18,7 +18,7 @@ int client_retains(const struct sim *s)
 
 int client_limits_history(const struct sim *s)
 {
-	return client_uses(s, USE_LOGS);
+	return client_uses(s, USE_LOGS) && !draw_is_bounded(s); /* It would excuse any early removal. */
 }
 
 /* Clients must find their jobs, so the rules cover only the default queue, which has the tasks of schedules. */

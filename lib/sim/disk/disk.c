@@ -2,6 +2,7 @@
 #include <limits.h>
 #include <string.h>
 #include "codec/scan.h"
+#include "node/kernel/node.h"
 #include "sim/sim.h"
 #include "store/contract.h"
 
@@ -18,6 +19,7 @@
 #define DISK_STEPS 40
 #define DISK_SLOW_MS 8000
 #define DISK_HANG_MS 300000
+#define DISK_PERCENT_BYTES UINT64_C(10000000) /* of a bound, so large that no task or key exceeds its share */
 
 static uint64_t disk_cut_until(const struct sim *s, uint32_t scheduler)
 {
@@ -89,11 +91,38 @@ void disk_op_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_batch 
 	DTSS_ASSERT(dtss_batch_encode(batch, o->bytes, o->len) == o->len);
 }
 
+/* A bounded store's size, in percent, depends only on the time. Above 125, the node may remove tasks that are needed. */
+static uint64_t disk_pressure(const struct sim *s)
+{
+	static const uint8_t phases[] = { 50, 110, 50, 125, 125, 50, 95, 100, 85, 50, 50 };
+	const uint64_t phase_ns = (300 + s->sched_cfg.seed % 3000) * SIM_MS;
+
+	return s->faults_on ? phases[s->true_ns / phase_ns % sizeof phases] : 0;
+}
+
+/* Clients must find their jobs, so pruning sees only the queue that retention covers. */
+static int disk_read_prunable(struct sim *s, const struct sim_disk_op *o, struct dtss_store_done *ret_done)
+{
+	const struct dtss_node *node = s->schedulers[o->scheduler].node;
+	struct dtss_task_query query = *o->op.u.find;
+	struct dtss_store_op op = o->op;
+
+	query.queue = query.queue ? query.queue : "default";
+	op.u.find = &query;
+	const int rc = disk_inner(s, &op, ret_done);
+
+	if (node && node->parked.head)
+		SOMETIMES(s, SIM_PROBE_SUBMIT_PARKED);
+	for (size_t i = 0; rc == 0 && s->schedulers[o->scheduler].disk.percent > 80 && i < ret_done->u.ended.count; i++)
+		judge_run_prunable(s, ret_done->u.ended.tasks[i].id);
+	return rc;
+}
+
 /* ---- the vtable ---- */
 
 static int disk_op_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	const struct sim_handle *h = (struct sim_handle *)store;
+	struct sim_handle *h = (struct sim_handle *)store;
 
 	memset(ret_info, 0, sizeof *ret_info);
 	ret_info->size = sizeof *ret_info;
@@ -101,6 +130,10 @@ static int disk_op_info(struct dtss_store *store, struct dtss_store_info *ret_in
 	ret_info->durability = DTSS_DURABILITY_D2;
 	ret_info->lead_expires = 1;
 	ret_info->reserved = h->sim->disk.features;
+	if (draw_is_bounded(h->sim)) {
+		h->percent = disk_pressure(h->sim);
+		contract_info_bound(ret_info, h->percent * DISK_PERCENT_BYTES, 200 * DISK_PERCENT_BYTES);
+	}
 	return 0;
 }
 
@@ -259,7 +292,8 @@ static int disk_read(struct sim *s, struct sim_handle *h, const struct sim_disk_
 		ret_done->result = DTSS_E_IO;
 		return 1;
 	}
-	ret_done->result = disk_inner(s, &o->op, ret_done);
+	ret_done->result = o->type == DTSS_STORE_ENDED && draw_is_bounded(s) ? disk_read_prunable(s, o, ret_done) :
+									       disk_inner(s, &o->op, ret_done);
 	ret_done->token = o->token;
 	return 1;
 }

@@ -46,6 +46,7 @@ struct sim_handle {
 	int failed;    /* DTSS_E_IO was said: until the process starts again it is all it says */
 	uint64_t life; /* which process of this scheduler it is */
 	uint64_t last_done_ns;
+	uint64_t percent;         /* of a bounded store's bytes_max, as last reported */
 	struct sim_disk_op *head; /* in the order of their submission */
 	struct sim_disk_op *tail;
 };
