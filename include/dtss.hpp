@@ -1915,6 +1915,7 @@ class attempt : public detail::declinable<attempt>
 				(detail::is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) &&
 				dtss_now().mono_ns < until_ns;
 		} while (unanswered && !core_.given_up() && poll(nullptr, 0, 250) <= 0);
+		outage_ = why.code == DTSS_E_CONFLICT && why.reason == "store_full";
 		if (why.code == DTSS_E_TOO_BIG && why.reason == "store_full")
 			fatal("the result could not be stored: " + why.text);
 		else if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
@@ -1924,7 +1925,6 @@ class attempt : public detail::declinable<attempt>
 
 	void end()
 	{
-		const bool is_transient = outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE;
 		dtss_typed_outcome outcome = dtss_typed_outcome();
 		dtss_outcome packed = dtss_outcome();
 		char text[DTSS_DETAIL_LEN_MAX + 1];
@@ -1941,7 +1941,7 @@ class attempt : public detail::declinable<attempt>
 			exit_code_ = 0;
 		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
-		} else if (is_transient) {
+		} else if (outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 			exit_code_ = 0;

@@ -40,7 +40,7 @@ static void end_without_result(struct hub_end *end, int error)
 		 is_full    ? "the results that other jobs need fill the store; raise store_bytes_max" :
 		 is_too_new ? HUB_RESULT_TOO_NEW :
 			      dtss_strerror(error));
-	if (!is_too_new && !is_full && !end_may_come(error)) {
+	if (!is_too_new && !end_may_come(error)) {
 		o.cause = DTSS_CAUSE_RELEASED;
 		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 		o.exit_code = 0;

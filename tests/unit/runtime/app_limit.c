@@ -143,7 +143,7 @@ START_TEST(submissions_wait_for_pruning)
 }
 END_TEST
 
-START_TEST(a_fan_in_that_cannot_fit_fails_within_the_limit)
+START_TEST(a_fan_in_that_cannot_fit_waits_within_the_limit)
 {
 	dtss_task_id inputs[60], last;
 
@@ -152,8 +152,12 @@ START_TEST(a_fan_in_that_cannot_fit_fails_within_the_limit)
 		inputs[i] = app_add("job", "", NULL);
 	last = app_add("job", "", JOB_OPTIONS(.after = inputs, .after_count = 60));
 	start(return_much, NULL);
-	ck_assert_int_lt(dtss_app_wait(app, last, APP_WAIT_MS), 0);
-	ck_assert_uint_eq(app_info(last)->state, DTSS_TASK_SKIPPED);
+	/* The last input gets a thread only if the earlier ones give theirs up. */
+	EVENTUALLY(strstr(app_info(inputs[59])->error, "raise store_bytes_max") != NULL);
+	ck_assert_uint_eq(app_info(last)->state, DTSS_TASK_BLOCKED);
+	SUCCEEDS(dtss_app_cancel(app, last));
+	SUCCEEDS(dtss_app_remove(app, last));
+	SUCCEEDS(dtss_app_wait(app, inputs[59], APP_WAIT_MS));
 	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
 	run_jobs(1, 10);
 }
@@ -258,7 +262,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, data_that_can_never_fit_is_refused);
 	tcase_add_test(tcase, submissions_wait_for_pruning);
 	if (app_place == APP_FILE) {
-		tcase_add_test(tcase, a_fan_in_that_cannot_fit_fails_within_the_limit);
+		tcase_add_test(tcase, a_fan_in_that_cannot_fit_waits_within_the_limit);
 		tcase_add_loop_test(tcase, a_store_that_filled_its_disk_opens_and_removes_jobs, 0, 2);
 		tcase_add_test(tcase, a_larger_file_shrinks_and_the_limit_can_be_removed);
 		tcase_add_test(tcase, a_backup_has_the_limit);

@@ -88,7 +88,8 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 		p->give_up_ns = 0;
 		return 0;
 	} else if (p->give_up_ns != 0 && now.mono_ns >= p->give_up_ns && (p->exhausted || p->waits)) {
-		p->give_up_ns = 0; /* The task's failure may release the inputs of its dependents. */
+		/* Until a result fits, each such attempt is released, so that the tasks which free room get its slot. */
+		p->give_up_ns = r->chunk.stream == DTSS_LOG_RESULT ? p->give_up_ns : 0;
 		node_answer_because(n, r, DTSS_E_CONFLICT, DTSS_REASON_STORE_FULL, "store",
 				    "room beside the results that other tasks need; raise store_bytes_max");
 	} else {

@@ -15,7 +15,7 @@ struct node_prune {
 	uint64_t freed; /* bytes of those removals */
 	uint64_t after; /* the cursor; the tasks before it are removed, or still needed */
 	int64_t after_ns;
-	uint64_t give_up_ns; /* If no result finds room until then, one is rejected; 0: none is waiting. */
+	uint64_t give_up_ns; /* If no result finds room until then, they are rejected; 0: none is waiting. */
 	uint8_t waits;       /* 1: the last pass stopped at a task that has only just finished */
 	uint8_t active;      /* 1: the store is not yet back at the lower mark */
 	uint8_t exhausted;   /* 1: removing the whole history was not enough for that */
