@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/script.h"
 #include "common/task_spec.h"
-#include "dtss-agent/attempt/notice.h"
 #include "common/group_outcome.h"
 #include "common/place.h"
 #include "common/utf8.h"
@@ -126,8 +126,9 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 	if (!err)
 		attempt_warn_of_environment(a, spec);
 	a->is_notice = spec && task_spec_label(spec, "notice_of");
+	/* A notification with uploads runs in the submitter's directory, as in release 0.4, unless it could not start there. */
 	if (a->is_notice && a->files.has_uploads && a->spawn.here && spec->argc == 3)
-		a->files.has_uploads = notice_lacks_program(a->spawn.here, spec->argv[2]);
+		a->files.has_uploads = script_lacks_program(a->spawn.here, spec->argv[2]);
 	attempt_name_groups(a, all, spec);
 	dtss_spec_free(spec, dtss_mem_libc());
 	return err;

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/run/mistakes.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/json/json_container.h"
+#include "common/script.h"
+#include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
@@ -149,6 +152,15 @@ static int check_directives(const struct cli *cli, char **words, int count)
 			0;
 }
 
+/* GNU parallel itself may be the command, also after a wrapper such as nice. */
+static int has_parallel_items(char **words, int count)
+{
+	for (int i = 0; i < count && !strstr(basename(words[i]), "parallel"); i++)
+		if (is_listed(" ::: :::: ", words[i], strlen(words[i])))
+			return 1;
+	return 0;
+}
+
 int mistakes_check(const struct cli *cli, char **words, int count)
 {
 	/* In a container, the words may be the arguments of an entrypoint. */
@@ -166,10 +178,70 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
 				    words[0], cli->command->flags & COMMAND_WRAPS ? "dtss submit --wait" : cli->program,
 				    strchr(cli->command->name, ' ') ? " ..." : "", words[0]);
+	if (has_parallel_items(words, count) &&
+	    warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+			 "::: is passed to the command as an ordinary argument; to run a command for each item, "
+			 "use dtss %s --each ITEM... -- COMMAND",
+			 cli->command->flags & COMMAND_WRAPS ? "run" : "submit") != 0)
+		return -1;
 	while (end < count && strcmp(words[end], "--") != 0)
 		end++;
 	if (!json_object_get(cli->given, "--") &&
 	    (check_pattern(cli, words, count, end) != 0 || check_late_option(cli, words, count, end) != 0))
 		return -1;
 	return check_directives(cli, words, count);
+}
+
+/* Returns the directory in which the task runs, or NULL if this machine cannot see it. */
+static const char *visible_directory(const json_t *task)
+{
+	const json_t *cwd = json_object_get(task, "cwd"), *tag;
+	const char *dir = task_text(task, cwd ? "cwd" : "here");
+	char on[sizeof DTSS_TAG_ON + DTSS_NAME_LEN_MAX] = DTSS_TAG_ON;
+	size_t i;
+
+	(void)gethostname(on + strlen(on), DTSS_NAME_LEN_MAX);
+	json_array_foreach (cwd ? json_object_get(task, "tags") : NULL, i, tag)
+		if (strncmp(json_string_value(tag), on, strlen(DTSS_TAG_ON)) == 0 &&
+		    strcmp(json_string_value(tag), on) != 0)
+			return NULL;
+	return json_task_has_image(task) || json_object_get(task, "uploads") || access(dir, X_OK) != 0 ? NULL : dir;
+}
+
+static int warn_missing(const json_t *policy, const char *subject, const char *command, const char *dir)
+{
+	return warn_request(policy, DTSS_WARNING_MISPLACED_ARGUMENT,
+			    "%s \"%.80s\" will run in %.180s, where its program does not exist; "
+			    "correct the name, or use an absolute path",
+			    subject, command, dir);
+}
+
+/* Only the first command counts, because it may create the programs of the others. */
+static int check_script(const json_t *policy, const char *subject, const char *script, const char *dir)
+{
+	char first[PATH_LEN_MAX];
+
+	snprintf(first, sizeof first, "%.*s", (int)strcspn(script, ";&|(\n"), script);
+	return script_lacks_program(dir, first) ? warn_missing(policy, subject, first, dir) : 0;
+}
+
+int mistakes_check_programs(const json_t *policy, const json_t *task, int checks_command)
+{
+	const json_t *argv = json_object_get(task, "argv");
+	const char *dir = visible_directory(task), *program = json_string_value(json_array_get(argv, 0));
+	const size_t count = json_array_size(argv);
+	char path[PATH_LEN_MAX];
+
+	if (dir && check_script(policy, "the notification", task_text(task, "notify_run"), dir) != 0)
+		return -1;
+	if (!dir || !checks_command || !program || task_has_files(task))
+		return 0;
+	if (is_listed(" sh bash ", basename(program), strlen(basename(program))) && json_lists(task, "argv", "-c") &&
+	    (count == 3 || json_object_get(json_object_get(task, "labels"), "crontab")))
+		return check_script(policy, "the command", json_string_value(json_array_get(argv, count - 1)), dir);
+	if (program[0] != '/' && strchr(program, '/') && !is_shell_command(program) &&
+	    snprintf(path, sizeof path, "%s/%s", dir, program) < (int)sizeof path && access(path, F_OK) != 0 &&
+	    errno == ENOENT)
+		return warn_missing(policy, "the command", program, dir);
+	return 0;
 }

@@ -17,6 +17,7 @@
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/wait.h"
 #include "dtss/workflow/workflow.h"
+#include "dtss/run/mistakes.h"
 #include "dtss/run/needs.h"
 
 /* What a submit of many tasks has come to. */
@@ -271,7 +272,7 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 		return CLI_FAILED;
 	json_object_del(cli->task, "key"); /* each task has its own */
 	rc = cli->lines && (caller_place(cli) != 0 || caller_env(cli) != 0) ? -1 : 0;
-	if (rc == 0)
+	if (rc == 0 && (rc = mistakes_check_programs(cli->task, cli->task, 0)) == 0)
 		rc = jobs_read(cli, &jobs, text, len);
 	if (rc == 0 && (rc = needs_refuse(cli)) == 0)
 		rc = uploads_resolve(cli, cli->task, NULL, UPLOADS_SEND);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtss/run/mistakes.h"
 #include "dtss/schedule/schedules.h"
 
 /*
@@ -190,6 +191,7 @@ static void take_job(struct import *im, const struct crontab_line *line, const c
 		    "the task lasts as long as the command",
 		    line->number);
 	im->errors += import_warn(im, line, command, &facts) != 0;
+	im->errors += mistakes_check_programs(im->cli->task, json_object_get(job.schedule, "task"), 1) != 0;
 	name_job(im, line, facts.program, &job);
 	check_job(im, line, job.schedule);
 	im->jobs[im->count++] = job;

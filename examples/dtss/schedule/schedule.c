@@ -17,6 +17,7 @@
 #include "dtss/output/warn.h"
 #include "dtss/run/caller.h"
 #include "dtss/run/input.h"
+#include "dtss/run/mistakes.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/needs.h"
@@ -157,6 +158,10 @@ int schedule_warn(const struct cli *cli, const json_t *schedule, int is_stored)
 		warn_accepted();
 	for (size_t i = 0; i < json_schedule_task_count(schedule); i++)
 		checks |= json_is_true(json_object_get(json_schedule_task(schedule, i), "strict"));
+	/* In a workflow, an earlier task may create the program of a later one. */
+	for (size_t i = 0; !is_stored && rc == 0 && i < json_schedule_task_count(schedule); i++)
+		rc = mistakes_check_programs(json_schedule_task(schedule, i), json_schedule_task(schedule, i),
+					     !json_object_get(schedule, "tasks"));
 	for (size_t i = 0; checks && rc == 0 && i < json_schedule_task_count(schedule); i++)
 		rc = needs_note(json_schedule_task(schedule, i));
 	if (checks && rc == 0 && (rc = schedule_warn_long_wait(schedule)) == 0 &&

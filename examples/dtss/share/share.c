@@ -202,7 +202,7 @@ int command_queue_ls(struct cli *cli)
 
 static void report_queue(const struct cli *cli, struct kind *kind, const json_t *queue)
 {
-	if (!has_tasks(queue) && !cli->cell.numbers)
+	if (!has_tasks(queue) && cli->command->run != command_queue_set) /* Settings usually precede the first task. */
 		say("note: queue \"%s\" has no unfinished tasks; check the name if you expected some",
 		    task_text(queue, "name"));
 	if (cli->terminal && !cli->json)

@@ -97,6 +97,22 @@ int indices_filter(struct cli *cli)
 	return array > 0 ? 0 : -1;
 }
 
+static void report_missing(struct cli *cli, const char *text, long long array)
+{
+	struct call call = { .quiet = 1 };
+	const int is_active = call_ask_task(cli, &call, array) == 0 && task_is_array(call.json) &&
+			      !task_is_final(call.json);
+
+	say("array index %.64s does not exist%s; see dtss why %lld", text,
+	    is_active ? ": an array creates each index only when --max-active and the queue leave room for it" : "",
+	    array);
+	if (is_active && cli->command->run == command_priority)
+		say("change the whole array with dtss priority %lld N, or submit the urgent item separately with --priority "
+		    "(the array will run it too)",
+		    array);
+	call_fini(&call);
+}
+
 json_int_t indices_id(struct cli *cli, const char *text, int prefers_success)
 {
 	struct call call = { .quiet = 1 };
@@ -122,7 +138,7 @@ json_int_t indices_id(struct cli *cli, const char *text, int prefers_success)
 		call_tell(cli, &call);
 		id = 0;
 	} else if (id == 0) {
-		say("array index %.64s does not exist or has not started; see dtss why %lld", text, (long long)array);
+		report_missing(cli, text, array);
 	}
 	call_fini(&call);
 	return id && success ? success : id;

@@ -422,7 +422,8 @@ int task_complete(struct cli *cli, char **ret_body)
 	if (cli->operand_count > 0 &&
 	    (task_take_command(cli, cli->operands, cli->operand_count) != 0 || each_complete(cli->task) != 0))
 		return -1;
-	if (uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
+	if (mistakes_check_programs(cli->task, cli->task, 0) != 0 ||
+	    uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
 		return -1;
 	if (task_give_key(cli->task) == 0)
 		*ret_body = json_dumps(cli->task, JSON_COMPACT);

@@ -102,6 +102,35 @@ def habits(t: Terminal) -> None:
         has(t.type(command)[1], "  VERSION\n", f"  {version}\n")
 
 
+def missing_programs(t: Terminal) -> None:
+    t.expect(f"{UP} && mkdir sub && cd sub && touch alert")
+    add, edit = "dtss schedule add s --every 1d", "dtss schedule edit s"
+    has(t.expect(f"{add} --strict -- ./bakup", status=1).err, '"./bakup" will run in')
+    for command in (f"{add} -- ./typo", f"{edit} -- sh -c './typo x'", f"{edit} --notify-run ./typo -- true",
+                    "dtss submit --hold --notify-run './typo x' true",
+                    "echo true | dtss submit --hold --notify-run ./typo --lines -"):
+        has(t.run(command).err, "warning:", '"./typo', f"will run in {Path.cwd()}/sub,")
+    for options in ("--notify-run ./alert -- ./alert", "-- sh -c 'make && ./built'",
+                    "--allow no_worker --on other --cwd / -- ./remote"):
+        same(t.expect(f"{edit} {options}").err, "")
+    Path("sub/tab").write_text(f"HOME={Path.cwd()}\n0 0 29 2 * ./job\n")
+    has(t.run("dtss schedule import tab").err, "warning:", f'"./job" will run in {Path.cwd()},')
+    edit = "touch ../job && dtss schedule edit $(dtss schedule ls | cut -f 1 | grep ^job) --notify-run"
+    has(t.run(f"{edit} ./alert").err, "warning:", f'"./alert" will run in {Path.cwd()},')
+    same(t.expect(f"""{edit} "'$PWD/alert'" """).err, "")
+
+
+def advice(t: Terminal) -> None:
+    t.expect(f"{UP} && dtss queue pause default && dtss submit --array 1-9 --max-active 1 true")
+    has(t.expect("dtss priority '1[7]' 5", status=1).err, "--max-active", "dtss priority 1 N")
+    has(t.expect("dtss cancel 1; dtss wait 1; dtss priority '1[7]' 5", status=1).err, "does not exist; see")
+    has(t.run("dtss submit echo ::: a b").err, "warning:", "dtss submit --each")
+    same(t.expect("dtss submit nice parallel echo ::: a b").err, "")
+    same(t.expect("dtss queue set new --concurrency 2").err, "")
+    same(t.expect("dtss schedule add s --every 1d -- true && dtss schedule pause s").err, "")
+    has(t.expect("dtss schedule edit s --expect 26h && dtss schedule pause s").err, "no alert")
+
+
 if __name__ == "__main__":
     with Terminal() as terminal:
         terminal.expect(mock_systemd.install())

@@ -31,7 +31,8 @@ START_TEST(the_embedding_programs_print_the_documented_output)
 }
 END_TEST
 
-static const char *const situations[] = { "reboot", "already_up", "foreign_units", "no_systemd", "habits" };
+static const char *const situations[] = { "reboot", "already_up",       "foreign_units", "no_systemd",
+					  "habits", "missing_programs", "advice" };
 
 START_TEST(the_everyday_commands_work)
 {

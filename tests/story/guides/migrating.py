@@ -274,6 +274,8 @@ PUEUE = {
     "pueue restart ID": SLURM["scontrol requeue ID"],
     "pueue stash ID": SLURM["scontrol hold ID"],
     "pueue enqueue ID": SLURM["scontrol release ID"],
+    "pueue switch ID OTHER": (WAITING + "CELL >&2; dtss show --json $ID | member priority; "
+                              "dtss cancel $ID >&2; dtss rm $ID >&2", "10\n"),
     "pueue parallel 2 -g video": ("CELL; dtss queue ls | grep ^video | cut -f 1,6", "video\t2\n"),
     "pueue add -g video ./job.sh": ("id=$(CELL); dtss wait $id; dtss show --json $id | member queue", "video\n"),
     "pueue pause --wait -g video": ("CELL >&2; dtss queue ls | grep ^video | cut -f 2", "paused\n"),

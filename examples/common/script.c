@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/attempt/notice.h"
+#include "common/script.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -10,7 +10,7 @@
 #define SEPARATORS ";&|(\n"
 #define PREFIXES " exec sh bash python python3 perl ruby node "
 
-int notice_lacks_program(const char *dir, const char *script)
+int script_lacks_program(const char *dir, const char *script)
 {
 	char word[PATH_MAX];
 	int is_script = 0;
