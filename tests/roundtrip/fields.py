@@ -237,7 +237,6 @@ WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HT
     "commit": Field(text(255)),
 }
 CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min"}  # Only dtss(1) is meant to set these.
-HTTP_ONLY = {"items", *CALLED}  # gRPC and SQL lack these.
 SET_BY_SCHEDULER = {"owner", "array_of"}
 
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",

@@ -4,7 +4,7 @@ import base64
 from collections import namedtuple
 from datetime import datetime, timezone
 
-from fields import CAUSES, FINISHED, HTTP_ONLY, SCHEDULE, TASK, WARNINGS, WORDS, canonical
+from fields import CALLED, CAUSES, FINISHED, SCHEDULE, TASK, WARNINGS, WORDS, canonical
 
 STATES = [None, "blocked", "held", "delayed", "ready", "leased", "running", *FINISHED]
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000}
@@ -126,7 +126,7 @@ JSON = Form([name for name in TASK if name != "payload"], {
 JSON_SCHEDULE = Form(SCHEDULE, {
     "begin": ("begin", time_text, time_ns), "end": ("end", time_text, time_ns), "task": ("task", JSON.write, JSON.read),
     "tasks": ("tasks", each(JSON.write), each(JSON.read))}, SCHEDULE)
-GRPC = Form([], {**{name: member for name, member in JSON.items() if name not in HTTP_ONLY},
+GRPC = Form([], {**{name: member for name, member in JSON.items() if name not in CALLED},
                  "after": ("after", each(str), each(int))})
 
 

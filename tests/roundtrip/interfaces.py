@@ -21,7 +21,7 @@ import psycopg
 
 import forms
 from deployments import stubs
-from fields import CALLED, HTTP_ONLY, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
+from fields import CALLED, SCHEDULE, SET_BY_SCHEDULER, TASK, WORKFLOW, canonical
 from harness import BUILD, SOURCE, WAIT_S, Process, cleanup, until
 
 Record = namedtuple("Record", "id state task")
@@ -283,7 +283,8 @@ class Sql(Interface):
     """dtss.submit() and the view dtss.tasks. Only cell 0 is on PostgreSQL. The view escapes backslashes."""
 
     # The submitter dtss:outbox cannot see the schedules or use the uploads of other owners.
-    writes = TASK.keys() - HTTP_ONLY - {"user", "uploads", "after_run", "after_run_same_time", "after_run_offset_ms"}
+    writes = TASK.keys() - {*CALLED, "items", "user", "uploads", "after_run", "after_run_same_time",
+                            "after_run_offset_ms"}
     reads, filters = {"name", "queue"}, {"queue", "name", "state"}
 
     def __init__(self, deployment, cell):

@@ -336,7 +336,7 @@ static int paused(struct cli *cli, const json_t *schedule)
 	struct cli asks = *cli;
 
 	if (task_number(schedule, "expect_ms") > 0)
-		say("note: --expect sends no alert for %s while it is paused", name);
+		say("note: --expect reports nothing for %s while it is paused", name);
 	snprintf(label, sizeof label, "dtss:backfill=%s", name);
 	(void)filter_set(&asks, "label", label);
 	(void)filter_set(&asks, "state", "blocked,delayed,ready");

@@ -147,6 +147,7 @@ def a_specification_means_the_same_as_over_http():
          {"argv": ["a"], "key": "3e", "after": [f"items:{first}"]}),
         ({"argv": ["a"], "key": "3f", "uploads": "0" * 64, "artifacts": ["b/*", "a"]},) * 2,
         ({"argv": ["a"], "key": "4", "array": "1-5", "max_active": 2, "max_failed": 1},) * 2,
+        ({"argv": ["a", "{}"], "key": "4a", "array": "0-1", "items": "x\ny\n"},) * 2,
         ({"argv": ["a"], "key": "5", "name": "n", "singleton": True, "awaits": "s", "not_before": "+1h",
           "start_deadline_ms": 1 << 34},) * 2,
     ]
