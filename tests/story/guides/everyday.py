@@ -128,7 +128,7 @@ def advice(t: Terminal) -> None:
     same(t.expect("dtss submit nice parallel echo ::: a b").err, "")
     same(t.expect("dtss queue set new --concurrency 2").err, "")
     same(t.expect("dtss schedule add s --every 1d -- true && dtss schedule pause s").err, "")
-    has(t.expect("dtss schedule edit s --expect 26h && dtss schedule pause s").err, "no alert")
+    has(t.expect("dtss schedule edit s --expect 26h && dtss schedule pause s").err, "reports nothing")
 
 
 if __name__ == "__main__":
