@@ -79,6 +79,34 @@ static int prefetch_suits(const struct task *t)
 	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
 }
 
+/* S62: no snapshot says which tasks a gate has diverted, so a task that may not start must never count as the next one. */
+static int prefetch_divert(struct dtss_sched *s, struct dtss_time now, struct requirement *n)
+{
+	const uint32_t was_parked = n->parked;
+	struct task *t;
+	int error = 0;
+
+	for (int aged = 0; aged < 2 && sched_since(s, RULES_0_5); aged++)
+		while (!error && (t = line_first(s, n, aged)) != NULL && gate_closed(s, now, t))
+			error = gate_divert(s, now, t);
+	if (was_parked && n->heap_at) /* The remaining tasks fit no worker either. */
+		dispatch_park(s, n);
+	return error;
+}
+
+static int prefetch_divert_parked(struct dtss_sched *s, struct dtss_time now)
+{
+	size_t count = 0;
+	int error = 0;
+
+	for (struct requirement *n = s->parked, *next; n && !error && count <= PREFETCH_REQUIREMENTS_MAX; n = next) {
+		next = n->next_parked;
+		error = prefetch_divert(s, now, n);
+		count += n->parked;
+	}
+	return error;
+}
+
 /* Finds the first ready task that the worker could run, or NULL. Returns 0 if priority and ID do not decide that. */
 static int prefetch_next(const struct dtss_sched *s, const struct worker *w, struct task **ret_task)
 {
@@ -139,7 +167,7 @@ static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct wo
 	struct task *t;
 	int error = 0;
 
-	if (ring_reserve(s, 1) != 0)
+	if (ring_reserve(s, 1) != 0 || prefetch_divert_parked(s, now) != 0)
 		return DTSS_E_NOMEM;
 	misplaced = w->leased > w->max_tasks ? prefetch_misplaced(s, w) : NULL;
 	if (misplaced) {
@@ -151,8 +179,11 @@ static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct wo
 		return 0;
 	prefetch_decay(&w->prefetch, now);
 	while (!error && *budget && !s->heap_count && prefetch_has_room(w) && prefetch_next(s, w, &t) && t &&
-	       prefetch_suits(t) && prefetch_unconstrained(s, t))
+	       prefetch_suits(t) && prefetch_unconstrained(s, t)) {
 		error = dispatch_grant(s, now, t, w, budget);
+		if (!error)
+			error = prefetch_divert(s, now, t->lane->requirement);
+	}
 	return error;
 }
 

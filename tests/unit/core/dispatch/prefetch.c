@@ -237,6 +237,34 @@ START_TEST(a_snapshot_keeps_the_pace)
 }
 END_TEST
 
+/* S62: a restore puts the task that waits for its limit back in line, before or between the others. */
+START_TEST(a_task_at_its_limit_does_not_stop_prefetching)
+{
+	static const struct dtss_resource key = { "key", 1 };
+	const struct dtss_task_spec limited = { .concurrency = &key, .concurrency_count = 1 };
+	const struct dtss_task_spec urgent = { .size = sizeof urgent, .priority = _i / 2 };
+	const dtss_task_id holder = submit(limited);
+
+	(void)engine_join(&e, "other", 1, NULL);
+	engine_pump(&e);
+	ck_assert_uint_eq(engine_state(&e, holder), DTSS_TASK_LEASED);
+	const dtss_task_id waiter = submit(limited);
+
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_int_eq(engine_started(&e, plain()), 0);
+	(void)engine_submit(&e, &urgent);
+	const dtss_task_id last = engine_task(&e, "last");
+
+	engine_pump(&e);
+	if (_i % 2)
+		engine_restore(&e);
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	engine_pump(&e);
+	ck_assert_uint_eq(engine_state(&e, waiter), DTSS_TASK_READY);
+	ck_assert_uint_eq(engine_state(&e, last), DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_prefetch(void)
 {
 	Suite *suite = suite_create("unit/prefetch");
@@ -256,6 +284,7 @@ Suite *suite_unit_prefetch(void)
 	tcase_add_test(tcase, a_return_that_an_older_leader_counted_is_not_overwritten);
 	tcase_add_test(tcase, a_worker_with_placements_does_not_prefetch);
 	tcase_add_test(tcase, a_snapshot_keeps_the_pace);
+	tcase_add_loop_test(tcase, a_task_at_its_limit_does_not_stop_prefetching, 0, 4);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
