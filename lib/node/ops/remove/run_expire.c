@@ -103,9 +103,13 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 		node_queue_push(&n->ops->needed.waiting, r); /* It starts again once the dependents are known. */
 		return;
 	}
-	for (try = read->tries; try != NULL && r->expiry->reason == EXPIRY_AGE; try = try->next) {
-		if (try->view->finished_ns >=
-		    node_retention_until(n, now, access_queue(try->view->spec), try->view->state)) {
+	/* A task can be younger than its run if the clocks of two leaders differ. */
+	for (try = read->tries; try != NULL; try = try->next) {
+		const struct dtss_task_view *view = try->view;
+
+		if (node_prune_spares(n, now, view->finished_ns) ||
+		    (r->expiry->reason == EXPIRY_AGE &&
+		     view->finished_ns >= node_retention_until(n, now, access_queue(view->spec), view->state))) {
 			expire_decide(n, r, read->run); /* Retention comes back when that task is old enough. */
 			return;
 		}

@@ -2,6 +2,8 @@
 /* The records of workflow runs, their order, and their retention. */
 #include <check.h>
 #include <string.h>
+#include "node/kernel/node.h"
+#include "store/contract.h"
 #include "support/schedule/etl.h"
 
 Suite *suite_unit_node_runs(void);
@@ -207,6 +209,36 @@ START_TEST(a_member_that_does_not_apply_is_rejected)
 }
 END_TEST
 
+static void pass_with_a_full_store(double seconds)
+{
+	contract_info_bound(&slots.node->store_info, 1000000, 2000000);
+	slots_pass(seconds);
+}
+
+/* S45: the clock is ahead while the second task finishes. */
+START_TEST(pruning_spares_a_task_that_is_younger_than_its_run)
+{
+	struct dtss_work work;
+
+	etl_backfill(1, NULL, 0);
+	for (int ahead = 0; ahead < 2; ahead++) {
+		slots.now.wall_ns += 10 * S * ahead;
+		slots_pass(0.001);
+		ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+		ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work.fence, NULL), 0);
+	}
+	slots_pass(0.001);
+	slots.now.wall_ns -= 10 * S;
+	etl_work("");
+	slots_pass(10);
+	pass_with_a_full_store(0.2);
+	ck_assert_int_eq(tasks_left(1, 5), 5);
+	slots_pass(1);
+	pass_with_a_full_store(0.2);
+	ck_assert_int_eq(tasks_left(1, 5), 0);
+}
+END_TEST
+
 Suite *suite_unit_node_runs(void)
 {
 	Suite *suite = suite_create("unit/node_runs");
@@ -223,6 +255,7 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_test(tcase, count_limits_remove_the_oldest_runs_whole);
 	tcase_add_test(tcase, an_index_that_outlives_the_record_of_its_run_is_not_retried);
 	tcase_add_test(tcase, a_member_that_does_not_apply_is_rejected);
+	tcase_add_test(tcase, pruning_spares_a_task_that_is_younger_than_its_run);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
