@@ -11,7 +11,7 @@ jobs:
       options: --privileged --init # Some tests create namespaces and control groups.
     timeout-minutes: 90
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends git make ca-certificates
+      - run: apt-get update && apt-get install -y --no-install-recommends git make ca-certificates systemd
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # make lint compares the files with the last release.
