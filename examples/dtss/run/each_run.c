@@ -93,6 +93,11 @@ static int follow_array(struct batch *b)
 	b->id = task_number(b->array.json, "id");
 	if (deadlock_check(b->cli, b->id) != 0)
 		return cancel_array(b);
+	if (task_number(b->array.json, "retry_of") > 0) { /* A retry has only some of the indices. */
+		say("the key belongs to a batch that was retried as task %lld, so its output is not printed; see dtss logs --array %lld",
+		    (long long)b->id, (long long)b->id);
+		b->printed = DTSS_ITEMS_MAX;
+	}
 	for (;;) {
 		const uint64_t waited_ms = clock_ms() - begin_ms, pause_ms = WAIT_MS_MIN + waited_ms / WAIT_COST;
 

@@ -93,6 +93,14 @@ START_TEST(a_signal_cancels_the_array)
 }
 END_TEST
 
+START_TEST(run_finds_a_retried_batch_by_its_key)
+{
+	exits("touch a; dtss run --key k --cwd \"$PWD\" --each a b -- ls", 2, "(b)");
+	exits("touch b; dtss wait $(dtss retry 1) && dtss run --key k --cwd \"$PWD\" --each a b -- ls", 0,
+	      "was retried as task");
+}
+END_TEST
+
 START_TEST(logs_show_stderr_or_point_to_it)
 {
 	expect("dtss submit --wait -- sh -c 'echo full >&2'; dtss submit --wait -- sh -c 'echo a; echo b >&2; exit 1'",
@@ -130,6 +138,7 @@ Suite *suite_story_cli_items(void)
 	tcase_add_test(t, retries_keep_their_items_after_a_restart);
 	tcase_add_test(t, run_prints_whole_outputs_in_order);
 	tcase_add_test(t, a_signal_cancels_the_array);
+	tcase_add_test(t, run_finds_a_retried_batch_by_its_key);
 	tcase_add_test(t, logs_show_stderr_or_point_to_it);
 	tcase_add_test(t, a_listed_command_can_be_searched);
 	suite_add_tcase(s, t);
