@@ -75,8 +75,8 @@ class Child:
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
 
-    def serve(self) -> None:
-        """If there are hooks, the first message is the error of the start hooks, or None."""
+    def serve(self, announce: bool) -> None:
+        """With `announce`, the first message is the error of the start hooks, or None."""
         hooks = self.queue._lifecycle
         try:
             hooks.start()
@@ -87,7 +87,7 @@ class Child:
         if hooks.cancel_queries:
             _signals.start_thread("dtss-stop", self._await_stop)
         hooks.around_job = functools.partial(self.output.capture, hooks.around_job)
-        self._run_jobs(bool(hooks))
+        self._run_jobs(announce)
         hooks.stop()
 
     def _await_stop(self) -> None:
@@ -195,6 +195,7 @@ class Process:
         self.stop = mmap.mmap(-1, 1)  # shared with the child
         self.stall = _stall.Stall()
         self.output = Output(worker.hub)
+        self.announces = bool(worker.queue._lifecycle)  # Read only once, because an import may add a hook at any time.
         with _forking:
             self.channel, channel = Pipe()
             lifeline, self.lifeline = Pipe(duplex=False)
@@ -218,7 +219,7 @@ class Process:
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
             _signals.set_mask(worker.mask - {signal.SIGTERM})
-            child.serve()
+            child.serve(self.announces)
             status = 0
         except Exception:
             traceback.print_exc()
@@ -310,7 +311,7 @@ class ProcessRunner:
             self.close()
         if self.process is None:
             self.process, self.jobs, self.spent = Process(self.worker), 0, False
-            if self.worker.queue._lifecycle:
+            if self.process.announces:
                 self._await_start_hooks(self.process)
         return self.process
 
