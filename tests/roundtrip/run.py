@@ -167,7 +167,8 @@ class Run:
                 task["after_when"] = self.r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
                 task.pop("strict", None)  # A random condition may be a doubtful dependency.
             tasks.append(canonical(task))
-        return tasks
+        # In a spread queue, each singleton would choose a cell of its own.
+        return [without(task, {"singleton"}) if task.get("queue") == "spread" else task for task in tasks]
 
     def make_schedule(self, writer):
         names = writer.task_writes - NOT_IN_SCHEDULES
