@@ -44,6 +44,9 @@ static void spec_inputs(struct sim *s, uint64_t id, const struct judge_task *t, 
 	int has_inputs = 0, has_tag = 0;
 	struct client_spec made;
 
+	/* A continuation lists no dependencies. It keeps the tag of the array that it continues, and passes it on. */
+	while (!t->after_count && (t->array_of || (t->array && t->retry_of)))
+		t = judge_task(s, t->array_of ? t->array_of : t->retry_of);
 	for (size_t i = 0; i < t->after_count; i++) {
 		const struct judge_task *parent = judge_task(s, t->after[i]);
 		const struct sim_job *job = parent->name[0] == 'j' ? client_job(s, parent->job) : NULL;
