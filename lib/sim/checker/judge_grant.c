@@ -45,7 +45,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		    judge_limited(j, u))
 			continue;
 		if ((u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
-		     !judge_may_be_reserved(s, w, u, j->event_ns) &&
+		     !judge_may_avoid(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
 		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
