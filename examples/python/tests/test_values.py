@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The same value or an error, whoever has submitted the job. make check-values runs this on other versions."""
+"""Jobs from any client get the same value or an error. make check-values runs this on other Python versions."""
 import collections
 import dataclasses
 import enum
