@@ -90,6 +90,8 @@
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
 #:
 #: Measure
+#: make bench-steady  measure separate producers and workers beside Redis, PostgreSQL, huey and Celery;
+#:                    NAME="backlog c redis --runs 3" selects some, and BASELINE=none omits the last release
 #: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-plot
+.PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -89,14 +89,22 @@ bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 
 # The last release is built from its pinned commit, unless BASELINE names a built source tree.
 last_release := $(lastword $(sort $(wildcard tests/release/*/commit)))
+app_archives := $(addprefix private/libdtss,.a -app.a -sqlite.a)
 $(BUILD)/cost/release/built: $(last_release)
 	rm -rf $(@D) && mkdir -p $(@D) && git archive $$(cat $<) | tar x -C $(@D)
-	$(MAKE) -s --no-print-directory -C $(@D) BUILD=build build/private/libdtss.a python
+	$(MAKE) -s --no-print-directory -C $(@D) BUILD=build $(app_archives:%=build/%) python
 	@touch $@
 
 bench-cost: $(addprefix $(BUILD)/,dtss dtssd dtss-agent private/libdtss.a) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 	@CC='$(CC)' PYTHONPATH=$(harness) python3 -B tests/bench/programs/cost.py --build $(BUILD) \
 		--baseline $(or $(BASELINE),$(BUILD)/cost/release) $(NAME)
+
+# BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects huey or Celery.
+bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
+	@$(if $(filter huey celery,$(or $(filter c go python redis postgres huey celery,$(NAME)),huey)),$(MAKE) --no-print-directory deps-peers)
+	@CC='$(CC)' DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(TOOLS))/python-peers PATH="$$PATH:$(TOOLS)" \
+		/usr/bin/python3 -B tests/bench/steady/main.py \
+		$(addprefix --baseline=,$(filter-out none,$(or $(BASELINE),$(BUILD)/cost/release))) $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.
 bench-plot:

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: MIT
+"""
+Measure job queues whose producers and workers are separate processes. dtss_performance(7) describes the method.
+
+A figure is the median of the runs, followed by their range. A ratio is computed within each run.
+Latency is the time from the call that submits a job until the job starts; "result ms" lasts until its result arrives.
+"""
+import argparse
+import os
+import signal
+import statistics
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Dict, List, NamedTuple, Optional
+
+from harness import BUILD, SOURCE, Site, cleanup
+from systems import LIBDTSS, SYSTEMS, Tree
+from workloads import WORKLOADS, Figures, measure
+
+
+class Case(NamedTuple):
+    workload: str
+    system: str
+    tree: str = "current"
+
+    def __str__(self) -> str:
+        return f"{self.workload} {self.system}" + (" baseline" if self.tree == "baseline" else "")
+
+
+class Target(NamedTuple):
+    figure: str
+    case: Case
+    against: Optional[Case]
+    limit: float
+    bound: str = "at least"
+
+
+TARGETS = [*(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
+           *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
+           *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
+           *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
+           *(Target(figure, Case("idle", name), Case("idle", name, "baseline"), 1, "at most")
+             for figure in ("median ms", "result ms") for name in LIBDTSS)]
+Results = Dict[Case, List[Figures]]
+
+
+def select(names: List[str], has_baseline: bool) -> List[Case]:
+    """Order the cases so that those of a ratio are neighbours."""
+    cases = []
+    for workload in [name for name in WORKLOADS if name in names] or WORKLOADS:
+        for system in [name for name in SYSTEMS if name in names] or SYSTEMS:
+            if workload != "waiting":
+                cases.append(Case(workload, system))
+            elif system in LIBDTSS:
+                stream = Case("stream", system)
+                if stream not in cases:
+                    cases.append(stream)
+                cases.insert(cases.index(stream) + 1, Case(workload, system))
+            if workload == "idle" and system in LIBDTSS and has_baseline:
+                cases.append(Case(workload, system, "baseline"))
+    return cases
+
+
+def spread(values: List[float]) -> str:
+    return "{} ({}-{})".format(*(f"{value:,.{0 if value >= 100 else 1 if value >= 10 else 2}f}"
+                                 for value in (statistics.median(values), min(values), max(values))))
+
+
+def print_figures(results: Results) -> None:
+    for name, workload in WORKLOADS.items():
+        rows = {case: runs for case, runs in results.items() if case.workload == name}
+        if rows:
+            print(f"\n{name}: {workload.summary}")
+            print(" " * 21, *(f"{figure:>24}" for figure in max((runs[0] for runs in rows.values()), key=len)))
+        for case, runs in rows.items():
+            print(f"{case!s:21}", *(f"{spread([run[figure] for run in runs]):>24}" for figure in runs[0]))
+
+
+def print_targets(results: Results) -> None:
+    print()
+    for figure, case, against, limit, bound in TARGETS:
+        if case not in results or (against and against not in results):
+            continue
+        values = [run[figure] / (results[against][i][figure] if against else 1) for i, run in enumerate(results[case])]
+        median, name = statistics.median(values), f"{case} / {against}" if against else str(case)
+        is_met = median >= limit if bound == "at least" else median <= limit
+        print(f"{name:36}{figure:10}{spread(values):>20}  target: {bound} {limit}, {'met' if is_met else 'MISSED'}")
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("names", nargs="*", help=f"workloads ({', '.join(WORKLOADS)}) and systems "
+                        f"({', '.join(SYSTEMS)}) to measure (default: all)")
+    parser.add_argument("--runs", type=int, default=5, help="number of runs (default: 5)")
+    parser.add_argument("--threads", type=int, default=4, help="threads of the worker, at most 64 (default: 4)")
+    parser.add_argument("--seconds", type=float, default=1, help="rough length of a case, at most 10 (default: 1)")
+    parser.add_argument("--baseline", type=Path, help="compare the idle latency with a source tree in which "
+                        "make all python has run with the same CFLAGS")
+    args = parser.parse_intermixed_args()
+    if unknown := set(args.names) - {*WORKLOADS, *SYSTEMS}:
+        parser.error(f"unknown name {min(unknown)}; expected {', '.join([*WORKLOADS, *SYSTEMS])}")
+    if args.runs < 1 or not 1 <= args.threads <= 64 or not 0 < args.seconds <= 10:
+        parser.error("expected at least 1 run, 1 to 64 threads, and more than 0 but at most 10 seconds")
+    if args.baseline and not all((args.baseline / "build" / p).exists() for p in ("python", "private/libdtss-app.a")):
+        parser.error(f"{args.baseline} is not built; run make all python there")
+    args.cases = select(args.names, bool(args.baseline))
+    if not args.cases:
+        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}")
+    return args
+
+
+def main() -> None:
+    args = parse_arguments()
+    trees = {"current": Tree(SOURCE, BUILD, BUILD / "steady/current")}
+    if args.baseline:
+        trees["baseline"] = Tree(args.baseline.resolve(), args.baseline.resolve() / "build", BUILD / "steady/baseline")
+    for tree in trees.values():
+        tree.drivers.mkdir(parents=True, exist_ok=True)
+    drivers = {(system, tree): SYSTEMS[system].build_driver(trees[tree])
+               for system, tree in {case[1:] for case in args.cases}}
+    results: Results = {case: [] for case in args.cases}
+    for run in range(args.runs):
+        for case in args.cases[::-1 if run % 2 else 1]:  # Neither case of a pair is always the first.
+            begin = time.monotonic()
+            with tempfile.TemporaryDirectory(prefix="dtss-steady-") as path, \
+                    Site(path, {"PATH": os.environ["PATH"], "HOME": path}, trees[case.tree].build) as site:
+                results[case].append(measure(site, case.system, drivers[case[1:]], WORKLOADS[case.workload],
+                                             args.threads, args.seconds))
+            print(f"run {run + 1} of {args.runs}: {case} took {time.monotonic() - begin:.1f} s", file=sys.stderr)
+    print_figures(results)
+    print_targets(results)
+
+
+if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with cleanup:
+        main()

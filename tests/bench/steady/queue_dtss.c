@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: MIT */
+/* The application API with default options. All threads share one app. This file must also compile with the last release. */
+#include <stdio.h>
+#include <unistd.h>
+#include <dtss/app.h>
+#include "bench/steady/queue.h"
+
+static void check(int rc)
+{
+	if (rc < 0)
+		driver_fail(dtss_app_error());
+}
+
+void *queue_connect(const char *address)
+{
+	static struct dtss_app *app;
+
+	if (app == NULL)
+		check(dtss_app_open(&app, address, NULL));
+	return app;
+}
+
+void queue_submit(void *connection, const struct payload *jobs, size_t count)
+{
+	struct dtss_job_request requests[BATCH_MAX];
+
+	if (count <= 1) {
+		check(dtss_app_submit(connection, "job", jobs->text, PAYLOAD_BYTES, NULL, NULL));
+		return;
+	}
+	for (size_t i = 0; i < count; i++)
+		requests[i] = (struct dtss_job_request){ "job", jobs[i].text, PAYLOAD_BYTES, NULL };
+	check(dtss_app_submit_many(connection, requests, count, NULL));
+}
+
+void queue_call(void *connection, const struct payload *job)
+{
+	dtss_task_id id;
+
+	check(dtss_app_submit(connection, "job", job->text, PAYLOAD_BYTES, NULL, &id));
+	check(dtss_app_wait(connection, id, -1));
+}
+
+static int handle(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	driver_run_job(dtss_job_payload(job, NULL));
+	return 0;
+}
+
+void queue_work(const char *address, size_t threads)
+{
+	struct dtss_app *app = queue_connect(address);
+
+	check(dtss_app_handle(app, "job", handle, NULL));
+	check(dtss_app_start(app, (int)threads));
+	pause();
+}
+
+void queue_wait(void *connection)
+{
+	const struct dtss_job_options options = { .size = sizeof options, .delay_ms = 3600000 };
+	dtss_task_id id;
+
+	check(dtss_app_submit(connection, "job", NULL, 0, &options, &id));
+	(void)fputs("waiting\n", stderr);
+	check(dtss_app_wait(connection, id, -1));
+}
