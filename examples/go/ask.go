@@ -64,8 +64,10 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	}
 	j.submitted = j.submitted || kind == askSubmit
 	j.unsent = append(j.unsent, c)
+	a, isResult := ctx.Value(resultKey{}).(*Attempt)
+	j.corked = isResult && a.worker.news && (j.greeting.provisional || len(a.worker.prefetched) > 0)
 	j.put()
-	if a, ok := ctx.Value(resultKey{}).(*Attempt); ok {
+	if j.corked = false; isResult {
 		a.worker.succeed(a)
 	}
 	j.mu.Unlock()

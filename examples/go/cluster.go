@@ -258,7 +258,7 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	}
 	conn, err = c.tls.secure(ctx, conn, address, limit)
 	w := &wire{Conn: conn}
-	w.in = bufio.NewReader(w)
+	w.in = bufio.NewReaderSize(w, readSize)
 	var response *http.Response
 	if err == nil {
 		response, err = get(ctx, w, address, c.token, upgradeRequest+c.joining(address), limit)

@@ -15,10 +15,10 @@ func TestARequestThatADeposedLeaderFailsStaysPending(t *testing.T) {
 		w.u32(askSubmit)
 		w.i32(result.Code)
 		j := &Jobs{asked: map[uint64]*call{1: {answer: make(chan *reader, 1)}}}
-		if err := j.take(kindAnswer, &reader{b: w.b}, true); !errors.Is(err, ErrNotLeader) || len(j.asked) != 1 {
+		if err := j.take(kindAnswer, &reader{b: w.b}, true, false); !errors.Is(err, ErrNotLeader) || len(j.asked) != 1 {
 			t.Errorf("cluster, %v: %v, %d pending", result, err, len(j.asked))
 		}
-		if err := j.take(kindAnswer, &reader{b: w.b}, false); err != nil || len(j.asked) != 0 {
+		if err := j.take(kindAnswer, &reader{b: w.b}, false, false); err != nil || len(j.asked) != 0 {
 			t.Errorf("single scheduler, %v: %v, %d pending", result, err, len(j.asked))
 		}
 	}
@@ -38,7 +38,7 @@ func TestTheRefusalOfAResentRequestLeavesItsOutcomeUnknown(t *testing.T) {
 		w.text(test.field)
 		c := &call{answer: make(chan *reader, 1), kind: askSubmit, resent: test.sends > 1}
 		j := &Jobs{asked: map[uint64]*call{1: c}}
-		if err := j.take(kindAnswer, &reader{b: w.b}, false); err != nil {
+		if err := j.take(kindAnswer, &reader{b: w.b}, false, false); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := answered(<-c.answer); !errors.Is(err, test.want) {
@@ -54,7 +54,7 @@ func TestAnUnreachableCellFailsOnlyItsRequest(t *testing.T) {
 	w.i32(ErrNotLeader.Code)
 	w.text("cell")
 	j := &Jobs{asked: map[uint64]*call{1: {answer: make(chan *reader, 1)}}}
-	if err := j.take(kindAnswer, &reader{b: w.b}, true); err != nil || len(j.asked) != 0 {
+	if err := j.take(kindAnswer, &reader{b: w.b}, true, false); err != nil || len(j.asked) != 0 {
 		t.Errorf("%v, %d pending", err, len(j.asked))
 	}
 }

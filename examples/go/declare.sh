@@ -114,6 +114,7 @@ int main(void)
 	NUMBER(packedDeclined, PACKED_DECLINED);
 	NUMBER(packedSilentCheck, PACKED_SILENT_CHECK);
 	NUMBER(packedProvisional, PACKED_PROVISIONAL);
+	NUMBER(packedPrefetched, PACKED_PREFETCHED);
 	NUMBER(packedTransient, PACKED_TRANSIENT);
 	NUMBER(packedDelay, PACKED_DELAY);
 	NUMBER(packedStored, PACKED_STORED);
@@ -170,6 +171,10 @@ int main(void)
 	STRING(takesCommands, DTSS_TAG_TAKES_COMMANDS);
 	STRING(takesPayloads, DTSS_TAG_TAKES_PAYLOADS);
 	STRING(takesTagged, DTSS_TAG_TAKES_TAGGED);
+	STRING(prefetchTag, DTSS_TAG_PREFETCH);
+	NUMBER(prefetchDefault, DTSS_PREFETCH_DEFAULT);
+	NUMBER(prefetchMax, DTSS_PREFETCH_MAX);
+	NUMBER(prefetchWait, DTSS_PREFETCH_WAIT_MS);
 	NUMBER(reportsMax, DTSS_HEARTBEAT_REPORTS_MAX);
 	puts(")");
 	return 0;

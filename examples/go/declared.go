@@ -336,6 +336,7 @@ const (
 	packedDeclined    = 65537                 // PACKED_DECLINED
 	packedSilentCheck = 65538                 // PACKED_SILENT_CHECK
 	packedProvisional = 65539                 // PACKED_PROVISIONAL
+	packedPrefetched  = 65540                 // PACKED_PREFETCHED
 	packedTransient   = 65541                 // PACKED_TRANSIENT
 	packedDelay       = 1073741824            // PACKED_DELAY
 	packedStored      = 536870912             // PACKED_STORED
@@ -392,5 +393,9 @@ const (
 	takesCommands     = "dtss:takes:commands" // DTSS_TAG_TAKES_COMMANDS
 	takesPayloads     = "dtss:takes:payloads" // DTSS_TAG_TAKES_PAYLOADS
 	takesTagged       = "dtss:takes:tagged"   // DTSS_TAG_TAKES_TAGGED
+	prefetchTag       = "dtss:prefetch:"      // DTSS_TAG_PREFETCH
+	prefetchDefault   = 32                    // DTSS_PREFETCH_DEFAULT
+	prefetchMax       = 10000                 // DTSS_PREFETCH_MAX
+	prefetchWait      = 1000                  // DTSS_PREFETCH_WAIT_MS
 	reportsMax        = 1024                  // DTSS_HEARTBEAT_REPORTS_MAX
 )

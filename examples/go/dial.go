@@ -23,7 +23,8 @@ const (
 	socketPath  = 107      // what the path of a socket may have
 	openPath    = 0x200000 // O_PATH of Linux
 
-	silence = 15 * time.Second // A machine that is silent for so long is given up, with half a default lease left.
+	readSize = 64 << 10         // A batch of assignments takes one read.
+	silence  = 15 * time.Second // A machine that is silent for so long is given up, with half a default lease left.
 )
 
 var tcp = net.Dialer{Timeout: silence, KeepAlive: silence / 3}
@@ -80,7 +81,7 @@ func dial(ctx context.Context, path string) (*wire, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &wire{Conn: conn, in: bufio.NewReader(conn)}, nil
+		return &wire{Conn: conn, in: bufio.NewReaderSize(conn, readSize)}, nil
 	}
 	if path == "" {
 		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; an empty path (in-memory) requires the build tag dtss_embed")
@@ -145,7 +146,7 @@ func dialFile(ctx context.Context, path string) (*wire, error) {
 	if err != nil {
 		return nil, fail(-15, "%s: %v", path, err)
 	}
-	return &wire{Conn: conn, in: bufio.NewReader(conn)}, nil
+	return &wire{Conn: conn, in: bufio.NewReaderSize(conn, readSize)}, nil
 }
 
 // serve returns when somebody serves the file, or says why it cannot be.

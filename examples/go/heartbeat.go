@@ -4,6 +4,7 @@ package dtss
 
 import (
 	"sort"
+	"strconv"
 	"time"
 )
 
@@ -49,6 +50,7 @@ func (w *worker) beat(now time.Time) {
 
 // lastWord reports every start and allows no other, since after a bye the scheduler takes back uncounted what was not started.
 func (w *worker) lastWord() {
+	w.recall()
 	for now := time.Now(); w.news; {
 		w.beat(now)
 	}
@@ -75,6 +77,9 @@ func workerTags(own []string) []string {
 
 func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, count uint32) {
 	tags := workerTags(append(append([]string{}, w.j.options.Tags...), w.j.queueTags...))
+	if n := w.j.prefetchLimit(); n > 0 && len(tags) < tagsMax {
+		tags, w.offered = append(tags, prefetchTag+strconv.Itoa(n)), true
+	}
 	slots, flags := w.slots, uint8(0)
 	if w.orphans > 0 {
 		slots = 0 // another store may give the same fences
@@ -129,7 +134,7 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 	}
 	n := uint32(0)
 	if count+2 > reportsMax {
-		w.news = true
+		w.change()
 		return 0
 	}
 	if a.cancel != nil && !a.startAcked && now.Sub(a.startTold) >= tellAgain {

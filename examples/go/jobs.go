@@ -60,6 +60,10 @@ type Options struct {
 
 	// OnWarning receives each warning about a call of Submit or Schedule, before that call returns.
 	OnWarning func(context.Context, Warning)
+
+	// Prefetch is the most tasks that Work holds in advance while its tasks are short. The value -1 turns prefetching
+	// off, and 0 selects the default; see the man page dtss_go(7).
+	Prefetch int
 }
 
 // Open connects to a scheduler. The path is a store file, "dtss://HOST:PORT", "dtsss://HOST:PORT" for TLS, or empty.

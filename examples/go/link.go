@@ -45,6 +45,7 @@ type Jobs struct {
 	why      error    // of that
 	failed   bool     // The failure of the scheduler's store has been logged.
 	out      []byte   // to be written
+	corked   bool     // The frames being added go out with a pending heartbeat, to share its commit.
 	more     chan struct{}
 	token    uint64
 	unsent   []*call
@@ -92,6 +93,9 @@ func (o Options) Open(ctx context.Context, path string) (*Jobs, error) {
 	}
 	if o.SoftStop < 0 {
 		return nil, fail(-2, "SoftStop is %v, but must not be negative", o.SoftStop)
+	}
+	if o.Prefetch < -1 || o.Prefetch > prefetchMax {
+		return nil, fail(-2, "Prefetch is %d, but must be -1 (off) to %d", o.Prefetch, prefetchMax)
 	}
 	if o.StopWait == 0 {
 		o.StopWait = stopWait
@@ -412,7 +416,7 @@ func (j *Jobs) serve(c *wire) {
 	for {
 		kind, r, err := receive(c.in)
 		if err == nil {
-			err = j.take(kind, r, c.probe != nil)
+			err = j.take(kind, r, c.probe != nil, c.in.Buffered() > 0)
 		}
 		if err != nil {
 			if j.cluster != nil && !errors.Is(err, ErrNotLeader) { // A scheduler that closes a link is quick to respond.
@@ -471,7 +475,9 @@ func (j *Jobs) send(frame []byte) {
 	if j.conn == nil {
 		return
 	}
-	j.out = append(j.out, frame...)
+	if j.out = append(j.out, frame...); j.corked {
+		return
+	}
 	select {
 	case j.more <- struct{}{}:
 	default:
@@ -490,9 +496,14 @@ func (j *Jobs) put() {
 	}
 }
 
-func (j *Jobs) take(kind uint8, r *reader, canFailOver bool) error {
+func (j *Jobs) take(kind uint8, r *reader, canFailOver, hasMore bool) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	if w := j.worker; w != nil && w.receiving != hasMore {
+		if w.receiving = hasMore; w.news {
+			w.advance()
+		}
+	}
 	if kind != kindAnswer {
 		if j.worker != nil {
 			j.worker.take(kind, r)

@@ -45,6 +45,7 @@ type Attempt struct {
 	offline   offline.Store // replaces jobs in dtsstest
 	timeout   time.Duration
 	deadline  time.Time // zero without a timeout
+	returnAt  time.Time // when it has waited too long for a slot; zero unless it is waiting for one
 	after     []uint64
 	hasInputs bool
 	strict    bool
@@ -115,7 +116,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 		return fail(-8, "Work is already running")
 	}
 	storing, giveUp := context.WithCancel(context.Background())
-	w.handle, w.slots, w.leaving, w.storing = withExpiry(withInputs(handle)), n, false, storing
+	w.handle, w.slots, w.leaving, w.storing, w.working = withExpiry(withInputs(handle)), n, false, storing, ctx
 	w.change()
 	j.mu.Unlock()
 
@@ -179,41 +180,68 @@ func withInputs(handle Handler) Handler {
 	}
 }
 
-// run works on one attempt, when the one before it of the same task has ended.
-func (w *worker) run(a, before *Attempt) {
-	defer w.wait.Done()
-	if before != nil {
-		<-before.ended
+// launch gives the attempt a slot. It takes over that of an older attempt of its task, which must end first. The caller holds
+// the lock.
+func (w *worker) launch(a *Attempt) {
+	before := w.active[a.Task]
+	w.active[a.Task] = a
+	w.wait.Add(1)
+	if before == nil {
+		w.start(a)
+		return
 	}
+	w.halt(before, causeLost)
+	go func() {
+		<-before.ended
+		w.j.mu.Lock()
+		defer w.j.mu.Unlock()
+		if a.stop == 0 {
+			w.start(a)
+			return
+		}
+		w.end(a, nil)
+		w.vacate(a)
+		w.wait.Done()
+	}()
+}
+
+// start runs under the lock, so that a recall finds each attempt either waiting or started.
+func (w *worker) start(a *Attempt) {
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), attemptKey{}, a))
-	defer cancel()
-	var deadline time.Time
+	if a.state, a.cancel = running, cancel; a.timeout > 0 {
+		a.deadline = time.Now().Add(a.timeout)
+	}
+	w.handling++
+	w.advance()
+	go w.run(ctx, a, w.handle)
+}
+
+// vacate passes the attempt's slot on. The caller holds the lock.
+func (w *worker) vacate(a *Attempt) {
+	if w.active[a.Task] == a {
+		delete(w.active, a.Task)
+		w.fill(time.Now())
+	}
+}
+
+// run calls the handler, and stores its outcome.
+func (w *worker) run(ctx context.Context, a *Attempt, handle Handler) {
+	defer w.wait.Done()
+	defer a.cancel()
 	var timer *time.Timer
 	if a.timeout > 0 {
 		var release context.CancelFunc
-		deadline = time.Now().Add(a.timeout)
-		ctx, release = context.WithDeadline(ctx, deadline)
+		ctx, release = context.WithDeadline(ctx, a.deadline)
 		defer release()
-		timer = time.AfterFunc(a.timeout, func() { w.stop(a, causeTimeout) })
+		timer = time.AfterFunc(time.Until(a.deadline), func() { w.stop(a, causeTimeout) })
 		defer timer.Stop()
 	}
-	w.j.mu.Lock()
-	handle := w.handle
-	if a.stop != 0 {
-		w.end(a, nil)
-		w.j.mu.Unlock()
-		return
-	}
-	a.state, a.cancel, a.deadline = running, cancel, deadline
-	w.handling++
-	w.advance()
-	w.j.mu.Unlock()
 	watched, began := &watchedContext{Context: ctx}, time.Now()
 	a.call(watched, handle, func(result []byte, f *failure) {
 		took := time.Since(began)
 		if timer != nil {
-			timer.Stop()                      // The time that it takes to store the result does not count.
-			if !time.Now().Before(deadline) { // The handler can notice the deadline before the timer fires.
+			timer.Stop()                        // The time that it takes to store the result does not count.
+			if !time.Now().Before(a.deadline) { // The handler can notice the deadline before the timer fires.
 				w.stop(a, causeTimeout)
 			}
 		}
@@ -222,13 +250,12 @@ func (w *worker) run(a, before *Attempt) {
 		if f != nil && f.signalled {
 			w.awaitShutdown(ctx, a)
 		}
-		w.handled()
+		w.handled(a, took)
 		if f == nil && result != nil {
 			f = describe(w.leaveResult(a, result))
 		}
 		w.j.mu.Lock()
 		defer w.j.mu.Unlock()
-		a.took = took
 		if a.circumstance == circumstanceProvisional {
 			w.amend(a, f)
 		} else {
@@ -323,10 +350,12 @@ func (a *Attempt) chunk(stream uint32, offset uint64, data []byte) func(w *write
 }
 
 // handled notes that a handler has returned, from when the server has StopWait to store its end.
-func (w *worker) handled() {
+func (w *worker) handled(a *Attempt, took time.Duration) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	w.handling--
+	a.took = took
+	w.vacate(a)
 	if w.leaving {
 		w.leaveBy = time.Now().Add(w.j.options.StopWait)
 		w.wake()
@@ -354,7 +383,7 @@ func (w *worker) amend(a *Attempt, f *failure) {
 	if f != nil {
 		a.fail(f)
 	}
-	w.change()
+	w.advance()
 }
 
 // leaveResult stores it, before the end is final. An attempt that somebody else has now leaves none, and its end is refused.
@@ -414,9 +443,6 @@ func (w *worker) end(a *Attempt, f *failure) {
 		w.orphans--
 	} else if a.listed == 0 {
 		w.unlisted--
-	}
-	if w.active[a.Task] == a {
-		delete(w.active, a.Task)
 	}
 	w.advance()
 }

@@ -36,9 +36,14 @@ type worker struct {
 
 	handling int             // handlers that have not returned
 	storing  context.Context // ends when Work no longer waits for results to be stored
+	working  context.Context // the context of Work
+
+	prefetched []*Attempt // These wait for a slot, in the order of their fencing tokens.
+	receiving  bool       // More messages have arrived, and are about to be read.
+	offered    bool       // A heartbeat has offered to prefetch.
 
 	held      map[uint64]*Attempt // by fence
-	active    map[uint64]*Attempt // by task: the newest attempt, unless it has ended
+	active    map[uint64]*Attempt // by task: the newest attempt, while it occupies a slot
 	unlisted  int                 // attempts that have not ended and that no heartbeat has listed yet
 	orphans   int                 // that still run
 	news      bool                // the scheduler should know at once
@@ -78,9 +83,14 @@ func (w *worker) change() {
 // advance is change for the steps of an attempt. Brief attempts that were assigned together often end together, so the
 // heartbeat waits for them for a moment. That saves the scheduler a commit for each start.
 func (w *worker) advance() {
-	if !w.news || w.unlisted == 0 {
+	if !w.news || !w.gathers() {
 		w.change()
 	}
+}
+
+// gathers reports whether a heartbeat should wait for more reports, because work has just arrived or plenty is at hand.
+func (w *worker) gathers() bool {
+	return w.unlisted > 0 || w.receiving || len(w.prefetched) > w.j.prefetchLimit()/2
 }
 
 // announce lets a pending heartbeat wait briefly for a submission, so that the scheduler stores both in one commit.
@@ -98,7 +108,7 @@ func (j *Jobs) announce() {
 // accompany sends the heartbeat that has waited for the announced submission.
 func (w *worker) accompany() {
 	w.announced = false
-	if w.news && w.unlisted == 0 && w.handle != nil && w.err == nil && w.number-w.heard < unheardMax {
+	if w.news && !w.gathers() && w.handle != nil && w.err == nil && w.number-w.heard < unheardMax {
 		w.beat(time.Now())
 	}
 }
@@ -125,7 +135,11 @@ func (w *worker) halt(a *Attempt, cause uint8) {
 		return
 	}
 	a.stop = cause
-	if a.cancel != nil {
+	if !a.returnAt.IsZero() {
+		w.dequeue(a)
+		w.end(a, nil)
+		a.outcome = returned
+	} else if a.cancel != nil {
 		// If the context is about to expire anyway, let it, so that its error is DeadlineExceeded.
 		if cause != causeTimeout || a.deadline.IsZero() || time.Until(a.deadline) > timeoutSkew {
 			a.cancel()
@@ -145,6 +159,7 @@ func (w *worker) leave(interrupt bool) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	w.leaving, w.left, w.leaveBy = true, 0, time.Now().Add(w.j.options.StopWait)
+	w.recall()
 	for _, a := range w.held {
 		if interrupt || a.cancel == nil {
 			w.halt(a, causeReleased)
@@ -214,18 +229,23 @@ func (w *worker) round() (time.Duration, bool) {
 	if w.err != nil || w.parted(now) {
 		return 0, true
 	}
-	next := w.beaten.Add(w.every)
+	w.fill(now)
+	every := w.every
+	if len(w.prefetched) > 0 && prefetchPoll < every {
+		every = prefetchPoll
+	}
+	next := w.beaten.Add(every)
 	if w.news {
 		next = now
 		if w.number-w.heard >= unheardMax {
 			next = w.beaten.Add(gather)
-		} else if w.unlisted > 0 || w.announced {
+		} else if w.gathers() || w.announced {
 			next = w.newsAt.Add(briefTask)
 		}
 	}
 	if !next.After(now) {
 		w.beat(now)
-		next = now.Add(w.every)
+		next = now.Add(every)
 	}
 	for _, a := range w.held {
 		if term := w.term(a); !term.After(now) {
@@ -293,7 +313,7 @@ func (w *worker) acknowledged(r *reader) {
 	w.follow(epoch)
 	if number > w.heard {
 		w.heard = number
-		if w.leaving {
+		if w.leaving || w.news {
 			w.wake()
 		}
 	}
@@ -402,23 +422,31 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	}
 	w.follow(epoch)
 	w.fence, a.covered = a.Fence, w.members.covers(w.lease)
-	before := w.active[a.Task]
+	for _, older := range w.prefetched {
+		if older.Task == a.Task {
+			w.halt(older, causeLost)
+			break
+		}
+	}
+	isFull, mayWait := w.active[a.Task] == nil && len(w.active) >= w.slots, w.offered && a.Number == 1
+	leaving := w.leaving || (w.working != nil && w.working.Err() != nil)
 	w.held[a.Fence] = a
 	switch {
-	case w.leaving:
+	case mayWait && (leaving || (isFull && len(w.prefetched) >= w.j.prefetchLimit())):
+		a.state, a.outcome = ended, returned
+	case leaving:
 		a.state, a.cause = ended, causeReleased
 	case !w.serves(queue): // The scheduler was replaced by an older one.
 		a.state, a.cause, a.message = ended, causeRejected, "the worker does not serve this queue"
-	case before == nil && len(w.active) >= w.slots:
+	case isFull && mayWait:
+		a.returnAt = time.Now().Add(prefetchWait * time.Millisecond)
+		w.prefetched = append(w.prefetched, a)
+		w.unlisted++
+	case isFull:
 		a.state, a.cause, a.message = ended, causeRejected, "the worker has no free slot"
 	default:
-		if before != nil {
-			w.halt(before, causeLost)
-		}
-		w.active[a.Task] = a
 		w.unlisted++
-		w.wait.Add(1)
-		go w.run(a, before)
+		w.launch(a)
 	}
 	w.advance()
 }
@@ -458,7 +486,10 @@ func (w *worker) stopped(r *reader) {
 		return
 	}
 	w.follow(epoch)
-	if a := w.held[fence]; a != nil {
+	if cause == causeReleased { // The scheduler waits to hear which attempts have started, and those continue.
+		w.recall()
+		w.beat(time.Now())
+	} else if a := w.held[fence]; a != nil {
 		w.halt(a, cause)
 	} else if fence > w.fence {
 		w.fence = fence // it has overtaken the assignment
