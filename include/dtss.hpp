@@ -312,6 +312,7 @@ struct options {
 	/* The thread that has made a request, such as submit(), calls this for each warning about it. It works on any node. */
 	std::function<void(const dtss_warning &)> on_warning;
 	std::uint64_t store_bytes_max = 0; /* as in struct dtss_app_options; it needs dtss::in_process() */
+	int prefetch = 0; /* The most short tasks that the worker holds in advance; 0: the default, -1: none. */
 };
 
 /*
@@ -686,7 +687,7 @@ class step_scope
 	const step_scope *outer_;
 };
 
-/* A request on its way; its asker waits. */
+/* A pending request. Its caller waits for it, unless take is null. */
 struct call {
 	const std::function<void(const dtss_answer &)> *take;
 	problem *why;
@@ -737,7 +738,7 @@ template <class T> const bool declinable<T>::marked = program_declines() = true;
 class core
 {
       public:
-	core() : node_(nullptr), fd_serial_(0), due_(0), closing_(false), stopped_(false), ending_(0), working_(0)
+	core() : node_(nullptr), fd_serial_(0), due_(0), closing_(false), stopped_(false), working_(0)
 	{
 		bell_[0] = bell_[1] = -1;
 	}
@@ -801,23 +802,17 @@ class core
 			delete c;
 			return;
 		}
-		std::lock_guard<std::mutex> lock(c->mutex_);
+		std::unique_lock<std::mutex> lock(c->mutex_);
 
 		c->abandoned_ = true;
 		(void)dtss_node_slots(c->node_, dtss_now(), 0);
 		c->settle();
+		(void)c->stored_.wait_for(lock, c->stop_wait_, [c] { return c->ends_.empty(); });
 	}
 
 	bool strict_steps() const
 	{
 		return options_.strict_steps;
-	}
-
-	bool stopped()
-	{
-		std::lock_guard<std::mutex> lock(mutex_);
-
-		return stopped_;
 	}
 
 	std::string store_identity()
@@ -892,6 +887,17 @@ class core
 		}
 		tags.insert(tags.end(), queue_tags->tags, queue_tags->tags + queue_tags->count);
 		tags.push_back(inputs_tag());
+		if (o.prefetch < -1 || o.prefetch > DTSS_PREFETCH_MAX) {
+			why.set(DTSS_E_INVALID, "options.prefetch is " + std::to_string(o.prefetch) +
+							"; expected -1 (off) to " + std::to_string(DTSS_PREFETCH_MAX));
+			return;
+		}
+		const std::string offer =
+			DTSS_TAG_PREFETCH + std::to_string(o.prefetch > 0 ? o.prefetch : DTSS_PREFETCH_DEFAULT);
+		const std::size_t spare_tags = DTSS_RELEASE + 3; /* The library adds up to this many of its own. */
+
+		if (o.prefetch >= 0 && tags.size() + spare_tags < DTSS_WORKER_TAGS_MAX)
+			tags.push_back(offer.c_str());
 		std::memset(&cfg, 0, sizeof cfg);
 		cfg.size = sizeof cfg;
 		cfg.path = path;
@@ -957,17 +963,8 @@ class core
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
 		call c = { &take, &why, false, {} };
-		int rc;
 
-		request.size = sizeof request;
-		request.token = ++token_;
-		rc = dtss_node_request(node_, dtss_now(), &request);
-		if (rc < 0) {
-			why.set(rc);
-			return;
-		}
-		calls_[request.token] = &c;
-		settle();
+		send(request, c);
 		while (!c.done && !(for_work && out_of_time())) {
 			if (for_work && stopped_)
 				(void)answered_.wait_until(lock, clock::time_point(give_up_at_));
@@ -1012,8 +1009,9 @@ class core
 				interrupt_handler();
 				break;
 			}
-			/* The check takes several requests, so it runs after one second and then normally every ten. */
-			if (ms == 1000 && (seconds++ % 10 == 0 || was_stuck) && is_deadlocked(v, strikes)) {
+			/* The check takes several requests, so it gets rare once prefetched tasks have been returned. */
+			if (ms == 1000 && (seconds++ % 10 == 0 || seconds <= 5 || was_stuck) &&
+			    is_deadlocked(v, strikes)) {
 				why.set(DTSS_E_STATE);
 				why.text =
 					"waiting for task " + std::to_string(task) +
@@ -1072,23 +1070,8 @@ class core
 			settle();
 			if ((!is_outage(rc) && rc != DTSS_E_FULL) || out_of_time() || clock::now() >= until)
 				return rc;
-			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
+			(void)stored_.wait_for(lock, std::chrono::milliseconds(100));
 		}
-	}
-
-	void handler_returned(std::uint64_t fence)
-	{
-		std::lock_guard<std::mutex> lock(mutex_);
-
-		dtss_node_work_done(node_, fence);
-		give_up_at_ = clock::now() + stop_wait_;
-	}
-
-	bool given_up()
-	{
-		std::lock_guard<std::mutex> lock(mutex_);
-
-		return out_of_time();
 	}
 
 	std::string token(std::uint64_t fence)
@@ -1105,24 +1088,6 @@ class core
 		return dtss_node_stopping(node_, fence) != 0;
 	}
 
-	/* Returns when the end of that attempt is stored, or somebody else has its task; or after a while without an answer when
-	 * the work is to stop. */
-	void finish(std::uint64_t fence, const dtss_outcome &outcome)
-	{
-		std::unique_lock<std::mutex> lock(mutex_);
-		int rc;
-
-		ending_++;
-		for (;;) {
-			rc = dtss_node_end(node_, dtss_now(), fence, &outcome);
-			settle();
-			if ((rc != DTSS_E_AGAIN && rc != DTSS_E_UNKNOWN && rc != DTSS_E_NOMEM) || out_of_time())
-				break;
-			(void)stepped_.wait_for(lock, std::chrono::milliseconds(100));
-		}
-		ending_--;
-	}
-
       private:
 	typedef std::chrono::steady_clock clock;
 	typedef std::map<std::uint64_t, std::uint64_t> wait_map;
@@ -1131,6 +1096,34 @@ class core
 	void interrupt_handler();
 	void note_outage();
 	std::uint64_t handler_task() const;
+	void finish(attempt *a);
+	bool store_result(attempt &a);
+	bool store_end(attempt *a);
+	void give_back();
+
+	/* With the lock. The caller later removes the request's token from calls_. */
+	void send(dtss_request &request, call &c)
+	{
+		request.size = sizeof request;
+		request.token = ++token_;
+		const int rc = dtss_node_request(node_, dtss_now(), &request);
+
+		c.done = rc < 0;
+		if (c.done)
+			c.why->set(rc);
+		calls_[request.token] = &c;
+		settle();
+	}
+
+	void store_ends()
+	{
+		if (ends_.empty())
+			return;
+		ends_.erase(std::remove_if(ends_.begin(), ends_.end(), [this](attempt *a) { return store_end(a); }),
+			    ends_.end());
+		if (ends_.empty())
+			stored_.notify_all();
+	}
 
 	/* With the lock. If all worker threads wait and own is the newest wait, maps each waiting task to the task that it awaits. */
 	wait_map handler_waits(const vigil &own)
@@ -1383,8 +1376,9 @@ class core
 
 	void ring()
 	{
-		ssize_t written = write(bell_[1], "", 1); /* when it is full, it rings already */
+		ssize_t written = due_ != 0 ? write(bell_[1], "", 1) : 0; /* A full pipe wakes the keeper too. */
 
+		due_ = 0;
 		(void)written;
 	}
 
@@ -1435,14 +1429,17 @@ class core
 				c->why->text = answer.problem.expected;
 			else if (has_text)
 				c->why->text += ": " + std::string(answer.problem.expected);
-		} else {
+		} else if (c->take != nullptr) {
 			for (std::size_t i = 0; options_.on_warning && dtss_node_answer_warning(node_, i) != nullptr;
 			     i++)
 				c->warnings.push_back(*dtss_node_answer_warning(node_, i));
 			(*c->take)(answer);
 		}
 		c->done = true;
-		answered_.notify_all();
+		if (c->take == nullptr)
+			ring();
+		else
+			answered_.notify_all();
 	}
 
 	static int wait_ms(std::uint64_t due)
@@ -1463,15 +1460,16 @@ class core
 
 			due_ = 0;
 			settle();
+			store_ends();
 			work_came_.notify_one();
-			if (ending_ > 0)
-				stepped_.notify_all();
 			/* one that has failed answers every request with its error */
 			due_ = rc < 0 ? dtss_now().mono_ns + 100000000 : dtss_node_next_ns(node_);
 			fd_serial_ = dtss_node_fd_serial(node_);
 			fds[0].fd = dtss_node_fd(node_);
+			const int ms = ends_.empty() ? wait_ms(due_) : std::min(wait_ms(due_), 100);
+
 			lock.unlock();
-			(void)poll(fds, 2, wait_ms(due_));
+			(void)poll(fds, 2, ms);
 			while (read(bell_[0], rung, sizeof rung) > 0)
 				;
 			lock.lock();
@@ -1512,36 +1510,16 @@ class core
 		give_back();
 	}
 
-	/* What has come and was not begun: nobody waits for its lease, and it does not count as tried. */
-	void give_back()
-	{
-		dtss_outcome released = dtss_outcome();
-		dtss_work work;
-		int rc;
-
-		released.cause = DTSS_CAUSE_RELEASED;
-		do {
-			{
-				std::lock_guard<std::mutex> lock(mutex_);
-
-				rc = dtss_node_take(node_, dtss_now(), &work);
-				settle();
-			}
-			if (rc == 1 && !work.stop)
-				finish(work.fence, released);
-		} while (rc == 1);
-	}
-
 	void work_on(const std::function<void(attempt &)> &handler, const sigset_t &mask);
 
 	std::mutex mutex_; /* whoever calls the node holds it */
-	std::condition_variable answered_, changed_, work_came_, stepped_, ended_;
+	std::condition_variable answered_, changed_, work_came_, stored_, ended_;
 	dtss_node *node_;
 	int bell_[2];
 	std::uint64_t fd_serial_; /* the keeper sleeps on that descriptor, */
 	std::uint64_t due_;       /* and until then */
 	bool closing_, stopped_;
-	int ending_; /* threads that report an end */
+	std::vector<attempt *> ends_; /* These are owned, and wait until their outcomes are stored. */
 	unsigned working_;
 	std::chrono::milliseconds stop_wait_{};
 	clock::time_point give_up_at_; /* once it is stopped */
@@ -1875,78 +1853,53 @@ class attempt : public detail::declinable<attempt>
 		return static_cast<bool>(why);
 	}
 
-	void log(const std::string &text)
+	dtss_request append_request(std::uint32_t stream, std::uint64_t offset, const std::string &data) const
 	{
-		std::lock_guard<std::mutex> lock(steps_mutex_);
 		dtss_request request = dtss_request();
-		problem why;
 
 		request.type = DTSS_REQUEST_LOG_APPEND;
 		request.u.log_append.task.v = task_;
 		request.u.log_append.chunk.fence = fence_;
-		request.u.log_append.chunk.stream = DTSS_LOG_STDERR;
-		request.u.log_append.chunk.offset = logged_;
-		request.u.log_append.chunk.data = text.data();
-		request.u.log_append.chunk.len = text.size();
+		request.u.log_append.chunk.stream = stream;
+		request.u.log_append.chunk.offset = offset;
+		request.u.log_append.chunk.data = data.data();
+		request.u.log_append.chunk.len = data.size();
+		return request;
+	}
+
+	void log(const std::string &text)
+	{
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+		dtss_request request = append_request(DTSS_LOG_STDERR, logged_, text);
+		problem why;
+
 		core_.ask(request, detail::ignore, why, true);
 		if (!why)
 			logged_ += text.size();
 	}
 
-	/* Its result is stored before its end is told. False: the server did not answer in time. */
-	bool leave_result()
-	{
-		dtss_request request = dtss_request();
-		problem why;
-		bool unanswered;
-
-		request.type = DTSS_REQUEST_LOG_APPEND;
-		request.u.log_append.task.v = task_;
-		request.u.log_append.chunk.fence = fence_;
-		request.u.log_append.chunk.stream = DTSS_LOG_RESULT;
-		request.u.log_append.chunk.data = result_.data();
-		request.u.log_append.chunk.len = result_.size();
-		const std::uint64_t until_ns = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
-
-		do {
-			why = problem();
-			core_.ask(request, detail::ignore, why, true);
-			unanswered =
-				(detail::is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) &&
-				dtss_now().mono_ns < until_ns;
-		} while (unanswered && !core_.given_up() && poll(nullptr, 0, 250) <= 0);
-		outage_ = why.code == DTSS_E_CONFLICT && why.reason == "store_full";
-		if (why.code == DTSS_E_TOO_BIG && why.reason == "store_full")
-			fatal("the result could not be stored: " + why.text);
-		else if (why && !unanswered && why.code != DTSS_E_FENCED) /* else the end will be refused, too */
-			fail("the result could not be stored: " + why.text);
-		return !unanswered;
-	}
-
-	void end()
+	/* Decides the outcome, once the result is stored or is not needed. */
+	void conclude(bool stopping, bool released)
 	{
 		dtss_typed_outcome outcome = dtss_typed_outcome();
-		dtss_outcome packed = dtss_outcome();
-		char text[DTSS_DETAIL_LEN_MAX + 1];
 
-		core_.handler_returned(fence_);
 		if (declined_) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.circumstance = DTSS_CIRCUMSTANCE_DECLINED;
 			failure_ = "no handler for task name \"" + name() + "\"";
-		} else if (stalled_ && stopping()) { /* The library applies this only to a timeout. */
+		} else if (stalled_ && stopping) { /* The library applies this only to a timeout. */
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 			failure_ = "it timed out after waiting for the scheduler or its store";
 			exit_code_ = 0;
-		} else if (exit_code_ != 0 ? interrupted_ && core_.stopped() : has_result_ && !leave_result()) {
+		} else if (released) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 		} else if (outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE) {
 			outcome.cause = DTSS_CAUSE_RELEASED;
 			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 			exit_code_ = 0;
 		} else {
-			outcome.cause = stopping() ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
+			outcome.cause = stopping ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
 		}
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
 		outcome.size = sizeof outcome;
@@ -1954,10 +1907,9 @@ class attempt : public detail::declinable<attempt>
 		outcome.message = detail::text(failure_);
 		outcome.warnings[0] = { DTSS_WARNING_REPEATED_STEP, repeated_.c_str() };
 		outcome.warning_count = repeated_.empty() ? 0 : 1;
-		(void)dtss_outcome_pack(&outcome, &packed, text);
-		if (packed.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
-			(void)dtss_outcome_set_control(&packed, control_, delay_ms_);
-		core_.finish(fence_, packed);
+		(void)dtss_outcome_pack(&outcome, &packed_, detail_);
+		if (packed_.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
+			(void)dtss_outcome_set_control(&packed_, control_, delay_ms_);
 	}
 
 	detail::core &core_;
@@ -1982,6 +1934,12 @@ class attempt : public detail::declinable<attempt>
 	std::string repeated_;                /* a step name that was used twice */
 	std::map<std::string, unsigned> uses_;
 	std::uint64_t logged_ = 0;
+	/* The core uses the rest under its lock, after the handler has returned. */
+	problem append_error_;
+	detail::call append_ = { nullptr, &append_error_, false, {} };
+	std::uint64_t append_token_ = 0, append_at_ns_ = 0, append_until_ns_ = 0;
+	dtss_outcome packed_ = dtss_outcome(); /* It has no cause before conclude(). */
+	char detail_[DTSS_DETAIL_LEN_MAX + 1];
 };
 
 namespace detail
@@ -2011,6 +1969,95 @@ inline void core::note_outage()
 		current_attempt()->outage_ = true;
 }
 
+/* With the lock. Takes ownership of the attempt, and stores its outcome in the background, so that its thread can go on. */
+inline void core::finish(attempt *a)
+{
+	dtss_node_work_done(node_, a->fence_);
+	give_up_at_ = clock::now() + stop_wait_;
+	a->append_until_ns_ = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
+	const bool stopping = dtss_node_stopping(node_, a->fence_) != 0;
+
+	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || (a->stalled_ && stopping))
+		a->conclude(stopping, a->exit_code_ != 0 && a->interrupted_ && stopped_);
+	if (!store_end(a))
+		ends_.push_back(a);
+}
+
+/* Returns true once the result is stored or finally rejected. During an outage, it sends the result again every 250 ms. */
+inline bool core::store_result(attempt &a)
+{
+	const std::uint64_t now = dtss_now().mono_ns;
+	problem &why = a.append_error_;
+
+	if (now >= a.append_at_ns_) {
+		dtss_request request = a.append_request(DTSS_LOG_RESULT, 0, a.result_);
+
+		why = problem();
+		calls_.erase(a.append_token_);
+		send(request, a.append_);
+		a.append_token_ = request.token;
+		a.append_at_ns_ = DTSS_NEVER;
+	}
+	if (!a.append_.done)
+		return false;
+	if ((is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) && now < a.append_until_ns_) {
+		a.append_at_ns_ = std::min(a.append_at_ns_, now + 250000000);
+		return false;
+	}
+	a.outage_ = why.code == DTSS_E_CONFLICT && why.reason == "store_full";
+	if (why.code == DTSS_E_TOO_BIG && why.reason == "store_full")
+		a.fatal("the result could not be stored: " + why.text);
+	else if (why && why.code != DTSS_E_FENCED) /* If it is fenced, the outcome will be rejected too. */
+		a.fail("the result could not be stored: " + why.text);
+	return true;
+}
+
+/* Deletes the attempt and returns true once its outcome is stored or rejected, or a stop has run out of time. */
+inline bool core::store_end(attempt *a)
+{
+	if (a->packed_.cause == DTSS_CAUSE_NONE) {
+		const bool answered = store_result(*a);
+
+		if (!answered && !out_of_time())
+			return false;
+		calls_.erase(a->append_token_);
+		a->stalled_ = false;
+		a->conclude(dtss_node_stopping(node_, a->fence_) != 0, !answered);
+	}
+	const int rc = dtss_node_end(node_, dtss_now(), a->fence_, &a->packed_);
+
+	settle();
+	if ((rc == DTSS_E_AGAIN || rc == DTSS_E_UNKNOWN || rc == DTSS_E_NOMEM) && !out_of_time())
+		return false;
+	running_.erase(running_.find(a->task_));
+	delete a;
+	return true;
+}
+
+/* Releases the attempts that have not started, so that nobody waits for their leases, and waits for all outcomes. */
+inline void core::give_back()
+{
+	std::unique_lock<std::mutex> lock(mutex_);
+	dtss_work work;
+
+	for (;;) {
+		while (dtss_node_take(node_, dtss_now(), &work) == 1) {
+			if (!work.stop) {
+				ends_.push_back(new attempt(*this, work));
+				ends_.back()->conclude(false, true);
+				running_.insert(work.task.v);
+			}
+			settle();
+		}
+		settle();
+		store_ends();
+		if (ends_.empty() || !stopped_)
+			return;
+		ring();
+		stored_.wait(lock);
+	}
+}
+
 /* The thread blocks all signals, but a handler gets the mask of work()'s caller, because its subprocesses inherit the mask. */
 inline void core::work_on(const std::function<void(attempt &)> &handler, const sigset_t &mask)
 {
@@ -2020,15 +2067,12 @@ inline void core::work_on(const std::function<void(attempt &)> &handler, const s
 		dtss_work work;
 		int rc = dtss_node_take(node_, dtss_now(), &work);
 
-		if (ending_ > 0)
-			stepped_.notify_all();  /* Taking may have read the answer to an end. */
-		if (rc == 1 && !work.stop) {    /* who works on what is to be stopped asks by himself */
-			attempt a(*this, work); /* its specification is gone after the next call */
+		if (rc == 1 && !work.stop) {                    /* who works on what is to be stopped asks by himself */
+			attempt &a = *new attempt(*this, work); /* its specification is gone after the next call */
 
 			settle();
 			work_came_.notify_one(); /* there may be more */
-			auto running = running_.insert(a.task());
-
+			running_.insert(a.task());
 			lock.unlock();
 			{
 				signal_mask callers(&mask);
@@ -2039,12 +2083,12 @@ inline void core::work_on(const std::function<void(attempt &)> &handler, const s
 					std::exit(a.exit_code_);
 				current_attempt() = nullptr;
 			}
-			a.end();
 			lock.lock();
-			running_.erase(running);
+			finish(&a);
 			continue;
 		}
 		settle();
+		store_ends(); /* Taking may have read the response to one. */
 		if (rc < 0 && rc != DTSS_E_NOMEM) {
 			problem why;
 

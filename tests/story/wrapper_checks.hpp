@@ -357,6 +357,9 @@ inline int run(const std::string &path, const std::string &name)
 		{ "managing", managing },
 		{ "event_loop", event_loop },
 		{ "limits", limits },
+		{ "prefetch", prefetch },
+		{ "prefetch_deadlock", prefetch_deadlock },
+		{ "prefetch_option", prefetch_option },
 	};
 	dtss::node jobs = dtss::open(path);
 

@@ -270,6 +270,90 @@ inline void limits(dtss::node &jobs, const std::string &)
 	jobs.join();
 }
 
+/* A stop stores the outcomes of the tasks that have run, and returns the prefetched ones without using an attempt. */
+inline void prefetch(dtss::node &jobs, const std::string &)
+{
+	const std::uint64_t count = 100;
+	std::uint64_t last = 0;
+	bool stopped = false;
+	auto handler = [&](dtss::attempt &a) {
+		last += a.task() == last + 1;
+		if (!stopped && (a.task() + 2 == count || jobs.info(a.task() + 2).state == DTSS_TASK_LEASED)) {
+			stopped = true;
+			jobs.stop();
+		}
+		return std::to_string(a.number());
+	};
+
+	for (std::uint64_t id = 1; id <= count; id++)
+		jobs.submit({ "short" });
+	jobs.work(1, handler);
+	jobs.join();
+	std::cout << (last + 2 < count ? "stopped early\n" : "nothing was prefetched\n");
+	for (std::uint64_t id = 1; id <= count; id++)
+		if ((jobs.info(id).state == DTSS_TASK_SUCCEEDED) != (id <= last))
+			std::cout << "task " << id << " has the wrong state\n";
+	jobs.work(1, handler);
+	for (std::uint64_t id = 1; id <= count; id++)
+		if (jobs.result(id) != "1")
+			std::cout << "task " << id << " has used an attempt\n";
+	jobs.stop();
+	jobs.join();
+	std::cout << last << " in order\n";
+}
+
+/* The only thread waits for a task that its own worker has prefetched. */
+inline void prefetch_deadlock(dtss::node &jobs, const std::string &)
+{
+	const std::uint64_t count = 100;
+	dtss::problem why;
+
+	for (std::uint64_t id = 1; id <= count; id++)
+		jobs.submit({ "short" });
+	jobs.work(1, [&](dtss::attempt &a) {
+		if (!why && a.task() < count && jobs.info(a.task() + 1).state == DTSS_TASK_LEASED)
+			jobs.wait(a.task() + 1, why);
+	});
+	jobs.result(count);
+	jobs.stop();
+	jobs.join();
+	std::cout << dtss_errname(why.code) << "\n";
+}
+
+inline void prefetch_option(dtss::node &, const std::string &)
+{
+	dtss::options o;
+	dtss::problem why;
+
+	for (int limit : { 7, -1, 0 }) {
+		dtss_request request = dtss_request();
+		std::string offer = "none";
+
+		o.prefetch = limit;
+		while (limit == 0 && o.tags.size() < DTSS_WORKER_TAGS_MAX - 2)
+			o.tags.push_back("tag" + std::to_string(o.tags.size()));
+		dtss::node jobs = dtss::open(nullptr, o, why);
+
+		jobs.work(1, [](dtss::attempt &) {});
+		jobs.result(jobs.submit({ "short" }));
+		request.type = DTSS_REQUEST_WORKERS;
+		jobs.ask(
+			request,
+			[&](const dtss_answer &answer) {
+				const dtss_worker_view &worker = answer.u.workers.workers[0];
+
+				for (std::size_t i = 0; i < worker.tag_count; i++)
+					if (std::string(worker.tags[i]).find(DTSS_TAG_PREFETCH) == 0)
+						offer = worker.tags[i];
+			},
+			why);
+		std::cout << offer << "\n";
+	}
+	o.prefetch = DTSS_PREFETCH_MAX + 1;
+	dtss::open(nullptr, o, why);
+	std::cout << dtss_errname(why.code) << "\n";
+}
+
 } /* namespace checks */
 
 #endif

@@ -200,6 +200,9 @@ static const struct {
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
 	{ "managing", "leap 0 0 29 2 * UTC tick\nDTSS_E_CONFLICT\nb a 7\n2 0\n" },
 	{ "event_loop", "1 of 2, copying\nDTSS_OK DTSS_E_STATE\ndone 0\ncancelled\n" },
+	{ "prefetch", "stopped early\n100 in order\n" },
+	{ "prefetch_deadlock", "DTSS_E_STATE\n" },
+	{ "prefetch_option", "dtss:prefetch:7\nnone\nnone\nDTSS_E_INVALID\n" },
 	{ "listing", "4 3 2 1 \n4 3 \n2 1 \n5 5 a\n" },
 	{ "limits",
 	  "default 1 1\napi 0 20\ndb 1 0\ntask 1: failed: task 1 holds key \"db\", which task 2 needs, so waiting could "

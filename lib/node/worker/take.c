@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/worker/local.h"
+#include "node/worker/tune.h"
 
 static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct dtss_work *ret_work)
 {
@@ -12,6 +13,20 @@ static void node_take_fill(const struct node_taken *taken, uint32_t stop, struct
 	ret_work->spec = &taken->spec;
 }
 
+/* An attempt whose work is done needs no slot while the program stores its result, so a prefetched one can start. */
+static void node_take_prefetched(struct dtss_node *n, struct dtss_time now)
+{
+	uint32_t busy = 0;
+
+	if (n->local->fresh != NULL || dtss_private_prefetched(n) == 0)
+		return;
+	(void)node_local_actions(n, now); /* The agent may have filled the slot already. */
+	for (const struct node_taken *taken = n->local->first; taken != NULL; taken = taken->next)
+		busy += taken->state == NODE_TAKEN_GIVEN && !taken->returned;
+	if (busy < n->cfg.slots)
+		dtss_private_pull(n, now);
+}
+
 /* What has to be stopped comes before what is new. */
 static int node_take_one(struct dtss_node *n, struct dtss_time now, struct dtss_work *ret_work)
 {
@@ -21,6 +36,7 @@ static int node_take_one(struct dtss_node *n, struct dtss_time now, struct dtss_
 		node_take_fill(taken, 1, ret_work);
 		return 1;
 	}
+	node_take_prefetched(n, now);
 	while ((taken = n->local->fresh) != NULL) {
 		int rc = dtss_agent_started(n->agent, now, taken->fence);
 
