@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -612,6 +613,7 @@ int main(int argc, char **argv)
 	struct dtssd d = { .argc = argc, .argv = select_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1 };
 	int status = files_standard() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
 
+	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* The statistics take a lock for every allocation. */
 	log_open("dtssd", d.settings.log_format, LOG_INFO);
 	if (status < 0)
 		status = options_status(status);

@@ -77,7 +77,12 @@ void hash_stream_add(struct hash_stream *h, const uint64_t *words, size_t count)
 	size_t i;
 
 	memcpy(v, h->v, sizeof v); /* stays in registers */
-	for (i = 0; i < count; i++)
+	for (i = 0; i + 3 <= count; i += 3) {
+		hash_sip_word(v, words[i], 1);
+		hash_sip_word(v, words[i + 1], 1);
+		hash_sip_word(v, words[i + 2], 1);
+	}
+	for (; i < count; i++)
 		hash_sip_word(v, words[i], 1);
 	memcpy(h->v, v, sizeof v);
 	h->len += 8 * (uint64_t)count;

@@ -73,7 +73,7 @@ static const struct names_reason *names_find_reason(uint32_t value, const char *
 
 const char *dtss_reason_code(uint32_t reason)
 {
-	return names_find_reason(reason, NULL)->code;
+	return reason == DTSS_REASON_NONE ? "" : names_find_reason(reason, NULL)->code;
 }
 
 const char *dtss_reason_text(uint32_t reason)

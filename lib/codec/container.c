@@ -139,11 +139,11 @@ uint32_t container_needs(const struct dtss_task_spec *spec)
 
 uint32_t container_needs_encoded(const void *spec, size_t len)
 {
+	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
+		return 0;
 	struct dtss_task_spec fixed;
 	struct wire_in in;
 
-	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
-		return 0;
 	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? container_needs(&fixed) : 0;
 }
 

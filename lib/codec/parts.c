@@ -39,10 +39,14 @@ void parts_get_resources(struct wire_in *in, struct dtss_resource *resources, si
 
 void parts_put_outcome(struct wire_out *out, const struct dtss_outcome *outcome)
 {
-	wire_put8(out, outcome->cause);
-	wire_put32(out, (uint32_t)outcome->exit_code);
-	wire_put32(out, outcome->signal);
-	wire_put32(out, (uint32_t)outcome->err);
+	uint8_t *p = wire_room(out, 1 + 3 * 4);
+
+	if (p != NULL) {
+		p = wire_add8(p, outcome->cause);
+		p = wire_add32(p, (uint32_t)outcome->exit_code);
+		p = wire_add32(p, outcome->signal);
+		wire_store32(p, (uint32_t)outcome->err);
+	}
 	wire_put_string(out, outcome->detail);
 }
 

@@ -89,7 +89,10 @@ int dtss_queue_tags_make(struct dtss_queue_tags *ret_tags, const char *const *qu
 
 int dtss_tag_is_queue(const char *tag)
 {
-	return strncmp(tag, DTSS_TAG_QUEUE, SHORT_PREFIX_LEN) == 0 || strncmp(tag, PART_PREFIX, SHORT_PREFIX_LEN) == 0;
+	const size_t last = SHORT_PREFIX_LEN - 1; /* The two prefixes differ only there. */
+
+	return strncmp(tag, DTSS_TAG_QUEUE, last) == 0 &&
+	       (tag[last] == DTSS_TAG_QUEUE[last] || tag[last] == PART_PREFIX[last]);
 }
 
 /* Joins the parts of the queue whose first part is this tag. Returns 0 if it is no first part, or if the parts are ambiguous. */

@@ -434,21 +434,28 @@ static int spec_check_payload(const struct dtss_task_spec *spec, struct dtss_pro
 
 int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem)
 {
-	static int (*const checks[])(const struct dtss_task_spec *, struct dtss_problem *) = {
-		spec_check_limits,    spec_check_strings, spec_check_argv,  spec_check_env,     spec_check_tags,
-		spec_check_resources, spec_check_labels,  spec_check_after, spec_check_numbers, spec_check_notify,
-		spec_check_indices,   spec_check_payload, spec_check_owner, spec_check_secrets, container_check,
-		spec_check_sharing,   spec_check_flow,    spec_check_files
-	};
-	size_t i;
-	int error = DTSS_OK;
+	int error = spec_check_limits(spec, ret_problem);
 
-	for (i = 0; i < sizeof checks / sizeof checks[0] && error == DTSS_OK; i++)
-		error = checks[i](spec, ret_problem);
-	if (error == DTSS_OK)
-		error = spec_check_retry(&spec->retry, ret_problem);
-	if (error == DTSS_OK)
-		error = spec_check_rules(&spec->retry, ret_problem);
+	/* A table of functions would keep the compiler from inlining them. */
+	error = error ? error : spec_check_strings(spec, ret_problem);
+	error = error ? error : spec_check_argv(spec, ret_problem);
+	error = error ? error : spec_check_env(spec, ret_problem);
+	error = error ? error : spec_check_tags(spec, ret_problem);
+	error = error ? error : spec_check_resources(spec, ret_problem);
+	error = error ? error : spec_check_labels(spec, ret_problem);
+	error = error ? error : spec_check_after(spec, ret_problem);
+	error = error ? error : spec_check_numbers(spec, ret_problem);
+	error = error ? error : spec_check_notify(spec, ret_problem);
+	error = error ? error : spec_check_indices(spec, ret_problem);
+	error = error ? error : spec_check_payload(spec, ret_problem);
+	error = error ? error : spec_check_owner(spec, ret_problem);
+	error = error ? error : spec_check_secrets(spec, ret_problem);
+	error = error ? error : container_check(spec, ret_problem);
+	error = error ? error : spec_check_sharing(spec, ret_problem);
+	error = error ? error : spec_check_flow(spec, ret_problem);
+	error = error ? error : spec_check_files(spec, ret_problem);
+	error = error ? error : spec_check_retry(&spec->retry, ret_problem);
+	error = error ? error : spec_check_rules(&spec->retry, ret_problem);
 	return error;
 }
 

@@ -361,11 +361,11 @@ const char *spec_queue(const uint8_t *spec, size_t len)
 
 const char *spec_owner(const void *spec, size_t len)
 {
+	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
+		return NULL;
 	struct dtss_task_spec fixed;
 	struct wire_in in;
 
-	if (((const uint8_t *)spec)[4] == WIRE_FORMAT_FIRST)
-		return NULL;
 	return spec_enter(&in, spec, len, &fixed) == DTSS_OK ? fixed.owner : NULL;
 }
 

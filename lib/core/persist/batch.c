@@ -48,7 +48,7 @@ static void batch_seal_last(struct dtss_sched *s)
 		wire_seal(batch_bytes_of(s, last), last->len);
 }
 
-static struct dtss_record *batch_add(struct dtss_sched *s, uint32_t kind, const void *data, size_t len)
+static inline struct dtss_record *batch_add(struct dtss_sched *s, uint32_t kind, const void *data, size_t len)
 {
 	struct dtss_record *r = &s->closed.records[s->closed.record_count++];
 

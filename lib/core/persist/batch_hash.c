@@ -5,7 +5,7 @@
 /* S19: each batch has the hash of the one before it, and of all that stands in it. */
 #define HASH_EVENT_WORDS 9
 #define HASH_RECORD_WORDS 2
-#define HASH_WORDS (6 * HASH_EVENT_WORDS) /* so many are hashed at a time: a call costs as much as two of them */
+#define HASH_WORDS (18 * HASH_EVENT_WORDS) /* so many are hashed at a time: a call costs as much as two of them */
 
 static void batch_hash_event(uint64_t *words, const struct dtss_event *e)
 {

@@ -42,7 +42,7 @@ static void pool_node_set(struct pool_node *n, uint32_t at, const struct pool_ra
 	n->slot[at] = rank->slot;
 }
 
-static struct pool_rank pool_node_best(const struct pool_node *n)
+static inline struct pool_rank pool_node_best(const struct pool_node *n)
 {
 	struct pool_rank best = pool_node_rank(n, 0);
 	uint32_t i;

@@ -96,11 +96,11 @@ static const char *key_text(const struct dtss_task_spec *spec, char text[RECORD_
 static struct key *key_search(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			      int (*equal)(const void *item, const void *name))
 {
+	if (!spec->key)
+		return NULL;
 	char text[RECORD_OWNED_KEY_LEN_MAX + 1];
 	struct key_name name = { spec->queue ? spec->queue : "default", NULL, 0, 0 };
 
-	if (!spec->key)
-		return NULL;
 	name.text = key_text(spec, text);
 	name.is_unique = (spec->flags & DTSS_SPEC_UNIQUE) != 0;
 	name.name_hash = name.is_unique ? key_name_hash(spec) : 0;

@@ -94,8 +94,8 @@ static int policy_equal(const void *item, const void *key)
 
 static uint64_t policy_hash(const struct dtss_sched *s, const struct dtss_retry *r)
 {
-	const uint64_t words[] = { r->attempts_max,     r->lost_max, r->backoff_ms_min, r->backoff_ms_max,
-				   r->multiplier_milli, r->jitter,   r->rule_count };
+	const uint64_t words[] = { (uint64_t)r->attempts_max << 32 | r->lost_max, r->backoff_ms_min, r->backoff_ms_max,
+				   (uint64_t)r->multiplier_milli << 32 | r->jitter };
 	uint64_t hash = s->key0;
 	size_t i;
 

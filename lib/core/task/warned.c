@@ -7,11 +7,11 @@
 
 static uint64_t warned_attempts(const struct task *t)
 {
-	char text[OUTCOME_TEXT_SIZE];
 	uint64_t set = 0;
 
 	for (uint32_t i = 0; i < t->attempt_count; i++)
 		if (t->tries->at[i].detail) {
+			char text[OUTCOME_TEXT_SIZE];
 			const struct dtss_typed_outcome o = attempt_outcome(&t->tries->at[i], text);
 
 			for (size_t k = 0; k < o.warning_count; k++)
@@ -22,14 +22,15 @@ static uint64_t warned_attempts(const struct task *t)
 
 void warned_finish(struct dtss_sched *s, struct task *t)
 {
-	struct dtss_task_spec spec;
-	const struct dtss_task_view view = { .state = t->state, .cause = t->cause, .spec = &spec };
-	const struct record_links *links = &task_kin(t)->links;
 	uint64_t set = warned_attempts(t);
 
 	DTSS_ASSERT(dtss_task_state_terminal(t->state));
 	if ((!set && !t->kin) || !sched_since(s, RULES_0_5))
 		return;
+	struct dtss_task_spec spec;
+	const struct dtss_task_view view = { .state = t->state, .cause = t->cause, .spec = &spec };
+	const struct record_links *links = &task_kin(t)->links;
+
 	flow_peek(t, &spec);
 	set |= warnings_of_task(&view, links);
 	for (uint64_t own = set & ~links->array.warnings, i = 0; own != 0; own >>= 1, i++)

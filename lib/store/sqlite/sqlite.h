@@ -162,6 +162,7 @@ struct sqlite_limit {
 	uint64_t page_bytes;
 	uint64_t used;     /* bytes of the pages that hold data */
 	int cannot_shrink; /* 1: a VACUUM has failed, and is not repeated */
+	int has_room;      /* 1: the disk had ample space earlier in this transaction */
 };
 
 struct sqlite_store {

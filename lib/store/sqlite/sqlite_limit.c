@@ -20,8 +20,9 @@
 #define LIMIT_VACUUM_BYTES_MAX 67108864 /* Rewriting more would stall a running scheduler. */
 #define LIMIT_WAIT_MS 2000              /* for another process that is setting the same limit */
 #define LIMIT_POLL_MS 20
-#define LIMIT_DISK_LOW_BYTES 134217728 /* With more free space, the disk needs no attention. */
-#define LIMIT_RESERVE_BYTES 262144     /* plus this part of the file, for the progress of accepted tasks: */
+#define LIMIT_DISK_LOW_BYTES 134217728    /* With more free space, the disk needs no attention. */
+#define LIMIT_DISK_AMPLE_BYTES 1073741824 /* With more, one measurement per transaction is enough. */
+#define LIMIT_RESERVE_BYTES 262144        /* plus this part of the file, for the progress of accepted tasks: */
 #define LIMIT_RESERVE_PARTS 16
 
 static int limit_number(sqlite3 *db, const char *sql, uint64_t *ret_number)
@@ -86,14 +87,16 @@ static int limit_shrink(struct sqlite_store *s, uint64_t used_max)
 	return 1;
 }
 
-/* Returns the free bytes of the disk, or UINT64_MAX if they are unknown. */
-static uint64_t limit_disk_free(const struct sqlite_store *s)
+/* Returns the free bytes of the disk, or UINT64_MAX if they are ample or unknown. */
+static uint64_t limit_disk_free(struct sqlite_store *s)
 {
 	struct statvfs disk;
 
-	if (fstatvfs(s->lock_fd, &disk) < 0 || disk.f_blocks == 0)
+	if (s->limit.has_room || fstatvfs(s->lock_fd, &disk) < 0 || disk.f_blocks == 0)
 		return UINT64_MAX;
-	return (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+	s->limit.has_room = (uint64_t)disk.f_bavail * disk.f_frsize > LIMIT_DISK_AMPLE_BYTES;
+	return s->limit.has_room ? UINT64_MAX :
+				   (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
 }
 
 int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op)

@@ -48,11 +48,12 @@ static int moved_read(const struct sqlite_watch *w, unsigned char *ret_pages)
 /* Returns 1 only if that is certain. In doubt, the file's present contents become the reference. */
 static int moved_overwritten(struct sqlite_watch *w, const struct stat *now)
 {
-	unsigned char pages[SQLITE_WATCH_BYTES];
 	uint32_t before[3], after[3];
 	int quiet = moved_checkpoints(w, before);
 
 	if (!quiet || !w->has_pages || !moved_same_time(now, &w->database)) {
+		unsigned char pages[SQLITE_WATCH_BYTES];
+
 		quiet = quiet && moved_read(w, pages) && moved_checkpoints(w, after) &&
 			memcmp(before, after, sizeof before) == 0;
 		if (quiet && w->has_pages && memcmp(before, w->checkpoints, sizeof before) == 0 &&

@@ -65,6 +65,7 @@ int sqlite_group_begin(struct sqlite_store *s)
 		return sqlite_fail(s, s->writer, rc);
 	s->group = s->head;
 	s->group_open = 1;
+	s->limit.has_room = 0;
 	/* With a limit, output that lingers would make the node remove further tasks. */
 	s->sweep_left = s->limit.bytes_max != 0 ? INT32_MAX : SQLITE_SWEEP_BYTES;
 	rc = sqlite_number_get(s, "epoch", &s->group.epoch);

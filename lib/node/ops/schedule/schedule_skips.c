@@ -202,7 +202,6 @@ int64_t dtss_node_last_skip(const struct dtss_node *node, uint32_t reason)
 int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 {
 	struct node_schedules *all = node_is_own(node) && node->ops != NULL ? &node->ops->schedules : NULL;
-	struct skips skips;
 
 	if (all == NULL || node->sched == NULL)
 		return 0;
@@ -213,6 +212,7 @@ int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 	}
 	for (size_t seen = 0; all->unlogged > 0 && seen < all->count; seen++) {
 		struct node_schedule *one = all->names[all->log_at++ % all->count];
+		struct skips skips;
 
 		if (one->is_overdue_unlogged) {
 			one->is_overdue_unlogged = 0;

@@ -27,12 +27,14 @@ int node_caps_mark_lost(struct dtss_node *n, struct dtss_time now, const char *q
 
 int node_caps_are_lost(const struct dtss_node *n, const char *queue)
 {
+	if (n->cells == NULL)
+		return 0;
 	struct dtss_queue_view view = { .size = sizeof view };
 	char name[DTSS_VALUE_NAME_LEN_MAX + 1];
 	const void *data;
 	size_t len;
 
-	return n->cells != NULL && value_get(n->sched, admission_lost_name(name, queue), &data, &len) == 0 &&
+	return value_get(n->sched, admission_lost_name(name, queue), &data, &len) == 0 &&
 	       dtss_sched_queue_get(n->sched, name + strlen(ADMISSION_LOST), &view) == 0 && view.paused;
 }
 

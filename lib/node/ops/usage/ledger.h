@@ -24,6 +24,7 @@ struct totals {
 	struct keep *keep; /* for the rows; the caller frees the map */
 	struct map map;
 	struct totals_row *first;
+	struct totals_row *recent; /* the result of the last lookup, or NULL */
 };
 
 struct ledger_day {

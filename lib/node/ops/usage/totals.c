@@ -36,11 +36,14 @@ struct totals_row *totals_row(const struct dtss_node *n, struct totals *t, const
 {
 	struct dtss_usage k = { .day = key->day, .owner = key->owner, .queue = key->queue };
 
+	if (t->recent != NULL && totals_equal(t->recent, key))
+		return t->recent;
 	for (;;) {
 		const uint64_t owner = hash_bytes(n->sched_cfg.seed, k.day, k.owner, strlen(k.owner));
 		const uint64_t hash = hash_bytes(owner, 0, k.queue, strlen(k.queue));
 		struct totals_row *row = map_find(&t->map, hash, totals_equal, &k);
 
+		t->recent = row;
 		if (row != NULL)
 			return row;
 		if (t->map.count >= limit && k.queue[0] != '\0')
