@@ -33,6 +33,7 @@ struct hub_work {
 	uint32_t state; /* set by hub_list() */
 	uint64_t timeout_ms;
 	size_t len;
+	/* One block has the payload, name, queue, schedule, scheduled, owner and token, each with a NUL, then tags and headers. */
 	const void *payload;
 	const char *name;
 	const char *queue;

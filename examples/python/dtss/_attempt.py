@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
-import inspect
 import logging
 import os
 import signal
@@ -14,6 +13,7 @@ import time
 import traceback
 from contextlib import asynccontextmanager, contextmanager
 from datetime import datetime
+from types import CoroutineType
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
 
 from . import _declared as c
@@ -126,7 +126,7 @@ class Attempt:
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
         self._encoding = {name: self.headers.pop(name) for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER)
-                          if name in self.headers}
+                          if name in self.headers} if self.headers else {}
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
@@ -220,7 +220,7 @@ class Attempt:
         if hooks.plain or hooks.awaited:
             return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
         value = task.function(*args, **kwargs)
-        return drive(value) if inspect.iscoroutine(value) else value
+        return drive(value) if isinstance(value, CoroutineType) else value
 
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:

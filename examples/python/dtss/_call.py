@@ -20,7 +20,7 @@ from ._native import Error, Unstorable, tag_prefix
 from ._warnings import caller
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
-_decode = json.JSONDecoder().decode
+_decoder = json.JSONDecoder()
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
 INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
 WIDER = b"\t" + INEXACT  # The return annotation lacks fields of this result, which no reader may drop.
@@ -52,6 +52,12 @@ def _module_of(path: str) -> str:
     return ".".join(parts[:-1] if parts[-1] == "__main__" else parts)
 
 
+def _decode(text: str) -> Any:
+    """decode() spends more time on looking for white space around a short value than on the value."""
+    value, end = _decoder.raw_decode(text) if text[:1].strip() else (None, -1)
+    return value if end == len(text) else _decoder.decode(text)
+
+
 def _compact(value: Any, text: str) -> bytes:
     """A long text is stored as UTF-8. A shorter one keeps the escapes of release 0.3, because keys compare payloads."""
     if len(text) > DTSS_SPEC_SMALL_MAX:
@@ -63,6 +69,8 @@ def _compact(value: Any, text: str) -> bytes:
 def to_json(value: Any, what: str) -> bytes:
     """The same value comes back, or it is refused: a tuple would be a list, and the key 1 would be "1"."""
     try:
+        if type(value) is int:
+            return b"%d" % value
         text = _encode(value)
         if _decode(text) == value:
             return _compact(value, text)

@@ -2,6 +2,7 @@
 """The library, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
 import asyncio
 import ctypes
+import functools
 import itertools
 import os
 import time
@@ -21,6 +22,7 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
     os.environ["DTSSD"] = str(_here / "dtssd")
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
+_free = ctypes.PyDLL(_lib._name).hub_free  # This keeps the interpreter lock, because a thread switch costs far more.
 T = TypeVar("T")
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
@@ -238,25 +240,27 @@ def tag_prefix(tag: str) -> str:
     return tag.encode()[:c.DTSS_TAG_LEN_MAX - 11].decode(errors="ignore")
 
 
-def _block(address: int, size: int) -> List[str]:
-    return ctypes.string_at(address, size).decode(errors="replace").split("\0")[:-1] if size else []
+@functools.lru_cache(maxsize=64)
+def _texts(block: bytes, headers_len: int) -> Tuple[str, str, Tuple[Any, ...]]:
+    """Return the name, the tag and the last fields of a Work. Most jobs of a task have the same ones."""
+    end = len(block) - headers_len
+    name, queue, schedule, scheduled, owner, token, *tags, _ = block[:end].decode(errors="replace").split("\0")
+    headers, prefix, call = block[end:].decode(errors="replace").split("\0"), tag_prefix(name + "("), ""
+    for tag in tags:
+        if tag.startswith(prefix):
+            call = tags.pop(tags.index(tag))
+            break
+    return name, call, (schedule, scheduled, owner, token, queue, tuple(tags), tuple(zip(headers[::2], headers[1::2])))
 
 
 def _work(pointer: Any) -> Work:
     """Copy and free a struct hub_work."""
     got = pointer.contents
-    name, tags = got.name.decode(errors="replace"), _block(got.tags, got.tags_len)
-    headers, prefix, call = _block(got.headers, got.headers_len), tag_prefix(name + "("), ""
-    for tag in tags:
-        if tag.startswith(prefix):
-            call = tags.pop(tags.index(tag))
-            break
-    work = Work(got.task, got.fence, got.attempt, name, ctypes.string_at(got.payload, got.len), call, got.timeout_ms,
-                got.state, got.schedule.decode(errors="replace"), got.scheduled.decode(errors="replace"),
-                got.owner.decode(errors="replace"), got.token.decode(errors="replace"),
-                got.queue.decode(errors="replace"), tuple(tags),
-                tuple(zip(headers[::2], headers[1::2])) if headers else ())
-    _lib.hub_free(pointer)
+    start, size, headers_len = got.payload, got.len, got.headers_len
+    data = ctypes.string_at(start, got.headers + headers_len - start)
+    name, call, rest = _texts(data[size + 1:], headers_len)
+    work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, *rest)
+    _free(pointer)
     return work
 
 
@@ -585,8 +589,8 @@ class Hub:
         return self._list(_lib.hub_list, states, limit, ctypes.byref(cursor)), cursor.value
 
     def take(self, timeout_ms: int) -> Optional[Work]:
-        work = ctypes.POINTER(c.hub_work)()
-        return _work(work) if self._as_worker(_lib.hub_take(self._hub, timeout_ms, ctypes.byref(work))) else None
+        code = _lib.hub_take(self._hub, timeout_ms, ctypes.byref(work := ctypes.POINTER(c.hub_work)()))
+        return _work(work) if code > 0 or self._as_worker(code) else None
 
     def admitted(self) -> bool:
         """Register as a worker without slots. Return whether the scheduler has accepted that yet."""
