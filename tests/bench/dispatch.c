@@ -28,8 +28,8 @@
 #define SLOTS 16
 #define PACE_MS 10
 #define WAIT_MS 10000
-#define MANY 1000         /* tasks of one request */
-#define TRUE_MS_MAX 10000 /* on a busy machine: then the rate is of those that have ended */
+#define MANY 1000          /* tasks of one request */
+#define TRUE_MS_MAX 120000 /* All tasks must finish, or the rest would slow down the second baseline. */
 
 struct dispatch {
 	struct bench_run *run;
@@ -231,7 +231,7 @@ static double dispatch_per_s(struct dispatch *d, int count)
 		poll(NULL, 0, PACE_MS);
 		now = succeeded(d);
 	}
-	return now < 0 ? -1 : (double)(now - from) * 1e9 / (double)(bench_ns() - from_ns);
+	return now < 0 || now < from + count ? -1 : (double)(now - from) * 1e9 / (double)(bench_ns() - from_ns);
 }
 
 /* The loop before and behind, so that its figure is of the same minute. */

@@ -140,6 +140,19 @@ static void row(struct http_bench *h, enum way way, unsigned connections, const 
 	bench_figure(h->run, "ratio_p99_constant", f->p99_us > 0 ? constant->p99_us / f->p99_us : 0);
 }
 
+/* The submitted tasks never run, so each number of connections gets a new scheduler. */
+static int measure_ways(struct http_bench *h, unsigned connections, struct wrk_figures figures[WAYS])
+{
+	int rc = daemon_dtssd(&h->dtssd, "sqlite", "tasks_max = 10000000\nqueue_tasks_max = 10000000\n");
+
+	if (rc != 0 || scripts_make(h) != 0)
+		rc = bench_fail(h->run, "a server did not start");
+	for (int way = 0; rc == 0 && way < WAYS; way++)
+		rc = measure(h, (enum way)way, connections, &figures[way]);
+	daemon_dtssd_stop(&h->dtssd);
+	return rc;
+}
+
 static int http_measure(struct http_bench *h)
 {
 	size_t count = sizeof connection_counts / sizeof connection_counts[0];
@@ -150,9 +163,8 @@ static int http_measure(struct http_bench *h)
 		if (!bench_case_count(h->run, connection_counts[i]) ||
 		    (bench_quick(h->run) && !bench_asked(h->run, connection_counts[i]) && connection_counts[i] != 16))
 			continue;
-		for (int way = 0; way < WAYS; way++)
-			if (measure(h, (enum way)way, connection_counts[i], &figures[way]) != 0)
-				return -1;
+		if (measure_ways(h, connection_counts[i], figures) != 0)
+			return -1;
 		for (int way = 0; way < WAYS; way++)
 			row(h, (enum way)way, connection_counts[i], figures);
 	}
@@ -181,14 +193,12 @@ static int http(struct bench_run *run)
 	if (bench_built(run, "bench-constant") != 0)
 		return -1;
 	files_raise();
-	rc = daemon_dtssd(&h.dtssd, "sqlite", "tasks_max = 10000000\nqueue_tasks_max = 10000000\n");
-	if (rc == 0 && (constant_start(&h.constant[0], NULL) != 0 || constant_start(&h.constant[1], "--suspend") != 0 ||
-			scripts_make(&h) != 0))
-		rc = -1;
-	rc = rc == 0 ? http_measure(&h) : bench_fail(run, "a server did not start");
+	if (constant_start(&h.constant[0], NULL) != 0 || constant_start(&h.constant[1], "--suspend") != 0)
+		rc = bench_fail(run, "a server did not start");
+	else
+		rc = http_measure(&h);
 	daemon_stop(&h.constant[0]);
 	daemon_stop(&h.constant[1]);
-	daemon_dtssd_stop(&h.dtssd);
 	return rc;
 }
 

@@ -72,10 +72,11 @@ static int dtssd_cycle(struct line *line, unsigned count)
 
 	if (dtssd_put(line, d, count) != 0)
 		return -1;
-	while (d->owed > 0 && !atomic_load(&line->server->stop)) {
+	while (d->owed > 0) {
 		int acked;
 
-		if (web_call(&d->web, "POST", d->path, d->body, beat_write(&d->agent, d->body)) != 200 ||
+		if (bench_ns() > line->deadline_ns ||
+		    web_call(&d->web, "POST", d->path, d->body, beat_write(&d->agent, d->body)) != 200 ||
 		    (acked = beat_read(&d->agent, d->web.body)) < 0)
 			return -1;
 		d->owed -= acked;

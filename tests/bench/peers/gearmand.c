@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include "bench/bench.h"
 #include "bench/peers/support/peer.h"
 
 /*
@@ -122,8 +123,8 @@ static int gearmand_cycle(struct line *line, unsigned count)
 			gearmand_packet(line, WORK_COMPLETE, handles[i], strlen(handles[i]) + 1);
 		if (line_flush(line) != 0)
 			return -1;
-		if (taken == 0 && atomic_load(&line->server->stop))
-			break; /* somebody else has it */
+		if (taken == 0 && bench_ns() > line->deadline_ns)
+			return -1;
 		done += (unsigned)taken;
 		atomic_fetch_add(&line->finished, (unsigned)taken);
 	}

@@ -70,10 +70,10 @@ static int linked_work(struct line *line, struct linked_line *l, unsigned count)
 	struct dtss_work work;
 	int rc = 0;
 
-	while (rc >= 0 && l->taken < count && !atomic_load(&line->server->stop)) {
+	while (rc >= 0 && l->taken < count) {
 		rc = dtss_node_take(l->node, dtss_now(), &work);
 		if (rc == 0)
-			rc = dtss_node_run(l->node, 100);
+			rc = bench_ns() < line->deadline_ns ? dtss_node_run(l->node, 100) : -1;
 		else if (rc == 1 && !work.stop)
 			l->fences[l->taken++] = work.fence;
 	}
@@ -114,6 +114,7 @@ static void linked_close(struct line *line)
 {
 	struct linked_line *l = line->state;
 
+	(void)linked_finish(line, l); /* A pipelined cycle leaves its last tasks; a failure shows in their count. */
 	dtss_node_close(l->node);
 	free(l);
 }

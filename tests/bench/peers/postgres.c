@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "bench/bench.h"
 #include "bench/peers/support/peer.h"
 
 /*
@@ -103,8 +104,8 @@ static int postgres_cycle(struct line *line, unsigned count)
 
 		if (taken < 0 || (taken > 0 && postgres_ok(postgres_run(line, "finish", ids)) != 0))
 			return -1;
-		if (taken == 0 && atomic_load(&line->server->stop))
-			break; /* somebody else has it */
+		if (taken == 0 && bench_ns() > line->deadline_ns)
+			return -1;
 		done += (unsigned)taken;
 		atomic_fetch_add(&line->finished, (unsigned)taken);
 	}

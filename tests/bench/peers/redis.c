@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "bench/bench.h"
 #include "bench/peers/support/peer.h"
 
 /*
@@ -182,8 +183,8 @@ static int redis_cycle_stream(struct line *line, unsigned count)
 
 		if (taken < 0 || (taken > 0 && redis_finish_stream(line, ids, taken) != 0))
 			return -1;
-		if (taken == 0 && atomic_load(&line->server->stop))
-			break; /* somebody else has it */
+		if (taken == 0 && bench_ns() > line->deadline_ns)
+			return -1;
 		done += (unsigned)taken;
 		atomic_fetch_add(&line->finished, (unsigned)taken);
 	}

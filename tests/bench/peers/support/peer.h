@@ -30,6 +30,7 @@ struct line {
 	void *state;            /* the driver's own */
 	atomic_ullong finished; /* tasks */
 	uint64_t number;        /* of payloads */
+	uint64_t deadline_ns;   /* A cycle that still lacks a task at this time fails. */
 	int failed;
 	size_t out_len, in_len, in_at;
 	char out[LINE_BYTES];
@@ -68,7 +69,8 @@ struct peer_load {
 
 void peer_load_start(struct peer_load *load, struct peer_server *server, unsigned batch, unsigned count);
 uint64_t peer_load_finished(const struct peer_load *load);
-int64_t peer_load_stop(struct peer_load *load); /* the finished tasks, or -1 if a connection failed */
+/* Returns the number of finished tasks, or -1 if a connection failed or did not finish as many as it had submitted. */
+int64_t peer_load_stop(struct peer_load *load);
 
 struct measured {
 	double tasks_per_s;   /* negative: a connection failed */

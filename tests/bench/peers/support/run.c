@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <poll.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -9,7 +10,7 @@
 #include "bench/peers/support/peer.h"
 #include "bench/support/web.h"
 
-#define TIMEOUT_S 30 /* for one response */
+#define TIMEOUT_S 30 /* for one response, and for the tasks of one cycle */
 
 static void *line_main(void *arg)
 {
@@ -17,6 +18,7 @@ static void *line_main(void *arg)
 	struct line *line = arg;
 	unsigned batch = *(unsigned *)line->state;
 	const struct peer *peer = line->server->peer;
+	unsigned long long submitted = 0;
 
 	line->state = NULL;
 	line->number = (uint64_t)batch << 32; /* so that no payload comes twice at one server */
@@ -24,12 +26,21 @@ static void *line_main(void *arg)
 	if (line->fd >= 0)
 		setsockopt(line->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
 	line->failed = (!peer->own_connection && line->fd < 0) || peer->open(line, batch) != 0;
-	while (!line->failed && !atomic_load(&line->server->stop))
+	while (!line->failed && !atomic_load(&line->server->stop)) {
+		line->deadline_ns = bench_ns() + TIMEOUT_S * UINT64_C(1000000000);
 		line->failed = peer->cycle(line, batch) != 0;
+		submitted += batch;
+	}
 	if (peer->close)
 		peer->close(line);
 	if (line->fd >= 0)
 		close(line->fd);
+	/* A task that stayed on the server would distort the next round. */
+	if (!line->failed && atomic_load(&line->finished) != submitted) {
+		(void)fprintf(stderr, "%s: connection %u finished %llu of %llu tasks\n", peer->system, line->index,
+			      atomic_load(&line->finished), submitted);
+		line->failed = 1;
+	}
 	return NULL;
 }
 
