@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * A table with SKIP LOCKED. A worker deletes a row and runs its job in one transaction, which needs only one sync.
- * An idle worker waits for a notification.
+ * An idle worker waits for a notification. NOTIFY follows the commit, because it would serialize the producers' syncs.
  */
 #include <libpq-fe.h>
 #include <poll.h>
@@ -30,11 +30,11 @@ void *queue_connect(const char *address)
 void queue_submit(void *connection, const struct payload *jobs, size_t count)
 {
 	static _Thread_local char sql[BATCH_MAX * (PAYLOAD_BYTES + 32)];
-	size_t len = 0;
+	size_t len = (size_t)snprintf(sql, sizeof sql, "BEGIN;");
 
 	for (size_t i = 0; i < count; i++)
 		len += (size_t)snprintf(sql + len, sizeof sql - len, "EXECUTE put('%s');", jobs[i].text);
-	(void)snprintf(sql + len, sizeof sql - len, "NOTIFY jobs");
+	(void)snprintf(sql + len, sizeof sql - len, "COMMIT; NOTIFY jobs");
 	PQclear(execute(connection, sql));
 }
 
