@@ -993,6 +993,7 @@ class core
 		int ms = 1;
 
 		vigils_.push_back(&v);
+		settle(); /* This starts the watch, so that reading the task subscribes to its completion. */
 		for (;;) {
 			v.stopped = v.stopped || (stopped_ && !running_.empty());
 			bool give_up = v.stopped && running_.count(task) == 0;
@@ -1020,7 +1021,6 @@ class core
 				break;
 			}
 			lock.lock();
-			/* what happens is heard of from the first time on that anybody waits, but not yet then */
 			ms = ms < 500 ? ms * 2 : 1000;
 			(void)changed_.wait_for(lock, std::chrono::milliseconds(ms), [&v] { return v.news; });
 		}
@@ -1386,22 +1386,20 @@ class core
 	void settle()
 	{
 		dtss_answer answer;
-		dtss_event event;
+		dtss_task_id task;
 
-		while (!vigils_.empty() && dtss_node_event(node_, &event) == 1)
-			tell(event);
+		while (!vigils_.empty() && dtss_node_completion(node_, &task) == 1)
+			tell(task.v);
 		while (dtss_node_answer(node_, &answer) == 1)
 			hand_out(answer);
 		if (dtss_node_next_ns(node_) < due_ || dtss_node_fd_serial(node_) != fd_serial_)
 			ring();
 	}
 
-	void tell(const dtss_event &event)
+	void tell(std::uint64_t task)
 	{
-		if (event.type != DTSS_EVENT_TASK || !dtss_task_state_terminal(event.to))
-			return;
 		for (vigil *v : vigils_)
-			v->news = v->news || v->task == event.task;
+			v->news = v->news || v->task == task || task == 0;
 		changed_.notify_all();
 	}
 

@@ -13,6 +13,7 @@ cat >"$dir/declare.c" <<'END'
 #include "codec/spec.h"
 #include "codec/wire.h"
 #include "core/dispatch/decline.h"
+#include "link/hello.h"
 #include "packed.h"
 
 /* NOT_FOUND is NotFound in Go, and three abbreviations have a spelling of their own. */
@@ -78,6 +79,7 @@ int main(void)
 	NUMBER(kindWelcome, WIRE_WELCOME);
 	NUMBER(kindBye, WIRE_BYE);
 	NUMBER(kindWatch, WIRE_WATCH);
+	NUMBER(watchOwn, LINK_WATCH_OWN);
 	NUMBER(headerLen, WIRE_HEADER);
 	NUMBER(frameMax, DTSS_LINK_FRAME_MAX);
 	NUMBER(noText, WIRE_NULL);

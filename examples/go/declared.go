@@ -300,6 +300,7 @@ const (
 	kindWelcome       = 83                    // WIRE_WELCOME
 	kindBye           = 84                    // WIRE_BYE
 	kindWatch         = 85                    // WIRE_WATCH
+	watchOwn          = 1                     // LINK_WATCH_OWN
 	headerLen         = 12                    // WIRE_HEADER
 	frameMax          = 67108864              // DTSS_LINK_FRAME_MAX
 	noText            = 4294967295            // WIRE_NULL

@@ -55,10 +55,17 @@ func watchFrame(token, after uint64) []byte {
 	})
 }
 
+// ownWatchFrame asks only for the completions of the tasks that are read. A scheduler before 0.5 sends all events.
+func ownWatchFrame(token, after uint64) []byte {
+	w := writer{b: watchFrame(token, after)}
+	w.b[6] = watchOwn // the flags of the header
+	return w.seal(kindWatch, 2)
+}
+
 // watch hears of events while somebody waits for one.
 func (j *Jobs) watch() {
 	for after := fromNow; ; {
-		r, err := j.exchange(context.Background(), 0, func(token uint64) []byte { return watchFrame(token, after) })
+		r, err := j.exchange(context.Background(), 0, func(token uint64) []byte { return ownWatchFrame(token, after) })
 		if err == ErrClosed || err == ErrReplaced {
 			return
 		}

@@ -503,6 +503,9 @@ DTSS_API int dtss_node_authorize_heartbeat(struct dtss_node *node, const struct 
 					   struct dtss_problem *ret_problem);
 /* 1 and a durable change, or 0. A program that never asks misses nothing: they are dropped at each step. */
 DTSS_API int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event);
+/* Since 0.5. Returns 1 and a task that has finished since you read it, or 0. The ID 0 means: read all your tasks again.
+ * DTSS_E_STATE: this client uses dtss_node_event(). */
+DTSS_API int dtss_node_completion(struct dtss_node *node, dtss_task_id *ret_task);
 DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_info);
 /* The members and settings of a shared store, as last read; valid until the next call on the node. The node's own entry is
  * current. DTSS_E_UNSUPPORTED: the store is not shared. DTSS_E_AGAIN: they have not been read yet. */

@@ -96,22 +96,22 @@ size_t link_bye_encode(void *buf, size_t cap)
 	return wire_end(&out);
 }
 
-size_t link_watch_encode(uint64_t token, uint64_t after, void *buf, size_t cap)
+size_t link_watch_encode(uint64_t token, uint64_t after, uint32_t flags, void *buf, size_t cap)
 {
 	struct wire_out out;
 
-	wire_begin(&out, buf, cap, WIRE_WATCH, 0);
+	wire_begin(&out, buf, cap, WIRE_WATCH, flags);
 	wire_put64(&out, token);
 	wire_put64(&out, after);
 	wire_put_news(&out, WIRE_NEWS_KIND);
 	return wire_end(&out);
 }
 
-int link_watch_decode(const void *data, size_t len, uint64_t *ret_token, uint64_t *ret_after)
+int link_watch_decode(const void *data, size_t len, uint64_t *ret_token, uint64_t *ret_after, uint32_t *ret_flags)
 {
 	struct wire_in in;
-	uint32_t kind, flags;
-	int rc = wire_open(&in, data, len, &kind, &flags);
+	uint32_t kind;
+	int rc = wire_open(&in, data, len, &kind, ret_flags);
 
 	if (rc < 0)
 		return rc;

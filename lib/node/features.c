@@ -326,6 +326,8 @@ void node_features_stop(struct dtss_node *n)
 	node_drop_requests(n);
 	node_queue_drop(n, &n->ops->bulk);
 	node_queue_drop(n, &n->guests->watchers);
+	for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next)
+		node_queue_drop(n, &guest->idle_watches);
 	node_queue_drop(n, &n->calls->awaits);
 	node_queue_drop(n, &n->calls->relays);
 	node_queue_drop(n, &n->calls->relays_taken);

@@ -81,6 +81,8 @@ static void hub_turns(struct hub *h, int may_connect)
 		while (dtss_node_answer(h->node, &answer) == 1)
 			hub_answered(h, &answer);
 		again_ns = hub_turn_ends(h, now);
+		if (h->waiting > 0)
+			hub_turn_events(h);
 		attached_ns = h->turn != NULL ? h->turn(h->turn_ctx, now) : DTSS_NEVER;
 		h->due_ns = dtss_node_next_ns(h->node);
 		if (again_ns < h->due_ns)

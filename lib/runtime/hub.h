@@ -252,7 +252,7 @@ int hub_stderr(struct hub *hub, uint64_t task, uint32_t attempt, uint64_t offset
 int hub_watch_fd(struct hub *hub); /* it can be read when a task has ended that is watched */
 int hub_watch(struct hub *hub,
 	      uint64_t task); /* from now on; ask about it once afterwards, since it may have ended before */
-int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that have ended, each once */
+int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that may have ended; their watches are over */
 
 /* ---- working: work.c ---- */
 

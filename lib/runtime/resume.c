@@ -48,6 +48,7 @@ static void resume_with(struct hub *h, struct dtss_node *node, struct dtss_time 
 	if (h->tags != NULL)
 		dtss_private_retag(node, now, h->tags, h->tag_count);
 	(void)hub_resize(h, now); /* The count has been accepted before. */
+	hub_waiters_wake(h);
 	hub_poke(h);
 }
 

@@ -7,8 +7,8 @@
 #include "runtime/impl.h"
 
 /*
- * Who waits for the end of a task hears of it by the node's events. He asks about the task after he began to wait, so that he
- * misses nothing; and again after a while, since a connection that breaks may take events with it.
+ * A waiter is added first and then reads its task, which subscribes to the task's completion. If the subscriptions are lost,
+ * for example with a connection, all waiters wake and start again.
  *
  *      hub_wait():  a thread that sleeps             ◄── came ──┐
  *                                                               ├── hub_turn_events() ◄── node
@@ -59,24 +59,26 @@ static void waiter_hear(struct hub *h, uint64_t task)
 
 void hub_turn_events(struct hub *h)
 {
-	struct dtss_event event;
+	dtss_task_id task;
 
 	if (h->waiting > 0)
 		h->idle_turns = 0;
 	else if (h->idle_turns < HUB_UNWATCH_TURNS && ++h->idle_turns == HUB_UNWATCH_TURNS)
 		dtss_private_unwatch(h->node);
-	while (h->waiting > 0 && dtss_node_event(h->node, &event) == 1)
-		if (event.type == DTSS_EVENT_TASK && dtss_task_state_terminal(event.to))
-			waiter_hear(h, event.task);
+	while (h->waiting > 0 && dtss_node_completion(h->node, &task) == 1)
+		if (task.v != 0)
+			waiter_hear(h, task.v);
+		else
+			hub_waiters_wake(h);
 }
 
 void hub_waiter_add(struct hub *h, struct hub_waiter *w)
 {
+	h->waiting++;
+	hub_turn_events(h); /* This starts the watch. Earlier completions and losses do not concern the new waiter. */
 	w->ended = 0;
 	w->next = *waiter_place(h, w->task);
 	*waiter_place(h, w->task) = w;
-	h->waiting++;
-	hub_turn_events(h); /* there are any from when the node was first asked for them */
 }
 
 void hub_waiter_remove(struct hub *h, struct hub_waiter *w)

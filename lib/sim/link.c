@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/server/guest.h"
 #include "node/server/tune.h"
 #include "sim/sim.h"
 
@@ -185,6 +186,38 @@ void link_turn(struct sim *s, uint32_t scheduler, struct dtss_time now)
 		(void)dtss_node_step(l->front, now);
 }
 
+static uint64_t *link_awaited(struct sim_link *l, uint64_t task)
+{
+	return &l->awaited[task % (sizeof l->awaited / sizeof l->awaited[0])];
+}
+
+/* The front waits for the tasks that it reads. While its watch is idle, none of them may have finished durably. */
+static void link_check_completions(struct sim_link *l, struct dtss_node *node)
+{
+	struct dtss_task_view view = { 0 };
+	dtss_task_id id;
+
+	while (dtss_node_completion(l->front, &id) == 1) {
+		if (id.v == 0) {
+			memset(l->awaited, 0, sizeof l->awaited);
+		} else if (*link_awaited(l, id.v) == id.v) {
+			*link_awaited(l, id.v) = 0;
+			SOMETIMES(l->sim, SIM_PROBE_LINK_COMPLETION);
+		}
+	}
+	if (!l->guest || !l->guest->idle_watches.head || !node->sched)
+		return;
+	for (size_t i = 0; i < sizeof l->awaited / sizeof l->awaited[0]; i++) {
+		const int rc =
+			l->awaited[i] ? dtss_sched_task_get(node->sched, (dtss_task_id){ l->awaited[i] }, &view) : 1;
+
+		if ((rc == DTSS_E_NOT_FOUND || (rc == 0 && dtss_task_state_terminal(view.state))) &&
+		    dtss_sched_seq(node->sched) <= node->stored)
+			sim_violate(l->sim, "L5", "a waiting client was not told that its task had finished",
+				    l->awaited[i], 0);
+	}
+}
+
 struct dtss_node *link_answer(struct sim *s, uint32_t scheduler, struct dtss_answer *ret_answer)
 {
 	struct sim_scheduler *sc = &s->schedulers[scheduler];
@@ -193,7 +226,12 @@ struct dtss_node *link_answer(struct sim *s, uint32_t scheduler, struct dtss_ans
 		return sc->node;
 	if (sc->link.front && dtss_node_answer(sc->link.front, ret_answer) == 1) {
 		SOMETIMES(s, SIM_PROBE_LINK_ANSWERS);
+		if (ret_answer->type == DTSS_REQUEST_GET && ret_answer->result == 0 &&
+		    !dtss_task_state_terminal(ret_answer->u.task->state))
+			*link_awaited(&sc->link, ret_answer->u.task->id.v) = ret_answer->u.task->id.v;
 		return sc->link.front;
 	}
+	if (sc->link.front && s->sched_cfg.seed % 8 == 7)
+		link_check_completions(&sc->link, sc->node);
 	return NULL;
 }

@@ -160,6 +160,7 @@
 
 #define SIM_PROBE_CLIENT_MAP(X)                                                                                        \
 	X(SIM_PROBE_LINK_ANSWERS, "a response arrived over the link protocol")                                         \
+	X(SIM_PROBE_LINK_COMPLETION, "a linked client was told that its task had finished")                            \
 	X(SIM_PROBE_LINK_BREAKS, "a link connection broke")                                                            \
 	X(SIM_PROBE_DONE_GET, "a task was fetched")                                                                    \
 	X(SIM_PROBE_DONE_CANCEL, "a cancel was acknowledged")                                                          \

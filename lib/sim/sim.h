@@ -205,8 +205,9 @@ struct sim_link {
 	uint32_t scheduler;
 	struct dtss_node *front; /* NULL: in this run it does not */
 	struct dtss_guest *guest;
-	uint64_t pieces; /* that have passed */
-	uint64_t breaks; /* at this one it breaks */
+	uint64_t pieces;      /* that have passed */
+	uint64_t breaks;      /* at this one it breaks */
+	uint64_t awaited[32]; /* unfinished tasks that the front has read, by ID modulo the size; 0: none */
 };
 
 struct sim_scheduler {

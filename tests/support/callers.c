@@ -119,7 +119,7 @@ void link_watch(struct dtss_guest *guest, uint64_t after)
 {
 	char frame[FRAME_MAX];
 
-	ck_assert_int_eq(link_send(guest, frame, link_watch_encode(1, after, frame, sizeof frame)), 0);
+	ck_assert_int_eq(link_send(guest, frame, link_watch_encode(1, after, 0, frame, sizeof frame)), 0);
 }
 
 int link_beat(struct dtss_guest *guest, struct dtss_heartbeat hb, const struct dtss_report *report)

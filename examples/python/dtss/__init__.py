@@ -322,6 +322,8 @@ class Job(Generic[R]):
                 while not (view := await _aside(self._poll, id, view)).ended and view.id == id:
                     if view.down_since:
                         await asyncio.sleep(WAIT_S)
+                    elif ended.done():  # The watch was lost with a connection, so the job needs another.
+                        break
                     else:
                         await asyncio.wait([ended], timeout=10)  # the news may be lost with a connection
         if view.has_warnings:
@@ -826,7 +828,7 @@ class Queue:
         return self._takes_delays
 
     def _watch(self, id: int) -> asyncio.Future[None]:
-        """Done when that job has ended."""
+        """Done when that job may have ended."""
         hub, loop = self._hub, asyncio.get_running_loop()
         ended = loop.create_future()
         with self._lock:

@@ -131,3 +131,20 @@ def test_a_worker_with_threads_enforces_the_timeout_of_an_async_task(any_store):
     with pytest.raises(dtss.Failed) as failed:
         slow.result(0)
     assert (failed.value.reason, quick.result(0)) == ("timeout", "awake")
+
+
+def test_an_await_watches_again_after_a_restart(server, monkeypatch):
+    q = dtss.open(server.address)
+    job, wait, wakeups = q.task(name="idle")(lambda: None).submit(), asyncio.wait, []
+    steps = [lambda: (server.kill(), server.start()), job.cancel]
+
+    async def step_and_wait(futures, timeout):
+        assert not futures[0].done()
+        steps.pop(0)()
+        wakeups.append(len((await wait(futures, timeout=30))[0]))
+
+    monkeypatch.setattr(asyncio, "wait", step_and_wait)
+    with pytest.raises(dtss.Error, match="cancelled"):
+        asyncio.run(job._wait())
+    q.close()
+    assert wakeups == [1, 1]

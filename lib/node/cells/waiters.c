@@ -58,9 +58,15 @@ static void waiters_compact(struct node_waiters *w)
 	w->count = kept;
 }
 
+static void waiters_report_loss(struct dtss_guest *guest)
+{
+	guest->news = GUEST_NEWS_LOST;
+	node_guest_wake(guest);
+}
+
 static void waiter_lose(struct waiter *waiter)
 {
-	waiter->guest->news |= GUEST_NEWS_LOST;
+	waiters_report_loss(waiter->guest);
 	waiter->guest = NULL;
 }
 
@@ -127,7 +133,7 @@ void cell_waiters_note(struct dtss_node *n, const struct node_request *r)
 	if (n->calls->waiters != NULL)
 		waiters_add(n, n->calls->waiters, r->guest, task->id.v);
 	else
-		r->guest->news |= GUEST_NEWS_LOST;
+		waiters_report_loss(r->guest);
 	n->dirty = 1;
 }
 
@@ -199,6 +205,7 @@ static void waiters_finish(struct node_waiters *w, uint64_t task, uint32_t state
 		} else {
 			waiter->state = state;
 			waiter->guest->finished++;
+			node_guest_wake(waiter->guest);
 		}
 	}
 }
@@ -318,7 +325,7 @@ void cell_waiters_round(struct dtss_node *n, struct dtss_time now)
 		w->poll_ns = DTSS_NEVER;
 		for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next)
 			if (guest->news & GUEST_NEWS_NO_ROOM)
-				guest->news = GUEST_NEWS_LOST;
+				waiters_report_loss(guest);
 	}
 	if (now.mono_ns >= w->retry_ns) {
 		memset(&w->failed, 0, sizeof w->failed);
@@ -347,7 +354,8 @@ void cell_waiters_close(struct dtss_node *n)
 	if (w == NULL)
 		return;
 	for (struct dtss_guest *guest = n->guests->list; guest != NULL; guest = guest->next) {
-		guest->news = guest->watches ? GUEST_NEWS_LOST : 0;
+		if (guest->watches)
+			waiters_report_loss(guest);
 		guest->finished = 0;
 	}
 	if (w->cap > 0)

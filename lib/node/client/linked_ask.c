@@ -128,7 +128,10 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 		return;
 	}
 	node_linked_watch(n, now); /* first: else it could miss what comes between */
-	node_linked_push(n, r);
+	if (asked.type == DTSS_REQUEST_GET && n->wants_events == NODE_WANTS_COMPLETIONS && !n->linked->watching)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else
+		node_linked_push(n, r);
 }
 
 void node_linked_push(struct dtss_node *n, struct node_request *r)

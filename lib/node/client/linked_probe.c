@@ -70,5 +70,5 @@ int node_linked_probe(struct node_linked *l, struct dtss_time now)
 	if (l->silent_ns != 0)
 		return DTSS_E_NOT_LEADER;
 	l->silent_ns = node_ns_after(now, LINK_SILENCE_MS - LINK_PROBE_MS);
-	return link_stream_add(&l->out, frame, link_watch_encode(0, LINK_WATCH_NOW, frame, sizeof frame));
+	return link_stream_add(&l->out, frame, link_watch_encode(0, LINK_WATCH_NOW, 0, frame, sizeof frame));
 }

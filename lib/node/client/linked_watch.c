@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/client/linked.h"
 
-/* What happens at the other end, for dtss_node_event(): asked for from its first call on. */
+/* What happens at the other end, for dtss_node_event() or dtss_node_completion(): asked for from the first call on. */
 
 static void watch_frame(struct dtss_node *n, struct node_request *r)
 {
+	const uint32_t flags = n->wants_events == NODE_WANTS_COMPLETIONS ? LINK_WATCH_OWN : 0;
+
 	r->serial = ++n->serial;
-	r->frame_len = link_watch_encode(r->serial, n->linked->watch_after, NULL, 0);
+	r->frame_len = link_watch_encode(r->serial, n->linked->watch_after, flags, NULL, 0);
 	r->frame = keep_take(&r->keep, r->frame_len);
 	if (r->frame != NULL)
-		(void)link_watch_encode(r->serial, n->linked->watch_after, r->frame, r->frame_len);
+		(void)link_watch_encode(r->serial, n->linked->watch_after, flags, r->frame, r->frame_len);
 }
 
 /* Without room they are asked for again. What is not kept there any more is not told. */
@@ -27,6 +29,10 @@ static void node_linked_events(struct dtss_node *n, struct node_request *r)
 	for (i = 0; a->result == 0 && i < a->u.events.count && node_event_room(n); i++) {
 		n->events[n->event_count++] = a->u.events.events[i];
 		l->watch_after = a->u.events.events[i].seq;
+	}
+	if (n->wants_events == NODE_WANTS_COMPLETIONS && (a->result != 0 || i < a->u.events.count)) {
+		n->completions_lost = 1;
+		l->watch_after = LINK_WATCH_NOW;
 	}
 	if (!n->wants_events)
 		l->watch_after = LINK_WATCH_NOW;

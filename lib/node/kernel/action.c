@@ -67,22 +67,50 @@ int node_actions(struct dtss_node *n, struct dtss_time now)
 	return count > 0;
 }
 
+/* Any call can read from a link, so a client keeps its unread completions. */
 void node_events_drop(struct dtss_node *n)
 {
+	if (n->wants_events == NODE_WANTS_COMPLETIONS && n->event_at < n->event_count) {
+		if (n->event_count <= DTSS_EVENTS_MAX)
+			return;
+		n->completions_lost = 1;
+	}
 	n->event_count = 0;
 	n->event_at = 0;
 }
 
-int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event)
+static int node_event_next(struct dtss_node *node, int wants, struct dtss_event *ret_event)
 {
 	DTSS_ASSERT(node != NULL && ret_event != NULL);
 	DTSS_ASSERT(node->event_at <= node->event_count);
 	if (node->cfg.wire != NULL && !node->wants_events) {
-		node->wants_events = 1;
+		node->wants_events = wants;
 		node->dirty = 1;
 	}
+	if (node->cfg.wire != NULL && node->wants_events != wants)
+		return DTSS_E_STATE;
 	if (node->event_at == node->event_count || !node_is_own(node))
 		return 0;
 	*ret_event = node->events[node->event_at++];
+	return 1;
+}
+
+int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event)
+{
+	return node_event_next(node, NODE_WANTS_EVENTS, ret_event);
+}
+
+int dtss_node_completion(struct dtss_node *node, dtss_task_id *ret_task)
+{
+	struct dtss_event event;
+	int rc;
+
+	do
+		rc = node_event_next(node, NODE_WANTS_COMPLETIONS, &event);
+	while (rc == 1 && (event.type != DTSS_EVENT_TASK || !dtss_task_state_terminal(event.to)));
+	ret_task->v = rc == 1 ? event.task : 0;
+	if (rc != 0 || !node->completions_lost)
+		return rc;
+	node->completions_lost = 0;
 	return 1;
 }

@@ -85,6 +85,8 @@ struct node_trace {
 	struct dtss_time now;            /* of the last call */
 };
 
+enum node_wants { NODE_WANTS_EVENTS = 1, NODE_WANTS_COMPLETIONS = 2 };
+
 struct dtss_node {
 	struct dtss_mem mem;
 	struct dtss_config sched_cfg;
@@ -179,8 +181,9 @@ struct dtss_node {
 	struct dtss_event *events;
 	size_t event_cap;
 	size_t event_count;
-	size_t event_at;  /* the next to hand out */
-	int wants_events; /* 1: the program has asked for events, so a client must watch for them */
+	size_t event_at;      /* the next to hand out */
+	int wants_events;     /* enum node_wants, for which a client must watch; or 0 */
+	int completions_lost; /* 1: dtss_node_completion() has yet to report a loss. */
 };
 
 /* fork.c */

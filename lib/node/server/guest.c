@@ -151,6 +151,7 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 	guest_unready(n->guests, guest);
 	if (guest->watches && n->ops->cells != NULL)
 		n->ops->cells->waiters_forget(n, guest);
+	node_guest_set_filter(guest, GUEST_FILTER_OFF);
 	guest->closed = 1;
 	if (guest->asked == 0)
 		guest_free(guest);
@@ -163,11 +164,13 @@ void node_guests_close(struct dtss_node *n)
 	for (guest = n->guests->list; guest != NULL; guest = next) {
 		next = guest->next;
 		DTSS_ASSERT(guest->asked == 0);
+		node_guest_set_filter(guest, GUEST_FILTER_OFF);
 		guest->closed = 1;
 		guest_free(guest);
 	}
 	map_fini(&n->guests->workers, &n->mem);
 	map_fini(&n->guests->agents, &n->mem);
+	map_fini(&n->guests->subscriptions, &n->mem);
 }
 
 /* ---- what waits for it ---- */
@@ -263,6 +266,8 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 	if (!guest->closed && !guest->broken) {
 		if (n->cells != NULL && guest->watches && r->answer.type == DTSS_REQUEST_GET)
 			n->ops->cells->waiters_note(n, r);
+		if (guest->filter == GUEST_FILTER_ON && r->answer.type == DTSS_REQUEST_GET && r->answer.result == 0)
+			node_guest_subscribe(n, r);
 		if (guest->release < DTSS_RELEASE && r->answer.result == 0)
 			node_older_response(r, guest->release);
 		guest->broken = guest_put(n, guest, r) != 0;

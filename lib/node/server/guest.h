@@ -33,6 +33,14 @@ enum guest_news {
 	GUEST_NEWS_NO_ROOM = 2 /* That will be so in a moment: see cells/waiters.c. */
 };
 
+/* Whether a client's watch reports only the completions of its own tasks; see guest_subscribe.c. */
+enum guest_filter {
+	GUEST_FILTER_OFF = 0,
+	GUEST_FILTER_ON,
+	GUEST_FILTER_LOST,    /* It may have missed one. Its watches fail until it starts again with LINK_WATCH_NOW. */
+	GUEST_FILTER_DECLINED /* It gets all events after its position instead, until it starts again. */
+};
+
 struct dtss_guest {
 	struct dtss_node *node;
 	struct dtss_guest *prev; /* among all of them */
@@ -41,6 +49,10 @@ struct dtss_guest {
 	struct link_stream in;
 	struct link_stream out;
 	struct guest_assigns assigns;
+	struct map subscriptions;         /* to unfinished tasks, by ID */
+	struct subscription *completions; /* for its next watch */
+	size_t completion_count;
+	struct node_queue idle_watches; /* No round examines these until node_guest_wake(). */
 	void *ctx;
 	char *actor;                            /* NULL: not told */
 	const struct dtss_principal *principal; /* in keep; NULL: no restriction */
@@ -53,6 +65,7 @@ struct dtss_guest {
 	size_t asked;         /* requests that it waits for */
 	size_t finished;      /* tasks of other cells whose events wait for its WATCH */
 	uint8_t news;         /* enum guest_news */
+	uint8_t filter;       /* enum guest_filter */
 	uint8_t watches;      /* 1: it has sent a WATCH on this connection */
 	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
 	uint8_t omit_reasons; /* see tune.h */
@@ -73,8 +86,12 @@ struct node_guests {
 	struct dtss_guest *routed;  /* the program that got the last message, and mostly gets the next; or NULL */
 	uint8_t hash_key[DTSS_IDENTITY_LEN]; /* for both maps: the identity of the store when they were last empty */
 	size_t count;
-	uint64_t held_seq; /* the lowest of all their assigns; 0: none */
-	uint64_t number;   /* of the last that was told who it is */
+	uint64_t held_seq;         /* the lowest of all their assigns; 0: none */
+	uint64_t number;           /* of the last that was told who it is */
+	struct map subscriptions;  /* the first one of each task */
+	size_t subscription_count; /* including the completions */
+	uint64_t matched_seq;      /* the last event that was compared with them */
+	uint64_t settled_seq;      /* matched_seq of the previous round: no later completion has an event up to here */
 };
 
 /* Something was put into its out. */
@@ -112,5 +129,14 @@ int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struc
 int node_guests_tell(struct dtss_node *n);    /* who watches gets to know what is new */
 void node_guests_close(struct dtss_node *n);  /* none is left */
 void node_server_attach(struct dtss_node *n); /* hooks.c: installs n->server */
+
+/* guest_subscribe.c */
+void node_guest_set_filter(struct dtss_guest *guest,
+			   enum guest_filter filter); /* Frees its subscriptions, and wakes it. */
+void node_guest_wake(struct dtss_guest *guest);       /* Has node_guests_tell() examine its watches again. */
+/* Subscribes to the task of a successful GET, unless it is finished or in another cell. Without room, declines the filter. */
+void node_guest_subscribe(struct dtss_node *n, const struct node_request *r);
+void node_guests_match(struct dtss_node *n); /* Finds the completions among a round's events. Call it in every round. */
+void node_guest_complete(struct dtss_node *n, struct node_request *r); /* Responds to a watch with the completions. */
 
 #endif

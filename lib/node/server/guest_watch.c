@@ -6,6 +6,17 @@
 
 #define GUEST_AWAIT_MS 15 /* For a longer task, the cost of watching events does not matter. */
 
+/* A worker's right to read a task can end before the task does, so each of its events needs an access check. */
+static void guest_choose_filter(struct dtss_guest *guest, uint64_t after, int wants_filter)
+{
+	const int is_worker = guest->principal != NULL && guest->principal->role == DTSS_ROLE_WORKER;
+
+	if (wants_filter && after == LINK_WATCH_NOW)
+		node_guest_set_filter(guest, is_worker ? GUEST_FILTER_DECLINED : GUEST_FILTER_ON);
+	else if (after != LINK_WATCH_NOW && (!wants_filter || guest->filter == GUEST_FILTER_OFF))
+		node_guest_set_filter(guest, wants_filter ? GUEST_FILTER_LOST : GUEST_FILTER_OFF);
+}
+
 /*
  * Guests that want to hear what happens. Each asks for what came after an event, and is answered when there is something: so
  * nothing is missed when a connection breaks in between.
@@ -17,7 +28,8 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 	struct dtss_node *n = guest->node;
 	struct node_request *r;
 	uint64_t token, after;
-	int rc = link_watch_decode(frame, len, &token, &after);
+	uint32_t flags;
+	int rc = link_watch_decode(frame, len, &token, &after, &flags);
 
 	if (rc < 0)
 		return rc;
@@ -31,6 +43,7 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 	if (n->cells != NULL && !guest->watches && after != LINK_WATCH_NOW)
 		guest->news |= GUEST_NEWS_LOST;
 	guest->watches = 1;
+	guest_choose_filter(guest, after, (flags & LINK_WATCH_OWN) != 0);
 	if (after == LINK_WATCH_NOW) {
 		r->answer.u.events.last = n->stored;
 		node_answer(n, r, 0, 0);
@@ -113,12 +126,28 @@ static int guest_awaited(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
+/* Returns 1 if it has responded to the watch. */
+static int guest_tell_filtered(struct dtss_node *n, struct node_request *r)
+{
+	const int is_lost = r->guest->filter == GUEST_FILTER_LOST, has_news = is_lost || r->guest->completions != NULL;
+
+	node_queue_remove(r);
+	if (is_lost)
+		node_answer(n, r, DTSS_E_AGAIN, 0);
+	else if (has_news)
+		node_guest_complete(n, r);
+	else
+		node_queue_push(&r->guest->idle_watches, r);
+	return has_news;
+}
+
 int node_guests_tell(struct dtss_node *n)
 {
 	const struct cell_hooks *cells = n->ops->cells;
 	struct node_request *r, *next;
 	int count = 0;
 
+	node_guests_match(n);
 	for (r = n->guests->watchers.head; r != NULL; r = next) {
 		next = r->next;
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) {
@@ -127,6 +156,10 @@ int node_guests_tell(struct dtss_node *n)
 		}
 		if (cells != NULL && cells->waiters_tell(n, r)) {
 			count++;
+			continue;
+		}
+		if (r->guest->filter == GUEST_FILTER_ON || r->guest->filter == GUEST_FILTER_LOST) {
+			count += guest_tell_filtered(n, r);
 			continue;
 		}
 		if (n->stored <= r->watch_after && !r->guest->closed)

@@ -55,5 +55,7 @@ void node_server_attach(struct dtss_node *n)
 	static const struct server_hooks hooks = { server_send,   node_guest_agent_moved, server_round,
 						   server_recall, server_disconnect,      node_guests_close };
 
+	if (n->server == NULL)
+		n->guests->matched_seq = n->stored;
 	n->server = &hooks;
 }

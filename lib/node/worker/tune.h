@@ -26,7 +26,7 @@ DTSS_API void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uin
 DTSS_API uint32_t dtss_private_prefetched(const struct dtss_node *n); /* the attempts that wait for a slot */
 /* The program has a free slot, so the next take may return one of them before the last end has been reported. */
 DTSS_API void dtss_private_pull(struct dtss_node *n, struct dtss_time now);
-/* Stops receiving events over the link, until dtss_node_event() is called again. */
+/* Stops receiving events over the link, until dtss_node_completion() is called again. */
 DTSS_API void dtss_private_unwatch(struct dtss_node *n);
 /* Registers a worker that has no slots. Returns 1 once the scheduler has accepted it, 0 until then, or an error. */
 DTSS_API int dtss_private_admit(struct dtss_node *n, struct dtss_time now);

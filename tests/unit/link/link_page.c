@@ -84,7 +84,7 @@ static void walk_samples(void)
 	page_walk(&page, bytes, link_welcome_encode(&welcome, bytes, sizeof bytes));
 	page_walk(&page, bytes, request_encode(&rerun, bytes, sizeof bytes));
 	page_walk(&page, bytes, link_bye_encode(bytes, sizeof bytes));
-	page_walk(&page, bytes, link_watch_encode(7, 8, bytes, sizeof bytes));
+	page_walk(&page, bytes, link_watch_encode(7, 8, 0, bytes, sizeof bytes));
 	for (type = 0; type < LINK_TYPES_END; type++) {
 		request = linked_request(type);
 		held = linked_answer(type);

@@ -103,6 +103,29 @@ START_TEST(only_awaited_tasks_are_reported_and_the_event_number_stays)
 }
 END_TEST
 
+START_TEST(a_filtered_watch_covers_every_cell)
+{
+	const dtss_task_id ids[] = { net_submit(&net, 0, &own_spec), net_submit(&net, 1, &spec) };
+	dtss_task_id id;
+
+	dtss_node_close(client);
+	client = net_client(&net, 0, NULL);
+	ck_assert_int_eq(dtss_node_completion(client, &id), 0);
+	pass(5);
+	begin_get(ids[0]);
+	begin_get(ids[1]);
+	for (uint32_t cell = 0; cell < 2; cell++) {
+		pass(5);
+		ck_assert_int_eq(dtss_node_completion(client, &id), 0);
+		ck_assert_int_eq(net_ask_task(&net, cell, DTSS_REQUEST_CANCEL, ids[cell], &answer), 0);
+		pass(3);
+		ck_assert_int_eq(dtss_node_completion(client, &id), 1);
+		ck_assert_uint_eq(id.v, ids[cell].v);
+	}
+	ck_assert_uint_eq(net.cells[0].node->guests->subscription_count, 0);
+}
+END_TEST
+
 START_TEST(waiting_causes_no_traffic)
 {
 	size_t idle = net.cells[0].bytes_sent, waiting;
@@ -247,6 +270,7 @@ Suite *suite_unit_cell_waiters(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, only_awaited_tasks_are_reported_and_the_event_number_stays);
+	tcase_add_test(tc, a_filtered_watch_covers_every_cell);
 	tcase_add_test(tc, waiting_causes_no_traffic);
 	tcase_add_loop_test(tc, a_task_that_finishes_during_an_outage_is_reported, 0, 2);
 	tcase_add_loop_test(tc, the_poll_of_a_waiting_client_outlasts_a_restart, 0, 2);
