@@ -96,7 +96,8 @@ static void wheel_place(struct wheel *w, struct timer *t)
 void wheel_set(struct wheel *w, struct timer *t, uint64_t due_ns)
 {
 	DTSS_ASSERT(t->link == NULL || w->count > 0);
-	wheel_cancel(w, t);
+	if (t->link != NULL)
+		wheel_cancel(w, t);
 	if (due_ns == DTSS_NEVER)
 		return;
 	t->due_ns = due_ns;

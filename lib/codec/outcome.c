@@ -88,7 +88,7 @@ static inline void packer_part(struct packer *p, const char *mark, const char *t
 	packer_add(p, text);
 }
 
-static void packer_number(struct packer *p, uint64_t number, const char *unit)
+static inline void packer_number(struct packer *p, uint64_t number, const char *unit)
 {
 	char digits[PACKED_DIGITS_MAX + 1] = "", *at = digits + PACKED_DIGITS_MAX;
 

@@ -50,7 +50,7 @@ void parts_put_outcome(struct wire_out *out, const struct dtss_outcome *outcome)
 	wire_put_string(out, outcome->detail);
 }
 
-void parts_get_outcome(struct wire_in *in, struct dtss_outcome *outcome)
+void parts_get_outcome(struct wire_in *restrict in, struct dtss_outcome *outcome)
 {
 	outcome->cause = wire_in_range(in, wire_get8(in), DTSS_CAUSE_NONE, DTSS_CAUSE_RULE);
 	outcome->exit_code = (int32_t)wire_get32(in);

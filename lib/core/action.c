@@ -29,23 +29,6 @@ int ring_reserve(struct dtss_sched *s, size_t extra)
 	return 0;
 }
 
-struct pending *ring_push(struct dtss_sched *s, uint32_t type, uint64_t seq)
-{
-	struct ring *r = &s->ring;
-	struct pending *p = &r->at[(r->head + r->count) & (r->cap - 1)];
-
-	DTSS_ASSERT(r->count < r->cap);
-	DTSS_ASSERT(r->released <= r->count);
-	p->seq = seq;
-	p->type = type;
-	p->cause = 0;
-	/* what rests on nothing new may go at once, unless something older waits */
-	if (r->released == r->count && seq <= s->stored_seq)
-		r->released++;
-	r->count++;
-	return p;
-}
-
 void action_assign(struct dtss_sched *s, struct task *t, uint64_t lease_ms)
 {
 	const struct attempt *a = task_live(t);

@@ -15,7 +15,6 @@ static inline int sched_since(const struct dtss_sched *s, enum sched_rules rules
 
 /* --- sched.c: memory --- */
 void *sched_alloc(struct dtss_sched *s, size_t size);
-void sched_free(struct dtss_sched *s, void *block, size_t size);
 int sched_grow_more(struct dtss_sched *s, void **array, size_t *cap, size_t want, size_t element);
 /* Room for at least want elements: grows by doubling. DTSS_E_NOMEM: unchanged. */
 static inline int sched_grow(struct dtss_sched *s, void **array, size_t *cap, size_t want, size_t element)
@@ -57,16 +56,11 @@ void batch_amend_blame(struct dtss_sched *s, const struct amended *a); /* it may
 
 /* --- action.c --- */
 int ring_reserve(struct dtss_sched *s, size_t extra);
-struct pending *ring_push(struct dtss_sched *s, uint32_t type, uint64_t seq); /* to be filled in; of no cause */
-void action_assign(struct dtss_sched *s, struct task *t, uint64_t lease_ms);  /* so long it has from now */
+void action_assign(struct dtss_sched *s, struct task *t, uint64_t lease_ms); /* so long it has from now */
 void action_stop(struct dtss_sched *s, struct worker *w, uint64_t task, uint64_t fence, uint32_t cause);
 
 /* --- task_fsm.c, task.c --- */
 void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t to, uint32_t cause);
-struct task *task_find(const struct dtss_sched *s, uint64_t id);        /* not done */
-struct task *task_any(const struct dtss_sched *s, uint64_t id);         /* or done and not yet stored */
-const struct tries *task_tries(const struct task *t);                   /* of one that has none, all 0 */
-int task_waits(uint32_t state);                                         /* blocked, held, delayed or ready */
 void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns); /* was loaded, and is counted from here on */
 void task_free(struct dtss_sched *s, struct task *t);
 void task_put_parts(struct dtss_sched *s, struct lane *l, struct policy *p, struct queue *q); /* or NULL */
@@ -221,7 +215,6 @@ void absence_lead(struct dtss_sched *s, struct dtss_time now); /* what was promi
 /* A worker tells the newest epoch that it was answered with: it may have heard from this leader. */
 void absence_heard(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t epoch);
 void absence_over(struct dtss_sched *s, struct worker *w); /* nothing that it had is waited for any more */
-uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w); /* mono; 0: its leases decide */
 /* The end of its section in a snapshot; it has so many attempts. DTSS_E_CORRUPT. */
 int absence_restore(struct dtss_sched *s, struct worker *w, size_t count, int away);
 int absence_tick(struct dtss_sched *s, struct dtss_time now); /* DTSS_E_NOMEM */
@@ -461,5 +454,63 @@ size_t encode_absence(const struct dtss_sched *s, void *buf, size_t cap);
 #define RECORD_SMALL_MAX 1024 /* every record but SPEC and WORKER fits */
 
 #include "core/deps/depend.h"
+
+/* Returns the monotonic end of the downtime that the worker has accepted, or 0 if its leases decide. */
+static inline uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w)
+{
+	return w->away ? s->away_until_ns : 0;
+}
+
+/* The result is all 0 for a task without attempts. */
+static inline const struct tries *task_tries(const struct task *t)
+{
+	static const struct tries none = { 0 };
+
+	return t->tries ? t->tries : &none;
+}
+
+/* Appends an action without a cause, which the caller fills in. Call ring_reserve() first. */
+static inline struct pending *ring_push(struct dtss_sched *s, uint32_t type, uint64_t seq)
+{
+	struct ring *r = &s->ring;
+	struct pending *p = &r->at[(r->head + r->count) & (r->cap - 1)];
+
+	DTSS_ASSERT(r->count < r->cap);
+	DTSS_ASSERT(r->released <= r->count);
+	p->seq = seq;
+	p->type = type;
+	p->cause = 0;
+	/* what rests on nothing new may go at once, unless something older waits */
+	if (r->released == r->count && seq <= s->stored_seq)
+		r->released++;
+	r->count++;
+	return p;
+}
+
+/* Returns the task, even if it is done and not yet stored, or NULL. */
+static inline struct task *task_any(const struct dtss_sched *s, uint64_t id)
+{
+	return id <= DTSS_TASK_ID_MAX ? ids_get(&s->tasks, id) : NULL;
+}
+
+/* Returns the task if it is not done, or NULL. */
+static inline struct task *task_find(const struct dtss_sched *s, uint64_t id)
+{
+	struct task *t = task_any(s, id);
+
+	return t && !t->done ? t : NULL;
+}
+
+static inline void sched_free(struct dtss_sched *s, void *block, size_t size)
+{
+	if (block)
+		s->mem.release(s->mem.ctx, block, size);
+}
+
+/* Returns 1 for blocked, held, delayed and ready. */
+static inline int task_waits(uint32_t state)
+{
+	return state >= DTSS_TASK_BLOCKED && state <= DTSS_TASK_READY;
+}
 
 #endif

@@ -9,12 +9,6 @@ void *sched_alloc(struct dtss_sched *s, size_t size)
 	return s->mem.alloc(s->mem.ctx, size);
 }
 
-void sched_free(struct dtss_sched *s, void *block, size_t size)
-{
-	if (block)
-		s->mem.release(s->mem.ctx, block, size);
-}
-
 int sched_grow_more(struct dtss_sched *s, void **array, size_t *cap, size_t want, size_t element)
 {
 	size_t more = *cap ? *cap : 16;

@@ -177,12 +177,15 @@ const char *spec_release_tag(const struct dtss_task_spec *spec, size_t len)
 
 uint32_t spec_optional_release(const void *spec, size_t len)
 {
-	struct dtss_task_spec fixed;
-	struct wire_in in;
-	const int has_news = ((const uint8_t *)spec)[4] != WIRE_FORMAT_FIRST && spec_enter(&in, spec, len, &fixed) == 0;
+	uint64_t news = 0;
 
-	return spec_release_of_fields(has_news ? spec_news(&fixed) & ~spec_needed : 0,
-				      wire_load32((const uint8_t *)spec + WIRE_HEADER));
+	if (((const uint8_t *)spec)[4] != WIRE_FORMAT_FIRST) {
+		struct dtss_task_spec fixed;
+		struct wire_in in;
+
+		news = spec_enter(&in, spec, len, &fixed) == 0 ? spec_news(&fixed) : 0;
+	}
+	return spec_release_of_fields(news & ~spec_needed, wire_load32((const uint8_t *)spec + WIRE_HEADER));
 }
 
 void spec_strip_for_worker(struct dtss_task_spec *spec, uint32_t release)

@@ -22,7 +22,7 @@ static int lane_sooner(const struct heap_node *a, const struct heap_node *b)
 			       lane_head(HEAP_OWNER(struct lane, by_turn, b)));
 }
 
-static int line_older(const struct heap_node *a, const struct heap_node *b)
+static inline int line_older(const struct heap_node *a, const struct heap_node *b)
 {
 	const struct line *x = HEAP_OWNER(struct line, node, a), *y = HEAP_OWNER(struct line, node, b);
 

@@ -248,7 +248,6 @@ struct pool_search {
 /* --- scan.c --- */
 struct pool_rank pool_rank_of(const struct pool *p,
 			      const struct pool_entry *e); /* its tags aside, its modes considered */
-uint32_t pool_modes(const struct pool_entry *e);
 int pool_has_resources(const struct pool_entry *e, const struct pool_requirement *requirement);
 
 /* --- table.c --- */
@@ -259,7 +258,6 @@ uint32_t pool_table_add(struct pool_table *t, uint64_t signature, void *item); /
 void pool_table_remove(struct pool_table *t, uint32_t id);
 
 /* --- shape.c --- */
-struct pool_traits pool_traits_of_entry(const struct pool_entry *e);
 struct pool_traits pool_traits_of_requirement(const struct pool_requirement *requirement);
 uint32_t pool_shape_names(uint32_t tags, uint32_t resources); /* how many names there may be */
 uint64_t pool_shape_hash(const struct pool_traits *t);
@@ -332,5 +330,22 @@ void pool_search_open(struct pool_search *s, struct pool_view *v);
 void pool_search_group(struct pool_search *s, const struct pool_group *g);
 void pool_search_tree(struct pool_search *s, const struct pool_tree *t, const struct pool_view *v);
 struct pool_entry *pool_view_best(struct pool *p, struct pool_view *v, const struct pool_requirement *requirement);
+
+static inline uint32_t pool_modes(const struct pool_entry *e)
+{
+	return (uint32_t)(e->for_task != 0) << POOL_TASK | (uint32_t)(e->for_place != 0) << POOL_PLACE;
+}
+
+static inline struct pool_traits pool_traits_of_entry(const struct pool_entry *e)
+{
+	struct pool_traits t;
+
+	t.tags = e->tags;
+	t.tag_count = e->tag_count;
+	t.amounts = e->free_resources;
+	t.amount_count = e->resource_count;
+	t.modes = pool_modes(e);
+	return t;
+}
 
 #endif

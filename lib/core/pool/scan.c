@@ -12,11 +12,6 @@
  * Rounding down keeps the order of the fractions and their equality: with max below 2^16, different ones are further
  * apart than 2^-32.
  */
-uint32_t pool_modes(const struct pool_entry *e)
-{
-	return (uint32_t)(e->for_task != 0) << POOL_TASK | (uint32_t)(e->for_place != 0) << POOL_PLACE;
-}
-
 struct pool_rank pool_rank_of(const struct pool *p, const struct pool_entry *e)
 {
 	struct pool_rank rank = { POOL_UNUSABLE, e->slot };

@@ -17,18 +17,6 @@ enum {
 	POOL_SIGNATURE_RESOURCES = 14 /* ... then for resources, then one for each mode */
 };
 
-struct pool_traits pool_traits_of_entry(const struct pool_entry *e)
-{
-	struct pool_traits t;
-
-	t.tags = e->tags;
-	t.tag_count = e->tag_count;
-	t.amounts = e->free_resources;
-	t.amount_count = e->resource_count;
-	t.modes = pool_modes(e);
-	return t;
-}
-
 struct pool_traits pool_traits_of_requirement(const struct pool_requirement *requirement)
 {
 	struct pool_traits t;

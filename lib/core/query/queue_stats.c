@@ -46,7 +46,7 @@ void tally_free_all(struct dtss_sched *s)
 	}
 }
 
-static void tally_span(struct dtss_spans *spans, uint64_t ns)
+static inline void tally_span(struct dtss_spans *spans, uint64_t ns)
 {
 	uint64_t bound_ns = NS_PER_MS;
 	size_t i = 0;

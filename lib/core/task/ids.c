@@ -169,23 +169,6 @@ void *ids_next(const struct ids *t, uint64_t after)
 	return after == UINT64_MAX ? NULL : ids_walk(t, &at);
 }
 
-void ids_mark(struct ids *t, uint64_t id, uint8_t mark)
-{
-	struct ids_page *p = t->pages[id / IDS_PAGE - t->first_page];
-
-	DTSS_ASSERT(p->used > 0);
-	p->marks[id % IDS_PAGE] = mark;
-	p->states |= UINT32_C(1) << (mark & 15);
-}
-
-uint8_t *ids_words(struct ids *t, uint64_t id)
-{
-	struct ids_page *p = t->pages[id / IDS_PAGE - t->first_page];
-
-	DTSS_ASSERT(p->used > 0);
-	return p->words;
-}
-
 /* The page with that number if it may have what is wanted, or NULL. */
 static const struct ids_page *ids_promising(const struct ids *t, const struct ids_wanted *wanted, uint64_t number)
 {

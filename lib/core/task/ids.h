@@ -45,9 +45,6 @@ void *ids_next(const struct ids *t, uint64_t after); /* the item with the smalle
 /* The item with the smallest id from *at on, or NULL; *at is then behind it. To walk many: the next is found without
  * waiting for what is known only to the item. */
 void *ids_walk(const struct ids *t, uint64_t *at);
-/* Of an item that is there. */
-void ids_mark(struct ids *t, uint64_t id, uint8_t mark);
-uint8_t *ids_words(struct ids *t, uint64_t id); /* the filter of its page */
 
 /* What is looked for: one of these marks, in pages that have one of the states and all the words. */
 struct ids_wanted {
@@ -78,6 +75,25 @@ static inline void *ids_get(const struct ids *t, uint64_t id)
 	const struct ids_page *page = ids_page_find(t, id);
 
 	return page ? page->at[id % IDS_PAGE] : NULL;
+}
+
+/* Of an item that is there. */
+static inline void ids_mark(struct ids *t, uint64_t id, uint8_t mark)
+{
+	struct ids_page *p = t->pages[id / IDS_PAGE - t->first_page];
+
+	DTSS_ASSERT(p->used > 0);
+	p->marks[id % IDS_PAGE] = mark;
+	p->states |= UINT32_C(1) << (mark & 15);
+}
+
+/* Returns the filter of the page of an item that exists. */
+static inline uint8_t *ids_words(struct ids *t, uint64_t id)
+{
+	struct ids_page *p = t->pages[id / IDS_PAGE - t->first_page];
+
+	DTSS_ASSERT(p->used > 0);
+	return p->words;
 }
 
 #endif

@@ -8,28 +8,9 @@
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 
-struct task *task_any(const struct dtss_sched *s, uint64_t id)
-{
-	return id <= DTSS_TASK_ID_MAX ? ids_get(&s->tasks, id) : NULL;
-}
-
-struct task *task_find(const struct dtss_sched *s, uint64_t id)
-{
-	struct task *t = task_any(s, id);
-
-	return t && !t->done ? t : NULL;
-}
-
 const uint8_t *task_spec(const struct task *t)
 {
 	return t->record + (t->record_len - t->spec_len);
-}
-
-const struct tries *task_tries(const struct task *t)
-{
-	static const struct tries none = { 0 };
-
-	return t->tries ? t->tries : &none;
 }
 
 void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns)
@@ -193,7 +174,7 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 
 		due = until < due ? until : due;
 	}
-	if (task_live(t) && isolate_due_ns(t) < due)
+	if (task_live(t) && task_live(t)->worker->isolated && isolate_due_ns(t) < due)
 		due = isolate_due_ns(t);
 	if (avoid_waits(t) && t->tries->avoid_ns < due)
 		due = t->tries->avoid_ns;

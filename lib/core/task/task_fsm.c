@@ -41,19 +41,14 @@ int dtss_task_edge(uint32_t from, uint32_t to)
 	return from < DTSS_TASK_STATES && to < DTSS_TASK_STATES && (task_edges[from] & TO(to)) != 0;
 }
 
-int task_waits(uint32_t state)
-{
-	return state >= DTSS_TASK_BLOCKED && state <= DTSS_TASK_READY;
-}
-
 /* Counters, and the queue's share: derived from the edge alone, so that they cannot drift. */
-static void fsm_count(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to)
+static void fsm_count(struct dtss_sched *s, struct task *t, uint32_t from, uint32_t to, int ends)
 {
-	DTSS_ASSERT(from == DTSS_TASK_NEW || dtss_task_state_terminal(from) || s->stats.live[from] > 0);
+	DTSS_ASSERT(from == DTSS_TASK_NEW || s->stats.live[from] > 0 || dtss_task_state_terminal(from));
 	DTSS_ASSERT(!task_waits(from) || task_waits(to) || t->queue->waiting > 0);
 	if (from != DTSS_TASK_NEW)
 		s->stats.live[from]--;
-	if (!dtss_task_state_terminal(to))
+	if (!ends)
 		s->stats.live[to]++;
 	else
 		s->meta.totals[to]++;
@@ -82,7 +77,7 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 		if (t->ready.aged || t->ready.starved)
 			starve_end(s, t);
 	}
-	fsm_count(s, t, from, to);
+	fsm_count(s, t, from, to, ends);
 	tally_move(now, t, from, to);
 	t->state = (uint8_t)to;
 	t->cause = (uint8_t)cause;
@@ -106,7 +101,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 		e.worker = a->worker_number;
 		e.incarnation = a->incarnation;
 	}
-	batch_mark_task(s, t, MARK_TASK);
+	if (!(t->marks & MARK_TASK))
+		batch_mark_task(s, t, MARK_TASK);
 	batch_event(s, now, &e);
 	if (ends) {
 		t->finished_ns = now.wall_ns;

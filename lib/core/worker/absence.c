@@ -159,11 +159,6 @@ void absence_heard(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 	}
 }
 
-uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w)
-{
-	return w->away ? s->away_until_ns : 0;
-}
-
 int absence_tick(struct dtss_sched *s, struct dtss_time now)
 {
 	struct worker *w;

@@ -111,7 +111,7 @@ struct worker *worker_new(struct dtss_sched *s, const char *name, struct worker_
 }
 
 /* Its part of the sums over online workers. */
-static void worker_count_slots(struct dtss_sched *s, struct worker *w, uint32_t slots, uint32_t used)
+static inline void worker_count_slots(struct dtss_sched *s, struct worker *w, uint32_t slots, uint32_t used)
 {
 	DTSS_ASSERT(s->stats.slots >= w->counted_slots);
 	DTSS_ASSERT(s->stats.used >= w->counted_used);

@@ -54,8 +54,8 @@ static void trace_write(struct dtss_node *n, const void *frame, size_t len)
 		t->full = 1;
 }
 
-static int recorder_call(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags, struct dtss_time now,
-			 int result, size_t bytes)
+static int recorder_call(struct dtss_node *n, struct wire_out *restrict out, uint32_t kind, uint32_t flags,
+			 struct dtss_time now, int result, size_t bytes)
 {
 	struct node_recorder *t = n->recorder;
 
