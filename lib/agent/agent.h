@@ -191,6 +191,11 @@ struct dtss_agent {
 	uint64_t prefetch_from; /* No prefetched attempt has a lower fencing token. */
 	int has_offered;        /* 1: prefetch_max is or was above 0. */
 
+	/* The last short specification that was fully checked, and whose queue the current tags serve. */
+	uint8_t checked[512];
+	size_t checked_len; /* 0: there is none. */
+	uint64_t checked_timeout_ms;
+
 	uint64_t started_total;
 	uint64_t ended_total;
 	uint64_t fenced_total;

@@ -13,7 +13,7 @@ struct agent_refusal {
 	int lacks_slot; /* 1: it is returned or, with cause NONE, prefetched. */
 };
 
-/* The run timeout is all that the engine needs to know of a specification. */
+/* The run timeout is all that the engine needs to know of a specification. Returns 1 if it is like a->checked. */
 static int agent_assign_read(struct dtss_agent *a, const struct dtss_message_assign *m, uint64_t *ret_timeout_ms)
 {
 	const struct agent_attempt *last = a->count > 0 ? a->attempts[a->count - 1] : NULL;
@@ -23,6 +23,10 @@ static int agent_assign_read(struct dtss_agent *a, const struct dtss_message_ass
 	if (!wire_whole(m->spec, m->spec_len))
 		return DTSS_E_CORRUPT;
 	/* Tasks that come together mostly differ in their payload alone. A longer one might be too long. */
+	if (m->spec_len <= a->checked_len && spec_alike(a->checked, a->checked_len, m->spec, m->spec_len)) {
+		*ret_timeout_ms = a->checked_timeout_ms;
+		return 1;
+	}
 	if (last != NULL && last->spec != NULL && m->spec_len <= last->spec_len &&
 	    spec_alike(last->spec, last->spec_len, m->spec, m->spec_len)) {
 		*ret_timeout_ms = last->timeout_ms;
@@ -32,6 +36,11 @@ static int agent_assign_read(struct dtss_agent *a, const struct dtss_message_ass
 	if (result < 0)
 		return result;
 	*ret_timeout_ms = spec->timeout_ms;
+	if (m->spec_len <= sizeof a->checked && dtss_tags_serve(a->tags, a->tag_count, spec->queue)) {
+		memcpy(a->checked, m->spec, m->spec_len);
+		a->checked_len = m->spec_len;
+		a->checked_timeout_ms = spec->timeout_ms;
+	}
 	dtss_spec_free(spec, &a->mem);
 	return 0;
 }
@@ -156,8 +165,8 @@ static int agent_assign_is_spare(struct dtss_agent *a, const struct dtss_message
 	struct dtss_task_spec *spec;
 	int result;
 
-	if (!wire_whole(m->spec, m->spec_len) || a->max_tasks == 0 || agent_used(a) > a->max_tasks + a->prefetched ||
-	    !spare_offered(a->tags, a->tag_count))
+	if (a->max_tasks == 0 || agent_used(a) > a->max_tasks + a->prefetched ||
+	    !spare_offered(a->tags, a->tag_count) || !wire_whole(m->spec, m->spec_len))
 		return 0;
 	result = spec_decode(m->spec, m->spec_len, &a->mem, &spec);
 	if (result < 0)
@@ -197,7 +206,7 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = result == DTSS_E_VERSION ? "the specification was written by a newer version" :
 								 "the specification cannot be read";
-	} else if (!dtss_tags_serve(a->tags, a->tag_count, spec_queue(m->spec, m->spec_len))) {
+	} else if (result == 0 && !dtss_tags_serve(a->tags, a->tag_count, spec_queue(m->spec, m->spec_len))) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* A scheduler before 0.3 ignores queue tags. */
 		ret_refusal->detail = "the worker does not serve the task's queue";
 	} else if ((container_needs_encoded(m->spec, m->spec_len) & ~a->containers) != 0) {

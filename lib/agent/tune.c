@@ -11,6 +11,7 @@ void agent_retag(struct dtss_agent *a, struct dtss_time now, const char **tags, 
 	agent_enter(a, now);
 	a->tags = tags;
 	a->tag_count = count;
+	a->checked_len = 0;
 	agent_prefetch_configure(a);
 	agent_changed(a);
 }

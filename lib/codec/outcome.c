@@ -158,6 +158,8 @@ static const char *pack_detail(const struct dtss_typed_outcome *o, char text[OUT
 	packer_part(&p, "", o->message);
 	packer_part(&p, PACKED_LAST_LINE, o->last_line);
 	p.text[p.len] = '\0';
+	if (p.len < OUTCOME_TEXT_SIZE)
+		return memcpy(text, p.text, p.len + 1);
 	cut_text(text, OUTCOME_TEXT_SIZE, p.text);
 	return text;
 }

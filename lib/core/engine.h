@@ -501,6 +501,7 @@ static inline struct task *task_find(const struct dtss_sched *s, uint64_t id)
 	return t && !t->done ? t : NULL;
 }
 
+/* The block may be NULL. */
 static inline void sched_free(struct dtss_sched *s, void *block, size_t size)
 {
 	if (block)

@@ -27,7 +27,10 @@ static int batch_reserve_lists(struct dtss_sched *s, size_t n)
 
 int batch_reserve(struct dtss_sched *s, size_t transitions, size_t bytes)
 {
-	if (batch_reserve_lists(s, transitions) != 0 || ring_reserve(s, transitions * (EVENTS_EACH + SENDS_EACH)) != 0)
+	const size_t actions = transitions * (EVENTS_EACH + SENDS_EACH);
+
+	if (batch_reserve_lists(s, transitions) != 0 ||
+	    (s->ring.count + actions >= s->ring.cap && ring_reserve(s, actions) != 0))
 		return DTSS_E_NOMEM;
 	bytes += group_room(s) * GROUP_RECORD_BYTES + RECORD_SMALL_MAX;
 	return sched_grow(s, (void **)&s->closed.bytes, &s->closed.cap, s->open.bytes + bytes, 1);

@@ -2,6 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include <dtss.h>
+#include "agent/tune.h"
 #include "support/fail_mem.h"
 
 Suite *suite_unit_agent_token(void);
@@ -78,6 +79,16 @@ START_TEST(a_task_of_another_queue_is_rejected)
 }
 END_TEST
 
+START_TEST(a_repeated_task_is_checked_against_new_tags)
+{
+	static const char *tags[] = { DTSS_TAG_QUEUE "red" };
+
+	ck_assert_uint_eq(assign(1, "blue", NULL).type, DTSS_AGENT_START);
+	agent_retag(agent, now, tags, 1);
+	ck_assert_uint_eq(assign(2, "blue", NULL).type, DTSS_AGENT_SEND);
+}
+END_TEST
+
 Suite *suite_unit_agent_token(void)
 {
 	Suite *s = suite_create("unit/agent_token");
@@ -86,6 +97,7 @@ Suite *suite_unit_agent_token(void)
 	tcase_add_checked_fixture(tc, set_up, tear_down);
 	tcase_add_test(tc, the_token_is_copied_and_kept_until_the_start);
 	tcase_add_test(tc, a_task_of_another_queue_is_rejected);
+	tcase_add_test(tc, a_repeated_task_is_checked_against_new_tags);
 	suite_add_tcase(s, tc);
 	return s;
 }
