@@ -74,8 +74,12 @@ static size_t warnings_gather(const struct node_request *r, const struct answer_
 	for (; node_answer_warning(r, count) != NULL; count++)
 		if (all != NULL)
 			all[count] = *node_answer_warning(r, count);
-	for (size_t i = 0; (is_list || a->type == DTSS_REQUEST_GET) && i < held->link_count; i++) {
-		struct dtss_warning found[DTSS_WARNINGS_MAX], *w = all != NULL ? all + count : found;
+	if (!is_list && a->type != DTSS_REQUEST_GET)
+		return count;
+	struct dtss_warning found[DTSS_WARNINGS_MAX]; /* A hardened build clears it here. */
+
+	for (size_t i = 0; i < held->link_count; i++) {
+		struct dtss_warning *w = all != NULL ? all + count : found;
 
 		for (size_t left = dtss_task_warnings(is_list ? a->u.list.tasks[i] : a->u.task, &held->links[i], w,
 						      DTSS_WARNINGS_MAX);
