@@ -18,11 +18,17 @@
 
 /* ---- waiting ---- */
 
+/* An exchange must not change its task while it waits. */
+static struct exchange **waiting_list(struct server *s, uint64_t task)
+{
+	return &s->waiting[task ? 1 + task % TOUCH_BUCKETS : 0];
+}
+
 void exchange_wait_end(struct exchange *x)
 {
 	if (!x->due)
 		return;
-	*(x->prev ? &x->prev->next : &x->server->waiting[x->task != 0]) = x->next;
+	*(x->prev ? &x->prev->next : waiting_list(x->server, x->task)) = x->next;
 	if (x->next)
 		x->next->prev = x->prev;
 	x->due = NULL;
@@ -37,10 +43,10 @@ void exchange_wait(struct exchange *x, uint64_t ms, void (*due)(struct exchange 
 	exchange_wait_end(x);
 	x->deadline_ns = (s->now.mono_ns + ms * NS_PER_MS) / grid * grid + grid;
 	x->due = due;
-	x->next = s->waiting[x->task != 0];
+	x->next = *waiting_list(s, x->task);
 	if (x->next)
 		x->next->prev = x;
-	s->waiting[x->task != 0] = x;
+	*waiting_list(s, x->task) = x;
 	if (x->deadline_ns < s->due_ns)
 		s->due_ns = x->deadline_ns;
 }
@@ -78,8 +84,8 @@ void server_sweep(struct server *s)
 	if (s->now.mono_ns < s->due_ns && !s->stopping && !s->standby)
 		return;
 	s->due_ns = DTSS_NEVER;
-	sweep_list(s, s->waiting[0]);
-	sweep_list(s, s->waiting[1]);
+	for (size_t i = 0; i <= TOUCH_BUCKETS; i++)
+		sweep_list(s, s->waiting[i]);
 }
 
 void server_touch(struct server *s, uint64_t task)
@@ -87,7 +93,7 @@ void server_touch(struct server *s, uint64_t task)
 	struct exchange *next;
 
 	s->touched[task % TOUCH_BUCKETS] = ++s->touches;
-	for (struct exchange *x = s->waiting[1]; x; x = next) {
+	for (struct exchange *x = *waiting_list(s, task); x; x = next) {
 		void (*due)(struct exchange * x) = x->due;
 
 		next = x->next;

@@ -71,17 +71,17 @@ struct server {
 	int standby;                   /* the store is shared, and this scheduler is not its leader */
 	struct connections connections;
 	struct incidents incidents;
-	struct dtss_time now;        /* of this round of the loop */
-	uint64_t round;              /* its number, above 0 */
-	size_t requests;             /* that have come in it */
-	int crowded;                 /* in the last one there were many */
-	struct exchange *waiting[2]; /* those with a deadline, doubly linked lists; [1]: who follow a task's log */
-	uint64_t due_ns;             /* no deadline among them is earlier */
-	size_t open;                 /* exchanges that have begun and have not completed */
-	size_t bodies;               /* bytes that their bodies take */
-	uint64_t away_ms;            /* so long it leaves them their work */
-	uint64_t leave_ns;           /* so long agents may still be told that it goes */
-	int leaving;                 /* a signal has asked it to shut down */
+	struct dtss_time now;                        /* of this round of the loop */
+	uint64_t round;                              /* its number, above 0 */
+	size_t requests;                             /* that have come in it */
+	int crowded;                                 /* in the last one there were many */
+	struct exchange *waiting[1 + TOUCH_BUCKETS]; /* those with a deadline; see waiting_list() */
+	uint64_t due_ns;                             /* no deadline among them is earlier */
+	size_t open;                                 /* exchanges that have begun and have not completed */
+	size_t bodies;                               /* bytes that their bodies take */
+	uint64_t away_ms;                            /* so long it leaves them their work */
+	uint64_t leave_ns;                           /* so long agents may still be told that it goes */
+	int leaving;                                 /* a signal has asked it to shut down */
 	int stopping;
 	int resumed;                /* libmicrohttpd has work of its own, whatever its descriptors say */
 	uint64_t trouble_ns;        /* until then /readyz says that the store refused a write; 0: no trouble */
