@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sort.h"
+#include <stdint.h>
 #include <string.h>
-#include "base/check.h"
-
-#define SORT_RUNS 64 /* of 2^i items each: more than memory has */
 
 static void *sort_next(const void *item, size_t at)
 {
@@ -18,44 +16,52 @@ static void sort_link(void *item, size_t at, void *next)
 	memcpy((char *)item + at, &next, sizeof next);
 }
 
-/* What stands in a came before what stands in b. */
-static void *sort_merge(void *a, void *b, size_t at, sort_before before)
+static void sort_append(struct sort *s, size_t at, void *item)
 {
-	void *first = NULL, *last = NULL;
-
-	while (a && b) {
-		void **from = before(b, a) ? &b : &a, *item = *from;
-
-		*from = sort_next(item, at);
-		if (last)
-			sort_link(last, at, item);
-		else
-			first = item;
-		last = item;
-	}
-	if (!last)
-		return a ? a : b;
-	sort_link(last, at, a ? a : b);
-	return first;
+	if (s->last)
+		sort_link(s->last, at, item);
+	else
+		s->first = item;
+	s->last = item;
 }
 
-/* Bottom up: run[i] is empty or sorted and 2^i long. */
+/* Finishes a merge. The result moves up a level, unless its level was empty and there is more input. */
+static void sort_carry(struct sort *s, size_t at)
+{
+	const int moves_up = s->last || !s->input;
+
+	sort_append(s, at, s->runs[s->level] ? s->runs[s->level] : s->sorted);
+	s->last = NULL;
+	s->runs[s->level] = moves_up ? NULL : s->first;
+	s->sorted = moves_up ? s->first : s->input;
+	s->level = moves_up ? s->level + 1 : 0;
+	if (moves_up)
+		return;
+	s->input = sort_next(s->sorted, at);
+	sort_link(s->sorted, at, NULL);
+}
+
+int sort_continue(struct sort *s, size_t at, sort_before before, size_t steps)
+{
+	for (; steps > 0 && s->level < SORT_RUNS; steps--) {
+		void **from = &s->runs[s->level];
+
+		if (*from && s->sorted) {
+			from = before(s->sorted, *from) ? &s->sorted : from;
+			sort_append(s, at, *from);
+			*from = sort_next(*from, at);
+		} else {
+			sort_carry(s, at);
+		}
+	}
+	return s->level < SORT_RUNS;
+}
+
 void *sort_list(void *first, size_t at, sort_before before)
 {
-	void *run[SORT_RUNS] = { NULL }, *item = first, *next, *sorted = NULL;
-	size_t i;
+	struct sort s = { .input = first };
 
-	for (; item; item = next) {
-		next = sort_next(item, at);
-		sort_link(item, at, NULL);
-		for (i = 0; run[i]; i++) {
-			item = sort_merge(run[i], item, at, before);
-			run[i] = NULL;
-		}
-		DTSS_ASSERT(i < SORT_RUNS);
-		run[i] = item;
-	}
-	for (i = 0; i < SORT_RUNS; i++)
-		sorted = sort_merge(run[i], sorted, at, before);
-	return sorted;
+	while (sort_continue(&s, at, before, SIZE_MAX))
+		;
+	return s.sorted;
 }

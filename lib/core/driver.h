@@ -121,6 +121,16 @@ int limit_override_next(const struct dtss_sched *s, const void **at, struct dtss
 /* limit_table.c: returns 1 if the key is not shared, and an unfinished task of another owner names it. */
 int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner);
 
+/*
+ * dtss_sched_lead() in slices of about budget tasks, keys or values. Returns 1 if it must be called again, with the same time
+ * and epoch. Until it has returned 0, the caller may only read the engine's values and snapshot_seq(), or destroy it.
+ */
+int sched_lead_slice(struct dtss_sched *s, struct dtss_time now, uint64_t epoch, size_t budget);
+/* The slices took ns: restarts the leases and the wait for busy workers. DTSS_E_NOT_LEADER. */
+int sched_lead_took(struct dtss_sched *s, struct dtss_time now, uint64_t ns);
+/* dtss_sched_destroy() in such slices. Returns 1 if one of the two must be called again. */
+int sched_destroy_slice(struct dtss_sched *s, size_t budget);
+
 /* sched.c: returns the specific reason that goes with dtss_sched_problem(), or DTSS_REASON_NONE. */
 uint32_t sched_problem_reason(const struct dtss_sched *s);
 /* caps.c: DTSS_E_INVALID if the task exceeds a cap of its queue; see dtss_sched_problem(). */

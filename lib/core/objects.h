@@ -21,6 +21,7 @@
 #include "core/driver.h"
 #include "core/rules.h"
 #include "base/size.h"
+#include "base/sort.h"
 #include "base/wheel.h"
 #include "core/persist/value.h"
 
@@ -418,6 +419,15 @@ struct ring {
 	size_t released;         /* of count: those that may be handed out */
 };
 
+/* The progress of sched_lead_slice(). */
+struct lead_cursor {
+	size_t phase;
+	uint64_t epoch, task;
+	struct value *value;
+	int has_finished_tasks;
+	struct sort keys;
+};
+
 struct dtss_sched {
 	struct dtss_mem mem;
 	struct dtss_config cfg; /* defaults filled in */
@@ -505,6 +515,12 @@ struct dtss_sched {
 	uint64_t broken_ticks;        /* ticks cut short and assignments dropped for lack of memory */
 	uint64_t answer_seq;          /* what the last answer rests on; DTSS_NEVER: on everything so far */
 	struct intern *action_worker; /* of the action handed out last */
+	struct lead_cursor lead;
+	struct {
+		int has_begun;
+		uint64_t unlinked, freed;
+		size_t key, staged;
+	} drop; /* the progress of sched_destroy_slice() */
 };
 
 #endif

@@ -156,39 +156,34 @@ static void sched_drop_open(struct dtss_sched *s)
 	intern_put(&s->names, &s->mem, s->action_worker);
 }
 
-static void sched_drop_tasks(struct dtss_sched *s)
+/* Unlinks or frees one task or key, and returns 0 if none is left. No task is freed while another may point to it. */
+static int sched_drop_next(struct dtss_sched *s)
 {
 	struct task *t;
-	uint64_t at;
+	void *key;
 
-	/* unlink first: nothing may point to a task that is gone */
-	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;) {
+	if ((t = ids_walk(&s->tasks, &s->drop.unlinked)) != NULL) {
 		depend_forget(t);
 		if (t->ready.queued)
 			dispatch_unqueue(s, t);
+		return 1;
 	}
-	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;) {
+	if ((t = ids_walk(&s->tasks, &s->drop.freed)) != NULL) {
 		ids_clear(&s->tasks, &s->mem, t->ready.id);
 		task_unlink_live(t);
 		task_free(s, t);
+		return 1;
 	}
+	if (!map_next(&s->keys, &s->drop.key, &key) && !map_next(&s->staged, &s->drop.staged, &key))
+		return 0;
+	key_free(s, key);
+	return 1;
 }
 
-void dtss_sched_destroy(struct dtss_sched *s)
+static void sched_drop_rest(struct dtss_sched *s)
 {
-	struct dtss_mem mem;
-	size_t cursor = 0;
-	void *item;
+	const struct dtss_mem mem = s->mem;
 
-	if (!s)
-		return;
-	mem = s->mem;
-	sched_drop_open(s);
-	sched_drop_tasks(s);
-	while (map_next(&s->keys, &cursor, &item))
-		key_free(s, item);
-	for (cursor = 0; map_next(&s->staged, &cursor, &item);)
-		key_free(s, item);
 	groups_drop(s);
 	limits_drop(s);
 	values_drop(s);
@@ -232,4 +227,22 @@ void dtss_sched_destroy(struct dtss_sched *s)
 	tally_free_all(s);
 	pool_destroy(s->pool);
 	mem.release(mem.ctx, s, sizeof *s);
+}
+
+int sched_destroy_slice(struct dtss_sched *s, size_t budget)
+{
+	if (!s->drop.has_begun)
+		sched_drop_open(s);
+	s->drop.has_begun = 1;
+	while (sched_drop_next(s))
+		if (--budget == 0)
+			return 1;
+	sched_drop_rest(s);
+	return 0;
+}
+
+void dtss_sched_destroy(struct dtss_sched *s)
+{
+	if (s)
+		(void)sched_destroy_slice(s, SIZE_MAX);
 }

@@ -332,6 +332,8 @@
 	X(SIM_PROBE_FIREWALL, "a firewall refused an agent's connection to a live leader")                             \
 	X(SIM_PROBE_CLOCK_OUTVOTED, "a standby had a wall clock that disagreed with both other members")               \
 	X(SIM_PROBE_STANDBY_COMPARED, "a standby had the same digest as the leader")                                   \
+	X(SIM_PROBE_TAKEOVER_SLICED, "a takeover took several steps")                                                  \
+	X(SIM_PROBE_TAKEOVER_ABANDONED, "a takeover was abandoned between two slices")                                 \
 	X(SIM_PROBE_UNKNOWN_LEADER, "a leader waited because some agent might not know its address")                   \
 	X(SIM_PROBE_HANDOVER, "the leader of a cluster was shut down")                                                 \
 	X(SIM_PROBE_MEMBER_REPLACED, "a scheduler joined at a new address")                                            \

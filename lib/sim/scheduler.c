@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "node/kernel/node.h"
 #include "sim/sim.h"
 
 /* A scheduler: the real node, with a handle on the store and a transport, which may die or stop at any step. */
 #define SCHEDULER_DOWN_MS 30000  /* at most so long, unless it is for good */
 #define SCHEDULER_LEAVES_MS 5000 /* so long it tries to tell its agents that it goes */
 #define SCHEDULER_AGAIN_NS 1000  /* between two steps, when there is more to do at once */
+#define SCHEDULER_SLICE_MS 5     /* between two steps of a takeover, so that faults can interrupt it */
 
 void scheduler_init(struct sim *s, uint32_t index)
 {
@@ -47,10 +49,13 @@ static uint64_t scheduler_next_ns(const struct sim *s, uint32_t index)
 /* Never twice at one time: what arrives when it has just had its turn is heard after that, and the judge has to see so. */
 void scheduler_wake(struct sim *s, uint32_t index)
 {
+	const struct sim_scheduler *sc = &s->schedulers[index];
 	uint64_t next = scheduler_next_ns(s, index);
 
-	if (next <= s->true_ns && s->schedulers[index].turn_ns == s->true_ns)
+	if (next <= s->true_ns && sc->turn_ns == s->true_ns)
 		next = s->true_ns + SCHEDULER_AGAIN_NS;
+	if (sc->node && sc->node->is_taking_over && next < sc->turn_ns + SCHEDULER_SLICE_MS * SIM_MS)
+		next = sc->turn_ns + SCHEDULER_SLICE_MS * SIM_MS;
 	s->wake_ns[SIM_PLACE_SCHEDULERS + index] = next;
 }
 
@@ -170,6 +175,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "starts");
 	sc->asked_ns = DTSS_NEVER;
 	error = dtss_node_open(&sc->node, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + index));
+	if (!error && s->shared.on && s->sched_cfg.seed % 11 < 6)
+		sc->node->cluster->slice = (size_t)1 << s->sched_cfg.seed % 11;
 	if (!error && client_access(s))
 		error = dtss_node_audit(sc->node, NULL);
 	if (!error)
@@ -305,6 +312,7 @@ static void scheduler_step(struct sim *s, uint32_t index)
 	now = clock_now(s, SIM_PLACE_SCHEDULERS + index);
 	judge_stood(s, index, sc->asked_ns, now.mono_ns);
 	error = dtss_node_step(sc->node, now);
+	judge_takeover(s, index);
 	sc->asked_ns = dtss_node_next_ns(sc->node);
 	if (sc->asked_ns < now.mono_ns)
 		sc->asked_ns = now.mono_ns;

@@ -10,15 +10,17 @@ queries='dtss_sched_task_get dtss_sched_task_next dtss_sched_worker_get dtss_sch
 around='dtss_sched_create dtss_sched_destroy dtss_sched_load dtss_sched_apply dtss_sched_snapshot dtss_sched_restore'
 
 # what the node calls instead, and what only it can call
-inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put'
+inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put sched_lead_took'
 
 # lib/node/forecast/engine.c is exempt by its name: it drives a private engine, whose calls are not recorded.
 for v in $verbs $inner; do
 	case " $queries $around " in *" $v "*) continue ;; esac
 	case " $inner " in *" $v="*) continue ;; esac
 	v=${v#*=}
-	grep -q "[^a-z_]$v(" lib/node/kernel/engine*.c lib/node/ops/*/engine.c || complain "$v is not called, and so not recorded, in an engine*.c of lib/node"
+	called=$v
+	[ "$v" != dtss_sched_lead ] || called=sched_lead_slice # The replay does all slices at once.
+	grep -q "[^a-z_]$called(" lib/node/kernel/engine*.c lib/node/ops/*/engine.c || complain "$v is not called, and so not recorded, in an engine*.c of lib/node"
 	grep -qw "$v" lib/node/trace/replay*.c || complain "$v is not carried out by lib/node/trace/replay*.c"
-	grep -rl --include="*.c" "[^a-z_]$v(" lib/node | grep -vE '/(engine|replay)[a-z_]*\.c$' | sed "s/^/trace: $v is called in /" | grep . && code=1
+	grep -rl --include="*.c" -e "[^a-z_]$v(" -e "[^a-z_]$called(" lib/node | grep -vE '/(engine|replay)[a-z_]*\.c$' | sed "s/^/trace: $v is called in /" | grep . && code=1
 done
 exit $code

@@ -71,8 +71,9 @@ void debounce_submitted(struct dtss_sched *s, struct dtss_time now, struct task 
 void debounce_attempt_ended(struct dtss_sched *s, struct dtss_time now, struct task *t);
 
 /* --- limit_store.c --- */
-int limits_lead(struct dtss_sched *s,
-		struct dtss_time now);  /* before the tasks are joined; DTSS_E_NOMEM, DTSS_E_CORRUPT */
+struct value;
+/* Loads the value *at, if it is a limit, and advances *at. Returns 1, 0 at the end, DTSS_E_NOMEM or DTSS_E_CORRUPT. */
+int limits_load_next(struct dtss_sched *s, struct dtss_time now, struct value **at);
 void limits_drop(struct dtss_sched *s); /* after all tasks have released their keys */
 
 /* --- limit_set.c --- */

@@ -251,19 +251,21 @@ static int limit_load(struct dtss_sched *s, struct dtss_time now, struct value *
 	return error ? error : wire_close(&opened->in);
 }
 
-int limits_lead(struct dtss_sched *s, struct dtss_time now)
+int limits_load_next(struct dtss_sched *s, struct dtss_time now, struct value **at)
 {
 	struct limit_value opened;
-	int rc = 0;
+	int rc;
 
-	DTSS_ASSERT(s->epoch == 0 && s->limits.table.count == 0);
-	s->limits.now_ns = now.mono_ns;
-	for (struct value *v = s->value_first; v && rc >= 0; v = v->next) {
-		rc = limit_value_open(v, &opened);
-		if (rc == 1)
-			rc = limit_load(s, now, v, &opened);
+	DTSS_ASSERT(s->epoch == 0);
+	if (!*at) {
+		owner_switch_loaded(s);
+		return 0;
 	}
-	return rc < 0 ? rc : owner_switch_loaded(s, now);
+	rc = limit_value_open(*at, &opened);
+	if (rc == 1)
+		rc = limit_load(s, now, *at, &opened);
+	*at = (*at)->next;
+	return rc < 0 ? rc : 1;
 }
 
 void limits_drop(struct dtss_sched *s)

@@ -30,7 +30,8 @@ struct owner_switch {
 int owner_switch_prepare(struct dtss_sched *s, struct queue *q, const struct dtss_queue_policy *to,
 			 struct owner_switch *change);
 void owner_switch_end(struct dtss_sched *s, struct dtss_time now, struct owner_switch *change, int commit);
-/* Tasks are loaded before the settings of their queues are applied. DTSS_E_NOMEM. */
-int owner_switch_loaded(struct dtss_sched *s, struct dtss_time now);
+/* Tasks are loaded before the settings of their queues. Call owner_switch_loaded() after those, and then join each task. */
+void owner_switch_loaded(struct dtss_sched *s);
+int owner_join(struct dtss_sched *s, struct task *t); /* DTSS_E_NOMEM */
 
 #endif

@@ -77,18 +77,27 @@ void owner_switch_end(struct dtss_sched *s, struct dtss_time now, struct owner_s
 		change->queue->fair.by_owner ^= 1;
 }
 
-int owner_switch_loaded(struct dtss_sched *s, struct dtss_time now)
+void owner_switch_loaded(struct dtss_sched *s)
 {
-	size_t cursor = 0;
 	void *item;
-	int error = 0;
 
-	while (!error && map_next(&s->queues, &cursor, &item)) {
-		struct owner_switch change = { 0 };
+	for (size_t cursor = 0; map_next(&s->queues, &cursor, &item);) {
 		struct queue *q = item;
 
-		error = owner_switch_prepare(s, q, &q->policy, &change);
-		owner_switch_end(s, now, &change, !error);
+		q->fair.by_owner = (uint8_t)queue_policy_has(&q->policy, DTSS_QUEUE_FAIR_BY_OWNER);
 	}
-	return error;
+}
+
+int owner_join(struct dtss_sched *s, struct task *t)
+{
+	struct owner_move move;
+	struct owner_switch change = { .moves = &move, .cap = 1 };
+
+	if ((t->lane->tenant->owner != NULL) == t->queue->fair.by_owner)
+		return 0;
+	if (owner_switch_add(s, &change, t) != 0)
+		return DTSS_E_NOMEM;
+	lane_put(s, t->lane);
+	t->lane = move.lane;
+	return 0;
 }

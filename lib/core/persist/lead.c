@@ -12,6 +12,7 @@
  * with what was left of it, never more than it was.
  */
 #define LEAD_NUMBER_MAX ((uint64_t)1 << 62) /* no counter gets there; beyond it sums would wrap */
+#define LEAD_SORT_STEPS 16                  /* take about as long as joining one task */
 
 uint64_t lead_left(int64_t since_ns, uint64_t wait_ns, int64_t wall_ns)
 {
@@ -211,6 +212,8 @@ static int lead_join(struct dtss_sched *s, struct task *t, struct dtss_time now)
 
 	if (!lead_whole(s, t))
 		return DTSS_E_CORRUPT;
+	if (owner_join(s, t) != 0)
+		return DTSS_E_NOMEM;
 	staged_key_join(t);
 	if ((t->flags & LOADED_MORE) || t->state == DTSS_TASK_BLOCKED ||
 	    (t->state == DTSS_TASK_HELD && task_kin(t)->retry_of))
@@ -311,78 +314,143 @@ static int key_before(const void *a, const void *b)
 	return one->finished_ns != other->finished_ns ? one->finished_ns < other->finished_ns : one->id < other->id;
 }
 
-static void lead_start_keys(struct dtss_sched *s, struct dtss_time now)
+/* The phases follow in order. Each call does one unit of work, and returns 1 to be called again, 0 or an error. */
+static int lead_prepare(struct dtss_sched *s, struct dtss_time now)
 {
-	struct key *k = sort_list(s->key_head, offsetof(struct key, next), key_before), *next;
+	DTSS_ASSERT(s->meta.seq == s->closed_seq && s->limits.table.count == 0);
+	DTSS_ASSERT(s->worker_count == s->workers.count);
+	if (!lead_counted(&s->meta))
+		return DTSS_E_CORRUPT;
+	s->lead.value = s->value_first;
+	s->limits.now_ns = now.mono_ns;
+	return batch_reserve(s, 1, BATCH_BYTES) != 0 ? DTSS_E_NOMEM : groups_lead(s);
+}
 
-	DTSS_ASSERT(s->epoch > 0);
-	DTSS_ASSERT((s->key_head == NULL) == (s->key_count == 0));
+static int lead_load_limits(struct dtss_sched *s, struct dtss_time now)
+{
+	return limits_load_next(s, now, &s->lead.value);
+}
+
+static int lead_join_tasks(struct dtss_sched *s, struct dtss_time now)
+{
+	struct task *t = ids_walk(&s->tasks, &s->lead.task);
+	const int error = t ? lead_join(s, t, now) : staged_keys_merge(s);
+
+	return error ? error : t != NULL;
+}
+
+/* Nothing can fail from here on. */
+static int lead_begin_epoch(struct dtss_sched *s, struct dtss_time now)
+{
+	wheel_init(&s->wheel, now.mono_ns);
+	s->key_timer.owner = TIMER_KEY;
+	s->wall_offset = (uint64_t)now.wall_ns - now.mono_ns;
+	s->epoch = s->lead.epoch;
+	absence_lead(s, now);
+	s->lead.keys.input = s->key_head;
 	s->key_head = s->key_tail = NULL;
 	s->key_count = s->key_bytes = 0;
-	for (; k; k = next) {
-		next = k->next;
-		k->expires_ns = now.mono_ns + lead_left(k->finished_ns, s->cfg.key_ttl_ms * NS_PER_MS, now.wall_ns);
-		key_append(s, k);
-	}
+	return 0;
+}
+
+static int lead_start_keys(struct dtss_sched *s, struct dtss_time now)
+{
+	struct key *k;
+
+	if (sort_continue(&s->lead.keys, offsetof(struct key, next), key_before, LEAD_SORT_STEPS))
+		return 1;
+	k = s->lead.keys.sorted;
+	if (!k)
+		return 0;
+	s->lead.keys.sorted = k->next;
+	k->expires_ns = now.mono_ns + lead_left(k->finished_ns, s->cfg.key_ttl_ms * NS_PER_MS, now.wall_ns);
+	key_append(s, k);
+	return 1;
+}
+
+static int lead_start_tasks(struct dtss_sched *s, struct dtss_time now)
+{
+	struct task *t = ids_walk(&s->tasks, &s->lead.task);
+
+	if (!t)
+		return 0;
+	lead_attempt(t, now);
+	lead_start_task(s, t, now);
+	if (t->started_ns)
+		depend_started(s, t);
+	s->lead.has_finished_tasks |= dtss_task_state_terminal(t->state);
+	return 1;
+}
+
+static int lead_resolve_tasks(struct dtss_sched *s, struct dtss_time now)
+{
+	struct task *t = s->lead.has_finished_tasks ? ids_walk(&s->tasks, &s->lead.task) : NULL;
+
+	(void)now;
+	if (t && dtss_task_state_terminal(t->state) && (depend_awaited(t) || !task_live(t)))
+		depend_enqueue(s, t);
+	return t != NULL;
+}
+
+static int lead_finish(struct dtss_sched *s, struct dtss_time now)
+{
+	struct dtss_event e = { .type = DTSS_EVENT_LEAD };
+
+	lead_start_workers(s, now);
+	owner_lead(s, now);
 	key_arm(s);
-	DTSS_ASSERT((s->key_head == NULL) == (s->key_tail == NULL));
+	once_lead(s, now);
+	groups_settle(s);
+	s->answer_seq = DTSS_NEVER;
+	batch_event(s, now, &e);
+	s->due_at_once = 1;
+	DTSS_ASSERT(s->epoch == s->lead.epoch && s->open.event_count == 1);
+	return 0;
+}
+
+int sched_lead_slice(struct dtss_sched *s, struct dtss_time now, uint64_t epoch, size_t budget)
+{
+	static int (*const phases[])(struct dtss_sched *,
+				     struct dtss_time) = { lead_prepare,       lead_load_limits, lead_join_tasks,
+							   lead_begin_epoch,   lead_start_keys,  lead_start_tasks,
+							   lead_resolve_tasks, lead_finish,      NULL };
+	int rc = 0;
+
+	DTSS_ASSERT(epoch > 0 && (s->lead.phase == 0 || s->lead.epoch == epoch));
+	s->lead.epoch = epoch;
+	for (; rc >= 0 && budget > 0 && phases[s->lead.phase]; budget--) {
+		rc = phases[s->lead.phase](s, now);
+		if (rc == 0) {
+			s->lead.phase++;
+			s->lead.task = 0;
+		}
+	}
+	return rc < 0 ? rc : phases[s->lead.phase] != NULL;
+}
+
+/* X6: the node has denied being the leader until now, and an agent may have renewed its leases with each denial. */
+int sched_lead_took(struct dtss_sched *s, struct dtss_time now, uint64_t ns)
+{
+	s->away_until_ns += s->away_count ? ns : 0;
+	return dtss_sched_standstill(s, now, ns);
 }
 
 int dtss_sched_lead(struct dtss_sched *s, struct dtss_time now, uint64_t epoch)
 {
-	struct dtss_event e = { 0 };
 	struct task *t;
-	uint64_t at;
-	int error = 0, ended = 0;
+	int error;
 
-	DTSS_ASSERT(s->epoch > 0 || s->meta.seq == s->closed_seq);
-	DTSS_ASSERT(s->worker_count == s->workers.count);
 	if (s->epoch || s->restoring)
 		return DTSS_E_STATE;
 	if (!epoch)
 		return DTSS_E_EPOCH;
-	if (!lead_counted(&s->meta))
-		return DTSS_E_CORRUPT;
-	if (batch_reserve(s, 1, BATCH_BYTES) != 0)
-		return DTSS_E_NOMEM;
-	error = groups_lead(s);
+	error = sched_lead_slice(s, now, epoch, SIZE_MAX);
 	if (!error)
-		error = limits_lead(s, now);
-	for (at = 0; !error && (t = ids_walk(&s->tasks, &at)) != NULL;)
-		error = lead_join(s, t, now);
-	if (!error)
-		error = staged_keys_merge(s);
-	for (at = 0; error && (t = ids_walk(&s->tasks, &at)) != NULL;)
+		return 0;
+	for (uint64_t at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;)
 		lead_part(s, t);
-	if (error) {
-		groups_drop(s);
-		limits_drop(s);
-		return error;
-	}
-	wheel_init(&s->wheel, now.mono_ns);
-	s->key_timer.owner = TIMER_KEY;
-	s->wall_offset = (uint64_t)now.wall_ns - now.mono_ns;
-	s->epoch = epoch;
-	absence_lead(s, now);
-	for (at = 0; (t = ids_walk(&s->tasks, &at)) != NULL;) {
-		lead_attempt(t, now);
-		lead_start_task(s, t, now);
-		if (t->started_ns)
-			depend_started(s, t);
-		ended += dtss_task_state_terminal(t->state);
-	}
-	for (at = 0; ended && (t = ids_walk(&s->tasks, &at)) != NULL;)
-		if (dtss_task_state_terminal(t->state) && (depend_awaited(t) || !task_live(t)))
-			depend_enqueue(s, t);
-	lead_start_workers(s, now);
-	owner_lead(s, now);
-	lead_start_keys(s, now);
-	once_lead(s, now);
-	groups_settle(s);
-	s->answer_seq = DTSS_NEVER;
-	e.type = DTSS_EVENT_LEAD;
-	batch_event(s, now, &e);
-	s->due_at_once = 1;
-	DTSS_ASSERT(s->epoch == epoch && s->open.event_count == 1);
-	return 0;
+	groups_drop(s);
+	limits_drop(s);
+	s->lead.phase = 0;
+	return error;
 }

@@ -2,6 +2,7 @@
 #include "core/persist/snapshot.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
+#include "core/owner/owner.h"
 #include "core/worker/health.h"
 
 /*
@@ -28,7 +29,7 @@ struct task *restore_find(const struct dtss_sched *s, uint64_t id)
 static int restore_join(struct dtss_sched *s, struct task *t)
 {
 	struct dtss_task_spec *spec = NULL;
-	int error = lead_whole(s, t) ? 0 : DTSS_E_CORRUPT;
+	int error = lead_whole(s, t) ? owner_join(s, t) : DTSS_E_CORRUPT;
 
 	DTSS_ASSERT(s->epoch == 0);
 	DTSS_ASSERT(s->restoring);
@@ -54,6 +55,7 @@ static int restore_join(struct dtss_sched *s, struct task *t)
 
 static int restore_engine(struct dtss_sched *s, struct wire_in *in)
 {
+	struct value *value = s->value_first;
 	struct task *t;
 	uint64_t at = 0;
 	uint32_t news;
@@ -62,8 +64,8 @@ static int restore_engine(struct dtss_sched *s, struct wire_in *in)
 	DTSS_ASSERT(s->epoch == 0 && !s->restoring);
 	DTSS_ASSERT(s->worker_count == s->workers.count);
 	s->restoring = 1;
-	if (!error)
-		error = limits_lead(s, (struct dtss_time){ 0, 0 }); /* The buckets get their times later. */
+	for (int more = !error; more; more = error == 1) /* The buckets get their times later. */
+		error = limits_load_next(s, (struct dtss_time){ 0, 0 }, &value);
 	if (!error)
 		error = staged_keys_merge(s);
 	wheel_init(&s->wheel, 0);

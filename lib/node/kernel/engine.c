@@ -48,13 +48,24 @@ static int engine_name(struct dtss_node *n, uint32_t kind, struct dtss_time now,
 
 int node_engine_lead(struct dtss_node *n, struct dtss_time now)
 {
-	int rc = dtss_sched_lead(n->sched, now, n->epoch);
+	const size_t budget = n->cluster != NULL ? n->cluster->slice : SIZE_MAX;
+	uint64_t took_ns;
+	int rc = 1;
 
-	if (rc >= 0)
-		engine_word(n, TRACE_LEAD, now, rc, n->epoch);
-	else
+	if (!n->is_taking_over)
+		n->takeover = now;
+	if (!n->is_taking_over && n->trace.hooks != NULL && n->backoff_ms == 0)
+		n->trace.hooks->begin(n, now);
+	if (!n->trace.on || !n->trace.hooks->snapshot(n, now, budget))
+		rc = sched_lead_slice(n->sched, n->takeover, n->epoch, budget);
+	n->is_taking_over = rc == 1;
+	if (rc < 0)
 		n->trace.on = 0; /* it is no engine whose digest could be marked */
-	return rc;
+	if (rc != 0)
+		return rc;
+	engine_word(n, TRACE_LEAD, n->takeover, 0, n->epoch);
+	took_ns = now.mono_ns - node_earlier(now.mono_ns, n->takeover.mono_ns);
+	return took_ns ? engine_number(n, TRACE_LEAD_TOOK, now, sched_lead_took(n->sched, now, took_ns), took_ns) : 0;
 }
 
 void node_engine_destroy(struct dtss_node *n)
@@ -63,7 +74,7 @@ void node_engine_destroy(struct dtss_node *n)
 		return;
 	if (n->trace.on)
 		n->trace.hooks->end(n);
-	dtss_sched_destroy(n->sched);
+	node_cluster_discard(n, n->sched);
 	n->sched = NULL;
 	n->pause.reasons = 0;
 	n->hooks->unload(n);

@@ -85,6 +85,8 @@ struct server_hooks {
 /* The recorder of engine calls; see codec/trace.h. All but begin and round are used only while n->trace.on is set. */
 struct trace_hooks {
 	void (*begin)(struct dtss_node *n, struct dtss_time now); /* a segment, with the engine as it stands */
+	/* Writes at most budget pieces of the segment's snapshot. While it returns 1, the engine must not change. */
+	int (*snapshot)(struct dtss_node *n, struct dtss_time now, size_t budget);
 	/* Starts the frame of a call, with room for so many bytes of arguments. Returns 0 if it is not recorded. */
 	int (*call)(struct dtss_node *n, struct wire_out *out, uint32_t kind, uint32_t flags, struct dtss_time now,
 		    int result, size_t bytes);

@@ -13,7 +13,7 @@ void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_inf
 	ret_info->epoch = node->epoch;
 	memcpy(ret_info->identity, node->store_info.identity, DTSS_IDENTITY_LEN);
 	ret_info->store = node->store != NULL ? node->store->ops->name : node->store_name;
-	ret_info->tracing = node->trace.on;
+	ret_info->tracing = node->trace.on && node->sched != NULL;
 	ret_info->trace_error = node->trace.error;
 	if (node_is_own(node))
 		return;

@@ -154,6 +154,8 @@ struct dtss_node {
 	uint64_t started_ns;   /* when the engine began to lead, until the clock has moved on; then DTSS_NEVER */
 	uint32_t term_doubled; /* how often, because starting the engine took too long */
 	uint64_t backoff_ms;
+	uint32_t is_taking_over;   /* 1: the standby's engine is between two slices of node_promote() */
+	struct dtss_time takeover; /* the time of the first slice */
 
 	uint64_t serial; /* of the last operation of the store */
 	uint64_t lead_serial;
@@ -207,7 +209,7 @@ void node_committed(struct dtss_node *n, struct dtss_time now, int result);
 uint64_t node_engine_seq(struct dtss_node *n); /* the engine's last event; what it no longer holds rests on it */
 
 /* engine.c, engine_put.c: every call that changes the engine goes through here, so that it is recorded */
-int node_engine_lead(struct dtss_node *n, struct dtss_time now); /* with the node's epoch */
+int node_engine_lead(struct dtss_node *n, struct dtss_time now); /* One slice, with the node's epoch. 1: call again */
 void node_engine_destroy(struct dtss_node *n);
 int node_engine_cancel(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int *ret_stopping);
 int node_engine_put(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
@@ -289,7 +291,8 @@ void node_dismiss_guests(struct dtss_node *n); /* Has every link closed. */
 /* dtss_sched_load(), which also records the cell of a store that the engine rejects. */
 int node_load_record(struct dtss_node *n, struct dtss_sched *sched, const void *record, size_t len);
 void node_fail(struct dtss_node *n, int error);
-/* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. */
+/* Makes a loaded engine the leader's, with the node's epoch. The engine is destroyed on failure. On a shared
+ * store it may return 1: the caller keeps the engine, and calls again in the next round. */
 int node_promote(struct dtss_node *n, struct dtss_time now, struct dtss_sched *sched);
 
 /* --- lease_change.c: a new leader honors the longer leases of its predecessor --- */

@@ -84,9 +84,9 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 
 	DTSS_ASSERT(n->sched == NULL && n->epoch > 0);
 	n->sched = sched;
-	if (n->trace.hooks != NULL && n->backoff_ms == 0)
-		n->trace.hooks->begin(n, now);
 	rc = node_engine_lead(n, now);
+	if (rc == 1)
+		n->sched = NULL; /* No request may see the engine yet. */
 	if (rc == 0 && empty)
 		rc = node_gate_new_store(n, now);
 	if (rc == 0)
@@ -104,7 +104,7 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 		return rc;
 	}
 	n->started_ns = now.mono_ns;
-	return 0;
+	return n->is_taking_over != 0;
 }
 
 /* An engine that leads with the node's epoch, from what is stored. */
@@ -297,7 +297,7 @@ void node_recover(struct dtss_node *n, struct dtss_time now, int error)
 		node_fail(n, error);
 		return;
 	}
-	if (n->cluster != NULL && n->sched != NULL) {
+	if (n->cluster != NULL && (n->sched != NULL || n->is_taking_over)) {
 		if (error != DTSS_E_NOSPC)
 			node_resign(n); /* A warm standby leads sooner than this node has loaded again. */
 		node_standby_reset(n);

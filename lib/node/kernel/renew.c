@@ -31,7 +31,7 @@ uint64_t node_renew_term_ms(const struct dtss_node *n)
 	return renew_configured_ms(n) << n->term_doubled;
 }
 
-/* Nothing is renewed while the engine starts. If that alone outlasts the term, the node needs a longer one ever to lead. */
+/* Nothing is renewed within a step. If one step of a takeover outlasts the term, the node needs a longer one ever to lead. */
 static void renew_adapt(struct dtss_node *n, struct dtss_time now)
 {
 	uint64_t took_ms;
@@ -41,7 +41,7 @@ static void renew_adapt(struct dtss_node *n, struct dtss_time now)
 	took_ms = (now.mono_ns - n->started_ns) / NS_PER_MS;
 	n->started_ns = DTSS_NEVER;
 	if (took_ms < renew_configured_ms(n) / 2)
-		n->term_doubled = 0;
+		n->term_doubled = n->is_taking_over ? n->term_doubled : 0;
 	else if (now.mono_ns >= n->lead_until_ns && n->term_doubled < RENEW_DOUBLINGS_MAX)
 		n->term_doubled++;
 }

@@ -19,6 +19,7 @@ struct node_recorder {
 	uint64_t snapshot_bytes; /* of this segment */
 	uint64_t bytes;          /* what came after it */
 	uint64_t broken;         /* the engine's calls that cannot be repeated */
+	struct dtss_snapshot snapshot;
 	uint8_t *buf;
 	size_t cap;
 };

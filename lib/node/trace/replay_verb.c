@@ -233,6 +233,7 @@ static const struct replay_method {
 	[TRACE_CLOSE] = { .by_name = group_close },
 	[TRACE_FORGET] = { .by_name = worker_declare_dead },
 	[TRACE_LEAD] = { .by_number = dtss_sched_lead },
+	[TRACE_LEAD_TOOK] = { .by_number = sched_lead_took },
 	[TRACE_STANDSTILL] = { .by_number = dtss_sched_standstill },
 	[TRACE_LEAVE] = { .by_number = dtss_sched_leave },
 	[TRACE_AWAIT] = { .by_number = absence_await },

@@ -110,20 +110,6 @@ static void trace_head(struct dtss_node *n, struct dtss_time now, uint32_t flags
 	recorder_done(n, &out);
 }
 
-static void trace_snapshot(struct dtss_node *n, struct dtss_time now)
-{
-	struct dtss_snapshot snapshot = { .size = sizeof snapshot };
-	const void *piece;
-	size_t len;
-	int rc = 1;
-
-	while (n->trace.on && (rc = dtss_sched_snapshot(n->sched, &snapshot, &piece, &len)) == 1)
-		trace_write(n, piece, len);
-	DTSS_ASSERT(rc != DTSS_E_STATE);
-	if (rc < 0)
-		recorder_fail(n, now, rc);
-}
-
 static void trace_mark(struct dtss_node *n, struct dtss_time now)
 {
 	struct wire_out out;
@@ -154,16 +140,35 @@ static void recorder_begin(struct dtss_node *n, struct dtss_time now)
 		recorder_fail(n, now, rc);
 	if (n->trace.on)
 		trace_head(n, now, flags);
-	if (n->trace.on)
-		trace_snapshot(n, now);
+	t->snapshot = (struct dtss_snapshot){ .size = sizeof t->snapshot };
+}
+
+static int recorder_snapshot(struct dtss_node *n, struct dtss_time now, size_t budget)
+{
+	struct node_recorder *t = n->recorder;
+	const void *piece;
+	size_t len;
+	int rc = 1;
+
+	if (t->snapshot_bytes > 0)
+		return 0;
+	while (n->trace.on && (rc = dtss_sched_snapshot(n->sched, &t->snapshot, &piece, &len)) == 1) {
+		trace_write(n, piece, len);
+		if (--budget == 0)
+			return 1;
+	}
+	DTSS_ASSERT(rc != DTSS_E_STATE);
+	if (rc < 0)
+		recorder_fail(n, now, rc);
 	if (n->trace.on && snapshot_leads(n->sched))
 		trace_mark(n, now);
 	if (!n->trace.on)
-		return;
+		return 0;
 	n->trace.error = 0;
 	t->again_ms = 0;
 	t->snapshot_bytes = t->bytes;
 	t->bytes = 0;
+	return 0;
 }
 
 /* Only what settled down is worth a snapshot: while the store has trouble, the engine is made anew again and again. */
@@ -175,8 +180,10 @@ static void recorder_turn(struct dtss_node *n, struct dtss_time now)
 		return;
 	if (n->state != DTSS_NODE_LEADING || n->backoff_ms != 0 || now.mono_ns < t->again_ns)
 		return;
-	if (n->commit_serial == 0 && snapshot_quiet(n->sched))
+	if (n->commit_serial == 0 && snapshot_quiet(n->sched)) {
 		recorder_begin(n, now);
+		(void)recorder_snapshot(n, now, SIZE_MAX);
+	}
 }
 
 static void recorder_flush(struct dtss_node *n, struct dtss_time now)
@@ -200,8 +207,8 @@ static void recorder_end(struct dtss_node *n)
 
 void node_trace_attach(struct dtss_node *n)
 {
-	static const struct trace_hooks hooks = { recorder_begin, recorder_call, recorder_done, recorder_fail,
-						  recorder_flush, recorder_turn, recorder_end };
+	static const struct trace_hooks hooks = { recorder_begin, recorder_snapshot, recorder_call, recorder_done,
+						  recorder_fail,  recorder_flush,    recorder_turn, recorder_end };
 
 	n->trace.hooks = &hooks;
 }

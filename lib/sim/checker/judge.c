@@ -168,6 +168,8 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	if (e->seq != b->first_seq + i)
 		sim_violate(s, "S19", "event numbers have a gap", e->seq, b->first_seq + i);
 	judge_watch_committed(s, e);
+	if (e->type == DTSS_EVENT_LEAD)
+		judge_takeover(s, scheduler);
 	judge_event_time(s, scheduler, e);
 	if (i == 0)
 		s->judge.batch_ns = s->judge.event_ns;

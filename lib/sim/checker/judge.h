@@ -484,7 +484,9 @@ struct sim_judge {
 	struct judge_return returns[JUDGE_RETURNS_MAX]; /* in the order of the batch's records */
 	struct judge_clock clocks[JUDGE_SCHEDULERS_MAX];
 	struct judge_stood stood[JUDGE_SCHEDULERS_MAX][JUDGE_STOOD_MAX]; /* the last one first */
-	uint32_t ever_paused;                                            /* a bit set of indexes into sim.workers */
+	uint64_t takeover_ns[JUDGE_SCHEDULERS_MAX];    /* when the current takeover began; 0: none is in progress */
+	struct judge_stood took[JUDGE_SCHEDULERS_MAX]; /* the last takeover of several steps */
+	uint32_t ever_paused;                          /* a bit set of indexes into sim.workers */
 	int has_suspects;
 	struct judge_reign reign;
 	struct judge_fair fair;
@@ -568,6 +570,7 @@ void judge_init(struct sim *s);
 void judge_fini(struct sim *s);
 /* An agent has its turn: if it stood still, it may ask before it ends what has no lease. */
 void judge_woken(struct sim *s, uint32_t worker);
+void judge_takeover(struct sim *s, uint32_t scheduler); /* after a step, and before a LEAD event */
 /* It is called now, and had asked for since_ns, or was called then. */
 void judge_stood(struct sim *s, uint32_t scheduler, uint64_t since_ns, uint64_t now_ns);
 void judge_lead(struct sim *s, uint32_t scheduler, uint64_t epoch);              /* the store gave it */

@@ -81,7 +81,8 @@ void judge_absence_lead(struct sim *s)
 
 	/* A tenth is for clocks, and one lease for stopping. A stall of the leader does not extend an agent's grace period. */
 	j->reign.away_ns = j->absence.wait_ms && j->event_ns ?
-				   j->event_ns + (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * NS_PER_MS :
+				   judge_after_takeover(s, j->reign.scheduler, j->event_ns) +
+					   (j->absence.wait_ms * 11 / 10 + j->cfg.lease_ms) * NS_PER_MS :
 				   0;
 	for (i = 0; i < j->worker_count; i++) {
 		struct judge_worker *w = &j->workers[i];

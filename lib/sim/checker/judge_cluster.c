@@ -23,6 +23,23 @@ void judge_witnessed(struct sim *s, uint32_t scheduler, uint64_t token, const st
 		c->witnessed_seq = b->last_seq;
 }
 
+/* S29: leases and silences count from the end of a takeover, although its event has the time of the beginning. */
+void judge_takeover(struct sim *s, uint32_t scheduler)
+{
+	const struct dtss_node *node = s->schedulers[scheduler].node;
+	const uint64_t began_ns = s->judge.takeover_ns[scheduler];
+
+	s->judge.takeover_ns[scheduler] = node && node->is_taking_over ? node->takeover.mono_ns : 0;
+	if (!began_ns || s->judge.takeover_ns[scheduler])
+		return;
+	if (node && node->sched && node->takeover.mono_ns == began_ns) {
+		SOMETIMES(s, SIM_PROBE_TAKEOVER_SLICED);
+		s->judge.took[scheduler] = (struct judge_stood){ node->awake_ns - began_ns, node->awake_ns };
+	} else {
+		SOMETIMES(s, SIM_PROBE_TAKEOVER_ABANDONED);
+	}
+}
+
 /* The leader is at rest. A standby's engine is not public, so this reads it from the node. */
 void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 {
@@ -30,8 +47,8 @@ void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 		const struct dtss_node *node = s->schedulers[i].node;
 		uint64_t *compared_seq = &s->judge.standby_seq[i];
 
-		if (!node || !node->cluster->standby.loaded || *compared_seq == s->judge.last_seq ||
-		    s->shared.connections[i].witnessed_seq != s->judge.last_seq)
+		if (!node || node->is_taking_over || !node->cluster->standby.loaded ||
+		    *compared_seq == s->judge.last_seq || s->shared.connections[i].witnessed_seq != s->judge.last_seq)
 			continue;
 		*compared_seq = s->judge.last_seq;
 		SOMETIMES(s, SIM_PROBE_STANDBY_COMPARED);

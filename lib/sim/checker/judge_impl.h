@@ -60,6 +60,8 @@ int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns
 uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec);
 /* A time on a scheduler's clock, as it counts since that stood still: what was decided before may be stored after. */
 uint64_t judge_counted(const struct sim *s, uint32_t scheduler, uint64_t at_ns);
+uint64_t judge_after_takeover(const struct sim *s, uint32_t scheduler,
+			      uint64_t at_ns);                            /* the same for its takeover only */
 uint64_t judge_start_ms(const struct sim *s, const struct judge_task *t); /* how long an attempt may take to start */
 uint32_t judge_tag_bit(struct sim *s, const char *tag);                   /* 0: too many tags */
 uint32_t judge_resource(struct sim *s, const char *name);

@@ -34,12 +34,19 @@ static void stood_live(struct sim *s, struct judge_task *t, uint64_t ns, uint64_
 	f->stood = 1;
 }
 
+uint64_t judge_after_takeover(const struct sim *s, uint32_t scheduler, uint64_t at_ns)
+{
+	stood_later(&at_ns, s->judge.took[scheduler].ns, s->judge.took[scheduler].until_ns);
+	return at_ns;
+}
+
 /* What was decided before several of them may be stored after the last. */
 uint64_t judge_counted(const struct sim *s, uint32_t scheduler, uint64_t at_ns)
 {
 	const struct judge_stood *stood = s->judge.stood[scheduler];
 	uint32_t i;
 
+	at_ns = judge_after_takeover(s, scheduler, at_ns);
 	for (i = JUDGE_STOOD_MAX; i-- > 0;) /* the oldest first */
 		if (stood[i].ns && at_ns < stood[i].until_ns)
 			stood_later(&at_ns, stood[i].ns, stood[i].until_ns);

@@ -19,6 +19,7 @@ struct failover {
 	struct beat_agent worker; /* It has one slot, and reports its task as ended in the next heartbeat. */
 	struct beat_task task;
 	uint64_t tasks;
+	uint64_t longest_ns; /* that one heartbeat has waited for its response */
 };
 
 static void await_assignment(struct failover *f, const struct daemon *d)
@@ -30,8 +31,13 @@ static void await_assignment(struct failover *f, const struct daemon *d)
 	web_init(&web, d->port);
 	while (f->worker.fence_seen == fence) {
 		size_t len = beat_write(&f->worker, body);
+		const uint64_t from_ns = bench_ns();
+		const int is_ok = web_call(&web, "POST", "/api/v2/workers/probe/poll?wait_ms=100", body, len) == 200;
+		const uint64_t took_ns = bench_ns() - from_ns;
 
-		if (web_call(&web, "POST", "/api/v2/workers/probe/poll?wait_ms=100", body, len) == 200)
+		if (f->longest_ns < took_ns)
+			f->longest_ns = took_ns;
+		if (is_ok)
 			(void)beat_read(&f->worker, web.body);
 		else
 			(void)poll(NULL, 0, RETRY_MS);
@@ -72,6 +78,7 @@ static void measure_time(struct failover *f, const char *name, int signal_number
 	struct bench_samples warm = { 0 };
 	double cold_ms;
 
+	f->longest_ns = 0;
 	for (int round = 0; round < (bench_quick(f->run) ? 1 : ROUNDS); round++) {
 		start_standby(f);
 		(void)poll(NULL, 0, round * PHASE_MS);
@@ -85,6 +92,7 @@ static void measure_time(struct failover *f, const char *name, int signal_number
 	bench_figure(f->run, "max_ms", bench_percentile(&warm, 100));
 	bench_figure(f->run, "no_standby_ms", cold_ms);
 	bench_figure(f->run, "ratio_no_standby", cold_ms / bench_median(&warm));
+	bench_figure(f->run, "max_response_ms", (double)f->longest_ns / 1e6);
 	bench_samples_fini(&warm);
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/hash.h"
+#include "core/driver.h"
 #include "node/kernel/node.h"
 
 #define CLUSTER_SUFFIX_LEN 17 /* a hyphen and 16 hexadecimal digits */
@@ -53,6 +54,7 @@ int node_cluster_open(struct dtss_node *n, struct dtss_time now)
 	keep_init(&c->keeps[1], &n->mem);
 	c->behind_seq = 1; /* The first registration comes before any round, and its lag counts from here. */
 	c->behind_ns = now.mono_ns;
+	c->slice = CLUSTER_SLICE;
 	n->cluster = c;
 	return cluster_name_holder(n, now);
 }
@@ -64,6 +66,7 @@ void node_cluster_close(struct dtss_node *n)
 	if (c == NULL)
 		return;
 	node_standby_reset(n);
+	dtss_sched_destroy(c->discarded);
 	node_settings_drop(n, 0);
 	keep_fini(&c->keeps[0]);
 	keep_fini(&c->keeps[1]);
@@ -71,14 +74,32 @@ void node_cluster_close(struct dtss_node *n)
 	n->cluster = NULL;
 }
 
+void node_cluster_discard(struct dtss_node *n, struct dtss_sched *sched)
+{
+	struct node_cluster *c = n->cluster;
+	void *block;
+
+	DTSS_ASSERT(c == NULL || sched == NULL || c->discarded == NULL || c->discarded == sched);
+	if (c == NULL)
+		dtss_sched_destroy(sched);
+	else if (sched != NULL)
+		c->discarded = sched_destroy_slice(sched, c->slice) ? sched : NULL;
+	/* At a large allocation, glibc merges all small blocks that were freed since the last one. That needs slicing too. */
+	if (c != NULL && c->discarded != NULL && (block = n->mem.alloc(n->mem.ctx, NODE_FEED_BYTES)) != NULL)
+		n->mem.release(n->mem.ctx, block, NODE_FEED_BYTES);
+}
+
 int node_cluster_round(struct dtss_node *n, struct dtss_time now)
 {
 	int more;
 
-	if (n->cluster == NULL || n->state == DTSS_NODE_FAILED)
+	if (n->cluster == NULL)
 		return 0;
+	node_cluster_discard(n, n->cluster->discarded);
+	if (n->state == DTSS_NODE_FAILED)
+		return n->cluster->discarded != NULL;
 	more = node_member_round(n, now);
-	return node_standby_round(n, now) || more;
+	return n->cluster->discarded != NULL || node_standby_round(n, now) || more;
 }
 
 int node_cluster_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done)

@@ -17,6 +17,7 @@
  *         │            compacted, or forked  │  └── another leads ───┘                a write failed: RESIGN    │
  *         └──────────────────────────────────┴──────────────────────────────────────────────────────────────────┘
  */
+#define CLUSTER_SLICE 4096     /* tasks, keys or values that one round of a takeover starts, or of a step-down frees */
 #define CLUSTER_POLL_MS 150    /* between two attempts to follow and to lead, and after an error */
 #define CLUSTER_MEMBER_MS 1000 /* between two registrations */
 #define CLUSTER_STALE_NS (UINT64_C(3) * CLUSTER_MEMBER_MS * NS_PER_MS) /* the age at which a view is out of date */
@@ -59,8 +60,10 @@ struct node_setting {
 
 struct node_cluster {
 	struct node_standby standby;
-	struct dtss_cluster view; /* the last response to MEMBER */
-	struct keep keeps[2];     /* One holds the view, and the other receives the next. */
+	struct dtss_sched *discarded; /* The next engine is loaded only after this one has been freed. */
+	size_t slice;                 /* CLUSTER_SLICE, except in tests */
+	struct dtss_cluster view;     /* the last response to MEMBER */
+	struct keep keeps[2];         /* One holds the view, and the other receives the next. */
 	unsigned keep_at;
 	struct dtss_member *members; /* of the view */
 	struct dtss_member *self;    /* among them */
@@ -88,6 +91,8 @@ struct node_cluster {
 /* cluster.c */
 int node_cluster_open(struct dtss_node *n, struct dtss_time now); /* DTSS_E_NOMEM, DTSS_E_TOO_BIG */
 void node_cluster_close(struct dtss_node *n);
+/* Destroys an engine, which may be NULL. On a shared store, the following rounds free all but the first slice. */
+void node_cluster_discard(struct dtss_node *n, struct dtss_sched *sched);
 int node_cluster_round(struct dtss_node *n, struct dtss_time now); /* 1: something went on */
 /* Returns 1 if the completion was that of a MEMBER, LOAD or FOLLOW of this node. */
 int node_cluster_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);

@@ -22,7 +22,9 @@ void node_standby_reset(struct dtss_node *n)
 {
 	struct node_standby *s = &n->cluster->standby;
 
-	dtss_sched_destroy(s->sched);
+	if (n->is_taking_over)
+		n->is_taking_over = n->trace.on = 0;
+	node_cluster_discard(n, s->sched);
 	memset(s, 0, sizeof *s); /* The completion of an operation in flight is ignored. */
 	standby_await_view(n);
 }
@@ -168,12 +170,12 @@ void node_standby_led(struct dtss_node *n, struct dtss_time now, int result)
 static void standby_promote(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_standby *s = &n->cluster->standby;
-	struct dtss_sched *sched = s->sched;
-	int followed = s->followed, rc;
+	const int followed = s->followed, rc = node_promote(n, now, s->sched);
 
+	if (rc == 1)
+		return;
 	s->sched = NULL;
 	node_standby_reset(n);
-	rc = node_promote(n, now, sched);
 	if (rc < 0) /* Only a fresh snapshot proves that the store is damaged. */
 		standby_failed(n, now, rc == DTSS_E_CORRUPT && followed ? DTSS_E_COMPACTED : rc);
 }
@@ -203,7 +205,7 @@ int node_standby_round(struct dtss_node *n, struct dtss_time now)
 		rc = standby_load(n);
 	else if (n->epoch != 0 && snapshot_seq(s->sched) == head)
 		standby_promote(n, now);
-	else if (n->epoch != 0 && snapshot_seq(s->sched) > head)
+	else if (n->epoch != 0 && (snapshot_seq(s->sched) > head || n->is_taking_over))
 		rc = DTSS_E_COMPACTED; /* The store has lost batches, or another node has led meanwhile. */
 	else if (n->epoch == 0 && idle && node_skew_defers(n))
 		node_standby_led(n, now, DTSS_E_NOT_LEADER);
