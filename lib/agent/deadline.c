@@ -113,6 +113,8 @@ static void agent_attempt_overdue(struct dtss_agent *a, struct agent_attempt *t)
 	(void)agent_term_ns(a, t, &cause);
 	if (cause == DTSS_CAUSE_LOST)
 		a->fenced_total++;
+	if (t->prefetched) /* The later ones would overtake it. */
+		agent_prefetch_return(a, 0);
 	agent_stop(a, t, cause, force);
 }
 

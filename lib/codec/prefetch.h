@@ -2,6 +2,7 @@
 #ifndef DTSS_CODEC_PREFETCH_H
 #define DTSS_CODEC_PREFETCH_H
 
+#include <dtss/task.h>
 #include <dtss/worker.h>
 
 /*
@@ -10,7 +11,10 @@
  */
 
 #define PREFETCH_LATE_MS 20 /* A busy worker may report a start this much later than an end. */
+#define PREFETCH_RECALL_MS (DTSS_PREFETCH_WAIT_MS + 500) /* By then, even an unreachable worker has given a task up. */
 
+/* Returns 1 if the task's only attempt was prefetched and has not started. It may be live, returned or lost. */
+int prefetch_never_started(const struct dtss_task_view *task);
 /* Returns the number of assignments that the tags offer, at most DTSS_PREFETCH_MAX. */
 uint32_t prefetch_offered(const char *const *tags, size_t count);
 

@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/outcome.h"
 #include "codec/prefetch.h"
+
+int prefetch_never_started(const struct dtss_task_view *task)
+{
+	return task->attempt_count == 1 && task->attempts->started_ns == 0 &&
+	       outcome_circumstance(task->attempts->outcome.err) == DTSS_CIRCUMSTANCE_PREFETCHED;
+}
 
 uint32_t prefetch_offered(const char *const *tags, size_t count)
 {

@@ -27,19 +27,19 @@
 	X(SUBMIT, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(specs, specs, ids), \
 	  ACCESS(SUBMITTERS, "to submit tasks", SUBMIT, ALL), AUDIT("task.submit", LOAD, SUBMIT), \
 	  ROUTE(route_submit), node_op_submit) \
-	X(CANCEL, REQUEST_ACTION, ENCODING(task, any, cancel), \
+	X(CANCEL, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, cancel), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.cancel", CONTROL, TASK), \
 	  ROUTE(route_task), node_op_cancel) \
 	X(RETRY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, retry), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.retry", CONTROL, RETRY), \
 	  ROUTE(route_task), node_op_retry) \
-	X(HOLD, REQUEST_ACTION, ENCODING(task, any, none), \
+	X(HOLD, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.hold", CONTROL, TASK), \
 	  ROUTE(route_task), node_op_hold) \
 	X(RELEASE, REQUEST_ACTION, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.release", CONTROL, TASK), \
 	  ROUTE(route_task), node_op_release) \
-	X(PRIORITY, REQUEST_ACTION, ENCODING(priority, any, none), \
+	X(PRIORITY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(priority, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.priority", CONTROL, PRIORITY), \
 	  ROUTE(route_task), node_op_priority) \
 	X(REMOVE, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, none), \

@@ -239,6 +239,14 @@ void explain_replaced(struct sentence *out, const struct record_links *links);
 /* array_tell.c: how far one is that is in this state, "array of 9 indices: 3 succeeded, 2 failed". */
 void array_tell(struct sentence *out, const struct record_array *far, uint32_t state);
 
+/* --- prefetch.c --- */
+/* Returns 1 if the unfinished task is prefetched, and its worker has not reported a start. */
+int prefetch_holds(const struct dtss_sched *s, dtss_task_id id);
+/* Asks the task's worker to return its prefetched tasks. DTSS_E_STATE unless prefetch_holds(); DTSS_E_NOMEM. */
+int prefetch_recall(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* Returns 1 if a worker could still start a prefetched task despite a cancellation, hold, pause, limit, cordon or drain. */
+int prefetch_any_stopped(const struct dtss_sched *s, uint64_t now_ns);
+
 /* --- isolate.c: both return 0, or DTSS_E_STATE if they have changed nothing --- */
 /* The task's live attempt waits for another task, so its worker is no longer kept free for a suspect. */
 int isolate_yield(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);

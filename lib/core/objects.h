@@ -73,6 +73,7 @@ struct queue {
 	struct limit *limit;               /* its settings; NULL: none */
 	uint32_t refs;                     /* tasks and keys */
 	uint32_t waiting;                  /* tasks that wait, counted against queue_tasks_max */
+	uint32_t prefetched;               /* live attempts that wait for a slot on their worker */
 	uint32_t prepared;                 /* those of the submit under way, likewise */
 	uint64_t uncreated;                /* the sum of its arrays' uncreated, counted against max_waiting */
 	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */

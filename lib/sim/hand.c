@@ -190,6 +190,7 @@ int hand_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	}
 	chunk = &r.u.log_append.chunk;
 	r.u.log_append.task.v = call->task;
+	judge_prefetch_appends(s, call->arg);
 	chunk->fence = call->arg;
 	chunk->stream = call->kind == HAND_RECORD ? DTSS_LOG_STEPS : DTSS_LOG_RESULT;
 	chunk->data = bytes;

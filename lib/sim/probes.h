@@ -385,6 +385,7 @@
 	X(SIM_PROBE_PREFETCH_RECALLED, "a prefetched task was recalled")                                               \
 	X(SIM_PROBE_PREFETCH_RETURNED, "a prefetched task was returned")                                               \
 	X(SIM_PROBE_PREFETCH_CANCELLED, "a prefetched task was cancelled before its start")                            \
+	X(SIM_PROBE_PREFETCH_HELD, "a prefetched task was held")                                                       \
 	X(SIM_PROBE_PREFETCH_LOST, "a prefetched task was lost with its worker")
 
 #define SIM_PROBE_MAP(X)                                                                                               \

@@ -74,11 +74,15 @@ static void delay_write(struct text *t, const struct json_field *field, const vo
 		text_put_integer(t, field->name, (int64_t)delay_ms);
 }
 
-/* The err field of a retry or snooze only encodes its delay. */
+/* The err field of a retry or snooze only encodes its delay. That of a lost or prefetched attempt is internal too. */
 static void err_write(struct text *t, const struct json_field *field, const void *base)
 {
 	const struct dtss_outcome *ended = base;
+	struct dtss_typed_outcome typed = { .size = sizeof typed };
 
+	dtss_outcome_unpack(ended, &typed, NULL);
+	if (typed.circumstance == DTSS_CIRCUMSTANCE_PREFETCHED || (typed.cause == DTSS_CAUSE_LOST && typed.err == 0))
+		return;
 	if (ended->err != 0 && dtss_outcome_control(ended, NULL) <= DTSS_CONTROL_FATAL)
 		text_put_integer(t, field->name, ended->err);
 }

@@ -41,7 +41,8 @@ static json_int_t sum(const json_t *object, const char *names)
 }
 
 #define WAITING "blocked held delayed"
-#define RUNNING "leased running"
+#define READY "ready leased"
+#define RUNNING "running"
 #define FAILED "failed expired quarantined"
 
 /* Returns 0, or -1 after printing an error. */
@@ -99,7 +100,7 @@ static void print_summary(const struct top *t)
 		(void)strftime(clock, sizeof clock, "%H:%M:%S", &local);
 	output_printf(stdout, "%s  %s%s\n", clock, t->cli->url,
 		      t->cli->terminal ? "  (press q or Ctrl-C to quit)" : "");
-	printf("Tasks: %lld ready, %lld running, %lld waiting\n", (long long)sum(live, "ready"),
+	printf("Tasks: %lld ready, %lld running, %lld waiting\n", (long long)sum(live, READY),
 	       (long long)sum(live, RUNNING), (long long)sum(live, WAITING));
 	if (t->earlier)
 		printf("Per second: %.1f submitted, %.1f succeeded, %.1f failed\n", rate(t, "submitted"),
@@ -126,12 +127,12 @@ static int compare_rows(const void *left, const void *right)
 
 static json_int_t queue_weight(const json_t *queue)
 {
-	return sum(json_object_get(queue, "tasks"), "ready " RUNNING " " WAITING);
+	return sum(json_object_get(queue, "tasks"), READY " " RUNNING " " WAITING);
 }
 
 static void queue_row(struct table *table, const json_t *queue)
 {
-	static const char *const states[] = { "ready", RUNNING, WAITING, "succeeded", FAILED };
+	static const char *const states[] = { READY, RUNNING, WAITING, "succeeded", FAILED };
 	char cells[sizeof states / sizeof states[0]][NUMBER_MAX];
 
 	for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)

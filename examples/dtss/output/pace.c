@@ -36,10 +36,10 @@ void pace_note(struct pace *pace, uint64_t now_ms, size_t ended)
 uint64_t pace_left(const struct pace *pace, uint64_t now_ms, const struct task_set *set)
 {
 	size_t ended = count_of(set, DTSS_TASK_SUCCEEDED, TASK_SET_GONE), lately;
-	size_t running = count_of(set, DTSS_TASK_LEASED, DTSS_TASK_RUNNING);
+	size_t running = set->counts[DTSS_TASK_RUNNING];
 	uint64_t span_ms;
 
-	if (pace->count == 0 || running == 0 || set->counts[DTSS_TASK_HELD] > 0)
+	if (pace->count == 0 || running + set->counts[DTSS_TASK_LEASED] == 0 || set->counts[DTSS_TASK_HELD] > 0)
 		return 0;
 	lately = ended - pace->samples[0].ended;
 	span_ms = now_ms - pace->samples[0].ms;
@@ -79,8 +79,8 @@ void pace_line(const struct pace *pace, uint64_t now_ms, const struct task_set *
 		size_t count;
 		int always;
 	} parts[] = {
-		{ "running", count_of(set, DTSS_TASK_LEASED, DTSS_TASK_RUNNING), 1 },
-		{ "waiting", count_of(set, DTSS_TASK_NEW, DTSS_TASK_READY), 1 },
+		{ "running", set->counts[DTSS_TASK_RUNNING], 1 },
+		{ "waiting", count_of(set, DTSS_TASK_NEW, DTSS_TASK_LEASED), 1 },
 		{ "done", set->counts[DTSS_TASK_SUCCEEDED], 1 },
 		{ "failed", set->counts[DTSS_TASK_FAILED] + set->counts[DTSS_TASK_QUARANTINED] - allowed, 0 },
 		{ "failed (allowed)", allowed + set->harmless[DTSS_TASK_EXPIRED], 0 },

@@ -106,7 +106,8 @@ static int operation_applies(const struct task_operation *op, const json_t *task
 	if (op->from)
 		return state == op->from;
 	if (op->to)
-		return dtss_task_edge((uint32_t)state, (uint32_t)op->to);
+		return dtss_task_edge((uint32_t)state, (uint32_t)op->to) ||
+		       strcmp(task_text(task, "reason"), dtss_reason_code(DTSS_REASON_WAITING_FOR_SLOT)) == 0;
 	return task_is_final(task) == !op->live;
 }
 
@@ -138,6 +139,16 @@ static int remove_indices(struct cli *cli)
 	return status;
 }
 
+/* The user may have seen the task waiting a moment ago. */
+static int report_start(struct cli *cli, json_int_t id, const struct call *call)
+{
+	(void)cli;
+	if (json_is_true(json_object_get(call->json, "stopping")))
+		say("task %lld %s started, and is being stopped", (long long)id,
+		    task_text(call->json, "started_at")[0] ? "had already" : "may have");
+	return CLI_OK;
+}
+
 int command_task_verb(struct cli *cli)
 {
 	const struct task_operation *op = cli->command->task_operation;
@@ -155,7 +166,7 @@ int command_task_verb(struct cli *cli)
 	if (op->removes || op->retries)
 		return each_in_order(cli, op);
 	snprintf(verb, sizeof verb, "/%s", op->route);
-	return each_task(cli, "POST", verb, NULL);
+	return each_task(cli, "POST", verb, report_start);
 }
 
 int command_worker_verb(struct cli *cli)

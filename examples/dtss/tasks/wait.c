@@ -468,6 +468,23 @@ static const struct task_set *shown_set(const struct wait *w, struct task_set *i
 	return w->set->count == 1 && indices_seen(w->call.json, indices) ? indices : w->set;
 }
 
+/* An array counts its created indices, and some of those wait. With more than a page of running ones, that count stands. */
+static void count_running_indices(const struct wait *w, struct task_set *indices)
+{
+	size_t *counts = indices->counts, running;
+	struct call call = { .quiet = 1 };
+	char path[96];
+
+	snprintf(path, sizeof path, "/tasks?array=%lld&state=running&limit=%d", (long long)w->set->tasks[0].id,
+		 DTSS_LIST_MAX);
+	if (call_ask(w->cli, &call, "GET", path, NULL) == 0 && !task_text(call.json, "next")[0] &&
+	    (running = json_array_size(json_object_get(call.json, "tasks"))) < counts[DTSS_TASK_RUNNING]) {
+		counts[DTSS_TASK_LEASED] = counts[DTSS_TASK_RUNNING] - running;
+		counts[DTSS_TASK_RUNNING] = running;
+	}
+	call_fini(&call);
+}
+
 static void show(struct wait *w, uint64_t now)
 {
 	struct task_set indices = { 0 };
@@ -478,6 +495,8 @@ static void show(struct wait *w, uint64_t now)
 	pace_note(&w->pace, now, set->count - task_set_live(set));
 	if (!live_is_on())
 		return;
+	if (indices.counts[DTSS_TASK_RUNNING] > 0)
+		count_running_indices(w, &indices);
 	pace_line(&w->pace, now, set, line, sizeof line);
 	if (running == 0 && now - w->begin_ms > EXPLAIN_AGAIN_MS)
 		explain(w, line, sizeof line);

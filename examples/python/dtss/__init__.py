@@ -1101,7 +1101,7 @@ class Queue:
         self._lifecycle.on_stop.append(function)
         return function
 
-    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 0, until_idle: bool = False,
+    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 32, until_idle: bool = False,
              queues: Optional[Iterable[str]] = None, tags: Sequence[str] = (), max_jobs: Optional[int] = None,
              max_memory: Optional[int] = None, stop_timeout: Optional[Duration] = None) -> None:
         """
@@ -1109,7 +1109,7 @@ class Queue:
 
         threads     number of threads that run jobs
         processes   number of child processes, each running one job; a synchronous task's timeout needs them
-        prefetch    maximum number of jobs to hold in advance, which speeds up very short jobs
+        prefetch    maximum number of short jobs to hold in advance; 0 turns prefetching off
         until_idle  also return when no jobs are left
         queues      run only jobs of these queues (default: all queues)
         tags        also run jobs that require these tags

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A worker with prefetch=. Prefetching begins only after some jobs have finished quickly."""
+"""A worker prefetches by default. Prefetching begins only after some jobs have finished quickly."""
 import json
 import threading
 import time
@@ -29,7 +29,7 @@ def act_on_a_prefetched_job(q, action, seconds=0):
     for _ in range(20):
         ran.clear()
         jobs = note.submit_many([(number,) for number in range(JOBS)])
-        q.work(prefetch=8, until_idle=True)
+        q.work(until_idle=True)
         if acted:
             assert jobs[acted[0] - 1].state == "succeeded"
             return jobs, ran, acted[0]
@@ -38,18 +38,39 @@ def act_on_a_prefetched_job(q, action, seconds=0):
 
 def test_a_long_job_does_not_keep_the_prefetched_ones(place, any_store):
     jobs, ran, _ = act_on_a_prefetched_job(any_store, lambda job: place.until(lambda: job.state == "ready"))
-    assert sorted(ran) == list(range(JOBS))
+    assert ran == list(range(JOBS))
     assert {job.info().attempts for job in jobs} == {1}
 
 
 def test_a_cancelled_job_does_not_begin(place, on_file):
     def cancel(job):
         job.cancel()
-        place.until(lambda: all(attempt["state"] == "ended"  # A job that was handed back first has no attempt.
-                                for attempt in json.loads(place.dtss("show", "--json", str(job.id)))["attempts"]))
+        assert (job.state, job.info().attempts) == ("cancelled", 0)
 
     _, ran, cancelled = act_on_a_prefetched_job(on_file, cancel)
     assert sorted([*ran, cancelled]) == list(range(JOBS))
+
+
+def test_a_prefetched_job_is_shown_as_waiting_and_can_be_held(place, on_file):
+    def hold(job):
+        assert json.loads(place.dtss("show", "--json", str(job.id)))["reason"] == "waiting_for_slot"
+        place.dtss("hold", str(job.id))
+        assert job.state == "held"
+        assert "65540" not in place.dtss("ls", "--json")
+        place.dtss("release", str(job.id))
+
+    _, ran, _ = act_on_a_prefetched_job(on_file, hold)
+    assert ran == list(range(JOBS))
+
+
+def test_prefetching_can_be_turned_off(any_store):
+    @any_store.task
+    def state_of_last():
+        return jobs[-1].state
+
+    jobs = state_of_last.submit_many([()] * 50)
+    any_store.work(prefetch=0, until_idle=True)
+    assert set(jobs.results(0)[:-1]) == {"ready"}
 
 
 def test_a_job_can_wait_for_a_prefetched_one(any_store):

@@ -6,6 +6,7 @@
 #include <dtss/warning.h>
 #include "base/check.h"
 #include "codec/outcome.h"
+#include "codec/prefetch.h"
 #include "codec/schedule_record.h"
 #include "codec/spec_flow.h"
 
@@ -96,7 +97,7 @@ uint32_t reason_of_task(const struct dtss_task_view *task, const struct record_l
 	case DTSS_TASK_READY:
 		return DTSS_REASON_WAITING_FOR_SLOT;
 	case DTSS_TASK_LEASED:
-		return DTSS_REASON_STARTING;
+		return prefetch_never_started(task) ? DTSS_REASON_WAITING_FOR_SLOT : DTSS_REASON_STARTING;
 	case DTSS_TASK_RUNNING:
 		return links->flow & FLOW_CONDITION && task->attempt_count > 0 ? DTSS_REASON_EVALUATING :
 										 DTSS_REASON_RUNNING;

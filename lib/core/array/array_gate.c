@@ -37,7 +37,7 @@ enum array_gate array_gate(const struct dtss_sched *s, const struct task *t)
 	const struct kin *k = task_kin(t);
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY);
-	if (!k->array || (t->attempt_count && !prefetch_returned(t)) || !sched_since(s, RULES_0_3))
+	if (!k->array || (t->attempt_count && !prefetch_void(s, t)) || !sched_since(s, RULES_0_3))
 		return GATE_OPEN;
 	return gate_of(k->array, k->retry_of != 0);
 }

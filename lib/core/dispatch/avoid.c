@@ -28,7 +28,7 @@ int avoid_is_failure(const struct attempt *a)
 	if (a->cause == DTSS_CAUSE_EXIT)
 		return a->exit_code != 0;
 	if (a->cause == DTSS_CAUSE_REJECTED)
-		return a->packed_err != 0;
+		return a->packed_err != 0 && attempt_circumstance(a) != DTSS_CIRCUMSTANCE_PREFETCHED;
 	return a->cause >= DTSS_CAUSE_SIGNAL && a->cause <= DTSS_CAUSE_OOM;
 }
 

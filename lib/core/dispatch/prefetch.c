@@ -2,6 +2,7 @@
 #include "core/dispatch/prefetch.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/prefer.h"
+#include "core/driver.h"
 #include "core/flow/flow.h"
 #include "core/limit/limit.h"
 #include "core/worker/health.h"
@@ -12,7 +13,7 @@
  *      ready ──► leased, unstarted ── start reported ──► running
  *        ▲           │       │
  *        ├─ returned ┘       │       The next attempt overwrites this one.
- *        └─ lease expired ───┘       The loss does not count, and the task is not prefetched again.
+ *        └─ lease expired ───┘       Likewise, but the task is not prefetched again.
  *
  * A task is prefetched only if its worker's next free slot would go to it anyway. When that stops being true, the worker is asked
  * to return what it has not started. This is decided anew after each of its heartbeats, so a lost request needs no state.
@@ -44,12 +45,15 @@ void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t
 }
 
 /* Usage and forecasts count from the grant, so the time spent waiting on the worker must not be part of the attempt. */
-void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct attempt *a)
+void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
+	struct attempt *a = task_live(t);
+
 	DTSS_ASSERT(prefetch_unstarted(a));
 	DTSS_ASSERT(a->worker->prefetch.count > 0);
 	attempt_set_circumstance(a, DTSS_CIRCUMSTANCE_NONE);
 	a->granted_ns = now.wall_ns;
+	t->queue->prefetched--;
 	a->worker->prefetch.count--;
 	worker_refresh(s, a->worker);
 }
@@ -69,11 +73,13 @@ static int prefetch_unconstrained(const struct dtss_sched *s, const struct task 
 }
 
 /* A lost attempt may have started unreported, so a task that must not run twice is never prefetched. */
-static int prefetch_suits(const struct task *t)
+static int prefetch_suits(const struct dtss_sched *s, const struct task *t)
 {
 	const struct requirement *n = t->lane->requirement;
 
 	if (n->pool.resource_count || n->pool.preference || n->container || t->spec_len > DTSS_SPEC_SMALL_MAX)
+		return 0;
+	if (task_kin(t)->group && sched_since(s, RULES_0_5)) /* An assignment ends its wait for the group for good. */
 		return 0;
 	return (t->attempt_count == 0 || prefetch_returned(t)) && t->policy->retry.lost_max > 1 &&
 	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
@@ -142,7 +148,12 @@ static const struct task *prefetch_misplaced(struct dtss_sched *s, struct worker
 	for (const struct task *t = w->live; t; t = t->tries->next_live) {
 		struct requirement *n = t->lane->requirement;
 
-		if (t->state != DTSS_TASK_LEASED || !prefetch_unstarted(task_live(t)) || t->tries->listed != w->listing)
+		if (t->state != DTSS_TASK_LEASED || !prefetch_unstarted(task_live(t)))
+			continue;
+		if (next && prefetch_void(s, next) && ready_before(&next->ready, &t->ready) &&
+		    sched_since(s, RULES_0_5))
+			return t; /* A returned task keeps its place in line. */
+		if (t->tries->listed != w->listing)
 			continue;
 		if (is_open && next && next->ready.priority < t->ready.priority)
 			w->prefetch.pace = 0;
@@ -161,6 +172,55 @@ static int prefetch_has_room(const struct worker *w)
 	       w->leased < w->prefetch.pace / 2 && !w->isolated;
 }
 
+/* A prefetched task starts before the last outcome is stored, and its crash would lose that outcome. */
+static int prefetch_endangers(const struct dtss_sched *s, const struct worker *w)
+{
+	for (const struct task *t = w->live; t && sched_since(s, RULES_0_5); t = t->tries->next_live)
+		if (t->policy->retry.lost_max == 1)
+			return 1;
+	return 0;
+}
+
+/* The pace starts anew, so that no later task reaches the worker before the returned ones are back. */
+static void prefetch_send_recall(struct dtss_sched *s, const struct task *t)
+{
+	const struct attempt *a = task_live(t);
+
+	action_stop(s, a->worker, t->ready.id, a->fence, DTSS_CAUSE_RELEASED);
+	if (sched_since(s, RULES_0_5))
+		a->worker->prefetch.pace = 0;
+}
+
+int prefetch_holds(const struct dtss_sched *s, dtss_task_id id)
+{
+	const struct task *t = task_find(s, id.v);
+
+	return t && t->state == DTSS_TASK_LEASED && prefetch_unstarted(task_live(t));
+}
+
+int prefetch_recall(struct dtss_sched *s, struct dtss_time now, dtss_task_id id)
+{
+	(void)now;
+	if (!s->epoch || !prefetch_holds(s, id))
+		return DTSS_E_STATE;
+	if (ring_reserve(s, 1) != 0)
+		return DTSS_E_NOMEM;
+	prefetch_send_recall(s, task_find(s, id.v));
+	return 0;
+}
+
+int prefetch_any_stopped(const struct dtss_sched *s, uint64_t now_ns)
+{
+	for (const struct worker *w = s->first_worker; w; w = w->next)
+		for (const struct task *t = w->prefetch.count ? w->live : NULL; t; t = t->tries->next_live)
+			if (prefetch_unstarted(task_live(t)) &&
+			    now_ns < t->tries->phase_ns + PREFETCH_RECALL_MS * NS_PER_MS &&
+			    (t->state != DTSS_TASK_LEASED || w->cordoned || w->draining ||
+			     !prefetch_unconstrained(s, t)))
+				return 1;
+	return 0;
+}
+
 static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct worker *w, size_t *budget)
 {
 	const struct task *misplaced;
@@ -171,15 +231,15 @@ static int prefetch_review(struct dtss_sched *s, struct dtss_time now, struct wo
 		return DTSS_E_NOMEM;
 	misplaced = w->leased > w->max_tasks ? prefetch_misplaced(s, w) : NULL;
 	if (misplaced) {
-		action_stop(s, w, misplaced->ready.id, task_live(misplaced)->fence, DTSS_CAUSE_RELEASED);
+		prefetch_send_recall(s, misplaced);
 		*budget -= 1;
 		return 0;
 	}
-	if (prefer_any(w))
+	if (prefer_any(w) || (s->parked && prefetch_has_room(w) && prefetch_endangers(s, w)))
 		return 0;
 	prefetch_decay(&w->prefetch, now);
 	while (!error && *budget && !s->heap_count && prefetch_has_room(w) && prefetch_next(s, w, &t) && t &&
-	       prefetch_suits(t) && prefetch_unconstrained(s, t)) {
+	       prefetch_suits(s, t) && prefetch_unconstrained(s, t)) {
 		error = dispatch_grant(s, now, t, w, budget);
 		if (!error)
 			error = prefetch_divert(s, now, t->lane->requirement);

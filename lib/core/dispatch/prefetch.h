@@ -18,6 +18,14 @@ static inline int prefetch_returned(const struct task *t)
 	       t->tries->at->cause == DTSS_CAUSE_RELEASED;
 }
 
+/* Like prefetch_returned(), and also 1 if the attempt was lost or rejected before its start was reported. */
+static inline int prefetch_void(const struct dtss_sched *s, const struct task *t)
+{
+	return t->attempt_count == 1 && !t->free_count && prefetch_unstarted(t->tries->at) &&
+	       t->tries->at->state == DTSS_ATTEMPT_ENDED && !t->lost_count &&
+	       (t->tries->at->cause == DTSS_CAUSE_RELEASED || sched_since(s, RULES_0_5));
+}
+
 /* Returns 1 if the next tick must review the worker's prefetched attempts, or may add some. */
 static inline int prefetch_active(const struct worker *w)
 {
@@ -28,7 +36,7 @@ void prefetch_visit(struct dtss_sched *s, struct worker *w); /* Lists an active 
 /* Ends each dispatch, and empties that list. With a budget of 0 it does nothing else. DTSS_E_NOMEM. */
 int prefetch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget);
 /* The unstarted attempt has got a slot, and is an ordinary attempt from now on. */
-void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct attempt *a);
+void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct task *t);
 void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t); /* Any attempt of w has ended. */
 
 #endif

@@ -10,9 +10,9 @@ static int queue_describe(const struct queue *q, struct dtss_queue_view *ret_vie
 	if (!q)
 		return DTSS_E_NOT_FOUND;
 	v.queue = q->name->text;
-	v.waiting = q->waiting;
-	v.ready = q->counts[DTSS_TASK_READY];
-	v.running = q->fair.party.running;
+	v.waiting = q->waiting + q->prefetched;
+	v.ready = q->counts[DTSS_TASK_READY] + q->prefetched;
+	v.running = q->fair.party.running - q->prefetched;
 	if (q->limit) {
 		const struct quota *rate = &q->limit->limiters[LIMITER_RATE].quota;
 

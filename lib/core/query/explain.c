@@ -359,12 +359,14 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 	DTSS_ASSERT(a != NULL && a->worker_name != NULL);
 	e->why = t->state == DTSS_TASK_RUNNING ? DTSS_WHY_RUNNING : DTSS_WHY_LEASED;
 	e->subject = a->worker_name->text;
+	if (prefetch_unstarted(a)) {
+		sentence_quoted(out, "waits for a free slot on worker ", e->subject, ", which has prefetched it");
+		return;
+	}
 	sentence_quoted(out, t->state == DTSS_TASK_RUNNING ? "running on worker " : "assigned to worker ", e->subject,
 			t->state == DTSS_TASK_RUNNING ? "" : ", which has not yet confirmed the start");
 	if (t->state == DTSS_TASK_RUNNING)
 		explain_silence(s, t, now, out);
-	else if (prefetch_unstarted(a))
-		sentence_add(out, "; the task was prefetched, and is waiting there for a free slot");
 	else if (t->lane->requirement->container)
 		sentence_add(out, "; if it is pulling the image, the task's stderr shows the progress");
 	explain_preference(s, t, out);

@@ -92,7 +92,10 @@ void attempt_link(struct dtss_sched *s, struct task *t, struct worker *w)
 	w->live = t;
 	w->leased++;
 	w->spare.notices += t->lane->requirement->pool.is_notice;
-	w->prefetch.count += (uint32_t)prefetch_unstarted(task_live(t));
+	if (prefetch_unstarted(task_live(t))) {
+		w->prefetch.count++;
+		t->queue->prefetched++;
+	}
 	fair_count_running(s, t, 1);
 	attempt_account(&w->shape, t->lane->requirement, 1);
 	if (task_limited(t))
@@ -109,7 +112,10 @@ void attempt_unlink(struct dtss_sched *s, struct task *t, struct worker *w)
 	isolate_unlink(s, t, w);
 	w->leased--;
 	w->spare.notices -= t->lane->requirement->pool.is_notice;
-	w->prefetch.count -= (uint32_t)prefetch_unstarted(task_live(t));
+	if (prefetch_unstarted(task_live(t))) {
+		w->prefetch.count--;
+		t->queue->prefetched--;
+	}
 	fair_count_running(s, t, -1);
 	if (task_limited(t))
 		limit_running(s, t, -1);
@@ -135,9 +141,9 @@ static void attempt_overwrite(struct dtss_sched *s, struct task *t)
 {
 	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
 
-	if (!prefetch_returned(t) && !(snooze_was_last(t) && !attempt_outcome(a, NULL).has_stored))
+	if (!prefetch_void(s, t) && !(snooze_was_last(t) && !attempt_outcome(a, NULL).has_stored))
 		return;
-	if (prefetch_returned(t) && task_kin(t)->array)
+	if (prefetch_void(s, t) && task_kin(t)->array)
 		t->kin->array->started--;
 	intern_put(&s->names, &s->mem, a->worker_name);
 	if (a->detail)
@@ -322,7 +328,16 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 		attempt_free_end(s, now, t, o->cause);
 }
 
-/* A prefetched attempt keeps its mark if it was returned or lost. No report can put that mark on another attempt. */
+/* Returns 1 if the outcome of a prefetched attempt says that its worker never got to the task. */
+static int attempt_stays_unstarted(const struct dtss_sched *s, const struct dtss_typed_outcome *o)
+{
+	if (o->cause == DTSS_CAUSE_REJECTED)
+		return outcome_pack_err(o) == 0 && sched_since(s, RULES_0_5);
+	return o->cause == DTSS_CAUSE_LOST ||
+	       (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_PREFETCHED);
+}
+
+/* Such an attempt keeps its mark. No report can put that mark on another attempt. */
 static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struct task *t,
 			       const struct dtss_typed_outcome *o)
 {
@@ -336,11 +351,11 @@ static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struc
 	a->signal = (uint8_t)o->signal;
 	if (is_unstarted)
 		a->granted_ns = now.wall_ns;
-	if (!is_unstarted || (o->cause != DTSS_CAUSE_LOST && (o->cause != DTSS_CAUSE_RELEASED || !is_marked)))
+	if (!is_unstarted || !attempt_stays_unstarted(s, o))
 		a->packed_err = is_marked ? 0 : outcome_pack_err(o);
 	if (a->worker->prefetch.max && sched_since(s, RULES_0_4))
 		prefetch_ended(now, a->worker, t);
-	if (prefetch_returned(t))
+	if (prefetch_void(s, t))
 		return;
 	if (s->open.is_metered)
 		meter_note(s, t, o);

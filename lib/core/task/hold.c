@@ -35,6 +35,11 @@ int dtss_sched_hold(struct dtss_sched *s, struct dtss_time now, dtss_task_id id)
 		return error;
 	if (t->state == DTSS_TASK_RUNNING && array_own(t)) /* no further index begins */
 		task_move(s, now, t, DTSS_TASK_DELAYED, DTSS_CAUSE_NONE);
+	if (t->state == DTSS_TASK_RUNNING)
+		return sched_problem(s, DTSS_E_STATE, "state", "blocked, delayed or ready; it has already started", 0);
+	if (t->state == DTSS_TASK_LEASED)
+		return sched_problem(s, DTSS_E_STATE, "state",
+				     "blocked, delayed or ready; its worker may have started it", 0);
 	if (!dtss_task_edge(t->state, DTSS_TASK_HELD))
 		return sched_problem(s, DTSS_E_STATE, "state", "blocked, delayed or ready", 0);
 	hold_remember(s, t, TASK_NEWS_HELD);

@@ -40,7 +40,7 @@ static void report_began(struct dtss_sched *s, struct dtss_time now, struct task
 	DTSS_ASSERT(a == &t->tries->at[t->attempt_count - 1]);
 	wall_note(s, now, t);
 	if (a->worker && prefetch_unstarted(a))
-		prefetch_started(s, now, a);
+		prefetch_started(s, now, t);
 	if (!a->started_ns)
 		a->started_ns = now.wall_ns;
 	if (!t->started_ns) /* what was cancelled meanwhile did not begin after its end */
@@ -158,13 +158,13 @@ static int report_check_ended(struct dtss_sched *s, struct dtss_time now, struct
 	return error;
 }
 
-/* S53: a prefetched attempt can start during an outage. It then has run for longer than the scheduler has seen. */
-static void report_backdate(struct task *t, struct meter *m, uint64_t wall_ms)
+/* S53: the start of a prefetched attempt is reported late, so it has run for longer than the scheduler has seen. */
+static void report_backdate(struct task *t, struct meter *m, uint64_t wall_ms, uint64_t slack_ms)
 {
 	struct attempt *a = t->tries->at;
 	const uint64_t seen_ms = ((uint64_t)a->ended_ns - (uint64_t)a->granted_ns) / NS_PER_MS;
 
-	if (t->attempt_count > 1 || a->started_ns != a->granted_ns || wall_ms <= seen_ms + PREFETCH_LATE_MS ||
+	if (t->attempt_count > 1 || a->started_ns != a->granted_ns || wall_ms <= seen_ms + slack_ms ||
 	    a->ended_ns < t->created_ns || wall_ms > ((uint64_t)a->ended_ns - (uint64_t)t->created_ns) / NS_PER_MS)
 		return;
 	a->started_ns = a->granted_ns = a->ended_ns - (int64_t)(wall_ms * NS_PER_MS);
@@ -209,11 +209,15 @@ static int report_metered(struct dtss_sched *s, struct dtss_time now, struct tas
 	if (m && m->ended_ns > m->granted_ns &&
 	    ((uint64_t)m->ended_ns - (uint64_t)m->granted_ns) / NS_PER_MS > wall_ms + REPORT_LATE_MS)
 		m->ended_ns = m->granted_ns + (int64_t)(wall_ms * NS_PER_MS);
-	if (!error && wall_ms)
-		report_backdate(t, m, wall_ms);
-	if (!error && wall_ms && sched_since(s, RULES_0_5))
+	if (error || !wall_ms)
+		return error;
+	report_backdate(t, m, wall_ms, PREFETCH_LATE_MS);
+	if (sched_since(s, RULES_0_5)) {
+		/* The agent rounds up, which could put the start before its cause. But no process takes 0 ms. */
+		report_backdate(t, m, wall_ms == 1 && o->has_usage ? 1 : wall_ms - 1, 0);
 		report_duration(t, had_started, wall_ms);
-	return error;
+	}
+	return 0;
 }
 
 /* S63: removes the warnings that the task allows. If it is strict, any other one turns a good outcome into a failure. */
@@ -252,7 +256,7 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 			       const struct dtss_typed_outcome *o)
 {
 	struct attempt *a = &t->tries->at[t->attempt_count - 1];
-	const int had_started = a->started_ns != 0;
+	const int had_started = a->started_ns != 0, is_unmetered = prefetch_void(s, t);
 	const uint64_t wall_ms = o->duration_ms;
 	char *detail = NULL;
 
@@ -272,6 +276,10 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 	a->ended_ns = now.wall_ns;
 	if (wall_ms && sched_since(s, RULES_0_5))
 		report_duration(t, had_started, wall_ms);
+	if (is_unmetered)
+		a->granted_ns = a->started_ns;
+	if (is_unmetered && s->open.is_metered)
+		meter_note(s, t, o);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_EXIT);
 	return 0;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include "codec/indices.h"
 #include "core/driver.h"
+#include "codec/prefetch.h"
 #include "node/forecast/forecast.h"
 
 /*
@@ -159,7 +160,7 @@ static void eta_array_start(struct forecast *f, const struct dtss_task_view *vie
 {
 	struct forecast_eta *e = f->eta;
 
-	if (view->spec->array_of == e->result.task.v && view->attempt_count > 0 &&
+	if (view->spec->array_of == e->result.task.v && view->attempt_count > 0 && !prefetch_never_started(view) &&
 	    (e->started_ns == 0 || view->attempts[0].granted_ns < e->started_ns))
 		e->started_ns = view->attempts[0].granted_ns;
 	if (view->id.v == e->result.task.v && links->array.succeeded > 0 && e->started_ns == 0)

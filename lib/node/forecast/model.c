@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include "base/hash.h"
 #include "core/driver.h"
+#include "codec/prefetch.h"
 #include "node/forecast/forecast.h"
 
 /* Builds the graph of a forecast. Names and specifications are identified by their 64-bit hashes. */
@@ -142,7 +143,7 @@ int forecast_is_array(const struct dtss_task_spec *spec)
 int forecast_is_running(const struct dtss_task_view *view)
 {
 	return view->attempt_count > 0 && view->attempts[view->attempt_count - 1].state != DTSS_ATTEMPT_ENDED &&
-	       view->spec->check_every_ms == 0;
+	       view->spec->check_every_ms == 0 && !prefetch_never_started(view);
 }
 
 /* t is the task itself, or the gate of its array. */

@@ -3,11 +3,14 @@
 #include "codec/cut.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
+#include "node/kernel/recall.h"
 
 /* Every request gets exactly one answer, and not before what it rests on is stored. */
 
-static void node_answer_ready(struct dtss_node *n, struct node_request *r)
+void node_answer_ready(struct dtss_node *n, struct node_request *r)
 {
+	if (node_recall_delays(n, r))
+		return;
 	if (r->whole != NULL)
 		node_queue_push(&n->parts, r);
 	else if (r->deliver != NULL)

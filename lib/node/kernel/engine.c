@@ -91,6 +91,11 @@ int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 	return engine_number(n, TRACE_HOLD, now, dtss_sched_hold(n->sched, now, id), id.v);
 }
 
+int node_engine_recall(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_RECALL, now, prefetch_recall(n->sched, now, id), id.v);
+}
+
 int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority)
 {
 	const int rc = priority_set(n->sched, now, id, priority);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/prefetch.h"
 #include "codec/spec.h"
 #include "base/check.h"
 #include "node/kernel/keep.h"
@@ -105,6 +106,8 @@ const struct dtss_task_view *keep_linked(struct keep *k, const struct dtss_task_
 	keep_spec(k, spec, view->spec);
 	copy->view.spec = spec;
 	copy->view.attempts = keep_attempts(k, view);
+	if (prefetch_never_started(view) && view->attempts->outcome.cause == DTSS_CAUSE_RELEASED)
+		copy->view.attempt_count = 0; /* S53: to a client, a returned task has never left its queue. */
 	return &copy->view;
 }
 

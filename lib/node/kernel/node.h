@@ -165,11 +165,12 @@ struct dtss_node {
 	uint64_t commit_seq;
 	uint64_t stored;
 
-	struct node_queue held;   /* by seq */
-	struct node_queue asked;  /* by serial */
-	struct node_queue later;  /* lists that look further, one with each step */
-	struct node_queue parked; /* submissions that wait, in order, while a bounded store is pruned */
-	struct node_queue parts;  /* of other requests, answered */
+	struct node_queue held;      /* by seq */
+	struct node_queue asked;     /* by serial */
+	struct node_queue later;     /* lists that look further, one with each step */
+	struct node_queue parked;    /* submissions that wait, in order, while a bounded store is pruned */
+	struct node_queue recalling; /* requests and responses that wait for prefetched tasks; see recall.h */
+	struct node_queue parts;     /* of other requests, answered */
 	struct node_queue ready;
 	struct node_queue waited;   /* answers that a call in progress waits for */
 	struct node_request *given; /* its answer was handed out by the last call */
@@ -218,6 +219,7 @@ int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *na
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited);
 int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_recall(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);
 int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat);
@@ -380,7 +382,8 @@ void node_hold(struct dtss_node *n, struct node_request *r, node_resume *resume)
 /* The same if the store lags behind the engine. Otherwise it returns 0, and the caller can read the store at once. */
 int node_hold_unless_stored(struct dtss_node *n, struct node_request *r, node_resume *resume);
 int node_answers_release(struct dtss_node *n, struct dtss_time now);
-void node_answers_fail(struct dtss_node *n, int error); /* those that rest on what is not stored */
+void node_answer_ready(struct dtss_node *n, struct node_request *r); /* Delivers a response whose changes are stored. */
+void node_answers_fail(struct dtss_node *n, int error);              /* those that rest on what is not stored */
 
 /* response.c */
 int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t i, struct dtss_task_links *ret_links);

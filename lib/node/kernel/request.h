@@ -135,6 +135,10 @@ struct node_request {
 	uint32_t cell_flags;                 /* enum dtss_cell_flag */
 	uint32_t reads;                      /* 1: It is a part that changes nothing. */
 	uint32_t routable;                   /* 1: It comes from a client or another cell. */
+	/* CANCEL, HOLD and PRIORITY */
+	uint64_t recall_until_ns; /* 0 unless it has waited for prefetched tasks; see recall.h */
+	int32_t priority;
+	int spares_started; /* 1: a part of a bulk request that has selected only tasks that are not running */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;

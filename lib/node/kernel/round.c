@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/node.h"
+#include "node/kernel/recall.h"
 
 uint64_t node_ns_after(struct dtss_time now, uint64_t ms)
 {
@@ -94,6 +95,8 @@ int node_round(struct dtss_node *n, struct dtss_time now)
 	if (n->agent != NULL)
 		more |= n->worker->pump(n, now);
 	more |= node_messages(n, now);
+	if (n->recalling.head != NULL)
+		more |= node_recall_round(n, now);
 	node_grace_round(n, now);
 	node_pause_round(n, now);
 	more |= node_tick(n, now);

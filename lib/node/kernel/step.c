@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/node.h"
+#include "node/kernel/recall.h"
 
 /* Resumes one deferred request, so that a step stays short. Returns 1 if there was one. */
 static int node_step_later(struct dtss_node *n, struct dtss_time now)
@@ -65,6 +66,8 @@ uint64_t node_due_ns(const struct dtss_node *node)
 		return node->fed_ns;
 	next = node_earlier(node->wake_ns, node_renew_next_ns(node));
 	next = node_earlier(next, node_earlier(node_cluster_next_ns(node), node->hooks->due_ns(node)));
+	if (node->recalling.head != NULL)
+		next = node_earlier(next, node_recall_next_ns(node));
 	if (node->client != NULL)
 		next = node_earlier(next, node->client->due_ns(node));
 	if (node->sched != NULL && !node->quiet && !node->leaving)

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/forward.h"
+#include "codec/outcome.h"
 #include "core/driver.h"
 #include "node/kernel/warn.h"
 #include "node/kernel/older.h"
@@ -89,6 +90,8 @@ static void guest_release(struct dtss_node *n, struct dtss_time now, const struc
 	int rc = 0;
 
 	report.outcome.cause = DTSS_CAUSE_RELEASED;
+	report.outcome.err =
+		outcome_pack_err(&(struct dtss_typed_outcome){ .circumstance = DTSS_CIRCUMSTANCE_PREFETCHED });
 	report.outcome.detail = "the worker program disconnected before it started the task";
 	while (rc == 0 && worker_unstarted(n->sched, guest->worker, guest->incarnation, &held)) {
 		report.task = held.task;

@@ -242,6 +242,7 @@ static const struct replay_method {
 	[TRACE_FOLLOWED] = { .by_task = retry_followed },
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },
+	[TRACE_RECALL] = { .by_task = prefetch_recall },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_PRIORITY] = { .decode = replay_priority },
 	[TRACE_RETRY] = { .decode = replay_retry },

@@ -277,6 +277,8 @@ int node_local_release(struct dtss_node *n, struct dtss_time now)
 	int count = 0;
 
 	report.outcome.cause = DTSS_CAUSE_RELEASED;
+	report.outcome.err =
+		outcome_pack_err(&(struct dtss_typed_outcome){ .circumstance = DTSS_CIRCUMSTANCE_PREFETCHED });
 	report.outcome.detail = "the worker program closed its node before it took the task";
 	while (n->agent != NULL && worker_unstarted(n->sched, n->cfg.worker, n->local->incarnation, &held)) {
 		const struct node_taken *taken = node_taken_find(n, held.fence);

@@ -113,9 +113,10 @@ struct dtss_app {
 	struct dtss_wire *wire; /* belongs to the hub */
 	char *address;          /* the location, if that is the address of a scheduler; otherwise NULL */
 	pid_t pid;
-	int is_alone;      /* 1: no other worker can connect to its scheduler */
-	const char **tags; /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
-	size_t tag_count;  /* from the options */
+	int is_alone;                                     /* 1: no other worker can connect to its scheduler */
+	const char **tags;                                /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
+	size_t tag_count;                                 /* from the options */
+	char prefetch_tag[sizeof DTSS_TAG_PREFETCH + 20]; /* "" if prefetching is off */
 	int events_pipe[2];
 	size_t stack_bytes;                /* of a worker thread; 0: the default */
 	void *failure_user;                /* NULL: no DTSS_APP_FAILED events */

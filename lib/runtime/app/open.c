@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -157,8 +158,14 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	    (options->stack_bytes < APP_STACK_MIN || options->stack_bytes > APP_STACK_MAX))
 		rc = app_fail(DTSS_E_INVALID, "options.stack_bytes is %" PRIu64 "; expected %d to %d",
 			      options->stack_bytes, APP_STACK_MIN, APP_STACK_MAX);
+	if (rc == 0 && (options->prefetch < -1 || options->prefetch > DTSS_PREFETCH_MAX))
+		rc = app_fail(DTSS_E_INVALID, "options.prefetch is %" PRId64 "; expected -1 (off) to %d",
+			      options->prefetch, DTSS_PREFETCH_MAX);
 	if (rc < 0)
 		return rc;
+	if (options->prefetch >= 0)
+		(void)snprintf(app->prefetch_tag, sizeof app->prefetch_tag, DTSS_TAG_PREFETCH "%" PRId64,
+			       options->prefetch > 0 ? options->prefetch : DTSS_PREFETCH_DEFAULT);
 	app->stack_bytes = (size_t)options->stack_bytes;
 	app->failure_user = options->failure_user;
 	app->pid = getpid();

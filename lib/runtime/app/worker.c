@@ -73,7 +73,7 @@ int dtss_app_handle(struct dtss_app *app, const char *name, int (*handler)(struc
 
 int app_offer(struct dtss_app *app)
 {
-	const char *tags[APP_TAGS_MAX + 2 + APP_PREFERRED_MAX];
+	const char *tags[APP_TAGS_MAX + 3 + APP_PREFERRED_MAX];
 	size_t count = app->tag_count + 1;
 	struct app_survey survey;
 	int slots, rc;
@@ -86,6 +86,8 @@ int app_offer(struct dtss_app *app)
 		tags[count++] = DTSS_TAG_STUCK;
 	survey = app->survey;
 	pthread_mutex_unlock(&app->lock);
+	if (app->prefetch_tag[0] != '\0')
+		tags[count++] = app->prefetch_tag;
 	for (size_t i = 0; i < survey.count; i++)
 		tags[count++] = survey.tags[i];
 	rc = hub_slots(app->hub, (uint32_t)slots, app->closing ? NULL : tags, count, 0);

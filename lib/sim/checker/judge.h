@@ -176,6 +176,8 @@ struct judge_task {
 	uint64_t priority_seq;
 	uint32_t attempts, failed, lost, free;
 	uint8_t snoozed, replaceable;  /* Its last attempt snoozed, and the next one takes the same number. */
+	uint64_t hold_true_ns;         /* when a hold was first requested */
+	uint8_t voided;                /* Its prefetched attempt was returned, lost or rejected, and does not count. */
 	uint8_t prefetched, returned;  /* Its last attempt had no slot and no reported start; it was given back. */
 	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
 	uint32_t declined_on;          /* bit set of the workers that have declined it */
@@ -433,7 +435,8 @@ struct judge_deposed {
 
 /* A request, as things stood when it arrived; for who was deposed and may not know it: when it was. */
 struct judge_asked {
-	uint64_t seq; /* that was durable */
+	uint64_t prefetched; /* the fencing token of the task's prefetched attempt, or 0 */
+	uint64_t seq;        /* that was durable */
 	uint64_t last_id;
 	struct judge_rerun *rerun;
 	uint32_t why;    /* what explain must answer; 0: not known */
@@ -606,6 +609,7 @@ uint64_t judge_final_owed(const struct sim *s); /* a final task that has yet to 
 void judge_run_prunable(struct sim *s, uint64_t id);
 uint64_t judge_run_active(const struct sim *s); /* a run that is queued or running, or 0 */
 /* --- judge_answer.c: P --- */
+void judge_prefetch_appends(struct sim *s, uint64_t fence); /* S53: an append reports a prefetched attempt's start. */
 void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token);
 void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a);
 /* --- judge_machine.c: what the machines and the network did --- */

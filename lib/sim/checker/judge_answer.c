@@ -46,6 +46,8 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 				 t->rerun_asked; /* behind an array's ids come others */
 	} else if (t) {
 		t->cancel_asked |= call->ask == ASK_CANCEL;
+		if (call->ask == ASK_HOLD && !t->hold_asked)
+			t->hold_true_ns = s->true_ns;
 		t->hold_asked |= call->ask == ASK_HOLD;
 		t->release_asked |= call->ask == ASK_RELEASE || call->ask == ASK_FREE;
 		if (call->ask == ASK_RETRY && !t->retry_asked)
@@ -98,6 +100,10 @@ void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	if (s->wild && scheduler != s->judge.reign.scheduler)
 		asked_deposed(asked, &s->judge.deposed[scheduler], f);
 	asked->removed = id && judge_task(s, id)->removed;
+	asked->prefetched = id && judge_task(s, id)->prefetched && judge_task(s, id)->live ? judge_task(s, id)->fence :
+											     0;
+	if (call->ask == ASK_LOG_APPEND)
+		judge_prefetch_appends(s, call->arg);
 	asked_note(s, scheduler, call, id);
 	if (call->ask == ASK_RUN)
 		judge_run_asked(s, call, asked);
@@ -264,6 +270,8 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 
 	if (a->result == 0 && call->ask == ASK_CANCEL && t->state != DTSS_TASK_CANCELLED)
 		sim_violate(s, "S22", "a cancel was acknowledged, but the task is not cancelled", id, t->state);
+	if (asked->prefetched && call->ask == ASK_HOLD)
+		judge_prefetch_held(s, id, a->result, asked);
 	if (a->result == 0 && call->ask == ASK_RETRY)
 		judge_retry_replied(s, id, a, asked->last_id,
 				    client_asks_once(call, &s->clients[call->client].jobs[call->index]));

@@ -338,6 +338,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	struct judge_task *t = judge_task(s, id);
 	struct judge_fence *f = judge_fence(s, t->fence);
 	struct dtss_outcome lost = { DTSS_CAUSE_LOST, 0, 0, 0, NULL };
+	static const struct dtss_outcome rejected = { .cause = DTSS_CAUSE_REJECTED };
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	const uint32_t lost_before = t->lost;
 	uint32_t to;
@@ -347,6 +348,8 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		judge_check_reports(t, f, e);
 	if (f && f->record_state != DTSS_ATTEMPT_ENDED && f->reported_count)
 		o = &f->reported[0]; /* The next attempt has overwritten a snooze within one batch. */
+	if (t->prefetched && e->cause == DTSS_CAUSE_REJECTED && e->to == DTSS_TASK_READY)
+		o = &rejected;
 	if (e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX)
 		o = &lost;
 	if (o->cause == DTSS_CAUSE_LOST || o->cause == DTSS_CAUSE_REJECTED)
@@ -357,7 +360,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (f && !attempt_was_reported(f, o) && !attempt_concluded(s, t, f, o->cause))
 		sim_violate(s, "S5", "an outcome was recorded that no worker reported", id, o->cause);
 	is_excused = judge_prefetch_ended(s, t, o, e);
-	if (!t->returned)
+	if (!t->voided)
 		judge_usage_ended(s, t, e);
 	attempt_began(t, f, o, e);
 	judge_health_ended(s, t, o);

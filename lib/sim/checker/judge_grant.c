@@ -82,7 +82,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 			continue;
 		fit++;
 		if (!t->failed_on && judge_may_avoid(&s->judge, t, w) &&
-		    (t->attempts || t->snoozed || t->returned || !judge_is_failing(s, w)))
+		    (t->attempts || t->snoozed || t->voided || !judge_is_failing(s, w)))
 			continue; /* The leader may have forgotten the failure that a manual retry would avoid. */
 		if (judge_may_avoid(&s->judge, t, w))
 			sim_violate(s, "S21", "a retry returned to a failed worker, although another had room",
@@ -267,9 +267,9 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_loss_grant(s, id, w, grant_asked_for(s, id, w) || judge_may_reserve(s, t, s->judge.event_ns));
 	grant_probe(s, t, w);
 	s->judge.grants++;
-	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->returned;
+	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->voided;
 	t->attempts += !t->replaceable;
-	t->snoozed = t->replaceable = t->returned = 0;
+	t->snoozed = t->replaceable = t->returned = t->voided = 0;
 	t->fence = e->fence;
 	t->live = DTSS_ATTEMPT_LEASED;
 	t->live_seq = e->seq;

@@ -79,6 +79,8 @@ void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker 
 /* Returns 1 if the attempt's end must not count against the task. */
 int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, const struct dtss_event *e);
 void judge_prefetch_recalled(struct sim *s, uint32_t worker, const struct dtss_message_stop *m);
+/* Checks the response to a hold of a task that was prefetched when the request arrived. */
+void judge_prefetch_held(struct sim *s, uint64_t id, int32_t result, const struct judge_asked *asked);
 void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence);
 
 /* --- judge_slots.c --- */

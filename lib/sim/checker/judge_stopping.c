@@ -52,7 +52,7 @@ int judge_gated(const struct sim_judge *j, const struct judge_task *t)
 	const struct judge_task *head = &j->tasks[JUDGE_AT(t->array_of)];
 	uint32_t max_active;
 
-	if (!t->array_of || t->attempts > t->returned)
+	if (!t->array_of || t->attempts > t->voided)
 		return 0;
 	max_active = j->arrays[head->array - 1].max_active;
 	return head->state != DTSS_TASK_RUNNING || judge_too_many_failed(j, t) ||

@@ -236,6 +236,8 @@ static void task_waits_on(struct sim *s, struct judge_task *t, const struct dtss
 			task_marked(s, t);
 		else
 			judge_late_success(s, e->task, e);
+		if (t->voided && e->cause == DTSS_CAUSE_EXIT)
+			judge_usage_ended(s, t, e);
 		break;
 	case DTSS_TASK_LEASED:
 		task_note_grant(&t->flow, e);

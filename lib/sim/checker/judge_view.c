@@ -37,7 +37,7 @@ void judge_view_task(struct sim *s, const struct dtss_task_view *v, uint64_t sin
 		sim_violate(s, "S26", "a task is shown with the wrong specification", v->id.v, 0);
 	if (!rest || t->past[(t->past_count - 1) % JUDGE_PAST_MAX].seq > since_seq)
 		return;
-	if (v->failed_count != t->failed || v->lost_count != t->lost || v->attempt_count != t->attempts)
+	if (v->failed_count != t->failed || v->lost_count != t->lost || v->attempt_count != t->attempts - t->returned)
 		sim_violate(s, "S26", "a task's reported counters are wrong", v->id.v, v->failed_count);
 	if (t->state == DTSS_TASK_CANCELLED && t->live && !v->stopping)
 		sim_violate(s, "S26", "a stopping attempt is not shown as stopping", v->id.v, 0);

@@ -148,9 +148,10 @@ static void client_job_turn(struct sim *s, uint32_t index, uint32_t at)
 		job->next_ns = s->true_ns + 3000 * SIM_MS; /* the first of its group submits it, once all is known */
 		return;
 	}
-	if (job->id && draw_is_brief(s) && client_planned(job, ASK_CANCEL) && s->true_ns < job->cancel_ns + SIM_S / 2 &&
-	    s->judge.tasks[JUDGE_AT(job->id)].state == DTSS_TASK_READY) {
-		job->next_ns = s->true_ns + 5 * SIM_MS; /* The cancellation should meet the task on its worker. */
+	if (job->id && draw_is_brief(s) && (client_planned(job, ASK_CANCEL) || client_planned(job, ASK_HOLD)) &&
+	    s->true_ns < job->cancel_ns + SIM_S / 2 && s->judge.tasks[JUDGE_AT(job->id)].state == DTSS_TASK_READY) {
+		job->next_ns =
+			s->true_ns + 5 * SIM_MS; /* The cancellation or hold should meet the task on its worker. */
 		return;
 	}
 	if (job->id)

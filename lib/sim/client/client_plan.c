@@ -142,7 +142,7 @@ static void plan_asks(struct sim *s, struct sim_job *job)
 	job->held = plan_use(s, USE_HELD, 5) && job->keyed;
 	if (job->held)
 		job->plan |= 1u << ASK_RELEASE;
-	if (plan_use(s, USE_HOLD, 5))
+	if (plan_use(s, USE_HOLD, draw_is_brief(s) ? 2 : 5))
 		job->plan |= 1u << ASK_HOLD | 1u << ASK_RELEASE;
 	if (plan_use(s, USE_CANCEL, draw_is_brief(s) ? 2 : 5))
 		job->plan |= 1u << ASK_CANCEL;
@@ -159,7 +159,7 @@ static void plan_asks(struct sim *s, struct sim_job *job)
 	if (plan_use(s, USE_INVALID, 8))
 		job->plan |= 1u << ASK_INVALID;
 	job->cancel_ns = later;
-	job->hold_ns = job->next_ns + sim_choose(s, 5000) * SIM_MS;
+	job->hold_ns = job->next_ns + sim_choose(s, 5000) * SIM_MS / (draw_is_brief(s) ? 1000 : 1);
 }
 
 /* Walls that are years apart make not_before mean nothing. */
@@ -183,6 +183,8 @@ static void plan_uses(struct sim *s)
 		s->clients[0].uses = 1u << USE_BURST;
 	if (draw_is_brief(s) && s->sched_cfg.seed % 3 != 0) /* Tasks with these features hold up prefetching. */
 		s->clients[0].uses &= ~(1u << USE_GPUS | 1u << USE_DEADLINE | 1u << USE_CHAINS);
+	if (draw_is_brief(s))
+		s->clients[0].uses |= 1u << USE_HOLD;
 	if (draw_is_bounded(s)) /* It needs the history that schedules and client_retains() provide. */
 		s->clients[0].uses |= 1u << USE_LATE | 1u << USE_VIEWS | 1u << USE_PLACES | 1u << USE_CANCEL |
 				      1u << USE_EXPLAIN;

@@ -68,6 +68,16 @@ START_TEST(waiting_tasks_are_returned_and_the_running_one_continues)
 }
 END_TEST
 
+START_TEST(a_later_task_does_not_overtake_one_that_has_waited_too_long)
+{
+	ck_assert_int_eq(story_stop(&s, 9, 3, DTSS_CAUSE_CANCEL), 0);
+	story_until(&s, 100);
+	ck_assert_int_eq(story_assign(&s, 10, 4, 0), 0);
+	story_until(&s, DTSS_PREFETCH_WAIT_MS);
+	ck_assert_uint_eq(agent_prefetched(s.agent), 0);
+}
+END_TEST
+
 START_TEST(a_cancelled_task_never_starts)
 {
 	ck_assert_int_eq(story_stop(&s, 8, 2, DTSS_CAUSE_CANCEL), 0);
@@ -99,6 +109,7 @@ Suite *suite_unit_agent_prefetch(void)
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
 	tcase_add_test(tcase, a_free_slot_starts_the_next_task_and_its_timeout);
 	tcase_add_loop_test(tcase, waiting_tasks_are_returned_and_the_running_one_continues, 0, 5);
+	tcase_add_test(tcase, a_later_task_does_not_overtake_one_that_has_waited_too_long);
 	tcase_add_test(tcase, a_cancelled_task_never_starts);
 	tcase_add_test(tcase, a_task_beyond_the_offer_is_returned);
 	tcase_add_test(tcase, a_newer_attempt_of_a_waiting_task_gets_no_slot);

@@ -39,7 +39,8 @@ START_TEST(an_estimate_comes_when_there_is_a_rate)
 	see(1, 4, DTSS_TASK_RUNNING);
 	ck_assert_str_eq(line_at(0), "running 4, waiting 96, done 0");
 	see(1, 4, DTSS_TASK_SUCCEEDED);
-	see(5, 8, DTSS_TASK_LEASED);
+	see(5, 8, DTSS_TASK_RUNNING);
+	see(9, 12, DTSS_TASK_LEASED); /* prefetched */
 	/* these began together: it is not known what the next four take */
 	ck_assert_str_eq(line_at(10000), "running 4, waiting 92, done 4");
 	see(5, 7, DTSS_TASK_SUCCEEDED);

@@ -165,6 +165,29 @@ START_TEST(handlers_have_a_large_stack)
 }
 END_TEST
 
+static int count_leased(struct dtss_job *job, void *seen)
+{
+	/* The handler's own job may still be leased too. */
+	if (app_count(JOB_FILTER(.states = 1U << DTSS_TASK_LEASED)) > 1)
+		app_increment(seen);
+	return app_echo(job, NULL);
+}
+
+START_TEST(a_worker_prefetches_unless_that_is_turned_off)
+{
+	atomic_int seen = 0;
+
+	INVALID(dtss_app_open(&app, NULL, APP_OPTIONS(.prefetch = -2)), "options.prefetch is -2");
+	app_reopen(NULL, APP_OPTIONS(.prefetch = -_i));
+	SUCCEEDS(dtss_app_handle(app, "job", count_leased, &seen));
+	for (int i = 0; i < 200; i++)
+		(void)app_add("job", "", NULL);
+	SUCCEEDS(dtss_app_start(app, 1));
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	ck_assert_int_eq(seen > 0, _i == 0);
+}
+END_TEST
+
 Suite *suite_unit_app_failures(void)
 {
 	Suite *suite = suite_create("unit/app_failures");
@@ -175,5 +198,6 @@ Suite *suite_unit_app_failures(void)
 	tcase_add_loop_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close, 0, 2);
 	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
 	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 2);
+	tcase_add_loop_test(tcase, a_worker_prefetches_unless_that_is_turned_off, 0, 2);
 	return suite;
 }

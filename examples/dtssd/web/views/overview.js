@@ -6,7 +6,7 @@ import { duration, none, number } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
 import { can, principal } from "../core/session.js";
-import { ACTIVE, FAILURES, badge, capitalize } from "../core/states.js";
+import { FAILURES, badge, capitalize } from "../core/states.js";
 import { card, emptyState, pageHeader, table } from "../core/widgets.js";
 import { attention } from "./overview_attention.js";
 import { activity } from "./overview_charts.js";
@@ -54,8 +54,8 @@ function tiles(queues, workers) {
   return h(
     "section.tiles",
     { "aria-label": "Counts" },
-    tasks("Running", "busy", ACTIVE, "on a worker", "running"),
-    tasks("Ready", "wait", ["ready"], "not yet on a worker"),
+    tasks("Running", "busy", ["running"], "on a worker", "running"),
+    tasks("Ready", "wait", ["ready", "leased"], "not yet started"),
     tasks("Not ready", "wait", NOT_READY, "blocked, delayed, held"),
     tasks("Succeeded", "ok", ["succeeded"], "in the history"),
     tasks("Failed", "bad", FAILURES, "in the history"),

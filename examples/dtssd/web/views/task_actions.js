@@ -35,7 +35,7 @@ export const OPERATIONS = {
     label: "Hold",
     past: "Held",
     icon: "pause",
-    states: WAITING.filter((state) => state !== "held"),
+    states: ["blocked", "delayed", "ready", "leased"],
     effect: "A held task does not start until you release it.",
   },
   release: {

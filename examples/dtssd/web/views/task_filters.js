@@ -3,7 +3,7 @@
 import { h } from "../core/dom.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
-import { ACTIVE, FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
+import { FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
 import { button, field, tabs } from "../core/widgets.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
@@ -12,8 +12,8 @@ const TYPING_MS = 250;
 
 const PRESETS = {
   All: "",
-  Waiting: WAITING.join(),
-  Running: ACTIVE.join(),
+  Waiting: [...WAITING, "leased"].join(),
+  Running: "running",
   Failed: FAILURES.join(),
   Succeeded: "succeeded",
 };

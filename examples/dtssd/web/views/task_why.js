@@ -8,7 +8,7 @@ import { icon } from "../core/icons.js";
 import { href, shellQuote, taskLink, taskName } from "../core/links.js";
 import { can } from "../core/session.js";
 import {
-  ACTIVE, FAILURES, capitalize, isFinished, isLeftOut, isStale, look, markOf, outcome, stateBadge,
+  FAILURES, capitalize, isFinished, isLeftOut, isStale, look, markOf, outcome, stateBadge,
 } from "../core/states.js";
 import { button } from "../core/widgets.js";
 import { taskButton } from "./task_actions.js";
@@ -218,7 +218,7 @@ function advice({ task, explanation: { why, subject = "" } }) {
       null,
       link("#/workers", "Show the workers"),
       why === "not_online" && h("span.hint", null, "You can undo a drain or a cordon there."),
-      !STUCK.includes(why) && link(href.tasks({ state: ACTIVE.join() }), "Show the running tasks"),
+      !STUCK.includes(why) && link(href.tasks({ state: "running" }), "Show the running tasks"),
     )
   );
 }

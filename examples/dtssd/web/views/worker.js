@@ -18,7 +18,7 @@ const RESOURCE_NAMES = new Map([
 
 /** @param {Worker} worker @param {RunningTask[]} tasks */
 function runningTasks(worker, tasks) {
-  const hidden = worker.leased - tasks.length;
+  const hidden = Math.min(worker.leased, worker.used) - tasks.length;
   const note =
     hidden > 0
       ? `It holds ${plural(hidden, "task")} that this page cannot list.`

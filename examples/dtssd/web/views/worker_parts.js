@@ -18,7 +18,7 @@ import { groupBy, toggleButton } from "./parts.js";
  *   containers?: string[], resources?: Record<string, number>, last_seen_at?: string, skew_ms?: number,
  *   enforce?: boolean, cell?: number, reason?: string, pauses?: number, failed_task?: number}} Worker
  * @typedef {{id: number, state: string, worker?: string, queue: string, resources?: Record<string, number>,
- *   started_at?: string, attempts: {started_at?: string}[]}} RunningTask
+ *   reason?: string, started_at?: string, attempts: {started_at?: string}[]}} RunningTask
  */
 
 /**
@@ -62,7 +62,7 @@ export async function loadWorkers(page, name) {
     page.get("/workers"),
     page.get("/tasks", { state: ACTIVE.join(), worker: name, limit: 1000 }),
   ]);
-  const running = groupBy(tasks, (task) => task.worker);
+  const running = groupBy(tasks.filter((task) => task.reason !== "waiting_for_slot"), (task) => task.worker);
   /** @param {Worker} worker */
   const tasksOf = (worker) =>
     (running.get(worker.name) || []).filter((task) => worker.cell === undefined || cellOf(task.id) === worker.cell);

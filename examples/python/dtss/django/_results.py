@@ -37,7 +37,7 @@ from ._queue import Postponed, project_queue
 LABEL = HEADER = "django-task"
 CLASS_NOTE = "exception class: "
 IDS_KEPT = 10_000
-STATUSES = {"leased": "RUNNING", "running": "RUNNING", "succeeded": "SUCCESSFUL", "blocked": "READY", "held": "READY",
+STATUSES = {"leased": "READY", "running": "RUNNING", "succeeded": "SUCCESSFUL", "blocked": "READY", "held": "READY",
             "delayed": "READY", "ready": "READY"}  # Any other state is FAILED.
 
 tasks: Dict[str, Any] = {}  # the registered Django tasks, by module path
@@ -190,7 +190,8 @@ def _stored(id: str) -> Any:
     result = _rebuild(info.name, info.queue, Envelope.decode(info.headers, info.id), info.payload, info.tags)
     status = TaskResultStatus(STATUSES.get(info.state, "FAILED"))
     update(result, status=status, finished_at=_time(info.finished.timestamp() if info.finished else None))
-    _add_attempts(result, queue._hub, info.id)
+    if info.state != "leased" or info.attempts > 1:
+        _add_attempts(result, queue._hub, info.id)
     if status == TaskResultStatus.SUCCESSFUL:
         update(result, _return_value=_keys.decode(job.result()))
     elif status == TaskResultStatus.FAILED and not result.errors:

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/warning.h>
-#include "codec/outcome.h"
+#include "codec/prefetch.h"
 #include "codec/progress.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -79,6 +79,19 @@ static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_
 		node_answer(n, r, progress_set(n->sched, task, chunk->fence, &progress), 0);
 }
 
+/* S53: an append proves the start of a prefetched attempt. A loss would otherwise erase the attempt, and with it its steps. */
+static int node_log_note_start(struct dtss_node *n, struct dtss_time now, const struct node_request *r)
+{
+	if (node_log_is_input(r->chunk.stream) || !prefetch_holds(n->sched, r->task))
+		return 0;
+	return node_engine_report(n, now,
+				  &(struct dtss_report){ .size = sizeof(struct dtss_report),
+							 .task = r->task,
+							 .fence = r->chunk.fence,
+							 .attempt = 1,
+							 .kind = DTSS_REPORT_STARTED });
+}
+
 void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_request *request)
 {
@@ -115,11 +128,13 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) && node_store_refuse_chunk(n, now, r))
 		return;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;
+	if (rc == 0)
+		rc = node_log_note_start(n, now, r);
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 		return;
 	}
-	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, 0);
+	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, chunk.stream == DTSS_LOG_STEPS ? node_engine_seq(n) : 0);
 }
 
 void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -175,12 +190,10 @@ static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_v
 	return NULL;
 }
 
-/* S53: the next attempt takes the number of a returned one, so a client that follows this number must keep waiting. */
+/* S53: the next attempt takes the number of a returned or lost one, so a client that follows this number must keep waiting. */
 static int node_log_is_returned(const struct dtss_task_view *view)
 {
-	return view->attempt_count == 1 && view->attempts->outcome.cause == DTSS_CAUSE_RELEASED &&
-	       outcome_circumstance(view->attempts->outcome.err) == DTSS_CIRCUMSTANCE_PREFETCHED &&
-	       !dtss_task_state_terminal(view->state);
+	return prefetch_never_started(view) && !dtss_task_state_terminal(view->state);
 }
 
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */

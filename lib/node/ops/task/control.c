@@ -1,26 +1,47 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/kernel/cluster/gate.h"
+#include "node/kernel/recall.h"
 #include "node/ops/ops.h"
 
 /* The operations on one task. */
 
-void node_op_cancel(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		    const struct dtss_request *request)
+static int control_is_running(struct dtss_node *n, dtss_task_id id)
+{
+	struct dtss_task_view view = { 0 };
+
+	return dtss_sched_task_get(n->sched, id, &view) == 0 && view.state == DTSS_TASK_RUNNING;
+}
+
+static void control_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			  const struct dtss_store_done *done)
 {
 	int stopping = 0, rc;
 
-	r->task = request->u.task;
-	rc = node_engine_cancel(n, now, r->task, &stopping);
-	r->answer.u.cancel.stopping = stopping != 0;
+	(void)done;
+	if (r->spares_started && r->recall_until_ns != 0 && control_is_running(n, r->task))
+		rc = DTSS_E_STATE;
+	else if (r->answer.type == DTSS_REQUEST_CANCEL)
+		rc = node_engine_cancel(n, now, r->task, &stopping);
+	else if (r->answer.type == DTSS_REQUEST_HOLD)
+		rc = node_engine_hold(n, now, r->task);
+	else
+		rc = node_engine_priority(n, now, r->task, r->priority);
+	if (stopping)
+		r->answer.u.cancel.stopping = 1;
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+}
+
+void node_op_cancel(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		    const struct dtss_request *request)
+{
+	r->task = request->u.task;
+	node_recall_then(n, now, r, control_apply);
 }
 
 void node_op_hold(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
-	const int rc = node_engine_hold(n, now, request->u.task);
-
 	r->task = request->u.task;
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	node_recall_then(n, now, r, control_apply);
 }
 
 void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -35,13 +56,11 @@ void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_requ
 void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
-	int rc;
-
 	if (node_gate_refuse(n, r, 5, "priority"))
 		return;
 	r->task = request->u.priority.task;
-	rc = node_engine_priority(n, now, r->task, request->u.priority.value);
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+	r->priority = request->u.priority.value;
+	node_recall_then(n, now, r, control_apply);
 }
 
 void node_op_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,

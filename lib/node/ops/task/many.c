@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "codec/array_labels.h"
+#include "codec/prefetch.h"
 #include "core/driver.h"
 #include "node/ops/deps/followers.h"
 
@@ -65,6 +66,7 @@ struct node_many {
 	uint64_t after;   /* where the last page began */
 	int64_t after_ns;
 	uint32_t verb;
+	uint32_t states; /* as requested; the query also finds prefetched tasks if these include ready */
 	uint32_t flags;
 	uint32_t parts; /* that are not answered */
 	int32_t error;
@@ -84,7 +86,7 @@ static const struct many_verb {
 	{ DTSS_REQUEST_CANCEL, STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
 	  STATES_WAITING | STATE(HELD) | STATE(LEASED) | STATE(RUNNING),
 	  "an unfinished state: blocked, held, delayed, ready, leased or running" },
-	{ DTSS_REQUEST_HOLD, STATES_WAITING, STATES_WAITING | STATE(RUNNING),
+	{ DTSS_REQUEST_HOLD, STATES_WAITING | STATE(LEASED), STATES_WAITING | STATE(RUNNING),
 	  "a state that can be held: blocked, delayed or ready" },
 	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
 	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
@@ -126,6 +128,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->principal = r->principal;
 	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
 	part->all_indices = r->all_indices;
+	part->spares_started = !(r->many->states & STATE(RUNNING));
 	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
 		part->admitted = request->u.task;
 	request->size = sizeof *request;
@@ -166,6 +169,8 @@ static int many_covers_queued_run(const struct dtss_node *n, struct node_many *m
  * just now. Who names it, or finds it at work, means it. */
 static int many_spares(const struct dtss_node *n, struct node_many *m, const struct dtss_task_view *view)
 {
+	if (view->state == DTSS_TASK_LEASED && !(m->states & STATE(LEASED)) && !prefetch_never_started(view))
+		return 1;
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	if (m->verb == DTSS_REQUEST_RETRY) /* A dropped task is no longer a part of its workflow. */
@@ -505,6 +510,9 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 		return;
 	}
 	m->verb = in.verb;
+	m->states = query.states;
+	if (query.states & STATE(READY))
+		m->query.states |= STATE(LEASED);
 	m->flags = in.flags;
 	m->until_ns = node_ns_after(now, NODE_MANY_MS);
 	m->begin_ns = now.wall_ns;

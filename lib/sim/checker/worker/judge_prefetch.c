@@ -48,12 +48,16 @@ int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_
 	if (t->returned && f && f->launched)
 		sim_violate(s, "S53", "a task was returned although it had started", e->task, t->fence);
 	if (t->returned)
-		SOMETIMES(s, t->live == DTSS_ATTEMPT_STOPPING ? SIM_PROBE_PREFETCH_CANCELLED :
-								SIM_PROBE_PREFETCH_RETURNED);
-	t->replaceable = t->returned;
-	if (!t->prefetched || o->cause != DTSS_CAUSE_LOST || e->to == DTSS_TASK_DELAYED ||
-	    t->live == DTSS_ATTEMPT_STOPPING)
-		return t->returned;
+		SOMETIMES(s, t->cancel_asked ? SIM_PROBE_PREFETCH_CANCELLED : SIM_PROBE_PREFETCH_RETURNED);
+	t->voided = t->returned;
+	if (t->prefetched && t->live == DTSS_ATTEMPT_STOPPING)
+		t->voided |= f && f->record.err == JUDGE_UNSTARTED;
+	else if (t->prefetched)
+		t->voided |= o->cause == DTSS_CAUSE_LOST ? e->to != DTSS_TASK_DELAYED :
+							   o->cause == DTSS_CAUSE_REJECTED && !o->err;
+	t->replaceable = t->voided;
+	if (!t->voided || o->cause != DTSS_CAUSE_LOST || t->live == DTSS_ATTEMPT_STOPPING)
+		return t->voided;
 	SOMETIMES(s, SIM_PROBE_PREFETCH_LOST);
 	s->judge.losses++;
 	s->counts.losses++;
@@ -69,6 +73,26 @@ void judge_prefetch_recalled(struct sim *s, uint32_t worker, const struct dtss_m
 	SOMETIMES(s, SIM_PROBE_PREFETCH_RECALLED);
 	if (f && f->received_ns && m->incarnation == w->incarnation && m->epoch >= w->absent.epoch)
 		f->recalled = 1;
+}
+
+/* A repeated request shares the refusal of its first copy, which has waited for longer. */
+void judge_prefetch_held(struct sim *s, uint64_t id, int32_t result, const struct judge_asked *asked)
+{
+	const struct judge_task *t = judge_task(s, id);
+
+	if (result == 0)
+		SOMETIMES(s, SIM_PROBE_PREFETCH_HELD);
+	if (result == DTSS_E_STATE && t->state == DTSS_TASK_LEASED && t->fence == asked->prefetched && !s->wild &&
+	    s->true_ns < t->hold_true_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS)
+		sim_violate(s, "S53", "a hold of a prefetched task was refused without a recall", id, t->fence);
+}
+
+void judge_prefetch_appends(struct sim *s, uint64_t fence)
+{
+	struct judge_fence *f = judge_fence(s, fence);
+
+	if (f && f->task && judge_task(s, f->task)->prefetched)
+		f->started_reported = 1;
 }
 
 void judge_prefetch_launched(struct sim *s, uint32_t worker, uint64_t fence)

@@ -38,20 +38,25 @@ static void set_up(void)
 	ck_assert_int_eq(engine_started(&e, running), 0);
 }
 
-static void give_back(dtss_task_id id)
+static void report_return(dtss_task_id id)
 {
 	const struct dtss_report report = { sizeof report,        id,
 					    engine_fence(&e, id), 1,
 					    DTSS_REPORT_ENDED,    { .cause = DTSS_CAUSE_RELEASED, .err = 65540 } };
 
-	ck_assert_int_eq(engine_beat(&e, agent), 0);
-	ck_assert_uint_eq(engine_last(&e, DTSS_MESSAGE_STOP)->cause, DTSS_CAUSE_RELEASED);
-	ck_assert_ptr_eq(engine_holder(&e, id), agent); /* The lease stands until the worker confirms. */
 	e.tasks[ENGINE_AT(&e, id.v)].snoozed = 1;
 	engine_forget(&e, id);
 	ck_assert_int_eq(dtss_sched_report(e.s, e.now, &report), 0);
 	engine_pump(&e);
 	ck_assert_int_eq(engine_beat(&e, agent), 0);
+}
+
+static void give_back(dtss_task_id id)
+{
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	ck_assert_uint_eq(engine_last(&e, DTSS_MESSAGE_STOP)->cause, DTSS_CAUSE_RELEASED);
+	ck_assert_ptr_eq(engine_holder(&e, id), agent); /* The lease stands until the worker confirms. */
+	report_return(id);
 }
 
 START_TEST(a_full_worker_holds_as_many_as_it_offers)
@@ -185,6 +190,59 @@ START_TEST(a_crash_counts_only_against_the_started_task)
 	engine_wait(&e, id, DTSS_TASK_READY, 1000);
 	ck_assert_uint_eq(engine_view(&e, running).lost_count, 1);
 	ck_assert_uint_eq(engine_view(&e, id).lost_count, 0);
+	e.tasks[ENGINE_AT(&e, id.v)].snoozed = 1;
+	ck_assert_uint_eq(engine_join(&e, "other", 2, NULL)->held_count, 2);
+	ck_assert_uint_eq(engine_view(&e, running).attempt_count, 2);
+	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 1);
+}
+END_TEST
+
+START_TEST(a_queue_counts_a_prefetched_task_as_ready)
+{
+	struct dtss_queue_view queue = { .size = sizeof queue };
+	const dtss_task_id id = plain();
+
+	if (_i == 1)
+		engine_restart(&e);
+	ck_assert_int_eq(dtss_sched_queue_get(e.s, "default", &queue), 0);
+	ck_assert(queue.running == 1 && queue.ready == 1 && queue.waiting == 1);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	ck_assert_int_eq(dtss_sched_queue_get(e.s, "default", &queue), 0);
+	ck_assert(queue.running == 1 && queue.ready == 0 && queue.waiting == 0);
+}
+END_TEST
+
+START_TEST(a_returned_task_is_not_put_behind_a_later_one)
+{
+	const dtss_task_id first = plain(), second = plain();
+
+	report_return(first);
+	ck_assert_uint_eq(engine_state(&e, first), DTSS_TASK_READY);
+	give_back(second);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_uint_eq(engine_state(&e, first), DTSS_TASK_LEASED);
+	ck_assert_uint_eq(engine_state(&e, second), DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(a_start_that_is_reported_with_the_end_keeps_a_short_duration)
+{
+	const dtss_task_id id = submit((struct dtss_task_spec){ .retry.attempts_max = 2 });
+	const struct dtss_outcome failed = { DTSS_CAUSE_EXIT, 1, .detail = _i ? "usage=,,4ms" : "usage=1KiB,1ms,1ms" };
+
+	engine_sleep(&e, 10);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	ck_assert_int_eq(engine_ended(&e, id, &failed), 0);
+	ck_assert_int_eq(engine_view(&e, id).started_ns, e.now.wall_ns - (_i ? 3000000 : 1000000));
+}
+END_TEST
+
+START_TEST(nothing_is_prefetched_behind_a_task_that_must_not_be_lost)
+{
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_int_eq(engine_started(&e, submit((struct dtss_task_spec){ .retry.lost_max = 1 })), 0);
+	ck_assert_uint_eq(engine_state(&e, plain()), DTSS_TASK_READY);
 }
 END_TEST
 
@@ -280,6 +338,10 @@ Suite *suite_unit_prefetch(void)
 	tcase_add_loop_test(tcase, a_crash_counts_only_against_the_started_task, 0, 2);
 	tcase_add_test(tcase, an_urgent_task_is_not_overtaken_on_another_worker);
 	tcase_add_loop_test(tcase, a_start_that_is_reported_late_keeps_the_duration, 0, 2);
+	tcase_add_loop_test(tcase, a_queue_counts_a_prefetched_task_as_ready, 0, 2);
+	tcase_add_test(tcase, a_returned_task_is_not_put_behind_a_later_one);
+	tcase_add_loop_test(tcase, a_start_that_is_reported_with_the_end_keeps_a_short_duration, 0, 2);
+	tcase_add_test(tcase, nothing_is_prefetched_behind_a_task_that_must_not_be_lost);
 	tcase_add_test(tcase, a_retry_is_not_prefetched);
 	tcase_add_test(tcase, a_return_that_an_older_leader_counted_is_not_overwritten);
 	tcase_add_test(tcase, a_worker_with_placements_does_not_prefetch);
