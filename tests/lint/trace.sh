@@ -10,7 +10,7 @@ queries='dtss_sched_task_get dtss_sched_task_next dtss_sched_worker_get dtss_sch
 around='dtss_sched_create dtss_sched_destroy dtss_sched_load dtss_sched_apply dtss_sched_snapshot dtss_sched_restore'
 
 # what the node calls instead, and what only it can call
-inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put sched_lead_took'
+inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put sched_lead_took prefetch_recall'
 
 # lib/node/forecast/engine.c is exempt by its name: it drives a private engine, whose calls are not recorded.
 for v in $verbs $inner; do
