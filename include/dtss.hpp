@@ -892,8 +892,8 @@ class core
 							"; expected -1 (off) to " + std::to_string(DTSS_PREFETCH_MAX));
 			return;
 		}
-		const std::string offer =
-			DTSS_TAG_PREFETCH + std::to_string(o.prefetch > 0 ? o.prefetch : DTSS_PREFETCH_DEFAULT);
+		const std::string offer = o.prefetch > 0 ? DTSS_TAG_PREFETCH + std::to_string(o.prefetch) :
+							   DTSS_TAG_PREFETCH_AUTO;
 		const std::size_t spare_tags = DTSS_RELEASE + 3; /* The library adds up to this many of its own. */
 
 		if (o.prefetch >= 0 && tags.size() + spare_tags < DTSS_WORKER_TAGS_MAX)

@@ -84,7 +84,7 @@ func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, co
 	if w.orphans > 0 {
 		slots = 0 // another store may give the same fences
 	}
-	if w.leaving {
+	if w.isStopping() {
 		slots, flags = 0, 1 // The scheduler stores the slots, so it still knows of the stop after a restart.
 	}
 	o.b = append(o.b, w.identity...)

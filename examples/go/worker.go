@@ -88,6 +88,11 @@ func (w *worker) advance() {
 	}
 }
 
+// isStopping reports whether Work's context has ended, even if Work has not noticed that yet.
+func (w *worker) isStopping() bool {
+	return w.leaving || (w.working != nil && w.working.Err() != nil)
+}
+
 // gathers reports whether a heartbeat should wait for more reports, because work has just arrived or plenty is at hand.
 func (w *worker) gathers() bool {
 	return w.unlisted > 0 || w.receiving || len(w.prefetched) > w.j.prefetchLimit()/2
@@ -429,7 +434,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 		}
 	}
 	isFull, mayWait := w.active[a.Task] == nil && len(w.active) >= w.slots, w.offered && a.Number == 1
-	leaving := w.leaving || (w.working != nil && w.working.Err() != nil)
+	leaving := w.isStopping()
 	w.held[a.Fence] = a
 	switch {
 	case mayWait && (leaving || (isFull && len(w.prefetched) >= w.j.prefetchLimit())):

@@ -26,7 +26,8 @@ void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns)
 	if (t == NULL)
 		return;
 	t->timeout_ns = DTSS_NEVER;
-	t->done_ns = mono_ns >= t->assigned_ns ? mono_ns : 0;
+	if (t->done_ns == 0 && mono_ns >= t->assigned_ns)
+		t->done_ns = mono_ns;
 }
 
 void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)

@@ -13,7 +13,7 @@
 
 void agent_prefetch_configure(struct dtss_agent *a)
 {
-	a->prefetch_max = prefetch_offered(a->tags, a->tag_count);
+	a->prefetch_max = prefetch_offered(a->tags, a->tag_count, DTSS_PREFETCH_AUTO);
 	a->has_offered |= a->prefetch_max > 0;
 	if (a->prefetched > a->prefetch_max)
 		agent_prefetch_return(a, 0);

@@ -15,7 +15,7 @@
 
 /* Returns 1 if the task's only attempt was prefetched and has not started. It may be live, returned or lost. */
 int prefetch_never_started(const struct dtss_task_view *task);
-/* Returns the number of assignments that the tags offer, at most DTSS_PREFETCH_MAX. */
-uint32_t prefetch_offered(const char *const *tags, size_t count);
+/* Returns the number of assignments that the tags offer, at most DTSS_PREFETCH_MAX. "auto" offers automatic. */
+uint32_t prefetch_offered(const char *const *tags, size_t count, uint32_t automatic);
 
 #endif

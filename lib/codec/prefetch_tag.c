@@ -9,7 +9,7 @@ int prefetch_never_started(const struct dtss_task_view *task)
 	       outcome_circumstance(task->attempts->outcome.err) == DTSS_CIRCUMSTANCE_PREFETCHED;
 }
 
-uint32_t prefetch_offered(const char *const *tags, size_t count)
+uint32_t prefetch_offered(const char *const *tags, size_t count, uint32_t automatic)
 {
 	uint32_t most = 0;
 
@@ -21,6 +21,8 @@ uint32_t prefetch_offered(const char *const *tags, size_t count)
 		for (const char *at = tags[i] + sizeof DTSS_TAG_PREFETCH - 1;
 		     *at >= '0' && *at <= '9' && number < DTSS_PREFETCH_MAX; at++)
 			number = number * 10 + (uint32_t)(*at - '0');
+		if (strcmp(tags[i], DTSS_TAG_PREFETCH_AUTO) == 0)
+			number = automatic;
 		most = number > most ? number : most;
 	}
 	return most < DTSS_PREFETCH_MAX ? most : DTSS_PREFETCH_MAX;

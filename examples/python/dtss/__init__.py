@@ -1101,7 +1101,7 @@ class Queue:
         self._lifecycle.on_stop.append(function)
         return function
 
-    def work(self, threads: int = 1, *, processes: int = 0, prefetch: int = 32, until_idle: bool = False,
+    def work(self, threads: int = 1, *, processes: int = 0, prefetch: Optional[int] = None, until_idle: bool = False,
              queues: Optional[Iterable[str]] = None, tags: Sequence[str] = (), max_jobs: Optional[int] = None,
              max_memory: Optional[int] = None, stop_timeout: Optional[Duration] = None) -> None:
         """

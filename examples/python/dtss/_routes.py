@@ -64,8 +64,8 @@ class Routes:
 
     def advertised(self, offer: Offer) -> List[str]:
         takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
-        wanted = [f"{PREFETCH}{offer.prefetch}"] if offer.prefetch else [f"{PREFERS}{job}" for job in offer.preferred]
-        return self.tags + self.own + takes + wanted
+        prefetch = [] if offer.prefetch == 0 else [f"{PREFETCH}{offer.prefetch or 'auto'}"]
+        return self.tags + self.own + takes + prefetch + [f"{PREFERS}{job}" for job in offer.preferred]
 
     def runs(self, name: str) -> bool:
         task = self.queue.tasks.get(name)

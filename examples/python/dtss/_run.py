@@ -29,10 +29,10 @@ CTRL_C_S = 2.0  # After Ctrl-C, a worker waits this long for the scheduler to st
 COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 
-def work(queue: Queue, threads: int, processes: int, prefetch: int, until_idle: bool,
+def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], until_idle: bool,
          queues: Optional[Iterable[str]], tags: Sequence[str], max_jobs: Optional[int],
          max_memory: Optional[int], stop_timeout: Optional[float]) -> None:
-    _check(queue, threads, processes, prefetch)
+    _check(queue, threads, processes, 0 if prefetch is None else prefetch)
     _check_limits(processes, max_jobs, max_memory)
     names = _queue_names(queues)
     if not processes:

@@ -18,7 +18,7 @@ RESERVE_S = 1.0
 
 class Offer(NamedTuple):
     slots: int
-    prefetch: int
+    prefetch: Optional[int]  # None: the default
     preferred: Tuple[int, ...] = ()
 
 
@@ -30,7 +30,7 @@ class Wait:
 
 
 class Slots:
-    def __init__(self, count: int, prefetch: int) -> None:
+    def __init__(self, count: int, prefetch: Optional[int]) -> None:
         self.count, self.prefetch = count, prefetch
         self.stopping = False
         self.closed = 0  # slots whose child process is running its start or stop hooks

@@ -27,7 +27,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--threads", type=int, default=1, metavar="N", help="run jobs in N threads (default: 1)")
     add("--processes", type=int, default=0, metavar="N",
         help="run jobs in N child processes instead of threads; required for synchronous tasks with a timeout")
-    add("--prefetch", type=int, default=32, metavar="N",
+    add("--prefetch", type=int, metavar="N",
         help="hold up to N short jobs in advance; 0 disables this (default: 32)")
     add("--queues", action="append", metavar="NAME,NAME", help="run only jobs of these queues (default: all queues)")
     add("--tags", action="append", metavar="TAG,TAG", help="also run jobs that require these tags")

@@ -360,7 +360,8 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 	e->why = t->state == DTSS_TASK_RUNNING ? DTSS_WHY_RUNNING : DTSS_WHY_LEASED;
 	e->subject = a->worker_name->text;
 	if (prefetch_unstarted(a)) {
-		sentence_quoted(out, "waits for a free slot on worker ", e->subject, ", which has prefetched it");
+		sentence_quoted(out, "was prefetched, and waits for a free slot on worker ", e->subject, "");
+		explain_silence(s, t, now, out);
 		return;
 	}
 	sentence_quoted(out, t->state == DTSS_TASK_RUNNING ? "running on worker " : "assigned to worker ", e->subject,

@@ -53,7 +53,7 @@ void worker_deafen(struct worker *w, uint64_t task, uint64_t fence)
 	w->deaf = fence != 0;
 }
 
-static void worker_adopt(struct worker *w, const struct worker_shape *shape)
+static void worker_adopt(const struct dtss_sched *s, struct worker *w, const struct worker_shape *shape)
 {
 	uint8_t takes = takes_named(shape->tags, shape->tag_count);
 
@@ -62,7 +62,8 @@ static void worker_adopt(struct worker *w, const struct worker_shape *shape)
 	w->shape = *shape;
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
-	w->prefetch.max = prefetch_offered(shape->tags, shape->tag_count);
+	w->prefetch.max =
+		prefetch_offered(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
 	w->spare.is_offered = (uint8_t)spare_offered(shape->tags, shape->tag_count);
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
@@ -76,7 +77,7 @@ void worker_shape_swap(struct dtss_sched *s, struct worker *w, struct worker_sha
 {
 	struct worker_shape old = w->shape;
 
-	worker_adopt(w, shape);
+	worker_adopt(s, w, shape);
 	pool_retag(s->pool, &w->entry);
 	spare_refresh(s, w);
 	dispatch_improved(s, w);
@@ -100,7 +101,7 @@ struct worker *worker_new(struct dtss_sched *s, const char *name, struct worker_
 		return NULL;
 	}
 	w->hash = w->name->hash;
-	worker_adopt(w, shape);
+	worker_adopt(s, w, shape);
 	if (pool_add(s->pool, &w->entry) != 0) {
 		intern_put(&s->names, &s->mem, w->name);
 		sched_free(s, w, sizeof *w);

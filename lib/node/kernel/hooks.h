@@ -55,7 +55,7 @@ struct node_hooks {
 struct worker_hooks {
 	node_phase *pump;
 	uint64_t (*due_ns)(const struct dtss_node *n);
-	void (*appending)(const struct dtss_node *n, const struct dtss_log_chunk *chunk);
+	void (*appending)(const struct dtss_node *n, struct dtss_time now, const struct dtss_log_chunk *chunk);
 	/* For a client of a link. */
 	void (*message)(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message);
 	void (*rejected)(struct dtss_node *n, int error); /* DTSS_E_STALE or DTSS_E_REPLACED */

@@ -80,7 +80,7 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 	int refusal;
 
 	if (request->type == DTSS_REQUEST_LOG_APPEND)
-		n->worker->appending(n, &request->u.log_append.chunk);
+		n->worker->appending(n, now, &request->u.log_append.chunk);
 	if (n->client != NULL) {
 		n->client->ask(n, now, r, request);
 		return;

@@ -138,7 +138,7 @@ struct node_request {
 	/* CANCEL, HOLD and PRIORITY */
 	uint64_t recall_until_ns; /* 0 unless it has waited for prefetched tasks; see recall.h */
 	int32_t priority;
-	int spares_started; /* 1: a part of a bulk request that has selected only tasks that are not running */
+	uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
 	/* EVENTS */
 	uint64_t watch_after;
 	uint32_t watch_limit;

@@ -302,12 +302,14 @@ static uint64_t local_due_ns(const struct dtss_node *n)
 }
 
 /* A snooze must keep the record of an attempt that has stored something. */
-static void local_appending(const struct dtss_node *n, const struct dtss_log_chunk *chunk)
+static void local_appending(const struct dtss_node *n, struct dtss_time now, const struct dtss_log_chunk *chunk)
 {
 	struct node_taken *taken = node_taken_find(n, chunk->fence);
 
 	if (taken != NULL && chunk->stream != DTSS_LOG_PROGRESS)
 		taken->stored = 1;
+	if (taken != NULL && taken->returned) /* dtss_node_work_done() has no time, so the duration ends here. */
+		agent_work_done_at(n->agent, chunk->fence, now.mono_ns);
 }
 
 /* Another program has the worker's name, or its attempts belong to another store. */

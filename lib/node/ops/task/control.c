@@ -5,11 +5,13 @@
 
 /* The operations on one task. */
 
-static int control_is_running(struct dtss_node *n, dtss_task_id id)
+/* A bulk request for waiting tasks must not stop one that has started since it was selected. */
+static int control_is_spared(struct dtss_node *n, const struct node_request *r)
 {
 	struct dtss_task_view view = { 0 };
 
-	return dtss_sched_task_get(n->sched, id, &view) == 0 && view.state == DTSS_TASK_RUNNING;
+	return r->spared_states != 0 && dtss_sched_task_get(n->sched, r->task, &view) == 0 &&
+	       r->spared_states >> view.state & 1;
 }
 
 static void control_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -18,7 +20,7 @@ static void control_apply(struct dtss_node *n, struct dtss_time now, struct node
 	int stopping = 0, rc;
 
 	(void)done;
-	if (r->spares_started && r->recall_until_ns != 0 && control_is_running(n, r->task))
+	if (control_is_spared(n, r))
 		rc = DTSS_E_STATE;
 	else if (r->answer.type == DTSS_REQUEST_CANCEL)
 		rc = node_engine_cancel(n, now, r->task, &stopping);

@@ -128,7 +128,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->principal = r->principal;
 	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
 	part->all_indices = r->all_indices;
-	part->spares_started = !(r->many->states & STATE(RUNNING));
+	part->spared_states = ~r->many->states & (STATE(LEASED) | STATE(RUNNING));
 	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
 		part->admitted = request->u.task;
 	request->size = sizeof *request;

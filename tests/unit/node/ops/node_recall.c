@@ -74,7 +74,7 @@ static void set_up(void)
 
 	farm_open();
 	sched = dtss_node_sched(farm.node);
-	farm_worker("w", 1, DTSS_TAG_PREFETCH "1");
+	farm_worker("w", 1, DTSS_TAG_PREFETCH_AUTO);
 	for (int i = 0; i < 8; i++) {
 		id = submit(NULL);
 		(void)response();
@@ -147,6 +147,19 @@ START_TEST(a_bulk_operation_on_ready_tasks_includes_it_unless_it_has_started)
 }
 END_TEST
 
+START_TEST(a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_search)
+{
+	const struct dtss_task_query query = { .size = sizeof query, .states = 1U << DTSS_TASK_READY };
+	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+	const struct dtss_request r = { .size = sizeof r, .type = DTSS_REQUEST_MANY, .u.many = &many };
+
+	ck_assert_int_eq(dtss_node_request(farm.node, farm.now, &r), 0);
+	ck_assert_int_eq(start(prefetched), 0);
+	ck_assert_uint_eq(farm.answer.u.many->left, 1);
+	ck_assert_uint_eq(view_of(prefetched).state, DTSS_TASK_RUNNING);
+}
+END_TEST
+
 START_TEST(stored_output_counts_as_a_start)
 {
 	struct dtss_request append = { .type = DTSS_REQUEST_LOG_APPEND, .u.log_append.task = prefetched };
@@ -170,6 +183,7 @@ Suite *suite_unit_node_recall(void)
 	tcase_add_loop_test(tcase, the_wait_for_a_silent_worker_is_bounded, 0, 2);
 	tcase_add_loop_test(tcase, stopping_an_array_a_queue_or_a_worker_waits_for_the_return, 0, 4);
 	tcase_add_loop_test(tcase, a_bulk_operation_on_ready_tasks_includes_it_unless_it_has_started, 0, 4);
+	tcase_add_test(tcase, a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_search);
 	tcase_add_test(tcase, stored_output_counts_as_a_start);
 	suite_add_tcase(suite, tcase);
 	return suite;
