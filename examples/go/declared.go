@@ -395,7 +395,7 @@ const (
 	takesPayloads     = "dtss:takes:payloads" // DTSS_TAG_TAKES_PAYLOADS
 	takesTagged       = "dtss:takes:tagged"   // DTSS_TAG_TAKES_TAGGED
 	prefetchTag       = "dtss:prefetch:"      // DTSS_TAG_PREFETCH
-	prefetchDefault   = 32                    // DTSS_PREFETCH_AUTO
+	prefetchDefault   = 128                   // DTSS_PREFETCH_AUTO
 	prefetchMax       = 10000                 // DTSS_PREFETCH_MAX
 	prefetchWait      = 1000                  // DTSS_PREFETCH_WAIT_MS
 	reportsMax        = 1024                  // DTSS_HEARTBEAT_REPORTS_MAX

@@ -86,7 +86,7 @@ struct dtss_app_options {
 	void *failure_user;
 	/* Since 0.5. Limits a file with its write-ahead log, or the store in memory; at least 1 MiB. A file keeps its limit. */
 	uint64_t store_bytes_max;
-	/* Since 0.5. The most short jobs that the worker holds in advance. The default is 32, and -1 turns prefetching off. */
+	/* Since 0.5. The most short jobs that the worker holds in advance. The default is 128, and -1 turns prefetching off. */
 	int64_t prefetch;
 };
 

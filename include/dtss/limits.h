@@ -141,7 +141,7 @@
 
 /* Since 0.4: tasks that a worker holds beyond its slots. */
 #define DTSS_PREFETCH_DEFAULT 32 /* of dtss-agent */
-#define DTSS_PREFETCH_AUTO 32    /* the default of the libraries */
+#define DTSS_PREFETCH_AUTO 128   /* the default of the libraries */
 #define DTSS_PREFETCH_MAX 10000
 #define DTSS_PREFETCH_WAIT_MS 1000 /* A worker returns a task that has waited this long for a slot. */
 

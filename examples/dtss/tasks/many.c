@@ -224,7 +224,7 @@ int many_run(struct cli *cli)
 		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
 		    m.left == 1 ? "task is" : "tasks are");
 	else if (m.left > 0)
-		say("%lld %s changed state during the operation and %s left alone", (long long)m.left, tasks(m.left),
-		    m.left == 1 ? "was" : "were");
+		say("%lld %s changed state or may have started on a worker, and %s left alone", (long long)m.left,
+		    tasks(m.left), m.left == 1 ? "was" : "were");
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

@@ -28,7 +28,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--processes", type=int, default=0, metavar="N",
         help="run jobs in N child processes instead of threads; required for synchronous tasks with a timeout")
     add("--prefetch", type=int, metavar="N",
-        help="hold up to N short jobs in advance; 0 disables this (default: 32)")
+        help="hold up to N short jobs in advance; 0 disables this (default: 128)")
     add("--queues", action="append", metavar="NAME,NAME", help="run only jobs of these queues (default: all queues)")
     add("--tags", action="append", metavar="TAG,TAG", help="also run jobs that require these tags")
     add("--max-jobs", type=int, metavar="N", help="replace a child process after N jobs; requires --processes")

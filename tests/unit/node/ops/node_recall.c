@@ -160,6 +160,25 @@ START_TEST(a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_s
 }
 END_TEST
 
+START_TEST(the_tasks_of_a_worker_exclude_it)
+{
+	const struct dtss_task_query query = { .size = sizeof query, .worker = "w" };
+	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+
+	ck_assert_int_eq(request((struct dtss_request){ .type = DTSS_REQUEST_MANY, .u.many = &many }), 0);
+	ck_assert_uint_eq(farm.answer.u.many->found, 1);
+}
+END_TEST
+
+START_TEST(it_can_be_marked_as_succeeded)
+{
+	ck_assert_int_eq(
+		request((struct dtss_request){ .type = DTSS_REQUEST_RETRY, .u.task = prefetched, .mark = "done" }),
+		PENDING);
+	ck_assert_int_eq(give_back(), 0);
+}
+END_TEST
+
 START_TEST(stored_output_counts_as_a_start)
 {
 	struct dtss_request append = { .type = DTSS_REQUEST_LOG_APPEND, .u.log_append.task = prefetched };
@@ -184,6 +203,8 @@ Suite *suite_unit_node_recall(void)
 	tcase_add_loop_test(tcase, stopping_an_array_a_queue_or_a_worker_waits_for_the_return, 0, 4);
 	tcase_add_loop_test(tcase, a_bulk_operation_on_ready_tasks_includes_it_unless_it_has_started, 0, 4);
 	tcase_add_test(tcase, a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_search);
+	tcase_add_test(tcase, the_tasks_of_a_worker_exclude_it);
+	tcase_add_test(tcase, it_can_be_marked_as_succeeded);
 	tcase_add_test(tcase, stored_output_counts_as_a_start);
 	suite_add_tcase(suite, tcase);
 	return suite;
