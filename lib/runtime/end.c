@@ -201,6 +201,24 @@ int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, s
 	return end_report(h, end_new(task, fence, text, len));
 }
 
+struct hub_work *hub_finish_and_take(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len)
+{
+	struct hub_work *work = NULL;
+	struct hub_end *end;
+
+	if (pthread_mutex_trylock(&h->lock) != 0)
+		return NULL;
+	if (!h->closing && dtss_private_prefetched(h->node) > 0 && (end = end_new(task, fence, text, len)) != NULL) {
+		work = hub_take_prefetched(h);
+		if (work != NULL)
+			(void)end_add(h, end);
+		else
+			free(end);
+	}
+	pthread_mutex_unlock(&h->lock);
+	return work;
+}
+
 int hub_fail(struct hub *h, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len)
 {

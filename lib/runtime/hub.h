@@ -266,6 +266,8 @@ void hub_free(struct hub_work *work);
 int hub_is_outage(int error);
 /* Both functions store the outcome in the background. text is the result, or NULL. */
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
+/* hub_finish() and hub_take() of a prefetched attempt. Returns NULL, having finished nothing, if it would have to wait. */
+struct hub_work *hub_finish_and_take(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 /* text, which may be NULL, becomes the attempt's stderr. Errors: as dtss_outcome_pack(). */
 int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_typed_outcome *outcome, const char *text,
 	     size_t len);

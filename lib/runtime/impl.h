@@ -149,7 +149,8 @@ int hub_is_connected(struct hub *hub);                           /* with the loc
 uint64_t hub_turn_ends(struct hub *hub, struct dtss_time now);   /* end.c: when they need another turn */
 int hub_end_as(struct hub *hub, uint64_t fence, uint32_t cause); /* end.c: with the lock */
 int hub_resize(struct hub *hub, struct dtss_time now);           /* work.c: passes the slot count to the node */
-void hub_turn_takes(struct hub *hub, struct dtss_time now);      /* work.c */
+struct hub_work *hub_take_prefetched(struct hub *h); /* With the lock. Starts the next attempt, or returns NULL. */
+void hub_turn_takes(struct hub *hub, struct dtss_time now); /* work.c */
 /* work.c, in a turn: frees the tasks of hung attempts for their retries, and withholds their slots until they return. */
 void hub_abandon(struct hub *hub, struct dtss_time now);
 void hub_turn_events(struct hub *hub); /* wait.c: after each call on the node, since the next one drops them */

@@ -137,6 +137,17 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 		pthread_cond_broadcast(&h->came);
 }
 
+struct hub_work *hub_take_prefetched(struct hub *h)
+{
+	const struct dtss_time now = dtss_now();
+
+	h->taking++;
+	hub_turn_takes(h, now);
+	h->taking--;
+	hub_turn_by(h, now.mono_ns + HUB_GATHER_NS);
+	return h->takes > 0 ? work_pop(h) : NULL;
+}
+
 int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 {
 	struct timespec until = hub_until(timeout_ms);
@@ -144,14 +155,12 @@ int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 
 	if (hub_enter(h) < 0)
 		return DTSS_E_CLOSED;
-	h->taking++;
 	work_drop_unwanted(h);
-	if (h->takes == 0 && dtss_private_prefetched(h->node) > 0) {
-		const struct dtss_time now = dtss_now();
-
-		hub_turn_takes(h, now);
-		hub_turn_by(h, now.mono_ns + HUB_GATHER_NS);
+	if (dtss_private_prefetched(h->node) > 0 && (*ret_work = hub_take_prefetched(h)) != NULL) {
+		pthread_mutex_unlock(&h->lock);
+		return 1;
 	}
+	h->taking++;
 	if (h->takes == 0)
 		hub_turn(h);
 	while (h->takes == 0 && h->slots > 0 && h->take_error == 0 && !h->closing && rc == 0 && timeout_ms > 0)

@@ -22,7 +22,9 @@ if "DTSSD" not in os.environ and (_here / "dtssd").exists():
     os.environ["DTSSD"] = str(_here / "dtssd")
 _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
-_free = ctypes.PyDLL(_lib._name).hub_free  # This keeps the interpreter lock, because a thread switch costs far more.
+_brief = ctypes.PyDLL(_lib._name)  # These calls keep the interpreter lock, because a thread switch costs far more.
+c.declare(_brief)
+_brief.hub_finish_and_take.restype = ctypes.POINTER(c.hub_work)
 T = TypeVar("T")
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
@@ -260,7 +262,7 @@ def _work(pointer: Any) -> Work:
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
     work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, *rest)
-    _free(pointer)
+    _brief.hub_free(pointer)
     return work
 
 
@@ -619,6 +621,15 @@ class Hub:
         if outcome.control:
             _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
+
+    def end_and_take(self, work: Work, outcome: Outcome) -> Optional[Work]:
+        """Like end() and take(0), but faster with prefetched jobs."""
+        result = outcome.result
+        if (outcome is SUCCEEDED or outcome.succeeded) and (
+                following := _brief.hub_finish_and_take(self._hub, work.task, work.fence, result, len(result or b""))):
+            return _work(following)
+        self.end(work, outcome)
+        return self.take(0)
 
     def log(self, work: Work, stream: int, offset: int, data: bytes) -> None:
         """Store output in the background. Call this before end()."""

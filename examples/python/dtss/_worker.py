@@ -283,11 +283,11 @@ class Worker:
             try:
                 if self.aborted and outcome.cause != c.DTSS_CAUSE_EXIT:
                     return None
-                simple = slots.is_simple() and self._offered.slots == slots.count
-                if not simple:
+                if not (slots.is_simple() and self._offered.slots == slots.count):
                     self._offer(work.fence)
-                self.hub.end(work, outcome)
-                taken = self.hub.take(0) if simple else None
+                    self.hub.end(work, outcome)
+                    return None
+                taken = self.hub.end_and_take(work, outcome)
                 if taken is not None and self._routes.runs(taken.name):
                     following = taken
                     slots.start(taken)
