@@ -65,23 +65,29 @@ static int report_detail(struct dtss_sched *s, const struct dtss_typed_outcome *
 
 /* The start of a container brings its image's digest, so that an attempt that is lost later has it too. */
 static int report_image(struct dtss_sched *s, const struct task *t, struct attempt *a,
-			const struct dtss_typed_outcome *o)
+			const struct dtss_outcome *packed)
 {
 	if (!t->lane->requirement->container || a->detail)
 		return 0;
-	return report_detail(s, &(struct dtss_typed_outcome){ .image_digest = o->image_digest }, &a->detail);
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+
+	(void)outcome_unpack(packed, &o, text);
+	return report_detail(s, &(struct dtss_typed_outcome){ .image_digest = o.image_digest }, &a->detail);
 }
 
 /* Makes the detail of an ended attempt. It keeps the digest from the start, even if the report lacks it. */
-static int report_end_detail(struct dtss_sched *s, const struct attempt *a, struct dtss_typed_outcome o,
+static int report_end_detail(struct dtss_sched *s, const struct attempt *a, const struct dtss_typed_outcome *outcome,
 			     char **ret_detail)
 {
+	if (!a->detail)
+		return report_detail(s, outcome, ret_detail);
+	struct dtss_typed_outcome o = *outcome;
 	char text[OUTCOME_TEXT_SIZE];
 
-	if (a->detail && o.message && !*o.message && !o.has_usage && !o.last_line)
+	if (o.message && !*o.message && !o.has_usage && !o.last_line)
 		o.message = NULL;
-	if (a->detail)
-		o.image_digest = attempt_outcome(a, text).image_digest;
+	o.image_digest = attempt_outcome(a, text).image_digest;
 	return report_detail(s, &o, ret_detail);
 }
 
@@ -93,7 +99,7 @@ static void report_explain(struct dtss_typed_outcome *o, const char *reason)
 }
 
 static int report_started(struct dtss_sched *s, struct dtss_time now, struct task *t, struct attempt *a,
-			  const struct dtss_typed_outcome *o)
+			  const struct dtss_outcome *o)
 {
 	DTSS_ASSERT(a == task_live(t));
 	DTSS_ASSERT(t->state == DTSS_TASK_LEASED || dtss_task_state_terminal(t->state) ||
@@ -120,7 +126,7 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 	DTSS_ASSERT(a == task_live(t));
 	if (snoozes && !kin_get(s, t))
 		return DTSS_E_NOMEM;
-	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, *o, &detail) != 0)
+	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
 		return DTSS_E_NOMEM;
 	if (o->cause == DTSS_CAUSE_RELEASED && o->circumstance == DTSS_CIRCUMSTANCE_DECLINED &&
 	    limit_refund(s, t) != 0) {
@@ -262,7 +268,7 @@ static int report_late_success(struct dtss_sched *s, struct dtss_time now, struc
 
 	DTSS_ASSERT(task_live(t) == NULL);
 	if (batch_reserve(s, 2, 2 * BATCH_BYTES) != 0 ||
-	    (o->warning_count > 0 && report_end_detail(s, a, *o, &detail) != 0))
+	    (o->warning_count > 0 && report_end_detail(s, a, o, &detail) != 0))
 		return DTSS_E_NOMEM;
 	a->cause = DTSS_CAUSE_EXIT;
 	loss_withdraw(s, a);
@@ -317,7 +323,7 @@ static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task
 	e.attempt = (uint32_t)(a - t->tries->at) + 1;
 	records = t->attempt_count - e.attempt + 1;
 	report_explain(&o, REPORT_SELF_STOPPED);
-	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, o, &detail) != 0)
+	if (batch_reserve(s, records, records * BATCH_BYTES) != 0 || report_end_detail(s, a, &o, &detail) != 0)
 		return DTSS_E_NOMEM;
 	if (a->detail)
 		sched_free(s, a->detail, strlen(a->detail) + 1);
@@ -335,8 +341,6 @@ static int report_refund(struct dtss_sched *s, struct dtss_time now, struct task
 
 int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *report)
 {
-	char text[OUTCOME_TEXT_SIZE];
-	struct dtss_typed_outcome o;
 	struct dtss_report r;
 	struct attempt *a;
 	struct task *t;
@@ -352,17 +356,20 @@ int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct d
 	error = report_check(s, &r);
 	if (error)
 		return error;
+	t = task_find(s, r.task.v);
+	a = t ? task_live(t) : NULL;
+	if (a && a->fence == r.fence && r.kind == DTSS_REPORT_STARTED)
+		return report_started(s, now, t, a, &r.outcome);
+	char text[OUTCOME_TEXT_SIZE];
+	struct dtss_typed_outcome o;
+
 	(void)outcome_unpack(&r.outcome, &o, text);
 	o.has_duration = 0; /* The duration corrects the attempt's times, and is not stored. */
 	if (r.kind == DTSS_REPORT_ENDED && o.cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_4))
 		report_explain(&o, REPORT_SELF_STOPPED);
-	t = task_find(s, r.task.v);
-	a = t ? task_live(t) : NULL;
 	if (t && o.warning_count > 0 && sched_since(s, RULES_0_5))
 		report_warnings(t, &o);
 	if (a && a->fence == r.fence) {
-		if (r.kind == DTSS_REPORT_STARTED)
-			return report_started(s, now, t, a, &o);
 		outage_limit(s, t, &o);
 		return report_metered(s, now, t, &o, o.duration_ms);
 	}

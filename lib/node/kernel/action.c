@@ -79,7 +79,7 @@ void node_events_drop(struct dtss_node *n)
 	n->event_at = 0;
 }
 
-static int node_event_next(struct dtss_node *node, int wants, struct dtss_event *ret_event)
+static inline int node_event_next(struct dtss_node *node, int wants, struct dtss_event *ret_event)
 {
 	DTSS_ASSERT(node != NULL && ret_event != NULL);
 	DTSS_ASSERT(node->event_at <= node->event_count);

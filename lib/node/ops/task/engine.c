@@ -101,6 +101,7 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 {
 	struct engine_new one, *all = &one, *first = NULL;
 	struct record_links links;
+	int is_sorted = 1;
 	size_t i;
 
 	if (count > 1)
@@ -113,11 +114,12 @@ static void engine_record(struct dtss_node *n, struct dtss_time now, const struc
 		all[i].next = first;
 		all[i].id = ids[i];
 		all[i].spec = engine_spec(specs, i);
+		is_sorted &= first == NULL || ids[i].v < first->id.v;
 		first = known[i] ? first : &all[i];
 		/* A key does not cover the queue's defaults, which the recorded specification contains. */
 		hashed = hashed || (retry_links(n->sched, ids[i], &links) && links.key_hash != 0);
 	}
-	if (count > 1)
+	if (!is_sorted)
 		first = sort_list(first, offsetof(struct engine_new, next), engine_before);
 	if (hashed)
 		engine_put_hashes(n, now, first, count);
