@@ -66,7 +66,8 @@ struct node_many {
 	uint64_t after;   /* where the last page began */
 	int64_t after_ns;
 	uint32_t verb;
-	uint32_t states; /* as requested; the query also finds prefetched tasks if these include ready */
+	uint32_t states;       /* as requested; the query also finds prefetched tasks if these include ready */
+	int spares_prefetched; /* 1: it cancels the tasks of a worker, without naming states */
 	uint32_t flags;
 	uint32_t parts; /* that are not answered */
 	int32_t error;
@@ -171,7 +172,7 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 {
 	if (view->state == DTSS_TASK_LEASED && !(m->states & STATE(LEASED)) && !prefetch_never_started(view))
 		return 1;
-	if (m->query.worker != NULL && (view->attempt_count == 0 || prefetch_never_started(view)))
+	if (m->spares_prefetched && (view->attempt_count == 0 || prefetch_never_started(view)))
 		return 1;                 /* That worker has only prefetched it. */
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
@@ -513,6 +514,7 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 	}
 	m->verb = in.verb;
 	m->states = query.states;
+	m->spares_prefetched = in.verb == DTSS_REQUEST_CANCEL && query.worker != NULL && in.query->states == 0;
 	if (query.states & STATE(READY))
 		m->query.states |= STATE(LEASED);
 	m->flags = in.flags;

@@ -162,11 +162,13 @@ END_TEST
 
 START_TEST(the_tasks_of_a_worker_exclude_it)
 {
-	const struct dtss_task_query query = { .size = sizeof query, .worker = "w" };
+	struct dtss_task_query query = { .size = sizeof query, .worker = "w" };
 	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
 
 	ck_assert_int_eq(request((struct dtss_request){ .type = DTSS_REQUEST_MANY, .u.many = &many }), 0);
 	ck_assert_uint_eq(farm.answer.u.many->found, 1);
+	query.states = 1U << DTSS_TASK_LEASED;
+	ck_assert_int_eq(request((struct dtss_request){ .type = DTSS_REQUEST_MANY, .u.many = &many }), PENDING);
 }
 END_TEST
 
