@@ -173,7 +173,7 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 	if (view->state == DTSS_TASK_LEASED && !(m->states & STATE(LEASED)) && !prefetch_never_started(view))
 		return 1;
 	if (m->spares_prefetched && (view->attempt_count == 0 || prefetch_never_started(view)))
-		return 1;                 /* That worker has only prefetched it. */
+		return 1;
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	if (m->verb == DTSS_REQUEST_RETRY) /* A dropped task is no longer a part of its workflow. */
