@@ -59,6 +59,7 @@ struct node_linked {
 	uint64_t heartbeat_ms;
 	uint64_t kill_grace_ms;
 	int watching;         /* 1: it has asked for the events ... */
+	int watch_failed;     /* 1: the last watch for completions has failed */
 	uint64_t watch_after; /* ... after this one */
 	uint64_t onces;       /* requests that are to be done once, so far */
 };

@@ -30,7 +30,10 @@ static void node_linked_events(struct dtss_node *n, struct node_request *r)
 		n->events[n->event_count++] = a->u.events.events[i];
 		l->watch_after = a->u.events.events[i].seq;
 	}
-	if (n->wants_events == NODE_WANTS_COMPLETIONS && (a->result != 0 || i < a->u.events.count)) {
+	/* A read that was queued ahead of the new watch has not subscribed, so the loss is reported again once that is in place. */
+	n->completions_lost |= l->watch_failed;
+	l->watch_failed = n->wants_events == NODE_WANTS_COMPLETIONS && (a->result != 0 || i < a->u.events.count);
+	if (l->watch_failed) {
 		n->completions_lost = 1;
 		l->watch_after = LINK_WATCH_NOW;
 	}
