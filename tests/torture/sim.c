@@ -180,6 +180,12 @@ START_TEST(clusters_with_faults_keep_their_promises)
 }
 END_TEST
 
+START_TEST(a_rerun_tells_two_tasks_of_one_job_apart)
+{
+	run_seed(171195803);
+}
+END_TEST
+
 START_TEST(a_seed_is_a_run)
 {
 	uint64_t before[SIM_PROBES], after[SIM_PROBES];
@@ -210,6 +216,7 @@ Suite *suite_torture_sim(void)
 	tcase_set_timeout(clusters, 600);
 	tcase_add_test(clusters, clusters_with_faults_keep_their_promises);
 	tcase_add_test(clusters, a_seed_is_a_run);
+	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
 	suite_add_tcase(suite, clusters);
 	return suite;
 }

@@ -16,33 +16,50 @@ struct selection {
 	int repairs;
 };
 
+/* A job that is submitted again after its key has expired adds a task to its team, so a team is numbered by first tries. */
+static uint32_t select_member(struct sim *s, const struct judge_task *t)
+{
+	uint32_t member = 0;
+
+	if (!t->team)
+		return t->member;
+	while (t->retry_of)
+		t = judge_task(s, t->retry_of);
+	for (const struct judge_task *older = judge_task(s, t->run); older < t; older++)
+		member += older->run == t->run && !older->retry_of;
+	if (member >= MEMBERS)
+		sim_violate(s, "S44", "a run has more tasks than the checker can follow", t->run, member);
+	return member % MEMBERS;
+}
+
 static void select_take_definition(struct sim *s, struct selection *m, const struct judge_task *t)
 {
-	const uint32_t condition = m->sample && t->shape ? m->sample->flow.conditions >> 2 * t->member & 3 :
+	const uint32_t member = select_member(s, t);
+	const uint32_t condition = m->sample && t->shape ? m->sample->flow.conditions >> 2 * member & 3 :
 							   t->flow.condition;
 
-	m->conditions[condition] |= 1U << t->member;
-	if (m->existing >> t->member & 1 && m->old[t->member]->flow.condition != condition)
-		m->edited |= 1U << t->member;
-	m->finals |= (uint32_t)(t->awaited_run == t->run) << t->member;
+	m->conditions[condition] |= 1U << member;
+	if (m->existing >> member & 1 && m->old[member]->flow.condition != condition)
+		m->edited |= 1U << member;
+	m->finals |= (uint32_t)(t->awaited_run == t->run) << member;
 	while (t->array && !t->after_count && t->retry_of) /* A continuation lists no dependencies. */
 		t = judge_task(s, t->retry_of);
 	for (uint32_t i = 0; i < t->after_count; i++) {
 		const struct judge_task *input = judge_task(s, t->after[i]);
-		const uint32_t bit = (uint32_t)(input->run == t->run) << input->member;
+		const uint32_t bit = input->run == t->run ? 1U << select_member(s, input) : 0;
 
-		m->inputs[t->member] |= bit;
+		m->inputs[member] |= bit;
 		if (t->when[i] != DTSS_AFTER_ANY)
-			(t->when[i] == DTSS_AFTER_JOIN ? m->joined : m->needed)[t->member] |= bit;
+			(t->when[i] == DTSS_AFTER_JOIN ? m->joined : m->needed)[member] |= bit;
 	}
 }
 
 static void select_take_outcome(struct sim *s, struct selection *m, const struct judge_rerun *r,
 				const struct judge_task *t)
 {
-	const struct judge_task *made = m->made[t->member];
+	const struct judge_task *made = m->made[select_member(s, t)];
 	const struct judge_stale stale = judge_stale(s, t, r->seq);
-	const uint32_t bit = 1U << t->member;
+	const uint32_t bit = 1U << select_member(s, t);
 
 	if (made && strcmp(made->name, t->name) != 0)
 		return; /* w2 and a2 are different tasks. */
@@ -134,7 +151,7 @@ static void select_take_run(struct sim *s, struct selection *m, const struct jud
 
 	for (const struct judge_task *t = judge_task(s, head->run); t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
 		if (t->run == head->run && !t->dropped && (t < head ? !t->successor && !t->superseded : t->is_rerun))
-			(t < head ? m->old : m->made)[t->member] = t;
+			(t < head ? m->old : m->made)[select_member(s, t)] = t;
 	for (uint32_t i = 0; i < MEMBERS && !m->sample; i++)
 		m->sample = m->made[i];
 	for (uint32_t i = 0; i < MEMBERS; i++) {
@@ -145,7 +162,8 @@ static void select_take_run(struct sim *s, struct selection *m, const struct jud
 			select_take_outcome(s, m, r, m->old[i]);
 		if (t && shape >> i & 1)
 			select_take_definition(s, m, t);
-		if (t && name && strlen(t->name) == strcspn(name, "[") && strncmp(name, t->name, strlen(t->name)) == 0)
+		if (t && name && !m->named && strlen(t->name) == strcspn(name, "[") &&
+		    strncmp(name, t->name, strlen(t->name)) == 0)
 			m->named = 1U << i;
 	}
 }
