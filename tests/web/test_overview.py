@@ -22,7 +22,7 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     assert "gpu" in page.find(".problem", "train cannot start").text
     assert page.all("h2")[0].text == "Needs attention"
     page.find(".tile", "Failed\n3")
-    page.find(".tile", "Ready\n1\nnot yet on a worker")
+    page.find(".tile", "Ready\n1\nnot yet started")
 
     cluster.start_agent("b", "--tags", "gpu")
     cluster.wait_state(stuck, "succeeded")
