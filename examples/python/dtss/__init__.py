@@ -84,6 +84,7 @@ __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Att
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning"]
 WAIT_S = 0.25  # A wait for a job is cut into slices of this length, so that Ctrl-C is heard.
+LONG_WAIT_S = 5.0  # Each slice costs a request, so it is longer if a helper thread waits and nothing needs checking.
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 TOKEN_MAX = 2048
 REVIVAL_POLLS, REVIVAL_POLL_S = 100, 0.01
@@ -275,17 +276,18 @@ class Job(Generic[R]):
         with _loop.blocking(attempt.job if attempt else 0) as loop:
             if loop is not None and id in loop.blocked:
                 raise Error(f"result() would deadlock: {self} is blocking this event loop too; use `await job`")
+            slice_s = LONG_WAIT_S if attempt is None and loop is None and self.queue._hub.waits_aside() else WAIT_S
             while not view.ended and view.id == id:
                 if watched in running and watched.stopping:
                     raise Stopped("the job was cancelled or lost its lease")
-                left = WAIT_S if until is None else until - time.monotonic()
+                left = slice_s if until is None else until - time.monotonic()
                 if left <= 0:
                     raise self._timeout(timeout, view.detail if view.down_since else "")
                 if loop is not None and id in loop.jobs:  # This call is blocking the loop that runs the job.
                     loop.pump()
                     view = self._latest(id)
                 else:
-                    view = self._poll(id, view, until, timeout, min(left, WAIT_S))
+                    view = self._poll(id, view, until, timeout, min(left, slice_s))
         return view
 
     def _timeout(self, timeout: Optional[float], reason: str) -> TimeoutError:
@@ -304,7 +306,7 @@ class Job(Generic[R]):
             since = last.down_since if last and last.down_since else began
             if not lacks_cell(error) or time.monotonic() - since >= c.DTSS_LINK_PATIENCE_MS / 1000:
                 raise
-            time.sleep(max(0, began + wait_s - time.monotonic()))
+            time.sleep(max(0, began + min(wait_s, WAIT_S) - time.monotonic()))
             return View("", False, "", 0, str(error), id, down_since=since)
 
     def __await__(self) -> Generator[Any, None, R]:

@@ -58,6 +58,11 @@ def _decode(text: str) -> Any:
     return value if end == len(text) else _decoder.decode(text)
 
 
+def _is_exact(value: Any) -> bool:
+    """Whether JSON is known to restore the value, without a trial."""
+    return value.isascii() if type(value) is str else type(value) is int and value.bit_length() < 64
+
+
 def _compact(value: Any, text: str) -> bytes:
     """A long text is stored as UTF-8. A shorter one keeps the escapes of release 0.3, because keys compare payloads."""
     if len(text) > DTSS_SPEC_SMALL_MAX:
@@ -218,6 +223,8 @@ class Shape:
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
         tag = self._tags[len(values)] if complete else self._tag(values)
         if converted is None:
+            if not self.typed and all(map(_is_exact, values.values())):
+                return tag, _compact(values, _encode(values))
             payload = to_json(values, self.name)
             if not _json.is_plain(values) or any(values.get(name) is not None for name in self.typed):
                 raise Error(f"{self.name}: the call depends on type annotations")

@@ -342,6 +342,10 @@ class Hub:
             return _with_reason(code, _lib.hub_failure(code, None)) if code and code < 0 else code
         return self._explained(interruptibly(lambda: self._name_cell(function(self._hub, *arguments))))
 
+    def waits_aside(self) -> bool:
+        """Whether a long call leaves the main thread open to Ctrl-C, and occupies no thread of a bounded pool."""
+        return self._linked and not under_gevent()
+
     def _name_cell(self, code: int) -> int:
         """Call this in the thread that has made the request."""
         if not code or code > 0:  # A void function returns None.

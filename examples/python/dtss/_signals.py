@@ -17,7 +17,8 @@ _before: Dict[int, Any] = {}  # the program's handlers, while ours replace them
 
 def set_mask(blocked: Iterable[int]) -> Set[int]:
     """Return the previous mask. signal.pthread_sigmask() would take longer to build its enums than a job takes."""
-    return set(_signal.pthread_sigmask(signal.SIG_SETMASK, blocked))
+    previous: Set[int] = _signal.pthread_sigmask(signal.SIG_SETMASK, blocked)
+    return previous
 
 
 def get_mask() -> Set[int]:

@@ -308,9 +308,14 @@ class Worker:
         while True:
             with self._changed:
                 self._taking = False
-                if work is not None:
-                    self._accept(work)
-                self._advance()
+                slots.stopping = bool(self.heard) or self.stop.is_set()
+                if work is not None and self._idle and slots.is_simple() and self._routes.runs(work.name):
+                    slots.start(work)  # The job cannot begin until this thread releases the interpreter lock.
+                    self._idle.pop().put(work)
+                else:
+                    if work is not None:
+                        self._accept(work)
+                    self._advance()
                 while not (slots.free() and self._offered.slots):
                     if slots.stopping and not slots.started:
                         return
