@@ -353,6 +353,11 @@ static int select_find_named(struct dtss_node *n, struct node_request *r, struct
 				    plan->named != NULL ? "no longer has the task TASK in its definition" :
 							  "has no task TASK",
 				    text);
+	for (const struct rerun_task *other = plan->named + 1; other != plan->tasks + plan->count; other++)
+		if (!other->is_dropped && rerun_same_text(other->spec.name, plan->named->spec.name))
+			return rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
+					    "has several tasks named TASK; retry one by its ID, or rerun the whole run",
+					    other->spec.name);
 	if (plan->indices != NULL && (plan->named->spec.array == NULL || indices_count(plan->indices) == 0))
 		return rerun_refuse(
 			n, r, DTSS_E_INVALID, &plan->run,

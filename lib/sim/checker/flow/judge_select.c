@@ -11,7 +11,7 @@ struct selection {
 	uint32_t inputs[MEMBERS], joined[MEMBERS];
 	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
 	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
-	uint32_t existing, created, named, finals, succeeded, failed, left_out, passed, edited, may_wait;
+	uint32_t existing, created, named, finals, handlers, succeeded, failed, left_out, passed, edited, may_wait;
 	struct judge_stale stale;
 	int repairs;
 };
@@ -42,6 +42,7 @@ static void select_take_definition(struct sim *s, struct selection *m, const str
 	if (m->existing >> member & 1 && m->old[member]->flow.condition != condition)
 		m->edited |= 1U << member;
 	m->finals |= (uint32_t)(t->awaited_run == t->run) << member;
+	m->handlers |= (uint32_t)t->handler << member;
 	while (t->array && !t->after_count && t->retry_of) /* A continuation lists no dependencies. */
 		t = judge_task(s, t->retry_of);
 	for (uint32_t i = 0; i < t->after_count; i++) {
@@ -113,7 +114,10 @@ static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t
 				anew |= select_branches(m, 1U << i);
 		}
 	} while (anew != before);
-	return (selected | m->finals) & shape;
+	/* Final tasks follow the ordinary and the dropped ones. Among themselves, they follow only failure handlers. */
+	if ((selected | (m->existing & ~shape)) & ~m->finals)
+		return selected | m->finals;
+	return selected | (selected & m->handlers ? m->finals & ~m->handlers : 0);
 }
 
 /* An array may run as a whole unless indices were named, since the checker does not compare definitions. */
@@ -162,9 +166,8 @@ static void select_take_run(struct sim *s, struct selection *m, const struct jud
 			select_take_outcome(s, m, r, m->old[i]);
 		if (t && shape >> i & 1)
 			select_take_definition(s, m, t);
-		if (t && name && !m->named && strlen(t->name) == strcspn(name, "[") &&
-		    strncmp(name, t->name, strlen(t->name)) == 0)
-			m->named = 1U << i;
+		if (t && name && strlen(t->name) == strcspn(name, "[") && strncmp(name, t->name, strlen(t->name)) == 0)
+			m->named |= 1U << i;
 	}
 }
 
@@ -175,6 +178,8 @@ int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, ui
 	struct selection m = { .repairs = (r->request.flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE)) != 0 };
 
 	select_take_run(s, &m, r, first, is_latest ? shape : ~0U);
+	if (m.named & (m.named - 1))
+		return 0; /* An ambiguous name is refused. */
 	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may && !m.may_wait) ||
 	    (m.edited && !is_latest))
 		return 0;
