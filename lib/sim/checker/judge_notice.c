@@ -40,8 +40,10 @@ void judge_notice_value(struct sim *s, const char *name, uint32_t flags)
 	if (strncmp(name, "notice/", 7) != 0 || name[7] >= '8') /* The latter is about a schedule. */
 		return;
 	t = judge_task(s, strtoul(name + 7, NULL, 16));
+	/* A value that is put and removed within one batch is stored only as a removal. */
+	s->judge.notices -= t->tell_later;
 	t->tell_later = !(flags & DTSS_RECORD_DELETE);
-	s->judge.notices += t->tell_later ? 1 : -1;
+	s->judge.notices += t->tell_later;
 	if (!t->tell_later && !t->told)
 		sim_violate(s, "S32", "a pending notification was dropped", strtoul(name + 7, NULL, 16), 0);
 	SOMETIMES(s, SIM_PROBE_NOTICE_LATER);
