@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/checker/judge_impl.h"
+#include "sim/checker/judge_recovery.h"
 
 /* How attempts end: only as their worker said, or because it was silent; and what follows is what the policy of the task
  * says, worked out here once more: L2, S5, S11, S12. */
@@ -388,6 +389,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		attempt_probe(s, t, o, to);
 	}
 	judge_loss_ended(s, t, o);
+	judge_note_doubt(&s->judge, t);
 	judge_attempt_free(s, t);
 }
 

@@ -60,7 +60,17 @@ static uint32_t recovery_schedule_of(const struct sim_judge *j, const struct jud
 	return t->home && run[0] == 's' ? (uint32_t)(run[1] - '0') + 1 : t->schedule;
 }
 
-/* Only an attempt that is older than the leader, or than a stall of it, is in doubt. Its end is noticed within a second. */
+/* Only an attempt that is older than the leader, or than a stall of it, is in doubt. */
+void judge_note_doubt(struct sim_judge *j, const struct judge_task *t)
+{
+	const uint32_t schedule = recovery_schedule_of(j, t);
+
+	if (schedule >= 1 && schedule <= SIM_SCHEDULES &&
+	    (t->live_seq < j->reign.seq || j->fences[t->fence % JUDGE_FENCES_MAX].stood))
+		j->schedules[schedule - 1].awaits_report_ns = DTSS_NEVER;
+}
+
+/* The end of such an attempt is noticed within a second. */
 int judge_may_await_report(struct sim *s, uint32_t which)
 {
 	struct sim_judge *j = &s->judge;
@@ -68,12 +78,7 @@ int judge_may_await_report(struct sim *s, uint32_t which)
 
 	if (*until_ns == DTSS_NEVER)
 		*until_ns = s->true_ns + SIM_S;
-	for (uint32_t n = 0; n < j->list_count[JUDGE_LIVE]; n++) {
-		const struct judge_task *t = &j->tasks[JUDGE_AT(j->live[n])];
-
-		if (recovery_schedule_of(j, t) == which + 1 &&
-		    (t->live_seq < j->reign.seq || j->fences[t->fence % JUDGE_FENCES_MAX].stood))
-			*until_ns = DTSS_NEVER;
-	}
+	for (uint32_t n = 0; n < j->list_count[JUDGE_LIVE]; n++)
+		judge_note_doubt(j, &j->tasks[JUDGE_AT(j->live[n])]);
 	return s->true_ns < *until_ns;
 }

@@ -14,5 +14,7 @@ void judge_restore_grant(struct sim *s, const struct dtss_event *e);
 void judge_overlap_evidence(struct sim *s);
 /* Call whenever the leader is at rest. Returns 1 if that schedule may be waiting for the report of an earlier run. */
 int judge_may_await_report(struct sim *s, uint32_t which);
+/* Call it when an attempt ends, because the leader may not have been at rest while that was in doubt. */
+void judge_note_doubt(struct sim_judge *j, const struct judge_task *t);
 
 #endif
