@@ -323,10 +323,12 @@ void judge_step(struct sim *s, uint32_t scheduler)
 		return;
 	s->judge.rests++;
 	s->judge.quiet = !disk_oldest(s, scheduler);
-	if (s->judge.dirty || s->judge.rests % 8 == 0)
-		judge_rest(s, now);
-	if (s->judge.dirty)
+	if (s->judge.dirty || s->judge.rests % 8 == 0) {
 		judge_health_pauses(s, sched);
+		judge_rest(s, now);
+		for (uint32_t i = 0; i < s->judge.worker_count; i++)
+			s->judge.workers[i].is_in_service = 0;
+	}
 	s->judge.dirty = 0;
 	if (s->judge.rests % CHECK_EVERY)
 		return;

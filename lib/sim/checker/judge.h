@@ -160,16 +160,17 @@ struct judge_task {
 	uint8_t unmet;        /* Its record says that a dependency outside its group is why it was skipped. */
 	uint64_t outdated_by; /* The latest retry in its group for which this final task could no longer wait, or 0. */
 	uint8_t container;    /* It has an image. */
-	uint8_t key_gone;     /* its key was forgotten */
-	uint8_t removed;      /* it left the store */
-	uint8_t prunable;     /* See judge_run_prunable(). */
-	uint8_t tell_later;   /* there was no room for that */
-	uint8_t once;         /* the request that made it is remembered, or was */
-	uint8_t rerun_asked;  /* A bulk retry may run all indices of this array again. */
-	uint8_t retry_free;   /* somebody may have retried it who does not ask that this be done once */
-	uint8_t parent;       /* others wait for it, or did */
-	uint8_t lost_last;    /* the last attempt ended as lost, and nothing was decided since */
-	uint8_t after_lead;   /* it backs off, and a leader began meanwhile */
+	uint8_t has_uploads, has_artifacts;
+	uint8_t key_gone;    /* its key was forgotten */
+	uint8_t removed;     /* it left the store */
+	uint8_t prunable;    /* See judge_run_prunable(). */
+	uint8_t tell_later;  /* there was no room for that */
+	uint8_t once;        /* the request that made it is remembered, or was */
+	uint8_t rerun_asked; /* A bulk retry may run all indices of this array again. */
+	uint8_t retry_free;  /* somebody may have retried it who does not ask that this be done once */
+	uint8_t parent;      /* others wait for it, or did */
+	uint8_t lost_last;   /* the last attempt ended as lost, and nothing was decided since */
+	uint8_t after_lead;  /* it backs off, and a leader began meanwhile */
 	int32_t priority;
 	int32_t said_priority;   /* the override in its newest record, or 0 */
 	int32_t former_priority; /* before the event priority_seq changed it */
@@ -232,7 +233,8 @@ struct judge_task {
 	/* on the leader's monotonic clock; 0: not known, DTSS_NEVER: not set */
 	uint64_t due_ns;                   /* end of a backoff */
 	uint64_t deadline_ns;              /* to start first */
-	uint64_t phase_ns;                 /* leased or running since */
+	uint64_t phase_ns;                 /* Its start or run timeout began no earlier; 0: not known. */
+	uint64_t phase_max_ns;             /* A heartbeat may have restarted that timeout at this time. */
 	uint8_t is_counted;                /* in the usage totals */
 	char name[12], queue[12], key[20]; /* of its specification; no key: "" */
 	uint32_t past_count;
@@ -369,6 +371,7 @@ struct judge_worker {
 	struct judge_loss_worker loss;
 	uint32_t strikes;        /* no fewer than the leader has counted; see judge_health.c */
 	uint32_t failed_indices; /* since its last success */
+	uint8_t is_in_service;   /* The leader is at rest, and does not report it as paused. */
 	uint8_t is_outdone;      /* An index has succeeded elsewhere since the first of those failed. */
 	uint8_t may_be_failing;  /* An attempt has not succeeded since its last success. */
 	uint64_t failed_reign;   /* in which an index last exited with an error there; 0: it has succeeded since */

@@ -146,7 +146,9 @@ void judge_absence_heard(struct sim *s, struct judge_worker *w, const struct dts
 		if (t->live_seq > j->reign.seq && !f->told_ns)
 			continue; /* Its lease begins when the leader learns that the grant is stored. */
 		/* The engine restarts the start timeout only if it waited for this worker, which it need not have done. */
-		t->phase_ns = w->twinned || w->excepted || now >= j->reign.away_ns ? 0 : now;
+		if (!w->twinned && !w->excepted && now < j->reign.away_ns)
+			t->phase_ns = now;
+		t->phase_max_ns = now;
 		f->renewed_max_ns = f->told_ns = now;
 		/* An earlier heartbeat may have lacked the attempt when no lease time was left to assign. */
 		if (f->fence <= hb->fence_seen)

@@ -69,6 +69,16 @@ static int is_by_owner(const struct sim_judge *j, const struct judge_task *t)
 	return queue_number(t) < SIM_QUEUES && j->limits.queues[queue_number(t)].by_owner;
 }
 
+static uint64_t owner_gift(const struct sim_judge *j, const struct judge_task *t)
+{
+	return queue_number(t) < SIM_QUEUES ? j->limits.owner_gift[queue_number(t)] : 0;
+}
+
+int judge_waited_by_owner(const struct sim_judge *j, const struct judge_task *t)
+{
+	return t->fair.ready_gift < owner_gift(j, t);
+}
+
 static int same_tenant(const struct sim_judge *j, const struct judge_task *a, const struct judge_task *b)
 {
 	if (is_by_owner(j, a) && (a->keys.owned || b->keys.owned))
@@ -116,7 +126,7 @@ static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const stru
 	/* Capacities and recent usage leave no event. An owner that this leader has not served is ranked by its share alone. */
 	if (is_by_owner(&s->judge, t))
 		return own == 0 && other > 0 && !u->keys.owned && *tenant_served(s, u) == 0;
-	if (own != other || s->judge.limits.owners_asked) /* A switch starts the turns anew. */
+	if (own != other || *tenant_served(s, t) < owner_gift(&s->judge, t)) /* A switch starts the turns anew. */
 		return own < other;
 	return *tenant_served(s, t) > *tenant_served(s, u) && *tenant_served(s, t) > u->fair.ready_gift;
 }
@@ -173,8 +183,18 @@ static int needs_resources(const struct sim_judge *j, const struct judge_task *t
 
 int judge_may_reserve(const struct sim *s, const struct judge_task *t, uint64_t now_ns)
 {
-	return (s->judge.limits.had_owners || may_have_waited(s, t, s->judge.cfg.reserve_ms, now_ns)) &&
+	return (judge_waited_by_owner(&s->judge, t) || may_have_waited(s, t, s->judge.cfg.reserve_ms, now_ns)) &&
 	       needs_resources(&s->judge, t);
+}
+
+int judge_any_may_reserve(const struct sim *s)
+{
+	const struct sim_judge *j = &s->judge;
+
+	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++)
+		if (judge_may_reserve(s, &j->tasks[JUDGE_AT(j->ready[i])], j->event_ns))
+			return 1;
+	return 0;
 }
 
 /* Returns 1 if the task would fit on the worker once that is idle, but does not fit now. */
@@ -193,9 +213,7 @@ int judge_may_be_reserved(const struct sim *s, const struct judge_worker *w, con
 {
 	const struct sim_judge *j = &s->judge;
 
-	for (uint32_t i = 0; (j->cfg.reserve_ms != 0 || j->limits.had_owners) && needs_resources(j, t) &&
-			     i < j->list_count[JUDGE_READY];
-	     i++) {
+	for (uint32_t i = 0; needs_resources(j, t) && i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *large = &j->tasks[JUDGE_AT(j->ready[i])];
 
 		if (large != t && judge_may_reserve(s, large, now_ns) && waits_for_room(j, large, w))

@@ -46,7 +46,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 			continue;
 		if ((u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
 		     !judge_may_avoid(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
-		     (w->changes == 0 || (j->cfg.reserve_ms == 0 && !j->limits.had_owners))) ||
+		     (w->changes == 0 || !judge_any_may_reserve(s))) ||
 		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
 			return;
@@ -277,7 +277,8 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	t->wait_ns = 0;
 	t->not_before_ns = 0;
 	t->worker = (uint32_t)(w - s->judge.workers) + 1;
-	t->phase_ns = 0; /* it begins when the grant is stored */
+	t->phase_ns = s->judge.event_ns; /* It begins later, when the grant is stored. */
+	t->phase_max_ns = 0;
 	w->given = ++s->judge.gifts;
 	w->leased++;
 	for (i = 0; i < JUDGE_RESOURCES_MAX; i++)

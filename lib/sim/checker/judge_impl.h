@@ -340,6 +340,10 @@ void judge_rest(struct sim *s, struct dtss_time now); /* the leader has nothing 
 /* --- judge_fair.c: S21, L4 --- */
 void judge_fair_spec(struct sim *s, struct judge_task *t, const struct dtss_task_spec *spec);
 void judge_fair_ready(struct sim *s, struct judge_task *t);
+/* Returns 1 if the task's queue may have been shared by owner while the task was ready. It can then reserve without waiting. */
+int judge_waited_by_owner(const struct sim_judge *j, const struct judge_task *t);
+/* Returns 1 if any ready task may hold a reservation. */
+int judge_any_may_reserve(const struct sim *s);
 void judge_fair_grant(struct sim *s, uint64_t id, const struct judge_worker *w, int asked_for);
 /* Returns 1 if the ready task u, should it fit on a worker, must be assigned before the task t. */
 int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id);

@@ -41,6 +41,8 @@ void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32
 	uint32_t count, burst;
 
 	all->changing = 1;
+	if (r->name[6] == 'q' && all->owners_asked) /* The setting may have been in force only between two commits. */
+		all->owner_gift[r->name[9] - '0'] = UINT64_MAX;
 	memset(to, 0, sizeof *to);
 	if (flags & DTSS_RECORD_DELETE)
 		return;
@@ -55,7 +57,6 @@ void judge_limit_record(struct sim *s, const struct dtss_value_record *r, uint32
 	to->shared = (uint8_t)wire_get8(&in);
 	if (wire_get32(&in) & QUEUE_POLICY_NEWS)
 		to->by_owner = wire_get64(&in) >> DTSS_QUEUE_FAIR_BY_OWNER & 1;
-	all->had_owners |= to->by_owner;
 }
 
 /* Returns the index of the limiter of the task's queue; SIM_QUEUES if the operator never changes that queue. */
@@ -168,11 +169,12 @@ static int limit_may_be_kept(const struct sim_judge *j, const struct judge_task 
 {
 	const uint32_t own = limit_sets(&j->limits, t).concurrency;
 
-	for (uint32_t n = 0; (j->cfg.reserve_ms != 0 || j->limits.had_owners) && n < j->list_count[JUDGE_READY]; n++) {
+	for (uint32_t n = 0; n < j->list_count[JUDGE_READY]; n++) {
 		const struct judge_task *other = &j->tasks[JUDGE_AT(j->ready[n])];
 		const uint32_t both = own & limit_sets(&j->limits, other).concurrency;
 
-		if (!other->keys.concurrency[0] || !other->keys.concurrency[1] || !limit_full(j, other))
+		if (!other->keys.concurrency[0] || !other->keys.concurrency[1] || !limit_full(j, other) ||
+		    (j->cfg.reserve_ms == 0 && !judge_waited_by_owner(j, other)))
 			continue;
 		for (uint32_t i = SIM_QUEUES; other != t && i < JUDGE_LIMITERS; i++)
 			if (both >> i & 1 && j->limits.limiters[i].running + 1 == j->limits.limiters[i].allowed)
@@ -268,6 +270,9 @@ void judge_limit_settle(struct sim *s)
 	for (uint32_t i = 0; all->changing && i < JUDGE_LIMITERS; i++)
 		all->limiters[i] = (struct judge_limiter){ .started_ns = DTSS_NEVER };
 	all->changing = 0;
+	for (uint32_t i = 0; i < SIM_QUEUES; i++)
+		if (all->owner_gift[i] == UINT64_MAX && !all->queues[i].by_owner)
+			all->owner_gift[i] = s->judge.gifts + 1;
 	judge_limit_count(s, s->judge.event_ns);
 	judge_debounce_settle(s);
 }

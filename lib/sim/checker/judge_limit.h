@@ -45,8 +45,9 @@ struct judge_limits {
 	struct judge_limiter limiters[JUDGE_LIMITERS];
 	uint64_t now_ns;  /* of the latest event or check; 0: not known */
 	int changing;     /* The current batch changes settings, and its events do not say when. */
-	int owners_asked; /* A queue may have been shared by owner, perhaps only between two commits. */
-	int had_owners;   /* A queue has been shared by owner, so tasks may reserve workers without waiting. */
+	int owners_asked; /* A client has asked to share a queue by owner. */
+	/* The queue was last shared by owner before this many grants. 0: never; UINT64_MAX: it may be now. */
+	uint64_t owner_gift[SIM_QUEUES];
 };
 
 #endif

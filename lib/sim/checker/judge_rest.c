@@ -23,6 +23,7 @@ static void reign_live(struct sim *s, struct judge_task *t)
 	uint64_t heard = w->heard[s->judge.reign.scheduler].any_ns;
 
 	t->phase_ns = s->judge.silence_ns;
+	t->phase_max_ns = 0;
 	if (!f)
 		return;
 	f->renewed_ns = f->told_ns = s->judge.silence_ns;
@@ -102,6 +103,17 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	judge_absence_lead(s);
 }
 
+/*
+ * A download extends the start timeout, and an upload of artifacts the run timeout. A task that release 0.4 has stored does not
+ * record whether its dependencies have artifacts, so any of them may.
+ */
+static int rest_may_transfer(struct sim *s, const struct judge_task *t)
+{
+	if (t->live != DTSS_ATTEMPT_LEASED)
+		return t->has_artifacts;
+	return t->has_uploads || t->after_count > 0 || (t->array_of && judge_task(s, t->array_of)->after_count > 0);
+}
+
 static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -131,15 +143,12 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * NS_PER_MS)
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
 			    (now - f->renewed_max_ns) / NS_PER_MS - c->lease_ms);
-	/* A transfer may extend the next two limits. Before the start, any dependency may have artifacts. */
-	if ((t->live == DTSS_ATTEMPT_LEASED && (t->after_count > 0 || t->array_of) ?
-		     worker->tags :
-		     s->judge.requirements[t->requirement].tags) &
-	    judge_tag_bit(s, "dtss:files"))
+	if (rest_may_transfer(s, t) && worker->tags & judge_tag_bit(s, "dtss:files"))
 		now -= now < DTSS_PULL_MS_MAX * NS_PER_MS ? now : DTSS_PULL_MS_MAX * NS_PER_MS;
 	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
-	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns && now > t->phase_ns + most * NS_PER_MS)
+	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns &&
+	    now > (t->phase_ns > t->phase_max_ns ? t->phase_ns : t->phase_max_ns) + most * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);
 }
 

@@ -125,6 +125,8 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 		sim_violate(s, "S3", "a task exists that no client submitted", id, t->job);
 	judge_notice_asked(t, spec);
 	t->container = spec->image != NULL;
+	t->has_uploads = spec->uploads != NULL;
+	t->has_artifacts = spec->artifact_count > 0;
 	t->loss.is_command = spec->argc || spec->image;
 	t->requirement = judge_requirement_intern(s, spec);
 	judge_priority_spec(s, id, spec);

@@ -26,6 +26,7 @@ static void stood_live(struct sim *s, struct judge_task *t, uint64_t ns, uint64_
 	struct judge_fence *f = judge_fence(s, t->fence);
 
 	stood_later(&t->phase_ns, ns, now_ns);
+	stood_later(&t->phase_max_ns, ns, now_ns);
 	if (!f)
 		return;
 	stood_later(&f->renewed_ns, ns, now_ns);

@@ -3,14 +3,16 @@
 
 /*
  * S11, S21: retries avoid the workers on which they failed, and only such workers are paused. A pause leaves no event, so the
- * checker counts an upper bound of the evidence, and expects nothing of a worker that may be paused.
+ * checker counts an upper bound of the evidence, and expects no grant to a worker that may be paused. When the leader is at
+ * rest, only a worker that it reports as paused may stay idle.
  */
 #define JUDGE_STRIKES 5
 #define JUDGE_AVOID_MS 30000 /* the shorter of the two waits */
 
 int judge_may_be_paused(const struct judge_worker *w)
 {
-	return w->strikes >= JUDGE_STRIKES || (w->failed_indices >= JUDGE_STRIKES && w->is_outdone);
+	return !w->is_in_service &&
+	       (w->strikes >= JUDGE_STRIKES || (w->failed_indices >= JUDGE_STRIKES && w->is_outdone));
 }
 
 int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t)
@@ -65,12 +67,15 @@ void judge_health_pauses(struct sim *s, const struct dtss_sched *leader)
 {
 	for (uint32_t i = 0; i < s->worker_count; i++) {
 		struct dtss_worker_health health;
-		const struct judge_worker *w;
+		struct judge_worker *w;
 
-		if (dtss_sched_worker_health(leader, s->workers[i].name, &health) != 0 || !health.pauses)
+		if (dtss_sched_worker_health(leader, s->workers[i].name, &health) != 0)
+			continue;
+		w = judge_worker_named(s, s->workers[i].name);
+		w->is_in_service = !health.pauses;
+		if (w->is_in_service)
 			continue;
 		s->judge.ever_paused |= 1U << i;
-		w = judge_worker_named(s, s->workers[i].name);
 		if (w->strikes < JUDGE_STRIKES)
 			SOMETIMES(s, SIM_PROBE_PAUSED_BY_ARRAY);
 		if (!judge_may_be_paused(w))
@@ -79,7 +84,7 @@ void judge_health_pauses(struct sim *s, const struct dtss_sched *leader)
 }
 
 /* Returns 1 if a worker outside the bit set could surely run the task once it is idle. */
-static int has_other_worker(const struct sim *s, const struct judge_task *t, uint32_t except)
+static int has_other_worker(const struct sim *s, const struct judge_task *t, uint32_t except, uint64_t true_ns)
 {
 	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
 
@@ -89,8 +94,7 @@ static int has_other_worker(const struct sim *s, const struct judge_task *t, uin
 
 		for (uint32_t r = 0; r < JUDGE_RESOURCES_MAX; r++)
 			fits &= n->amounts[r] <= w->now.amounts[r];
-		if (fits && judge_matches(w, n) && judge_serves(w, n) &&
-		    judge_open(s, w, s->judge.silence_ns, s->judge.event_true))
+		if (fits && judge_matches(w, n) && judge_serves(w, n) && judge_open(s, w, s->judge.silence_ns, true_ns))
 			return 1;
 	}
 	return 0;
@@ -101,8 +105,8 @@ int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct 
 {
 	if (o->err != JUDGE_NO_SECRET)
 		return 0;
-	if (to != DTSS_TASK_DELAYED) /* The heartbeats of the same moment may have come after the report. */
-		return 0;
+	if (to != DTSS_TASK_DELAYED) /* A worker that was heard at the same moment may have come after the report. */
+		return s->judge.event_true && has_other_worker(s, t, t->unable_on, s->judge.event_true - 1);
 	SOMETIMES(s, SIM_PROBE_FAULT_EXCUSED);
 	for (uint32_t i = 0; i < s->judge.worker_count; i++)
 		if (!(t->unable_on >> i & 1))
@@ -119,7 +123,7 @@ void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w
 	    !t->fair.ready_ns || !j->event_ns)
 		return;
 	if (j->event_ns < t->fair.ready_ns + JUDGE_AVOID_MS * NS_PER_MS &&
-	    has_other_worker(s, t, t->failed_on | t->unable_on))
+	    has_other_worker(s, t, t->failed_on | t->unable_on, j->event_true))
 		sim_violate(s, "S21", "a retry did not wait for a worker on which it had not failed", id,
 			    w->now.number);
 }

@@ -18,9 +18,13 @@ static int is_suspect(const struct judge_task *t)
 
 int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w)
 {
-	for (uint32_t i = 0; w->leased > 0 && j->has_suspects && i < j->list_count[JUDGE_READY]; i++)
-		if (j->tasks[JUDGE_AT(j->ready[i])].loss.may_wait)
+	for (uint32_t i = 0; w->leased > 0 && j->has_suspects && i < j->list_count[JUDGE_READY]; i++) {
+		const struct judge_task *t = &j->tasks[JUDGE_AT(j->ready[i])];
+		const struct judge_requirement *n = &j->requirements[t->requirement];
+
+		if (t->loss.may_wait && judge_matches(w, n) && judge_serves(w, n))
 			return 1;
+	}
 	return w->leased == 1 && w->loss.suspect != 0;
 }
 
