@@ -228,6 +228,9 @@ static void run_check(struct sim *s, const struct judge_run *run)
 	if (state >= DTSS_RUN_SUCCEEDED &&
 	    !(run->now.flags & DTSS_RUN_INCOMPLETE && run->now.flags & DTSS_RUN_UPGRADED))
 		run_check_finished(s, run);
+	if (run->is_repeated && !run->forgotten && run->was.state != DTSS_RUN_CANCELLED &&
+	    state != DTSS_RUN_CANCELLED && run->was.tries == run->now.tries)
+		sim_violate(s, "S17", "a manual run duplicated the run of a scheduled time", run->now.id, state);
 	if (state == DTSS_RUN_QUEUED && run->is_started)
 		sim_violate(s, "S43", "a task of a queued run has started", run->now.id, 0);
 	if (state == DTSS_RUN_RUNNING && (run->was.state != state || run->was.tries != run->now.tries))
@@ -267,7 +270,7 @@ void judge_run_settle(struct sim *s)
 		run->was = run->now;
 		memset(run->counts, 0, sizeof run->counts);
 		run->allowed = run->unmet = run->shape = run->members = 0;
-		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = 0;
+		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = run->is_repeated = 0;
 	}
 }
 

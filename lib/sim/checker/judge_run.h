@@ -14,18 +14,19 @@ struct judge_run {
 	uint64_t counts[DTSS_TASK_STATES], unmet, allowed; /* The latest tries of its tasks. */
 	uint64_t rerun_batch; /* of its last rerun, which had this label and so many tasks */
 	uint32_t rerun_try, rerun_count;
-	uint32_t shape;     /* The tasks that it must have after this batch; 0: unknown. */
-	uint32_t members;   /* The tasks that it has. */
-	uint8_t is_busy;    /* A task is unfinished or stopping. */
-	uint8_t is_held;    /* The engine still holds a retry. */
-	uint8_t is_started; /* An unfinished task is neither blocked nor held. */
-	uint8_t is_delayed; /* It was created to wait for a backfill or a repair. */
-	uint8_t has_tasks;  /* Some are still stored. */
-	uint8_t may_warn;   /* A task has had a warning. */
-	uint8_t lost_index; /* The retry of an index was removed before the run. */
-	uint8_t expired;    /* Retention has removed a task in this batch. */
-	uint8_t prunable;   /* See judge_run_prunable(). */
-	uint8_t forgotten;  /* Retention has removed the record. */
+	uint32_t shape;      /* The tasks that it must have after this batch; 0: unknown. */
+	uint32_t members;    /* The tasks that it has. */
+	uint8_t is_busy;     /* A task is unfinished or stopping. */
+	uint8_t is_held;     /* The engine still holds a retry. */
+	uint8_t is_started;  /* An unfinished task is neither blocked nor held. */
+	uint8_t is_delayed;  /* It was created to wait for a backfill or a repair. */
+	uint8_t is_repeated; /* This batch has created another run for its time. */
+	uint8_t has_tasks;   /* Some are still stored. */
+	uint8_t may_warn;    /* A task has had a warning. */
+	uint8_t lost_index;  /* The retry of an index was removed before the run. */
+	uint8_t expired;     /* Retention has removed a task in this batch. */
+	uint8_t prunable;    /* See judge_run_prunable(). */
+	uint8_t forgotten;   /* Retention has removed the record. */
 };
 
 struct judge_rerun {

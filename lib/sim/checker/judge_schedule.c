@@ -25,14 +25,13 @@ int judge_slot_by_hand(const char *slot)
 	return strchr(slot, '.') != NULL || judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS;
 }
 
-/* Returns 1 if the time of this backfilled task may get another one. The cancellation may be in the same batch. */
-static int schedule_past_is_free(const struct sim *s, const struct judge_task *t)
+/* Returns 1 if the time of this backfilled task may get another one. For a run, run_check() decides that after the batch. */
+static int schedule_past_is_free(struct sim *s, const struct judge_task *t)
 {
-	const struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
+	struct judge_run *run = &s->judge.runs[JUDGE_AT(t->run)];
 
-	if (run->was.state)
-		return run->forgotten || run->was.state == DTSS_RUN_CANCELLED || run->was.state < DTSS_RUN_SUCCEEDED;
-	return t->removed || t->state == DTSS_TASK_CANCELLED;
+	run->is_repeated = run->was.state != 0;
+	return run->is_repeated || t->removed || t->state == DTSS_TASK_CANCELLED;
 }
 
 /* A schedule for each worker makes several tasks for a slot, in one batch unless memory runs out. */
