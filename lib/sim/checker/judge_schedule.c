@@ -52,11 +52,27 @@ static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64
 	sch->past_task = id;
 }
 
+/* Returns 1 if a backfill or a repair was active before this batch, or has a task in it. */
+static int schedule_has_backlog(const struct sim_judge *j, uint64_t id)
+{
+	for (const struct judge_task *t = j->tasks + 1; t < &j->tasks[JUDGE_AT(id)]; t++) {
+		const struct judge_run *run = &j->runs[JUDGE_AT(t->home)];
+		const int is_active = run->was.state == DTSS_RUN_QUEUED || run->was.state == DTSS_RUN_RUNNING;
+
+		if (run->name[0] == 's' && (t->backfilled || t->retry_of || t->try) &&
+		    (is_active || t->state < DTSS_TASK_SUCCEEDED))
+			return 1;
+	}
+	return 0;
+}
+
 /* A run that waits for a backfill or a repair is delayed. Such a run, and the runs that find it unfinished, are not skipped. */
 static void schedule_regular_run(struct sim *s, struct judge_schedule *sch, uint64_t run)
 {
 	const struct sim_judge *j = &s->judge;
 
+	if (j->runs[JUDGE_AT(run)].is_delayed && !schedule_has_backlog(j, run))
+		sim_violate(s, "S43", "a regular run was delayed without a backfill or a repair", run, 0);
 	for (uint64_t at = 1; at <= JUDGE_AT(run); at++)
 		if (j->tasks[at].state < DTSS_TASK_SUCCEEDED && j->runs[JUDGE_AT(j->tasks[at].home)].is_delayed)
 			return;
