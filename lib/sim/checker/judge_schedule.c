@@ -170,9 +170,8 @@ static void schedule_read(struct sim *s, struct judge_schedule *sch, const struc
 	schedule_read_spans(&in, sch);
 	if (in.failed)
 		sim_violate(s, "S20", "a schedule's run history cannot be decoded", 0, 0);
-	if (skipped_for == DTSS_SLOT_REFUSED && !sch->was_too_big && sch->now.signals > sch->was.signals &&
-	    sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips)
-		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
+	sch->now.refused_signal = skipped_for == DTSS_SLOT_REFUSED && sch->now.signals > sch->was.signals &&
+				  sch->now.signals - sch->was.signals == sch->now.skips - sch->was.skips;
 	sch->now.overlapped = sch->now.skips > sch->was.skips && skipped_for == DTSS_SLOT_RUNNING;
 	if (sch->now.skips > sch->was.skips && skipped_for <= DTSS_SLOT_PAUSED)
 		SOMETIMES(s, SIM_PROBE_SLOT_MISSED + skipped_for - DTSS_SLOT_MISSED);
@@ -192,7 +191,7 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 			     uint32_t flags)
 {
 	struct wire_in in;
-	uint32_t overlap, news;
+	uint32_t overlap, news, task_count;
 
 	sch->edited = 1;
 	sch->subscribes = sch->runs_alone = sch->awaits_runs = 0;
@@ -211,10 +210,12 @@ static void schedule_defined(struct sim *s, struct judge_schedule *sch, const st
 	(void)wire_take(&in, 4 + 4 * 8);       /* from missed_max to end */
 	(void)wire_take(&in, wire_get32(&in)); /* the tasks */
 	news = wire_get32(&in);
+	task_count = news & 2 ? wire_get32(&in) : 1;
 	if (news & 8) {
-		(void)wire_take(&in, news & 4 ? 4 + 8 : 4); /* task_count and expect_ms */
+		(void)wire_take(&in, news & 4 ? 8 : 0); /* expect_ms */
 		sch->max_active_runs = wire_get32(&in);
 	}
+	sch->is_too_big = s->sched_cfg.queue_tasks_max && task_count > s->sched_cfg.queue_tasks_max;
 	sch->runs_alone = overlap != DTSS_OVERLAP_ALLOW;
 	sch->awaits_runs = (overlap == DTSS_OVERLAP_SKIP || overlap == DTSS_OVERLAP_QUEUE) && sch->max_active_runs <= 1;
 	if (in.failed)
@@ -322,6 +323,8 @@ static void schedule_settle(struct sim *s, uint32_t which)
 			    sch->now.signal);
 	if (sch->now.signal != sch->was.signal && !sch->edited && !sch->by_hand && sch->now.signals == sch->was.signals)
 		sim_violate(s, "S17", "a schedule neither ran nor skipped a signal", which, sch->now.signal);
+	if (sch->now.refused_signal && !sch->is_too_big && !sch->edited)
+		sim_violate(s, "S17", "a full queue made a schedule miss a signal", sch->now.signal, 0);
 	if (sch->now.overlapped && sch->past_in_order && sch->past_task == sch->past_task_before &&
 	    sch->past_task > sch->inherited && judge_task(s, sch->past_task)->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S17", "a backfill made a schedule skip a run", which, sch->past_task);
@@ -371,7 +374,7 @@ void judge_schedule_settle(struct sim *s)
 		if (same && sch->reached_ns < sch->made_ns) /* It ran, and then went back with the clock. */
 			sch->reached_ns = sch->made_ns;
 		sch->made_ns = 0;
-		sch->now.overlapped = 0;
+		sch->now.overlapped = sch->now.refused_signal = 0;
 		sch->was = sch->now;
 		if (sch->skips_written)
 			sch->skips_was = sch->skips_now;

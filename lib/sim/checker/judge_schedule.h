@@ -51,6 +51,7 @@ struct judge_schedule {
 		uint32_t queued;
 		int live, paused;
 		int overlapped;        /* The record's last skip is new, and was due to the overlap policy. */
+		int refused_signal;    /* All new skips are signals, and the last one was refused. */
 		uint32_t is_under_way; /* A slot for each worker has not reached all of them yet. */
 	} was, now;
 	struct judge_skips skips_was, skips_now;
@@ -64,7 +65,7 @@ struct judge_schedule {
 	uint64_t awaits_report_ns; /* true: until when it may wait for a report; see judge_may_await_report() */
 	uint64_t newest;           /* task */
 	uint64_t inherited;        /* tasks up to this one may be of a removed schedule of that name */
-	int was_too_big;           /* Some definition had more tasks than its queue can hold. */
+	int is_too_big;            /* Its definition has more tasks than its queue can hold. */
 	int runs_alone;            /* Its definition allows no overlap. */
 	uint32_t max_active_runs;
 	int awaits_runs;      /* Its overlap policy is skip or queue. */

@@ -230,8 +230,6 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	}
 	if (def.task_count > 0 && call->more == DTSS_SCHEDULE_PUT && client_runs(s) && call->kind % 4 != 0)
 		r->workflow = &description;
-	if (call->more == DTSS_SCHEDULE_PUT && s->sched_cfg.queue_tasks_max != 0)
-		s->judge.schedules[call->index].was_too_big |= def.task_count > s->sched_cfg.queue_tasks_max;
 	request.what = call->more;
 	request.name = call->more == DTSS_SCHEDULE_LIST ? NULL : name;
 	if (call->more == DTSS_SCHEDULE_SIGNAL)
