@@ -39,6 +39,11 @@ static void access_token_entries(struct sim *s, uint32_t changes, const struct d
 
 static void access_job_entries(struct sim *s, uint64_t id, const struct dtss_audit_page *page)
 {
+	if (judge_task(s, id)->retry_of) { /* A repeated submit can return a retry, which nobody has submitted. */
+		if (page->count > 0)
+			sim_violate(s, "S41", "a repeated submission has its own audit entry", id, page->count);
+		return;
+	}
 	if (page->count == 0 ? page->next == 0 : page->count > 1 || strcmp(page->entries[0].actor, SIM_OWNER) != 0)
 		sim_violate(s, "S41", "a task does not have exactly one audit entry, with its owner", id, page->count);
 	SOMETIMES(s, SIM_PROBE_AUDIT_READ);
@@ -66,7 +71,6 @@ void judge_access_replied(struct sim *s, const struct sim_call *call, const stru
 		access_tokens(s, call->more, a);
 	if (call->kind == ACCESS_AUDIT_TOKENS)
 		access_token_entries(s, call->more, a->u.audit);
-	/* A repeated submit can return the replacement of a marked task, which nobody has submitted. */
-	if (call->kind == ACCESS_AUDIT_JOB && !judge_task(s, id)->retry_of)
+	if (call->kind == ACCESS_AUDIT_JOB)
 		access_job_entries(s, id, a->u.audit);
 }
