@@ -66,7 +66,8 @@ static int retry_follows_another(const struct sim_judge *j, const struct judge_t
 
 /*
  * Returns 1 if the task has inherited its skip from an indirect dependency that has been retried. If the remaining cause changes
- * how the task counts in its group, the node records that with a retry, although the tasks in between stay skipped.
+ * how the task counts in its group, or the engine still holds the task, the node records that cause with a retry, although the
+ * tasks in between stay skipped.
  */
 static int retry_skipped_ancestor(const struct sim_judge *j, const struct judge_task *t)
 {
@@ -143,7 +144,7 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S9", "a retry did not keep its task's latest hold state", id, t->retry_of);
 	if (old->dropped && !t->is_rerun)
 		sim_violate(s, "S44", "a dropped task was retried", id, t->retry_of);
-	if (judge_is_left_out(old) && !t->is_rerun && !old->last && old->name[0] != 'a')
+	if (judge_is_left_out(old) && !t->is_rerun && !old->last && (old->name[0] != 'a' || old->array))
 		sim_violate(s, "S46", "a task that was left out was retried", id, t->retry_of);
 	judge_check_retried(s, judge_task(s, id), old);
 	if (old->successor)
@@ -151,7 +152,7 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 	judge_team_retried(s, id);
 	if (!old->retry_asked && !t->is_rerun && !(t->marked && judge_mark_asked(j, old)) &&
 	    !retry_follows_another(j, old) && !judge_final_may_run_again(s, old) &&
-	    !(old->run && t->culprit && retry_skipped_ancestor(j, old)))
+	    !(old->run && t->culprit && (t->unmet != old->unmet || !old->retired) && retry_skipped_ancestor(j, old)))
 		sim_violate(s, "S3", "a task was retried without a request", id, t->retry_of);
 	judge_task(s, id)->follows = retry_follows_another(j, old);
 	if (!old->retry_asked && retry_follows_another(j, old))
