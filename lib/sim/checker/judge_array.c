@@ -199,6 +199,14 @@ int judge_array_is_whole(const struct sim_judge *j, const struct judge_task *t)
 	return t->flow.source ? a->is_unsized : a->all == array_bits(SIM_WORKFLOW_INDICES);
 }
 
+/* A continuation lists no dependencies, so those of the array that it continues count. */
+static uint32_t array_dependency_count(struct sim *s, uint64_t id)
+{
+	const struct judge_array *a = array_of(s, id);
+
+	return judge_task(s, a && a->origin ? a->origin : id)->after_count;
+}
+
 uint64_t judge_array_span(struct sim *s, uint64_t id)
 {
 	struct judge_array *a = array_of(s, id);
@@ -207,6 +215,9 @@ uint64_t judge_array_span(struct sim *s, uint64_t id)
 
 	if (a && judge_task(s, id)->is_rerun && (a->origin || (!old && !is_whole)))
 		sim_violate(s, "S44", "a rerun does not cover all indices of an array", id, a->all);
+	if (a && old && !a->origin && !judge_task(s, id)->is_rerun &&
+	    judge_task(s, id)->after_count != array_dependency_count(s, old))
+		sim_violate(s, "S14", "the retry of an array has lost its dependencies", id, old);
 	if (a && old && !(judge_task(s, id)->is_rerun && is_whole) && !judge_task(s, id)->marked)
 		array_retried(s, a, array_of(s, old));
 	array_follows(s, id);
@@ -248,7 +259,8 @@ static void array_again(struct sim *s, struct judge_task *t)
 	const struct judge_task *head = judge_task(s, t->array_of), *old = judge_task(s, t->retry_of);
 	struct judge_array *a = array_of(s, t->array_of);
 
-	if (!head->removed && judge_array_replaced(&s->judge, old)) /* Only the array records its replacement. */
+	/* Only the array records its replacement, so a request can retry the index once the array is removed. */
+	if (judge_array_replaced(&s->judge, old) && !(head->removed && (old->retry_asked || t->marked)))
 		sim_violate(s, "S35", "an index was retried after the retry of its array had replaced it", t->retry_of,
 			    t->array_of);
 	if (head->retired || (head->state >= DTSS_TASK_SUCCEEDED && (head->state != DTSS_TASK_CANCELLED || !a->live))) {
@@ -275,6 +287,8 @@ void judge_array_begins(struct sim *s, uint64_t id)
 	uint32_t bit = UINT32_C(1) << judge_task(s, id)->array_index;
 
 	judge_item_begins(s, id);
+	if (judge_task(s, id)->after_count != array_dependency_count(s, head))
+		sim_violate(s, "S14", "an index does not have the dependencies of its array", id, head);
 	if (judge_task(s, id)->retry_of) {
 		array_again(s, judge_task(s, id));
 		return;
