@@ -135,7 +135,10 @@ void judge_run_prunable(struct sim *s, uint64_t id)
 	s->judge.runs[JUDGE_AT(t->home)].prunable = t->home != 0;
 }
 
-/* S45: no request has asked for this removal. The ages mean nothing under a count limit, or once the clock was set. */
+/*
+ * S45: no request has asked for this removal. The ages mean nothing once the clock was set, or under the count limit,
+ * which selects succeeded tasks and takes their runs along.
+ */
 void judge_run_expired(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
 {
 	const int64_t ms = t->state == DTSS_TASK_SUCCEEDED ? SIM_KEEP_SUCCEEDED_MS : SIM_KEEP_MS;
@@ -150,7 +153,8 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 	if (t->array_of)
 		SOMETIMES(s, SIM_PROBE_INDEX_EXPIRED);
 	run->expired = 1;
-	if (client_limits_history(s) || s->judge.clocks[s->judge.reign.scheduler].count > 1)
+	if ((client_limits_history(s) && (t->state == DTSS_TASK_SUCCEEDED || t->home)) ||
+	    s->judge.clocks[s->judge.reign.scheduler].count > 1)
 		return;
 	if (t->prunable || run->prunable) {
 		if (e->wall_ns >= t->finished_wall && e->wall_ns - t->finished_wall < (int64_t)SIM_S)
