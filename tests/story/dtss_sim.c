@@ -116,6 +116,12 @@ START_TEST(a_continuation_may_keep_the_tag_for_files)
 }
 END_TEST
 
+START_TEST(a_schedule_may_be_rewound_in_its_first_batch)
+{
+	ck_assert_int_eq(run(output, "$S run --seed 500002773 --seeds 1 --brief --plain"), 0);
+}
+END_TEST
+
 START_TEST(there_is_room_for_every_probe)
 {
 	ck_assert_uint_gt(probe_count(), 0);
@@ -372,6 +378,7 @@ Suite *suite_story_dtss_sim(void)
 	tcase_add_test(t, a_single_seed_shows_all_that_happened);
 	tcase_add_test(t, a_continuation_may_keep_the_tag_for_files);
 	tcase_add_test(t, a_waiting_retry_does_not_block_a_shutdown);
+	tcase_add_test(t, a_schedule_may_be_rewound_in_its_first_batch);
 	tcase_add_test(t, there_is_room_for_every_probe);
 	tcase_add_test(t, any_number_of_jobs_comes_to_the_same);
 	tcase_add_test(t, a_bad_option_names_itself);

@@ -300,6 +300,12 @@ static void schedule_check_predecessor(struct sim *s, const struct judge_schedul
 	}
 }
 
+static void schedule_rewound(struct judge_schedule *sch)
+{
+	sch->slot[0] = '\0';
+	sch->left_over = sch->now.queued != 0;
+}
+
 static void schedule_settle(struct sim *s, uint32_t which)
 {
 	struct judge_schedule *sch = &s->judge.schedules[which];
@@ -335,10 +341,8 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	schedule_check_predecessor(s, sch);
 	if (now < was && sch->was.clock_ns - now <= SCHEDULE_BACK_NS)
 		sim_violate(s, "S17", "a schedule moved back in time", which, (uint64_t)(was - now));
-	if (now < was) {
-		sch->slot[0] = '\0';
-		sch->left_over = sch->now.queued != 0;
-	}
+	if (now < was)
+		schedule_rewound(sch);
 	if (now >= was && sch->again)
 		sim_violate(s, "S17", "a scheduled time ran twice or out of order", sch->again, which);
 	if (now >= was && !accounted && (slots < SCHEDULE_COUNT_MAX || told < SCHEDULE_COUNT_MAX))
@@ -361,6 +365,8 @@ void judge_schedule_settle(struct sim *s)
 			schedule_settle(s, i);
 		else if (!sch->made)
 			sch->slot[0] = '\0';
+		else if (sch->now.decided_ns < sch->made_ns)
+			schedule_rewound(sch);
 		if (client_schedule_on_each(s, i))
 			judge_each_settle(s, same);
 		if (!sch->now.live) {
@@ -371,7 +377,7 @@ void judge_schedule_settle(struct sim *s)
 			sch->inherited = sch->newest;
 		if (!same || sch->reached_ns < sch->now.decided_ns)
 			sch->reached_ns = sch->now.decided_ns;
-		if (same && sch->reached_ns < sch->made_ns) /* It ran, and then went back with the clock. */
+		if (sch->reached_ns < sch->made_ns) /* It ran, and then went back with the clock. */
 			sch->reached_ns = sch->made_ns;
 		sch->made_ns = 0;
 		sch->now.overlapped = sch->now.refused_signal = 0;
