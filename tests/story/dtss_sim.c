@@ -122,6 +122,12 @@ START_TEST(a_schedule_may_be_rewound_in_its_first_batch)
 }
 END_TEST
 
+START_TEST(a_rerun_selects_a_handler_that_has_become_a_final_task)
+{
+	ck_assert_int_eq(run(output, "$S run --seed 500001291 --seeds 1 --brief --plain"), 0);
+}
+END_TEST
+
 START_TEST(there_is_room_for_every_probe)
 {
 	ck_assert_uint_gt(probe_count(), 0);
@@ -379,6 +385,7 @@ Suite *suite_story_dtss_sim(void)
 	tcase_add_test(t, a_continuation_may_keep_the_tag_for_files);
 	tcase_add_test(t, a_waiting_retry_does_not_block_a_shutdown);
 	tcase_add_test(t, a_schedule_may_be_rewound_in_its_first_batch);
+	tcase_add_test(t, a_rerun_selects_a_handler_that_has_become_a_final_task);
 	tcase_add_test(t, there_is_room_for_every_probe);
 	tcase_add_test(t, any_number_of_jobs_comes_to_the_same);
 	tcase_add_test(t, a_bad_option_names_itself);

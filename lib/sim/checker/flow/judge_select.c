@@ -12,6 +12,7 @@ struct selection {
 	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
 	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
 	uint32_t existing, created, named, finals, handlers, succeeded, failed, left_out, passed, edited, may_wait;
+	uint32_t rewired; /* The rerun makes it a failure handler, or an ordinary final task. */
 	struct judge_stale stale;
 	int repairs;
 };
@@ -41,6 +42,8 @@ static void select_take_definition(struct sim *s, struct selection *m, const str
 	m->conditions[condition] |= 1U << member;
 	if (m->existing >> member & 1 && m->old[member]->flow.condition != condition)
 		m->edited |= 1U << member;
+	if (m->existing >> member & 1 && m->old[member]->handler != t->handler)
+		m->rewired |= 1U << member;
 	m->finals |= (uint32_t)(t->awaited_run == t->run) << member;
 	m->handlers |= (uint32_t)t->handler << member;
 	while (t->array && !t->after_count && t->retry_of) /* A continuation lists no dependencies. */
@@ -103,7 +106,7 @@ static uint32_t select_branches(const struct selection *m, uint32_t bit)
 static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale, uint32_t waiting)
 {
 	uint32_t selected = m->named ? m->named : m->repairs ? m->failed | stale : shape;
-	uint32_t anew = (~m->existing | waiting | (m->edited & ~m->succeeded)) & shape, before;
+	uint32_t anew = (~m->existing | waiting | ((m->edited | m->rewired) & ~m->succeeded)) & shape, before;
 
 	do {
 		before = anew;
