@@ -34,7 +34,7 @@ static int schedule_past_is_free(struct sim *s, const struct judge_task *t)
 	return run->is_repeated || t->removed || t->state == DTSS_TASK_CANCELLED;
 }
 
-/* A schedule for each worker makes several tasks for a slot, in one batch unless memory runs out. */
+/* A schedule for each worker makes several tasks for a backfill, but all of them in one batch (P12). */
 static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64_t id, int on_each)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -44,8 +44,6 @@ static void schedule_past_task(struct sim *s, struct judge_schedule *sch, uint64
 	     at = judge_previous(&s->judge, at)) {
 		const struct judge_task *other = judge_task(s, at);
 
-		if (on_each && s->judge.each.round.is_split && other->slot_worker != t->slot_worker)
-			continue;
 		if (other->schedule == t->schedule && other->past_ns == t->past_ns && !schedule_past_is_free(s, other))
 			sim_violate(s, "S17", "a manual run duplicated the task of a scheduled time", id, at);
 	}
@@ -104,7 +102,6 @@ void judge_schedule_task(struct sim *s, uint64_t id, const struct dtss_task_spec
 	sch->newest = id;
 	if (judge_slot_ns(slot) < 2 * SIM_PAST_SLOT_NS) {
 		judge_task(s, id)->past_ns = judge_slot_ns(slot);
-		judge_task(s, id)->slot_worker = worker;
 		schedule_past_task(s, sch, id, worker[0] != '\0');
 		sch->past_in_order = judge_task(s, id)->run && sch->runs_alone;
 	}
