@@ -129,8 +129,8 @@ static void sched_drop_open(struct dtss_sched *s)
 	for (i = 0; i < s->open.once_count; i++)
 		if (s->open.onces[i]->gone)
 			once_free(s, s->open.onces[i]);
-	for (i = 0; i < s->open.value_count; i++)
-		if (s->open.values[i]->gone)
+	for (i = 0; i < s->open.value_count; i++) /* A deleted archive value is still in the table. */
+		if (s->open.values[i]->gone && !value_is_archive(s->open.values[i]->name))
 			value_free(s, s->open.values[i]);
 	for (i = 0; i < s->open.worker_count; i++)
 		if (s->open.workers[i]->gone)

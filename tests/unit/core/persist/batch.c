@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "core/engine.h"
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_batch(void);
@@ -107,6 +108,16 @@ START_TEST(a_slow_disk_takes_nothing_from_a_lease)
 }
 END_TEST
 
+/* S23: the teardown destroys the engine with this batch open, as a leader does when it is deposed. */
+START_TEST(a_discarded_batch_frees_each_value_once)
+{
+	ck_assert_int_eq(value_put(e.s, e.now, "note", "x", 1), 0);
+	ck_assert_int_eq(value_put(e.s, e.now, "note", NULL, 0), 0);
+	ck_assert_int_eq(value_put(e.s, e.now, RECORD_VALUE_ARCHIVE "written", "x", 1), 0);
+	ck_assert_int_eq(value_put(e.s, e.now, RECORD_VALUE_ARCHIVE "deleted", NULL, 0), 0);
+}
+END_TEST
+
 Suite *suite_unit_batch(void)
 {
 	Suite *s = suite_create("unit_batch");
@@ -118,6 +129,7 @@ Suite *suite_unit_batch(void)
 	tcase_add_test(c, verbs_go_on_while_a_batch_is_stored);
 	tcase_add_test(c, a_task_that_came_and_went_in_one_batch_is_history);
 	tcase_add_test(c, a_slow_disk_takes_nothing_from_a_lease);
+	tcase_add_test(c, a_discarded_batch_frees_each_value_once);
 	suite_add_tcase(s, c);
 	return s;
 }
