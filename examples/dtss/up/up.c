@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/un.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/address.h"
@@ -59,14 +60,31 @@ static int port_is_free(unsigned port)
 	return rc == 0;
 }
 
+/*
+ * The scheduler binds the port only later, and several users may start theirs at boot. An abstract socket reserves the port among
+ * them until this process exits or asks for another port. If there are no such sockets, nothing is reserved.
+ */
+static int port_reserve(unsigned port)
+{
+	static int fd = -1;
+	struct sockaddr_un at = { .sun_family = AF_UNIX };
+
+	if (fd >= 0)
+		close(fd);
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	snprintf(at.sun_path + 1, sizeof at.sun_path - 1, "dtss-up-%u", port);
+	return fd < 0 || bind(fd, (struct sockaddr *)&at, sizeof at) == 0 || errno != EADDRINUSE;
+}
+
 unsigned up_port(const char *before, unsigned first)
 {
 	unsigned port = 0;
 
-	if (sscanf(before, "http://" HOST ":%5u", &port) == 1 && port > 0 && port_is_free(port))
+	if (sscanf(before, "http://" HOST ":%5u", &port) == 1 && port > 0 && (first == 0 || port_reserve(port)) &&
+	    port_is_free(port))
 		return port;
 	for (port = first; port < first + PORT_COUNT; port++)
-		if (port_is_free(port))
+		if ((first == 0 || port_reserve(port)) && port_is_free(port))
 			return port;
 	return 0;
 }

@@ -16,7 +16,10 @@ const char *up_add(struct cli *cli, const struct option_def *def, const char *va
 /* Starts dtssd with this configuration file and no agent, so that dtss down can stop it. Returns 0, or -1 after printing an
  * error. */
 int up_start_configured(const char *config);
-/* A free port at 127.0.0.1 for a scheduler: that of the URL where it was before, or one of PORT_COUNT from first on. 0: any. */
+/*
+ * Returns a free port at 127.0.0.1 for a scheduler: that of its previous URL, or one of PORT_COUNT from first on, or 0 for any
+ * port. Unless first is 0, no other process gets the same port until this one exits or calls the function again.
+ */
 unsigned up_port(const char *before, unsigned first);
 
 #endif

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include "dtss/up/home.h"
 #include "dtss/up/up.h"
@@ -344,6 +345,23 @@ START_TEST(a_port_that_is_taken_is_passed_over)
 }
 END_TEST
 
+START_TEST(two_processes_do_not_choose_the_same_port)
+{
+	int fd = keep_port(NULL), status;
+	const unsigned port = up_port("", port_of(fd));
+	char url[64];
+	pid_t pid;
+
+	ck_assert_uint_eq(port, port_of(fd));
+	snprintf(url, sizeof url, "http://127.0.0.1:%u", port);
+	if ((pid = fork()) == 0)
+		_exit(up_port("", port) == port || up_port(url, port) == port);
+	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+	ck_assert_int_eq(status, 0);
+	close(fd);
+}
+END_TEST
+
 static void add(Suite *s, const char *name, const TTest *test)
 {
 	TCase *t = tcase_create(name);
@@ -370,5 +388,6 @@ Suite *suite_story_cli_up(void)
 	add(s, "down", what_runs_may_finish_before_it_ends);
 	add(s, "refused", what_does_not_start_says_why_and_leaves_nothing);
 	add(s, "port", a_port_that_is_taken_is_passed_over);
+	add(s, "race", two_processes_do_not_choose_the_same_port);
 	return s;
 }
