@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/run/each.h"
 
+#include <ctype.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/saved.h"
@@ -12,6 +14,7 @@
 static struct {
 	const char *last_end; /* of the latest item on the command line; NULL: there is no --each */
 	size_t count, len;
+	size_t special;                /* the number of the first item that would need quotes in code, or 0 */
 	char text[EACH_BYTES_MAX + 4]; /* in the format of the field items */
 	struct problem problem;        /* the first one */
 } items;
@@ -24,6 +27,8 @@ static void add_item(const char *item)
 		return;
 	items.count++;
 	for (const char *at = item; *at && items.len <= EACH_BYTES_MAX; at++) {
+		if (!items.special && !(*at & 0x80) && !isalnum(*at) && !strchr("_./:@+=,-", *at))
+			items.special = items.count;
 		if (*at == '\n' || *at == '\\')
 			items.text[items.len++] = '\\';
 		items.text[items.len++] = (char)(*at == '\n' ? 'n' : *at);
@@ -65,7 +70,7 @@ static void read_input(void)
 	char *text, *line;
 	size_t len;
 
-	items.count = items.len = 0;
+	items.count = items.len = items.special = 0;
 	if (file_read("/dev/stdin", JOBS_BYTES_MAX, &text, &len, &items.problem) != 0)
 		return;
 	if (strlen(text) != len)
@@ -119,12 +124,22 @@ int each_read(struct cli *cli)
 
 /* ---- the command ---- */
 
-static int is_shell(const char *word)
+/* Each name in the list has a space on both sides. A version, as in python3.11, is ignored. */
+static int is_one_of(const char *word, const char *names)
 {
+	const char *name = basename(word);
+	size_t len = strlen(name);
 	char padded[16];
 
-	snprintf(padded, sizeof padded, " %s ", basename(word));
-	return strstr(" sh ash bash csh dash fish ksh mksh tcsh zsh ", padded) != NULL;
+	while (len > 0 && strchr("0123456789.", name[len - 1]))
+		len--;
+	snprintf(padded, sizeof padded, " %.*s ", (int)len, name);
+	return strstr(names, padded) != NULL;
+}
+
+static int is_shell(const char *word)
+{
+	return is_one_of(word, " sh ash bash csh dash fish ksh mksh tcsh zsh ");
 }
 
 /* Returns the script of a command such as "nice bash -ec SCRIPT", or NULL. */
@@ -151,6 +166,64 @@ static const char *shell_script(const json_t *task)
 	return NULL;
 }
 
+static const struct interpreter {
+	const char *names;
+	const char *option; /* the pattern of the short options that precede code, or NULL if operands are code */
+	size_t operands;    /* how many operands it examines */
+} interpreters[] = {
+	{ " ssh watch ", NULL, SIZE_MAX },
+	{ " awk gawk mawk ", NULL, 1 },
+	{ " flock ", "-*c", 2 },
+	{ " su runuser script psql ", "-*c", SIZE_MAX },
+	{ " python ", "-*c", 1 },
+	{ " perl ruby node Rscript ", "-*[eE]", 1 },
+	{ " php ", "-r", 1 },
+};
+
+static int is_plain_operand(const char *word)
+{
+	return word[0] != '-' && !isdigit((unsigned char)word[0]) && fnmatch("[A-Za-z_]*=*", word, 0) != 0;
+}
+
+/* Returns 1 if an argument after argv[at] is code for the interpreter and has a placeholder. */
+static int code_has_placeholder(const struct interpreter *in, const json_t *argv, size_t at)
+{
+	for (size_t operands = 0; ++at < json_array_size(argv) && operands < in->operands;) {
+		const char *before = json_string_value(json_array_get(argv, at - 1));
+		const char *word = json_string_value(json_array_get(argv, at));
+		const int is_code =
+			in->option ? (before[0] && before[1] != '-' && fnmatch(in->option, before, 0) == 0) ||
+					     strcmp(before, "--command") == 0 || strncmp(word, "--command=", 10) == 0 :
+				     in->operands > 1 || strcmp(before, "-v") != 0;
+
+		if (is_code && has_placeholder(word))
+			return 1;
+		operands += is_plain_operand(word) || (is_code && word[0] != '-');
+	}
+	return 0;
+}
+
+/* Returns the name of a well-known program that would read the item as a part of its code, or NULL. */
+static const char *interpreter_of_item(const json_t *argv)
+{
+	const char *before = "";
+	const json_t *value;
+	size_t i;
+
+	json_array_foreach (argv, i, value) {
+		const char *word = json_string_value(value);
+
+		for (size_t k = 0; k < LENGTH(interpreters); k++)
+			if (is_one_of(word, interpreters[k].names) && code_has_placeholder(&interpreters[k], argv, i))
+				return word;
+		if (is_plain_operand(word) && before[0] != '-' && !is_one_of(before, " flock ") &&
+		    !is_one_of(word, " chrt env flock ionice nice nohup stdbuf sudo taskset time timeout "))
+			break;
+		before = word;
+	}
+	return NULL;
+}
+
 int each_complete(json_t *task)
 {
 	json_t *argv = json_object_get(task, "argv"), *value;
@@ -172,6 +245,12 @@ int each_complete(json_t *task)
 	if (!uses_item && ((shell_script(task) == word && json_array_append_new(argv, json_string("sh")) != 0) ||
 			   json_array_append_new(argv, json_string("{}")) != 0))
 		return out_of_memory();
+	if (items.special && (word = interpreter_of_item(argv))) {
+		say("--each: %s would run item %zu as code, because it contains a space or a special character; "
+		    "pass the item outside the code, or read it from $DTSS_ITEM",
+		    word, items.special);
+		return -1;
+	}
 	script = shell_script(task);
 	if (!script || !has_placeholder(script))
 		return 0;

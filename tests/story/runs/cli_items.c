@@ -19,6 +19,10 @@ START_TEST(an_item_stays_one_argument)
 	prints("dtss run --each 'a;b' -- sh -c 'echo \"$1\"'", "a;b\n");
 	prints("dtss run --each a -- sh -c 'echo $# $DTSS_ITEM'", "0 a\n");
 	prints("dtss run --each a.x -- sh -c 'echo $2' sh {} {.}.y", "a.y\n");
+	prints("dtss run --each a.x -- flock lock -c 'echo {}'", "a.x\n");
+	prints("dtss run --each 'a b' -- flock lock echo -c ssh {}", "-c ssh a b\n");
+	prints("dtss run --each 'a b' -- python3 -c 'import sys; print(sys.argv[2])' -c {}", "a b\n");
+	prints("echo c >'a b'; dtss run --each 'a b' -- awk -v f={} '{ print f, $0 }' {}", "a b c\n");
 }
 END_TEST
 
@@ -42,6 +46,10 @@ START_TEST(mistakes_submit_nothing)
 		{ "dtss submit --each a -- sh -c 'echo {}'", "as code" },
 		{ "dtss run --each a -- nice /bin/bash -eo pipefail -c 'echo {.}'", "as code" },
 		{ "dtss run --each a -- sh -c", "as code" },
+		{ "dtss run --each a '$(b)' -- flock -w 5 lock -c 'echo {}'", "flock would run item 2 as code" },
+		{ "dtss run --each 'a\"' -- nice -n 5 flock lock python3.11 -uc 'f=\"{}\"'", "as code" },
+		{ "dtss submit --dry-run --each 'a b' -- timeout 1m ssh host gzip", "as code" },
+		{ "dtss run --each 'a;' -- awk -v x=1 'BEGIN { print {} }'", "as code" },
 		{ "dtss submit --each a -- echo {/}", "only the placeholders" },
 		{ "dtss submit --each a --name {} -- echo", "not in --name" },
 		{ "dtss submit --each a --array 1 -- echo", "cannot be combined" },
