@@ -21,6 +21,7 @@ struct batch {
 	json_int_t printed; /* the number of indices that are dealt with */
 	int status;         /* of the first index that failed */
 	int explained;
+	int is_truncated;
 };
 
 static volatile sig_atomic_t interrupted;
@@ -39,15 +40,17 @@ static int print_finished(struct batch *b)
 	for (; !interrupted && b->printed < task_number(json_object_get(b->array.json, "indices"), "begun");
 	     b->printed++) {
 		const json_int_t id = DTSS_ARRAY_TASK(b->id, b->printed);
-		int status;
+		int status, rc;
 
 		if (call_persist_task(b->cli, &b->call, id) != 0)
 			return -1;
 		if (!task_set_over(wait_state(b->call.json)))
 			break;
 		live_show("");
-		if (json_array_size(json_object_get(b->call.json, "attempts")) > 0 && logs_replay(b->cli, id) != 0)
+		rc = json_array_size(json_object_get(b->call.json, "attempts")) > 0 ? logs_replay(b->cli, id) : 0;
+		if (rc < 0)
 			return -1;
+		b->is_truncated |= rc;
 		warnings_note(b->cli, b->call.json);
 		status = task_status(b->call.json, sentence, sizeof sentence);
 		if (status != CLI_OK)
@@ -114,7 +117,9 @@ static int follow_array(struct batch *b)
 		usleep((useconds_t)(pause_ms < WAIT_MS_MAX ? pause_ms : WAIT_MS_MAX) * 1000);
 	}
 	live_show("");
-	if (task_status(b->array.json, sentence, sizeof sentence) != CLI_OK && b->status == CLI_OK)
+	if (b->is_truncated)
+		say("standard output is incomplete; raise --output-max, or let the command write to files");
+	if ((task_status(b->array.json, sentence, sizeof sentence) != CLI_OK || b->is_truncated) && b->status == CLI_OK)
 		b->status = CLI_NOT_RUN;
 	if (sentence[0])
 		say("task %lld: %s", (long long)b->id, sentence);

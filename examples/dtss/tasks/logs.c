@@ -303,10 +303,11 @@ int logs_replay(const struct cli *cli, json_int_t id)
 	struct cli one = *cli;
 	struct call call = { .reached = 1 };
 	uint64_t end;
-	int rc = 0;
+	int rc = 0, is_truncated = 0;
 
 	for (one.from_stderr = 0; rc == 0 && one.from_stderr <= 1; one.from_stderr++) {
 		rc = fetch_log(&one, &call, id, 0, &end);
+		is_truncated |= !one.from_stderr && call.left_out > 0;
 		if (rc == 0 && call.len > 0)
 			fwrite(call.text, 1, call.len, one.from_stderr ? stderr : stdout);
 		if (rc == 0 && call.len > 0 && call.text[call.len - 1] != '\n' && live_is_on() &&
@@ -315,7 +316,7 @@ int logs_replay(const struct cli *cli, json_int_t id)
 		fflush(stdout);
 	}
 	call_fini(&call);
-	return rc;
+	return rc != 0 ? -1 : is_truncated;
 }
 
 static int logs_of(struct cli *cli, json_int_t id)

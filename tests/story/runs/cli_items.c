@@ -90,6 +90,14 @@ START_TEST(run_prints_whole_outputs_in_order)
 }
 END_TEST
 
+START_TEST(run_fails_if_its_output_is_incomplete)
+{
+	exits("dtss run --output-max 1K --each 9999 1 -- seq", 125, "standard output is incomplete");
+	ck_assert_ptr_nonnull(strstr(run.out, "\n9999\n1\n"));
+	exits("dtss run --output-max 1K --each 9999 -- sh -c 'seq $1 >&2'", 0, "output truncated");
+}
+END_TEST
+
 START_TEST(a_signal_cancels_the_array)
 {
 	cli_start(&c, &run, "run", "--each", "0", "600", "--", "sh", "-c", "sleep $1; echo done", NULL);
@@ -145,6 +153,7 @@ Suite *suite_story_cli_items(void)
 	tcase_add_test(t, mistakes_submit_nothing);
 	tcase_add_test(t, retries_keep_their_items_after_a_restart);
 	tcase_add_test(t, run_prints_whole_outputs_in_order);
+	tcase_add_test(t, run_fails_if_its_output_is_incomplete);
 	tcase_add_test(t, a_signal_cancels_the_array);
 	tcase_add_test(t, run_finds_a_retried_batch_by_its_key);
 	tcase_add_test(t, logs_show_stderr_or_point_to_it);
