@@ -13,6 +13,7 @@
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
 /* Steals the value. */
@@ -48,8 +49,10 @@ static int caller_here(struct cli *cli, const char *here)
 
 	if (!name || place_of(".", &place) < 0) {
 		json_decref(name);
-		say("cannot pass the current directory to a worker; the command will run in a temporary directory");
-		return 0;
+		return warn_request(
+			cli->task, DTSS_WARNING_LEFT_FILES,
+			"the current directory is inaccessible or its path is not UTF-8, so the command will run in "
+			"a temporary directory, and the files that it writes there will be deleted; use --cwd DIR");
 	}
 	if (caller_set(cli, "here", name) != 0 ||
 	    caller_set(cli, "here_boot", json_integer((json_int_t)place.boot)) != 0)

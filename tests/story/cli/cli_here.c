@@ -160,6 +160,14 @@ START_TEST(secrets_stay_here)
 }
 END_TEST
 
+START_TEST(a_directory_that_cannot_be_passed_on_causes_a_warning)
+{
+	exits("d=$(printf 'caf\\351'); mkdir $d; cd $d; dtss run -- true", 0, "will be deleted");
+	exits("cd caf*; dtss submit --strict -- true", 1, "refused in strict mode");
+	prints("dtss ls --columns id", "1\n");
+}
+END_TEST
+
 /* ---- in which order ---- */
 
 #define TURNS "i=0; while [ $i -lt 300 ]; do echo $i; echo $i >&2; i=$((i + 1)); done"
@@ -192,6 +200,7 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_temporary_directory_is_created_only_when_it_is_needed);
 	tcase_add_test(tcase, a_key_is_the_same_from_everywhere);
 	tcase_add_test(tcase, a_command_has_the_environment_that_is_here);
+	tcase_add_test(tcase, a_directory_that_cannot_be_passed_on_causes_a_warning);
 	tcase_add_test(tcase, secrets_stay_here);
 	tcase_add_test(tcase, two_streams_into_one_file_keep_their_order);
 	suite_add_tcase(suite, tcase);
