@@ -388,6 +388,8 @@ int import_apply(struct import *im)
 		say("dry run: nothing was changed");
 	else if (rc == 0 && a.changes > 0)
 		say("cron still runs these jobs too; remove them from the crontab so that they do not run twice");
+	if (rc == 0 && !im->cli->dry_run && a.additions > 0)
+		say("a job that hangs can take all slots and block the others; set --timeout with dtss schedule edit");
 	call_fini(&a.call);
 	json_decref(a.names);
 	json_decref(a.unmatched);

@@ -9,6 +9,7 @@
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/output/table.h"
+#include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/skipped.h"
 #include "dtss/tasks/flow.h"
@@ -96,6 +97,30 @@ static int take_latest_run(const struct cli *cli, json_t *schedule, char *buf, s
 	return buf[0] != '\0';
 }
 
+/* Runs that may overlap are never skipped, so nothing else shows that they hang and take one slot after another. */
+static void warn_of_pile(const struct cli *cli, const json_t *schedule)
+{
+	const json_t *task = json_object_get(schedule, "task");
+	char label[sizeof "schedule=" + DTSS_NAME_LEN_MAX];
+	struct cli asks = *cli;
+	json_int_t oldest;
+
+	if (strcmp(task_text(schedule, "overlap"), "allow") != 0 || !task_text(schedule, "cron")[0] ||
+	    task_text(schedule, "each")[0] || task_number(task, "timeout_ms") > 0)
+		return;
+	snprintf(label, sizeof label, "schedule=%s", task_text(schedule, "name"));
+	asks.filter_count = 0;
+	(void)filter_set(&asks, "label", label);
+	(void)filter_set(&asks, "state", "running");
+	oldest = pages_first_id(&asks);
+	if (oldest > 0 && oldest < task_number(schedule, "last_task"))
+		(void)warn_request(
+			task, DTSS_WARNING_OVERDUE,
+			"schedule %s still runs the earlier task %lld; runs that hang can take all slots and block "
+			"other schedules, so set --timeout or --overlap skip",
+			task_text(schedule, "name"), (long long)oldest);
+}
+
 /* "running", "succeeded", "failed, exit 1"; "" when its last task has not begun to be, or was removed. Of one that was
  * retried it is what has come of that. */
 static void result_text(const struct cli *cli, json_t *schedule, char *buf, size_t cap)
@@ -121,6 +146,8 @@ static void result_text(const struct cli *cli, json_t *schedule, char *buf, size
 		id = task_number(call.json, "retried_by");
 		if (id <= 0)
 			warn_of_last_run(schedule, call.json);
+		if (id <= 0 && !task_is_final(call.json))
+			warn_of_pile(cli, schedule);
 	}
 	call_fini(&call);
 }

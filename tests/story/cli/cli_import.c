@@ -70,6 +70,20 @@ START_TEST(flags_and_a_final_ampersand_keep_their_meaning)
 }
 END_TEST
 
+START_TEST(a_job_that_hangs_and_takes_the_slots_is_reported)
+{
+	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", "--grace", "1", NULL);
+	import("0 0 29 2 * sleep 600", "");
+	assert_has(run.err, "a job that hangs");
+	prints("dtss schedule ls | cut -f 1 >name; dtss schedule fire $(cat name)", "1\n");
+	cluster_tasks(&c, "state=running", 1);
+	prints("dtss schedule ls >list; dtss schedule fire $(cat name)", "2\n");
+	exits("dtss schedule ls", 0, "still runs the earlier task 1");
+	exits("dtss schedule show $(cat name)", 0, "still runs the earlier task 1");
+	yields("dtss cancel --all >count", "");
+}
+END_TEST
+
 START_TEST(extensions_are_imported_and_stay_the_same)
 {
 	static const char tab[] = "10~20 3 * * * cd / && ./a.sh\n@every 5m b\n0 0 31 2 * c\n~/15 ~ * * * d";
@@ -250,6 +264,7 @@ Suite *suite_story_cli_import(void)
 	tcase_add_checked_fixture(tcase, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tcase, a_line_that_would_change_its_meaning_is_reported);
 	tcase_add_test(tcase, flags_and_a_final_ampersand_keep_their_meaning);
+	tcase_add_test(tcase, a_job_that_hangs_and_takes_the_slots_is_reported);
 	tcase_add_test(tcase, extensions_are_imported_and_stay_the_same);
 	tcase_add_test(tcase, schedules_of_release_0_2_are_recognized);
 	tcase_add_test(tcase, an_edited_schedule_of_release_0_2_is_recognized_by_its_name);

@@ -251,7 +251,10 @@ START_TEST(a_crontab_moves_in)
 					    ""),
 				     "4\tadded\tcat-"));
 	ck_assert_ptr_nonnull(strstr(run.out, "every Monday at 02:30, Asia/Tokyo\n5\tadded\ttrue-"));
-	ck_assert_str_eq(run.err, still);
+	ck_assert_int_eq(strncmp(run.err, still, strlen(still)), 0);
+	ck_assert_str_eq(
+		run.err + strlen(still),
+		"dtss: a job that hangs can take all slots and block the others; set --timeout with dtss schedule edit\n");
 	expect("dtss wait $(dtss schedule fire $(dtss schedule ls | grep ^cat | cut -f 1)) && dtss logs 1",
 	       "one\ntwo\nhello 100%\n");
 	import("CRON_TZ=Asia/Tokyo\nGREETING=hello\n@daily /bin/true\n30 2 * * 1  cat; echo $GREETING 100\\%%one%two\n",
