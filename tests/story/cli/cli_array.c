@@ -23,6 +23,15 @@ START_TEST(an_array_is_one_task_whose_indices_have_a_second_name)
 }
 END_TEST
 
+START_TEST(cancelling_the_running_tasks_spares_the_waiting_indices)
+{
+	prints("dtss submit --array 1-3%1 -- sh -c 'test $DTSS_ARRAY_INDEX != 1 || exec sleep 600'", "1\n");
+	cluster_tasks(&c, "state=running&array=1", 1);
+	expect("dtss cancel --state running; dtss wait 1; dtss ls --array 1 --columns state",
+	       "1 task cancelled\ncancelled\nsucceeded\nsucceeded\n");
+}
+END_TEST
+
 /* Ways to repair array 1, whose indices 2 and 3 have failed. */
 static const char *const repairs[] = {
 	"rm bad?; again",
@@ -178,6 +187,7 @@ Suite *suite_story_cli_array(void)
 	tcase_add_loop_test(t, the_retry_of_a_repaired_array_runs_all_indices, 0, sizeof repairs / sizeof *repairs);
 	tcase_add_loop_test(t, a_repaired_array_is_not_retried_without_its_original, 0,
 			    sizeof repairs / sizeof *repairs);
+	tcase_add_test(t, cancelling_the_running_tasks_spares_the_waiting_indices);
 	tcase_add_test(t, a_group_waits_for_the_array_that_took_the_place_of_another);
 	tcase_add_test(t, each_index_of_one_follows_that_of_another_whoever_dies);
 	tcase_add_test(t, indices_find_the_results_of_what_their_array_waited_for);

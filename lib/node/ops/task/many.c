@@ -176,6 +176,10 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 		return 1;
 	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
+	/* Cancelling an array would cancel its waiting indices too. The query finds the running ones by themselves. */
+	if (m->verb == DTSS_REQUEST_CANCEL && view->state == DTSS_TASK_RUNNING && view->attempt_count == 0 &&
+	    !(m->states & STATE(READY)) && m->query.id_count == 0 && !(m->query.flags & DTSS_FIND_NO_INDICES))
+		return 1;
 	if (m->verb == DTSS_REQUEST_RETRY) /* A dropped task is no longer a part of its workflow. */
 		return slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL;
 	if (m->verb != DTSS_REQUEST_CANCEL || m->query.id_count > 0 || !group_is_final(view->spec) ||
