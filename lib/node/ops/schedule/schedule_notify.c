@@ -64,9 +64,13 @@ void schedule_notify_skip(struct dtss_node *n, struct dtss_time now, const struc
 	static const char *const reasons[] = { DTSS_SLOT_MAP(NOTIFY_REASON) };
 #undef NOTIFY_REASON
 	const struct notice_event event = { .state = "skipped", .cause = reasons[skip->reason], .detail = message };
+	/* A run that hangs never fails, so a command for failures does not replace the default command. */
+	const int is_wanted =
+		!notify_has_command(one, ~UINT64_C(1)) ||
+		(skip->reason == DTSS_SLOT_RUNNING && notify_has_command(one, NOTIFY_ON(DTSS_TASK_FAILED)));
 
 	if (notify_has_command(one, NOTIFY_ON(DTSS_TASK_SKIPPED)) ||
-	    (!notify_has_command(one, ~UINT64_C(1)) && !schedule_allows(one, DTSS_WARNING_SKIPPING)))
+	    (is_wanted && !schedule_allows(one, DTSS_WARNING_SKIPPING)))
 		n->torn |= notify_send(n, now, one, NOTIFY_ON(DTSS_TASK_SKIPPED), skip->first_ns, event) != 0;
 }
 

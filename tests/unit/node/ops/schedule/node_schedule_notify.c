@@ -72,7 +72,8 @@ START_TEST(skipping_notifies_once_if_that_was_requested)
 	} cases[] = { { "own", ON(SKIPPED), "own@q a skipped running 2026-01-01T12:02:00Z;" },
 		      { NULL, 0, "default@default a skipped running 2026-01-01T12:02:00Z;" },
 		      { "own", 0, "default@default a skipped running 2026-01-01T12:02:00Z;" },
-		      { "own", ON(FAILED), "" } };
+		      { "own", ON(FAILED), "default@default a skipped running 2026-01-01T12:02:00Z;" },
+		      { "own", ON(SUCCEEDED), "" } };
 
 	ck_assert_int_eq(dtss_node_notify_default(slots.node, "default"), 0);
 	slots.task.notify_run = cases[_i].command;
@@ -364,7 +365,7 @@ Suite *suite_unit_node_schedule_notify(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_checked_fixture(tcase, setup, slots_teardown);
-	tcase_add_loop_test(tcase, skipping_notifies_once_if_that_was_requested, 0, 4);
+	tcase_add_loop_test(tcase, skipping_notifies_once_if_that_was_requested, 0, 5);
 	tcase_add_test(tcase, skipping_notifies_once_while_the_clock_is_behind);
 	tcase_add_test(tcase, a_skip_in_the_future_neither_prolongs_nor_hides_skipping);
 	tcase_add_test(tcase, a_skipped_signal_does_not_end_skipping);
