@@ -306,7 +306,7 @@ static void kin_send(const struct proc *proc, int signal_number)
 	close(fd);
 }
 
-static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, int *in_session)
+static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, int *in_session, int *detached)
 {
 	struct proc_table t = { 0 };
 	int living = 0, has_work = 0;
@@ -322,6 +322,7 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 		living++;
 		*in_session += t.rows[i].session == kin->pid;
 		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep;
+		*detached += t.rows[i].session != kin->pid && !t.rows[i].is_sleep;
 		if (signal_number)
 			kin_send(&t.rows[i], signal_number);
 	}
@@ -334,13 +335,13 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 {
-	return kin_search(kin, scope, signal_number, &(int){ 0 });
+	return kin_search(kin, scope, signal_number, &(int){ 0 }, &(int){ 0 });
 }
 
-int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session)
+int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session, int *ret_detached)
 {
-	*ret_in_session = 0;
-	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_in_session);
+	*ret_in_session = *ret_detached = 0;
+	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_in_session, ret_detached);
 }
 
 /* Process 1 of a PID namespace finishes exiting only after all other processes in the namespace have. */

@@ -44,9 +44,9 @@ enum kin_scope {
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number);
 /*
  * Returns like kin_signal(), and counts those processes that have not left the attempt's session, as a daemon does. The count is
- * 0 if they all run sleep(1), which a stopped heartbeat loop leaves behind.
+ * 0 if they all run sleep(1), which a stopped heartbeat loop leaves behind. *ret_detached counts the others, except sleep(1).
  */
-int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session);
+int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session, int *ret_detached);
 /*
  * Kills the processes that it finds. Call it again until it returns 0, passing the time since the first call: after
  * KILL_UNSURE_MS, an inconclusive search counts as an empty one.

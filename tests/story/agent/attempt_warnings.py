@@ -120,6 +120,11 @@ def commands():
         ('cat "$DTSS_RESULTS"/[0-9]* "$DTSS_RESULTS"/*t', named),
         ('cat "$DTSS_RESULTS"/*', {"after": [s.sh("echo 1 >$DTSS_RESULT")]}),
     )
+    daemon = "setsid sh -c 'touch .up; exec tail -f /dev/null' & until [ -e .up ]; do sleep 0.01; done"
+    for allow in [], ["killed_processes"]:
+        task = s.sh(daemon, allow=allow, strict=True)
+        same(s.warnings(task), {})
+        same("killing the daemons" in s.dtss("logs", "--stderr", task), not allow)
     gone = Path("w/agent-w/999").resolve()  # The agent falls back to a temporary directory only if this was one too.
     gone.mkdir()
     held = [int(s.site.spawn("dtss", "--url", s.url, "submit", "--hold", *options, "--", "true", cwd=gone,
