@@ -24,6 +24,14 @@ START_TEST(a_task_that_exits_with_0_when_its_agent_stops_it_runs_again)
 }
 END_TEST
 
+START_TEST(priority_reports_a_scheduler_that_is_too_old)
+{
+	exits("python3 $DTSS_SOURCE/tests/story/runs/without_runs.py old 'dtss priority 1 5'", 1,
+	      "upgrade it to release 0.5");
+	exits("dtss priority 1 5", 1, "task 1");
+}
+END_TEST
+
 /* S33 */
 START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
 {
@@ -105,6 +113,7 @@ Suite *suite_story_cli_control(void)
 
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
+	tcase_add_test(tcase, priority_reports_a_scheduler_that_is_too_old);
 	tcase_add_test(tcase, a_task_is_removed_only_after_the_dependents_that_need_it);
 	tcase_add_test(tcase, the_indices_of_an_array_stay_for_its_dependent);
 	tcase_add_test(tcase, the_hold_state_of_a_retry_survives_a_restart);
