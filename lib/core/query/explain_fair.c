@@ -114,6 +114,22 @@ static void explain_order(struct dtss_sched *s, struct dtss_time now, const stru
 	}
 }
 
+/* A task that polls keeps its place in the order, so enough of them can starve the very task that they wait for. */
+static void explain_polling(const struct dtss_sched *s, const struct task *t, struct sentence *out)
+{
+	for (const struct worker *w = s->first_worker; w != NULL; w = w->next) {
+		if (w->live == NULL || task_kin(w->live)->links.snoozes < 2 ||
+		    !ready_before(&w->live->ready, &t->ready) ||
+		    !pool_matches(&w->entry, &t->lane->requirement->pool) ||
+		    !pool_serves(&w->entry, &t->lane->requirement->pool))
+			continue;
+		sentence_add(out, "; tasks that snooze or poll, such as ");
+		sentence_number(out, w->live->ready.id);
+		sentence_add(out, ", go first each time; lower their priority or set ageing_ms");
+		return;
+	}
+}
+
 void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct sentence *out)
 {
 	const struct worker *w = reserve_find(s, t);
@@ -127,6 +143,8 @@ void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task 
 	}
 	if (s->cfg.ageing_ms != 0 || s->fair.shares.parties > 1 || t->queue->fair.tenants.parties > 1)
 		explain_order(s, now, t, out);
+	if (s->cfg.ageing_ms == 0)
+		explain_polling(s, t, out);
 	if (s->cfg.reserve_ms != 0 && !t->ready.starved && t->lane->requirement->pool.resource_count > 0) {
 		sentence_add(out, "; if smaller tasks overtake it, the task may reserve a worker in ");
 		write_time_left(out, now, t, s->cfg.reserve_ms);

@@ -81,6 +81,21 @@ START_TEST(the_report_of_a_replaced_snooze_is_stale)
 }
 END_TEST
 
+START_TEST(why_names_a_snoozing_task_that_goes_first)
+{
+	const struct dtss_task_spec spec = engine_spec("newer");
+	dtss_task_id newer;
+
+	for (int i = 0; i < 2; i++) {
+		end_with(DTSS_CONTROL_SNOOZE, 1);
+		runs_again_after(1);
+	}
+	newer = engine_submit(&e, &spec);
+	engine_pump(&e);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, newer), "tasks that snooze or poll, such as 1, go first"));
+}
+END_TEST
+
 START_TEST(snoozing_has_a_limit)
 {
 	end_with(DTSS_CONTROL_SNOOZE, 1);
@@ -120,6 +135,7 @@ Suite *suite_unit_snooze(void)
 	tcase_add_test(t, a_retry_delay_replaces_the_backoff_and_counts);
 	tcase_add_test(t, a_snooze_leaves_the_backoff_alone_and_survives_failover);
 	tcase_add_test(t, the_report_of_a_replaced_snooze_is_stale);
+	tcase_add_test(t, why_names_a_snoozing_task_that_goes_first);
 	tcase_add_test(t, snoozing_has_a_limit);
 	tcase_add_test(t, delays_are_checked_and_never_shortened);
 	suite_add_tcase(s, t);
