@@ -18,7 +18,7 @@ guide_pages := $(if $(shell command -v lowdown),$(patsubst %,$(BUILD)/man/dtss_%
 manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages))) $(call in,share/man/man7,$(guide_pages))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
-	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json)) \
+	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json examples/dtssd/alerts.yml)) \
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
 	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach d,dtsstest internal/offline,$(call in,share/gocode/src/dtss/$(d),$(filter-out %_test.go,$(wildcard examples/go/$(d)/*.go)))) \

@@ -33,7 +33,7 @@ done
 for page in ${GUIDE_PAGES:-}; do cp "$page" "$to/share/man/man7/"; done
 cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
 mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"
-cp examples/dtssd/grafana.json "$to/share/dtss/"
+cp examples/dtssd/grafana.json examples/dtssd/alerts.yml "$to/share/dtss/"
 mkdir -p "$to/include" && cp -R examples/dtssd/proto/dtss "$to/include/" && cp examples/dtssd/proto/titan.proto "$to/include/dtss/"
 cp LICENSE "$BUILD/web-licences.txt" "$here/../libc-notice.txt" "$to/share/doc/dtss/"
 for package in $(command -v dpkg >/dev/null && sed 's|.*/|*/|' "$to.libraries" | xargs dpkg -S 2>/dev/null | sed 's/[:,].*//' | sort -u); do

@@ -46,6 +46,7 @@ served() { # DIRECTORY: what pkg-config finds there
 
 quietly install DESTDIR="$tmp/root" PREFIX=/usr
 served "$tmp/root/usr/lib"
+[ ! -e "$tmp/root/usr/bin/dtssd" ] || [ -s "$tmp/root/usr/share/dtss/alerts.yml" ] || complain 'alerts.yml is missing'
 if command -v lowdown >/dev/null || [ -n "${CI:-}" ]; then
 	for page in dtss_tutorial dtss_admin dtss_migrating; do
 		mandoc -W error "$tmp/root/usr/share/man/man7/$page.7" | grep -q 'dtss submit' || complain "$page(7) is missing or empty"
