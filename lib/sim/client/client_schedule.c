@@ -103,8 +103,7 @@ static void schedule_workflow(const struct sim *s, uint32_t kind, struct dtss_sc
 						   { .task = { DTSS_TASK_SIBLING + 4 } } };
 	static const struct dtss_pair env = { SIM_PARAMETER, "default" };
 	static const uint8_t on_failure = DTSS_AFTER_NOTOK, each = DTSS_AFTER_EACH;
-	/* The check of S33 does not know that an index of a replaced or removed array needs nothing any more. */
-	const int has_each = kind % 7 < 2 && !client_retains(s);
+	const int has_each = kind % 7 < 2;
 	const uint32_t more =
 		client_runs(s) || client_flows(s) ? (kind % 2) << 3 | (kind % 7 < 3) << 5 | has_each << 6 : 0;
 	const uint32_t branches = 3 | (kind % 5 < 3 ? 1 << 2 : 1 << 4) | more;
