@@ -278,6 +278,7 @@ struct sim_proc {
 	uint32_t signal;
 	int container;
 	int is_check; /* It is a condition, or the check of a sensor. */
+	int is_notice;
 	int ignores_term;
 	int excused; /* its agent was paused: it may overlap with its successor */
 };

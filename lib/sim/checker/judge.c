@@ -35,6 +35,7 @@ static void judge_config(struct sim *s)
 
 	*c = s->sched_cfg;
 	c->keys_max = c->keys_max ? c->keys_max : DTSS_KEYS_MAX_DEFAULT;
+	c->heartbeat_ms = judge_or(c->heartbeat_ms, DTSS_HEARTBEAT_MS_DEFAULT);
 	c->lease_ms = judge_or(c->lease_ms, DTSS_LEASE_MS_DEFAULT);
 	c->suspicious_ms = judge_or(c->suspicious_ms, DTSS_SUSPICIOUS_MS_DEFAULT);
 	c->offline_ms = judge_or(c->offline_ms, DTSS_OFFLINE_MS_DEFAULT);

@@ -268,6 +268,7 @@ struct judge_fence {
 	uint64_t renewed_true_ns; /* that heartbeat on the true clock; 0: none yet */
 	uint64_t renewed_max_ns;  /* the same, but of all that it may have taken */
 	uint64_t term_ns;         /* true: when its agent is to end it by its assignment; 0: it got none */
+	uint64_t doubt_ns;        /* on the clock of the leader: see judge_note_doubt(); 0: no end is known */
 	uint64_t listed_first;    /* number of the first heartbeat that listed it */
 	uint64_t listed_last;     /* and of the last one; all between them did too */
 	uint64_t acked_true_ns;   /* sending of the last heartbeat that listed it and was answered */
@@ -275,7 +276,7 @@ struct judge_fence {
 	uint64_t task;
 	uint32_t attempt, worker;
 	uint8_t live, ran, reported_count, started_reported, unlisted;
-	uint8_t stop_told, is_condition;
+	uint8_t stop_told, is_condition, listed_ended;
 	uint8_t heard_early;        /* told_ns is only an upper bound, and renewed_ns is the lower one. */
 	uint8_t told_assumed;       /* told_ns is from a turn without memory; no assignment was seen. */
 	uint8_t launched, recalled; /* Its agent has begun to start it; it was told to return it before that. */
@@ -372,6 +373,7 @@ struct judge_worker {
 	uint32_t strikes;        /* no fewer than the leader has counted; see judge_health.c */
 	uint32_t failed_indices; /* since its last success */
 	uint8_t is_in_service;   /* The leader is at rest, and does not report it as paused. */
+	uint8_t was_paused;      /* The end of a pause clears its failures without an event. */
 	uint8_t is_outdone;      /* An index has succeeded elsewhere since the first of those failed. */
 	uint8_t may_be_failing;  /* An attempt has not succeeded since its last success. */
 	uint64_t failed_reign;   /* in which an index last exited with an error there; 0: it has succeeded since */
@@ -507,7 +509,9 @@ struct sim_judge {
 	struct judge_run runs[JUDGE_TASKS_MAX]; /* by their first tasks */
 	struct judge_rerun reruns[JUDGE_RERUNS_MAX];
 	uint32_t rerun_count;
-	int stop_asked; /* Backfills may have been stopped. */
+	uint32_t open_stops;    /* Requests to stop a backfill that have not been acknowledged. */
+	int is_upgraded;        /* The store says that all runs have records. */
+	uint64_t recorded_from; /* The first task ID after the batch that said so first, or 0. */
 	struct judge_array arrays[JUDGE_ARRAYS_MAX];
 	uint32_t array_count;
 	uint64_t heard_below; /* tasks of lower ids may have heard a signal ... */

@@ -389,7 +389,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 		attempt_probe(s, t, o, to);
 	}
 	judge_loss_ended(s, t, o);
-	judge_note_doubt(&s->judge, t);
+	judge_note_doubt(s, t);
 	judge_attempt_free(s, t);
 }
 

@@ -15,7 +15,7 @@ static int grant_open(const struct sim *s, const struct judge_worker *w)
 static int grant_could_take(const struct sim *s, const struct judge_worker *w, const struct judge_task *t)
 {
 	return judge_fits(w, &s->judge.requirements[t->requirement]) && grant_open(s, w) &&
-	       !judge_may_avoid(&s->judge, t, w) && !judge_may_be_reserved(s, w, t, s->judge.event_ns);
+	       !judge_may_refuse(&s->judge, t, w) && !judge_may_be_reserved(s, w, t, s->judge.event_ns);
 }
 
 static int grant_somebody_fits(const struct sim *s, const struct judge_task *t)
@@ -45,7 +45,7 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 		    judge_limited(j, u))
 			continue;
 		if ((u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
-		     !judge_may_avoid(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
+		     !judge_may_refuse(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		     (w->changes == 0 || !judge_any_may_reserve(s))) ||
 		    grant_somebody_fits(s, u)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
@@ -78,7 +78,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		const struct judge_worker *v = &s->judge.workers[i];
 
 		old += v->now.number && n->tags & ~v->now.tags & judge_tag_bit(s, "dtss:2") && grant_open(s, v);
-		if (v == w || !grant_could_take(s, v, t))
+		if (v == w || !grant_could_take(s, v, t) || judge_may_avoid(&s->judge, t, v))
 			continue;
 		fit++;
 		if (!t->failed_on && judge_may_avoid(&s->judge, t, w) &&

@@ -50,6 +50,13 @@ int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t)
 int judge_is_failing(const struct sim *s, const struct judge_worker *w); /* 1: the leader surely remembers a failure. */
 int judge_may_be_paused(const struct judge_worker *w);
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
+/* Returns 1 if the task may stay ready instead of going to that worker. judge_may_avoid() is only about its preference. */
+int judge_may_refuse(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w);
+/* The same for a leader at rest, which also needs another matching worker and a wait that has not expired. */
+int judge_may_await_worker(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w,
+			   uint64_t now_ns);
+/* Returns 1 if the task has surely been ready for longer than ms under this leader. */
+int judge_wait_is_over(const struct sim_judge *j, const struct judge_task *t, uint64_t ms, uint64_t now_ns);
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o);
 int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct dtss_outcome *o, uint32_t to);
 void judge_health_pauses(struct sim *s, const struct dtss_sched *leader);
@@ -67,7 +74,8 @@ uint32_t judge_tag_bit(struct sim *s, const char *tag);                   /* 0: 
 uint32_t judge_resource(struct sim *s, const char *name);
 
 /* --- worker/judge_loss.c --- */
-int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w); /* It may be kept free for a suspect. */
+/* Returns 1 if the worker may be kept free for a suspect at that time. */
+int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w, uint64_t at_ns);
 void judge_loss_heard(struct sim *s, struct judge_worker *w, const struct dtss_heartbeat *hb, int is_taken);
 void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is_exempt);
 int judge_loss_counts(struct sim *s, struct judge_task *t); /* Returns 1 if the loss counts against lost_max. */

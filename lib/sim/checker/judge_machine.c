@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include "sim/checker/judge_impl.h"
+#include "sim/checker/judge_recovery.h"
 
 /* What the workers said and heard, and what they ran: S5, S11, S13, X2, X3, X6. */
 
@@ -47,10 +48,15 @@ static void heard_leases(struct sim *s, uint32_t scheduler, const struct judge_w
 		if (!f || !f->live || &s->judge.workers[f->worker] != w)
 			continue;
 		f->renewed_max_ns = now;
+		f->listed_ended |= hb->held[i].state == DTSS_ATTEMPT_ENDED;
 		if (!taken || f->incarnation != hb->incarnation)
 			continue;
 		f->renewed_ns = now;
 		f->renewed_true_ns = s->true_ns;
+		if (f->doubt_ns || s->judge.fork.on)
+			continue;
+		judge_note_doubt(s, judge_task(s, f->task));
+		f->doubt_ns = now + s->judge.cfg.heartbeat_ms * NS_PER_MS / 2 * 3;
 	}
 }
 
@@ -355,10 +361,18 @@ static int started_given_up(struct sim *s, uint64_t fence, uint64_t other)
 	return older && older->given_up;
 }
 
-/* After a loss of batches, the model no longer reads specifications. */
-static uint32_t started_may_be_notice(struct sim *s, uint64_t task)
+/* After a loss of batches, the model no longer reads specifications, so this reads the one in the assignment. */
+static uint32_t started_is_notice(struct sim *s, const struct dtss_agent_start *start)
 {
-	return s->judge.fork.on || judge_task(s, task)->is_notice;
+	struct dtss_task_spec *spec;
+	uint32_t is_notice;
+
+	if (!s->judge.fork.on)
+		return judge_task(s, start->task.v)->is_notice;
+	DTSS_ASSERT(dtss_spec_decode(start->spec, start->spec_len, &s->arena.mem, &spec) == 0);
+	is_notice = spec->name && spec->name[0] == 'n';
+	dtss_spec_free(spec, &s->arena.mem);
+	return is_notice;
 }
 
 /* X6: a lost attempt is dead before the next one starts, wherever that is; S13: what runs fits the machine. */
@@ -366,7 +380,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 {
 	const struct sim_worker *at = &s->workers[worker];
 	const struct judge_fence *f = judge_fence(s, start->fence);
-	uint32_t i, slots = 1, notices = started_may_be_notice(s, start->task.v);
+	uint32_t i, slots = 1, notices = started_is_notice(s, start);
 	size_t n;
 
 	if (start->fence > s->judge.last_fence)
@@ -383,7 +397,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 			if (!p->end_ns)
 				continue;
 			slots += i == worker && !p->signal;
-			notices += i == worker && !p->signal && started_may_be_notice(s, p->task);
+			notices += i == worker && !p->signal && p->is_notice;
 			if (p->task == start->task.v && !p->excused && !s->wild &&
 			    !started_given_up(s, p->fence, start->fence) && !judge_fork_may_overlap(s, p->task))
 				sim_violate(s, "X6", "two attempts of a task run at once", p->task, p->fence);

@@ -60,17 +60,23 @@ static uint32_t recovery_schedule_of(const struct sim_judge *j, const struct jud
 	return t->home && run[0] == 's' ? (uint32_t)(run[1] - '0') + 1 : t->schedule;
 }
 
-/* Only an attempt that is older than the leader, or than a stall of it, is in doubt. */
-void judge_note_doubt(struct sim_judge *j, const struct judge_task *t)
+/*
+ * Only an attempt that is older than the leader, or than a stall of it, is in doubt. The doubt ends one and a half heartbeat
+ * intervals after its worker has listed it, unless it has ended there.
+ */
+void judge_note_doubt(struct sim *s, const struct judge_task *t)
 {
+	struct sim_judge *j = &s->judge;
+	const struct judge_fence *f = &j->fences[t->fence % JUDGE_FENCES_MAX];
 	const uint32_t schedule = recovery_schedule_of(j, t);
 
-	if (schedule >= 1 && schedule <= SIM_SCHEDULES &&
-	    (t->live_seq < j->reign.seq || j->fences[t->fence % JUDGE_FENCES_MAX].stood))
+	if (f->doubt_ns && !f->listed_ended && judge_now(s, j->reign.scheduler).mono_ns > f->doubt_ns)
+		return;
+	if (schedule >= 1 && schedule <= SIM_SCHEDULES && (t->live_seq < j->reign.seq || f->stood))
 		j->schedules[schedule - 1].awaits_report_ns = DTSS_NEVER;
 }
 
-/* The end of such an attempt is noticed within a second. */
+/* A schedule notices within a second that a doubt has ended, or that the store has room again. */
 int judge_may_await_report(struct sim *s, uint32_t which)
 {
 	struct sim_judge *j = &s->judge;
@@ -79,6 +85,8 @@ int judge_may_await_report(struct sim *s, uint32_t which)
 	if (*until_ns == DTSS_NEVER)
 		*until_ns = s->true_ns + SIM_S;
 	for (uint32_t n = 0; n < j->list_count[JUDGE_LIVE]; n++)
-		judge_note_doubt(j, &j->tasks[JUDGE_AT(j->live[n])]);
+		judge_note_doubt(s, &j->tasks[JUDGE_AT(j->live[n])]);
+	if (s->schedulers[j->reign.scheduler].disk.was_full)
+		*until_ns = DTSS_NEVER;
 	return s->true_ns < *until_ns;
 }

@@ -12,9 +12,9 @@ void judge_restore_event(struct sim *s, const struct dtss_event *e);
 void judge_restore_grant(struct sim *s, const struct dtss_event *e);
 /* Call after the events of a batch, and before judge_schedule_settle(). */
 void judge_overlap_evidence(struct sim *s);
-/* Call whenever the leader is at rest. Returns 1 if that schedule may be waiting for the report of an earlier run. */
+/* Call whenever the leader is at rest. Returns 1 if that schedule may be waiting for an earlier run's report, or for room in the store. */
 int judge_may_await_report(struct sim *s, uint32_t which);
-/* Call it when an attempt ends, because the leader may not have been at rest while that was in doubt. */
-void judge_note_doubt(struct sim_judge *j, const struct judge_task *t);
+/* Call it when an attempt is listed or ends, because the leader may not have been at rest while that was in doubt. */
+void judge_note_doubt(struct sim *s, const struct judge_task *t);
 
 #endif

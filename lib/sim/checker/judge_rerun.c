@@ -13,7 +13,7 @@ void judge_run_asked(struct sim *s, const struct sim_call *call, struct judge_as
 	t->retry_asked |= call->more == RUN_RETRY;
 	t->retry_free |= call->more == RUN_RETRY;
 	t->mark_asked |= call->more == RUN_MARK;
-	j->stop_asked |= call->more == RUN_STOP;
+	j->open_stops += call->more == RUN_STOP;
 	if (call->more != RUN_RERUN)
 		return;
 	asked->rerun = &j->reruns[j->rerun_count++ % JUDGE_RERUNS_MAX];
@@ -155,6 +155,7 @@ static void replied_runs(struct sim *s, const struct sim_call *call, const struc
 void judge_run_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
 		       const struct judge_asked *asked)
 {
+	s->judge.open_stops -= call->more == RUN_STOP && a->result == 0;
 	if (call->more == RUN_RERUN)
 		replied_rerun(s, a, asked->rerun);
 	if (a->result == 0 && (call->more == RUN_LIST || call->more == RUN_GET))

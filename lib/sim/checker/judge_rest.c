@@ -28,6 +28,7 @@ static void reign_live(struct sim *s, struct judge_task *t)
 		return;
 	f->renewed_ns = f->told_ns = s->judge.silence_ns;
 	f->told_assumed = 0;
+	f->doubt_ns = 0;
 	f->renewed_true_ns = s->judge.reign.event_true;
 	f->forgotten = 0;
 	f->renewed_max_ns = heard > s->judge.silence_ns ? heard : s->judge.silence_ns;
@@ -202,7 +203,8 @@ static void rest_ready(struct sim *s, uint64_t now)
 		asked |= t->failed_on || t->loss.may_wait ? 0 : bit;
 		for (n = 0; n < j->worker_count; n++) {
 			if (!judge_fits(&j->workers[n], &j->requirements[t->requirement]) ||
-			    !judge_open(s, &j->workers[n], now, s->true_ns) || judge_may_avoid(j, t, &j->workers[n]))
+			    !judge_open(s, &j->workers[n], now, s->true_ns) ||
+			    judge_may_await_worker(j, t, &j->workers[n], now))
 				continue;
 			if (judge_may_be_reserved(s, &j->workers[n], t, now))
 				SOMETIMES(s, SIM_PROBE_WORKER_RESERVED);

@@ -135,6 +135,16 @@ void judge_run_prunable(struct sim *s, uint64_t id)
 	s->judge.runs[JUDGE_AT(t->home)].prunable = t->home != 0;
 }
 
+/* The node may act on an outdated count, so the tasks that it has removed since then count too. */
+static int run_may_exceed_count(const struct sim *s)
+{
+	uint32_t count = 0;
+
+	for (const struct judge_task *t = s->judge.tasks; t <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; t++)
+		count += t->state == DTSS_TASK_SUCCEEDED && strcmp(t->queue, "default") == 0;
+	return client_limits_history(s) && count > SIM_KEEP_COUNT;
+}
+
 /*
  * S45: no request has asked for this removal. The ages mean nothing once the clock was set, or under the count limit,
  * which selects succeeded tasks and takes their runs along.
@@ -153,7 +163,7 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 	if (t->array_of)
 		SOMETIMES(s, SIM_PROBE_INDEX_EXPIRED);
 	run->expired = 1;
-	if ((client_limits_history(s) && (t->state == DTSS_TASK_SUCCEEDED || t->home)) ||
+	if ((run_may_exceed_count(s) && (t->state == DTSS_TASK_SUCCEEDED || t->home)) ||
 	    s->judge.clocks[s->judge.reign.scheduler].count > 1)
 		return;
 	if (t->prunable || run->prunable) {
@@ -179,6 +189,7 @@ static void run_add_task(struct sim *s, const struct judge_task *t)
 	run->is_held |= t->retry_of && !t->retired;
 	run->is_started |= t->state > DTSS_TASK_HELD && t->state < DTSS_TASK_SUCCEEDED;
 	run->has_tasks |= !t->removed;
+	run->lost_task |= t->removed;
 	if (t->successor || t->superseded)
 		return;
 	run->allowed += (uint64_t)judge_is_allowed(t);
@@ -248,6 +259,19 @@ static void run_check(struct sim *s, const struct judge_run *run)
 		SOMETIMES(s, SIM_PROBE_RUN_REMOVED);
 }
 
+/* A missing record and these flags turn off other checks, so each needs a reason. */
+static void run_check_excuses(struct sim *s, const struct judge_run *run)
+{
+	const struct sim_judge *j = &s->judge;
+	const uint64_t id = judge_id_at(j, (uint64_t)(run - j->runs));
+
+	if (j->recorded_from && id >= j->recorded_from &&
+	    (run->now.flags & DTSS_RUN_UPGRADED || (run->name[0] == 's' && !run->now.state)))
+		sim_violate(s, "S42", "a run was created without a record after the upgrade", id, 0);
+	if (run->now.flags & DTSS_RUN_INCOMPLETE && !(run->now.flags & DTSS_RUN_UPGRADED) && !run->lost_task)
+		sim_violate(s, "S42", "a run is shown as incomplete although it has all its tasks", id, 0);
+}
+
 void judge_run_settle(struct sim *s)
 {
 	struct sim_judge *j = &s->judge;
@@ -269,6 +293,7 @@ void judge_run_settle(struct sim *s)
 		if (run->shape && run->shape != run->members)
 			sim_violate(s, "S17", "a run does not have the tasks of its workflow", run->now.id,
 				    run->members);
+		run_check_excuses(s, run);
 		if (run->now.state)
 			run_check(s, run);
 		run->was = run->now;
@@ -276,6 +301,8 @@ void judge_run_settle(struct sim *s)
 		run->allowed = run->unmet = run->shape = run->members = 0;
 		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = run->is_repeated = 0;
 	}
+	if (j->is_upgraded && !j->recorded_from)
+		j->recorded_from = j->last_id + 1;
 }
 
 uint64_t judge_run_active(const struct sim *s)

@@ -23,6 +23,7 @@ struct judge_run {
 	uint8_t is_repeated; /* This batch has created another run for its time. */
 	uint8_t has_tasks;   /* Some are still stored. */
 	uint8_t may_warn;    /* A task has had a warning. */
+	uint8_t lost_task;   /* A task has been removed. */
 	uint8_t lost_index;  /* The retry of an index was removed before the run. */
 	uint8_t expired;     /* Retention has removed a task in this batch. */
 	uint8_t prunable;    /* See judge_run_prunable(). */

@@ -225,6 +225,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 
 	judge_notice_value(s, r->name, flags);
 	judge_alert_value(s, r, flags);
+	if (strcmp(r->name, "runs") == 0 && r->len > sizeof(uint64_t))
+		s->judge.is_upgraded = ((const uint8_t *)r->data)[sizeof(uint64_t)];
 	if (strcmp(r->name, "unreached") == 0)
 		judge_unreached_record(s, r);
 	if (strncmp(r->name, "signal/", 7) == 0)

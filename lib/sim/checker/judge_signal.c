@@ -52,14 +52,15 @@ void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint3
 void judge_signals_rest(struct sim *s)
 {
 	const struct judge_signals *all = &s->judge.signals;
+	struct sim_handle *disk = &s->schedulers[s->judge.reign.scheduler].disk;
 	uint64_t followed = UINT64_MAX;
 	uint32_t i;
 
 	for (i = 0; i < SIM_SCHEDULES; i++)
-		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
-		     draw_is_bounded(s)) &&
+		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max) &&
 		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
+	disk->was_full = disk->percent >= 100;
 	for (i = 0; i < all->count; i++) {
 		SOMETIMES(s, SIM_PROBE_SIGNAL_OWED);
 		if (all->stored[i] <= followed)

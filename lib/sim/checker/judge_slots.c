@@ -176,7 +176,8 @@ void judge_skips_check(struct sim *s, uint32_t which, int64_t every_ns)
 	     id = judge_previous(&s->judge, id)) {
 		const uint32_t i = skips_covering(now, judge_task(s, id)->slot_ns);
 
-		if (judge_task(s, id)->schedule == which + 1 && i < now->count && !now->at[i].is_partial)
+		if (judge_task(s, id)->schedule == which + 1 && i < now->count &&
+		    !(now->at[i].is_partial && client_schedule_on_each(s, which)))
 			sim_violate(s, "S64", "a scheduled time has both a run and a record", which, id);
 	}
 }

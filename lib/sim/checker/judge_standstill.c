@@ -33,6 +33,7 @@ static void stood_live(struct sim *s, struct judge_task *t, uint64_t ns, uint64_
 	stood_later(&f->renewed_max_ns, ns, now_ns);
 	stood_later(&f->told_ns, ns, now_ns);
 	f->stood = 1;
+	f->doubt_ns = 0;
 }
 
 uint64_t judge_after_takeover(const struct sim *s, uint32_t scheduler, uint64_t at_ns)

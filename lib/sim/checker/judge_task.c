@@ -187,7 +187,7 @@ static void task_skipped(struct sim *s, struct judge_task *t, const struct dtss_
 
 int judge_may_cancel(const struct sim *s, const struct judge_task *t)
 {
-	return t->cancel_asked || (t->backfilled && s->judge.stop_asked);
+	return t->cancel_asked || (t->backfilled && s->judge.open_stops);
 }
 
 /* A task that was waiting succeeds too, before its replacement does. */

@@ -209,6 +209,12 @@ static uint64_t spec_encoded_hash(struct sim *s, const struct dtss_task_spec *sp
 	return hash;
 }
 
+static int spec_is_retry_label(const struct dtss_task_spec *spec, const char *name)
+{
+	return strcmp(name, DTSS_LABEL_MARKED) == 0 || strcmp(name, DTSS_LABEL_TRY) == 0 ||
+	       (spec->after_run && strcmp(name, "dtss:submitted") == 0);
+}
+
 void client_spec_note(struct sim *s, struct sim_job *job, enum client_variant variant, const struct client_spec *made)
 {
 	if (!job->hash[variant])
@@ -241,7 +247,7 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (strcmp(spec->labels[i].name, "dtss:defaults") == 0 ?
 			    spec->priority != SIM_QUEUE_PRIORITY && !inherits :
-			    !retry || strncmp(spec->labels[i].name, "dtss:", 5) != 0)
+			    !retry || !spec_is_retry_label(spec, spec->labels[i].name))
 			labels[asked.label_count++] = spec->labels[i];
 	asked.tags = tags;
 	asked.tag_count = 0;

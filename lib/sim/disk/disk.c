@@ -104,6 +104,7 @@ static uint64_t disk_pressure(const struct sim *s)
 static int disk_read_prunable(struct sim *s, const struct sim_disk_op *o, struct dtss_store_done *ret_done)
 {
 	const struct dtss_node *node = s->schedulers[o->scheduler].node;
+	const int may_prune = !o->op.u.find->queue && s->schedulers[o->scheduler].disk.percent > 80;
 	struct dtss_task_query query = *o->op.u.find;
 	struct dtss_store_op op = o->op;
 
@@ -113,7 +114,7 @@ static int disk_read_prunable(struct sim *s, const struct sim_disk_op *o, struct
 
 	if (node && node->parked.head)
 		SOMETIMES(s, SIM_PROBE_SUBMIT_PARKED);
-	for (size_t i = 0; rc == 0 && s->schedulers[o->scheduler].disk.percent > 80 && i < ret_done->u.ended.count; i++)
+	for (size_t i = 0; rc == 0 && may_prune && i < ret_done->u.ended.count; i++)
 		judge_run_prunable(s, ret_done->u.ended.tasks[i].id);
 	return rc;
 }
@@ -132,6 +133,7 @@ static int disk_op_info(struct dtss_store *store, struct dtss_store_info *ret_in
 	ret_info->reserved = h->sim->disk.features;
 	if (draw_is_bounded(h->sim)) {
 		h->percent = disk_pressure(h->sim);
+		h->was_full |= h->percent >= 100;
 		contract_info_bound(ret_info, h->percent * DISK_PERCENT_BYTES, 200 * DISK_PERCENT_BYTES);
 	}
 	return 0;

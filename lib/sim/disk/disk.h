@@ -47,6 +47,7 @@ struct sim_handle {
 	uint64_t life; /* which process of this scheduler it is */
 	uint64_t last_done_ns;
 	uint64_t percent;         /* of a bounded store's bytes_max, as last reported */
+	int was_full;             /* That has been at least 100 since the last check of signals. */
 	struct sim_disk_op *head; /* in the order of their submission */
 	struct sim_disk_op *tail;
 };

@@ -64,7 +64,7 @@ static void warning_check_array(struct sim *s, uint64_t id, const struct judge_t
 	if (t->array && s->judge.arrays[t->array - 1].origin &&
 	    judge_task(s, t->retry_of)->warnings.of_indices & ~t->warnings.of_indices)
 		sim_violate(s, "S63", "the continuation of an array has lost a warning", id, 0);
-	if (!array || t->retry_of || t->state < DTSS_TASK_SUCCEEDED || t->state == DTSS_TASK_CANCELLED)
+	if (!array || t->state < DTSS_TASK_SUCCEEDED || t->state == DTSS_TASK_CANCELLED)
 		return;
 	if (t->warnings.must & ~array->warnings.of_indices)
 		sim_violate(s, "S63", "an array lacks a warning of its index", t->array_of, id);

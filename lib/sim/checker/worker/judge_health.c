@@ -8,6 +8,7 @@
  */
 #define JUDGE_STRIKES 5
 #define JUDGE_AVOID_MS 30000 /* the shorter of the two waits */
+#define JUDGE_AVOID_COMMAND_MS 300000
 
 int judge_may_be_paused(const struct judge_worker *w)
 {
@@ -24,14 +25,59 @@ int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t)
 int judge_is_failing(const struct sim *s, const struct judge_worker *w)
 {
 	return w->failed_reign == s->judge.reign.count && w->failed_incarnation == w->now.incarnation &&
-	       !w->uncordon_asked && !(s->judge.ever_paused >> (w - s->judge.workers) & 1);
+	       !w->uncordon_asked && !w->was_paused;
+}
+
+static int was_tried_in_vain(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
+{
+	return (t->failed_on || t->loss.may_wait) && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
+}
+
+/* Returns 1 if a worker outside the bit set may be able to run the task once it is idle. */
+static int may_have_other_worker(const struct sim_judge *j, const struct judge_task *t, uint32_t except)
+{
+	const struct judge_requirement *n = &j->requirements[t->requirement];
+
+	for (uint32_t i = 0; i < j->worker_count; i++) {
+		const struct judge_worker *w = &j->workers[i];
+		const int is_available = w->now.number && w->now.kind == DTSS_WORKER_AGENT &&
+					 w->now.status != DTSS_WORKER_OFFLINE && !w->now.draining && !w->now.cordoned;
+
+		if (!(except >> i & 1) && (w->changes || (is_available && judge_matches(w, n) && judge_serves(w, n))))
+			return 1;
+	}
+	return 0;
 }
 
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
 {
 	if (w->may_be_failing && judge_is_manual_retry(j, t) && !t->failed_on)
 		return 1;
-	return (t->failed_on || t->loss.may_wait) && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
+	return was_tried_in_vain(j, t, w);
+}
+
+/* A manual retry takes any free slot of a worker in service. */
+int judge_may_refuse(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
+{
+	return judge_may_be_paused(w) || w->leased >= w->now.max_tasks ? judge_may_avoid(j, t, w) :
+									 was_tried_in_vain(j, t, w);
+}
+
+int judge_wait_is_over(const struct sim_judge *j, const struct judge_task *t, uint64_t ms, uint64_t now_ns)
+{
+	const uint64_t since_ns = t->fair.ready_reign == j->reign.count ? t->fair.ready_ns : j->reign.lead_ns;
+
+	return since_ns && now_ns > since_ns + ms * NS_PER_MS + JUDGE_SLACK_NS;
+}
+
+/* A suspect has a longer limit. A retry has none if its alternative is a paused worker. */
+int judge_may_await_worker(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w,
+			   uint64_t now_ns)
+{
+	if (!judge_may_refuse(j, t, w) || !may_have_other_worker(j, t, 1U << (w - j->workers)))
+		return 0;
+	return t->lost || t->loss.may_wait || j->ever_paused ||
+	       !judge_wait_is_over(j, t, t->loss.is_command ? JUDGE_AVOID_COMMAND_MS : JUDGE_AVOID_MS, now_ns);
 }
 
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
@@ -76,6 +122,7 @@ void judge_health_pauses(struct sim *s, const struct dtss_sched *leader)
 		if (w->is_in_service)
 			continue;
 		s->judge.ever_paused |= 1U << i;
+		w->was_paused = 1;
 		if (w->strikes < JUDGE_STRIKES)
 			SOMETIMES(s, SIM_PROBE_PAUSED_BY_ARRAY);
 		if (!judge_may_be_paused(w))
@@ -108,10 +155,7 @@ int judge_fault_excused(struct sim *s, const struct judge_task *t, const struct 
 	if (to != DTSS_TASK_DELAYED) /* A worker that was heard at the same moment may have come after the report. */
 		return s->judge.event_true && has_other_worker(s, t, t->unable_on, s->judge.event_true - 1);
 	SOMETIMES(s, SIM_PROBE_FAULT_EXCUSED);
-	for (uint32_t i = 0; i < s->judge.worker_count; i++)
-		if (!(t->unable_on >> i & 1))
-			return 1;
-	return 0;
+	return may_have_other_worker(&s->judge, t, t->unable_on);
 }
 
 void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w)

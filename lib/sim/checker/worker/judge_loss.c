@@ -16,12 +16,14 @@ static int is_suspect(const struct judge_task *t)
 	return !t->loss.is_command && t->lost > 0 && t->lost + 1 >= t->policy.lost_max;
 }
 
-int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w)
+int judge_may_isolate(const struct sim_judge *j, const struct judge_worker *w, uint64_t at_ns)
 {
 	for (uint32_t i = 0; w->leased > 0 && j->has_suspects && i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *t = &j->tasks[JUDGE_AT(j->ready[i])];
 		const struct judge_requirement *n = &j->requirements[t->requirement];
 
+		if (w->is_in_service && !t->loss.excuses && judge_wait_is_over(j, t, JUDGE_ALONE_NS / NS_PER_MS, at_ns))
+			continue; /* The leader is at rest, so it has ended that wait. */
 		if (t->loss.may_wait && judge_matches(w, n) && judge_serves(w, n))
 			return 1;
 	}
