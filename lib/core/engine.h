@@ -198,7 +198,8 @@ void reopen_index_ended(struct dtss_sched *s, const struct array *a, struct task
 /* The smallest index that is not below from, of which there is one, and its specification: until the next call. */
 int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
 		 uint64_t *ret_index);
-int32_t array_index_priority(const struct array *a); /* Returns the priority that an index gets now. */
+/* Returns the priority that an index gets now. */
+int32_t array_index_priority(const struct dtss_sched *s, const struct array *a);
 void array_sample_free(struct dtss_sched *s, struct array *a);
 
 /* --- signal.c: snapshot.h has the rest --- */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/body/queue_policy.h"
 #include "codec/indices.h"
 #include "codec/spec.h"
 #include "core/array/array_items.h"
@@ -191,11 +192,14 @@ void array_sample_free(struct dtss_sched *s, struct array *a)
 }
 
 /* Among equals the lower ID goes first, so the whole lead would run before the first index of its follower. */
-int32_t array_index_priority(const struct array *a)
+int32_t array_index_priority(const struct dtss_sched *s, const struct array *a)
 {
+	const struct dtss_queue_policy *policy = &a->task->queue->policy;
+	const int is_capped = queue_policy_has(policy, DTSS_QUEUE_MAX_PRIORITY) && sched_since(s, RULES_0_5);
+	const int64_t cap = is_capped ? policy->values[DTSS_QUEUE_MAX_PRIORITY] : INT32_MAX;
 	const int32_t priority = a->task->ready.priority;
 
-	return a->lead_count && priority < INT32_MAX && follow_competes(a) ? priority + 1 : priority;
+	return a->lead_count && priority < cap && follow_competes(a) ? priority + 1 : priority;
 }
 
 int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const struct dtss_task_spec **ret_spec,
@@ -223,7 +227,7 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 		sample_after(a->sample);
 		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);
 	}
-	a->sample->spec.priority = array_index_priority(a);
+	a->sample->spec.priority = array_index_priority(s, a);
 	*ret_spec = &a->sample->spec;
 	return 0;
 }

@@ -55,6 +55,6 @@ int priority_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, in
 	priority_apply(s, now, t, priority);
 	/* A running or prefetched index is included, because it may have to wait again. */
 	for (struct task *index = a ? a->first : NULL; index; index = index->kin->behind)
-		priority_apply(s, now, index, array_index_priority(a));
+		priority_apply(s, now, index, array_index_priority(s, a));
 	return 0;
 }

@@ -47,6 +47,25 @@ static uint64_t after_ending(uint64_t task)
 	return engine_newest(&e).v;
 }
 
+START_TEST(the_indices_of_a_dependent_array_keep_to_the_priority_cap)
+{
+	const uint8_t each = DTSS_AFTER_EACH;
+	struct dtss_task_spec spec = engine_spec("stage");
+	struct dtss_after after = { .task = { 0 } };
+	dtss_task_id second;
+
+	set(DTSS_QUEUE_MAX_PRIORITY, _i);
+	spec.array = "0-3";
+	after.task = engine_submit(&e, &spec);
+	spec.after = &after;
+	spec.after_count = 1;
+	spec.after_when = &each;
+	second = engine_submit(&e, &spec);
+	engine_pump(&e);
+	ck_assert_int_eq(engine_view(&e, (dtss_task_id){ DTSS_ARRAY_TASK(second.v, 0) }).spec->priority, _i);
+}
+END_TEST
+
 START_TEST(a_cap_refuses_more_and_implies_a_default)
 {
 	struct dtss_resource cpu = { "cpu", 2501 };
@@ -229,6 +248,7 @@ Suite *suite_unit_queue_policy(void)
 	tcase_add_loop_test(t, a_large_task_reserves_a_worker_against_an_owner_who_has_more, 0, ENGINE_CHANGES);
 	tcase_add_loop_test(t, owners_of_small_and_large_tasks_get_equal_time, 0, 6);
 	tcase_add_loop_test(t, a_switch_without_memory_changes_nothing, 0, 18);
+	tcase_add_loop_test(t, the_indices_of_a_dependent_array_keep_to_the_priority_cap, 0, 2);
 	suite_add_tcase(s, t);
 	return s;
 }
