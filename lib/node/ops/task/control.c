@@ -2,6 +2,7 @@
 #include "node/kernel/cluster/gate.h"
 #include "node/kernel/recall.h"
 #include "node/ops/ops.h"
+#include "node/ops/task/admission.h"
 
 /* The operations on one task. */
 
@@ -46,12 +47,27 @@ void node_op_hold(struct dtss_node *n, struct dtss_time now, struct node_request
 	node_recall_then(n, now, r, control_apply);
 }
 
+/* To make a task run sooner, the caller needs the rights to submit it now. Returns 1 if it has answered the request. */
+static int control_refuse(struct dtss_node *n, struct node_request *r)
+{
+	struct dtss_task_view view = { 0 };
+	const int rc = r->principal != NULL ? dtss_sched_task_get(n->sched, r->task, &view) : DTSS_E_NOT_FOUND;
+
+	if (rc == 0 || rc == DTSS_E_NOT_FOUND)
+		return rc == 0 && node_admit_refuse(n, r, r->principal, view.spec, ADMISSION_RIGHTS_ONLY, 0);
+	node_answer(n, r, rc, 0);
+	return 1;
+}
+
 void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request)
 {
-	const int rc = node_engine_release(n, now, request->u.task);
+	int rc;
 
 	r->task = request->u.task;
+	if (control_refuse(n, r))
+		return;
+	rc = node_engine_release(n, now, r->task);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
@@ -62,7 +78,8 @@ void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	r->task = request->u.priority.task;
 	r->priority = request->u.priority.value;
-	node_recall_then(n, now, r, control_apply);
+	if (!control_refuse(n, r))
+		node_recall_then(n, now, r, control_apply);
 }
 
 void node_op_remove(struct dtss_node *n, struct dtss_time now, struct node_request *r,

@@ -84,6 +84,23 @@ START_TEST(a_foreign_task_looks_like_a_missing_one)
 }
 END_TEST
 
+START_TEST(a_release_needs_the_current_rights)
+{
+	struct dtss_task_spec spec = spec_in("shared");
+	struct dtss_principal reduced = as_alice;
+	dtss_task_id id;
+
+	callers_open(_i);
+	spec.user = "alice";
+	id = submit_as(&as_alice, &spec);
+	reduced.user_count = 0;
+	ck_assert_int_eq(ask_task_as(&reduced, DTSS_REQUEST_HOLD, id), 0);
+	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_RELEASE, id), DTSS_E_DENIED, "user", "allows none");
+	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_PRIORITY, id), DTSS_E_DENIED, "user", "allows none");
+	ck_assert_int_eq(ask_task_as(&as_operator, DTSS_REQUEST_RELEASE, id), 0);
+}
+END_TEST
+
 START_TEST(after_names_only_own_tasks)
 {
 	struct dtss_task_spec spec = spec_in("shared");
@@ -579,6 +596,7 @@ Suite *suite_unit_access_tasks(void)
 	tcase_add_loop_test(tcase, an_attempt_acts_for_its_owner_until_it_ends, 0, CALLERS_WAYS);
 	tcase_add_test(tcase, a_client_of_an_older_release_gets_no_owner);
 	tcase_add_test(tcase, a_malformed_principal_is_rejected);
+	tcase_add_loop_test(tcase, a_release_needs_the_current_rights, 0, CALLERS_WAYS);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
