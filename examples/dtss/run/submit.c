@@ -289,6 +289,9 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 		say("%zu of %zu tasks were submitted; to resume, submit the same file with --key %s, "
 		    "which adds only the missing tasks",
 		    progress.taken, count, key);
+	if (progress.taken > 1 && json_object_get(cli->task, "artifacts") &&
+	    !json_object_get(json_object_get(cli->task, "labels"), DTSS_LABEL_GROUP))
+		say("without --group, the artifacts of each task expire by themselves, even while the other tasks run");
 	parting_words("%s", ""); /* whoever stops waiting has lost nothing */
 	jobs_fini(&jobs);
 	return rc == 0 && progress.refused == 0 ? CLI_OK : CLI_FAILED;

@@ -29,6 +29,7 @@ struct node_removal {
 	dtss_task_id array; /* the latest try of the task's array, if retention has checked that; otherwise 0 */
 	const char *queue;
 	int64_t finished_ns;
+	uint64_t peers;   /* The name by which the unsuccessful tasks of its group keep a succeeded task, or 0. */
 	uint64_t name;    /* While a dependent is being looked up, the ID that it refers to; otherwise 0. */
 	uint64_t suspect; /* A dependent that needed the task at the first look, which did not wait for the store. */
 };
@@ -49,23 +50,39 @@ void node_remove_decline(struct dtss_node *n, struct node_request *r, int is_soo
 	node_answer(n, r, 0, 0);
 }
 
-/* An open group that no task waits for may be fed for ever, so it keeps a limited number of tasks for a limited time. */
+/* A group that no task waits for may be fed for ever, so it keeps a limited number of tasks for a limited time. */
+static int removal_group_may_keep(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
+{
+	const struct node_removal *m = r->removal;
+	struct group_state group;
+	const int exists = group_state_get(n->sched, m->group, &group) == 0;
+	uint64_t count = 0;
+	int64_t until_ns;
+
+	for (uint32_t state = DTSS_TASK_SUCCEEDED; exists && state < DTSS_TASK_STATES; state++)
+		count += group.counts[state];
+	until_ns = r->expiry->reason == EXPIRY_AGE ? node_retention_until(n, now, m->queue, m->state) : now.wall_ns;
+	return count <= OPEN_GROUP_TASKS_MAX && m->finished_ns >= until_ns - OPEN_GROUP_DELAY_NS_MAX;
+}
+
 static int removal_group_keeps(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
 	const struct node_removal *m = r->removal;
 	struct group_state group;
-	uint64_t count = 0;
-	int64_t until_ns;
 
 	if (r->expiry == NULL || r->expiry->reason == EXPIRY_OVERFLOW || m->group == NULL ||
 	    group_state_get(n->sched, m->group, &group) != 0)
 		return 0;
 	if (group.is_awaited || group.closed || !group.is_busy)
 		return group.is_awaited || group.is_busy;
-	for (uint32_t state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++)
-		count += group.counts[state];
-	until_ns = r->expiry->reason == EXPIRY_AGE ? node_retention_until(n, now, m->queue, m->state) : now.wall_ns;
-	return count <= OPEN_GROUP_TASKS_MAX && m->finished_ns >= until_ns - OPEN_GROUP_DELAY_NS_MAX;
+	return removal_group_may_keep(n, now, r);
+}
+
+/* The retry of a group repeats only its unsuccessful tasks, so such a task keeps the succeeded ones. */
+static int removal_waits_for_retry(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
+{
+	return r->expiry != NULL && r->expiry->reason == EXPIRY_AGE && r->removal->group != NULL &&
+	       r->removal->state == DTSS_TASK_SUCCEEDED && removal_group_may_keep(n, now, r);
 }
 
 static void removal_name(struct node_removal *m, uint64_t id)
@@ -193,6 +210,9 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 	removal_lineage(r->removal, found);
 	if (r->internal && found->links.successor == 0 && group_is_final(view->spec)) /* A user may remove it. */
 		removal_name(r->removal, node_needed_group(group_of(view->spec)));
+	else if (removal_waits_for_retry(n, now, r))
+		r->removal->peers = node_needed_group(r->removal->group);
+	removal_name(r->removal, r->removal->peers);
 	if (view->spec->array_of != 0) {
 		r->task.v = spec_array_origin(view->spec);
 		node_lookup_ask(n, r);
@@ -276,6 +296,8 @@ static void removal_dependent(struct dtss_node *n, struct dtss_time now, struct 
 	if (needs && m->suspect != r->task.v) { /* Its submission, retry or removal may not be stored yet. */
 		m->suspect = r->task.v;
 		node_lookup(n, r);
+	} else if (needs && found != NULL && m->name == m->peers) {
+		node_remove_decline(n, r, 0);
 	} else if (needs && found != NULL) {
 		removal_refuse(n, r, found->view);
 	} else {

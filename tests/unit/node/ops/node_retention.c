@@ -398,6 +398,32 @@ START_TEST(a_busy_open_group_keeps_its_tasks_for_a_limited_time)
 }
 END_TEST
 
+START_TEST(an_unsuccessful_group_keeps_its_succeeded_tasks)
+{
+	const struct dtss_retention_rule rules[] = { { .age_ms = DAY }, { .states = SUCCEEDED, .age_ms = HOUR } };
+	const struct dtss_pair label = { DTSS_LABEL_GROUP, "g" };
+	struct dtss_task_spec spec = rig_spec("member");
+	dtss_task_id good, bad;
+
+	keep(rules, 2);
+	spec.labels = &label;
+	spec.label_count = 1;
+	good = submit(&spec);
+	bad = submit(&spec);
+	ask(DTSS_REQUEST_CANCEL, bad);
+	r.slots = 1;
+	rig_heartbeat(&r);
+	rig_reports(&r, good, r.assign.fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	rig_pass(&r, 3 * HOUR);
+	ck_assert(there(good));
+	if (_i == 0)
+		ask(DTSS_REQUEST_REMOVE, bad);
+	rig_pass(&r, _i == 0 ? 2 * HOUR : DAY);
+	ck_assert(!there(good));
+}
+END_TEST
+
 START_TEST(a_group_keeps_its_tasks_while_a_task_waits_for_it)
 {
 	const struct dtss_retention_rule rule = { .age_ms = HOUR };
@@ -441,6 +467,7 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_test(t, the_last_rule_that_fits_decides);
 	tcase_add_test(t, keys_stay_as_long_as_promised);
 	tcase_add_test(t, nonsense_changes_nothing);
+	tcase_add_loop_test(t, an_unsuccessful_group_keeps_its_succeeded_tasks, 0, 2);
 	suite_add_tcase(s, t);
 	return s;
 }
