@@ -32,7 +32,8 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 		if (rc < 0)
 			return rc;
 		at += rc;
-		if (strcmp(argv[at - 1], "--") == 0)
+		if (strcmp(argv[at - 1], "--") == 0 &&
+		    cli->operand_count <= 1) /* Otherwise a command has begun already. */
 			(void)json_object_set_new(cli->given, "--", json_true());
 		if (strcmp(argv[at - 1], "--") == 0 || at == argc)
 			break;

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,6 +20,9 @@
 #define OWN_OPTIONS                                                                                                      \
 	" queue after after-group after-run on on-each each array max-active retries priority wait upload artifact mem " \
 	"notify-run notify-on fair-key singleton start-deadline cron every on-signal on-file "
+#define UNITS                                                                                                             \
+	" ms s sec secs second seconds m min mins minute minutes h hr hrs hour hours d day days week weeks month months " \
+	"k K KB KiB M mb MB MiB g G gb GB GiB T TB TiB "
 #define SIMILAR_PROGRAMS " dtss sbatch srun docker podman kubectl helm pip pip3 celery "
 
 static int is_listed(const char *list, const char *word, size_t len)
@@ -38,6 +42,19 @@ static int is_file(const char *path, int access_mode)
 	struct stat st;
 
 	return stat(path, &st) == 0 && S_ISREG(st.st_mode) && access(path, access_mode) == 0;
+}
+
+int mistakes_in_path(const char *dirs, const char *word)
+{
+	char path[PATH_LEN_MAX];
+
+	for (size_t len; dirs && *dirs; dirs += len + (dirs[len] == ':')) {
+		len = strcspn(dirs, ":");
+		snprintf(path, sizeof path, "%.*s/%s", (int)len, dirs, word);
+		if (is_file(path, X_OK))
+			return 1;
+	}
+	return 0;
 }
 
 /* Warns with the corrected command line, in which "..." stands for the options that were given. */
@@ -66,6 +83,34 @@ static int is_shell_command(const char *word)
 					   (strchr(word, ' ') && (!strchr(first, '/') || is_file(first, X_OK))));
 }
 
+/* In "--timeout 2 h" or "--tag a b -- make", the rest of an option's value is the first word of the command. */
+static int check_stray(const struct cli *cli, const char *word, int has_dashes)
+{
+	const char *option;
+	json_t *value;
+
+	if (json_task_has_image(cli->task) || strchr(word, '/') || mistakes_in_path(getenv("PATH"), word))
+		return 0;
+	json_object_foreach (is_listed(UNITS, word, strlen(word)) ? cli->given : NULL, option, value) {
+		const char *number = task_text(cli->given, option);
+		const struct json_field *field = command_field(cli, option, &value);
+
+		if (field && number[0] && !number[strspn(number, "0123456789")] &&
+		    is_listed(" DURATION SIZE ", field->option.value, strlen(field->option.value))) {
+			say("--%s %s: \"%s\" would become the command; write the unit without a space, as in 2h, 1d or 8G",
+			    option, number, word);
+			return -1;
+		}
+	}
+	if (!has_dashes && !strchr("0123456789", word[0]) && !strchr(word, '='))
+		return 0;
+	return warn_request(
+		cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+		"\"%.64s\" is run as the program; an option takes one word, so quote its value or repeat the option, "
+		"and put -- before the command",
+		word);
+}
+
 /* After the shell has expanded --upload *.dat, the second file is the first word of the command. */
 static int check_pattern(const struct cli *cli, char **words, int count, int end)
 {
@@ -75,7 +120,7 @@ static int check_pattern(const struct cli *cli, char **words, int count, int end
 
 	if (!json_object_get(cli->given, option) || end == count || access(words[0], F_OK) != 0 ||
 	    (name != words[0] && is_file(words[0], X_OK)))
-		return 0;
+		return check_stray(cli, words[0], end < count);
 	snprintf(problem, sizeof problem, "--%s takes one path, so %.64s is run as the program", option, words[0]);
 	snprintf(fix, sizeof fix, " --%s '%.*s*%s' --", option, (int)(name - words[0]), words[0], extension(name));
 	return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words + end + 1, count - end - 1);

@@ -4,6 +4,8 @@
 
 #include "dtss/cli.h"
 
+/* Returns 1 if word is a program in one of dirs, which has the format of PATH or is NULL. */
+int mistakes_in_path(const char *dirs, const char *word);
 /* Warns if these words, at least one, are probably not the command that was meant. Returns as warn_request() does. */
 int mistakes_check(const struct cli *cli, char **words, int count);
 /*

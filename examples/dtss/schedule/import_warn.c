@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "dtss/output/warn.h"
+#include "dtss/run/mistakes.h"
 
 #define USER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 #define USER_LEN_MAX 32
@@ -19,19 +20,11 @@ static int is_program(const struct import *im, const char *word)
 	static const char *const builtins[] = { ".",    "cd",    "command", "eval",  "exec", "export", "for",
 						"if",   "set",   "source",  "time",  "trap", "ulimit", "umask",
 						"case", "unset", "until",   "while", "echo", "test" };
-	const char *dirs = import_variable(im, "PATH", "/usr/bin:/bin");
-	char path[PATH_MAX];
 
 	for (size_t i = 0; i < sizeof builtins / sizeof builtins[0]; i++)
 		if (strcmp(word, builtins[i]) == 0)
 			return 1;
-	for (size_t len; *dirs; dirs += len + (dirs[len] == ':')) {
-		len = strcspn(dirs, ":");
-		snprintf(path, sizeof path, "%.*s/%s", (int)len, dirs, word);
-		if (access(path, X_OK) == 0)
-			return 1;
-	}
-	return 0;
+	return mistakes_in_path(import_variable(im, "PATH", "/usr/bin:/bin"), word);
 }
 
 /* The user may exist only on another host, so a word that is no program counts too if a command seems to follow it. */

@@ -135,6 +135,28 @@ static int merge_image(struct cli *cli, json_t *task)
 	return 0;
 }
 
+/* Released scripts may omit the "--", so a word that could be a program still replaces the command. */
+static int check_bare_command(const struct cli *cli, const json_t *old)
+{
+	const char *word = cli->operands[1];
+	char *path = schedule_path(word, ""), command[COMMAND_TEXT_MAX];
+	struct call call = { .quiet = 1 };
+	const int is_schedule = path && strcmp(word, cli->operands[0]) != 0 &&
+				call_ask(cli, &call, "GET", path, NULL) == 0;
+
+	free(path);
+	call_fini(&call);
+	if (is_schedule) {
+		say("\"%.64s\" is another schedule; edit one at a time, and put -- before a new command", word);
+		return -1;
+	}
+	schedule_command_text(old, command, sizeof command);
+	return warn_request(
+		cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+		"\"%.64s\" replaces the schedule's command (if that is intended, put -- before it); the old command: %s",
+		word, command);
+}
+
 static int merge(struct cli *cli, json_t *definition, const json_t *old)
 {
 	const char *option;
@@ -154,7 +176,8 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	if ((cli->operand_count > 1 || cli->file || json_object_get(cli->task, "cwd")) &&
 	    schedule_directory_choose(cli, old) != 0)
 		return -1;
-	if (cli->operand_count > 1 && task_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0)
+	if (cli->operand_count > 1 && (task_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0 ||
+				       (!json_object_get(cli->given, "--") && check_bare_command(cli, old) != 0)))
 		return -1;
 	if (json_object_update(definition, cli->schedule) != 0 ||
 	    (json_object_get(definition, "task") && merge_task(json_object_get(definition, "task"), cli->task) != 0))

@@ -169,6 +169,21 @@ def omitted_tasks_and_workers_are_named():
     has(err("dtss submit --strict --on-each web true", 1), "dtss submit --on b", "allow no_worker")
 
 
+def a_stray_word_does_not_silently_become_the_command() -> None:
+    server = connect(Scheduler())
+    err("dtss schedule add db --every 1d -- touch backup && dtss schedule add sync --every 1d -- true")
+    before = server.dtss("schedule", "ls")
+    for command in ("schedule edit db --timeout 2 h", "schedule edit db --timeout 2 h -- true",
+                    "schedule add j --every 1 day -- true", "submit --mem 8000000 K true", "submit --in 5 min true"):
+        has(err(f"dtss {command}", 1), "write the unit without a space")
+    has(err("dtss schedule edit db sync --timeout 1h", 1), '"sync" is another schedule')
+    same((server.dtss("schedule", "ls"), server.dtss("ls")), (before, ""))
+    for options in ("--tag a b --", "--timeout 1h 30m", "--env A=1 B=2"):
+        has(err(f"dtss submit --dry-run {options} true"), "is run as the program")
+    has(err("dtss schedule edit db date"), "warning: ", "the old command: touch backup")
+    same(err("dtss schedule edit db -- sync; dtss submit --dry-run --timeout 2 -- h"), "")
+
+
 def schedules_keep_their_meaning():
     server = connect(Scheduler())
     err("dtss schedule add s --begin '2100-01-05 09:00' --tz Asia/Tokyo --every 1h --tag a --on w -- true")
