@@ -255,7 +255,8 @@ const struct command commands[] = {
 	{ "schedule edit", "NAME [-- CMD [ARGUMENT]...]",
 	  "Change the settings, the command or the workflow of a schedule.\n"
 	  "Settings that you do not specify are kept. An empty value, as in --timeout '', restores the default "
-	  "that is shown below.",
+	  "that is shown below.\n"
+	  "A new command runs in your current directory, unless the schedule has --cwd.",
 	  1, INT_MAX, .run = command_schedule_edit, .flags = COMMAND_EDITS, .groups = help_task_groups,
 	  .advise = docker_advice, .helps = schedule_edit_helps },
 	{ "schedule ls", "", "List the schedules with their next and last runs.", 0, 0, .run = command_schedule_ls },

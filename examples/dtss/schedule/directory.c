@@ -8,6 +8,7 @@
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "dtss/files/files.h"
+#include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
@@ -59,9 +60,14 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 	free(current);
 	if (chosen)
 		return json_object_set(cli->task, "cwd", chosen);
-	if (!cli->file && here[0] && !is_current)
-		say("the schedule now runs in the current directory instead of %s; add --cwd DIR to choose another",
-		    here);
+	if (!cli->file && here[0] && !is_current &&
+	    warn_request(
+		    json_object_get(cli->task, "strict") || json_object_get(cli->task, "allow") ? cli->task : old,
+		    DTSS_WARNING_REPLACED_LIST,
+		    "the schedule now runs in the current directory instead of %s, so relative paths refer to other files; "
+		    "to keep the directory, repeat the edit with --cwd '%s'",
+		    here, here) != 0)
+		return -1;
 	if (!cli->file) /* Deploy scripts for release 0.2 rely on this, to run the ./program of the new directory. */
 		return schedule_place(cli);
 	if (here[0] && !is_current)
