@@ -224,6 +224,22 @@ static const char *interpreter_of_item(const json_t *argv)
 	return NULL;
 }
 
+/* Finds those of GNU parallel. A number in braces is also common in ${1}, HEAD@{1}, [a-z]{2} and "{0} {1}". */
+static int has_foreign_placeholder(const char *word)
+{
+	for (const char *at = word; (at = strchr(at, '{')); at++) {
+		const size_t digits = strspn(at + 1, "123456789"), marks = strspn(at + 1 + digits, "./#%");
+		const int before = at > word ? at[-1] : '/';
+
+		if (at[1 + digits + marks] != '}' || before == '$' || strncmp(at, "{.}", 3) == 0)
+			continue;
+		if (marks > 0 || (digits == 1 && !strstr(word, "{0}") && !strchr(word, '\\') &&
+				  (at[1] == '1' ? !strchr("@])", before) : before == '/')))
+			return 1;
+	}
+	return 0;
+}
+
 int each_complete(json_t *task)
 {
 	json_t *argv = json_object_get(task, "argv"), *value;
@@ -236,7 +252,7 @@ int each_complete(json_t *task)
 	json_array_foreach (argv, i, value) {
 		word = json_string_value(value);
 		uses_item |= has_placeholder(word) || strstr(word, "DTSS_ITEM");
-		if (strstr(word, "{/}") || strstr(word, "{//}") || strstr(word, "{/.}") || strstr(word, "{#}")) {
+		if (has_foreign_placeholder(word)) {
 			say("--each has only the placeholders {} and {.}, so it cannot complete \"%.64s\"", word);
 			return -1;
 		}

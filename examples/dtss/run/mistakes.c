@@ -213,6 +213,10 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	const char *type = extension(words[0]);
 	int end = 0;
 
+	if (is_program && is_shell_command(words[0]) && json_object_get(cli->given, "each"))
+		return warn_request(cli->task, DTSS_WARNING_SHELL_SYNTAX,
+				    "no shell reads the command, so all of it is taken as the name of a program; "
+				    "use sh -c and write \"$1\" for the item, as in: sh -c 'sort \"$1\" | uniq'");
 	if (is_program && is_shell_command(words[0]))
 		return suggest(cli, DTSS_WARNING_SHELL_SYNTAX,
 			       "no shell reads the command, so all of it is taken as "

@@ -14,6 +14,7 @@ static const char *const scenarios[] = {
 	"omitted_tasks_and_workers_are_named",
 	"a_stray_word_does_not_silently_become_the_command",
 	"a_new_command_in_another_directory_warns",
+	"each_refuses_foreign_placeholders",
 	"schedules_keep_their_meaning",
 	"an_overridden_keep_rule_is_logged",
 	"no_example_of_the_manual_warns",

@@ -193,6 +193,15 @@ def a_new_command_in_another_directory_warns() -> None:
     has(err("cd other; dtss schedule edit s -- pwd"), "warning: ", f"--cwd '{os.getcwd()}'")
 
 
+def each_refuses_foreign_placeholders() -> None:
+    connect(Scheduler())
+    each = "dtss submit --dry-run --each a b --"
+    for word in ("{1}.bak", "out_{1}", "{2}", "{%}", "{1/.}", "{..}", "{#}", "{//}"):
+        has(err(f"{each} cp {{}} '{word}'", 1), "only the placeholders")
+    same(err(each + r" echo {} {.} '${1}' 'HEAD@{1}' '[0-9]{1}' 'a{2}' '\d{1}' '{0} {1}' '{'"), "")
+    same(err(each + " " + err(each + " 'echo {} | cat'").split("as in: ")[1]), "")
+
+
 def schedules_keep_their_meaning():
     server = connect(Scheduler())
     err("dtss schedule add s --begin '2100-01-05 09:00' --tz Asia/Tokyo --every 1h --tag a --on w -- true")
