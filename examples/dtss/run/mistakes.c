@@ -8,12 +8,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/json/json_container.h"
+#include "common/rfc3339.h"
 #include "common/script.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
 #define PART_MAX 200
+#define PAST_NS INT64_C(60000000000) /* A time without seconds may mean the current minute. */
 #define SCRIPT_HEAD_BYTES 8192
 
 /* Options that few other programs have, and the programs that do have them. */
@@ -211,8 +213,14 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	/* In a container, the words may be the arguments of an entrypoint. */
 	const int is_program = !json_task_has_image(cli->task);
 	const char *type = extension(words[0]);
+	int64_t start_ns;
 	int end = 0;
 
+	if (json_object_get(cli->given, "at") && rfc3339_parse(task_text(cli->task, "not_before"), &start_ns) == 0 &&
+	    start_ns < dtss_now().wall_ns - PAST_NS &&
+	    warn_request(cli->task, DTSS_WARNING_LITERAL_VALUE, "--at %s is in the past, so it does not delay the task",
+			 task_text(cli->given, "at")) != 0)
+		return -1;
 	if (is_program && is_shell_command(words[0]) && json_object_get(cli->given, "each"))
 		return warn_request(cli->task, DTSS_WARNING_SHELL_SYNTAX,
 				    "no shell reads the command, so all of it is taken as the name of a program; "

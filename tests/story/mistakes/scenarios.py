@@ -82,6 +82,7 @@ def strict_refuses_and_allow_silences():
     server.dtss("queue", "set", "default", "--default-timeout", "1h")
     cleanup.write("tab", "@yearly sudo true\n")
     cases = [("shell_syntax", "submit OPTION 'a && b'"), ("small_memory", "submit OPTION --mem 100 true"),
+             ("literal_value", "submit OPTION --at '2020-01-01 03:00' true"),
              ("no_worker", "submit OPTION --tag absent true"),
              ("no_worker", "submit OPTION --tag absent --lines hosts"),
              ("queue_default", "submit OPTION --timeout 0 true"), ("ignored_input", "submit OPTION true <hosts"),
