@@ -255,9 +255,9 @@ static int follow_former(struct apply *a, const struct import_job *job, const ch
 	const char *former = task_text(job->former, "name");
 	const int paused = json_object_get(a->paused, former) != NULL;
 
-	say("line %zu: treated as a changed version of the existing schedule %s, so that schedule's "
-	    "settings are kept%s",
-	    job->line, former, paused ? "; it is paused until you use dtss schedule resume" : "");
+	say("line %zu: schedule %s takes its settings from the similar schedule %s%s%s", job->line, name, former,
+	    !a->im->cli->prune && json_object_get(a->unmatched, former) ? ", which remains until you use --prune" : "",
+	    paused ? "; it is paused until you use dtss schedule resume" : "");
 	return paused && !job->existing ? post_verb(a, name, "/pause") : 0;
 }
 
@@ -388,8 +388,10 @@ int import_apply(struct import *im)
 		say("dry run: nothing was changed");
 	else if (rc == 0 && a.changes > 0)
 		say("cron still runs these jobs too; remove them from the crontab so that they do not run twice");
-	if (rc == 0 && !im->cli->dry_run && a.additions > 0)
+	if (rc == 0 && !im->cli->dry_run && a.additions > 0) {
 		say("a job that hangs can take all slots and block the others; set --timeout with dtss schedule edit");
+		say("as under cron, runs that are due during downtime are skipped; --missed run_once catches up");
+	}
 	call_fini(&a.call);
 	json_decref(a.names);
 	json_decref(a.unmatched);

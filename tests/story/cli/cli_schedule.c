@@ -254,7 +254,8 @@ START_TEST(a_crontab_moves_in)
 	ck_assert_int_eq(strncmp(run.err, still, strlen(still)), 0);
 	ck_assert_str_eq(
 		run.err + strlen(still),
-		"dtss: a job that hangs can take all slots and block the others; set --timeout with dtss schedule edit\n");
+		"dtss: a job that hangs can take all slots and block the others; set --timeout with dtss schedule edit\n"
+		"dtss: as under cron, runs that are due during downtime are skipped; --missed run_once catches up\n");
 	expect("dtss wait $(dtss schedule fire $(dtss schedule ls | grep ^cat | cut -f 1)) && dtss logs 1",
 	       "one\ntwo\nhello 100%\n");
 	import("CRON_TZ=Asia/Tokyo\nGREETING=hello\n@daily /bin/true\n30 2 * * 1  cat; echo $GREETING 100\\%%one%two\n",
