@@ -15,6 +15,7 @@
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/warnings.h"
 
 #define CLOCK_SLACK_NS INT64_C(60000000000) /* by which the clocks of this machine and the scheduler may differ */
 
@@ -144,8 +145,10 @@ static void result_text(const struct cli *cli, json_t *schedule, char *buf, size
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? ", " : "",
 			 strcmp(task_text(call.json, "state"), "failed") == 0 ? end : "");
 		id = task_number(call.json, "retried_by");
-		if (id <= 0)
+		if (id <= 0) {
 			warn_of_last_run(schedule, call.json);
+			warnings_check_notice(cli, call.json);
+		}
 		if (id <= 0 && !task_is_final(call.json))
 			warn_of_pile(cli, schedule);
 	}

@@ -87,6 +87,24 @@ void warnings_note(const struct cli *cli, const json_t *task)
 	json_decref(of_indices);
 }
 
+void warnings_check_notice(const struct cli *cli, const json_t *task)
+{
+	struct cli notices = *cli;
+	char label[40];
+	long long id;
+
+	if (!json_object_get(task, "notify_run") || !task_is_final(task))
+		return;
+	snprintf(label, sizeof label, "notice_of=%lld", (long long)task_number(task, "id"));
+	notices.filter_count = 0;
+	(void)filter_set(&notices, "label", label);
+	(void)filter_set(&notices, "state", FILTER_RETRY_STATES);
+	(void)filter_set(&notices, "retried", "no");
+	if ((id = pages_first_id(&notices)) > 0)
+		say("warning: the notification of task %lld failed; see dtss why %lld, or repeat it with dtss retry %lld",
+		    (long long)task_number(task, "id"), id, id);
+}
+
 void warnings_print(void)
 {
 	const char *code;

@@ -6,6 +6,8 @@
 
 /* Keeps the warnings of a finished task for warnings_print(), once for each task. For an array, it reads its indices. */
 void warnings_note(const struct cli *cli, const json_t *task);
+/* Warns on stderr if the --notify-run command of a task has failed and was not retried. */
+void warnings_check_notice(const struct cli *cli, const json_t *task);
 /* Prints each code that was noted once, with a count, on stderr. */
 void warnings_print(void);
 /* Writes the codes of a task's or a run's warnings, such as "left_files,no_result", or "". */

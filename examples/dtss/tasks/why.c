@@ -169,6 +169,7 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	print_links(cli, answer);
 	putchar('\n');
 	warnings_show(task, "  warning ");
+	warnings_check_notice(cli, task);
 	json_decref(task);
 	return CLI_OK;
 }

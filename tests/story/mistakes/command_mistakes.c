@@ -15,6 +15,7 @@ static const char *const scenarios[] = {
 	"a_stray_word_does_not_silently_become_the_command",
 	"a_new_command_in_another_directory_warns",
 	"each_refuses_foreign_placeholders",
+	"a_failed_notification_is_reported",
 	"schedules_keep_their_meaning",
 	"an_overridden_keep_rule_is_logged",
 	"no_example_of_the_manual_warns",

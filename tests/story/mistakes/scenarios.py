@@ -203,6 +203,15 @@ def each_refuses_foreign_placeholders() -> None:
     same(err(each + " " + err(each + " 'echo {} | cat'").split("as in: ")[1]), "")
 
 
+def a_failed_notification_is_reported() -> None:
+    connect(Scheduler()).agent("w")
+    err("dtss schedule add s --every 1d --notify-run 'test -e net' -- false; dtss schedule fire s")
+    err("dtss wait 1 || dtss wait 2", 1)
+    for command in ("schedule ls", "why s"):
+        has(err(f"dtss {command}"), "the notification of task 1 failed", "dtss retry 2")
+    same(err("touch net; dtss wait $(dtss retry 2) && dtss schedule ls"), "")
+
+
 def schedules_keep_their_meaning():
     server = connect(Scheduler())
     err("dtss schedule add s --begin '2100-01-05 09:00' --tz Asia/Tokyo --every 1h --tag a --on w -- true")
