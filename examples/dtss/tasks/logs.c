@@ -156,11 +156,27 @@ static int hint_stderr(const struct cli *cli, json_int_t id)
 
 static int logs_of(struct cli *cli, json_int_t id);
 
+/* Unlike a continuation, the retry of a whole array has its own indices, which --array does not select. */
+static void tell_retries(const struct cli *cli, json_int_t array)
+{
+	struct call call = { .quiet = 1, .advisory = 1 };
+
+	for (json_int_t id = array; id > 0 && call_ask_task(cli, &call, id) == 0;
+	     id = task_number(call.json, "retried_by"))
+		if (id != array && task_is_array(call.json) &&
+		    !json_object_get(json_object_get(call.json, "labels"), DTSS_LABEL_CONTINUES))
+			say("array %lld was retried; print that output with dtss logs --array %lld", (long long)array,
+			    (long long)id);
+	call_fini(&call);
+}
+
 /* Returns the exit status, which is a failure if the selected array or group has lost tasks. */
 static int check_stored(const struct cli *cli, int status)
 {
 	const char *array = filter_value(cli, "array");
 
+	if (status == CLI_OK && array)
+		tell_retries(cli, atoll(array));
 	if (status == CLI_OK && !array && filter_value(cli, "group") && !filter_value(cli, "since"))
 		return group_check_stored(cli, 1) != 0 ? CLI_FAILED : status;
 	return status == CLI_OK && array && indices_check_stored(cli, atoll(array)) != 0 ? CLI_FAILED : status;

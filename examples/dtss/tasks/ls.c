@@ -134,7 +134,7 @@ int command_ls(struct cli *cli)
 	int sorted = cli->sort.count > 0, rc;
 
 	filter_retried(cli);
-	if (!cli->indices && !filter_value(cli, "array") && !filter_value(cli, "label"))
+	if (!cli->indices && !filter_value(cli, "array") && !filter_value(cli, "label") && !filter_value(cli, "worker"))
 		(void)filter_set(cli, "indices", "no");
 	if (cli->columns.count > 0)
 		list.columns = cli->columns;

@@ -212,6 +212,19 @@ def a_failed_notification_is_reported() -> None:
     same(err("touch net; dtss wait $(dtss retry 2) && dtss schedule ls"), "")
 
 
+def the_indices_and_retries_of_an_array_are_found() -> None:
+    connect(Scheduler()).agent("w")
+    err("echo 1 >n; dtss submit --wait --array 0 -- sh -c 'cat n; false'", 1)
+    cleanup.shell("dtss ls --worker w | wc -l", "1\n")
+    err("for n in 2 3; do echo $n >n; dtss retry '1[0]'; ! dtss wait 1; done")
+    for follow in ("", "-f"):
+        out = cleanup.shell(f"dtss logs {follow} --array 1 | grep -o '.$' | sort", "1\n2\n3\n")
+        require("was retried" not in out.stderr, out.stderr)
+    for _ in range(2):
+        retry = cleanup.shell("dtss retry $(dtss ls --state failed --columns id)").stdout.strip()
+        has(err(f"dtss wait {retry} || dtss logs --array 1"), f"that output with dtss logs --array {retry}\n")
+
+
 def schedules_keep_their_meaning():
     server = connect(Scheduler())
     err("dtss schedule add s --begin '2100-01-05 09:00' --tz Asia/Tokyo --every 1h --tag a --on w -- true")
