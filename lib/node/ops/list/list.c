@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/indices.h"
+#include "codec/prefetch.h"
 #include "codec/task/warning.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -40,6 +41,7 @@ struct node_list {
 	const char *owner;  /* NULL: any */
 	uint32_t old;       /* 1: the store knows LIST alone */
 	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
+	uint32_t states;    /* as requested; if these include ready, the query also finds prefetched tasks */
 	uint32_t flags;     /* enum dtss_find_flag */
 	uint64_t block_end; /* of the last array: the id of its last index */
 };
@@ -60,6 +62,8 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 	const struct dtss_task_query *q = &r->list->query;
 	const char *owner = r->list->owner;
 
+	if (q->states != r->list->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
+		return 0;
 	if ((node_list_is_new(q) || q->label_count > 0) && !dtss_task_query_match(q, view))
 		return 0;
 	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
@@ -178,6 +182,8 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 		q->queue = p->queues[0];
 	if (q->order == DTSS_ORDER_OLDEST && !query_by_time(q) && q->after < q->depends_on.v)
 		q->after = q->depends_on.v; /* A dependent has a higher ID than its dependency. */
+	if (q->states & 1U << DTSS_TASK_READY)
+		q->states |= 1U << DTSS_TASK_LEASED;
 	q->flags = 0;
 	q->owner = NULL;
 }
@@ -201,6 +207,7 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	}
 	r->list = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
+		l->states = q.states;
 		l->flags = q.flags;
 		l->limit = q.limit;
 		l->owner = keep_string(&r->keep, q.owner);

@@ -160,6 +160,25 @@ START_TEST(a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_s
 }
 END_TEST
 
+START_TEST(a_list_of_ready_tasks_includes_it_but_no_other_leased_task)
+{
+	const struct dtss_task_query query = { .size = sizeof query, .states = 1U << DTSS_TASK_READY, .limit = 9 };
+	const struct dtss_request find = { .type = DTSS_REQUEST_FIND, .u.find = &query };
+	dtss_task_id other;
+
+	ck_assert_int_eq(request(find), 0);
+	ck_assert_uint_eq(farm.answer.u.list.count, 1);
+	ck_assert_uint_eq(farm.answer.u.list.tasks[0]->id.v, prefetched.v);
+	(void)start(prefetched);
+	farm_worker("idle", 1, "x");
+	other = submit(NULL);
+	(void)response();
+	ck_assert_uint_eq(view_of(other).state, DTSS_TASK_LEASED);
+	ck_assert_int_eq(request(find), 0);
+	ck_assert_uint_eq(farm.answer.u.list.count, 0);
+}
+END_TEST
+
 START_TEST(the_tasks_of_a_worker_exclude_it)
 {
 	struct dtss_task_query query = { .size = sizeof query, .worker = "w" };
@@ -205,6 +224,7 @@ Suite *suite_unit_node_recall(void)
 	tcase_add_loop_test(tcase, stopping_an_array_a_queue_or_a_worker_waits_for_the_return, 0, 4);
 	tcase_add_loop_test(tcase, a_bulk_operation_on_ready_tasks_includes_it_unless_it_has_started, 0, 4);
 	tcase_add_test(tcase, a_bulk_cancellation_of_ready_tasks_spares_one_that_starts_after_the_search);
+	tcase_add_test(tcase, a_list_of_ready_tasks_includes_it_but_no_other_leased_task);
 	tcase_add_test(tcase, the_tasks_of_a_worker_exclude_it);
 	tcase_add_test(tcase, it_can_be_marked_as_succeeded);
 	tcase_add_test(tcase, stored_output_counts_as_a_start);
