@@ -536,12 +536,13 @@ static int start(struct settings *s)
 	return serve(s, &saved);
 }
 
-/* SIGUSR2 would kill the agent while it starts. Blocked, it waits for the main loop. */
+/* SIGHUP and SIGUSR2 would kill the agent while it starts. Blocked, they wait for the main loop. */
 static int prepare_process(struct settings *s, int argc, char **argv)
 {
 	sigset_t mask;
 
 	sigemptyset(&mask);
+	sigaddset(&mask, SIGHUP);
 	sigaddset(&mask, SIGUSR2);
 	if (sigprocmask(SIG_BLOCK, &mask, NULL) < 0 || files_standard() < 0)
 		return -1;

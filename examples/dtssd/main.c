@@ -608,10 +608,20 @@ static void serve(struct dtssd *d)
 		one_round(d);
 }
 
+/* SIGHUP would kill the scheduler while it starts. Blocked, it waits for the main loop. */
+static int prepare_process(void)
+{
+	sigset_t mask;
+
+	sigemptyset(&mask);
+	sigaddset(&mask, SIGHUP);
+	return sigprocmask(SIG_BLOCK, &mask, NULL) < 0 ? -1 : files_standard();
+}
+
 int main(int argc, char **argv)
 {
 	struct dtssd d = { .argc = argc, .argv = select_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1 };
-	int status = files_standard() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
+	int status = prepare_process() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
 
 	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* The statistics take a lock for every allocation. */
 	log_open("dtssd", d.settings.log_format, LOG_INFO);

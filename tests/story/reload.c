@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "support/cli.h"
 #include "support/cluster.h"
 #include "support/dtssd.h"
 #include "support/files.h"
@@ -76,6 +77,26 @@ START_TEST(a_hangup_does_not_end_an_agent)
 }
 END_TEST
 
+START_TEST(a_hangup_during_the_start_is_deferred)
+{
+	struct cli_run shell = { 0 };
+	struct cluster c;
+
+	cluster_open(&c, NULL);
+	/* Each program receives the signal while it waits for its token. */
+	cli_shell(&c, &shell,
+		  "umask 077; for program in 'dtssd --store memory --listen 127.0.0.1:0' "
+		  "\"dtss-agent --allow-root --work-dir $PWD/early --server $DTSS_URL\"; do "
+		  "rm -f token; mkfifo token; $program --token-file token >early.log 2>&1 & "
+		  "{ kill -HUP $!; rm token; echo 0123456789abcdef0123456789abcdef | tee token; } >token; "
+		  "until grep -q 'SIGHUP: reloaded' early.log; do kill -0 $! || exit; sleep 0.01; done; "
+		  "kill $!; wait; done");
+	ck_assert_msg(shell.status == 0, "%s", shell.err);
+	cli_free(&shell);
+	cluster_close(&c);
+}
+END_TEST
+
 /* While a task runs: whoever changes a token wants to lose no work. */
 START_TEST(a_token_is_changed_without_an_end)
 {
@@ -111,6 +132,7 @@ Suite *suite_story_reload(void)
 
 	tcase_add_test(tcase, a_hangup_reads_the_settings_again);
 	tcase_add_test(tcase, a_hangup_does_not_end_an_agent);
+	tcase_add_test(tcase, a_hangup_during_the_start_is_deferred);
 	tcase_add_test(tcase, a_token_is_changed_without_an_end);
 	suite_add_tcase(suite, tcase);
 	return suite;
