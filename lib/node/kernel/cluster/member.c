@@ -102,6 +102,14 @@ uint64_t node_member_remove(struct dtss_node *n)
 		return 0;
 	member_describe(n, &self);
 	self.state = 0;
+	/* The entry of a crashed or restored predecessor at this URL would otherwise reappear as a missing member. */
+	for (size_t i = 0; i < n->cluster->view.member_count; i++) {
+		const struct dtss_member *m = &n->cluster->members[i];
+		const struct dtss_member old = { .holder = m->holder, .url = m->url };
+
+		if (m->age_ms >= CLUSTER_STALE_NS / NS_PER_MS && m->url[0] != '\0' && strcmp(m->url, self.url) == 0)
+			(void)member_submit(n, &old, &serial);
+	}
 	(void)member_submit(n, &self, &serial); /* Otherwise the store removes the member in time. */
 	return serial;
 }

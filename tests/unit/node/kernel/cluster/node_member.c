@@ -74,6 +74,27 @@ START_TEST(a_standby_reports_its_lag)
 }
 END_TEST
 
+START_TEST(a_member_that_leaves_removes_only_its_silent_predecessor)
+{
+	static const struct {
+		const char *url;
+		int is_silent;
+		size_t remaining;
+	} cases[] = { { "http://b", 0, 2 }, { "http://c", 1, 2 }, { "http://b", 1, 1 } };
+
+	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+		struct peer *c;
+
+		b->frozen = cases[i].is_silent;
+		p.advertise = cases[i].url;
+		c = peers_start(&p, 2);
+		peers_pass(&p, 5000);
+		peers_close(c);
+		ck_assert_uint_eq(p.server.cluster.member_count, cases[i].remaining);
+	}
+}
+END_TEST
+
 START_TEST(settings_are_sent_until_the_store_has_them)
 {
 	const struct dtss_setting first[] = { { "x", "1" }, { "y", "2" } }, second[] = { { "x", NULL }, { "y", "3" } };
@@ -337,6 +358,7 @@ Suite *suite_unit_node_member(void)
 	tcase_set_timeout(tc, 60);
 	tcase_add_test(tc, members_with_one_name_get_different_holders);
 	tcase_add_test(tc, a_standby_reports_its_lag);
+	tcase_add_test(tc, a_member_that_leaves_removes_only_its_silent_predecessor);
 	tcase_add_test(tc, a_dead_member_ages_although_the_clock_of_the_store_was_set_back);
 	tcase_add_test(tc, a_leader_resigns_once_most_others_disagree_with_its_clock);
 	tcase_add_test(tc, a_member_of_the_last_release_has_no_known_clock);
