@@ -240,7 +240,13 @@ def test_expiring_credentials(site, monitor):
     s.dtss("token", "rotate", "node")
     monitor.expect()
     s.dtss("token", "revoke", "node")
+    s.dtss("token", "create", "owner", "--role", "submitter", "--expires", "100d")
+    travel(200)
+    assert "1 token has expired" in status(s)
+    monitor.expect("TokenExpires")
+    s.dtss("token", "revoke", "owner")
     travel(340)
+    assert "TLS certificate" in status(s)
     monitor.expect("CertificateExpires")
     monitor.evaluate()
 

@@ -322,7 +322,8 @@ static void file_storage(FILE *out, const struct file_service *f)
 
 static void expiring_tokens(FILE *out, const struct server *server)
 {
-	family(out, "tokens_expiring", "gauge", "Tokens that expire within 7 days and expired worker tokens, by role.");
+	family(out, "tokens_expiring", "gauge",
+	       "Tokens that expire within 7 days or, except for readers, have expired, by role.");
 #define ROLE_SAMPLE(role, value, name)                                                                                 \
 	fprintf(out, "dtss_tokens_expiring{role=\"" name "\"} %zu\n",                                                  \
 		auth_count_expiring(server->auth, role, server->now));

@@ -32,7 +32,7 @@ size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time
 		const struct dtss_token *t = a->tokens.tokens[i];
 
 		if (t->expires_ns == 0 || (t->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_INVITATION)) ||
-		    (!auth_is_current(t, now) && t->principal->role != DTSS_ROLE_WORKER))
+		    (!auth_is_current(t, now) && t->principal->role == DTSS_ROLE_READER))
 			continue;
 		count += (role == 0 || t->principal->role == role) && t->expires_ns - now.wall_ns < EXPIRY_NOTICE_NS &&
 			 t->expires_ns - now.wall_ns < now.wall_ns - t->created_ns;

@@ -48,8 +48,8 @@ int auth_in_use(const struct auth *a); /* 1: the store has, or once had, a token
 const struct dtss_token *auth_by_name(const struct auth *a, const char *name);
 const struct dtss_token *auth_by_hash(const struct auth *a, const uint8_t hash[DTSS_TOKEN_HASH_LEN]);
 int auth_is_current(const struct dtss_token *token, struct dtss_time now); /* 1: neither revoked nor expired */
-/* Counts the tokens of a role (0: any) that expire within 7 days and are past half of their lifetime. An expired worker
- * token counts until it is rotated or revoked, because nobody sees that its worker is locked out. a may be NULL. */
+/* Counts the tokens of a role (0: any) that expire within 7 days and are past half of their lifetime. Except for a reader,
+ * an expired token counts until it is rotated or revoked: nobody sees that its worker or tasks are locked out. a may be NULL. */
 size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time now);
 /* 1: the hash is that of the token, or that of its predecessor during their overlap. */
 int auth_has_hash(const struct dtss_token *token, const uint8_t hash[DTSS_TOKEN_HASH_LEN], struct dtss_time now);

@@ -7,6 +7,7 @@
 #include "dtssd/files/files.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/server.h"
+#include "dtssd/tls/tls.h"
 
 #define SHORTAGE_CAP (PROBLEM_SENTENCE_MAX + 64)
 
@@ -165,6 +166,10 @@ static void add_shortages(struct shown_cluster *shown, const char **warnings, co
 		 expiring == 1 ? "token has expired or expires" : "tokens have expired or expire");
 	add_warning(shown, warnings, missing ? texts[0] : NULL);
 	add_warning(shown, warnings, expiring ? texts[1] : NULL);
+	if (s->tls && tls_days_left(s->tls) < TLS_RENEW_DAYS)
+		add_warning(
+			shown, warnings,
+			"the responding scheduler's TLS certificate expires within 30 days; renew it and send SIGHUP");
 	add_warning(shown, warnings, s->files ? file_service_full_warning(s->files, texts[2], SHORTAGE_CAP) : NULL);
 	add_warning(shown, warnings, s->files ? s->files->duplicate_warning : NULL);
 }
@@ -177,7 +182,7 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[14];
+	const char *warnings[15];
 	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP];
 	struct raft_list raft;
 	struct shown_cluster shown = {
