@@ -440,6 +440,12 @@ def test_stalling_leaders_and_a_member_that_never_returns(monitor):
     wait_for(first, "cluster_members_missing", 0)
 
 
+def test_a_standby_with_a_leftover_pause(monitor: Monitor) -> None:
+    first = leader_of([start(monitor, "raft:first")])
+    second = start(monitor, "raft:second", "", "--join", first.url, "--paused")
+    until(lambda: "will pause the cluster" in status(second), "the standby warns")
+
+
 def test_a_raft_cluster_without_a_majority(monitor):
     first = start(monitor, "raft:first")
     leader_of([first])

@@ -231,7 +231,7 @@ static void update_unproven(struct membership *m, const struct dtss_cluster *clu
 }
 
 /* A member of an older release can read a pause, but does not obey it. It can join at any time, so no refusal could prevent that. */
-static void update_pause(struct server *s, const struct dtss_cluster *cluster)
+static void update_pause(struct server *s, const struct dtss_cluster *cluster, const struct dtss_member *self)
 {
 	struct membership *m = s->membership;
 	const int is_paused = (dtss_node_paused(s->node) & DTSS_PAUSE_OPERATOR) != 0;
@@ -239,6 +239,14 @@ static void update_pause(struct server *s, const struct dtss_cluster *cluster)
 
 	m->wants_pause &= !is_paused;
 	m->pause_warning[0] = '\0';
+	/* A paused leader stores the pause with its first batch, so a standby that has reached the leader would know it. */
+	for (size_t i = 0; m->wants_pause && m->leader_url[0] && i < cluster->member_count; i++)
+		if (cluster->members[i].leader && cluster->members[i].state == DTSS_NODE_LEADING &&
+		    cluster->members[i].epoch == cluster->epoch && cluster->members[i].seq <= self->seq)
+			snprintf(m->pause_warning, sizeof m->pause_warning,
+				 "the standby %s was started with --paused, so it will pause the cluster when it takes "
+				 "over; to prevent that, restart it without the option",
+				 m->advertise.url);
 	for (size_t i = 0; (is_paused || m->wants_pause) && i < cluster->member_count; i++)
 		if (cluster->members[i].release < PAUSE_RELEASE && cluster->members[i].age_ms < MEMBER_SILENT_MS)
 			snprintf(
@@ -389,7 +397,7 @@ void membership_update(struct server *s)
 	update_fork(m, &cluster);
 	update_twin(m, &cluster, self, s->now.mono_ns);
 	update_token(s, &cluster);
-	update_pause(s, &cluster);
+	update_pause(s, &cluster, self);
 	update_upgrade(m, &cluster, dtss_node_cluster_release(s->node));
 	if (has_read) {
 		clock_watch_update(&m->clocks, &cluster, self);
