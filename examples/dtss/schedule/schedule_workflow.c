@@ -227,7 +227,7 @@ int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 
 /* ---- queued runs ---- */
 
-size_t schedule_count_queued(const struct cli *cli, const char *name)
+size_t schedule_count_queued(const struct cli *cli, const char *name, size_t *ret_paused)
 {
 	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *runs = json_array();
@@ -235,6 +235,9 @@ size_t schedule_count_queued(const struct cli *cli, const char *name)
 
 	(void)runs_list(cli, &call, &(struct runs_query){ .schedule = name, .states = "queued" }, runs);
 	count = json_array_size(runs);
+	*ret_paused = 0;
+	for (size_t i = 0; i < count; i++)
+		*ret_paused += json_is_true(json_object_get(json_array_get(runs, i), "paused"));
 	json_decref(runs);
 	call_fini(&call);
 	return count;
@@ -244,8 +247,9 @@ void schedule_note_queued(const struct cli *cli, const json_t *before, const jso
 {
 	const json_t *tasks = json_object_get(before, "tasks");
 	const char *name = task_text(after, "name");
-	const size_t count =
-		tasks && !json_equal(tasks, json_object_get(after, "tasks")) ? schedule_count_queued(cli, name) : 0;
+	const size_t count = tasks && !json_equal(tasks, json_object_get(after, "tasks")) ?
+				     schedule_count_queued(cli, name, &(size_t){ 0 }) :
+				     0;
 
 	if (count > 0)
 		say("schedule %s: %zu queued %s the old definition; to use the new one, stop a backfill with "

@@ -149,6 +149,8 @@ static const struct json_field run_fields[] = {
 	{ RUN(tasks), .kind = &kind_counts, .words = &summary_counts, .flags = JSON_THERE,
 	  .about = "The latest tries of its tasks, counted by state" },
 	{ RUN(allowed), .kind = &kind_number, .about = "Number of allowed failures, which tasks counts as succeeded" },
+	{ AS("paused", flags), .kind = &kind_truth, .bit = DTSS_RUN_PAUSED,
+	  .about = "Whether the run stays queued until its schedule is resumed" },
 	{ AS("removed", flags), .kind = &kind_truth, .bit = DTSS_RUN_REMOVED,
 	  .about = "True if retention has removed its tasks" },
 	{ AS("incomplete", flags), .kind = &kind_truth, .bit = DTSS_RUN_INCOMPLETE,

@@ -463,6 +463,12 @@ static void call_run_routes(struct described *d, struct http_reply *reply, const
 		described_call(d, reply, run, calls[i][0], mark ? path : target, calls[i][2]);
 		ck_assert_msg(reply->status / 100 == 2, "%s: %s", target, reply->body);
 	}
+	described_call(
+		d, reply, run, "POST", SCHEDULES,
+		"{\"name\":\"z\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"a\"],\"hold\":true}]}");
+	for (int i = 0; i < 3; i++)
+		described_call(d, reply, run, "POST", i < 2 ? SCHEDULES "/z/fire" : SCHEDULES "/z/pause", "");
+	described_call(d, reply, run, "GET", "/api/v2/runs?state=queued", NULL);
 }
 
 /* The mark of the first task is newer than the cancellation of the second. */
