@@ -30,6 +30,10 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event)
 	event->wall_ns = (int64_t)wire_get64(in);
 	event->attempt = wire_get32(in);
 	event->type = wire_in_range(in, wire_get8(in), DTSS_EVENT_TASK, BATCH_EVENT_LAST);
+	if (event->type == DTSS_EVENT_PRIORITY)
+		in->failed = 1; /* Each event has only one encoding; see batch_put_event(). */
+	if (event->type == DTSS_EVENT_VALUE && event->task != 0)
+		event->type = DTSS_EVENT_PRIORITY;
 	event->from = wire_in_range(in, wire_get8(in), 0, DTSS_TASK_STATES - 1);
 	event->to = wire_in_range(in, wire_get8(in), 0, DTSS_TASK_STATES - 1);
 	event->cause = wire_in_range(in, wire_get8(in), DTSS_CAUSE_NONE, DTSS_CAUSE_RULE);

@@ -20,7 +20,8 @@ void batch_put_event(struct wire_out *out, const struct dtss_event *event)
 	p = wire_add64(p, event->incarnation);
 	p = wire_add64(p, (uint64_t)event->wall_ns);
 	wire_store32(p, event->attempt);
-	p = wire_add8(p + 4, event->type);
+	/* Release 0.4 fails on an unknown type, and events cannot be removed before a rollback. No other VALUE has a task. */
+	p = wire_add8(p + 4, event->type == DTSS_EVENT_PRIORITY ? DTSS_EVENT_VALUE : event->type);
 	p = wire_add8(p, event->from);
 	p = wire_add8(p, event->to);
 	(void)wire_add8(p, event->cause);

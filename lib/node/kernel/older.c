@@ -105,7 +105,7 @@ static void older_refuse_large(struct node_request *r)
 	}
 }
 
-/* Releases before 0.5 cannot decode a priority event. The events may be shared with other requests, so a copy is changed. */
+/* Releases before 0.5 know no priority event. The events may be shared with other requests, so a copy is changed. */
 static void older_hide_priorities(struct node_request *r)
 {
 	struct dtss_answer *a = &r->answer;
