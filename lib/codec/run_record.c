@@ -82,6 +82,9 @@ void run_get(struct pass *p, struct dtss_run *to)
 	to->selected = pass_texts(p, to->selected_count, DTSS_NAME_LEN_MAX);
 }
 
+/* An extension bit without a field. Release 0.4 would never start a paused run, so it must refuse the store. */
+#define RUN_NEWS_PAUSED 1
+
 size_t run_record_encode(const struct run_record *record, void *buf, size_t cap)
 {
 	struct wire_out out;
@@ -89,7 +92,7 @@ size_t run_record_encode(const struct run_record *record, void *buf, size_t cap)
 	wire_begin(&out, buf, cap, WIRE_RUN, 0);
 	run_put(&out, &record->run);
 	wire_put64(&out, record->turn);
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	wire_put_news(&out, WIRE_NEWS_KIND | (record->run.flags & DTSS_RUN_PAUSED ? RUN_NEWS_PAUSED : 0));
 	return wire_end(&out);
 }
 
@@ -99,7 +102,7 @@ static void run_record_get(struct pass *p, void *object)
 
 	run_get(p, &record->run);
 	record->turn = wire_get64(&p->in);
-	(void)wire_get_news(&p->in, WIRE_NEWS_KIND);
+	(void)wire_get_news(&p->in, RUN_NEWS_PAUSED);
 }
 
 int run_record_decode(const void *data, size_t len, const struct dtss_mem *mem, struct run_record **ret_record)

@@ -3,10 +3,16 @@
 """rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps usage totals and drain reasons, and cannot hide a pause."""
 import contextlib
 import pathlib
+import subprocess
 import sys
 
 from deployment import Deployment
 from harness import has, until
+
+QUEUE_A_RUN = """
+    echo 'tasks: {a: {run: "true"}}' >wf.yaml && dtss schedule add wf --every 24h -f wf.yaml
+    dtss schedule fire wf && dtss schedule fire wf
+"""
 
 
 def main(old, new):
@@ -43,6 +49,35 @@ def changed_priority_is_refused(old: pathlib.Path, new: pathlib.Path) -> None:
             site.run(new, "dtss submit true && dtss priority 1 -3")
             has(site.run(old, "dtss ls --columns priority"), "-3")
         has(site.member(old, 0).fails(), "newer")
+        with site.scheduler(new, 0):
+            site.run(new, "dtss cancel 1 && dtss rm 1")
+        with site.scheduler(old, 0) as url:
+            has(site.get(url, "events?after=0"), "cancelled")
+            site.run(old, "dtss submit true")
+
+
+def paused_runs_are_refused(old: pathlib.Path, new: pathlib.Path) -> None:
+    with Deployment("sqlite", "/dev/null") as site, site.server():
+        url = site.env["DTSS_URL"] = "http://" + site.address(0)
+        with site.scheduler(new, 0):
+            site.run(new, QUEUE_A_RUN)
+            has(site.run(new, "dtss schedule pause wf 2>&1 && dtss cancel wf@1"), "1 queued run waits")
+        has(site.member(old, 0).fails(), "newer")
+        with site.scheduler(new, 0):
+            site.run(new, "dtss schedule resume wf")
+        with site.scheduler(old, 0), site.agent(old, url):
+            site.run(old, "dtss wait wf@2 && dtss runs wf")
+
+
+def pause_in_a_mixed_cluster_warns(old: pathlib.Path, new: pathlib.Path) -> None:
+    with Deployment("redis", "/dev/null") as site, site.server(), contextlib.ExitStack() as older:
+        site.env["DTSS_URL"] = older.enter_context(site.scheduler(old, 0, None, "--state-dir", "old"))
+        has(site.run(new, QUEUE_A_RUN + "dtss schedule pause wf 2>&1"), "1 queued run will still start")
+        with site.scheduler(new, 1, None, "--state-dir", "new") as url:
+            older.close()
+            until(lambda: site.get(url, "cluster").get("leader_url") == url, "the new member leads")
+            with site.scheduler(old, 0, None, "--state-dir", "old"):
+                has(site.run(new, "dtss schedule pause wf 2>&1"), "1 queued run will still start")
 
 
 def old_member_of_a_paused_cluster_is_reported(old, new):
@@ -65,3 +100,6 @@ if __name__ == "__main__":
     builds = [pathlib.Path(build).resolve() for build in sys.argv[1:]]
     for check in main, paused_store_is_refused, changed_priority_is_refused, old_member_of_a_paused_cluster_is_reported:
         check(*builds)
+    if " 0.3." not in subprocess.check_output([builds[0] / "dtssd", "--version"], text=True):  # It has no queued runs.
+        paused_runs_are_refused(*builds)
+        pause_in_a_mixed_cluster_warns(*builds)

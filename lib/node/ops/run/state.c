@@ -93,7 +93,6 @@ uint64_t run_limit(const struct dtss_node *n, const struct dtss_run *run)
 	return one != NULL && one->plan.def.overlap == DTSS_OVERLAP_ALLOW ? UINT64_MAX : 1;
 }
 
-/* A leader of release 0.4 leaves the flag in place when it starts the run or resumes the schedule. */
 int run_is_paused(const struct dtss_node *n, const struct dtss_run *run)
 {
 	const struct node_schedule *one =

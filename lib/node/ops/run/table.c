@@ -330,8 +330,6 @@ static void table_decide(struct dtss_node *n, struct dtss_time now, struct node_
 	}
 	if (!group.is_busy && !group_is_followed(n->sched, run->name))
 		table_finish(n, now, entry);
-	else if (run->flags & DTSS_RUN_PAUSED && entry == run_line(n, run->schedule, run->owner))
-		table_start_next(n, now, run); /* Release 0.4 starts no run when it resumes a schedule. */
 }
 
 /* It can be repeated after an error. */
