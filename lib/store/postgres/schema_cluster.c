@@ -4,8 +4,29 @@
 /* The functions behind LEAD, RENEW, RESIGN and MEMBER. Locks are taken in this order: head, lease. */
 
 const char *const pg_schema_cluster[] = {
-	/* A scheduler has seen this batch. If the log lacks it, an empty lineage stops all writes until the next LEAD. */
+	/* Crash recovery empties this table. It gets the privileges of head, which other roles need to run or dump the store. */
+	"DO $fn$ DECLARE\n"
+	"  a record;\n"
+	"BEGIN\n"
+	"  IF to_regclass('@.intact') IS NOT NULL THEN RETURN; END IF;\n"
+	"  CREATE UNLOGGED TABLE @.intact AS SELECT true AS intact;\n"
+	"  ALTER TABLE @.intact REPLICA IDENTITY FULL;\n"
+	"  FOR a IN SELECT (aclexplode(coalesce(relacl, acldefault('r', relowner)))).* FROM pg_class\n"
+	"      WHERE oid = '@.head'::regclass LOOP\n"
+	"    EXECUTE 'GRANT ' || a.privilege_type || ' ON @.intact TO '\n"
+	"      || coalesce(nullif(a.grantee, 0)::regrole::text, 'PUBLIC');\n"
+	"  END LOOP;\n"
+	"END $fn$;\n",
+
+	/*
+	 * A scheduler has seen this batch. If the log lacks it, an empty lineage stops all writes until the next LEAD.
+	 * A restored physical backup starts as after a crash, so a crash counts as a restore if the first caller has seen nothing.
+	 */
 	"CREATE OR REPLACE FUNCTION @.witness(p_epoch bigint, p_seq bigint) RETURNS void LANGUAGE plpgsql AS $fn$ BEGIN\n"
+	"  IF NOT EXISTS (SELECT FROM intact) THEN\n"
+	"    INSERT INTO intact VALUES (true);\n"
+	"    UPDATE head SET lineage = '' WHERE p_epoch = 0 AND epoch > 0;\n"
+	"  END IF;\n"
 	"  IF p_epoch = 0 THEN RETURN; END IF;\n"
 	"  UPDATE head SET lost = p_seq - fork_seq,\n"
 	"    identity = CASE WHEN lost = 0 THEN uuid_send(gen_random_uuid()) ELSE identity END\n"

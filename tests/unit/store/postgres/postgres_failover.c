@@ -148,7 +148,35 @@ START_TEST(a_restored_dump_skips_ids)
 }
 END_TEST
 
-/* This is the manual's procedure after a disk snapshot was restored. */
+START_TEST(a_restored_base_backup_skips_ids_but_a_restart_does_not)
+{
+	char path[128];
+
+	postgres_private(&primary, "");
+	pgkit_open(&leader, &primary, NULL);
+	ck_assert_int_eq(pgkit_lead(&leader, "leader", TERM_MS, 0), DTSS_OK);
+	ck_assert_int_eq(pgkit_submit(&leader, 1), DTSS_OK);
+	postgres_replica(&replica, &primary);
+	postgres_kill(&replica);
+	ck_assert_int_eq(pgkit_submit(&leader, 2), DTSS_OK);
+	kit_close(&leader);
+	snprintf(path, sizeof path, "%s/data/standby.signal", replica.dir);
+	ck_assert_int_eq(unlink(path), 0); /* Without a promotion, the copy keeps its timeline. */
+	postgres_start(&replica, "");
+	pgkit_open(&standby, &replica, NULL);
+	check_takeover(&standby, 0);
+	kit_close(&standby);
+
+	postgres_stop(&primary);
+	postgres_start(&primary, "");
+	pgkit_open(&leader, &primary, NULL);
+	pgkit_await_lead(&leader, "next", TERM_MS, 0);
+	ck_assert_uint_eq(pgkit_load_meta(&leader).next_task, 3);
+	kit_close(&leader);
+}
+END_TEST
+
+/* This is the manual's procedure after a copy of a stopped server was restored. */
 START_TEST(a_recovery_signal_skips_ids)
 {
 	char path[128];
@@ -202,6 +230,7 @@ Suite *suite_unit_postgres_failover(void)
 	tcase_add_test(tc, a_promotion_skips_ids_and_a_later_witness_proves_the_loss);
 	tcase_add_test(tc, a_log_that_went_back_is_a_failover_too);
 	tcase_add_test(tc, a_restored_dump_skips_ids);
+	tcase_add_test(tc, a_restored_base_backup_skips_ids_but_a_restart_does_not);
 	tcase_add_test(tc, a_recovery_signal_skips_ids);
 	tcase_add_test(tc, a_synchronous_replica_gives_the_highest_durability);
 	return s;
