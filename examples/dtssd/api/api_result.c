@@ -287,6 +287,13 @@ static int is_too_late(const struct look *look, const struct dtss_task_view *tas
 	return look->agent && (!dtss_task_state_terminal(task->state) || task->finished_ns > look->since_ns);
 }
 
+/* A dependent gets no output from before the try that it waited for, and so none of an index that had failed by that try. */
+static int withdraws_output(const struct look *look, const struct dtss_task_view *task)
+{
+	return look->agent && !look->own_try && task->state != DTSS_TASK_SUCCEEDED && !is_too_late(look, task) &&
+	       (task->spec->array_of ? task->spec->array_of : task->id.v) <= look->of;
+}
+
 static int replaces_chosen(const struct look *look, const struct dtss_task_view *task)
 {
 	const struct tries *tries = &look->tries;
@@ -296,7 +303,8 @@ static int replaces_chosen(const struct look *look, const struct dtss_task_view 
 	if (tries->has_success && (look->is_pinned || is_too_late(look, task)))
 		return 0;
 	if (!is_array(task))
-		return task->state == DTSS_TASK_SUCCEEDED || !tries->has_success;
+		return task->state == DTSS_TASK_SUCCEEDED || !tries->has_success ||
+		       (look->array && withdraws_output(look, task));
 	if (task_spec_earlier_array(task->spec, task->retry_of.v) == tries->chosen)
 		return 1;
 	/* This array may have other indices or items, so it counts only as a whole, and not for the reader of one item. */
@@ -342,7 +350,7 @@ static void index_chosen(struct exchange *x, const struct dtss_task_view *task)
 	if (task && task->state == DTSS_TASK_SUCCEEDED &&
 	    (!look->own_try || (item_hash(task->spec) == look->own_item && !is_too_late(look, task))))
 		deliver(x, task);
-	else if (look->array_before > look->own_try)
+	else if (look->array_before > look->own_try && !(task && withdraws_output(look, task)))
 		visit(x, look->must_exist = look->array_before, look_for_index);
 	else if (look->own_try)
 		visit(x, look->own_try, deliver);
@@ -370,6 +378,9 @@ static void look_for_index(struct exchange *x, const struct dtss_task_view *arra
 	}
 	look->array_before = look->own_try ? array->retry_of.v :
 					     task_spec_earlier_array(array->spec, array->retry_of.v);
+	if (withdraws_output(look, array) && !task_spec_label(array->spec, DTSS_LABEL_CONTINUES) &&
+	    array_starts_with(array->spec->array, UINT64_MAX, (uint64_t)look->index))
+		look->array_before = 0; /* It may have ended before it created the index. */
 	look->must_exist = has_created(x, array, look->index) ? id : 0;
 	visit(x, id, index_found);
 }
