@@ -2,7 +2,7 @@
 """The rule of dtss_runs(7), applied to the commands that really ran. Times are the numbers of a sequence's steps."""
 from collections import defaultdict
 
-from workflows import INDICES, Outcome, clean_run
+from workflows import INDICES, Outcome, Task, clean_run
 
 
 class Record:
@@ -17,14 +17,12 @@ class Record:
         self.decided = self.marked = 0  # the times of its latest whole rerun, and of its latest mark
         self.ran, self.produced = {}, {}  # by part: the times of its last execution, and of its last successful one
         self.ids, self.facts = {}, {}  # by part: of its last execution
-        self.outputs = {}  # by index: of its newest successful try
+        self.outputs = {}  # by index: of its latest try, if that has succeeded
+        self.withdrawn = {}  # by index: the time at which a try of only some indices last replaced its output
 
     def done(self):
         """Return the indices whose latest try succeeded."""
-        return {index for index in self.outputs if index in self.ran and not self.facts[index][2]}
-
-    def has_older_output(self):
-        return self.done() != set(self.outputs)
+        return set(self.outputs)
 
 
 class Model:
@@ -54,6 +52,9 @@ class Model:
                 record.marked = now
             elif node["partial"]:
                 record.ran = {index: time for index, time in record.ran.items() if index not in node["again"]}
+                for index in record.done() & {*node["again"], *parts}:
+                    del record.outputs[index]
+                    record.withdrawn[index] = now
             else:
                 record.outputs, record.ran = {}, {}
                 if is_rerun or not record.has_passed or "if" in parts:
@@ -125,19 +126,23 @@ class Model:
                     chosen[key] |= stale.get(key, set())
                     chosen[key] |= INDICES if record.base != task or record.is_marked else INDICES - record.done()
                 if key in edited or task.condition and key in evaluated:
-                    chooses_again = key in edited or key in requested and record and record.state == "left_out"
-                    for other in other_branches(tasks, key) & set(old):
-                        if other in edited or tasks[other].condition and (chooses_again or
-                                                                          old[other].state == "left_out"):
+                    chooses_again = key in requested and record and record.state == "left_out"
+                    for other in other_branches(tasks, key, "join") & set(old):
+                        if other in edited or tasks[other].condition and (
+                                chooses_again or old[other].state == "left_out" or
+                                key in edited and is_opposite(task, tasks[other])):
                             chosen[other] |= INDICES
                             evaluated.add(other)
+                    for other in other_branches(tasks, key, "join", "any") & edited if key in edited else ():
+                        chosen[other] |= INDICES
         return {key: indices for key, indices in chosen.items() if indices}, evaluated
 
     def is_exempt(self, record):
-        """Only a success replaces data, so a task keeps its output if an index or input fails later, or is dropped."""
+        """Only a success makes a task stale, so it keeps its output if an input fails after it ran, or is dropped."""
         inputs = [self.records.get(other) for other in record.task.after]
-        return (record.is_marked or record.has_older_output() or
-                any(self.history[other].has_older_output() for other in record.task.inputs("each")) or
+        return (record.is_marked or
+                any(time > record.ran.get(index, time) and index not in self.history[other].outputs
+                    for other in record.task.inputs("each") for index, time in self.history[other].withdrawn.items()) or
                 any(not other or other.state != "succeeded" and other.tried > record.whole for other in inputs))
 
     def compare(self, world):
@@ -157,13 +162,16 @@ def upstream(tasks, key, stop=()):
     return {key}.union(*(upstream(tasks, other, stop) for other, when in tasks[key].after.items() if when not in stop))
 
 
-def other_branches(tasks, key):
-    """Return the alternatives to a task: the other branches of its joins, and tasks with the opposite condition."""
+def is_opposite(one: Task, other: Task) -> bool:
+    return one.condition != other.condition and one.condition[1:] == other.condition[1:]
+
+
+def other_branches(tasks, key, *merges):
+    """Return the alternatives to a task: the branches that merge with it, and tasks with the opposite condition."""
     branch = {other: upstream(tasks, other, ("join", "any")) for other in tasks}
-    own = tasks[key].condition
-    found = {other for other, task in tasks.items() if task.condition != own and task.condition[1:] == own[1:]}
+    found = {other for other, task in tasks.items() if is_opposite(task, tasks[key])}
     for task in tasks.values():
-        joined = [branch[other] for other in task.inputs("join")]
+        joined = [branch[other] for other in task.inputs(*merges)]
         if any(key in members for members in joined):
             found.update(*(members for members in joined if key not in members))
     return {other for other in found - upstream(tasks, key) if key not in branch[other]}

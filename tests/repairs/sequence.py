@@ -6,7 +6,7 @@ from dataclasses import replace
 from random import Random
 
 from harness import until
-from model import Model
+from model import Model, upstream
 from workflows import INDICES, generate, new_condition, new_task, new_version, specify
 
 SLOT = "2020-02-29T00:00:00Z"
@@ -33,6 +33,8 @@ class Sequence:
                 Workflow(self, f"report{self.seed}", 2, first).start()
             # The second workflow would wait for ever while the first one has failed.
             getattr(self.random.choice(self.workflows) if first.model.has_succeeded() else first, step)()
+            if len(self.workflows) == 2 and not first.model.has_succeeded():
+                self.workflows[1].check_waits()
         for workflow in self.workflows:
             workflow.fix()
             if workflow.awaited:
@@ -143,6 +145,17 @@ class Workflow:
             model.compare(self.world)
             self.sequence.counts["comparisons with a clean run"] += 1
 
+    def check_waits(self) -> None:
+        """The awaited run has failed since, so no plan may run a task that is downstream of a finished wait."""
+        tasks = self.model.tasks
+        waits = {key for key, record in self.model.records.items()
+                 if record.task.after_run and record.state == "succeeded" and not record.is_marked}
+        for body in {"failed": True}, *({"task": task.names[-1]} for task in tasks.values()):
+            response = self.scheduler.request(f"/runs/{self.run['name']}/rerun", {**body, "dry_run": True})
+            chosen = {key_of(entry["task"]) for entry in response.value.get("plan", []) if entry["selected"]}
+            for key in chosen:
+                assert waits & upstream(tasks, key) <= chosen, f"with {body}, {key} does not wait for the failed run"
+
     def rerun(self, requested=(), may_refuse=False, **body):
         model, requested = self.model, dict(requested)
         tasks = dict(self.tasks) if body["latest"] else model.tasks
@@ -217,7 +230,7 @@ class Workflow:
         self.deploy()
 
     def edit_condition(self):
-        """Add, remove or edit a condition. An edit usually changes the opposite condition too."""
+        """Add, remove or edit a condition. An edit usually changes the conditions of the other branches too."""
         keys = [key for key, task in self.tasks.items() if task.kind == "plain"]
         if not keys:
             return
@@ -227,6 +240,8 @@ class Workflow:
             for other, task in self.tasks.items():
                 if task.condition[1:] == old[1:]:
                     self.change(other, condition=(task.condition[0], new[1]))
+                elif task.condition and task.after == self.tasks[key].after and self.random.random() < .7:
+                    self.change(other, condition=new_condition(self.random))
         else:
             self.change(key, condition=self.random.choice([new, new, ()]))
         self.deploy()

@@ -67,10 +67,10 @@ def generate(random, size, waits):
         if shape == "branches":
             one = add("plain", condition=("if", version := new_version(random)))
             other = add("plain", after=tasks[one].after,
-                        condition=("unless", version) if random.random() < .7 else new_condition(random))
+                        condition=("unless", version) if random.random() < .5 else new_condition(random))
             if random.random() < .3:
                 one = add("plain", after={one: "ok"})
-            add("plain", after={one: "join", other: "join"})
+            add("plain", after=dict.fromkeys([one, other], random.choice(["join", "join", "any"])))
         elif shape == "fallback":
             one = add("plain", allow_failure=True)
             add("plain", after={one: "join", add("plain", after={one: "else"}): "join"})

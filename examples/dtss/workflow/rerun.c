@@ -67,8 +67,8 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	return NULL;
 }
 
-/* Prints each task that does not run once, however many runs have it. */
-static void print_unselected(const json_t *plan)
+/* Prints each task that does not run, or runs only to choose a branch, once, however many runs have it. */
+static void print_notices(const json_t *plan)
 {
 	json_t *counts = json_object(), *step;
 	char line[4 * DTSS_NAME_LEN_MAX];
@@ -76,8 +76,12 @@ static void print_unselected(const json_t *plan)
 	size_t i;
 
 	json_array_foreach (plan, i, step) {
-		snprintf(line, sizeof line, "%s is %s", task_text(step, "task"), task_text(step, "message"));
-		if (json_is_false(json_object_get(step, "selected")))
+		const char *reason = task_text(step, "reason");
+		const int chooses = strcmp(reason, "condition") == 0 || strcmp(reason, "branch") == 0;
+
+		snprintf(line, sizeof line, "%s is %s%s", task_text(step, "task"), task_text(step, "message"),
+			 chooses ? "; its dependents run again even if the verdict stays the same" : "");
+		if (chooses || json_is_false(json_object_get(step, "selected")))
 			json_object_set_new(counts, line,
 					    json_integer(json_integer_value(json_object_get(counts, line)) + 1));
 	}
@@ -129,7 +133,7 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 	}
 	if (t.count > 0)
 		table_print(&t);
-	print_unselected(plan);
+	print_notices(plan);
 	if (i == 0 && plan)
 		say("nothing runs again");
 	else if (i == 0)

@@ -40,7 +40,8 @@ struct judge_rerun {
 /* The indices that have to count as stale, and those that are allowed to. A task as a whole has all bits. */
 struct judge_stale {
 	uint32_t must, may;
-	int may_wait; /* A run that it has waited for may have been active since the request. */
+	int may_wait;  /* A run that it has waited for may have been active since the request. */
+	int is_broken; /* Such a run has finished without success. */
 };
 
 #endif

@@ -98,10 +98,79 @@ def only_the_newly_chosen_branch_runs():
 def a_new_parameter_chooses_again_or_warns():
     site = Site()
     Path("choose").write_text("test $mode = full")
-    for name, condition, expected in ("a", "test $mode = full", ["delta", "publish"]), ("b", "sh ./choose", []):
+    for name, condition, expected in (("a", "test $mode = full", ["delta", "publish"]),
+                                      ("b", "sh ./choose", ["delta", "publish"]), ("c", "sh $PWD/choose", [])):
         site.deploy(branches(condition, condition, "false"), name, {"set": {"mode": "full"}})
         errors = site.spawn("rerun", site.backfill(name), "--failed", "--set", "mode=delta").finish(0)[1]
         same((site.ran(), "full keeps the verdict of its condition" in errors), (expected, not expected))
+
+
+def a_new_script_is_evaluated_unless_that_repeats_work() -> None:
+    site = Site()
+    Path("due.sh").write_text("test $mode = on")
+    load = {"load": logs("load", **{"if": "sh due.sh"})}
+    for name, more, expected in ("a", {}, ["load"]), ("b", {"mail": logs("mail", after="any:load")}, []):
+        site.deploy({**load, **more}, name, {"set": {"mode": "off"}})
+        run = site.backfill(name)
+        site.deploy({**load, **more}, name, {"set": {"mode": "on"}})
+        errors = site.spawn("rerun", "--schedule", name, *PERIOD, "--failed", "--latest").finish(0)[1]
+        same((site.ran(), "load keeps the verdict of its condition" in errors), (expected, not expected))
+    has(site.dtss("rerun", run, "--failed", "--latest", status=1), "load has changed")
+    same(site.rerun(run, "--task", "load", "--latest"), ["load", "mail"])
+
+
+def an_edit_does_not_question_other_verdicts() -> None:
+    def workflow(name: str, limit: int) -> dict:
+        return {name: "echo 8 >$DTSS_RESULT", "audit": logs("audit", unless=f"test 8 -lt {limit}"),
+                "invoice": logs("invoice", after=name, **{"if": f"grep -q 8 $DTSS_RESULTS/{name}"}),
+                "load": {"run": "touch out && test -e ok && echo load >>log", "unless": "test -e out"},
+                "mail": logs("mail", join=["invoice", "audit", "load"])}
+
+    site = Site()
+    site.deploy(workflow("count", 100))
+    run = site.backfill()
+    Path("ok").touch()
+    site.deploy(workflow("rows", 200))
+    has(site.spawn("rerun", run, "--failed", "--latest").finish(0)[1], "audit is stale because of its edited condition")
+    same(site.ran(), ["load", "mail"])
+
+
+def edited_branches_that_merge_choose_together() -> None:
+    def workflow(limit: int) -> dict:
+        return {"big": {"run": "echo big >$DTSS_RESULT", "if": f"test 8 -ge {limit}"},
+                "small": {"run": "echo small >$DTSS_RESULT", "if": f"test 8 -lt {limit}"},
+                "merge": logs("$(cat $DTSS_RESULTS/[bs]*)", after=["any:big", "any:small"])}
+
+    site = Site()
+    site.deploy(workflow(7))
+    run = site.backfill()
+    site.deploy(workflow(10))
+    same(site.rerun(run, "--failed", "--latest"), ["small"])
+
+
+def a_repair_waits_for_a_run_that_has_failed_since() -> None:
+    site = Site()
+    site.deploy({"load": "test ! -e bad && echo load >>log"})
+    site.deploy({"wait": {"after_run": "etl"}, "sum": logs("sum", after="wait")}, "report")
+    etl, report = site.backfill(), site.backfill("report")
+    Path("bad").touch()
+    site.rerun(etl)
+    same(site.plan("--schedule", "report", *PERIOD, "--failed"), {})
+    same(site.plan(report, "--task", "sum"), {"wait": f"downstream of run {etl}", "sum": "requested"})
+    site.dtss("rerun", report, "--task", "sum")
+    Path("bad").unlink()
+    same(site.rerun(etl, "--failed"), ["load", "sum"])
+
+
+def a_failed_index_has_no_result() -> None:
+    site = Site()
+    site.deploy({"a": {"run": "test ! -e bad && echo $DTSS_ARRAY_INDEX >$DTSS_RESULT", "array": "1-3"},
+                 "sum": logs("$(cat $DTSS_RESULTS/a/*)", after="any:a")})
+    run = site.backfill()
+    Path("bad").touch()
+    site.retry("1[1]")
+    same(site.rerun(run, "--task", "sum"), ["2", "3"])
+    same(site.rerun(run, "--task", "a[1-2]"), ["3"])
 
 
 def a_repair_finishes_guarded_work():

@@ -394,7 +394,9 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 	const char *changed = NULL;
 
 	for (size_t i = 0; i < plan->count && changed == NULL; i++)
-		changed = rerun_leaves_alone(&plan->tasks[i]) ? plan->tasks[i].spec.name : NULL;
+		changed = rerun_leaves_alone(&plan->tasks[i]) || plan->tasks[i].has_new_script ?
+				  plan->tasks[i].spec.name :
+				  NULL;
 	(void)rerun_refuse(
 		n, r, DTSS_E_STATE, &plan->run,
 		r->rerun->query.flags & DTSS_RERUN_STALE ?

@@ -14,13 +14,14 @@ struct rerun_task {
 	uint32_t reason;     /* enum dtss_repair_reason: why it is selected */
 	const char *subject; /* of that reason */
 	const char *change;  /* the part of spec that differs from its past definition, such as "command"; or NULL */
+	const char *awaited; /* a run that it has waited for, and that is active again or has failed since; or NULL */
 	uint8_t is_selected;
 	uint8_t is_dropped;     /* 1: the definition does not have it. */
 	uint8_t is_edited;      /* 1: the definition gives it another condition. */
 	uint8_t has_new_script; /* 1: its condition may call a script, and its uploads or environment have changed. */
 	uint8_t is_rewired;     /* 1: the definition gives it other dependencies. */
 	uint8_t is_reduced;     /* 1: it is an array that runs only some indices. */
-	uint8_t waits_again;    /* 1: a run that it has waited for is being repaired. */
+	uint8_t waits_again;    /* 1: it is selected to wait for that run again. */
 	uint8_t reevaluates;    /* 1: an earlier verdict of its condition no longer counts. */
 	uint8_t has_branches;   /* 1: the other branches of its joins have been considered. */
 	uint8_t marks;          /* for searches in the graph */
@@ -96,6 +97,8 @@ void rerun_match(struct keep *k, struct rerun_plan *plan, const struct dtss_task
 int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variable);
 /* Returns 1 if that text has one of the operators -d, -e, -f and -s of test(1). */
 int rerun_condition_tests_file(const struct dtss_task_spec *spec);
+/* Returns 1 if that text has a file name, other than of a result or a device. is_relative restricts it to relative paths. */
+int rerun_condition_names_file(const struct dtss_task_spec *spec, int is_relative);
 /* Sets change, is_edited, has_new_script and is_rewired of a task that has a past. */
 void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task);
 /* Adds DTSS_INPUT_NAME_ENV for each dependency that has output under a former name. */

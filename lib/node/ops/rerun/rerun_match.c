@@ -103,6 +103,68 @@ int rerun_condition_tests_file(const struct dtss_task_spec *spec)
 	return 0;
 }
 
+int rerun_condition_names_file(const struct dtss_task_spec *spec, int is_relative)
+{
+	for (const char *word = match_condition(spec); *(word += strspn(word, " \t\n\"'")) != '\0';) {
+		const size_t len = strcspn(word, " \t\n");
+
+		if (strcspn(word, "./") < len &&
+		    strchr(is_relative ? "0123456789<>-$/~" : "0123456789>", *word) == NULL &&
+		    strncmp(word + strspn(word, "<${"), "DTSS_RESULTS", strlen("DTSS_RESULTS")) != 0 &&
+		    strncmp(word, "/dev/", strlen("/dev/")) != 0)
+			return 1;
+		word += len;
+	}
+	return 0;
+}
+
+/* Returns the length of the name if the path component at the start of text is that name, or 0. */
+static size_t match_component(const char *text, const char *name)
+{
+	const size_t len = name != NULL ? strlen(name) : 0;
+
+	return len > 0 && strncmp(text, name, len) == 0 && strspn(text + len, MATCH_NAME_CHARACTERS ".-") == 0 ? len :
+														 0;
+}
+
+/* If old starts with the name under which a try got a result, and now with that input's current name, skips both names. */
+static void match_skip_input(const struct rerun_plan *plan, const struct dtss_task_spec *former, const char **old,
+			     const char **now)
+{
+	for (size_t i = 0; i < former->after_count; i++) {
+		const struct rerun_task *input = rerun_find_id(plan, former->after[i].task.v);
+		char variable[sizeof DTSS_INPUT_NAME_ENV + 20];
+		const char *name;
+
+		if (input == NULL || match_component(*now, input->spec.name) == 0)
+			continue;
+		(void)snprintf(variable, sizeof variable, DTSS_INPUT_NAME_ENV "%lu", (unsigned long)i);
+		name = run_variable(former, variable);
+		for (const struct run_try *try = input->past->newest; try != NULL && name == NULL; try = try->earlier)
+			name = try->view->id.v == former->after[i].task.v ? try->view->spec->name : NULL;
+		if (match_component(*old, name) > 0) {
+			*old += match_component(*old, name);
+			*now += match_component(*now, input->spec.name);
+			return;
+		}
+	}
+}
+
+/* Returns 1 if the task has its former condition, apart from the names of renamed dependencies in paths. */
+static int match_same_condition(const struct rerun_plan *plan, const struct rerun_task *task)
+{
+	const struct dtss_task_spec *former = task->past->base->view->spec;
+	const char *old = match_condition(former), *now = match_condition(&task->spec);
+	const int follows_rename = strcmp(old, now) != 0 && rerun_condition_reads(former, "DTSS_RESULTS");
+
+	while (*old != '\0' && *old == *now) {
+		now++;
+		if (*old++ == '/' && follows_rename)
+			match_skip_input(plan, former, &old, &now);
+	}
+	return *old == *now && spec_has_text(former->run_if) == spec_has_text(task->spec.run_if);
+}
+
 /* A new value of a variable edits the condition that refers to it. A script that the condition calls may read any. */
 static void match_variables(struct rerun_task *task, const struct dtss_task_spec *one,
 			    const struct dtss_task_spec *other)
@@ -121,11 +183,11 @@ void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_t
 				    now = match_essence(k, task->spec);
 	struct dtss_difference first;
 
-	task->is_edited = !rerun_same_text(old.run_if, now.run_if) || !rerun_same_text(old.run_unless, now.run_unless);
+	task->is_edited = !match_same_condition(plan, task);
 	task->has_new_script = !rerun_same_text(old.uploads, now.uploads);
 	match_variables(task, &old, &now);
 	match_variables(task, &now, &old);
-	task->has_new_script &= strpbrk(match_condition(&now), "./") != NULL && !rerun_condition_tests_file(&now);
+	task->has_new_script &= rerun_condition_names_file(&now, 0) && !rerun_condition_tests_file(&now);
 	task->is_rewired = !match_dependencies(plan, task, &task->spec, NULL) || old.on_failure != now.on_failure ||
 			   !rerun_same_text(old.after_run, now.after_run) ||
 			   old.after_run_offset_ms != now.after_run_offset_ms ||

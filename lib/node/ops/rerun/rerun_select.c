@@ -6,7 +6,10 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/rerun/rerun.h"
 
-/* Decides which tasks of a plan run again, and in which order: the requested, failed, stale and new ones, and all downstream. */
+/*
+ * Decides which tasks of a plan run again, and in which order: the requested, failed, stale and new ones, and all downstream.
+ * A passed condition or a finished wait stands until something that it has read changes. Edits of other tasks do not count.
+ */
 
 enum select_mark {
 	SELECT_UPSTREAM = 1, /* a task, and everything that it depends on */
@@ -45,6 +48,17 @@ static int select_is_left_out(const struct rerun_task *task)
 	return task->latest != NULL && flow_is_left_out(task->latest->view->state, task->latest->view->cause);
 }
 
+static int select_has_passed(const struct rerun_task *task)
+{
+	return task->latest != NULL && keep_links(task->latest->view)->flow & FLOW_PASSED;
+}
+
+/* Tasks that were added to a run one by one can share a name. */
+static int select_is_named(const struct rerun_plan *plan, const struct rerun_task *task)
+{
+	return plan->named != NULL && !task->is_dropped && rerun_same_text(task->spec.name, plan->named->spec.name);
+}
+
 /* Every rerun takes the new tasks, and those that its definition makes stale, because the run then has that definition. */
 static void select_for_itself(const struct dtss_run_request *query, const struct rerun_plan *plan,
 			      struct rerun_task *task)
@@ -52,7 +66,7 @@ static void select_for_itself(const struct dtss_run_request *query, const struct
 	const int repairs = (query->flags & DTSS_RERUN_FAILED) != 0, is_whole = plan->named == NULL && !repairs;
 	const struct dtss_task_view *view;
 
-	if (is_whole || task == plan->named)
+	if (is_whole || select_is_named(plan, task))
 		(void)select_task(task, DTSS_REPAIR_REQUESTED, NULL);
 	if (rerun_is_absent(task)) {
 		(void)select_anew(task, DTSS_REPAIR_NEW, NULL);
@@ -130,15 +144,17 @@ static void select_spread(const struct rerun_plan *plan, uint8_t mark)
 	}
 }
 
-/* Gives the unmarked tasks that a task joins the mark, which may be 0. Returns the marks of all that it joins. */
-static uint8_t select_mark_joined(const struct rerun_plan *plan, const struct rerun_task *task, uint8_t mark)
+/* Gives the unmarked tasks that a task joins the mark, which may be 0, and returns all their marks. "any" may count as a join. */
+static uint8_t select_mark_joined(const struct rerun_plan *plan, const struct rerun_task *task, uint8_t mark,
+				  int with_any)
 {
 	uint8_t marks = 0;
 
 	for (size_t i = 0; i < task->spec.after_count; i++) {
 		struct rerun_task *joined = rerun_dependency(plan, &task->spec.after[i]);
+		const uint32_t when = spec_when(&task->spec, i);
 
-		if (joined == NULL || spec_when(&task->spec, i) != DTSS_AFTER_JOIN)
+		if (joined == NULL || (when != DTSS_AFTER_JOIN && !(with_any && when == DTSS_AFTER_ANY)))
 			continue;
 		joined->marks = joined->marks != 0 ? joined->marks : mark;
 		marks |= joined->marks;
@@ -154,7 +170,7 @@ static int select_is_opposite(const struct dtss_task_spec *one, const struct dts
 }
 
 /* Gives the other branches of a task SELECT_OTHER. Returns 1 if one of them has a condition. */
-static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task *task)
+static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task *task, int with_any)
 {
 	int has_other = 0;
 
@@ -164,8 +180,8 @@ static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task
 	select_spread(plan, SELECT_UPSTREAM);
 	select_spread(plan, SELECT_OWN);
 	for (size_t i = 0; i < plan->count; i++)
-		if (select_mark_joined(plan, &plan->tasks[i], 0) & SELECT_OWN)
-			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER);
+		if (select_mark_joined(plan, &plan->tasks[i], 0, with_any) & SELECT_OWN)
+			(void)select_mark_joined(plan, &plan->tasks[i], SELECT_OTHER, with_any);
 	select_spread(plan, SELECT_OTHER);
 	for (struct rerun_task *other = plan->tasks; other != plan->tasks + plan->count; other++) {
 		if (other->marks == 0 && select_is_opposite(&task->spec, &other->spec))
@@ -173,6 +189,13 @@ static int select_mark_branches(const struct rerun_plan *plan, struct rerun_task
 		has_other |= other->marks & SELECT_OTHER && spec_has_condition(&other->spec);
 	}
 	return has_other;
+}
+
+/* Returns 1 if the task stays left out by its own condition, which may call a script that has changed. */
+static int select_is_doubtful(const struct rerun_task *task)
+{
+	return !task->is_selected && task->has_new_script && select_is_left_out(task) && !group_is_final(&task->spec) &&
+	       !(keep_links(task->latest->view)->flow & (FLOW_LEFT | FLOW_UNJOINED));
 }
 
 /*
@@ -187,16 +210,17 @@ static int select_protect(struct dtss_node *n, struct node_request *r, const str
 	const struct dtss_task_spec asked = { .size = sizeof asked,
 					      .strict = (query->flags & DTSS_RERUN_STRICT) != 0,
 					      .allow = query->allow | task->spec.allow };
+	const int stays_out = query->flags & DTSS_RERUN_FAILED && select_is_doubtful(task);
 	char text[DTSS_WARNING_LEN_MAX + 1], name[65];
 
-	if (!task->is_selected || task->is_dropped || task->is_edited || task->latest == NULL ||
-	    group_is_final(&task->spec) || !(keep_links(task->latest->view)->flow & FLOW_PASSED))
+	if (!stays_out && (!task->is_selected || task->is_dropped || task->is_edited || group_is_final(&task->spec) ||
+			   !select_has_passed(task)))
 		return 0;
 	cut_text(name, sizeof name, task->spec.name);
 	if (!task->reevaluates) {
 		(void)snprintf(text, sizeof text,
 			       "%s keeps the verdict of its condition, although its uploads or variables have "
-			       "changed; to choose again, rerun the whole run, or the other branch with --task",
+			       "changed; to choose again, rerun the whole run, or the left-out task with --task",
 			       name);
 		return task->has_new_script && node_warn(n, r, &asked, 0, DTSS_WARNING_OLD_DEFINITION, text);
 	}
@@ -204,7 +228,7 @@ static int select_protect(struct dtss_node *n, struct node_request *r, const str
 	    rerun_condition_reads(&task->spec, "DTSS_RESULTS"))
 		return 0;
 	task->reevaluates = task->spec.after_run != NULL || !rerun_condition_tests_file(&task->spec) ||
-			    select_mark_branches(plan, task);
+			    select_mark_branches(plan, task, 0);
 	(void)snprintf(text, sizeof text,
 		       "%s had begun its work, and its condition is evaluated again; if partial output "
 		       "leaves it out, remove that output and rerun it with --task",
@@ -212,38 +236,110 @@ static int select_protect(struct dtss_node *n, struct node_request *r, const str
 	return task->reevaluates && node_warn(n, r, &asked, 0, DTSS_WARNING_UNFINISHED_WORK, text);
 }
 
-/* Returns 1 if it would change anything to find that the task is another branch. */
-static int select_is_open(const struct rerun_task *task, int chooses_again)
+/*
+ * Returns 1 if other has yet to be evaluated with the task, should it be another branch. A passed condition is questioned only if
+ * it was edited, is the opposite of an edited one, or the user has asked for a left-out task.
+ */
+static int select_is_open(const struct rerun_plan *plan, const struct rerun_task *task, const struct rerun_task *other)
 {
-	return !(task->is_selected && task->reevaluates) &&
-	       (task->is_edited || (spec_has_condition(&task->spec) && (chooses_again || select_is_left_out(task))));
+	if (other->is_selected && other->reevaluates)
+		return 0;
+	if (other->is_edited || (task->is_edited && select_is_opposite(&task->spec, &other->spec)))
+		return 1;
+	return spec_has_condition(&other->spec) &&
+	       (select_is_left_out(other) || (select_is_left_out(task) && select_is_named(plan, task)));
 }
 
 /*
- * A condition that is evaluated may choose another branch, so the branches that were left out get their chance too. One that has
- * run is questioned only if the user has edited a condition or asked for a left-out task. Returns as select_anew() does.
+ * A condition that is evaluated may choose another branch, so the branches that were left out get their chance too. Tasks that
+ * merge with "any" are often unrelated, so they count only if both were edited. Returns as select_anew() does.
  */
 static int select_branches(const struct rerun_plan *plan, struct rerun_task *task)
 {
-	const int chooses_again = task->is_edited || (task == plan->named && select_is_left_out(task));
-	struct rerun_task *other = plan->tasks;
+	struct rerun_task *first = plan->tasks;
 	int more = 0;
 
 	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
-	    (!task->reevaluates && keep_links(task->latest->view)->flow & FLOW_PASSED))
+	    (!task->reevaluates && select_has_passed(task)))
 		return 0;
 	task->has_branches = 1;
-	while (!select_is_open(other, chooses_again)) /* The search is costly, and every task may have a condition. */
-		if (++other == plan->tasks + plan->count)
+	while (!select_is_open(plan, task, first)) /* The search is costly, and every task may have a condition. */
+		if (++first == plan->tasks + plan->count)
 			return 0;
-	(void)select_mark_branches(plan, task);
-	for (; other != plan->tasks + plan->count; other++)
-		if (other->marks & SELECT_OTHER && select_is_open(other, chooses_again))
-			more |= select_anew(other, DTSS_REPAIR_BRANCH, task->spec.name);
+	for (int with_any = 0; with_any <= task->is_edited; with_any++) {
+		(void)select_mark_branches(plan, task, with_any);
+		for (struct rerun_task *other = first; other != plan->tasks + plan->count; other++)
+			if (other->marks & SELECT_OTHER &&
+			    (with_any ? other->is_edited : select_is_open(plan, task, other)))
+				more |= select_anew(other, DTSS_REPAIR_BRANCH, task->spec.name);
+	}
+	return more;
+}
+
+/* Returns 1 if a doubtful task can be evaluated without contradicting a verdict that stays, or repeating a final task. */
+static int select_may_reopen(const struct rerun_plan *plan, const struct rerun_task *task, int repairs)
+{
+	int has_opposite = 0, is_alone = repairs;
+
+	for (const struct rerun_task *other = plan->tasks; other != plan->tasks + plan->count; other++) {
+		if (other->marks && group_is_final(&other->spec))
+			return 0;
+		if (!other->has_new_script || !select_has_passed(other))
+			continue;
+		if (!select_is_opposite(&task->spec, &other->spec))
+			is_alone &= other->is_selected && other->reevaluates;
+		else if (other->is_selected)
+			has_opposite = 1;
+		else
+			return 0;
+	}
+	return has_opposite || is_alone;
+}
+
+/*
+ * Most new uploads and variables leave the script of a condition as it was. They therefore reopen a choice only if that repeats
+ * no succeeded task; select_protect() warns about the others. Returns as select_anew() does.
+ */
+static int select_new_scripts(const struct rerun_plan *plan, int repairs)
+{
+	struct rerun_task *const end = plan->tasks + plan->count;
+	int more = 0;
+
+	for (struct rerun_task *task = plan->tasks; task != end; task++)
+		task->marks = !task->is_selected && task->latest != NULL &&
+					      task->latest->view->state == DTSS_TASK_SUCCEEDED ?
+				      SELECT_UPSTREAM :
+				      0;
+	select_spread(plan, SELECT_UPSTREAM);
+	for (struct rerun_task *task = plan->tasks; task != end; task++) {
+		if (task->marks || !select_is_doubtful(task) || !rerun_condition_names_file(&task->spec, 1) ||
+		    !select_may_reopen(plan, task, repairs))
+			continue;
+		more |= select_anew(task, DTSS_REPAIR_CONDITION, NULL);
+		task->has_branches = 1; /* The other left-out branches get the same test. */
+		for (struct rerun_task *other = plan->tasks; other != end; other++)
+			other->reevaluates |= other->is_selected && select_is_opposite(&task->spec, &other->spec);
+	}
 	return more;
 }
 
 /* ---- dependencies ---- */
+
+/* No task may run on the output of a run that is active again or has failed since. Returns 1 if it has selected a wait. */
+static int select_waits(const struct rerun_plan *plan)
+{
+	int more = 0;
+
+	for (size_t i = 0; i < plan->count; i++)
+		plan->tasks[i].marks = plan->tasks[i].is_selected ? SELECT_UPSTREAM : 0;
+	select_spread(plan, SELECT_UPSTREAM);
+	for (struct rerun_task *task = plan->tasks; task != plan->tasks + plan->count; task++) {
+		task->waits_again = task->marks && task->awaited != NULL;
+		if (task->waits_again)
+			more |= select_anew(task, DTSS_REPAIR_DOWNSTREAM_RUN, task->awaited);
+	}
+	return more;
+}
 
 /* An index gets the result of the same index of an array that it depends on, so both must have the same items. */
 static int select_old_items(const struct rerun_plan *plan, const struct rerun_task *task)
@@ -354,10 +450,11 @@ static int select_find_named(struct dtss_node *n, struct node_request *r, struct
 							  "has no task TASK",
 				    text);
 	for (const struct rerun_task *other = plan->named + 1; other != plan->tasks + plan->count; other++)
-		if (!other->is_dropped && rerun_same_text(other->spec.name, plan->named->spec.name))
-			return rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
-					    "has several tasks named TASK; retry one by its ID, or rerun the whole run",
-					    other->spec.name);
+		if (plan->indices != NULL && select_is_named(plan, other))
+			return rerun_refuse(
+				n, r, DTSS_E_STATE, &plan->run,
+				"has several tasks named TASK; retry an index by its ID, or omit the indices",
+				other->spec.name);
 	if (plan->indices != NULL && (plan->named->spec.array == NULL || indices_count(plan->indices) == 0))
 		return rerun_refuse(
 			n, r, DTSS_E_INVALID, &plan->run,
@@ -373,23 +470,23 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 
 	if (query->task != NULL && select_find_named(n, r, plan, query->task))
 		return 1;
-	if (plan->named != NULL) {
-		plan->named->marks = SELECT_UPSTREAM;
-		select_spread(plan, SELECT_UPSTREAM);
-	}
 	for (size_t i = 0; i < plan->count; i++) {
 		struct rerun_task *task = &plan->tasks[i];
-		const char *run = plan->named == NULL || task->marks ? select_awaited(n, r, task) : NULL;
 
 		select_for_itself(query, plan, task);
-		task->waits_again = run != NULL;
-		if (run != NULL)
-			(void)select_anew(task, DTSS_REPAIR_DOWNSTREAM_RUN, run);
-		is_stale |= run != NULL;
+		task->awaited = select_awaited(n, r, task);
+		if (task->awaited != NULL && plan->named == NULL)
+			(void)select_anew(task, DTSS_REPAIR_DOWNSTREAM_RUN, task->awaited);
+		is_stale |= task->awaited != NULL;
 	}
+	for (const struct run_input *input = plan->read->history->inputs; input != NULL; input = input->next)
+		if (input->broken != NULL && run_input_task(plan->read->history, input) != NULL)
+			rerun_find_id(plan, input->first)->awaited = input->broken;
 	if (query->flags & DTSS_RERUN_STALE && !is_stale)
 		plan->count = 0;
-	select_consequences(plan);
+	do
+		select_consequences(plan);
+	while (select_waits(plan) || select_new_scripts(plan, (query->flags & DTSS_RERUN_FAILED) != 0));
 	for (size_t i = 0; i < plan->count; i++)
 		if (select_protect(n, r, plan, &plan->tasks[i]))
 			return 1;

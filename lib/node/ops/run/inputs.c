@@ -54,7 +54,8 @@ int run_input_record(struct dtss_node *n, struct dtss_time now, const struct dts
 	const char *name = run_of_spec(n, task->spec);
 	const struct node_run *entry = name != NULL ? run_find(n, name) : NULL;
 	struct run_input input = {
-		NULL, task->id.v, task->spec->name, DTSS_REPAIR_STALE_RUN, task->spec->after_run, times, stamp, NULL
+		NULL, task->id.v, task->spec->name, DTSS_REPAIR_STALE_RUN, task->spec->after_run, times, stamp,
+		NULL, NULL
 	};
 	struct record_links links;
 

@@ -149,6 +149,12 @@ static void stale_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 
 /* ---- awaited runs ---- */
 
+static const char *stale_name(struct node_request *r, const struct dtss_run *run)
+{
+	return run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) :
+						   r->run_read->history->input->source;
+}
+
 static void stale_visit(struct node_request *r, const struct dtss_run *run)
 {
 	struct run_history *h = r->run_read->history;
@@ -158,8 +164,9 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 	h->needs_tries |= r->rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
 	h->may_hide_success |= run->tries > 1 && run->state != DTSS_RUN_SUCCEEDED;
 	if (run_stamp_add(&h->stamp, run))
-		h->input->newer = run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) :
-								      h->input->source;
+		h->input->newer = stale_name(r, run);
+	if (run->state > DTSS_RUN_SUCCEEDED && run->finished_ns > h->input->stamp.finished_ns)
+		h->input->broken = stale_name(r, run);
 	if (r->run_list->query.op == RUN_LIST_SUCCESSES)
 		h->stamp.tries = 0; /* The recorded sum may not include these runs, so only their times count. */
 }

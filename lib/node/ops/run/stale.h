@@ -44,7 +44,8 @@ struct run_input {
 	const char *source; /* the awaited schedule, or the subject of the verdict */
 	struct span times;
 	struct run_stamp stamp;
-	const char *newer; /* not stored: the name of the newer input, or NULL */
+	const char *newer;  /* not stored: the name of the newer input, or NULL */
+	const char *broken; /* not stored: the name of an awaited run whose later try did not succeed, or NULL */
 };
 
 /* The result of run_assess(), in the arena of its request. */

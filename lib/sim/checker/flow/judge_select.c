@@ -12,6 +12,7 @@ struct selection {
 	uint32_t needed[MEMBERS]; /* The task is left out together with these inputs. */
 	uint32_t conditions[3];   /* by judge_flow.condition, in the definition of the rerun */
 	uint32_t existing, created, named, finals, handlers, succeeded, failed, left_out, passed, edited, may_wait;
+	uint32_t broken;  /* A run that it has waited for has failed. */
 	uint32_t rewired; /* The rerun makes it a failure handler, or an ordinary final task. */
 	struct judge_stale stale;
 	int repairs;
@@ -73,6 +74,7 @@ static void select_take_outcome(struct sim *s, struct selection *m, const struct
 	m->left_out |= judge_is_left_out(t) ? bit : 0;
 	m->passed |= t->flow.has_passed && !t->flow.is_mark ? bit : 0;
 	m->may_wait |= stale.may_wait ? bit : 0;
+	m->broken |= stale.is_broken ? bit : 0;
 	m->stale.must |= stale.must ? bit : 0;
 	m->stale.may |= stale.may ? bit : 0;
 }
@@ -92,25 +94,31 @@ static uint32_t select_reach(const uint32_t *edges, uint32_t set, int is_down, u
 static uint32_t select_branches(const struct selection *m, uint32_t bit)
 {
 	const uint32_t own = select_reach(m->needed, bit, 1, 0), related = own | select_reach(m->inputs, bit, 0, 0);
-	const int chooses_again = (bit & (m->edited | (m->named & m->left_out))) != 0;
-	uint32_t others = 0;
+	const int chooses_again = (bit & m->named & m->left_out) != 0;
+	const uint32_t opposite = bit & m->conditions[0] ? 0 : m->conditions[bit & m->conditions[1] ? 2 : 1] & ~related;
+	uint32_t others = 0, merged = 0;
 
-	for (uint32_t i = 0; i < MEMBERS; i++)
+	for (uint32_t i = 0; i < MEMBERS; i++) {
 		others |= m->joined[i] & own ? m->joined[i] & ~related : 0;
-	others = select_reach(m->needed, others, 0, related);
-	if (!(bit & m->conditions[0]))
-		others |= m->conditions[bit & m->conditions[1] ? 2 : 1] & ~related;
-	return others & (m->edited | (~m->conditions[0] & (chooses_again ? ~0U : m->left_out)));
+		merged |= m->inputs[i] & ~m->needed[i] & own ? m->inputs[i] & ~m->needed[i] & ~related : 0;
+	}
+	others = select_reach(m->needed, others, 0, related) | opposite;
+	others &= m->edited | (~m->conditions[0] & (chooses_again ? ~0U : m->left_out));
+	return others | (bit & m->edited ? opposite | (select_reach(m->needed, merged, 0, related) & m->edited) : 0);
 }
 
 static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale, uint32_t waiting)
 {
 	uint32_t selected = m->named ? m->named : m->repairs ? m->failed | stale : shape;
-	uint32_t anew = (~m->existing | waiting | ((m->edited | m->rewired) & ~m->succeeded)) & shape, before;
+	uint32_t anew = (~m->existing | (m->named ? 0 : waiting & m->may_wait) |
+			 ((m->edited | m->rewired) & ~m->succeeded)) &
+			shape,
+		 before;
 
 	do {
 		before = anew;
 		selected = (selected | anew) & shape;
+		anew |= waiting & select_reach(m->inputs, selected, 0, 0);
 		for (uint32_t i = 0; i < MEMBERS; i++) {
 			anew |= (uint32_t)((m->inputs[i] & selected) != 0) << i;
 			if ((selected & (m->edited | (~m->conditions[0] & (anew | stale | ~m->passed)))) >> i & 1)
@@ -181,20 +189,18 @@ int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, ui
 	struct selection m = { .repairs = (r->request.flags & (DTSS_RERUN_FAILED | DTSS_RERUN_STALE)) != 0 };
 
 	select_take_run(s, &m, r, first, is_latest ? shape : ~0U);
-	if (m.named & (m.named - 1))
-		return 0; /* An ambiguous name is refused. */
+	if (m.named & (m.named - 1) && strchr(r->request.task, '['))
+		return 0; /* The indices of an ambiguous name are refused. */
 	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may && !m.may_wait) ||
 	    (m.edited && !is_latest))
 		return 0;
 	for (uint32_t i = 0; i < MEMBERS; i++)
 		if (m.made[i] && m.made[i]->array && !select_has_indices(s, &m, r, i))
 			return 0;
-	if (m.named)
-		m.may_wait &= select_reach(m.inputs, m.named, 0, 0);
 	for (uint32_t stale = m.stale.may;; stale = (stale - 1) & m.stale.may) { /* each of its subsets */
-		for (uint32_t waiting = 0; waiting <= m.may_wait; waiting++)
+		for (uint32_t waiting = 0; waiting <= (m.may_wait | m.broken); waiting++)
 			if (select_tasks(&m, is_latest ? shape : m.existing, stale | m.stale.must,
-					 waiting & m.may_wait) == m.created)
+					 waiting & (m.may_wait | m.broken)) == m.created)
 				return 1;
 		if (!stale)
 			return 0;

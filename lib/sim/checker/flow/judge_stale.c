@@ -75,22 +75,22 @@ static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t
 	const int is_each = when == DTSS_AFTER_EACH || when == JUDGE_AFTER_FOLLOWED;
 
 	if (when == DTSS_AFTER_NOTOK || when == DTSS_AFTER_EXCEPT || when == DTSS_AFTER_ELSE)
-		return p->home == t->home ? (struct judge_stale){ ~0U, ~0U, 0 } : (struct judge_stale){ 0 };
+		return p->home == t->home ? (struct judge_stale){ ~0U, ~0U, 0, 0 } : (struct judge_stale){ 0 };
 	if (is_each && p->array && p->marked) /* A mark changes no index, but it can make a failed try count. */
-		return (struct judge_stale){ 0, p->flow.is_mark && p->retry_of == t->after[i] ? 0 : ~0U, 0 };
+		return (struct judge_stale){ 0, p->flow.is_mark && p->retry_of == t->after[i] ? 0 : ~0U, 0, 0 };
 	if (all && when != DTSS_AFTER_ITEMS) {
 		const int is_part = is_each && p->array_of;
 		const int is_alone = is_part && (p->retry_of || stale_keeps_output(s, judge_task(s, p->array_of)));
 		const uint32_t behind = all & ~stale_redone(s, t, p) & (is_part ? 1U << p->array_index : ~0U);
 
-		return (struct judge_stale){ behind, is_alone ? behind : ~0U, 0 };
+		return (struct judge_stale){ behind, is_alone ? behind : ~0U, 0, 0 };
 	}
 	if (!t->flow.last_grant_seq || stale_changed_seq(p) > t->flow.last_grant_seq)
-		return (struct judge_stale){ ~0U, ~0U, 0 };
+		return (struct judge_stale){ ~0U, ~0U, 0, 0 };
 	/* A command reads the newest result when it starts, but the records do not always prove which came first. */
 	if (stale_changed_seq(p) > t->flow.first_grant_seq || p->finished_wall >= t->flow.least_grant_wall ||
 	    p->finished_wall >= t->started_wall || p->marked || p->array || p->array_of)
-		return (struct judge_stale){ 0, ~0U, 0 };
+		return (struct judge_stale){ 0, ~0U, 0, 0 };
 	return (struct judge_stale){ 0 };
 }
 
@@ -103,6 +103,7 @@ static struct judge_stale stale_awaited(struct sim *s, const struct judge_task *
 		if (run->name[0] != 's' || run->now.scheduled_ns != t->flow.waited_ns)
 			continue;
 		sum.may_wait |= run->now.state < DTSS_RUN_SUCCEEDED || run->changed_seq > seq;
+		sum.is_broken |= run->now.state > DTSS_RUN_SUCCEEDED;
 		if (run->succeeded_seq >= t->flow.waited_seq)
 			sum.may = ~0U;
 		if (run->succeeded_seq > t->flow.waited_seq && run->succeeded_seq <= seq && !run->forgotten &&

@@ -93,7 +93,7 @@ START_TEST(a_task_that_would_not_run_is_refused)
 }
 END_TEST
 
-START_TEST(a_name_that_two_tasks_share_is_refused)
+START_TEST(a_name_that_two_tasks_share_selects_both)
 {
 	const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "twins" };
 	const struct dtss_pair group = { DTSS_LABEL_GROUP, "twins" };
@@ -106,10 +106,12 @@ START_TEST(a_name_that_two_tasks_share_is_refused)
 	submit.workflow = NULL;
 	etl_request(submit, NULL, 0);
 	ck_assert_str_eq(etl_work(""), "twins: extract extract");
-	etl_rerun("twins", 0, "extract", DTSS_E_STATE);
+	etl_rerun("twins", 0, "extract[1]", DTSS_E_STATE);
 	ck_assert_ptr_nonnull(strstr(slots.answer.problem.expected, "several tasks named extract"));
 	etl_retry(2, NULL, 0);
 	ck_assert_str_eq(etl_work(""), "twins: extract");
+	etl_rerun("twins", 0, "extract", 0);
+	ck_assert_str_eq(etl_work(""), "twins: extract extract");
 	etl_rerun("twins", 0, NULL, 0);
 	ck_assert_str_eq(etl_work(""), "twins: extract extract");
 }
@@ -553,7 +555,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_test(tcase, a_failure_condition_outside_the_run_uses_the_retry_that_failed);
 	tcase_add_loop_test(tcase, a_part_runs_with_everything_downstream, 0, 2);
 	tcase_add_test(tcase, a_task_that_would_not_run_is_refused);
-	tcase_add_test(tcase, a_name_that_two_tasks_share_is_refused);
+	tcase_add_test(tcase, a_name_that_two_tasks_share_selects_both);
 	tcase_add_test(tcase, the_latest_definition_adds_and_drops_tasks);
 	tcase_add_loop_test(tcase, a_dropped_task_neither_fails_the_run_nor_comes_back, 0, 2);
 	tcase_add_loop_test(tcase, a_later_rerun_does_not_bring_back_replaced_commands, 0, 2);
