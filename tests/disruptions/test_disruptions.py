@@ -23,6 +23,7 @@ import pytest
 from harness import BUILD, Postgres, until
 from installation import Client, Installation
 from s3_mock import S3Mock
+from storages import Mount
 
 HERE = pathlib.Path(__file__).resolve().parent
 SEED, ROUNDS = int(os.environ.get("SEED") or 1), int(os.environ.get("ROUNDS") or 0)
@@ -91,11 +92,11 @@ def descendants(pid):
 
 
 class Production:
-    def __init__(self, site, s3, database):
-        self.site, self.s3, self.database, self.random = site, s3, database, random.Random(SEED)
+    def __init__(self, site, storage, database):
+        self.site, self.storage, self.database, self.random = site, storage, database, random.Random(SEED)
         self.ledger, self.round, self.kept = site.path / "ledger", 0, {}
         self.ledger.mkdir()
-        self.scheduler = site.scheduler(s3, CONFIG)
+        self.scheduler = site.scheduler(storage, CONFIG)
         self.scheduler.store = database.start()
         self.api = Client(self.scheduler.start())
         self.agents, self.workers = {}, {}
@@ -236,8 +237,7 @@ class Production:
         self.verify_gaps()
         assert {task: self.api.artifact(task) for task in self.kept} == self.kept
         assert self.cleanups >= self.round
-        print(f"disruptions: seed={SEED} rounds={self.round} scheduled={len(seconds)} cleanups={self.cleanups}",
-              "violations=0")
+        return f"seed={SEED} rounds={self.round} scheduled={len(seconds)} cleanups={self.cleanups}"
 
     # ---- the disruptions ----
 
@@ -262,10 +262,10 @@ class Production:
         self.database.start()
 
     def s3_fault(self, name):
-        before = self.s3.hits[name]
-        with self.s3.fault(name):
+        before = self.storage.hits[name]
+        with self.storage.fault(name):
             self.open_gate()
-            self.wait(lambda: self.s3.hits[name] >= before + 3, f"the fault {name} strikes")
+            self.wait(lambda: self.storage.hits[name] >= before + 3, f"the fault {name} strikes")
             self.outage()
 
     def fill_storage(self):
@@ -279,6 +279,15 @@ class Production:
 
     def s3_truncates_listings(self):
         self.s3_fault("truncated_listing")
+
+    def unmount_storage(self) -> None:
+        with self.storage.unmounted():
+            self.open_gate()
+            task = self.api.submit("printf kept >data", queue="kept", artifacts=["data"])
+            self.wait(lambda: self.api.get(f"/tasks/{task}").get("reason") in ("waiting_for_storage", "succeeded"),
+                      "a task tries to store its artifacts")
+        self.api.wait(task)
+        assert self.api.artifact(task) == b"kept"
 
     def restart_agents(self):
         self.terminate(self.agents, [])
@@ -311,16 +320,26 @@ class Production:
 
 
 @pytest.fixture
-def production(tmp_path):
+def production(request, tmp_path):
     with contextlib.ExitStack() as stack:
-        s3, database = stack.enter_context(S3Mock(SEED)), Postgres(stack)
-        production = Production(stack.enter_context(Installation(tmp_path)), s3, database)
+        storage = stack.enter_context(S3Mock(SEED)) if request.param == "s3" else Mount(tmp_path / "files")
+        database = Postgres(stack)
+        production = Production(stack.enter_context(Installation(tmp_path)), storage, database)
         production.deploy()
         stack.callback(production.cleaner.join)
         stack.callback(production.is_over.set)
         yield production
 
 
+@pytest.mark.parametrize("production", ["directory"], indirect=True)
+def test_an_unmounted_directory(production: Production) -> None:
+    production.submit()
+    production.unmount_storage()
+    production.verify_round()
+    production.verify_end()
+
+
+@pytest.mark.parametrize("production", ["s3"], indirect=True)
 def test_disruptions(production):
     plan = []
     while len(plan) < (ROUNDS or 1):
@@ -331,4 +350,4 @@ def test_disruptions(production):
         disruption(production)
         production.open_gate()
         production.verify_round()
-    production.verify_end()
+    print("disruptions:", production.verify_end(), "violations=0")

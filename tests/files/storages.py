@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The two kinds of file storage, as a test inspects and damages them."""
+import contextlib
 import hashlib
 import hmac
 import json
@@ -9,6 +10,7 @@ import random
 import re
 import secrets
 import time
+from typing import Iterator
 from urllib.parse import urlencode
 
 from harness import NO_RESPONSE, Site, request, until
@@ -92,6 +94,26 @@ class Directory(Storage):
 
     def remove(self, key):
         (self.location / key).unlink()
+
+
+class Mount(Directory):
+    """A symbolic link stands in for the mount, because it needs no privileges and also changes atomically."""
+
+    def __init__(self, location: pathlib.Path) -> None:
+        super().__init__(location)
+        self.show("mounted")
+
+    def show(self, name: str) -> None:
+        target, link = self.location.with_suffix(f".{name}"), self.location.with_suffix(".next")
+        target.mkdir(exist_ok=True)
+        link.symlink_to(target)
+        link.replace(self.location)
+
+    @contextlib.contextmanager
+    def unmounted(self) -> Iterator[None]:
+        self.show("bare")
+        yield
+        self.show("mounted")
 
 
 class Bucket(Storage):

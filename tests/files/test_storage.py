@@ -6,8 +6,8 @@ import subprocess
 import pytest
 
 from harness import until
-from installation import BLOCK, MIB, Client, manifest_of
-from storages import Directory, sha256
+from installation import BLOCK, MIB, Client, Installation, manifest_of
+from storages import Directory, Mount, sha256
 
 
 def test_the_default_is_a_directory_beside_the_store(site):
@@ -43,6 +43,22 @@ def test_a_missing_mount_is_not_created(site):
     api = Client(site.scheduler(Directory(site.path / "mount/files")).start())
     assert "No such file" in api.send(b"x", 500)
     assert not (site.path / "mount").exists()
+
+
+def test_nothing_is_written_to_a_bare_mount_point(site: Installation) -> None:
+    storage = Mount(site.path / "files")
+    api = site.serve(storage)
+    failed = api.run("printf old >data; false", "failed", artifacts=["data"])
+    with storage.unmounted():
+        task = api.waits("printf new >data", "not mounted", artifacts=["data"])
+        assert "not mounted" in api.get(f"/tasks/{failed}/artifacts", 503) and "not mounted" in api.gc(503)
+        until(lambda: "not mounted" in api.dtss("cluster", "status"), "the status has a warning")
+        assert not list(storage.location.iterdir())
+    assert len(api.wait(task)["attempts"]) == 1 and api.artifact(task) == b"new"
+    api.member.stop()
+    with storage.unmounted():
+        api.member.start()
+        until(lambda: "missing from the file storage" in api.member.log(), "the scheduler warns at its start")
 
 
 def test_a_large_file_is_stored_once_under_any_name(api, storage):

@@ -237,7 +237,8 @@ static void begun(struct file_job *job)
 			&job->problem, DTSS_E_CONFLICT,
 			"this store is not the owner of its files, because it is a copy, was restored or has moved; "
 			"if the original store is no longer in use, run dtss store gc --take-over");
-	if (job->result > 0 && c->client) /* An empty storage needs no cleanup, but may have lost every file. */
+	/* An empty storage needs no cleanup, but may have lost every file, or have been unmounted since before the start. */
+	if (job->result > 0 && (c->client || c->is_first))
 		return;
 	c->sweep.live.is_incomplete = job->result != 0;
 	if (job->result < 0)
@@ -268,10 +269,13 @@ void file_cleanup_step(struct file_cleanup *c)
 		if (c->state == CLEANUP_PAGE_DUE)
 			ask_page(c);
 	} else if (epoch && (epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
+		const int is_first = epoch != c->epoch;
+
 		c->epoch = epoch; /* A new leader has to count the bytes in use. */
 		c->due_ns = s->now.mono_ns + CLEANUP_MS * NS_PER_MS;
 		if (!c->files->is_default || access(c->files->location, F_OK) == 0)
 			begin(c, UNUSED_MS, NULL);
+		c->is_first = is_first;
 	}
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include "common/store_address.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/files/api_files.h"
@@ -43,6 +44,15 @@ static int choose_storage(struct file_service *f, const char *setting, const cha
 	return f->pool.prototype.storage.ops ? 0 : p->code;
 }
 
+static int is_mount(const char *dir)
+{
+	char path[PATH_LEN_MAX];
+	struct stat st, parent;
+
+	snprintf(path, sizeof path, "%s/..", dir);
+	return stat(dir, &st) == 0 && stat(path, &parent) == 0 && st.st_dev != parent.st_dev;
+}
+
 int file_service_open(struct server *s, const struct settings *settings, const char *store_file, struct problem *p)
 {
 	struct file_service *f = s->files = calloc(1, sizeof *f);
@@ -59,6 +69,7 @@ int file_service_open(struct server *s, const struct settings *settings, const c
 	f->process = (uint64_t)dtss_now().wall_ns;
 	file_pool_init(&f->pool, &f->repository, f->location);
 	rc = choose_storage(f, settings->files, store_file, p);
+	f->is_mount = is_mount(f->location);
 	ownership_init(&f->ownership, f, site_of_store(site, settings, store_file), store_type_of(settings->store));
 	return rc;
 }
@@ -69,7 +80,7 @@ void file_service_step(struct file_service *f)
 		return;
 	file_pool_step(&f->pool);
 	ownership_step(&f->ownership);
-	if (!f->is_default)
+	if (!f->is_default || f->is_mount)
 		member_check_step(&f->check);
 	cell_check_step(&f->cells);
 	file_cleanup_step(&f->cleanup);

@@ -19,6 +19,7 @@ struct file_cleanup {
 	enum { CLEANUP_IDLE, CLEANUP_WAITING, CLEANUP_PAGE_DUE } state;
 	struct sweep sweep;
 	uint64_t due_ns, epoch;
+	int is_first;            /* in its epoch */
 	struct exchange *client; /* NULL: it runs by itself */
 	struct problem failure;
 	struct ask ask;
@@ -36,6 +37,7 @@ struct member_check {
 	uint64_t doubt_ns;           /* until when a failure may be only temporary; 0: the last check passed */
 	struct member_name *members; /* this scheduler, and then all members */
 	size_t count;
+	char marker[STORAGE_KEY_CAP];
 	char warning[PROBLEM_SENTENCE_MAX + 64]; /* why the last check could not use the storage; "": it could */
 };
 
@@ -43,6 +45,7 @@ struct file_service {
 	struct server *server;
 	char location[STORAGE_LOCATION_MAX + 1]; /* "": there is no storage */
 	int is_default;                          /* 1: beside the SQLite file, where it is created on demand */
+	int is_mount;                            /* 1: the directory is on another file system than its parent. */
 	char expected[PROBLEM_EXPECTED_MAX];     /* why uploads are refused; "": they are not */
 	uint64_t process;                        /* its start time, which tells it from other leaders */
 	struct repository repository;

@@ -18,16 +18,21 @@ struct member_name {
 	char url[DTSS_MEMBER_URL_MAX + 1];
 };
 
+static char *marker_key(char key[STORAGE_KEY_CAP], const struct member_name *m)
+{
+	digest_of(stpcpy(key, "members/"), m->url, strlen(m->url));
+	return key;
+}
+
 /* The marker may name any of the first count members, because a restarted one is listed twice for a while. */
 static int check_marker(const struct member_check *c, struct storage *storage, size_t i, size_t count)
 {
-	char key[STORAGE_KEY_CAP] = "members/";
+	char key[STORAGE_KEY_CAP];
 	const struct member_name *m = &c->members[i];
 	struct text marker = { 0 };
 	int rc, is_known = 0;
 
-	digest_of(key + strlen(key), m->url, strlen(m->url));
-	rc = storage->ops->get(storage, key, &marker);
+	rc = storage->ops->get(storage, marker_key(key, m), &marker);
 	text_add(&marker, "", 1);
 	for (size_t j = 0; rc == 0 && !marker.failed && j < count; j++)
 		is_known |= strcmp(marker.bytes, c->members[j].holder) == 0;
@@ -42,12 +47,15 @@ static int check_marker(const struct member_check *c, struct storage *storage, s
 
 static int check_run(struct file_job *job, struct file_session *session)
 {
-	const struct member_check *c = (struct member_check *)job;
+	struct member_check *c = (struct member_check *)job;
 	int rc = session->storage.ops->list(&session->storage, "members/", storage_visit_first, NULL);
 
 	rc = rc < 0 ? rc : 0; /* Reads and cleanups need the permission to list. */
-	for (size_t i = 0; rc == 0 && i < c->count; i++)
-		rc = check_marker(c, &session->storage, i, i == 0 ? 1 : c->count);
+	rc = rc != 0 ? rc : check_marker(c, &session->storage, 0, 1);
+	if (rc == 0 && !*session->storage.marker)
+		*session->storage.marker = marker_key(c->marker, c->members);
+	for (size_t i = 1; rc == 0 && i < c->count; i++)
+		rc = check_marker(c, &session->storage, i, c->count);
 	return rc;
 }
 

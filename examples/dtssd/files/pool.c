@@ -40,7 +40,8 @@ static void *pool_run(void *ctx)
 void file_pool_init(struct file_pool *pool, struct repository *repository, const char *location)
 {
 	pool->prototype.repository = repository;
-	pool->prototype.storage = (struct storage){ .location = location, .is_stopping = &pool->is_stopping };
+	pool->prototype.storage =
+		(struct storage){ .location = location, .is_stopping = &pool->is_stopping, .marker = &pool->marker };
 	pool->fd = -1;
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_cond_init(&pool->has_work, NULL);

@@ -22,6 +22,7 @@ struct file_pool {
 	struct file_session prototype; /* Each thread has a copy. */
 	int fd;                        /* readable when a job is done; -1 before the first job */
 	atomic_int is_stopping;
+	_Atomic(const char *) marker;
 	pthread_t threads[POOL_THREADS];
 	size_t thread_count, job_count;
 	pthread_mutex_t lock; /* for the lists */

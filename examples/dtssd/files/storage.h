@@ -30,6 +30,7 @@ struct storage {
 	const struct storage_ops *ops;
 	const char *location;
 	const atomic_int *is_stopping;
+	_Atomic(const char *) *marker; /* the key of this scheduler's marker, once it has written one; see members.c */
 	const _Atomic uint64_t *valid_ms; /* of the cleanup that this thread runs, or NULL; see sweep.h */
 	void *connection;
 	time_t modified; /* of the object that get() has last read; -1: unknown */

@@ -29,6 +29,20 @@ static int fail(struct storage *s, const char *verb, int err)
 	return problem_set(&s->problem, code, "cannot %s the file storage: %s", verb, strerror(err));
 }
 
+/*
+ * Returns rc, or DTSS_E_AGAIN if the directory has been unmounted. A bare mount point accepts writes and shows every object as
+ * missing, so an operation counts only if the marker exists before and after it.
+ */
+static int if_mounted(struct storage *s, int rc)
+{
+	char path[PATH_LEN_MAX];
+
+	if (!*s->marker || access(path_of(path, s, *s->marker), F_OK) == 0 || errno != ENOENT)
+		return rc;
+	return problem_set(&s->problem, DTSS_E_AGAIN,
+			   "the file storage is not mounted; mount it, or restart the scheduler if it was replaced");
+}
+
 /* This and the next two functions return 0 or an errno. */
 static int sync_parent(const char *path)
 {
@@ -71,8 +85,11 @@ static int write_durably(int fd, const char *data, size_t len)
 static int directory_put(struct storage *s, const char *key, const void *data, size_t len)
 {
 	char path[PATH_LEN_MAX], temporary[PATH_LEN_MAX + 8];
-	int err = make_parents(s, path_of(path, s, key)), fd;
+	int err, fd;
 
+	if (if_mounted(s, 0) != 0)
+		return DTSS_E_AGAIN;
+	err = make_parents(s, path_of(path, s, key));
 	snprintf(temporary, sizeof temporary, "%s.XXXXXX", path);
 	fd = err ? -1 : mkostemp(temporary, O_CLOEXEC);
 	if (fd < 0)
@@ -87,19 +104,21 @@ static int directory_put(struct storage *s, const char *key, const void *data, s
 		err = sync_parent(path);
 	if (err && fail(s, "write to", err) == DTSS_E_NOT_FOUND)
 		s->problem.code = DTSS_E_IO;
-	return err ? s->problem.code : 0;
+	return if_mounted(s, err ? s->problem.code : 0);
 }
 
 static int directory_get(struct storage *s, const char *key, struct text *ret)
 {
 	char path[PATH_LEN_MAX];
-	const int fd = open(path_of(path, s, key), O_RDONLY | O_CLOEXEC);
 	struct stat st;
 	ssize_t n = 0;
-	int err;
+	int err, fd;
 
+	if (if_mounted(s, 0) != 0)
+		return DTSS_E_AGAIN;
+	fd = open(path_of(path, s, key), O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
-		return fail(s, "read", errno);
+		return if_mounted(s, fail(s, "read", errno));
 	if (ret) {
 		text_fini(ret);
 		n = fstat(fd, &st);
@@ -120,19 +139,22 @@ static int directory_remove(struct storage *s, const char *key)
 {
 	char path[PATH_LEN_MAX];
 
-	return unlink(path_of(path, s, key)) == 0 || errno == ENOENT ? 0 : fail(s, "clean up", errno);
+	return unlink(path_of(path, s, key)) == 0 || errno == ENOENT ? if_mounted(s, 0) : fail(s, "clean up", errno);
 }
 
 static int directory_list(struct storage *s, const char *key, storage_visit_fn *visit, void *ctx)
 {
 	char path[PATH_LEN_MAX];
-	DIR *dir = opendir(path_of(path, s, key));
 	const struct dirent *entry;
 	struct stat st;
-	int rc = 0;
+	int rc = if_mounted(s, 0);
+	DIR *dir;
 
+	if (rc != 0)
+		return rc;
+	dir = opendir(path_of(path, s, key));
 	if (!dir)
-		return errno == ENOENT ? 0 : fail(s, "list", errno);
+		return errno == ENOENT ? if_mounted(s, 0) : fail(s, "list", errno);
 	do {
 		errno = 0;
 		entry = readdir(dir);
@@ -142,7 +164,7 @@ static int directory_list(struct storage *s, const char *key, storage_visit_fn *
 			rc = visit(ctx, &(struct storage_object){ entry->d_name, (uint64_t)st.st_size, st.st_mtime });
 	} while (rc == 0 && entry);
 	closedir(dir);
-	return rc;
+	return if_mounted(s, rc);
 }
 
 const struct storage_ops storage_directory = { directory_put, directory_get, directory_remove, directory_list, NULL };
