@@ -307,12 +307,12 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 				  "fix the cause, then retry it");
 }
 
-static void explain_outage(const struct task *t, struct sentence *out)
+static void explain_free_retry(const struct task *t, const char *what, struct sentence *out)
 {
 	const struct dtss_outcome last = { .detail = t->tries->at[t->attempt_count - 1].detail };
 	const char *cause = dtss_outcome_image(&last, NULL);
 
-	sentence_add(out, "waits for an outage to end, and uses no retry: ");
+	sentence_add(out, what);
 	sentence_add(out, cause ? cause : "its worker gave no cause");
 	sentence_add(out, "; the next attempt is in ");
 }
@@ -321,6 +321,7 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 			    struct dtss_explanation *e, struct sentence *out)
 {
 	uint64_t due_ns = task_tries(t)->due_ns, left = due_ns > now.mono_ns ? due_ns - now.mono_ns : 0;
+	const struct attempt *last = t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
 	const int64_t start_ns = delay_start_time(s, t);
 	uint64_t wall = (uint64_t)start_ns - (uint64_t)now.wall_ns;
 
@@ -332,7 +333,9 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 	if (snooze_was_last(t))
 		explain_snooze(now, t, out);
 	else if (outage_was_last(t))
-		explain_outage(t, out);
+		explain_free_retry(t, "waits for an outage to end, and uses no retry: ", out);
+	else if (last && last->cause == DTSS_CAUSE_REJECTED && last->detail)
+		explain_free_retry(t, "its worker could not run it, which uses no retry: ", out);
 	else
 		sentence_add(out, t->attempt_count ? "retry backoff ends in " : "the earliest start time is in ");
 	sentence_span(out, e->count);
