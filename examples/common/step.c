@@ -230,6 +230,19 @@ int step_signal(const char *name)
 	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
+int step_previous(int previous, int err)
+{
+	const char *path = getenv("DTSS_STEPS");
+	struct step step = { .fd = -1 };
+	const int sent = !path || !path[0] ||
+			 (step_connect(&step, path, "this attempt cannot resume from a checkpoint") == 0 &&
+			  step_request(&step, '<', (const char[]){ (char)previous, (char)err }, 2));
+
+	if (step.fd >= 0)
+		close(step.fd);
+	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
 /* Returns 0, or prints an error and returns -1. */
 static int progress_number(const char *name, const char *text, unsigned long long *ret)
 {

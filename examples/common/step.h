@@ -20,5 +20,7 @@ int step_command(const char *name, char **argv, int keep);
 int step_progress(const char *done, const char *total, const char *message);
 /* dtss signal in a rehearsal, which must not reach the real scheduler. */
 int step_signal(const char *name);
+/* Reports an enum previous and the errno of a failed write, or 0. It fails only if the agent cannot be reached. */
+int step_previous(int previous, int err);
 
 #endif

@@ -39,6 +39,7 @@ struct courier {
 
 	struct problem problem; /* A successful request empties its message. */
 	long status;            /* of the last HTTP response */
+	int write_err;          /* the errno with which a received file could not be written */
 	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
 	struct courier_state *state;
 };

@@ -70,8 +70,12 @@ static int open_block(struct receiving *r)
 	return 0;
 }
 
-static int cannot_write(struct receiving *r, const char *path, const char *why)
+/* If err is 0, libarchive has the error. */
+static int cannot_write(struct receiving *r, const char *path, int err)
 {
+	const char *why = err ? strerror(err) : libarchive_error(r->disk);
+
+	r->courier->write_err = err ? err : libarchive.error_number(r->disk);
 	return problem_set(&r->courier->problem, DTSS_E_IO, "cannot write \"%.200s\": %s", path, why);
 }
 
@@ -85,7 +89,7 @@ static int copy_data(struct receiving *r, uint64_t size, const char *path, int f
 		if (rc != 0)
 			return rc;
 		if (path && libarchive.write_data(r->disk, r->data, len) != (la_ssize_t)len)
-			return cannot_write(r, path, libarchive_error(r->disk));
+			return cannot_write(r, path, 0);
 		/* Gigabytes of unwritten pages would later stall the commits of a store on the same disk. */
 		if (fd >= 0 && len == BLOCK_BYTES_MAX)
 			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
@@ -164,20 +168,19 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 	int rc, fd;
 
 	if (!entry)
-		return cannot_write(r, path, strerror(ENOMEM));
+		return cannot_write(r, path, ENOMEM);
 	libarchive.entry_copy_pathname(entry, as);
 	libarchive.entry_copy_symlink(entry, e->target);
 	libarchive.entry_set_mode(entry, type | (e->type == RECORD_FILE ? 0666 : 0777));
-	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? 0 :
-								     cannot_write(r, path, libarchive_error(r->disk));
+	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? 0 : cannot_write(r, path, 0);
 	/* NFS may report a full disk only from close(). libarchive ignores that, but a second descriptor gets the error too. */
 	fd = rc == 0 && e->size > 0 ? open(as, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
 	if (rc == 0)
 		rc = copy_data(r, e->size, path, fd);
 	if (fd >= 0 && close(fd) != 0 && rc == 0)
-		rc = cannot_write(r, path, strerror(errno));
+		rc = cannot_write(r, path, errno);
 	if (libarchive.write_finish_entry(r->disk) != ARCHIVE_OK && rc == 0)
-		rc = cannot_write(r, path, libarchive_error(r->disk));
+		rc = cannot_write(r, path, 0);
 	libarchive.entry_free(entry);
 	return rc;
 }
@@ -195,7 +198,7 @@ static int publish(struct receiving *r, const char *temporary, const char *path,
 	if (!is_forced && (exists || errno == EEXIST))
 		note_conflict(r, path);
 	else if (rename(temporary, path) != 0)
-		return cannot_write(r, path, strerror(errno));
+		return cannot_write(r, path, errno);
 	return 0;
 }
 
@@ -207,7 +210,7 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 
 	if (snprintf(path, sizeof path, "%s%s%s%s", subdir, subdir[0] ? "/" : "", e->name,
 		     e->type == RECORD_DIRECTORY ? "/" : "") >= PATH_LEN_MAX)
-		return cannot_write(r, path, strerror(ENAMETOOLONG));
+		return cannot_write(r, path, ENAMETOOLONG);
 	if (is_obstructed(r, path))
 		return copy_data(r, e->size, NULL, -1);
 	if (e->type == RECORD_DIRECTORY)
@@ -250,7 +253,7 @@ int bundle_receive(struct courier *c, const char *path, const struct manifest *m
 		 (unsigned long long)dtss_now().wall_ns);
 	r.disk = libarchive.write_disk_new();
 	if (!r.disk || libarchive.write_disk_set_options(r.disk, EXTRACT_FLAGS) != ARCHIVE_OK)
-		rc = cannot_write(&r, dir, strerror(ENOMEM));
+		rc = cannot_write(&r, dir, ENOMEM);
 	for (size_t i = 0; rc == 0 && i < m->entry_count; i++) {
 		rc = receive_entry(&r, &m->entries[i], subdir ? subdir : "");
 		rc = rc != 0 ? rc : courier_tick(c);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/bundle/courier.h"
+#include "common/bundle/previous.h"
 #include "common/bundle/scan.h"
 
 #define OWN_BLOCKS_MIN                                                                                                 \
@@ -162,8 +163,10 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 	courier_queue(p, "POST", "%s", s->path);
 	rc = courier_wait(s->courier, p);
 	if (rc == DTSS_E_STATE && s->courier->status == 400) { /* A scheduler of release 0.4 refuses the times. */
+		const char *cut = strstr(s->path, PREVIOUS_PARAMETER);
+
 		p->body_len = plain_len;
-		courier_queue(p, "POST", "%s", s->path);
+		courier_queue(p, "POST", "%.*s", cut ? (int)(cut - s->path) : HTTP_TARGET_MAX, s->path);
 		rc = courier_wait(s->courier, p);
 	}
 	response = rc == 0 ? json_loadb(p->response.bytes, p->response.len, 0, NULL) : NULL;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/bundle/previous.h"
 #include "common/log.h"
 #include "common/utf8.h"
 #include "dtss-agent/container/container.h"
@@ -13,12 +14,15 @@
 #include "dtss-agent/files/child.h"
 #include "dtss-agent/files/unsent.h"
 
+#define PREVIOUS_EXCUSE_MS 120000 /* A command that runs on for longer has ignored the failed download. */
+
 int attempt_files_prepare(struct attempt *a, const struct dtss_task_spec *spec)
 {
 	struct attempt_files *f = &a->files;
 
 	f->has_uploads = spec->uploads && spec->uploads[0];
 	f->has_artifacts = spec->artifact_count > 0;
+	a->steps.previous = a->kin.attempt > 1 ? PREVIOUS_SKIPPED : PREVIOUS_UNKNOWN;
 	f->has_cwd = spec->cwd && spec->cwd[0];
 	f->is_condition = spec->run_if || spec->run_unless;
 	for (size_t i = 0; !f->is_condition && i < spec->artifact_count; i++)
@@ -97,12 +101,34 @@ static int has_output(const struct attempt *a)
 	       !a->files.is_condition && !a->streams[0].held;
 }
 
+/* Safe to delete: the scheduler still has the checkpoint, of which the directory holds at most a part. */
+static void end_without_checkpoint(const struct attempts *all, struct attempt *a)
+{
+	static const char why[] = "no artifacts stored: dtss artifacts --previous did not finish";
+	const int is_cause = dtss_now().mono_ns - a->steps.previous_ns < PREVIOUS_EXCUSE_MS * NS_PER_MS;
+
+	if (is_cause && a->steps.previous == PREVIOUS_UNAVAILABLE)
+		a->outcome = fault_outcome(FAULT_TRANSIENT, 0);
+	else if (is_cause && fault_of_errno(a->steps.previous_err) == FAULT_WORKER)
+		a->outcome = fault_outcome(FAULT_WORKER, a->steps.previous_err);
+	else if (attempt_has_succeeded(a))
+		refuse_success(a);
+	attempt_note(all, a, why);
+	attempt_remark(a, "%s", why);
+	text_fini(&a->files.patterns);
+}
+
 int attempt_files_send(struct attempts *all, struct attempt *a)
 {
 	struct attempt_files *f = &a->files;
 
 	if (!has_output(a) || f->stop_cause == DTSS_CAUSE_LOST)
 		return 0;
+	f->previous = a->steps.previous;
+	if (f->patterns.len > 0 && f->previous >= PREVIOUS_UNFINISHED) {
+		end_without_checkpoint(all, a);
+		return 0;
+	}
 	if (f->patterns.len > 0)
 		unsent_mark(a->dir, a->kin.task, a->kin.attempt);
 	if (f->patterns.len > 0 && a->steps.over && a->steps.passed && attempt_has_succeeded(a)) {
@@ -177,6 +203,8 @@ static int start_child(const struct attempts *all, struct attempt *a)
 
 	snprintf(job.route, sizeof job.route, "/workers/%s/files?task=%llu&fence=%llu", all->worker,
 		 (unsigned long long)a->kin.task, (unsigned long long)a->kin.fence);
+	if (f->previous != PREVIOUS_UNKNOWN)
+		sprintf(strchr(job.route, '\0'), PREVIOUS_PARAMETER "%d", f->previous);
 	snprintf(job.dir, sizeof job.dir, "%s", a->dir);
 	snprintf(job.cache, sizeof job.cache, "%s/cache", all->dir);
 	for (int i = 0; i < 3; i++)

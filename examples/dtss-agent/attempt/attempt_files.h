@@ -16,6 +16,7 @@ struct attempt_files {
 	struct text patterns; /* of the artifacts that are still to be stored; each ends with a NUL */
 	int err;              /* why the command cannot start */
 	int is_waiting;       /* 1: capacity_count_waiting() has counted it. The next program counts it anew. */
+	uint8_t previous;     /* the enum previous with which the command has ended */
 	uint32_t stop_cause;
 	struct tool child;
 	size_t input_len;  /* of the child */

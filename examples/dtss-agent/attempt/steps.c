@@ -322,6 +322,11 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		client_say(c, '=', "", 0);
 	} else if (message[0] == '%' && c->state == CLIENT_SILENT) {
 		client_reports(s, c, message + 1, len - 1);
+	} else if (message[0] == '<' && c->state == CLIENT_SILENT && len == 3) {
+		s->previous = (uint8_t)message[1];
+		s->previous_err = (uint8_t)message[2];
+		s->previous_ns = dtss_now().mono_ns;
+		client_say(c, '=', "", 0);
 	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
 		uint64_t inode;
 		int is_own;
@@ -514,6 +519,9 @@ void steps_transfer(struct steps *s, int epoll_fd, struct state state)
 	STATE_NUMBER(state, "own", s->own);
 	STATE_NUMBER(state, "known", s->known);
 	STATE_NUMBER(state, "stall_ns", s->stall_ns);
+	STATE_NUMBER(state, "previous", s->previous);
+	STATE_NUMBER(state, "previous_err", s->previous_err);
+	STATE_NUMBER(state, "previous_ns", s->previous_ns);
 	STATE_NUMBER(state, "stdout", s->outputs[0]);
 	STATE_NUMBER(state, "stderr", s->outputs[1]);
 	STATE_CHARS(state, "progress", s->progress.text);

@@ -24,6 +24,7 @@
  * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
  * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=". Releases before 0.5 respond with an error.
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
+ * "<" with the two bytes of step_previous() gets "=". Releases before 0.5 respond with an error.
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
  * failed keeps its own for the next try.
@@ -52,6 +53,8 @@ struct steps {
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */
 	uint64_t stall_ns; /* from when a step counts as delayed by an outage; 0: none waits, and none was delayed */
+	uint8_t previous, previous_err; /* see step_previous() */
+	uint64_t previous_ns;           /* when they were reported */
 	struct progress_feed progress;
 	struct steps_client *clients;
 	struct steps_client *passed; /* what was done, or found to be, in this attempt */

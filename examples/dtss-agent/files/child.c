@@ -12,7 +12,6 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/bundle/bundle.h"
-#include "common/bundle/previous.h"
 #include "common/curl_http.h"
 #include "common/log.h"
 #include "dtss-agent/container/init/protocol.h"
@@ -245,16 +244,12 @@ static void send_all(const char *list)
 	const char *patterns[DTSS_ARTIFACTS_MAX];
 	struct bundle_source source = { child.dir, patterns, 0, child.job->is_partial ? BUNDLE_PARTIAL : 0,
 					child.job->has_container ? INIT_FILES : child.job->dir };
-	char id[BUNDLE_ID_CAP], mark[sizeof child.dir + sizeof PREVIOUS_UNFINISHED];
-	struct stat st;
+	char id[BUNDLE_ID_CAP];
 	int rc = 0;
 
 	for (; *list && source.count < DTSS_ARTIFACTS_MAX; list += strlen(list) + 1)
 		patterns[source.count++] = list;
-	snprintf(mark, sizeof mark, "%s/" PREVIOUS_UNFINISHED, child.dir);
 	as_user(NULL, 1);
-	if (source.count > 0 && lstat(mark, &st) == 0)
-		finish(CHILD_FAILED, "dtss artifacts --previous did not finish");
 	leftover_find(child.received, &source, (size_t)2 * BUNDLE_ENTRIES_MAX, &child.report.leftovers);
 	as_user(NULL, 0);
 	if (source.count > 0)

@@ -142,6 +142,7 @@ static void files_transfer(struct attempt_files *f, struct state s)
 	STATE_NUMBER(s, "phase", f->phase);
 	STATE_NUMBER(s, "has_cwd", f->has_cwd);
 	STATE_NUMBER(s, "is_condition", f->is_condition);
+	STATE_NUMBER(s, "previous", f->previous);
 	STATE_NUMBER(s, "stop_cause", f->stop_cause);
 	STATE_NUMBER(s, "began_ns", f->began_ns);
 	state_bytes(s, "patterns", &f->patterns.bytes, &f->patterns.len, 0);

@@ -2,14 +2,14 @@
 #include "dtss/files/files.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 #include "common/bundle/previous.h"
+#include "common/step.h"
 #include "common/task_spec.h"
+#include "common/token_secret.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/pages.h"
@@ -36,11 +36,13 @@ struct collection {
 	int has_succeeded;      /* 1: the current task has succeeded. A marked array still has failed indices. */
 	size_t files, conflicts;
 	int failed;
+	int has_earlier;   /* 1: the user has been told of an earlier attempt with artifacts. */
 	int is_incomplete; /* 1: an array or a group has lost tasks. The remaining files are collected all the same. */
 };
 
 /* ---- one task ---- */
 
+/* Returns 0 or an errno. */
 static int make_directories(const char *dir)
 {
 	char path[PATH_LEN_MAX];
@@ -49,8 +51,10 @@ static int make_directories(const char *dir)
 	for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
 		if (mkdir(path, 0777) != 0 && errno != EEXIST) {
-			say("--to: cannot create %s: %s", path, strerror(errno));
-			return -1;
+			const int err = errno;
+
+			say("--to: cannot create %s: %s", path, strerror(err));
+			return err;
 		}
 		*slash = '/';
 	}
@@ -63,7 +67,7 @@ static int download(struct collection *c, long long id, const char *subdir)
 	char path[96];
 	int rc;
 
-	if (c->files == 0 && make_directories(c->cli->to) != 0)
+	if (c->files == 0 && (c->transfer.courier.write_err = make_directories(c->cli->to)) != 0)
 		return -1;
 	snprintf(path, sizeof path, "/tasks/%lld/files?attempt=%lld", id,
 		 (long long)task_number(c->call.json, "attempt"));
@@ -298,6 +302,19 @@ static int collect_run(struct collection *c, const char *run)
 	return 0;
 }
 
+/* The last attempt may have failed before it had fetched or written anything. */
+static void mention_earlier_attempt(struct collection *c, long long id)
+{
+	for (c->cli->attempt = (uint64_t)task_number(c->call.json, "attempt"); c->cli->attempt-- > 1 && !c->failed;) {
+		if (list_files(c, id) == 0)
+			continue;
+		say("only an earlier attempt has artifacts; see dtss artifacts %lld --attempt %llu", id,
+		    (unsigned long long)c->cli->attempt);
+		c->has_earlier = 1;
+		return;
+	}
+}
+
 static int collect_task(struct collection *c, const char *operand)
 {
 	const json_int_t id = operand_id(c->cli, operand);
@@ -308,6 +325,8 @@ static int collect_task(struct collection *c, const char *operand)
 		rc = refuse_attempt();
 	if (rc == 0 && json_object_get(call.json, "artifacts"))
 		collect(c, call.json, "");
+	if (rc == 0 && c->files == 0 && !c->cli->attempt && !task_is_array(call.json))
+		mention_earlier_attempt(c, id);
 	call_fini(&call);
 	return rc;
 }
@@ -315,7 +334,7 @@ static int collect_task(struct collection *c, const char *operand)
 /* The courier makes the first requests, because it also waits for the file storage. */
 static int collect_previous(struct collection *c, uint64_t id, uint64_t attempt)
 {
-	struct call call = { 0 };
+	json_t *task = NULL;
 	size_t count = 0;
 	char path[96];
 
@@ -329,38 +348,59 @@ static int collect_previous(struct collection *c, uint64_t id, uint64_t attempt)
 			say("task %llu: %s", (unsigned long long)id, c->transfer.courier.problem.sentence);
 			return -1;
 		}
-		count = m.entry_count;
+		c->cli->attempt = attempt;
+		count = m.entry_count > 0 ? list_files(c, (long long)id) : 0;
 		manifest_fini(&m);
+		if (c->failed)
+			return -1;
+		if (count > 0 && task_number(c->call.json, "previous") == PREVIOUS_SKIPPED) {
+			say("ignoring the artifacts of attempt %llu, which did not fetch the checkpoint",
+			    (unsigned long long)attempt);
+			count = 0;
+		}
 	}
-	c->cli->attempt = attempt;
 	if (count == 0) {
-		say("no earlier attempt of task %llu has artifacts", (unsigned long long)id);
-	} else if (call_persist_task(c->cli, &call, (json_int_t)id) == 0) {
-		c->patterns = json_object_get(call.json, "artifacts");
+		say("no earlier attempt of task %llu has a checkpoint", (unsigned long long)id);
+	} else if (call_persist_task(c->cli, &c->call, (json_int_t)id) == 0) {
+		task = json_incref(c->call.json);
+		c->patterns = json_object_get(task, "artifacts");
 		collect_one(c, (long long)id, "");
 	}
-	call_fini(&call);
-	return count > 0 && c->files == 0 ? -1 : 0;
+	json_decref(task);
+	return c->failed || c->conflicts > 0 || (count > 0 && c->files == 0) ? -1 : 0;
+}
+
+/* An attempt's token is refused while its owner's token is expired or revoked, or lacks the queue. An admin can fix that. */
+static int is_outage(const struct cli *cli, long status)
+{
+	return status == 0 || status >= 500 ||
+	       (status > 400 && strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0);
+}
+
+static int is_task_directory(const char *path)
+{
+	const char *dir = getenv("DTSS_FILES");
+	struct stat a, b;
+
+	return dir && stat(dir, &a) == 0 && stat(path, &b) == 0 && a.st_dev == b.st_dev && a.st_ino == b.st_ino;
 }
 
 static int restore_previous(struct collection *c, uint64_t id, uint64_t attempt)
 {
-	const char *dir = getenv("DTSS_FILES");
-	char mark[PATH_LEN_MAX];
-	int fd;
+	const struct courier *courier = &c->transfer.courier;
+	int waits;
 
 	c->cli->force = c->cli->to != NULL; /* The task's own checkpoint is newer than a file that it has received. */
-	if (!c->cli->to || !dir || !dir[0])
+	if (!c->cli->to)
 		return collect_previous(c, id, attempt);
-	snprintf(mark, sizeof mark, "%s/" PREVIOUS_UNFINISHED, dir);
-	fd = open(mark, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0666);
-	if (fd >= 0 && close(fd) == 0) {
-		if (collect_previous(c, id, attempt) != 0 || c->failed || c->conflicts > 0)
-			return -1;
-		if (unlink(mark) == 0) /* Safe to delete: it is only the mark, and the download is complete. */
-			return 0;
-	}
-	say("cannot write %s: %s", mark, strerror(errno));
+	if (step_previous(PREVIOUS_UNFINISHED, 0) != 0)
+		return -1;
+	if (collect_previous(c, id, attempt) == 0)
+		return step_previous(is_task_directory(c->cli->to) ? PREVIOUS_RESTORED : PREVIOUS_UNKNOWN, 0);
+	waits = courier->problem.code == DTSS_E_CORRUPT ||
+		is_outage(c->cli, courier->status / 100 == 2 ? c->call.status : courier->status);
+	(void)step_previous(waits && !courier->write_err ? PREVIOUS_UNAVAILABLE : PREVIOUS_UNFINISHED,
+			    courier->write_err);
 	return -1;
 }
 
@@ -403,7 +443,8 @@ int command_artifacts(struct cli *cli)
 				     restore_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
 		c.failed = 1;
 	if (operand && !c.failed && !c.is_incomplete && c.files == 0) {
-		say("%s %s has no artifacts", is_run ? "run" : "task", operand);
+		if (!c.has_earlier)
+			say("%s %s has no artifacts", is_run ? "run" : "task", operand);
 		c.failed = cli->to != NULL;
 	}
 	if (c.conflicts > 0 && !cli->force)

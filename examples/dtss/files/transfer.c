@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <string.h>
 #include "common/away.h"
+#include "common/bundle/previous.h"
+#include "common/step.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
@@ -79,8 +81,11 @@ void transfer_init(struct transfer *t, const struct cli *cli)
 
 static int repeats(void *ctx, uint64_t failing_ms)
 {
-	const long status = ((const struct transfer *)ctx)->courier.status;
+	const struct transfer *t = ctx;
+	const long status = t->courier.status;
 
+	if (t->cli->to) /* The task may time out while it waits here. */
+		(void)step_previous(PREVIOUS_UNAVAILABLE, 0);
 	return (status < 400 || status >= 500 || away_of(status) != AWAY_NOT) && failing_ms < DTSS_OUTAGE_MS_MAX;
 }
 

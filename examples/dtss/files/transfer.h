@@ -16,7 +16,7 @@ struct transfer {
 
 /* Release it with courier_fini(). */
 void transfer_init(struct transfer *t, const struct cli *cli);
-/* For a transfer inside a task, which must not fail because of an outage: repeats requests for up to DTSS_OUTAGE_MS_MAX. */
+/* For --previous, which must not fail because of an outage: repeats requests for up to DTSS_OUTAGE_MS_MAX. */
 void transfer_outlast_outages(struct transfer *t);
 /* Returns 0 if the scheduler can store files, or -1 after printing the reason. */
 int transfer_check(const struct cli *cli);

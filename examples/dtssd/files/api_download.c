@@ -44,6 +44,7 @@ struct artifact_list {
 	uint64_t attempt;
 	const struct manifest_record *files;
 	size_t count;
+	uint64_t previous;
 };
 static const char *const type_names[] = { [RECORD_FILE] = "file",
 					  [RECORD_EXECUTABLE] = "executable",
@@ -64,6 +65,8 @@ static const struct json_field list_fields[] = {
 	  .kind = &kind_objects,
 	  .of = &artifact,
 	  .flags = JSON_THERE },
+	{ JSON_MEMBER(struct artifact_list, previous), .kind = &kind_number, .since = "0.5",
+	  .about = "1: the attempt did not fetch the last checkpoint; 2: it resumed from that checkpoint" },
 };
 const struct json_shape api_artifact_list = { JSON_SHAPE("ArtifactList", list_fields, struct artifact_list) };
 
@@ -101,12 +104,17 @@ static int load(struct file_job *job, struct file_session *s)
 	struct outgoing *out = (struct outgoing *)job;
 	const struct manifest *m = &s->manifest;
 	const int rc = (out->block || out->sent) && repository_is_open(s, out->ref) ? 0 : repository_open(s, out->ref);
+	const int previous = out->is_list && (rc == 0 || rc == DTSS_E_NOT_FOUND) ? repository_previous(s, out->ref) : 0;
 
 	if (rc == DTSS_E_NOT_FOUND && out->is_required)
 		return problem_set(&s->storage.problem, DTSS_E_CORRUPT,
 				   "the files are not in the scheduler's file storage");
-	if (rc != 0)
-		return rc;
+	if (rc == DTSS_E_NOT_FOUND && previous == PREVIOUS_RESTORED)
+		return problem_set(
+			&s->storage.problem, DTSS_E_COMPACTED,
+			"this attempt's artifacts were removed, because later attempts have resumed from them");
+	if (rc != 0 || previous < 0)
+		return previous < 0 ? previous : rc;
 	if (out->path)
 		return load_file_part(out, s);
 	if (out->block > 0)
@@ -115,7 +123,7 @@ static int load(struct file_job *job, struct file_session *s)
 			       repository_get_block(s, m->blocks[out->block - 1].name, 0, &out->body);
 	if (out->is_list)
 		json_write(&out->body, &api_artifact_list,
-			   &(struct artifact_list){ out->attempt, m->entries, m->entry_count });
+			   &(struct artifact_list){ out->attempt, m->entries, m->entry_count, (uint64_t)previous });
 	else
 		text_add(&out->body, m->text, m->len);
 	return out->times ? repository_add_times(s, &out->body) : 0;
@@ -191,7 +199,7 @@ static void reply_nothing(struct outgoing *out)
 {
 	if (out->is_list)
 		reply_object(out->exchange, MHD_HTTP_OK, &api_artifact_list,
-			     &(struct artifact_list){ out->attempt, NULL, 0 });
+			     &(struct artifact_list){ out->attempt, NULL, 0, 0 });
 	else if (out->path || out->block)
 		reply_error(out->exchange, DTSS_E_NOT_FOUND, "the attempt has no such %s",
 			    out->path ? "file" : "block");

@@ -6,6 +6,7 @@
 
 extern const struct json_shape api_files_query, api_files_usage, api_files_id, api_files_gc_query, api_files_cleaned;
 extern const struct json_shape api_artifacts_query, api_artifact_list, api_task_files_query, api_worker_files_query;
+extern const struct json_shape api_worker_artifacts_query;
 
 void api_files_get(struct exchange *x);
 void api_files_block(struct exchange *x);

@@ -18,6 +18,7 @@ struct incoming {
 	char ref[REF_CAP];                  /* "": an upload */
 	char *patterns[DTSS_ARTIFACTS_MAX]; /* copies of the task's artifact patterns, for the thread */
 	size_t pattern_count;
+	int previous;
 	char id[DIGEST_LEN + 1 + DTSS_OWNER_LEN_MAX + 1];
 };
 
@@ -40,6 +41,18 @@ static const struct json_field id_fields[] = {
 	{ JSON_MEMBER(struct incoming, id), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN },
 };
 const struct json_shape api_files_id = { JSON_SHAPE("StoredFiles", id_fields, struct incoming) };
+
+struct artifacts_query {
+	dtss_task_id task;
+	uint64_t fence, previous;
+};
+static const struct json_field artifacts_fields[] = {
+	ATTEMPT_FIELDS(struct artifacts_query, task, fence),
+	{ JSON_MEMBER(struct artifacts_query, previous), .kind = &kind_number, .max = PREVIOUS_RESTORED, .since = "0.5",
+	  .about = "As in the list of artifacts" },
+};
+const struct json_shape api_worker_artifacts_query = { JSON_SHAPE("WorkerArtifactsQuery", artifacts_fields,
+								  struct artifacts_query) };
 
 void reply_transfer_problem(struct exchange *x, const struct problem *p)
 {
@@ -164,7 +177,7 @@ static int run_commit(struct file_job *job, struct file_session *session)
 	if (rc == 0)
 		rc = repository_commit(session, in->ref, in->sender, &m);
 	manifest_fini(&m);
-	return rc;
+	return rc != 0 ? rc : repository_set_previous(session, in->ref, in->previous);
 }
 
 void api_files_upload(struct exchange *x)
@@ -195,7 +208,7 @@ static int copy_patterns(struct incoming *in, const struct dtss_task_spec *spec)
 void api_worker_artifacts(struct exchange *x)
 {
 	struct dtss_sched *sched = dtss_node_sched(x->server->node);
-	struct attempt_name attempt = { .fence = 0 };
+	struct artifacts_query attempt = { .fence = 0 };
 	struct dtss_task_view task;
 
 	if (exchange_query(x, &attempt) != 0)
@@ -207,6 +220,7 @@ void api_worker_artifacts(struct exchange *x)
 	} else if (copy_patterns(x->state, task.spec) != 0) {
 		reply_nomem(x);
 	} else {
+		((struct incoming *)x->state)->previous = (int)attempt.previous;
 		ref_of_attempt(((struct incoming *)x->state)->ref, &task, attempt.fence);
 		start(x, run_commit);
 	}

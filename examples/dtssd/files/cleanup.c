@@ -71,6 +71,8 @@ static void finished(struct file_job *job)
 	const struct problem *p = c->failure.code ? &c->failure : job->result ? &job->problem : NULL;
 
 	c->state = CLEANUP_IDLE;
+	c->early_ns =
+		c->files->server->now.mono_ns + (c->is_early && !cleaned.removed ? CLEANUP_AGAIN_MS * NS_PER_MS : 0);
 	c->due_ns = c->files->server->now.mono_ns +
 		    (p && p->code == DTSS_E_AGAIN ? CLEANUP_AGAIN_MS : CLEANUP_MS) * NS_PER_MS;
 	if (p)
@@ -162,13 +164,19 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
 
 		mark_uploads(c, task->spec);
-		for (size_t a = 0; c->cell == 0 && task->spec->artifact_count > 0 && a < task->attempt_count; a++) {
+		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
 			ref_of_attempt(ref, task, task->attempts[a].fence);
 			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
 				sweep_require(&c->sweep, ref);
 			if (!dtss_task_state_terminal(task->state))
 				name_set_add(&c->sweep.running, ref);
-			name_set_add(&c->sweep.live, ref);
+			if (task->attempt_count <= CHECKPOINTS_KEPT) {
+				name_set_add(&c->sweep.live, ref);
+				continue;
+			}
+			text_add(&c->sweep.retried, ref, strlen(ref) + 1);
+			if (a == 0)
+				text_add(&c->sweep.retried, "", 1);
 		}
 	}
 	c->last_task = answer->u.list.next;
@@ -263,12 +271,13 @@ void file_cleanup_step(struct file_cleanup *c)
 	const struct server *s = c->files->server;
 	/* After a restore, an agent may yet prove a loss, which gives the store another subdirectory. */
 	const uint64_t epoch = s->leaving || dtss_node_paused(s->node) ? 0 : file_service_epoch(c->files);
+	const int is_early = c->files->pool.full_ns > c->early_ns;
 
 	if (c->state != CLEANUP_IDLE) {
 		c->sweep.valid_ms = c->sweep.valid_ms && epoch == c->epoch ? s->now.mono_ns / NS_PER_MS + VALID_MS : 0;
 		if (c->state == CLEANUP_PAGE_DUE)
 			ask_page(c);
-	} else if (epoch && (epoch != c->epoch || s->now.mono_ns >= c->due_ns)) {
+	} else if (epoch && (epoch != c->epoch || s->now.mono_ns >= c->due_ns || is_early)) {
 		const int is_first = epoch != c->epoch;
 
 		c->epoch = epoch; /* A new leader has to count the bytes in use. */
@@ -276,6 +285,7 @@ void file_cleanup_step(struct file_cleanup *c)
 		if (!c->files->is_default || access(c->files->location, F_OK) == 0)
 			begin(c, UNUSED_MS, NULL);
 		c->is_first = is_first;
+		c->is_early = is_early;
 	}
 }
 

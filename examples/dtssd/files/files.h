@@ -19,6 +19,8 @@ struct file_cleanup {
 	enum { CLEANUP_IDLE, CLEANUP_WAITING, CLEANUP_PAGE_DUE } state;
 	struct sweep sweep;
 	uint64_t due_ns, epoch;
+	uint64_t early_ns; /* A full storage starts a cleanup if it refuses a file after this time. */
+	int is_early;
 	int is_first;            /* in its epoch */
 	struct exchange *client; /* NULL: it runs by itself */
 	struct problem failure;

@@ -164,6 +164,17 @@ int repository_add_times(struct file_session *s, struct text *ret)
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }
 
+int repository_previous(struct file_session *s, const char *ref)
+{
+	struct text t = { 0 };
+	int rc = find(s, "previous", ref, &t);
+
+	if (rc == 0 && t.len == 1 && t.bytes[0] > '0')
+		rc = t.bytes[0] - '0';
+	text_fini(&t);
+	return rc == DTSS_E_NOT_FOUND ? PREVIOUS_UNKNOWN : rc;
+}
+
 /* ---- writing ---- */
 
 void repository_protect(struct repository *r, const char *name)
@@ -273,6 +284,14 @@ static int store_times(struct file_session *s, const char *ref, const struct man
 	return rc;
 }
 
+int repository_set_previous(struct file_session *s, const char *ref, int previous)
+{
+	const char text[] = { (char)('0' + previous), '\0' };
+	char key[STORAGE_KEY_CAP];
+
+	return previous > 0 ? renew(s, repository_key(key, s->store, "previous", ref), text, 1) : previous;
+}
+
 int repository_has_block(struct file_session *s, const char *hash, const char *sender)
 {
 	char key[STORAGE_KEY_CAP];
@@ -343,6 +362,7 @@ int repository_adopt(struct file_session *s, const char *ref)
 		rc = rc < 0 ? rc : 0;
 	}
 	t.len = 0;
+	rc = rc != 0 ? rc : repository_set_previous(s, ref, repository_previous(s, ref));
 	rc = rc != 0 ? rc : repository_add_times(s, &t);
 	rc = rc != 0 ? rc : store_times(s, ref, &s->manifest, t.len > 0 && !t.failed ? t.bytes : NULL);
 	text_fini(&t);

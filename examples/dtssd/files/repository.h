@@ -3,6 +3,7 @@
 #define DTSSD_FILES_REPOSITORY_H
 
 #include <pthread.h>
+#include "common/bundle/previous.h"
 #include "dtssd/files/storage.h"
 
 /*
@@ -13,6 +14,7 @@
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
  *	STORE/times/REF                       the hash of a ref's manifest, and the latest modification times of its entries
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
+ *	STORE/previous/REF                    an attempt's enum previous, as a digit; it outlasts a superseded ref
  *	STORE/owner                           see ownership.h
  *	STORE/epochs/EPOCH.PROCESS            a process of release 0.4 that has led the store
  *	stores/STORE                          a store that has written here
@@ -77,6 +79,10 @@ int repository_commit(struct file_session *s, const char *ref, const char *sende
 int repository_open(struct file_session *s, const char *ref);
 /* Appends the record of the open ref's modification times, if it has one. */
 int repository_add_times(struct file_session *s, struct text *ret);
+/* Returns the enum previous of an attempt's ref, or an error. */
+int repository_previous(struct file_session *s, const char *ref);
+/* Stores it for a ref that is readable. A value that is not positive is returned as it is. */
+int repository_set_previous(struct file_session *s, const char *ref, int previous);
 int repository_is_open(const struct file_session *s, const char *ref);
 int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret);
 /* Copies a bundle from another store. */

@@ -170,6 +170,30 @@ static int keep_for_removed_cell(struct sweep *w, unsigned cell)
 	return rc;
 }
 
+/*
+ * Adds the refs of retried tasks to live, except for superseded checkpoints. Safe to delete: later attempts have received such
+ * a checkpoint in their own directories, and have stored its successors. A ref that cannot be read supersedes nothing.
+ */
+static int keep_checkpoints(struct sweep *w)
+{
+	struct file_session *s = w->session;
+	int newer = 0, rc = 0;
+
+	w->live.is_incomplete |= w->retried.failed;
+	for (size_t at = 0; rc == 0 && at < w->retried.len; at += strlen(w->retried.bytes + at) + 1) {
+		const char *ref = w->retried.bytes + at;
+		const int is_checkpoint = ref[0] && repository_previous(s, ref) == PREVIOUS_RESTORED;
+
+		name_set_add(is_checkpoint && newer >= CHECKPOINTS_KEPT ? &w->superseded : &w->live, ref);
+		if (!ref[0])
+			newer = 0;
+		else if (is_checkpoint && newer < CHECKPOINTS_KEPT && repository_open(s, ref) == 0)
+			newer += s->manifest.entry_count > 0;
+		rc = check_leading(w);
+	}
+	return rc;
+}
+
 /* If the manifest of a live ref cannot be read, its blocks are unknown, and the cleanup fails. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
@@ -261,6 +285,15 @@ static int visit_times(void *ctx, const struct storage_object *times)
 	return rc < 0 ? rc : 0;
 }
 
+static int visit_previous(void *ctx, const struct storage_object *previous)
+{
+	struct sweep *w = ctx;
+	const int has_task = name_set_has(&w->live, previous->name) || name_set_has(&w->superseded, previous->name);
+	const int rc = has_task ? 0 : remove_unused(w, "previous", previous->name);
+
+	return rc < 0 ? rc : 0;
+}
+
 static int visit_block(void *ctx, const struct storage_object *block)
 {
 	struct sweep *w = ctx;
@@ -312,6 +345,7 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	w->session = s;
 	s->storage.valid_ms = &w->valid_ms;
 	rc = check_leading(w);
+	rc = rc != 0 ? rc : keep_checkpoints(w);
 	/* Neither part waits for the other: the copies may need room, and the originals may expire. */
 	if (rc == 0 && list(w, NULL, "stores/", visit_store) != 0)
 		w->adoption = s->storage.problem;
@@ -322,6 +356,7 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	rc = rc != 0 ? rc : list(w, s->store, "sent", visit_receipt);
 	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
 	rc = rc != 0 ? rc : list(w, s->store, "times", visit_times);
+	rc = rc != 0 ? rc : list(w, s->store, "previous", visit_previous);
 	if (rc == 0)
 		s->storage.problem = w->adoption;
 	pthread_mutex_lock(&s->repository->lock);
@@ -335,6 +370,8 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 void sweep_clear(struct sweep *w)
 {
 	text_fini(&w->unused);
+	text_fini(&w->retried);
+	name_set_clear(&w->superseded);
 	text_fini(&w->required_refs);
 	name_set_clear(&w->found);
 	name_set_clear(&w->lent);

@@ -4,6 +4,8 @@
 
 #include "dtssd/files/cells.h"
 
+#define CHECKPOINTS_KEPT 2 /* A task may have been killed while it wrote the newest one. */
+
 /*
  * The part of a cleanup that runs on a thread:
  *
@@ -15,6 +17,8 @@
 struct sweep {
 	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
 	struct name_set live;
+	struct text
+		retried; /* the refs of tasks with more attempts than CHECKPOINTS_KEPT, newest first, each with a NUL; "" ends a task */
 	struct name_set running; /* the live refs that an attempt may still write */
 	struct other_cells cells;
 	uint8_t is_removed[DTSS_CELLS_MAX]; /* by cell number */
@@ -29,12 +33,13 @@ struct sweep {
 	struct text required_refs;      /* the names of the required refs, each with a NUL */
 
 	struct file_session *session;
-	time_t expired;          /* Objects from this time or earlier are old. */
-	struct text unused;      /* the names of the refs to remove, each with a NUL */
-	struct name_set found;   /* the required refs that the listing has shown */
-	struct name_set freed;   /* the blocks of the removed refs */
-	const char *visited;     /* the other store whose refs are being listed */
-	struct problem adoption; /* why a bundle could not be copied */
+	time_t expired;             /* Objects from this time or earlier are old. */
+	struct text unused;         /* the names of the refs to remove, each with a NUL */
+	struct name_set superseded; /* the refs in retried that are not live */
+	struct name_set found;      /* the required refs that the listing has shown */
+	struct name_set freed;      /* the blocks of the removed refs */
+	const char *visited;        /* the other store whose refs are being listed */
+	struct problem adoption;    /* why a bundle could not be copied */
 	int64_t counted;
 };
 

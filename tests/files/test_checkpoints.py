@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: MIT
+"""A task resumes from its last checkpoint, and superseded checkpoints take no space."""
+import subprocess
+
+import pytest
+
+from harness import BUILD, until
+from installation import MIB, Client, Installation
+from storages import Directory, Mount
+
+FETCH = f"{BUILD}/dtss artifacts --previous --to"
+COUNT = f"{FETCH} .; printf + >>data; [ $DTSS_ATTEMPT != 1 ]"
+
+
+def attempts(count: int) -> dict:
+    return {"attempts_max": count, "backoff_ms_min": 1}
+
+
+@pytest.mark.parametrize("has_upload", [False, True])
+def test_an_attempt_that_did_not_fetch_hides_no_checkpoint(api: Client, has_upload: bool) -> None:
+    fields = {"uploads": api.upload(b"0")} if has_upload else {}
+    task = api.run(f"echo $DTSS_ATTEMPT >log; [ $DTSS_ATTEMPT != 2 ]; {COUNT}", artifacts=["data", "log"],
+                   retry=attempts(3), **fields)
+    assert api.artifact(task) == b"0" * has_upload + b"++"
+    assert "ignoring the artifacts of attempt 2" in api.output(task, "stderr")
+    api.gc()
+    assert api.get(f"/tasks/{task}/files?attempt=2&path=log") == b"2\n"
+
+
+def test_a_full_disk_uses_no_retry(site: Installation, directory: Directory) -> None:
+    api, disk = Client(site.scheduler(directory).start()), site.path / "disk"
+    disk.mkdir()
+    prefix = ["unshare", "-rm", "sh", "-c", 'mount -t tmpfs -o size=4m none "$0" && exec "$@"', disk]
+    if subprocess.run([*prefix, "true"]).returncode != 0:
+        pytest.skip("needs user namespaces")
+    site.agent([api.member], "small", "--work-dir", disk / "w", prefix=prefix)
+    task = api.waits(f"[ $DTSS_ATTEMPT != 1 ] || truncate -s 5M data; {COUNT}", "No space left",
+                     artifacts=["data"], retry=attempts(2))
+    site.agent([api.member], "large")
+    assert api.wait(task)["attempts"][1]["cause"] == "rejected"
+    assert api.artifact(task) == bytes(5 * MIB) + b"++"
+
+
+def test_a_task_waits_for_its_owners_next_token(site: Installation, directory: Directory) -> None:
+    site.secure()
+    admin = Client(site.scheduler(directory).start())
+    ann = admin.user("ann", "submitter")
+    task = ann.submit(COUNT, artifacts=["data"], retry=attempts(2))
+    admin.dtss("token", "revoke", "ann")
+    site.agent([admin.member])
+    until(lambda: "was revoked" in admin.dtss("why", task), "the attempt's token is refused")
+    ann.artifact(task, 401, attempt=1)
+    admin.user("ann", "submitter").wait(task)
+    assert admin.artifact(task) == b"++"
+
+
+def test_a_timeout_during_an_outage_uses_no_retry(site: Installation) -> None:
+    storage = Mount(site.path / "files")
+    api = site.serve(storage)
+    task = api.submit(f"[ $DTSS_ATTEMPT != 1 ] || {BUILD}/dtss queue pause q; {COUNT}", queue="q",
+                      artifacts=["data"], retry=attempts(2), timeout_ms=4000)
+    until(lambda: api.get(f"/tasks/{task}").get("failed_count"), "the first attempt ends")
+    with storage.unmounted():
+        api.dtss("queue", "resume", "q")
+        until(lambda: "did not finish" in str(api.get(f"/tasks/{task}")), "the second attempt ends")
+    assert api.artifact(api.wait(task)["id"]) == b"++"
+
+
+@pytest.mark.on_both
+def test_superseded_checkpoints_make_room(site: Installation, storage: Directory) -> None:
+    api = site.serve(storage, f"files_bytes_max = {MIB}\n")
+    task = api.run(f"{FETCH} .; head -c 300000 /dev/urandom >data; [ $DTSS_ATTEMPT = 5 ]", artifacts=["data"],
+                   retry=attempts(5))
+    assert api.gc()["bytes"] // 300000 == 2 and api.artifact(task, attempt=4) != api.artifact(task)
+    assert "were removed" in api.dtss("artifacts", task, "--attempt", 1, status=1)
+    api.dtss("rm", task)
+    assert api.gc()["bytes"] == 0 and not storage.find("/previous/")
+
+
+@pytest.mark.parametrize("later", ["echo >data", f"{FETCH} other; echo >data", f"{FETCH} .; rm data"],
+                         ids=["not fetched", "fetched elsewhere", "nothing stored"])
+def test_a_checkpoint_without_successors_is_kept(api: Client, later: str) -> None:
+    task = api.run(f"if [ $DTSS_ATTEMPT = 1 ]; then {COUNT}; fi; {later}; false", "failed", artifacts=["data"],
+                   retry=attempts(4))
+    api.run(f"{COUNT}; false", "failed", artifacts=["data"], retry=attempts(3), uploads=api.upload(b"other"))
+    api.gc()
+    assert api.artifact(task, attempt=1) == b"+"
+
+
+def test_an_earlier_attempt_with_artifacts_is_named(api: Client) -> None:
+    task = api.run("[ $DTSS_ATTEMPT = 1 ]; echo >data; false", "failed", artifacts=["data"], retry=attempts(3))
+    text = api.dtss("artifacts", task, "--to", "out", status=1)
+    assert f"dtss artifacts {task} --attempt 1" in text and "no artifacts" not in text
