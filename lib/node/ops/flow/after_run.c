@@ -20,6 +20,7 @@ struct run_wait {
 	const struct node_request *reader; /* NULL: none */
 	enum { RUN_WAIT_UNKNOWN, RUN_WAIT_UNMET, RUN_WAIT_MET } state;
 	struct run_stamp stamp; /* of the runs on which the state rests */
+	struct span times;      /* in which the search for stale tasks finds the same runs */
 	uint64_t poll_ns;       /* when to read them again; 0: only after a change */
 	int is_needed;
 	char schedule[DTSS_NAME_LEN_MAX + 1];
@@ -72,11 +73,20 @@ void after_run_sweep(struct dtss_node *n, int all)
 		map_fini(&waits->windows, &n->mem);
 }
 
-void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns)
+void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns,
+		       const struct dtss_run *run)
 {
+	const int64_t margin_ns = run != NULL ? AFTER_RUN_ZONES_NS : 0;
+
+	if (first_ns == INT64_MIN &&
+	    n->ops->pending.waits.first != NULL) /* An edit may change the windows of its own tasks. */
+		node_pending_wake(n, PENDING_AT_ONCE);
 	for (struct run_wait *wait = n->ops->pending.waits.first; wait != NULL && schedule != NULL; wait = wait->next) {
-		if (first_ns > wait->window.times.last_ns || last_ns < wait->window.times.first_ns ||
-		    strcmp(wait->schedule, schedule) != 0)
+		if (first_ns > wait->window.times.last_ns + margin_ns ||
+		    last_ns < wait->window.times.first_ns - margin_ns || strcmp(wait->schedule, schedule) != 0)
+			continue;
+		if (run != NULL && !after_run_has(wait->window.times, first_ns) &&
+		    !after_run_includes(n, &wait->window, run))
 			continue;
 		wait->state = RUN_WAIT_UNKNOWN;
 		wait->reader = NULL;
@@ -106,6 +116,10 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 
 	(void)done;
 	if (wait != NULL) {
+		wait->reader = r;
+		if (after_run_select(n, r, &wait->window, &wait->times))
+			return;
+		wait->reader = NULL;
 		wait->stamp = (struct run_stamp){ 0 };
 		for (size_t i = 0; i < r->run_list->page.count; i++) {
 			const struct dtss_run *run = r->run_list->page.runs[i];
@@ -183,7 +197,7 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, key.schedule))
 			verdict = VERDICT_RUN_SUCCEEDED;
 		if (verdict == VERDICT_RUN_SUCCEEDED &&
-		    (rc = run_input_record(n, now, task, key.window.times, wait->stamp)) < 0)
+		    (rc = run_input_record(n, now, task, wait->times, wait->stamp)) < 0)
 			return rc;
 	}
 	if (verdict == VERDICT_RUN_SUCCEEDED || now.wall_ns >= deadline)
@@ -230,6 +244,8 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 		sentence_add(&out, ", but the task's owner may not read that schedule");
 	} else if (r->run_list == NULL) {
 		after_run_list(n, r, after_run_name(n, &task), &window, resume);
+		return 1;
+	} else if (after_run_select(n, r, &window, &(struct span){ 0 })) {
 		return 1;
 	} else {
 		slot_text(when, task.spec->after_run_same_time ? window.times.first_ns :

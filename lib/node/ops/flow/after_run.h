@@ -9,6 +9,7 @@
 /* Tasks that wait for the run of a schedule; see dtss_flow(7). */
 
 #define AFTER_RUN_DAY_MS INT64_C(86400000)
+#define AFTER_RUN_ZONES_NS (INT64_C(26) * 3600 * 1000000000) /* the most that two time zones differ */
 #define AFTER_RUN_LOCAL "DTSS_SLOT_LOCAL"
 
 /* The scheduled times whose runs a task waits for: one day, or one instant. */
@@ -17,14 +18,23 @@ struct run_window {
 	int64_t day;       /* its local date, in days since 1970 */
 	int32_t is_own;    /* 1: the task belongs to the schedule that it waits for. */
 	int32_t is_manual; /* 1: the task's own run was started manually. */
+	/* Schedules that share a time zone compare local times, which a move to another zone does not change. */
+	enum { WINDOW_INSTANTS, WINDOW_IN_ZONE, WINDOW_IN_FORMER_ZONE } clock;
+	int32_t former_s; /* the UTC offset of the task's former zone */
 };
+
+static inline int after_run_has(struct span times, int64_t ns)
+{
+	return ns >= times.first_ns && ns <= times.last_ns;
+}
 
 /* after_run.c */
 int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, uint64_t pending_ns);
 /* Forgets the windows that no task has needed since the previous call, or all of them. */
 void after_run_sweep(struct dtss_node *n, int all);
-/* Call this when the schedule's runs or timetable change between these two times, inclusive. */
-void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns);
+/* Call this when the schedule's runs or timetable change between these two times, inclusive. run may be NULL. */
+void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns,
+		       const struct dtss_run *run);
 /* Extends an explanation. Returns 1 if it has to read the runs first; resume must then call it again. */
 int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
 
@@ -36,6 +46,8 @@ const char *after_run_name(const struct dtss_node *n, const struct dtss_task_vie
 /* owner has the rights of the task's owner, or is NULL. Returns 0 if the task's DTSS_SLOT_LOCAL is invalid. */
 int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
 		     struct run_window *ret_window);
+/* Returns 1 if this run of the awaited schedule belongs to the window. */
+int after_run_includes(const struct dtss_node *n, const struct run_window *window, const struct dtss_run *run);
 /* Makes the specification of a retry remember when the first try was submitted. */
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 
@@ -44,8 +56,15 @@ void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t cre
 int after_run_keep_times(struct dtss_node *n, struct dtss_time now, const struct dtss_schedule *def);
 /* Returns the query for a schedule's runs at those times. It borrows the name. */
 struct dtss_run_request after_run_query(const char *schedule, struct span times);
+/* Lists the runs that may belong to the window. done must call after_run_select() first. */
 void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,
 		    node_resume *done);
+/*
+ * Reduces that list to the runs of the window, and returns times that include only those. Returns 1 if it has to read the
+ * runs again; done is then called again.
+ */
+int after_run_select(struct dtss_node *n, struct node_request *r, const struct run_window *window,
+		     struct span *ret_times);
 /* Returns 1 if the runs that the request has listed end the wait. Otherwise it describes what is missing. */
 int after_run_is_met(const struct dtss_node *n, const struct node_request *r, const struct run_window *window,
 		     struct sentence *out);

@@ -8,6 +8,7 @@
  * so a past day stays complete when a schedule moves to another hour.
  */
 #define RULE_RUNS_MAX 2000 /* A schedule that runs every minute fits, even on a day of 25 hours. */
+#define RULE_WIDE_MAX 100  /* With so many times around a window, runs from a former zone are not looked for. */
 
 struct rule_tally {
 	uint64_t expected;  /* the times that the timetable has in the window */
@@ -34,9 +35,46 @@ struct dtss_run_request after_run_query(const char *schedule, struct span times)
 void after_run_list(struct dtss_node *n, struct node_request *r, const char *schedule, const struct run_window *window,
 		    node_resume *done)
 {
-	const struct dtss_run_request query = after_run_query(schedule, window->times);
+	const struct node_schedule *one = after_run_target(n, NULL, schedule);
+	const struct span wide = { window->times.first_ns - AFTER_RUN_ZONES_NS,
+				   window->times.last_ns + AFTER_RUN_ZONES_NS };
+	struct dtss_run_request query = after_run_query(schedule, window->times);
 
+	if (one != NULL && window->clock != WINDOW_INSTANTS) {
+		const struct timetable t = schedule_timetable(one);
+
+		if (timetable_count(&t, wide, RULE_WIDE_MAX, &(int64_t){ 0 }) < RULE_WIDE_MAX)
+			query = after_run_query(schedule, wide);
+	}
 	run_list(n, r, &query, 0, done);
+}
+
+int after_run_select(struct dtss_node *n, struct node_request *r, const struct run_window *window,
+		     struct span *ret_times)
+{
+	struct run_list *l = r->run_list;
+	const struct dtss_run_request exact = after_run_query(l->query.schedule, window->times);
+	size_t kept = 0;
+	int has_moved = 0;
+
+	*ret_times = window->times;
+	if (l->query.from_ns == exact.from_ns)
+		return 0;
+	if (l->page.next != 0) {
+		run_list(n, r, &exact, 0, l->done);
+		return 1;
+	}
+	for (size_t i = 0; i < l->page.count; i++) {
+		const int is_included = after_run_includes(n, window, l->runs[i]);
+
+		has_moved |= is_included != after_run_has(window->times, l->runs[i]->scheduled_ns);
+		if (is_included)
+			l->runs[kept++] = l->runs[i];
+	}
+	l->page.count = kept;
+	if (has_moved && kept > 0)
+		*ret_times = (struct span){ l->runs[kept - 1]->scheduled_ns, l->runs[0]->scheduled_ns };
+	return 0;
 }
 
 static const struct dtss_run *rule_later(const struct dtss_run *known, const struct dtss_run *run)

@@ -116,6 +116,34 @@ static void window_select(struct window_clock clock, const struct dtss_task_spec
 	}
 }
 
+static int window_is_scheduled(const struct node_schedule *one, int64_t ns)
+{
+	const struct timetable t = schedule_timetable(one);
+
+	return timetable_count(&t, (struct span){ ns, ns }, 1, &ns) > 0;
+}
+
+int after_run_includes(const struct dtss_node *n, const struct run_window *window, const struct dtss_run *run)
+{
+	const struct span times = window->times;
+	const struct node_schedule *one = after_run_target(n, NULL, run->schedule);
+	const int has_instant = after_run_has(times, run->scheduled_ns);
+	struct window_clock task = { run->scheduled_ns, NULL, window->former_s }, own = { 0 };
+	int64_t ns;
+
+	if (window->clock == WINDOW_INSTANTS || one == NULL || (has_instant && times.first_ns == times.last_ns) ||
+	    run->local_time == NULL || !window_parse(&own, run->local_time))
+		return has_instant;
+	if (window->clock == WINDOW_IN_ZONE)
+		task.zone = schedule_timetable(one).zone;
+	if (window_local(&task) == window_local(&own))
+		return has_instant;
+	ns = window_instant(&task, window_local(&own));
+	/* An hourly schedule has the same instants in both zones, and no backfill could add the hour that the move skips. */
+	return window_is_scheduled(one, ns) && window_is_scheduled(one, run->scheduled_ns) ? has_instant :
+											     after_run_has(times, ns);
+}
+
 int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
 		     struct run_window *ret_window)
 {
@@ -123,10 +151,11 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 	const char *own = window_name(n, task, slot_label(spec, SLOT_LABEL_SCHEDULE));
 	const char *local = run_variable(spec, AFTER_RUN_LOCAL);
 	const char *first = slot_label(spec, own != NULL ? SLOT_LABEL : WINDOW_LABEL), *group = run_of_spec(n, spec);
-	const struct node_schedule *one = own != NULL ? after_run_target(n, NULL, own) :
-							after_run_target(n, owner, after_run_name(n, task));
+	const struct node_schedule *target = after_run_target(n, owner, after_run_name(n, task));
+	const struct node_schedule *one = own != NULL ? after_run_target(n, NULL, own) : target;
 	const struct node_run *entry = group != NULL ? run_find(n, group) : NULL;
-	struct window_clock clock = { 0, one != NULL ? schedule_timetable(one).zone : NULL, 0 };
+	const struct dtss_zone *zone = one != NULL ? schedule_timetable(one).zone : NULL;
+	struct window_clock clock = { 0, zone, 0 };
 
 	if (entry != NULL)
 		clock.ns = entry->record.run.scheduled_ns;
@@ -136,7 +165,12 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 		return 0;
 	ret_window->is_own = own != NULL && strcmp(own, after_run_name(n, task)) == 0;
 	ret_window->is_manual = entry != NULL && entry->record.run.trigger == DTSS_TRIGGER_MANUAL;
+	ret_window->former_s = (int32_t)clock.fixed_s;
+	ret_window->clock = clock.zone == zone && clock.fixed_s == 0 ? WINDOW_IN_ZONE : WINDOW_IN_FORMER_ZONE;
 	window_select(clock, spec, ret_window);
+	if (one == NULL || target == NULL || (own == NULL && ret_window->clock != WINDOW_IN_ZONE) ||
+	    dtss_zone_offset(zone, clock.ns) != dtss_zone_offset(schedule_timetable(target).zone, clock.ns))
+		ret_window->clock = WINDOW_INSTANTS;
 	return 1;
 }
 

@@ -88,11 +88,6 @@ static void select_for_itself(const struct dtss_run_request *query, const struct
 
 /* ---- other runs ---- */
 
-static int select_is_within(const struct dtss_run *run, const struct run_window *window)
-{
-	return run->scheduled_ns >= window->times.first_ns && run->scheduled_ns <= window->times.last_ns;
-}
-
 /* Returns the name of a run that the task has waited for, and that is active again or is part of this rerun; or NULL. */
 static const char *select_awaited(struct dtss_node *n, struct node_request *r, const struct rerun_task *task)
 {
@@ -108,12 +103,12 @@ static const char *select_awaited(struct dtss_node *n, struct node_request *r, c
 	if (!run_task_has_inputs(task->past) || keep_links(view)->flow & FLOW_NEEDS_RUN)
 		return NULL;
 	for (size_t i = all->at; window.is_own && i-- > 0;)
-		if (all->plans[i].selected > 0 && select_is_within(&all->plans[i].run, &window))
+		if (all->plans[i].selected > 0 && after_run_includes(n, &window, &all->plans[i].run))
 			return all->plans[i].run.name;
 	target = after_run_target(n, r->principal, after_run_name(n, view));
 	first = target != NULL ? run_line(n, target->plan.def.name, target->plan.def.task->owner) : NULL;
 	for (const struct node_run *entry = first; entry != NULL; entry = run_line_next(first, entry))
-		if (select_is_within(&entry->record.run, &window))
+		if (after_run_includes(n, &window, &entry->record.run))
 			return keep_string(&r->keep, entry->record.run.name);
 	return NULL;
 }

@@ -158,7 +158,7 @@ static void table_remove_finished(struct dtss_node *n, struct node_run *entry)
 
 static void table_outdate_waits(struct dtss_node *n, const struct dtss_run *run)
 {
-	after_run_outdate(n, run->schedule, run->scheduled_ns, run->scheduled_ns);
+	after_run_outdate(n, run->schedule, run->scheduled_ns, run->scheduled_ns, run);
 }
 
 void run_insert(struct dtss_node *n, struct node_run *entry, int is_new)

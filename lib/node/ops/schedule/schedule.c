@@ -443,7 +443,7 @@ static int schedule_step(struct dtss_node *n, struct dtss_time now, struct node_
 					   (struct dtss_skip){ d.first_ns, d.slot_ns, d.count, d.reason, 0 });
 		else
 			rc = schedule_run(n, now, one, d.slot_ns, d.came_ns);
-		after_run_outdate(n, one->plan.def.name, before.decided_ns + 1, d.slot_ns);
+		after_run_outdate(n, one->plan.def.name, before.decided_ns + 1, d.slot_ns, NULL);
 		one->slots.decided_ns = d.slot_ns;
 		one->slots.clock_ns = now.wall_ns;
 	}

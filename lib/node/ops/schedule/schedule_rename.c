@@ -148,6 +148,6 @@ void schedule_rename(struct dtss_node *n, struct dtss_time now, const char *from
 		   rename_move(n, now, &k, "workflow/", from, to) || rename_move(n, now, &k, "former/", from, to) ||
 		   rename_log(n, now, &k, from, to) || run_schedule_renamed(n, from, to);
 	keep_fini(&k);
-	after_run_outdate(n, from, INT64_MIN, INT64_MAX);
+	after_run_outdate(n, from, INT64_MIN, INT64_MAX, NULL);
 	schedule_fires_outdate(n, 0);
 }

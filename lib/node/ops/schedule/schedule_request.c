@@ -105,7 +105,7 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		return rc;
 	if (renames)
 		schedule_rename(n, now, old->plan.def.name, made->plan.def.name);
-	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX);
+	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX, NULL);
 	if (old != NULL)
 		made->expect = old->expect;
 	schedule_expect_update(n, now, made, 0);
@@ -357,7 +357,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 		schedule_skips_delete(n, now, one);
 		schedule_value_name(name, "former/", one->plan.def.name);
 		(void)node_engine_attach(n, now, name, NULL, 0); /* One that stays applies only to earlier runs. */
-		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX);
+		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX, NULL);
 		one->plan.def.expect_ms = 0;
 		schedule_expect_update(n, now, one, 0);
 		schedule_owed_forget(all, one);

@@ -553,6 +553,50 @@ START_TEST(a_task_that_is_left_out_during_its_mark_stays_left_out)
 }
 END_TEST
 
+START_TEST(runs_keep_their_day_when_both_schedules_change_their_zone)
+{
+	const int is_west = _i % 2;
+	const char *when = is_west ? "0 2 * * *" : "0 23 * * *", *zone = is_west ? "America/New_York" : "Europe/Berlin";
+	const int64_t before = utc("2025-12-02T00:00:00Z") + (is_west ? 2 : 23) * HOUR;
+	const int64_t after = before + (is_west ? 5 : -1) * HOUR;
+
+	waiter.after_run_same_time = _i >= 2;
+	PUT(0, &job, "fx", when);
+	PUT(0, &waiter, "sales", when, .overlap = DTSS_OVERLAP_ALLOW);
+	fire("fx", before);
+	fire("sales", before + 2 * DAY);
+	etl_work("");
+	PUT(0, &job, "fx", when, .zone = zone);
+	PUT(0, &waiter, "sales", when, .zone = zone, .overlap = DTSS_OVERLAP_ALLOW);
+	PASSED(fire("sales", after));
+	WAITS(fire("sales", after - DAY), "does not exist yet");
+	WAITS(fire("sales", after + DAY), "does not exist yet");
+	fire("fx", after + DAY);
+	etl_work("");
+	PASSED(5);
+	WAITS(2, "does not exist");
+	fire("fx", after + 2 * DAY);
+	etl_work("");
+	PASSED(2);
+	ck_assert_uint_eq(etl_get("sales@3")->stale_count, 0);
+	etl_rerun("fx@1", 0, NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("sales@3")->stale_count, 1);
+	ck_assert_uint_eq(etl_get("sales@5")->stale_count, 0);
+}
+END_TEST
+
+START_TEST(an_hourly_target_completes_the_day_of_its_move)
+{
+	for (int hour = 0; hour < 24; hour++) {
+		PUT(0, &job, "fx", "@hourly", .zone = hour < 12 ? NULL : "Europe/Berlin");
+		fire("fx", utc("2025-12-01T23:00:00Z") + hour * HOUR);
+	}
+	etl_work("");
+	PASSED(submit("2025-12-02", 0));
+}
+END_TEST
+
 Suite *suite_unit_node_after_run(void)
 {
 	Suite *suite = suite_create("unit/node_after_run");
@@ -577,6 +621,8 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_test(tcase, the_schedules_and_runs_of_another_owner_are_unknown);
 	tcase_add_test(tcase, only_a_schedule_that_the_owner_may_read_ends_a_wait);
 	tcase_add_test(tcase, a_task_that_is_left_out_during_its_mark_stays_left_out);
+	tcase_add_loop_test(tcase, runs_keep_their_day_when_both_schedules_change_their_zone, 0, 4);
+	tcase_add_test(tcase, an_hourly_target_completes_the_day_of_its_move);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
