@@ -248,9 +248,10 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 	} else if (after_run_select(n, r, &window, &(struct span){ 0 })) {
 		return 1;
 	} else {
-		slot_text(when, task.spec->after_run_same_time ? window.times.first_ns :
-								 window.day * CRON_DAY_S * CRON_SECOND_NS);
-		if (!task.spec->after_run_same_time)
+		const int is_instant = window.times.first_ns == window.times.last_ns;
+
+		slot_text(when, is_instant ? window.times.first_ns : window.day * CRON_DAY_S * CRON_SECOND_NS);
+		if (!is_instant)
 			when[strlen("2027-01-05")] = '\0';
 		sentence_add(&out, " for ");
 		sentence_add(&out, when);

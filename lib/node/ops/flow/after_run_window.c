@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "cron/cron.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/schedule/schedule_rename.h"
@@ -144,6 +145,57 @@ int after_run_includes(const struct dtss_node *n, const struct run_window *windo
 											     after_run_has(times, ns);
 }
 
+/* Returns the local day or hour of the clock's time. */
+static struct span window_period(const struct window_clock *clock, int64_t length_s)
+{
+	const int64_t start = cron_floor(window_local(clock), length_s) * length_s;
+
+	return (struct span){ window_instant(clock, start), window_instant(clock, start + length_s) - 1 };
+}
+
+/* Sets the clock to the schedule's only time in that period. Returns 0 if it has none or several. */
+static int window_only_time(const struct node_schedule *one, struct window_clock *clock, int64_t length_s)
+{
+	const struct timetable t = schedule_timetable(one);
+	int64_t ns;
+
+	if (timetable_count(&t, window_period(clock, length_s), 2, &ns) != 1)
+		return 0;
+	clock->ns = ns;
+	return 1;
+}
+
+/*
+ * A rerun with the latest definition adds the new offset to the old time. If the target has no such time, the offset applies to
+ * the time that has replaced the old one. A daily target may have moved too, so its run counts at any hour.
+ */
+static void window_follow_edit(const struct dtss_node *n, const struct dtss_run *run,
+			       const struct node_schedule *target, struct window_clock clock,
+			       const struct dtss_task_spec *spec, struct run_window *window)
+{
+	const struct node_schedule *one = after_run_target(n, NULL, run->schedule);
+	struct run_window moved = *window;
+	char name[SCHEDULE_NAME_MAX];
+	const void *data = "";
+	size_t len = 0;
+	struct wire_in edits;
+
+	if (one == NULL || window_is_scheduled(target, window->times.first_ns) ||
+	    (!window_only_time(one, &clock, CRON_DAY_S) && !window_only_time(one, &clock, 3600)))
+		return;
+	window_select(clock, spec, &moved);
+	clock.ns = moved.times.first_ns;
+	if (!window_is_scheduled(target, clock.ns))
+		return;
+	schedule_value_name(name, "former/", target->plan.def.name);
+	(void)value_get(n->sched, name, &data, &len);
+	edits = wire_part(data, len);
+	if (moved.day == window->day && window_only_time(target, &clock, CRON_DAY_S))
+		window->times = window_period(&clock, CRON_DAY_S);
+	else if ((int64_t)wire_get64(&edits) <= run->created_ns) /* The target still has the same times. */
+		*window = moved;
+}
+
 int after_run_window(const struct dtss_node *n, const struct dtss_principal *owner, const struct dtss_task_view *task,
 		     struct run_window *ret_window)
 {
@@ -168,6 +220,9 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 	ret_window->former_s = (int32_t)clock.fixed_s;
 	ret_window->clock = clock.zone == zone && clock.fixed_s == 0 ? WINDOW_IN_ZONE : WINDOW_IN_FORMER_ZONE;
 	window_select(clock, spec, ret_window);
+	if (spec->after_run_same_time && entry != NULL && entry->record.run.schedule != NULL && target != NULL &&
+	    ret_window->clock == WINDOW_IN_ZONE && entry->record.run.tries > 1)
+		window_follow_edit(n, &entry->record.run, target, clock, spec, ret_window);
 	if (one == NULL || target == NULL || (own == NULL && ret_window->clock != WINDOW_IN_ZONE) ||
 	    dtss_zone_offset(zone, clock.ns) != dtss_zone_offset(schedule_timetable(target).zone, clock.ns))
 		ret_window->clock = WINDOW_INSTANTS;

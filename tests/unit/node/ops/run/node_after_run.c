@@ -597,6 +597,34 @@ START_TEST(an_hourly_target_completes_the_day_of_its_move)
 }
 END_TEST
 
+START_TEST(a_rerun_applies_a_new_offset_to_the_new_time)
+{
+	static const struct {
+		const char *target, *edited, *own;
+		int offset_min;
+	} edits[] = { { "0 2 * * *", "0 2 * * *", "0 5 * * *", -180 },
+		      { "0 2 * * *", "0 2 * * *", "0 9 * * *", -420 },
+		      { "0 2 * * *", "0 4 * * *", "0 7 * * *", -180 },
+		      { "@hourly", "@hourly", "15 * * * *", -75 },
+		      { "@hourly", "15 * * * *", "15 * * * *", -60 } };
+
+	waiter.after_run_same_time = 1;
+	waiter.after_run_offset_ms = -DAY_MS / 24;
+	PUT(0, &job, "fx", edits[_i].target);
+	PUT(0, &waiter, "sales", "0 3 * * *");
+	fire("fx", MIDNIGHT + 2 * HOUR);
+	cancel(fire("sales", MIDNIGHT + 3 * HOUR));
+	slots_pass(1);
+	waiter.after_run_offset_ms = edits[_i].offset_min * INT64_C(60000);
+	PUT(0, &job, "fx", edits[_i].edited);
+	PUT(0, &waiter, "sales", edits[_i].own);
+	etl_rerun("sales@2", DTSS_RERUN_LATEST, NULL, 0);
+	WAITS(3, "run fx@1 is running");
+	etl_work("");
+	PASSED(3);
+}
+END_TEST
+
 Suite *suite_unit_node_after_run(void)
 {
 	Suite *suite = suite_create("unit/node_after_run");
@@ -623,6 +651,7 @@ Suite *suite_unit_node_after_run(void)
 	tcase_add_test(tcase, a_task_that_is_left_out_during_its_mark_stays_left_out);
 	tcase_add_loop_test(tcase, runs_keep_their_day_when_both_schedules_change_their_zone, 0, 4);
 	tcase_add_test(tcase, an_hourly_target_completes_the_day_of_its_move);
+	tcase_add_loop_test(tcase, a_rerun_applies_a_new_offset_to_the_new_time, 0, 5);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
