@@ -26,8 +26,11 @@ enum cell_ask_flag {
 	CELL_ASK_WAIT = 2,    /* The part has no time limit while the cell is reachable. */
 	CELL_ASK_SYSTEM = 4,  /* The part has no principal, and so all rights. */
 	CELL_ASK_PATIENT = 8, /* It waits DTSS_LINK_PATIENCE_MS for an unreachable cell. Only for a part that reads. */
-	CELL_ASK_LOOKUP =
-		16 /* The cell only reports the names or runs that it has; see place/lookup.c and elsewhere.c. */
+	/*
+	 * The sender compares the cells. The cell only reports the names or runs that it has (place/lookup.c, elsewhere.c), or
+	 * fires a time although it has a run from before the schedule's return (place/rerun.c).
+	 */
+	CELL_ASK_LOOKUP = 16
 };
 
 /* whole is NULL if the part has none. Such a part always gets its callback, also if the node has stopped leading,

@@ -28,7 +28,7 @@ static cell_done elsewhere_listed;
 /* The IDs of different cells do not tell which run is newer. */
 static int elsewhere_is_before(const struct dtss_run *a, const struct dtss_run *b)
 {
-	return a->scheduled_ns != b->scheduled_ns ? a->scheduled_ns > b->scheduled_ns : a->created_ns > b->created_ns;
+	return a->scheduled_ns != b->scheduled_ns ? a->scheduled_ns > b->scheduled_ns : run_supersedes(a, b);
 }
 
 static void elsewhere_insert(struct node_request *r, const struct dtss_run *run)

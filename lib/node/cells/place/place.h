@@ -35,7 +35,7 @@ int cell_retry_is_refused(struct dtss_node *n, struct node_request *r, const cha
 /* Notes that the submit belongs to this cell by the current map, before it waits for the store. */
 void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r);
 int cell_has_queue(const struct dtss_node *n, const char *queue);
-int cell_is_lookup(const struct node_request *r); /* 1: another cell has sent it with CELL_ASK_LOOKUP. */
+int cell_is_lookup(const struct node_request *r); /* 1: it was sent with CELL_ASK_LOOKUP. */
 /* Adds the task's cell to an explanation that is about missing workers. */
 void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
 /*

@@ -29,6 +29,19 @@ static int replace_is_list(const struct node_request *part)
 	return part->answer.token == DTSS_RUNS_LIST && part->answer.result == 0;
 }
 
+/* Returns the run of the same scheduled time that supersedes the others, in any cell. */
+static const struct dtss_run *replace_newest(const struct node_request *r, const struct dtss_run *run)
+{
+	CELL_PARTS_EACH (part, r)
+		for (size_t i = 0; replace_is_list(part) && i < part->answer.u.runs->count; i++) {
+			const struct dtss_run *other = part->answer.u.runs->runs[i];
+
+			if (other->scheduled_ns == run->scheduled_ns && run_supersedes(other, run))
+				run = other;
+		}
+	return run;
+}
+
 /* The token of the part is the operation. Returns 0 if there is no memory. */
 static int replace_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t cell,
 		       struct dtss_run_request query, cell_done *done)
@@ -43,6 +56,7 @@ static int replace_ask(struct dtss_node *n, struct dtss_time now, struct node_re
 static int replace_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *old)
 {
 	const struct place_rerun *p = r->route;
+	const uint32_t flags = replace_newest(r, p->runs[p->at]) == p->runs[p->at] ? CELL_ASK_LOOKUP : 0;
 	struct dtss_parameter *set = keep_array(&r->keep, p->declared.parameter_count, sizeof *set);
 	struct dtss_workflow overrides = { .size = sizeof overrides, .parameters = set };
 	const struct dtss_schedule_request fire = { sizeof fire, DTSS_SCHEDULE_FIRE, .name = old->schedule,
@@ -60,7 +74,7 @@ static int replace_fire(struct dtss_node *n, struct dtss_time now, struct node_r
 		if (own != NULL && own->flags & DTSS_PARAMETER_SET)
 			set[overrides.parameter_count++] = (struct dtss_parameter){ own->name, own->value, 0 };
 	}
-	return !r->keep.failed && cell_ask(n, now, r, p->home, &request, CELL_ASK_LOCAL, replace_step) != NULL;
+	return !r->keep.failed && cell_ask(n, now, r, p->home, &request, CELL_ASK_LOCAL | flags, replace_step) != NULL;
 }
 
 static void replace_respond(struct dtss_node *n, struct node_request *r, const struct place_rerun *p)
@@ -133,19 +147,6 @@ static void replace_step(struct dtss_node *n, struct dtss_time now, struct node_
 					replace_step);
 	if (!has_asked)
 		node_answer(n, r, r->call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
-}
-
-/* Returns the run of the same scheduled time that was created last, in any cell. */
-static const struct dtss_run *replace_newest(const struct node_request *r, const struct dtss_run *run)
-{
-	CELL_PARTS_EACH (part, r)
-		for (size_t i = 0; replace_is_list(part) && i < part->answer.u.runs->count; i++) {
-			const struct dtss_run *other = part->answer.u.runs->runs[i];
-
-			if (other->scheduled_ns == run->scheduled_ns && other->created_ns > run->created_ns)
-				run = other;
-		}
-	return run;
 }
 
 /* Returns 1 if it has refused the request. With a key, the schedule's cell tells a repetition from a second replacement. */

@@ -24,6 +24,8 @@ static cell_all_done place_again, place_looked_up;
 
 int cell_is_lookup(const struct node_request *r)
 {
+	if (r->fire != NULL && r->part != NULL)
+		return (r->part->flags & CELL_ASK_LOOKUP) != 0;
 	return r->origin != NULL && r->origin->flags & CELL_ASK_LOOKUP;
 }
 

@@ -100,6 +100,19 @@ struct run_list {
 	node_resume *done;
 };
 
+/* Returns when the run was created, or else last repeated. */
+static inline int64_t run_renewed_ns(const struct dtss_run *run)
+{
+	return run->tries > 1 && run->started_ns > run->created_ns ? run->started_ns : run->created_ns;
+}
+
+/* Returns 1 if a supersedes b, which has the same scheduled time. A schedule may return to a cell and repeat its run there. */
+static inline int run_supersedes(const struct dtss_run *a, const struct dtss_run *b)
+{
+	return DTSS_TASK_CELL(a->id) == DTSS_TASK_CELL(b->id) ? a->created_ns > b->created_ns :
+								run_renewed_ns(a) > run_renewed_ns(b);
+}
+
 static inline int run_is_active(const struct dtss_run *run)
 {
 	return run->state <= DTSS_RUN_RUNNING;

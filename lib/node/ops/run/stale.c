@@ -24,7 +24,7 @@ static void stale_visit_own(struct node_request *r, const struct dtss_run *other
 {
 	struct dtss_run *run = r->run_read->run;
 
-	if (DTSS_TASK_CELL(other->id) != DTSS_TASK_CELL(run->id) && other->created_ns > run->created_ns &&
+	if (DTSS_TASK_CELL(other->id) != DTSS_TASK_CELL(run->id) && run_supersedes(other, run) &&
 	    other->state == DTSS_RUN_SUCCEEDED && scope_hash(other->owner) == scope_hash(run->owner))
 		run->stale_count = 0;
 }

@@ -22,9 +22,10 @@ struct node_fire {
 	char slot[SLOT_TEXT_MAX];
 	uint64_t owner; /* of the schedule, as a hash */
 	int64_t slot_ns;
-	uint64_t after; /* history was searched up to this id */
-	int has_runs;   /* 1: the runs of workflows have records, which are searched last. */
-	int outdated;   /* 1: the slot may have got a task since the search began */
+	int64_t replaced_ns; /* Finished runs that were created until then have been replaced in another cell. */
+	uint64_t after;      /* history was searched up to this id */
+	int has_runs;        /* 1: the runs of workflows have records, which are searched last. */
+	int outdated;        /* 1: the slot may have got a task since the search began */
 };
 
 static node_resume schedule_fire_resume;
@@ -258,7 +259,8 @@ static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct n
 
 	(void)done;
 	for (size_t i = 0; rc == 0 && i < page->count; i++) {
-		if (scope_hash(page->runs[i]->owner) != r->fire->owner)
+		if (scope_hash(page->runs[i]->owner) != r->fire->owner ||
+		    (page->runs[i]->created_ns <= r->fire->replaced_ns && !run_is_active(page->runs[i])))
 			continue;
 		(void)snprintf(expected, sizeof expected, "a scheduled time that has no run yet, but it has run %.100s",
 			       page->runs[i]->name);
@@ -319,6 +321,7 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 	memcpy(r->fire->name, one->plan.def.name, strlen(one->plan.def.name) + 1);
 	slot_text(r->fire->slot, slot_ns);
 	r->fire->slot_ns = slot_ns;
+	r->fire->replaced_ns = n->cells != NULL && n->ops->cells->is_lookup(r) ? one->slots.created_ns : INT64_MIN;
 	r->fire->owner = scope_hash(one->plan.def.task->owner);
 	fire_search(n, now, r, one);
 }

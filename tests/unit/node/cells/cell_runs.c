@@ -386,6 +386,38 @@ START_TEST(requests_after_a_move_survive_any_failed_allocation)
 }
 END_TEST
 
+START_TEST(a_day_is_repaired_after_its_schedule_has_returned)
+{
+	const char *home = _i % 2 ? "two" : "default";
+	const struct dtss_task_spec waiter = {
+		.size = sizeof waiter, .queue = home, .after_run = "x", .after_run_offset_ms = -2 * DAY_NS / 1000000
+	};
+	const struct dtss_run_request query = { sizeof query, DTSS_RUNS_RERUN, DTSS_RERUN_LATEST, .schedule = "x" };
+	const struct dtss_schedule_request remove = { .what = DTSS_SCHEDULE_REMOVE, .name = "x" };
+	dtss_task_id id;
+	uint64_t run;
+
+	add_schedule("x", home);
+	cancel(run = backfill("x", 2, NULL));
+	mark(run);
+	ck_assert_int_eq(ask_schedule(remove, NULL), 0);
+	add_schedule("x", "one");
+	ck_assert_int_eq(ask_runs(query, NULL), 0);
+	cancel(answer.u.runs->runs[0]->id);
+	ck_assert_int_eq(ask_schedule(remove, NULL), 0);
+	add_schedule("x", home);
+	id = net_submit(&net, 0, &waiter);
+	ck_assert_uint_eq(state_after(id, 100), DTSS_TASK_BLOCKED);
+	ck_assert_int_eq(ask_runs(_i < 2 ? query :
+					   (struct dtss_run_request){ .op = DTSS_RUNS_RERUN, .name = run_name(run) },
+				  NULL),
+			 0);
+	cancel(id.v + 1);
+	mark(id.v + 1);
+	ck_assert_uint_eq(state_after(id, 6000), DTSS_TASK_SUCCEEDED);
+}
+END_TEST
+
 Suite *suite_unit_cell_runs(void)
 {
 	Suite *suite = suite_create("unit/cell_runs");
@@ -401,6 +433,7 @@ Suite *suite_unit_cell_runs(void)
 	tcase_add_test(tcase, a_task_from_before_a_move_is_marked);
 	tcase_add_loop_test(tcase, a_wait_for_a_run_in_the_old_cell_survives_outages, 0, 2);
 	tcase_add_loop_test(tcase, requests_after_a_move_survive_any_failed_allocation, 0, 2);
+	tcase_add_loop_test(tcase, a_day_is_repaired_after_its_schedule_has_returned, 0, 4);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
