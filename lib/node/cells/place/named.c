@@ -6,11 +6,22 @@
 
 /* Finds a group or a schedule by its name, which does not say in which cell it is. */
 
-/* The name exists nowhere only if every cell says so. */
+/*
+ * The name exists nowhere only if every cell says so. A schedule that was added while a cell was down may exist twice, so a
+ * change waits for all reachable cells.
+ */
 static void named_responded(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    struct node_request *part)
 {
 	(void)now;
+	CELL_PARTS_EACH (other, r) {
+		if (!other->part->finished && r->answer.type == DTSS_REQUEST_SCHEDULE && r->call->writes &&
+		    cell_peer_problem(n, other->part->cell) == NULL)
+			return;
+		if (other->part->finished && other->answer.result != DTSS_E_NOT_FOUND && !cell_is_missing(other) &&
+		    part->answer.result != 0)
+			part = other;
+	}
 	if (part->answer.result == DTSS_E_NOT_FOUND || cell_is_missing(part)) {
 		if (r->call->pending > 0)
 			return;

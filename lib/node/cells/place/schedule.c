@@ -73,14 +73,14 @@ static void place_tie_watcher(struct node_request *r, struct place_put *put)
 	}
 }
 
-/* Returns the cell that has a schedule of this name, or PLACE_NOWHERE. */
-static uint32_t place_holder(const struct dtss_node *n, struct node_request *r, const char *name)
+/* Returns the cell that has a schedule of this name, other than the cell except; or PLACE_NOWHERE. */
+static uint32_t place_holder(const struct dtss_node *n, struct node_request *r, const char *name, uint32_t except)
 {
 	uint32_t holder = PLACE_NOWHERE;
 
 	CELL_PARTS_EACH (part, r)
 		if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->answer.result == 0 && holder != cell_self(n) &&
-		    strcmp(part->answer.u.schedules.views->schedule->name, name) == 0)
+		    part->part->cell != except && strcmp(part->answer.u.schedules.views->schedule->name, name) == 0)
 			holder = part->part->cell;
 	return holder;
 }
@@ -110,14 +110,21 @@ static int place_put_is_refused(struct dtss_node *n, struct node_request *r, str
 static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct place_put *put = r->route;
-	const int is_rename = put->def.renamed_from != NULL && place_holder(n, r, put->def.name) == PLACE_NOWHERE;
+	const int is_rename = put->def.renamed_from != NULL &&
+			      place_holder(n, r, put->def.name, PLACE_NOWHERE) == PLACE_NOWHERE;
 	const char *name = is_rename ? put->def.renamed_from : put->def.name;
-	const uint32_t holder = place_holder(n, r, name);
+	const uint32_t holder = place_holder(n, r, name, PLACE_NOWHERE);
 	const struct place_tie held = { PLACE_SCHEDULE, holder, name, 0 };
 	struct node_request *unheard;
 
 	if (holder != PLACE_NOWHERE && !is_rename && put->request->u.schedule->what == DTSS_SCHEDULE_ADD) {
 		cell_forward(n, now, r, holder, put->request, CELL_ASK_LOCAL); /* That cell reports the conflict. */
+		return;
+	}
+	if (place_holder(n, r, name, holder) != PLACE_NOWHERE) {
+		node_answer_invalid(
+			n, r, "name",
+			"a schedule in one cell, but several cells have one of this name; remove it and add it again");
 		return;
 	}
 	place_tie_watcher(r, put);
@@ -267,7 +274,8 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 		cell_fan_out(n, now, r, &n->cells->members, request, 0, place_signalled);
 		return 1;
 	}
-	if (schedule_find(n, known.name, &at) == NULL) {
+	if (schedule_find(n, known.name, &at) == NULL || known.what == DTSS_SCHEDULE_REMOVE ||
+	    known.what == DTSS_SCHEDULE_PAUSE || known.what == DTSS_SCHEDULE_RESUME) {
 		place_find(n, now, r, request);
 		return 1;
 	}

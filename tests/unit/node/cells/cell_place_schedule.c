@@ -263,6 +263,24 @@ START_TEST(an_older_client_drops_no_fields_through_any_cell)
 }
 END_TEST
 
+START_TEST(a_name_in_two_cells_is_paused_and_removed_in_both)
+{
+	tasks[0].queue = "two";
+	ck_assert_int_eq(ask(0, DTSS_SCHEDULE_ADD, NULL), 0);
+	net_kill(&net, 2);
+	tasks[0].queue = "one";
+	ck_assert_int_eq(ask(0, DTSS_SCHEDULE_ADD, NULL), 0);
+	revive(2);
+	ck_assert_int_eq(ask((uint32_t)_i, DTSS_SCHEDULE_PUT, NULL), DTSS_E_INVALID);
+	assert_says("several cells");
+	ck_assert_int_eq(ask((uint32_t)_i, DTSS_SCHEDULE_PAUSE, "nightly"), 0);
+	for (uint32_t cell = 1; cell <= 2; cell++)
+		ck_assert(net.cells[cell].node->ops->schedules.names[0]->slots.paused);
+	ck_assert_int_eq(ask((uint32_t)_i, DTSS_SCHEDULE_REMOVE, "nightly"), 0);
+	ck_assert_uint_eq(counts(), 0);
+}
+END_TEST
+
 Suite *suite_unit_cell_place_schedule(void)
 {
 	Suite *suite = suite_create("unit/cell_place_schedule");
@@ -279,6 +297,7 @@ Suite *suite_unit_cell_place_schedule(void)
 	tcase_add_test(tcase, settings_reach_every_cell_of_a_queue);
 	tcase_add_test(tcase, a_key_override_reaches_every_cell);
 	tcase_add_loop_test(tcase, an_older_client_drops_no_fields_through_any_cell, 0, 3);
+	tcase_add_loop_test(tcase, a_name_in_two_cells_is_paused_and_removed_in_both, 0, 3);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
