@@ -131,6 +131,13 @@ def a_move_neither_invents_nor_hides_stale_tasks():
     repair(b, third)
 
 
+def a_name_that_cannot_be_checked_gets_a_warning():
+    a, b, c = deployment(3, {"default": "1"})
+    c.kill()
+    until(lambda: 'dtss_cell_reachable{cell="2"} 0' in b.request("metrics").text)
+    has(a.spawn("schedule", "add", "s", "--cron", "@yearly", "--", "true").finish()[1], "both will run")
+
+
 def a_renamed_workflow_stays_in_its_cell():
     def renamed(queue):
         file = Path(workflow("load", queue, get={"run": "true"}))

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/driver.h"
+#include "node/kernel/warn.h"
 #include "node/ops/schedule/schedule_preview.h"
 
 /* Routes schedules and signals. A schedule creates all its tasks in its own cell. */
@@ -198,6 +199,18 @@ static int place_put_keep(struct dtss_node *n, struct node_request *r, struct pl
 	return 1;
 }
 
+/* Returns 1 if it has failed the request. */
+static int place_warn_twin(struct dtss_node *n, struct node_request *r)
+{
+	CELL_SET_EACH (cell, &n->cells->members)
+		if (cell_peer_problem(n, cell) != NULL)
+			return node_warn(
+				n, r, NULL, 0, DTSS_REASON_CELL_UNAVAILABLE,
+				"a cell is unreachable; if it has a schedule of this name, both will run, so check "
+				"dtss schedule ls when it is back");
+	return 0;
+}
+
 static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_schedule_request *known, int stay)
 {
@@ -222,7 +235,7 @@ static int place_put(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	put->plan.fixed = (struct place_tie){ PLACE_REQUEST, cell_self(n), NULL, 0 };
 	if (schedule_find(n, put->def.name, &at) == NULL)
-		return place_put_is_refused(n, r, put);
+		return place_put_is_refused(n, r, put) || place_warn_twin(n, r);
 	put->plan.fixed = (struct place_tie){ PLACE_SCHEDULE, cell_self(n), put->def.name, 0 };
 	return known->what == DTSS_SCHEDULE_PUT && place_put_is_refused(n, r, put);
 }
