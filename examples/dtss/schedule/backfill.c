@@ -8,6 +8,7 @@
 #include "common/rfc3339.h"
 #include "common/slots.h"
 #include "dtss/client/again.h"
+#include "dtss/client/cells.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
@@ -130,6 +131,17 @@ static int drop_slot_of(void *backfill, json_t *task)
 	return json_object_size(b->slots) == 0;
 }
 
+/* Call it right after a list. Only a time from before the schedule was added can have run in another cell. */
+static int warn_unreachable(const struct backfill *b)
+{
+	if (!cells_response_is_partial() || json_object_size(b->slots) == 0 ||
+	    b->times[0].period.from_ns > task_time(b->schedule, "created"))
+		return 0;
+	return warn_request(
+		b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
+		"a cell is unreachable, so the backfill cannot skip any times that this schedule ran there");
+}
+
 static int warn_unseen(const struct backfill *b, size_t seen)
 {
 	if (json_object_size(b->slots) == 0 || (json_int_t)seen >= b->runs)
@@ -148,7 +160,7 @@ static int drop_by_tasks(struct backfill *b)
 
 	snprintf(label, sizeof label, "schedule=%s", task_text(b->schedule, "name"));
 	(void)filter_set(b->cli, "label", label); /* It is the only filter. */
-	b->cli->advisory = 1; /* Only the schedule's own cell matters, and no run is submitted without that cell. */
+	b->cli->advisory = 1;                     /* warn_unreachable() reports a missing cell. */
 	rc = pages_each(b->cli, PAGES_NEWEST, drop_slot_of, b);
 	b->cli->advisory = 0;
 	(void)filter_drop(b->cli, "label");
@@ -231,7 +243,7 @@ static int drop_those_that_ran(struct backfill *b)
 		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : runs_tell(b->cli, &call);
 	json_decref(runs);
 	call_fini(&call);
-	return rc;
+	return rc == 0 ? warn_unreachable(b) : rc;
 }
 
 /* A backfill is the way to run the times before a schedule began, so they are not an error. */

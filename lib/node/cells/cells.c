@@ -189,6 +189,7 @@ void node_cells_attach(struct dtss_node *n)
 		.has_queue = cell_has_queue,
 		.list_elsewhere = cell_list_elsewhere,
 		.list_is_partial = cell_list_is_partial,
+		.any_removed = cell_any_removed,
 		.is_lookup = cell_is_lookup,
 		.explain = cell_explain,
 		.next_queue = cell_next_queue,

@@ -56,6 +56,7 @@ struct cell_hooks {
 	int (*has_queue)(const struct dtss_node *n, const char *queue);
 	int (*list_elsewhere)(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 	int (*list_is_partial)(const struct node_request *r);
+	int (*any_removed)(const struct dtss_node *n);
 	int (*is_lookup)(const struct node_request *r);
 	void (*explain)(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
 	const char *(*next_queue)(const struct dtss_node *n, size_t *at); /* while n->map exists */

@@ -5,9 +5,13 @@
 Suite *suite_story_cell_moves(void);
 
 static const char *const scenarios[] = {
-	"a_day_from_before_a_move_is_repaired",          "a_wait_sees_the_days_from_before_a_move",
-	"a_move_neither_invents_nor_hides_stale_tasks",  "a_name_that_cannot_be_checked_gets_a_warning",
-	"a_renamed_workflow_stays_in_its_cell",          "apply_refuses_a_wait_across_cells",
+	"a_day_from_before_a_move_is_repaired",
+	"a_wait_sees_the_days_from_before_a_move",
+	"a_move_neither_invents_nor_hides_stale_tasks",
+	"a_name_that_cannot_be_checked_gets_a_warning",
+	"a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell",
+	"a_renamed_workflow_stays_in_its_cell",
+	"apply_refuses_a_wait_across_cells",
 	"a_wait_in_a_spread_queue_goes_to_its_schedule",
 };
 

@@ -138,6 +138,21 @@ def a_name_that_cannot_be_checked_gets_a_warning():
     has(a.spawn("schedule", "add", "s", "--cron", "@yearly", "--", "true").finish()[1], "both will run")
 
 
+def a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell():
+    a, b = pipeline()
+    move(a)
+    b.kill()
+    until(lambda: 'dtss_cell_reachable{cell="1"} 0' in a.request("metrics").text)
+    backfill = "schedule", "backfill", "etl", *days(5)
+    has(a.spawn(*backfill, "--dry-run").finish()[1], "warning: a cell is unreachable")
+    has(a.dtss(*backfill, "--strict", status=1), "repeated_backfill")
+    has(a.spawn("cell", "rm", "1", "--force").finish()[1], "a backfill repeats them")
+    same(states(a, "etl"), [])
+    waiting = a.dtss("schedule", "backfill", "report", *days(5)).split()[-1]
+    has(a.dtss("why", task(a, waiting, "send")), "a cell that was removed")
+    has(a.spawn(*backfill).finish()[1], "warning: a cell was removed")
+
+
 def a_renamed_workflow_stays_in_its_cell():
     def renamed(queue):
         file = Path(workflow("load", queue, get={"run": "true"}))

@@ -43,7 +43,8 @@ void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss
  * other cells and calls the list's done, now or later, or answers the request with an error.
  */
 int cell_list_elsewhere(struct dtss_node *n, struct dtss_time now, struct node_request *r);
-int cell_list_is_partial(const struct node_request *r); /* 1: a cell has not responded to that. */
+int cell_any_removed(const struct dtss_node *n);        /* 1: a cell was removed, and its runs with it. */
+int cell_list_is_partial(const struct node_request *r); /* 1: a cell has not responded to that list. */
 
 /* claim.c */
 void cell_claims_round(struct dtss_node *n, struct dtss_time now);

@@ -240,6 +240,29 @@ static int place_put(struct dtss_node *n, struct dtss_time now, struct node_requ
 	return known->what == DTSS_SCHEDULE_PUT && place_put_is_refused(n, r, put);
 }
 
+/* ---- backfills ---- */
+
+int cell_any_removed(const struct dtss_node *n)
+{
+	for (uint32_t cell = 0; cell_map(n) != NULL && cell < DTSS_CELLS_MAX; cell++)
+		if (cell_map_removed(cell_map(n), cell))
+			return 1;
+	return 0;
+}
+
+/* A time from before the schedule was added may have run in another cell. Returns 1 if it has failed the request. */
+static int place_warn_removed(struct dtss_node *n, struct node_request *r, const struct node_schedule *one,
+			      int64_t slot_ns)
+{
+	if (one == NULL || slot_ns == 0 || slot_ns > one->slots.created_ns)
+		return 0;
+	return cell_any_removed(n) && !schedule_allows(one, DTSS_WARNING_REPEATED_BACKFILL) &&
+	       node_warn(
+		       n, r, NULL, 0, DTSS_WARNING_REPEATED_BACKFILL,
+		       "a cell was removed with its runs; if this schedule ran there, the backfill repeats those times; "
+		       "--cancel stops it");
+}
+
 /* ---- signals ---- */
 
 static void place_signalled(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -279,6 +302,9 @@ int cell_route_schedule(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (schedule_verb_defines(known.what)) /* Other roles are denied here. */
 		return (r->principal == NULL || r->principal->role <= DTSS_ROLE_SUBMITTER) &&
 		       place_put(n, now, r, &known, stay);
+	if (known.what == DTSS_SCHEDULE_FIRE && known.name != NULL &&
+	    place_warn_removed(n, r, schedule_find(n, known.name, &at), known.slot_ns))
+		return 1;
 	if (stay || known.what == DTSS_SCHEDULE_LIST || known.name == NULL || strlen(known.name) > DTSS_NAME_LEN_MAX)
 		return 0;
 	if (known.what == DTSS_SCHEDULE_SIGNAL) {

@@ -219,6 +219,11 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 	if (t.obstacle == NULL && (t.success != NULL || !is_partial) && rule_is_complete(&t, one, window))
 		return 1;
 	rule_describe(&t, one, out);
+	if (t.obstacle == NULL && window->times.first_ns < one->slots.created_ns && n->cells != NULL &&
+	    n->ops->cells->any_removed(n))
+		sentence_add(
+			out,
+			"; if it succeeded in a cell that was removed, continue with dtss mark, which skips this task's command");
 	sentence_add(out, is_partial ? "; a cell that may have earlier runs is unreachable (see dtss cell ls)" : "");
 	return 0;
 }
