@@ -204,7 +204,8 @@ static void reflect(struct call *call, const ProtobufCMessage *message)
 	}
 }
 
-#define FLAGS (GRPC_STREAM | GRPC_REQUEST_STREAM | GRPC_STANDBY | GRPC_LENIENT)
+/* grpcurl sends the metadata of a call with its reflection requests too. */
+#define FLAGS (GRPC_ONCE | GRPC_STREAM | GRPC_REQUEST_STREAM | GRPC_STANDBY | GRPC_LENIENT)
 
 const struct grpc_method reflection_methods[] = {
 	{ "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",

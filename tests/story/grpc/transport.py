@@ -151,7 +151,7 @@ def reflection_describes_the_services():
         method = server.stub(f"grpc.reflection.{version}.ServerReflection").ServerReflectionInfo
 
         def ask(*requests):
-            return list(method(iter([method.takes(**fields) for fields in requests])))
+            return list(method(iter([method.takes(**fields) for fields in requests]), metadata={"idempotency-key": "k"}))
 
         def files(response):
             return [descriptor_pb2.FileDescriptorProto.FromString(file).name
