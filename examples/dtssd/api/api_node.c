@@ -55,6 +55,17 @@ void api_openapi_get(struct exchange *x)
 	json_decref(document);
 }
 
+/* Agents find the leader by its readiness, so a removed cell stays ready while its tasks run. */
+static int is_removed_and_idle(const struct server *s)
+{
+	struct dtss_stats stats = { .size = sizeof stats };
+
+	if (dtss_node_cell_reachable(s->node, (uint32_t)s->sched->cell) != DTSS_E_STATE || !dtss_node_sched(s->node))
+		return 0;
+	dtss_sched_stats(dtss_node_sched(s->node), &stats);
+	return stats.live[DTSS_TASK_RUNNING] == 0;
+}
+
 /* What stands between the scheduler and its work; NULL: nothing. */
 static const char *not_ready(const struct server *s, const struct dtss_node_info *info, int *ret_code)
 {
@@ -72,6 +83,8 @@ static const char *not_ready(const struct server *s, const struct dtss_node_info
 									"another scheduler is the leader";
 	if (info->state != DTSS_NODE_LEADING && !info->error)
 		return "the scheduler is recovering";
+	if (is_removed_and_idle(s))
+		return "this cell was removed";
 	*ret_code = info->state != DTSS_NODE_LEADING ? info->error : s->now.mono_ns < s->trouble_ns ? s->trouble : 0;
 	return *ret_code ? dtss_strerror(*ret_code) : NULL;
 }

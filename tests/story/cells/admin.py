@@ -123,6 +123,7 @@ def a_queue_moves_and_its_old_cell_is_removed():
     has(first.dtss("cell", "rm", "2", status=1), "may hold task keys", "--force")
     same(third.dtss("cell", "rm", "2", "--force"), "removed cell 2\n")
     has(third.dtss("submit", "true", status=1), "cell 2 was removed")
+    same(third.request("readyz").status, 503)
     has(first.dtss("show", task, status=1), "cell 2 was removed")
     has(first.dtss("submit", "--after", task, "true", status=1), "was in cell 2, which was removed")
     same(cell_of(first.submit(queue="mail", key="k")), 1)
