@@ -152,8 +152,8 @@ static void note_keys(const json_t *cell)
 	if (count_of(cell, "key_ttl_ms") == 0)
 		return;
 	span_text(count_of(cell, "key_ttl_ms") * 1000000, span, sizeof span);
-	say("note: cell %lld still has task keys of this queue; for up to %s, submitting to the queue with a key or an "
-	    "Idempotency-Key header can fail while that cell is unreachable",
+	say("note: cell %lld still has task keys of this queue; for up to %s, submitting a workflow file, or with a key or an "
+	    "Idempotency-Key header, can wait or fail while that cell is unreachable",
 	    (long long)task_number(cell, "number"), span);
 }
 

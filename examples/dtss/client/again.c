@@ -105,6 +105,7 @@ void again_announce(const struct cli *cli, const struct call *call, const char *
 int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body)
 {
+	static int has_told;
 	int served, untried, skipped;
 
 	do {
@@ -114,6 +115,12 @@ int call_round(const struct cli *cli, struct call *call, const char *method, con
 		served = again_of(call) == AWAY_NOT;
 		skipped = (again_is_rejected(call) && members_skip_rejecting(cli)) || again_redials(call->status);
 		untried = !served && members_advance(cli);
+		if (untried && !has_told && again_may(call) && !call->skips_cells &&
+		    call_reason(call) == DTSS_REASON_CELL_UNAVAILABLE) {
+			say("%s; trying the next address",
+			    task_text(call->json, "error")); /* Its error would hide this one. */
+			has_told = 1;
+		}
 	} while (skipped || (untried && again_may(call)));
 	if (served)
 		members_confirm();

@@ -153,6 +153,13 @@ def a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell():
     has(a.spawn(*backfill).finish()[1], "warning: a cell was removed")
 
 
+def an_absent_standby_does_not_hide_the_missing_cell():
+    a, b = deployment(2, {"q": "1"})
+    b.kill()
+    submit = a.spawn("--url", f"{a.url},{b.url}", "submit", "--queue", "q", "true")
+    submit.prints("cell 1 is unreachable")
+
+
 def a_renamed_workflow_stays_in_its_cell():
     def renamed(queue):
         file = Path(workflow("load", queue, get={"run": "true"}))
