@@ -48,6 +48,8 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 		     struct run_window *ret_window);
 /* Returns 1 if this run of the awaited schedule belongs to the window. */
 int after_run_includes(const struct dtss_node *n, const struct run_window *window, const struct dtss_run *run);
+/* Returns the flags for a new run at that time; see RUN_DAY_TIMES_SHIFT. */
+uint32_t after_run_day_flags(const struct node_schedule *one, int64_t slot_ns);
 /* Makes the specification of a retry remember when the first try was submitted. */
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 

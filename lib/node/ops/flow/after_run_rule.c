@@ -16,6 +16,7 @@ struct rule_tally {
 	uint64_t succeeded; /* the times whose regular run has succeeded */
 	int64_t regular_ns; /* the time of the previous regular run in the list */
 	int64_t created_ns; /* of the newest regular run */
+	uint64_t day_times; /* the times that the day had when that run was created; 0: unknown */
 	int is_replaced;    /* 1: a manual run has succeeded in place of the only regular one. */
 	const struct dtss_run *obstacle;
 	const struct dtss_run *success; /* the one that finished last */
@@ -89,8 +90,10 @@ static void rule_count(struct rule_tally *t, const struct run_window *window, co
 	const int is_manual = run->trigger == DTSS_TRIGGER_MANUAL;
 	const int is_superseded = is_regular && t->regular_ns == run->scheduled_ns;
 
-	if (is_regular && run->created_ns > t->created_ns)
+	if (is_regular && run->created_ns > t->created_ns) {
 		t->created_ns = run->created_ns;
+		t->day_times = run->flags >> RUN_DAY_TIMES_SHIFT;
+	}
 	if (is_regular)
 		t->regular_ns = run->scheduled_ns;
 	if (!run_is_active(run) && (is_superseded || (!is_regular && run->state == DTSS_RUN_CANCELLED)))
@@ -175,6 +178,8 @@ static int rule_was_complete(const struct dtss_node *n, const struct node_schedu
 	const void *data = "";
 	size_t len = 0;
 
+	if (t.day_times > 0 && t.created_ns <= one->slots.created_ns && t.last_ns <= one->slots.created_ns)
+		return t.day_times <= t.succeeded; /* The schedule has been added again since. */
 	schedule_value_name(name, "former/", plan.def.name);
 	(void)value_get(n->sched, name, &data, &len);
 	for (struct wire_in in = wire_part(data, len);;) {

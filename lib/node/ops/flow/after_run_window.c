@@ -153,6 +153,17 @@ static struct span window_period(const struct window_clock *clock, int64_t lengt
 	return (struct span){ window_instant(clock, start), window_instant(clock, start + length_s) - 1 };
 }
 
+uint32_t after_run_day_flags(const struct node_schedule *one, int64_t slot_ns)
+{
+	const struct timetable t = schedule_timetable(one);
+	const struct window_clock clock = { slot_ns, t.zone, 0 };
+	uint64_t count = 0;
+
+	if (slot_ns > 0 && slot_ns / CRON_SECOND_NS < WINDOW_LOCAL_MAX)
+		count = timetable_count(&t, window_period(&clock, CRON_DAY_S), RUN_DAY_TIMES_MAX + 1, &slot_ns);
+	return count <= RUN_DAY_TIMES_MAX ? (uint32_t)count << RUN_DAY_TIMES_SHIFT : 0;
+}
+
 /* Sets the clock to the schedule's only time in that period. Returns 0 if it has none or several. */
 static int window_only_time(const struct node_schedule *one, struct window_clock *clock, int64_t length_s)
 {

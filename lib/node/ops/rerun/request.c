@@ -14,6 +14,8 @@
 
 static void runs_answer(struct dtss_node *n, struct node_request *r, struct dtss_run_page page)
 {
+	for (size_t i = 0; i < page.count && (n->cells == NULL || !n->ops->cells->is_lookup(r)); i++)
+		((struct dtss_run *)page.runs[i])->flags &= RUN_PUBLIC_FLAGS; /* It is the request's own copy. */
 	page.size = sizeof page;
 	r->answer.u.runs = keep_bytes(&r->keep, &page, sizeof page);
 	node_answer(n, r, 0, node_engine_seq(n));

@@ -138,6 +138,8 @@ static int rerun_create(struct dtss_node *n, struct dtss_time now, struct rerun_
 	struct node_run *entry = run_new(n, &plan->run);
 	int rc = entry != NULL ? run_begin_try(n, now, &entry->record.run) : DTSS_E_NOMEM;
 
+	if (entry != NULL)
+		entry->record.run.flags |= plan->read->run->flags & ~RUN_PUBLIC_FLAGS;
 	if (rc == 0)
 		run_insert(n, entry, 0);
 	else if (entry != NULL)
@@ -156,6 +158,7 @@ static int rerun_create(struct dtss_node *n, struct dtss_time now, struct rerun_
 	if (rc == 0)
 		rc = rerun_count(n, now, plan, ids + base);
 	run_refresh(n, &plan->run);
+	plan->run.flags &= RUN_PUBLIC_FLAGS;
 	return rc;
 }
 

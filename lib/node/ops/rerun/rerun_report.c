@@ -44,6 +44,7 @@ void rerun_report(struct node_request *r, int is_planned)
 
 		if ((plan->selected > 0 || (i >= all->at && is_likely)) && page.count < DTSS_RERUN_RUNS_MAX)
 			runs[page.count++] = &plan->run;
+		all->plans[i].run.flags &= RUN_PUBLIC_FLAGS; /* rerun_create() restores the others for the record. */
 		most += is_planned ? plan->count + 1 : 0;
 	}
 	page.plan = steps = keep_array(&r->keep, most, sizeof *steps);

@@ -100,6 +100,14 @@ struct run_list {
 	node_resume *done;
 };
 
+/*
+ * The top byte of a record's flags counts the times that its schedule had on its day; 0: unknown, or too many. Unlike the value
+ * "former/NAME", it outlasts the schedule and reaches other cells. Release 0.4 ignores it, and clients do not get it.
+ */
+#define RUN_DAY_TIMES_SHIFT 24
+#define RUN_DAY_TIMES_MAX 50
+#define RUN_PUBLIC_FLAGS ((UINT32_C(1) << RUN_DAY_TIMES_SHIFT) - 1)
+
 /* Returns when the run was created, or else last repeated. */
 static inline int64_t run_renewed_ns(const struct dtss_run *run)
 {

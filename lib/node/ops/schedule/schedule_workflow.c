@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "core/driver.h"
+#include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_rename.h"
 
@@ -204,6 +205,7 @@ static int firing_record(struct firing *f, const struct schedule_run *run)
 				   .local_time = f->n->ops->schedules.task->local,
 				   .scheduled_ns = run->slot_ns,
 				   .trigger = run->trigger != 0 ? run->trigger : DTSS_TRIGGER_SCHEDULE,
+				   .flags = after_run_day_flags(f->one, run->slot_ns),
 				   .version = workflow_version(f->one) };
 
 	for (size_t i = 0; i < f->one->plan.def.task_count; i++)

@@ -14,6 +14,7 @@ static struct cell_net net;
 static struct fail_mem memory;
 static struct dtss_node *client; /* NULL: requests go straight to cell 0. */
 static struct dtss_answer answer;
+static const char *when;
 static const struct dtss_parameter day = { "day", "monday", 0 }, other_day = { "day", "friday", 0 };
 static const struct dtss_workflow overrides = { sizeof overrides, .parameters = &other_day, .parameter_count = 1 };
 static const struct dtss_pair env = { "day", "monday" };
@@ -26,6 +27,7 @@ static void setup(void)
 	net_place(&net, "one", "1");
 	net_place(&net, "two", "2");
 	client = NULL;
+	when = "0 0 * * *";
 }
 
 static void teardown(void)
@@ -81,7 +83,7 @@ static void add_schedule(const char *name, const char *queue)
 		.size = sizeof task, .name = "a", .queue = queue, .env = &env, .env_count = 1
 	};
 	const struct dtss_schedule def = {
-		.size = sizeof def, .name = name, .when = "0 0 * * *", .task = &task, .task_count = 1
+		.size = sizeof def, .name = name, .when = when, .task = &task, .task_count = 1
 	};
 	const struct dtss_workflow workflow = { sizeof workflow, NULL, "the source", &day, 1, NULL, NULL, NULL };
 
@@ -418,6 +420,25 @@ START_TEST(a_day_is_repaired_after_its_schedule_has_returned)
 }
 END_TEST
 
+START_TEST(a_day_stays_complete_or_incomplete_when_a_move_adds_times)
+{
+	const struct dtss_task_spec waiter = {
+		.size = sizeof waiter, .queue = "two", .after_run = "x", .after_run_offset_ms = -2 * DAY_NS / 1000000
+	};
+	uint64_t run;
+
+	when = _i ? "0 0,8 * * *" : when;
+	add_schedule("x", "two");
+	cancel(run = backfill("x", 2, NULL));
+	ck_assert_int_eq(ask_runs((struct dtss_run_request){ .op = DTSS_RUNS_RERUN, .name = run_name(run) }, NULL), 0);
+	cancel(run + 1);
+	mark(run + 1);
+	when = "0 0,8,16 * * *";
+	move_schedule();
+	ck_assert_uint_eq(state_after(net_submit(&net, 0, &waiter), 100), _i ? DTSS_TASK_BLOCKED : DTSS_TASK_SUCCEEDED);
+}
+END_TEST
+
 Suite *suite_unit_cell_runs(void)
 {
 	Suite *suite = suite_create("unit/cell_runs");
@@ -434,6 +455,7 @@ Suite *suite_unit_cell_runs(void)
 	tcase_add_loop_test(tcase, a_wait_for_a_run_in_the_old_cell_survives_outages, 0, 2);
 	tcase_add_loop_test(tcase, requests_after_a_move_survive_any_failed_allocation, 0, 2);
 	tcase_add_loop_test(tcase, a_day_is_repaired_after_its_schedule_has_returned, 0, 4);
+	tcase_add_loop_test(tcase, a_day_stays_complete_or_incomplete_when_a_move_adds_times, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
