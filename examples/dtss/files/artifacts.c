@@ -325,7 +325,8 @@ static int collect_task(struct collection *c, const char *operand)
 		rc = refuse_attempt();
 	if (rc == 0 && json_object_get(call.json, "artifacts"))
 		collect(c, call.json, "");
-	if (rc == 0 && c->files == 0 && !c->cli->attempt && !task_is_array(call.json))
+	if (rc == 0 && c->files == 0 && !c->cli->attempt && !task_is_array(call.json) &&
+	    task_number(c->call.json, "attempt") > 1)
 		mention_earlier_attempt(c, id);
 	call_fini(&call);
 	return rc;

@@ -512,6 +512,7 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 		{ "GET", "&times=1", NULL, 200 },
 		{ "GET", "&of=13&index=0&indices=1", NULL, 204 },
 		{ "POST", "", manifest, 200 },
+		{ "POST", "&previous=2", manifest, 200 },
 		{ "GET", "/artifacts?attempt=1", NULL, 200 },
 		{ "GET", "/files?attempt=1&block=1", NULL, 200 },
 		{ "GET", "/files?attempt=1&times=1", NULL, 200 },
