@@ -109,7 +109,7 @@ class Host(Protocol):
 
 
 class _Declined(Exception):
-    """The job needs another version of the code. Its function has not started."""
+    """The job needs another version of the code, which can read its arguments and steps."""
 
 
 class Attempt:
@@ -225,7 +225,7 @@ class Attempt:
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
-        if isinstance(error, _Declined):
+        if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
             log.warning("dtss: job %d waits for a worker with other code: %s", self.job, error)
             return DECLINED._replace(detail=str(error))
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()

@@ -165,8 +165,8 @@ def decode(data: Any, annotation: Any) -> Any:
         data = _parts(data)
     try:
         return _decode_class(untyped(data) if type(data) in (Number, Unset) else data, kind, arguments, origin)
-    except UnknownField as error:  # No submitter has checked a result, so a newer worker is unlikely to accept it.
-        raise (error if origin is Origin.ARGUMENT else ValueError(error)) from None
+    except UnknownField as error:  # With these two origins, the cause is not a deploy.
+        raise (ValueError(error) if origin in (Origin.EXACT, Origin.WIDER) else error) from None
 
 
 def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin) -> Any:

@@ -234,7 +234,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
     except Error as error:
-        raise Error(f"{task.name}: argument {name}: {error}") from None
+        raise type(error)(f"{task.name}: argument {name}: {error}") from None
 
 
 def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: Callable[[bytes], Any]) -> Any:

@@ -33,9 +33,10 @@ from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Opt
 
 from . import _declared as c
 from . import _json, _step_django, _step_tx
-from ._attempt import Attempt, current, log, running
+from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_json, name_of, to_result
 from ._interrupt import aside
+from ._models import UnknownField
 from ._native import Error, Refused, Unstorable, outages
 
 Key = Union[None, bool, str, Callable[..., Any]]
@@ -399,7 +400,10 @@ class Step:
         if not value.lstrip(TRANSACTIONAL).startswith(TYPED):
             return from_json(value)
         trailer = value[value.index(TYPED) + 1:-len(value.lstrip())]
-        return self.shape.decode_stored("return", _json.loads(value.strip() + trailer))
+        try:
+            return self.shape.decode_stored("return", _json.loads(value.strip() + trailer))
+        except UnknownField as error:
+            raise _Declined(error) from None
 
     def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
