@@ -44,3 +44,14 @@ func (t *Task) tagCall() error {
 	t.Tags = append([]string{tag}, t.Tags...)
 	return nil
 }
+
+// addDefaults adds the defaults of a Python declaration to the arguments of its call. Both are JSON objects.
+func addDefaults(payload []byte, defaults string) []byte {
+	if defaults == "" || !bytes.HasPrefix(payload, []byte("{")) {
+		return payload
+	}
+	if bytes.HasPrefix(payload, []byte("{}")) {
+		return []byte(defaults)
+	}
+	return append([]byte(strings.TrimSuffix(defaults, "}")+","), payload[1:]...)
+}

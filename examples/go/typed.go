@@ -38,7 +38,7 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	var warn sync.Once
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
-		skipped, err := decode(a.Payload, &in)
+		skipped, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in)
 		if err == nil && skipped != nil && a.strict {
 			err = mismatch{skipped}
 		}

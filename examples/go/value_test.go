@@ -145,7 +145,9 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 		{`{"pair":[1,2,3]}`, "order.pair has 3", fails},
 		{`{"items":[{"amount":null}]}`, "amount is null", fails},
 		{`{"part":{"n":null},"data":"abcd","paid":null}`, "", runs},
-		{`{"part":{"other":1}}`, `"other"`, warns},
+		{`{"part":{"other":"text"}}`, `"other"`, warns},
+		{`{"part":{"other":0}}`, `"other"`, warns},
+		{`{"part":{"other":1,"removed":"text"}}`, `"other", and lacks the field "n"`, declines},
 		{`{"data":"\u0061bcd"}`, "order.data is text", fails},
 		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
 		{`{"paid":{"cents":500}}`, `"cents"`, declines},
@@ -178,6 +180,17 @@ func TestATaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 	}
 	_, err := Job[charge]{ID: id}.Result(ctx, j)
 	mentions(t, err, `unknown field "Cents"`)
+}
+
+func TestTheDefaultsOfAPythonDeclarationArrive(t *testing.T) {
+	type vat struct{ Cents, Percent int }
+	ctx, j := working(t, Options{}, Func(identity[vat]))
+	task := Task{Headers: map[string]string{"dtss-defaults": `{"percent":19}`}}
+	for payload, expected := range map[string]vat{`{}`: {0, 19}, `{"cents":5}`: {5, 19}, `{"percent":7}`: {0, 7}} {
+		if out, err := Call[vat](ctx, j, task, json.RawMessage(payload)); out != expected {
+			t.Error(payload, out, err)
+		}
+	}
 }
 
 func TestADeclinedUniqueTaskDoesNotSwallowANewOne(t *testing.T) {

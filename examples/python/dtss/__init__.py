@@ -54,8 +54,8 @@ from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, driver_of
 from ._rejections import Rejections
 from ._row_check import check_row
 from ._run import declare, work
-from ._spec import (SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of, spec_from, specs,
-                    use_start_times, with_unique_key)
+from ._spec import (DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, as_json, base_spec, drop_inherited_headers, payload_of,
+                    spec_from, specs, use_start_times, with_unique_key)
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._typing import (T1, T2, T3, T4, T5, Duration, Given, Keyed, LongCall, Takes0, Takes1, Takes2, Takes3, Takes4,
                       Takes5)
@@ -500,6 +500,9 @@ class Task(Generic[P, R]):
             self._check_keys(options, self.shape.arguments(args, kwargs))
         if hooks:
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
+        if self.name in self.queue._remote and not self._raw and (defaults := self.shape.omitted(args, kwargs)):
+            options = options._replace(headers={**options.headers, DEFAULTS_HEADER: defaults},
+                                       inherited=options.inherited or not options.headers)
         try:
             call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.

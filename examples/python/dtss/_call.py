@@ -331,6 +331,15 @@ class Shape:
                     del values[p.name]
         return text(values).encode() + (payload[len(payload.rstrip()):] if payload.endswith(SETS_DEFAULT) else b"")
 
+    def omitted(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> str:
+        """Return the defaults other than None that the payload of a call lacks, as a JSON object, or else ""."""
+        passed, members = self._bind(arguments, named), []
+        for p in self.parameters:
+            if p.name not in passed and p.default is not p.empty and p.default is not None:
+                with suppress(Exception):  # A default such as ... has no JSON form.
+                    members.append(_encode({p.name: _convert.encode(p.default)})[1:-1])
+        return "{%s}" % ",".join(members) if members else ""
+
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
         bound = self.signature.bind(*arguments, **named)

@@ -21,6 +21,7 @@ EPOCH = datetime.fromtimestamp(0, timezone.utc)
 # The package sets these headers for the worker. The task and middleware do not see them.
 CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
 UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _json.py.
+DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
 
 

@@ -270,6 +270,48 @@ def test_a_renamed_field_declines_the_job(place, on_file, pydantic, default):
         jobs[0].result_as(Price)
 
 
+@pytest.mark.parametrize("source", ["chain", "remote chain", "step"])
+def test_a_result_of_newer_code_declines_the_job(place, on_file, source):
+    place.write("old.py", f"""
+        import dataclasses, dtss
+        q = dtss.open("jobs.db")
+        Price = dataclasses.make_dataclass("Price", [("cents", int)])
+        def price() -> Price: ...
+        q.task(name="produce0", remote={source == "remote chain"})(price)
+        step = q.step(name="price")(price)
+
+        @q.task(name="pay")
+        def pay(value: Price): step()
+    """)
+    Price = dataclasses.make_dataclass("Price", [("cents", int), ("currency", str, "EUR")])
+    price = returning(on_file, Price, Price(5))
+    step = on_file.step(name="price")(price.function)
+
+    @on_file.task(name="pay")
+    def pay(value: Price):
+        value = value or step()
+        assert Path("deployed").exists()
+        return value.currency
+
+    first = pay.submit(None) if source == "step" else price.submit()
+    on_file.work(until_idle=True)
+    job = first.retry() if source == "step" else pay.submit(first)
+    old = place.begin("-m", "dtss", "work", "old:q")
+    place.until(lambda: "has no field currency" in place.dtss("show", str(job.id)))
+    old.terminate()
+    old.communicate(timeout=30)
+    Path("deployed").touch()
+    assert finish(job) == "EUR"
+
+
+def test_a_remote_task_gets_its_defaults_but_keeps_its_tag_and_payload(on_file):
+    vat = on_file.task(name="vat", remote=True)(lambda cents, percent=19, fee=Decimal("0.10"), a=None, b=...: 0)
+    info = vat.submit(1000).info()
+    assert (list(info.tags), info.payload) == (["vat(cents)"], b'{"cents":1000}')
+    assert info.headers == {"dtss-defaults": '{"percent":19,"fee":"0.10"}'}
+    assert vat.submit(1000, 7, "0").info().headers == {}
+
+
 def test_a_validator_can_accept_the_old_name_of_a_field(on_file, pydantic):
     v1 = pydantic.VERSION.startswith("1.")
 
