@@ -49,6 +49,7 @@ type Attempt struct {
 	after     []uint64
 	hasInputs bool
 	strict    bool
+	uniqueKey string
 	link      ownerLink
 	book      book
 	scope     scope

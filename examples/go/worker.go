@@ -471,6 +471,9 @@ func (a *Attempt) specified(r *reader) string {
 	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
 	a.strict = t.Strict
+	if t.Unique {
+		a.uniqueKey = t.Key
+	}
 	for _, tag := range t.Tags {
 		a.hasInputs = a.hasInputs || tag == inputsTag
 	}

@@ -507,7 +507,10 @@ class Task(Generic[P, R]):
             call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
-        return with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
+        call = with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
+        if options.unique and not call.options.after:
+            _unique.warn_if_own(self, call)
+        return call
 
     def _check_keys(self, options: Options, arguments: Mapping[str, Any]) -> None:
         for name, key in list(options.lost_keys(self.name, arguments)):

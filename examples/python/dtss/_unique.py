@@ -7,7 +7,8 @@ from contextlib import suppress
 from typing import Any, TypeVar, cast
 
 from . import _declared as c
-from ._native import Refused, because, tag_prefix
+from ._attempt import current, log
+from ._native import Error, Refused, because, tag_prefix
 from ._spec import Packed
 from ._warnings import DtssWarning, warn
 
@@ -22,6 +23,16 @@ def _is_stranded(task: Any, call: Packed, job: Any) -> bool:
             return any(tag not in (call.tag, *call.options.tags) and tag.startswith(tag_prefix(task.name + "("))
                        and task.shape.problem(info.payload, tag) for tag in info.tags)
     return False
+
+
+def warn_if_own(task: Any, call: Packed) -> None:
+    """A job that submits itself adds no job. Programs may rely on that to end a recursion, so this only warns."""
+    attempt = current()
+    if attempt and attempt._task.name == task.name and attempt.queue == (call.options.queue or task.queue.name):
+        with suppress(Error, TimeoutError), task.queue._submit_deadline():
+            if (attempt._task.queue.job(attempt.job).info().key or "").replace(SUFFIX, "") == call.options.key:
+                log.warning("dtss: job %d (%s) is unique and submits itself, which adds no job; "
+                            "raise dtss.Snooze to run it again", attempt.job, task.name)
 
 
 def runnable(task: Any, call: Packed, job: J) -> J:
