@@ -165,6 +165,17 @@ def test_the_advice_on_tokens(atomic_project, monkeypatch):
     """)
 
 
+def test_cancelling_in_a_transaction_warns(atomic_project):
+    atomic_project.write("shop/tasks.py", TASKS)
+    atomic_project.run("""
+        import unittest
+        job = note.options(delay=60).submit("first")
+        with unittest.TestCase().assertLogs("dtss") as logs, transaction.atomic():
+            job.cancel()
+        assert "rollback" in logs.output[0]
+    """)
+
+
 def test_a_key_conflict_after_the_commit_causes_a_warning(atomic_project):
     atomic_project.write("shop/tasks.py", TASKS)
     atomic_project.run("""

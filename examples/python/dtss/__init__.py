@@ -208,6 +208,9 @@ class Job(Generic[R]):
     def cancel(self) -> None:
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""
         self.queue._hub.cancel(self._view().id)
+        if self.queue.path is not None and self.queue._transaction(None) is not None:
+            log.warning("dtss: %s was cancelled inside a transaction, but a rollback does not undo that; "
+                        "use transaction.on_commit(job.cancel)", self)
 
     async def acancel(self) -> None:
         """Like cancel(), for use in asyncio code."""
