@@ -105,6 +105,8 @@ uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *sp
  */
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1]);
+/* Returns 1 if the task with this ID, which need not be unique, is stranded in that sense. */
+int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss_task_spec *spec);
 void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state);
 /* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);

@@ -102,8 +102,8 @@ class Routes:
             problem = self.problem(job)
             if problem is None:
                 self._ready[job.tag] = None
-            elif problem != NO_TASK and set(job.tags) <= set(self.own):  # Other workers may have the task or the tags.
-                self.warn(job, problem)
+            elif (problem != NO_TASK or self.is_renamed(job)) and set(job.tags) <= set(self.own):
+                self.warn(job, problem)  # Otherwise, other workers may have the task or the tags.
             self.check_schedule(job)
         self.add(self._ready)
         if self._cursor == 0 or len(self._ready) >= self.tags_max:
@@ -125,6 +125,10 @@ class Routes:
             jobs = jobs[:WARNINGS_MAX] + page
         self.add(job.tag for job in jobs if self.problem(job) is None)
         return True
+
+    def is_renamed(self, job: Work) -> bool:
+        schedule = self.queue._schedules.get(job.schedule)
+        return schedule is not None and schedule.task.name != job.name
 
     def check_schedule(self, job: Work) -> None:
         """Report a schedule that an earlier version of the code has left behind. Other modules have other workers."""

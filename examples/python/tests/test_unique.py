@@ -68,3 +68,22 @@ def test_the_scheduler_bypasses_a_declined_job(place, served):
     same, new = bill.submit({"cents": 5}), bill.submit({"amount": 7})
     served.resume()
     assert (same.id, new.result(30)) == (old.id, 7)
+
+
+def test_the_run_of_a_renamed_function_does_not_block_its_schedule(place, served):
+    served.every("@yearly", name="nightly")(version(served, lambda: None, "old").options(key=None))
+    served.declare_schedules()
+    place.dtss("schedule", "fire", "nightly")
+    place.run('q.every("@every 1s", name="nightly")(q.tasks["ping"]); q.declare_schedules()')
+    place.until(lambda: served.jobs(state="succeeded", labels={"schedule": "nightly"}))
+    assert [job.state for job in served.jobs(task="old")] == ["ready"]
+
+
+def test_a_job_that_submits_itself_warns(any_store, caplog):
+    @any_store.task(unique=True)
+    def poll(page):
+        poll.submit(2)
+
+    poll.submit(1)
+    any_store.work(until_idle=True)
+    assert [text.split(" (")[0] for text in caplog.messages if "submits itself" in text] == ["dtss: job 2"]

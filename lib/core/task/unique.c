@@ -29,14 +29,21 @@ static int unique_adds_tag(const struct requirement *old, const struct dtss_task
 	return 0;
 }
 
+static int unique_is_same_call(const struct task *t, const struct dtss_task_spec *spec)
+{
+	struct wire_in in = wire_part(task_spec(t) + SPEC_STRINGS_AT, t->spec_len - SPEC_STRINGS_AT);
+
+	return strcmp(wire_get_string(&in, DTSS_NAME_LEN_MAX), spec->name ? spec->name : "") == 0 &&
+	       spec_has_payload(task_spec(t), t->spec_len, spec->payload, spec->payload_len);
+}
+
 static int unique_is_stranded(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
 {
 	int fits = 0, is_declined;
 
 	if (!task_waits(t->state))
 		return 0;
-	is_declined = decline_was_last(t) &&
-		      !spec_has_payload(task_spec(t), t->spec_len, spec->payload, spec->payload_len);
+	is_declined = decline_was_last(t) && !unique_is_same_call(t, spec);
 	if (!is_declined && !unique_adds_tag(t->lane->requirement, spec))
 		return 0;
 	for (const struct worker *w = s->first_worker; w; w = w->next) {
@@ -50,6 +57,13 @@ static int unique_is_stranded(const struct dtss_sched *s, const struct task *t, 
 		fits = fits || unique_worker_fits(s, w, spec);
 	}
 	return is_declined || fits;
+}
+
+int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss_task_spec *spec)
+{
+	const struct task *t = task_any(s, id);
+
+	return t && !array_own(t) && unique_is_stranded(s, t, spec);
 }
 
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,

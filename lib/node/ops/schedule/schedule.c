@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/spec.h"
 #include "codec/turn.h"
 #include "core/driver.h"
 #include "cron/cron.h"
@@ -53,6 +54,13 @@ static void slots_refill(struct dtss_node *n, struct node_schedule *one)
 	n->torn |= rc == DTSS_E_NOMEM; /* P12: no decision that rests on an incomplete list may be stored. */
 }
 
+/* A run that a deploy has stranded would block the schedule for ever. A command's worker may merely be offline. */
+static int run_is_stranded(const struct dtss_node *n, const struct dtss_schedule *def, uint64_t id)
+{
+	return def->task_count == 0 && def->each == NULL && def->overlap != DTSS_OVERLAP_CANCEL &&
+	       !spec_is_command(def->task) && unique_may_bypass(n->sched, id, def->task);
+}
+
 /* Which of its tasks still live; and what took the place of the last one, if somebody retried that. */
 static void slots_prune(struct dtss_node *n, struct node_schedule *one)
 {
@@ -66,6 +74,8 @@ static void slots_prune(struct dtss_node *n, struct node_schedule *one)
 
 	for (i = 0; i < slots->live_count; i++) {
 		retried &= slots->live[i] != retry;
+		if (run_is_stranded(n, &one->plan.def, slots->live[i]))
+			continue;
 		if (retry_unfinished(n->sched, (dtss_task_id){ slots->live[i] }) ||
 		    workflow_run_is_active(n, one, slots->live[i]))
 			slots->live[kept++] = slots->live[i];
