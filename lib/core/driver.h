@@ -101,12 +101,15 @@ uint64_t key_outcome(const struct dtss_sched *s, const struct dtss_task_spec *sp
 /*
  * Writes the key under which a valid unique task is looked up and stored. A stranded task, which the workers cannot run although
  * they may run the new one, keeps its key, and the new task gets that key with a suffix. Returns the ID of a stranded task, or 0
- * if there is none or the submission finds a task that can run.
+ * if there is none or the submission finds a task that can run. A task with other dependencies is passed over too; if no suffix
+ * is left then, the key is empty.
  */
 uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
 			   char ret_key[DTSS_NAME_LEN_MAX + 1]);
 /* Returns 1 if the task with this ID, which need not be unique, is stranded in that sense. */
 int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss_task_spec *spec);
+/* Returns 1 if a valid task finds a unique one with other dependencies, and cannot be made to run after it. */
+int unique_ignores_dependencies(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state);
 /* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);

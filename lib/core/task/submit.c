@@ -9,6 +9,7 @@
 #include "core/flow/flow.h"
 #include "core/limit/caps.h"
 #include "core/task/delay.h"
+#include "core/task/unique.h"
 
 /*
  * A submit in two steps, so that many are all or nothing: prepare checks and allocates each (its key is in the table
@@ -384,10 +385,8 @@ static int submit_prepare(struct dtss_sched *s, struct dtss_time now, struct sub
 	}
 	if (!error && in->specs[i].flags & DTSS_SPEC_UNIQUE) {
 		how->hash = 0;
-		if (!in->is_check) {
-			(void)unique_choose_key(s, &in->specs[i], unique_key);
-			in->specs[i].key = unique_key;
-		}
+		if (!in->is_check)
+			error = unique_prepare(s, &in->specs[i], unique_key);
 	}
 	if (!error && delay_ms) {
 		error = prepare_asked_hash(s, &in->specs[i], &how->hash);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/unique.h"
 #include "codec/spec.h"
-#include "core/deps/retry.h"
+#include "codec/spec_flow.h"
 #include "core/dispatch/decline.h"
 #include "core/driver.h"
 
@@ -66,37 +66,107 @@ int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss
 	return t && !array_own(t) && unique_is_stranded(s, t, spec);
 }
 
-uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
-			   char ret_key[DTSS_NAME_LEN_MAX + 1])
+/* Returns a digest of the unmet dependencies in any order, or 0 if there are none. */
+static uint64_t unique_awaited(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	uint64_t sum = spec_has_text(spec->awaits) ? hash_bytes(0, 0, spec->awaits, strlen(spec->awaits)) : 0;
+
+	sum += spec_has_text(spec->after_group) ? hash_bytes(0, 1, spec->after_group, strlen(spec->after_group)) : 0;
+	for (size_t i = 0; i < spec->after_count; i++) {
+		const uint64_t id = kin_newest(s, spec->after[i].task.v);
+		const struct task *parent = id < s->meta.next_task ? task_any(s, id) : NULL;
+
+		if (parent ? after_answer(spec_when(spec, i), after_outcome(parent)) != AFTER_HOLDS :
+			     id >= s->meta.next_task)
+			sum += hash_bytes(id, spec_when(spec, i), "", 0);
+	}
+	return sum;
+}
+
+/* Returns 1 if t could start too early for spec, or be skipped for a reason that spec lacks; else 0 or DTSS_E_NOMEM. */
+static int unique_differs(const struct dtss_sched *s, const struct task *t, const struct dtss_task_spec *spec)
+{
+	const uint64_t awaited = unique_awaited(s, spec);
+	struct dtss_task_spec *old;
+	int rc;
+
+	if (!awaited && t->state != DTSS_TASK_NEW && !task_blocked(t))
+		return 0;
+	rc = spec_decode(task_spec(t), t->spec_len, &s->mem, &old);
+	if (rc != 0)
+		return rc;
+	rc = task_kin(t)->links.culprit || unique_awaited(s, old) != awaited;
+	dtss_spec_free(old, &s->mem);
+	return rc;
+}
+
+/* A task that follows another one with its key must be able to become a singleton, so that the two do not overlap. */
+static int unique_can_follow(const struct dtss_task_spec *spec)
+{
+	return spec_has_text(spec->name) && !spec->on_failure;
+}
+
+int unique_ignores_dependencies(const struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	const struct key *k = spec->flags & DTSS_SPEC_UNIQUE && !unique_can_follow(spec) ? key_of(s, spec) : NULL;
+
+	return k && unique_differs(s, k->task, spec) > 0;
+}
+
+struct unique_choice {
+	uint64_t stranded;
+	int follows; /* the last result of unique_differs() */
+};
+
+static struct unique_choice unique_choose(const struct dtss_sched *s, const struct dtss_task_spec *spec, int can_follow,
+					  char ret_key[DTSS_NAME_LEN_MAX + 1])
 {
 	const size_t given = strlen(spec->key), step = UNIQUE_SUFFIX_LEN;
 	struct dtss_task_spec probe = *spec;
 	size_t free_len = 0, len = given;
-	uint64_t stranded = 0;
+	struct unique_choice choice = { 0 };
 
 	DTSS_ASSERT(spec->flags & DTSS_SPEC_UNIQUE);
 	DTSS_ASSERT(given > 0 && given <= DTSS_NAME_LEN_MAX);
 	probe.key = memcpy(ret_key, spec->key, given + 1);
-	for (int i = 0; sched_since(s, RULES_0_5); i++, len += step) {
+	for (int i = 0; sched_since(s, RULES_0_5) && choice.follows >= 0; i++, len += step) {
 		const struct key *k = key_of(s, &probe);
 
-		if (k && !unique_is_stranded(s, k->task, spec))
-			return 0;
-		if (k)
-			stranded = k->id;
-		else if (!free_len)
-			free_len = len;
+		if (!k)
+			free_len = free_len ? free_len : len;
+		else if (unique_is_stranded(s, k->task, spec))
+			choice.stranded = k->id;
+		else if (!can_follow || (choice.follows = unique_differs(s, k->task, spec)) == 0)
+			return (struct unique_choice){ 0 };
 		if (i == UNIQUE_SUFFIXES_MAX || len + step > DTSS_NAME_LEN_MAX)
 			break;
 		memcpy(ret_key + len, UNIQUE_SUFFIX, step + 1);
 	}
-	ret_key[free_len ? free_len : given] = '\0';
-	return stranded;
+	ret_key[free_len || choice.follows ? free_len : given] = '\0';
+	return choice;
+}
+
+uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_spec *spec,
+			   char ret_key[DTSS_NAME_LEN_MAX + 1])
+{
+	return unique_choose(s, spec, unique_can_follow(spec), ret_key).stranded;
+}
+
+int unique_prepare(const struct dtss_sched *s, struct dtss_task_spec *spec, char key[DTSS_NAME_LEN_MAX + 1])
+{
+	const struct unique_choice choice = unique_choose(s, spec, unique_can_follow(spec), key);
+
+	spec->key = key;
+	if (!key[0])
+		spec_drop_key(spec);
+	if (choice.follows && !choice.stranded) /* A singleton would wait for the stranded task for ever. */
+		spec->singleton = 1;
+	return choice.follows < 0 ? choice.follows : 0;
 }
 
 int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
-	char key[DTSS_NAME_LEN_MAX + 1];
+	char key[DTSS_NAME_LEN_MAX + 1], chosen[sizeof key];
 	struct dtss_task_spec asked = *spec;
 	size_t len = strlen(spec->key);
 
@@ -106,5 +176,7 @@ int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spe
 		len -= UNIQUE_SUFFIX_LEN;
 		key[len] = '\0';
 	}
-	return sched_since(s, RULES_0_5) && retry_keyed(s, &asked).v != 0;
+	(void)unique_choose(s, &asked, 0, chosen);
+	asked.key = chosen;
+	return sched_since(s, RULES_0_5) && key_of(s, &asked) != NULL;
 }

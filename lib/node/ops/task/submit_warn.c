@@ -75,8 +75,8 @@ static int submit_warn_limits(struct dtss_node *n, struct node_request *r, const
 static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
 			       size_t count, const struct dtss_task_spec *spec, size_t i)
 {
-	if (spec->key == NULL || spec->after_count == 0 || dtss_spec_check(spec, NULL) != 0 ||
-	    !submit_has_key(n->sched, spec))
+	if (spec->key == NULL || spec->flags & DTSS_SPEC_UNIQUE || spec->after_count == 0 ||
+	    dtss_spec_check(spec, NULL) != 0 || !submit_has_key(n->sched, spec))
 		return 0;
 	for (const struct dtss_after *a = spec->after; a < spec->after + spec->after_count; a++) {
 		const size_t at = (size_t)(a->task.v - DTSS_TASK_SIBLING);
@@ -91,15 +91,19 @@ static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, cons
 	return 0;
 }
 
-static int submit_warn_stranded(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
-				size_t i)
+static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t i)
 {
 	char text[DTSS_NAME_LEN_MAX + 1];
 	unsigned long long id;
 
-	if (!(spec->flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(spec, NULL) != 0 ||
-	    (id = unique_choose_key(n->sched, spec, text)) == 0)
+	if (!(spec->flags & DTSS_SPEC_UNIQUE) || dtss_spec_check(spec, NULL) != 0)
 		return 0;
+	id = unique_choose_key(n->sched, spec, text);
+	if (id == 0)
+		return unique_ignores_dependencies(n->sched, spec) &&
+		       node_warn(n, r, spec, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+				 "the task with this unique key has other dependencies, and no second task is added; "
+				 "give the tasks a name or different keys");
 	(void)snprintf(text, sizeof text,
 		       "task %llu has the same unique key, but no worker can run it; cancel it if it is obsolete", id);
 	return node_warn(n, r, spec, i, DTSS_WARNING_NO_WORKER, text);
@@ -120,7 +124,7 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			r->spec_at = r->after_at = i;
 			return -1;
 		}
-		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_stranded(n, r, &spec, i) ||
+		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_unique(n, r, &spec, i) ||
 		    submit_warn_unkeyed(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)

@@ -4,6 +4,7 @@
 #include "core/deps/retry.h"
 #include "core/driver.h"
 #include "support/fixture/engine.h"
+#include "support/share/limited.h"
 
 Suite *suite_unit_key(void);
 
@@ -302,6 +303,55 @@ START_TEST(a_unique_task_is_bypassed_once_all_workers_have_declined_it)
 }
 END_TEST
 
+START_TEST(a_unique_task_with_other_dependencies_runs_afterwards)
+{
+	struct dtss_after after[6] = { 0 };
+	dtss_task_id ids[6], id;
+
+	engine_join(&e, "w", 16, NULL);
+	spec.flags = DTSS_SPEC_UNIQUE;
+	for (int i = 0; i < 6; i++) {
+		after[i].task = engine_task(&e, "parent");
+		spec.after = &after[i];
+		spec.after_count = i != 1;
+		ck_assert_int_eq(again("k", &ids[i]), 0);
+		engine_pump(&e);
+		if (_i)
+			engine_restart(&e);
+		if (i < 4) /* The later tasks have no key. */
+			ck_assert(again("k", &id) == 1 && id.v == ids[i].v);
+	}
+	ck_assert_state(&e, ids[1], "blocked");
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, after[0].task, NULL), 0);
+	engine_wait(&e, ids[1], DTSS_TASK_LEASED, 10000);
+	ck_assert_state(&e, ids[0], "skipped");
+	ck_assert_state(&e, ids[2], "blocked");
+}
+END_TEST
+
+START_TEST(unique_tasks_of_one_submission_compare_their_dependencies)
+{
+	const struct dtss_after sibling = { .task = { DTSS_TASK_SIBLING } };
+	struct dtss_task_spec specs[4] = { engine_spec("parent") };
+	dtss_task_id ids[4];
+
+	spec.flags = DTSS_SPEC_UNIQUE;
+	spec.after = &sibling;
+	for (int i = 1; i < 4; i++) {
+		specs[i] = spec;
+		specs[i].after_count = i < 3;
+	}
+	ck_assert_int_ge(dtss_sched_submit_many(e.s, e.now, specs, 4, ids, NULL), 0);
+	ck_assert(ids[1].v == ids[2].v && ids[2].v != ids[3].v);
+	spec.name = "";
+	engine_submit(&e, &spec);
+	ck_assert(!unique_ignores_dependencies(e.s, &spec));
+	spec.awaits = "signal";
+	ck_assert(unique_ignores_dependencies(e.s, &spec));
+	engine_pump(&e);
+}
+END_TEST
+
 Suite *suite_unit_key(void)
 {
 	Suite *s = suite_create("unit_key");
@@ -321,6 +371,8 @@ Suite *suite_unit_key(void)
 	tcase_add_loop_test(c, the_retry_of_a_unique_task_takes_the_key_again, 0, 2);
 	tcase_add_loop_test(c, a_bypassing_task_keeps_the_key_after_the_stranded_one_has_finished, 0, 2);
 	tcase_add_loop_test(c, a_unique_task_is_bypassed_once_all_workers_have_declined_it, 0, 2);
+	tcase_add_loop_test(c, a_unique_task_with_other_dependencies_runs_afterwards, 0, 2);
+	tcase_add_test(c, unique_tasks_of_one_submission_compare_their_dependencies);
 	suite_add_tcase(s, c);
 	return s;
 }
