@@ -138,6 +138,7 @@ static int take_batch(struct outboxes *o, struct outbox *box)
 	if (rc == DTSS_E_CONFLICT && box->table.read_only && o->batch.specs[0].not_before_ns != 0)
 		rc = submit_with_known_delay(o, box, &answer);
 	if (rc == 0) {
+		outbox_log_warnings(o->node, &answer);
 		o->batch.last &= answer.u.submit.count >= o->batch.count;
 		return outbox_table_accept(&box->table, &o->batch, answer.u.submit.ids, answer.u.submit.count);
 	}

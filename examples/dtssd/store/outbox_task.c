@@ -3,7 +3,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <dtss/warning.h>
+#include "common/clock.h"
 #include "common/json/json_container.h"
+#include "common/log.h"
 
 #define INPUTS_TAG "dtss:inputs"
 #define ROW_START "{\"$row\":"
@@ -110,4 +113,18 @@ void outbox_task_clear(struct outbox_task *task)
 	json_reader_fini(&task->reader);
 	json_decref(task->json);
 	*task = (struct outbox_task){ .json = NULL };
+}
+
+void outbox_log_warnings(struct dtss_node *node, const struct dtss_answer *answer)
+{
+	static _Atomic uint64_t quiet_until_ns;
+	const struct dtss_warning *w;
+
+	if (answer->result != 0 || dtss_now().mono_ns < quiet_until_ns)
+		return;
+	for (size_t i = 0; (w = dtss_node_answer_warning(node, i)) != NULL && w->index < answer->u.submit.count; i++) {
+		quiet_until_ns = dtss_now().mono_ns + 10 * NS_PER_S;
+		log_line(LOG_WARNING, "task %llu from an outbox: %s",
+			 (unsigned long long)answer->u.submit.ids[w->index].v, w->message);
+	}
 }

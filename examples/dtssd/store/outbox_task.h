@@ -28,5 +28,7 @@ int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int
 /* Replaces each {"$row":N} in the payload with {"$job":ID}, if the task takes results as arguments. */
 int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec);
 void outbox_task_clear(struct outbox_task *task);
+/* Logs the warnings of the node's last response, which no submitter receives. It then stays quiet for ten seconds. */
+void outbox_log_warnings(struct dtss_node *node, const struct dtss_answer *answer);
 
 #endif

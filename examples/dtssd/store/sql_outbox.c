@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "dtssd/auth/caller.h"
 #include "dtssd/server.h"
+#include "dtssd/store/outbox_task.h"
 #include "dtssd/store/sql_reader.h"
 
 #define STANDBY_MS 60000 /* A change of the epoch ends the pause. */
@@ -135,6 +136,7 @@ void sql_outbox_answered(struct sql_outbox *o, const struct server *s, const str
 			    (unsigned long long)answer->u.submit.conflict.v);
 	else if (answer->result != 0)
 		problem_of_answer(&p, s, answer, -1);
+	outbox_log_warnings(s->node, answer);
 	respond(o, &p);
 }
 

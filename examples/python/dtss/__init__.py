@@ -135,13 +135,14 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
-                 keyed: bool = False, shape: Optional[Shape] = None) -> None:
+                 keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
+        self._debounced = debounced
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -478,10 +479,11 @@ class Task(Generic[P, R]):
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
         if tx is not None:
-            return Job(self.queue, self._insert(tx, call), self._raw, shape=self.shape)
+            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce))
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
         job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
+        job._debounced = bool(call.options.debounce)
         return _unique.runnable(self, call, job) if call.options.unique else job
 
     def _spec(self, call: Packed) -> Any:
@@ -519,9 +521,13 @@ class Task(Generic[P, R]):
         for name, key in list(options.lost_keys(self.name, arguments)):
             text = (f"{self.name}: options({name}=) drops the task's key {key!r}; include that key, or remove it "
                     f"first with options({name}=None)")
+            self._warn(options, "lost_options", text)
+
+    def _warn(self, options: Options, code: str, text: str) -> None:
+        if code not in options.allow:
             if options.strict:
-                raise Refused(because(c.DTSS_E_INVALID, "lost_options"), f"strict: {text}")
-            warn([DtssWarning(text, "lost_options")])
+                raise Refused(because(c.DTSS_E_INVALID, code), f"strict: {text}")
+            warn([DtssWarning(text, code)])
 
     def _submit(self, made: Any) -> List[int]:
         delay_ms = made[0].delay_ms
@@ -604,6 +610,9 @@ class Task(Generic[P, R]):
         return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
 
     def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
+        if any(getattr(job, "_debounced", False) for job in call.options.after):  # An outbox returns no warnings.
+            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a debounced job, which counts as "
+                       "cancelled once a newer one replaces it; remove debounce=, or let that job submit this one")
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
         return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group)))
 

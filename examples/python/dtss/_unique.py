@@ -8,9 +8,8 @@ from typing import Any, TypeVar, cast
 
 from . import _declared as c
 from ._attempt import current, log
-from ._native import Error, Refused, because, tag_prefix
+from ._native import Error, Refused, tag_prefix
 from ._spec import Packed
-from ._warnings import DtssWarning, warn
 
 J = TypeVar("J")
 SUFFIX, SUFFIXES_MAX = "~dtss", 3
@@ -40,9 +39,6 @@ def runnable(task: Any, call: Packed, job: J) -> J:
     key = f"{call.options.key}{SUFFIX}"
     if key.count(SUFFIX) > SUFFIXES_MAX or len(key.encode()) > c.DTSS_NAME_LEN_MAX or not _is_stranded(task, call, job):
         return job
-    if "no_worker" not in call.options.allow:
-        text = f"{task.name}: {job} has the same unique key, but no worker can run it; cancel it if it is obsolete"
-        if call.options.strict:
-            raise Refused(because(c.DTSS_E_INVALID, "no_worker"), f"strict: {text}")
-        warn([DtssWarning(text, "no_worker")])
+    task._warn(call.options, "no_worker",
+               f"{task.name}: {job} has the same unique key, but no worker can run it; cancel it if it is obsolete")
     return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))

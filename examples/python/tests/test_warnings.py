@@ -171,3 +171,15 @@ def test_a_key_conflict_after_the_commit(place, on_file, monkeypatch):
             task.submit(3, tx=db)
         place.until(lambda: not on_file._rejections._rows)
     assert "f: its transaction has committed, but the scheduler rejected the job: key" in str(found[0].message)
+
+
+def test_a_dependency_on_a_debounced_job(on_file):
+    task = on_file.task(name="task")(lambda value: None)
+    with closing(sqlite3.connect("shop.db")) as db:
+        for tx in None, db:
+            first = task.options(debounce=60).submit(1, tx=tx)
+            with codes("doubtful_dependency"):
+                task.submit(task.submit(first, tx=tx), tx=tx)
+                task.options(allow=["doubtful_dependency"]).submit(first, tx=tx)
+            with refused("doubtful_dependency"):
+                task.options(strict=True, after=[first]).submit(2, tx=tx)

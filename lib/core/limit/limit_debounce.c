@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "core/limit/limit.h"
 #include "core/task/delay.h"
 
@@ -139,4 +140,11 @@ void debounce_release(struct dtss_sched *s, struct task *t)
 		limiter_refresh(s, &l->limiters[LIMITER_CONCURRENCY]);
 	}
 	limit_put(s, l);
+}
+
+int debounce_is_pending(const struct dtss_sched *s, uint64_t id)
+{
+	const struct task *t = id < s->meta.next_task ? task_any(s, id) : NULL;
+
+	return t && t->limits && t->limits->debounce;
 }

@@ -91,6 +91,26 @@ static int submit_warn_unkeyed(struct dtss_node *n, struct node_request *r, cons
 	return 0;
 }
 
+/* Programs may rely on a replacement to drop the whole chain, so the dependency cannot move to the replacement. */
+static int submit_warn_debounced(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs,
+				 size_t count, const struct dtss_task_spec *spec, size_t i)
+{
+	struct dtss_task_spec sibling;
+
+	for (size_t k = 0; spec->after != NULL && k < spec->after_count && spec->after_count <= DTSS_AFTER_MAX; k++) {
+		const uint64_t id = spec->after[k].task.v, at = (id - DTSS_TASK_SIBLING) * specs->size;
+
+		if (debounce_is_pending(n->sched, id) ||
+		    (spec_is_sibling(id, count) &&
+		     size_import(&sibling, sizeof sibling, (const char *)specs + at) == 0 && sibling.debounce != NULL))
+			return node_warn(
+				n, r, spec, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+				"the task depends on a debounced task, which counts as cancelled once a newer one "
+				"replaces it; remove the debounce key, or let that task submit this one");
+	}
+	return 0;
+}
+
 static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec, size_t i)
 {
 	char text[DTSS_NAME_LEN_MAX + 1];
@@ -125,7 +145,8 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			return -1;
 		}
 		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_unique(n, r, &spec, i) ||
-		    submit_warn_unkeyed(n, r, specs, count, &spec, i))
+		    submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
+		    submit_warn_debounced(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;
