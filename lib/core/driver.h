@@ -110,6 +110,8 @@ uint64_t unique_choose_key(const struct dtss_sched *s, const struct dtss_task_sp
 int unique_may_bypass(const struct dtss_sched *s, uint64_t id, const struct dtss_task_spec *spec);
 /* Returns 1 if a valid task finds a unique one with other dependencies, and cannot be made to run after it. */
 int unique_ignores_dependencies(const struct dtss_sched *s, const struct dtss_task_spec *spec);
+/* Returns the different task that has the key of spec, or 0; also if spec is invalid or memory has run out. */
+uint64_t key_conflicts(struct dtss_sched *s, const struct dtss_task_spec *spec);
 void key_set_outcome(struct dtss_sched *s, const struct dtss_task_spec *spec, uint32_t state);
 /* Forgets the oldest of those keys before its time. DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 int key_forget_oldest(struct dtss_sched *s, struct dtss_time now);

@@ -144,3 +144,19 @@ def test_a_key_with_a_delay_names_the_same_job(shop):
     assert first.id == same.id
     with pytest.raises(dtss.Error, match=f"belongs to task {first.id}"):
         other.result()
+
+
+@pytest.mark.parametrize("is_finished", [False, True])
+def test_a_committed_key_matches_after_a_deploy_has_changed_the_policy(on_file, is_finished):
+    task = on_file.task(name="task")(lambda value: value)
+    old = task.options(key="k").submit(1)
+    if is_finished:
+        on_file.work(until_idle=True)
+    new, db = task.options(key="k", retries=3, priority=1, allow=["rejected_late"]), sqlite3.connect("shop.db")
+    same, other = new.submit(1, tx=db), new.submit(2, tx=db)
+    dependent = task.submit(same, tx=db)
+    db.commit()
+    assert same.id == old.id < dependent.id
+    with pytest.raises(dtss.Error, match="key"):
+        other.id
+    db.close()

@@ -351,6 +351,16 @@ static int prepare_asked_hash(struct dtss_sched *s, const struct dtss_task_spec 
 	return error ? error : submit_key_hash(s, spec, s->scratch, len, hash);
 }
 
+uint64_t key_conflicts(struct dtss_sched *s, const struct dtss_task_spec *spec)
+{
+	struct dtss_task_spec asked;
+	const struct key *k = spec_resolve(&asked, spec) == 0 && dtss_spec_check(spec, NULL) == 0 ? key_of(s, &asked) :
+												    NULL;
+	uint64_t hash = 0;
+
+	return k && prepare_asked_hash(s, &asked, &hash) == 0 && hash != k->spec_hash ? k->id : 0;
+}
+
 /* A repeated submission finds its task even if the cap has been lowered since. */
 static int task_prepare_filled(struct dtss_sched *s, const struct dtss_task_spec *spec, struct prepare *how,
 			       struct task **ret_task, uint64_t *ret_known)

@@ -166,6 +166,35 @@ static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct
 	node_op_submit(n, now, r, &request);
 }
 
+/*
+ * A deploy may change the retries, timeout or priority of a job, and nobody could handle the conflict of a committed outbox row.
+ * The row therefore takes those of the task with its key. That task may have its queue's defaults, so each subset is tried.
+ */
+static void node_submit_adopt(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			      const struct dtss_store_done *done)
+{
+	const struct dtss_task_spec asked = r->specs[0];
+	struct node_found found;
+	int rc;
+
+	if (done == NULL) {
+		node_ask_task(n, r, r->task.v, node_submit_adopt);
+		return;
+	}
+	rc = node_found_task(n, r->task.v, done, &found);
+	for (int fields = 7; rc == 0 && fields >= 0 && key_conflicts(n->sched, r->specs); fields--) {
+		r->specs->retry = (fields & 1 ? found.view->spec : &asked)->retry;
+		r->specs->timeout_ms = (fields & 2 ? found.view->spec : &asked)->timeout_ms;
+		r->specs->priority = (fields & 4 ? found.view->spec : &asked)->priority;
+	}
+	if (rc == 0)
+		node_found_free(n, &found);
+	if (rc == 0 || rc == DTSS_E_NOT_FOUND || rc == DTSS_E_CORRUPT)
+		node_submit_unpark(n, now, r, NULL);
+	else
+		node_answer(n, r, rc, 0);
+}
+
 /* No time passes during a blocking call. A repetition needs no room, and pruning could forget its key meanwhile. */
 static int node_submit_parks(const struct dtss_node *n, const struct node_request *r,
 			     const struct dtss_task_spec *specs, size_t count)
@@ -196,6 +225,13 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		r->resume = node_submit_unpark;
 		if (!node_submit_keep(n, r, specs, count))
 			node_store_park(n, now, r);
+		return;
+	}
+	/* An outbox halves a refused batch, so a conflicting row arrives alone. */
+	if (count == 1 && r->once != NULL && r->once->part == ONCE_RECEIPT && r->task.v == 0 &&
+	    (r->task.v = key_conflicts(n->sched, specs)) != 0) {
+		if (!node_submit_keep(n, r, specs, count) && !node_hold_unless_stored(n, r, node_submit_adopt))
+			node_submit_adopt(n, now, r, NULL);
 		return;
 	}
 	problem.index = node_submit_too_new(n, specs, count, &problem);
