@@ -141,7 +141,7 @@ struct sqlite_head {
 
 #define SQLITE_WATCH_BYTES 8192
 
-enum sqlite_moved { SQLITE_IN_PLACE, SQLITE_UNLINKED, SQLITE_OVERWRITTEN };
+enum sqlite_moved { SQLITE_IN_PLACE, SQLITE_WAL_UNLINKED, SQLITE_UNLINKED, SQLITE_OVERWRITTEN };
 
 /* The files that the store has open, as they were last seen. */
 struct sqlite_watch {
@@ -171,6 +171,7 @@ struct sqlite_store {
 	char path[SQLITE_FILE_PATH_MAX + 8];
 	int lock_fd;
 	int claim_fd; /* of the database, for sqlite_claim(); valid only while lock_fd is */
+	int index_fd; /* likewise of PATH-shm, for sqlite_pin() */
 	struct sqlite_watch watch;
 	struct sqlite_limit limit;
 	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
@@ -287,6 +288,8 @@ void sqlite_moved_close(struct sqlite_store *s); /* before disconnecting */
 int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, int create);
 /* Locks the database file itself, if it exists. Call it with the lock held and no connection open. DTSS_E_BUSY. */
 int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message);
+/* Duplicates SQLite's read locks after connecting, or releases the duplicates before disconnecting. It cannot fail. */
+void sqlite_pin(struct sqlite_store *s, int is_connected);
 void sqlite_unlock(struct sqlite_store *s); /* if it is locked */
 
 /* ---- sqlite_open.c: connections ---- */

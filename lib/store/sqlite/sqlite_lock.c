@@ -12,6 +12,8 @@
 
 #define LOCK_CLAIM_MS 3000
 #define LOCK_RETRY_MS 20
+#define LOCK_SHARED_BYTE 0x40000002 /* in the range of the database that each SQLite connection locks for reading */
+#define LOCK_INDEX_BYTE 128         /* likewise in PATH-shm */
 
 /*
  * Whose a store is: who has locked PATH.lock. The lock is that of the open file, which a forked child has too, and would
@@ -84,7 +86,9 @@ static void lock_drop_claim(struct sqlite_store *s)
 {
 	if (s->claim_fd >= 0)
 		(void)close(s->claim_fd); /* Nothing was written through it. */
-	s->claim_fd = -1;
+	if (s->index_fd >= 0)
+		(void)close(s->index_fd);
+	s->claim_fd = s->index_fd = -1;
 }
 
 static void lock_before_fork(void)
@@ -185,7 +189,7 @@ int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, in
 	else
 		error = lock_file(message, create, other != NULL, &s->lock_fd);
 	if (s->lock_fd >= 0) {
-		s->claim_fd = -1;
+		s->claim_fd = s->index_fd = -1;
 		s->next = lock_stores;
 		lock_stores = s;
 	}
@@ -193,15 +197,15 @@ int sqlite_lock(struct sqlite_store *s, const struct sqlite_message *message, in
 	return error;
 }
 
-/* Returns 0 if another store has the lock. SQLite locks other bytes, and some systems lack this kind of lock. */
-static int lock_try_claim(int fd)
+/* Returns 0 if another open file has a conflicting lock. Some systems lack this kind of lock. */
+static int lock_byte(int fd, short type, off_t at)
 {
 #ifdef F_OFD_SETLK
-	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+	struct flock byte = { .l_type = type, .l_whence = SEEK_SET, .l_start = at, .l_len = 1 };
 
 	return fcntl(fd, F_OFD_SETLK, &byte) == 0 || (errno != EAGAIN && errno != EACCES);
 #else
-	(void)fd;
+	(void)fd, (void)type, (void)at;
 	return 1;
 #endif
 }
@@ -220,7 +224,7 @@ int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message)
 	if (stat(s->path, &st) == 0 && S_ISREG(st.st_mode))
 		s->claim_fd = open(s->path, O_RDWR | O_CLOEXEC); /* Opening the store reports a failure. */
 	(void)pthread_mutex_unlock(&lock_guard);
-	for (waited_ms = 0; s->claim_fd >= 0 && !lock_try_claim(s->claim_fd); waited_ms += LOCK_RETRY_MS) {
+	for (waited_ms = 0; s->claim_fd >= 0 && !lock_byte(s->claim_fd, F_WRLCK, 0); waited_ms += LOCK_RETRY_MS) {
 		if (waited_ms >= LOCK_CLAIM_MS)
 			return sqlite_say(
 				message, DTSS_E_BUSY,
@@ -228,6 +232,30 @@ int sqlite_claim(struct sqlite_store *s, const struct sqlite_message *message)
 		(void)poll(NULL, 0, LOCK_RETRY_MS);
 	}
 	return DTSS_OK;
+}
+
+/*
+ * A process loses SQLite's locks on a file when it closes any descriptor of that file. Another program would then take itself for
+ * the only user, and would reset the index or delete the WAL. These locks belong to their descriptors, so they last.
+ */
+void sqlite_pin(struct sqlite_store *s, int is_connected)
+{
+	char path[SQLITE_NAME_MAX];
+	struct stat st;
+
+	if (s->lock_fd < 0)
+		return;
+	(void)pthread_mutex_lock(&lock_guard);
+	if (is_connected && (s->index_fd < 0 || (fstat(s->index_fd, &st) == 0 && st.st_nlink == 0))) {
+		if (s->index_fd >= 0)
+			(void)close(s->index_fd);
+		(void)snprintf(path, sizeof path, "%s-shm", s->path);
+		s->index_fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	}
+	/* Where these fail, sqlite_moved_check() still notices a deleted WAL. */
+	(void)lock_byte(s->claim_fd, is_connected ? F_RDLCK : F_UNLCK, LOCK_SHARED_BYTE);
+	(void)lock_byte(s->index_fd, is_connected ? F_RDLCK : F_UNLCK, LOCK_INDEX_BYTE);
+	(void)pthread_mutex_unlock(&lock_guard);
 }
 
 void sqlite_unlock(struct sqlite_store *s)

@@ -72,23 +72,35 @@ static int moved_overwritten(struct sqlite_watch *w, const struct stat *now)
 	return 0;
 }
 
+static int moved_lost_wal(const struct sqlite_store *s)
+{
+	char path[SQLITE_NAME_MAX];
+	struct stat now;
+
+	if (s->watch.file == NULL || s->watch.wal.st_nlink == 0)
+		return 0;
+	(void)snprintf(path, sizeof path, "%s-wal", s->path);
+	return stat(path, &now) < 0 ? errno == ENOENT : !moved_same_file(&now, &s->watch.wal);
+}
+
 int sqlite_moved_check(struct sqlite_store *s)
 {
 	struct sqlite_watch *w = &s->watch;
 	struct stat now;
 
-	if (w->moved == SQLITE_IN_PLACE && w->database.st_nlink > 0) {
+	if (w->moved <= SQLITE_WAL_UNLINKED && w->database.st_nlink > 0) {
 		if (stat(s->path, &now) < 0)
-			w->moved = errno == ENOENT || errno == ENOTDIR ? SQLITE_UNLINKED : SQLITE_IN_PLACE;
+			w->moved = errno == ENOENT || errno == ENOTDIR ? SQLITE_UNLINKED : w->moved;
 		else if (!moved_same_file(&now, &w->database))
 			w->moved = SQLITE_UNLINKED;
 		else if (w->index != NULL && moved_overwritten(w, &now))
 			w->moved = SQLITE_OVERWRITTEN;
+		else if (moved_lost_wal(s))
+			w->moved = SQLITE_WAL_UNLINKED;
 	}
 	if (w->moved == SQLITE_IN_PLACE)
 		return DTSS_OK;
-	if (w->moved == SQLITE_UNLINKED && s->failed == DTSS_OK)
-		w->is_sound = 1;
+	w->is_sound = w->moved != SQLITE_OVERWRITTEN && (w->is_sound || s->failed == DTSS_OK);
 	s->failed = DTSS_E_REPLACED;
 	return s->failed;
 }
@@ -106,6 +118,7 @@ void sqlite_moved_watch(struct sqlite_store *s)
 	char path[SQLITE_NAME_MAX];
 	volatile void *index = NULL;
 
+	sqlite_pin(s, 1);
 	if (w->database.st_nlink == 0)
 		moved_stat(s, "", path, &w->database);
 	moved_stat(s, "-wal", path, &w->wal);
@@ -151,6 +164,8 @@ void sqlite_moved_close(struct sqlite_store *s)
 		if (st.st_nlink > 0 && moved_same_file(&st, &w->shm))
 			(void)unlink(path);
 	}
+	if (w->file != NULL)
+		sqlite_pin(s, 0);
 	w->file = NULL;
 	w->index = NULL;
 }

@@ -171,6 +171,35 @@ START_TEST(others_may_read_while_it_is_opened)
 }
 END_TEST
 
+/* SQLite deletes the WAL, or resets its index, if it can lock these bytes. */
+START_TEST(the_program_may_open_and_close_the_files)
+{
+	struct flock range = { .l_type = F_WRLCK, .l_start = _i == 0 ? 0x40000002 : 128, .l_len = _i == 0 ? 510 : 1 };
+	int fd;
+
+	ck_assert(open_store(k.path) == DTSS_OK && kit_lead(&k) == DTSS_OK);
+	fd = open(beside(_i == 0 ? "" : "-shm"), O_RDWR);
+	ck_assert_int_eq(close(dup(fd)), 0);
+	ck_assert(fcntl(fd, F_OFD_GETLK, &range) == 0 && range.l_type == F_RDLCK && close(fd) == 0);
+	close_store();
+	ck_assert_int_eq(access(beside("-wal"), F_OK), -1);
+}
+END_TEST
+
+START_TEST(nothing_is_acknowledged_into_a_deleted_wal)
+{
+	uint64_t sum;
+
+	leave_killed();
+	ck_assert_int_eq(open_store(k.path), DTSS_OK);
+	ck_assert_int_eq(unlink(beside("-wal")), 0);
+	ck_assert_int_eq(kit_lead(&k), DTSS_E_REPLACED);
+	close_store();
+	ck_assert_int_eq(open_store(k.path), DTSS_OK);
+	ck_assert_int_eq(kit_load(&k, &sum), 2);
+}
+END_TEST
+
 Suite *suite_unit_sqlite_beside(void)
 {
 	Suite *s = suite_create("unit/sqlite_beside");
@@ -182,6 +211,8 @@ Suite *suite_unit_sqlite_beside(void)
 	tcase_add_test(tc, links_that_lead_in_a_circle_are_named);
 	tcase_add_test(tc, a_copy_that_was_put_back_is_its_owners_alone_again);
 	tcase_add_test(tc, others_may_read_while_it_is_opened);
+	tcase_add_loop_test(tc, the_program_may_open_and_close_the_files, 0, 2);
+	tcase_add_test(tc, nothing_is_acknowledged_into_a_deleted_wal);
 	suite_add_tcase(s, tc);
 	return s;
 }
