@@ -223,8 +223,9 @@ size_t absence_untold(const struct dtss_sched *s);
  * DTSS_E_STATE, DTSS_E_TOO_BIG. */
 int absence_await(struct dtss_sched *s, struct dtss_time now, uint64_t wait_ms);
 uint64_t absence_wait_ms(const struct dtss_sched *s); /* the current length of that wait; 0: none */
-/* Returns 1 if no worker can still rely on a member list that is older than this version. */
-int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version);
+/* Returns 1 if no worker can still rely on a member list that is older than this version. With is_first, no earlier leader
+ * has granted a grace period, so only the workers that this engine has heard from count. */
+int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version, int is_first);
 
 /* explain.c: as dtss_sched_explain(), but names a task that holds a limit or a worker only if may_read() returns 1 for it,
  * and suggests a worker's tag only if may_see() does. That view has only the name and the tags. */

@@ -121,13 +121,14 @@ static int absence_gets_members(const struct worker *w)
 }
 
 /* An idle agent applies its list to new attempts for one lease period after its last heartbeat: lib/agent/members.c. */
-int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version)
+int absence_acknowledged(const struct dtss_sched *s, struct dtss_time now, uint32_t version, int is_first)
 {
 	const struct worker *w;
 
 	DTSS_ASSERT(s->epoch > 0 && version > 0);
 	for (w = s->first_worker; w; w = w->next)
 		if ((w->members_version != version || worker_has_twin(s, w)) &&
+		    (!is_first || w->heartbeat || w->listing) &&
 		    (w->live || now.mono_ns < w->last_seen_ns + s->cfg.lease_ms * NS_PER_MS) && absence_gets_members(w))
 			return 0;
 	return 1;

@@ -202,6 +202,7 @@ int node_grace_lead(struct dtss_node *n, struct dtss_time now)
 	g->version = g->epoch == n->epoch ? g->version + 1 : 1;
 	g->epoch = n->epoch;
 	g->seq = 0;
+	g->is_first = g->orphan_ms == 0;
 	if (g->orphan_ms < n->sched_cfg.orphan_ms)
 		g->orphan_ms = n->sched_cfg.orphan_ms;
 	grace_doubt(n);
@@ -235,7 +236,7 @@ void node_grace_round(struct dtss_node *n, struct dtss_time now)
 		return;
 	g->check_ns = node_ns_after(now, GRACE_CHECK_MS);
 	g->version += (uint32_t)grace_update(n);
-	if (!node_grace_settled(n) && absence_acknowledged(n->sched, now, g->version)) {
+	if (!node_grace_settled(n) && absence_acknowledged(n->sched, now, g->version, g->is_first)) {
 		for (i = 0; i < g->count; i++)
 			g->members[i].acknowledged = 1;
 		g->orphan_ms = n->sched_cfg.orphan_ms;

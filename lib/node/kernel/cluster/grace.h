@@ -22,6 +22,7 @@ struct node_grace {
 	size_t count;
 	uint32_t version;
 	uint8_t saved;        /* 1: the engine has the record that goes with the list */
+	uint8_t is_first;     /* 1: there was no record when this node began to lead */
 	uint64_t epoch;       /* in which the version counts */
 	uint64_t grace_ms;    /* that agents are granted with this version */
 	uint64_t orphan_ms;   /* the longest grace period that an agent may rely on */

@@ -14,6 +14,7 @@ Suite *suite_unit_node_grace(void);
 static struct peers p;
 static struct dtss_config sched;
 static struct peer *a, *b;
+static uint64_t first_orphan_ms = ORPHAN_MS;
 
 /* A worker that speaks over a link, and acknowledges a member list only when the test says so. */
 static struct worker {
@@ -91,7 +92,7 @@ static void work(struct peer *leader, int seconds, int acknowledges)
 /* The first scheduler leads, and the worker holds a task. */
 static void begin(size_t tag_count)
 {
-	sched = (struct dtss_config){ .size = sizeof sched, .lease_ms = LEASE_MS, .orphan_ms = ORPHAN_MS };
+	sched = (struct dtss_config){ .size = sizeof sched, .lease_ms = LEASE_MS, .orphan_ms = first_orphan_ms };
 	w = (struct worker){ .tag_count = tag_count };
 	peers_init(&p);
 	p.sched = &sched;
@@ -160,6 +161,21 @@ START_TEST(an_unacknowledged_leader_waits_out_the_grace_period)
 	add_standby(0);
 	fail_over(a, b);
 	freed_after(b, WAIT_MS(ORPHAN_MS));
+}
+END_TEST
+
+/* A store that was copied from a file has no record of a grace period either. */
+START_TEST(a_worker_that_died_before_any_grace_period_delays_nothing)
+{
+	first_orphan_ms = 0;
+	begin(2);
+	first_orphan_ms = sched.orphan_ms = ORPHAN_MS;
+	b = peers_start(&p, 1);
+	fail_over(a, b);
+	a = peers_start(&p, 2);
+	peers_pass(&p, 4000);
+	fail_over(b, a);
+	freed_after(a, LEASE_MS);
 }
 END_TEST
 
@@ -304,6 +320,7 @@ Suite *suite_unit_node_grace(void)
 	tcase_add_test(tc, schedulers_that_share_a_url_grant_no_grace_period);
 	tcase_add_test(tc, a_leader_with_a_standby_leaves_without_a_grace_period);
 	tcase_add_test(tc, the_last_scheduler_grants_one);
+	tcase_add_test(tc, a_worker_that_died_before_any_grace_period_delays_nothing);
 	suite_add_tcase(s, tc);
 	return s;
 }
