@@ -181,7 +181,8 @@ static int linked_may_have_acted(const struct node_request *r)
 	const struct dtss_answer *a = &r->answer;
 	const int is_busy = a->result == DTSS_E_FULL && (a->problem.field == NULL || a->problem.field[0] == '\0');
 
-	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_NOSPC || a->result == DTSS_E_NOMEM || is_busy) &&
+	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_NOSPC || a->result == DTSS_E_NOMEM ||
+		a->result == DTSS_E_IO || is_busy) &&
 	       (r->part != NULL ? !r->reads : request_is(a->type, REQUEST_ONCE));
 }
 
@@ -262,7 +263,8 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 		return;
 	while (n->linked->replaced && (r = n->asked.head) != NULL) {
 		linked_done(n, r);
-		node_answer(n, r, n->error, 0);
+		sent = r->sent && n->error == DTSS_E_IO && request_is(r->answer.type, REQUEST_ONCE);
+		node_answer(n, r, sent ? DTSS_E_UNKNOWN : n->error, 0);
 	}
 	if (node_linked_denied(n->linked, now, LINKED_DENIED_MS))
 		linked_deny(n);

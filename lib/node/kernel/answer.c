@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/cut.h"
+#include "codec/request_types.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/recall.h"
@@ -158,7 +159,9 @@ static void node_answer_fail(struct dtss_node *n, struct node_queue *queue, int 
 		node_queue_remove(r);
 		memset(&r->answer.problem, 0, sizeof r->answer.problem);
 		r->reason = DTSS_REASON_NONE;
-		node_answer(n, r, error, 0);
+		/* After a failed sync, the next process may still find the commit. */
+		node_answer(n, r,
+			    error == DTSS_E_IO && request_is(r->answer.type, REQUEST_ONCE) ? DTSS_E_UNKNOWN : error, 0);
 	}
 }
 

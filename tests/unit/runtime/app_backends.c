@@ -184,7 +184,7 @@ START_TEST(a_failed_disk_acknowledges_nothing_and_the_app_still_closes)
 	SUCCEEDS(dtss_app_start(app, 1));
 	app_result_is(app_add("echo", "before", NULL), "before");
 	store.error = DTSS_E_IO;
-	RETURNS(dtss_app_submit(app, "echo", NULL, 0, NULL, NULL), DTSS_E_IO, "");
+	RETURNS(dtss_app_submit(app, "echo", NULL, 0, NULL, NULL), DTSS_E_UNKNOWN, "");
 	SUCCEEDS(dtss_app_submit_async(app, "echo", NULL, 0, NULL, NULL));
 	EVENTUALLY(dtss_app_next_event(app, &event) == 1);
 	ck_assert_int_eq(event.error, DTSS_E_IO);

@@ -110,7 +110,7 @@ START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
 	SUCCEEDS(dtss_app_handle(app, "job", app_echo, NULL));
 	SUCCEEDS(dtss_app_start(app, 1));
 	store.error = DTSS_E_IO;
-	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, "");
+	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_UNKNOWN, "");
 	store.error = 0;
 	if (failure_user != NULL) {
 		ck_assert_int_eq(poll(&(struct pollfd){ dtss_app_fd(app), POLLIN, 0 }, 1, APP_WAIT_MS), 1);
