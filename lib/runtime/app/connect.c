@@ -226,7 +226,7 @@ int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_a
 	if (rc == 0 && !(kind & CONNECT_HOSTED))
 		return connect_client(ret_wire, connect_path(location), options->token);
 	if (rc == 0 && (rc = connect_open_store(kind, location, options)) == 0 &&
-	    (rc = host_open(ret_wire, options)) < 0)
+	    (rc = host_open(ret_wire, options, kind == CONNECT_FILE ? location : NULL)) < 0)
 		return rc;
 	if (rc < 0)
 		app_options_drop(options);

@@ -223,6 +223,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 	app_waiters_wake(app);
 	pthread_cond_broadcast(&app->changed);
 	pthread_mutex_unlock(&app->lock);
+	if (app->is_alone) /* Its wire is the first member of its host. */
+		host_mark_closing((struct host *)app->wire, 1);
 	(void)app_offer(app); /* Giving up slots cannot fail. */
 
 	pthread_mutex_lock(&app->lock);

@@ -2,6 +2,9 @@
 /* An app whose store is full or has failed, and the stack of its handlers. */
 #include <fcntl.h>
 #include <poll.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
 #include <unistd.h>
 #include "support/app/app_kit.h"
 
@@ -137,6 +140,41 @@ START_TEST(the_close_reports_rejected_submissions_that_nobody_has_seen)
 }
 END_TEST
 
+static int run_until_close(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	while (!dtss_job_stopping(job))
+		(void)poll(NULL, 0, 1);
+	return 1;
+}
+
+/* The second process crashes, and that must count. */
+START_TEST(a_close_on_a_full_disk_counts_against_no_job)
+{
+	const dtss_task_id id = { 1 };
+
+	app_reopen("jobs.db", NULL);
+	(void)app_add("job", "", JOB_OPTIONS(.lost_max = 1));
+	for (int crashes = 0; crashes < 2; crashes++) {
+		app_close_now();
+		if (fork() == 0) {
+			app_reopen("jobs.db", NULL);
+			SUCCEEDS(dtss_app_handle(app, "job", run_until_close, &runs));
+			SUCCEEDS(dtss_app_start(app, 1));
+			EVENTUALLY(runs > 0 && app_info(id)->state == DTSS_TASK_RUNNING);
+			(void)signal(SIGXFSZ, SIG_IGN);
+			if (!crashes && setrlimit(RLIMIT_FSIZE, &(struct rlimit){ 1, 1 }) == 0)
+				(void)dtss_app_close(app, 1000);
+			_exit(0);
+		}
+		ck_assert_int_gt(wait(NULL), 0);
+		app_reopen("jobs.db", NULL);
+		EVENTUALLY(app_info(id)->state != DTSS_TASK_RUNNING);
+		ck_assert_uint_eq(app_info(id)->state, crashes ? DTSS_TASK_QUARANTINED : DTSS_TASK_READY);
+	}
+}
+END_TEST
+
 static int measure_stack(struct dtss_job *job, void *ret_bytes)
 {
 	pthread_attr_t attributes;
@@ -199,5 +237,6 @@ Suite *suite_unit_app_failures(void)
 	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
 	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 2);
 	tcase_add_loop_test(tcase, a_worker_prefetches_unless_that_is_turned_off, 0, 2);
+	tcase_add_test(tcase, a_close_on_a_full_disk_counts_against_no_job);
 	return suite;
 }

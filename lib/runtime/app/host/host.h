@@ -45,6 +45,7 @@ struct host_client {
 struct host {
 	struct dtss_wire wire; /* the application's end of the socket pair; it must be the first member */
 	int wire_fd;
+	int mark_fd;                  /* PATH.lock of a private file, or -1; see host_mark_closing() */
 	struct dtss_wire_ops tcp_ops; /* In a cluster, the application has a TCP wire with this table instead. */
 	void (*tcp_close)(struct dtss_wire *wire);
 	pid_t pid;
@@ -69,8 +70,11 @@ struct host {
 	char buffer[HOST_READ_BYTES];
 };
 
-/* open.c: takes ownership of the store and the transport in options. Closing the wire stops the host. */
-int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *options);
+/* open.c: takes ownership of the store and the transport in options. Closing the wire stops the host. path is that of
+ * a private file, or NULL. */
+int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *options, const char *path);
+/* Records outside the store whether the app is closing, as the size of its lock file. That needs neither space nor a sync. */
+void host_mark_closing(const struct host *host, int is_closing);
 void host_free(struct host *host);
 void host_close_parts(struct dtss_store *store, struct dtss_transport *transport); /* Both may be NULL. */
 

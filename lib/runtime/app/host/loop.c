@@ -130,6 +130,7 @@ static void host_round(struct host *host, uint64_t until_ns)
 
 void *host_run(void *arg)
 {
+	struct dtss_node_info info = { .size = sizeof info };
 	struct host *host = arg;
 	uint64_t until_ns;
 
@@ -140,6 +141,8 @@ void *host_run(void *arg)
 	until_ns = dtss_now().mono_ns + LOOP_LEAVE_MS * NS_PER_MS;
 	while (dtss_node_leave(host->node, dtss_now(), 0) > 0 && dtss_now().mono_ns < until_ns)
 		host_round(host, until_ns);
+	dtss_node_info(host->node, &info);
+	host_mark_closing(host, info.error != 0);
 	host_sweep(host, dtss_now(), 1);
 	return NULL;
 }

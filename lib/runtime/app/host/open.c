@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -143,6 +145,22 @@ static int host_check_token(struct host *host)
 	return 0;
 }
 
+static int host_open_mark(const char *path)
+{
+	char real[PATH_MAX + sizeof ".lock"];
+
+	if (path == NULL || realpath(path, real) == NULL)
+		return -1;
+	memcpy(real + strlen(real), ".lock", sizeof ".lock");
+	return open(real, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
+}
+
+void host_mark_closing(const struct host *host, int is_closing)
+{
+	while (host->mark_fd >= 0 && ftruncate(host->mark_fd, is_closing) < 0 && errno == EINTR)
+		;
+}
+
 /*
  * This process is the only user of the store, so an earlier worker of its name has exited. A heartbeat of that worker's next
  * incarnation ends its attempts now instead of when their leases expire. If it fails, they still expire.
@@ -158,7 +176,11 @@ static void host_retire_worker(struct host *host, const char *name)
 	last.name = name != NULL ? name : HOST_WORKER;
 	if (dtss_sched_worker_get(dtss_node_sched(host->node), last.name, &view) < 0)
 		return;
-	last.incarnation = view.incarnation + 1;
+	last.incarnation = view.incarnation;
+	if (host->mark_fd >= 0 &&
+	    lseek(host->mark_fd, 0, SEEK_END) > 0) /* The store may have missed the announcement. */
+		(void)dtss_node_request(host->node, dtss_now(), &request);
+	last.incarnation++;
 	(void)dtss_node_request(host->node, dtss_now(), &request);
 }
 
@@ -203,6 +225,7 @@ static int host_prepare(struct host *host, const struct dtss_app_options *option
 		host_retire_worker(host, options->worker);
 	else if ((rc = host_check_members(&cluster)) < 0 || (rc = host_check_token(host)) < 0)
 		return rc;
+	host_mark_closing(host, 0);
 	return host_set_retention(host, options->retention, sums_flags);
 }
 
@@ -218,6 +241,8 @@ void host_free(struct host *host)
 {
 	if (host->listener >= 0)
 		(void)close(host->listener);
+	if (host->mark_fd >= 0)
+		(void)close(host->mark_fd);
 	if (host->node != NULL)
 		dtss_node_close(host->node);
 	else
@@ -227,7 +252,7 @@ void host_free(struct host *host)
 	free(host);
 }
 
-int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *options)
+int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *options, const char *path)
 {
 	struct host *host = calloc(1, sizeof *host);
 	struct dtss_wire *wire = NULL;
@@ -239,6 +264,7 @@ int host_open(struct dtss_wire **ret_wire, const struct dtss_app_options *option
 	}
 	host->pid = getpid();
 	host->wire_fd = host->listener = -1;
+	host->mark_fd = host_open_mark(path);
 	host->store = options->store;
 	host->transport = options->transport;
 	if ((rc = host_prepare(host, options)) < 0 || (rc = host_wire_open(host, &wire)) < 0) {
