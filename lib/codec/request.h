@@ -19,6 +19,8 @@
  * The lists of fields are in fields.h, their growth in wire.h.
  */
 
+#define REQUEST_FOLLOW_UP 1 /* in reserved: a running task needs this SUBMIT in order to finish */
+
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
 int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */

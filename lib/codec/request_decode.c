@@ -41,10 +41,11 @@ static void request_get_news(struct pass *p, struct request_held *held)
 {
 	struct dtss_request *r = &held->request;
 	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
-	const uint32_t news = wire_get_news(&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW |
-							    REQUEST_NEWS_MARK |
-							    (r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
-							    (has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
+	const uint32_t news = wire_get_news(
+		&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW | REQUEST_NEWS_MARK |
+				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
+				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
+				(has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
 	struct dtss_task_query first, *query = &first;
 
 	if (has_query && p->b.start != NULL) /* The query exists only in the second pass. */
@@ -67,6 +68,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		r->workflow = pass_workflow_description(p);
 	if (news & REQUEST_NEWS_MARK)
 		r->mark = pass_name(p, DTSS_LABEL_VALUE_LEN_MAX);
+	r->reserved = news & REQUEST_NEWS_FOLLOW_UP ? REQUEST_FOLLOW_UP : 0;
+	p->in.failed |= r->reserved != 0 && news & REQUEST_NEWS_FORWARD;
 	if (news & REQUEST_NEWS_ALLOW) {
 		const uint64_t allow = wire_get64(&p->in);
 

@@ -25,13 +25,15 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	const int has_query = request_task_query(r, &query);
 	const int has_allow = r->type == DTSS_REQUEST_RUNS && size_import(&runs, sizeof runs, r->u.runs) == 0 &&
 			      runs.allow != 0;
+	const int follows = r->type == DTSS_REQUEST_SUBMIT && r->reserved == REQUEST_FOLLOW_UP && origin == NULL;
 
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
 				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0) |
 				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
-				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0));
+				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
+				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {

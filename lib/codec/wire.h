@@ -92,7 +92,8 @@ enum request_news {
 	REQUEST_NEWS_LABELS = 8,  /* the further labels of the query in a FIND or MANY */
 	REQUEST_NEWS_WORKFLOW = 16,
 	REQUEST_NEWS_MARK = 32,
-	REQUEST_NEWS_ALLOW = 64 /* of a RUNS */
+	REQUEST_NEWS_ALLOW = 64,     /* of a RUNS */
+	REQUEST_NEWS_FOLLOW_UP = 128 /* of a SUBMIT; it has no data */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,

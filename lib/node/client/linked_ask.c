@@ -120,6 +120,8 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	r->serial = asked.token = ++n->serial;
 	r->begun = now;
+	if (n->linked->release < 5)
+		asked.reserved = 0;
 	n->linked->submitted |= asked.type == DTSS_REQUEST_SUBMIT;
 	linked_once(n->linked, now, &asked, &once, key);
 	rc = linked_encode(n->linked, r, &asked);

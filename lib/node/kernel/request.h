@@ -87,6 +87,7 @@ struct node_request {
 	const struct node_blame *blames; /* of those that were looked up */
 	uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
 	uint64_t retried;                /* how many retries there were when the store was asked */
+	uint8_t is_follow_up;            /* SUBMIT: see REQUEST_FOLLOW_UP */
 	/* RETRY */
 	struct node_bytes record;       /* the TASK of the old one */
 	uint8_t ran;                    /* 1: the old one had all that it waited for */

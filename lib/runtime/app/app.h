@@ -32,6 +32,7 @@ struct dtss_job {
 	struct dtss_app *app;
 	struct hub_work *work;
 	atomic_int interrupted; /* 1: the handler has learned that the app is closing */
+	int lacks_room;         /* 1: the size limit has refused a submission of the handler */
 	atomic_int saw_outage;  /* 1: a call of the handler has failed because of an outage */
 	atomic_int stalled;     /* 1: an outage has delayed one of its steps or inputs */
 	pthread_mutex_t lock;   /* protects the rest */

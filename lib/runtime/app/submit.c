@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
+#include "codec/request.h"
 #include "runtime/app/app.h"
 
 /* Submitting jobs and schedules. */
@@ -112,6 +113,7 @@ static void submit_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs, size_t count, dtss_task_id *ret_ids)
 {
 	char message[HUB_MESSAGE_MAX];
+	struct dtss_job *job = app_current_job(app);
 	struct submit_result result = { .ids = ret_ids };
 	struct hub_warnings *warnings = NULL;
 	struct hub_ask ask = { .keep = submit_keep, .out = &result, .message = message, .warnings = &warnings };
@@ -120,6 +122,12 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
+	/* Only the repetition is marked, because a request may reach an older scheduler after a failover. */
+	if (job != NULL && rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL) {
+		ask.request.reserved = REQUEST_FOLLOW_UP;
+		rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
+		job->lacks_room |= rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL;
+	}
 	app_warnings_set(warnings);
 	if (rc == DTSS_E_CLOSED)
 		return app_fail(rc, "the app was closed during the submission, which may have been stored");

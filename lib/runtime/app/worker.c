@@ -11,6 +11,7 @@
 #define WORKER_ADMIT_MS 2    /* between two checks of whether the scheduler has accepted the worker */
 #define WORKER_RETRY_MS 1000 /* after an error */
 #define WORKER_DECLINES 32   /* in a row, after which the worker looks for jobs that it can run */
+#define WORKER_ROOM_STEPS 17 /* The wait for room grows to the square of this, in seconds. */
 
 static __thread struct dtss_job *app_thread_job;
 
@@ -155,6 +156,18 @@ static int app_can_snooze(const struct dtss_job *job)
 	return hub_progress(job->app->hub, job->work->fence, 0, 0, "") != DTSS_E_VERSION;
 }
 
+/* A snooze adds no record to the full store. It grows, so that the newer jobs, which free the room, get their turn. */
+static void app_wait_for_room(struct dtss_job *job)
+{
+	struct hub_task task;
+	uint64_t step = 1;
+
+	if (hub_task(job->app->hub, job->work->task, &task) == 0)
+		step = task.snoozes < WORKER_ROOM_STEPS ? task.snoozes + 1 : WORKER_ROOM_STEPS;
+	job->control = DTSS_CONTROL_SNOOZE;
+	job->delay_ms = step * step * WORKER_RETRY_MS;
+}
+
 static void app_report_failure(struct dtss_job *job, int status)
 {
 	struct dtss_typed_outcome outcome = { .size = sizeof outcome,
@@ -166,6 +179,8 @@ static void app_report_failure(struct dtss_job *job, int status)
 		outcome.message = "its app was closing";
 		if (app_can_snooze(job))
 			job->control = DTSS_CONTROL_SNOOZE;
+	} else if (job->lacks_room && job->control == DTSS_CONTROL_NONE) {
+		app_wait_for_room(job);
 	} else if (job->saw_outage && job->control == DTSS_CONTROL_NONE) {
 		outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 	} else {

@@ -135,6 +135,35 @@ static int return_nothing(struct dtss_job *job, void *ctx)
 	return 0;
 }
 
+static int submit_child(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	ck_assert_int_le(file_bytes(), LIMIT);
+	ck_assert_uint_eq(dtss_job_attempt(job), 1);
+	return dtss_app_submit(dtss_job_app(job), "child", bytes, 2000, NULL, NULL);
+}
+
+static int count_run(struct dtss_job *job, void *counter)
+{
+	app_increment(counter);
+	return return_nothing(job, NULL);
+}
+
+START_TEST(a_backlog_at_the_limit_submits_all_its_follow_ups)
+{
+	static atomic_int children;
+	int parents = 0;
+
+	open_limited();
+	while (dtss_app_submit(app, "job", bytes, 500, NULL, NULL) == 0)
+		parents++;
+	SUCCEEDS(dtss_app_handle(app, "child", count_run, &children));
+	start(submit_child, NULL);
+	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
+	EVENTUALLY(children == parents);
+}
+END_TEST
+
 START_TEST(submissions_wait_for_pruning)
 {
 	open_limited();
@@ -261,6 +290,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, the_results_of_a_backlog_stay_within_the_limit);
 	tcase_add_test(tcase, data_that_can_never_fit_is_refused);
 	tcase_add_test(tcase, submissions_wait_for_pruning);
+	tcase_add_test(tcase, a_backlog_at_the_limit_submits_all_its_follow_ups);
 	if (app_place == APP_FILE) {
 		tcase_add_test(tcase, a_fan_in_that_cannot_fit_waits_within_the_limit);
 		tcase_add_loop_test(tcase, a_store_that_filled_its_disk_opens_and_removes_jobs, 0, 2);

@@ -118,7 +118,7 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_answer(n, r, live < 0 ? live : DTSS_E_FENCED, node_engine_seq(n));
 		return;
 	}
-	if (node_store_is_full(n) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&
+	if (node_store_lacks_room(n, 0) && chunk.stream != DTSS_LOG_RESULT && chunk.stream != DTSS_LOG_STEPS &&
 	    !node_log_is_input(chunk.stream)) { /* The task goes on without its output. */
 		node_answer_full(n, r, DTSS_E_TOO_BIG);
 		return;

@@ -60,7 +60,9 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 		if (node_submit_adds(n, &known, 1) > 0)
 			bytes += dtss_spec_encode(&known, NULL, 0) + TASK_STORED_BYTES;
 	}
-	if (bytes == 0 || bytes + snapshot_task_bytes(n->sched) <= share)
+	/* Without a second share, a backlog that fills the first could never submit its follow-ups and finish. */
+	if (bytes == 0 ||
+	    (bytes <= share && bytes + snapshot_task_bytes(n->sched) <= (r->is_follow_up ? 2 * share : share)))
 		return 0;
 	if (bytes > share)
 		node_answer_oversize(n, r);
@@ -142,11 +144,14 @@ void node_parked_resume(struct dtss_node *n, struct dtss_time now)
 
 int node_store_is_full(const struct dtss_node *n)
 {
-	const struct node_prune *p = &n->ops->prune;
-	uint64_t limit = p->exhausted ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
+	return (n->sched != NULL && snapshot_task_bytes(n->sched) > node_store_share(n)) || node_store_lacks_room(n, 0);
+}
 
-	if (n->sched != NULL && snapshot_task_bytes(n->sched) > node_store_share(n))
-		return 1;
+int node_store_lacks_room(const struct dtss_node *n, int is_follow_up)
+{
+	const struct node_prune *p = &n->ops->prune;
+	uint64_t limit = p->exhausted && !is_follow_up ? n->store_info.bytes_max : prune_mark(n, PRUNE_LATE_PERCENT);
+
 	if (p->removing || n->stored < p->seq)
 		limit += p->freed;
 	return n->store_info.bytes_max != 0 && n->store_info.bytes >= limit;

@@ -29,7 +29,8 @@ void node_store_park(struct dtss_node *n, struct dtss_time now, struct node_requ
 uint64_t node_parked_next_ns(const struct dtss_node *n);
 void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
-int node_store_is_full(const struct dtss_node *n);
+int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
+int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share */
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
 /* Responds and returns 1 if the result or steps in r->chunk do not fit a bounded store: never (DTSS_E_TOO_BIG), not yet
  * (DTSS_E_FULL), or not after ten seconds of waiting (DTSS_E_CONFLICT). */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/request.h"
 #include "codec/spec.h"
 #include "core/driver.h"
 #include "node/ops/flow/after_run.h"
@@ -221,6 +222,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return;
 	}
+	r->is_follow_up |= request->reserved == REQUEST_FOLLOW_UP;
 	if (node_submit_parks(n, r, specs, count)) {
 		r->resume = node_submit_unpark;
 		if (!node_submit_keep(n, r, specs, count))
@@ -237,7 +239,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	problem.index = node_submit_too_new(n, specs, count, &problem);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
-	else if (node_store_is_full(n) && node_submit_adds(n, specs, count) > 0)
+	else if (node_store_lacks_room(n, r->is_follow_up) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
 	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count) &&
 		 !node_warn_graph(n, r, specs, count, 0))
