@@ -1,10 +1,16 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include "codec/outcome.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/older.h"
 #include "store/contract.h"
+
+#define THROTTLE_ATTEMPTS 4       /* Earlier attempts keep their backoff. */
+#define THROTTLE_MS UINT64_C(500) /* The delay starts here, and doubles ... */
+#define THROTTLE_PARTS 32         /* ... with each such part of the limit that the store exceeds it by, ... */
+#define THROTTLE_STEPS_MAX 17     /* ... up to 18 hours. */
 
 static struct dtss_transport *message_transport(struct dtss_node *n, int local)
 {
@@ -23,6 +29,35 @@ void node_send(struct dtss_node *n, const char *peer, int local, const struct dt
 		(void)transport->ops->send(transport, peer, message);
 }
 
+/* Pruning cannot remove the attempts of unfinished tasks, so repeated failures slow down before they fill a small disk. */
+static int message_report_throttled(struct dtss_node *n, struct dtss_time now, struct dtss_report report)
+{
+	const struct dtss_store_info *store = &n->store_info;
+	char text[OUTCOME_TEXT_SIZE], message[OUTCOME_TEXT_SIZE], packed[OUTCOME_TEXT_SIZE];
+	struct dtss_task_view view = { 0 };
+	struct dtss_typed_outcome o;
+
+	if (!(store->reserved & STORE_IS_BOUNDED) || store->bytes <= store->bytes_max ||
+	    report.kind != DTSS_REPORT_ENDED || report.attempt < THROTTLE_ATTEMPTS ||
+	    report.outcome.cause != DTSS_CAUSE_EXIT || report.outcome.exit_code == 0 ||
+	    dtss_sched_task_get(n->sched, report.task, &view) != 0)
+		return node_engine_report(n, now, &report);
+	const uint64_t steps = (store->bytes - store->bytes_max) * THROTTLE_PARTS / store->bytes_max;
+	const uint64_t delay_ms = THROTTLE_MS << (steps < THROTTLE_STEPS_MAX ? steps : THROTTLE_STEPS_MAX);
+	uint64_t own_ms = view.spec->retry.backoff_ms_max ? view.spec->retry.backoff_ms_max :
+							    DTSS_BACKOFF_MS_MAX_DEFAULT;
+
+	(void)outcome_unpack(&report.outcome, &o, text);
+	if ((outcome_is_plain(&o) || outcome_control(&o, &own_ms) == DTSS_CONTROL_RETRY) && own_ms < delay_ms) {
+		(void)snprintf(message, sizeof message, "%s (store_bytes_max delays retries)",
+			       o.message != NULL ? o.message : "failed");
+		o.message = strlen(message) < DTSS_DETAIL_LEN_MAX ? message : o.message;
+		report.outcome = outcome_pack(&o, packed);
+		(void)dtss_outcome_set_control(&report.outcome, DTSS_CONTROL_RETRY, delay_ms);
+	}
+	return node_engine_report(n, now, &report);
+}
+
 /*
  * A provisional success is tied to the write of its result: if either fails, so does the other. Once the worker has the response
  * to the result, it replaces an unacknowledged report by an ordinary one.
@@ -35,7 +70,7 @@ static int node_message_report(struct dtss_node *n, struct dtss_time now, const 
 
 	if (report->kind != DTSS_REPORT_ENDED ||
 	    outcome_circumstance(report->outcome.err) != DTSS_CIRCUMSTANCE_PROVISIONAL)
-		return node_engine_report(n, now, report);
+		return message_report_throttled(n, now, *report);
 	while (r != NULL && (r->answer.type != DTSS_REQUEST_LOG_APPEND || r->chunk.stream != DTSS_LOG_RESULT ||
 			     r->chunk.fence != report->fence))
 		r = r->next;

@@ -164,6 +164,26 @@ START_TEST(a_backlog_at_the_limit_submits_all_its_follow_ups)
 }
 END_TEST
 
+static int always_fail(struct dtss_job *job, void *ctx)
+{
+	(void)return_nothing(job, ctx);
+	return dtss_job_fail(job, "the server is down");
+}
+
+START_TEST(retries_slow_down_before_they_outgrow_the_limit)
+{
+	dtss_task_id id;
+
+	open_limited();
+	for (int i = 0; i < 400; i++)
+		id = app_add("job", "", JOB_OPTIONS(.retries = 999, .backoff_max_ms = 20));
+	start(always_fail, NULL);
+	EVENTUALLY(strstr(app_info(id)->error, "is down (store_bytes_max delays retries)") != NULL);
+	EVENTUALLY(app_count(JOB_FILTER(.states = 1U << DTSS_TASK_READY)) == 0);
+	SUCCEEDS(dtss_app_cancel(app, id));
+}
+END_TEST
+
 START_TEST(submissions_wait_for_pruning)
 {
 	open_limited();
@@ -295,6 +315,7 @@ static void add_tests(TCase *tcase)
 		tcase_add_test(tcase, a_fan_in_that_cannot_fit_waits_within_the_limit);
 		tcase_add_loop_test(tcase, a_store_that_filled_its_disk_opens_and_removes_jobs, 0, 2);
 		tcase_add_test(tcase, a_larger_file_shrinks_and_the_limit_can_be_removed);
+		tcase_add_test(tcase, retries_slow_down_before_they_outgrow_the_limit);
 		tcase_add_test(tcase, a_backup_has_the_limit);
 	}
 	if (app_place == APP_SHARED)
