@@ -10,6 +10,7 @@
 
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
 #define HUB_FULL_NS UINT64_C(100000000)   /* A store that is being pruned has room sooner. */
+#define HUB_WARN_NS UINT64_C(60000000000) /* between two log lines about lost results */
 #define HUB_RESULT_TOO_NEW "a result over 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
 
 int hub_is_outage(int error)
@@ -25,7 +26,7 @@ static int end_may_come(int error)
 }
 
 /* The attempt must not succeed without its result. It fails if the result is at fault or the wait is over, and else runs again. */
-static void end_without_result(struct hub_end *end, int error)
+static void end_without_result(struct hub *h, struct hub_end *end, struct dtss_time now, int error)
 {
 	const int is_too_new = error == DTSS_E_UNSUPPORTED || error == DTSS_E_VERSION || error == DTSS_E_TOO_BIG;
 	const int is_full = end->append.reason == DTSS_REASON_STORE_FULL,
@@ -44,6 +45,11 @@ static void end_without_result(struct hub_end *end, int error)
 		o.cause = DTSS_CAUSE_RELEASED;
 		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
 		o.exit_code = 0;
+	}
+	if (o.cause == DTSS_CAUSE_RELEASED && now.mono_ns >= h->warn_ns) {
+		(void)fprintf(stderr, "dtss: job %llu will run again because %s\n",
+			      (unsigned long long)end->append.request.u.log_append.task.v, message);
+		h->warn_ns = now.mono_ns + HUB_WARN_NS;
 	}
 	(void)dtss_outcome_pack(&o, &end->outcome, end->detail);
 	if (never_fits)
@@ -82,7 +88,7 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		if (end->is_log) /* The attempt does not fail if its output is rejected. */
 			return 1;
 		if (rc < 0 && rc != DTSS_E_FENCED && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT)
-			end_without_result(end, rc);
+			end_without_result(h, end, now, rc);
 	}
 	end->state = HUB_END_REPORTED;
 	if (end->retires) {

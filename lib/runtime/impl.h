@@ -109,7 +109,8 @@ struct hub {
 	int taking;              /* who waits for an attempt */
 	int takes;               /* attempts that wait for them */
 	int take_error;
-	int disk_full; /* 1: the scheduler's disk is full, and that was logged */
+	uint64_t warn_ns; /* No further lost result is logged before this time. */
+	int disk_full;    /* 1: the scheduler's disk is full, and that was logged */
 	struct hub_work *work;
 	struct hub_work **work_last;
 	struct hub_ask *asks;

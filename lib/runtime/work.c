@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "codec/schedule_record.h"
@@ -275,6 +276,10 @@ void hub_abandon(struct hub *h, struct dtss_time now)
 	const uint32_t before = h->abandoned;
 
 	h->abandoned = dtss_private_abandon(h->node, now) + h->resume.stale;
+	if (h->abandoned > before && h->slots > 0)
+		(void)fprintf(stderr,
+			      "dtss: %u of %u threads cannot run jobs: their handlers ignore dtss_job_stopping()\n",
+			      (unsigned)h->abandoned, (unsigned)h->slots);
 	if (h->abandoned != before)
 		(void)hub_resize(h, now); /* A larger count has been accepted before. */
 }

@@ -404,3 +404,19 @@ struct dtss_store *app_store_init(struct app_store *store)
 	ck_assert_int_eq(dtss_memory_open(&store->inner, NULL), 0);
 	return &store->base;
 }
+
+void app_capture_log(void)
+{
+	const int fd = open("stderr", O_WRONLY | O_CREAT, 0600);
+
+	ck_assert(dup2(fd, 2) == 2 && close(fd) == 0);
+}
+
+const char *app_logged(void)
+{
+	static char text[4096];
+	const int fd = open("stderr", O_RDONLY);
+
+	ck_assert(read(fd, text, sizeof text - 1) >= 0 && close(fd) == 0);
+	return text;
+}

@@ -61,6 +61,10 @@ int64_t app_lifetime_ms(dtss_task_id id);        /* from the job's submission to
 int app_count(const struct dtss_job_filter *filter);
 void app_result_is(dtss_task_id id, const char *wanted); /* waits for it */
 
+/* Redirects stderr to a file, and returns the start of that file. */
+void app_capture_log(void);
+const char *app_logged(void);
+
 /* A counter that threads can wait for. */
 void app_increment(atomic_int *counter);
 void app_await(atomic_int *counter, int least);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 /* An app whose store is full or has failed, and the stack of its handlers. */
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/resource.h>
@@ -30,23 +29,12 @@ static int faulty_poll(struct dtss_store *base, struct dtss_store_done *ret_done
 
 static void open_store(void)
 {
-	const int fd = open("stderr", O_WRONLY | O_CREAT, 0600);
-
-	ck_assert(dup2(fd, 2) == 2 && close(fd) == 0);
+	app_capture_log();
 	faulty_ops = *app_store_init(&store)->ops;
 	healthy_poll = faulty_ops.poll;
 	faulty_ops.poll = faulty_poll;
 	store.base.ops = &faulty_ops;
 	app_reopen(NULL, APP_OPTIONS(.store = &store.base, .failure_user = failure_user));
-}
-
-static const char *logged(void)
-{
-	static char text[4096];
-	const int fd = open("stderr", O_RDONLY);
-
-	ck_assert(read(fd, text, sizeof text - 1) >= 0 && close(fd) == 0);
-	return text;
 }
 
 static int do_step(struct dtss_job *job, void *ctx)
@@ -121,7 +109,7 @@ START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
 		ck_assert(event.type == DTSS_APP_FAILED && event.error == DTSS_E_IO && event.user == &store);
 		CONTAINS(event.message, "store failed");
 	}
-	EVENTUALLY(strstr(logged(), "this app cannot run jobs") != NULL);
+	EVENTUALLY(strstr(app_logged(), "this app cannot run jobs") != NULL);
 	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_IO, ""); /* It waits for the reporting turn. */
 	RETURNS(dtss_app_next_event(app, &event), 0, "");
 	RETURNS(dtss_app_close(app, 0), DTSS_E_IO, "store failed");
@@ -136,7 +124,7 @@ START_TEST(the_close_reports_rejected_submissions_that_nobody_has_seen)
 	SUCCEEDS(dtss_app_submit_async(app, "job", NULL, 0, NULL, NULL));
 	RETURNS(dtss_app_close(app, 0), DTSS_E_NOSPC, "1 non-blocking call failed");
 	app = NULL;
-	CONTAINS(logged(), "no space");
+	CONTAINS(app_logged(), "no space");
 }
 END_TEST
 

@@ -380,6 +380,7 @@ START_TEST(a_hung_handler_takes_only_its_own_thread)
 	const struct dtss_config config = { .size = sizeof config, .lease_ms = 2000, .kill_grace_ms = 100 };
 	dtss_task_id id;
 
+	app_capture_log();
 	app_reopen(NULL, APP_OPTIONS(.scheduler = &config));
 	SUCCEEDS(dtss_app_handle(app, "job", hang_at_first, NULL));
 	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
@@ -394,6 +395,7 @@ START_TEST(a_hung_handler_takes_only_its_own_thread)
 	app_increment(&hung.open);
 	app_await(&gate.entered, 2);
 	app_increment(&gate.open);
+	CONTAINS(app_logged(), "threads cannot run jobs");
 }
 END_TEST
 

@@ -196,6 +196,7 @@ START_TEST(a_fan_in_that_cannot_fit_waits_within_the_limit)
 {
 	dtss_task_id inputs[60], last;
 
+	app_capture_log();
 	open_limited();
 	for (int i = 0; i < 60; i++)
 		inputs[i] = app_add("job", "", NULL);
@@ -204,6 +205,7 @@ START_TEST(a_fan_in_that_cannot_fit_waits_within_the_limit)
 	/* The last input gets a thread only if the earlier ones give theirs up. */
 	EVENTUALLY(strstr(app_info(inputs[59])->error, "raise store_bytes_max") != NULL);
 	ck_assert_uint_eq(app_info(last)->state, DTSS_TASK_BLOCKED);
+	CONTAINS(app_logged(), "will run again because its result cannot be stored");
 	SUCCEEDS(dtss_app_cancel(app, last));
 	SUCCEEDS(dtss_app_remove(app, last));
 	SUCCEEDS(dtss_app_wait(app, inputs[59], APP_WAIT_MS));
