@@ -126,7 +126,7 @@ func mapKey(t reflect.Type, name string) reflect.Value {
 
 // fields takes an unknown member together with a missing field for a renamed field.
 func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
-	fields, unknown := fieldsOf(v.Type()), []string(nil)
+	fields, unknown := fieldsOf(v.Type()), ""
 	given := make([]bool, len(fields))
 	for _, name := range names(object) {
 		at := -1
@@ -137,8 +137,8 @@ func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
 		}
 		if at < 0 {
 			if object[name] != nil {
-				unknown = append(unknown, name)
-				d.skipped = fmt.Errorf("%s has the unknown field %q", path, name)
+				unknown = fmt.Sprintf("%s has the unknown field %q", path, name)
+				d.skipped = errors.New(unknown)
 			}
 		} else if part, err := v.FieldByIndexErr(fields[at].Index); err == nil {
 			if given[at] = true; object[name] != nil || !fields[at].isOptional() {
@@ -147,23 +147,14 @@ func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
 		}
 	}
 	for i, f := range fields {
-		for _, name := range unknown {
-			switch {
-			case f.omitted != "" || given[i]:
-			case f.isOptional() && !fills(object[name], f.Type):
-				warnOnce("a value for %v lacks the optional field %q and has an unknown one; check for a renamed field", v.Type(), f.member)
-			default:
-				d.err = mismatch{fmt.Errorf("%s has the unknown field %q, and lacks the field %q", path, name, f.member)}
-			}
+		switch {
+		case unknown == "" || f.omitted != "" || given[i]:
+		case f.isOptional():
+			warnOnce("a value for %v lacks the optional field %q and has an unknown one; check for a renamed field", v.Type(), f.member)
+		default:
+			d.err = mismatch{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
 		}
 	}
-}
-
-// fills reports whether data would give a field of type t a value other than zero.
-func fills(data any, t reflect.Type) bool {
-	text, _ := json.Marshal(data)
-	v := reflect.New(t)
-	return json.Unmarshal(text, v.Interface()) == nil && !v.Elem().IsZero()
 }
 
 // untyped returns the value for an interface. A number becomes a float64, unless it is an integer that could lose digits.
