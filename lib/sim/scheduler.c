@@ -50,12 +50,14 @@ static uint64_t scheduler_next_ns(const struct sim *s, uint32_t index)
 void scheduler_wake(struct sim *s, uint32_t index)
 {
 	const struct sim_scheduler *sc = &s->schedulers[index];
+	/* A slice may be a single task. A gentle run times the takeover, so it must not be slowed down. */
+	const uint64_t slice_ns = s->shared.gentle ? SCHEDULER_AGAIN_NS : SCHEDULER_SLICE_MS * SIM_MS;
 	uint64_t next = scheduler_next_ns(s, index);
 
 	if (next <= s->true_ns && sc->turn_ns == s->true_ns)
 		next = s->true_ns + SCHEDULER_AGAIN_NS;
-	if (sc->node && sc->node->is_taking_over && next < sc->turn_ns + SCHEDULER_SLICE_MS * SIM_MS)
-		next = sc->turn_ns + SCHEDULER_SLICE_MS * SIM_MS;
+	if (sc->node && sc->node->is_taking_over && next < sc->turn_ns + slice_ns)
+		next = sc->turn_ns + slice_ns;
 	s->wake_ns[SIM_PLACE_SCHEDULERS + index] = next;
 }
 
