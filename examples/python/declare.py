@@ -76,7 +76,7 @@ def main(include: Path, *headers: Path) -> None:
     print("WARNINGS = {", *(f"    {value}: {code}," for value, code in warnings), "}", sep="\n")
     print("\n\n" + "\n\n\n".join(struct(name, source) for name in STRUCTS))
     print("\n\ndef declare(lib: CDLL) -> None:")
-    for found in re.findall(r"\n(int|void) (hub_\w+)\(([^;{]*)\);", source):
+    for found in re.findall(r"\n(\w[\w *]*?) ?\b(hub_\w+)\(([^;{]*)\);", source):
         print(function(*found))
 
 

@@ -24,7 +24,6 @@ _lib = ctypes.CDLL(str(_here / "libhub.so"))
 c.declare(_lib)
 _brief = ctypes.PyDLL(_lib._name)  # These calls keep the interpreter lock, because a thread switch costs far more.
 c.declare(_brief)
-_brief.hub_finish_and_take.restype = ctypes.POINTER(c.hub_work)
 T = TypeVar("T")
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
