@@ -147,7 +147,7 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 		{`{"part":{"n":null},"data":"abcd","paid":null}`, "", runs},
 		{`{"part":{"other":"text"}}`, `"other"`, warns},
 		{`{"part":{"other":0}}`, `"other"`, warns},
-		{`{"part":{"other":1,"removed":"text"}}`, `"other", and lacks the field "n"`, declines},
+		{`{"part":{"other":1,"removed":"text"}}`, `"removed"`, warns},
 		{`{"data":"\u0061bcd"}`, "order.data is text", fails},
 		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
 		{`{"paid":{"cents":500}}`, `"cents"`, declines},
