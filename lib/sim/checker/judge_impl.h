@@ -333,8 +333,9 @@ void judge_notice_event(struct sim *s, const struct dtss_event *e);
 void judge_alert_task(struct sim *s, const struct dtss_task_spec *spec);
 void judge_alert_value(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 void judge_alert_event(struct sim *s, const struct dtss_event *e);
-void judge_alert_settle(struct sim *s); /* The batch is over. */
-void judge_notice_end(struct sim *s);   /* of the run */
+void judge_alert_success(struct sim *s, uint32_t schedule); /* A task or a whole run of it has succeeded. */
+void judge_alert_settle(struct sim *s);                     /* The batch is over. */
+void judge_notice_end(struct sim *s);                       /* of the run */
 
 /* --- judge_owed.c --- */
 void judge_owes(struct sim *s, const struct judge_worker *w, const struct dtss_heartbeat *hb); /* the leader took it */

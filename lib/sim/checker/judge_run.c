@@ -101,8 +101,11 @@ void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, ui
 		run->forgotten = 0;
 		run->changed_seq = s->judge.last_seq;
 		if (run->now.state == DTSS_RUN_SUCCEEDED &&
-		    (run->was.state != run->now.state || run->was.tries != run->now.tries))
+		    (run->was.state != run->now.state || run->was.tries != run->now.tries)) {
 			run->succeeded_seq = run->changed_seq;
+			if (run->name[0] == 's')
+				judge_alert_success(s, SIM_WORKFLOW_SCHEDULE);
+		}
 		run->created_seq = run->created_seq ? run->created_seq : run->changed_seq;
 	}
 }

@@ -118,12 +118,17 @@ void judge_alert_value(struct sim *s, const struct dtss_value_record *r, uint32_
 	}
 }
 
+void judge_alert_success(struct sim *s, uint32_t schedule)
+{
+	s->judge.alerts[schedule].kinds[ALERT_OVERDUE].chances++;
+}
+
 void judge_alert_event(struct sim *s, const struct dtss_event *e)
 {
 	const struct judge_task *t = judge_task(s, e->task);
 
-	if (t->schedule && e->to >= DTSS_TASK_SUCCEEDED)
-		s->judge.alerts[t->schedule - 1].kinds[ALERT_OVERDUE].chances += e->to == DTSS_TASK_SUCCEEDED;
+	if (t->schedule && e->to == DTSS_TASK_SUCCEEDED)
+		judge_alert_success(s, t->schedule - 1);
 }
 
 void judge_alert_settle(struct sim *s)
