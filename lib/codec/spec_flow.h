@@ -47,5 +47,7 @@ int spec_has_all_items(const struct dtss_task_spec *spec);
 int spec_pins_source(const struct dtss_task_spec *spec, size_t i);
 /* The part of spec_check_fields() for control flow. */
 int spec_check_flow(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
+/* Returns DTSS_E_INVALID if a well-known program would run one of spec->items as code, or else 0. argv must be valid. */
+int spec_check_item_use(const struct dtss_task_spec *spec, struct dtss_problem *ret_problem);
 
 #endif

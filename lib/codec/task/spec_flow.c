@@ -72,7 +72,7 @@ static int flow_check_items(const struct dtss_task_spec *spec, struct dtss_probl
 		return problem_say(ret, DTSS_E_INVALID, "env", "no " SPEC_ITEM_ENV " (reserved for the item)", 0);
 	if (spec->array_of == 0 && spec->env_count + SPEC_ARRAY_ENVS >= DTSS_ENV_MAX)
 		return problem_say(ret, DTSS_E_TOO_BIG, "env", "at most 1018 variables, because the items add six", 0);
-	return DTSS_OK;
+	return spec_has_text(spec->items) ? spec_check_item_use(spec, ret) : DTSS_OK;
 }
 
 static int flow_check_run(const struct dtss_task_spec *spec, struct dtss_problem *ret)
