@@ -29,6 +29,13 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 	cli->operands = argv + 1;
 	for (;;) {
 		rc = options_parse(o, argc - at, argv + at);
+		const char *file = each_misread_file(argv + at, argc - at);
+
+		if (file)
+			return -1 - options_refuse(o->program,
+						   "--each: the file %s would be read as an option; put ./ before "
+						   "file names, as in ./*, and options before --each",
+						   file);
 		if (rc < 0)
 			return rc;
 		at += rc;

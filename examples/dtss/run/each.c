@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/saved.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/reader.h"
@@ -59,6 +60,16 @@ int each_take(const struct cli *cli, char **words)
 	add_item(words[1]);
 	items.last_end = strchr(words[1], '\0');
 	return 1;
+}
+
+const char *each_misread_file(char **words, int count)
+{
+	for (int i = 1; items.last_end && i < count; i++)
+		if (strchr(words[i - 1], '\0') == items.last_end)
+			return words[i][0] == '-' && strcmp(words[i], "--") != 0 && access(words[i], F_OK) == 0 ?
+				       words[i] :
+				       NULL;
+	return NULL;
 }
 
 static void read_input(void)

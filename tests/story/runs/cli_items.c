@@ -33,6 +33,8 @@ START_TEST(mistakes_submit_nothing)
 		{ "dtss submit --each a --name x b -- echo", "needs -- before the command" },
 		{ "dtss submit --each -- echo", "at least one item" },
 		{ "dtss submit --each a -x.log -- echo", "unknown option" },
+		{ "touch ./-n; dtss run --each a -n -- echo", "the file -n would be read as an option" },
+		{ "touch ./--hold; dtss submit --each a b --hold -- echo", "the file --hold" },
 		{ "dtss submit --each a --each b -- echo", "only once" },
 		{ "dtss submit --each a - -- echo", "must be the only item" },
 		{ "dtss submit --each a '' -- echo", "item 2, \"\", is empty" },
