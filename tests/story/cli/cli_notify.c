@@ -145,6 +145,22 @@ START_TEST(an_import_that_conflicts_with_an_expectation_changes_nothing)
 }
 END_TEST
 
+START_TEST(a_run_that_is_left_out_does_not_meet_an_expectation)
+{
+	open_with_agent(NULL);
+	expect("echo '{name: w, tasks: {t: {if: test -d nas, run: [echo]}}}' >w.yaml; exec 2>/dev/null; "
+	       "dtss schedule add a --on-signal go --expect 1ms --if 'test -d nas' -- true; "
+	       "dtss schedule add w --on-signal go --expect 1ms -f w.yaml; "
+	       "since() { dtss schedule ls 2>&1 | grep overdue; }; "
+	       "late() { until [ $(since | wc -l) = 2 ]; do sleep 0.05; done; }; late; since >old; "
+	       "t=$(date +%s); while [ $(date +%s) = $t ]; do sleep 0.05; done; "
+	       "dtss schedule fire a w >/dev/null; dtss wait 1 2; late; since | grep -cFf old; mkdir nas; "
+	       "dtss schedule fire a w >/dev/null; dtss wait 3 4; while since | grep -qFf old; do sleep 0.05; done",
+	       "a\nw\n2\n");
+	cli_teardown();
+}
+END_TEST
+
 START_TEST(a_notification_gets_the_uploads)
 {
 	open_with_agent(NULL);
@@ -189,6 +205,7 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, a_full_queue_runs_one_notification_at_a_time);
 	tcase_add_test(tcase, a_schedule_keeps_its_expectation_and_shows_its_last_warnings);
 	tcase_add_test(tcase, an_import_that_conflicts_with_an_expectation_changes_nothing);
+	tcase_add_test(tcase, a_run_that_is_left_out_does_not_meet_an_expectation);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);
 	suite_add_tcase(suite, tcase);

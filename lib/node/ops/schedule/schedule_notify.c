@@ -167,11 +167,10 @@ static struct dtss_warning overdue_warning(const struct node_schedule *one)
 
 	cut_text(name, sizeof name, one->plan.def.name);
 	slot_text(since, one->expect.since_ns - one->expect.since_ns % CRON_SECOND_NS);
-	(void)snprintf(
-		warning.message, sizeof warning.message,
-		"schedule %s is overdue: it has had no success since %s; look for a run that has failed, hangs or "
-		"cannot start, or raise --expect",
-		name, since);
+	(void)snprintf(warning.message, sizeof warning.message,
+		       "schedule %s is overdue: it has had no success since %s; look for a run that failed, hangs, "
+		       "waits or was left out, or raise --expect",
+		       name, since);
 	return warning;
 }
 
@@ -266,8 +265,7 @@ int schedule_task_ended(struct dtss_node *n, struct dtss_time now, const struct 
 
 	if (one == NULL || spec->array_of != 0 || workflow_run_of_label(spec) != 0)
 		return 0;
-	if (view->state == DTSS_TASK_SUCCEEDED ||
-	    (view->state == DTSS_TASK_SKIPPED && view->cause == DTSS_CAUSE_LEFT_OUT))
+	if (view->state == DTSS_TASK_SUCCEEDED)
 		return expect_restart(n, now, one);
 	if (view->state == DTSS_TASK_SKIPPED || view->state == DTSS_TASK_CANCELLED ||
 	    n->ops->notify_default[0] == '\0' || notice_wanted(spec, view->state))
@@ -282,7 +280,7 @@ int schedule_run_ended(struct dtss_node *n, struct dtss_time now, const struct d
 	char detail[DTSS_NAME_LEN_MAX + 64];
 	int is_covered = 1;
 
-	if (one != NULL && run->state == DTSS_RUN_SUCCEEDED)
+	if (one != NULL && run->state == DTSS_RUN_SUCCEEDED && run->tasks[DTSS_TASK_SUCCEEDED] > 0)
 		return expect_restart(n, now, one);
 	for (size_t i = 0; one != NULL && i < plan_task_count(&one->plan.def); i++)
 		is_covered &= notice_wanted(&one->plan.task[i], DTSS_TASK_FAILED);
