@@ -148,6 +148,7 @@ static void take_script(struct scan *s, struct shell_token script)
 		if (t.kind == SHELL_WORD) {
 			take_word(s, &t);
 		} else if (t.kind == SHELL_REDIRECT) {
+			s->facts->substitutes_output |= t.end[-1] == '>' && t.end[0] == '(';
 			s->skip_next = 1;
 		} else if (t.kind != SHELL_REDIRECT_BOTH) {
 			s->wrapper = NULL;

@@ -14,6 +14,7 @@ struct crontab_command {
 	int starts_dtss;                   /* It runs dtss up, dtssd or dtss-agent. */
 	int background;                    /* It has an & without a later wait. */
 	int redirects_both;                /* It has &>. */
+	int substitutes_output;            /* It has >(...). */
 };
 
 void crontab_command_inspect(const char *command, struct crontab_command *ret);

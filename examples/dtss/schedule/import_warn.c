@@ -128,6 +128,10 @@ int import_warn(const struct import *im, const struct crontab_line *line, const 
 		rc |= WARN_LINE("line %zu: in a POSIX shell, &> starts a background process, but %s; "
 				"write >FILE 2>&1, or set SHELL=/bin/bash",
 				number, killed);
+	if (facts->substitutes_output)
+		rc |= WARN_LINE("line %zu: the shell does not wait for >(...), and %s, so output can be lost; "
+				"use a pipe, or mkfifo with & and wait",
+				number, killed);
 	if (facts->detaches)
 		rc |= WARN_LINE(
 			"line %zu: %s may start a background process, but %s; run the program in the foreground",

@@ -41,6 +41,7 @@ START_TEST(a_line_that_would_change_its_meaning_is_reported)
 		{ "@daily cd / && true", "--system", "no user \"cd\"", 0 },
 		{ "@daily true & true", "", "starts a background process with &", 0 },
 		{ "@daily true &>log", "--on web1", "&> starts a background process", 0 },
+		{ "@daily bash -c 'ls | tee >(gzip >a)'", "", "does not wait for >(...)", 0 },
 		{ "@reboot screen -dm true", "", "screen may start a background process", 0 },
 		{ "@daily cd / && sudo true", "", "sudo may fail, because tasks run with no-new-privileges", 0 },
 		{ "RANDOM_DELAY=soon", "", "RANDOM_DELAY must be", 1 },
