@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/view.h"
 
@@ -299,6 +300,28 @@ static int check_expectation(struct apply *a, const struct import_job *job)
 	return rc;
 }
 
+/* An old value may come from dtss schedule edit or from an earlier crontab; nothing records which. Returns 0 or -1. */
+static int warn_overwritten(const struct import *im, const struct import_job *job)
+{
+	const json_t *old = json_object_get(job->existing, "task"), *task = json_object_get(job->schedule, "task");
+	const char *name = task_text(job->existing, "name"), *cwd = task_text(old, "cwd"), *variable;
+	json_t *env = json_object_get(task, "env"), *value;
+	int rc = 0;
+
+	json_object_foreach (json_object_get(old, "env"), variable, value)
+		if (!json_equal(value, json_object_get(env, variable)))
+			rc |= warn_request(
+				im->cli->task, DTSS_WARNING_REPLACED_LIST,
+				"line %zu: the import %s the variable %s of schedule %s; to keep its value, set it in the crontab",
+				job->line, json_object_get(env, variable) ? "changes" : "removes", variable, name);
+	if (cwd[0] && strcmp(cwd, task_text(task, "cwd")) != 0)
+		rc |= warn_request(
+			im->cli->task, DTSS_WARNING_REPLACED_LIST,
+			"line %zu: the import resets the directory of schedule %s; to keep it, start the command with cd %s &&",
+			job->line, name, cwd);
+	return rc;
+}
+
 static int put_job(struct apply *a, const struct import_job *job)
 {
 	struct cli *cli = a->im->cli;
@@ -375,7 +398,7 @@ int import_apply(struct import *im)
 		match_edited(&a);
 	}
 	for (size_t i = 0; rc == 0 && i < im->count; i++)
-		rc = check_expectation(&a, &im->jobs[i]);
+		rc = warn_overwritten(im, &im->jobs[i]) != 0 ? -1 : check_expectation(&a, &im->jobs[i]);
 	for (size_t i = 0; i < im->count; i++) {
 		if (rc == 0)
 			rc = put_job(&a, &im->jobs[i]);
