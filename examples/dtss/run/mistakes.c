@@ -221,6 +221,9 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	    warn_request(cli->task, DTSS_WARNING_LITERAL_VALUE, "--at %s is in the past, so it does not delay the task",
 			 task_text(cli->given, "at")) != 0)
 		return -1;
+	if (is_program && words[0][0] == '-')
+		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+				    "\"%.64s\" is taken as the name of a program; put options before --", words[0]);
 	if (is_program && is_shell_command(words[0]) && json_object_get(cli->given, "each"))
 		return warn_request(cli->task, DTSS_WARNING_SHELL_SYNTAX,
 				    "no shell reads the command, so all of it is taken as the name of a program; "

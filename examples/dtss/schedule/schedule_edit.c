@@ -169,6 +169,10 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	if (!cli->file && (merge_image(cli, json_object_get(definition, "task")) != 0 ||
 			   warn_replaced(cli, json_object_get(definition, "task")) != 0))
 		return -1;
+	if (cli->operand_count > 1 && cli->operands[1][0] == '-' && !json_task_has_image(cli->task)) {
+		say("\"%.64s\" would replace the schedule's command; put options before --", cli->operands[1]);
+		return -1;
+	}
 	/* The default for times would drop signals, so the scheduler chooses anew. */
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
 	    strcmp(task_text(definition, "overlap"), "skip") == 0)

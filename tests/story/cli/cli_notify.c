@@ -173,6 +173,16 @@ START_TEST(an_import_warns_before_it_overwrites_an_edit)
 }
 END_TEST
 
+START_TEST(an_option_does_not_become_the_command)
+{
+	open_with_agent(NULL);
+	expect("dtss schedule add a --cron @daily -- --expect 26h true 2>&1 | grep -c 'options before --'; "
+	       "dtss schedule edit a -- --timeout 1h 2>/dev/null; echo $?",
+	       "1\n1\n");
+	cli_teardown();
+}
+END_TEST
+
 START_TEST(a_notification_gets_the_uploads)
 {
 	open_with_agent(NULL);
@@ -219,6 +229,7 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, an_import_that_conflicts_with_an_expectation_changes_nothing);
 	tcase_add_test(tcase, a_run_that_is_left_out_does_not_meet_an_expectation);
 	tcase_add_test(tcase, an_import_warns_before_it_overwrites_an_edit);
+	tcase_add_test(tcase, an_option_does_not_become_the_command);
 	tcase_add_test(tcase, a_notification_gets_the_uploads);
 	tcase_add_test(tcase, the_default_command_reports_failed_and_overdue_schedules);
 	suite_add_tcase(suite, tcase);
