@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A task resumes from its last checkpoint, and superseded checkpoints take no space."""
+"""A task resumes from its last checkpoint, and superseded checkpoints make room in a full storage."""
 import subprocess
 
 import pytest
@@ -14,6 +14,12 @@ COUNT = f"{FETCH} .; printf + >>data; [ $DTSS_ATTEMPT != 1 ]"
 
 def attempts(count: int) -> dict:
     return {"attempts_max": count, "backoff_ms_min": 1}
+
+
+def overfill(api: Client) -> None:
+    """Have a block refused, and wait for the cleanup that this starts."""
+    api.send(bytes(MIB), 507)
+    api.gc()
 
 
 @pytest.mark.parametrize("has_upload", [False, True])
@@ -69,21 +75,36 @@ def test_a_timeout_during_an_outage_uses_no_retry(site: Installation) -> None:
 @pytest.mark.on_both
 def test_superseded_checkpoints_make_room(site: Installation, storage: Directory) -> None:
     api = site.serve(storage, f"files_bytes_max = {MIB}\n")
-    task = api.run(f"{FETCH} .; head -c 300000 /dev/urandom >data; [ $DTSS_ATTEMPT = 5 ]", artifacts=["data"],
-                   retry=attempts(5))
+    task = api.run(f"{FETCH} .; head -c 300000 /dev/urandom >data; [ $DTSS_ATTEMPT = 5 ] || sleep 600",
+                   artifacts=["data"], retry=attempts(5), timeout_ms=2000)
+    assert api.gc()["bytes"] // 300000 == 3  # There is room again, so nothing more is removed.
+    overfill(api)
     assert api.gc()["bytes"] // 300000 == 2 and api.artifact(task, attempt=4) != api.artifact(task)
     assert "were removed" in api.dtss("artifacts", task, "--attempt", 1, status=1)
     api.dtss("rm", task)
     assert api.gc()["bytes"] == 0 and not storage.find("/previous/")
 
 
-@pytest.mark.parametrize("later", ["echo >data", f"{FETCH} other; echo >data", f"{FETCH} .; rm data"],
+@pytest.mark.parametrize("later, state", [("false", "succeeded"), ("printf + >>data; false", "succeeded"),
+                                          ("sleep 600", "succeeded"), ("printf + >>data; sleep 600", "failed")])
+def test_a_damaged_checkpoint_supersedes_nothing(site: Installation, directory: Directory, later: str,
+                                                 state: str) -> None:
+    api = site.serve(directory, f"files_bytes_max = {MIB}\n")
+    task = api.run(f"{FETCH} .; case $DTSS_ATTEMPT in 1) printf good >data; false;; "
+                   f"2) : >data; false;; 3|4) {later};; esac", state,
+                   artifacts=["data"], retry=attempts(4 if state == "failed" else 5), timeout_ms=2000)
+    overfill(api)
+    assert api.artifact(task, attempt=1) == b"good"
+
+
+@pytest.mark.parametrize("later", ["echo $$ >data", f"{FETCH} other; echo $$ >data", f"{FETCH} .; rm data"],
                          ids=["not fetched", "fetched elsewhere", "nothing stored"])
-def test_a_checkpoint_without_successors_is_kept(api: Client, later: str) -> None:
-    task = api.run(f"if [ $DTSS_ATTEMPT = 1 ]; then {COUNT}; fi; {later}; false", "failed", artifacts=["data"],
-                   retry=attempts(4))
+def test_a_checkpoint_without_successors_is_kept(site: Installation, directory: Directory, later: str) -> None:
+    api = site.serve(directory, f"files_bytes_max = {MIB}\n")
+    task = api.run(f"case $DTSS_ATTEMPT in 1) {COUNT};; 4) exec touch data;; esac; {later}; sleep 600",
+                   artifacts=["data"], retry=attempts(4), timeout_ms=2000)
     api.run(f"{COUNT}; false", "failed", artifacts=["data"], retry=attempts(3), uploads=api.upload(b"other"))
-    api.gc()
+    overfill(api)
     assert api.artifact(task, attempt=1) == b"+"
 
 

@@ -112,7 +112,7 @@ static int load(struct file_job *job, struct file_session *s)
 	if (rc == DTSS_E_NOT_FOUND && previous == PREVIOUS_RESTORED)
 		return problem_set(
 			&s->storage.problem, DTSS_E_COMPACTED,
-			"this attempt's artifacts were removed, because later attempts have resumed from them");
+			"this attempt's artifacts were removed, because the storage was full and later checkpoints exist");
 	if (rc != 0 || previous < 0)
 		return previous < 0 ? previous : rc;
 	if (out->path)

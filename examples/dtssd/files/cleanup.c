@@ -165,15 +165,20 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 
 		mark_uploads(c, task->spec);
 		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
+			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
+
 			ref_of_attempt(ref, task, task->attempts[a].fence);
 			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
 				sweep_require(&c->sweep, ref);
 			if (!dtss_task_state_terminal(task->state))
 				name_set_add(&c->sweep.running, ref);
-			if (task->attempt_count <= CHECKPOINTS_KEPT) {
+			if (!c->is_early || task->state > DTSS_TASK_SUCCEEDED || task->attempt_count == 1) {
 				name_set_add(&c->sweep.live, ref);
 				continue;
 			}
+			if (outcome->cause != DTSS_CAUSE_TIMEOUT && outcome->cause != DTSS_CAUSE_RELEASED &&
+			    (outcome->cause != DTSS_CAUSE_EXIT || outcome->exit_code != 0))
+				text_add(&c->sweep.retried, "!", 1);
 			text_add(&c->sweep.retried, ref, strlen(ref) + 1);
 			if (a == 0)
 				text_add(&c->sweep.retried, "", 1);

@@ -171,24 +171,30 @@ static int keep_for_removed_cell(struct sweep *w, unsigned cell)
 }
 
 /*
- * Adds the refs of retried tasks to live, except for superseded checkpoints. Safe to delete: later attempts have received such
- * a checkpoint in their own directories, and have stored its successors. A ref that cannot be read supersedes nothing.
+ * Adds the refs of retried tasks to live, except for superseded checkpoints. Safe to delete: CHECKPOINTS_KEPT later attempts in
+ * a row have each resumed, stored other contents than they received, and not failed by themselves. An attempt that fails or
+ * changes nothing may have received a damaged checkpoint, so it proves nothing. Nor does a ref that cannot be read.
  */
 static int keep_checkpoints(struct sweep *w)
 {
 	struct file_session *s = w->session;
-	int newer = 0, rc = 0;
+	char successor[DIGEST_LEN + 1] = ""; /* the hash of the next newer checkpoint; "": it proves nothing */
+	int advances = 0, rc = 0;
 
 	w->live.is_incomplete |= w->retried.failed;
 	for (size_t at = 0; rc == 0 && at < w->retried.len; at += strlen(w->retried.bytes + at) + 1) {
-		const char *ref = w->retried.bytes + at;
+		const int has_failed = w->retried.bytes[at] == '!';
+		const char *ref = w->retried.bytes + at + has_failed;
 		const int is_checkpoint = ref[0] && repository_previous(s, ref) == PREVIOUS_RESTORED;
 
-		name_set_add(is_checkpoint && newer >= CHECKPOINTS_KEPT ? &w->superseded : &w->live, ref);
-		if (!ref[0])
-			newer = 0;
-		else if (is_checkpoint && newer < CHECKPOINTS_KEPT && repository_open(s, ref) == 0)
-			newer += s->manifest.entry_count > 0;
+		if (!ref[0]) {
+			advances = successor[0] = 0;
+		} else if (is_checkpoint && advances < CHECKPOINTS_KEPT && repository_open(s, ref) == 0 &&
+			   s->manifest.entry_count > 0) {
+			advances = successor[0] ? advances + (strcmp(successor, s->hash) != 0) : 0;
+			snprintf(successor, sizeof successor, "%s", has_failed ? "" : s->hash);
+		}
+		name_set_add(is_checkpoint && advances >= CHECKPOINTS_KEPT ? &w->superseded : &w->live, ref);
 		rc = check_leading(w);
 	}
 	return rc;

@@ -17,8 +17,8 @@
 struct sweep {
 	uint64_t age_ms; /* Unused uploads and blocks are kept this long. */
 	struct name_set live;
-	struct text
-		retried; /* the refs of tasks with more attempts than CHECKPOINTS_KEPT, newest first, each with a NUL; "" ends a task */
+	/* The refs that may be superseded, newest first, each with a NUL. "!" precedes that of a failure, and "" ends a task. */
+	struct text retried;
 	struct name_set running; /* the live refs that an attempt may still write */
 	struct other_cells cells;
 	uint8_t is_removed[DTSS_CELLS_MAX]; /* by cell number */
