@@ -230,17 +230,23 @@ int step_signal(const char *name)
 	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-int step_previous(int previous, int err)
+char step_checkpoint_request(char what, const void *data, size_t len)
 {
 	const char *path = getenv("DTSS_STEPS");
 	struct step step = { .fd = -1 };
-	const int sent = !path || !path[0] ||
-			 (step_connect(&step, path, "this attempt cannot resume from a checkpoint") == 0 &&
-			  step_request(&step, '<', (const char[]){ (char)previous, (char)err }, 2));
+	char response = path && path[0] ? '\0' : '-';
 
+	if (!response && step_connect(&step, path, "this attempt cannot resume from a checkpoint") == 0)
+		response = step_request(&step, what, data, len);
 	if (step.fd >= 0)
 		close(step.fd);
-	return sent ? EXIT_SUCCESS : EXIT_FAILURE;
+	return response;
+}
+
+int step_previous(int previous, int err)
+{
+	return step_checkpoint_request('<', (const char[]){ (char)previous, (char)err }, 2) ? EXIT_SUCCESS :
+											      EXIT_FAILURE;
 }
 
 /* Returns 0, or prints an error and returns -1. */

@@ -112,3 +112,14 @@ def test_an_earlier_attempt_with_artifacts_is_named(api: Client) -> None:
     task = api.run("[ $DTSS_ATTEMPT = 1 ]; echo >data; false", "failed", artifacts=["data"], retry=attempts(3))
     text = api.dtss("artifacts", task, "--to", "out", status=1)
     assert f"dtss artifacts {task} --attempt 1" in text and "no artifacts" not in text
+
+
+def test_deleted_files_do_not_come_back(api: Client, site: Installation) -> None:
+    for name in "input", "st/done/a", "st/todo", "st/edited":
+        (site.path / name).parent.mkdir(parents=True, exist_ok=True)
+        (site.path / name).write_text("1")
+    first = api.run("mkdir st; touch st/inherited", artifacts=["st"])
+    api.dtss("submit", "--wait", "--retries", 1, "--after", first, "--upload", "input", "--upload", "st",
+             "--artifact", "*/", "--", "sh", "-ec", f"""echo | tee st/new >>st/edited; {FETCH} .
+             [ $DTSS_ATTEMPT = 1 ] || exec find *; rm -r input st/[dein]*; false""")
+    assert sorted(api.output(first + 1).split()) == ["input", "st", "st/edited", "st/new", "st/todo"]

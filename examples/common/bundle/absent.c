@@ -20,3 +20,8 @@ int bundle_receive(struct courier *c, const char *path, const struct manifest *m
 	(void)path, (void)m, (void)dir, (void)subdir, (void)flags;
 	return problem_set(&c->problem, DTSS_E_UNSUPPORTED, "%s", bundle_unsupported());
 }
+
+int bundle_prune(struct courier *c, const struct bundle_source *source, const struct manifest *m)
+{
+	return bundle_receive(c, NULL, m, source->dir, NULL, 0);
+}

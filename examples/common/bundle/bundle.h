@@ -76,5 +76,7 @@ int bundle_manifest(struct courier *c, const char *path, struct manifest *ret);
 /* Writes the bundle into the existing directory dir, below the relative path subdir, which may be NULL. */
 int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,
 		   unsigned flags);
+/* In a task: removes the received, unchanged files that source selects and the checkpoint m lacks. */
+int bundle_prune(struct courier *c, const struct bundle_source *source, const struct manifest *m);
 
 #endif

@@ -12,6 +12,7 @@
 #include "common/bundle/libarchive.h"
 #include "common/bundle/pattern.h"
 #include "common/bundle/resolve.h"
+#include "common/step.h"
 
 #define DEEP_WILDCARDS_MAX 3 /* Each "**" multiplies the work by the depth of the tree. */
 
@@ -45,7 +46,7 @@ static int unreadable(struct walk *w, const char *path, int err, const char *why
 
 static int compare(const void *a, const void *b)
 {
-	return strcmp(((const struct scanned *)a)->record.name, ((const struct scanned *)b)->record.name);
+	return strcmp(((const struct manifest_record *)a)->name, ((const struct manifest_record *)b)->name);
 }
 
 /* Patterns may overlap. A link that one of them has followed gives way to its target. */
@@ -346,4 +347,37 @@ void tree_scan_fini(struct tree_scan *scan)
 {
 	free(scan->entries);
 	arena_clear(&scan->names);
+}
+
+/* Safe to delete: the agent confirms that the file is as it was received, so the file storage has a copy. */
+int bundle_prune(struct courier *c, const struct bundle_source *source, const struct manifest *m)
+{
+	struct tree_scan s;
+	struct stat st;
+	size_t count = 0;
+	int rc = courier_enter(c, source->dir);
+
+	if (rc != 0)
+		return rc;
+	rc = tree_scan(&s, c, source);
+	for (size_t i = 0; rc == 0 && i < s.count; i++) {
+		const char *name = s.entries[i].record.name;
+		char response = '!';
+
+		if (bsearch(&s.entries[i], m->entries, m->entry_count, sizeof *m->entries, compare) ||
+		    lstat(name, &st) != 0)
+			continue;
+		for (int is_upload = 1; is_upload >= 0 && response == '!'; is_upload--)
+			response = step_checkpoint_request('^', &(uint64_t){ received_hash(name, &st, is_upload) }, 8);
+		if (response == '=')
+			s.entries[count++] = s.entries[i];
+		rc = response ? 0 : problem_set(&c->problem, DTSS_E_AGAIN, "lost the connection to the agent");
+	}
+	while (rc == 0 && count-- > 0)
+		if (remove(s.entries[count].record.name) != 0 && errno != ENOTEMPTY)
+			rc = problem_set(&c->problem, DTSS_E_IO, "cannot remove \"%.200s\": %s",
+					 s.entries[count].record.name, strerror(errno));
+	courier_leave(c);
+	tree_scan_fini(&s);
+	return rc;
 }

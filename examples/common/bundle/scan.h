@@ -2,12 +2,13 @@
 #ifndef COMMON_BUNDLE_SCAN_H
 #define COMMON_BUNDLE_SCAN_H
 
+#include <string.h>
 #include <sys/stat.h>
 #include "common/bundle/bundle.h"
 #include "common/memory.h"
 
 struct scanned {
-	struct manifest_record record;
+	struct manifest_record record; /* first, so that an entry can be compared with a record */
 	const char *source; /* the path to read, which differs from the name if a link is replaced by its target */
 	int is_checked;     /* 1: settle_links() has seen it. */
 	dev_t device;       /* These three show whether the file changes before it has been read. */
@@ -21,6 +22,14 @@ struct tree_scan {
 	uint64_t bytes;
 	struct arena names;
 };
+
+/* Identifies a file as a task has received it. The ctime is not used, because a script often makes an upload executable. */
+static inline uint64_t received_hash(const char *path, const struct stat *st, int is_upload)
+{
+	const int64_t stamp[] = { st->st_size, st->st_mtim.tv_sec, st->st_mtim.tv_nsec, is_upload };
+
+	return text_hash(text_hash(TEXT_HASH, path, strlen(path)), stamp, sizeof stamp);
+}
 
 /* Finds the entries that the patterns select in the current directory. Call tree_scan_fini() in any case. */
 int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source);

@@ -14,7 +14,7 @@
 #include "common/limits.h"
 #include "common/step.h"
 #include "common/unix_path.h"
-#include "dtss-agent/files/leftover.h"
+#include "dtss-agent/files/child.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/denied.h"
 
@@ -296,6 +296,17 @@ static void client_reports(struct steps *s, struct steps_client *c, const char *
 		client_say(c, '=', "", 0);
 }
 
+static int has_received(const struct steps *s, const char *hash)
+{
+	char path[PATH_LEN_MAX], hashes[4096 * sizeof(uint64_t)];
+	FILE *file = s->dir && snprintf(path, sizeof path, "%s" CHILD_RECEIVED, s->dir) > 0 ? fopen(path, "re") : NULL;
+	int found = 0;
+
+	for (size_t len; file && !found && (len = fread(hashes, 1, sizeof hashes, file)) > 0;)
+		found = memmem(hashes, len, hash, sizeof(uint64_t)) != NULL;
+	return file && fclose(file) == 0 && found;
+}
+
 static void client_hears(struct steps *s, struct steps_client *c, const char *message, size_t len)
 {
 	const struct dtss_step step = { c->name, message + 1, len - 1 };
@@ -327,6 +338,8 @@ static void client_hears(struct steps *s, struct steps_client *c, const char *me
 		s->previous_err = (uint8_t)message[2];
 		s->previous_ns = dtss_now().mono_ns;
 		client_say(c, '=', "", 0);
+	} else if (message[0] == '^' && c->state == CLIENT_SILENT && len == 1 + sizeof(uint64_t)) {
+		client_say(c, has_received(s, message + 1) ? '=' : '!', "", 0);
 	} else if (message[0] == '|' && c->state == CLIENT_SILENT && len == 1 + sizeof s->outputs[0]) {
 		uint64_t inode;
 		int is_own;

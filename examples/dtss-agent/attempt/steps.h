@@ -24,6 +24,7 @@
  * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
  * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=". Releases before 0.5 respond with an error.
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
+ * "^" with a received_hash() gets "=" if the task has received that file, and otherwise "!".
  * "<" with the two bytes of step_previous() gets "=". Releases before 0.5 respond with an error.
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/bundle/pattern.h"
+#include "common/bundle/scan.h"
 #include "common/memory.h"
 #include "dtss-agent/limits.h"
 
@@ -24,14 +25,6 @@ static struct search {
 	int has_link; /* An artifact is a link, so a file that matches no pattern may be kept as its target. */
 } search;
 
-/* The time of the last status change is not used, because a script often makes an upload executable. */
-static uint64_t file_hash(const char *path, const struct stat *st, int is_upload)
-{
-	const int64_t stamp[] = { st->st_size, st->st_mtim.tv_sec, st->st_mtim.tv_nsec, is_upload };
-
-	return text_hash(text_hash(TEXT_HASH, path, strlen(path)), stamp, sizeof stamp);
-}
-
 void leftover_exclude(FILE *received, const struct manifest *m, const char *dir, const char *subdir, int is_upload)
 {
 	char full[PATH_LEN_MAX];
@@ -41,8 +34,8 @@ void leftover_exclude(FILE *received, const struct manifest *m, const char *dir,
 		snprintf(full, sizeof full, "%s/%s%s%s", dir, subdir ? subdir : "", subdir ? "/" : "",
 			 m->entries[i].name);
 		if (lstat(full, &st) == 0)
-			(void)fwrite(&(uint64_t){ file_hash(full + strlen(dir) + 1, &st, is_upload) }, sizeof(uint64_t),
-				     1, received);
+			(void)fwrite(&(uint64_t){ received_hash(full + strlen(dir) + 1, &st, is_upload) },
+				     sizeof(uint64_t), 1, received);
 	}
 }
 
@@ -132,11 +125,11 @@ static int visit(const char *full, const char *base, const struct stat *st)
 	if (!S_ISREG(st->st_mode))
 		return S_ISDIR(st->st_mode);
 	patterns = matching_patterns(path);
-	is_upload = was_received(file_hash(path, st, 1));
+	is_upload = was_received(received_hash(path, st, 1));
 	*(is_upload ? &search.uploads : &search.others) |= patterns;
 	is_similar = match_suffix(path, patterns && !is_upload) && !search.has_link;
 	/* Before an upgrade, release 0.4 may have listed the file by its path alone. */
-	if (patterns || is_upload || was_received(file_hash(path, st, 0)) ||
+	if (patterns || is_upload || was_received(received_hash(path, st, 0)) ||
 	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
 		return 0;
 	name = basename(pattern_narrow(plain, sizeof plain, path));

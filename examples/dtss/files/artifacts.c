@@ -396,8 +396,9 @@ static int restore_previous(struct collection *c, uint64_t id, uint64_t attempt)
 		return collect_previous(c, id, attempt);
 	if (step_previous(PREVIOUS_UNFINISHED, 0) != 0)
 		return -1;
+	c->transfer.is_restore = is_task_directory(c->cli->to);
 	if (collect_previous(c, id, attempt) == 0)
-		return step_previous(is_task_directory(c->cli->to) ? PREVIOUS_RESTORED : PREVIOUS_UNKNOWN, 0);
+		return step_previous(c->transfer.is_restore ? PREVIOUS_RESTORED : PREVIOUS_UNKNOWN, 0);
 	waits = courier->problem.code == DTSS_E_CORRUPT ||
 		is_outage(c->cli, courier->status / 100 == 2 ? c->call.status : courier->status);
 	(void)step_previous(waits && !courier->write_err ? PREVIOUS_UNAVAILABLE : PREVIOUS_UNFINISHED,

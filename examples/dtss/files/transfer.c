@@ -158,6 +158,9 @@ int transfer_receive(struct transfer *t, const char *path, const json_t *pattern
 		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
 	if (rc == 0) /* A scheduler of release 0.4 has stored any files that the worker sent. */
 		rc = manifest_check(&m, allowed, count, &t->courier.problem);
+	if (rc == 0 && t->is_restore)
+		rc = bundle_prune(&t->courier, &(struct bundle_source){ dir, allowed, count, BUNDLE_PARTIAL, NULL },
+				  &m);
 	if (rc == 0)
 		rc = bundle_receive(&t->courier, path, &m, dir, subdir, t->cli->force ? BUNDLE_FORCE : 0);
 	manifest_fini(&m);

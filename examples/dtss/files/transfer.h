@@ -12,6 +12,7 @@ struct transfer {
 	const char *action; /* such as "uploading" */
 	uint64_t show_ms;   /* when the bar is drawn next */
 	int has_warned;
+	int is_restore; /* 1: it writes a checkpoint into the task's directory. */
 };
 
 /* Release it with courier_fini(). */
