@@ -6,7 +6,7 @@ import pathlib
 
 import pytest
 
-from installation import manifest
+from installation import Client, Installation, manifest
 from storages import sha256
 from test_access import attempt_path
 
@@ -95,6 +95,20 @@ def test_wildcards_do_not_follow_links_out_of_the_tree(api, site):
     assert sent("*", "[a]bs", "*/rel", "**/rel", "d/*") == ["d/file", "in/file"]
     assert sent("*/*") == ["d/file", "in/file"]
     assert sent("abs/*", "d/rel") == ["abs/secret", "d/rel"]
+
+
+def test_a_link_without_its_target_causes_a_warning(api: Client, site: Installation) -> None:
+    (site.path / "d/sub").mkdir(parents=True)
+    for name in "raw", "d/sub/file":
+        (site.path / name).write_text("data")
+    for link, target in ("dir", "sub"), ("via", "dir/file"), ("lock", "host:1"), ("self", "."):
+        (site.path / "d" / link).symlink_to(target)
+    for target in site.path / "raw", "../raw":
+        (site.path / "d/x").symlink_to(target)
+        assert 'warning: the link "d/x"' in api.dtss("submit", "--upload", "d", "true")
+        assert "allow literal_value" in api.dtss("submit", "--strict", "--upload", "d", "true", status=1)
+        api.dtss("submit", "--strict", "--upload", "d", "--upload", "d/x", "true")
+        (site.path / "d/x").unlink()
 
 
 def test_modification_times_are_preserved_but_identify_nothing(api, site, storage):

@@ -41,6 +41,7 @@ struct courier {
 	long status;            /* of the last HTTP response */
 	int write_err;          /* the errno with which a received file could not be written */
 	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
+	char loose_link[128];   /* the first link whose target exists here, but is not in the last upload; "": none */
 	struct courier_state *state;
 };
 

@@ -267,7 +267,7 @@ static int scan_pattern(struct walk *w, const char *pattern)
 	return rc;
 }
 
-/* Returns 1 if the link still leads to real after a download: its target is a parent directory of it, or another entry. */
+/* Returns 1 if the link leads to real (NULL: anywhere) after a download: its target is its parent directory or an entry. */
 static int is_intact(const struct walk *w, const struct scanned *link, const char *real, size_t sorted)
 {
 	char path[2 * PATH_LEN_MAX], found[PATH_LEN_MAX];
@@ -288,8 +288,8 @@ static int is_intact(const struct walk *w, const struct scanned *link, const cha
 	while (len > 0 && path[len - 1] == '/')
 		path[--len] = '\0';
 	entry = bsearch(&(struct scanned){ .record.name = path }, w->scan->entries, sorted, sizeof *entry, compare);
-	return (entry || !target[0]) && resolve_path(&w->roots, entry ? entry->source : path, found) == 0 &&
-	       strcmp(found, real) == 0;
+	return (entry || !target[0]) && (!real || (resolve_path(&w->roots, entry ? entry->source : path, found) == 0 &&
+						   strcmp(found, real) == 0));
 }
 
 static int settle_link(struct walk *w, struct scanned link, size_t sorted)
@@ -330,6 +330,15 @@ static int settle_links(struct walk *w)
 	return rc;
 }
 
+/* A relative link may also reach an entry through other links. */
+static int is_loose(struct walk *w, const struct scanned *e)
+{
+	return e->record.target && access(e->source, F_OK) == 0 && !is_intact(w, e, NULL, w->scan->count) &&
+	       (e->record.target[0] == '/' || resolve_path(&w->roots, e->source, w->path) != 0 ||
+		!bsearch(&(struct scanned){ .record.name = shown(w->path) }, w->scan->entries, w->scan->count,
+			 sizeof *e, compare));
+}
+
 int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
 {
 	char cwd[PATH_LEN_MAX];
@@ -340,6 +349,10 @@ int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_sou
 	for (size_t i = 0; rc == 0 && i < source->count; i++)
 		rc = scan_pattern(&w, source->patterns[i]);
 	rc = rc != 0 ? rc : deduplicate(&w);
+	c->loose_link[0] = '\0';
+	for (size_t i = 0; rc == 0 && source->flags & BUNDLE_FOLLOW && !c->loose_link[0] && i < scan->count; i++)
+		if (is_loose(&w, &scan->entries[i]))
+			snprintf(c->loose_link, sizeof c->loose_link, "%s", scan->entries[i].record.name);
 	return rc != 0 || source->flags & BUNDLE_FOLLOW ? rc : settle_links(&w);
 }
 

@@ -4,13 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/files/transfer.h"
+#include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
 
 struct uploading {
 	struct transfer transfer;
 	const char *file;
 	enum uploads_mode mode;
-	json_t *ids; /* by the list of patterns, so that equal lists are sent once */
+	json_t *ids; /* [ID, loose link] by the list of patterns, so that equal lists are sent once */
 };
 
 /* The shell passes a pipe under a name whose directory means nothing. */
@@ -29,7 +30,7 @@ static int send_list(struct uploading *u, const json_t *task, const char *key)
 {
 	const json_t *list = json_object_get(task, "uploads");
 	const char **patterns = calloc(json_array_size(list) + 1, sizeof *patterns);
-	const char *reason = u->transfer.courier.problem.sentence;
+	const char *reason = u->transfer.courier.problem.sentence, *link = u->transfer.courier.loose_link;
 	char dir[PATH_LEN_MAX], id[BUNDLE_ID_CAP];
 	const struct bundle_source source = { dir, patterns, json_array_size(list), BUNDLE_FOLLOW, NULL };
 	int rc;
@@ -42,7 +43,9 @@ static int send_list(struct uploading *u, const json_t *task, const char *key)
 	rc = transfer_send(&u->transfer, &source, u->mode == UPLOADS_SEND ? "/files/uploads" : NULL, id);
 	free((void *)patterns);
 	if (rc == 0)
-		return json_object_set_new(u->ids, key, json_string(id)) == 0 ? 0 : out_of_memory();
+		return json_object_set_new(u->ids, key, json_pack("[so]", id, json_string_nocheck(link))) ?
+			       out_of_memory() :
+			       0;
 	if (u->file)
 		say("%s: %s: uploads: %s%s", strcmp(u->file, "-") == 0 ? "stdin" : u->file, task_text(task, "name"),
 		    reason,
@@ -54,6 +57,7 @@ static int send_list(struct uploading *u, const json_t *task, const char *key)
 
 static int resolve_task(struct uploading *u, json_t *task)
 {
+	const char *link;
 	char *key;
 	int rc;
 
@@ -65,8 +69,12 @@ static int resolve_task(struct uploading *u, json_t *task)
 	if (!key)
 		return out_of_memory();
 	rc = json_object_get(u->ids, key) ? 0 : send_list(u, task, key);
+	link = json_string_value(json_array_get(json_object_get(u->ids, key), 1));
+	if (link && link[0])
+		rc = warn_request(task, DTSS_WARNING_LITERAL_VALUE,
+				  "the link \"%s\" lacks its target; upload the link by name, or the target too", link);
 	if (rc == 0 && u->mode != UPLOADS_CHECK)
-		rc = json_object_set(task, "uploads", json_object_get(u->ids, key));
+		rc = json_object_set(task, "uploads", json_array_get(json_object_get(u->ids, key), 0));
 	free(key);
 	return rc;
 }
