@@ -133,3 +133,9 @@ def test_modification_times_are_preserved_but_identify_nothing(api, site, storag
     assert not storage.find("/times/task-")
     for times in "t 0", "t 0 1", "t 0" + " 0000000000000001" * 2:
         assert "a time for each entry" in api.post("/files/uploads", manifest("f 0 a", times), 400)
+
+
+def test_a_chain_without_a_group_is_told_about_retention(api: Client) -> None:
+    after = ["--after", api.produce(b"1")]
+    for options in [], after, [*after, "--group", "g"]:
+        assert ("without --group" in api.dtss("submit", *options, "--artifact", "data", "true")) == (options == after)

@@ -289,9 +289,6 @@ static int submit_jobs(struct cli *cli, struct call *call, char *text, size_t le
 		say("%zu of %zu tasks were submitted; to resume, submit the same file with --key %s, "
 		    "which adds only the missing tasks",
 		    progress.taken, count, key);
-	if (progress.taken > 1 && json_object_get(cli->task, "artifacts") &&
-	    !json_object_get(json_object_get(cli->task, "labels"), DTSS_LABEL_GROUP))
-		say("without --group, the artifacts of each task expire by themselves, even while the other tasks run");
 	parting_words("%s", ""); /* whoever stops waiting has lost nothing */
 	jobs_fini(&jobs);
 	return rc == 0 && progress.refused == 0 ? CLI_OK : CLI_FAILED;
@@ -470,6 +467,10 @@ int command_submit(struct cli *cli)
 		 has_command ? submit_command(cli, &call) :
 			       submit_file(cli, &call);
 	call_fini(&call);
+	if (status == CLI_OK && (cli->lines || json_object_get(cli->task, "after")) &&
+	    json_object_get(cli->task, "artifacts") &&
+	    !task_text(json_object_get(cli->task, "labels"), DTSS_LABEL_GROUP)[0])
+		say("without --group, the artifacts of each task expire by themselves, even while the other tasks run");
 	/* By now, the writer of a pipe has had time to start. A slower one is noticed after the wait. */
 	warn_accepted();
 	ignores_input = status == CLI_OK && has_command && !cli->no_input;
