@@ -145,6 +145,22 @@ static const char *files_warning(const struct server *s, const struct dtss_clust
 	return text;
 }
 
+/* Names the first unreachable cell, or returns NULL. A cell whose store has lost changes stays so until it is added again. */
+static const char *cells_warning(const struct server *s, char text[SHORTAGE_CAP])
+{
+	for (unsigned cell = 0; cell < DTSS_CELLS_MAX; cell++) {
+		if (dtss_node_cell_reachable(s->node, cell) != 0)
+			continue;
+		snprintf(
+			text, SHORTAGE_CAP,
+			"cell %u is unreachable, or its store has lost tasks in a failover or restore; see dtss cell ls, "
+			"and dtss cluster status with that cell's URL",
+			cell);
+		return text;
+	}
+	return NULL;
+}
+
 static void add_warning(struct shown_cluster *shown, const char **warnings, const char *text)
 {
 	if (text && text[0])
@@ -182,8 +198,8 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[15];
-	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP];
+	const char *warnings[17];
+	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP], cells[SHORTAGE_CAP];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -206,10 +222,12 @@ void api_cluster_get(struct exchange *x)
 		add_warning(&shown, warnings, m->pause_warning);
 		add_warning(&shown, warnings, m->watch.size_warning);
 		add_warning(&shown, warnings, m->watch.durability_warning);
+		add_warning(&shown, warnings, m->watch.failover_warning);
 		add_warning(&shown, warnings, m->clocks.warning);
 		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
 	}
 	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
+	add_warning(&shown, warnings, info.state == DTSS_NODE_LEADING ? cells_warning(x->server, cells) : NULL);
 	add_shortages(&shown, warnings, x->server, shortages);
 	if ((!shown.problem || !shown.problem[0]) &&
 	    (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING)))

@@ -134,6 +134,8 @@ START_TEST(a_planned_failover_with_paused_writes_loses_nothing)
 	redis_open_sentinel(&sentinel, &server, "");
 	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
 	ha_open_on(&h, "redis", url, 1, SHORT_LEAD);
+	cluster_log_has(&h.c, "member0", "warning: Redis replicates asynchronously");
+	shell("dtss cluster status 2>&1 | grep 'CLIENT PAUSE 60000 WRITE'");
 	(void)submit("before");
 	redis_until(&sentinel, "SENTINEL REPLICAS main", "master-link-status\nok");
 	await_replica();
