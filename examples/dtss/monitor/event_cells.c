@@ -301,6 +301,8 @@ enum outcome event_cells_print(struct event_cells *cells, struct reader *r, int 
 	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++) {
 		if (refuses_bare_number(cells, i))
 			return READ_FAILED;
+		if (cells->all[i].store[0] && !cells->all[i].is_known && !r->call.cell)
+			say("warning: cell %u is not in the deployment any more, so its later events are missing", i);
 		if (cells->all[i].is_missing && r->cli->follow)
 			say("cell %u is unreachable; continuing with the other cells", i);
 	}

@@ -32,6 +32,7 @@ struct source {
 struct cell_stream {
 	struct stream stream;
 	struct members members; /* the cells of the sources */
+	struct members removed; /* the cells of the client's cursor that no longer exist */
 	size_t turn;
 	struct source sources[];
 };
@@ -212,6 +213,16 @@ static void due(struct exchange *x)
 	step(x);
 }
 
+/* The first ID lacks the removed cells, so it must not reach the client before the gap does. */
+static void begin(struct cell_stream *m)
+{
+	if (stream_begin(&m->stream, m->removed.count == 0) != 0)
+		abort(); /* as in reply_text() */
+	for (size_t i = 0; i < m->removed.count; i++)
+		write_notice(&m->stream, &(struct source){ .tunnel.cell = m->removed.cells[i] }, "reset", "evicted",
+			     "the cell was removed, with any events after your position; read the current state again");
+}
+
 /* The first source takes turns, so that a busy cell cannot fill the buffer every time. */
 static void step(struct exchange *x)
 {
@@ -228,8 +239,8 @@ static void step(struct exchange *x)
 	}
 	for (size_t i = 0; i < m->members.count && m->stream.close_ns; i++)
 		tunnel_abandon(&m->sources[i].tunnel); /* Their waiting reads would delay a shutdown. */
-	if (!x->status && settled == m->members.count && stream_begin(&m->stream, 1) != 0)
-		abort(); /* as in reply_text() */
+	if (!x->status && settled == m->members.count)
+		begin(m);
 	if (x->status && !m->stream.is_sending && (m->stream.out.len > 0 || m->stream.out.failed)) {
 		m->turn++;
 		stream_flush(&m->stream);
@@ -300,6 +311,13 @@ void cell_stream_open(struct exchange *x, const char *last_id)
 	for (size_t i = 0; i < members.count; i++) {
 		m->sources[i].tunnel = (struct tunnel){ .ask = { x, i }, .cell = members.cells[i] };
 		source_place(&m->sources[i], last_id);
+	}
+	for (uint32_t cell = 0; last_id && !(x->cell_flags & DTSS_CELLS_ONE) && cell < DTSS_CELLS_MAX; cell++) {
+		char position[CURSOR_POSITION_MAX];
+
+		cursor_position(last_id, cell, position);
+		if (position[0] && dtss_node_cell_reachable(x->server->node, cell) == DTSS_E_STATE)
+			m->removed.cells[m->removed.count++] = (uint8_t)cell;
 	}
 	x->state = m;
 	x->release = release;

@@ -84,8 +84,13 @@ def only_cells_that_have_existed_can_be_named():
     task = a.submit()
     for entry in a, b:
         same(submitted(page(entry, f"cursor={cursor}")), [task])
-        same(Stream(entry, last_id=last_id).submitted(1), [task])
-        has(entry.dtss("events", "--after", cursor), f"task {task}")
+        stream = Stream(entry, last_id=last_id)
+        same(stream.until("reset")["cell"], 2)
+        same(Stream(entry, last_id=stream.last_id).submitted(1), [task])
+        same(stream.submitted(1), [task])
+        out, err = entry.spawn("events", "--after", cursor).finish()
+        has(out, f"task {task}")
+        has(err, "warning: cell 2")
         same([each["id"] for each in entry.call("/tasks?cursor=0-1__1")["tasks"]], [tasks[1], task])
     for entry in alone, a:
         for response in (entry.request("/events?cursor=9:0"), entry.request("/events?cursor=0:0,9:latest"),
