@@ -50,8 +50,10 @@ static const struct dtss_warning *node_answer_warning(const struct node_request 
 {
 	const struct node_warning *w;
 
-	while (r->adopted != NULL)
-		r = r->adopted;
+	for (; r->adopted != NULL; r = r->adopted)
+		for (w = r->answer.result >= 0 ? r->warnings : NULL; w != NULL; w = w->next)
+			if (i-- == 0)
+				return &w->warning;
 	if (r->held != NULL && i < r->held->warning_count && r->held->warnings[i].subject == DTSS_SUBJECT_SUBMISSION)
 		return &r->held->warnings[i];
 	for (w = r->answer.result >= 0 ? r->warnings : NULL; w != NULL && i > 0; i--)

@@ -136,6 +136,11 @@ def a_name_that_cannot_be_checked_gets_a_warning():
     c.kill()
     until(lambda: 'dtss_cell_reachable{cell="2"} 0' in b.request("metrics").text)
     has(a.spawn("schedule", "add", "s", "--cron", "@yearly", "--", "true").finish()[1], "both will run")
+    has(b.spawn("schedule", "add", "t", "--cron", "@yearly", "--", "true").finish()[1], "both will run")
+    for entry, name in (a, "s"), (b, "t"):
+        for command in "pause", "resume", "rm":
+            has(entry.spawn("schedule", command, name).finish()[1], "may be unaffected")
+    has(b.spawn("cluster", "status").finish()[1], "cell 2 is unreachable")
 
 
 def a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell():

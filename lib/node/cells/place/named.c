@@ -3,6 +3,7 @@
 
 #include <string.h>
 #include "core/driver.h"
+#include "node/kernel/warn.h"
 
 /* Finds a group or a schedule by its name, which does not say in which cell it is. */
 
@@ -13,11 +14,14 @@
 static void named_responded(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    struct node_request *part)
 {
+	const int is_change = r->answer.type == DTSS_REQUEST_SCHEDULE && r->call->writes;
+	int is_partial = 0;
+
 	(void)now;
 	CELL_PARTS_EACH (other, r) {
-		if (!other->part->finished && r->answer.type == DTSS_REQUEST_SCHEDULE && r->call->writes &&
-		    cell_peer_problem(n, other->part->cell) == NULL)
+		if (!other->part->finished && is_change && cell_peer_problem(n, other->part->cell) == NULL)
 			return;
+		is_partial |= !other->part->finished || cell_is_missing(other);
 		if (other->part->finished && other->answer.result != DTSS_E_NOT_FOUND && !cell_is_missing(other) &&
 		    part->answer.result != 0)
 			part = other;
@@ -29,6 +33,11 @@ static void named_responded(struct dtss_node *n, struct dtss_time now, struct no
 			if (cell_is_missing(other) && part->answer.result != DTSS_E_UNKNOWN)
 				part = other;
 	}
+	if (is_change && is_partial && part->answer.result == 0 &&
+	    node_warn(n, r, NULL, 0, DTSS_REASON_CELL_UNAVAILABLE,
+		      "a cell is unreachable; if it also has a schedule of this name, that one may be unaffected, so "
+		      "check dtss schedule ls when it is back"))
+		return;
 	cell_respond(n, r, part);
 }
 

@@ -108,6 +108,18 @@ static int place_put_is_refused(struct dtss_node *n, struct node_request *r, str
 	return 1;
 }
 
+/* Returns 1 if it has failed the request. */
+static int place_warn_twin(struct dtss_node *n, struct node_request *r)
+{
+	CELL_SET_EACH (cell, &n->cells->members)
+		if (cell_peer_problem(n, cell) != NULL)
+			return node_warn(
+				n, r, NULL, 0, DTSS_REASON_CELL_UNAVAILABLE,
+				"a cell is unreachable; if it has a schedule of this name, both will run, so check "
+				"dtss schedule ls when it is back");
+	return 0;
+}
+
 static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct place_put *put = r->route;
@@ -140,9 +152,10 @@ static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struc
 	if (place_put_is_refused(n, r, put))
 		return;
 	unheard = holder == PLACE_NOWHERE ? place_unheard(r, &put->plan) : NULL;
+	/* Another cell warns in place_put(), but a part for this cell is not routed again. */
 	if (unheard != NULL)
 		node_answer_like(n, r, unheard->answer.result, unheard);
-	else
+	else if (holder != PLACE_NOWHERE || put->plan.tasks[0].cell != cell_self(n) || !place_warn_twin(n, r))
 		cell_forward(n, now, r, put->plan.tasks[0].cell, put->request, CELL_ASK_LOCAL);
 }
 
@@ -197,18 +210,6 @@ static int place_put_keep(struct dtss_node *n, struct node_request *r, struct pl
 	put->def = *put->request->u.schedule->schedule;
 	memcpy(put->plan.specs, put->def.task, put->plan.count * sizeof *put->plan.specs);
 	return 1;
-}
-
-/* Returns 1 if it has failed the request. */
-static int place_warn_twin(struct dtss_node *n, struct node_request *r)
-{
-	CELL_SET_EACH (cell, &n->cells->members)
-		if (cell_peer_problem(n, cell) != NULL)
-			return node_warn(
-				n, r, NULL, 0, DTSS_REASON_CELL_UNAVAILABLE,
-				"a cell is unreachable; if it has a schedule of this name, both will run, so check "
-				"dtss schedule ls when it is back");
-	return 0;
 }
 
 static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
