@@ -306,7 +306,8 @@ static int place_refuses_view(struct dtss_node *n, struct node_request *r, const
 	if (view->unfinished > 0)
 		map_refuse(
 			n, r, DTSS_E_STATE,
-			"the queue \"%s\" is not drained (unfinished tasks in cell %u: %llu); wait for them or cancel them",
+			"the queue \"%s\" is not drained (unfinished tasks in cell %u: %llu); wait for them, or cancel "
+			"them and wait until they have stopped",
 			c->request.queue, (unsigned)view->number, (unsigned long long)view->unfinished);
 	else if (view->schedules > 0 && !cell_list_has(place_wanted(c), view->number))
 		map_refuse(

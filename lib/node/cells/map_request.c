@@ -66,17 +66,26 @@ const char *map_problem_of(const struct node_request *part)
 
 /* ---- the state of this cell ---- */
 
-static uint64_t status_unfinished(const struct dtss_sched *s, const char *queue)
+/* A cancelled task counts until it has stopped, because limits in another cell would not wait for it. */
+static uint64_t status_unfinished(struct dtss_sched *s, const char *queue)
 {
 	const uint32_t *counts;
 	const char *name;
 	size_t cursor = 0;
 	uint64_t total = 0;
 
-	while ((counts = queue_next(s, &cursor, &name)) != NULL)
-		for (uint32_t state = 0; state < DTSS_TASK_STATES && (queue == NULL || strcmp(name, queue) == 0);
-		     state++)
+	while ((counts = queue_next(s, &cursor, &name)) != NULL) {
+		const uint64_t active =
+			(uint64_t)counts[DTSS_TASK_READY] + counts[DTSS_TASK_LEASED] + counts[DTSS_TASK_RUNNING];
+		struct dtss_queue_view v = { .size = sizeof v };
+
+		if (queue != NULL && strcmp(name, queue) != 0)
+			continue;
+		for (uint32_t state = 0; state < DTSS_TASK_STATES; state++)
 			total += dtss_task_state_terminal(state) ? 0 : counts[state];
+		if (dtss_sched_queue_get(s, name, &v) == 0 && v.ready + v.running > active)
+			total += v.ready + v.running - active; /* The view counts a prefetched attempt as ready. */
+	}
 	return total;
 }
 

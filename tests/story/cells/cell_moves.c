@@ -11,6 +11,7 @@ static const char *const scenarios[] = {
 	"a_name_that_cannot_be_checked_gets_a_warning",
 	"a_backfill_does_not_silently_repeat_the_days_of_a_missing_cell",
 	"an_absent_standby_does_not_hide_the_missing_cell",
+	"a_queue_stays_until_its_cancelled_task_has_stopped",
 	"a_renamed_workflow_stays_in_its_cell",
 	"apply_refuses_a_wait_across_cells",
 	"a_wait_in_a_spread_queue_goes_to_its_schedule",

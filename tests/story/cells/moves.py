@@ -165,6 +165,19 @@ def an_absent_standby_does_not_hide_the_missing_cell():
     submit.prints("cell 1 is unreachable")
 
 
+def a_queue_stays_until_its_cancelled_task_has_stopped() -> None:
+    a, b = deployment(2, {"q": "1"})
+    b.agent("west", "--grace", 60)
+    script = f"trap '' TERM; cd {Path.cwd()}; touch started; while test -e started; do sleep 0.05; done"
+    task = a.submit(queue="q", argv=["sh", "-c", script])
+    until(Path("started").exists)
+    a.dtss("cancel", task)
+    has(a.dtss("queue", "set", "q", "--cells", 0, status=1), "unfinished tasks in cell 1: 1", "have stopped")
+    Path("started").unlink()
+    until(lambda: a.call("/cells")["cells"][1].get("unfinished", 0) == 0)
+    a.dtss("queue", "set", "q", "--cells", 0)
+
+
 def a_renamed_workflow_stays_in_its_cell():
     def renamed(queue):
         file = Path(workflow("load", queue, get={"run": "true"}))
