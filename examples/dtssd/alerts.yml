@@ -103,12 +103,12 @@ groups:
         annotations:
           summary: The disk of the store is full on {{ $labels.instance }}
           description: Running tasks continue, but no task starts or finishes. dtssd recovers once space is free.
-      # A full disk and a database outage have their own alerts.
+      # A full disk and a database outage have their own alerts. "for" exceeds the range, so a brief fault fires nothing.
       - alert: DtssStoreFails
         expr: >
-          increase(dtss_store_commit_failures_total[5m]) > increase(dtss_store_disk_full_total[5m])
+          increase(dtss_store_commit_failures_total[3m]) > increase(dtss_store_disk_full_total[3m])
           unless on (job, instance) last_over_time(ALERTS{alertname="DtssStoreUnavailable",alertstate="firing"}[6m])
-        for: 3m
+        for: 4m
         labels: { severity: critical }
         annotations:
           summary: Commits to the store are failing on {{ $labels.instance }}

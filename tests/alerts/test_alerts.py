@@ -390,8 +390,9 @@ def test_database_faults(monitor):
         settle(members)
 
     refuse_a_commit("out_of_memory")
-    monitor.expect("StoreFails", minutes=4)
-    monitor.expect()
+    monitor.expect(minutes=16)
+    monitor.expect("StoreFails", may=["LeaderChanges"], minutes=6, during=lambda: refuse_a_commit("out_of_memory"))
+    monitor.expect(minutes=16)  # Each failed commit has also ended a leadership.
     refuse_a_commit("disk_full")
     monitor.expect("DiskFull", minutes=4)
     monitor.expect()

@@ -122,8 +122,10 @@ tests:
   - name: commits fail
     interval: 1m
     input_series:
-      - { series: 'dtss_store_commit_failures_total{job="dtss",instance="a:8080"}', values: 0 0 1x3 }
+      - { series: 'dtss_store_commit_failures_total{job="dtss",instance="a:8080"}', values: 0+1x5 }
       - { series: 'dtss_store_disk_full_total{job="dtss",instance="a:8080"}', values: 0x5 }
+      - { series: 'dtss_store_commit_failures_total{job="dtss",instance="recovered:8080"}', values: 0 0 1x3 }
+      - { series: 'dtss_store_disk_full_total{job="dtss",instance="recovered:8080"}', values: 0x5 }
     alert_rule_test:
       - eval_time: 5m
         alertname: DtssStoreFails
