@@ -6,12 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/log.h"
 #include "dtss-agent/files/unsent.h"
 #include "dtss-agent/net/credentials.h"
+#include "dtss-agent/net/join.h"
 #include "dtss-agent/net/last.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/transport.h"
@@ -203,7 +205,7 @@ static const char *daemon_server(const struct agent_daemon *d)
 	return d->finder.current ? d->finder.current->url : d->settings->server;
 }
 
-/* An agent that has been registered keeps retrying, because SIGHUP can bring a new token. */
+/* An agent that has been registered keeps retrying, because it may get a new token. */
 static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 {
 	const struct settings *s = d->settings;
@@ -214,7 +216,7 @@ static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 		fix = "it may have been revoked, so run dtss cluster invite and restart the agent with the new invitation; "
 		      "if it was rotated, see \"Rotating the token\" in dtss-agent(8)";
 	else if (d->was_up && s->token_file)
-		fix = "put a valid token into the token file and send SIGHUP";
+		fix = "put a valid token into the token file";
 	if (d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: its token is not valid; %s; retrying",
 			 server, fix);
@@ -222,6 +224,29 @@ static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 	}
 	log_line(LOG_ERROR, "the scheduler at %s %s; %s", server, what, fix);
 	d->over = d->status = 1;
+}
+
+/* Reads each version of a rejected token's file once. A pipe is left alone, because reading it could block. */
+static void daemon_renew_token(struct agent_daemon *d)
+{
+	const struct settings *s = d->settings;
+	const uint64_t before = d->token_stamp;
+	struct problem problem = { 0 };
+	struct token token = { 0 };
+	char path[sizeof s->joined->base + sizeof ".json"] = "";
+	struct stat st;
+
+	if (s->joined)
+		(void)snprintf(path, sizeof path, "%s.json", s->joined->base);
+	if (stat(s->token_file ? s->token_file : path, &st) != 0 || !S_ISREG(st.st_mode))
+		return;
+	d->token_stamp = text_hash(st.st_ino + (uint64_t)st.st_size, (const char *)&st.st_ctim, sizeof st.st_ctim);
+	if (d->token_stamp == before)
+		return;
+	if (credentials_reread(s, &token, &problem) < 0)
+		log_line(LOG_ERROR, "cannot reread the token: %s", problem.sentence);
+	else if (post_client_token(&d->client, token.text) == 0)
+		log_line(LOG_INFO, "reread the token from its file");
 }
 
 /* Each change once, and what to do about it. */
@@ -237,6 +262,8 @@ static void daemon_link(struct agent_daemon *d)
 		d->over = d->status = 1;
 		return;
 	}
+	if (link == AGENT_LINK_REFUSED && status == 401 && d->was_up)
+		daemon_renew_token(d);
 	if ((int)link == d->link && tls <= d->link_tls)
 		return;
 	d->link_tls = tls;

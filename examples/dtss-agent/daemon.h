@@ -82,9 +82,10 @@ struct agent_daemon {
 	uint64_t end_ns; /* then it ends, whatever is not yet done */
 	int stale;
 	int over;
-	int status;   /* what to exit with */
-	int link;     /* enum agent_link, as it was told last */
-	int link_tls; /* 1: it was told with the cause of a TLS failure */
+	int status;           /* what to exit with */
+	int link;             /* enum agent_link, as it was told last */
+	uint64_t token_stamp; /* of the token's file, when it was last read after a rejection */
+	int link_tls;         /* 1: it was told with the cause of a TLS failure */
 	int was_up;
 	int disk_full;     /* 1: the scheduler has reported that, and it was logged */
 	int32_t result;    /* of the last answer */

@@ -118,9 +118,9 @@ START_TEST(a_token_is_changed_without_an_end)
 	write_text(path, "fedcba9876543210fedcba9876543210\n");
 	ck_assert_int_eq(kill(c.scheduler, SIGHUP), 0);
 	cluster_log_has(&c, "one", "rejected this agent");
+	cluster_log_has(&c, "one", "reconnected to the scheduler");
 	ck_assert_int_eq(kill(agent, SIGHUP), 0);
 	cluster_log_has(&c, "one", "SIGHUP: reloaded the token");
-	cluster_log_has(&c, "one", "reconnected to the scheduler");
 	cluster_close(&c);
 }
 END_TEST

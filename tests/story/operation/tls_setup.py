@@ -116,7 +116,7 @@ def rotate_joined(site: Installation) -> None:
     token = site.run("dtss token rotate gpu1 --overlap 0").stdout.strip()
     until(lambda: "rejected this agent" in read("agent.log"), "the rejection")
     Path("work/join.json").write_text(json.dumps({**json.loads(saved), "token": token}))
-    site.run(f"kill -HUP {agent.pid}; touch end; dtss wait 1")
+    site.run("touch end; dtss wait 1")
     site.run("dtss ls --columns tries", "1\n")
     site.run("dtss run -- echo hello", "hello\n")
 
