@@ -136,6 +136,24 @@ static int diagnose(const json_t *cluster)
 	return leader ? CLI_OK : CLI_FAILED;
 }
 
+/* Only the leader knows the state of the file storage. A standby redirects the first request, so the leader gets the second. */
+static void print_leader_warnings(const struct cli *cli, const json_t *known)
+{
+	struct call call = { .timeout_ms = PROBE_SILENCE_MS };
+	const json_t *warning;
+	size_t i, j;
+
+	if (call_round(cli, &call, "GET", "/files", CALL_JSON, NULL) == 0 && call_succeeded(&call))
+		(void)call_round(cli, &call, "GET", "/cluster", CALL_JSON, NULL);
+	json_array_foreach (json_object_get(call.json, "warnings"), i, warning) {
+		for (j = 0; j < json_array_size(known) && !json_equal(json_array_get(known, j), warning);)
+			j++;
+		if (j == json_array_size(known) && json_is_string(warning))
+			say("the leader reports: %s", json_string_value(warning));
+	}
+	call_fini(&call);
+}
+
 int command_cluster_status(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -148,6 +166,9 @@ int command_cluster_status(struct cli *cli)
 			print_cluster(cli, call.json);
 		(void)fflush(stdout); /* The table comes before the diagnosis; main() reports write errors. */
 		status = diagnose(call.json);
+		if (status == CLI_OK &&
+		    !json_is_true(json_object_get(json_array_get(json_object_get(call.json, "members"), 0), "leader")))
+			print_leader_warnings(cli, json_object_get(call.json, "warnings"));
 	}
 	call_fini(&call);
 	return status;
