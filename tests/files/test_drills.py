@@ -220,6 +220,23 @@ def test_postgres_restores_remove_nothing_and_a_failover_keeps_the_owner(site, d
         api.member.stop()
 
 
+def test_every_member_reports_the_stopped_cleanup_after_a_power_failure(site: Installation, directory: Directory) -> None:
+    leader, standby = (site.scheduler(directory, BRIEF + "lead_ms = 2000\n") for _ in range(2))
+    with PostgresDump(site) as method:
+        options = method.create()
+        start(site, leader, options).gc()
+        leader.kill()
+        method.server.control("psql", "-c", "TRUNCATE dtss.intact")  # Crash recovery does this.
+        api = start(site, leader, options)
+        standby.store, *standby.options = options
+        for member in leader, standby.start():
+            until(lambda: ADVICE in Client(member).dtss("cluster", "status", status=None), "the status warns")
+        api.dtss("store", "gc", "--take-over")
+        assert ADVICE not in Client(standby).dtss("cluster", "status")
+        standby.stop()
+        leader.stop()
+
+
 def test_a_redis_restart_keeps_the_owner_and_an_older_snapshot_does_not(site, directory):
     state, old_state = site.path / "production.state", site.path / "old.state"
     with RedisRdb(site) as method:

@@ -59,6 +59,23 @@ def test_nothing_is_written_to_a_bare_mount_point(site: Installation) -> None:
     with storage.unmounted():
         api.member.start()
         until(lambda: "missing from the file storage" in api.member.log(), "the scheduler warns at its start")
+        task = api.waits("printf later >data", "mount it", artifacts=["data"])
+        assert "mount it" in api.dtss("cluster", "status")
+    assert len(api.wait(task)["attempts"]) == 1 and api.artifact(task) == b"later"
+    api.gc()
+    assert "mount it" not in api.dtss("cluster", "status")
+
+
+def test_a_lost_directory_is_replaced_on_request(site: Installation) -> None:
+    storage = Mount(site.path / "files")
+    api = site.serve(storage)
+    api.produce(b"lost")
+    api.member.stop()
+    storage.show("new")
+    api.member.start()
+    until(lambda: "--take-over" in api.dtss("cluster", "status"), "the status has a warning")
+    assert "remove that task" in api.dtss("store", "gc", "--take-over", status=1)
+    assert api.artifact(api.produce(b"new")) == b"new"
 
 
 def test_a_large_file_is_stored_once_under_any_name(api, storage):

@@ -187,7 +187,7 @@ static void add_shortages(struct shown_cluster *shown, const char **warnings, co
 			shown, warnings,
 			"the responding scheduler's TLS certificate expires within 30 days; renew it and send SIGHUP");
 	add_warning(shown, warnings, s->files ? file_service_full_warning(s->files, texts[2], SHORTAGE_CAP) : NULL);
-	add_warning(shown, warnings, s->files ? s->files->duplicate_warning : NULL);
+	add_warning(shown, warnings, s->files && !s->standby ? s->files->cleanup_warning : NULL);
 }
 
 void api_cluster_get(struct exchange *x)

@@ -103,6 +103,10 @@ void api_files_admit(struct exchange *x)
 
 	if (file_service_refuses(x, x->route->handle == api_files_upload))
 		return;
+	if (x->server->files->is_bare) {
+		reply_error(x, DTSS_E_AGAIN, FILES_BARE_TEXT);
+		return;
+	}
 	if (x->server->files->held[TRANSFER_IN] + len > INCOMING_BYTES_MAX) {
 		reply_error(x, DTSS_E_FULL, "the scheduler is receiving too many files at once; try again later");
 		return;

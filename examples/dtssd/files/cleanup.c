@@ -15,6 +15,7 @@
  */
 #define CLEANUP_MS 3600000
 #define CLEANUP_AGAIN_MS 60000
+#define BARE_AGAIN_MS 5000
 #define UNUSED_MS 86400000
 #define VALID_MS 1500 /* The loop runs at least once a second. */
 #define PAGE 100      /* One page is read per round. */
@@ -49,18 +50,18 @@ const struct json_shape api_files_gc_query = { JSON_SHAPE("FileCleanupQuery", gc
 static void report_duplicate(struct file_cleanup *c)
 {
 	struct file_service *f = c->files;
-	const int was_logged = f->duplicate_warning[0] != '\0';
+	const int was_logged = f->cleanup_warning[0] != '\0';
 
-	f->duplicate_warning[0] = '\0';
+	f->cleanup_warning[0] = '\0';
 	if (!c->sweep.duplicate[0] || c->sweep.cells.count > 0 || memchr(c->sweep.is_removed, 1, DTSS_CELLS_MAX))
 		return;
 	snprintf(
-		f->duplicate_warning, sizeof f->duplicate_warning,
+		f->cleanup_warning, sizeof f->cleanup_warning,
 		"files are stored twice: the subdirectory %s of the file storage belongs to another store, such as the "
 		"original of a restore; if that store is no longer in use, delete the subdirectory and run dtss store gc",
 		c->sweep.duplicate);
 	if (!was_logged)
-		log_line(LOG_WARNING, "%s", f->duplicate_warning);
+		log_line(LOG_WARNING, "%s", f->cleanup_warning);
 }
 
 static void finished(struct file_job *job)
@@ -69,13 +70,19 @@ static void finished(struct file_job *job)
 	const struct cleaned cleaned = { c->sweep.removed, c->sweep.removed_bytes,
 					 (uint64_t)c->files->repository.bytes };
 	const struct problem *p = c->failure.code ? &c->failure : job->result ? &job->problem : NULL;
+	const int is_transient = p && p->code == DTSS_E_AGAIN;
+	const char *prefix = p ? "cannot remove unused files: " : "";
+	struct file_service *f = c->files;
 
 	c->state = CLEANUP_IDLE;
 	c->early_ns =
 		c->files->server->now.mono_ns + (c->is_early && !cleaned.removed ? CLEANUP_AGAIN_MS * NS_PER_MS : 0);
-	c->due_ns = c->files->server->now.mono_ns +
-		    (p && p->code == DTSS_E_AGAIN ? CLEANUP_AGAIN_MS : CLEANUP_MS) * NS_PER_MS;
-	if (p)
+	f->is_bare &= is_transient;
+	c->due_ns = f->server->now.mono_ns + (f->is_bare   ? BARE_AGAIN_MS :
+					      is_transient ? CLEANUP_AGAIN_MS :
+							     CLEANUP_MS) *
+						     NS_PER_MS;
+	if (p && (!f->is_bare || c->is_first))
 		log_line(LOG_WARNING, "cannot remove unused files: %s (files = %s)", p->sentence, c->files->location);
 	else if (cleaned.removed > 0)
 		log_line(LOG_INFO, "removed %llu bytes of unused files", (unsigned long long)cleaned.removed_bytes);
@@ -92,6 +99,9 @@ static void finished(struct file_job *job)
 		c->files->pool.full_ns = 0;
 	if (!p)
 		report_duplicate(c);
+	else if (!is_transient || f->is_bare)
+		snprintf(f->cleanup_warning, sizeof f->cleanup_warning, "%s%s",
+			 f->is_bare ? "file transfers wait: " : prefix, p->sentence);
 	if (!c->client)
 		return;
 	if (p)
@@ -159,6 +169,7 @@ static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *ans
 static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 {
 	char ref[REF_CAP];
+	int is_bare = 0;
 
 	for (size_t i = 0; i < answer->u.list.count; i++) {
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
@@ -168,8 +179,10 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
 
 			ref_of_attempt(ref, task, task->attempts[a].fence);
-			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count)
+			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count) {
 				sweep_require(&c->sweep, ref);
+				is_bare = c->may_be_bare;
+			}
 			if (!dtss_task_state_terminal(task->state))
 				name_set_add(&c->sweep.running, ref);
 			if (!c->is_early || task->state > DTSS_TASK_SUCCEEDED || task->attempt_count == 1) {
@@ -185,8 +198,14 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		}
 	}
 	c->last_task = answer->u.list.next;
-	if (c->last_task == 0)
+	/* An artifact that was stored during this scan has added bytes. */
+	if (is_bare && c->files->repository.bytes == 0) {
+		c->files->is_bare = 1;
+		problem_set(&c->failure, DTSS_E_AGAIN, FILES_BARE_TEXT);
+		finish(c);
+	} else if (c->last_task == 0) {
 		next_cell(c);
+	}
 }
 
 void file_cleanup_answered(struct file_cleanup *c, const struct dtss_answer *answer)
@@ -248,10 +267,13 @@ static void begun(struct file_job *job)
 	if (job->result >= 0 && !c->files->ownership.is_owner)
 		job->result = problem_set(
 			&job->problem, DTSS_E_CONFLICT,
-			"this store is not the owner of its files, because it is a copy, was restored or has moved; "
-			"if the original store is no longer in use, run dtss store gc --take-over");
+			"this store is not the owner of its files, because it is a copy, was restored or has moved, or after a "
+			"power failure; if no other copy of the store is in use, run dtss store gc --take-over");
 	/* An empty storage needs no cleanup, but may have lost every file, or have been unmounted since before the start. */
-	if (job->result > 0 && (c->client || c->is_first))
+	c->files->is_bare &= job->result != 0;
+	c->may_be_bare = job->result > 0 && (c->is_first || c->files->is_bare) && !c->sweep.takes_over &&
+			 !c->files->is_default && c->files->pool.prototype.storage.ops == &storage_directory;
+	if (job->result > 0 && (c->client || c->is_first || c->may_be_bare))
 		return;
 	c->sweep.live.is_incomplete = job->result != 0;
 	if (job->result < 0)

@@ -9,6 +9,8 @@
 
 /* The scheduler's side of uploads and artifacts; see dtss_files(7). */
 #define FILES_BYTES_DEFAULT (UINT64_C(100) << 30)
+#define FILES_BARE_TEXT                                                                                                \
+	"all artifacts are missing from the file storage; mount it, or run dtss store gc --take-over if they are lost"
 
 /* Each kind of transfer has its own memory budget, so slow clients of one kind do not block the others. */
 enum transfer_kind { TRANSFER_IN, TRANSFER_OUT, TRANSFER_STREAM, TRANSFER_KINDS };
@@ -22,6 +24,7 @@ struct file_cleanup {
 	uint64_t early_ns; /* A full storage starts a cleanup if it refuses a file after this time. */
 	int is_early;
 	int is_first;            /* in its epoch */
+	int may_be_bare;         /* 1: the directory has been empty since this scheduler began to lead. */
 	struct exchange *client; /* NULL: it runs by itself */
 	struct problem failure;
 	struct ask ask;
@@ -57,7 +60,8 @@ struct file_service {
 	struct cell_check cells;
 	struct file_cleanup cleanup;
 	struct member_check check;
-	char duplicate_warning[STORE_NAME_CAP + 256]; /* "": the last cleanup found no second copy of the files */
+	char cleanup_warning[PROBLEM_SENTENCE_MAX + 32]; /* from the last cleanup; "": none */
+	int is_bare; /* 1: the directory looks like a bare mount point, so writes wait. */
 };
 
 /* store_file may be "". Returns 0, or the problem. */
