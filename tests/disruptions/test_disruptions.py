@@ -339,6 +339,23 @@ def test_an_unmounted_directory(production: Production) -> None:
     production.verify_end()
 
 
+@pytest.mark.parametrize("production", ["directory"], indirect=True)
+def test_the_scheduler_and_its_database_crash_together(production):
+    """This looks like a restore, so the second round has fencing tokens of more than 32 bits."""
+    production.submit()
+    production.scheduler.kill()
+    production.database.control("kill")
+    production.outage()
+    production.database.start()
+    production.scheduler.start()
+    production.verify_round()
+    production.submit()
+    assert production.api.wait(max(production.kept))["attempts"][0]["fence"] >= 2 ** 32
+    production.open_gate()
+    production.verify_round()
+    assert {task: production.api.artifact(task) for task in production.kept} == production.kept
+
+
 @pytest.mark.parametrize("production", ["s3"], indirect=True)
 def test_disruptions(production):
     plan = []
