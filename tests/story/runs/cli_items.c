@@ -91,7 +91,9 @@ START_TEST(run_prints_whole_outputs_in_order)
 	      3, "no\ndtss: task 1[1] (b): exit 3");
 	ck_assert_str_eq(run.out, "a\na\nb\n");
 	exits("dtss run --each a b c --max-active 1 --max-failed 1 -- false", 1, "0 of 3 indices succeeded");
-	prints("dtss run --each x --retries 1 -- sh -c 'echo $DTSS_ATTEMPT; test $DTSS_ATTEMPT = 2'", "2\n");
+	prints("dtss run --each x --retries 1 -- sh -c 'echo $DTSS_ATTEMPT; test $DTSS_ATTEMPT = 2' 2>err && "
+	       "sed '/waiting: retry backoff/d' err",
+	       "2\n");
 	expect_output(ON_TERMINAL("dtss run --each a --in 1s -- echo"), "-]   0%  0 of 1 ended");
 }
 END_TEST
