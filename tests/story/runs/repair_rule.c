@@ -22,6 +22,7 @@ static const char *const scenarios[] = {
 	"a_mark_changes_no_index",
 	"a_skipped_retry_does_not_hide_stale_indices",
 	"a_dependency_outside_the_run_is_an_input",
+	"a_backfill_replaces_a_cancelled_run_at_a_former_time",
 };
 
 START_TEST(a_repaired_run_is_consistent)

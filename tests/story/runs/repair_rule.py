@@ -317,4 +317,18 @@ def a_dependency_outside_the_run_is_an_input():
     same((site.rerun(run, "--failed"), site.stale(run)), (["a", "b"], {}))
 
 
+def a_backfill_replaces_a_cancelled_run_at_a_former_time() -> None:
+    site = Site()
+    site.deploy({"t": {"until": "false"}})
+    site.dtss("schedule", "backfill", "etl", "--from", "2020-01-01", "--to", "2020-01-02")
+    site.dtss("schedule", "backfill", "etl", "--cancel")
+    site.ran()
+    site.deploy({"t": logs("t")}, cron="0 4 1-5 1 *")
+    cancelled = site.backfill()
+    site.deploy({"w": {"after_run": "etl", "give_up": "1s"}}, "report")
+    same(site.call(f"/runs/{site.backfill('report')}")["state"], "succeeded")
+    same(site.rerun("--schedule", "etl", *PERIOD, "--latest"), ["t"])
+    has(site.spawn("rerun", cancelled, "--latest").finish(0)[1], "processes that period twice")
+
+
 main(globals())

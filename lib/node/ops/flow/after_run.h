@@ -50,6 +50,10 @@ int after_run_window(const struct dtss_node *n, const struct dtss_principal *own
 int after_run_includes(const struct dtss_node *n, const struct run_window *window, const struct dtss_run *run);
 /* Returns the flags for a new run at that time; see RUN_DAY_TIMES_SHIFT. */
 uint32_t after_run_day_flags(const struct node_schedule *one, int64_t slot_ns);
+/* Returns 1 for a cancelled regular run at a time that its schedule no longer has. one may be NULL. */
+int after_run_is_abandoned(const struct node_schedule *one, const struct dtss_run *run);
+/* Returns 1 if the day of such a run has since got a run at a current time, and the page has that run. */
+int after_run_is_replaced(const struct node_schedule *one, const struct dtss_run_page *page, size_t i);
 /* Makes the specification of a retry remember when the first try was submitted. */
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 

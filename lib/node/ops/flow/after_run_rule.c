@@ -214,8 +214,9 @@ int after_run_is_met(const struct dtss_node *n, const struct node_request *r, co
 		return 0;
 	}
 	for (size_t i = 0; i < page->count; i++) /* Another owner may have had a schedule of this name before. */
-		if (page->runs[i]->created_ns > one->slots.created_ns ||
-		    scope_hash(page->runs[i]->owner) == scope_hash(one->plan.def.task->owner))
+		if ((page->runs[i]->created_ns > one->slots.created_ns ||
+		     scope_hash(page->runs[i]->owner) == scope_hash(one->plan.def.task->owner)) &&
+		    !after_run_is_replaced(one, page, i))
 			rule_count(&t, window, page->runs[i]);
 	if (t.succeeded > 0 && t.succeeded < t.expected && rule_was_complete(n, one, window->times, t))
 		t.expected = t.succeeded;

@@ -124,6 +124,24 @@ static int window_is_scheduled(const struct node_schedule *one, int64_t ns)
 	return timetable_count(&t, (struct span){ ns, ns }, 1, &ns) > 0;
 }
 
+int after_run_is_abandoned(const struct node_schedule *one, const struct dtss_run *run)
+{
+	return one != NULL && run->state == DTSS_RUN_CANCELLED && run->local_time != NULL &&
+	       run->scheduled_ns % CRON_SECOND_NS == 0 && !window_is_scheduled(one, run->scheduled_ns);
+}
+
+int after_run_is_replaced(const struct node_schedule *one, const struct dtss_run_page *page, size_t i)
+{
+	const struct dtss_run *run = page->runs[i], *other;
+
+	for (size_t at = after_run_is_abandoned(one, run) ? page->count : 0; at-- > 0;)
+		if ((other = page->runs[at])->created_ns >= run->finished_ns && other->local_time != NULL &&
+		    strncmp(run->local_time, other->local_time, strlen("2027-01-05")) == 0 &&
+		    window_is_scheduled(one, other->scheduled_ns))
+			return 1;
+	return 0;
+}
+
 int after_run_includes(const struct dtss_node *n, const struct run_window *window, const struct dtss_run *run)
 {
 	const struct span times = window->times;

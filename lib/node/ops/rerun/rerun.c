@@ -6,6 +6,7 @@
 #include "node/kernel/warn.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/deps/followers.h"
+#include "node/ops/flow/after_run.h"
 
 /*
  * A rerun does all that was asked, or nothing. It reads and plans every run first, and then changes the engine in one step:
@@ -208,6 +209,12 @@ static int rerun_warn(struct dtss_node *n, struct node_request *r, struct dtss_t
 		    node_warn(n, r, specs, 0, DTSS_WARNING_OLD_DEFINITION,
 			      "the schedule has changed, but the rerun uses the run's old definition; add --latest "
 			      "for the current one, or --allow old_definition"))
+			return 1;
+		if (plan->selected > 0 && after_run_is_abandoned(one, &plan->run) &&
+		    after_run_day_flags(one, plan->run.scheduled_ns) != 0 &&
+		    node_warn(n, r, specs, 0, DTSS_WARNING_REPEATED_BACKFILL,
+			      "the schedule no longer has the time of a cancelled run; if a backfill "
+			      "has replaced that run, the rerun processes that period twice"))
 			return 1;
 	}
 	return 0;
@@ -495,11 +502,16 @@ static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct nod
 static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_store_done *done)
 {
-	const struct dtss_run_page *page = &r->run_list->page;
+	struct dtss_run_page *page = &r->run_list->page;
+	const struct dtss_run **runs = r->run_list->runs;
 	size_t at;
 	const struct node_schedule *one = schedule_find(n, r->rerun->query.schedule, &at);
 
 	(void)done;
+	for (size_t i = page->count; i-- > 0;) /* Only a day with one time is certain to be replaced as a whole. */
+		if (after_run_is_replaced(one, page, i) &&
+		    after_run_day_flags(one, runs[i]->scheduled_ns) >> RUN_DAY_TIMES_SHIFT == 1)
+			memmove(runs + i, runs + i + 1, (--page->count - i) * sizeof(struct dtss_run *));
 	if (page->count == 0 && rerun_is_repeated(n, now, r))
 		return; /* Its own runs no longer have the states that it selects. */
 	if (page->next != 0)
