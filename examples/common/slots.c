@@ -60,9 +60,10 @@ void slots_period(const struct dtss_schedule_view *view, const struct dtss_cron 
 		period->day_ns = day_start(zone, slot_ns, 0);
 		period->day_end_ns = day_start(zone, slot_ns, 1);
 		period->length_ns = period->day_end_ns - period->day_ns;
+		period->day_count = 0;
 		for (int64_t at = slots_start(view, cron, period->day_ns);
 		     dtss_cron_next(cron, zone, view->schedule->rules, at, &next) == 0 && next < period->day_end_ns;
-		     at = next)
+		     at = next, period->day_count++)
 			if (at >= period->day_ns && next - at < period->length_ns)
 				period->length_ns = next - at;
 	}

@@ -17,6 +17,7 @@ int slots_excluded(const struct dtss_schedule *schedule, const struct dtss_zone 
 struct slot_period {
 	int64_t from_ns, to_ns;                /* The end is exclusive. */
 	int64_t day_ns, day_end_ns, length_ns; /* kept for the next time of the same day */
+	size_t day_count;                      /* the scheduled times of that day */
 };
 
 /*

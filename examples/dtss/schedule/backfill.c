@@ -33,6 +33,7 @@ struct backfill {
 	json_int_t runs;             /* of the schedule, as last heard */
 	json_t *slots;               /* its names are the slots to fire */
 	json_t *stored;              /* its names are the slots that have a task */
+	json_t *days;                /* for each local date, an object whose names are the times of its runs */
 	struct backfill_time *times; /* in order, with those of excluded days */
 	size_t count;
 	int64_t margin_ns; /* how far a run from another time zone may be from its period; 0 if runs are too frequent */
@@ -97,6 +98,39 @@ static int compare_period(const void *key, const void *time)
 	return *(const int64_t *)key < period->from_ns ? -1 : *(const int64_t *)key >= period->to_ns;
 }
 
+static json_t *runs_of_day(const struct backfill *b, int64_t ns)
+{
+	char date[RFC3339_LEN];
+
+	rfc3339_format(date, ns + dtss_zone_offset(b->period.clocks, ns) * NS_PER_S, 0);
+	date[strlen("2027-01-05")] = '\0';
+	if (!json_object_get(b->days, date))
+		(void)json_object_set_new(b->days, date, json_object());
+	return json_object_get(b->days, date);
+}
+
+/* After an edit, a day can have all its runs although one of the new periods has none. */
+static int drop_complete_days(struct backfill *b)
+{
+	size_t dropped = 0, doubtful = 0;
+	char slot[RFC3339_LEN];
+
+	for (const struct backfill_time *time = b->times; b->margin_ns && time < b->times + b->count; time++) {
+		const size_t runs = json_object_size(runs_of_day(b, time->ns));
+
+		rfc3339_format(slot, time->ns, 0);
+		dropped += runs > 0 && runs == time->period.day_count && json_object_del(b->slots, slot) == 0;
+		doubtful += runs > time->period.day_count && json_object_get(b->slots, slot);
+	}
+	if (dropped > 0)
+		say("skipped %zu of the scheduled times, because the day has all its runs at other times; see --force",
+		    dropped);
+	return doubtful == 0 ?
+		       0 :
+		       warn_request(b->cli->task, DTSS_WARNING_REPEATED_BACKFILL,
+				    "the backfill adds to a day that already has more runs than scheduled times");
+}
+
 /* Drops the slot in whose period a run was scheduled. Manual runs and signals never fall on a whole second. */
 static void drop_period(struct backfill *b, int64_t ns, const char *local)
 {
@@ -107,6 +141,9 @@ static void drop_period(struct backfill *b, int64_t ns, const char *local)
 	snprintf(wall, sizeof wall, "%.*s", (int)WALL_LEN, local);
 	if (b->margin_ns && wall[0] && strncmp(wall, period_text(&b->period, ns, 0, slot), WALL_LEN) != 0)
 		(void)zoneinfo_time(wall, b->period.clocks, &own); /* The run processed its own local time. */
+	rfc3339_format(slot, ns, 0);
+	if (ns % NS_PER_S == 0)
+		(void)json_object_set_new(runs_of_day(b, own), slot, json_true());
 	time = bsearch(&own, b->times, b->count, sizeof *time, compare_period);
 	if (!time || ns % NS_PER_S != 0)
 		return;
@@ -243,7 +280,7 @@ static int drop_those_that_ran(struct backfill *b)
 		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : runs_tell(b->cli, &call);
 	json_decref(runs);
 	call_fini(&call);
-	return rc == 0 ? warn_unreachable(b) : rc;
+	return rc == 0 && drop_complete_days(b) == 0 ? warn_unreachable(b) : -1;
 }
 
 /* A backfill is the way to run the times before a schedule began, so they are not an error. */
@@ -320,6 +357,7 @@ static int backfill(struct cli *cli, const json_t *schedule)
 			      .schedule = schedule,
 			      .runs = task_number(schedule, "runs"),
 			      .slots = json_object(),
+			      .days = json_object(),
 			      .stored = json_object() };
 	char *body = NULL;
 	int rc = -1;
@@ -331,6 +369,7 @@ static int backfill(struct cli *cli, const json_t *schedule)
 	free(body);
 	free(b.times);
 	json_decref(b.slots);
+	json_decref(b.days);
 	json_decref(b.stored);
 	period_close(&b.period);
 	return rc;

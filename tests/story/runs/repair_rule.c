@@ -23,6 +23,7 @@ static const char *const scenarios[] = {
 	"a_skipped_retry_does_not_hide_stale_indices",
 	"a_dependency_outside_the_run_is_an_input",
 	"a_backfill_replaces_a_cancelled_run_at_a_former_time",
+	"a_backfill_leaves_a_complete_day_alone",
 };
 
 START_TEST(a_repaired_run_is_consistent)

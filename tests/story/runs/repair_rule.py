@@ -331,4 +331,12 @@ def a_backfill_replaces_a_cancelled_run_at_a_former_time() -> None:
     has(site.spawn("rerun", cancelled, "--latest").finish(0)[1], "processes that period twice")
 
 
+def a_backfill_leaves_a_complete_day_alone() -> None:
+    site = Site()
+    for hours, count in ("6,18", 2), ("7,15", 2), ("7,15,23", 3):
+        site.deploy({"t": "true"}, cron=f"0 {hours} 1-5 1 *")
+        site.backfill()
+        same(len(site.runs("etl")), count)
+
+
 main(globals())
