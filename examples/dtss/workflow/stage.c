@@ -156,7 +156,7 @@ static int is_moment(const struct stage *s, size_t task)
 	return !s->over && s->moment->task == task && !s->moment->step;
 }
 
-/* Asking the node invalidates work->spec, so a final task is started from a copy. */
+/* Asking the node invalidates work->spec, so a task that needs the outcomes of others is started from a copy. */
 static struct process *spawn_with_outcome(struct stage *s, const struct dtss_work *work, size_t task)
 {
 	struct dtss_work final = *work;
@@ -165,7 +165,7 @@ static struct process *spawn_with_outcome(struct stage *s, const struct dtss_wor
 	size_t len;
 	void *bytes;
 
-	if (!group_outcome_wanted(work->spec))
+	if (!group_outcome_wanted(work->spec) && (work->spec->after_count == 0 || work->spec->array_of))
 		return stage_spawn(s, work, task);
 	len = dtss_spec_encode(work->spec, NULL, 0);
 	bytes = malloc(len);
@@ -173,7 +173,8 @@ static struct process *spawn_with_outcome(struct stage *s, const struct dtss_wor
 	    dtss_spec_decode(bytes, len, dtss_mem_libc(), &copy) != 0)
 		abort();
 	final.spec = copy;
-	if (look_at_outcome(s, group_outcome_wanted(copy)) == 0)
+	if (look_at_ends(s) == 0 &&
+	    (!group_outcome_wanted(copy) || look_at_outcome(s, group_outcome_wanted(copy)) == 0))
 		p = stage_spawn(s, &final, task);
 	json_decref(s->outcome);
 	s->outcome = NULL;

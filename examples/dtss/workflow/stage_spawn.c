@@ -12,6 +12,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/array_list.h"
+#include "common/task_spec.h"
 
 /* A process as an agent starts it: its command, its environment, and where results are. */
 
@@ -129,7 +130,10 @@ static int link_indices(const struct stage *s, size_t parent, const char *dir)
 		snprintf(to, sizeof to, "%s/%" PRIu32, dir, indices[i]);
 		(void)link_result(s, parent, DTSS_ARRAY_TASK(s->ids[parent].v, indices[i]), to);
 	}
-	return 0;
+	if (s->states[parent] != DTSS_TASK_SKIPPED && !task_spec_has_items(&s->specs[parent]))
+		return 0;
+	/* Safe to delete: only an empty directory is removed. */
+	return s->states[parent] > DTSS_TASK_SUCCEEDED && rmdir(dir) == 0 ? -1 : 0;
 }
 
 /* Of those that it waited for: a file called by its id, and a link by its name. Of an array, an index gets its counterpart's. */

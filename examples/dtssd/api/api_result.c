@@ -35,8 +35,9 @@ struct page {
 	uint64_t number;
 	uint32_t indices[ARRAY_RESULTS_PAGE];
 	size_t count, done;
-	size_t skip;  /* indices that the agent has from earlier responses */
-	size_t pages; /* 0 if the task is no array, or too large a one */
+	size_t skip;   /* indices that the agent has from earlier responses */
+	size_t pages;  /* 0 if the task is no array, or too large a one */
+	int has_entry; /* 1: a try of the array is unfinished, has succeeded, or has a succeeded index. */
 	struct text body;
 };
 
@@ -442,12 +443,16 @@ static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	struct look *look = x->state;
 	struct page *page = &look->page;
 	size_t first = (size_t)page->number * ARRAY_RESULTS_PAGE, total;
+	struct dtss_task_links links = { .size = sizeof links };
 	uint32_t all[ARRAY_RESULTS_MAX];
 
 	if (!is_array(task)) {
 		page_next(x);
 		return;
 	}
+	(void)dtss_node_answer_links(x->server->node, 0, &links);
+	page->has_entry |= !dtss_task_state_terminal(task->state) || task->state == DTSS_TASK_SUCCEEDED ||
+			   links.indices.succeeded > 0;
 	total = array_indices(x, task, all);
 	page->pages = total ? (total + ARRAY_RESULTS_PAGE - 1) / ARRAY_RESULTS_PAGE :
 			      (size_t)task_spec_has_items(task->spec);
@@ -457,6 +462,10 @@ static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 		none(x, DTSS_E_NOT_FOUND, "has too many indices");
 	} else if (task_spec_earlier_array(task->spec, task->retry_of.v)) {
 		visit(x, look->must_exist = task->retry_of.v, look_for_page);
+	} else if (!page->has_entry && (task_spec_has_items(task->spec) ||
+					(task->state == DTSS_TASK_SKIPPED && task->cause == DTSS_CAUSE_LEFT_OUT))) {
+		page->pages = 0;
+		none(x, DTSS_E_NOT_FOUND, "has no succeeded index");
 	} else {
 		page_next(x);
 	}

@@ -24,6 +24,7 @@ static const char *const scenarios[] = {
 	"a_dependency_outside_the_run_is_an_input",
 	"a_backfill_replaces_a_cancelled_run_at_a_former_time",
 	"a_backfill_leaves_a_complete_day_alone",
+	"an_array_without_a_success_has_no_results",
 };
 
 START_TEST(a_repaired_run_is_consistent)

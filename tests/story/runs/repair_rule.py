@@ -339,4 +339,13 @@ def a_backfill_leaves_a_complete_day_alone() -> None:
         same(len(site.runs("etl")), count)
 
 
+def an_array_without_a_success_has_no_results() -> None:
+    site = Site()
+    site.deploy({"no": {"if": "false", "run": "true"}, "two": "seq 2 >$DTSS_RESULT", "zero": ": >$DTSS_RESULT",
+                 "out": {"for_each": "no", "run": "true"}, "empty": {"for_each": "zero", "run": "true"},
+                 "bad": {"for_each": "two", "run": "false"}, "half": {"for_each": "two", "run": "test $DTSS_ITEM = 1"},
+                 "list": logs("$(ls $DTSS_RESULTS)", after=["any:out", "any:empty", "any:bad", "any:half"])})
+    same([name for name in site.rerun(site.backfill(), "--task", "list") if name.isalpha()], ["empty", "half"])
+
+
 main(globals())
