@@ -82,6 +82,8 @@ static int check_incomplete(const struct cli *cli, const char *name)
 		if (strcmp(task_text(run, "state"), "failed") == 0 || strcmp(task_text(run, "state"), "cancelled") == 0)
 			status = CLI_FAILED;
 	}
+	if (task_number(run, "stale") > 0)
+		say("warning: tasks were computed from outdated inputs; use dtss rerun %s --failed", name);
 	json_decref(run);
 	return status;
 }

@@ -119,14 +119,14 @@ struct judge_flow {
 	uint64_t source;                          /* The task that lists this array's items, or 0. */
 	uint64_t items_fence;                     /* The attempt that has listed its items, or 0. */
 	int64_t awaited_ns;                       /* The scheduled time of the run that it still waits for, or 0. */
-	int64_t waited_ns;                        /* The same after a successful wait, */
+	int64_t waited_ns;                        /* The same after a successful or optional wait, */
 	uint64_t waited_seq;                      /* which ended in the batch with this last event. */
 	uint64_t first_grant_seq, last_grant_seq; /* of its attempts; 0: it has had none */
 	int64_t least_grant_wall;
 	uint8_t is_mark;     /* It has DTSS_LABEL_MARKED, unlike the waiting task that a mark has finished. */
 	uint8_t condition;   /* of its specification. 0: none; 1: if; 2: unless */
 	uint32_t conditions; /* likewise, in two bits for each member of its scheduled workflow */
-	uint8_t allows_failure, has_work;
+	uint8_t allows_failure, has_work, gave_up;
 	uint8_t needs_condition, has_passed;
 	uint8_t said_passed;            /* Its record says that the condition has let it run. */
 	uint8_t passes;                 /* The state after an intermediate event, or 0. */

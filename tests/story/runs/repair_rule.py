@@ -348,4 +348,17 @@ def an_array_without_a_success_has_no_results() -> None:
     same([name for name in site.rerun(site.backfill(), "--task", "list") if name.isalpha()], ["empty", "half"])
 
 
+def an_optional_wait_that_gave_up_becomes_stale() -> None:
+    site = Site()
+    site.deploy({"t": "test -e ok"})
+    site.deploy({"w": logs("w", after_run="etl", give_up="1s", allow_failure=True)}, "report")
+    source, report = site.backfill(), site.backfill("report")
+    same(site.stale(report), {})
+    Path("ok").touch()
+    site.rerun(source)
+    same(site.stale(report), {"w": source})
+    has(site.spawn("wait", "--group", report).finish(0)[1], "outdated inputs")
+    same((site.rerun(report, "--stale"), site.stale(report)), (["w"], {}))
+
+
 main(globals())

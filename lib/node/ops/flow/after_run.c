@@ -196,8 +196,11 @@ static int run_wait_look(struct dtss_node *n, struct dtss_time now, const struct
 			node_pending_wake(n, wait->poll_ns);
 		if (wait->state == RUN_WAIT_MET && !run_wait_is_hidden(n, owner, key.schedule))
 			verdict = VERDICT_RUN_SUCCEEDED;
-		if (verdict == VERDICT_RUN_SUCCEEDED &&
-		    (rc = run_input_record(n, now, task, wait->times, wait->stamp)) < 0)
+		key.stamp = wait->stamp;
+		if (verdict == VERDICT_GAVE_UP && key.stamp.finished_ns < now.wall_ns)
+			key.stamp.finished_ns = now.wall_ns; /* An active run may hide an earlier success. */
+		if ((verdict == VERDICT_RUN_SUCCEEDED || (task->spec->allow_failure && now.wall_ns >= deadline)) &&
+		    (rc = run_input_record(n, now, task, wait->times, key.stamp)) < 0)
 			return rc;
 	}
 	if (verdict == VERDICT_RUN_SUCCEEDED || now.wall_ns >= deadline)

@@ -475,7 +475,8 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 		is_stale |= task->awaited != NULL;
 	}
 	for (const struct run_input *input = plan->read->history->inputs; input != NULL; input = input->next)
-		if (input->broken != NULL && run_input_task(plan->read->history, input) != NULL)
+		if (input->broken != NULL && run_input_task(plan->read->history, input) != NULL &&
+		    !(keep_links(rerun_find_id(plan, input->first)->past->basis->view)->flow & FLOW_NEEDS_RUN))
 			rerun_find_id(plan, input->first)->awaited = input->broken;
 	if (query->flags & DTSS_RERUN_STALE && !is_stale)
 		plan->count = 0;

@@ -121,9 +121,11 @@ struct run_task *run_input_task(const struct run_history *h, const struct run_in
 
 	if (task == NULL || input->reason != DTSS_REPAIR_STALE_RUN || !run_task_has_inputs(task))
 		return NULL;
-	return task->basis->view->spec->after_run != NULL && !(keep_links(task->basis->view)->flow & FLOW_NEEDS_RUN) ?
-		       task :
-		       NULL;
+	const struct dtss_task_view *view = task->basis->view;
+	const uint64_t flow = keep_links(view)->flow;
+	const int went_without = view->spec->allow_failure && flow / FLOW_VERDICT == VERDICT_GAVE_UP;
+
+	return view->spec->after_run != NULL && (!(flow & FLOW_NEEDS_RUN) || went_without) ? task : NULL;
 }
 
 int run_inputs_settle(struct dtss_node *n, struct dtss_time now, const struct run_history *h, struct dtss_run *run)

@@ -102,8 +102,8 @@ static struct judge_stale stale_awaited(struct sim *s, const struct judge_task *
 	for (const struct judge_run *run = s->judge.runs; run <= &s->judge.runs[JUDGE_AT(s->judge.last_id)]; run++) {
 		if (run->name[0] != 's' || run->now.scheduled_ns != t->flow.waited_ns)
 			continue;
-		sum.may_wait |= run->now.state < DTSS_RUN_SUCCEEDED || run->changed_seq > seq;
-		sum.is_broken |= run->now.state > DTSS_RUN_SUCCEEDED;
+		sum.may_wait |= !t->flow.gave_up && (run->now.state < DTSS_RUN_SUCCEEDED || run->changed_seq > seq);
+		sum.is_broken |= !t->flow.gave_up && run->now.state > DTSS_RUN_SUCCEEDED;
 		if (run->succeeded_seq >= t->flow.waited_seq)
 			sum.may = ~0U;
 		if (run->succeeded_seq > t->flow.waited_seq && run->succeeded_seq <= seq && !run->forgotten &&
