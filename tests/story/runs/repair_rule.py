@@ -361,4 +361,28 @@ def an_optional_wait_that_gave_up_becomes_stale() -> None:
     same((site.rerun(report, "--stale"), site.stale(report)), (["w"], {}))
 
 
+def a_retry_or_mark_warns_about_outdated_inputs() -> None:
+    def errors(command: str, *more: str) -> str:
+        text = site.spawn(command, site.id("t"), *more).finish(0)[1]
+        site.ran()
+        return text
+
+    site = Site()
+    tasks = {"w": {"after_run": "etl"}, "t": {"run": "false", "after": "w"}, "v": "echo $u"}
+    site.deploy({"load": "test ! -e bad"})
+    site.deploy(tasks, "report", {"set": {"u": "F"}})
+    source, report = site.backfill(), site.backfill("report")
+    same(errors("retry"), "")
+    site.deploy({**tasks, "v": "echo new $u"}, "report", {"set": {"u": "F"}})
+    has(errors("retry"), "the schedule has changed")
+    has(site.spawn("retry", "--group", report).finish(0)[1], "the schedule has changed")
+    site.ran()
+    site.rerun(report, "--latest", "--task", "v", "--set", "u=C")
+    Path("bad").touch()
+    site.rerun(source)
+    text = errors("mark", "succeeded")
+    for part in "the schedule has changed", "earlier value of u", "its output may be partial":
+        has(text, part)
+
+
 main(globals())

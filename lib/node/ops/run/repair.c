@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include <string.h>
 #include "codec/turn.h"
-#include "node/ops/ops.h"
+#include "node/kernel/warn.h"
+#include "node/ops/run/stale.h"
 
 /* The retry of a task makes its finished run active again, and so has to wait for the run's turn. */
 
@@ -56,6 +58,35 @@ static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
+/* Unlike a rerun, a retry or mark keeps definitions and finished waits. h may be NULL. Returns as node_warn() does. */
+static int repair_warn(struct dtss_node *n, struct node_request *r, const struct dtss_run *run,
+		       const struct run_history *h)
+{
+	const struct node_schedule *one = run->schedule != NULL ? schedule_find(n, run->schedule, &(size_t){ 0 }) :
+								  NULL;
+	const struct dtss_task_spec lenient = { .size = sizeof lenient, .allow = r->specs->allow };
+	const char *try = slot_label(r->specs, DTSS_LABEL_TRY);
+	char latest[16];
+
+	if (r->follower || r->for_finals || r->warnings != NULL || r->keep.failed)
+		return 0;
+	for (const struct run_input *input = h != NULL ? h->inputs : NULL; input != NULL; input = input->next)
+		if (input->broken != NULL &&
+		    node_warn(
+			    n, r, &lenient, 0, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+			    "a run that this run has waited for is active again or has failed since, so its output may be "
+			    "partial; a retry or mark does not wait for it, but dtss rerun does"))
+			return 1;
+	(void)snprintf(latest, sizeof latest, "%lu", (unsigned long)run->tries);
+	return one != NULL && one->plan.def.task_count > 0 && run->version != 0 &&
+	       access_same_owner(one->plan.def.task, r->specs) &&
+	       (run->version != workflow_version(one) ||
+		(run->flags & DTSS_RUN_MIXED && (try == NULL || strcmp(try, latest) != 0))) &&
+	       node_warn(n, r, &lenient, 0, DTSS_WARNING_OLD_DEFINITION,
+			 "the schedule has changed, but after a retry or mark, the task and its dependents keep the "
+			 "definitions of their last tries; use dtss rerun --latest --task for the current ones");
+}
+
 int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, run_read_done *again,
 		   struct node_run **ret_entry)
 {
@@ -66,7 +97,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 
 	*ret_entry = NULL;
 	if (active != NULL && run_is_active(&active->record.run)) {
-		if (repair_refuse_index(n, r))
+		if (repair_refuse_index(n, r) || repair_warn(n, r, &active->record.run, NULL))
 			return 1;
 		if (active->record.run.tries > 1)
 			run_unchain(&r->keep, r->specs);
@@ -84,7 +115,12 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 		return repair_refuse_index(n, r); /* Retention has removed the record too. */
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;
-	if (repair_refuse_index(n, r))
+	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL && r->specs->after_count > 0 &&
+	    !r->follower && !r->for_finals) {
+		run_assess(n, now, r, r->run_read, 0, again);
+		return 1;
+	}
+	if (repair_refuse_index(n, r) || repair_warn(n, r, read->run, read->history))
 		return 1;
 	run_unchain(&r->keep, r->specs);
 	*ret_entry = run_new(n, read->run);

@@ -165,7 +165,8 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 	h->may_hide_success |= run->tries > 1 && run->state != DTSS_RUN_SUCCEEDED;
 	if (run_stamp_add(&h->stamp, run))
 		h->input->newer = stale_name(r, run);
-	if (run->state > DTSS_RUN_SUCCEEDED && run->finished_ns > h->input->stamp.finished_ns)
+	if ((run->state > DTSS_RUN_SUCCEEDED && run->finished_ns > h->input->stamp.finished_ns) ||
+	    (r->rerun == NULL && run_is_active(run)))
 		h->input->broken = stale_name(r, run);
 	if (r->run_list->query.op == RUN_LIST_SUCCESSES)
 		h->stamp.tries = 0; /* The recorded sum may not include these runs, so only their times count. */

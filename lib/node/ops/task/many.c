@@ -375,6 +375,9 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 
 	DTSS_ASSERT(m->parts > 0);
 	m->parts--;
+	if (result == 0 && part->warnings != NULL && r->warnings == NULL) /* The first warning stands for all. */
+		r->warnings = keep_bytes(&r->keep, &(struct node_warning){ .warning = part->warnings->warning },
+					 sizeof *r->warnings);
 	if (result == 0 && part->answer.type == DTSS_REQUEST_FIND) {
 		many_page(n, m, &part->answer);
 	} else if (part->answer.token == MANY_ADMITS) {
