@@ -27,6 +27,7 @@ static const char *const scenarios[] = {
 	"an_array_without_a_success_has_no_results",
 	"an_optional_wait_that_gave_up_becomes_stale",
 	"a_retry_or_mark_warns_about_outdated_inputs",
+	"a_wait_across_midnight_gets_a_warning",
 };
 
 START_TEST(a_repaired_run_is_consistent)

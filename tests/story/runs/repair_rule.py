@@ -385,4 +385,12 @@ def a_retry_or_mark_warns_about_outdated_inputs() -> None:
         has(text, part)
 
 
+def a_wait_across_midnight_gets_a_warning() -> None:
+    site = Site()
+    for cron, warns in ("30 22 * * *", True), ("30 21 * * *", False), ("30 * * * *", False):
+        site.deploy({"t": "true"}, cron=cron)
+        site.deploy({"w": {"after_run": "etl", "give_up": "1s"}}, "report", tz="Europe/Berlin")
+        same("another date" in site.spawn("schedule", "fire", "report").finish(0)[1], warns)
+
+
 main(globals())

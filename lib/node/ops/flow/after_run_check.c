@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include "codec/cut.h"
+#include "cron/cron.h"
 #include "node/kernel/cluster/gate.h"
+#include "node/kernel/warn.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/schedule/schedule_rename.h"
 
@@ -185,4 +187,36 @@ int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const 
 		waits |= spec_has_text(spec.after_run);
 	}
 	return waits && !is_preview && awaited_check_cycle(n, r, def);
+}
+
+static int awaited_changes_date(const struct timetable t, const struct dtss_zone *zone, int64_t ns)
+{
+	const int64_t hour = 3600 * CRON_SECOND_NS, month = hour * 24 * 31;
+
+	for (int i = 0; i < 12 && t.zone != zone && ns < INT64_MAX - 2 * month; i++, ns += month)
+		if (timetable_count(&t, (struct span){ ns, ns + month }, 1, &ns) == 1 &&
+		    timetable_count(&t, (struct span){ ns - 22 * hour, ns + 22 * hour }, 2, &ns) == 1 &&
+		    (ns / CRON_SECOND_NS + dtss_zone_offset(zone, ns)) / CRON_DAY_S !=
+			    (ns / CRON_SECOND_NS + dtss_zone_offset(t.zone, ns)) / CRON_DAY_S)
+			return 1;
+	return 0;
+}
+
+int after_run_warn_zones(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct node_schedule *one)
+{
+	for (size_t i = 0; i < plan_task_count(&one->plan.def); i++) {
+		const struct dtss_task_spec *spec = &one->plan.task[i];
+		const struct node_schedule *target =
+			spec->after_run != NULL ? after_run_target(n, r->principal, spec->after_run) : NULL;
+
+		if (target != NULL && !spec->after_run_same_time && !awaited_is(n, spec->after_run, &one->plan.def) &&
+		    !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY)) &&
+		    awaited_changes_date(schedule_timetable(target), schedule_timetable(one).zone, now.wall_ns))
+			return node_warn(n, r, NULL, i, DTSS_WARNING_DOUBTFUL_DEPENDENCY,
+					 "an awaited run can have another date in this schedule's time zone, so "
+					 "after_run may accept the wrong day, or find no run when the clocks "
+					 "change; give both schedules one zone, or allow doubtful_dependency");
+	}
+	return 0;
 }

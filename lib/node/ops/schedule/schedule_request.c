@@ -320,7 +320,7 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 			schedule_preview(n, now, r, made);
 			return;
 		}
-		if (old != NULL && schedule_warn_reverted(n, r, made, old)) {
+		if ((old != NULL && schedule_warn_reverted(n, r, made, old)) || after_run_warn_zones(n, now, r, made)) {
 			schedule_free(n, made);
 			return;
 		}
