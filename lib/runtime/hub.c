@@ -7,14 +7,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 #include "base/units.h"
 #include "node/worker/tune.h"
 #include "runtime/impl.h"
 
-#define HUB_POKE 1            /* In the wake pipe, this byte asks for a turn, and 0 only for a new timeout. */
-#define HUB_STACK_MIN 1048576 /* The default of musl, 128 KiB, is too little for a scheduler or a handler. */
-#define HUB_TURNS_MAX 16      /* of one call; the thread does the rest */
+#define HUB_POKE 1              /* In the wake pipe, this byte asks for a turn, and 0 only for a new timeout. */
+#define HUB_STACK_MIN 1048576   /* The default of musl, 128 KiB, is too little for a scheduler or a handler. */
+#define HUB_STACK_USUAL 8388608 /* Without a stack limit, the default of glibc drops from this to 2 MiB. */
+#define HUB_TURNS_MAX 16        /* of one call; the thread does the rest */
 
 /* Somebody else's turn may have left less time than the thread waits for, or another connection. */
 static void hub_wake(struct hub *h)
@@ -158,13 +160,16 @@ static void *hub_run(void *ctx)
 
 int hub_thread_create(pthread_t *ret_thread, size_t stack, void *(*run)(void *ctx), void *ctx)
 {
+	struct rlimit limit;
+	const int is_unlimited = getrlimit(RLIMIT_STACK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
+	const size_t least = is_unlimited ? HUB_STACK_USUAL : HUB_STACK_MIN;
 	pthread_attr_t attributes;
 	int error = pthread_attr_init(&attributes);
 
 	if (error != 0)
 		return error;
-	if (stack == 0 && (pthread_attr_getstacksize(&attributes, &stack) != 0 || stack < HUB_STACK_MIN))
-		stack = HUB_STACK_MIN;
+	if (stack == 0 && (pthread_attr_getstacksize(&attributes, &stack) != 0 || stack < least))
+		stack = least;
 	error = pthread_attr_setstacksize(&attributes, stack);
 	if (error == 0)
 		error = pthread_create(ret_thread, &attributes, run, ctx);

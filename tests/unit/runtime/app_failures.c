@@ -176,14 +176,16 @@ static int measure_stack(struct dtss_job *job, void *ret_bytes)
 /* The default is first set to that of musl. */
 START_TEST(handlers_have_a_large_stack)
 {
-	const size_t wanted = _i == 0 ? 1 << 20 : 16 << 20;
+	const size_t wanted = _i == 0 ? 1 << 20 : _i == 1 ? 16 << 20 : 8 << 20;
 	pthread_attr_t small;
 	size_t bytes = 0;
 
+	if (_i == 2 && setrlimit(RLIMIT_STACK, &(struct rlimit){ RLIM_INFINITY, RLIM_INFINITY }) < 0)
+		return; /* The hard limit is finite. */
 	ck_assert(pthread_attr_init(&small) == 0 && pthread_attr_setstacksize(&small, 128 << 10) == 0);
 	ck_assert(pthread_setattr_default_np(&small) == 0 && pthread_attr_destroy(&small) == 0);
 	INVALID(dtss_app_open(&app, NULL, APP_OPTIONS(.stack_bytes = 4096)), "options.stack_bytes is 4096");
-	app_reopen(NULL, APP_OPTIONS(.stack_bytes = _i == 0 ? 0 : wanted));
+	app_reopen(NULL, APP_OPTIONS(.stack_bytes = _i == 1 ? wanted : 0));
 	SUCCEEDS(dtss_app_handle(app, "job", measure_stack, &bytes));
 	SUCCEEDS(dtss_app_start(app, 1));
 	app_result_is(app_add("job", "", NULL), "");
@@ -223,7 +225,7 @@ Suite *suite_unit_app_failures(void)
 	tcase_add_loop_test(tcase, a_timeout_after_a_stalled_step_uses_no_retry, 0, 2);
 	tcase_add_loop_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close, 0, 2);
 	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
-	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 2);
+	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 3);
 	tcase_add_loop_test(tcase, a_worker_prefetches_unless_that_is_turned_off, 0, 2);
 	tcase_add_test(tcase, a_close_on_a_full_disk_counts_against_no_job);
 	return suite;
