@@ -10,6 +10,7 @@
 /* The life of an app. */
 
 #define APP_FLUSH_MS 5000 /* Closing waits at least this long for the last outcomes to be stored. */
+#define APP_LOST "; such an attempt can count as lost, and at lost_max its job is quarantined until you retry it"
 #define APP_STACK_MIN 131072
 #define APP_STACK_MAX 1073741824
 
@@ -249,6 +250,7 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 	const uint64_t least_ns = app_deadline_ns(APP_FLUSH_MS), most_ns = app_deadline_ns(DTSS_LINK_PATIENCE_MS);
 	const uint64_t until_ns = deadline_ns < least_ns ? least_ns : deadline_ns < most_ns ? deadline_ns : most_ns;
 	const int outcomes = hub_flush(app->hub, app_remaining_ms(until_ns));
+	const int is_marked = app->is_alone && ((const struct host *)app->wire)->mark_fd >= 0;
 	size_t submissions;
 	int rc;
 
@@ -260,6 +262,8 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 	app_waiters_wake(app);
 	pthread_cond_broadcast(&app->changed);
 	pthread_mutex_unlock(&app->lock);
+	if (outcomes > 0 && !is_marked) /* Few programs check the result of a close. */
+		(void)fprintf(stderr, "dtss: the app is closing with unconfirmed outcomes" APP_LOST "\n");
 	if (submissions > 0)
 		return app_fail(DTSS_E_UNKNOWN,
 				"the scheduler has not confirmed %zu non-blocking call%s, which may be lost%s",
@@ -269,8 +273,8 @@ static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
 		return rc;
 	if (outcomes > 0)
 		return app_fail(DTSS_E_UNKNOWN,
-				"the scheduler has not confirmed the outcome of %d job%s, which may run again",
-				outcomes, outcomes == 1 ? "" : "s");
+				"the scheduler has not confirmed the outcome of %d job%s, which may run again%s",
+				outcomes, outcomes == 1 ? "" : "s", is_marked ? "" : APP_LOST);
 	return app_refused(app, app->worker_error, 0, "");
 }
 

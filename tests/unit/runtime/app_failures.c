@@ -136,6 +136,20 @@ static int run_until_close(struct dtss_job *job, void *ctx)
 	return 1;
 }
 
+START_TEST(a_close_that_cannot_be_recorded_warns_of_lost_attempts)
+{
+	open_store();
+	SUCCEEDS(dtss_app_handle(app, "job", run_until_close, &runs));
+	SUCCEEDS(dtss_app_start(app, 1));
+	(void)app_add("job", "", NULL);
+	app_await(&runs, 1);
+	store.error = DTSS_E_NOSPC;
+	RETURNS(dtss_app_close(app, 5000), DTSS_E_UNKNOWN, "can count as lost");
+	app = NULL;
+	CONTAINS(app_logged(), "can count as lost");
+}
+END_TEST
+
 /* The second process crashes, and that must count. */
 START_TEST(a_close_on_a_full_disk_counts_against_no_job)
 {
@@ -228,5 +242,6 @@ Suite *suite_unit_app_failures(void)
 	tcase_add_loop_test(tcase, handlers_have_a_large_stack, 0, 3);
 	tcase_add_loop_test(tcase, a_worker_prefetches_unless_that_is_turned_off, 0, 2);
 	tcase_add_test(tcase, a_close_on_a_full_disk_counts_against_no_job);
+	tcase_add_test(tcase, a_close_that_cannot_be_recorded_warns_of_lost_attempts);
 	return suite;
 }
