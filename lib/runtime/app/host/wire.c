@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
 #include <limits.h>
+#include <stdio.h>
 #include <unistd.h>
 #include "runtime/app/host/host.h"
+#include "runtime/impl.h"
 
 /* The application's connection to its host. The wire owns the host, so closing the wire stops it. */
+
+#define HOST_STOP_MS 20000 /* for the last commit and the checkpoint of a private file */
 
 #ifdef SOCK_CLOEXEC
 #define PAIR_STREAM (SOCK_STREAM | SOCK_CLOEXEC)
@@ -87,6 +91,40 @@ static const char *pair_why(struct dtss_wire *wire)
 					       "";
 }
 
+static void *host_reap(void *arg)
+{
+	struct host *host = arg;
+	const int fd = host->reaped_fd;
+
+	(void)pthread_join(host->thread, NULL);
+	host_free(host);
+	(void)!write(fd, "", 1); /* The reader may be gone, but this thread blocks SIGPIPE. */
+	(void)close(fd);
+	return NULL;
+}
+
+/* A sync cannot be interrupted, so another thread waits for it. Returns 0 if that thread cannot start. */
+static int host_reap_with_timeout(struct host *host)
+{
+	const uint64_t until_ns = dtss_now().mono_ns + HOST_STOP_MS * NS_PER_MS;
+	pthread_t reaper;
+	int fds[2], is_done = 0;
+
+	(void)hub_pipe(fds);
+	host->reaped_fd = fds[1];
+	if (fds[1] < 0 || hub_thread_start(&reaper, host_reap, host) < 0) {
+		hub_unpipe(fds);
+		return 0;
+	}
+	while (!is_done && dtss_now().mono_ns < until_ns)
+		is_done = poll(&(struct pollfd){ fds[0], POLLIN, 0 }, 1, 1000) > 0;
+	if (!is_done)
+		(void)fprintf(stderr, "dtss: the disk is not responding; the store stays locked until it does\n");
+	(void)(is_done ? pthread_join(reaper, NULL) : pthread_detach(reaper));
+	(void)close(fds[0]);
+	return 1;
+}
+
 /* A forked child has a copy of the host without its thread. */
 static void host_stop(struct host *host)
 {
@@ -96,6 +134,9 @@ static void host_stop(struct host *host)
 		return;
 	while (write(host->control[1], &stop, sizeof stop) < 0)
 		(void)poll(&(struct pollfd){ host->control[1], POLLOUT, 0 }, 1, -1);
+	/* The caller may free its own store or transport next, so those must be closed first. */
+	if (host->mark_fd >= 0 && host->transport == NULL && host_reap_with_timeout(host))
+		return;
 	(void)pthread_join(host->thread, NULL);
 	host_free(host);
 }
