@@ -138,6 +138,7 @@ struct dtss_app {
 	int failure;      /* why the app cannot run jobs, while that lasts */
 	struct app_waiter *waiters;
 	uint64_t waits_serial; /* changes whenever a handler begins or ends a wait */
+	uint64_t warn_ns;      /* No lack of room is logged before this time. */
 	int is_stuck;
 	int declines;             /* consecutive jobs without a handler */
 	struct app_survey survey; /* the last one */

@@ -11,6 +11,7 @@
 #define WORKER_ADMIT_MS 2    /* between two checks of whether the scheduler has accepted the worker */
 #define WORKER_RETRY_MS 1000 /* after an error */
 #define WORKER_DECLINES 32   /* in a row, after which the worker looks for jobs that it can run */
+#define WORKER_WARN_MS 60000 /* between two log lines about a lack of room */
 #define WORKER_ROOM_STEPS 17 /* The wait for room grows to the square of this, in seconds. */
 
 static __thread struct dtss_job *app_thread_job;
@@ -161,7 +162,17 @@ static void app_wait_for_room(struct dtss_job *job)
 {
 	struct hub_task task;
 	uint64_t step = 1;
+	int is_due;
 
+	pthread_mutex_lock(&job->app->lock);
+	if ((is_due = dtss_now().mono_ns >= job->app->warn_ns))
+		job->app->warn_ns = app_deadline_ns(WORKER_WARN_MS);
+	pthread_mutex_unlock(&job->app->lock);
+	if (is_due)
+		(void)fprintf(stderr,
+			      "dtss: job %" PRIu64 " will run again because the store has no room for the jobs that it "
+			      "submits; raise store_bytes_max\n",
+			      job->work->task);
 	if (hub_task(job->app->hub, job->work->task, &task) == 0)
 		step = task.snoozes < WORKER_ROOM_STEPS ? task.snoozes + 1 : WORKER_ROOM_STEPS;
 	job->control = DTSS_CONTROL_SNOOZE;

@@ -154,6 +154,7 @@ START_TEST(a_backlog_at_the_limit_submits_all_its_follow_ups)
 	static atomic_int children;
 	int parents = 0;
 
+	app_capture_log();
 	open_limited();
 	while (dtss_app_submit(app, "job", bytes, 500, NULL, NULL) == 0)
 		parents++;
@@ -161,6 +162,7 @@ START_TEST(a_backlog_at_the_limit_submits_all_its_follow_ups)
 	start(submit_child, NULL);
 	SUCCEEDS(dtss_app_wait_all(app, APP_WAIT_MS));
 	EVENTUALLY(children == parents);
+	CONTAINS(app_logged(), "will run again because the store has no room");
 }
 END_TEST
 
