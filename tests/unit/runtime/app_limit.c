@@ -66,11 +66,17 @@ START_TEST(old_jobs_keys_and_events_make_room)
 {
 	struct dtss_job_info *info;
 
+	app_capture_log();
 	open_limited();
 	start(echo_within_limit, NULL);
 	run_jobs((int[]){ 4000, 1000, 25 }[_i], sizes[_i]);
 	RETURNS(dtss_app_get(app, (dtss_task_id){ 1 }, &info), DTSS_E_NOT_FOUND, "");
 	ck_assert_int_ge(app_count(NULL), _i < 2 ? 50 : 2);
+	(void)app_add("job", "", JOB_OPTIONS(.key = "new"));
+	ck_assert_int_eq(dtss_app_warning(0) != NULL && dtss_app_warning(0)->reason == DTSS_WARNING_KEY_EXPIRED,
+			 _i < 2);
+	if (app_place != APP_SHARED)
+		ck_assert_int_eq(strstr(app_logged(), "has removed unexpired keys") != NULL, _i < 2);
 }
 END_TEST
 
@@ -183,6 +189,30 @@ START_TEST(retries_slow_down_before_they_outgrow_the_limit)
 	EVENTUALLY(strstr(app_info(id)->error, "is down (store_bytes_max delays retries)") != NULL);
 	EVENTUALLY(app_count(JOB_FILTER(.states = 1U << DTSS_TASK_READY)) == 0);
 	SUCCEEDS(dtss_app_cancel(app, id));
+}
+END_TEST
+
+START_TEST(unsuccessful_jobs_go_last_and_with_a_log_line)
+{
+	struct dtss_job_info *info;
+	dtss_task_id first, id;
+
+	app_capture_log();
+	open_limited();
+	SUCCEEDS(dtss_app_handle(app, "bad", always_fail, NULL));
+	start(return_nothing, NULL);
+	first = app_add("bad", "", NULL);
+	run_jobs(60, 20000);
+	ck_assert_uint_eq(app_info(first)->state, DTSS_TASK_FAILED);
+	ck_assert_ptr_null(strstr(app_logged(), "has removed"));
+	for (int i = 0; i < 60; i++) {
+		SUCCEEDS(dtss_app_submit(app, "bad", bytes, 20000, NULL, &id));
+		RETURNS(dtss_app_wait(app, id, APP_WAIT_MS), DTSS_E_FAILED, "");
+		run_jobs(1, 10);
+	}
+	RETURNS(dtss_app_get(app, first, &info), DTSS_E_NOT_FOUND, "");
+	if (app_place != APP_SHARED)
+		CONTAINS(app_logged(), "has removed unsuccessful jobs");
 }
 END_TEST
 
@@ -313,6 +343,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, a_full_store_refuses_jobs_and_finishes_the_accepted_ones, 0, 3);
 	tcase_add_test(tcase, the_results_of_a_backlog_stay_within_the_limit);
 	tcase_add_test(tcase, data_that_can_never_fit_is_refused);
+	tcase_add_test(tcase, unsuccessful_jobs_go_last_and_with_a_log_line);
 	tcase_add_test(tcase, submissions_wait_for_pruning);
 	tcase_add_test(tcase, a_backlog_at_the_limit_submits_all_its_follow_ups);
 	if (app_place == APP_FILE) {

@@ -96,6 +96,8 @@ static void needed_add_group(struct dtss_node *n, const struct dtss_task_view *v
 
 void node_needed_batch(struct dtss_node *n, const struct dtss_batch *batch)
 {
+	for (size_t i = 0; i < batch->event_count && batch->events[i].seq <= n->ops->prune.lost.keys_seq; i++)
+		n->ops->prune.lost.keys += batch->events[i].type == DTSS_EVENT_KEY && batch->events[i].task != 0;
 	for (size_t i = 0; n->ops->needed.state != NEEDED_UNKNOWN && i < batch->event_count; i++) {
 		const struct dtss_event *event = &batch->events[i];
 		struct dtss_task_view view = { 0 };
@@ -185,8 +187,10 @@ void node_needed_answered(struct dtss_node *n, struct node_request *r)
 		node_runs_answered(n, r);
 		d->expiring--;
 		d->kept |= result < 0 && result != DTSS_E_NOT_FOUND;
-		if (r->expiry != NULL && (r->expiry->is_kept || result == DTSS_E_CONFLICT))
+		if (r->expiry != NULL && (r->expiry->is_kept || result == DTSS_E_CONFLICT)) {
+			n->ops->prune.needed += r->expiry->rule == 0 ? r->expiry->bytes : 0;
 			node_retention_kept(n, r->expiry);
+		}
 	}
 }
 

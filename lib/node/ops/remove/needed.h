@@ -40,7 +40,7 @@ enum expiry_reason {
 struct node_expiry {
 	enum expiry_reason reason;
 	size_t rule;    /* the number of the retention rule, from 1; 0: none */
-	uint64_t bytes; /* of the task, if there is a rule */
+	uint64_t bytes; /* of the task, if known */
 	int is_kept;    /* 1: the task's array, group or run has kept it. */
 };
 
@@ -51,7 +51,7 @@ void node_needed_forget(struct dtss_node *n);
 /* Notes the dependencies of a new task. siblings: the IDs of all tasks in its submission, or NULL. */
 void node_needed_add(struct dtss_node *n, dtss_task_id id, const struct dtss_task_spec *spec,
 		     const dtss_task_id *siblings);
-/* Notes the tasks of groups that have finished without success in this batch. */
+/* Notes the tasks of groups that have finished without success in this batch, and counts its pruned task keys. */
 void node_needed_batch(struct dtss_node *n, const struct dtss_batch *batch);
 uint64_t node_needed_group(const char *name); /* Returns the ID that stands for a group's final tasks. */
 uint64_t node_needed_by(const struct dtss_node *n, uint64_t id); /* Returns a possible dependent, or 0. */

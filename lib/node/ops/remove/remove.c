@@ -78,11 +78,18 @@ static int removal_group_keeps(const struct dtss_node *n, struct dtss_time now, 
 	return removal_group_may_keep(n, now, r);
 }
 
+static int removal_is_pruning(const struct node_request *r)
+{
+	return r->expiry != NULL && r->expiry->reason != EXPIRY_AGE && r->expiry->rule == 0;
+}
+
 /* The retry of a group repeats only its unsuccessful tasks, so such a task keeps the succeeded ones. */
 static int removal_waits_for_retry(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	return r->expiry != NULL && r->expiry->reason == EXPIRY_AGE && r->removal->group != NULL &&
-	       r->removal->state == DTSS_TASK_SUCCEEDED && removal_group_may_keep(n, now, r);
+	return r->expiry != NULL &&
+	       (r->expiry->reason == EXPIRY_AGE || (removal_is_pruning(r) && n->ops->prune.keeps_failures)) &&
+	       r->removal->group != NULL && r->removal->state == DTSS_TASK_SUCCEEDED &&
+	       removal_group_may_keep(n, now, r);
 }
 
 static void removal_name(struct node_removal *m, uint64_t id)
@@ -127,6 +134,10 @@ static int removal_apply(struct dtss_node *n, struct dtss_time now, struct node_
 	const struct dtss_run *run = m->is_loss ? r->run_read->run : NULL;
 	const int rc = node_remove_now(n, now, r->task, m->state);
 
+	if (rc == 0 && removal_is_pruning(r) && m->state != DTSS_TASK_SUCCEEDED) {
+		n->ops->prune.lost.tasks++;
+		n->ops->prune.lost.last_task = r->task.v;
+	}
 	if (rc == 0 && m->run != NULL)
 		run_note_change(n, m->run);
 	if (rc == 0 && run_is_intact(run) && r->task.v >= run->id)
@@ -238,8 +249,8 @@ static int removal_array_keeps(struct dtss_node *n, struct dtss_time now, struct
 	const int64_t ended_ns = is_live ? now.wall_ns : found != NULL ? found->view->finished_ns : INT64_MIN;
 
 	r->removal->array = r->task;
-	if (!is_live && r->expiry->reason == EXPIRY_LIMIT && r->expiry->rule != 0 && m->state == DTSS_TASK_SUCCEEDED &&
-	    state != DTSS_TASK_SUCCEEDED) {
+	if (!is_live && r->expiry->reason == EXPIRY_LIMIT && (r->expiry->rule != 0 || n->ops->prune.keeps_failures) &&
+	    m->state == DTSS_TASK_SUCCEEDED && state != DTSS_TASK_SUCCEEDED) {
 		r->expiry->is_kept = 1; /* This may last for weeks, so it does not hasten the next pass. */
 		node_answer(n, r, 0, 0);
 		return 1;

@@ -7,7 +7,8 @@
 /*
  * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
  * through the engine's batches, a page at a time. The store's size is read again after each page. Idempotency keys outlive their
- * tasks, so the oldest of them go first if they take more than their share.
+ * tasks, so the oldest of them go first if they take more than their share. A bounded store keeps its unsuccessful tasks,
+ * which may need a retry, until they crowd out new work.
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
@@ -201,9 +202,14 @@ static int prune_keys(struct dtss_node *n, struct dtss_time now)
 	if (rc < 0)
 		node_starve(n, now);
 	p->freed = before - key_stored_bytes(n->sched);
-	p->seq = node_engine_seq(n);
+	p->lost.keys_seq = p->seq = node_engine_seq(n);
 	n->dirty = 1;
 	return key_stored_bytes(n->sched) > share;
+}
+
+const struct prune_losses *dtss_private_losses(const struct dtss_node *n)
+{
+	return &n->ops->prune.lost;
 }
 
 void node_prune(struct dtss_node *n, struct dtss_time now)
@@ -221,7 +227,7 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 	}
 	p->active = n->store_info.bytes > prune_mark(n, PRUNE_LOW_PERCENT);
 	if (!p->active) {
-		memset(p, 0, sizeof *p);
+		*p = (struct node_prune){ .lost = p->lost };
 		return;
 	}
 	p->seq = n->stored;
@@ -229,6 +235,12 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 	p->overflows |= p->exhausted && n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
 	if (prune_keys(n, now))
 		return;
+	if (p->after == 0) {
+		/* The needed tasks may be the inputs of unsuccessful ones. */
+		p->escalates |= p->kept > node_store_share(n) || (p->kept > 0 && p->needed / 2 > node_store_share(n));
+		p->keeps_failures = prune_is_bounded(n) && !p->escalates;
+		p->kept = p->needed = p->escalates = 0;
+	}
 	memset(&query, 0, sizeof query);
 	query.size = sizeof query;
 	query.limit = DTSS_LIST_MAX;
@@ -272,9 +284,13 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 			p->due_ns = node_ns_after(now, PRUNE_GRACE_POLL_MS);
 			return 1;
 		}
+		if (p->keeps_failures && task->state != DTSS_TASK_SUCCEEDED) {
+			p->kept += task->bytes;
+			continue;
+		}
 		rc = node_remove_expired(n, (dtss_task_id){ task->id },
-					 (struct node_expiry){ .reason = p->overflows ? EXPIRY_OVERFLOW :
-											EXPIRY_LIMIT });
+					 (struct node_expiry){ .reason = p->overflows ? EXPIRY_OVERFLOW : EXPIRY_LIMIT,
+							       .bytes = task->bytes });
 		if (rc == DTSS_E_NOMEM) {
 			node_starve(n, now);
 			return 1;
@@ -285,7 +301,9 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 	}
 	p->after = done->u.ended.next;
 	p->after_ns = done->u.ended.next_ns;
-	if (p->after == 0)
+	if ((p->escalates = p->after == 0 && p->kept > 0))
+		p->due_ns = 0;
+	else if (p->after == 0)
 		prune_rest(p, now);
 	return 1;
 }

@@ -8,6 +8,12 @@
 
 struct node_request;
 
+/* The data that the size limit has removed since the engine was loaded, apart from succeeded tasks. */
+struct prune_losses {
+	uint64_t tasks, last_task, keys;
+	uint64_t keys_seq; /* the event of the last key that was forgotten early */
+};
+
 struct node_prune {
 	uint64_t serial; /* of the ENDED in flight; 0: none */
 	uint64_t due_ns;
@@ -15,12 +21,16 @@ struct node_prune {
 	uint64_t freed; /* bytes of those removals */
 	uint64_t after; /* the cursor; the tasks before it are removed, or still needed */
 	int64_t after_ns;
-	uint64_t give_up_ns; /* If no result finds room until then, they are rejected; 0: none is waiting. */
-	uint8_t waits;       /* 1: the last pass stopped at a task that has only just finished */
-	uint8_t active;      /* 1: the store is not yet back at the lower mark */
-	uint8_t exhausted;   /* 1: removing the whole history was not enough for that */
-	uint8_t overflows;   /* 1: the store has then grown far beyond its limit; see EXPIRY_OVERFLOW. */
-	uint8_t removing;    /* 1: seq is not known yet */
+	uint64_t give_up_ns;    /* If no result finds room until then, they are rejected; 0: none is waiting. */
+	uint8_t waits;          /* 1: the last pass stopped at a task that has only just finished */
+	uint8_t active;         /* 1: the store is not yet back at the lower mark */
+	uint8_t exhausted;      /* 1: removing the whole history was not enough for that */
+	uint8_t overflows;      /* 1: the store has then grown far beyond its limit; see EXPIRY_OVERFLOW. */
+	uint8_t removing;       /* 1: seq is not known yet */
+	uint8_t keeps_failures; /* 1: this pass removes only succeeded tasks */
+	uint8_t escalates;      /* 1: the next pass removes the others too */
+	uint64_t kept, needed;  /* bytes of the tasks that this pass has skipped, and has failed to remove */
+	struct prune_losses lost;
 };
 
 /* Returns 1 if a new submission must wait. node_store_park() queues it, and r->resume runs within two seconds. */
@@ -39,6 +49,8 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 /* Returns 1 if a bounded store must still keep a task that finished at this time, so that its waiters can read it. */
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
+/* Returns the losses, which the node owns. It is exported only for libdtss-app of the same version. */
+DTSS_API const struct prune_losses *dtss_private_losses(const struct dtss_node *n);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */
 int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss_store_done *done);

@@ -7,6 +7,7 @@
 #include "core/driver.h"
 #include "node/kernel/principal.h"
 #include "node/kernel/warn.h"
+#include "node/ops/task/prune.h"
 
 #define SUBMIT_UNSUCCESSFUL                                                                                            \
 	(1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
@@ -129,6 +130,16 @@ static int submit_warn_unique(struct dtss_node *n, struct node_request *r, const
 	return node_warn(n, r, spec, i, DTSS_WARNING_NO_WORKER, text);
 }
 
+/* This never refuses a strict task, because that would stop all submissions with new keys. */
+static int submit_warn_forgotten(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *spec,
+				 size_t i)
+{
+	return spec->key != NULL && dtss_private_losses(n)->keys > 0 && !submit_has_key(n->sched, spec) &&
+	       !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_KEY_EXPIRED)) &&
+	       node_warn(n, r, NULL, i, DTSS_WARNING_KEY_EXPIRED,
+			 "the store has forgotten keys early, so this task may be a duplicate; raise store_bytes_max");
+}
+
 int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
 	char text[DTSS_WARNING_LEN_MAX + 1];
@@ -145,7 +156,7 @@ int node_submit_warn(struct dtss_node *n, struct node_request *r, const struct d
 			return -1;
 		}
 		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_unique(n, r, &spec, i) ||
-		    submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
+		    submit_warn_forgotten(n, r, &spec, i) || submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
 		    submit_warn_debounced(n, r, specs, count, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)

@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 #include <sys/socket.h>
 #include "base/units.h"
+#include "node/ops/task/prune.h"
 #include "runtime/app/error.h"
 
 /*
@@ -63,6 +64,8 @@ struct host {
 	int listener;       /* -1: it is not a member of a cluster */
 	uint64_t accept_ns; /* It accepts no connection before this time. */
 	uint64_t warn_ns;   /* It logs no full disk before this time. */
+	uint64_t losses_ns; /* It logs only a new kind of loss before this time. */
+	struct prune_losses logged;
 	char token[HOST_TOKEN_MAX + 1];
 	char url[DTSS_MEMBER_URL_MAX + 1];     /* at which the other members reach it */
 	char own_url[DTSS_MEMBER_URL_MAX + 1]; /* at which this process does */

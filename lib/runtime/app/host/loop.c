@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,6 +88,27 @@ static int host_has_failed(struct host *host, struct dtss_time now)
 	return host->failure != 0;
 }
 
+static void host_log_losses(struct host *host, struct dtss_time now)
+{
+	const struct prune_losses *lost = dtss_private_losses(host->node), *old = &host->logged;
+
+	if (now.mono_ns < host->losses_ns && !host->stopping && !lost->tasks == !old->tasks &&
+	    !lost->keys == !old->keys)
+		return;
+	if (lost->tasks > old->tasks)
+		(void)fprintf(stderr,
+			      "dtss: store_bytes_max has removed unsuccessful jobs, which cannot be retried now "
+			      "(%" PRIu64 ", most recently job %" PRIu64 ")\n",
+			      lost->tasks - old->tasks, lost->last_task);
+	if (lost->keys > old->keys)
+		(void)fprintf(stderr,
+			      "dtss: store_bytes_max has removed unexpired keys (%" PRIu64 "), "
+			      "so repeated submissions can run again\n",
+			      lost->keys - old->keys);
+	host->logged = *lost;
+	host->losses_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;
+}
+
 static void host_sweep(struct host *host, struct dtss_time now, int drop_all)
 {
 	size_t kept = 0;
@@ -124,6 +146,7 @@ static void host_round(struct host *host, uint64_t until_ns)
 		;
 	for (size_t i = 0; i < host->client_count; i++)
 		host_client_write(host, host->clients[i], now);
+	host_log_losses(host, now);
 	/* The application dials again, and so learns of a failure. In a cluster, it continues with another leader. */
 	host_sweep(host, now, (host_has_failed(host, now) && host->listener < 0) || host_is_deposed(host));
 }
