@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* An app whose store is full or has failed, and the stack of its handlers. */
+#include <dlfcn.h>
 #include <poll.h>
 #include <signal.h>
+#include <sqlite3.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -177,6 +179,35 @@ START_TEST(a_close_on_a_full_disk_counts_against_no_job)
 }
 END_TEST
 
+static atomic_int is_stalled;
+
+static ssize_t stalling_write(int fd, const void *data, size_t len, int64_t offset)
+{
+	EVENTUALLY(!is_stalled);
+	return pwrite(fd, data, len, offset);
+}
+
+START_TEST(a_stalled_disk_does_not_block_the_close)
+{
+	void *symbol = dlsym(RTLD_DEFAULT, "sqlite3_vfs_find"); /* Not every runner links SQLite itself. */
+	sqlite3_vfs *(*find)(const char *);
+
+	ck_assert_ptr_nonnull(symbol);
+	memcpy(&find, &symbol, sizeof symbol);
+	(void)find(NULL)->xSetSystemCall(find(NULL), "pwrite", (sqlite3_syscall_ptr)stalling_write);
+	(void)find(NULL)->xSetSystemCall(find(NULL), "pwrite64", (sqlite3_syscall_ptr)stalling_write);
+	app_capture_log();
+	app_reopen("jobs.db", NULL);
+	(void)app_add("job", "", NULL);
+	is_stalled = 1;
+	app_close_now();
+	CONTAINS(app_logged(), "the disk is not responding");
+	is_stalled = 0;
+	EVENTUALLY(dtss_app_open(&app, "jobs.db", NULL) == 0);
+	ck_assert_int_eq(app_count(NULL), 1);
+}
+END_TEST
+
 static int measure_stack(struct dtss_job *job, void *ret_bytes)
 {
 	pthread_attr_t attributes;
@@ -243,5 +274,6 @@ Suite *suite_unit_app_failures(void)
 	tcase_add_loop_test(tcase, a_worker_prefetches_unless_that_is_turned_off, 0, 2);
 	tcase_add_test(tcase, a_close_on_a_full_disk_counts_against_no_job);
 	tcase_add_test(tcase, a_close_that_cannot_be_recorded_warns_of_lost_attempts);
+	tcase_add_test(tcase, a_stalled_disk_does_not_block_the_close);
 	return suite;
 }
