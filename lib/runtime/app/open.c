@@ -235,7 +235,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 	live = app->live_threads > 0 ? app->running : 0;
 	app->has_closer = live == 0;
 	pthread_mutex_unlock(&app->lock);
-	if (live > 0 && app->is_alone) /* The caller may exit next. Any response shows that the offer is stored. */
+	/* The caller may exit next. Without a mark, any response shows that the offer is stored. */
+	if (live > 0 && app->is_alone && ((struct host *)app->wire)->mark_fd < 0)
 		(void)hub_ask(app->hub, &(struct hub_ask){ 0 }, DTSS_REQUEST_WORKERS);
 	if (live > 0)
 		return app_fail(DTSS_E_BUSY, "%d %s still running after the grace period; the app stays open", live,

@@ -189,6 +189,7 @@ static ssize_t stalling_write(int fd, const void *data, size_t len, int64_t offs
 
 START_TEST(a_stalled_disk_does_not_block_the_close)
 {
+	static struct app_gate gate;
 	void *symbol = dlsym(RTLD_DEFAULT, "sqlite3_vfs_find"); /* Not every runner links SQLite itself. */
 	sqlite3_vfs *(*find)(const char *);
 
@@ -199,8 +200,14 @@ START_TEST(a_stalled_disk_does_not_block_the_close)
 	app_capture_log();
 	app_reopen("jobs.db", NULL);
 	(void)app_add("job", "", NULL);
+	SUCCEEDS(dtss_app_handle(app, "job", app_hold, &gate));
+	SUCCEEDS(dtss_app_start(app, 1));
+	app_await(&gate.entered, 1);
 	is_stalled = 1;
-	app_close_now();
+	RETURNS(dtss_app_close(app, 0), DTSS_E_BUSY, "running");
+	app_increment(&gate.open);
+	RETURNS(dtss_app_close(app, 5000), DTSS_E_UNKNOWN, "may run again");
+	app = NULL;
 	CONTAINS(app_logged(), "the disk is not responding");
 	is_stalled = 0;
 	EVENTUALLY(dtss_app_open(&app, "jobs.db", NULL) == 0);

@@ -49,7 +49,7 @@ struct host {
 	int mark_fd;                  /* PATH.lock of a private file, or -1; see host_mark_closing() */
 	struct dtss_wire_ops tcp_ops; /* In a cluster, the application has a TCP wire with this table instead. */
 	void (*tcp_close)(struct dtss_wire *wire);
-	int reaped_fd; /* gets a byte once the host has been freed */
+	atomic_int freed_fd; /* Unless it is -1, the stopping thread frees the host, and then writes to this. */
 	pid_t pid;
 	pthread_t thread;
 	int control[2];     /* a pipe of ints: the descriptor of a new client, or -1 to stop */

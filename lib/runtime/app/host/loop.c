@@ -156,6 +156,7 @@ void *host_run(void *arg)
 	struct dtss_node_info info = { .size = sizeof info };
 	struct host *host = arg;
 	uint64_t until_ns;
+	int fd;
 
 	while (!host->stopping)
 		host_round(host, DTSS_NEVER);
@@ -167,5 +168,10 @@ void *host_run(void *arg)
 	dtss_node_info(host->node, &info);
 	host_mark_closing(host, info.error != 0);
 	host_sweep(host, dtss_now(), 1);
+	if ((fd = host->freed_fd) >= 0) {
+		host_free(host);
+		(void)!write(fd, "", 1); /* The reader may be gone, but this thread blocks SIGPIPE. */
+		(void)close(fd);
+	}
 	return NULL;
 }

@@ -91,54 +91,30 @@ static const char *pair_why(struct dtss_wire *wire)
 					       "";
 }
 
-static void *host_reap(void *arg)
-{
-	struct host *host = arg;
-	const int fd = host->reaped_fd;
-
-	(void)pthread_join(host->thread, NULL);
-	host_free(host);
-	(void)!write(fd, "", 1); /* The reader may be gone, but this thread blocks SIGPIPE. */
-	(void)close(fd);
-	return NULL;
-}
-
-/* A sync cannot be interrupted, so another thread waits for it. Returns 0 if that thread cannot start. */
-static int host_reap_with_timeout(struct host *host)
-{
-	const uint64_t until_ns = dtss_now().mono_ns + HOST_STOP_MS * NS_PER_MS;
-	pthread_t reaper;
-	int fds[2], is_done = 0;
-
-	(void)hub_pipe(fds);
-	host->reaped_fd = fds[1];
-	if (fds[1] < 0 || hub_thread_start(&reaper, host_reap, host) < 0) {
-		hub_unpipe(fds);
-		return 0;
-	}
-	while (!is_done && dtss_now().mono_ns < until_ns)
-		is_done = poll(&(struct pollfd){ fds[0], POLLIN, 0 }, 1, 1000) > 0;
-	if (!is_done)
-		(void)fprintf(stderr, "dtss: the disk is not responding; the store stays locked until it does\n");
-	(void)(is_done ? pthread_join(reaper, NULL) : pthread_detach(reaper));
-	(void)close(fds[0]);
-	return 1;
-}
-
 /* A forked child has a copy of the host without its thread. */
 static void host_stop(struct host *host)
 {
+	const uint64_t until_ns = dtss_now().mono_ns + HOST_STOP_MS * NS_PER_MS;
+	const pthread_t thread = host->thread;
 	const int stop = -1;
+	int freed[2] = { -1, -1 }, waits;
 
 	if (host->pid != getpid())
 		return;
+	/* A thread that is stuck in a sync can be left behind, unless it uses the caller's store or transport. */
+	waits = host->mark_fd >= 0 && host->transport == NULL && hub_pipe(freed) == 0;
+	host->freed_fd = freed[1];
 	while (write(host->control[1], &stop, sizeof stop) < 0)
 		(void)poll(&(struct pollfd){ host->control[1], POLLOUT, 0 }, 1, -1);
-	/* The caller may free its own store or transport next, so those must be closed first. */
-	if (host->mark_fd >= 0 && host->transport == NULL && host_reap_with_timeout(host))
-		return;
-	(void)pthread_join(host->thread, NULL);
-	host_free(host);
+	while (waits && dtss_now().mono_ns < until_ns)
+		waits = poll(&(struct pollfd){ freed[0], POLLIN, 0 }, 1, 1000) <= 0;
+	if (waits)
+		(void)fprintf(stderr, "dtss: the disk is not responding; the store stays locked until it does\n");
+	(void)(waits ? pthread_detach(thread) : pthread_join(thread, NULL));
+	if (freed[0] >= 0)
+		(void)close(freed[0]);
+	else
+		host_free(host);
 }
 
 static void pair_close(struct dtss_wire *wire)
