@@ -35,6 +35,8 @@ if sys.argv[1] == "work":
     q.work(threads=6, prefetch=8)
 else:
     round_ = int(sys.argv[2])
+    if round_ == 2:  # Only a backlog of short jobs makes the worker prefetch.
+        square.submit_many([(i,) for i in range(300)])
     squares = square.submit_many([(round_ + i,) for i in range(3)])
     record.submit(f"{round_}.python", [wait_for_gate.submit(round_, square.submit(round_))])
     for i in range(FAN_INS):
