@@ -43,6 +43,7 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 			err = mismatch{skipped}
 		}
 		if err != nil {
+			warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
 			return nil, declineIf(err, fail(-2, "payload: %v", err))
 		}
 		if skipped != nil {

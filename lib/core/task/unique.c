@@ -48,6 +48,7 @@ static int unique_is_stranded(const struct dtss_sched *s, const struct task *t, 
 		return 0;
 	for (const struct worker *w = s->first_worker; w; w = w->next) {
 		if (w->kind != DTSS_WORKER_AGENT || w->status == DTSS_WORKER_OFFLINE ||
+		    w->entry.refuses & t->lane->requirement->pool.sort ||
 		    !pool_serves(&w->entry, &t->lane->requirement->pool))
 			continue;
 		/* During a deploy only some workers decline the task. A closed worker never gets the chance to. */

@@ -289,6 +289,7 @@ START_TEST(a_unique_task_is_bypassed_once_all_workers_have_declined_it)
 
 	engine_join(&e, "a", 1, NULL);
 	engine_join(&e, "b", 1, NULL);
+	engine_join(&e, "python", 1, DTSS_TAG_TAKES_TAGGED); /* It never gets the task. */
 	spec.flags = DTSS_SPEC_UNIQUE;
 	old = engine_submit(&e, &spec);
 	spec.payload = "other";
