@@ -2,6 +2,7 @@
 #include "core/task/unique.h"
 #include "codec/spec.h"
 #include "codec/spec_flow.h"
+#include "codec/words.h"
 #include "core/dispatch/decline.h"
 #include "core/driver.h"
 
@@ -124,7 +125,7 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 {
 	const size_t given = strlen(spec->key), step = UNIQUE_SUFFIX_LEN;
 	struct dtss_task_spec probe = *spec;
-	size_t free_len = 0, len = given;
+	size_t free_len = 0, suffixed_len = 0, len = given;
 	struct unique_choice choice = { 0 };
 
 	DTSS_ASSERT(spec->flags & DTSS_SPEC_UNIQUE);
@@ -133,6 +134,8 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 	for (int i = 0; sched_since(s, RULES_0_5) && choice.follows >= 0; i++, len += step) {
 		const struct key *k = key_of(s, &probe);
 
+		if (!k && i > 0 && !suffixed_len)
+			suffixed_len = len;
 		if (!k)
 			free_len = free_len ? free_len : len;
 		else if (unique_is_stranded(s, k->task, spec))
@@ -143,6 +146,11 @@ static struct unique_choice unique_choose(const struct dtss_sched *s, const stru
 			break;
 		memcpy(ret_key + len, UNIQUE_SUFFIX, step + 1);
 	}
+	/* A suffix makes a singleton wait only for the tasks of its key, so a task that asks to be one cannot have it. */
+	if (spec->singleton && can_follow && free_len > given)
+		ret_key[0] = '\0';
+	else if (!spec->singleton && choice.follows && suffixed_len)
+		free_len = suffixed_len;
 	ret_key[free_len || choice.follows ? free_len : given] = '\0';
 	return choice;
 }
@@ -165,6 +173,31 @@ int unique_prepare(const struct dtss_sched *s, struct dtss_task_spec *spec, char
 	return choice.follows < 0 ? choice.follows : 0;
 }
 
+static size_t unique_stem_len(const char *key, size_t len)
+{
+	while (len > UNIQUE_SUFFIX_LEN && memcmp(key + len - UNIQUE_SUFFIX_LEN, UNIQUE_SUFFIX, UNIQUE_SUFFIX_LEN) == 0)
+		len -= UNIQUE_SUFFIX_LEN;
+	return len;
+}
+
+/* A cancelled task has given up t->key while its process may still run, so this reads the specification. */
+static struct words_text unique_key_of(const struct task *t)
+{
+	struct words_spec spec;
+
+	(void)words_open(&spec, task_spec(t), t->spec_len);
+	return words_get_text(&spec.rest);
+}
+
+int unique_passes(const struct task *t, const struct task *other)
+{
+	const struct words_text own = unique_key_of(t), theirs = unique_key_of(other);
+	const size_t len = unique_stem_len(own.text, own.len);
+
+	return len < own.len &&
+	       (len != unique_stem_len(theirs.text, theirs.len) || memcmp(own.text, theirs.text, len) != 0);
+}
+
 int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
 	char key[DTSS_NAME_LEN_MAX + 1], chosen[sizeof key];
@@ -173,10 +206,7 @@ int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spe
 
 	DTSS_ASSERT(len < sizeof key);
 	asked.key = memcpy(key, spec->key, len + 1);
-	while (len > UNIQUE_SUFFIX_LEN && strcmp(key + len - UNIQUE_SUFFIX_LEN, UNIQUE_SUFFIX) == 0) {
-		len -= UNIQUE_SUFFIX_LEN;
-		key[len] = '\0';
-	}
+	key[unique_stem_len(key, len)] = '\0';
 	(void)unique_choose(s, &asked, 0, chosen);
 	asked.key = chosen;
 	return sched_since(s, RULES_0_5) && key_of(s, &asked) != NULL;

@@ -13,5 +13,7 @@
 int unique_is_taken(const struct dtss_sched *s, const struct dtss_task_spec *spec);
 /* Gives spec the key of unique_choose_key(), in key, and makes it a singleton if it follows a task. 0 or DTSS_E_NOMEM. */
 int unique_prepare(const struct dtss_sched *s, struct dtss_task_spec *spec, char key[DTSS_NAME_LEN_MAX + 1]);
+/* Returns 1 if the singleton t only follows the tasks of its unique key, and other is not one of them. */
+int unique_passes(const struct task *t, const struct task *other);
 
 #endif

@@ -330,6 +330,30 @@ START_TEST(a_unique_task_with_other_dependencies_runs_afterwards)
 }
 END_TEST
 
+START_TEST(a_following_task_waits_only_for_its_key)
+{
+	dtss_task_id other, first, second, third;
+
+	spec.flags = DTSS_SPEC_UNIQUE;
+	spec.awaits = "signal";
+	ck_assert_int_eq(again("other", &other), 0);
+	ck_assert_int_eq(again("k", &first), 0);
+	spec.awaits = "another";
+	ck_assert_int_eq(again("k", &second), 0);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, first, NULL), 0);
+	spec.awaits = NULL;
+	spec.singleton = _i == 2;
+	ck_assert_int_eq(again("k", &third), 0);
+	engine_pump(&e);
+	if (_i)
+		engine_restart(&e);
+	ck_assert_state(&e, third, "blocked");
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, second, NULL), 0);
+	engine_pump(&e);
+	ck_assert_state(&e, third, spec.singleton ? "blocked" : "ready");
+}
+END_TEST
+
 START_TEST(unique_tasks_of_one_submission_compare_their_dependencies)
 {
 	const struct dtss_after sibling = { .task = { DTSS_TASK_SIBLING } };
@@ -374,6 +398,7 @@ Suite *suite_unit_key(void)
 	tcase_add_loop_test(c, a_unique_task_is_bypassed_once_all_workers_have_declined_it, 0, 2);
 	tcase_add_loop_test(c, a_unique_task_with_other_dependencies_runs_afterwards, 0, 2);
 	tcase_add_test(c, unique_tasks_of_one_submission_compare_their_dependencies);
+	tcase_add_loop_test(c, a_following_task_waits_only_for_its_key, 0, 3);
 	suite_add_tcase(s, c);
 	return s;
 }
