@@ -58,7 +58,7 @@ type Options struct {
 	// OnSubmit runs, in order, for each task of Submit and SubmitTx.
 	OnSubmit []SubmitHook
 
-	// OnWarning receives each warning about a call of Submit or Schedule, before that call returns.
+	// OnWarning receives each warning about Submit or Schedule before the call returns. By default, each code is logged once.
 	OnWarning func(context.Context, Warning)
 
 	// Prefetch is the most tasks that Work holds in advance while its tasks are short. The value -1 turns prefetching

@@ -51,10 +51,13 @@ func decodeWarning(r *reader) Warning {
 
 // reportWarnings passes on the warnings that follow the body of a response.
 func (j *Jobs) reportWarnings(ctx context.Context, r *reader, own ...Warning) {
-	if j.options.OnWarning != nil {
-		_, warnings := decodeLinks(r, nil)
-		for _, w := range append(warnings, own...) {
+	rest := *r // An older scheduler sends nothing more, which must not mark r as bad.
+	_, warnings := decodeLinks(&rest, nil)
+	for _, w := range append(warnings, own...) {
+		if j.options.OnWarning != nil {
 			j.options.OnWarning(ctx, w)
+		} else if _, known := warned.LoadOrStore(w.Code, true); !known {
+			warnOnce("%s", w.Message)
 		}
 	}
 }

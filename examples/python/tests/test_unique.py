@@ -87,3 +87,13 @@ def test_a_job_that_submits_itself_warns(any_store, caplog):
     poll.submit(1)
     any_store.work(until_idle=True)
     assert [text.split(" (")[0] for text in caplog.messages if "submits itself" in text] == ["dtss: job 2"]
+
+
+@pytest.mark.filterwarnings("error::dtss.DtssWarning")
+@pytest.mark.parametrize("option, text", [("delay", "starts later"), ("expires", "can expire")])
+def test_a_match_that_runs_later_or_never_warns(any_store, option, text):
+    sync = version(any_store, lambda: None)
+    old = sync.options(**{option: 3600}).submit()
+    assert sync.options(**{option: 3600}).submit().id == old.id
+    with pytest.warns(dtss.DtssWarning, match=text):
+        assert sync.submit().id == old.id
