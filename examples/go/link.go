@@ -38,6 +38,7 @@ type Jobs struct {
 	done      chan struct{} // it was closed
 	gone      chan struct{} // nothing of it runs any more
 	cells     sync.Map      // for SubmitTx: the queueCells by the name of a queue
+	unnamed   sync.Map      // the first call of Schedule without a Name, by the name of its task
 	writing   sync.Mutex    // keeps the bytes in order; it is taken before mu
 
 	mu       sync.Mutex

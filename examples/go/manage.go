@@ -229,6 +229,10 @@ type Schedule struct {
 func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 	if s.Name == "" {
 		s.Name = s.Task.Name
+		call := [...]string{s.When, s.Zone, s.Task.Queue, string(s.Task.Payload)}
+		if first, _ := j.unnamed.LoadOrStore(s.Name, call); first != call {
+			warnOnce("a second schedule of the task %q replaces the first; to keep both, give each a Name", s.Name)
+		}
 	}
 	if err := s.Task.labelGroup(); err != nil {
 		return err
@@ -266,6 +270,7 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 
 // Unschedule removes a schedule. Tasks that it has submitted are not affected.
 func (j *Jobs) Unschedule(ctx context.Context, name string) error {
+	j.unnamed.Delete(name)
 	return j.changeSchedule(ctx, scheduleRemove, name, nil)
 }
 
