@@ -17,6 +17,7 @@ type scope struct {
 	mu      sync.Mutex
 	running map[string]string // the innermost running step of each goroutine
 	uses    map[string]int    // calls of each step, except those that failed
+	txs     sync.Map          // the rowQuery of each running step's last SubmitTx
 }
 
 type stepKey struct{}
@@ -51,6 +52,15 @@ func (s *scope) enter(ctx context.Context, name string) (full string, leave func
 		if s.running[id] = outer; outer == "" {
 			delete(s.running, id)
 		}
+	}
+}
+
+// noteTx remembers a transaction in which the attempt's running step, if any, has submitted a task.
+func (s *scope) noteTx(tx rowQuery) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if step := s.running[goroutine()]; step != "" && len(s.running) == 1 { // Concurrent steps may share tx.
+		s.txs.Store(step, tx)
 	}
 }
 

@@ -72,6 +72,11 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	if err == nil {
 		value, err = f(context.WithValue(ctx, stepKey{}, full))
 	}
+	// A finished transaction fails the query without reaching the database.
+	if tx, ok := a.scope.txs.LoadAndDelete(full); ok && err == nil && tx.(rowQuery)(ctx, "SELECT 1", nil, new(int)) == nil {
+		warnOnce("a step of the task %q has submitted a task in a transaction that is still open; after a rollback, a retry "+
+			"skips the step and that task is lost; commit inside the step, or submit outside it", a.Name)
+	}
 	if err != nil {
 		a.scope.use(full, -1)
 		return value, err

@@ -124,6 +124,9 @@ func (j *Jobs) submitTx(ctx context.Context, tx rowQuery, t Task) (Ref, error) {
 	if err := tx.inSavepoint(ctx, j.validate(ctx, t), query, []any{text, hex.EncodeToString(t.Payload)}, &ref); err != nil {
 		return "", fmt.Errorf("SubmitTx: %w", err)
 	}
+	if a := Current(ctx); a != nil {
+		a.scope.noteTx(tx)
+	}
 	return Ref(ref), nil
 }
 

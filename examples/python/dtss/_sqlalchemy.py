@@ -4,7 +4,7 @@ import sys
 from typing import Any
 
 from ._native import BadTransaction
-from ._step_tx import note_write
+from ._step_tx import note_submit, note_write
 
 
 def unwrap_sqlalchemy(tx: Any) -> Any:
@@ -13,6 +13,7 @@ def unwrap_sqlalchemy(tx: Any) -> Any:
     if orm and isinstance(tx, (orm.Session, orm.scoped_session)):
         tx = tx.connection()
     if not (engine and isinstance(tx, engine.Connection)):
+        note_submit(tx)
         return tx
     if not tx.in_transaction():  # Otherwise commit() and rollback() would not reach the driver.
         if not hasattr(tx, "commit"):

@@ -13,9 +13,11 @@ import sys
 import threading
 import weakref
 from contextlib import contextmanager, suppress
-from typing import Any, Dict, Iterator, List, Set, Tuple
+from typing import Any, Callable, Dict, Iterator, List, Set, Tuple
 
 from ._native import Unstorable
+from ._postgres import IN_TRANSACTION, driver_of
+from ._step_django import marks
 
 READ = re.compile(r"[\s(]*(SELECT|SHOW|PRAGMA|SET|SAVEPOINT|RELEASE|ROLLBACK|EXPLAIN|VALUES)\b", re.IGNORECASE)
 WITH = re.compile(r"\s*WITH\b(?!.*\b(INSERT|UPDATE|DELETE|MERGE)\b)", re.IGNORECASE | re.DOTALL)  # a read, too
@@ -41,6 +43,19 @@ def note_write(connection: Any) -> None:
         for transactions in steps:
             if transaction is not None and transaction not in transactions[-1:]:
                 transactions.append(transaction)
+
+
+def note_submit(connection: Any) -> None:
+    """Tell the innermost step of a job in a driver's connection, unless the step's record waits for that commit."""
+    if (steps := _written.get()) and all(each.connection is not connection for each in marks()):
+        steps[-1].append(connection)
+
+
+def _is_open(connection: Any) -> bool:
+    with suppress(Exception):  # It may be closed, or a transaction of SQLAlchemy.
+        return bool(connection.info.transaction_status == IN_TRANSACTION if driver_of(connection)
+                    else connection.in_transaction)
+    return False
 
 
 def _executed(connection: Any, cursor: Any, statement: str, *rest: Any) -> None:
@@ -77,7 +92,7 @@ def _unflushed() -> Dict[int, Any]:
 
 
 @contextmanager
-def rejecting_uncommitted(step: str) -> Iterator[None]:
+def rejecting_uncommitted(step: str, warn: Callable[[str], None]) -> Iterator[None]:
     """Raise an error if the block leaves changes of its own in an open SQLAlchemy transaction."""
     listen()
     transactions: List[Any] = []
@@ -86,6 +101,9 @@ def rejecting_uncommitted(step: str) -> Iterator[None]:
         yield
     finally:
         _written.reset(token)
-    if any(transaction.is_active for transaction in transactions) or _unflushed().keys() - before.keys():
+    if any(getattr(each, "is_active", False) for each in transactions) or _unflushed().keys() - before.keys():
         raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
                          "retry would skip the step after a rollback; commit inside the step")
+    if any(map(_is_open, transactions)):  # Released programs do this, so it cannot be an error.
+        warn(f"step {step} has submitted a job in a transaction that is still open; after a rollback, a retry skips "
+             "the step and that job is lost; commit inside the step, or submit outside it")

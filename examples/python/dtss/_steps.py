@@ -450,7 +450,7 @@ def _steps_of(attempt: Attempt) -> Steps:
 def _inside(attempt: Attempt, call: Call) -> Iterator[None]:
     token = _parent.set((attempt, call.path))
     try:
-        with _step_tx.rejecting_uncommitted(call.name):
+        with _step_tx.rejecting_uncommitted(call.name, functools.partial(_report, attempt)):
             yield
     finally:
         _parent.reset(token)

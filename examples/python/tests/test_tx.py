@@ -160,3 +160,24 @@ def test_a_committed_key_matches_after_a_deploy_has_changed_the_policy(on_file, 
     with pytest.raises(dtss.Error, match="key"):
         other.id
     db.close()
+
+
+@pytest.mark.parametrize("commits", [True, False])
+def test_a_step_that_leaves_its_job_uncommitted_warns(shop, caplog, commits):
+    q, echo, _ = shop
+
+    @q.step
+    def receipt(db):
+        echo.submit(1, tx=db)
+        if commits:
+            db.commit()
+
+    @q.task
+    def bill():
+        db = sqlite3.connect("shop.db")
+        receipt(db)
+        db.close()
+
+    job = bill.submit()
+    q.work(until_idle=True)
+    assert job.state == "succeeded" and ("still open" in caplog.text) != commits

@@ -8,6 +8,7 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"log"
 	"net/http"
 	"os"
 	"os/exec"
@@ -190,4 +191,33 @@ func TestATaskOfAnotherCellFailsBeforeTheCommit(t *testing.T) {
 		parts = append(parts, must(jobs.Submit(ctx, dtss.Task{Queue: "both", Key: key, Group: "report"}))...)
 	}
 	must(jobs.Submit(ctx, dtss.Task{Queue: "both", After: parts}))
+}
+
+func logged(t *testing.T) *strings.Builder {
+	var text strings.Builder
+	log.SetOutput(&text)
+	t.Cleanup(func() { log.SetOutput(os.Stderr) })
+	return &text
+}
+
+func TestAStepThatLeavesItsTaskUncommittedWarns(t *testing.T) {
+	jobs, db, _ := open(t, os.Getenv("TX_SCHEDULER"), "TX_SCHEMA", "TX_DATABASE")
+	text := logged(t)
+	kind := dtss.Define(dtss.Task{Name: "step"}, func(ctx context.Context, commits bool) (bool, error) {
+		tx := must(db.Begin())
+		defer tx.Rollback()
+		_, err := dtss.Step(ctx, "receipt", func() (int, error) {
+			if must(jobs.SubmitTx(ctx, tx, dtss.Task{Tags: []string{"none"}})); commits {
+				return 0, tx.Commit()
+			}
+			return 0, nil
+		})
+		return strings.Contains(text.String(), "still open"), err
+	})
+	go jobs.Work(ctx, 1, dtss.Handlers(kind))
+	for _, commits := range []bool{true, false} {
+		if must(must(kind.Submit(ctx, jobs, commits)).Result(ctx, jobs)) == commits {
+			t.Error(commits, text)
+		}
+	}
 }
