@@ -135,14 +135,15 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
-                 keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False) -> None:
+                 keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False,
+                 unique: bool = False) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
-        self._debounced = debounced
+        self._debounced, self._unique = debounced, unique
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -479,7 +480,8 @@ class Task(Generic[P, R]):
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
         if tx is not None:
-            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce))
+            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce),
+                       call.options.unique and not call.options.after)
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
         job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
@@ -613,6 +615,9 @@ class Task(Generic[P, R]):
         if any(getattr(job, "_debounced", False) for job in call.options.after):  # An outbox returns no warnings.
             self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a debounced job, which counts as "
                        "cancelled once a newer one replaces it; remove debounce=, or let that job submit this one")
+        if any(getattr(job, "_unique", False) for job in call.options.after):
+            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a unique job, which may be "
+                       "running already and then misses the changes of this transaction; submit it with unique=False")
         made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
         return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group)))
 

@@ -181,3 +181,9 @@ def test_a_step_that_leaves_its_job_uncommitted_warns(shop, caplog, commits):
     job = bill.submit()
     q.work(until_idle=True)
     assert job.state == "succeeded" and ("still open" in caplog.text) != commits
+
+
+def test_a_chain_on_a_unique_job_warns(shop):
+    _, echo, db = shop
+    with pytest.warns(dtss.DtssWarning, match="may be running already"):
+        echo.submit(echo.options(unique=True).submit(1, tx=db), tx=db)
