@@ -245,3 +245,15 @@ def test_an_inline_async_job_uses_the_transaction_of_the_test(project):
             assert order.submit(True).result() == 2
     """)
     project.python("-m", "pytest", "test_inline.py")
+
+
+def test_an_event_loop_that_hides_the_transaction_warns(project):
+    project.write("shop/tasks.py", TASKS)
+    project.run("""
+        import asyncio
+        async def blocking(word):
+            note.submit(word)
+        for submit in note.asubmit, blocking:
+            with transaction.atomic(), pytest.warns(dtss.DtssWarning, match="outside the enclosing atomic"):
+                asyncio.run(submit("early"))
+    """)

@@ -26,7 +26,7 @@ def _connections() -> List[Any]:
     return [handler[alias] for alias in handler if hasattr(handler._connections, alias)]
 
 
-def _is_atomic(connection: Any) -> bool:
+def is_atomic(connection: Any) -> bool:
     """The transaction around a TestCase never commits. Django 3.2 has no list of blocks."""
     blocks = getattr(connection, "atomic_blocks", [None])
     return bool(connection.in_atomic_block and connection.commit_on_exit
@@ -89,7 +89,7 @@ def _mark(connection: Any) -> Tuple[int, int]:
 
 def marks() -> Marks:
     """Return the state of the connections on which the calling thread is inside atomic()."""
-    return {connection: _mark(connection) for connection in _connections() if _is_atomic(connection)}
+    return {connection: _mark(connection) for connection in _connections() if is_atomic(connection)}
 
 
 def note_use(raw: Any) -> None:

@@ -23,7 +23,8 @@ from .._declared import DTSS_LABELS_MAX
 from .._postgres import REF_LABEL, Row
 from .._row_check import check_row
 from .._spec import _pairs, pairs_of, use_start_times
-from .._step_django import note_use
+from .._step_django import is_atomic, note_use
+from .._warnings import DtssWarning, warn
 from . import _discovery
 
 R = TypeVar("R")
@@ -77,6 +78,14 @@ class DjangoTransaction:
         return Row(postponed.job_id, postponed.ref)
 
 
+def _warn_of_hidden_transaction() -> None:
+    """While a thread runs an event loop, Django hides the connections of that thread's synchronous code."""
+    hidden = getattr(connections._connections, "_storage", None)
+    if any(hasattr(hidden, alias) and is_atomic(getattr(hidden, alias)) for alias in connections):
+        warn([DtssWarning("the job is submitted outside the enclosing atomic() block, and runs even after a rollback; "
+                          "use async_to_sync() instead of asyncio.run()")])
+
+
 class ProjectQueue(Queue):
     _declare_command = "manage.py dtss_declare"
 
@@ -106,6 +115,7 @@ class ProjectQueue(Queue):
         opened = [each for each in connections.all(initialized_only=True)
                   if each.in_atomic_block or (each.connection is not None and not each.autocommit)]
         if not opened:
+            _warn_of_hidden_transaction()
             return None
         return DjangoTransaction(next((each for each in opened if each.alias == self.database), opened[0]))
 
@@ -154,6 +164,7 @@ class ProjectQueue(Queue):
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         """A transaction belongs to the thread in which Django runs the caller's synchronous code."""
+        _warn_of_hidden_transaction()
         return cast(R, await sync_to_async(submit)())
 
 
