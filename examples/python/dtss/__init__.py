@@ -457,6 +457,7 @@ class Task(Generic[P, R]):
         functools.update_wrapper(self, function)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
+        self._limits_checked = False
         self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:

@@ -11,7 +11,7 @@ import subprocess
 import threading
 import time
 import traceback
-from contextlib import asynccontextmanager, contextmanager
+from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
 from types import CoroutineType
 from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
@@ -19,7 +19,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 from . import _declared as c
 from . import _inputs, _loop, _schedule
 from ._control import Fatal, Retry, Snooze
-from ._interrupt import holding
+from ._interrupt import deadline, holding
 from ._middleware import Call
 from ._models import UnknownField
 from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
@@ -218,10 +218,23 @@ class Attempt:
                 raise _Declined(error) from None
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
+        if NIL_HEADER in self._encoding and not task._limits_checked:
+            self._check_limits()
         if hooks.plain or hooks.awaited:
             return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
         value = task.function(*args, **kwargs)
         return drive(value) if isinstance(value, CoroutineType) else value
+
+    def _check_limits(self) -> None:
+        """A Go program cannot see the decorator. The check needs a request, so it covers only a task's first job."""
+        task, options = self._task, self._task._options
+        task._limits_checked = True
+        for name in "concurrency", "rate":
+            if (getattr(options, name) or name in options.computed) and "lost_options" not in options.allow:
+                with suppress(Error, TimeoutError), deadline(time.monotonic() + 1):
+                    if not task.queue._hub.describe(self.job, lambda job: int(getattr(job.spec[0], f"{name}_count"))):
+                        log.warning("dtss: job %d (%s) comes from Go and ignores the decorator's %s=; set that limit "
+                                    "in its dtss.Task too (the default key is the name)", self.job, task.name, name)
 
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
