@@ -147,6 +147,7 @@ class Shape:
         self.name, self._function = name, function
         self._annotations: Dict[str, Any] = {}
         self._warned: Set[str] = set()
+        self._seen: Set[Tuple[str, type]] = set()
         self.signature = signature_of(function)
         self.parameters = list(self.signature.parameters.values())
         self.names = list(self.signature.parameters)
@@ -350,7 +351,21 @@ class Shape:
         """Rebuild a call, which another version of the function may have submitted."""
         return self.call_of(_decode(payload.decode()), tag)
 
+    def _warn_of_mismatch(self, name: str, values: Dict[str, Any], tag: str) -> None:
+        """Report an argument that a deploy may have retyped or renamed. Released programs pass such arguments."""
+        if self.is_annotated(name) and name not in self.typed and _json.is_plain(values[name]) \
+                and '"$job"' not in json.dumps(values[name]):
+            self.adopt(name, values[name])
+        elif name not in self.names and "**" in self._stars.values() and not self._stars_of(name, list(values), tag):
+            for missing in (each for each in self.names if each not in values and not self._stars[each]):
+                self._log_once(name, f"{self.name}: a job has the unknown argument {name} and lacks {missing}; "
+                                     "check for a renamed parameter")
+
     def call_of(self, values: Dict[str, Any], tag: str) -> Tuple[Tuple[Any, ...], Any]:
+        for name, value in values.items():
+            if (name, type(value)) not in self._seen:  # Checking every value would slow down short jobs.
+                self._seen.add((name, type(value)))
+                self._warn_of_mismatch(name, values, tag)
         if self._ordinary and list(values) == self.names and "*" not in tag:
             return tuple(values.values()), {}
         positional: List[Any] = []

@@ -23,7 +23,7 @@ from ._models import UnknownField
 from ._native import Error
 
 T = TypeVar("T")
-SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (int, float), bool: (bool,),
+SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
                                         type(None): ()}
 MICROSECOND = timedelta(microseconds=1)
 

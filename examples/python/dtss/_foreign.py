@@ -11,6 +11,7 @@ from typing import Any
 from . import _models
 from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
 
+AMBIGUOUS_NS = 10 ** 6  # A smaller duration may have been meant as seconds.
 BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
 
 
@@ -28,7 +29,7 @@ def adapt(data: Any, annotation: Any, for_model: bool = False, path: str = "valu
         if for_model and any(adapt(data, each, True, path) != adapt(data, each) for each in arguments):
             raise ValueError(f"{path}: the members of the union read durations or bytes differently")
     elif for_model and kind is timedelta and type(data) is int:
-        if 0 < abs(data) < 10 ** 6:  # The sender may mean seconds, as Pydantic does.
+        if 0 < abs(data) < AMBIGUOUS_NS:  # The sender may mean seconds, as Pydantic does.
             raise ValueError(f'{path}: {data} could be seconds or nanoseconds; send a duration such as "PT{data}S"')
         return "%sP%dDT%d.%06dS" % ("-" * (data < 0), *divmod(abs(data) // 10 ** 9, 86400), abs(data) // 1000 % 10 ** 6)
     elif for_model and kind is bytes and isinstance(data, str):

@@ -14,6 +14,7 @@ import re
 import time
 from collections import Counter
 from contextlib import contextmanager, suppress
+from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
@@ -24,7 +25,7 @@ from ._control import Fatal
 from ._convert import Origin, Returned, encode, untyped
 from ._info import info_of
 from ._interrupt import deadline
-from ._models import sets_a_default
+from ._models import pairs, sets_a_default
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, UNSET_HEADER, Packed, dependency_id
@@ -286,11 +287,14 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
             with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
                 values[name] = _foreign.adapt(values[name], shape._annotation(name))
         origin = None if name in checked else Origin.ARGUMENT if name in foreign else Origin.EXACT
-        data = _fill(values[name], origin, results, functools.partial(get, name))
+        data = _fill(given := values[name], origin, results, functools.partial(get, name))
         if name in checked and unset is None and data is values[name]:
             values[name] = shape.decode_stored(name, data)
         elif name in shape.names and (name in strict or name in foreign):
             values[name] = shape.decode(name, data) if name in strict else shape.adopt(name, data)
+            for part, form in pairs(values[name], given) if origin is Origin.ARGUMENT and not has_nil else ():
+                if type(part) is timedelta and type(form) is int and 0 < abs(form) < _foreign.AMBIGUOUS_NS:
+                    raise Error(f"{task.name}: argument {name}: {form} could be seconds or nanoseconds")
         else:
             values[name] = untyped(data)
     return shape.call_of(values, work.tag)

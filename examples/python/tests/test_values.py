@@ -415,3 +415,27 @@ def test_a_call_from_go_that_lacks_the_limit_of_the_decorator_warns(on_file, cap
     on_file.task(name="seat", concurrency=1)(lambda: None)
     finish(foreign(on_file, "seat()", b"{}", headers={"dtss-nil": "empty"}, concurrency=limit))
     assert ("ignores the decorator's concurrency=" in caplog.text) == (limit is None)
+
+
+@pytest.mark.parametrize("value, annotation", [("a@b.c", List[str]), ("7", int), ([1], Dict[str, int]), (1, str)])
+def test_a_queued_argument_of_another_json_type_warns(on_file, caplog, value, annotation):
+    job = on_file.task(name="echo0", remote=True)(lambda value: 0).submit(value)
+    echo_of(on_file, annotation)
+    assert finish(job) == value and "argument value does not match" in caplog.text
+
+
+@pytest.mark.parametrize("value, annotation, text", [(900, timedelta, "seconds or nano"),
+                                                     ([900], List[timedelta], "seconds or nano"),
+                                                     (Decimal(1), float, "type float, not str")])
+def test_a_queued_argument_that_would_be_misread_fails(on_file, value, annotation, text):
+    def old(value: type(value)): ...
+    job = on_file.task(name="echo0", remote=True)(old).submit(value)
+    echo_of(on_file, annotation)
+    with pytest.raises(dtss.Failed, match=text):
+        finish(job)
+
+
+def test_a_queued_argument_that_moves_to_kwargs_warns(on_file, caplog):
+    job = on_file.task(name="refund", remote=True)(lambda cents=None, **more: 0).submit(5)
+    on_file.task(name="refund")(lambda amount=None, **more: more)
+    assert finish(job) == {"cents": 5} and "check for a renamed parameter" in caplog.text
