@@ -268,7 +268,8 @@ static void begun(struct file_job *job)
 		job->result = problem_set(
 			&job->problem, DTSS_E_CONFLICT,
 			"this store is not the owner of its files, because it is a copy, was restored or has moved, or after a "
-			"power failure; if no other copy of the store is in use, run dtss store gc --take-over");
+			"power failure; if no other copy of the store is in use, run dtss store gc --take-over%s",
+			c->sweep.cells.count > 0 ? " --cell N for each such cell" : "");
 	/* An empty storage needs no cleanup, but may have lost every file, or have been unmounted since before the start. */
 	c->files->is_bare &= job->result != 0;
 	c->may_be_bare = job->result > 0 && (c->is_first || c->files->is_bare) && !c->sweep.takes_over &&

@@ -188,7 +188,8 @@ static int keep_checkpoints(struct sweep *w)
 		const int is_checkpoint = ref[0] && repository_previous(s, ref) == PREVIOUS_RESTORED;
 
 		if (!ref[0]) {
-			advances = successor[0] = 0;
+			advances = 0;
+			successor[0] = '\0';
 		} else if (is_checkpoint && advances < CHECKPOINTS_KEPT && repository_open(s, ref) == 0 &&
 			   s->manifest.entry_count > 0) {
 			advances = successor[0] ? advances + (strcmp(successor, s->hash) != 0) : 0;
