@@ -185,6 +185,8 @@ void client_spec(const struct sim_job *job, enum client_variant variant, struct 
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOWER_LIMIT);
 	if (job->redeployed && spec->strict)
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_NO_WORKER);
+	if (spec->flags & DTSS_SPEC_UNIQUE && spec->strict) /* Tasks with other start times share a key on purpose. */
+		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_LOST_OPTIONS);
 	if (job->redeployed && variant == CLIENT_OTHER) {
 		m->tags[0] = "one";
 		spec->payload_len++;
