@@ -220,7 +220,7 @@ def test_postgres_restores_remove_nothing_and_a_failover_keeps_the_owner(site, d
         api.member.stop()
 
 
-def test_every_member_reports_the_stopped_cleanup_after_a_power_failure(site: Installation, directory: Directory) -> None:
+def test_members_report_the_stopped_cleanup_after_a_power_failure(site: Installation, directory: Directory) -> None:
     leader, standby = (site.scheduler(directory, BRIEF + "lead_ms = 2000\n") for _ in range(2))
     with PostgresDump(site) as method:
         options = method.create()
