@@ -141,6 +141,8 @@ class Run:
         if others and r.random() < 0.4:
             task["after"] = r.sample(list(others), r.randint(1, min(4, len(others))))
             task["after_when"] = r.choices(fields.SINGLE_WHENS, k=len(task["after"]))
+            if any("debounce" in others[id] for id in task["after"]):
+                task.pop("strict", None)  # That is a doubtful dependency.
         elif groups and "singleton" not in task and r.random() < 0.3:  # A task that waits could close a cycle.
             group = r.choice(groups)
         if "after_group" in writer.writes and r.random() < 0.3:
