@@ -198,9 +198,9 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec.flags = c.DTSS_SPEC_UNIQUE if options.unique else 0
     spec.priority = options.priority
     headers = _set_times(spec, options)
-    spec.timeout_ms = 0 if options.timeout is None else max(1, int(options.timeout * 1000))
+    spec.timeout_ms = 0 if options.timeout is None else max(1, round(options.timeout * 1000))
     spec.retry.attempts_max = options.retries + 1
-    spec.retry.backoff_ms_min = max(1, int(options.backoff * 1000))
+    spec.retry.backoff_ms_min = max(1, round(options.backoff * 1000))
     spec.retry.backoff_ms_max = max(spec.retry.backoff_ms_min, 300000)
     tags = strings([tag, *options.tags] if tag else options.tags)
     spec.tags, spec.tag_count = tags, len(tags)
