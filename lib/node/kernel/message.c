@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/outcome.h"
+#include "codec/spec_flow.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/older.h"
@@ -41,6 +42,9 @@ static int message_report_throttled(struct dtss_node *n, struct dtss_time now, s
 	    report.kind != DTSS_REPORT_ENDED || report.attempt < THROTTLE_ATTEMPTS ||
 	    report.outcome.cause != DTSS_CAUSE_EXIT || report.outcome.exit_code == 0 ||
 	    dtss_sched_task_get(n->sched, report.task, &view) != 0)
+		return node_engine_report(n, now, &report);
+	/* The status of a check is its verdict, which a delay would turn into a failure. */
+	if (view.spec->check_every_ms != 0 || (spec_has_condition(view.spec) && report.outcome.exit_code == 1))
 		return node_engine_report(n, now, &report);
 	const uint64_t steps = (store->bytes - store->bytes_max) * THROTTLE_PARTS / store->bytes_max;
 	const uint64_t delay_ms = THROTTLE_MS << (steps < THROTTLE_STEPS_MAX ? steps : THROTTLE_STEPS_MAX);

@@ -3,6 +3,8 @@
 #include <check.h>
 #include <string.h>
 #include "core/driver.h"
+#include "node/kernel/node.h"
+#include "store/contract.h"
 #include "support/schedule/etl.h"
 
 Suite *suite_unit_flow_cases(void);
@@ -79,6 +81,38 @@ START_TEST(an_automatic_retry_does_not_repeat_a_condition_that_has_passed)
 }
 END_TEST
 
+/* The check writes output, so that the next attempt does not overwrite it. */
+static void fail_check(int32_t status, int store_is_full)
+{
+	const struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = status };
+	struct dtss_work work;
+
+	slots_pass(2);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+	ck_assert_int_eq(dtss_node_result(slots.node, slots.now, work.fence, "no", 2), 0);
+	slots_pass(0.01);
+	if (store_is_full) {
+		slots.node->store_info.reserved |= STORE_IS_BOUNDED;
+		slots.node->store_info.bytes_max = 1 << 20;
+		slots.node->store_info.bytes = 2 << 20;
+	}
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work.fence, &outcome), 0);
+	slots_pass(0.01);
+}
+
+START_TEST(a_full_store_turns_no_check_into_a_failure)
+{
+	submit((struct dtss_task_spec){ .run_if = _i ? "due" : NULL,
+					.check_every_ms = _i ? 0 : 1000,
+					.retry = { .attempts_max = 9, .backoff_ms_min = 1 } });
+	for (int i = 0; i < 4; i++)
+		fail_check(2, 0);
+	fail_check(1, 1);
+	ck_assert_uint_eq(etl_task(1)->state, _i ? DTSS_TASK_SKIPPED : DTSS_TASK_DELAYED);
+	ck_assert_uint_eq(etl_task(1)->failed_count, _i ? 4 : 0);
+}
+END_TEST
+
 /* Its source is task 1. lead is 0, or the array that it follows index by index. */
 static uint64_t submit_for_each(uint64_t lead)
 {
@@ -145,6 +179,7 @@ Suite *suite_unit_flow_cases(void)
 	tcase_add_checked_fixture(tcase, slots_setup, slots_teardown);
 	tcase_add_test(tcase, a_sensor_checks_until_it_gives_up_without_using_retries);
 	tcase_add_test(tcase, an_automatic_retry_does_not_repeat_a_condition_that_has_passed);
+	tcase_add_loop_test(tcase, a_full_store_turns_no_check_into_a_failure, 0, 2);
 	tcase_add_test(tcase, too_many_items_fail_with_the_limit);
 	tcase_add_test(tcase, cancelling_stops_the_indices_and_removes_the_items);
 	tcase_add_loop_test(tcase, one_array_of_items_follows_another_index_by_index, 0, 2);
