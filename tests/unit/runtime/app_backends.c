@@ -179,12 +179,15 @@ START_TEST(a_failed_disk_acknowledges_nothing_and_the_app_still_closes)
 {
 	struct dtss_app_event event;
 
-	app_reopen(NULL, APP_OPTIONS(.store = app_store_init(&store)));
+	app_reopen(NULL, APP_OPTIONS(.store = app_store_init(&store), .failure_user = &store));
 	SUCCEEDS(dtss_app_handle(app, "echo", app_echo, NULL));
 	SUCCEEDS(dtss_app_start(app, 1));
 	app_result_is(app_add("echo", "before", NULL), "before");
 	store.error = DTSS_E_IO;
 	RETURNS(dtss_app_submit(app, "echo", NULL, 0, NULL, NULL), DTSS_E_UNKNOWN, "");
+	/* Until the app has learned of the failure, a submission can be in flight, and so have an unknown outcome. */
+	EVENTUALLY(dtss_app_next_event(app, &event) == 1);
+	ck_assert_int_eq(event.type, DTSS_APP_FAILED);
 	SUCCEEDS(dtss_app_submit_async(app, "echo", NULL, 0, NULL, NULL));
 	EVENTUALLY(dtss_app_next_event(app, &event) == 1);
 	ck_assert_int_eq(event.error, DTSS_E_IO);

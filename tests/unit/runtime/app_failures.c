@@ -102,6 +102,7 @@ START_TEST(a_failed_disk_is_reported_at_once_and_by_the_close)
 	open_store();
 	SUCCEEDS(dtss_app_handle(app, "job", app_echo, NULL));
 	SUCCEEDS(dtss_app_start(app, 1));
+	app_result_is(app_add("job", "x", NULL), "x"); /* The commit that fails must not be the worker's first one. */
 	store.error = DTSS_E_IO;
 	RETURNS(dtss_app_submit(app, "job", NULL, 0, NULL, NULL), DTSS_E_UNKNOWN, "");
 	store.error = 0;
