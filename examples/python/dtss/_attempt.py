@@ -23,7 +23,7 @@ from ._interrupt import deadline, holding
 from ._middleware import Call
 from ._models import UnknownField
 from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
-from ._spec import CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, UNSET_HEADER
+from ._spec import CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -125,7 +125,8 @@ class Attempt:
         self.job, self.number, self.fence = work.task, work.attempt, work.fence
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
-        self._encoding = {name: self.headers.pop(name) for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER)
+        self._encoding = {name: self.headers.pop(name)
+                          for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER, ORDER_HEADER)
                           if name in self.headers} if self.headers else {}
         self.headers.pop(DEFAULTS_HEADER, "")
         self._expires = self.headers.pop(EXPIRES_HEADER, "")

@@ -200,6 +200,16 @@ class Shape:
         every = {name: self._parts(name) for name in (*self.names, "return")}
         return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
+    @functools.cached_property
+    def field_orders(self) -> Dict[str, Tuple[str, type]]:
+        """Each NamedTuple and its parameter, by "SET:ORDER", which are digests of the names of its fields."""
+        def digest(*names: str) -> str:
+            return hashlib.sha256(",".join(names).encode()).hexdigest()[:8]
+
+        return {f"{digest(name, *sorted(kind._fields))}:{digest(*kind._fields)}": (name, kind)
+                for name, parts in self.typed.items() for kind, _ in parts
+                if isinstance(kind, type) and issubclass(kind, tuple) and hasattr(kind, "_fields")}
+
     def _given(self, name: str) -> Any:
         return self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
 

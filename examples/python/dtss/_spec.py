@@ -22,6 +22,7 @@ EPOCH = datetime.fromtimestamp(0, timezone.utc)
 CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
 UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _json.py.
 DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
+ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
 
 

@@ -439,3 +439,26 @@ def test_a_queued_argument_that_moves_to_kwargs_warns(on_file, caplog):
     job = on_file.task(name="refund", remote=True)(lambda cents=None, **more: 0).submit(5)
     on_file.task(name="refund")(lambda amount=None, **more: more)
     assert finish(job) == {"cents": 5} and "check for a renamed parameter" in caplog.text
+
+
+def test_a_reordered_named_tuple_declines_the_job(place, on_file):
+    place.write("new.py", """
+        import collections, typing, dtss
+        q = dtss.open("jobs.db")
+
+        @q.task(name="book")
+        def book(seats: typing.List[collections.namedtuple("Seat", "number row")]): ...
+    """)
+    Seat = collections.namedtuple("Seat", "row number")
+
+    @on_file.task(name="book")
+    def book(seats: List[Seat]):
+        return seats[0].row
+
+    finish(choice := returning(on_file, List[Seat], [Seat(3, 17)]).submit())
+    jobs = [book.submit([Seat(3, 17)]), book.submit(choice)]
+    new = place.begin("-m", "dtss", "work", "new:q")
+    place.until(lambda: all("Seat have been reordered" in place.dtss("show", str(job.id)) for job in jobs))
+    new.terminate()
+    new.communicate(timeout=30)
+    assert [finish(job) for job in jobs] == [3, 3]
