@@ -172,6 +172,8 @@ static enum outcome print_tail(struct event_cells *cells, struct reader *r)
 
 static void note_missing(struct event_cells *cells, const struct reader *r)
 {
+	int is_incomplete = 0;
+
 	for (unsigned i = 0; i < DTSS_CELLS_MAX; i++) {
 		struct event_cell *cell = &cells->all[i];
 
@@ -181,9 +183,10 @@ static void note_missing(struct event_cells *cells, const struct reader *r)
 		else if (r->cli->follow && !cell->is_missing && cells_response_lacks(i))
 			say("cell %u is unreachable; continuing with the other cells", i);
 		cell->is_missing = cells_response_lacks(i);
+		is_incomplete |= cell->is_missing && cell->is_known;
 	}
-	if (r->cli->follow)
-		cells_forget(); /* The user has just been told. */
+	if (r->cli->follow || !is_incomplete)
+		cells_forget(); /* The user has been told. */
 }
 
 /* A cell that the cursor lacks starts at its first event, which is right for one that was added meanwhile. */

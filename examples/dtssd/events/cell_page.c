@@ -236,6 +236,8 @@ void cell_page_open(struct exchange *x, const struct event_query *query)
 	}
 	if (cursor_refuses_cells(x, "cursor", query->cursor))
 		return;
+	for (uint32_t cell = 0; cell < DTSS_CELLS_MAX; cell++)
+		x->missing[cell / 8] |= (uint8_t)(cursor_names_removed(x, query->cursor, cell) << cell % 8);
 	page = page_new(x, query);
 	x->answered = part_answered;
 	for (size_t i = 0; page && !x->status && i < page->count; i++) {

@@ -312,13 +312,9 @@ void cell_stream_open(struct exchange *x, const char *last_id)
 		m->sources[i].tunnel = (struct tunnel){ .ask = { x, i }, .cell = members.cells[i] };
 		source_place(&m->sources[i], last_id);
 	}
-	for (uint32_t cell = 0; last_id && !(x->cell_flags & DTSS_CELLS_ONE) && cell < DTSS_CELLS_MAX; cell++) {
-		char position[CURSOR_POSITION_MAX];
-
-		cursor_position(last_id, cell, position);
-		if (position[0] && dtss_node_cell_reachable(x->server->node, cell) == DTSS_E_STATE)
+	for (uint32_t cell = 0; last_id && cell < DTSS_CELLS_MAX; cell++)
+		if (cursor_names_removed(x, last_id, cell))
 			m->removed.cells[m->removed.count++] = (uint8_t)cell;
-	}
 	x->state = m;
 	x->release = release;
 	x->answered = answered;

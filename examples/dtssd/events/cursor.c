@@ -93,3 +93,13 @@ void cursor_label(struct text *t, uint32_t cell, const char *store, const char *
 		text_add(t, head, (size_t)snprintf(head, sizeof head, "\"store\":\"%.8s\",", store));
 	text_add(t, object + 1, len - 1);
 }
+
+int cursor_names_removed(const struct exchange *x, const char *cursor, uint32_t cell)
+{
+	char position[CURSOR_POSITION_MAX];
+
+	if (x->cell_flags & DTSS_CELLS_ONE || dtss_node_cell_reachable(x->server->node, cell) != DTSS_E_STATE)
+		return 0;
+	cursor_position(cursor, cell, position);
+	return position[0] != '\0';
+}

@@ -21,5 +21,7 @@ int cursor_is_number(const char *position);
 int cursor_is_stream_id(const char *text);
 /* Appends a JSON object that is not empty, with the additional members "cell" and, unless it is "", "store". */
 void cursor_label(struct text *t, uint32_t cell, const char *store, const char *object, size_t len);
+/* Returns 1 if a request for all cells has a position for a cell that has been removed, and otherwise 0. */
+int cursor_names_removed(const struct exchange *x, const char *cursor, uint32_t cell);
 
 #endif

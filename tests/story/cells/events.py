@@ -84,6 +84,7 @@ def only_cells_that_have_existed_can_be_named():
     task = a.submit()
     for entry in a, b:
         same(submitted(page(entry, f"cursor={cursor}")), [task])
+        same(entry.request(f"/events?cursor={cursor}").headers["Dtss-Missing-Cells"], "2")
         stream = Stream(entry, last_id=last_id)
         same(stream.until("reset")["cell"], 2)
         same(Stream(entry, last_id=stream.last_id).submitted(1), [task])
