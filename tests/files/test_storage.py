@@ -66,6 +66,18 @@ def test_nothing_is_written_to_a_bare_mount_point(site: Installation) -> None:
     assert "mount it" not in api.dtss("cluster", "status")
 
 
+def test_an_upload_alone_reveals_a_bare_mount_point(site):
+    storage = Mount(site.path / "files")
+    api = site.serve(storage)
+    api.wait(api.submit("true", uploads=api.upload(b"input")))
+    api.member.stop()
+    with storage.unmounted():
+        api.member.start()
+        until(lambda: "mount it" in api.dtss("cluster", "status"), "the status has a warning")
+        task = api.waits("printf later >data", "mount it", artifacts=["data"])
+    assert len(api.wait(task)["attempts"]) == 1 and api.artifact(task) == b"later"
+
+
 def test_a_lost_directory_is_replaced_on_request(site: Installation) -> None:
     storage = Mount(site.path / "files")
     api = site.serve(storage)

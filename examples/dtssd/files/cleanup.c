@@ -175,6 +175,8 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
 
 		mark_uploads(c, task->spec);
+		/* With several cells, another one may hold the upload. */
+		is_bare |= c->may_be_bare && task->spec->uploads && c->sweep.cells.count == 0;
 		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
 			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
 
@@ -198,7 +200,7 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		}
 	}
 	c->last_task = answer->u.list.next;
-	/* An artifact that was stored during this scan has added bytes. */
+	/* A file that was stored during this scan has added bytes. */
 	if (is_bare && c->files->repository.bytes == 0) {
 		c->files->is_bare = 1;
 		problem_set(&c->failure, DTSS_E_AGAIN, FILES_BARE_TEXT);

@@ -10,7 +10,7 @@
 /* The scheduler's side of uploads and artifacts; see dtss_files(7). */
 #define FILES_BYTES_DEFAULT (UINT64_C(100) << 30)
 #define FILES_BARE_TEXT                                                                                                \
-	"all artifacts are missing from the file storage; mount it, or run dtss store gc --take-over if they are lost"
+	"all files are missing from the file storage; mount it, or run dtss store gc --take-over if they are lost"
 
 /* Each kind of transfer has its own memory budget, so slow clients of one kind do not block the others. */
 enum transfer_kind { TRANSFER_IN, TRANSFER_OUT, TRANSFER_STREAM, TRANSFER_KINDS };
