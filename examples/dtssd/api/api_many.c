@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_warning.h"
 #include "dtssd/api/merged.h"
 
 /*
@@ -22,6 +23,8 @@ struct progress {
 	struct dtss_many_done done; /* first */
 	const char *cursor;         /* NULL: there are no cells */
 	int whole;
+	const struct dtss_warning *warnings; /* for the schema; warnings_append() writes them */
+	size_t warning_count;
 };
 
 struct many {
@@ -111,6 +114,11 @@ static const struct json_field done_fields[] = {
 	  JSON_AT(struct dtss_many_done, below),
 	  .about = "Pass this as the parameter after to start again, without the tasks that were submitted since",
 	  .since = "0.3" },
+	{ .name = "warnings",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct progress, warnings, warning_count),
+	  .of = &json_warning,
+	  .since = "0.5" },
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct progress), .tolerant = 1 };
 
@@ -119,7 +127,7 @@ static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 	const struct many *m = x->state;
 
 	reply_object(x, MHD_HTTP_OK, &api_many_done,
-		     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole });
+		     &(struct progress){ *answer->u.many, merged_answer(x).cursor, m->whole, NULL, 0 });
 }
 
 /* ---- what is to be done ---- */
