@@ -263,7 +263,8 @@ static int explain_tag(const struct dtss_sched *s, const struct requirement *n, 
 		sentence_add(out, EXPLAIN_RELEASE_4 ", but there is none");
 		return 1;
 	}
-	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0) {
+	if (strncmp(e->subject, DTSS_TAG_RELEASE, sizeof DTSS_TAG_RELEASE - 1) == 0 &&
+	    e->subject[sizeof DTSS_TAG_RELEASE - 1] >= '0' && e->subject[sizeof DTSS_TAG_RELEASE - 1] <= '9') {
 		sentence_add(out, "the task needs an agent of release ");
 		sentence_add(out, e->subject + sizeof DTSS_TAG_RELEASE - 1);
 		sentence_add(out, " or later, but all registered agents are older");

@@ -19,6 +19,17 @@ static void setup(void)
 	spec.output_max = 4096;
 }
 
+START_TEST(another_reserved_tag_is_not_explained_as_a_release)
+{
+	static const char *const tags[] = { "dtss:typed" };
+
+	spec.tags = tags;
+	spec.tag_count = 1;
+	engine_join(&e, "now", 8, DTSS_TAG_RELEASE_2);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, engine_submit(&e, &spec)), "no worker has tag"));
+}
+END_TEST
+
 START_TEST(an_agent_that_would_ignore_it_is_not_given_the_task)
 {
 	dtss_task_id id = engine_submit(&e, &spec);
@@ -199,6 +210,7 @@ Suite *suite_unit_spec_news(void)
 
 	tcase_add_checked_fixture(tc, setup, engine_teardown);
 	tcase_add_test(tc, an_agent_that_would_ignore_it_is_not_given_the_task);
+	tcase_add_test(tc, another_reserved_tag_is_not_explained_as_a_release);
 	tcase_add_test(tc, a_task_that_does_without_goes_to_any_agent);
 	tcase_add_test(tc, how_it_was_called_keeps_no_agent_away);
 	tcase_add_test(tc, a_user_is_for_agents_that_accept_it);
