@@ -35,8 +35,9 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
                     cast, overload)
 
 from . import _declared as c
-from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _schedule, _steps, _unique
+from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _order, _schedule, _steps, _unique
 from ._access import Files, is_remote, uses_tls
+from ._annotations import parts_of
 from ._attempt import Attempt, current, log, progress, running, waiter
 from ._call import CONVERTED, RawShape, Shape, from_json, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
@@ -248,8 +249,10 @@ class Job(Generic[R]):
 
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
-        data = unchecked(self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
+        data = unchecked(result := self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
         try:
+            if written := _order.from_blanks(result):
+                _order.check(_order.stamps_of(part for part, _ in parts_of(kind)), written, "its type")
             return cast(T, _convert.decode(data, kind))
         except Exception as error:
             raise Error(f"the result of {self} does not match {kind}: {error}") from None

@@ -11,7 +11,7 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _foreign, _json
+from . import _convert, _foreign, _json, _order
 from ._annotations import UNIONS, annotation_of, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
@@ -200,15 +200,12 @@ class Shape:
         every = {name: self._parts(name) for name in (*self.names, "return")}
         return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
-    @functools.cached_property
-    def field_orders(self) -> Dict[str, Tuple[str, type]]:
-        """Each NamedTuple and its parameter, by "SET:ORDER", which are digests of the names of its fields."""
-        def digest(*names: str) -> str:
-            return hashlib.sha256(",".join(names).encode()).hexdigest()[:8]
+    def stamps(self, name: str) -> Dict[int, str]:
+        return _order.stamps_of(kind for kind, _ in self.typed.get(name, ()))
 
-        return {f"{digest(name, *sorted(kind._fields))}:{digest(*kind._fields)}": (name, kind)
-                for name, parts in self.typed.items() for kind, _ in parts
-                if isinstance(kind, type) and issubclass(kind, tuple) and hasattr(kind, "_fields")}
+    def check_order(self, name: str, written: List[int]) -> None:
+        if written:
+            _order.check(self.stamps(name), written, f"{self.name}: {_describe(name)}")
 
     def _given(self, name: str) -> Any:
         return self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
@@ -326,6 +323,7 @@ class Shape:
             return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
             return from_json(result)
+        self.check_order("return", _order.from_blanks(result))
         inexact, data = result.endswith(INEXACT), unchecked(result)
         value = self.decode("return", data) if inexact else self.decode_stored("return", data.value)
         if result.endswith(EQUIVALENT) or (inexact and not remote):
@@ -423,7 +421,7 @@ class Shape:
         try:
             data = _convert.encode(value)
             text, trailer = _encode(data).encode(), _json.trailer_for(data)
-            mark = trailer + self._mark(value, _json.loads(text + trailer))
+            mark = trailer + _order.to_blanks(self.stamps("return")) + self._mark(value, _json.loads(text + trailer))
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
         text = _foreign.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)

@@ -18,14 +18,14 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
-from . import _foreign, _json
+from . import _foreign, _json, _order
 from ._annotations import is_model
 from ._call import CONVERTED, INEXACT, SETS_DEFAULT, UNTYPED, RawShape, from_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, untyped
 from ._info import info_of
 from ._interrupt import deadline
-from ._models import UnknownField, pairs, sets_a_default
+from ._models import pairs, sets_a_default
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id
@@ -85,8 +85,8 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         payload = _foreign.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
-        if orders := [digest for digest, (name, _) in shape.field_orders.items() if name in typed]:
-            headers[ORDER_HEADER] = ",".join(orders)
+        if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
+            headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
         if any(shape.names_a_class(name, is_model) for name in converted):
             if (options.key or options.unique) and sets_a_default([args, kwargs], encode([args, kwargs])):
                 payload, headers[UNSET_HEADER] = payload + SETS_DEFAULT, ""
@@ -233,6 +233,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
         raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
     doubtful = annotated and (remote or result.endswith(INEXACT))
     if shape is None or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):
+        task.shape.check_order(name, _order.from_blanks(result))
         return unchecked(result)
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
@@ -251,13 +252,6 @@ def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: C
     return Returned(untyped(data) if origin is Origin.EXACT else data, origin) if origin else data
 
 
-def _check_order(task: Task[Any, Any], submitted: str) -> None:
-    """Raise UnknownField if a NamedTuple has the submitter's fields in another order."""
-    for digest, (name, kind) in task.shape.field_orders.items():
-        if digest not in submitted and digest[:digest.index(":") + 1] in submitted:
-            raise UnknownField(f"{task.name}: argument {name}: the fields of {kind.__name__} have been reordered")
-
-
 def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
     """
     Rebuild a call, with the result of each job in place of its reference.
@@ -272,7 +266,6 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return shape.unpack(payload, work.tag)
-    _check_order(task, headers.get(ORDER_HEADER, ""))
     values, checked = _json.loads(_json.attach(work.payload, unset)), converted.split(",") if converted else []
     strict, foreign = set(checked), set(shape.typed if converted is None else ())
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
@@ -289,6 +282,8 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
             return Returned(from_json(result), Origin.EXACT)
         return _as_returned(task, name, producer(id), result)
 
+    for name in checked:
+        shape.check_order(name, list(map(int, headers.get(ORDER_HEADER, "").split())))
     for name in values:
         if name in checked and not shape.is_annotated(name):
             raise Error(f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "

@@ -446,8 +446,10 @@ def test_a_reordered_named_tuple_declines_the_job(place, on_file):
         import collections, typing, dtss
         q = dtss.open("jobs.db")
 
+        Seats = typing.List[collections.namedtuple("Seat", "number row")]
+
         @q.task(name="book")
-        def book(seats: typing.List[collections.namedtuple("Seat", "number row")]): ...
+        def book(seats: Seats): ...
     """)
     Seat = collections.namedtuple("Seat", "row number")
 
@@ -462,3 +464,23 @@ def test_a_reordered_named_tuple_declines_the_job(place, on_file):
     new.terminate()
     new.communicate(timeout=30)
     assert [finish(job) for job in jobs] == [3, 3]
+
+
+def test_a_stored_named_tuple_is_not_read_in_another_order(memory):
+    Old, New = collections.namedtuple("Seat", "row number"), collections.namedtuple("Seat", "number row")
+    job, kinds = returning(memory, Old, Old(3, 17)).submit(), [New, Old]
+    assert finish(job).row == 3
+    with pytest.raises(dtss.Error, match="Seat have been reordered"):
+        job.result_as(New)
+
+    @memory.task(retries=1)
+    def book():
+        @dtss.step
+        def choose() -> kinds.pop():
+            return Old(3, 17)
+
+        choose()
+        raise dtss.Retry(0.001)
+
+    with pytest.raises(dtss.Failed, match="Seat have been reordered"):
+        finish(book.submit())
