@@ -66,14 +66,20 @@ def test_nothing_is_written_to_a_bare_mount_point(site: Installation) -> None:
     assert "mount it" not in api.dtss("cluster", "status")
 
 
-def test_an_upload_alone_reveals_a_bare_mount_point(site):
+@pytest.mark.parametrize("user", ["task", "schedule"])
+def test_an_upload_alone_reveals_a_bare_mount_point(site, user):
     storage = Mount(site.path / "files")
     api = site.serve(storage)
-    api.wait(api.submit("true", uploads=api.upload(b"input")))
+    spec = {"argv": ["true"], "uploads": api.upload(b"input")}
+    if user == "task":
+        api.wait(api.post("/tasks", spec)["id"])
+    else:
+        api.post("/schedules", {"name": "s", "when": "0 0 29 2 *", "task": spec})
     api.member.stop()
     with storage.unmounted():
         api.member.start()
         until(lambda: "mount it" in api.dtss("cluster", "status"), "the status has a warning")
+        assert "mount it" in api.dtss("store", "gc", status=1)
         task = api.waits("printf later >data", "mount it", artifacts=["data"])
     assert len(api.wait(task)["attempts"]) == 1 and api.artifact(task) == b"later"
 

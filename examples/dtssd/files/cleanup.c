@@ -104,7 +104,9 @@ static void finished(struct file_job *job)
 			 f->is_bare ? "file transfers wait: " : prefix, p->sentence);
 	if (!c->client)
 		return;
-	if (p)
+	if (f->is_bare) /* A client would repeat a request that fails temporarily. */
+		reply_error(c->client, DTSS_E_CONFLICT, FILES_BARE_TEXT);
+	else if (p)
 		reply_storage_problem(c->client, p);
 	else
 		reply_object(c->client, MHD_HTTP_OK, &api_files_cleaned, &cleaned);
@@ -137,6 +139,7 @@ static void mark_uploads(struct file_cleanup *c, const struct dtss_task_spec *sp
 		sweep_lend(&c->sweep, ref, c->cell - 1);
 		return;
 	}
+	c->needs_files |= c->sweep.cells.count == 0; /* Otherwise, another cell may hold the upload. */
 	sweep_require(&c->sweep, ref);
 	name_set_add(&c->sweep.live, ref);
 }
@@ -169,21 +172,18 @@ static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *ans
 static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 {
 	char ref[REF_CAP];
-	int is_bare = 0;
 
 	for (size_t i = 0; i < answer->u.list.count; i++) {
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
 
 		mark_uploads(c, task->spec);
-		/* With several cells, another one may hold the upload. */
-		is_bare |= c->may_be_bare && task->spec->uploads && c->sweep.cells.count == 0;
 		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
 			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
 
 			ref_of_attempt(ref, task, task->attempts[a].fence);
 			if (task->state == DTSS_TASK_SUCCEEDED && a + 1 == task->attempt_count) {
 				sweep_require(&c->sweep, ref);
-				is_bare = c->may_be_bare;
+				c->needs_files = 1;
 			}
 			if (!dtss_task_state_terminal(task->state))
 				name_set_add(&c->sweep.running, ref);
@@ -201,7 +201,7 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 	}
 	c->last_task = answer->u.list.next;
 	/* A file that was stored during this scan has added bytes. */
-	if (is_bare && c->files->repository.bytes == 0) {
+	if (c->may_be_bare && c->needs_files && c->files->repository.bytes == 0) {
 		c->files->is_bare = 1;
 		problem_set(&c->failure, DTSS_E_AGAIN, FILES_BARE_TEXT);
 		finish(c);
@@ -273,6 +273,7 @@ static void begun(struct file_job *job)
 			"power failure; if no other copy of the store is in use, run dtss store gc --take-over%s",
 			c->sweep.cells.count > 0 ? " --cell N for each such cell" : "");
 	/* An empty storage needs no cleanup, but may have lost every file, or have been unmounted since before the start. */
+	c->needs_files = 0;
 	c->files->is_bare &= job->result != 0;
 	c->may_be_bare = job->result > 0 && (c->is_first || c->files->is_bare) && !c->sweep.takes_over &&
 			 !c->files->is_default && c->files->pool.prototype.storage.ops == &storage_directory;

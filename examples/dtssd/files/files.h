@@ -25,6 +25,7 @@ struct file_cleanup {
 	int is_early;
 	int is_first;            /* in its epoch */
 	int may_be_bare;         /* 1: the directory has been empty since this scheduler began to lead. */
+	int needs_files;         /* 1: a task or schedule refers to a file of this cell. */
 	struct exchange *client; /* NULL: it runs by itself */
 	struct problem failure;
 	struct ask ask;
