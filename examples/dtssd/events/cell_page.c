@@ -262,6 +262,10 @@ static void survey_finish(struct exchange *x, const struct cell_page *page)
 	for (const struct part *part = page->parts; part < page->parts + page->count; part++)
 		if (part->last < part->known || merged_is_outdated(x->server, part->cell))
 			rc = merged_begin(x->server);
+	for (uint32_t cell = 0; cell < DTSS_CELLS_MAX; cell++) /* A removed cell may have had events without numbers. */
+		if (x->server->merged->seqs[cell] > 0 &&
+		    dtss_node_cell_reachable(x->server->node, cell) == DTSS_E_STATE)
+			rc = merged_begin(x->server);
 	if (rc != 0) {
 		reply_code(x, rc);
 		return;

@@ -80,7 +80,9 @@ def only_cells_that_have_existed_can_be_named():
     alone, (a, b, _) = Cell(0), deployment(3)
     tasks = [a.submit(), a.submit()]
     cursor, last_id = cursor_after(page(a, "cursor=latest")), Stream(a).last_id
+    number = a.call("/stats")["seq"]
     a.dtss("cell", "rm", 2)
+    same(a.request(f"/events?after={number}").status, 410)
     task = a.submit()
     for entry in a, b:
         same(submitted(page(entry, f"cursor={cursor}")), [task])
