@@ -74,7 +74,7 @@ def test_an_upload_alone_reveals_a_bare_mount_point(site, user):
     if user == "task":
         api.wait(api.post("/tasks", spec)["id"])
     else:
-        api.post("/schedules", {"name": "s", "when": "0 0 29 2 *", "task": spec})
+        api.post("/schedules", {"name": "s", "cron": "0 0 29 2 *", "task": spec})
     api.member.stop()
     with storage.unmounted():
         api.member.start()

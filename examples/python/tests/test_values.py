@@ -475,8 +475,10 @@ def test_a_stored_named_tuple_is_not_read_in_another_order(memory):
 
     @memory.task(retries=1)
     def book():
-        @dtss.step
-        def choose() -> kinds.pop():
+        kind = kinds.pop()
+
+        @memory.step
+        def choose() -> kind:
             return Old(3, 17)
 
         choose()
