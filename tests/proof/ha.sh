@@ -10,7 +10,8 @@ if [ -z "${STORES:-}" ]; then
 	[ -e "$BUILD/libdtss-raft.so" ] || { STORES='postgres redis' && echo 'skipped: raft; run make deps-raft'; }
 fi
 for store in $STORES; do
-	DTSS_BUILD=$BUILD PATH=$PATH:$BUILD/tools PYTHONPATH=tests/support/python unshare --net python3 -B tests/chaos/ha --store "$store" \
+	DTSS_BUILD=$BUILD PATH=$PATH:${TOOLS:-$(realpath "$BUILD")/tools} PYTHONPATH=tests/support/python \
+		unshare --net python3 -B tests/chaos/ha --store "$store" \
 		--rounds "${ROUNDS:-50}" --seed "${SEED:-1}" || exit 1
 done
 echo "ha stores=$(echo "$STORES" | tr ' ' ,) rounds=${ROUNDS:-50} violations=0"
