@@ -7,7 +7,7 @@ set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
 today=$(cd "$BUILD" && pwd) dir=$(mktemp -d) || exit 1
 releases=0 mixtures=0 upgrades=0 bad=0 scheduler='' agent='' what=''
-export PYTHONPATH="$PWD/tests/support/python"
+export PYTHONPATH="$PWD/tests/support/python" PATH="$PATH:${TOOLS:-$today/tools}"
 trap 'stop; rm -rf "$dir"' EXIT
 trap 'exit 130' INT TERM HUP
 rights=$([ "$(id -u)" != 0 ] || echo --allow-root)
@@ -137,7 +137,7 @@ for release in tests/release/${RELEASE:-[0-9]*}; do
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"
-		PATH=$PATH:${TOOLS:-$today/tools} python3 -B tests/release/upgrade.py "$old" "$today" $kind || wrong 'it fails'
+		python3 -B tests/release/upgrade.py "$old" "$today" $kind || wrong 'it fails'
 		upgrades=$((upgrades + 1))
 	done
 	what="programs of $version, cells of today"
