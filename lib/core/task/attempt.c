@@ -182,6 +182,8 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 	if (t->attempt_count++ && !snoozed)
 		s->meta.retries++;
 	s->meta.grants++;
+	if (r->due_ns > now.mono_ns && sched_since(s, RULES_0_5))
+		r->due_ns = 0; /* A new leader with an earlier wall clock has resumed a wait that was over. */
 	r->phase_ns = now.mono_ns;
 	r->renewed_ns = now.mono_ns;
 	r->report_ns = 0;

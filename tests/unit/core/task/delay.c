@@ -54,6 +54,24 @@ START_TEST(a_restart_after_the_clock_went_back_repeats_at_most_the_delay)
 }
 END_TEST
 
+START_TEST(an_assignment_ends_the_delay_for_good)
+{
+	const dtss_task_id id = delayed(0);
+
+	is_ready_after(id, 10000);
+	e.now.wall_ns -= HOUR_NS;
+	engine_restart(&e);
+	engine_join(&e, "w", 1, NULL);
+	ck_assert_state(&e, id, "leased");
+	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "w"), 0);
+	ck_assert_int_eq(engine_cause_end(&e, id, DTSS_CAUSE_RELEASED), 0);
+	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, id), 0);
+	ck_assert_int_eq(dtss_sched_release(e.s, e.now, id), 0);
+	engine_pump(&e);
+	ck_assert_state(&e, id, "ready");
+}
+END_TEST
+
 START_TEST(the_start_time_does_not_prolong_a_backoff)
 {
 	const dtss_task_id id = delayed(0);
@@ -97,6 +115,7 @@ Suite *suite_unit_delay(void)
 	tcase_add_loop_test(tcase, a_delay_is_a_duration, 0, 4 * LIMITED_EVENTS);
 	tcase_add_test(tcase, a_restart_after_the_clock_went_back_repeats_at_most_the_delay);
 	tcase_add_loop_test(tcase, the_start_time_does_not_prolong_a_backoff, 0, LIMITED_EVENTS);
+	tcase_add_test(tcase, an_assignment_ends_the_delay_for_good);
 	tcase_add_test(tcase, a_key_compares_the_delay_and_not_the_start_time);
 	suite_add_tcase(s, tcase);
 	return s;
