@@ -63,13 +63,13 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 	return after_ends[when] >> p->state & 1 ? HOLDS : NEVER;
 }
 
-/* 1: an older one of its name is not over. Tasks of a schedule alone share one. */
+/* 1: an older one of its name is not over. Only the tasks of one schedule or job share a name. */
 static uint32_t after_single(const struct sim_judge *j, const struct judge_task *t)
 {
 	uint64_t id = t->turn_below ? t->turn_below : judge_id_of(j, t), older;
 
 	for (older = j->id_base + 1; t->singleton && older < id; older = judge_next(j, older))
-		if (j->tasks[JUDGE_AT(older)].schedule == t->schedule &&
+		if (j->tasks[JUDGE_AT(older)].schedule == t->schedule && j->tasks[JUDGE_AT(older)].job == t->job &&
 		    (!t->turn_on || j->tasks[JUDGE_AT(older)].on_hash == t->on_hash) &&
 		    (j->tasks[JUDGE_AT(older)].state < DTSS_TASK_SUCCEEDED || j->tasks[JUDGE_AT(older)].live))
 			return 1;

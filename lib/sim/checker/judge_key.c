@@ -69,6 +69,30 @@ static void key_bypassed(struct sim *s, uint64_t old_id, uint64_t id)
 	}
 }
 
+/* A retry waits for the retries of its dependencies, so it can differ from a new submission of the same job. */
+static int key_waits_differently(const struct judge_task *old, const struct judge_task *t)
+{
+	return memcmp(old->after, t->after, t->after_count * sizeof t->after[0]) != 0;
+}
+
+/* A new unique task needs a reason for each unfinished one of its job. It is a singleton only to follow one of them. */
+static void key_not_merged(struct sim *s, uint64_t id)
+{
+	const struct judge_task *t = judge_task(s, id);
+	int follows = 0;
+
+	for (const struct judge_key *k = s->judge.keys; k < s->judge.keys + s->judge.key_count; k++) {
+		if (!k->task || judge_task(s, k->task)->job != t->job)
+			continue;
+		if (t->singleton && key_waits_differently(judge_task(s, k->task), t))
+			follows = 1;
+		else
+			key_bypassed(s, k->task, id);
+	}
+	if (t->job && t->singleton && !follows)
+		sim_violate(s, "S2", "a unique task became a singleton without a reason", id, t->job);
+}
+
 void judge_key_begin(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id);
@@ -87,9 +111,8 @@ void judge_key_begin(struct sim *s, uint64_t id)
 		sim_violate(s, "S2", "two tasks have the same idempotency key", k->task, id);
 		return;
 	}
-	for (i = 0; t->unique && !t->retry_of && i < j->key_count; i++)
-		if (j->keys[i].task && judge_task(s, j->keys[i].task)->job == t->job)
-			key_bypassed(s, j->keys[i].task, id);
+	if (t->unique && !t->retry_of)
+		key_not_merged(s, id);
 	for (i = 0; i < j->key_count && j->keys[i].task; i++)
 		;
 	DTSS_ASSERT(i < JUDGE_KEYS_MAX);

@@ -261,8 +261,10 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		asked.not_before_ns = 0;
 		asked.delay_ms = job->delay_ms;
 	}
-	if (job->redeployed) /* S2 checks the suffix. */
+	if (job->redeployed || (job->unique && spec->singleton)) /* S2 checks the suffix, and the reason to follow. */
 		asked.key = made.spec.key;
+	if (job->unique)
+		asked.singleton = 0;
 	if (retry) {
 		asked.key = made.spec.key;
 		asked.flags = made.spec.flags;
