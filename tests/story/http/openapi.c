@@ -331,7 +331,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Worker.trial_at",
 				   "QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
 				   "LimitPage.warnings",
-				   "AuditEntry.task", /* these three: see story/audit */
+				   "ManyDone.warnings", /* see story/repair_rule */
+				   "AuditEntry.task",   /* these three: see story/audit */
 				   "AuditGap.log",
 				   "AuditGap.until",
 				   "WaitVerdict.conflict", /* see story/cli_deadlock */
