@@ -57,14 +57,17 @@ END_TEST
 START_TEST(an_assignment_ends_the_delay_for_good)
 {
 	const dtss_task_id id = delayed(0);
+	struct engine_agent *w;
 
 	is_ready_after(id, 10000);
 	e.now.wall_ns -= HOUR_NS;
 	engine_restart(&e);
-	engine_join(&e, "w", 1, NULL);
+	w = engine_join(&e, "w", 1, NULL);
 	ck_assert_state(&e, id, "leased");
 	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "w"), 0);
-	ck_assert_int_eq(engine_cause_end(&e, id, DTSS_CAUSE_RELEASED), 0);
+	engine_reborn(w);
+	engine_beat(&e, w);
+	ck_assert_state(&e, id, "ready");
 	ck_assert_int_eq(dtss_sched_hold(e.s, e.now, id), 0);
 	ck_assert_int_eq(dtss_sched_release(e.s, e.now, id), 0);
 	engine_pump(&e);
