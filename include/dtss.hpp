@@ -894,7 +894,7 @@ class core
 		}
 		const std::string offer = o.prefetch > 0 ? DTSS_TAG_PREFETCH + std::to_string(o.prefetch) :
 							   DTSS_TAG_PREFETCH_AUTO;
-		const std::size_t spare_tags = DTSS_RELEASE + 3; /* The library adds up to this many of its own. */
+		const std::size_t spare_tags = DTSS_SPEC_RELEASE + 3; /* The library adds up to this many tags. */
 
 		if (o.prefetch >= 0 && tags.size() + spare_tags < DTSS_WORKER_TAGS_MAX)
 			tags.push_back(offer.c_str());

@@ -17,9 +17,10 @@ static const struct gate {
 	const char *marker;
 	const char *if_mixed;    /* what a refused request needs while an older member is registered */
 	const char *if_settling; /* and after the last one has left */
-} gates[] = { GATE(RECORD_VALUE_RELEASE_4, "0.4"), GATE(RECORD_VALUE_RELEASE_5, "0.5") };
+} gates[] = { GATE(RECORD_VALUE_RELEASE_4, "0.4"), GATE(RECORD_VALUE_RELEASE_5, "0.5"),
+	      GATE(RECORD_VALUE_RELEASE_6, "0.6") };
 
-#if DTSS_RELEASE != 5
+#if DTSS_RELEASE != 6
 #error "add a row for the new release to gates"
 #endif
 

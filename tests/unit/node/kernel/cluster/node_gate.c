@@ -72,8 +72,21 @@ START_TEST(each_release_has_its_own_gate)
 	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "upgrade to 0.5; try again"));
 	peers_pass(&p, 4000);
 	ck_assert_ptr_null(refusal_of(a, 5));
+	ck_assert_uint_eq(node_gate_release(a->node), DTSS_RELEASE);
+	ck_assert_uint_eq(dtss_node_cluster_release(a->node), DTSS_RELEASE);
+}
+END_TEST
+
+START_TEST(a_member_of_0_5_keeps_only_the_gate_of_0_6_closed)
+{
+	p.server.members[0].release = 5;
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
 	ck_assert_uint_eq(node_gate_release(a->node), 5);
-	ck_assert_uint_eq(dtss_node_cluster_release(a->node), 5);
+	ck_assert_ptr_null(refusal_of(a, 5));
+	ck_assert_ptr_nonnull(strstr(refusal_of(a, 6), "release 0.6 on every scheduler"));
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_ptr_null(refusal_of(a, 6));
 }
 END_TEST
 
@@ -250,6 +263,9 @@ START_TEST(the_marker_has_an_extension_bit)
 	body.u.value.name = RECORD_VALUE_RELEASE_5;
 	len = dtss_record_encode(&body, bytes, sizeof bytes);
 	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 16);
+	body.u.value.name = RECORD_VALUE_RELEASE_6;
+	len = dtss_record_encode(&body, bytes, sizeof bytes);
+	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 32);
 }
 END_TEST
 
@@ -260,6 +276,7 @@ Suite *suite_unit_node_gate(void)
 
 	tcase_add_checked_fixture(upgrade, setup, teardown);
 	tcase_add_test(upgrade, each_release_has_its_own_gate);
+	tcase_add_test(upgrade, a_member_of_0_5_keeps_only_the_gate_of_0_6_closed);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
