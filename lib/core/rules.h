@@ -17,7 +17,8 @@ enum sched_rules {
 	RULES_0_3 = 3, /* Every decision that has changed since release 0.2. */
 	RULES_0_4 = 4, /* Every decision that has changed since release 0.3. */
 	RULES_0_5 = 5, /* Every decision that has changed since release 0.4. */
-	RULES_CURRENT = RULES_0_5
+	RULES_0_6 = 6, /* Every decision that has changed since release 0.5. */
+	RULES_CURRENT = RULES_0_6
 };
 
 /* Selects the rules of a new engine, before anything is loaded into it. */
