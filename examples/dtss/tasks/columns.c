@@ -64,11 +64,15 @@ static void show_time(const struct column *column, const json_t *task, int peopl
 		show_text(column, task, people, buf, cap);
 }
 
+static int64_t age_ns(const json_t *task)
+{
+	return task_span_ns(task, "created_at", NULL);
+}
+
 static void show_span(const struct column *column, const json_t *task, int people, char *buf, size_t cap)
 {
-	const int64_t span_ns = task_runtime_ns(task);
+	const int64_t span_ns = column->span_ns(task);
 
-	(void)column;
 	(void)people;
 	buf[0] = '\0';
 	if (span_ns >= 0)
@@ -325,9 +329,8 @@ static void key_text(const struct column *column, const json_t *task, char *buf,
 
 static void key_span(const struct column *column, const json_t *task, char *buf, size_t cap)
 {
-	int64_t span_ns = task_runtime_ns(task);
+	int64_t span_ns = column->span_ns(task);
 
-	(void)column;
 	buf[0] = '\0';
 	if (span_ns >= 0)
 		sortable(span_ns, buf, cap);
@@ -340,8 +343,8 @@ static const struct column columns[] = {
 	{ "queue", "QUEUE", show_text, .member = "queue" },
 	{ "worker", "WORKER", show_text, .member = "worker" },
 	{ "tries", "TRIES", show_tries, key_number, .member = "attempts" },
-	{ "age", "AGE", show_span, key_span, .member = "created_at" },
-	{ "runtime", "RUNTIME", show_span, key_span, .member = "started_at" },
+	{ "age", "AGE", show_span, key_span, .span_ns = age_ns },
+	{ "runtime", "RUNTIME", show_span, key_span, .span_ns = task_runtime_ns },
 	{ "end", "END", show_end, .text = end_text },
 	{ "waits", "WAITS FOR", show_waits, .member = "after" },
 	{ "created", "CREATED", show_time, key_text, .member = "created_at" },

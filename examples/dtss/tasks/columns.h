@@ -14,6 +14,7 @@ struct column {
 	void (*key)(const struct column *column, const json_t *task, char *buf, size_t cap);
 	const char *member;                                      /* of the task in the API, for the two */
 	void (*text)(const json_t *task, char *buf, size_t cap); /* of a column that needs only the task */
+	int64_t (*span_ns)(const json_t *task);                  /* of a duration; negative: none */
 };
 
 /* "id,-runtime": a minus is for the columns to sort by. NULL, or what is wrong; that may be in sentence, which has room. */
