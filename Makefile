@@ -49,6 +49,8 @@
 #: make check-rest    run the C suites that neither make check nor make check-asan covers
 #: make check-roundtrip  compare random tasks and schedules across all interfaces; ROUNDTRIP="--seed 7 cells" selects a run
 #: make check-repairs  edit and repair random workflow runs, and compare them with clean runs; takes SEED=N and ROUNDS=N
+#: make check-commands  compare the output of dtss with that of earlier releases; make record-commands RELEASE=DIR
+#:                    records the release that was built in DIR
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-html     like deps, plus MkDocs and its Material theme, for make html

@@ -1,0 +1,158 @@
+# SPDX-License-Identifier: MIT
+"""Compare the command line with that of earlier releases, on a store that they wrote and at a fixed time.
+
+    run.py check                             make check-commands
+    run.py record BUILD [--age-from BUILD]   make record-commands RELEASE=BUILD
+
+A recording is a directory that is named after its release:
+
+    store.tar.xz    the store, the file storage and the files that the commands read; see history.py
+    release.json    the time, and the release's commands, options and columns; see gaps.py
+    steps.jsonl     the commands of script.py, each with its exit status and output; see compare.py
+
+Do not edit a recording. If a later release corrects a wrong result or rewords a sentence on standard output, add an
+entry to corrections.json: in each command that matches the regular expression "command", the text "was" is expected to
+be "is". An entry with numbers corrects the exit status. "release" names the recording, and "why" gives the reason.
+
+Release 0.5 was recorded with --age-from and a build of 0.4, so its own dtss fails the check.
+"""
+import argparse
+import contextlib
+import json
+import re
+import shutil
+import socket
+import sqlite3
+import sys
+import tarfile
+from pathlib import Path
+from typing import Any, Dict, Iterator, List, Optional
+
+import history
+import script
+from compare import Result, differences
+from gaps import gaps, interface_of
+from harness import BUILD
+from stage import Stage, new_stage
+
+HERE = Path(__file__).resolve().parent
+AGE_FIELD = 6  # in the default columns of dtss ls
+
+
+@contextlib.contextmanager
+def opened(recording: Path, build: Path, now: str) -> Iterator[Stage]:
+    with new_stage(build, now) as stage:
+        with tarfile.open(recording / "store.tar.xz") as archive:
+            archive.extractall(stage.site.path)
+        shutil.copy(stage.site.path / "pinned.db", stage.site.path / "store.db")
+        stage.start()
+        yield stage
+
+
+def corrected(results: List[Result], corrections: List[Dict[str, Any]]) -> List[Result]:
+    results = [dict(one) for one in results]
+    for entry in corrections:
+        is_used = False
+        for one in (one for one in results if re.search(entry["command"], one.get("command", ""))):
+            if entry["was"] == one["status"]:
+                one.update(status=entry["is"], has_message=one["has_message"] and entry["is"] != 0)
+                is_used = True
+            elif isinstance(entry["was"], str) and entry["was"] in one["stdout"]:
+                one["stdout"] = one["stdout"].replace(entry["was"], entry["is"])
+                is_used = True
+        assert is_used and entry["why"], f"this entry of corrections.json matches nothing, or has no reason: {entry}"
+    return results
+
+
+def check(recording: Path, build: Path) -> List[str]:
+    """Replay a recording, and return its gaps and differences."""
+    release = json.loads((recording / "release.json").read_text())
+    steps = [json.loads(line) for line in (recording / "steps.jsonl").read_text().splitlines()]
+    corrections = [one for one in json.loads((HERE / "corrections.json").read_text())
+                   if one["release"] == recording.name]
+    problems = gaps(release, [step for step in steps if "command" in step])
+    with opened(recording, build, release["now"]) as stage:
+        for step in corrected(steps, corrections):
+            result = stage.play(step)
+            if result and (found := differences(step, result)):
+                problems.append("\n    ".join([step["command"], *found[:4], *result["stderr"].splitlines()[:2]]))
+    print(f"commands: {recording.name}: {sum('command' in step for step in steps)} commands, {len(problems)} problems")
+    return problems
+
+
+def without_origin(file: tarfile.TarInfo) -> tarfile.TarInfo:
+    file.uid, file.gid, file.uname, file.gname, file.mtime = 0, 0, "", "", 0
+    return file
+
+
+def write_store(stage: Stage, to: Path) -> None:
+    stage.dtssd.kill()  # A clean stop would wait for timers.
+    path = stage.site.path
+    with contextlib.closing(sqlite3.connect(path / "store.db")) as db:
+        db.execute("VACUUM INTO ?", [str(path / "pinned.db")])
+    with tarfile.open(to / "store.tar.xz", "w:xz") as archive:
+        for name in ("pinned.db", "files", "alice.token", "bob.token", "viewer.token", *history.FILES):
+            archive.add(path / name, name, filter=without_origin)
+
+
+def local_names(recording: Path, names: List[str]) -> List[str]:
+    with tarfile.open(recording / "store.tar.xz") as archive:
+        data = b"".join(file.read() for file in map(archive.extractfile, archive) if file)
+    # A short host name would match random bytes, so only runs of printable characters are searched.
+    data = b"\n".join([*re.findall(rb"[ -~]{8,}", data), (recording / "steps.jsonl").read_bytes()])
+    return [f"the recording contains {name}" for name in names
+            if re.search(rb"(?<![\w-])%s(?![\w-])" % re.escape(name.encode()), data)]
+
+
+def with_age_from(build: Path, stage: Stage, result: Result) -> Result:
+    """Take the AGE column and its order from the dtss of another release. In 0.5, AGE repeats RUNTIME."""
+    command = result["command"]
+    if re.search(r"(,|--sort -?)age$", command):
+        return stage.play(result, build) or result
+    if result["form"] != "table" or not command.startswith("dtss ls"):
+        return result
+    listed = stage.shell("dtss ls --indices --columns id,age", build).stdout
+    ages = dict(line.split("\t") for line in listed.splitlines())
+    rows = [line.split("\t") for line in result["stdout"].splitlines()]
+    return {**result, "stdout": "".join("\t".join([*row[:AGE_FIELD], ages[row[0]], *row[AGE_FIELD + 1:]]) + "\n"
+                                        for row in rows)}
+
+
+def record(build: Path, age_from: Optional[Path]) -> List[str]:
+    """Write the recording of a build, and return its problems."""
+    interface = interface_of(build)
+    with new_stage(build, history.BEGIN) as stage:
+        to, past = HERE / stage.version, history.History(stage)
+        steps = past.write()
+        to.mkdir(exist_ok=True)
+        write_store(stage, to)
+    local = [str(stage.site.path), str(build), str(HERE), socket.gethostname()]
+    (to / "release.json").write_text(json.dumps({"now": history.NOW, **interface}, indent=1) + "\n")
+    with opened(to, build, history.NOW) as stage, open(to / "steps.jsonl", "w") as file:
+        for step in steps + script.steps(past.ids, interface["columns"]):
+            if result := stage.play(step):
+                step = with_age_from(age_from, stage, result) if age_from else result
+                del step["stderr"]
+                if step["form"] == "schema":  # Its indentation would double the size of the recording.
+                    step["stdout"] = json.dumps(json.loads(step["stdout"]), separators=(",", ":"))
+            print(json.dumps(step), file=file)
+    return local_names(to, local) + check(to, build)  # The replay shows that no output depends on the run.
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("action", choices=("check", "record"))
+    parser.add_argument("build", nargs="?", type=Path, default=BUILD)
+    parser.add_argument("--age-from", type=Path, metavar="BUILD")
+    options = parser.parse_args()
+    if options.action == "record":
+        problems = record(options.build.resolve(), options.age_from and options.age_from.resolve())
+    else:
+        recordings = sorted(HERE.glob("*/steps.jsonl"))
+        assert recordings, f"{HERE} has no recording"
+        problems = [problem for path in recordings for problem in check(path.parent, options.build.resolve())]
+    sys.exit("\n".join(problems) or 0)
+
+
+if __name__ == "__main__":
+    main()
