@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"regexp"
 	"strconv"
 	"sync"
@@ -44,11 +45,11 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 	if job.ID == 0 {
 		return job.Value, nil
 	}
-	result, err := j.Result(ctx, job.ID)
+	result, strict, err := j.result(ctx, job.ID, false)
 	if err != nil || result == nil {
 		return out, err
 	}
-	if _, err := decode(result, &out); err != nil {
+	if _, err := decode(result, &out, strict); err != nil {
 		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
 	}
 	return out, nil
@@ -83,7 +84,7 @@ func (job Job[T]) MarshalJSON() ([]byte, error) {
 		return text, nil
 	}
 	if job.ID == 0 {
-		return encode(job.Value, true)
+		return json.Marshal(job.Value)
 	}
 	return []byte(jobPrefix + strconv.FormatUint(job.ID, 10) + "}"), nil
 }
@@ -97,8 +98,19 @@ func (job *Job[T]) UnmarshalJSON(text []byte) error {
 		}
 		return json.Unmarshal(found[1], &job.ID)
 	}
-	_, err := decode(text, &job.Value)
-	return err
+	return (&decoding{text: text}).unmarshal(&job.Value)
+}
+
+// A valueHolder is a Job of any type. Its marshalling methods do not know whether the task is strict, so the checks of the
+// enclosing value examine its Value.
+type valueHolder interface{ value() reflect.Value }
+
+// value returns a copy of Value, or the zero reflect.Value if the job is a reference.
+func (job Job[T]) value() reflect.Value {
+	if job.ID != 0 || job.Ref != "" {
+		return reflect.Value{}
+	}
+	return reflect.ValueOf(&job.Value).Elem()
 }
 
 // referenced returns the IDs that the pattern finds and that are not among the known ones, each once.
@@ -218,7 +230,7 @@ func (a *Attempt) readInput(ctx context.Context, id uint64) ([]byte, error) {
 	defer cancel()
 	var result []byte
 	err := a.watch(ctx, func() (err error) {
-		result, err = a.jobs.result(ctx, id, true)
+		result, _, err = a.jobs.result(ctx, id, true)
 		return err
 	})
 	if errors.Is(err, ErrNotFound) && !isOutage(err) {
@@ -254,7 +266,8 @@ func (a *Attempt) readRetried(ctx context.Context, removed uint64) ([]byte, erro
 			id = v.retryOf
 		}
 		if id == removed {
-			return j.result(ctx, dependency, true)
+			result, _, err := j.result(ctx, dependency, true)
+			return result, err
 		}
 	}
 	return nil, ErrNotFound

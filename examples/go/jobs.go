@@ -403,27 +403,28 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 // Result waits for the task to finish and returns its result, or nil if it stored none. If the task did not succeed, the
 // error is a *TaskError.
 func (j *Jobs) Result(ctx context.Context, id uint64) ([]byte, error) {
-	return j.result(ctx, id, false)
+	result, _, err := j.result(ctx, id, false)
+	return result, err
 }
 
-// result reads the first successful try from id on, or for an input the newest one.
-func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) ([]byte, error) {
-	j, err := j.acting(ctx)
+// result reads the first successful try from id on, or for an input the newest one. strict is that task's option.
+func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []byte, strict bool, err error) {
+	j, err = j.acting(ctx)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	v, err := j.wait(ctx, id)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if v.State != Succeeded {
-		return nil, j.taskError(ctx, v)
+		return nil, false, j.taskError(ctx, v)
 	}
 	for later := v; isInput && later.RetriedBy != 0; {
 		if later, err = j.view(ctx, later.RetriedBy); errors.Is(err, ErrNotFound) && !isOutage(err) {
 			break
 		} else if err != nil {
-			return nil, err
+			return nil, false, err
 		} else if later.State == Succeeded {
 			v = later
 		}
@@ -440,14 +441,14 @@ func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) ([]byte, err
 		return err
 	})
 	if e, ok := err.(*Error); ok && e.Code == ErrNotFound.Code {
-		return nil, nil
+		return nil, false, nil
 	}
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	r.take(8 + 4 + 1) // offset, attempt, ended
 	n := r.u32()
-	return append([]byte{}, r.take(uint64(n))...), nil
+	return append([]byte{}, r.take(uint64(n))...), v.Task.Strict, nil
 }
 
 // taskError adds the failed dependency of a skipped task, if that can still be read.

@@ -5,6 +5,7 @@ package dtss
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -33,14 +34,14 @@ func (e noHandler) Is(target error) bool { return target == ErrNoHandler }
 func (e noHandler) Unwrap() error        { return e.error }
 
 // Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
-// A value that would change is an error; see "Values" in dtss_go(7).
+// A value that changes causes a warning, or an error if the task is strict; see "Values" in dtss_go(7).
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	var warn sync.Once
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
-		skipped, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in)
+		skipped, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in, a.strict)
 		if err == nil && skipped != nil && a.strict {
-			err = mismatch{skipped}
+			err = noHandler{skipped}
 		}
 		if err != nil {
 			warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
@@ -55,7 +56,7 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 		if err != nil {
 			return nil, err
 		}
-		result, err := encode(out, false)
+		result, err := encodeResult(out, a.strict)
 		if err != nil { // A retry would only repeat the side effects of f.
 			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
 		}
@@ -66,8 +67,8 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 // Call submits t with in as its JSON payload, waits for the task to finish, and decodes its JSON result. It is the
 // counterpart of Func.
 func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err error) {
-	if t.Payload, err = encode(in, true); err != nil {
-		return out, fail(-2, "payload: %v", err)
+	if t, err = (Kind[any, Out]{task: t}).Task(in); err != nil {
+		return out, err
 	}
 	ids, err := j.Submit(ctx, t)
 	if err != nil {
@@ -77,7 +78,7 @@ func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err e
 	if err != nil {
 		return out, err
 	}
-	if _, err := decode(result, &out); err != nil {
+	if _, err := decode(result, &out, t.Strict); err != nil {
 		return out, fail(-13, "result of task %d: %v", ids[0], err)
 	}
 	return out, nil
@@ -114,7 +115,7 @@ func (k Kind[In, Out]) Handle(ctx context.Context, a *Attempt) ([]byte, error) {
 // Task returns the task for these arguments, for SubmitTx, Schedule, or a Submit of several tasks.
 func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	t = k.task
-	if t.Payload, err = encode(in, true); err != nil {
+	if t.Payload, err = json.Marshal(in); err != nil {
 		return t, fail(ErrInvalid.Code, "payload: %v", err)
 	}
 	if len(k.configure) > 0 {
@@ -124,6 +125,9 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	}
 	for _, configure := range k.configure {
 		configure(in, &t)
+	}
+	if err = checkLoss(in, t.Strict); err != nil {
+		return t, fail(ErrInvalid.Code, "payload: %v", err)
 	}
 	if k.isPython {
 		err = t.tagCall()

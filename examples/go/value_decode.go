@@ -15,44 +15,54 @@ import (
 	"unicode/utf8"
 )
 
-// A mismatch reports a value that was written for another version of its type.
-type mismatch struct{ error }
-
-// declineIf makes err decline the attempt if its cause is a mismatch, because a worker with other code can read the value.
-func declineIf(cause, err error) error {
-	if errors.As(cause, &mismatch{}) {
-		return noHandler{err}
-	}
-	return err
-}
-
 // A decoding compares a decoded value with its JSON data.
 type decoding struct {
 	text    []byte
 	checked bool            // The text has been searched for invalid Unicode.
 	texts   map[string]bool // See isText.
-	skipped error
-	err     error
+	skipped error           // data for which the type has no place; programs may read only a part of a value
+	changed error           // It is ErrNoHandler if the value was written for another version of its type.
 }
 
-// decode is like json.Unmarshal, but fails if the value would change. Programs may read only a part of a value, so
-// data for which the type has no place is reported separately, in skipped.
-func decode(text []byte, into any) (skipped, err error) {
-	if err := json.Unmarshal(text, into); err != nil {
+// decode is like json.Unmarshal, but keeps large integers in interfaces, and reports a value that changes; see tolerate.
+func decode(text []byte, into any, strict bool) (skipped, err error) {
+	d := decoding{text: text}
+	if err := d.unmarshal(into); err != nil {
 		return nil, err
 	}
+	return d.skipped, tolerate(d.changed, strict, "decoding", reflect.TypeOf(into).Elem())
+}
+
+func (d *decoding) unmarshal(into any) error {
+	if err := json.Unmarshal(d.text, into); err != nil {
+		return err
+	}
 	var data any
-	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder := json.NewDecoder(bytes.NewReader(d.text))
 	decoder.UseNumber()
-	d, v := decoding{text: text, err: decoder.Decode(&data)}, reflect.ValueOf(into).Elem()
-	if data != nil { // A task without arguments or without a result has null.
+	err := decoder.Decode(&data)
+	if v := reflect.ValueOf(into).Elem(); data != nil { // A task without arguments or without a result has null.
 		d.value(v, data, rootName(v.Type()))
 	}
-	return d.skipped, d.err
+	return err
+}
+
+// declineIf makes err decline the attempt if its cause is ErrNoHandler, because a worker with other code can read the value.
+func declineIf(cause, err error) error {
+	if errors.As(cause, &noHandler{}) {
+		return noHandler{err}
+	}
+	return err
 }
 
 func (d *decoding) value(v reflect.Value, data any, path string) {
-	switch methods(v).(type) {
+	switch own := methods(v).(type) {
+	case valueHolder:
+		if result, skipped := own.value(), d.skipped; result.IsValid() && data != nil {
+			d.value(result, data, path)
+			d.skipped = skipped // Even a strict task may read only a part of another task's result.
+		}
+		return
 	case json.Unmarshaler, encoding.TextUnmarshaler:
 		return
 	}
@@ -61,7 +71,7 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 	switch kind := v.Kind(); {
 	case data == nil:
 		if kind <= reflect.Array {
-			d.err = fmt.Errorf("%s is null, which its type cannot hold; use a pointer or omitempty", path)
+			d.changed = fmt.Errorf("%s is null, which its type cannot hold; use a pointer or omitempty", path)
 		} else if kind == reflect.String || (kind == reflect.Struct && v.NumField() > 0) {
 			d.skipped = fmt.Errorf("%s is null, which its type cannot hold", path)
 		}
@@ -85,11 +95,11 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 		}
 	case kind == reflect.Slice && !isList:
 		if text, _ := data.(string); d.isText(text) {
-			d.err = fmt.Errorf("%s is text, not Base64; use a string, or pydantic.Base64Bytes in Python", path)
+			d.changed = fmt.Errorf("%s is text, not Base64; use a string, or pydantic.Base64Bytes in Python", path)
 		}
 	case isList && (kind == reflect.Slice || kind == reflect.Array):
 		if len(list) != v.Len() {
-			d.err = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
+			d.changed = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
 		}
 		for i := 0; i < len(list) && i < v.Len(); i++ {
 			d.value(v.Index(i), list[i], path+"["+strconv.Itoa(i)+"]")
@@ -152,7 +162,7 @@ func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
 		case f.isOptional():
 			warnOnce("a value for %v lacks the optional field %q and has an unknown one; check for a renamed field", v.Type(), f.member)
 		default:
-			d.err = mismatch{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
+			d.changed = noHandler{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
 		}
 	}
 }
@@ -189,7 +199,7 @@ func (d *decoding) untyped(data any, path string) any {
 // surrogate matches a pair of escaped surrogates, a single one, or an escaped backslash.
 var surrogate = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|\\ud[89a-f]..|\\\\`)
 
-// checkText fails if json.Unmarshal has put U+FFFD in place of invalid UTF-8 or of a lone surrogate.
+// checkText notes whether json.Unmarshal has put U+FFFD in place of invalid UTF-8 or of a lone surrogate.
 func (d *decoding) checkText(decoded, path string) {
 	if d.checked || !strings.Contains(decoded, "\uFFFD") {
 		return
@@ -199,6 +209,6 @@ func (d *decoding) checkText(decoded, path string) {
 		valid = valid && len(escape) != len(`\ud800`)
 	}
 	if d.checked = true; !valid {
-		d.err = fmt.Errorf("%s is not valid Unicode", path)
+		d.changed = fmt.Errorf("%s is not valid Unicode", path)
 	}
 }

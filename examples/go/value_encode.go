@@ -14,19 +14,35 @@ import (
 	"unicode/utf8"
 )
 
-// encode returns the JSON form of a value, or an error that names the part that JSON would lose. Payloads keep the
-// six-byte escapes for <, > and &, because idempotency keys compare payloads.
-func encode(value any, isPayload bool) ([]byte, error) {
+// encodeResult is json.Marshal without the six-byte escapes for <, > and &, followed by checkLoss. Payloads keep the
+// escapes, because idempotency keys compare payloads.
+func encodeResult(value any, strict bool) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(isPayload)
-	if err := encoder.Encode(value); err != nil { // This also rules out cycles.
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(value); err != nil {
 		return nil, err
 	}
-	if lost := loss(reflect.ValueOf(value)); lost != "" {
-		return nil, fmt.Errorf("%s%s", rootName(reflect.TypeOf(value)), lost)
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), checkLoss(value, strict)
+}
+
+// checkLoss reports the part of a value that JSON loses; see tolerate. The value must have been encoded, which rules out cycles.
+func checkLoss(value any, strict bool) error {
+	if t, lost := reflect.TypeOf(value), loss(reflect.ValueOf(value)); lost != "" {
+		return tolerate(fmt.Errorf("%s%s", rootName(t), lost), strict, "encoding", t)
 	}
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), nil
+	return nil
+}
+
+// tolerate returns the change for a strict task. Otherwise it logs the first change for each action and type, and returns nil.
+func tolerate(change error, strict bool, action string, t reflect.Type) error {
+	if change == nil || strict {
+		return change
+	}
+	if _, known := warned.LoadOrStore([2]any{action, t}, true); !known {
+		log.Printf("dtss: warning: %s %v: %v; Task.Strict makes this an error", action, t, change)
+	}
+	return nil
 }
 
 func rootName(t reflect.Type) string {
@@ -49,7 +65,9 @@ func methods(v reflect.Value) any {
 
 // loss returns the path and the problem of the first part of v that JSON does not keep, or "".
 func loss(v reflect.Value) string {
-	switch methods(v).(type) {
+	switch own := methods(v).(type) {
+	case valueHolder:
+		return loss(own.value()) + promotionLoss(v)
 	case json.Marshaler, encoding.TextMarshaler:
 		return promotionLoss(v)
 	}

@@ -34,7 +34,7 @@ func mentions(t *testing.T, err error, text string) {
 	}
 }
 
-func TestAValueThatWouldChangeIsAnError(t *testing.T) {
+func TestAValueThatWouldChangeFailsAStrictTask(t *testing.T) {
 	type stamped struct {
 		*time.Time
 		Note string
@@ -46,16 +46,16 @@ func TestAValueThatWouldChangeIsAnError(t *testing.T) {
 		`["error"].s would be lost`:    map[string]any{"error": io.EOF},
 		".N.abs would be lost":         struct{ N big.Int }{*big.NewInt(5)},
 		".Note would be lost":          stamped{&time.Time{}, "x"},
-		"string is not valid UTF-8":    Job[string]{Value: "\xff"},
+		"Job[string] is not valid":     Job[string]{Value: "\xff"},
 	}
-	result := Define(Task{Name: "result", Attempts: 3}, func(_ context.Context, name string) (any, error) { return values[name], nil })
-	step := Define(Task{Name: "step", Attempts: 3}, func(ctx context.Context, name string) (any, error) {
+	result := Define(Task{Name: "result", Attempts: 3, Strict: true}, func(_ context.Context, name string) (any, error) { return values[name], nil })
+	step := Define(Task{Name: "step", Attempts: 3, Strict: true}, func(ctx context.Context, name string) (any, error) {
 		_, err := Step(ctx, "s", func() (any, error) { return values[name], nil })
 		return nil, err
 	})
 	ctx, j := working(t, Options{}, Handlers(result, step))
 	for message, value := range values {
-		_, err := Define(Task{}, identity[any]).Submit(ctx, j, value)
+		_, err := Define(Task{}, identity[any]).With(func(_ any, t *Task) { t.Strict = true }).Submit(ctx, j, value)
 		mentions(t, err, message)
 		for _, kind := range []Kind[string, any]{result, step} {
 			var failed *TaskError
@@ -67,22 +67,43 @@ func TestAValueThatWouldChangeIsAnError(t *testing.T) {
 	}
 }
 
+// logOf returns what f logs in a process that has given no warning yet.
+func logOf(f func()) string {
+	var output strings.Builder
+	warned.Range(func(key, _ any) bool { warned.Delete(key); return true })
+	before := log.Writer()
+	log.SetOutput(&output)
+	f()
+	log.SetOutput(before)
+	return output.String()
+}
+
+func TestAValueThatChangesWarnsOnce(t *testing.T) {
+	type note struct{ Text string }
+	output := logOf(func() {
+		for _, text := range []string{"valid", "\xc3", "a\xc3"} {
+			_, err := Define(Task{}, identity[note]).Task(note{text})
+			must(t, err)
+		}
+	})
+	if strings.Count(output, "\n") != 1 || !strings.Contains(output, "encoding dtss.note: note.Text is not valid UTF-8") {
+		t.Error(output)
+	}
+}
+
 func TestAHiddenFieldBesideOthersOnlyWarns(t *testing.T) {
 	type cached struct {
 		charge
 		Other int `json:"amount"`
 		cache int
 	}
-	var output strings.Builder
-	warned.Range(func(text, _ any) bool { warned.Delete(text); return true })
-	before := log.Writer()
-	log.SetOutput(&output)
-	_, err := Define(Task{}, identity[[]cached]).Task([]cached{{charge{1}, 2, 3}, {cache: 1}})
-	log.SetOutput(before)
-	must(t, err)
+	output := logOf(func() {
+		_, err := Define(Task{Strict: true}, identity[[]cached]).Task([]cached{{charge{1}, 2, 3}, {cache: 1}})
+		must(t, err)
+	})
 	for _, name := range []string{"cached.cache is not stored", "cached.Amount is not stored"} {
-		if strings.Count(output.String(), name) != 1 {
-			t.Error(output.String())
+		if strings.Count(output, name) != 1 {
+			t.Error(output)
 		}
 	}
 }
@@ -134,39 +155,45 @@ func TestPayloadsOfOtherPrograms(t *testing.T) {
 			N int `json:"n,omitempty"`
 		}
 	}
-	const runs, warns, declines, fails = 0, 1, 2, 3
+	const runs, declines, fails, alwaysFails = 0, 1, 2, 3 // For a task that is not strict, declines and fails only warn.
 	for _, c := range []struct {
 		payload, message string
 		outcome          int
 	}{
 		{`{"items":[{},{"cents":null}],"note":"\ud83d\ude00\ufffd"}`, "", runs},
-		{`{"items":[{"amount":1,"removed":1}]}`, `"removed"`, warns},
-		{`{"note":null}`, "order.note is null", warns},
+		{`{"items":[{"amount":1,"removed":1}]}`, `"removed"`, declines},
+		{`{"note":null}`, "order.note is null", declines},
 		{`{"pair":[1,2,3]}`, "order.pair has 3", fails},
 		{`{"items":[{"amount":null}]}`, "amount is null", fails},
 		{`{"part":{"n":null},"data":"abcd","paid":null}`, "", runs},
-		{`{"part":{"other":"text"}}`, `"other"`, warns},
-		{`{"part":{"other":0}}`, `"other"`, warns},
-		{`{"part":{"other":1,"removed":"text"}}`, `"removed"`, warns},
+		{`{"part":{"other":"text"}}`, `"other"`, declines},
+		{`{"part":{"other":0}}`, `"other"`, declines},
+		{`{"part":{"other":1,"removed":"text"}}`, `"removed"`, declines},
 		{`{"data":"\u0061bcd"}`, "order.data is text", fails},
 		{`{"items":[{"cents":500}]}`, `order.items[0] has the unknown field "cents", and lacks the field "amount"`, declines},
 		{`{"paid":{"cents":500}}`, `"cents"`, declines},
-		{`{"items":[{"amount":"2"}]}`, "amount", fails},
+		{`{"paid":{"amount":1,"removed":1}}`, "", runs},
+		{`{"items":[{"amount":"2"}]}`, "amount", alwaysFails},
 		{`{"note":"\udc80"}`, "order.note is not valid", fails},
 		{"{\"note\":\"\xff\"}", "order.note is not valid", fails},
 	} {
 		for _, strict := range []bool{false, true} {
-			_, err := Func(identity[order])(context.Background(), &Attempt{Payload: []byte(c.payload), strict: strict})
-			if c.outcome == runs || (c.outcome == warns && !strict) {
-				must(t, err)
-			} else if mentions(t, err, c.message); errors.Is(err, ErrNoHandler) == (c.outcome == fails) {
+			var err error
+			output := logOf(func() {
+				_, err = Func(identity[order])(context.Background(), &Attempt{Payload: []byte(c.payload), strict: strict})
+			})
+			if c.outcome == runs || (c.outcome != alwaysFails && !strict) {
+				if must(t, err); !strings.Contains(output, c.message) || (output == "") != (c.outcome == runs) {
+					t.Errorf("%s: logged %q", c.payload, output)
+				}
+			} else if mentions(t, err, c.message); errors.Is(err, ErrNoHandler) != (c.outcome == declines) {
 				t.Errorf("%s: %v", c.payload, err)
 			}
 		}
 	}
 }
 
-func TestATaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
+func TestAStrictTaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 	type old struct{ Cents int }
 	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
 		if a.Number == 1 {
@@ -174,7 +201,7 @@ func TestATaskWithARenamedFieldWaitsForOtherCode(t *testing.T) {
 		}
 		return Func(identity[old])(ctx, a)
 	})
-	id := submit(ctx, t, j, Task{Payload: []byte(`{"Cents":500}`)})
+	id := submit(ctx, t, j, Task{Payload: []byte(`{"Cents":500}`), Strict: true})
 	if out, err := (Job[old]{ID: id}).Result(ctx, j); out.Cents != 500 {
 		t.Error(out, err)
 	}
@@ -197,7 +224,7 @@ func TestADeclinedUniqueTaskDoesNotSwallowANewOne(t *testing.T) {
 	kind := Define(Task{Name: "charge", Key: "k", Unique: true}, identity[charge])
 	ctx, j := working(t, Options{}, Handlers(kind))
 	old := kind.task
-	old.Payload = []byte(`{"cents":500}`)
+	old.Payload, old.Strict = []byte(`{"cents":500}`), true
 	id := submit(ctx, t, j, old)
 	for { // The old task matches until the worker has declined it.
 		job, err := kind.Submit(ctx, j, charge{7})

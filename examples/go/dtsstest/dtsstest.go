@@ -74,7 +74,7 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 	if last.Err != nil {
 		return out, last.Err
 	}
-	_, err = offline.Decode(last.Value, &out)
+	_, err = offline.Decode(last.Value, &out, task.Strict)
 	return out, err
 }
 

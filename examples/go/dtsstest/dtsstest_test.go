@@ -136,7 +136,7 @@ func TestChainsAreValidated(t *testing.T) {
 	rejected(first.Result(ctx, nil))
 }
 
-func TestAStepWithARenamedFieldDeclines(t *testing.T) {
+func TestAStepWithARenamedFieldDeclinesAStrictTask(t *testing.T) {
 	job := dtsstest.New(func(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {
 		if a.Number == 1 {
 			_, err = dtss.Step(ctx, "s", func() (any, error) { return struct{ Cents int }{500}, nil })
@@ -144,7 +144,7 @@ func TestAStepWithARenamedFieldDeclines(t *testing.T) {
 			_, err = dtss.Step(ctx, "s", func() (none struct{ Amount int }, _ error) { return })
 		}
 		return nil, err
-	}, dtss.Task{})
+	}, dtss.Task{Strict: true})
 	job.CrashAfter("s")
 	if last := job.Run(ctx); !errors.Is(last.Err, dtss.ErrNoHandler) {
 		t.Errorf("%+v", last)

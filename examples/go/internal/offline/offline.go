@@ -18,7 +18,7 @@ type Store interface {
 type RecorderKey struct{}
 
 // Decode reads a result as package dtss does.
-var Decode func(text []byte, into any) (skipped, err error)
+var Decode func(text []byte, into any, strict bool) (skipped, err error)
 
 // Run calls a dtss.Handler for a *dtss.Attempt. Package dtss sets it, because this package cannot import those types.
 var Run func(ctx context.Context, store Store, attempt, handler any) ([]byte, error)
