@@ -150,9 +150,8 @@
 #define STOP_REPORT_MS 15000 /* after the grace: to tell the scheduler, then the agent ends without */
 #define STOP_NOW_MS 2000     /* likewise after a second signal */
 
-#define DOUBT_SIGNAL_MS 2000   /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
-#define DOUBT_HANDLER_MS 300   /* likewise after any failure of a task that handles SIGTERM, which is usually real */
-#define DOUBT_SUCCESS_SHARE 10 /* After a success, that wait is at most this part of the time that the task ran. */
-#define GRACE_LOOK_MS_MAX 250  /* between two searches for processes that are using their grace period */
+#define DOUBT_SIGNAL_MS 2000  /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
+#define DOUBT_HANDLER_MS 300  /* likewise after any failure of a task that handles SIGTERM, which is usually real */
+#define GRACE_LOOK_MS_MAX 250 /* between two searches for processes that are using their grace period */
 
 #endif

@@ -228,7 +228,7 @@ static int attempt_has_grace(const struct attempt *a)
 	return a->kin.pid && !a->container && a->stop < 2 && (a->interrupted || a->doubt_ns);
 }
 
-static void attempt_exited(struct attempt *a, const siginfo_t *info, uint64_t now_ns)
+static void attempt_exited(const struct attempts *all, struct attempt *a, const siginfo_t *info, uint64_t now_ns)
 {
 	if (info->si_code == CLD_EXITED)
 		a->outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = info->si_status };
@@ -238,7 +238,7 @@ static void attempt_exited(struct attempt *a, const siginfo_t *info, uint64_t no
 	if (attempt_out_of_memory(a))
 		a->outcome.cause = DTSS_CAUSE_OOM;
 	attempt_note_handler(a, 1);
-	attempt_doubt_outcome(a, now_ns);
+	attempt_doubt_outcome(all, a, now_ns);
 }
 
 int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t *info)
@@ -253,7 +253,7 @@ int attempts_exited(struct attempts *all, struct dtss_time now, const siginfo_t 
 	if (a->state == ATTEMPT_STARTING)
 		attempt_exec(all, a, now);
 	if (a->outcome.cause == DTSS_CAUSE_NONE)
-		attempt_exited(a, info, now.mono_ns);
+		attempt_exited(all, a, info, now.mono_ns);
 	a->is_settling = attempt_has_succeeded(a);
 	/* Safe to kill: the group's number is that of our child, which is not reaped yet. */
 	if (!attempt_has_grace(a) && !a->is_settling)

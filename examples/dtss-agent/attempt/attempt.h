@@ -155,7 +155,7 @@ void attempt_measure(struct attempt *a);
 /* attempt_shutdown.c: updates handles_sigterm. Call it before the first process is reaped. */
 void attempt_note_handler(struct attempt *a, int has_exited);
 /* Sets doubt_ns if the outcome, which has just become known, is one that a shutdown could have caused. */
-void attempt_doubt_outcome(struct attempt *a, uint64_t now_ns);
+void attempt_doubt_outcome(const struct attempts *all, struct attempt *a, uint64_t now_ns);
 /* Returns 1 while an exit status of 0 may still turn out to be the response to a shutdown. */
 int attempt_doubts_success(const struct attempt *a);
 /* Releases such an attempt if the agent is shutting down. Otherwise it clears doubt_ns, or lowers *ret_again_ns to it. */

@@ -97,7 +97,7 @@ void attempt_container_step(struct attempts *all, struct attempt *a, struct dtss
 	a->outcome = c->outcome;
 	a->outcome.message = c->detail[0] ? memcpy(a->detail, c->detail, sizeof a->detail) : NULL;
 	attempt_warn_of_kills(a, c->left_running);
-	attempt_doubt_outcome(a, now.mono_ns);
+	attempt_doubt_outcome(all, a, now.mono_ns);
 	if (!a->stop && container_engine_is_up(&all->containers->engine)) /* An outage has its own warning. */
 		attempt_rejected(all, a, now);
 }

@@ -2,6 +2,7 @@
 #include <check.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -256,19 +257,19 @@ END_TEST
 
 #define OUTLASTS_THE_SIGNAL "until [ -e go ]; do sleep 0.1; done; sleep 0.4"
 
-/* Python removes its handler before it exits. The tasks run long enough to get the whole delay. */
+/* Python removes its handler before it exits, so it must run until the agent has sampled it. */
 static const char *const checkpointing[] = {
-	"trap 'exit 0' TERM; sleep 3.3; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
+	"trap 'exit 0' TERM; " FIRST_ATTEMPT("0") "sleep 1000 & wait",
 	"[ $DTSS_ATTEMPT = 1 ] || exit 0; touch $$; exec python3 -Sc 'import os, signal, sys, time; "
 	"signal.signal(15, lambda *_: sys.exit(0)); time.sleep(3.3); os.symlink(str(os.getpid()), \"0\"); time.sleep(1000)'",
 };
 
 enum shutdown_order { AGENT_WELL_BEFORE_TASK, AGENT_JUST_AFTER_TASK, AGENT_WELL_AFTER_TASK, SHUTDOWN_ORDERS };
 
-/* The second task really finishes. It has a handler only if the guard gets no signal, because its success must stand. */
+/* The second task really finishes. It has no handler, so its success must stand. */
 START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 {
-	const int order = _i % SHUTDOWN_ORDERS, signals_guard = order != AGENT_JUST_AFTER_TASK;
+	const int order = _i % SHUTDOWN_ORDERS;
 	pid_t agent, pid;
 	char go[128];
 	json_t *task;
@@ -276,11 +277,10 @@ START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 	cluster_open(&c, NULL);
 	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "2", "--grace", "60", NULL);
 	(void)submit_script(checkpointing[_i / SHUTDOWN_ORDERS], 0);
-	(void)submit_script(signals_guard ? OUTLASTS_THE_SIGNAL : "trap 'exit 0' TERM; " OUTLASTS_THE_SIGNAL, 0);
+	(void)submit_script(OUTLASTS_THE_SIGNAL, 0);
 	pid = pid_in("0");
 	cluster_tasks(&c, "state=running", 2);
-	if (signals_guard)
-		ck_assert_int_eq(kill(cluster_guard_of(agent), SIGTERM), 0);
+	ck_assert_int_eq(kill(cluster_guard_of(agent), SIGTERM), 0);
 	if (order == AGENT_WELL_BEFORE_TASK) {
 		ck_assert_int_eq(kill(agent, SIGTERM), 0);
 		cluster_log_has(&c, "one", "shutting down: waiting for");
@@ -304,6 +304,58 @@ START_TEST(a_handler_that_exits_with_zero_at_a_shutdown_is_no_success)
 	json_decref(task);
 	task = cluster_until(&c, submit_script("trap 'exit 0' TERM; sleep 0.1", 0), "succeeded");
 	ck_assert_uint_eq(json_array_size(json_object_get(task, "attempts")), 1);
+	json_decref(task);
+}
+END_TEST
+
+static int is_zombie(pid_t pid)
+{
+	char path[32], state = 0;
+	FILE *f;
+
+	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+	f = fopen(path, "re");
+	ck_assert_ptr_nonnull(f);
+	ck_assert_int_eq(fscanf(f, "%*d %*s %c", &state), 1);
+	fclose(f);
+	return state == 'Z';
+}
+
+enum unsignalled_exit { EXIT_WITH_AGENT_SIGNAL, EXIT_IN_GRACE_PERIOD, EXIT_BEFORE_FULL_SHUTDOWN, UNSIGNALLED_EXITS };
+
+/* For a trap on EXIT, bash catches SIGTERM. A frozen agent meets its own signal and the task's exit in one round. */
+START_TEST(a_success_without_a_signal_is_not_repeated)
+{
+	static const char script[] =
+		"trap 'touch done' EXIT; touch $$; ln -s $$ pid; until [ -e go ]; do sleep 0.02; done";
+	pid_t agent, guard, pid;
+	char go[128];
+	json_t *task;
+
+	cluster_open(&c, NULL);
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "60", NULL);
+	(void)cluster_submit(&c, json_pack("{s:[sss] s:s}", "argv", "bash", "-c", script, "cwd", c.dir));
+	cluster_tasks(&c, "state=running", 1);
+	pid = pid_in("pid");
+	guard = cluster_guard_of(agent);
+	ck_assert_int_gt(guard, 0);
+	if (_i == EXIT_WITH_AGENT_SIGNAL)
+		ck_assert_int_eq(kill(agent, SIGSTOP), 0);
+	if (_i != EXIT_BEFORE_FULL_SHUTDOWN)
+		ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	if (_i == EXIT_IN_GRACE_PERIOD)
+		cluster_log_has(&c, "one", "shutting down: waiting for");
+	cluster_path(&c, "go", go);
+	close(open(go, O_WRONLY | O_CREAT, 0666));
+	while (_i == EXIT_WITH_AGENT_SIGNAL ? !is_zombie(pid) : kill(pid, 0) == 0)
+		usleep(1000);
+	if (_i == EXIT_BEFORE_FULL_SHUTDOWN)
+		ck_assert_int_eq(kill(guard, SIGTERM), 0);
+	if (_i != EXIT_IN_GRACE_PERIOD)
+		ck_assert_int_eq(kill(agent, _i == EXIT_WITH_AGENT_SIGNAL ? SIGCONT : SIGTERM), 0);
+	ck_assert_int_eq(cluster_wait(&c, agent), 0);
+	task = cluster_call(&c, "GET", "/api/v2/tasks/1", NULL, NULL);
+	ck_assert_str_eq(cluster_text(task, "state"), "succeeded");
 	json_decref(task);
 }
 END_TEST
@@ -392,6 +444,7 @@ Suite *suite_story_agent_stop(void)
 	tcase_add_checked_fixture(tcase, NULL, cli_teardown);
 	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
 	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 2 * SHUTDOWN_ORDERS);
+	tcase_add_loop_test(tcase, a_success_without_a_signal_is_not_repeated, 0, UNSIGNALLED_EXITS);
 	tcase_add_test(tcase, a_task_that_terminates_itself_fails);
 	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
