@@ -113,7 +113,7 @@ def test_links_do_not_lead_out_of_the_directory(api, site, storage):
     outside.mkdir()
     (outside / "private").write_text("private")
     api.failure(f"ln -s {outside} link", artifacts=["link/private"])
-    api.failure(f"ln -s {outside} link; ln -s {outside}/private file", artifacts=["**"])
+    api.run(f"ln -s {outside} link; ln -s {outside}/private file", artifacts=["**"])
     assert not storage.copies(b"private")
     api.failure("true", uploads=api.post("/files/uploads", manifest("l 0 a", str(outside), "f 0 a/new"))["id"])
     (site.path / "to").mkdir()

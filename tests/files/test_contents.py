@@ -3,9 +3,12 @@
 import json
 import os
 import pathlib
+import re
+import sys
 
 import pytest
 
+from harness import BUILD, until
 from installation import Client, Installation, manifest
 from storages import sha256
 from test_access import attempt_path
@@ -73,14 +76,95 @@ def test_the_target_of_a_linked_artifact_is_stored(api, site):
         "out/parent": "-> ..", "out/dir/8.pt": "8", "out/dir/near": "-> 8.pt", "out/dir/up": "9"}
 
 
-def test_any_other_link_fails_the_task(api, site):
-    for target, reason in (site.path, "outside"), ("..", "outside"), ("none", "No such file"), ("link", "Too many"):
-        assert reason in api.failure(f"ln -s {target} link", artifacts=["link"])
-    task = api.run("printf 1 >data; ln -s / link", "failed", artifacts=["*"])
-    assert api.artifact(task) == b"1"
+def test_any_other_link_is_kept(api, site):
+    (site.path / "shared").mkdir()
+    (site.path / "shared/big").write_text("data")
+    links = {"data": str(site.path / "shared"), "up": "../..", "none": "nowhere", "loop": "loop"}
+    task = api.run("mkdir out; " + "; ".join(f"ln -s {target} out/{name}" for name, target in links.items()),
+                   artifacts=["out"])
+    assert api.output(api.run("cat out/data/big; readlink out/none", after=[task])) == "datanowhere\n"
+    api.dtss("artifacts", task, "--to", "to")
+    api.dtss("run", "-n", "--artifact", "out", "--after", task, "--", "touch", "out/new")
+    assert tree(site.path / "to/out") == {name: "-> " + target for name, target in links.items()}
+    assert tree(site.path / "out") == {"new": "", **tree(site.path / "to/out")}
 
 
-def test_wildcards_do_not_follow_links_out_of_the_tree(api, site):
+def test_a_virtual_environment_is_an_artifact(api):
+    task = api.run(f"{sys.executable} -m venv --without-pip env", artifacts=["env"])
+    assert api.output(api.run("env/bin/python -c 'import sys; print(sys.prefix)'", after=[task])).endswith("/env\n")
+
+
+@pytest.mark.parametrize("target", ["mkfifo a/pipe", "mkdir b; ln -s ../b a/b; ln -s ../a b/a"])
+def test_a_link_is_kept_if_its_target_cannot_be_copied(api, site, target):
+    api.dtss("artifacts", api.run(f"mkdir a; {target}; ln -s a link", artifacts=["link"]), "--to", "to")
+    assert tree(site.path / "to") == {"link": "-> a"}
+
+
+def test_a_kept_link_causes_a_warning_but_fails_no_strict_task(api, site):
+    for target in site.path, "none":
+        task = api.run(f"ln -s {target} link", artifacts=["link"], strict=True)
+        assert 'warning: the artifact "link" is a link' in api.output(task, "stderr")
+    task = api.run("touch a b; ln -s a kept; ln -s b copied", artifacts=["a", "kept", "copied"])
+    assert "is a link" not in api.output(task, "stderr")
+
+
+def test_a_checkpoint_keeps_its_links(api, site):
+    task = api.run(f"""{BUILD}/dtss artifacts --previous --to .
+        [ $DTSS_ATTEMPT = 2 ] || {{ mkdir state; ln -s {site.path} state/shared; false; }}
+        readlink state/shared""", artifacts=["state"], retry={"attempts_max": 2, "backoff_ms_min": 1})
+    assert api.output(task) == f"{site.path}\n"
+
+
+@pytest.mark.parametrize("path", ["out/file", "out/new", "out/sub/new", "out"])
+def test_nothing_is_written_through_a_kept_link(api, site, path):
+    shared = site.path / "shared"
+    shared.mkdir()
+    (shared / "file").write_text("old")
+    link = api.run(f"ln -s {shared / 'file' if path == 'out' else shared} out", artifacts=["out"])
+    file = api.run(f"mkdir -p $(dirname {path}); printf new >{path}", artifacts=[path])
+    assert "a different file exists" in api.failure("true", after=[link, file])
+    api.dtss("artifacts", link, "--to", "to")
+    api.dtss("artifacts", file, "--to", "to", status=1)
+    api.dtss("artifacts", file, "--to", "to", "--force")
+    assert tree(site.path / "to") == {path: "new"}
+    assert tree(shared) == {"file": "old"} and not (shared / "sub").exists()
+
+
+@pytest.fixture
+def sets(site):
+    """The links sets/jan and sets/mar leave the tree, and sets/same does not."""
+    outside = site.path.with_name(site.path.name + "-outside")
+    for directory in site.path / "sets/feb", outside / "jan", outside / "mar", outside / "empty":
+        directory.mkdir(parents=True)
+        (directory / ("other" if directory.name == "empty" else "a.csv")).write_text(directory.name + "\n")
+    for link, target in (("jan", outside / "jan"), ("mar", f"../../{outside.name}/mar"), ("empty", outside / "empty"),
+                         ("same", "feb")):
+        (site.path / "sets" / link).symlink_to(target)
+    (site.path / "w.yaml").write_text("uploads: ['sets/*/*.csv']\ntasks: {t: cat sets/*/a.csv}\n")
+    (site.path / "s.yaml").write_text("schedule: {on_signal: go}\n" + (site.path / "w.yaml").read_text())
+
+
+UPLOAD_SETS = "--upload", "sets/*/*.csv", "--", "sh", "-c", "cat sets/*/a.csv"
+SENDERS = [("submit", *UPLOAD_SETS), ("submit", "--upload", "sets/*/", *UPLOAD_SETS[2:]), ("submit", "-f", "w.yaml"),
+           ("schedule", "add", "s", "--on-signal", "go", *UPLOAD_SETS), ("apply", "s.yaml")]
+
+
+@pytest.mark.parametrize("command", SENDERS)
+def test_a_wildcard_leads_through_links(api, sets, command):
+    api.dtss(*command)
+    if command[0] != "submit":
+        api.post("/schedules/s/fire")
+    task = until(lambda: api.get("/tasks")["tasks"], "the task exists")[0]["id"]
+    assert api.output(api.wait(task)["id"]).split() == ["feb", "jan", "mar", "feb"]
+
+
+def test_each_link_that_leaves_the_tree_is_named(api, sets):
+    for command in ("submit", "--strict", *UPLOAD_SETS), *SENDERS[2:3], ("apply", "s.yaml"):
+        assert sorted(re.findall('warning: .* through the link "(.*)"', api.dtss(*command))) == ["sets/jan", "sets/mar"]
+    assert "warning" not in api.dtss("submit", "--upload", "sets/jan/*.csv", "--upload", "sets/s*/*.csv", "true")
+
+
+def test_a_link_that_a_wildcard_matches_is_not_followed_out_of_the_tree(api, site):
     for name in "outside/secret", "p/d/file":
         (site.path / name).parent.mkdir(parents=True)
         (site.path / name).write_text("data")
@@ -93,7 +177,7 @@ def test_wildcards_do_not_follow_links_out_of_the_tree(api, site):
         return sorted(api.dtss("logs", max(task["id"] for task in api.get("/tasks")["tasks"])).split())
 
     assert sent("*", "[a]bs", "*/rel", "**/rel", "d/*") == ["d/file", "in/file"]
-    assert sent("*/*") == ["d/file", "in/file"]
+    assert sent("*/*") == ["abs/secret", "d/file", "in/file"]
     assert sent("abs/*", "d/rel") == ["abs/secret", "d/rel"]
 
 

@@ -35,13 +35,15 @@ struct courier {
 	void (*cache_put)(void *ctx, const char *hash, const void *data, size_t len);
 	/* Decides instead of retry_ms and the default rule whether a failed request is repeated. Return 1 to repeat it. */
 	int (*repeats)(void *ctx, uint64_t failing_ms);
+	/* Names a link through which a wildcard of an upload has selected files outside the tree. */
+	void (*left_tree)(void *ctx, const char *link);
 	uint64_t retry_ms; /* how long requests are repeated while none succeeds */
 
 	struct problem problem; /* A successful request empties its message. */
 	long status;            /* of the last HTTP response */
 	int write_err;          /* the errno with which a received file could not be written */
 	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
-	char loose_link[128];   /* the first link whose target exists here, but is not in the last upload; "": none */
+	char loose_link[128];   /* the first link in the last bundle that was sent without its target; "": none */
 	struct courier_state *state;
 };
 
@@ -55,8 +57,7 @@ void courier_fini(struct courier *c);
 int courier_get(struct courier *c, const char *path, char **ret_body, size_t *ret_len);
 
 enum bundle_flag {
-	BUNDLE_FOLLOW =
-		1, /* Follow the links that a pattern leads through, as for uploads. Otherwise no link may dangle. */
+	BUNDLE_FOLLOW = 1,  /* Follow the links that a pattern leads through, as for uploads. */
 	BUNDLE_PARTIAL = 2, /* Leave out what is missing or unreadable, as for a failed attempt. */
 	BUNDLE_FORCE = 4    /* Replace different files. */
 };

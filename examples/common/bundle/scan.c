@@ -27,8 +27,8 @@ struct walk {
 	const char *alias;       /* the name under which path is added, or NULL */
 };
 
-/* Which links a pattern may lead through. Only a path that the user has spelled out may leave the tree. */
-enum follow { FOLLOW_NONE, FOLLOW_INSIDE, FOLLOW_ANY };
+/* Which links a pattern may follow. After a wildcard, a link that is itself the match must not lead out of the tree. */
+enum follow { FOLLOW_NONE, FOLLOW_WILD, FOLLOW_ANY };
 
 static const char *shown(const char *path)
 {
@@ -174,24 +174,28 @@ static int match(struct walk *w, const char *pattern, enum follow follow);
 static int visit(struct walk *w, const char *rest, enum follow follow)
 {
 	char target[PATH_LEN_MAX] = "", real[PATH_LEN_MAX];
+	const size_t before = w->matches;
 	struct stat st;
-	int rc;
+	int rc, leaves;
 
 	if (lstat(w->path, &st) != 0 || (S_ISLNK(st.st_mode) && readlink(w->path, target, sizeof target - 1) < 0))
 		return errno == ENOENT ? 0 : unreadable(w, w->path, errno, NULL);
-	if (target[0] && follow != FOLLOW_NONE && (rest[0] || target[0] == '/' || strstr(target, "..")) &&
-	    (follow == FOLLOW_ANY || resolve_path(&w->roots, w->path, real) == 0))
+	leaves = target[0] && follow == FOLLOW_WILD && resolve_path(&w->roots, w->path, real) != 0;
+	if (target[0] && follow != FOLLOW_NONE && (rest[0] || (!leaves && (target[0] == '/' || strstr(target, "..")))))
 		(void)stat(w->path, &st); /* A dangling link stays a link. */
 	if (rest[0] && !S_ISDIR(st.st_mode))
 		return 0;
 	if (rest[strspn(rest, "/")]) {
-		const size_t before = w->matches;
-
 		rc = match(w, rest + strspn(rest, "/"), follow);
-		return rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
+		rc = rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
+	} else {
+		w->matches++;
+		rc = S_ISDIR(st.st_mode) ? add_tree(w) :
+					   add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
 	}
-	w->matches++;
-	return S_ISDIR(st.st_mode) ? add_tree(w) : add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
+	if (leaves && rest[0] && w->matches > before && w->courier->left_tree)
+		w->courier->left_tree(w->courier->ctx, shown(w->path));
+	return rc;
 }
 
 static int visit_child(struct walk *w, const char *name, const char *rest, enum follow follow)
@@ -211,7 +215,7 @@ static int visit_child(struct walk *w, const char *name, const char *rest, enum 
 static int match(struct walk *w, const char *pattern, enum follow follow)
 {
 	const char *rest = pattern + strcspn(pattern, "/");
-	const enum follow wild = w->flags & BUNDLE_FOLLOW ? FOLLOW_INSIDE : FOLLOW_NONE;
+	const enum follow wild = w->flags & BUNDLE_FOLLOW ? FOLLOW_WILD : FOLLOW_NONE;
 	const size_t before = w->matches;
 	char part[BUNDLE_PATH_LEN_MAX + 1];
 	const struct dirent *child;
@@ -292,23 +296,9 @@ static int is_intact(const struct walk *w, const struct scanned *link, const cha
 						   strcmp(found, real) == 0));
 }
 
-static int settle_link(struct walk *w, struct scanned link, size_t sorted)
-{
-	const int err = resolve_path(&w->roots, link.source, w->path);
-	char why[PROBLEM_SENTENCE_MAX];
-
-	if (err) {
-		snprintf(why, sizeof why, "it links to \"%.100s\": %s", link.record.target,
-			 err == EXDEV ? "the target is outside the task's directory; copy it instead" : strerror(err));
-		return unreadable(w, link.record.name, err, why);
-	}
-	w->alias = link.record.name;
-	return is_intact(w, &link, w->path, sorted) ? 0 : visit(w, "", FOLLOW_NONE);
-}
-
 /*
- * The task's directory is deleted, so a link whose target is not an artifact is replaced by a copy of that target. The copy has
- * the link's name, and therefore matches the task's patterns. A copied directory may bring further links.
+ * The task's directory is deleted, so a link to something in it that is not an artifact is replaced by a copy of that target. The
+ * copy has the link's name, and therefore matches the task's patterns. A copied directory may bring further links.
  */
 static int settle_links(struct walk *w)
 {
@@ -323,23 +313,27 @@ static int settle_links(struct walk *w)
 			if (s->entries[i].record.type != RECORD_LINK || s->entries[i].is_checked)
 				continue;
 			has_links = s->entries[i].is_checked = 1;
-			rc = settle_link(w, s->entries[i], sorted);
+			w->alias = s->entries[i].record.name;
+			if (resolve_path(&w->roots, s->entries[i].source, w->path) == 0 &&
+			    !is_intact(w, &s->entries[i], w->path, sorted))
+				rc = visit(w, "", FOLLOW_NONE);
 		}
 		rc = rc != 0 || !has_links ? rc : deduplicate(w);
 	}
 	return rc;
 }
 
-/* A relative link may also reach an entry through other links. */
+/* A relative link may also reach an entry through other links. In an upload, a link that dangles already is no mistake. */
 static int is_loose(struct walk *w, const struct scanned *e)
 {
-	return e->record.target && access(e->source, F_OK) == 0 && !is_intact(w, e, NULL, w->scan->count) &&
+	return e->record.target && (!(w->flags & BUNDLE_FOLLOW) || access(e->source, F_OK) == 0) &&
+	       !is_intact(w, e, NULL, w->scan->count) &&
 	       (e->record.target[0] == '/' || resolve_path(&w->roots, e->source, w->path) != 0 ||
 		!bsearch(&(struct scanned){ .record.name = shown(w->path) }, w->scan->entries, w->scan->count,
 			 sizeof *e, compare));
 }
 
-int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
+static int scan_all(struct tree_scan *scan, struct courier *c, const struct bundle_source *source, int copies_targets)
 {
 	char cwd[PATH_LEN_MAX];
 	struct walk w = { scan, c, source->flags, 0, ".", { { source->task_dir, getcwd(cwd, sizeof cwd) } }, NULL };
@@ -349,11 +343,23 @@ int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_sou
 	for (size_t i = 0; rc == 0 && i < source->count; i++)
 		rc = scan_pattern(&w, source->patterns[i]);
 	rc = rc != 0 ? rc : deduplicate(&w);
+	rc = rc != 0 || !copies_targets ? rc : settle_links(&w);
 	c->loose_link[0] = '\0';
-	for (size_t i = 0; rc == 0 && source->flags & BUNDLE_FOLLOW && !c->loose_link[0] && i < scan->count; i++)
+	for (size_t i = 0; rc == 0 && !c->loose_link[0] && i < scan->count; i++)
 		if (is_loose(&w, &scan->entries[i]))
 			snprintf(c->loose_link, sizeof c->loose_link, "%s", scan->entries[i].record.name);
-	return rc != 0 || source->flags & BUNDLE_FOLLOW ? rc : settle_links(&w);
+	return rc;
+}
+
+int tree_scan(struct tree_scan *scan, struct courier *c, const struct bundle_source *source)
+{
+	const int copies_targets = !(source->flags & BUNDLE_FOLLOW), rc = scan_all(scan, c, source, copies_targets);
+
+	if (!copies_targets || (rc != DTSS_E_INVALID && rc != DTSS_E_TOO_BIG))
+		return rc;
+	tree_scan_fini(scan); /* The target of a link may be at fault, and must not fail the task. */
+	c->problem = (struct problem){ 0 };
+	return scan_all(scan, c, source, 0);
 }
 
 void tree_scan_fini(struct tree_scan *scan)

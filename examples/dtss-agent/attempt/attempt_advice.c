@@ -32,6 +32,16 @@ static const char *masked_path(const struct attempt *a, const char *path)
 	return secrets_find(&a->secrets, path, strlen(path)) ? MASK_TEXT : path;
 }
 
+void attempt_note_loose_link(const struct attempts *all, struct attempt *a, const char *link)
+{
+	char name[HERE_SHOWN_MAX], text[LOG_LINE_MAX];
+
+	snprintf(text, sizeof text,
+		 "warning: the artifact \"%s\" is a link, and its target is not stored; to keep the target, copy it",
+		 utf8_cut(name, sizeof name, masked_path(a, link)));
+	attempt_note(all, a, text);
+}
+
 /* Lists as many whole names as fit into the argument of a warning, and counts the other files. */
 static void list_leftovers(const struct attempt *a, const struct leftovers *found, size_t count,
 			   char text[LOG_LINE_MAX])

@@ -263,6 +263,7 @@ static void send_all(const char *list)
 	}
 	if (rc != 0)
 		finish(classify(rc), child.courier.problem.sentence);
+	snprintf(child.report.loose_link, sizeof child.report.loose_link, "%s", child.courier.loose_link);
 }
 
 void child_main(void)

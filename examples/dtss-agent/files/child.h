@@ -49,6 +49,7 @@ struct child_report {
 	char why[PROBLEM_SENTENCE_MAX]; /* of the failure, or of the current wait; "": none */
 	char other_item[24];            /* the value of OTHER_ITEM_HEADER; "": no response had it */
 	struct leftovers leftovers;
+	char loose_link[128]; /* the first artifact that is a link without its target; "": none */
 };
 
 /* Returns 1 if transfers can work, and logs the reason otherwise. Call it before any thread is started. */

@@ -26,6 +26,14 @@ static void base_directory(const char *file, char dir[PATH_LEN_MAX])
 		snprintf(dir, PATH_LEN_MAX, "%.*s/", (int)(slash - file), file);
 }
 
+/* This never refuses a strict task: the pattern does what it would do in a shell. */
+static void left_tree(void *ctx, const char *link)
+{
+	(void)ctx;
+	(void)warn_request(NULL, DTSS_WARNING_LITERAL_VALUE,
+			   "a wildcard uploads files from outside the directory, through the link \"%.200s\"", link);
+}
+
 static int send_list(struct uploading *u, const json_t *task, const char *key)
 {
 	const json_t *list = json_object_get(task, "uploads");
@@ -85,6 +93,7 @@ int uploads_resolve(const struct cli *cli, json_t *tasks, const char *file, enum
 	int rc;
 
 	transfer_init(&u.transfer, cli);
+	u.transfer.courier.left_tree = left_tree;
 	rc = resolve_task(&u, tasks);
 	for (size_t i = 0; rc == 0 && i < json_array_size(tasks); i++)
 		rc = resolve_task(&u, json_array_get(tasks, i));
