@@ -107,17 +107,14 @@ def test_another_cell_can_be_cleaned_up(site, directory):
     assert directory.copies(b"near") and not directory.copies(b"far")
 
 
-def test_cells_without_shared_storage_refuse_files(site, directory):
-    near = Client(site.scheduler(directory, "", "--cell", 0, store="0.db").start())
+def test_cells_without_shared_storage_warn_and_accept_files(site, directory):
+    near = site.serve(directory, "", "--cell", 0, store="0.db")
     far = site.scheduler(Directory(site.path / "private"), "", "--cell", 1, store="1.db").start()
     near.dtss("cell", "add", far.url)
-    until(lambda: near.call("GET", "/files?upload=1")[0] == 400, "uploads are refused")
-    assert "cell 1 does not share it" in near.get("/files?upload=1", 400)
     near.dtss("queue", "set", "default", "--cells", "0")
-    assert "cell 1 does not share it" in near.post("/tasks", TASK, 400)
-    far.stop()
-    far.start("--files", directory.location)
-    until(lambda: near.call("POST", "/tasks", TASK)[0] == 201, "files are accepted")
+    until(lambda: "cell 1 does not share it" in near.member.log(), "the scheduler warns")
+    near.get("/files?upload=1")
+    assert near.artifact(near.run("printf + >>data", uploads=near.upload(b"in"), artifacts=["data"])) == b"in+"
 
 
 def test_a_cluster_with_shared_storage(site, storage):

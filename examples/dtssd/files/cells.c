@@ -76,7 +76,6 @@ static void check_done(struct file_job *job)
 	if (expected[0] && strcmp(expected, c->expected) != 0)
 		log_line(LOG_WARNING, "expected %s", expected);
 	memcpy(c->expected, expected, sizeof expected);
-	file_service_publish(c->files);
 }
 
 void cell_check_step(struct cell_check *c)

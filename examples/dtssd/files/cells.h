@@ -13,7 +13,7 @@ struct other_cells {
 	char stores[DTSS_CELLS_MAX][STORE_NAME_CAP];
 };
 
-/* Verifies that every other cell has written to this storage. */
+/* Warns unless every other cell has written to this storage. Without that, files still work within each cell. */
 struct cell_check {
 	struct file_job job;
 	struct file_service *files;

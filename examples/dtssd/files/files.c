@@ -118,23 +118,10 @@ void file_service_run(struct file_service *f, struct file_job *job)
 	ownership_run(&f->ownership, job, 0);
 }
 
-/* Cells with their default directories can still use files that stay in one cell, so they only get a warning. */
-static int lacks_cell(const struct file_service *f)
-{
-	return f->cells.expected[0] && !f->is_default;
-}
-
-void file_service_publish(struct file_service *f)
-{
-	const char *expected = f->expected[0] ? f->expected : lacks_cell(f) ? f->cells.expected : NULL;
-
-	(void)dtss_node_files(f->server->node, expected); /* This node is no client. */
-}
-
 void file_service_expect(struct file_service *f, const char *expected)
 {
 	snprintf(f->expected, sizeof f->expected, "%s", expected);
-	file_service_publish(f);
+	(void)dtss_node_files(f->server->node, expected[0] ? f->expected : NULL); /* This node is no client. */
 }
 
 /* An attempt's transfer can wait for a leader that has storage. It begins with one of these routes. */
@@ -156,8 +143,6 @@ int file_service_refuses(struct exchange *x, int is_upload)
 			    f->check.doubt_ns && x->server->now.mono_ns > f->check.doubt_ns ? DTSS_E_UNSUPPORTED :
 											      DTSS_E_AGAIN,
 			    "uploads", f->expected);
-	else if (is_upload && lacks_cell(f))
-		reply_field(x, DTSS_E_UNSUPPORTED, "uploads", f->cells.expected);
 	return x->status != 0;
 }
 

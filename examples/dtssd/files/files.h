@@ -74,8 +74,6 @@ int file_service_is_transferring(const struct file_service *f);
 uint64_t file_service_epoch(const struct file_service *f);
 void file_service_run(struct file_service *f, struct file_job *job);
 void file_service_expect(struct file_service *f, const char *expected);
-/* Tells the node whether to refuse tasks with files. Call it when cells.expected has changed. */
-void file_service_publish(struct file_service *f);
 /* Responds and returns 1 if there is no storage, or if is_upload and the members do not share it. */
 int file_service_refuses(struct exchange *x, int is_upload);
 void reply_storage_problem(struct exchange *x, const struct problem *p);
