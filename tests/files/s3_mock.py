@@ -88,6 +88,7 @@ class S3Mock:
         self.only = ""  # Faults hit only the requests whose key or listed prefix matches this regular expression.
         self.access_keys = {"test"}  # Any other key has expired.
         self.object_lock = False  # True: a PUT needs Content-MD5.
+        self.has_virtual_hosts = True  # False: the bucket is always in the path.
         self.objects = {}  # key: (data, time of modification)
         self.requests = collections.deque(maxlen=100000)
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler, bind_and_activate=False)
@@ -141,7 +142,8 @@ class S3Mock:
     def respond(self, method, target, headers, body):
         path, _, query = target.partition("?")
         host, query = headers["Host"], dict(parse_qsl(query))
-        bucket, _, key = (("bucket" if host.startswith("bucket.") else "") + unquote(path)).lstrip("/").partition("/")
+        is_virtual = self.has_virtual_hosts and host.startswith("bucket.")
+        bucket, _, key = (("bucket" if is_virtual else "") + unquote(path)).lstrip("/").partition("/")
         if method == "GET" and not key:
             method, key = "LIST", query.get("prefix", "")
         access_key = headers.get("Authorization", "").partition("Credential=")[2].partition("/")[0]

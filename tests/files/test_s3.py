@@ -111,8 +111,47 @@ def test_equal_objects_are_written_once_and_with_md5(site, mock):
 
 def test_an_endpoint_without_a_scheme_uses_https(site, mock):
     mock.env["AWS_ENDPOINT_URL"] = f"127.0.0.1:{mock.port}"
-    assert "HTTPS" in Client(site.scheduler(mock).start()).send(b"x", 503)
+    error = Client(site.scheduler(mock).start()).send(b"x", 503)
+    assert "HTTPS" in error and "with http://" in error
     assert not mock.requests
+
+
+def test_an_explicit_https_endpoint_gets_no_advice(site, mock):
+    mock.env["AWS_ENDPOINT_URL"] = f"https://127.0.0.1:{mock.port}"
+    error = Client(site.scheduler(mock).start()).send(b"x", 503)
+    assert "HTTPS" in error and "http://" not in error
+
+
+@pytest.mark.parametrize("host, style", [("bucket.localhost", "auto"), ("localhost", "virtual"), ("localhost", "typo")])
+def test_a_service_that_expects_the_bucket_in_the_path(site, mock, host, style):
+    mock.env["AWS_ENDPOINT_URL"], mock.has_virtual_hosts = f"http://{host}:{mock.port}", False
+    (site.path / ".aws").mkdir()
+    (site.path / ".aws/config").write_text(f"[default]\ns3 =\n  addressing_style = {style}\n")
+    api = start(site, mock)
+    api.upload(b"data")
+    assert mock.copies(b"data") and api.gc()["removed"] == 2
+
+
+def test_s3_needs_no_xml_library(site, mock):
+    (site.path / "libexpat.so.1").touch()
+    mock.env["LD_LIBRARY_PATH"] = str(site.path)
+    api = start(site, mock)
+    api.upload(b"data")
+    assert api.gc()["removed"] == 2
+
+
+def test_a_listing_may_use_any_notation_of_xml(site, mock):
+    def rewritten(*arguments):
+        status, xml, headers = plain(*arguments)
+        for old, new in (b"&amp;+", b"&#38;&#x2B;"), (b"<Size>", b'<Owner a="b"/>\n<ETag>&quot;</ETag >\n<Size>'):
+            xml = xml.replace(old, new)
+        return status, xml, headers
+
+    plain, mock.list = mock.list, rewritten
+    api = start(site, mock)
+    contents = keep_uploads(api, 5)
+    api.upload(b"unused")
+    assert api.gc()["removed"] == 2 and all(map(mock.copies, contents))
 
 
 @pytest.mark.parametrize("host, config", [("bucket.localhost", ""),

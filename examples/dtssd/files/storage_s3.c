@@ -5,8 +5,7 @@
 
 const struct storage_ops *storage_s3(const char *location, struct problem *p)
 {
-	problem_set(p, DTSS_E_UNSUPPORTED,
-		    "%s needs libcurl and expat; install libcurl4-openssl-dev and libexpat1-dev, and build dtssd again",
+	problem_set(p, DTSS_E_UNSUPPORTED, "%s needs libcurl; install libcurl4-openssl-dev and build dtssd again",
 		    location);
 	return NULL;
 }
@@ -37,10 +36,14 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 
 /* A process has one storage. These do not change after storage_s3(). */
 static struct s3_settings settings;
-static char bucket_url[PATH_LEN_MAX], key_prefix[LOCATION_LEN_MAX + 2];
+static char host_url[PATH_LEN_MAX], path_url[PATH_LEN_MAX], key_prefix[LOCATION_LEN_MAX + 2];
+static int lacks_scheme; /* 1: the user's endpoint is a bare host. */
+/* host_url has the bucket in its host, and path_url in its path. This is the one in use; NULL: find_address() has yet to tell. */
+static const char *_Atomic bucket_url;
 
 struct request {
 	const char *method;
+	const char *url;  /* of the bucket */
 	const char *path; /* after the bucket: "/KEY" or "?QUERY" */
 	const struct text *body;
 	struct text *response;
@@ -105,6 +108,26 @@ static int page_check(struct storage *s, struct page *p, const struct text *xml)
 	if (xml_parse(xml, page_element, p) != 0 || p->is_truncated < 0)
 		return problem_set(&s->problem, DTSS_E_AGAIN, "the file storage returned an incomplete listing");
 	return 0;
+}
+
+/*
+ * Returns the query for the page after p, which the caller frees, or NULL. libcurl 7.88 signs a query as it is, so it must be
+ * sorted and escaped. A service that gives no token is asked for the keys after the last one.
+ */
+static char *next_query(const struct page *p)
+{
+	const char *after = p->token[0] ? "" : p->last_key;
+	char *escaped[] = { curl_easy_escape(NULL, p->token, 0), curl_easy_escape(NULL, p->prefix, 0),
+			    curl_easy_escape(NULL, after, 0) };
+	char *query = NULL;
+
+	if (escaped[0] && escaped[1] && escaped[2] &&
+	    asprintf(&query, "?%s%s%slist-type=2&prefix=%s%s%s", p->token[0] ? "continuation-token=" : "", escaped[0],
+		     p->token[0] ? "&" : "", escaped[1], after[0] ? "&start-after=" : "", escaped[2]) < 0)
+		query = NULL;
+	for (size_t i = 0; i < sizeof escaped / sizeof *escaped; i++)
+		curl_free(escaped[i]);
+	return query;
 }
 
 /* ---- errors ---- */
@@ -238,7 +261,7 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 	char *url, provider[128];
 	CURLcode result;
 
-	if (asprintf(&url, "%s%s", bucket_url, r->path) < 0)
+	if (asprintf(&url, "%s%s", r->url, r->path) < 0)
 		return CURLE_OUT_OF_MEMORY;
 	headers = headers_of(r->body, keys);
 	snprintf(provider, sizeof provider, "aws:amz:%s:s3", settings.region);
@@ -287,9 +310,12 @@ static int request_once(struct storage *s, struct request *r)
 	s->connection = s->connection ? s->connection : curl_easy_init();
 	result = s->connection ? perform(s, r, &keys) : CURLE_OUT_OF_MEMORY;
 	if (result != CURLE_OK)
-		return problem_set(&s->problem, DTSS_E_AGAIN, "cannot reach the file storage%s: %s",
-				   strncmp(bucket_url, "https:", strlen("https:")) == 0 ? " over HTTPS" : "",
-				   curl_easy_strerror(result));
+		return problem_set(&s->problem, DTSS_E_AGAIN, "cannot reach the file storage%s: %s%s",
+				   strncmp(r->url, "https:", strlen("https:")) == 0 ? " over HTTPS" : "",
+				   curl_easy_strerror(result),
+				   result == CURLE_SSL_CONNECT_ERROR && lacks_scheme ?
+					   "; if it has no TLS, start the endpoint (AWS_ENDPOINT_URL) with http://" :
+					   "");
 	curl_easy_getinfo(s->connection, CURLINFO_RESPONSE_CODE, &status);
 	curl_easy_getinfo(s->connection, CURLINFO_FILETIME, &modified);
 	s->modified = modified;
@@ -298,11 +324,44 @@ static int request_once(struct storage *s, struct request *r)
 	return classify(s, r, status);
 }
 
+/*
+ * A host such as "data.example.com" may start with the bucket's name by chance, and a profile may be meant for another service.
+ * A listing shows which address works. If neither does, the problem is that of host_url.
+ */
+static int find_address(struct storage *s)
+{
+	struct page page = { 0 };
+	struct text xml = { 0 };
+	struct request r = { .method = "GET", .url = host_url, .response = &xml, .page = &page };
+	char *query;
+
+	snprintf(page.prefix, sizeof page.prefix, "%smembers/", key_prefix);
+	r.path = query = next_query(&page);
+	if (!query)
+		return problem_set(&s->problem, DTSS_E_NOMEM, "out of memory");
+	if (request_once(s, &r) != 0) {
+		const struct problem first = s->problem;
+
+		r.url = path_url;
+		r.url = request_once(s, &r) == 0 ? path_url : NULL;
+		s->problem = first;
+	}
+	if (r.url)
+		bucket_url = r.url;
+	free(query);
+	text_fini(&xml);
+	return r.url ? 0 : s->problem.code;
+}
+
 static int request(struct storage *s, struct request *r)
 {
 	const uint64_t until_ms = clock_ms() + RETRY_MS;
-	int rc = request_once(s, r);
+	int rc = bucket_url ? 0 : find_address(s);
 
+	if (rc != 0)
+		return rc;
+	r->url = bucket_url;
+	rc = request_once(s, r);
 	if (rc != 0 && rc != DTSS_E_NOT_FOUND && strcmp(r->method, "HEAD") == 0) {
 		r->method = "GET"; /* The response to HEAD has no error code. */
 		rc = request_once(s, r);
@@ -347,26 +406,6 @@ static int s3_remove(struct storage *s, const char *key)
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }
 
-/*
- * Returns the query for the page after p, which the caller frees, or NULL. libcurl 7.88 signs a query as it is, so it must be
- * sorted and escaped. A service that gives no token is asked for the keys after the last one.
- */
-static char *next_query(const struct page *p)
-{
-	const char *after = p->token[0] ? "" : p->last_key;
-	char *escaped[] = { curl_easy_escape(NULL, p->token, 0), curl_easy_escape(NULL, p->prefix, 0),
-			    curl_easy_escape(NULL, after, 0) };
-	char *query = NULL;
-
-	if (escaped[0] && escaped[1] && escaped[2] &&
-	    asprintf(&query, "?%s%s%slist-type=2&prefix=%s%s%s", p->token[0] ? "continuation-token=" : "", escaped[0],
-		     p->token[0] ? "&" : "", escaped[1], after[0] ? "&start-after=" : "", escaped[2]) < 0)
-		query = NULL;
-	for (size_t i = 0; i < sizeof escaped / sizeof *escaped; i++)
-		curl_free(escaped[i]);
-	return query;
-}
-
 static int s3_list(struct storage *s, const char *dir, storage_visit_fn *visit, void *ctx)
 {
 	struct page page = { .ctx = ctx };
@@ -397,14 +436,15 @@ static void s3_close(struct storage *s)
 	curl_easy_cleanup(s->connection);
 }
 
-/* Sets bucket_url and key_prefix. The bucket is in the path, unless the endpoint's host names it or the profile says so. */
+/* Sets the URLs and key_prefix. The bucket is in the path, unless the endpoint's host names it or the profile says so. */
 static int choose_address(const char *bucket, struct problem *p)
 {
 	const int len = (int)strcspn(bucket, "/");
 	const char *style = settings.addressing_style, *scheme = "https://";
 	char *host = settings.endpoint;
-	int is_named, is_virtual = strcmp(style, "virtual") == 0;
+	int is_named;
 
+	lacks_scheme = host[0] && !strstr(host, "://");
 	if (!host[0])
 		snprintf(settings.endpoint, sizeof settings.endpoint, "s3.%s.amazonaws.com", settings.region);
 	if (strncasecmp(host, "http://", strlen("http://")) == 0)
@@ -413,18 +453,12 @@ static int choose_address(const char *bucket, struct problem *p)
 	if (!host[0] || strstr(host, "://"))
 		return problem_set(p, DTSS_E_INVALID,
 				   "expected a host or an http:// or https:// URL in AWS_ENDPOINT_URL");
-	if (style[0] && !is_virtual && strcmp(style, "path") != 0 && strcmp(style, "auto") != 0)
-		return problem_set(p, DTSS_E_INVALID, "expected auto, path or virtual as addressing_style, not %s",
-				   style);
 	if (host[strlen(host) - 1] == '/')
 		host[strlen(host) - 1] = '\0';
 	is_named = strcmp(style, "path") != 0 && strncmp(host, bucket, (size_t)len) == 0 && host[len] == '.';
-	if (is_named)
-		snprintf(bucket_url, sizeof bucket_url, "%s%s", scheme, host);
-	else if (is_virtual)
-		snprintf(bucket_url, sizeof bucket_url, "%s%.*s.%s", scheme, len, bucket, host);
-	else
-		snprintf(bucket_url, sizeof bucket_url, "%s%s/%.*s", scheme, host, len, bucket);
+	snprintf(host_url, sizeof host_url, "%s%.*s.%s", scheme, len, bucket, is_named ? host + len + 1 : host);
+	snprintf(path_url, sizeof path_url, "%s%s/%.*s", scheme, host, len, bucket);
+	bucket_url = is_named || strcmp(style, "virtual") == 0 ? NULL : path_url;
 	snprintf(key_prefix, sizeof key_prefix, "%s%s", bucket[len] ? bucket + len + 1 : "", bucket[len] ? "/" : "");
 	return 0;
 }
@@ -438,8 +472,6 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 	    strstr(bucket - 1, "//") || strstr(bucket - 1, "/."))
 		problem_set(p, DTSS_E_INVALID,
 			    "expected s3://BUCKET/PREFIX with at most 512 letters, digits and \"-_./\"");
-	else if (!xml_load())
-		problem_set(p, DTSS_E_UNSUPPORTED, "%s needs expat; install the package libexpat1", location);
 	else if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		problem_set(p, DTSS_E_IO, "cannot initialize libcurl");
 	else if (s3_profile_open(&settings, p) == 0 && choose_address(bucket, p) == 0)
