@@ -105,6 +105,7 @@
 #: make bench-launch  compare 3,000 empty commands with xargs, GNU parallel and Slurm; NAME=dtss selects one
 #: make bench-cost    count instructions, system calls, commits and bytes per task, beside the last release;
 #:                    NAME=engine selects one path, and BASELINE=DIR compares with a tree that was built with the same CFLAGS
+#: make bench-repeats  count the jobs that run twice when a Python worker is killed, beside the last release or BASELINE=DIR
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
 #: make deps-bench    like deps, plus wrk and h2load for the HTTP and gRPC benchmarks

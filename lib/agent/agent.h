@@ -262,6 +262,8 @@ void agent_prefetch_return(struct dtss_agent *a, uint64_t task); /* 0: of every 
 void agent_prefetch_outcome(struct agent_attempt *t);
 void agent_prefetch_poll(struct dtss_agent *a);
 uint64_t agent_report_ns(const struct dtss_agent *a, uint32_t delay_ms); /* when a new report is due */
+/* Returns 1 if the end of the attempt may wait for other reports. A crash during that wait repeats the attempt's work. */
+int agent_attempt_brief(const struct dtss_agent *a, const struct agent_attempt *t);
 
 /* last.c */
 int agent_recall(struct dtss_agent *a, const struct dtss_message *last); /* DTSS_E_INVALID, DTSS_E_NOMEM */

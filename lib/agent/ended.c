@@ -19,20 +19,21 @@ static uint32_t agent_ended_cause(const struct agent_attempt *t, const struct dt
 	return t->stop_given ? t->cause : outcome->cause;
 }
 
-void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns)
+int agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns)
 {
 	struct agent_attempt *t = agent_attempt_find(a, fence);
 
 	if (t == NULL)
-		return;
+		return 0;
 	t->timeout_ns = DTSS_NEVER;
 	if (t->done_ns == 0 && mono_ns >= t->assigned_ns)
 		t->done_ns = mono_ns;
+	return agent_attempt_brief(a, t);
 }
 
 void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence)
 {
-	agent_work_done_at(a, fence, a->now.mono_ns);
+	(void)agent_work_done_at(a, fence, a->now.mono_ns);
 }
 
 void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence)

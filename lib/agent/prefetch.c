@@ -32,6 +32,11 @@ uint64_t agent_report_ns(const struct dtss_agent *a, uint32_t delay_ms)
 	return agent_ns_after(a->now.mono_ns, gathers ? PREFETCH_GATHER_MS : delay_ms);
 }
 
+int agent_attempt_brief(const struct dtss_agent *a, const struct agent_attempt *t)
+{
+	return (t->done_ns ? t->done_ns : a->now.mono_ns) < agent_ns_after(t->assigned_ns, PREFETCH_GATHER_MS);
+}
+
 void agent_prefetch_hold(struct dtss_agent *a, struct agent_attempt *t)
 {
 	DTSS_ASSERT(t->state == AGENT_QUEUED && !t->on_agenda && !t->waits);

@@ -42,7 +42,7 @@ void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input)
 	if (t->orphan)
 		agent_acked(a, t);
 	else
-		agent_changed_by(a, t->given ? agent_report_ns(a, 0) : a->now.mono_ns);
+		agent_changed_by(a, t->given && agent_attempt_brief(a, t) ? agent_report_ns(a, 0) : a->now.mono_ns);
 }
 
 static void agent_stop_queued(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause)

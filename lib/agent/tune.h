@@ -17,8 +17,11 @@ DTSS_API void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uin
 				 const struct dtss_outcome *outcome);
 /* Like dtss_agent_ended(). The agent sets the digest, the usage and the duration itself. */
 int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, struct dtss_typed_outcome o);
-/* Like dtss_agent_work_done(), for a driver whose last call may be long ago. mono_ns 0: the time is unknown. */
-void agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
+/*
+ * Like dtss_agent_work_done(), for a driver whose last call may be long ago. mono_ns 0: the time is unknown. Returns 1 if
+ * the work was so brief that its report may wait for others, and 0 if it should be sent at once.
+ */
+int agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
 /* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
 int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);

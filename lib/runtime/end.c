@@ -165,7 +165,9 @@ static int end_add(struct hub *h, struct hub_end *end)
 	if (end == NULL)
 		return DTSS_E_NOMEM;
 	if (!end->is_log) {
-		dtss_private_work_done(h->node, end->fence, dtss_now().mono_ns);
+		if (!dtss_private_work_done(h->node, end->fence, dtss_now().mono_ns) &&
+		    dtss_private_prefetched(h->node) > 0)
+			hub_turn_by(h, 0);
 		end->retires = end->fence == h->retiring_fence;
 		h->resume.held--;
 		h->resume.stale -= end->fence <= h->resume.stale_fence;

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-plot
+.PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-repeats bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -98,6 +98,10 @@ $(BUILD)/cost/release/built: $(last_release)
 bench-cost: $(addprefix $(BUILD)/,dtss dtssd dtss-agent private/libdtss.a) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 	@CC='$(CC)' PYTHONPATH=$(harness) python3 -B tests/bench/programs/cost.py --build $(BUILD) \
 		--baseline $(or $(BASELINE),$(BUILD)/cost/release) $(NAME)
+
+bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
+	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/repeats.py $(PACKAGE) \
+		$(addsuffix /build/python,$(or $(BASELINE),$(BUILD)/cost/release))
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects huey or Celery.
 bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)

@@ -98,3 +98,30 @@ def test_processes_that_are_recycled_run_each_job_once(place):
         q.work(processes=2, prefetch=8, max_jobs=40, until_idle=True)
         print(jobs.results(0) == list(range(1, 201)))
     """) == "True\n"
+
+
+def test_a_job_that_may_have_run_gets_the_next_attempt_number(place, server):
+    """The worker dies right after a job has begun, before it can report that."""
+    place.write("crash.py", f"""
+        import os, dtss
+        q = dtss.open("{server.address}")
+        runs = os.open("runs", os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+
+        @q.task(name="note")
+        def note(number):
+            os.write(runs, b"%d %d\\n" % (number, dtss.current().number))
+            if number in (100, 200, 300) and not os.path.exists(f"died{{number}}"):
+                open(f"died{{number}}", "w").close()
+                os.kill(os.getpid(), 9)
+
+        if not os.path.exists("died100"):
+            note.submit_many([(number,) for number in range({JOBS})])
+        jobs = [q.job(number + 1) for number in range({JOBS})]
+        q.work(until_idle=True)
+        print({{job.info().state for job in jobs}}, {{jobs[number].info().attempts > 1 for number in (100, 200, 300)}})
+    """)
+    for _ in range(3):
+        assert place.begin("crash.py").wait(60) == -9
+    assert place.begin("crash.py").communicate(timeout=60)[0] == "{'succeeded'} {True}\n"
+    runs = (place.path / "runs").read_text().splitlines()
+    assert len(runs) == len(set(runs)) > JOBS

@@ -13,7 +13,7 @@
  *      ready ──► leased, unstarted ── start reported ──► running
  *        ▲           │       │
  *        ├─ returned ┘       │       The next attempt overwrites this one.
- *        └─ lease expired ───┘       Likewise, but the task is not prefetched again.
+ *        └─ lease expired ───┘       The task may have run, so the next attempt is number 2. The loss does not count.
  *
  * A task is prefetched only if its worker's next free slot would go to it anyway. When that stops being true, the worker is asked
  * to return what it has not started. This is decided anew after each of its heartbeats, so a lost request needs no state.

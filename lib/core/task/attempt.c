@@ -143,6 +143,8 @@ static void attempt_overwrite(struct dtss_sched *s, struct task *t)
 
 	if (!prefetch_void(s, t) && !(snooze_was_last(t) && !attempt_outcome(a, NULL).has_stored))
 		return;
+	if (a->cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_6))
+		return; /* S53: the worker may have run the task without reporting the start. */
 	if (prefetch_void(s, t) && task_kin(t)->array)
 		t->kin->array->started--;
 	intern_put(&s->names, &s->mem, a->worker_name);

@@ -30,19 +30,19 @@ static void node_finish_transient(const struct node_taken *taken, struct dtss_ty
 		*outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_RELEASED };
 }
 
-void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns)
+int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns)
 {
 	struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
 	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
-		return;
+		return 0;
 	taken->returned = 1;
-	agent_work_done_at(node->agent, fence, mono_ns);
+	return agent_work_done_at(node->agent, fence, mono_ns);
 }
 
 void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
 {
-	dtss_private_work_done(node, fence, 0);
+	(void)dtss_private_work_done(node, fence, 0);
 }
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */

@@ -309,7 +309,7 @@ static void local_appending(const struct dtss_node *n, struct dtss_time now, con
 	if (taken != NULL && chunk->stream != DTSS_LOG_PROGRESS)
 		taken->stored = 1;
 	if (taken != NULL && taken->returned) /* dtss_node_work_done() has no time, so the duration ends here. */
-		agent_work_done_at(n->agent, chunk->fence, now.mono_ns);
+		(void)agent_work_done_at(n->agent, chunk->fence, now.mono_ns);
 }
 
 /* Another program has the worker's name, or its attempts belong to another store. */

@@ -21,8 +21,8 @@ DTSS_API void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms);
  * the success too. Once the append has its response, call dtss_node_end() as usual, with an outcome of DTSS_CAUSE_EXIT.
  */
 DTSS_API void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fence);
-/* Like dtss_node_work_done(), and ends the measured duration of the attempt at this time. */
-DTSS_API void dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
+/* Like dtss_node_work_done(), and ends the measured duration at this time. Returns 1 if the report may wait for others. */
+DTSS_API int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
 DTSS_API uint32_t dtss_private_prefetched(const struct dtss_node *n); /* the attempts that wait for a slot */
 /* The program has a free slot, so the next take may return one of them before the last end has been reported. */
 DTSS_API void dtss_private_pull(struct dtss_node *n, struct dtss_time now);

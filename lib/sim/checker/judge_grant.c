@@ -267,7 +267,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_loss_grant(s, id, w, grant_asked_for(s, id, w) || judge_may_reserve(s, t, s->judge.event_ns));
 	grant_probe(s, t, w);
 	s->judge.grants++;
-	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->voided;
+	s->judge.retries += t->attempts != 0 && !t->snoozed && !t->replaceable;
 	t->attempts += !t->replaceable;
 	t->snoozed = t->replaceable = t->returned = t->voided = 0;
 	t->fence = e->fence;

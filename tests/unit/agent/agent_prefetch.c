@@ -37,6 +37,22 @@ static int happened(const char *text)
 	return strstr(s.trace, text) != NULL;
 }
 
+/* With plenty of work at hand, reports are gathered. That would let a crash repeat several attempts of this length. */
+START_TEST(only_the_end_of_a_brief_attempt_waits_for_other_reports)
+{
+	static const char *many[] = { DTSS_TAG_PREFETCH "3" };
+
+	agent_retag(s.agent, (struct dtss_time){ 0 }, many, 1);
+	ck_assert_int_eq(story_assign(&s, 10, 4, 0), 0);
+	story_until(&s, _i ? 5 : 3);
+	story_skip(&s);
+	ck_assert_int_eq(story_exit(&s, 1, 0), 0);
+	ck_assert_int_eq(happened("send"), _i);
+	story_until(&s, 7);
+	ck_assert(happened("send"));
+}
+END_TEST
+
 START_TEST(a_free_slot_starts_the_next_task_and_its_timeout)
 {
 	story_until(&s, 400);
@@ -107,6 +123,7 @@ Suite *suite_unit_agent_prefetch(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
+	tcase_add_loop_test(tcase, only_the_end_of_a_brief_attempt_waits_for_other_reports, 0, 2);
 	tcase_add_test(tcase, a_free_slot_starts_the_next_task_and_its_timeout);
 	tcase_add_loop_test(tcase, waiting_tasks_are_returned_and_the_running_one_continues, 0, 5);
 	tcase_add_test(tcase, a_later_task_does_not_overtake_one_that_has_waited_too_long);

@@ -190,10 +190,11 @@ static const struct dtss_attempt_view *node_log_attempt(const struct dtss_task_v
 	return NULL;
 }
 
-/* S53: the next attempt takes the number of a returned or lost one, so a client that follows this number must keep waiting. */
+/* S53: the next attempt takes the number of a returned one, so a client that follows this number must keep waiting. */
 static int node_log_is_returned(const struct dtss_task_view *view)
 {
-	return prefetch_never_started(view) && !dtss_task_state_terminal(view->state);
+	return prefetch_never_started(view) && view->attempts->outcome.cause != DTSS_CAUSE_LOST &&
+	       !dtss_task_state_terminal(view->state);
 }
 
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */

@@ -55,7 +55,7 @@ int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_
 	else if (t->prefetched)
 		t->voided |= o->cause == DTSS_CAUSE_LOST ? e->to != DTSS_TASK_DELAYED :
 							   o->cause == DTSS_CAUSE_REJECTED && !o->err;
-	t->replaceable = t->voided;
+	t->replaceable = t->voided && o->cause != DTSS_CAUSE_LOST; /* S6: a task that may have run gets a new number. */
 	if (!t->voided || o->cause != DTSS_CAUSE_LOST || t->live == DTSS_ATTEMPT_STOPPING)
 		return t->voided;
 	SOMETIMES(s, SIM_PROBE_PREFETCH_LOST);

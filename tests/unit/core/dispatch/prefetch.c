@@ -190,10 +190,10 @@ START_TEST(a_crash_counts_only_against_the_started_task)
 	engine_wait(&e, id, DTSS_TASK_READY, 1000);
 	ck_assert_uint_eq(engine_view(&e, running).lost_count, 1);
 	ck_assert_uint_eq(engine_view(&e, id).lost_count, 0);
-	e.tasks[ENGINE_AT(&e, id.v)].snoozed = 1;
 	ck_assert_uint_eq(engine_join(&e, "other", 2, NULL)->held_count, 2);
 	ck_assert_uint_eq(engine_view(&e, running).attempt_count, 2);
-	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 1);
+	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 2); /* It may have run without a report. */
+	ck_assert_uint_eq(engine_view(&e, id).failed_count, 0);
 }
 END_TEST
 

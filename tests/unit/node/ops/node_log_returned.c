@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* A client that follows a task's output must stay with an attempt number that will be used again. */
 #include <check.h>
+#include "codec/prefetch.h"
 #include "support/share/forecast_rig.h"
 
 Suite *suite_unit_node_log_returned(void);
@@ -33,7 +34,8 @@ static dtss_task_id run(struct dtss_sched *s, const struct dtss_outcome *outcome
 	return report.task;
 }
 
-START_TEST(the_log_of_a_returned_attempt_ends_only_with_its_task)
+/* The worker has finished many short tasks, and its only slot is busy. */
+static struct dtss_sched *prepare_to_prefetch(void)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "long" };
 	struct dtss_sched *s = dtss_node_sched(farm.node);
@@ -43,7 +45,32 @@ START_TEST(the_log_of_a_returned_attempt_ends_only_with_its_task)
 	for (int i = 0; i < 8; i++)
 		(void)run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_EXIT });
 	ck_assert_int_eq(dtss_sched_submit(s, farm.now, &spec, &id), 0);
-	id = run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = 65540 });
+	return s;
+}
+
+START_TEST(the_log_of_a_lost_attempt_ends_at_once)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec, .name = "t" };
+	struct dtss_sched *s = prepare_to_prefetch();
+	struct dtss_task_view view = { 0 };
+	dtss_task_id id;
+
+	ck_assert_int_eq(dtss_sched_submit(s, farm.now, &spec, &id), 0);
+	ck_assert_int_ge(dtss_sched_tick(s, farm.now), 0);
+	ck_assert(!log_has_ended(id));
+	farm.now.mono_ns += (DTSS_DURATION_MS_MAX / 1000 + 1) * FARM_SECOND_NS; /* The lease expires. */
+	ck_assert_int_ge(dtss_sched_tick(s, farm.now), 0);
+	ck_assert_int_eq(dtss_sched_task_get(s, id, &view), 0);
+	ck_assert(view.state == DTSS_TASK_READY && prefetch_never_started(&view));
+	ck_assert(log_has_ended(id));
+}
+END_TEST
+
+START_TEST(the_log_of_a_returned_attempt_ends_only_with_its_task)
+{
+	struct dtss_sched *s = prepare_to_prefetch();
+	const dtss_task_id id = run(s, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = 65540 });
+
 	ck_assert_int_eq(dtss_sched_cordon(s, farm.now, "w"), 0);
 	ck_assert(!log_has_ended(id));
 	ck_assert_int_eq(dtss_sched_cancel(s, farm.now, id, &(int){ 0 }), 0);
@@ -58,6 +85,7 @@ Suite *suite_unit_node_log_returned(void)
 
 	tcase_add_checked_fixture(tcase, farm_open, farm_close);
 	tcase_add_test(tcase, the_log_of_a_returned_attempt_ends_only_with_its_task);
+	tcase_add_test(tcase, the_log_of_a_lost_attempt_ends_at_once);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
