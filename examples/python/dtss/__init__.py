@@ -35,11 +35,10 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
                     cast, overload)
 
 from . import _declared as c
-from . import _container, _convert, _info, _inputs, _limits, _loop, _options, _order, _schedule, _steps, _unique
+from . import _container, _convert, _info, _inputs, _keys, _limits, _loop, _options, _schedule, _steps, _unique
 from ._access import Files, is_remote, uses_tls
-from ._annotations import parts_of
 from ._attempt import Attempt, current, log, progress, running, waiter
-from ._call import CONVERTED, RawShape, Shape, from_json, name_of, unchecked
+from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
@@ -249,12 +248,15 @@ class Job(Generic[R]):
 
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
-        data = unchecked(result := self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
+        data = unchecked(self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
+        warn_of = functools.partial(log.warning, "dtss: the result of %s: %s", self)
         try:
-            if written := _order.from_blanks(result):
-                _order.check(_order.stamps_of(part for part, _ in parts_of(kind)), written, "its type")
-            return cast(T, _convert.decode(data, kind))
+            return cast(T, _convert.restore(data, kind, warn_of))
         except Exception as error:
+            with suppress(Exception):  # This takes a union's first match, and leaves durations and bytes to Pydantic.
+                value: T = _convert.restore(data.value, kind)
+                warn_of(f"{error}; it is read as the first type that accepts it")
+                return value
             raise Error(f"the result of {self} does not match {kind}: {error}") from None
 
     def _warn(self, view: View) -> View:
@@ -381,7 +383,11 @@ class Job(Generic[R]):
             return cast(R, result if self._raw else from_json(result))
         name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
         self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
-        return cast(R, self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result))
+        value: R = self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result)
+        if self._shape and name in tasks and result.endswith(INEXACT):
+            self._shape.warn("return", "becomes an equivalent value, or loses a part, because the return annotation "
+                                       "does not restore it")
+        return value
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:
@@ -490,7 +496,7 @@ class Task(Generic[P, R]):
         keyed = call.options.key is not None and not call.options.unique
         job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
         job._debounced = bool(call.options.debounce)
-        return _unique.runnable(self, call, job) if call.options.unique else job
+        return _unique.runnable(self, call, _keys.same_patch(self, call, job)) if call.options.unique else job
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
@@ -519,6 +525,8 @@ class Task(Generic[P, R]):
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
         call = with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
+        if options.unique and options.key is None:
+            call = _keys.with_earlier_key(self, call)
         if options.unique and not call.options.after:
             _unique.warn_if_own(self, call)
         return call
@@ -540,6 +548,8 @@ class Task(Generic[P, R]):
         try:
             return self.queue._submit(made)
         except Refused as error:
+            if error._job and (ids := _keys.resubmit(self, made, error._job)):
+                return ids
             if error.code != c.DTSS_E_VERSION or not (use_start_times(made) | drop_inherited_headers(made)):
                 raise
         return self._submit_to_release_0_2(made, delay_ms)
@@ -739,6 +749,7 @@ class Queue:
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._remote: Dict[str, Shape] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
+        self._earlier_keys: Dict[Tuple[str, str], Dict[str, JobInfo]] = {}  # by task and queue; see _keys.py
         self._steps: Counter[str] = Counter()
         self._hooks = Hooks()
         self._own: Optional[Hub] = None

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """What a call is outside of Python: the name of its function, the names of its arguments, and their values as JSON."""
+import dataclasses
 import functools
 import hashlib
 import inspect
@@ -11,8 +12,8 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _foreign, _json, _order
-from ._annotations import UNIONS, annotation_of, parts_of, signature_of
+from . import _convert, _foreign, _json
+from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._models import UnknownField
@@ -23,10 +24,6 @@ _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decoder = json.JSONDecoder()
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
 INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
-WIDER = b"\t" + INEXACT  # The return annotation lacks fields of this result, which no reader may drop.
-UNTYPED = b"\n" + INEXACT  # As INEXACT, which release 0.4 wrote, but a parameter without an annotation rejects it.
-SETS_DEFAULT = b"\n"  # This suffix makes a payload's marks of unset fields count for its key.
-EQUIVALENT = b"\n" + CONVERTED  # The return annotation restores an equivalent value, such as a list for a tuple.
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -123,12 +120,15 @@ def is_json(value: Any) -> bool:
 
 def unchecked(result: bytes) -> Returned:
     """Prepare a result for another annotation than the one that its worker has checked."""
-    origin = Origin.CONVERTED if result.endswith(CONVERTED) else Origin.RESULT
-    return Returned(_json.loads(result), Origin.WIDER if result.endswith(WIDER) else origin)
+    return Returned(_json.loads(result), Origin.CONVERTED if result.endswith(CONVERTED) else Origin.RESULT)
 
 
 def _describe(name: str) -> str:
     return "the result" if name == "return" else f"argument {name}"
+
+
+def _has_attributes(kind: Any) -> bool:
+    return dataclasses.is_dataclass(kind) or is_model(kind)
 
 
 def from_json(text: Optional[bytes]) -> Any:
@@ -146,7 +146,7 @@ class Shape:
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
         self.name, self._function = name, function
         self._annotations: Dict[str, Any] = {}
-        self._warned: Set[str] = set()
+        self._warned: Set[Tuple[str, str]] = set()
         self._seen: Set[Tuple[str, type]] = set()
         self.signature = signature_of(function)
         self.parameters = list(self.signature.parameters.values())
@@ -200,13 +200,6 @@ class Shape:
         every = {name: self._parts(name) for name in (*self.names, "return")}
         return {name: parts for name, parts in every.items() if not all(_convert.is_json_type(*part) for part in parts)}
 
-    def stamps(self, name: str) -> Dict[int, str]:
-        return _order.stamps_of(kind for kind, _ in self.typed.get(name, ()))
-
-    def check_order(self, name: str, written: List[int]) -> None:
-        if written:
-            _order.check(self.stamps(name), written, f"{self.name}: {_describe(name)}")
-
     def _given(self, name: str) -> Any:
         return self.signature.return_annotation if name == "return" else self.signature.parameters[name].annotation
 
@@ -254,24 +247,20 @@ class Shape:
         with suppress(Exception):
             copy = self.decode(name, _convert.encode(value))
             if not _json.is_plain(copy) and copy == value:
-                self._check(name, value, copy)
+                self.warn(name, _convert.check(value, copy))
                 return True
-        self._warn_of_type(name)
+        self.warn(name, _convert.EQUIVALENT)
         return False
 
-    def _check(self, name: str, value: Any, copy: Any) -> None:
-        if not _convert.check(value, copy):
-            self._warn_of_type(name)
+    def warn(self, name: str, change: str) -> None:
+        """Tell the caller how a value changes, if it does. Released programs pass such values, so this is no error."""
+        if change:
+            warnings.warn(f"{self.name}: {_describe(name)} {change}", RuntimeWarning, caller()[1])
 
-    def _warn_of_type(self, name: str) -> None:
-        """Released programs pass such values, so this cannot be an error."""
-        warnings.warn(f"{self.name}: {_describe(name)} becomes an equivalent value of another type, such as a str for "
-                      "an enum or a Decimal, a list for a tuple or an offset for a time zone; annotate the exact type, "
-                      "or convert the value yourself", RuntimeWarning, caller()[1])
-
-    def _log_once(self, name: str, text: str) -> None:
-        if name not in self._warned:
-            self._warned.add(name)
+    def log_once(self, name: str, topic: str, text: str) -> None:
+        """Log the first warning of each topic about a parameter or, for "return", the result."""
+        if (name, topic) not in self._warned:
+            self._warned.add((name, topic))
             logging.getLogger("dtss").warning("dtss: %s", text)
 
     def convert(self, name: str, value: Any, refusal: Error) -> Any:
@@ -279,7 +268,7 @@ class Shape:
         data = None
         try:
             _encode(data := _convert.encode(value))
-            self._check(name, value, _convert.decode(data, self._annotation(name)))
+            self.warn(name, _convert.check(value, _convert.restore(data, self._annotation(name))))
             return data
         except Exception as error:
             annotation, problem = self._given(name), str(error)
@@ -291,31 +280,20 @@ class Shape:
     def decode(self, name: str, data: Any) -> Any:
         """Convert an argument or, for "return", a result back."""
         try:
-            return _convert.decode(data, self._annotation(name))
+            return _convert.restore(data, self._annotation(name), lambda text: self.log_once(
+                name, "skipped", f"{self.name}: {_describe(name)}: {text}"))
         except Exception as error:
             kind = type(error) if isinstance(error, UnknownField) else Error
             raise kind(f"{self.name}: {_describe(name)} does not match its type annotation: {error}") from None
 
-    def decode_stored(self, name: str, data: Any) -> Any:
-        """Like decode(), but only warn of a field that a model has lost since, unless it may have been renamed."""
-        try:
-            return self.decode(name, data)
-        except UnknownField as error:
-            try:
-                value = self.decode(name, Returned(data, Origin.CONVERTED))
-            except Error:
-                raise error from None
-            warnings.warn(f"{error}; the field is skipped", RuntimeWarning, caller()[1])
-            return value
-
     def adopt(self, name: str, data: Any) -> Any:
-        """Like decode(), for JSON of another program. Release 0.4 may be that program, so only classes are enforced."""
+        """Like decode(), for JSON of another program. If it does not match, warn and return it unconverted."""
         try:
             return self.decode(name, data)
         except Error as error:
-            if self.names_a_class(name):
-                raise
-            self._log_once(name, f"{error}; it is passed as plain JSON")
+            if isinstance(error, UnknownField) and name != "return" and self.names_a_class(name, _has_attributes):
+                raise  # A worker with newer code may have the field.
+            self.log_once(name, "mismatch", f"{error}; it is passed as plain JSON")
             return _convert.untyped(data)
 
     def unpack_result(self, result: bytes, remote: bool = False) -> Any:
@@ -323,12 +301,8 @@ class Shape:
             return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
             return from_json(result)
-        self.check_order("return", _order.from_blanks(result))
-        inexact, data = result.endswith(INEXACT), unchecked(result)
-        value = self.decode("return", data) if inexact else self.decode_stored("return", data.value)
-        if result.endswith(EQUIVALENT) or (inexact and not remote):
-            self._warn_of_type("return")
-        return value
+        data = _json.loads(result)
+        return self.decode("return", Returned(data, Origin.INEXACT) if result.endswith(INEXACT) else data)
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
@@ -338,7 +312,7 @@ class Shape:
                 if p.name in values and p.default is not p.empty \
                         and text(values[p.name]) == text(_convert.encode(p.default)):
                     del values[p.name]
-        return text(values).encode() + (payload[len(payload.rstrip()):] if payload.endswith(SETS_DEFAULT) else b"")
+        return text(values).encode()
 
     def omitted(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> str:
         """Return the defaults other than None that the payload of a call lacks, as a JSON object, or else ""."""
@@ -366,8 +340,8 @@ class Shape:
             self.adopt(name, values[name])
         elif name not in self.names and "**" in self._stars.values() and not self._stars_of(name, list(values), tag):
             for missing in (each for each in self.names if each not in values and not self._stars[each]):
-                self._log_once(name, f"{self.name}: a job has the unknown argument {name} and lacks {missing}; "
-                                     "check for a renamed parameter")
+                self.log_once(name, "unknown", f"{self.name}: a job has the unknown argument {name} and lacks "
+                                               f"{missing}; check for a renamed parameter")
 
     def call_of(self, values: Dict[str, Any], tag: str) -> Tuple[Tuple[Any, ...], Any]:
         for name, value in values.items():
@@ -421,30 +395,26 @@ class Shape:
         try:
             data = _convert.encode(value)
             text, trailer = _encode(data).encode(), _json.trailer_for(data)
-            mark = trailer + _order.to_blanks(self.stamps("return")) + self._mark(value, _json.loads(text + trailer))
+            mark = trailer + self._mark(value, _json.loads(text + trailer))
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
         text = _foreign.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
     def _mark(self, value: Any, data: Any) -> bytes:
-        """Raise an exception if a reader would get a wrong value. If only types are lost, readers can supply them."""
-        copy = None
+        """The function has done its work, so a result that changes causes a warning and does not fail the job."""
         try:
-            if _json.trailer_for(data):  # Even the unset fields of a subclass must not pass for removed ones.
-                _convert.decode(_convert.untyped(data), self._annotation("return"))
-            copy = _convert.decode(data, self._annotation("return"))
-            typed = not _json.is_plain(copy)
-            ambiguous = any(kind in UNIONS and len(members) - (type(None) in members) > 1
-                            for kind, members in self.typed.get("return", ()))
-            return CONVERTED if _convert.check(value, copy, typed, typed and not ambiguous) else EQUIVALENT
+            copy = _convert.restore(data, self._annotation("return"))
+            change = _convert.check(value, copy)
         except Exception as error:
-            if not _json.is_plain(copy):
-                raise
-            _convert.check_models(value, data)
-            self._log_once("return", f"the result of {self.name} is stored as plain JSON, and the function has no "
-                                     f"return annotation that restores it: {error}")
-            return WIDER if isinstance(error, UnknownField) else UNTYPED
+            self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
+                                               f"has no return annotation that restores it: {error}")
+            return INEXACT
+        if change and _json.is_plain(copy):  # A reader can supply the types.
+            return INEXACT
+        if change:
+            self.log_once("return", "change", f"the result of {self.name} {change}")
+        return CONVERTED
 
 
 class RawShape(Shape):

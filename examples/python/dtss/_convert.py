@@ -9,7 +9,6 @@ import base64
 import dataclasses
 import json
 import re
-from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
@@ -18,20 +17,22 @@ from uuid import UUID
 
 from . import _foreign, _models
 from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
-from ._json import Number, Reference, Unset, is_plain
-from ._models import UnknownField
+from ._json import Number, Reference, Unset
+from ._models import Opaque, UnknownField
 from ._native import Error
 
 T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
                                         type(None): ()}
 MICROSECOND = timedelta(microseconds=1)
+EQUIVALENT = ("becomes an equivalent value of another type, such as a str for an enum or a Decimal, a list for a tuple "
+              "or an offset for a time zone; annotate the exact type, or convert the value yourself")
 
 
 class Origin(Enum):
     EXACT = "a value that has its original types"
     CONVERTED = "the JSON of a result whose annotation is not known"
-    WIDER = "the JSON of a result that has more fields than its return annotation, such as a subclass"
+    INEXACT = "the JSON of a result that the class in its return annotation does not restore, such as a subclass"
     RESULT = "the JSON that another program has returned"
     ARGUMENT = "the JSON that another program has submitted"
 
@@ -137,7 +138,20 @@ def _dumps(data: Any) -> str:
     return json.dumps(data, default=encode)
 
 
-def decode(data: Any, annotation: Any) -> Any:
+def restore(data: Any, annotation: Any, warn: Callable[[str], None] = lambda text: None) -> Any:
+    """Like decode(), but if a model lacks a field of the data, skip that field as Pydantic does, and call warn()."""
+    try:
+        return decode(data, annotation)
+    except Exception as error:
+        try:
+            value = decode(data, annotation, lenient=True)
+        except Exception:
+            raise error from None
+        warn(f"{error}; the field is skipped")
+        return value
+
+
+def decode(data: Any, annotation: Any, lenient: bool = False) -> Any:
     """Raise an exception if the data does not match the annotation. None matches all annotations."""
     if data is None or isinstance(data, (Reference, Error)):
         return data
@@ -147,7 +161,7 @@ def decode(data: Any, annotation: Any) -> Any:
     if kind is Any:
         return untyped(data)
     if kind in UNIONS:
-        return _decode_union(data, arguments)
+        return _decode_union(data, arguments, lenient)
     if kind is Literal:
         return _member(data, arguments, annotation)
     if not isinstance(kind, type):
@@ -164,12 +178,13 @@ def decode(data: Any, annotation: Any) -> Any:
             data = Returned(_foreign.adapt(data.value, annotation, is_model(kind), kind.__name__), data.origin)
         data = _parts(data)
     try:
-        return _decode_class(untyped(data) if type(data) in (Number, Unset) else data, kind, arguments, origin)
+        data = untyped(data) if type(data) in (Number, Unset) else data
+        return _decode_class(data, kind, arguments, origin, lenient)
     except UnknownField as error:  # With these two origins, the cause is not a deploy.
-        raise (ValueError(error) if origin in (Origin.EXACT, Origin.WIDER) else error) from None
+        raise (ValueError(error) if origin in (Origin.EXACT, Origin.INEXACT) else error) from None
 
 
-def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin) -> Any:
+def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, lenient: bool) -> Any:
     if kind in SCALARS:
         return _expect(data, *SCALARS[kind] or (kind,))
     if codec := _codec_of(kind):
@@ -179,14 +194,15 @@ def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Ori
     if issubclass(kind, Enum):
         return kind(data) if issubclass(kind, Flag) else _member(data, kind, kind)
     if is_model(kind):
-        return _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, origin is Origin.WIDER)
+        return _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, lenient)
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
-        items = [decode(item, arguments[0] if arguments else Any) for item in _expect(data, list, tuple)]
+        items = [decode(item, arguments[0] if arguments else Any, lenient) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
     if kind in DICTS:
         keys, values = arguments or (Any, Any)
-        return {_decode_key(key, keys): decode(item, values) for key, item in _expect(data, dict).items()}
-    return _decode_record(data, kind, () if arguments == ((),) else arguments)  # Python 3.8 has that for Tuple[()].
+        return {_decode_key(key, keys): decode(item, values, lenient) for key, item in _expect(data, dict).items()}
+    # Python 3.8 has the arguments ((),) for Tuple[()].
+    return _decode_record(data, kind, () if arguments == ((),) else arguments, lenient)
 
 
 def _is_record(kind: type) -> bool:
@@ -232,21 +248,26 @@ def untyped(data: Any) -> Any:
     return float(data) if type(data) is Number else str(data) if type(data) is Unset else data
 
 
-def _decode_union(data: Any, members: Tuple[Any, ...]) -> Any:
+def _decode_union(data: Any, members: Tuple[Any, ...], lenient: bool) -> Any:
     """Types of JSON come last, because a value of such a type usually needs no conversion."""
     problems = []
     matches: List[Any] = []
     for member in sorted(members, key=lambda member: member in SCALARS):
         try:
-            value = decode(data, member)
+            value = decode(data, member, lenient)
         except Exception as error:
             problems.append(error)
             continue
-        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.WIDER)
+        if not isinstance(data, Returned) or (data.origin not in (Origin.CONVERTED, Origin.INEXACT)
                                               and _essence(value, True) == _essence(untyped(data), True)):
             return value
-        if not (matches and data.exact and member in SCALARS):
+        if not (matches and member in SCALARS):
             matches.append(value)
+        elif not data.exact and value not in map(encode, matches):  # No Decimal has the JSON form "007".
+            return value
+    for value in matches:
+        if data.exact and _essence(value) == _essence(data.value):
+            return value
     if len(set(map(_essence, matches))) > 1:
         raise ValueError("several members of the union match, and no return annotation identifies the right one")
     if matches:
@@ -272,20 +293,20 @@ def _decode_key(key: Any, annotation: Any) -> Any:
         return decode(json.loads(text) if isinstance(text, str) else _text(encode(key)), annotation)
 
 
-def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...]) -> Any:
+def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...], lenient: bool) -> Any:
     """Decode a tuple of fixed length, a NamedTuple, a TypedDict or a dataclass."""
     hints = fields_of(kind, arguments)
     if issubclass(kind, tuple):
         arguments = tuple(hints.get(name, Any) for name in getattr(kind, "_fields", ())) or arguments
         if len(_expect(data, list, tuple)) != len(arguments):
             raise ValueError(f"expected {len(arguments)} items, not {len(data)}")
-        return getattr(kind, "_make", tuple)(list(map(decode, data, arguments)))
+        return getattr(kind, "_make", tuple)([decode(item, hint, lenient) for item, hint in zip(data, arguments)])
     if not (dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")):
         raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
     data = {str(encode(name)): item for name, item in _expect(data, dict).items()}
     for name in data.keys() - hints.keys():
         raise UnknownField(f"{kind.__name__} has no field {name}")
-    values = {name: decode(item, hints[name]) for name, item in data.items()}
+    values = {name: decode(item, hints[name], lenient) for name, item in data.items()}
     if issubclass(kind, dict):
         return values
     later = {field.name: values.pop(field.name) for field in dataclasses.fields(kind)
@@ -300,7 +321,8 @@ def _essence(value: Any, strict: bool = False) -> Any:
     """
     Return what a round trip must preserve. Unlike ==, this also works for classes that compare by identity.
 
-    `strict` adds what tells equivalent values apart: subclasses, a Decimal's trailing zeros and a time zone's rules.
+    `strict` adds what tells equivalent values apart: subclasses, a Decimal's trailing zeros, a time zone's rules,
+    and a model's private values and unset fields.
     """
     kind = type(value)
     detail: Any = strict and (float if kind is int else kind)
@@ -315,19 +337,21 @@ def _essence(value: Any, strict: bool = False) -> Any:
         return detail, tuple(items) if isinstance(value, (list, tuple)) else frozenset(items)
     if isinstance(value, dict):
         return detail, dict, frozenset(_essence(item, strict) for item in value.items())
+    if is_model(kind) and not strict:
+        return kind, _Fields(_models.fields(value))
     if dataclasses.is_dataclass(kind) or is_model(kind):
-        return kind, _essence(_models.state(value) if is_model(kind) else _fields(value), strict)
-    return _Opaque(value)
+        return kind, _essence(_members(value), strict)
+    return value if kind is Opaque else Opaque(value)
 
 
-@dataclasses.dataclass
-class _Opaque:
-    """A value that only Pydantic can convert. It need not be hashable."""
+class _Fields(Opaque):
+    """The fields of a model, which are also equivalent if Pydantic calls them equal."""
 
-    value: Any
+    def __eq__(self, other: Any) -> bool:
+        return type(other) is _Fields and (Opaque(self.value) == Opaque(other.value)
+                                           or bool(_essence(self.value) == _essence(other.value)))
 
-    def __hash__(self) -> int:
-        return 0
+    __hash__ = Opaque.__hash__
 
 
 def _members(value: Any) -> Dict[Any, Any]:
@@ -338,35 +362,22 @@ def _members(value: Any) -> Dict[Any, Any]:
     return _fields(value) if dataclasses.is_dataclass(value) else value if isinstance(value, dict) else {}
 
 
-def check(value: Any, copy: Any, loses_types: bool = False, gains_types: bool = False, path: str = "") -> bool:
-    """
-    Return True if the copy is the same as the value, and False if it is equivalent. Otherwise, raise ValueError.
-
-    With `loses_types`, a part may become its JSON form. With `gains_types`, a string or dict may become a class.
-    """
-    if _essence(copy, True) == _essence(value, True):
-        return True
-    if _essence(copy) == _essence(value):
-        return False
-    if (loses_types and is_plain(copy)) or (gains_types and type(value) in (str, int, dict)):
-        with suppress(ValueError):
-            if json.loads(_dumps(encode(value))) == json.loads(_dumps(encode(copy))):
-                check_models(value, encode(value))
-                return False
+def _difference(value: Any, copy: Any, strict: bool, path: str = "") -> Tuple[str, Any, Any]:
+    """Return the path of the first part that differs, and both versions of that part."""
     old, new = _members(value), _members(copy)
-    if gains_types and type(value) is dict and _is_record(type(copy)):  # The other fields get their defaults.
-        new = {name: getattr(copy, name) for name in old if name in new}
-    if not old or old.keys() != new.keys() or (_is_record(type(value)) and type(copy) is not type(value)):
-        kinds = "" if type(copy) is type(value) else f" ({type(value).__name__} becomes {type(copy).__name__})"
-        raise ValueError(f"{'its field ' + path[1:] if path else 'it'} would change when converted to JSON and back"
-                         + kinds)
-    for name in old:
-        check(old[name], new[name], loses_types, gains_types, f"{path}.{name}" if isinstance(name, str) else path)
-    return False
+    for name in old if type(value) is type(copy) and old.keys() == new.keys() else ():
+        if _essence(old[name], strict) != _essence(new[name], strict):
+            return _difference(old[name], new[name], strict, f"{path}.{name}" if isinstance(name, str) else path)
+    return path[1:], value, copy
 
 
-def check_models(value: Any, data: Any) -> None:
-    """Raise an exception if the value contains a model that no annotation could restore."""
-    for part, _ in _models.pairs(value, data):
-        if is_model(type(part)):
-            check(part, decode(encode(part), type(part)), True, True)
+def check(value: Any, copy: Any) -> str:
+    """Return "" if the copy is the same as the value, or how it differs if it is equivalent. Else raise ValueError."""
+    if _essence(copy, True) == _essence(value, True):
+        return ""
+    is_equivalent = _essence(copy) == _essence(value)
+    path, old, new = _difference(value, copy, is_equivalent)
+    if is_equivalent:
+        return EQUIVALENT if _essence(old) == _essence(new) else f"loses the value of its field {path}"
+    kinds = "" if type(new) is type(old) else f" ({type(old).__name__} becomes {type(new).__name__})"
+    raise ValueError(f"{'its field ' + path if path else 'it'} would change when converted to JSON and back{kinds}")

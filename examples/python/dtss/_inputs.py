@@ -10,22 +10,24 @@ A job of an open transaction has no ID yet. Its reference is {"$row":N}, which t
 from __future__ import annotations
 
 import functools
+import json
 import re
 import time
 from collections import Counter
 from contextlib import contextmanager, suppress
 from datetime import timedelta
+from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
 from . import _foreign, _json, _order
 from ._annotations import is_model
-from ._call import CONVERTED, INEXACT, SETS_DEFAULT, UNTYPED, RawShape, from_json, to_json, unchecked
+from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
-from ._convert import Origin, Returned, encode, untyped
+from ._convert import Origin, Returned, encode, is_class, untyped
 from ._info import info_of
 from ._interrupt import deadline
-from ._models import pairs, sets_a_default
+from ._models import pairs
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id
@@ -38,6 +40,7 @@ TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
+INTEGERS = re.compile(r"[-0-9\[\], ]+")  # the JSON of an integer or of lists of them
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
 
@@ -51,6 +54,10 @@ def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
         if isinstance(value, Jobs) or any(a is not b for a, b in zip(old, new)):
             return dict(zip(value, new)) if isinstance(value, dict) else new if isinstance(value, list) else tuple(new)
     return value
+
+
+def _stamps(shape: Shape, name: str) -> Dict[int, str]:
+    return _order.stamps_of(kind for kind, _ in shape.typed.get(name, ()))
 
 
 def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
@@ -85,13 +92,10 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         payload = _foreign.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
-        if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
+        if stamps := {stamp for name in converted for stamp in _stamps(shape, name)}:
             headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
         if any(shape.names_a_class(name, is_model) for name in converted):
-            if (options.key or options.unique) and sets_a_default([args, kwargs], encode([args, kwargs])):
-                payload, headers[UNSET_HEADER] = payload + SETS_DEFAULT, ""
-            else:
-                payload, headers[UNSET_HEADER] = _json.detach(payload)
+            payload, headers[UNSET_HEADER] = _json.detach(payload)
         options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
@@ -229,16 +233,45 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
     """Restore a result by the return annotation of its own function, as far as this worker knows that."""
     remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
     shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
-    if result.endswith(CONVERTED if shape is None else UNTYPED) and not annotated:
-        raise Error(f"{task.name}: argument {name} is a converted result, so its parameter needs a type annotation")
-    doubtful = annotated and (remote or result.endswith(INEXACT))
-    if shape is None or (doubtful and ("return" not in shape.typed or (task.shape.names_a_class(name) and not remote))):
-        task.shape.check_order(name, _order.from_blanks(result))
+    has_class, inexact = task.shape.names_a_class(name), result.endswith(INEXACT)
+    if not annotated and (result.endswith(CONVERTED) if shape is None else inexact):
+        task.shape.log_once(name, "untyped", f"{task.name}: argument {name} is a result that no annotation restores, "
+                                             "so it may arrive as plain JSON; annotate the parameter")
+    doubtful = annotated and (remote or inexact)
+    if shape is None or (doubtful and "return" not in shape.typed):
         return unchecked(result)
+    if doubtful and has_class and not remote:
+        return Returned(_json.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
     except Error as error:
+        if doubtful and (has_class or not shape.names_a_class("return")):
+            return unchecked(result)
         raise type(error)(f"{task.name}: argument {name}: {error}") from None
+
+
+def _is_int_for_decimal(shape: Shape, name: str, payload: bytes) -> bool:
+    """
+    Whether release 0.4 may have submitted this argument, as an int for a Decimal, which must arrive unchanged.
+
+    Only the exact form of the payload tells its jobs from those of other programs.
+    """
+    if {kind for kind, _ in shape.typed[name] if is_class(kind)} != {Decimal}:
+        return False
+    values = json.loads(payload)
+    is_compact = payload == json.dumps(values, separators=(",", ":")).encode()
+    return is_compact and bool(INTEGERS.fullmatch(json.dumps(values[name])))
+
+
+def _adopt(shape: Shape, name: str, data: Any, given: Any) -> Any:
+    """Convert an argument of a program that may count durations in seconds."""
+    value = shape.adopt(name, data)
+    for part, form in pairs(value, given):
+        if type(part) is timedelta and type(form) is int and 0 < abs(form) < _foreign.AMBIGUOUS_NS:
+            shape.log_once(name, "duration", f"{shape.name}: argument {name}: {form} could be seconds or nanoseconds; "
+                                             "it is passed as plain JSON")
+            return untyped(data)
+    return value
 
 
 def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: Callable[[bytes], Any]) -> Any:
@@ -267,39 +300,41 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return shape.unpack(payload, work.tag)
     values, checked = _json.loads(_json.attach(work.payload, unset)), converted.split(",") if converted else []
-    strict, foreign = set(checked), set(shape.typed if converted is None else ())
+    strict, foreign = set(checked), {name for name in values if converted is None and name in shape.typed
+                                     and (has_nil or not _is_int_for_decimal(shape, name, work.payload))}
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
     def get(name: str, id: bytes) -> Any:
         result = results[id]
         if isinstance(result, Error) or not result:
             return result or None
-        if result.endswith(CONVERTED):
-            strict.add(name)
-        elif (remote or name in shape.typed) and producer(id) not in task.queue.tasks:
-            foreign.add(name)
-        else:
+        is_converted = result.endswith(CONVERTED)
+        if not (is_converted or ((remote or name in shape.typed) and producer(id) not in task.queue.tasks)):
             return Returned(from_json(result), Origin.EXACT)
-        return _as_returned(task, name, producer(id), result)
+        returned = _as_returned(task, name, producer(id), result)
+        equals_json = returned.exact and not _json.is_plain(returned.value) and is_json(returned.value)  # as a StrEnum
+        (strict if is_converted and not equals_json else foreign).add(name)
+        return returned
 
     for name in checked:
-        shape.check_order(name, list(map(int, headers.get(ORDER_HEADER, "").split())))
+        if written := list(map(int, headers.get(ORDER_HEADER, "").split())):
+            _order.check(_stamps(shape, name), written, f"{task.name}: argument {name}")
     for name in values:
         if name in checked and not shape.is_annotated(name):
-            raise Error(f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
-                        "with a type annotation")
+            problem = (f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
+                       "with a type annotation")
+            if TYPED_TAG in work.tags:
+                raise Error(problem)
+            shape.log_once(name, "untyped", problem)  # The value may equal its JSON, as a StrEnum does.
         if has_nil:
             with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
                 values[name] = _foreign.adapt(values[name], shape._annotation(name))
         origin = None if name in checked else Origin.ARGUMENT if name in foreign else Origin.EXACT
         data = _fill(given := values[name], origin, results, functools.partial(get, name))
-        if name in checked and unset is None and data is values[name]:
-            values[name] = shape.decode_stored(name, data)
-        elif name in shape.names and (name in strict or name in foreign):
-            values[name] = shape.decode(name, data) if name in strict else shape.adopt(name, data)
-            for part, form in pairs(values[name], given) if origin is Origin.ARGUMENT and not has_nil else ():
-                if type(part) is timedelta and type(form) is int and 0 < abs(form) < _foreign.AMBIGUOUS_NS:
-                    raise Error(f"{task.name}: argument {name}: {form} could be seconds or nanoseconds")
-        else:
+        if name not in shape.names or not (name in strict or name in foreign):
             values[name] = untyped(data)
+        elif name in strict:
+            values[name] = shape.decode(name, data)
+        else:
+            values[name] = _adopt(shape, name, data, given if origin is Origin.ARGUMENT and not has_nil else None)
     return shape.call_of(values, work.tag)

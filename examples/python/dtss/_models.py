@@ -47,12 +47,32 @@ def has_root(kind: type) -> bool:
     return bool(getattr(kind, "__pydantic_root_model__", False) or getattr(kind, "__custom_root_type__", False))
 
 
+class Opaque:
+    """Wraps a value that may be unhashable, contain itself or reject comparisons."""
+
+    def __init__(self, value: Any) -> None:
+        self.value = value
+
+    def __eq__(self, other: Any) -> bool:
+        with suppress(Exception):
+            return type(other) is Opaque and bool(self.value is other.value or self.value == other.value)
+        return False
+
+    def __hash__(self) -> int:
+        return 0
+
+
+def fields(model: Any) -> Dict[str, Any]:
+    """Return the values of the declared fields. The model's JSON would not show that a secret was masked."""
+    return {name: vars(model).get(name) for name in names_of(type(model)).values()}
+
+
 def state(model: Any) -> Dict[str, Any]:
-    """Return everything that a copy of the model must have. Its JSON would not show that a secret was masked."""
-    names = {*names_of(type(model)).values(), *_set_fields(model), *model.__private_attributes__}
-    values = {**vars(model), **(getattr(model, "model_extra", None) or {})}
-    return {name: (values[name] if name in values else getattr(model, name, None),
-                   name in _set_fields(model) or has_root(type(model))) for name in names}
+    """Return each declared, extra and private value, and whether it has been set."""
+    values, used = fields(model), _set_fields(model)
+    values.update((name, getattr(model, name, None)) for name in used - values.keys())
+    values.update((name, Opaque(getattr(model, name, None))) for name in model.__private_attributes__)
+    return {name: (value, name in used or has_root(type(model))) for name, value in values.items()}
 
 
 def _validate(kind: Any, data: Any) -> Any:
@@ -101,19 +121,6 @@ def encode(model: Any) -> Any:
     return whole
 
 
-def sets_a_default(whole: Any, data: Any) -> bool:
-    """Whether a model in this value has a field that was set to its default, which the JSON alone does not show."""
-    for value, _ in pairs(whole, data):
-        kind: Any = type(value)
-        if is_model(kind):
-            for name, field in (kind.model_fields if _is_v2(kind) else kind.__fields__).items():
-                if name in _set_fields(value) and not getattr(field, "required", False):
-                    given = getattr(value, name)
-                    if given in ([], {}, set()) if field.default_factory else given == field.default:
-                        return True
-    return False
-
-
 def _rewrites_input(kind: Any) -> bool:
     validators = kind.__pydantic_decorators__.model_validators.values() if _is_v2(kind) else ()
     return any(each.info.mode != "after" for each in validators) or bool(getattr(kind, "__pre_root_validators__", ()))
@@ -154,12 +161,8 @@ def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     return isinstance(data, dict) and any(problem["loc"][-1] in keys and data.keys() - keys for keys in known)
 
 
-def decode(whole: Any, kind: Any, partial: bool, strict: bool) -> Any:
-    """
-    Raise UnknownField for data that Pydantic drops.
-
-    `partial` allows that if all fields are filled. `strict` overrides it, and also counts unset fields as data.
-    """
+def decode(whole: Any, kind: Any, partial: bool, lenient: bool) -> Any:
+    """Raise UnknownField for data that Pydantic drops, unless `lenient`, or `partial` and all fields are filled."""
     try:
         model = _validate(kind, whole)
     except ValueError as error:
@@ -173,10 +176,9 @@ def decode(whole: Any, kind: Any, partial: bool, strict: bool) -> Any:
         used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
         complete = used >= set(names.values())
         # An unset field may have been renamed, with another default.
-        ignored = [key for key in data if names.get(key, key) not in used
-                   and (strict or type(key) is not Unset or not complete)]
+        ignored = [key for key in data if names.get(key, key) not in used and (type(key) is not Unset or not complete)]
         migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
-        if ignored and not (migrated or (partial and complete and not strict) or _ignores_extra(type(value))):
+        if ignored and not (lenient or migrated or (partial and complete) or _ignores_extra(type(value))):
             raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
         used -= {names.get(key) for key in data if type(key) is Unset}
     return model

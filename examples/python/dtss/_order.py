@@ -2,17 +2,12 @@
 """
 Detects that a deploy has reordered the fields of a NamedTuple, whose JSON is an array without their names.
 
-A stamp has 32 bits for the set of names and 16 for their order. Arguments have their stamps in a header. A result or
-step has each one as white space after the trailer of _json.py: a newline, a space or tab per bit, a carriage return.
+A stamp has 32 bits for the set of names and 16 for their order. Only arguments have stamps, in a header.
 """
-import re
 from typing import Any, Dict, Iterable, List
 from zlib import crc32
 
 from ._models import UnknownField
-
-BLANK = re.compile(rb"\n([ \t]{48})\r")
-SWAP = bytes.maketrans(b"01 \t", b" \t01")
 
 
 def stamps_of(kinds: Iterable[Any]) -> Dict[int, str]:
@@ -20,14 +15,6 @@ def stamps_of(kinds: Iterable[Any]) -> Dict[int, str]:
     return {crc32(",".join(sorted(kind._fields)).encode()) << 16 | crc32(",".join(kind._fields).encode()) >> 16:
             kind.__name__ for kind in kinds
             if isinstance(kind, type) and issubclass(kind, tuple) and hasattr(kind, "_fields")}
-
-
-def to_blanks(stamps: Iterable[int]) -> bytes:
-    return b"".join(f"\n{stamp:048b}\r".encode().translate(SWAP) for stamp in stamps)
-
-
-def from_blanks(text: bytes) -> List[int]:
-    return [int(bits.translate(SWAP), 2) for bits in BLANK.findall(text)]
 
 
 def check(own: Dict[int, str], written: List[int], what: str) -> None:

@@ -38,14 +38,18 @@ def key_of_call(name: str, payload: bytes) -> str:
     return f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}"
 
 
+def unique_key(shape: Shape, payload: bytes) -> str:
+    """Return the key that stands for a task and the arguments in this payload."""
+    return key_of_call(shape.name, shape.name.encode() + shape.canonical(payload))
+
+
 def with_unique_key(shape: Shape, call: Packed) -> Packed:
     """Give a unique call without a key one that stands for its task and arguments."""
     if not call.options.unique or call.options.key is not None:
         return call
     if call.options.after:
         raise ValueError(f"{shape.name}: unique=True needs key= if the job depends on other jobs")
-    key = key_of_call(shape.name, shape.name.encode() + shape.canonical(call.payload))
-    return call._replace(options=call.options._replace(key=key))
+    return call._replace(options=call.options._replace(key=unique_key(shape, call.payload)))
 
 
 def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagged: bool) -> Any:

@@ -32,7 +32,7 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _json, _order, _step_django, _step_tx
+from . import _json, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_json, name_of, to_result
 from ._interrupt import aside
@@ -401,8 +401,7 @@ class Step:
             return from_json(value)
         trailer = value[value.index(TYPED) + 1:-len(value.lstrip())]
         try:
-            self.shape.check_order("return", _order.from_blanks(trailer))
-            return self.shape.decode_stored("return", _json.loads(value.strip() + trailer))
+            return self.shape.decode("return", _json.loads(value.strip() + trailer))
         except UnknownField as error:
             raise _Declined(error) from None
 
@@ -416,7 +415,7 @@ class Step:
             if "return" not in self.shape.typed or is_json(result):
                 raise
             data = self.shape.convert("return", result, refusal)
-            mark = TYPED + _json.trailer_for(data) + _order.to_blanks(self.shape.stamps("return"))
+            mark = TYPED + _json.trailer_for(data)
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))

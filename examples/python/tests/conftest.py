@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Real programs in a directory of their own, with a real scheduler that the first of them begins."""
+import importlib
 import inspect
 import os
 import re
@@ -98,6 +99,11 @@ def server(tmp_path, request):
                               "--open-loopback", site=site, program=os.environ["DTSSD"])
         scheduler.address = scheduler.link
         yield scheduler
+
+
+@pytest.fixture(params=os.environ.get("PYDANTIC", "pydantic").split())
+def pydantic(request):
+    return (importlib.import_module if os.environ.get("CI") else pytest.importorskip)(request.param)
 
 
 @pytest.fixture

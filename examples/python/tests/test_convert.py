@@ -276,8 +276,8 @@ def test_chained_random_values_are_unchanged(memory):
 
 
 @pytest.mark.parametrize("returns, takes, problem", [
-    (Any, Union[Charge, Refund], "several members"), (Union[Charge, Refund], Union[Charge, Refund], "would change"),
-    (Union[Charge, Refund], Any, "would change"), (Refund, Charge, "expected Charge, not Refund")])
+    (Any, Union[Charge, Refund], "several members"), (Union[Charge, Refund], Union[Charge, Refund], "several members"),
+    (Union[Charge, Refund], Any, "several members"), (Refund, Charge, "expected Charge, not Refund")])
 def test_chained_results_never_become_another_class(memory, returns, takes, problem):
     def produce() -> returns:
         return Refund(ONE)

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: MIT
-"""Jobs from any client get the same value or an error. make check-values runs this on other Python versions."""
+"""Jobs from any client get the same value, a warning or an error. make check-values runs this on other Pythons."""
 import collections
 import dataclasses
 import enum
 import hashlib
 import importlib
+import json
 import os
 import random
 import subprocess
@@ -25,11 +26,6 @@ Status = enum.Enum("Status", {"PAID": "paid"}, type=str)
 T = TypeVar("T")
 Self = getattr(typing, "Self", "Node")
 require = importlib.import_module if os.environ.get("CI") else pytest.importorskip
-
-
-@pytest.fixture(params=os.environ.get("PYDANTIC", "pydantic").split())
-def pydantic(request):
-    return require(request.param)
 
 
 def finish(job):
@@ -87,33 +83,22 @@ def test_equal_arguments_have_the_keys_of_release_0_4(on_file, pydantic):
     assert status.options(key="s").submit(Status.PAID).id == old.id
 
 
-def test_patches_that_set_different_fields_are_different_jobs(on_file, pydantic):
+def test_patches_that_clear_different_fields_are_different_jobs(on_file, pydantic):
     Patch = pydantic.create_model("Patch", name=(Optional[str], None), mail=(Optional[str], None))
-    echo, calls = echo_of(on_file, Patch), [{}, {"name": None}, {"mail": None}, {"name": None, "mail": None}]
+    echo, calls = echo_of(on_file, Patch), [{"name": None}, {"mail": None}]
     jobs = [echo.options(unique=True).submit(Patch(**fields)) for fields in calls * 2]
-    assert [job.id for job in jobs] == [1, 2, 3, 4] * 2
-    got = [finish(job) for job in jobs[:4]]
+    assert [job.id for job in jobs] == [1, 2] * 2
+    got = [finish(job) for job in jobs[:2]]
     assert [(getattr(each, "model_dump", None) or each.dict)(exclude_unset=True) for each in got] == calls
-    echo.options(key="k").submit(Patch(name=None))
-    with pytest.raises(dtss.Error, match="key"):
-        echo.options(key="k").submit(Patch(mail=None))
 
 
-def test_a_renamed_unset_field_does_not_take_the_new_default(on_file, pydantic):
+def test_a_renamed_unset_field_warns(on_file, pydantic, caplog):
     Old, New = pydantic.create_model("Old", cur=(str, "EUR")), pydantic.create_model("New", currency=(str, "USD"))
     job = echo_of(on_file, Old).submit(Old())
     finish(job)
-    with pytest.raises(dtss.Error, match="New has no field cur"):
-        job.result_as(New)
+    assert job.result_as(New) == New() and "New has no field cur" in caplog.text
 
 
-def test_an_untyped_result_needs_an_annotated_parameter(memory):
-    twice = memory.task(name="twice")(lambda price: price * 2)
-    with pytest.raises(dtss.Failed, match="argument price .* needs a type annotation"):
-        finish(twice.submit(memory.task(name="price")(lambda: Decimal("19.99")).submit()))
-
-
-@pytest.mark.filterwarnings("ignore:.*the field is skipped")
 def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
     class Ignoring(pydantic.BaseModel):
         a: int
@@ -133,18 +118,17 @@ def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
     assert [finish(on_file.job(job.id)).a for job in jobs] == [1] * 5
 
 
-def test_a_subclass_does_not_lose_its_fields(memory, pydantic):
+def test_a_subclass_keeps_its_fields_for_a_reader_that_has_them(memory, pydantic):
     Base = pydantic.create_model("Base", a=(int, 0))
     Sub = pydantic.create_model("Sub", __base__=Base, b=(int, 0))
     for value in Sub(), Sub(b=1):
         first = returning(memory, Base, value).submit()
         assert finish(echo_of(memory, Sub).submit(first)) == value
-        for job in first, echo_of(memory, Base).submit(first):
-            with pytest.raises(dtss.Error, match="Base has no field b"):
-                finish(job)
+        with pytest.warns(RuntimeWarning, match="loses a part"):
+            assert type(first.result()) is Base
 
 
-def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic):
+def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic, caplog):
     fields = {"waits": List[timedelta], "data": Optional[bytes], "tags": List[str], "none": Optional[List[str]]}
     for kind in (pydantic.create_model("Model", **{name: (hint, ...) for name, hint in fields.items()}),
                  dataclasses.make_dataclass("Record", fields.items())):
@@ -152,10 +136,10 @@ def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic):
                       b'{"value":{"waits":[-5000001000,172800000000000],"data":"YWJjZA==","tags":null,"none":null}}')
         assert finish(job) == kind(waits=[-timedelta(0, 5, 1), timedelta(2)], data=b"abcd", tags=[], none=None)
         assert (b"YWJjZA==" if kind.__name__ == "Record" else rb"\u0061bcd") in on_file.job(job.id, raw=True).result()
-    with pytest.raises(dtss.Failed, match="Model.data: expected Base64 of UTF-8"):
-        finish(foreign(on_file, "echo0(value)", b'{"value":{"data":"/w=="}}'))
-    with pytest.raises(dtss.Failed, match="30 could be seconds or nanoseconds"):
-        finish(foreign(on_file, "echo0(value)", b'{"value":{"waits":[30]}}'))
+    for value, problem in ({"data": "/w=="}, "Model.data: expected Base64"), ({"waits": [30]}, "30 could be seconds"):
+        on_file.tasks["echo0"].shape._warned.clear()
+        assert finish(foreign(on_file, "echo0(value)", json.dumps({"value": value}).encode())) == value
+        assert problem in caplog.text
 
 
 def test_a_typed_step_runs_once(memory):
@@ -186,40 +170,39 @@ def test_looking_up_a_ref_respects_the_submit_timeout(on_file, monkeypatch):
         on_file.job("row-" + "0" * 32).state
 
 
-@pytest.mark.parametrize("name", ["_note", "cost", "secret"])
-def test_a_lossy_model_is_an_error(memory, pydantic, name):
+@pytest.mark.parametrize("name", ["cost", "secret"])
+def test_a_lossy_model_is_rejected_as_an_argument_and_warns_as_a_result(memory, pydantic, caplog, name):
     class Order(pydantic.BaseModel):
         cost: int = pydantic.Field(0, exclude=True)
         secret: Optional[pydantic.SecretStr] = None
-        _note = pydantic.PrivateAttr(0)
 
     order, echo = Order(), echo_of(memory, Order)
     setattr(order, name, pydantic.SecretStr("x") if name == "secret" else 5)
     with pytest.raises(dtss.Error, match=f"argument value .* field {name} would change"):
         echo.submit(order)
-    for annotation in Order, Any:
-        with pytest.raises(dtss.Failed, match=f"the result of .* field {name} would change"):
-            finish(echo.submit(returning(memory, annotation, order).submit()))
+    assert type(finish(echo.submit(returning(memory, Order, order).submit()))) is Order
+    assert f"field {name} would change" in caplog.text
 
 
 def test_a_string_never_becomes_another_member_of_a_union(memory):
     code, seen = Union[Decimal, str], {}
     echo = echo_of(memory, List[code], seen)
-    for annotation, problem in (List[code], "would change"), (Any, "argument value .* several members"):
-        with pytest.raises(dtss.Failed, match=problem):
-            finish(echo.submit(returning(memory, annotation, ["007", Decimal(1)]).submit()))
+    for annotation in List[code], Any:
+        chained = echo.submit(returning(memory, annotation, ["007", Decimal(1)]).submit())
+        memory.work(until_idle=True)
+        assert exact(seen.pop(chained.id)) == exact(["007", Decimal(1)])
     job = echo.submit(["007", returning(memory, str, "007").submit(), returning(memory, Decimal, Decimal(1)).submit()])
     memory.work(until_idle=True)
     assert seen == {job.id: ["007", "007", Decimal(1)]}
 
 
 @pytest.mark.filterwarnings("ignore:.*equivalent value")
-def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydantic):
+def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydantic, caplog):
     Invoice, one = dataclasses.make_dataclass("Invoice", [("total", Decimal)]), Decimal(1)
     Meta = pydantic.create_model("Meta", m=(Dict[str, Any], ...))
     for annotation, value, expected in [
             (Any, one, "1"), (dict, {"a": one}, {"a": "1"}), (Any, {1: 1}, {"1": 1}),
-            (Invoice, Invoice(1), Invoice(one)), (Invoice, Invoice("1"), Invoice(one)),
+            (Invoice, Invoice("1"), Invoice(one)),
             (Node, {"price": one, "item": 1}, Node(one, 1)),
             (Meta, Meta(m={"a": UUID(int=1)}), Meta(m={"a": str(UUID(int=1))}))]:
         first = returning(memory, annotation, value).submit()
@@ -227,6 +210,8 @@ def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydanti
         with pytest.warns(RuntimeWarning, match="the result becomes") as caught:
             assert first.result() == expected
         assert caught[0].filename == __file__
+    assert exact(finish(returning(memory, Invoice, Invoice(1)).submit())) == exact(Invoice(one))
+    assert "becomes an equivalent value" in caplog.text
 
 
 @pytest.mark.parametrize("annotation, text, expected", [
@@ -241,18 +226,20 @@ def test_annotations_apply_to_jobs_of_other_programs(on_file, annotation, text, 
     assert exact(seen[job.id]) == exact(expected)
 
 
-def test_a_wrong_value_of_another_program_names_the_parameter(on_file):
+def test_a_wrong_value_of_another_program_names_the_parameter(on_file, caplog):
     echo_of(on_file, Decimal)
-    with pytest.raises(dtss.Failed, match="argument value does not match"):
-        finish(foreign(on_file, "echo0(value)", b'{"value":"cheap"}'))
+    assert finish(foreign(on_file, "echo0(value)", b'{"value":"cheap"}')) == "cheap"
+    assert "argument value does not match" in caplog.text
 
 
-@pytest.mark.parametrize("default", [0, ...])
-def test_a_renamed_field_declines_the_job(place, on_file, pydantic, default):
+@pytest.mark.parametrize("default, extra", [(0, "forbid"), (..., "ignore")])
+def test_a_renamed_field_declines_the_job(place, on_file, pydantic, default, extra):
     place.write("new.py", f"""
         import typing, dtss, {pydantic.__name__} as pydantic
         q = dtss.open("jobs.db")
-        Price = pydantic.create_model("Price", amount=(int, {default}))
+
+        class Price(pydantic.BaseModel, extra="{extra}"):
+            amount: int = {default}
 
         @q.task(name="echo0")
         def echo(value: pydantic.create_model("Order", prices=(typing.List[Price], ...))): ...
@@ -266,8 +253,6 @@ def test_a_renamed_field_declines_the_job(place, on_file, pydantic, default):
     new.terminate()
     new.communicate(timeout=30)
     assert [finish(job).prices[0].cents for job in jobs] == [500, 500]
-    with pytest.raises(dtss.Error, match="has no field prices"):
-        jobs[0].result_as(Price)
 
 
 @pytest.mark.parametrize("source", ["chain", "remote chain", "step"])
@@ -326,10 +311,10 @@ def test_a_validator_can_accept_the_old_name_of_a_field(on_file, pydantic):
     assert finish(foreign(on_file, "echo0(value)", b'{"value":{"cents":500}}')).amount == 500
 
 
-def test_a_missing_field_fails_the_job(on_file, pydantic):
+def test_a_missing_field_warns(on_file, pydantic, caplog):
     echo_of(on_file, pydantic.create_model("Price", cents=(int, ...)))
-    with pytest.raises(dtss.Failed, match="argument value does not match"):
-        finish(foreign(on_file, "echo0(value)", b'{"value":{}}'))
+    assert finish(foreign(on_file, "echo0(value)", b'{"value":{}}')) == {}
+    assert "argument value does not match" in caplog.text
 
 
 def test_sets_in_a_model_have_a_stable_order(memory, pydantic):
@@ -424,15 +409,16 @@ def test_a_queued_argument_of_another_json_type_warns(on_file, caplog, value, an
     assert finish(job) == value and "argument value does not match" in caplog.text
 
 
-@pytest.mark.parametrize("value, annotation, text", [(900, timedelta, "seconds or nano"),
-                                                     ([900], List[timedelta], "seconds or nano"),
-                                                     (Decimal(1), float, "type float, not str")])
-def test_a_queued_argument_that_would_be_misread_fails(on_file, value, annotation, text):
-    def old(value: type(value)): ...
-    job = on_file.task(name="echo0", remote=True)(old).submit(value)
-    echo_of(on_file, annotation)
-    with pytest.raises(dtss.Failed, match=text):
+def test_a_queued_argument_that_would_be_misread_fails(on_file):
+    job = echo_of(on_file, Decimal, remote=True).submit(Decimal(1))
+    echo_of(on_file, float)
+    with pytest.raises(dtss.Failed, match="type float, not str"):
         finish(job)
+
+
+def test_a_queued_duration_that_may_be_seconds_warns(on_file, caplog):
+    echo_of(on_file, timedelta)
+    assert finish(foreign(on_file, "echo0(value)", b'{"value":900}')) == 900 and "seconds or nano" in caplog.text
 
 
 def test_a_queued_argument_that_moves_to_kwargs_warns(on_file, caplog):
@@ -457,32 +443,9 @@ def test_a_reordered_named_tuple_declines_the_job(place, on_file):
     def book(seats: List[Seat]):
         return seats[0].row
 
-    finish(choice := returning(on_file, List[Seat], [Seat(3, 17)]).submit())
-    jobs = [book.submit([Seat(3, 17)]), book.submit(choice)]
+    job = book.submit([Seat(3, 17)])
     new = place.begin("-m", "dtss", "work", "new:q")
-    place.until(lambda: all("Seat have been reordered" in place.dtss("show", str(job.id)) for job in jobs))
+    place.until(lambda: "Seat have been reordered" in place.dtss("show", str(job.id)))
     new.terminate()
     new.communicate(timeout=30)
-    assert [finish(job) for job in jobs] == [3, 3]
-
-
-def test_a_stored_named_tuple_is_not_read_in_another_order(memory):
-    Old, New = collections.namedtuple("Seat", "row number"), collections.namedtuple("Seat", "number row")
-    job, kinds = returning(memory, Old, Old(3, 17)).submit(), [New, Old]
-    assert finish(job).row == 3
-    with pytest.raises(dtss.Error, match="Seat have been reordered"):
-        job.result_as(New)
-
-    @memory.task(retries=1)
-    def book():
-        kind = kinds.pop()
-
-        @memory.step
-        def choose() -> kind:
-            return Old(3, 17)
-
-        choose()
-        raise dtss.Retry(0.001)
-
-    with pytest.raises(dtss.Failed, match="Seat have been reordered"):
-        finish(book.submit())
+    assert finish(job) == 3

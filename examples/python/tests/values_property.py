@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: MIT
 """
-A call through a queue gets the same value as a direct call, or an error. A value that nothing makes lossy must arrive.
+A call through a queue gets the same value as a direct call, or else a warning or an error. A value that nothing makes
+lossy must arrive without either.
 
 Usage: values_property.py PYDANTIC_MODULE SEED EXAMPLES
 """
 import dataclasses
 import enum
 import importlib
-import logging
+import logging.handlers
 import sys
 import warnings
 from datetime import date, datetime, timezone
@@ -20,16 +21,18 @@ from hypothesis import HealthCheck, Phase, given, seed, settings, strategies as 
 import dtss
 
 pydantic = importlib.import_module(sys.argv[1])
+logged = logging.handlers.BufferingHandler(10 ** 6)
 V1 = pydantic.VERSION.startswith("1.")
 Color = enum.Enum("Color", {"RED": "red", "BLUE": 2})
 Status = enum.Enum("Status", {"NEW": "new", "BOND": "007"}, type=str)
+SUBJECTS = {"argument": "receive: argument parameter", "step": "step produce: the result"}  # of the warnings
 Level = enum.IntEnum("Level", "LOW HIGH")
 
 
 class Kind(NamedTuple):
     annotation: Any
     values: Any
-    safe: bool = True  # An error is not acceptable.
+    safe: bool = True  # Neither a warning nor an error is acceptable.
 
 
 TEXT = Kind(str, st.sampled_from(["007", "new", "2026-01-31", "", "null", 'é"\r\t\r']))
@@ -104,7 +107,8 @@ def observe(value):
 @settings(max_examples=int(sys.argv[3]), deadline=None, database=None, suppress_health_check=list(HealthCheck),
           phases=[Phase.generate], report_multiple_bugs=False)
 @given(st.data())
-def same_value_or_error(data):
+def same_value_or_report(data):
+    logged.buffer.clear()
     kind, q = data.draw(kinds()), dtss.open()
     value = data.draw(kind.values)
 
@@ -123,23 +127,27 @@ def same_value_or_error(data):
             "step": (q.task(name="step")(lambda: observe(step())).submit(), kind.safe)}
     try:
         jobs["argument"] = receive.submit(value), True
-    except (dtss.Error, RuntimeWarning) as error:
+    except dtss.Error as error:
         assert not kind.safe and "argument parameter" in str(error), error
     try:
         q.work(until_idle=True)
         for path, (job, must_arrive) in jobs.items():
             try:
                 seen = observe(job.result()) if job is first else job.result()
-            except (dtss.Error, RuntimeWarning) as error:
+            except dtss.Error as error:
                 assert not must_arrive, f"{path}: {error}"
             else:
-                assert seen == receive(value), f"changed value: {path}: {receive(value)} became {seen}"
+                warned = any(SUBJECTS.get(path, "the result of") in record.getMessage() for record in logged.buffer
+                             if record.levelno == logging.WARNING)
+                assert warned or seen == receive(value), f"changed value: {path}: {receive(value)} became {seen}"
+        assert not (kind.safe and logged.buffer), logged.buffer[0].getMessage()
     finally:
         q.close()
 
 
 if __name__ == "__main__":
-    logging.disable()
+    logging.getLogger().addHandler(logged)
+    logging.captureWarnings(True)
     warnings.simplefilter("ignore")
-    warnings.filterwarnings("error", ".*becomes an equivalent value")
-    same_value_or_error()
+    warnings.filterwarnings("always", category=RuntimeWarning)
+    same_value_or_report()
