@@ -15,7 +15,7 @@ void fair_set_closed(struct dtss_sched *s, struct queue *q, enum queue_gate clos
 /* Returns 1 if the queue hides its tasks with this requirement. */
 static inline int fair_hides(const struct queue *q, const struct requirement *n)
 {
-	return q->fair.closed > (n->pool.is_notice ? QUEUE_ONLY_NOTICES : QUEUE_OPEN);
+	return q->fair.closed > (n->pool.is_urgent ? QUEUE_ONLY_NOTICES : QUEUE_OPEN);
 }
 /* Adds 1 or -1 to the ready tasks or to the running attempts of the task's queue and tenant. */
 void fair_count_ready(struct dtss_sched *s, const struct task *t, int change);

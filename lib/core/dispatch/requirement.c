@@ -171,7 +171,8 @@ static int requirement_equal(const void *item, const void *key)
 {
 	const struct pool_requirement *a = &((const struct requirement *)item)->pool, *b = key;
 
-	return a->queue == b->queue && a->is_notice == b->is_notice && requirement_same_needs(a, b) &&
+	return a->queue == b->queue && a->is_notice == b->is_notice && a->is_urgent == b->is_urgent &&
+	       requirement_same_needs(a, b) &&
 	       (a->preference && b->preference ? memcmp(a->preference, b->preference, sizeof *a->preference) == 0 :
 						 a->preference == b->preference);
 }
@@ -226,6 +227,7 @@ static struct requirement *requirement_new(struct dtss_sched *s, const struct dt
 	}
 	n->pool.sort = base->sort;
 	n->pool.is_notice = base->is_notice;
+	n->pool.is_urgent = base->is_urgent;
 	n->pool.queue = base->queue;
 	n->pool.preference = base->preference;
 	queues_hold(s, base->queue);
@@ -241,6 +243,7 @@ static struct requirement *requirement_of(struct dtss_sched *s, const struct dts
 
 	DTSS_ASSERT(s->requirements.count <= s->requirements.cap);
 	base.is_notice = spec_is_notice(spec) && sched_since(s, RULES_0_5);
+	base.is_urgent = base.is_notice && (spec_is_overdue_notice(spec) || !sched_since(s, RULES_0_6));
 	if (spec->prefer_tag_count || spec->avoid_tag_count) {
 		base.preference = preference_make(s, spec);
 		if (!base.preference)

@@ -6,7 +6,7 @@
 /*
  * S13: a notification must not wait behind the tasks that it reports. If no worker has a free slot, it goes to a full worker
  * that has DTSS_TAG_SPARE_SLOT and no other notification. Notifications have requirements of their own, so no other task
- * is ahead of them in their line.
+ * is ahead of them in their line. A single slot is a way to make tasks exclusive, so only an urgent notification exceeds it.
  */
 void spare_refresh(struct dtss_sched *s, struct worker *w)
 {
@@ -23,6 +23,8 @@ int spare_takes(const struct worker *w, const struct task *t)
 	struct pool_entry idle;
 
 	if (!w->spare.is_open || !t->lane->requirement->pool.is_notice)
+		return 0;
+	if (w->max_tasks == 1 && !t->lane->requirement->pool.is_urgent)
 		return 0;
 	idle = w->entry;
 	idle.used = 0;

@@ -220,7 +220,7 @@ static int limiter_full(const struct dtss_sched *s, const struct limiter *g)
 	return g->limit->paused || (g->quota.count && g->running >= g->quota.count);
 }
 
-/* S16: a notification may take one place beyond the concurrency limit, because it may report the tasks that fill the queue. */
+/* S16: an urgent notification may take one place beyond the concurrency limit, because it may report the tasks that fill it. */
 static enum queue_gate limit_queue_gate(const struct dtss_sched *s, const struct limit *l)
 {
 	const struct limiter *g = &l->limiters[LIMITER_CONCURRENCY];

@@ -65,6 +65,7 @@ struct pool_requirement {
 	uint8_t mode;      /* enum pool_mode */
 	uint8_t sort;      /* one bit, or 0: no entry refuses it */
 	uint8_t is_notice; /* 1: its tasks are notifications. The pool ignores this. */
+	uint8_t is_urgent; /* 1: these notifications may exceed a queue's concurrency, or a worker's only slot. */
 	uint32_t view;     /* the pool's; 0 at the beginning */
 	uint32_t queue;    /* 0: none that an entry names */
 };

@@ -149,6 +149,7 @@ struct judge_task {
 	uint32_t notify;      /* a bit for each state in which its end is to be told */
 	uint32_t told;        /* by so many tasks */
 	uint32_t is_notice;   /* 1: it is the notification of a task or a schedule, or a retry of one */
+	uint32_t is_overdue;  /* 1: that notification reports an overdue schedule */
 	uint64_t notice_of;   /* it tells of that end; 0: of none */
 	uint32_t job;         /* index + 1 of the client's; 0: not known */
 	uint32_t requirement; /* index */

@@ -146,6 +146,8 @@ static int grant_may_be_spare(struct sim *s, const struct judge_task *t, const s
 {
 	if (!t->is_notice || s->sched_cfg.seed % 2 == 0 || !(w->now.tags & judge_tag_bit(s, "dtss:spare-slot")))
 		return 0;
+	if (!t->is_overdue && (w->changes > 1 ? w->most_tasks : w->now.max_tasks) == 1)
+		return 0;
 	for (uint32_t i = 0; i < s->judge.list_count[JUDGE_LIVE]; i++) {
 		const struct judge_task *u = &s->judge.tasks[JUDGE_AT(s->judge.live[i])];
 

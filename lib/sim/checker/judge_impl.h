@@ -330,6 +330,7 @@ void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *
 void judge_notice_value(struct sim *s, const char *name, uint32_t flags);
 void judge_notice_event(struct sim *s, const struct dtss_event *e);
 /* notify/judge_alert.c */
+uint32_t judge_alert_is_overdue(struct sim *s, const struct dtss_task_spec *spec); /* 1: it reports that. */
 void judge_alert_task(struct sim *s, const struct dtss_task_spec *spec);
 void judge_alert_value(struct sim *s, const struct dtss_value_record *r, uint32_t flags);
 void judge_alert_event(struct sim *s, const struct dtss_event *e);

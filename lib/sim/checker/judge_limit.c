@@ -134,7 +134,7 @@ static struct limit_sets limit_sets(const struct judge_limits *all, const struct
 	return sets;
 }
 
-/* Returns the reason why the task certainly cannot start, or 0. Rates are left out. A notification has one more place in its queue. */
+/* Returns the reason why the task certainly cannot start, or 0. Rates are left out. An overdue alert has one more place in its queue. */
 static uint32_t limit_full(const struct sim_judge *j, const struct judge_task *t)
 {
 	const struct judge_limits *all = &j->limits;
@@ -144,7 +144,7 @@ static uint32_t limit_full(const struct sim_judge *j, const struct judge_task *t
 		return DTSS_WHY_PAUSED;
 	for (uint32_t i = 0; i < JUDGE_LIMITERS; i++)
 		if (sets.concurrency >> i & 1 && all->limiters[i].allowed &&
-		    all->limiters[i].running >= all->limiters[i].allowed + (i < SIM_QUEUES && t->is_notice))
+		    all->limiters[i].running >= all->limiters[i].allowed + (i < SIM_QUEUES && t->is_overdue))
 			return i < SIM_QUEUES ? DTSS_WHY_QUEUE_CONCURRENCY : DTSS_WHY_CONCURRENCY;
 	return 0;
 }

@@ -21,6 +21,7 @@ void judge_notice_task(struct sim *s, uint64_t id, const struct dtss_task_spec *
 	uint64_t of = label ? strtoul(label, NULL, 10) : 0;
 
 	judge_task(s, id)->is_notice = 1;
+	judge_task(s, id)->is_overdue = judge_alert_is_overdue(s, spec);
 	if (judge_task(s, id)->retry_of)
 		return; /* that is told once more by somebody who retries an array, and met it behind that */
 	if (label && label[0] == 's') {

@@ -96,16 +96,17 @@ START_TEST(a_notification_behind_a_hung_one_is_logged)
 }
 END_TEST
 
-/* The fair key puts the other task ahead of the notifications. */
-START_TEST(a_full_queue_runs_one_notification_at_a_time)
+/* The fair key puts the other task ahead of the alerts. */
+START_TEST(a_full_queue_runs_one_overdue_alert_at_a_time)
 {
 	open_with_agent(NULL);
 	expect("dtss queue set default --concurrency 1 2>/dev/null; dtss submit -- sleep 600 >/dev/null; "
 	       "until dtss ls --state running | grep -q .; do sleep 0.05; done; "
 	       "dtss submit --name other --fair-key k -- true >/dev/null; "
-	       "for i in a b; do dtss cancel $(dtss submit --name $i --notify-run "
-	       "'touch $DTSS_ENDED_NAME; until [ -e go ]; do sleep 0.05; done' -- true); done >/dev/null; "
-	       "until [ -e a ]; do sleep 0.05; done; "
+	       "for i in a b; do dtss schedule add $i --on-signal never --expect 100ms --notify-run "
+	       "'touch $DTSS_ENDED_NAME; until [ -e go ]; do sleep 0.05; done' -- true; "
+	       "until [ -e a ]; do sleep 0.05; done; done >/dev/null 2>&1; "
+	       "until [ $(dtss ls --name notice | wc -l) = 2 ]; do sleep 0.05; done; "
 	       "dtss ls --state ready --columns name | sort; touch go; dtss wait --name notice; ls b; "
 	       "dtss ls --state ready --columns name; dtss cancel 2 1 >/dev/null",
 	       "notice\nother\nb\nother\n");
@@ -224,7 +225,7 @@ Suite *suite_story_cli_notify(void)
 	tcase_add_test(tcase, each_end_is_told_once);
 	tcase_add_test(tcase, a_full_agent_runs_one_notification_at_a_time);
 	tcase_add_test(tcase, a_notification_behind_a_hung_one_is_logged);
-	tcase_add_test(tcase, a_full_queue_runs_one_notification_at_a_time);
+	tcase_add_test(tcase, a_full_queue_runs_one_overdue_alert_at_a_time);
 	tcase_add_test(tcase, a_schedule_keeps_its_expectation_and_shows_its_last_warnings);
 	tcase_add_test(tcase, an_import_that_conflicts_with_an_expectation_changes_nothing);
 	tcase_add_test(tcase, a_run_that_is_left_out_does_not_meet_an_expectation);

@@ -31,6 +31,13 @@ static uint32_t alert_kind(struct sim *s, const struct dtss_task_spec *spec, str
 	return strcmp(state, "overdue") == 0 ? ALERT_OVERDUE : ALERT_KINDS;
 }
 
+uint32_t judge_alert_is_overdue(struct sim *s, const struct dtss_task_spec *spec)
+{
+	struct judge_alert *alert;
+
+	return alert_kind(s, spec, &alert) == ALERT_OVERDUE;
+}
+
 void judge_alert_task(struct sim *s, const struct dtss_task_spec *spec)
 {
 	struct judge_alert *alert;

@@ -361,8 +361,10 @@ START_TEST(a_retry_avoids_the_spare_slot_in_which_it_failed)
 	dtss_task_id notice, busy;
 
 	settles_in(engine_task(&e, "long"), DTSS_TASK_LEASED);
-	spec.labels = &(struct dtss_pair){ "notice_of", "1" };
+	spec.labels = &(struct dtss_pair){ "notice_of", "schedule:a" };
 	spec.label_count = 1;
+	spec.env = &(struct dtss_pair){ "DTSS_ENDED_STATE", "overdue" };
+	spec.env_count = 1;
 	spec.retry.attempts_max = 2;
 	notice = engine_submit(&e, &spec);
 	settles_in(notice, DTSS_TASK_LEASED);
