@@ -36,8 +36,7 @@ struct collection {
 	int has_succeeded;      /* 1: the current task has succeeded. A marked array still has failed indices. */
 	size_t files, conflicts;
 	int failed;
-	int has_earlier;   /* 1: the user has been told of an earlier attempt with artifacts. */
-	int is_incomplete; /* 1: an array or a group has lost tasks. The remaining files are collected all the same. */
+	int has_earlier; /* 1: the user has been told of an earlier attempt with artifacts. */
 };
 
 /* ---- one task ---- */
@@ -215,7 +214,8 @@ static void collect_indices(struct collection *c, long long array, const char *s
 		c->failed = filter_set(&selection, "array", text) ||
 			    pages_each(&selection, PAGES_OLDEST, note_index, &t) != 0 ||
 			    (call_ask_task(c->cli, &c->call, array) != 0 && !cells_is_plain_404(&c->call));
-		c->is_incomplete |= !c->failed && indices_check_stored(c->cli, array) != 0;
+		if (!c->failed)
+			indices_warn_removed(c->cli, array);
 	}
 	if (t.count > 1)
 		qsort(t.all, t.count, sizeof *t.all, compare_indices);
@@ -298,7 +298,8 @@ static int collect_run(struct collection *c, const char *run)
 		return -1;
 	if (c->files == 0 && !c->failed && group_check(c->cli, run) != 0)
 		return -1;
-	c->is_incomplete |= !c->failed && group_check_stored(c->cli, 0) != 0;
+	if (!c->failed)
+		group_warn_removed(c->cli, 0);
 	return 0;
 }
 
@@ -413,7 +414,7 @@ static int finish(struct collection *c)
 	courier_fini(&c->transfer.courier);
 	call_fini(&c->call);
 	json_decref(c->names);
-	return c->failed || c->is_incomplete || c->conflicts > 0 ? -1 : 0;
+	return c->failed || c->conflicts > 0 ? -1 : 0;
 }
 
 int command_artifacts(struct cli *cli)
@@ -444,7 +445,7 @@ int command_artifacts(struct cli *cli)
 	if (is_run < 0 || (operand ? (is_run ? collect_run : collect_task)(&c, operand) :
 				     restore_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
 		c.failed = 1;
-	if (operand && !c.failed && !c.is_incomplete && c.files == 0) {
+	if (operand && !c.failed && c.files == 0) {
 		if (!c.has_earlier)
 			say("%s %s has no artifacts", is_run ? "run" : "task", operand);
 		c.failed = cli->to != NULL;

@@ -54,10 +54,10 @@ static int count_index(void *count, json_t *task)
 	return 0;
 }
 
-int indices_check_stored(const struct cli *cli, json_int_t array)
+void indices_warn_removed(const struct cli *cli, json_int_t array)
 {
 	struct cli selection = *cli;
-	struct call call = { .quiet = 1 };
+	struct call call = { .quiet = 1, .advisory = 1 };
 	int rc = call_ask_task(cli, &call, array);
 	const json_t *labels = json_object_get(call.json, "labels");
 	const json_int_t begun = task_number(json_object_get(call.json, "indices"), "begun");
@@ -67,19 +67,16 @@ int indices_check_stored(const struct cli *cli, json_int_t array)
 	snprintf(text, sizeof text, "%lld", (long long)array);
 	selection.filter_count = 0;
 	if (rc != 0 && cells_is_plain_404(&call)) {
-		say("the output may be incomplete, because array %s does not exist or was removed", text);
-	} else if (rc != 0) {
-		call_tell(cli, &call);
-	} else if (!json_object_get(labels, DTSS_LABEL_CONTINUES) && json_object_get(call.json, "started_at")) {
+		say("warning: the output may be incomplete, because array %s does not exist or was removed", text);
+	} else if (rc == 0 && !json_object_get(labels, DTSS_LABEL_CONTINUES) &&
+		   json_object_get(call.json, "started_at")) {
 		rc = filter_set(&selection, "array", text) ||
 		     pages_each(&selection, PAGES_OLDEST, count_index, &count) != 0;
 		if (rc == 0 && count < begun)
-			say("the output is incomplete, because %lld of the %lld indices of array %s were removed",
+			say("warning: the output is incomplete, because %lld of the %lld indices of array %s were removed",
 			    (long long)(begun - count), (long long)begun, text);
-		rc |= count < begun;
 	}
 	call_fini(&call);
-	return rc != 0 ? -1 : 0;
 }
 
 int indices_filter(struct cli *cli)

@@ -170,16 +170,18 @@ static void tell_retries(const struct cli *cli, json_int_t array)
 	call_fini(&call);
 }
 
-/* Returns the exit status, which is a failure if the selected array or group has lost tasks. */
+/* Warns if the selected array or group has lost tasks, and returns status. */
 static int check_stored(const struct cli *cli, int status)
 {
 	const char *array = filter_value(cli, "array");
 
-	if (status == CLI_OK && array)
+	if (status == CLI_OK && array) {
 		tell_retries(cli, atoll(array));
-	if (status == CLI_OK && !array && filter_value(cli, "group") && !filter_value(cli, "since"))
-		return group_check_stored(cli, 1) != 0 ? CLI_FAILED : status;
-	return status == CLI_OK && array && indices_check_stored(cli, atoll(array)) != 0 ? CLI_FAILED : status;
+		indices_warn_removed(cli, atoll(array));
+	} else if (status == CLI_OK && filter_value(cli, "group") && !filter_value(cli, "since")) {
+		group_warn_removed(cli, 1);
+	}
+	return status;
 }
 
 /* An array has no output of its own, so following it means following its indices. */

@@ -147,7 +147,7 @@ int group_check(const struct cli *cli, const char *name)
 
 struct stored {
 	const struct cli *cli;
-	int with_indices, lacks_indices;
+	int with_indices;
 	json_int_t missing;
 };
 
@@ -157,33 +157,26 @@ static int count_stored(void *ctx, json_t *task)
 
 	s->missing -= !group_is_unused_handler(task); /* The group does not count those. */
 	if (s->with_indices && task_is_array(task))
-		s->lacks_indices |= indices_check_stored(s->cli, task_number(task, "id")) != 0;
+		indices_warn_removed(s->cli, task_number(task, "id"));
 	return 0;
 }
 
 /* The counts are read first, so a task that joins meanwhile is not reported as missing. */
-int group_check_stored(const struct cli *cli, int with_indices)
+void group_warn_removed(const struct cli *cli, int with_indices)
 {
 	const char *name = filter_value(cli, "group");
 	struct cli members = group_members(cli);
 	struct call call = { .quiet = 1 };
 	char path[CALL_PATH_MAX];
-	int rc = group_path(path, name, "") == 0 ? call_ask(cli, &call, "GET", path, NULL) : -1;
+	const int rc = group_path(path, name, "") == 0 ? call_ask(cli, &call, "GET", path, NULL) : -1;
 	const json_int_t all = rc == 0 ? task_number(json_object_get(call.json, "tasks"), "all") : 0;
-	struct stored s = { &members, with_indices, 0, all };
+	struct stored s = { &members, with_indices, all };
 
 	members.only_cell = NULL;
-	if (rc != 0 && call.status == 404)
-		rc = 0; /* The scheduler has forgotten the counts. */
-	else if (rc != 0 && call.status)
-		call_tell(cli, &call);
 	call_fini(&call);
-	if (rc != 0 || pages_each(&members, PAGES_OLDEST, count_stored, &s) != 0)
-		return -1;
-	if (s.missing > 0)
-		say("the output is incomplete, because %lld of the %lld tasks of group %s were removed",
+	if (pages_each(&members, PAGES_OLDEST, count_stored, &s) == 0 && s.missing > 0)
+		say("warning: the output is incomplete, because %lld of the %lld tasks of group %s were removed",
 		    (long long)s.missing, (long long)all, name);
-	return s.missing > 0 || s.lacks_indices ? -1 : 0;
 }
 
 /* ---- last tasks ---- */

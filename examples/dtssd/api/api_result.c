@@ -8,6 +8,7 @@
 #include "common/array_list.h"
 #include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
+#include "common/log.h"
 #include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
@@ -74,6 +75,7 @@ struct look {
 	uint64_t own_try;      /* If the request names an index: the try that counts unless a newer array has one. */
 	uint64_t own_item;     /* item_hash() of that try */
 	char name[DTSS_NAME_LEN_MAX + 1];
+	int is_strict, has_logged_loss;
 	char loss[160];
 	struct page page;
 };
@@ -483,7 +485,7 @@ static void refuse_incomplete(struct exchange *x, const struct dtss_answer *answ
 	reply_error(x, DTSS_E_NOT_FOUND, "%s", ((const struct look *)x->state)->loss);
 }
 
-/* The task must not run on a part of its input. Agents do not show the response, so the attempt's stderr gets the reason too. */
+/* Only a strict task must not run on a part of its input. Agents do not show the response, so its stderr gets the reason too. */
 static void report_loss(struct exchange *x)
 {
 	struct look *look = x->state;
@@ -492,7 +494,17 @@ static void report_loss(struct exchange *x)
 		look->loss, sizeof look->loss,
 		"dtss: the results of array %llu are incomplete, because task %llu was removed; submit the array again\n",
 		(unsigned long long)look->of, (unsigned long long)x->task);
-	notify(x, look->loss, refuse_incomplete);
+	if (look->is_strict) {
+		notify(x, look->loss, refuse_incomplete);
+		return;
+	}
+	if (!look->has_logged_loss)
+		log_line(LOG_WARNING,
+			 "task %llu may get only a part of the output of array %llu, because task %llu was removed",
+			 (unsigned long long)look->notice.u.log_append.task.v, (unsigned long long)look->of,
+			 (unsigned long long)x->task);
+	look->has_logged_loss = 1;
+	look->step(x, NULL);
 }
 
 static void deliver(struct exchange *x, const struct dtss_task_view *task)
@@ -741,6 +753,7 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	look->item = item_hash(spec);
 	look->asked_index = parent->index;
 	look->of = parent->of.v;
+	look->is_strict = spec->strict != 0;
 	look->since_ns = parent->since_ns;
 	look->is_pinned = (conditions_on(spec, parent->of) & 1U << DTSS_AFTER_ITEMS) != 0;
 	look->page.number = parent->page;

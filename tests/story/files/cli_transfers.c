@@ -13,8 +13,8 @@ static const char *const scenarios[] = {
 	"schedules_keep_their_uploads_until_they_are_edited",
 	"apply_deploys_changed_files_only",
 	"store_commands_say_what_happens_to_files",
-	"an_array_that_has_lost_an_index_is_an_error",
-	"a_group_that_has_lost_a_task_is_an_error",
+	"an_array_that_has_lost_an_index_gives_a_warning",
+	"a_group_that_has_lost_a_task_gives_a_warning",
 	"a_transfer_survives_its_scheduler_and_cleans_up_after_a_signal",
 };
 

@@ -45,17 +45,17 @@ relay() {
 	eventually test -s address
 }
 
-an_array_that_has_lost_an_index_is_an_error() {
+an_array_that_has_lost_an_index_gives_a_warning() {
 	start
 	ok dtss submit --array 0-2 --artifact part -- touch part
 	ok dtss wait 1
 	ok dtss artifacts 1 --to whole
 	ok dtss rm 3
-	refused 1 '1 of the 3 indices of array 1 were removed' dtss artifacts 1 --to rest
+	refused 0 '1 of the 3 indices of array 1 were removed' dtss artifacts 1 --to rest
 	same "$(echo rest/*/part)" 'rest/0/part rest/2/part'
 }
 
-a_group_that_has_lost_a_task_is_an_error() {
+a_group_that_has_lost_a_task_gives_a_warning() {
 	start
 	for _ in 1 2 3; do ok dtss submit --group g --artifact part -- touch part; done
 	ok dtss submit --group g --array 0-1 -- true
@@ -63,11 +63,11 @@ a_group_that_has_lost_a_task_is_an_error() {
 	ok dtss artifacts g --to whole
 	ok dtss logs g
 	ok dtss rm 5
-	refused 1 '1 of the 2 indices of array 4 were removed' dtss logs g
+	refused 0 '1 of the 2 indices of array 4 were removed' dtss logs g
 	ok dtss rm 2
-	refused 1 '1 of the 4 tasks of group g were removed' dtss artifacts g --to rest
+	refused 0 '1 of the 4 tasks of group g were removed' dtss artifacts g --to rest
 	same "$(echo rest/*/part)" 'rest/1/part rest/3/part'
-	refused 1 '1 of the 4 tasks of group g were removed' dtss logs --group g
+	refused 0 '1 of the 4 tasks of group g were removed' dtss logs --group g
 	ok dtss logs --group g --since 1h
 }
 
