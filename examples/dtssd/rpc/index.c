@@ -70,8 +70,6 @@ static void array_replied(struct call *call, const struct forward_reply *reply)
 	if (array->state >= DTSS__V1__TASK_STATE__TASK_STATE_SUCCEEDED || !array->spec || !array->indices ||
 	    array->indices->begun >= array->indices->count || !has_index(array->spec->array, index)) {
 		settle(call);
-	} else if (awaited->unstarted) {
-		awaited->unstarted(call);
 	} else if (index_left_ms(call) > 0) {
 		index_pause(call);
 	} else {

@@ -13,8 +13,6 @@ struct awaited {
 	void (*again)(struct call *call); /* forwards the call's request again */
 	uint64_t array;                   /* the array that may have this index; 0: not known */
 	int is_settled;                   /* Waiting cannot make the task appear. */
-	void (*unstarted)(
-		struct call *call); /* is called for an index that has not begun, instead of waiting; may be NULL */
 };
 
 /* Like gateway_failed(), but after NOT_FOUND it may wait for the index and call again() instead of ending the call. */

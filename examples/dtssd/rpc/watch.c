@@ -7,7 +7,6 @@
 #include "dtssd/events/cursor.h"
 #include "dtssd/events/message.h"
 #include "dtssd/rpc/gateway.h"
-#include "dtssd/rpc/index.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/streams.h"
 
@@ -17,14 +16,9 @@
  */
 #define UNAVAILABLE_HINT "; call Watch again with the last cursor"
 
-struct watch {
-	struct awaited task;
-	struct text pending; /* the start of an incomplete message */
-};
-
 static void watch_free(void *state)
 {
-	text_fini(&((struct watch *)state)->pending);
+	text_fini(state);
 	free(state);
 }
 
@@ -111,7 +105,7 @@ static void watch_take(struct call *call, struct text *pending)
 
 static void watch_send(struct call *call)
 {
-	struct text *pending = &((struct watch *)call->state)->pending;
+	struct text *pending = call->state;
 	char data[STREAM_WRITE_BYTES];
 	const ssize_t len = call_read(call, data, sizeof data);
 
@@ -134,50 +128,17 @@ static void watch_replied(struct call *call, const struct forward_reply *reply)
 		watch_send(call);
 }
 
-static int watch_resumes(const Dtss__V1__WatchRequest *request)
-{
-	return request->start_case == DTSS__V1__WATCH_REQUEST__START_CURSOR && request->cursor[0];
-}
-
-static void watch_open(struct call *call)
-{
-	const Dtss__V1__WatchRequest *request = (const void *)call->request;
-	const char *const headers[] = { MHD_HTTP_HEADER_ACCEPT, "text/event-stream", "Last-Event-ID",
-					watch_resumes(request) ? request->cursor : NULL, NULL };
-
-	gateway_query(call, (struct forward){ .handle = api_events, .headers = headers, .replied = watch_replied },
-		      "cursor");
-}
-
-/* Only a task that is certainly unknown ends the call. After any other error, the stream decides. */
-static void watch_task_replied(struct call *call, const struct forward_reply *reply)
-{
-	if (reply->status != MHD_HTTP_NOT_FOUND || !index_failed(call, reply))
-		watch_open(call);
-}
-
-static void watch_check_task(struct call *call)
-{
-	char id[24];
-
-	snprintf(id, sizeof id, "%" PRIu64, ((const struct watch *)call->state)->task.id);
-	call_forward(call, &(struct forward){ .handle = api_task_get, .segment = id, .replied = watch_task_replied });
-}
-
 void rpc_watch(struct call *call, const ProtobufCMessage *message)
 {
 	const Dtss__V1__WatchRequest *request = (const void *)message;
-	struct watch *watch;
+	const int resumes = request->start_case == DTSS__V1__WATCH_REQUEST__START_CURSOR && request->cursor[0];
+	const char *const headers[] = { MHD_HTTP_HEADER_ACCEPT, "text/event-stream", "Last-Event-ID",
+					resumes ? request->cursor : NULL, NULL };
 
-	if (watch_resumes(request) && !cursor_is_stream_id(request->cursor)) {
+	if (resumes && !cursor_is_stream_id(request->cursor))
 		gateway_invalid(call, "cursor", "the cursor of a WatchResponse, such as 9f2c41d07ab3e655-3-1041");
-	} else if ((watch = gateway_state(call, sizeof *watch, watch_free))) {
-		/* Past events may belong to a task that has been removed since. */
-		const int has_past = watch_resumes(request) ||
-				     request->start_case == DTSS__V1__WATCH_REQUEST__START_AFTER;
-
-		watch->task =
-			(struct awaited){ .id = request->task, .again = watch_check_task, .unstarted = watch_open };
-		(request->task && !has_past ? watch_check_task : watch_open)(call);
-	}
+	else if (gateway_state(call, sizeof(struct text), watch_free))
+		gateway_query(call,
+			      (struct forward){ .handle = api_events, .headers = headers, .replied = watch_replied },
+			      "cursor");
 }

@@ -349,7 +349,7 @@ def calls_wait_for_an_index_of_an_array():
               **options)
     for absent in array + 1, last - 1, held + 3:
         fails("NOT_FOUND", f"there is no task {absent}", api.Wait, id=absent)
-        fails("NOT_FOUND", f"there is no task {absent}", api.Watch, task=absent)
+        assert next(api.Watch(task=absent)).cursor
     watch = api.Watch(task=last)
     assert next(watch).cursor
     hint = f"index 0 would be task {array + 1}, index 1 task {array + 2},"
