@@ -98,11 +98,11 @@ static int check_stray(const struct cli *cli, const char *word, int has_dashes)
 		const struct json_field *field = command_field(cli, option, &value);
 
 		if (field && number[0] && !number[strspn(number, "0123456789")] &&
-		    is_listed(" DURATION SIZE ", field->option.value, strlen(field->option.value))) {
-			say("--%s %s: \"%s\" would become the command; write the unit without a space, as in 2h, 1d or 8G",
-			    option, number, word);
-			return -1;
-		}
+		    is_listed(" DURATION SIZE ", field->option.value, strlen(field->option.value)))
+			return warn_request(
+				cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
+				"--%s %s: \"%s\" is run as the program; write the unit without a space, as in 2h, 1d or 8G",
+				option, number, word);
 	}
 	if (!has_dashes && !strchr("0123456789", word[0]) && !strchr(word, '='))
 		return 0;

@@ -138,23 +138,13 @@ static int merge_image(struct cli *cli, json_t *task)
 /* Released scripts may omit the "--", so a word that could be a program still replaces the command. */
 static int check_bare_command(const struct cli *cli, const json_t *old)
 {
-	const char *word = cli->operands[1];
-	char *path = schedule_path(word, ""), command[COMMAND_TEXT_MAX];
-	struct call call = { .quiet = 1 };
-	const int is_schedule = path && strcmp(word, cli->operands[0]) != 0 &&
-				call_ask(cli, &call, "GET", path, NULL) == 0;
+	char command[COMMAND_TEXT_MAX];
 
-	free(path);
-	call_fini(&call);
-	if (is_schedule) {
-		say("\"%.64s\" is another schedule; edit one at a time, and put -- before a new command", word);
-		return -1;
-	}
 	schedule_command_text(old, command, sizeof command);
 	return warn_request(
 		cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 		"\"%.64s\" replaces the schedule's command (if that is intended, put -- before it); the old command: %s",
-		word, command);
+		cli->operands[1], command);
 }
 
 static int merge(struct cli *cli, json_t *definition, const json_t *old)

@@ -176,9 +176,10 @@ def a_stray_word_does_not_silently_become_the_command() -> None:
     before = server.dtss("schedule", "ls")
     for command in ("schedule edit db --timeout 2 h", "schedule edit db --timeout 2 h -- true",
                     "schedule add j --every 1 day -- true", "submit --mem 8000000 K true", "submit --in 5 min true"):
-        has(err(f"dtss {command}", 1), "write the unit without a space")
-    has(err("dtss schedule edit db sync --timeout 1h", 1), '"sync" is another schedule')
+        has(err(f"dtss {command}".replace(" --", " --strict --", 1), 1), "write the unit without a space")
     same((server.dtss("schedule", "ls"), server.dtss("ls")), (before, ""))
+    has(err("dtss submit --in 5 min true"), "warning: ", "write the unit without a space")
+    has(err("dtss schedule edit sync db --timeout 1h"), "warning: ", "the old command: true")
     for options in ("--tag a b --", "--timeout 1h 30m", "--env A=1 B=2"):
         has(err(f"dtss submit --dry-run {options} true"), "is run as the program")
     has(err("dtss schedule edit db date"), "warning: ", "the old command: touch backup")
