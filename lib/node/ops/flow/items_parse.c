@@ -199,17 +199,13 @@ static int items_json(struct items *p)
 	       (items_scalar(&first) && items_take_token(&first, ","));
 }
 
-/* Returns 1 for a lone null, and for an object that spans lines. An object on one line is a record of JSON Lines. */
+/* Returns 1 for an object that spans lines. An object on one line is a record of JSON Lines. */
 static int items_is_other_json(struct items p)
 {
 	const uint8_t *start;
 
 	(void)items_take_token(&p, "");
 	start = p.at;
-	if (items_take_word(&p, "null")) {
-		(void)items_take_token(&p, "");
-		return p.at == p.end;
-	}
 	return start != p.end && *start == '{' && items_value(&p) &&
 	       memchr(start, '\n', (size_t)(p.at - start)) != NULL;
 }

@@ -53,7 +53,7 @@ static const struct {
 	{ "[1, 2,]", "", VERDICT_BAD_JSON },
 	{ "[\"\\ud83d\"]", "", VERDICT_BAD_JSON },
 	{ "[\"\\u0000\"]", "", VERDICT_ITEM_HAS_NUL },
-	{ " null\n", "", VERDICT_BAD_JSON },
+	{ "null\n", "null|", VERDICT_ITEMS },
 	{ "{\n\"a\": 1\n}\n", "", VERDICT_BAD_JSON },
 	{ "null\nb\n", "null|b|", VERDICT_ITEMS },
 	{ "{\"a\": 1}\n", "{\"a\": 1}|", VERDICT_ITEMS },
