@@ -24,6 +24,7 @@
 struct backfill_time {
 	int64_t ns;
 	struct slot_period period;
+	int is_dropped; /* 1: a run in its period has removed it from the slots. */
 };
 
 struct backfill {
@@ -82,7 +83,7 @@ static int list_slots(struct backfill *b)
 			period = (struct slot_period){ .from_ns = at, .to_ns = at + 1 };
 		else
 			slots_period(&view, &cron, b->period.clocks, at, &period);
-		b->times[b->count++] = (struct backfill_time){ at, period };
+		b->times[b->count++] = (struct backfill_time){ at, period, 0 };
 		b->margin_ns = period.length_ns >= 3600 * NS_PER_S ? ZONES_APART_NS : 0;
 		if (!slots_excluded(&schedule, b->period.clocks, at) &&
 		    json_object_set_new(b->slots, slot, json_true()) != 0)
@@ -112,18 +113,23 @@ static json_t *runs_of_day(const struct backfill *b, int64_t ns)
 /* After an edit, a day can have all its runs although one of the new periods has none. */
 static int drop_complete_days(struct backfill *b)
 {
-	size_t dropped = 0, doubtful = 0;
+	size_t dropped = 0, doubtful = 0, moved = 0;
 	char slot[RFC3339_LEN];
 
-	for (const struct backfill_time *time = b->times; b->margin_ns && time < b->times + b->count; time++) {
-		const size_t runs = json_object_size(runs_of_day(b, time->ns));
+	for (const struct backfill_time *time = b->times; time < b->times + b->count; time++) {
+		const json_t *day = runs_of_day(b, time->ns);
+		const size_t runs = b->margin_ns ? json_object_size(day) : 0;
 
 		rfc3339_format(slot, time->ns, 0);
+		moved += time->is_dropped && !json_object_get(day, slot);
 		dropped += runs > 0 && runs == time->period.day_count && json_object_del(b->slots, slot) == 0;
 		doubtful += runs > time->period.day_count && json_object_get(b->slots, slot);
 	}
+	if (moved > 0)
+		say("%zu of the skipped times had a run only at another time of the period; add --force to run them",
+		    moved);
 	if (dropped > 0)
-		say("skipped %zu of the scheduled times, because the day has all its runs at other times; see --force",
+		say("skipped %zu of the scheduled times, because the day has all its runs at other times; add --force to run them",
 		    dropped);
 	return doubtful == 0 ?
 		       0 :
@@ -134,7 +140,7 @@ static int drop_complete_days(struct backfill *b)
 /* Drops the slot in whose period a run was scheduled. Manual runs and signals never fall on a whole second. */
 static void drop_period(struct backfill *b, int64_t ns, const char *local)
 {
-	const struct backfill_time *time;
+	struct backfill_time *time;
 	char slot[PERIOD_TEXT_LEN], wall[WALL_LEN + 1];
 	int64_t own = ns;
 
@@ -148,7 +154,7 @@ static void drop_period(struct backfill *b, int64_t ns, const char *local)
 	if (!time || ns % NS_PER_S != 0)
 		return;
 	rfc3339_format(slot, time->ns, 0);
-	(void)json_object_del(b->slots, slot);
+	time->is_dropped |= json_object_del(b->slots, slot) == 0;
 	if (ns < b->period.from_ns) /* The suggested rerun must include this run. */
 		b->period.from_ns = ns;
 	if (ns >= b->period.to_ns)

@@ -186,7 +186,7 @@ def tasks_warn_about_their_control_flow():
                                    "silent": {**loops["of_none"], "allow": ["no_result"]}}}, status=1)
     nothing, invalid = ("succeeded", "no_items", []), ("failed", "invalid_items", [])
     same([outcome(tasks[name]) for name in [*loops, "strict", "silent"]],
-         [("succeeded", "no_items", ["no_result"]), nothing, invalid, invalid, nothing,
+         [("succeeded", "no_items", ["no_result"]), nothing, ("succeeded", "succeeded", []), invalid, nothing,
           ("failed", "strict", ["no_result"]), nothing])
     held = server.submit(hold=True)
     loop = server.submit(after=[f"items:{held}"])
@@ -296,7 +296,12 @@ def backfills_follow_the_history():
             backfill(name, 1, 4)
             server.dtss("schedule", "edit", name, "--tz", zone)
             same([time[8:10] for time in backfill(name, 1, 6, "--dry-run")[0].split()], ["04", "05"])
-            same(backfill(name, 1, 4, "--dry-run")[0], "")
+            times, errors = backfill(name, 1, 4, "--dry-run")
+            same(times, "")
+            has(errors, "3 of the skipped times had a run only at another time", "add --force")
+            same(len(backfill(name, 1, 4, "--force")[0].splitlines()), 3)
+            times, errors = backfill(name, 1, 4, "--dry-run")
+            same((times, "--force" in errors), ("", False))
 
     total = {"tasks": {"sum": {"run": "true", "after_run": {"schedule": "t", "offset": "-1d"}}}}
     server.dtss("schedule", "add", "t", "--cron", "0 2 * * *", "--overlap", "allow", "-f", write(total))
