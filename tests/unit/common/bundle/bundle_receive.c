@@ -21,13 +21,6 @@ static void send_after(const char *command)
 	ck_assert_msg(depot_send(".", 0) == 0, "%s", depot.courier.problem.sentence);
 }
 
-/* Unlike artifacts, an upload may have links that dangle or leave the tree. */
-static void upload_after(const char *command)
-{
-	depot_shell(command);
-	ck_assert_msg(depot_send(".", BUNDLE_FOLLOW) == 0, "%s", depot.courier.problem.sentence);
-}
-
 /* Sizes lie around the boundaries of blocks, and each page starts with a random number. */
 static void random_file(struct rand *r, const char *path)
 {
@@ -65,13 +58,13 @@ static void random_tree(struct rand *r, const char *dir, int count)
 
 START_TEST(a_random_tree_arrives_unchanged)
 {
-	const struct bundle_source copy = { "out/a/7", (const char *const[]){ "." }, 1, BUNDLE_FOLLOW, NULL };
+	const struct bundle_source copy = { "out/a/7", (const char *const[]){ "." }, 1, 0, NULL };
 	char id[BUNDLE_ID_CAP];
 
 	(void)setlocale(LC_ALL, _i % 2 ? "C.UTF-8" : "C");
 	umask(_i % 3 ? 027 : 0);
 	random_tree(&(struct rand){ (uint64_t)_i }, "in", 20);
-	upload_after(_i ? "true" : "seq 400000 | split -b 250000 - in/small");
+	send_after(_i ? "true" : "seq 400000 | split -b 250000 - in/small");
 	for (int i = 0; i < 2; i++)
 		ck_assert_msg(depot_receive("a/7", 0) == 0, "%s", depot.courier.problem.sentence);
 	depot_shell("list() { find $1 -mindepth 1 -printf '%M %P\\0' | sort -z; }; "
@@ -108,7 +101,7 @@ START_TEST(nothing_is_written_outside_the_directory)
 	const unsigned flags = _i ? BUNDLE_FORCE : 0;
 	const int expected = _i ? 0 : DTSS_E_CONFLICT;
 
-	upload_after(
+	send_after(
 		"mkdir -m 700 far in/d && echo old >far/f && echo new | tee in/d/f in/f in/g in/h && ln -s ../far/f in/l && "
 		"ln -s ../far out/d && ln -s ../far out/sub && ln -s ../far/f out/f && ln -s ../far/g out/g && "
 		"ln far/f out/h && find far -printf '%M %T@ %p\\n' >before");

@@ -63,9 +63,7 @@ START_TEST(only_uploads_follow_links)
 	depot_shell(
 		"mkdir far in/d && echo x >far/s && ln -s $PWD/far/s in/abs && cd in && ln -s ../far up && ln -s d near && "
 		"ln -s ../../far d/l && ln -s ../none gone && ln -s loop loop");
-	depot_assert_error(depot_send("abs", 0), DTSS_E_INVALID, "outside the task's directory");
-	depot_assert_error(depot_send("up", 0), DTSS_E_INVALID, "outside the task's directory");
-	depot_assert_error(depot_send("loop", 0), DTSS_E_INVALID, "links to \"loop\"");
+	assert_sends("*", 0, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	assert_sends("*", BUNDLE_PARTIAL, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	assert_sends("up/ up/. up/s */s **/s d/l/* .*/far \\.\\./far", BUNDLE_PARTIAL, "");
 	depot_assert_error(depot_send("d/../../far", BUNDLE_PARTIAL), DTSS_E_INVALID, "relative");
@@ -76,6 +74,7 @@ START_TEST(only_uploads_follow_links)
 	assert_sends("*", BUNDLE_FOLLOW, "abs@ d/ d/l@ gone@ loop@ near@ up@");
 	ck_assert_int_eq(depot.blocks_in, 0);
 	assert_sends("* abs up", BUNDLE_FOLLOW, "abs d/ d/l@ gone@ loop@ near@ up/ up/s");
+	assert_sends("*/s", BUNDLE_FOLLOW, "up/ up/s");
 	assert_sends("near near/", BUNDLE_FOLLOW, "near/ near/l@");
 	assert_sends("d d/l/s", BUNDLE_FOLLOW, "d/ d/l/ d/l/s");
 }
