@@ -159,15 +159,18 @@ static struct hub_end *end_new(uint64_t task, uint64_t fence, const char *result
 	return end;
 }
 
-/* An attempt keeps its slot at the scheduler until its end arrives there, which bounds this list. */
+/*
+ * Returns 1 if the end may wait for others, 0 if it must be sent at once, or DTSS_E_NOMEM. An attempt keeps its slot at the
+ * scheduler until its end arrives there, which bounds this list.
+ */
 static int end_add(struct hub *h, struct hub_end *end)
 {
+	int may_wait = dtss_private_prefetched(h->node) > 0;
+
 	if (end == NULL)
 		return DTSS_E_NOMEM;
 	if (!end->is_log) {
-		if (!dtss_private_work_done(h->node, end->fence, dtss_now().mono_ns) &&
-		    dtss_private_prefetched(h->node) > 0)
-			hub_turn_by(h, 0);
+		may_wait &= dtss_private_work_done(h->node, end->fence, dtss_now().mono_ns);
 		end->retires = end->fence == h->retiring_fence;
 		h->resume.held--;
 		h->resume.stale -= end->fence <= h->resume.stale_fence;
@@ -175,7 +178,7 @@ static int end_add(struct hub *h, struct hub_end *end)
 	*h->ends_last = end;
 	h->ends_last = &end->next;
 	h->end_count++;
-	return 0;
+	return may_wait;
 }
 
 int hub_end_as(struct hub *h, uint64_t fence, uint32_t cause)
@@ -184,7 +187,7 @@ int hub_end_as(struct hub *h, uint64_t fence, uint32_t cause)
 
 	if (end != NULL)
 		end->outcome.cause = cause;
-	return end_add(h, end);
+	return end_add(h, end) < 0 ? DTSS_E_NOMEM : 0;
 }
 
 static int end_report(struct hub *h, struct hub_end *end)
@@ -196,12 +199,12 @@ static int end_report(struct hub *h, struct hub_end *end)
 		return DTSS_E_CLOSED;
 	}
 	rc = end_add(h, end);
-	if (dtss_private_prefetched(h->node) > 0)
+	if (rc == 1)
 		hub_turn_by(h, dtss_now().mono_ns + HUB_GATHER_NS);
 	else
 		hub_turn(h);
 	pthread_mutex_unlock(&h->lock);
-	return rc;
+	return rc < 0 ? rc : 0;
 }
 
 int hub_finish(struct hub *h, uint64_t task, uint64_t fence, const char *text, size_t len)
@@ -218,10 +221,10 @@ struct hub_work *hub_finish_and_take(struct hub *h, uint64_t task, uint64_t fenc
 		return NULL;
 	if (!h->closing && dtss_private_prefetched(h->node) > 0 && (end = end_new(task, fence, text, len)) != NULL) {
 		work = hub_take_prefetched(h);
-		if (work != NULL)
-			(void)end_add(h, end);
-		else
+		if (work == NULL)
 			free(end);
+		else if (end_add(h, end) == 0 && hub_is_connected(h))
+			hub_turn_while_connected(h);
 	}
 	pthread_mutex_unlock(&h->lock);
 	return work;
