@@ -27,6 +27,8 @@
 #define ARTIFACTS_HEADER "Dtss-Artifacts"
 /* This one has the ID of an "each" dependency whose index has another item, and therefore provides no artifacts. */
 #define OTHER_ITEM_HEADER "Dtss-Other-Item"
+/* This one has the ID of a dependency that is an array, if an index of it was removed. */
+#define INCOMPLETE_HEADER "Dtss-Incomplete"
 
 enum record_type {
 	RECORD_FILE = 'f',

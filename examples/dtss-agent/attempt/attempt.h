@@ -168,7 +168,7 @@ int attempt_has_succeeded(const struct attempt *a);
 int attempt_has_own_directory(const struct attempt *a);
 /* attempt_warn.c: call the first once the directory is chosen, and the second once the dependencies' results are there. */
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec);
-void attempt_warn_of_results(struct attempt *a);
+void attempt_warn_of_results(const struct attempts *all, struct attempt *a);
 /* Notes that so many processes, which may be 0, are killed after the command's success. */
 void attempt_warn_of_kills(struct attempt *a, int count);
 /* Adds the warnings that apply to the final outcome, which then points into the attempt. */

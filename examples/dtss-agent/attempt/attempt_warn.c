@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/attempt/attempt.h"
 
+#include <stdio.h>
 #include <string.h>
 #include "common/place.h"
 #include "common/utf8.h"
@@ -52,8 +53,16 @@ static int lists_all_results(const char *text)
 	return 0;
 }
 
-void attempt_warn_of_results(struct attempt *a)
+void attempt_warn_of_results(const struct attempts *all, struct attempt *a)
 {
+	char text[160];
+
+	if (a->heritage.incomplete) {
+		snprintf(text, sizeof text,
+			 "warning: indices of array %llu were removed, with any results and artifacts",
+			 (unsigned long long)a->heritage.incomplete);
+		attempt_note(all, a, text);
+	}
 	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
 		if (lists_all_results(*at))
 			warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");

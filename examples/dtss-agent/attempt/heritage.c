@@ -242,6 +242,8 @@ static void ask_answered(struct heritage *h, struct heritage_ask *ask, const str
 	if (status == 200 || status == 204) {
 		if (ask->post.artifacts[0] && part.page == 0 && part.skip == 0 && part.task != h->final_task)
 			text_add(&h->sources, (const char *)&part.task, sizeof part.task);
+		if (ask->post.incomplete[0])
+			h->incomplete = part.task;
 		h->err = h->sources.failed ? ENOMEM : status == 200 ? result_put(h, ask, account) : 0;
 		if (h->err == EBADMSG)
 			snprintf(h->outage, sizeof h->outage, "the scheduler's response is malformed");

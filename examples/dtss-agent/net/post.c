@@ -137,6 +137,7 @@ static size_t post_field(char *line, size_t one, size_t len, void *ctx)
 	post_field_value(line, len * one, HTTP_ADDRESS ":", post->address, sizeof post->address);
 	post_field_value(line, len * one, LEADER_HEADER ":", post->leader, sizeof post->leader);
 	post_field_value(line, len * one, ARTIFACTS_HEADER ":", post->artifacts, sizeof post->artifacts);
+	post_field_value(line, len * one, INCOMPLETE_HEADER ":", post->incomplete, sizeof post->incomplete);
 	return len * one;
 }
 
@@ -166,7 +167,7 @@ static void post_reset(struct post *post, char *body)
 	post->tls_cause = NULL;
 	post->begun_ns = dtss_now().mono_ns;
 	post->retry_after_ms = 0;
-	post->error[0] = post->address[0] = post->leader[0] = post->artifacts[0] = '\0';
+	post->error[0] = post->address[0] = post->leader[0] = post->artifacts[0] = post->incomplete[0] = '\0';
 	if (post->response)
 		post->response[0] = '\0';
 }

@@ -42,6 +42,7 @@ struct post {
 	char address[128];                    /* where the connection came in, as the server says */
 	char leader[DTSS_MEMBER_URL_MAX + 1]; /* from a scheduler that does not lead: the leader's URL, or "none" */
 	char artifacts[2];                    /* not empty if the response has ARTIFACTS_HEADER */
+	char incomplete[2];                   /* likewise for INCOMPLETE_HEADER */
 	uint64_t retry_after_ms;              /* when the server wants to be asked again; 0: it does not say */
 	char error[CURL_ERROR_SIZE];
 	struct curl_slist key; /* a header that it has before the others; data NULL: none */

@@ -8,7 +8,6 @@
 #include "common/array_list.h"
 #include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
-#include "common/log.h"
 #include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
@@ -75,7 +74,7 @@ struct look {
 	uint64_t own_try;      /* If the request names an index: the try that counts unless a newer array has one. */
 	uint64_t own_item;     /* item_hash() of that try */
 	char name[DTSS_NAME_LEN_MAX + 1];
-	int is_strict, has_logged_loss;
+	int is_strict, is_incomplete;
 	char loss[160];
 	struct page page;
 };
@@ -95,12 +94,15 @@ static const struct json_field result_fields[] = {
 };
 const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", result_fields, struct result_query) };
 
-static void report_artifacts(struct exchange *x)
+static void add_headers(struct exchange *x)
 {
 	const struct look *look = x->state;
+	char id[24];
 
 	if (look->agent && look->has_artifacts)
 		MHD_add_response_header(x->response, ARTIFACTS_HEADER, "1");
+	if (look->is_incomplete && snprintf(id, sizeof id, "%llu", (unsigned long long)look->of) > 0)
+		MHD_add_response_header(x->response, INCOMPLETE_HEADER, id);
 }
 
 /* The reply takes the text over. */
@@ -108,7 +110,7 @@ static void reply_result(struct exchange *x, struct text *t)
 {
 	text_add(t, "", 1); /* so that there are bytes, however empty it is */
 	reply_text(x, MHD_HTTP_OK, "application/octet-stream", t->failed ? NULL : t->bytes, t->len - 1);
-	report_artifacts(x);
+	add_headers(x);
 	if (t->failed)
 		text_fini(t);
 	*t = (struct text){ 0 };
@@ -212,7 +214,7 @@ static void none(struct exchange *x, int code, const char *why)
 	}
 	if (look->agent) {
 		reply_text(x, MHD_HTTP_NO_CONTENT, "application/octet-stream", calloc(1, 1), 0);
-		report_artifacts(x);
+		add_headers(x);
 		return;
 	}
 	problem_set(&p, code, "task %llu %s", (unsigned long long)x->task, why);
@@ -498,12 +500,7 @@ static void report_loss(struct exchange *x)
 		notify(x, look->loss, refuse_incomplete);
 		return;
 	}
-	if (!look->has_logged_loss)
-		log_line(LOG_WARNING,
-			 "task %llu may get only a part of the output of array %llu, because task %llu was removed",
-			 (unsigned long long)look->notice.u.log_append.task.v, (unsigned long long)look->of,
-			 (unsigned long long)x->task);
-	look->has_logged_loss = 1;
+	look->is_incomplete = 1;
 	look->step(x, NULL);
 }
 
