@@ -132,14 +132,6 @@ def test_a_service_that_expects_the_bucket_in_the_path(site, mock, host, style):
     assert mock.copies(b"data") and api.gc()["removed"] == 2
 
 
-def test_s3_needs_no_xml_library(site, mock):
-    (site.path / "libexpat.so.1").touch()
-    mock.env["LD_LIBRARY_PATH"] = str(site.path)
-    api = start(site, mock)
-    api.upload(b"data")
-    assert api.gc()["removed"] == 2
-
-
 def test_a_listing_may_use_any_notation_of_xml(site, mock):
     def rewritten(*arguments):
         status, xml, headers = plain(*arguments)

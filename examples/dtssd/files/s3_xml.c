@@ -1,79 +1,86 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/files/s3_xml.h"
 
+#include <dlfcn.h>
 #include <dtss.h>
-#include <stdlib.h>
+#include <expat.h>
 #include <string.h>
 
-#define PATH_CAP 512
+#define EXPAT_FUNCTIONS(X)                                                                                             \
+	X(ParserCreate) X(ParserFree) X(SetUserData) X(SetElementHandler) X(SetCharacterDataHandler) X(Parse)
+#define EXPAT_MEMBER(name) __typeof__(XML_##name) *(name);
+static struct {
+	EXPAT_FUNCTIONS(EXPAT_MEMBER)
+} expat;
 
-/* Appends the character or the entity at the start of xml to t, and returns the rest. Only ASCII entities are decoded. */
-static const char *add_character(struct text *t, const char *xml)
+struct reader {
+	struct text path, text;
+	xml_visit_fn *visit;
+	void *ctx;
+	int rc;
+};
+
+static int resolve(void *handle, const char *name, void *ret_function)
 {
-	static const char *const entities[] = { "&amp;", "&lt;", "&gt;", "&quot;", "&apos;" };
-	char *end = NULL;
-	const long code =
-		strncmp(xml, "&#", 2) == 0 ? strtol(xml + 2 + (xml[2] == 'x'), &end, xml[2] == 'x' ? 16 : 10) : 0;
+	void *symbol = dlsym(handle, name);
 
-	if (code > 0 && code < 128 && *end == ';') {
-		text_add(t, &(char){ (char)code }, 1);
-		return end + 1;
-	}
-	for (size_t i = 0; xml[0] == '&' && i < sizeof entities / sizeof *entities; i++) {
-		if (strncmp(xml, entities[i], strlen(entities[i])) == 0) {
-			text_add(t, &"&<>\"'"[i], 1);
-			return xml + strlen(entities[i]);
-		}
-	}
-	text_add(t, xml, 1);
-	return xml + 1;
+	memcpy(ret_function, &symbol, sizeof symbol);
+	return symbol != NULL;
 }
 
-/* Returns like xml_parse() once the root element has ended. text is a buffer. */
-static int read_elements(const char *xml, struct text *text, xml_visit_fn *visit, void *ctx)
+int xml_load(void)
 {
-	char path[PATH_CAP] = "";
+	void *handle = dlopen("libexpat.so.1", RTLD_LAZY);
 
-	for (const char *end;; xml = end + 1) {
-		const char *name;
-		char *last = strchr(path, '\0');
-		size_t len;
-		int rc;
+#define RESOLVE(name) &&resolve(handle, "XML_" #name, &expat.name)
+	return handle EXPAT_FUNCTIONS(RESOLVE);
+}
 
-		for (text->len = 0; *xml && *xml != '<';)
-			xml = add_character(text, xml);
-		text_add(text, "", 1);
-		if (text->failed || !(end = strchr(xml, '>')))
-			return DTSS_E_CORRUPT;
-		if (xml[1] == '?')
-			continue;
-		name = xml + 1 + (xml[1] == '/');
-		len = strcspn(name, " \t\r\n/>");
-		if (xml[1] != '/') {
-			if (xml[1] == '!' || len + 2 > (size_t)(path + sizeof path - last))
-				return DTSS_E_CORRUPT;
-			*(char *)mempcpy(stpcpy(last, "/"), name, len) = '\0';
-			if (end[-1] != '/')
-				continue;
-			text->bytes[0] = '\0';
-		}
-		last = strrchr(path, '/');
-		if (!last || strlen(last + 1) != len || strncmp(last + 1, name, len) != 0)
-			return DTSS_E_CORRUPT;
-		rc = visit(ctx, strchrnul(path + 1, '/'), text->bytes);
-		if (rc != 0 || last == path)
-			return rc;
-		*last = '\0';
-	}
+static void start_element(void *ctx, const char *name, const char **attributes)
+{
+	struct reader *r = ctx;
+
+	(void)attributes;
+	text_add(&r->path, "/", 1);
+	text_add(&r->path, name, strlen(name));
+	r->text.len = 0;
+}
+
+/* Expat may deliver one text in several pieces. */
+static void add_text(void *ctx, const char *text, int len)
+{
+	text_add(&((struct reader *)ctx)->text, text, (size_t)len);
+}
+
+static void end_element(void *ctx, const char *name)
+{
+	struct reader *r = ctx;
+
+	text_add(&r->path, "", 1);
+	text_add(&r->text, "", 1);
+	if (r->rc == 0 && (r->path.failed || r->text.failed))
+		r->rc = DTSS_E_CORRUPT;
+	if (r->rc != 0)
+		return;
+	r->rc = r->visit(r->ctx, strchrnul(r->path.bytes + 1, '/'), r->text.bytes);
+	r->path.len -= strlen(name) + 2;
+	r->text.len = 0;
 }
 
 int xml_parse(const struct text *document, xml_visit_fn *visit, void *ctx)
 {
-	char *xml = document->bytes ? strndup(document->bytes, document->len) : NULL;
-	struct text text = { 0 };
-	const int rc = xml ? read_elements(xml, &text, visit, ctx) : DTSS_E_CORRUPT;
+	struct reader r = { .visit = visit, .ctx = ctx };
+	XML_Parser parser = document->bytes ? expat.ParserCreate(NULL) : NULL;
 
-	text_fini(&text);
-	free(xml);
-	return rc;
+	if (!parser)
+		return DTSS_E_CORRUPT;
+	expat.SetUserData(parser, &r);
+	expat.SetElementHandler(parser, start_element, end_element);
+	expat.SetCharacterDataHandler(parser, add_text);
+	if (expat.Parse(parser, document->bytes, (int)document->len, XML_TRUE) != XML_STATUS_OK && r.rc == 0)
+		r.rc = DTSS_E_CORRUPT;
+	expat.ParserFree(parser);
+	text_fini(&r.path);
+	text_fini(&r.text);
+	return r.rc;
 }

@@ -4,7 +4,8 @@
 
 #include "common/text.h"
 
-/* Reads the XML that S3 sends: elements, text and entities. A scheduler must not need a further package for S3. */
+/* Loads expat, which only a scheduler with S3 needs. Call it before any thread parses. Returns 0 if it is not installed. */
+int xml_load(void);
 
 /* Called at the end of an element. path is below the root, as in "/Contents/Key". Returns 0 to continue. */
 typedef int xml_visit_fn(void *ctx, const char *path, const char *text);

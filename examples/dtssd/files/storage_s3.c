@@ -5,7 +5,8 @@
 
 const struct storage_ops *storage_s3(const char *location, struct problem *p)
 {
-	problem_set(p, DTSS_E_UNSUPPORTED, "%s needs libcurl; install libcurl4-openssl-dev and build dtssd again",
+	problem_set(p, DTSS_E_UNSUPPORTED,
+		    "%s needs libcurl and expat; install libcurl4-openssl-dev and libexpat1-dev, and build dtssd again",
 		    location);
 	return NULL;
 }
@@ -19,6 +20,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #include <string.h>
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/log.h"
 #include "dtssd/files/s3_profile.h"
 #include "dtssd/files/s3_xml.h"
 
@@ -453,6 +455,8 @@ static int choose_address(const char *bucket, struct problem *p)
 	if (!host[0] || strstr(host, "://"))
 		return problem_set(p, DTSS_E_INVALID,
 				   "expected a host or an http:// or https:// URL in AWS_ENDPOINT_URL");
+	if (style[0] && strcmp(style, "virtual") != 0 && strcmp(style, "path") != 0 && strcmp(style, "auto") != 0)
+		log_line(LOG_WARNING, "ignoring addressing_style %s; expected auto, path or virtual", style);
 	if (host[strlen(host) - 1] == '/')
 		host[strlen(host) - 1] = '\0';
 	is_named = strcmp(style, "path") != 0 && strncmp(host, bucket, (size_t)len) == 0 && host[len] == '.';
@@ -472,6 +476,8 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 	    strstr(bucket - 1, "//") || strstr(bucket - 1, "/."))
 		problem_set(p, DTSS_E_INVALID,
 			    "expected s3://BUCKET/PREFIX with at most 512 letters, digits and \"-_./\"");
+	else if (!xml_load())
+		problem_set(p, DTSS_E_UNSUPPORTED, "%s needs expat; install the package libexpat1", location);
 	else if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		problem_set(p, DTSS_E_IO, "cannot initialize libcurl");
 	else if (s3_profile_open(&settings, p) == 0 && choose_address(bucket, p) == 0)
