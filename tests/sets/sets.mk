@@ -34,7 +34,7 @@ check-rest: $(call runner_of,rest) $(if $(SUITES),,check-programs)
 
 # The other targets check-NAME, three of which run at a time. The long ones that use one process start first. A target that is
 # not listed here is found in the makefiles, and starts last. The container and file tests run only with the sanitizers.
-ordered_checks := web files-asan raft redis damage roundtrip containers-asan asan disruptions
+ordered_checks := web files-asan released raft redis damage roundtrip containers-asan asan disruptions
 other_checks = $(ordered_checks) $(filter-out $(ordered_checks) $(ordered_checks:-asan=) all rest needs programs,\
 	$(call once,checks,sed -n 's/^check-\([a-z-]*\):.*/\1/p' $(filter tests/%.mk,$(MAKEFILE_LIST)) | sort -u))
 
@@ -49,6 +49,8 @@ lacks_files-asan = $(or $(call unless,command -v weed,run make deps-files deps-r
 lacks_redis = $(call unless,command -v "$${DTSS_TEST_REDIS:-redis-server}",run make deps)
 lacks_roundtrip = $(if $(missing_grpc),run make deps,$(lacks_servers))
 lacks_alerts = $(or $(call unless,command -v promtool && command -v faketime,run make deps-proof),$(lacks_raft),$(lacks_servers))
+lacks_released = $(or $(call unless,command -v go && command -v mypy,run make deps-proof),\
+	$(call unless,git cat-file -e $$(cat tests/release/$(firstword $(RELEASED))/commit),it needs the git history))
 lacks_disruptions = $(lacks_servers)
 lacks_containers-asan = $(or $(call unless,bash tests/containers/engine.sh check,run make deps-containers),\
 	$(call unless,[ "$$(id -u)" = 0 ],run it as root))
