@@ -37,12 +37,24 @@ linked_to_store() {
 	return "$1"
 }
 
+# build_go FILE: builds a Go program as $tmp/program.
+build_go() {
+	cp "$1" "$tmp/main.go"
+	printf 'module program\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "%s"\n' "$source/examples/go" >"$tmp/go.mod"
+	(cd "$tmp" && GOFLAGS='' GOPROXY=off GOCACHE=${GOCACHE:-$tmp/cache} go build -buildvcs=false -o program .)
+}
+
+# queued_jobs_of FILE COMMAND...: like linked, on the store with queued jobs that lies beside the file.
+queued_jobs_of() {
+	rm -rf "$tmp"/*.db* && xz -dc "${1%/*}/queued.db.xz" >"$tmp/store.db" && shift && linked_to_store "$@"
+}
+
 # output_of FILE [INCLUDE_DIR]: builds and runs a program of a release, or replays its trace. C and C++ programs are compiled
 # with the headers of their release unless INCLUDE_DIR is given.
 output_of() {
 	case $1 in
 	*_app.c)
-		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss-app -o "$tmp/program" &&
+		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss-app -ldtss -o "$tmp/program" &&
 			linked "$tmp/program"
 		;;
 	*.c)
@@ -54,17 +66,10 @@ output_of() {
 			-o "$tmp/program" &&
 			linked "$tmp/program"
 		;;
-	*.go)
-		cp "$1" "$tmp/main.go"
-		printf 'module program\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "%s"\n' "$source/examples/go" >"$tmp/go.mod"
-		(cd "$tmp" && GOFLAGS='' GOPROXY=off GOCACHE=${GOCACHE:-$tmp/cache} go build -buildvcs=false -o program .) &&
-			linked "$tmp/program"
-		;;
+	*/queued.go) build_go "$1" && queued_jobs_of "$1" "$tmp/program" work ;;
+	*.go) build_go "$1" && linked "$tmp/program" ;;
 	*_grpc.py) linked sh "$source/tests/story/grpc/python.sh" "$1" ;;
-	*/queued.py)
-		rm -rf "$tmp"/*.db* && xz -dc "${1%.py}.db.xz" >"$tmp/store.db" &&
-			linked_to_store env PYTHONPATH="$python" python3 -B "$1" work
-		;;
+	*/queued.py) queued_jobs_of "$1" env PYTHONPATH="$python" python3 -B "$1" work ;;
 	*.py) linked env PYTHONDONTWRITEBYTECODE=1 PYTHONPATH="$python" python3 "$1" ;;
 	*.trace) "$build/dtss-sim" replay --plain "$1" ;;
 	esac

@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import subprocess
 import tempfile
 
 from harness import NO_RESPONSE, Client, Postgres, Scheduler, Site, redis, set_wait_limit, until
@@ -13,12 +14,18 @@ KINDS = ("sqlite", "postgres", "redis", "raft")
 set_wait_limit(120)
 
 
+def release_of(build):
+    """Return 5 for the programs of 0.5."""
+    return int(subprocess.check_output([build / "dtssd", "--version"], text=True).split(".")[1])
+
+
 class Deployment(Site):
     """A cell map and a Raft log contain addresses, so the addresses are fixed, and runs on one machine take turns."""
 
     def __init__(self, kind, config):
         super().__init__(env={"PATH": os.environ["PATH"], "DTSS_TOKEN": ADMIN, "TZ": "UTC"})
         self.kind, self.config, self.store = kind, pathlib.Path(config), None
+        self.redis_number = 100
 
     def __enter__(self):
         lock = os.open(f"/tmp/dtss-release-{self.kind}.lock", os.O_RDONLY | os.O_CREAT, 0o644)
@@ -37,7 +44,7 @@ class Deployment(Site):
 
     def files(self):
         """The files that hold the store of cell 0."""
-        return {"sqlite": ["store.db"], "postgres": [], "redis": ["redis"], "raft": ["raft0"]}[self.kind]
+        return {"sqlite": ["store.db"], "postgres": ["postgres.sql"], "redis": ["redis"], "raft": ["raft0"]}[self.kind]
 
     def psql(self, *arguments):
         """Run SQL as the owner of the database. A file is read here, because psql may run as another user."""
@@ -53,7 +60,7 @@ class Deployment(Site):
             yield
             self.postgres.control("stop")
         elif self.kind == "redis":
-            host, port = self.address(100).split(":")
+            host, port = self.address(self.redis_number).split(":")
             self.store = f"redis://{host}:{port}"
             with redis(self, "redis", host, port, "--appendonly", "yes", "--appendfsync", "always"):
                 yield

@@ -42,6 +42,11 @@ READ = """
     rm -rf got && dtss artifacts report --to got
     test "$(cat got/split/*/part got/merge/all | xargs)" = "1 2 1 2 small"
 """
+# From 0.5 on, the storage names its owner. The store is in another directory than it was, so it counts as a copy.
+TAKE_OVER = """
+    dtss store gc 2>&1 | grep -q -e --take-over
+    dtss store gc --take-over
+"""
 RESUME = """
     dtss store gc
     dtss release 2 && dtss wait 2 && dtss artifacts 2 --to got && test "$(xargs <got/both)" = "small small"
@@ -92,8 +97,9 @@ def check_files(site: Deployment, build: pathlib.Path, archive: pathlib.Path, bu
     for path in pathlib.Path("files").rglob("*") if bucket else ():
         if path.is_file():
             bucket.put(str(path.relative_to("files")), path.read_bytes())
+    has_owner = archive.parent.name != "0.4.0"
     with serving(site, build, bucket):
-        for script in READ, RESUME, READ:
+        for script in READ, *[TAKE_OVER] * has_owner, RESUME, READ:
             site.run(build, script)
 
 

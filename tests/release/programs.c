@@ -6,9 +6,9 @@
 
 Suite *suite_release_programs(void);
 
-static const char *const files[] = { "facts.txt",       "program.c",     "program.cpp",     "program.go",
-				     "program.py",      "program_app.c", "program_app.cpp", "queued.py",
-				     "program_grpc.py", "proto",         "scheduler.trace" };
+static const char *const files[] = { "facts.txt",  "program.c",       "program.cpp",     "program.go",
+				     "program.py", "program_app.c",   "program_app.cpp", "queued.py",
+				     "queued.go",  "program_grpc.py", "proto",           "scheduler.trace" };
 
 START_TEST(programs_of_each_release_are_still_served)
 {

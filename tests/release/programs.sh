@@ -27,7 +27,7 @@ for file in "$source"/tests/release/[0-9]*/"$name"; do
 		check_output "$file" "$stage/include"
 		;;
 	proto) sh "$source/tests/story/grpc/python.sh" "$source/tests/release/proto.py" "$file" "$build/proto/all.desc" || code=1 ;;
-	program.go) ! command -v go >/dev/null || check_output "$file" ;; # make check reports a missing go
+	*.go) ! command -v go >/dev/null || check_output "$file" ;; # make check reports a missing go
 	*) check_output "$file" ;;
 	esac
 done

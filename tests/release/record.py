@@ -26,7 +26,7 @@ import scenario
 from harness import Scheduler, Site, request, start_agent, until
 
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
-PROSE = {"error", "expected", "text"}
+PROSE = {"error", "expected", "text", "message", "reason_text"}
 VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env",
             "now", "created_ms", "started_ms", "finished_ms",
             "wall_ms", "cpu_reserved_ms", "cpu_used_ms", "memory_gib_ms", "gpu_ms"}
@@ -172,7 +172,7 @@ def record_http(build, to):
     with scheduler(build, to, env=future_clock()) as dtssd:
         url = dtssd.url
         lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)) +
-                     scenario.ADDED_IN_0_3 + scenario.ADDED_IN_0_4)
+                     scenario.ADDED_IN_0_3 + scenario.ADDED_IN_0_4 + scenario.ADDED_IN_0_5)
         lines += play(url, "look", scenario.LOOKS) + play(url, "numbers", scenario.NUMBERS)
         dtssd.stop()
         shutil.copyfile("store.db", to / "store.db")

@@ -7,9 +7,11 @@
 # Before you run it:
 #   1. Add the release's new routes and commands to scenario.py and stores.py, and its new settings to settings.txt.
 #   2. Create tests/release/VERSION. Copy dtssd.conf, program.sql and workflow.yaml from the previous release, and extend them.
-#   3. Write program.c, program.cpp, program.go, program.py, program_grpc.py, program_app.c, program_app.cpp and
-#      queued.py there for the new APIs. Each is optional.
+#   3. Write program.c, program.cpp, program.go, program.py, program_grpc.py, program_app.c, program_app.cpp,
+#      queued.py and queued.go there for the new APIs. All but the last two are optional.
 #      They must not print error messages, because the wording of messages is not stable.
+#
+# Stores contain the host name, so record under a neutral one: unshare --uts sh -c 'hostname recorder && sh record.sh SOURCE'
 #
 # Do not change the recorded files afterwards.
 set -u
@@ -48,20 +50,21 @@ rm -rf "$to/include" "$to/facts.txt"
 cp -R "$stage/include" "$to/include" || exit 1
 { members && limits; } >"$tmp/names"
 grep -q '^dtss_' "$tmp/names" || fail 'clang printed no struct layouts'
-sh "$here/facts.sh" "$source" "$build" "$stage" "$tmp/names" | sort -u >"$tmp/facts" && cp "$tmp/facts" "$to/facts.txt"
+sh "$here/facts.sh" "$source" "$build" "$stage" "$tmp/names" | sort -u >"$tmp/facts"
+grep -v @DTSS_PRIVATE "$tmp/facts" >"$to/facts.txt"
 grep '^[a-z]' "$here/settings.txt" | sed 's/^/dtssd.conf /' | grep -vxFf "$to/facts.txt" && fail 'dtssd rejects these settings'
 rm -rf "$to/proto" && mkdir "$to/proto" && cp -R "$source"/examples/dtssd/proto/dtss "$source"/examples/dtssd/proto/*.proto "$to/proto" || exit 1
+export GOCACHE="${GOCACHE:-$tmp/cache}"
 for kind in sqlite postgres redis raft; do
-	python3 -B "$here/stores.py" record "$build" "$to" $kind || fail "stores.py failed on $kind"
+	DTSS_GO=$source/examples/go DTSS_PYTHON=$python python3 -B "$here/stores.py" record "$build" "$to" $kind || fail "stores.py failed on $kind"
 done
 for kind in directory s3; do
 	python3 -B "$here/files.py" record "$build" "$to" $kind || fail "files.py failed on $kind"
 done
-if [ -e "$to/queued.py" ]; then
-	linked env PYTHONPATH="$python" python3 -B "$to/queued.py" submit || fail 'queued.py failed'
-	xz -c "$tmp/store.db" >"$to/queued.db.xz" || exit 1
-fi
+{ build_go "$to/queued.go" && linked "$tmp/program" submit; } || fail 'queued.go failed'
+linked_to_store env PYTHONPATH="$python" python3 -B "$to/queued.py" submit || fail 'queued.py failed'
+xz -c "$tmp/store.db" >"$to/queued.db.xz" || exit 1
 python3 -B "$here/record.py" "$build" "$to" 2>"$tmp/log" || { cat "$tmp/log" >&2; fail 'record.py failed'; }
-for file in "$to"/program*.c "$to"/program*.cpp "$to"/program.go "$to"/*.py "$to"/scheduler.trace; do
+for file in "$to"/program*.c "$to"/program*.cpp "$to"/*.go "$to"/*.py "$to"/scheduler.trace; do
 	[ ! -e "$file" ] || output_of "$file" >"$(expected_of "$file")" || fail "$file failed"
 done

@@ -197,7 +197,7 @@ RUN = {"workflow": "sales", "parameters": [{"name": "REGION", "value": "eu"}], "
     in_run("fallback", after=["else:optional"], tags=["nobody"]),
     in_run("publish", after=["join:branch", "join:fallback"], tags=["nobody"])]}
 YEAR = {"from": "2026-01-01T00:00:00Z", "to": "2027-01-01T00:00:00Z"}
-# Queue policies, runs, control flow and unique keys. NEXT is the first ID that these requests do not use.
+# Queue policies, runs, control flow and unique keys.
 ADDED_IN_0_4 = [
     post("queues/lab/set", {"fair_by": "owner", "default_timeout_ms": 60000, "max_priority": 0, "max_gpu": 0}),
     submit(queue="lab", priority=1), post("runs", RUN), post("runs", RUN),  # 39 to 42
@@ -212,7 +212,20 @@ ADDED_IN_0_4 = [
     post("schedules/flow/rerun", {**YEAR, "dry_run": True}),
     post("workers/d/drain", {"reason": "fan"}), post("workers/d/forget"),
 ]
-NEXT = 46
+NEVER = {"cron": "0 0 29 2 *", "tz": "UTC", "begin": "2100-01-01T00:00:00Z"}
+# Warnings, strict tasks, items, priorities and skipped signals. NEXT is the first ID that these requests do not use.
+ADDED_IN_0_5 = [
+    post("queues/care/set", {"default_retries": 2}),
+    submit(name="strict", queue="care", hold=True, strict=True, allow=["no_worker"], concurrency={"api": 1}),  # 46
+    *[submit(name="warned", queue="care", hold=True, concurrency={"api": 2}, strict=strict)
+      for strict in (True, False)],  # 47
+    post("tasks/46/priority", {"priority": -3}), post("tasks/3/priority", {"priority": 1}),
+    post("tasks", {"argv": ["echo", "{}"], "queue": "care", "hold": True, "array": "0-1", "items": "a\nb\n"}),
+    post("schedules", {**FLOW, **NEVER, "name": "watched", "signal": "wake", "expect_ms": 30000000000,
+                       "max_active_runs": 2}),
+    post("schedules/watched/pause"), post("signals/wake"), post("cluster/resume"),
+]
+NEXT = 51
 BLOCK = hashlib.sha256(b"data").hexdigest()
 # files.py covers the stored files, which are not part of store.db.
 FILES = [
@@ -236,6 +249,7 @@ LOOKS = [
          "schedules/flow/times?from=2100-01-01T00:00:00Z&to=2100-01-03T00:00:00Z", "queues/mail/cells",
          "audit?action=queue.set", "tasks?search=CONT", "tasks?key=order-3", "tasks?depends_on=21", "tasks?ids=3,37"),
     *get("runs?tasks=1", "runs/sales-1", "runs/none", "schedules/flow/workflow", "tasks?label=team=x&label=empty="),
+    *get("tasks?warnings=yes", "runs?stale=1", "schedules/watched", "tasks/48"),
     ("POST", TASKS, FULL), KEYED, ONCE, DEPLOYED, post("tasks", FULL_0_3),
 ]
 # These describe the running process.
@@ -301,4 +315,13 @@ COMMANDS = [
     "dtss mark --reason late 45 succeeded", "dtss mark 3 succeeded", "dtss usage --by queue --queue default | cut -f1",
     "dtss queue set lab --max-mem 1G --fair-by none", "dtss queue ls | grep ^lab",
     "dtss submit --queue lab --mem 2G true", "dtss cordon --reason fan w && dtss uncordon w",
+    "dtss priority 47 4 >&2 && dtss ls --queue care --columns id,priority,reason_code,warnings",
+    "dtss queue set care --default-retries none", "dtss runs --skipped watched | cut -f1,4-6", "dtss runs --stale",
+    "dtss rerun --schedule etl --stale", "dtss cluster resume",
+    "dtss submit --wait --tag x --name each --each a.txt b.txt -- echo {.} >&2 && dtss logs --name each",
+    *[f"dtss run --tag x --name careless {option} -- sh -c 'ls \"$DTSS_RESULTS\"/* >/dev/null'"
+      for option in ("--after 21", "--after 21 --strict", "--after 21 --strict --allow duplicate_results")],
+    "dtss ls --warnings --name careless --columns state,reason_code,warnings",
+    "dtss schedule edit flow --expect 26h --max-active-runs 2",
+    "dtss schedule edit nightly --notify-on skipped --notify-run true",
 ]

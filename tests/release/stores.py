@@ -1,24 +1,29 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """Pin the formats of all kinds of store, with tokens, limits, a scheduled workflow and a second cell.
-From 0.4 on, the stores also have workflow runs, control flow, usage totals and queue policies.
+From 0.4 on, the stores also have workflow runs, control flow, usage totals and queue policies. From 0.5 on, they
+have warnings, skipped times, a changed priority, a paused run, a stale task, a file storage with its owner, and the
+jobs of the release's queued.py and queued.go. Those programs use the packages in DTSS_PYTHON and DTSS_GO.
 
     stores.py record BUILD RELEASE_DIR KIND     write the store with the programs of that release; record.sh calls it
     stores.py check BUILD RELEASE_DIR KIND      open the recorded store with the current programs, and continue its work
 
-KIND.tar.xz holds the files of both cells, except that PostgreSQL's tables are in postgres.sql. KIND.json holds the
-tokens and the responses that the release gave after a restart. The clock is set ahead as in record.py.
+KIND.tar.xz holds the files of both cells and the tokens. PostgreSQL's tables are in postgres.sql, which lay beside the
+archive before 0.5. KIND.json holds the responses that the release gave after a restart. The clock is set ahead as in
+record.py.
 """
 import contextlib
 import json
+import os
 import pathlib
 import re
+import shutil
 import sys
 import tarfile
 
 import record
 from deployment import Deployment
-from harness import until
+from harness import SOURCE, until
 
 LOOKS = ["tasks?limit=1000", "tasks/1/log", "tasks/1/result", "schedules", "groups", "queues", "limits", "tokens",
          "queues/west/cells", "audit?action=token.create", "audit?action=queue.set"]
@@ -52,7 +57,7 @@ RESUME = """
     dtss queue resume mail && dtss wait --name mail && test "$(dtss logs --name mail)" = mailed
     dtss release --name far && dtss wait --name far && test "$(dtss logs --name far)" = far
     run=$(dtss schedule fire nightly) && dtss wait --group "$run" && test "$(dtss logs --group "$run" --name load)" = 42
-    test "$(dtss ls --state succeeded --columns queue,name | grep -v ^lab | cut -f2 | sort | xargs)" \
+    test "$(dtss ls --state succeeded --columns queue,name | grep -vE '^(lab|care|jobs)' | cut -f2 | sort | xargs)" \
         = "done extract extract far load load mail$MORE"
 """
 
@@ -95,6 +100,63 @@ RESUME_0_4 = """
     dtss wait --name waiter
 """
 
+LOOKS_0_5 = ["tasks?warnings=yes&queue=care", "runs?stale=1"]
+CHAIN = """queue: care
+cwd: /
+tasks: {source: echo 1 >$DTSS_RESULT, sink: {run: cat $DTSS_RESULTS/source, after: source}}
+"""
+# The scheduler runs these on 1 January 2020, and is then down until the schedule has ended.
+CREATE_IN_2020 = """
+    dtss schedule add missed --cron '0 12 * * *' --tz UTC --end 2020-01-04 --missed skip --queue care --cwd / -- true
+"""
+CREATE_0_5 = """
+    echo data >in.csv && dtss submit --wait --queue care --name left --no-env --upload in.csv --artifact out.csv \
+        -- sh -c 'cp in.csv out.csv; cp in.csv left.csv'
+    ! dtss submit --wait $CWD --queue care --name strict --strict --if 'echo broken >&2; false' -- true
+    dtss schedule add stale --cron @daily --tz UTC --begin 2100-01-01 --expect 300d --max-active-runs 2 -f chain.yaml
+    run=$(dtss schedule fire stale) && dtss wait --group "$run" && \
+        dtss wait "$(dtss retry "$(dtss ls --group "$run" --name source --columns id)")"
+    dtss queue set care --default-retries 2 --concurrency 1 && dtss queue pause care
+    dtss schedule add paused --cron @daily --tz UTC --begin 2100-01-01 -f chain.yaml
+    run=$(dtss schedule fire paused) && dtss schedule fire paused && dtss schedule pause paused && \
+        dtss cancel --group "$run"
+    dtss submit $CWD --queue care --name second --strict --allow no_worker -- true
+    dtss priority "$(dtss submit $CWD --queue care --name first -- true)" 7
+    dtss submit $CWD --queue care --name items --each a.txt b.txt -- echo {.}
+"""
+READ_0_5 = """
+    test "$(dtss ls --queue care --warnings --columns name,state,warnings | xargs)" \
+        = "left succeeded left_files strict failed condition_error"
+    test "$(dtss runs --skipped missed | cut -f2-4 | xargs)" = "2020-01-01T12:00:00Z 2020-01-03T12:00:00Z 3"
+    test "$(dtss ls --name first --columns priority)" = 7
+    test "$(dtss runs paused | cut -f3 | xargs)" = "cancelled queued"
+    dtss runs --stale --json stale | grep -q '"task":"sink"'
+    rm -rf got && dtss artifacts "$(dtss ls --name left --columns id)" --to got && grep -qx data got/out.csv
+"""
+RESUME_0_5 = """
+    dtss queue resume care && dtss wait --name first && dtss wait --name second && dtss wait --name items
+    test "$(dtss ls --queue care --sort started --columns name | grep -xE 'first|second' | xargs)" = "first second"
+    test "$(dtss logs --name items | xargs)" = "a b"
+    dtss show --json "$(dtss submit --queue care --hold -- true)" | grep -q '"attempts_max":3'
+    dtss rerun --failed "$(dtss runs --stale | cut -f1)" && dtss wait stale && test -z "$(dtss runs --stale)"
+    test "$(dtss runs paused | cut -f3 | xargs)" = "cancelled queued"
+    dtss schedule resume paused && dtss wait paused
+    dtss schedule backfill --from 2020-01-01 --to 2020-01-04 missed && dtss wait --name missed
+    test -z "$(dtss runs --skipped missed)"
+"""
+# From 0.5 on, a cell knows where its store was, and the other cells reject a moved one. The first command
+# reports that cell 1 is still missing.
+ACCEPT_CELLS = """
+    dtss cell add --force "$DTSS_URL" || test $? = 1
+    dtss cell add --force "$CELL_1" --cell-token-file token
+"""
+# A SQLite store that is moved with its default directory remains the owner. The other stores count as copies.
+STILL_THE_OWNER = "dtss store gc --cell 0"
+TAKE_OVER = """
+    dtss store gc --cell 0 2>&1 | grep -q -e --take-over
+    dtss store gc --cell 0 --take-over && dtss store gc --cell 0
+"""
+
 
 def same(recorded, current, path):
     """Check that the current value has everything that was recorded. An object may have additional members."""
@@ -110,10 +172,37 @@ def same(recorded, current, path):
 
 @contextlib.contextmanager
 def both_cells(site, build, env=None):
-    second = site.scheduler(build, 1, "sqlite:cell1.db", "--cell", "1", env=env)
-    with site.scheduler(build, 0, env=env) as url, second as far:
+    files = ["--files", site.dir / "files"] if os.path.exists("files") else []
+    second = site.scheduler(build, 1, "sqlite:cell1.db", "--cell", "1", *files, env=env)
+    with site.scheduler(build, 0, None, *files, env=env) as url, second as far:
         site.env.update(DTSS_URL=url, CELL_1=far)
         yield url, far
+
+
+def run_queued(site, release, name, mode):
+    """Run queued.py or queued.go, and return its output."""
+    address = site.env["DTSS_URL"].replace("http:", "dtss:")
+    if name == "queued.py":
+        return site.spawn("python3", "-B", release / name, mode, address,
+                          env={"PYTHONPATH": os.environ["DTSS_PYTHON"]}).finish()[0]
+    package = os.environ.get("DTSS_GO", SOURCE / "examples/go")
+    pathlib.Path("go.mod").write_text(f'module queued\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "{package}"\n')
+    shutil.copyfile(release / name, "main.go")
+    env = {"GOFLAGS": "", "GOPROXY": "off", "GOCACHE": os.environ["GOCACHE"], "HOME": str(site.dir)}
+    return site.spawn("go", "run", "-buildvcs=false", ".", mode, address, env=env).finish()[0]
+
+
+def create_0_5(site, build):
+    pathlib.Path("chain.yaml").write_text(CHAIN)
+    site.run(build, CREATE_0_5)
+    site.run(build, READ_0_5)
+
+
+def create_in_2020(site, build, *options):
+    clock = {**record.future_clock(), "FAKETIME": "@2020-01-01 00:00:00", "TZ": "UTC"}
+    with site.scheduler(build, 0, None, *options, env=clock) as url:
+        site.env["DTSS_URL"] = url
+        site.run(build, CREATE_IN_2020)
 
 
 def looks(site, url, paths):
@@ -131,21 +220,34 @@ def record_store(site, build, release):
     site.env["CWD"] = "--cwd /"  # Otherwise a task would record the temporary directory.
     pathlib.Path("workflow.yaml").write_text(WORKFLOW)
     pathlib.Path("flow.yaml").write_text(FLOW)
-    with site.server(), both_cells(site, build, clock) as (url, _), site.agent(build, url):
-        site.run(build, CREATE)
-        site.run(build, CREATE_0_4)
+    site.redis_number += 1  # The address identifies the owner of the files, so a check on this machine needs another.
+    files = "store.db.files" if site.kind == "sqlite" else "files"
+    os.mkdir(files)
+    with site.server():
+        create_in_2020(site, build)
+        with both_cells(site, build, clock) as (url, _):
+            with site.agent(build, url):
+                site.run(build, CREATE)
+                site.run(build, CREATE_0_4)
+                create_0_5(site, build)
+            for name in "queued.go", "queued.py":
+                run_queued(site, release, name, "submit")
+            # Otherwise a restored store would wait for the workers of these programs.
+            site.run(build, "dtss workers forget $(dtss workers | cut -f1 | grep -v ^agent)")
+    assert any(pathlib.Path(files).glob("*/owner")), "the file storage has no owner"
     with site.server():
         with both_cells(site, build, clock) as (url, _):
-            responses = record.pinned(looks(site, url, LOOKS + LOOKS_0_4), True)
+            responses = record.pinned(looks(site, url, LOOKS + LOOKS_0_4 + LOOKS_0_5), True)
             responses[USAGE] = site.get(url, USAGE)  # These amounts come from the store.
         if site.kind == "postgres":  # No scheduler is running, so the row is still waiting in the dump.
             site.psql("-c", """SELECT dtss.submit('{"name": "sql", "queue": "sql", "argv": ["true"]}')""")
             dump = site.postgres.control("dump", "--no-owner", "--schema", "dtss")
             # Older versions of psql do not know \restrict.
-            (release / "postgres.sql").write_text(re.sub(r"(?m)^\\(un)?restrict .*\n", "", dump))
-    (release / f"{site.kind}.json").write_text(json.dumps(responses, indent=1) + "\n")
+            pathlib.Path("postgres.sql").write_text(re.sub(r"(?m)^\\(un)?restrict .*\n", "", dump))
+    lines = (f"{json.dumps(path)}:{json.dumps(value, separators=',:')}" for path, value in responses.items())
+    (release / f"{site.kind}.json").write_text("{" + ",\n".join(lines) + "}\n")
     with tarfile.open(release / f"{site.kind}.tar.xz", "w:xz") as archive:
-        for name in ("cell1.db", "ci.old", "ci.token", "gone.token", *site.files()):
+        for name in ("cell1.db", "ci.old", "ci.token", "gone.token", files, *site.files()):
             archive.add(name, filter=without_owner)
     if site.kind == "postgres":
         with site.server(), both_cells(site, build, clock):
@@ -169,22 +271,36 @@ def check_runs(site, url, recorded):
            "tasks": {"all": 2, "succeeded": 2}}], runs, f"{site.kind}.runs")
 
 
+def check_0_5(site, build, release):
+    site.run(build, READ_0_5)
+    site.run(build, STILL_THE_OWNER if site.kind == "sqlite" else TAKE_OVER)
+    site.run(build, READ_0_5)
+    site.run(build, RESUME_0_5)
+    for name in "queued.py", *["queued.go"] * bool(shutil.which("go")):  # make check reports a missing go.
+        output = run_queued(site, release, name, "work")
+        assert output == (release / f"{name}.txt").read_text(), f"{name} printed {output}"
+
+
 def check_store(site, build, release):
     with tarfile.open(release / f"{site.kind}.tar.xz") as archive:
         archive.extractall()
     recorded = json.loads((release / f"{site.kind}.json").read_text())
-    is_0_3 = USAGE not in recorded
+    is_0_3, has_0_5 = USAGE not in recorded, LOOKS_0_5[0] in recorded
     site.env["CWD"] = "" if is_0_3 else "--cwd /"
     site.env["MORE"] = " sql" if site.kind == "postgres" else ""
     with site.server():
         if site.kind == "postgres":
-            site.psql("-f", release / "postgres.sql")
+            site.psql("-f", "postgres.sql" if has_0_5 else release / "postgres.sql")
         with both_cells(site, build) as (url, far):
+            if has_0_5:
+                site.run(build, ACCEPT_CELLS)
             if site.kind == "postgres":
                 until(lambda: (site.get(url, "tasks?name=sql") or {}).get("tasks"), "the waiting row is accepted")
             current = looks(site, url, recorded)
             for listed in current[LOOKS[0]]["tasks"], current["queues"]["queues"]:
                 listed[:] = [item for item in listed if item["name"] != "sql"]
+            for responses in recorded, current:  # PostgreSQL loads groups in no particular order.
+                responses["groups"]["groups"].sort(key=lambda group: group["name"])
             same(recorded, current, site.kind)
             if is_0_3:
                 check_runs(site, far, recorded)
@@ -192,7 +308,9 @@ def check_store(site, build, release):
                 site.run(build, RESUME)
                 if not is_0_3:
                     site.run(build, RESUME_0_4)
-            states = [run["state"] for run in site.get(url, "runs")["runs"]]
+                if has_0_5:
+                    check_0_5(site, build, release)
+            states = [run["state"] for run in site.get(url, "runs")["runs"] if run["workflow"] in ("nightly", "flow")]
             assert states == ["succeeded"] * (2 if is_0_3 else 5), states
             if site.kind == "postgres":
                 check_sql(site, release)
@@ -200,6 +318,7 @@ def check_store(site, build, release):
 
 def main(command, build, release, kind):
     build, release = pathlib.Path(build).resolve(), pathlib.Path(release).resolve()
+    os.environ.setdefault("GOCACHE", str(build / "go/cache"))
     with Deployment(kind, release / "dtssd.conf") as site:
         {"record": record_store, "check": check_store}[command](site, build, release)
 
