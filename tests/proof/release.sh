@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # release.sh: the programs of each release beside today's, as real processes: scheduler, agent and client of either, in every
 # mixture; and the scheduler upgraded while an old agent works. A release is built from the repository's history; where that
-# is not there, it is left out by name. RELEASE=0.4.0 selects one. Exit status 1: something was not as it must be.
+# is not there, it is left out by name. RELEASE=0.5.0 selects one. Exit status 1: something was not as it must be.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
 today=$(cd "$BUILD" && pwd) dir=$(mktemp -d) || exit 1
@@ -104,7 +104,7 @@ wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS
 	source=$2 stage=$3/stage python=$3/python build=$4 code=0
 	# shellcheck source=tests/release/common.sh
 	. tests/release/common.sh
-	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py "$1"/program_app.c "$1"/queued.py; do
+	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py "$1"/program_app.c "$1"/queued.py "$1"/queued.go; do
 		[ ! -e "$file" ] || output_of "$file" "$stage/include" | diff "$(expected_of "$file")" - || code=1
 	done
 	exit $code
@@ -133,7 +133,7 @@ for release in tests/release/${RELEASE:-[0-9]*}; do
 	what="upgrade from $version"
 	upgrade "$old"
 	what="rollback to $version"
-	case $version in 0.[34].*) python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
+	case $version in 0.[12].*) ;; *) python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"

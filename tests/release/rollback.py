@@ -1,13 +1,17 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps usage totals and drain reasons, and cannot hide a pause."""
+"""rollback.py OLD_BUILD NEW_BUILD: an old scheduler keeps usage totals and drain reasons, and cannot hide a pause.
+
+Before 0.5, it refuses a store that has features of 0.5. From 0.5 on, it continues their work, on every kind of store.
+"""
 import contextlib
 import pathlib
-import subprocess
 import sys
 
-from deployment import Deployment
+import stores
+from deployment import KINDS, Deployment, release_of
 from harness import has, until
+from upgrade import Cluster
 
 QUEUE_A_RUN = """
     echo 'tasks: {a: {run: "true"}}' >wf.yaml && dtss schedule add wf --every 24h -f wf.yaml
@@ -94,12 +98,54 @@ def old_member_of_a_paused_cluster_is_reported(old, new):
             until(lambda: site.get(url, "cluster")["paused"] and not warns(url), "the pause is in effect")
 
 
+def pause_survives(old: pathlib.Path, new: pathlib.Path) -> None:
+    with Deployment("sqlite", "/dev/null") as site, site.server():
+        site.env["DTSS_URL"] = "http://" + site.address(0)
+        with site.scheduler(new, 0, None, "--paused"):
+            site.run(new, "dtss submit true")
+        with site.scheduler(old, 0) as url, site.agent(old, url):
+            assert site.get(url, "cluster")["paused"]
+            site.run(old, "dtss cluster resume && dtss wait 1")
+
+
+def features_of_0_5_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
+    """The new release leads and writes. In a cluster, an old standby keeps the gate closed, and then takes over."""
+    with Deployment(kind, "/dev/null") as site, site.server(), contextlib.closing(Cluster(site)) as cluster:
+        pathlib.Path("dtssd.conf").write_text(f"keep = forever\nfiles = {site.dir}/files\n")
+        pathlib.Path("files").mkdir()
+        site.config, site.env["CWD"] = site.dir / "dtssd.conf", "--cwd /"
+        stores.create_in_2020(site, old, *cluster.options(0))
+        if kind == "sqlite":
+            cluster.restart(0, new)
+        else:
+            site.env["DTSS_URL"] = ",".join(cluster.urls)
+            for number, build in (0, old), (1, old), (2, old), (0, new), (1, new):
+                cluster.restart(number, build)
+            if site.get(cluster.urls[2], "cluster")["leader_url"] == cluster.urls[2]:
+                cluster.restart(2, old)
+            assert site.get(cluster.urls[2], "cluster")["leader_url"] in cluster.urls[:2], "the old member leads"
+        with site.agent(new, site.env["DTSS_URL"]):
+            stores.create_0_5(site, new)
+        for number in sorted(cluster.members.keys() - {2}):
+            cluster.restart(number, old)
+        with site.agent(old, site.env["DTSS_URL"]):
+            site.run(old, stores.READ_0_5)
+            site.run(old, stores.RESUME_0_5)
+
+
 if __name__ == "__main__":
     if len(sys.argv) != 3:
         sys.exit(__doc__)
     builds = [pathlib.Path(build).resolve() for build in sys.argv[1:]]
-    for check in main, paused_store_is_refused, changed_priority_is_refused, old_member_of_a_paused_cluster_is_reported:
-        check(*builds)
-    if " 0.3." not in subprocess.check_output([builds[0] / "dtssd", "--version"], text=True):  # It has no queued runs.
+    release = release_of(builds[0])
+    main(*builds)
+    if release >= 5:
+        pause_survives(*builds)
+        for kind in KINDS:
+            features_of_0_5_survive(*builds, kind)
+    else:
+        for check in paused_store_is_refused, changed_priority_is_refused, old_member_of_a_paused_cluster_is_reported:
+            check(*builds)
+    if release == 4:  # 0.3 has no queued runs.
         paused_runs_are_refused(*builds)
         pause_in_a_mixed_cluster_warns(*builds)

@@ -9,7 +9,7 @@ import pathlib
 import sys
 import time
 
-from deployment import Deployment
+from deployment import Deployment, release_of
 from harness import has, until
 
 SETTLE_S = 10  # GATE_SETTLE_MS
@@ -17,9 +17,24 @@ SETTLE_S = 10  # GATE_SETTLE_MS
 FEATURES_0_4 = """
     dtss queue set lab --fair-by owner --max-priority 0 --default-timeout 1h
     dtss submit -f flow.yaml --key {step} && dtss wait --group flow-{step}
-    test "$(dtss runs --state succeeded | wc -l)" = {step}
+    test "$(dtss runs --state succeeded | grep -c ^flow)" = {step}
     dtss cordon --reason step{step} agent1 && dtss workers --json | grep -q step{step} && dtss uncordon agent1
     test "$(dtss usage --by queue --queue lab | cut -f2)" -ge {step}
+"""
+# Likewise for the gate of 0.5. A run waits for its paused schedule until the next step, which may have another leader.
+FEATURES_0_5 = """
+    dtss queue set care --default-retries {step} && id=$(dtss submit --queue care --name held{step} --hold true) && \
+        dtss priority $id -{step} && test "$(dtss ls --name held{step} --columns priority)" = -{step}
+    ! dtss submit --wait --queue care --name strict{step} --strict --if 'echo broken >&2; false' -- true
+    test "$(dtss ls --queue care --warnings --columns warnings | grep -c condition_error)" = {step}
+    dtss submit --wait --queue care --name each{step} --each a b -- echo {{}}{step}
+    test "$(dtss logs --name each{step} | xargs)" = "a{step} b{step}"
+    [ {step} = 1 ] || dtss runs wf$(({step} - 1)) | tail -n 1 | grep -qw queued
+    [ {step} = 1 ] || (dtss schedule resume wf$(({step} - 1)) && dtss wait wf$(({step} - 1)))
+    dtss schedule add wf{step} --every 24h --expect 26h --max-active-runs 1 --on-signal wake{step} -f later.yaml
+    dtss queue pause later && run=$(dtss schedule fire wf{step}) && dtss schedule fire wf{step} && \
+        dtss schedule pause wf{step} && dtss cancel --group "$run" && dtss queue resume later
+    dtss signal wake{step} && test "$(dtss runs --skipped | wc -l)" = {step}
 """
 FLOW = """name: flow
 queue: lab
@@ -33,7 +48,7 @@ tasks:
 class Cluster:
     def __init__(self, site):
         self.site, self.members, self.names = site, {}, []
-        self.has_0_4 = False  # True if the oldest member has the features of 0.4.
+        self.features = []  # The scripts for the features that the oldest member has.
         self.urls = ["http://" + site.address(number) for number in range(3)]
         site.env["DTSS_URL"] = ",".join(self.urls)
 
@@ -61,8 +76,8 @@ class Cluster:
         self.names.append(f"task{len(self.names)}")
         self.site.run(build, f"dtss run --name {self.names[-1]} --key {self.names[-1]} -- true")
         assert self.site.run(build, "dtss ls --queue default --state succeeded --columns name").split() == self.names
-        if self.has_0_4:
-            self.site.run(build, FEATURES_0_4.format(step=len(self.names)))
+        for script in self.features:
+            self.site.run(build, script.format(step=len(self.names)))
 
     def close(self):
         for member in self.members.values():
@@ -70,7 +85,8 @@ class Cluster:
 
 
 def upgrade(site, cluster, old, new):
-    cluster.has_0_4 = " 0.3." not in site.run(old, "dtssd --version")
+    cluster.features = [FEATURES_0_4, FEATURES_0_5][:release_of(old) - 3]
+    pathlib.Path("later.yaml").write_text("queue: later\ntasks: {a: {run: 'true'}}\n")
     pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
         cluster.restart(number, old)
