@@ -80,6 +80,9 @@ func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, co
 	if n := w.j.prefetchLimit(); n > 0 && len(tags) < tagsMax {
 		tags, w.offered = append(tags, prefetchTag+strconv.Itoa(n)), true
 	}
+	if len(tags) < tagsMax { // No task needs this tag, so it comes last. It shows the worker's version.
+		tags = append(tags, "dtss:"+strconv.Itoa(release))
+	}
 	slots, flags := w.slots, uint8(0)
 	if w.orphans > 0 {
 		slots = 0 // another store may give the same fences

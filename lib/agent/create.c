@@ -91,7 +91,7 @@ static int agent_check_config(const struct dtss_agent_config *cfg)
 /* What it says of itself beside its own tags, if those leave room for it. */
 static size_t agent_release_tags(const struct dtss_agent_config *cfg)
 {
-	size_t count = cfg->release < 2 ? 0 : (cfg->release < DTSS_SPEC_RELEASE ? cfg->release : DTSS_SPEC_RELEASE) - 1;
+	size_t count = cfg->release < 2 ? 0 : (cfg->release < DTSS_RELEASE ? cfg->release : DTSS_RELEASE) - 1;
 
 	while (count > 0 && cfg->tag_count + count + (count >= 3 ? CONTAINER_TAGS_MAX : 0) > DTSS_WORKER_TAGS_MAX)
 		count--;

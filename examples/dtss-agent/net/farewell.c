@@ -34,9 +34,9 @@ static int farewell_post(struct dtss_transport *polls, const struct agent_daemon
 	const struct settings *s = d->settings;
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	size_t tag_count = agent_daemon_tags(d, tags);
-	char releases[DTSS_SPEC_RELEASE + 1][DTSS_TAG_LEN_MAX + 1];
+	char releases[DTSS_RELEASE + 1][DTSS_TAG_LEN_MAX + 1];
 
-	for (int release = 2; release <= DTSS_SPEC_RELEASE && tag_count < DTSS_WORKER_TAGS_MAX; release++) {
+	for (int release = 2; release <= DTSS_RELEASE && tag_count < DTSS_WORKER_TAGS_MAX; release++) {
 		(void)snprintf(releases[release], sizeof releases[release], DTSS_TAG_RELEASE "%d", release);
 		tags[tag_count++] = releases[release];
 	}

@@ -56,9 +56,9 @@ SPEC_REQUIRE(DTSS_SPEC_RELEASE_must_be_that_of_the_newest_field,
 	     (0 SPEC_NEWS_MAP(SPEC_RELEASE_BIT)) >> DTSS_SPEC_RELEASE == 1 && DTSS_SPEC_RELEASE <= DTSS_RELEASE);
 
 static const char *const spec_worker_tags[] = { DTSS_TAG_RELEASE_2, DTSS_TAG_RELEASE_3, DTSS_TAG_RELEASE_4,
-						DTSS_TAG_RELEASE "5" };
+						DTSS_TAG_RELEASE "5", DTSS_TAG_RELEASE "6" };
 SPEC_REQUIRE(the_new_release_needs_a_worker_tag,
-	     sizeof spec_worker_tags / sizeof spec_worker_tags[0] >= DTSS_SPEC_RELEASE - 1);
+	     sizeof spec_worker_tags / sizeof spec_worker_tags[0] >= DTSS_RELEASE - 1);
 
 #define SPEC_IF_COMPARED(member, kind, count, bit, release, key, ...) | (uint64_t)SPEC_KEY_##key << (bit)
 #define SPEC_IF_NEEDED(member, kind, count, bit, release, key, worker, ...) | (uint64_t)SPEC_WORKER_##worker << (bit)
@@ -162,7 +162,7 @@ uint32_t spec_release(const struct dtss_task_spec *spec)
 
 const char *spec_worker_tag(uint32_t release)
 {
-	DTSS_ASSERT(release >= 2 && release <= DTSS_SPEC_RELEASE);
+	DTSS_ASSERT(release >= 2 && release <= DTSS_RELEASE);
 	return spec_worker_tags[release - 2];
 }
 

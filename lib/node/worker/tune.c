@@ -8,7 +8,7 @@ void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **
 {
 	size_t all = count;
 
-	for (uint32_t release = 2; release <= DTSS_SPEC_RELEASE && release <= n->cfg.release; release++)
+	for (uint32_t release = 2; release <= n->cfg.release; release++)
 		tags[all++] = spec_worker_tag(release);
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
@@ -27,7 +27,7 @@ int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck)
 	if (count + DTSS_SPEC_RELEASE > DTSS_WORKER_TAGS_MAX)
 		return DTSS_E_FULL;
 	node_enter(node);
-	if (tags == NULL && (tags = keep_array(&node->keep, count + DTSS_SPEC_RELEASE, sizeof *tags)) == NULL)
+	if (tags == NULL && (tags = keep_array(&node->keep, count + DTSS_RELEASE, sizeof *tags)) == NULL)
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; node->local->stuck_tags == NULL && i <= count; i++)
 		tags[i] = i > 0 ? node->cfg.tags[i - 1] : DTSS_TAG_STUCK;

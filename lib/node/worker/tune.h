@@ -10,7 +10,7 @@
  */
 
 /*
- * Replaces the worker's tags. The array needs room for DTSS_SPEC_RELEASE - 1 more, the release tags. It is borrowed
+ * Replaces the worker's tags. The array needs room for DTSS_RELEASE - 1 more, the release tags. It is borrowed
  * until the next call or until the node is closed.
  */
 DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);

@@ -268,7 +268,7 @@ START_TEST(the_stuck_tag_is_added_and_removed)
 		for (size_t at = 0; at < w->tag_count; at++)
 			found += strcmp(w->tags[at], DTSS_TAG_STUCK) == 0;
 		ck_assert_int_eq(found, steps[i]);
-		ck_assert_uint_eq(w->tag_count - (size_t)found, DTSS_SPEC_RELEASE - 1); /* The release tags stay. */
+		ck_assert_uint_eq(w->tag_count - (size_t)found, DTSS_RELEASE - 1); /* The release tags stay. */
 	}
 }
 END_TEST
