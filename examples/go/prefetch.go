@@ -9,6 +9,9 @@ import "time"
 
 const prefetchPoll = 20 * time.Millisecond // between heartbeats, because the scheduler recalls attempts in response to them
 
+// prefetchLong is the duration from which an attempt's end does not wait for other reports, because a crash would repeat its work.
+const prefetchLong = 4 * time.Millisecond
+
 // prefetchLimit returns how many attempts the worker offers to hold beyond its slots.
 func (j *Jobs) prefetchLimit() int {
 	switch n := j.options.Prefetch; {

@@ -162,6 +162,18 @@ func TestAnotherWorkerGetsTheTasksBehindAWaitingHandler(t *testing.T) {
 	}
 }
 
+func TestOnlyTheEndOfABriefAttemptWaitsForOtherReports(t *testing.T) {
+	for took, waits := range map[time.Duration]bool{time.Millisecond: true, 5 * time.Millisecond: false} {
+		w, before := newWorker(&Jobs{}), time.Now()
+		a := &Attempt{ended: make(chan struct{}), listed: 1}
+		a.took = took
+		w.end(a, nil)
+		if !w.news || w.newsAt.Add(briefTask).After(before) != waits {
+			t.Error(took, w.news, w.newsAt)
+		}
+	}
+}
+
 func TestWhenAWorkerOffersToPrefetch(t *testing.T) {
 	for _, c := range []struct{ option, release, tags, want int }{
 		{0, 5, 0, prefetchDefault}, {0, 4, 0, 0}, {7, 4, 0, 7}, {-1, 5, 0, 0}, {0, 5, tagsMax - 1, 0},

@@ -446,6 +446,10 @@ func (w *worker) end(a *Attempt, f *failure) {
 		w.unlisted--
 	}
 	w.advance()
+	if a.took >= prefetchLong {
+		w.newsAt = time.Time{} // The heartbeat is overdue.
+		w.wake()
+	}
 }
 
 // cut makes a detail of at most 255 bytes, of whole characters. A detail cannot contain a NUL.
