@@ -108,10 +108,7 @@ def same_patch(task: Any, call: Packed, job: J) -> J:
     with suppress(Error, TimeoutError), task.queue._submit_deadline():  # The submission itself has succeeded.
         info = cast(Any, job).info()
         theirs = _cleared(_json.loads(_json.attach(info.payload, info.headers.get(UNSET_HEADER))))
-    if mine - theirs and theirs - mine:
-        key = key_of_call(task.name, f"{call.options.key}{sorted(map(repr, mine))}".encode())
-        return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))
-    if mine - theirs:
-        task.shape.warn(next(iter(mine - theirs))[0], f"sets a field to None that is unset in {job}, which has the "
-                        "same unique key; if that matters, give the calls different keys")
-    return job
+    if mine <= theirs:
+        return job
+    key = key_of_call(task.name, f"{call.options.key}{sorted(map(repr, mine))}".encode())
+    return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))

@@ -73,7 +73,7 @@ def test_a_field_that_is_set_to_its_default_keeps_the_key(on_file, Order, option
     first = submit(how, echo, Order(id=1, currency="EUR"))
     assert first.info().payload == b'{"value":{"id":1,"currency":"EUR","note":null}}'
     assert first.info().key in ("k", key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}'))
-    assert [submit(how, echo, order).id for order in (Order(id=1), Order(id=1, note=None))] == [first.id] * 2
+    assert [submit(how, echo, order).id for order in (Order(id=1), Order(id=1, currency="EUR"))] == [first.id] * 2
 
 
 @pytest.mark.parametrize("how, unique", [("submit", True), ("many", True), ("tx", True), ("submit", False),
@@ -93,11 +93,11 @@ def test_a_call_matches_the_job_of_0_5(on_file, Order, how, unique):
             submit(how, echo, Order(id=1, currency="USD"))
 
 
-def test_a_unique_call_that_clears_a_further_field_warns(memory, Order):
-    echo = echo_of(memory, Order, unique=True)
-    echo.submit(Order(id=1))
-    with pytest.warns(RuntimeWarning, match="argument value sets a field to None that is unset in job 1"):
-        echo.submit(Order(id=1, note=None))
+def test_a_unique_call_that_sets_none_matches_the_job_of_0_4(on_file, Order):
+    key = key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}')
+    old = foreign(on_file, "echo0(value)", b'{"value":{"id":1,"currency":"EUR","note":null}}', "dtss:typed", key=key,
+                  unique=True, headers={"dtss-converted": "value"})
+    assert echo_of(on_file, Order, unique=True).submit(Order(id=1, note=None)).id == old.id
 
 
 @pytest.mark.parametrize("unique", [False, True])

@@ -85,10 +85,10 @@ def test_equal_arguments_have_the_keys_of_release_0_4(on_file, pydantic):
 
 def test_patches_that_clear_different_fields_are_different_jobs(on_file, pydantic):
     Patch = pydantic.create_model("Patch", name=(Optional[str], None), mail=(Optional[str], None))
-    echo, calls = echo_of(on_file, Patch), [{"name": None}, {"mail": None}]
+    echo, calls = echo_of(on_file, Patch), [{}, {"name": None}, {"mail": None}, {"name": None, "mail": None}]
     jobs = [echo.options(unique=True).submit(Patch(**fields)) for fields in calls * 2]
-    assert [job.id for job in jobs] == [1, 2] * 2
-    got = [finish(job) for job in jobs[:2]]
+    assert [job.id for job in jobs] == [1, 2, 3, 4] * 2
+    got = [finish(job) for job in jobs[:4]]
     assert [(getattr(each, "model_dump", None) or each.dict)(exclude_unset=True) for each in got] == calls
 
 
