@@ -9,8 +9,8 @@ import pathlib
 import sys
 
 import stores
-from deployment import KINDS, Deployment, release_of
-from harness import has, until
+from deployment import ADMIN, KINDS, Deployment, release_of
+from harness import Client, has, until
 from upgrade import Cluster
 
 QUEUE_A_RUN = """
@@ -121,8 +121,9 @@ def features_of_0_5_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> 
             site.env["DTSS_URL"] = ",".join(cluster.urls)
             for number, build in (0, old), (1, old), (2, old), (0, new), (1, new):
                 cluster.restart(number, build)
-            if site.get(cluster.urls[2], "cluster")["leader_url"] == cluster.urls[2]:
-                cluster.restart(2, old)
+            cluster.members.pop(2).close()
+            until(lambda: any(Client(url, site, ADMIN).leads() for url in cluster.urls[:2]), "a new member leads")
+            cluster.restart(2, old)
             assert site.get(cluster.urls[2], "cluster")["leader_url"] in cluster.urls[:2], "the old member leads"
         with site.agent(new, site.env["DTSS_URL"]):
             stores.create_0_5(site, new)
