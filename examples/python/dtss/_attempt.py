@@ -250,7 +250,7 @@ class Attempt:
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
-                           delay_ms=round(error.seconds * 1000))
+                           delay_ms=round(error.seconds * 1000), has_steps=bool(self._steps and self._steps.offset))
         if isinstance(error, Retry):
             log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
             return Outcome(exit_code=1, detail=str(error), trace=traceback.format_exc(),

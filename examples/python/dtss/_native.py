@@ -184,6 +184,7 @@ class Outcome(NamedTuple):
     delay_ms: int = 0
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
     signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
+    has_steps: bool = False  # A snoozing attempt has recorded steps, which a worker does not see of a child process.
 
     @property
     def succeeded(self) -> bool:
@@ -623,6 +624,7 @@ class Hub:
                                    circumstance=outcome.circumstance, message=detail or None)
         if outcome.control:
             _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
+            how.has_stored = outcome.has_steps
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
     def end_and_take(self, work: Work, outcome: Outcome) -> Optional[Work]:

@@ -154,3 +154,27 @@ def test_log_records_carry_the_job(memory, caplog):
     logging.getLogger("app").warning("outside")
     assert [(record.dtss_job, record.dtss_task, record.dtss_attempt) for record in caplog.records] == [
         (1, "plain", 1), (2, "coroutine", 1), (None, None, None)]
+
+
+@pytest.mark.parametrize("runner", ["threads=1", "processes=1"])
+def test_a_step_is_not_repeated_after_a_snooze(place, runner):
+    place.write("app.py", """
+        import dtss
+        q = dtss.open("jobs.db")
+
+        @q.step
+        def charge():
+            with open("charges", "a") as file:
+                file.write("x")
+
+        @q.task
+        def pay():
+            charge()
+            if q.job(dtss.current().job).info().snoozes < 2:
+                raise dtss.Snooze(0.001)
+    """)
+    assert place.run(f"""
+        job = pay.submit()
+        q.work({runner}, until_idle=True)
+        print(job.state, job.info().snoozes, open("charges").read())
+    """) == "succeeded 2 x\n"
