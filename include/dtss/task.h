@@ -236,7 +236,7 @@ struct dtss_task_spec {
 	const char *items;
 };
 
-/* The newest release that has added a field to a task. Workers have a tag for each release from 2 to this one. Since 0.5. */
+/* The newest release that has added a field to a task. Since 0.5. */
 #define DTSS_SPEC_RELEASE 5
 
 /* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */

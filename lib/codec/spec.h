@@ -62,7 +62,7 @@ void spec_strip_for_client(struct dtss_task_spec *spec, uint32_t release);
 void spec_strip_for_worker(struct dtss_task_spec *spec, uint32_t release);
 /* Returns the oldest release for which spec_strip_for_worker() keeps all of an encoded task whose checksum was verified. */
 uint32_t spec_optional_release(const void *spec, size_t len);
-/* Returns the tag of the workers of a release from 2 to DTSS_SPEC_RELEASE. */
+/* Returns the tag of the workers of a release from 2 to DTSS_RELEASE. */
 const char *spec_worker_tag(uint32_t release);
 /* Returns 1 if an encoded specification of this length is too large for releases before 0.4. */
 static inline int spec_is_large(size_t len)
