@@ -7,10 +7,13 @@ static struct meter meter_read(const struct dtss_sched *s, const struct task *t)
 	const struct pool_requirement *needs = &t->lane->requirement->pool;
 	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
 	struct meter m = { .spec = task_spec(t), .spec_len = t->spec_len, .queue = t->queue->name->text };
+	/* S53: a prefetched attempt that was lost before its start was reported stays in the history, but was not metered. */
+	const int follows_unmetered = t->attempt_count == 2 && prefetch_unstarted(t->tries->at) &&
+				      t->tries->at->cause == DTSS_CAUSE_LOST && sched_since(s, RULES_0_6);
 
 	m.granted_ns = a->granted_ns;
 	m.ended_ns = a->ended_ns;
-	m.is_first = t->attempt_count == 1 && task_kin(t)->links.snoozes == 0;
+	m.is_first = (t->attempt_count == 1 || follows_unmetered) && task_kin(t)->links.snoozes == 0;
 	for (uint32_t i = 0; i < needs->resource_count; i++) {
 		const char *name = s->resources.at[needs->resources[i].resource]->text;
 

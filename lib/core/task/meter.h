@@ -17,7 +17,7 @@ struct meter {
 	int64_t granted_ns, ended_ns;
 	uint64_t cpu_milli, memory_bytes, gpus; /* reserved */
 	uint64_t cpu_ms;                        /* measured */
-	int is_first;                           /* 1: It is its task's first attempt. */
+	int is_first;                           /* 1: It is its task's first metered attempt. */
 };
 
 struct task;

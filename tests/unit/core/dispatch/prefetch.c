@@ -178,9 +178,16 @@ START_TEST(a_pause_a_cordon_or_a_hold_applies_to_prefetched_tasks)
 }
 END_TEST
 
+static int count_first(void *count, const struct meter *m)
+{
+	*(int *)count += m->is_first;
+	return 0;
+}
+
 START_TEST(a_crash_counts_only_against_the_started_task)
 {
 	const dtss_task_id id = plain();
+	int uncounted_tasks = 0;
 
 	if (_i == 1)
 		engine_restart(&e);
@@ -194,6 +201,8 @@ START_TEST(a_crash_counts_only_against_the_started_task)
 	ck_assert_uint_eq(engine_view(&e, running).attempt_count, 2);
 	ck_assert_uint_eq(engine_view(&e, id).attempt_count, 2); /* It may have run without a report. */
 	ck_assert_uint_eq(engine_view(&e, id).failed_count, 0);
+	ck_assert_int_eq(meter_each_live(e.s, e.now, count_first, &uncounted_tasks), 0);
+	ck_assert_int_eq(uncounted_tasks, 1); /* S52: only the started task has had a metered attempt. */
 }
 END_TEST
 
