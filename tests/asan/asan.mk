@@ -18,8 +18,8 @@ in_asan_build = $(sanitized_make) BUILD=$(asan_build) CFLAGS='$(ASAN_CFLAGS) -fs
 
 # The edges, where our code meets processes, files and other languages. These suites run only programs, so an ordinary
 # test runner serves, and the Python package and the C++ program use the instrumented library.
-asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli_apply story/share story/wrappers story/python \
-	story/app story/app_cluster)
+asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli_apply story/cli_earlier story/share \
+	story/wrappers story/python story/app story/app_cluster)
 $(eval $(call runner_rules,-asan,$(asan_suites),programs))
 asan-programs: stage
 	@+$(in_asan_build) $(addprefix $(asan_build)/,dtssd dtss dtss-agent probe supervise wrapper-cpp wrapper-python app-member \

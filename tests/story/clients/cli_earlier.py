@@ -65,9 +65,9 @@ def reading_an_incomplete_array_warns():
     s = start_with_removed_index()
     for command in ["logs", "--array", 1], ["logs", "--group", "g"], ["logs", "-f", 1], ["artifacts", 1]:
         has(s.spawn(*command).finish()[1], "warning: the output is incomplete, because 1 of the 3 indices of array 1")
-    for dependent in ["--after", 1], ["--array", "1", "--after", "each:1"]:
+    for dependent, index in (["--after", 1], ""), (["--array", "1", "--after", "each:1"], "[1]"):
         task = s.dtss("submit", "--wait", *dependent, "true").strip()
-        has(s.dtss("logs", "--stderr", task + "[1]" * ("--array" in dependent)), "warning: indices of array 1 were removed")
+        has(s.dtss("logs", "--stderr", task + index), "warning: indices of array 1 were removed")
     task = s.dtss("submit", "--wait", "--array", "0", "--after", "each:1", "true").strip()
     same(s.dtss("logs", "--stderr", task + "[0]"), "")
 

@@ -20,7 +20,7 @@ START_TEST(commands_of_earlier_releases_keep_working)
 {
 	char command[256];
 
-	snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE/tests/story/cli/cli_earlier.py\" %s",
+	snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE/tests/story/clients/cli_earlier.py\" %s",
 		 scenarios[_i]);
 	outside_ok(command, "");
 }
