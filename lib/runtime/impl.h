@@ -10,12 +10,11 @@
 #else
 #define HUB_CLOCK CLOCK_MONOTONIC
 #endif
-#define HUB_ALIGN 16    /* suits any type, as a block from malloc() does */
-#define HUB_WAITERS 256 /* lists of those who wait for a task, by its number */
-#define HUB_GATHER_NS                                                                                                  \
-	2000000              /* While prefetched work is at hand, the ends of brief attempts wait so long for others. */
-#define HUB_BRIEF_MS 2       /* An attempt that ends within this time reports its start with its end. */
-#define HUB_UNWATCH_TURNS 64 /* After so many turns without a waiter, the hub stops receiving events. */
+#define HUB_ALIGN 16          /* suits any type, as a block from malloc() does */
+#define HUB_WAITERS 256       /* lists of those who wait for a task, by its number */
+#define HUB_GATHER_NS 2000000 /* While prefetched work is at hand, brief attempts report this late. */
+#define HUB_BRIEF_MS 2        /* An attempt that ends within this time reports its start with its end. */
+#define HUB_UNWATCH_TURNS 64  /* After so many turns without a waiter, the hub stops receiving events. */
 
 /* A list that a keep function builds. */
 struct hub_found {
