@@ -44,9 +44,9 @@
 enum timer_owner { TIMER_TASK = 0, TIMER_WORKER = 1, TIMER_YOUNG = 2, TIMER_KEY = 3 };
 
 struct requirement {
-	struct pool_requirement pool;  /* first: its tags and resources stand behind this block's end */
-	struct heap_node *lines[2][2]; /* heaps of those that have tasks, by [aged][weighted] */
-	uint64_t first_id;             /* its key in the dispatch heap, with first_priority */
+	struct pool_requirement pool;   /* first: its tags and resources stand behind this block's end */
+	struct heap_node *lines[2][2];  /* heaps of those that have tasks, by [aged][weighted] */
+	struct ready_place first_place; /* its key in the dispatch heap, with first_priority */
 	int32_t first_priority;
 	uint64_t hash;
 	uint32_t refs;
@@ -163,8 +163,9 @@ struct tries {
 	uint64_t due_ns;                     /* mono: end of the backoff */
 	int64_t due_since_ns;
 	uint64_t due_wait_ns;
-	uint64_t wall_offset;      /* wall - mono, to which its instants belong: wall.c */
-	struct progress *progress; /* of the live attempt; volatile, and NULL until it reports any */
+	uint64_t back_after, back_turn; /* its struct ready_place while ready.came_back is set */
+	uint64_t wall_offset;           /* wall - mono, to which its instants belong: wall.c */
+	struct progress *progress;      /* of the live attempt; volatile, and NULL until it reports any */
 	uint64_t avoid_ns;         /* mono: until when the ready task waits for a better worker, or 0; see avoid.c */
 	struct avoiders *avoiders; /* NULL: it is not diverted for that reason */
 	uint32_t listed;           /* its worker's listing that listed it last */

@@ -122,6 +122,12 @@ int draw_is_bounded(const struct sim *s)
 	return !s->cfg.sched && !s->sweep.on && !s->shared.on && s->sched_cfg.seed % 29 == 17;
 }
 
+/* In one run of 11, a service that half of the jobs call is down, and there are few workers. This is not drawn either. */
+int draw_has_outage(const struct sim *s)
+{
+	return !s->cfg.sched && !s->sweep.on && s->sched_cfg.seed % 11 == 4;
+}
+
 static void draw_config(struct sim *s)
 {
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };
@@ -208,6 +214,8 @@ void draw_all(struct sim *s)
 		draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, DTSS_SIM_WORKERS_MAX)); /* often few */
 	if (draw_is_brief(s))
 		s->worker_count = 1 + (s->worker_count - 1) % 3;
+	if (draw_has_outage(s))
+		s->worker_count = 1 + (s->worker_count - 1) % 2;
 	if (s->sweep.on)
 		s->worker_count = SIM_WORKERS_MAX;
 	s->client_count = draw_up_to(s, cfg->clients_max, SIM_CLIENTS_MAX);

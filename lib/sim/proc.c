@@ -85,6 +85,11 @@ static int proc_fails_in_sweep(const struct sim *s, uint32_t worker, uint64_t ta
 	return task % 10 < s->sweep.bad_tasks || (worker == SIM_WORKERS_MAX - 1 && s->sweep.bad_worker);
 }
 
+static int proc_meets_outage(const struct sim *s, const struct sim_proc *p, const struct dtss_task_spec *spec)
+{
+	return s->faults_on && draw_has_outage(s) && p->task % 2 == 0 && !spec->run_if && !spec->run_unless;
+}
+
 struct dtss_outcome proc_pack(struct dtss_typed_outcome o)
 {
 	char text[DTSS_DETAIL_LEN_MAX + 1];
@@ -152,6 +157,8 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 		p->exit_code = 1;
 	if (!p->exit_code)
 		p->exit_code = client_flow_status(s, spec, p->fence);
+	if (!p->exit_code && proc_meets_outage(s, p, spec))
+		p->exit_code = p->task % 8 == 0 ? 1 : 3; /* The second one mostly snoozes; see proc_control(). */
 	p->is_check = spec->run_if || spec->run_unless || spec->check_every_ms;
 	judge_check_started(s, p->fence, spec);
 	if (spec->timeout_ms && sim_fault(s, DTSS_SIM_FAULT_HANGS))

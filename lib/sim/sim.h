@@ -431,6 +431,7 @@ void sim_violate(struct sim *s, const char *id, const char *text, uint64_t a, ui
 /* draw.c: what is drawn anew for each seed */
 int draw_is_fair(const struct sim *s);
 int draw_is_brief(const struct sim *s);
+int draw_has_outage(const struct sim *s); /* 1: jobs that keep failing or snoozing compete with fresh ones */
 int draw_is_bounded(const struct sim *s); /* 1: the store reports a size limit, and is often near it */
 void draw_all(struct sim *s);
 void draw_rates(struct sim *s, uint32_t first, uint32_t end); /* of these classes of faults */

@@ -20,7 +20,7 @@ static int heap_before(const struct requirement *a, const struct requirement *b)
 {
 	if (a->first_priority != b->first_priority)
 		return a->first_priority > b->first_priority;
-	return a->first_id < b->first_id; /* S21 */
+	return ready_place_before(a->first_place, b->first_place); /* S21 */
 }
 
 static void heap_put(struct dtss_sched *s, size_t at, struct requirement *n)
@@ -126,7 +126,7 @@ void dispatch_changed(struct dtss_sched *s, struct requirement *n)
 		return;
 	}
 	n->first_priority = t->ready.priority;
-	n->first_id = t->ready.id;
+	n->first_place = ready_place(&t->ready);
 	if (n->parked)
 		return;
 	if (!n->heap_at) {

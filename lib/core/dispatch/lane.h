@@ -13,7 +13,7 @@
  *      requirement     tasks that fit on the same workers; parked as a whole if none has room   dispatch.c
  *        └ line        those of one queue, ordered by the queue's share                         line.c
  *           └ lane     those of one tenant (fair key), ordered by the tenant's share            line.c
- *              └ task  by priority, then ID                                                     ready.c
+ *              └ task  by priority, then place                                                  ready.c
  *
  * With ageing, every line and lane has a twin for its aged tasks. Only parties (fair.c) hold state that affects a decision.
  * Everything else here can be rebuilt from the tasks.
@@ -84,8 +84,8 @@ struct line {
 	struct heap_node **listed;          /* the heap of its requirement that it is in; NULL: none */
 	struct heap_node *by_age, *by_turn; /* its other lanes that have tasks */
 	struct queue *queue;
-	struct task *first; /* by priority and ID */
-	uint64_t first_id;  /* These two save a cache miss in each comparison. */
+	struct task *first;             /* by priority and place */
+	struct ready_place first_place; /* These two save a cache miss in each comparison. */
 	int32_t first_rank;
 	uint8_t aged;
 	uint8_t unordered; /* 1: it counts in fair_state.unordered */

@@ -26,7 +26,8 @@ static inline int line_older(const struct heap_node *a, const struct heap_node *
 {
 	const struct line *x = HEAP_OWNER(struct line, node, a), *y = HEAP_OWNER(struct line, node, b);
 
-	return x->first_rank != y->first_rank ? x->first_rank > y->first_rank : x->first_id < y->first_id;
+	return x->first_rank != y->first_rank ? x->first_rank > y->first_rank :
+						ready_place_before(x->first_place, y->first_place);
 }
 
 static int line_sooner(const struct heap_node *a, const struct heap_node *b)
@@ -83,7 +84,7 @@ static inline void lane_head_changed(struct dtss_sched *s, struct lane *lane)
 		return;
 	line->first = first;
 	if (first != NULL) {
-		line->first_id = first->ready.id;
+		line->first_place = ready_place(&first->ready);
 		line->first_rank = ready_rank(&first->ready);
 	}
 	line_resort(s, line);

@@ -4,10 +4,10 @@
 /*
  * S21: the next task is chosen in two steps.
  *
- *   1. The queue: by priority, then by share, then by the ID of its oldest task. Fair keys play no part in this step.
- *   2. The tenant within that queue: by usage, then by ID.
+ *   1. The queue: by priority, then by share, then by the place of its first task. Fair keys play no part in this step.
+ *   2. The tenant within that queue: by usage, then by place.
  *
- * An aged task competes as if it had the highest priority among the candidates, and it wins where the ID would decide.
+ * An aged task competes as if it had the highest priority among the candidates, and it wins where the place would decide.
  * Ageing therefore never overrides the fair share.
  */
 static int compare_shares(const struct dtss_sched *s, const struct task *a, const struct task *b)
@@ -32,7 +32,7 @@ static int order_before(const struct task *a, const struct task *b, int fairness
 		return a->ready.priority > b->ready.priority;
 	if (fairness != 0)
 		return fairness < 0;
-	return a->ready.aged != b->ready.aged ? a->ready.aged : a->ready.id < b->ready.id;
+	return a->ready.aged != b->ready.aged ? a->ready.aged : ready_earlier(&a->ready, &b->ready);
 }
 
 int order_by_share(const struct dtss_sched *s, const struct task *a, const struct task *b)

@@ -7,7 +7,7 @@
 
 /*
  * Nearly every task comes with the greatest id so far and leaves as the first: for these there is a list for each of a
- * few priorities. Whatever does not fit at the tail of one (it was retried, released or delayed, or its priority has
+ * few priorities. Whatever does not fit at the tail of one (it was lost, released or delayed, or its priority has
  * no list) goes into a tree. The head is the best among the heads of the lists and the first of the tree.
  *
  *   lists   priority 9:   17 <-> 20 <-> 21          tree         (0, 5)
@@ -16,7 +16,7 @@
  *
  *   head: (9, 3)
  *
- * The tree is a treap (Seidel, Aragon: Randomized Search Trees, 1996): ordered by (priority, id), a heap by a hash of
+ * The tree is a treap (Seidel, Aragon: Randomized Search Trees, 1996): ordered by (priority, place), a heap by a hash of
  * the id, so its depth is logarithmic but for an adversary who chooses ids, which the engine gives. Lists and tree use
  * the same two links in the tasks, 16 bytes: a push cannot fail, and a remove leaves nothing behind.
  */
@@ -97,7 +97,7 @@ static void ready_tree_remove(struct ready *q, struct ready_item *item)
 static void ready_list_append(struct ready_list *l, struct ready_item *item)
 {
 	DTSS_ASSERT(l->head == NULL || l->priority == ready_rank(item));
-	DTSS_ASSERT(l->head == NULL || l->tail->id < item->id);
+	DTSS_ASSERT(l->head == NULL || ready_earlier(l->tail, item));
 	item->lower = l->tail;
 	item->higher = NULL;
 	if (l->head != NULL)
@@ -126,7 +126,7 @@ static void ready_list_remove(struct ready_list *l, struct ready_item *item)
 
 /*
  * Returns a list that the item can be appended to, or READY_LISTS. A priority may have two lists, because tasks that return
- * from a limit or a backoff mostly do so in the order of their IDs.
+ * from a limit or a delay mostly do so in the order of their IDs.
  */
 static size_t ready_list_for(const struct ready *q, const struct ready_item *item)
 {
@@ -136,7 +136,7 @@ static size_t ready_list_for(const struct ready *q, const struct ready_item *ite
 		const struct ready_list *l = &q->lists[i];
 
 		if (l->head != NULL && l->priority == ready_rank(item)) {
-			if (item->id > l->tail->id)
+			if (ready_earlier(l->tail, item))
 				return i;
 			passed++;
 		}
@@ -153,7 +153,7 @@ void ready_push(struct ready *q, struct ready_item *item)
 	DTSS_ASSERT(item->queued == 0);
 	if (i < READY_LISTS) {
 		ready_list_append(&q->lists[i], item);
-		item->queued = (uint16_t)(i + 1);
+		item->queued = (uint8_t)(i + 1);
 	} else {
 		ready_tree_insert(q, item);
 		item->queued = READY_IN_TREE;

@@ -167,7 +167,7 @@ static struct task *overtaken_owner(const struct order *o, const struct task *t)
 			struct task *large = line_next_tenant(each->line);
 
 			if (large != NULL && !fair_hides(t->queue, lane->requirement) && order_by_tenant(large, t) &&
-			    (best == NULL || large->ready.id < best->ready.id) && is_overtaken(o, large))
+			    (best == NULL || ready_earlier(&large->ready, &best->ready)) && is_overtaken(o, large))
 				best = large;
 		}
 	}

@@ -19,8 +19,9 @@ static int position_count(struct position *p, const struct task *other)
 
 	p->ahead += other->state == DTSS_TASK_READY &&
 		    (other->ready.priority != mine->priority ? other->ready.priority > mine->priority :
-							       other->ready.id < mine->id);
-	return p->ahead < DTSS_POSITION_MAX && (++p->seen < DTSS_POSITION_MAX || other->ready.id < mine->id);
+							       ready_earlier(&other->ready, mine));
+	return p->ahead < DTSS_POSITION_MAX &&
+	       (++p->seen < DTSS_POSITION_MAX || other->ready.id < ready_place(mine).after);
 }
 
 static void position_in_key(struct position *p, const struct limiter *g)

@@ -183,6 +183,16 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	return error;
 }
 
+static int restore_place(struct task *t, struct wire_in *in)
+{
+	if (t->state != DTSS_TASK_READY || !t->attempt_count)
+		return DTSS_E_CORRUPT;
+	t->ready.came_back = 1;
+	t->tries->back_after = wire_get64(in);
+	t->tries->back_turn = wire_get64(in);
+	return 0;
+}
+
 static int restore_task(struct dtss_sched *s, struct wire_in *in)
 {
 	struct task *t = restore_find(s, wire_get64(in));
@@ -202,9 +212,11 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	deps = wire_get32(in);
 	flags = wire_get8(in);
 	r->wall_offset = s->wall_offset;
-	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID);
+	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID | SNAPSHOT_TASK_BACK);
 	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
+	if (news & SNAPSHOT_TASK_BACK && restore_place(t, in) != 0)
+		return DTSS_E_CORRUPT;
 	if (none.renewed_ns | none.phase_ns | none.due_ns | none.listed)
 		return DTSS_E_CORRUPT; /* it was never tried */
 	a = task_live(t);

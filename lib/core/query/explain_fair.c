@@ -114,12 +114,12 @@ static void explain_order(struct dtss_sched *s, struct dtss_time now, const stru
 	}
 }
 
-/* A task that polls keeps its place in the order, so enough of them can starve the very task that they wait for. */
+/* Enough tasks that poll at a higher priority can starve the very task that they wait for. */
 static void explain_polling(const struct dtss_sched *s, const struct task *t, struct sentence *out)
 {
 	for (const struct worker *w = s->first_worker; w != NULL; w = w->next) {
 		if (w->live == NULL || task_kin(w->live)->links.snoozes < 2 ||
-		    !ready_before(&w->live->ready, &t->ready) ||
+		    w->live->ready.priority <= t->ready.priority ||
 		    !pool_matches(&w->entry, &t->lane->requirement->pool) ||
 		    !pool_serves(&w->entry, &t->lane->requirement->pool))
 			continue;
@@ -128,6 +128,18 @@ static void explain_polling(const struct dtss_sched *s, const struct task *t, st
 		sentence_add(out, ", go first each time; lower their priority or set ageing_ms");
 		return;
 	}
+}
+
+/* S68: the user may wonder why a task with a higher ID and the same priority goes first. */
+static void explain_comeback(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct sentence *out)
+{
+	const struct order o = { s, now, is_rival, t, 1 };
+	const struct task *next = order_choose(&o);
+
+	if (next == NULL || next->ready.id <= t->ready.id || ready_rank(&next->ready) != ready_rank(&t->ready))
+		return;
+	if (ready_earlier(&next->ready, &t->ready))
+		sentence_add(out, "; after its last attempt, the task went behind those that were already ready");
 }
 
 void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct sentence *out)
@@ -143,6 +155,8 @@ void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task 
 	}
 	if (s->cfg.ageing_ms != 0 || s->fair.shares.parties > 1 || t->queue->fair.tenants.parties > 1)
 		explain_order(s, now, t, out);
+	if (t->ready.came_back)
+		explain_comeback(s, now, t, out);
 	if (s->cfg.ageing_ms == 0)
 		explain_polling(s, t, out);
 	if (s->cfg.reserve_ms != 0 && !t->ready.starved && t->lane->requirement->pool.resource_count > 0) {

@@ -169,6 +169,20 @@ void *ids_next(const struct ids *t, uint64_t after)
 	return after == UINT64_MAX ? NULL : ids_walk(t, &at);
 }
 
+void *ids_first_between(const struct ids *t, uint64_t low, uint64_t high)
+{
+	uint64_t id = low < t->first_page * IDS_PAGE ? t->first_page * IDS_PAGE : low;
+
+	while (id < high && id / IDS_PAGE - t->first_page < t->page_count) {
+		const struct ids_page *p = t->pages[id / IDS_PAGE - t->first_page];
+
+		if (p && p->at[id % IDS_PAGE])
+			return p->at[id % IDS_PAGE];
+		id = p ? id + 1 : (id / IDS_PAGE + 1) * IDS_PAGE;
+	}
+	return NULL;
+}
+
 /* The page with that number if it may have what is wanted, or NULL. */
 static const struct ids_page *ids_promising(const struct ids *t, const struct ids_wanted *wanted, uint64_t number)
 {

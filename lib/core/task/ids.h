@@ -42,6 +42,8 @@ int ids_reserve(struct ids *t, const struct dtss_mem *mem, uint64_t first, uint6
 void ids_set(struct ids *t, uint64_t id, void *item); /* in place of the one that was there, if any */
 void ids_clear(struct ids *t, const struct dtss_mem *mem, uint64_t id);
 void *ids_next(const struct ids *t, uint64_t after); /* the item with the smallest id above after, or NULL */
+/* Returns the item with the lowest ID from low up to but excluding high, or NULL. */
+void *ids_first_between(const struct ids *t, uint64_t low, uint64_t high);
 /* The item with the smallest id from *at on, or NULL; *at is then behind it. To walk many: the next is found without
  * waiting for what is known only to the item. */
 void *ids_walk(const struct ids *t, uint64_t *at);

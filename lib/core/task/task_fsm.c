@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/comeback.h"
 #include "core/dispatch/fair.h"
 #include "core/engine.h"
 #include "core/dispatch/avoid.h"
@@ -58,6 +59,17 @@ static void fsm_count(struct dtss_sched *s, struct task *t, uint32_t from, uint3
 		t->queue->waiting++;
 }
 
+static void fsm_leave_ready(struct dtss_sched *s, struct task *t)
+{
+	dispatch_unqueue(s, t);
+	fair_count_ready(s, t, -1);
+	if (avoid_waits(t))
+		avoid_end(s, t);
+	if (t->ready.aged || t->ready.starved)
+		starve_end(s, t);
+	t->ready.came_back = 0;
+}
+
 void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t to, uint32_t cause)
 {
 	struct attempt *a = t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
@@ -69,14 +81,8 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	DTSS_ASSERT(!t->done);
 	if (t->tries && ends)
 		wall_note(s, now, t);
-	if (from == DTSS_TASK_READY) {
-		dispatch_unqueue(s, t);
-		fair_count_ready(s, t, -1);
-		if (avoid_waits(t))
-			avoid_end(s, t);
-		if (t->ready.aged || t->ready.starved)
-			starve_end(s, t);
-	}
+	if (from == DTSS_TASK_READY)
+		fsm_leave_ready(s, t);
 	fsm_count(s, t, from, to, ends);
 	tally_move(now, t, from, to);
 	t->state = (uint8_t)to;
@@ -120,8 +126,10 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 	if (t->kin && t->kin->array)
 		array_moved(s, t, from);
 	if (to == DTSS_TASK_READY) {
-		if (a)
+		if (a) {
+			comeback_begin(s, t);
 			avoid_begin(s, now, t);
+		}
 		fair_count_ready(s, t, 1);
 		dispatch_queue(s, t);
 	}

@@ -89,6 +89,17 @@ struct judge_fair_task {
 	uint64_t ready_gift;    /* after how many assignments */
 };
 
+/* See flow/judge_comeback.c. */
+struct judge_comeback {
+	uint8_t is_due;     /* Its last attempt has failed or snoozed, so it goes to the back when it becomes ready. */
+	uint8_t is_back;    /* It is ready, and has done so. */
+	uint8_t is_loaded;  /* A later leader has derived its place from the records. */
+	uint64_t low, high; /* bounds of the last ID that is ahead of it */
+	uint64_t seq;       /* the event that made it ready */
+	int64_t due_wall;   /* the stored end of its backoff */
+	uint32_t overtakes_left; /* how many more tasks that came back may be assigned before it */
+};
+
 struct judge_fair {
 	uint64_t lead_ns;                             /* when the leader began, on its monotonic clock; 0: not known */
 	uint64_t served[SIM_QUEUES + 1][SIM_TENANTS]; /* the last assignment under this leader; 0: none */
@@ -211,6 +222,7 @@ struct judge_task {
 	uint64_t spec_hash, asked_hash; /* of its specification: as it is stored, and as its client asked for it */
 	struct judge_policy policy;
 	struct judge_fair_task fair;
+	struct judge_comeback comeback;
 	struct judge_keys keys;
 	struct judge_flow flow;
 	struct judge_loss_task loss;

@@ -187,9 +187,10 @@ static void attempt_wait(struct judge_task *t, int counted)
 		return;
 	}
 	for (n = 1; n < t->failed && wait < cap; n++) {
-		uint64_t next = wait / 1000 * p->multiplier_milli;
+		const uint64_t whole = wait / 1000 * p->multiplier_milli;
+		const uint64_t next = whole + wait % 1000 * p->multiplier_milli / 1000;
 
-		wait = next / p->multiplier_milli == wait / 1000 && next < cap ? next : cap;
+		wait = whole / p->multiplier_milli == wait / 1000 && next < cap ? next : cap;
 	}
 	t->wait_low_ns = wait - wait / 1000000;
 	t->wait_high_ns = p->jitter ? wait + wait / 4 : wait;
@@ -342,6 +343,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	static const struct dtss_outcome rejected = { .cause = DTSS_CAUSE_REJECTED };
 	const struct dtss_outcome *o = f ? &f->record : &lost;
 	const uint32_t lost_before = t->lost;
+	const int was_condition = t->flow.needs_condition;
 	uint32_t to;
 	int is_excused;
 
@@ -386,6 +388,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 				    (uint64_t)e->to << 8 | to);
 		if (to == DTSS_TASK_DELAYED)
 			attempt_backs_off(s, t, e);
+		t->comeback.is_due = to == DTSS_TASK_DELAYED && judge_goes_to_back(t, o, was_condition);
 		attempt_probe(s, t, o, to);
 	}
 	judge_loss_ended(s, t, o);

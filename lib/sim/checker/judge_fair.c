@@ -131,14 +131,14 @@ static int tenant_is_ahead(struct sim *s, const struct judge_task *u, const stru
 	return *tenant_served(s, t) > *tenant_served(s, u) && *tenant_served(s, t) > u->fair.ready_gift;
 }
 
-/* Of two tasks that compete at the same priority, an aged one goes first, and then the lower ID. */
+/* Of two tasks that compete at the same priority, an aged one goes first, and then the earlier place. */
 static int is_older(const struct sim *s, uint64_t u_id, uint64_t t_id)
 {
 	const struct judge_task *u = &s->judge.tasks[JUDGE_AT(u_id)], *t = &s->judge.tasks[JUDGE_AT(t_id)];
 
 	if (!may_be_aged(s, t))
-		return is_aged(s, u) || u_id < t_id;
-	return is_aged(s, u) && u_id < t_id;
+		return is_aged(s, u) || judge_is_earlier(u, t);
+	return is_aged(s, u) && judge_is_earlier(u, t);
 }
 
 /* The queue of t may owe its turn to a task of another tenant. */
@@ -171,6 +171,16 @@ int judge_fair_ahead(struct sim *s, uint64_t u_id, uint64_t t_id)
 	if (!same_queue(u, t))
 		return is_older_than_queue(s, u_id, t_id);
 	return same_tenant(j, u, t) ? is_older(s, u_id, t_id) : tenant_is_ahead(s, u, t);
+}
+
+int judge_fair_peers(const struct sim *s, const struct judge_task *u, const struct judge_task *t)
+{
+	const struct sim_judge *j = &s->judge;
+	const int is_one_party = same_queue(u, t) ?
+					 same_tenant(j, u, t) :
+					 !draw_is_fair(s) && !is_by_owner(j, t) && share_of(j, u) == share_of(j, t);
+
+	return is_one_party && (is_aged(s, u) || (u->priority == t->priority && !may_be_aged(s, t)));
 }
 
 static int needs_resources(const struct sim_judge *j, const struct judge_task *t)

@@ -103,6 +103,7 @@ void judge_task_record(struct sim *s, const struct dtss_task_record *r, uint32_t
 	if (!t->started_wall && r->started_ns)
 		t->started_wall = t->perhaps_wall;
 	fold_instants(s, t, r);
+	t->comeback.due_wall = r->due_since_ns + (int64_t)r->due_wait_ns;
 	if (t->state >= DTSS_TASK_SUCCEEDED && r->finished_ns != t->finished_wall)
 		sim_violate(s, "S10", "a task's end time does not match its event", r->id, 0);
 	if (r->retry_of != t->retry_of)

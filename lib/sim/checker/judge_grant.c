@@ -29,9 +29,21 @@ static int grant_somebody_fits(const struct sim *s, const struct judge_task *t)
 }
 
 /*
- * S21: no task that is ready, fits, and is better. What fits where t went fits too, unless t may have taken the spare slot:
- * processes without a lease can fill a worker, and they leave no event.
+ * Returns 1 if u could surely have started instead of t, which went to w. What fits where t went fits too, unless t may have
+ * taken the spare slot: processes without a lease can fill a worker, and they leave no event.
  */
+static int grant_could_start(const struct sim *s, const struct judge_task *u, const struct judge_task *t,
+			     const struct judge_worker *w, int may_be_spare)
+{
+	const struct sim_judge *j = &s->judge;
+
+	return (u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
+		!judge_may_refuse(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
+		(w->changes == 0 || !judge_any_may_reserve(s))) ||
+	       grant_somebody_fits(s, u);
+}
+
+/* S21, S68: no task that is ready, fits, and is better. */
 static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w,
 			int may_be_spare)
 {
@@ -41,13 +53,13 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 	for (i = 0; i < j->list_count[JUDGE_READY]; i++) {
 		const struct judge_task *u = &j->tasks[JUDGE_AT(j->ready[i])];
 
-		if (j->ready[i] == id || !judge_fair_ahead(s, j->ready[i], id) || judge_gated(j, u) ||
-		    judge_limited(j, u))
+		if (j->ready[i] == id || judge_gated(j, u) || judge_limited(j, u))
 			continue;
-		if ((u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
-		     !judge_may_refuse(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
-		     (w->changes == 0 || !judge_any_may_reserve(s))) ||
-		    grant_somebody_fits(s, u)) {
+		if (t->comeback.is_back && judge_fair_peers(s, u, t) && grant_could_start(s, u, t, w, may_be_spare))
+			judge_comeback_overtakes(s, id, j->ready[i]);
+		if (!judge_fair_ahead(s, j->ready[i], id))
+			continue;
+		if (grant_could_start(s, u, t, w, may_be_spare)) {
 			sim_violate(s, "S21", "a task was assigned before one that is ahead of it", id, j->ready[i]);
 			return;
 		}

@@ -40,6 +40,18 @@ struct judge_fence *judge_fence(struct sim *s, uint64_t fence); /* NULL: too old
 struct judge_worker *judge_worker_number(struct sim *s, uint64_t number);
 struct judge_worker *judge_worker_named(struct sim *s, const char *name); /* made when there is none */
 
+/* --- flow/judge_comeback.c --- */
+/* Returns 1 if an outcome that leads to a backoff also costs the task its place. */
+int judge_goes_to_back(const struct judge_task *t, const struct dtss_outcome *o, int was_condition);
+void judge_comeback_moves(struct sim *s, struct judge_task *t, const struct dtss_event *e);
+void judge_comeback_lead(struct sim *s);
+int judge_is_earlier(const struct judge_task *u,
+		     const struct judge_task *t); /* 1: ready u surely has the earlier place */
+/* Counts that a task which came back was assigned while another one could have started instead. */
+void judge_comeback_overtakes(struct sim *s, uint64_t id, uint64_t overtaken);
+/* In judge_fair.c. Returns 1 if neither priority, ageing nor fair share can put t ahead of u. */
+int judge_fair_peers(const struct sim *s, const struct judge_task *u, const struct judge_task *t);
+
 /* --- judge_list.c --- */
 void judge_list_put(struct sim *s, uint64_t id, enum judge_list list);
 int judge_matches(const struct judge_worker *w, const struct judge_requirement *n); /* by its tags alone */

@@ -97,6 +97,7 @@ void judge_reign(struct sim *s, uint32_t scheduler, uint64_t epoch, const struct
 	for (i = 0; i < j->worker_count; i++)
 		j->workers[i].given = j->workers[i].strikes = 0;
 	j->strangers = 0;
+	judge_comeback_lead(s);
 	judge_key_lead(s);
 	judge_once_lead(s);
 	judge_limit_lead(s);

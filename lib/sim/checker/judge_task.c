@@ -326,6 +326,7 @@ static void task_moves(struct sim *s, struct judge_task *t, const struct dtss_ev
 	past->state = e->to;
 	t->state = e->to;
 	t->cause = e->cause;
+	judge_comeback_moves(s, t, e);
 	if (e->to == DTSS_TASK_READY)
 		judge_fair_ready(s, t);
 	if (e->to == DTSS_TASK_READY)

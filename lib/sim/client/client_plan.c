@@ -31,6 +31,7 @@ static int plan_use(struct sim *s, enum client_use use, uint32_t n)
 static void plan_retry(struct sim *s, struct sim_job *job)
 {
 	job->attempts_max = s->sweep.on ? 2 : 1 + (uint32_t)sim_choose(s, 4);
+	job->attempts_max += draw_has_outage(s) ? 3 : 0;
 	job->lost_max = 1000; /* so that faults alone do not end it */
 	if (plan_use(s, USE_LOST, 3))
 		job->lost_max = 1 + (uint32_t)sim_choose(s, 3);

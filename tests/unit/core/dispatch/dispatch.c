@@ -56,7 +56,7 @@ START_TEST(the_best_of_all_requirements_goes_first)
 END_TEST
 
 /* S21 */
-START_TEST(a_retry_keeps_its_place)
+START_TEST(a_retry_goes_behind_the_ready_tasks)
 {
 	struct dtss_task_spec spec = engine_spec("first");
 	dtss_task_id first, second, third;
@@ -72,8 +72,8 @@ START_TEST(a_retry_keeps_its_place)
 	settles_in(second, DTSS_TASK_LEASED);
 	engine_pass(&e, 10);
 	engine_exit(&e, second, 0);
-	settles_in(first, DTSS_TASK_LEASED);
-	settles_in(third, DTSS_TASK_READY);
+	settles_in(third, DTSS_TASK_LEASED);
+	settles_in(first, DTSS_TASK_READY);
 }
 END_TEST
 
@@ -394,7 +394,7 @@ Suite *suite_unit_dispatch(void)
 	tcase_add_checked_fixture(c, engine_setup, engine_teardown);
 	tcase_add_test(c, the_higher_priority_goes_first_and_then_the_lower_id);
 	tcase_add_test(c, the_best_of_all_requirements_goes_first);
-	tcase_add_test(c, a_retry_keeps_its_place);
+	tcase_add_test(c, a_retry_goes_behind_the_ready_tasks);
 	tcase_add_loop_test(c, a_retry_avoids_the_spare_slot_in_which_it_failed, 0, 3);
 	tcase_add_test(c, a_task_that_fits_nowhere_blocks_nobody);
 	tcase_add_test(c, what_waits_in_vain_costs_no_tick);

@@ -83,16 +83,19 @@ END_TEST
 
 START_TEST(why_names_a_snoozing_task_that_goes_first)
 {
-	const struct dtss_task_spec spec = engine_spec("newer");
-	dtss_task_id newer;
+	struct dtss_task_spec spec = engine_spec("newer");
+	dtss_task_id newer, lower;
 
 	for (int i = 0; i < 2; i++) {
 		end_with(DTSS_CONTROL_SNOOZE, 1);
 		runs_again_after(1);
 	}
 	newer = engine_submit(&e, &spec);
+	spec.priority = -1;
+	lower = engine_submit(&e, &spec);
 	engine_pump(&e);
-	ck_assert_ptr_nonnull(strstr(engine_text(&e, newer), "tasks that snooze or poll, such as 1, go first"));
+	ck_assert_ptr_null(strstr(engine_text(&e, newer), "ageing_ms"));
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, lower), "tasks that snooze or poll, such as 1, go first"));
 }
 END_TEST
 
