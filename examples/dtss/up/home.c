@@ -18,6 +18,7 @@ int home_find(struct home *h)
 		return -1;
 	snprintf(h->token_file, sizeof h->token_file, "%s/token", h->dir);
 	snprintf(h->secrets_dir, sizeof h->secrets_dir, "%s/secrets", h->dir);
+	snprintf(h->config, sizeof h->config, "%s/up.conf", h->dir);
 	service_init(&h->scheduler, h->dir, "dtssd");
 	service_init(&h->agent, h->dir, "dtss-agent");
 	return 0;
@@ -97,6 +98,28 @@ static int home_secrets(const struct home *h)
 	return -1;
 }
 
+/* A directory that has a token or a store keeps the trace limit that it had, so that an upgrade deletes no trace. */
+static int home_config(const struct home *h)
+{
+	char store[PATH_LEN_MAX + 32];
+	FILE *file;
+
+	snprintf(store, sizeof store, "%s/dtssd.db", h->dir);
+	if (access(h->token_file, F_OK) == 0 || access(store, F_OK) == 0 || access(h->config, F_OK) == 0)
+		return 0;
+	file = fopen(h->config, "wxe");
+	if (file)
+		fputs("# The scheduler's settings for dtss up without --config; see dtssd.conf(5).\n"
+		      "trace_bytes_max = 67108864\n",
+		      file);
+	if (file && fclose(file) == 0)
+		return 0;
+	say("cannot create %s: %s", h->config, strerror(errno));
+	if (file)
+		(void)unlink(h->config); /* Safe to delete: it was created above, and is incomplete. */
+	return -1;
+}
+
 int home_open(struct home *h)
 {
 	char dir[PATH_LEN_MAX];
@@ -106,7 +129,8 @@ int home_open(struct home *h)
 		say("%s", p.sentence);
 		return -1;
 	}
-	if (home_find(h) == 0 && home_check(h) == 0 && home_lock(h) == 0 && home_token(h) == 0 && home_secrets(h) == 0)
+	if (home_find(h) == 0 && home_check(h) == 0 && home_lock(h) == 0 && home_config(h) == 0 && home_token(h) == 0 &&
+	    home_secrets(h) == 0)
 		return 0;
 	home_close(h);
 	return -1;

@@ -9,6 +9,7 @@ struct home {
 	char dir[PATH_LEN_MAX];
 	char token_file[PATH_LEN_MAX + 32];
 	char secrets_dir[PATH_LEN_MAX + 32]; /* the default */
+	char config[PATH_LEN_MAX + 32];      /* the default; a directory that an earlier release has used lacks it */
 	struct service scheduler;
 	struct service agent;
 	int lock_fd;                /* of home_open() */

@@ -134,6 +134,14 @@ static int start_unit(const struct cli *cli, struct home *h, const struct servic
 	return rc;
 }
 
+static int has_option(const struct cli *cli, const char *option)
+{
+	for (size_t i = 0; i < cli->up_count; i++)
+		if (strcmp(cli->up[i].option, option) == 0)
+			return 1;
+	return 0;
+}
+
 static int start_scheduler(const struct cli *cli, struct home *h)
 {
 	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX] = "", listen[32];
@@ -149,6 +157,8 @@ static int start_scheduler(const struct cli *cli, struct home *h)
 	snprintf(listen, sizeof listen, HOST ":%u", up_port(before, any ? 0 : PORT_FIRST));
 	if (n == 1 || any) /* else it is said there */
 		n = add(args, n, "--listen", listen);
+	if (!has_option(cli, "--config") && access(h->config, F_OK) == 0)
+		n = add(args, n, "--config", h->config);
 	n = add(args, n, "--token-file", h->token_file);
 	(void)add(args, n, "--log-file", h->scheduler.log);
 	return service_start(&h->scheduler, args);
@@ -161,14 +171,6 @@ static const char *state_home(const struct home *h, char path[PATH_LEN_MAX])
 
 	snprintf(path, PATH_LEN_MAX, "%.*s", (int)(strrchr(h->dir, '/') - h->dir), h->dir);
 	return geteuid() != 0 || (given && given[0] == '/') ? path : NULL;
-}
-
-static int has_option(const struct cli *cli, const char *option)
-{
-	for (size_t i = 0; i < cli->up_count; i++)
-		if (strcmp(cli->up[i].option, option) == 0)
-			return 1;
-	return 0;
 }
 
 static int start_agent(const struct cli *cli, struct home *h)

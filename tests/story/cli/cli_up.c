@@ -247,6 +247,27 @@ START_TEST(after_a_crash_it_starts_what_is_missing_where_it_was)
 }
 END_TEST
 
+/* A scheduler that starts deletes the oldest segments of a trace that exceeds its limit. This segment is a sparse file. */
+#define KEEPS_100M(options)                                                                                            \
+	"dtss down >/dev/null; t=$XDG_STATE_HOME/dtss/dtssd.db.trace/000000000001.trace; truncate -s 100M $t && " UP   \
+		options " >/dev/null && dtss run true && { test -e $t && echo kept || echo deleted; }"
+
+START_TEST(only_a_new_directory_gets_a_small_trace)
+{
+	shell(UP, 0);
+	shell(KEEPS_100M(""), 0);
+	ck_assert_str_eq(run.out, "deleted\n");
+	shell("echo trace_bytes_max = 200000000 >$XDG_STATE_HOME/own.conf;" KEEPS_100M(
+		      " --config $XDG_STATE_HOME/own.conf"),
+	      0);
+	ck_assert_str_eq(run.out, "kept\n");
+	ck_assert_int_eq(unlink(home.config), 0); /* Earlier releases did not create it. */
+	shell(KEEPS_100M(" --defaults"), 0);
+	ck_assert_str_eq(run.out, "kept\n");
+	cli_free(&run);
+}
+END_TEST
+
 START_TEST(what_was_chosen_stays_until_something_else_is)
 {
 	const char *before = "dtss: using saved options: --slots 3 --tags gpu,x --resource disk=5 --listen 127.0.0.1:0 "
@@ -384,6 +405,7 @@ Suite *suite_story_cli_up(void)
 	add(s, "again", called_again_or_at_the_same_time_it_starts_one_of_each);
 	add(s, "crash", after_a_crash_it_starts_what_is_missing_where_it_was);
 	add(s, "chosen", what_was_chosen_stays_until_something_else_is);
+	add(s, "trace", only_a_new_directory_gets_a_small_trace);
 	add(s, "reboot", after_a_reboot_tasks_find_their_programs);
 	add(s, "down", what_runs_may_finish_before_it_ends);
 	add(s, "refused", what_does_not_start_says_why_and_leaves_nothing);
