@@ -44,3 +44,13 @@ int array_starts_with(const char *text, uint64_t count, uint64_t index)
 	}
 	return 0;
 }
+
+int64_t array_index_at(const char *text, uint64_t position)
+{
+	for (struct range r; text; position -= (r.last - r.first) / r.step + 1) {
+		text = range_read(text, &r);
+		if (position <= (r.last - r.first) / r.step)
+			return (int64_t)(r.first + position * r.step);
+	}
+	return -1;
+}

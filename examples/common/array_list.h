@@ -10,5 +10,7 @@
 size_t array_list(const char *text, uint32_t ret_indices[ARRAY_RESULTS_MAX]);
 /* Returns 1 if the index is among the first count indices of such an array. */
 int array_starts_with(const char *text, uint64_t count, uint64_t index);
+/* Returns the index at that position of such an array, counted from 0, or -1 if it has no more. */
+int64_t array_index_at(const char *text, uint64_t position);
 
 #endif

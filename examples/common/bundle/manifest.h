@@ -27,7 +27,7 @@
 #define ARTIFACTS_HEADER "Dtss-Artifacts"
 /* This one has the ID of an "each" dependency whose index has another item, and therefore provides no artifacts. */
 #define OTHER_ITEM_HEADER "Dtss-Other-Item"
-/* This one has the ID of a dependency that is an array, if an index of it was removed. */
+/* This one has the ID of a dependency that is an array, if results of its indices were removed or are too many. */
 #define INCOMPLETE_HEADER "Dtss-Incomplete"
 
 enum record_type {

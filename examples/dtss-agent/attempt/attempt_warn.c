@@ -53,16 +53,25 @@ static int lists_all_results(const char *text)
 	return 0;
 }
 
+/* A stored warning would fail a strict task that earlier releases ran, so such a task gets a line in its stderr instead. */
+static void warn_of_incomplete_array(const struct attempts *all, struct attempt *a)
+{
+	char id[24], text[128];
+
+	snprintf(id, sizeof id, "%llu", (unsigned long long)a->heritage.incomplete);
+	snprintf(text, sizeof text,
+		 "warning: the task does not get the results of array %s, which has more than %d indices", id,
+		 ARRAY_RESULTS_MAX);
+	if (!a->warnings.is_strict)
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_DOUBTFUL_DEPENDENCY, id);
+	else if (!(a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_DOUBTFUL_DEPENDENCY)))
+		attempt_note(all, a, text);
+}
+
 void attempt_warn_of_results(const struct attempts *all, struct attempt *a)
 {
-	char text[160];
-
-	if (a->heritage.incomplete) {
-		snprintf(text, sizeof text,
-			 "warning: indices of array %llu were removed, with any results and artifacts",
-			 (unsigned long long)a->heritage.incomplete);
-		attempt_note(all, a, text);
-	}
+	if (a->heritage.incomplete)
+		warn_of_incomplete_array(all, a);
 	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)
 		if (lists_all_results(*at))
 			warnings_add(&a->warnings, NULL, DTSS_WARNING_DUPLICATE_RESULTS, "");
@@ -105,7 +114,7 @@ void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome)
 	for (const struct noted_warning *w = a->warnings.all;
 	     w < a->warnings.all + DTSS_OUTCOME_WARNINGS_MAX && w->reason; w++) {
 		if (!attempt_has_succeeded(a) && !is_false && w->reason != DTSS_WARNING_STEP_FILES_LOST &&
-		    w->reason != DTSS_WARNING_ITEM_MISMATCH)
+		    w->reason != DTSS_WARNING_ITEM_MISMATCH && w->reason != DTSS_WARNING_DOUBTFUL_DEPENDENCY)
 			continue;
 		outcome->warnings[outcome->warning_count++] = (struct dtss_outcome_warning){ w->reason, w->argument };
 		if (w->reason == DTSS_WARNING_LEFT_FILES && a->warnings.is_strict)

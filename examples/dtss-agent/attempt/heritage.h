@@ -42,7 +42,7 @@ struct heritage {
 	uint64_t final_task;       /* the attempt's own task, if it gets the outcome of its group; else 0 */
 	json_t *outcome;           /* that outcome, as environment variables */
 	struct text sources;       /* the IDs of the dependencies that declare artifacts, as uint64_t */
-	uint64_t incomplete;       /* an array with a removed index, whose result may be missing; or 0 */
+	uint64_t incomplete;       /* an array with results that the scheduler cannot pass; or 0 */
 	size_t links;              /* results that are also there under a name */
 	int made;                  /* the place is there */
 	int err;                   /* why it cannot be had */

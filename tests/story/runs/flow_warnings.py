@@ -7,7 +7,7 @@ import os
 import re
 from pathlib import Path
 
-from harness import SOURCE, Scheduler, blocks, cleanup, has, main, same, source
+from harness import SOURCE, Scheduler, blocks, cleanup, has, main, same, source, until
 
 
 def dtss(client, *arguments, status=0):
@@ -119,6 +119,46 @@ def graphs_warn_on_every_interface():
         response = server.call("/tasks", as_json({"a": {"array": indices}, "b": {"argv": argv, "after": ["a"]}}))
         later = server.call("/tasks", {"argv": argv, "after": [response["tasks"][0]["id"]]})
         same([codes(response), codes(later)], [["doubtful_dependency"] * found] * 2)
+
+
+def start_mapper():
+    """The script map.sh leaves a result if its index is among its arguments. Index 100 does not end."""
+    server = Scheduler()
+    server.agent("one", "--slots", "1")
+    Path("map.sh").write_text('[ $DTSS_ARRAY_INDEX != 100 ] || exec sleep 600\n'
+                              'for i; do [ $i != $DTSS_ARRAY_INDEX ] || echo x >"$DTSS_RESULT"; done')
+    return server, ["sh", str(Path("map.sh").resolve())]
+
+
+def reduce(server, array, *options):
+    """Return the warning codes and the stderr of a dependent, which must succeed."""
+    task = server.dtss("submit", "--wait", "--after", f"any:{array}", *options, "true").strip()
+    return codes(server.call(f"/tasks/{task}")), server.dtss("logs", "--stderr", task)
+
+
+def a_large_array_warns_if_it_has_results():
+    server, mapper = start_mapper()
+    for indices, results, is_warned in ("100-10099", [], 0), ("1,5-9:2,100-10096", [], 0), ("1,5-9:2,100-10096", ["9"], 1):
+        array = server.submit(argv=mapper + results, array=indices)
+        until(lambda: server.probe(f"/tasks/{array + 101}")[1].get("state") == "running", "index 100 runs")
+        server.dtss("cancel", array)
+        same(reduce(server, array), (["doubtful_dependency"] * is_warned, ""))
+        found, errors = reduce(server, array, "--strict")
+        same((found, errors.count(f"does not get the results of array {array},")), ([], is_warned))
+    for options in [], ["--strict"]:
+        same(reduce(server, array, "--allow", "doubtful_dependency", *options), ([], ""))
+
+
+def removed_indices_warn_if_the_array_has_results():
+    server, mapper = start_mapper()
+    inline = ["sh", "-c", 'echo x >"$DTSS_RESULT"']
+    for argv, removed, is_warned in ((mapper, [0], 0), (mapper, [0, 1], 0), (mapper + ["0", "1"], [0], 1),
+                                     (inline, [], 0), (inline, [0, 1], 1)):
+        array = server.submit(argv=argv, array="0-1")
+        server.wait_state(array, "succeeded")
+        for index in removed:
+            server.dtss("rm", array + 1 + index)
+        same(reduce(server, array), (["doubtful_dependency"] * is_warned, ""))
 
 
 # ---- files ----
