@@ -53,7 +53,8 @@ enum dtss_slot {
 #define DTSS_SCHEDULE_BYTES_MAX 1048576 /* its encoded definition */
 #define DTSS_SCHEDULE_RUN_MARK "@"      /* A run's group is named SCHEDULE@ID, after the ID of its first task. */
 
-#define DTSS_SKIPS_MAX 100 /* records of skipped times that a schedule keeps; the oldest is dropped first */
+#define DTSS_SKIPS_MAX 100        /* records of skipped times that a schedule keeps; the oldest is dropped first */
+#define DTSS_SKIP_COUNT_MAX 10000 /* times that one downtime adds to a record; from here on, a count is a lower bound */
 
 enum dtss_skip_flag {
 	DTSS_SKIP_SIGNAL = 1,  /* These were signals, which arrived at those times. */

@@ -9,7 +9,7 @@
  * What a schedule is, and what it decides. It knows no engine and no store: node/ops/schedule/schedule.c keeps two values for each, its
  * definition and how far it has come, and does what is decided here.
  */
-#define SLOT_COUNT_MAX 10000                          /* slots that are counted when they are skipped together */
+#define SLOT_COUNT_MAX DTSS_SKIP_COUNT_MAX            /* slots that are counted when they are skipped together */
 #define SLOT_BACK_NS (INT64_C(3) * 3600 * 1000000000) /* A wall clock that is set back by more is believed. */
 #define SLOT_TEXT_MAX 32
 

@@ -47,6 +47,25 @@ static uint32_t dst_rules(const json_t *schedule)
 	       (strcmp(task_text(schedule, "dst_fold"), "both") == 0 ? DTSS_CRON_FOLD_BOTH : 0);
 }
 
+void schedule_backfill_clip(const struct cli *cli, const json_t *schedule, int64_t *from_ns, int64_t *to_ns)
+{
+	const struct dtss_schedule days = { .except = task_text(schedule, "except") };
+	struct period period;
+	struct dtss_cron cron;
+	int rc = period_open(&period, cli, schedule) != 0 ||
+		 dtss_cron_parse(&cron, task_text(schedule, "cron"), NULL) != 0;
+	int64_t at = *from_ns;
+
+	while (rc == 0 && at < *to_ns && slots_excluded(&days, period.clocks, at))
+		rc = dtss_cron_next(&cron, period.clocks, dst_rules(schedule), at, &at);
+	*from_ns = at;
+	for (int i = 0; rc == 0 && i < SLOTS_MAX; i++)
+		rc = dtss_cron_next(&cron, period.clocks, dst_rules(schedule), at, &at);
+	if (rc == 0 && at < *to_ns)
+		*to_ns = at;
+	period_close(&period);
+}
+
 static int list_slots(struct backfill *b)
 {
 	const struct dtss_schedule schedule = { .when = task_text(b->schedule, "cron"),

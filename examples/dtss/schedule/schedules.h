@@ -10,6 +10,8 @@
 char *schedule_path(const char *name, const char *rest);
 /* "every weekday at 02:30, Europe/Berlin". */
 void schedule_words(const json_t *schedule, char *buf, size_t cap);
+/* Narrows a range that begins with a scheduled time to the first part that one backfill can run. to_ns is exclusive. */
+void schedule_backfill_clip(const struct cli *cli, const json_t *schedule, int64_t *from_ns, int64_t *to_ns);
 const char *schedule_owner(const json_t *schedule); /* "": it has none */
 /* Of every schedule there is. take gives 0, or -1 to end it. 0, or -1. */
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx);

@@ -28,14 +28,24 @@ void schedule_print_warnings(const json_t *schedule)
 		say("warning: %s", task_text(json_array_get(warnings, i), "message"));
 }
 
-/* Returns a copy of the record with the members "schedule" and, if it can be filled, "backfill". */
-static json_t *record_complete(const struct period *period, const char *name, json_t *record)
+/* The scheduler may not have counted all its times, and one backfill may not cover them. */
+static int is_long_gap(const json_t *record)
 {
+	return task_number(record, "count") >= DTSS_SKIP_COUNT_MAX;
+}
+
+/* Returns a copy of the record with the members "schedule" and, if it can be filled, "backfill". */
+static json_t *record_complete(const struct skipped *s, const json_t *schedule, json_t *record)
+{
+	const char *name = task_text(schedule, "name");
+	int64_t first_ns = task_time(record, "first"), end_ns = task_time(record, "last") + NS_PER_S;
 	char from[PERIOD_TEXT_LEN], to[PERIOD_TEXT_LEN], command[COMMAND_TEXT_MAX];
 	json_t *copy = json_pack("{s:s}", "schedule", name), *words;
 
-	period_text(period, task_time(record, "first"), 0, from);
-	period_text(period, task_time(record, "last") + NS_PER_S, 0, to);
+	if (is_long_gap(record))
+		schedule_backfill_clip(s->cli, schedule, &first_ns, &end_ns);
+	period_text(s->period, first_ns, 0, from);
+	period_text(s->period, end_ns, 0, to);
 	words = json_pack("{s:[sssssss s*s]}", "argv", "dtss", "schedule", "backfill", "--from", from, "--to", to,
 			  name[0] == '-' ? "--" : NULL, name);
 	task_command(words, command, sizeof command);
@@ -62,7 +72,7 @@ static int collect_records(void *ctx, const json_t *schedule)
 		    (s->period->to_ns != 0 && task_time(record, "first") >= s->period->to_ns))
 			continue;
 		if (grow_array(&s->records, &s->cap, s->count + 1, sizeof(json_t *)) != 0 ||
-		    !(s->records[s->count] = record_complete(s->period, task_text(schedule, "name"), record)))
+		    !(s->records[s->count] = record_complete(s, schedule, record)))
 			return out_of_memory();
 		s->count++;
 	}
@@ -117,11 +127,15 @@ static void print_record(const struct skipped *s, const json_t *record)
 					    task_text(record, "backfill") });
 		return;
 	}
-	output_printf(stdout, "%s skipped %s %s%s%s, %s%s%s: %s\n", task_text(record, "schedule"), count,
-		      is_signal ? "signal" : "time", is_one ? "" : "s", is_partial ? " on some workers" : "", first,
-		      is_one ? "" : " to ", is_one ? "" : last, reason_words(task_text(record, "reason")));
+	output_printf(stdout, "%s skipped %s%s %s%s%s, %s%s%s: %s\n", task_text(record, "schedule"),
+		      is_long_gap(record) ? "at least " : "", count, is_signal ? "signal" : "time", is_one ? "" : "s",
+		      is_partial ? " on some workers" : "", first, is_one ? "" : " to ", is_one ? "" : last,
+		      reason_words(task_text(record, "reason")));
 	if (json_object_get(record, "backfill"))
-		output_printf(stdout, "    %s\n", task_text(record, "backfill"));
+		output_printf(stdout, "    %s\n%s", task_text(record, "backfill"),
+			      is_long_gap(record) ?
+				      "    This runs at most 10000 times; then list the skipped times again.\n" :
+				      "");
 }
 
 int skipped_print(struct cli *cli, const json_t *schedule, const struct period *period)

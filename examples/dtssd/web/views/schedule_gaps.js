@@ -15,19 +15,25 @@ import { skipReason } from "./schedule_parts.js";
  * @typedef {import("./schedule_parts.js").Schedule & {skipped_times?: Gap[], skips_unlisted?: number}} Schedule
  */
 
+/** From this count on, the scheduler may not have counted all times, and one backfill cannot run them all. */
+const COUNT_MAX = 10000;
+
 /** @param {Schedule} schedule @param {Gap} gap */
 function gapText(schedule, { first, last, count, reason, signal, partial }) {
   const what = `${plural(count, signal ? "signal" : "time")}${partial ? " on some workers" : ""}`;
   const when = count === 1 ? `at ${fullTime(first)}` : `from ${fullTime(first)} to ${fullTime(last)}`;
-  return `Skipped ${what} ${when}, because ${skipReason({ ...schedule, skipped_for: reason })}`;
+  return `Skipped ${count >= COUNT_MAX ? "at least " : ""}${what} ${when}, because ${skipReason({ ...schedule, skipped_for: reason })}`;
 }
 
 /** @param {Schedule} schedule @param {Gap} gap */
-function backfillCommand({ name }, { first, last }) {
+function backfillCommand({ name }, { first, last, count }) {
+  const operands = [...(name.startsWith("-") ? ["--"] : []), name];
+  // This prints a backfill for the first part, whose end depends on the cron expression.
+  if (count >= COUNT_MAX) return shellQuote(["dtss", "runs", "--skipped", ...operands]);
   /** @param {number} ms */
   const text = (ms) => new Date(ms).toISOString().replace(".000", "");
   const period = ["--from", text(millis(first)), "--to", text(millis(last) + 1000)];
-  return shellQuote(["dtss", "schedule", "backfill", ...period, ...(name.startsWith("-") ? ["--"] : []), name]);
+  return shellQuote(["dtss", "schedule", "backfill", ...period, ...operands]);
 }
 
 /**

@@ -78,10 +78,25 @@ static void skipping_warning(struct dtss_warning *ret, const struct node_schedul
 	cut_text(name, sizeof name, one->plan.def.name);
 	slot_text(first, skip->first_ns);
 	(void)snprintf(ret->message, sizeof ret->message,
-		       "schedule %s has skipped %llu %s%s%s since %s, because %s; see dtss runs --skipped", name,
-		       (unsigned long long)skip->count, skip->flags & DTSS_SKIP_SIGNAL ? "signal" : "time",
-		       skip->count == 1 ? "" : "s", skip->flags & DTSS_SKIP_PARTIAL ? " on some workers" : "", first,
-		       causes[skip->reason]);
+		       "schedule %s has skipped %s%llu %s%s%s since %s, because %s; see dtss runs --skipped", name,
+		       skip->count >= DTSS_SKIP_COUNT_MAX ? "at least " : "", (unsigned long long)skip->count,
+		       skip->flags & DTSS_SKIP_SIGNAL ? "signal" : "time", skip->count == 1 ? "" : "s",
+		       skip->flags & DTSS_SKIP_PARTIAL ? " on some workers" : "", first, causes[skip->reason]);
+}
+
+/* Returns the record, together with the downtime before it if only the run with which the schedule resumed lies between. */
+static struct dtss_skip skip_with_downtime(const struct skips *skips, const struct timetable *t,
+					   const struct dtss_skip *skip)
+{
+	const struct dtss_skip *before = skip > skips->at ? skip - 1 : NULL;
+	struct dtss_skip both = *skip;
+
+	if (before != NULL && before->reason == DTSS_SLOT_MISSED && skip->reason == DTSS_SLOT_MISSED &&
+	    plan_next(t->plan, t->zone, before->last_ns) == t->slots->last_ns) {
+		both.first_ns = before->first_ns;
+		both.count += before->count;
+	}
+	return both;
 }
 
 /* Called once when a schedule begins to skip against its user's wishes, before the caller saves the progress. */
@@ -173,7 +188,9 @@ void schedule_skips_show(const struct dtss_node *n, struct keep *k, const struct
 	skips_load(n, one, &skips);
 	ongoing = skips_are_ongoing(&skips, &one->slots) ? skips_latest(&skips) : NULL;
 	if (ongoing != NULL && !one->slots.paused && !schedule_allows(one, DTSS_WARNING_SKIPPING)) {
-		skipping_warning(&warning, one, ongoing);
+		const struct dtss_skip all = skip_with_downtime(&skips, &t, ongoing);
+
+		skipping_warning(&warning, one, &all);
 		schedule_status_warn(k, status, &warning);
 	}
 	for (struct dtss_skip *skip = skips.at; skip < skips.at + skips.count; skip++)
@@ -226,7 +243,10 @@ int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning)
 		all->unlogged--;
 		skips_load(node, one, &skips);
 		if (skips_latest(&skips) != NULL) {
-			skipping_warning(ret_warning, one, skips_latest(&skips));
+			const struct timetable t = schedule_timetable(one);
+			const struct dtss_skip whole = skip_with_downtime(&skips, &t, skips_latest(&skips));
+
+			skipping_warning(ret_warning, one, &whole);
 			return 1;
 		}
 	}
