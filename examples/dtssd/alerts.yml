@@ -192,6 +192,14 @@ groups:
         annotations:
           summary: More than 20% of tasks are failing in queue {{ $labels.queue }}
           description: "Run `dtss ls --state failed --queue {{ $labels.queue }}` to list the failures."
+      # The scheduler's verdict can change with each attempt, so it must hold for most of the range.
+      - alert: DtssQueueFails
+        expr: max by (job, queue) (avg_over_time(dtss_queue_failing[5m])) > 0.5
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: Most attempts are failing in queue {{ $labels.queue }}
+          description: "Run `dtss ls --state delayed,failed --queue {{ $labels.queue }}`, then `dtss logs ID` to see the error."
       - alert: DtssWorkersVanish
         expr: increase(dtss_attempts_total{outcome="lost"}[15m]) > 0
         labels: { severity: warning }

@@ -158,6 +158,7 @@ struct dtss_queue_stats {
 	uint64_t tasks
 		[DTSS_TASK_STATES]; /* unfinished ones by state; how many reached each terminal one; [0]: submitted */
 	struct dtss_spans waits;    /* from being ready to being given to a worker */
+	uint64_t attempts_succeeded, attempts_failed; /* since 0.6; a lost, released or snoozed attempt is neither */
 };
 
 /* Of attempts, since the engine was made. */

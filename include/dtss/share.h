@@ -61,6 +61,14 @@ struct dtss_queue_settings {
 	struct dtss_queue_policy policy; /* since 0.4 */
 };
 
+/* Whether a queue keeps up and its attempts succeed; see dtss_sched_queue_stats(3). This struct never grows. Since 0.6. */
+struct dtss_queue_health {
+	uint64_t oldest_ready_ms; /* the longest time for which a task has been in the state ready */
+	uint64_t recent_attempts; /* the latest attempts that have succeeded or failed */
+	uint64_t recent_failures; /* those of them that have failed */
+	uint64_t failing;         /* 1: most attempts fail, and the queue has not recovered */
+};
+
 struct dtss_queue_view {
 	size_t size;
 	const char *queue;
@@ -75,6 +83,7 @@ struct dtss_queue_view {
 	uint64_t ready;
 	uint64_t running;                /* attempts that are leased, running or stopping */
 	struct dtss_queue_policy policy; /* since 0.4 */
+	struct dtss_queue_health health; /* since 0.6; zero except in the response to DTSS_REQUEST_QUEUES */
 };
 
 /*
@@ -134,6 +143,9 @@ DTSS_API int dtss_sched_queue_set(struct dtss_sched *s, struct dtss_time now,
 DTSS_API int dtss_sched_queue_get(struct dtss_sched *s, const char *queue, struct dtss_queue_view *ret_view);
 /* Returns the queue with the smallest name above after, or the first queue if after is NULL. DTSS_E_NOT_FOUND: none. */
 DTSS_API int dtss_sched_queue_next(struct dtss_sched *s, const char *after, struct dtss_queue_view *ret_view);
+/* An unknown queue gets zeros. NULL combines the queues beyond DTSS_QUEUE_STATS_MAX. Since 0.6. */
+DTSS_API void dtss_sched_queue_health(const struct dtss_sched *s, struct dtss_time now, const char *queue,
+				      struct dtss_queue_health *ret_health);
 
 /* The key need not be in use. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_FULL; see dtss_sched_problem(). */
 DTSS_API int dtss_sched_limit_set(struct dtss_sched *s, struct dtss_time now,

@@ -59,9 +59,17 @@ struct requirement {
 	uint32_t container; /* 1: DTSS_TAG_CONTAINERS is among the tags */
 };
 
+/* Volatile; see query/queue_health.c. */
+struct recent_attempts {
+	uint64_t failures;   /* a bit for each attempt, the latest lowest; 1: it has failed */
+	uint64_t expires_ns; /* mono: when they are forgotten, unless another one fails */
+	uint32_t count;
+};
+
 /* Of a queue, and of all that bear its name after it. */
 struct tally {
 	struct dtss_queue_stats stats; /* first: without its name, which stands below */
+	struct recent_attempts recent; /* unused in the tally of all further queues */
 	uint64_t hash;                 /* of the name */
 	size_t size;                   /* of this block */
 	char name[];                   /* ends with NUL; "": of all further queues */
@@ -78,6 +86,8 @@ struct queue {
 	uint64_t uncreated;                /* the sum of its arrays' uncreated, counted against max_waiting */
 	uint32_t counts[DTSS_TASK_STATES]; /* its tasks that have not been retired, by state */
 	struct task *loaded;               /* the last of its tasks whose specification was loaded; NULL: it has left */
+	struct task *oldest_ready, *newest_ready; /* its ready tasks, in the order in which they became ready */
+	struct recent_attempts recent;            /* used only if it has no tally of its own */
 	struct fair_queue fair;
 	struct dtss_queue_policy policy; /* part of its settings */
 };
@@ -190,7 +200,7 @@ enum loaded { LOADED_TASK = 1, LOADED_SPEC = 2, LOADED_MORE = 4, LOADED_JOINED =
 /*
  * A backlog is millions of these, so what only some have stands in blocks of their own (bytes, with pointers of 8):
  *
- *      0        32       64                      120                                     216
+ *      0        32       64                      120                                     232
  *      +--------+--------+-----------------------+---------------------------------------+- - - - - - - - -+
  *      | ready  | timer  | lane, queue,          | times, deps, children, counts, flags  | its SPEC record |
  *      |        |        | policy, key, record,  |                                       |                 |
@@ -219,9 +229,10 @@ struct task {
 	struct kin *kin;          /* NULL: no other is linked to it; task_kin() gives zeros then */
 	struct limit_use *limits; /* NULL: it has no keys, or has released them */
 	int64_t created_ns, started_ns, finished_ns;
-	struct dep *deps;     /* own: one per parent that it waited for at submit */
-	struct dep *children; /* others' */
-	uint32_t ready_ms;    /* mono, its low bits: since when it is ready, for waits of up to 49 days */
+	struct dep *deps;                       /* own: one per parent that it waited for at submit */
+	struct dep *children;                   /* others' */
+	struct task *older_ready, *newer_ready; /* in its queue's list, while it is ready */
+	uint32_t ready_ms; /* mono, its low bits: since when it is ready, for waits of up to 49 days */
 	/* 16 bits hold DTSS_AFTER_MAX and DTSS_ATTEMPTS_MAX */
 	uint16_t attempt_count; /* of tries */
 	uint16_t dep_count;
@@ -498,9 +509,10 @@ struct dtss_sched {
 	struct dtss_attempt_stats attempt_stats;
 	struct tally *tallies[DTSS_QUEUE_STATS_MAX + 1]; /* the last one: of all further queues */
 	size_t tally_count;
-	uint32_t stamp;                   /* of the last gift */
-	uint64_t wall_offset;             /* wall - mono, as of the last jump of the wall clock: wall.c */
-	struct dtss_message message;      /* of the action handed out last */
+	uint64_t led_ns;             /* mono: when it became the leader; only monitors read it, so no snapshot has it */
+	uint32_t stamp;              /* of the last gift */
+	uint64_t wall_offset;        /* wall - mono, as of the last jump of the wall clock: wall.c */
+	struct dtss_message message; /* of the action handed out last */
 	struct dtss_task_spec *view_spec; /* of the last view; or NULL */
 	void *view;                       /* block behind the last view or explanation */
 	size_t view_cap;

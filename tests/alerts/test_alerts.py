@@ -5,6 +5,7 @@ import hashlib
 import os
 import pathlib
 import resource
+import shlex
 import signal
 import sys
 import time
@@ -97,6 +98,54 @@ def test_tasks_and_workers(monitor):
     s.start()
     monitor.expect()
     monitor.evaluate()
+
+
+def test_a_failing_queue(site, monitor):
+    s = start(monitor)
+    s.agent("one", "--slots", "1")
+
+    def retrying(count):
+        """Each of these tasks fails once, and waits for its retry."""
+        failed = metric(s, 'queue_attempts_total{queue="mail",outcome="failed"}')
+        s.submit_many(count, queue="mail", argv=["false"], retry={"attempts_max": 2, "backoff_ms_min": 3600000,
+                                                                  "backoff_ms_max": 3600000})
+        wait_for(s, 'queue_attempts_total{queue="mail",outcome="failed"}', failed + count)
+
+    work(s, queue="mail")
+    s.submit_many(500, queue="backlog", tags=["later"])
+    until(lambda: metric(s, 'queue_oldest_ready_seconds{queue="backlog"}') > 0, "the backlog has an age")
+    retrying(19)
+    sensor = s.submit(queue="polls", argv=["false"], check_every_ms=1)
+    until(lambda: s.call(f"/tasks/{sensor}").get("snoozes", 0) > 25, "the sensor has snoozed")
+    monitor.expect(minutes=12)
+    retrying(1)
+    assert metric(s, 'queue_oldest_ready_seconds{queue="mail"}') == 0
+    monitor.expect("QueueFails")
+    work(s, 5, queue="mail")
+    monitor.expect()
+    monitor.evaluate()
+
+
+def test_a_long_downtime(site, monitor):
+    """Excluded days are counted but not run, which keeps the backfill short."""
+    s = start(monitor, start=False)
+    shift_clock(s, "@2020-01-01 23:58:00")
+    s.env["TZ"] = "UTC"
+    s.start()
+    s.dtss("schedule", "add", "often", "--every", "20s", "--tz", "UTC", "--begin", "2020-01-01T23:59:00Z",
+           "--except", "2020-01-02..2020-01-04", "--", "true")
+    s.stop()
+    s.env["FAKETIME"] = "@2020-01-05 00:02:05"
+    s.start()
+    until(lambda: len(s.call("/schedules/often").get("skipped_times", [])) > 1, "the schedule has resumed")
+    assert "has skipped at least 1000" in s.call("/schedules/often")["warnings"][0]["message"]
+    s.dtss("schedule", "pause", "often")
+    assert "often skipped at least 10000 times" in s.dtss("schedule", "show", "often")
+    for first_run in "2020-01-01T23:59:00Z", "2020-01-05T00:00:00Z":
+        command = s.dtss("runs", "--skipped").splitlines()[0].split("\t")[-1]
+        s.dtss(*shlex.split(command)[1:])
+        assert first_run in [task["labels"]["slot"] for task in s.call("/tasks")["tasks"]]
+    assert "fillable" not in s.call("/schedules/often")["skipped_times"][0]  # Only the excluded days are left.
 
 
 def test_schedules(monitor):

@@ -186,6 +186,23 @@ tests:
             exp_annotations:
               summary: "3 tasks are ready in queue etl, but none has started for 30 minutes"
               description: "Run `dtss why ID` on one of the tasks. A common cause is a required tag or resource that no worker has."
+  - name: most attempts of a queue fail, until it recovers
+    interval: 1m
+    input_series:
+      - { series: 'dtss_queue_failing{job="dtss",instance="a:8080",queue="mail"}', values: 0x9 1 1 1 1 0 1x9 0x9 }
+      - { series: 'dtss_queue_failing{job="dtss",instance="a:8080",queue="burst"}', values: 0x14 1 1 0x19 }
+      - { series: 'dtss_queue_oldest_ready_seconds{job="dtss",instance="a:8080",queue="backlog"}', values: 0+60x35 }
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: DtssQueueFails
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss, queue: mail }
+            exp_annotations:
+              summary: "Most attempts are failing in queue mail"
+              description: "Run `dtss ls --state delayed,failed --queue mail`, then `dtss logs ID` to see the error."
+      - eval_time: 28m
+        alertname: DtssQueueFails
+        exp_alerts: []
   - name: tasks fail in an existing queue
     interval: 1m
     input_series:

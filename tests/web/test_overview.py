@@ -45,6 +45,18 @@ def test_failures_without_a_name_are_grouped_by_command(page, new_cluster):
     page.wait(lambda: len(page.all("tbody .task-link", "exit")) == 2, "the two failures")
 
 
+def test_a_failing_queue_needs_attention_until_it_recovers(page, new_cluster):
+    cluster = new_cluster()
+    retry = {"attempts_max": 2, "backoff_ms_min": 3600000, "backoff_ms_max": 3600000}
+    for _ in range(20):
+        cluster.submit("false", queue="mail", retry=retry)
+    page.open(cluster)
+    assert "20 of the last 20 attempts failed" in page.find(".problem", "Queue mail is failing").text
+    for _ in range(5):
+        cluster.submit(queue="mail")
+    page.gone(".problem", "Queue mail")
+
+
 def test_an_overdue_schedule_needs_attention(page, cluster):
     cluster.shell("dtss schedule add backup --on-signal go --expect 1ms -- true; "
                   "until dtss schedule show backup --json | grep -q overdue; do sleep 0.05; done")

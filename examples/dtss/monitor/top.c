@@ -12,6 +12,7 @@
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/queues.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -20,6 +21,7 @@
 #define NUMBER_MAX 24
 #define FIXED_LINES 10 /* all lines but the rows of the two tables, and the line of the cursor */
 #define ROWS_MIN 2
+#define FAILING_SHOWN 3 /* queues */
 
 struct top {
 	struct cli *cli;
@@ -109,6 +111,21 @@ static void print_summary(const struct top *t)
 		puts("Per second: measuring");
 }
 
+/* Returns the number of lines that it has printed. */
+static size_t print_failing(const json_t *queues)
+{
+	char text[QUEUE_FAILING_TEXT_MAX];
+	size_t count = 0;
+
+	for (size_t i = 0; i < json_array_size(queues); i++)
+		if (queue_failing_text(json_array_get(queues, i), text) && ++count <= FAILING_SHOWN)
+			output_printf(stdout, "Failing queue %s\n", text);
+	if (count <= FAILING_SHOWN)
+		return count;
+	printf("and %zu more; see dtss queue ls\n", count - FAILING_SHOWN);
+	return FAILING_SHOWN + 1;
+}
+
 /* ---- the tables ---- */
 
 struct row {
@@ -176,20 +193,21 @@ static void print_rows(struct table *table, const json_t *objects, size_t rows_m
 }
 
 /* The number of rows that the two tables may have together. */
-static size_t rows_available(const struct cli *cli)
+static size_t rows_available(const struct cli *cli, size_t extra_lines)
 {
+	const size_t lines = FIXED_LINES + extra_lines;
 	struct winsize size = { 0 };
 
 	if (!cli->terminal || ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0)
 		return SIZE_MAX;
-	return size.ws_row > FIXED_LINES + ROWS_MIN ? (size_t)size.ws_row - FIXED_LINES : ROWS_MIN;
+	return size.ws_row > lines + ROWS_MIN ? (size_t)size.ws_row - lines : ROWS_MIN;
 }
 
 static void print_report(const struct top *t)
 {
 	const json_t *queues = json_object_get(t->queues, "queues"), *workers = json_object_get(t->workers, "workers");
-	const size_t rows = rows_available(t->cli), worker_count = json_array_size(workers);
-	size_t queue_rows = rows - (worker_count < rows / 2 ? worker_count : rows / 2);
+	const size_t worker_count = json_array_size(workers);
+	size_t rows, queue_rows;
 	struct cli aligned = *t->cli;
 	struct table queue_table = { &aligned,
 				     { "QUEUE", "READY", "RUNNING", "WAITING", "SUCCEEDED", "FAILED" },
@@ -197,8 +215,10 @@ static void print_report(const struct top *t)
 	struct table worker_table = { &aligned, { "WORKER", "STATUS", "TASKS", "SLOTS" }, .columns = 4 };
 
 	aligned.terminal = 1; /* The report is for people wherever it goes. */
-	queue_rows = json_array_size(queues) < queue_rows ? json_array_size(queues) : queue_rows;
 	print_summary(t);
+	rows = rows_available(t->cli, print_failing(queues));
+	queue_rows = rows - (worker_count < rows / 2 ? worker_count : rows / 2);
+	queue_rows = json_array_size(queues) < queue_rows ? json_array_size(queues) : queue_rows;
 	if (t->cli->terminal && cells_missing_text()[0])
 		printf("Warning: %s\n", cells_missing_text());
 	else

@@ -9,6 +9,7 @@
 #include "dtss/cell/cell.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/queues.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -37,15 +38,16 @@ static const char *number_text(const json_t *object, const char *member, char te
 /* A policy is too wide for a column. It follows the table on a terminal, and is a tenth field elsewhere. */
 static void add_queue(struct kind *kind, const json_t *queue)
 {
-	char numbers[6][NUMBER_CAP], policy[512];
+	char numbers[6][NUMBER_CAP], policy[512], failing[QUEUE_FAILING_TEXT_MAX];
 	const int has_policy = json_policy_text(queue, policy, sizeof policy)[0] != '\0';
 
 	kind->table.columns = has_policy && !kind->table.cli->terminal ? 10 : 9;
-	if (has_policy && kind->table.cli->terminal) {
-		kind->notes = kind->notes ? kind->notes : json_array();
+	kind->notes = kind->notes ? kind->notes : json_array();
+	if (has_policy && kind->table.cli->terminal)
 		(void)json_array_append_new(kind->notes,
 					    json_sprintf("policy of %s: %s", task_text(queue, "name"), policy));
-	}
+	if (queue_failing_text(queue, failing))
+		(void)json_array_append_new(kind->notes, json_sprintf("failing queue %s", failing));
 	table_add(&kind->table,
 		  (const char *[]){ task_text(queue, "name"),
 				    json_is_true(json_object_get(queue, "paused")) ? "paused" : "active",

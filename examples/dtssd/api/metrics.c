@@ -161,6 +161,32 @@ static void queues(FILE *out, const struct dtss_sched *sched)
 	}
 }
 
+static void queue_health(FILE *out, const struct dtss_sched *sched)
+{
+	const struct dtss_time now = dtss_now();
+	struct dtss_queue_stats stats = { .size = sizeof stats };
+	struct dtss_queue_health health[DTSS_QUEUE_STATS_MAX + 1];
+	char queue[LABEL_MAX];
+
+	family(out, "queue_attempts_total", "counter", "Attempts that have succeeded or failed, by queue and outcome.");
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++) {
+		dtss_sched_queue_health(sched, now, stats.queue, &health[i]);
+		fprintf(out, "dtss_queue_attempts_total{queue=\"%s\",outcome=\"succeeded\"} %llu\n",
+			label(queue, stats.queue), (unsigned long long)stats.attempts_succeeded);
+		fprintf(out, "dtss_queue_attempts_total{queue=\"%s\",outcome=\"failed\"} %llu\n", queue,
+			(unsigned long long)stats.attempts_failed);
+	}
+	family(out, "queue_failing", "gauge", "1 if most of the queue's latest attempts have failed, otherwise 0.");
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++)
+		fprintf(out, "dtss_queue_failing{queue=\"%s\"} %d\n", label(queue, stats.queue),
+			health[i].failing != 0);
+	family(out, "queue_oldest_ready_seconds", "gauge",
+	       "The longest time for which a task of the queue has been ready.");
+	for (size_t i = 0; dtss_sched_queue_stats(sched, i, &stats) == 0; i++)
+		fprintf(out, "dtss_queue_oldest_ready_seconds{queue=\"%s\"} %.3f\n", label(queue, stats.queue),
+			(double)health[i].oldest_ready_ms / 1000);
+}
+
 /* A setting that is not set has no sample. */
 static void queue_settings(FILE *out, struct dtss_sched *sched)
 {
@@ -465,6 +491,7 @@ static void all(FILE *out, const struct server *server)
 	skipped_times(out, server->node);
 	if (sched) {
 		queues(out, sched);
+		queue_health(out, sched);
 		queue_settings(out, sched);
 		attempts(out, sched);
 		workers(out, sched);

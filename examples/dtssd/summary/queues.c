@@ -7,12 +7,24 @@
 
 /* GET /queues */
 
+#define HEALTH(member) .name = #member, JSON_AT(struct dtss_queue_view, health.member), .since = "0.6"
+static const struct json_field health_fields[] = {
+	{ HEALTH(oldest_ready_ms), .kind = &kind_number, .about = "Longest time for which a task has been ready" },
+	{ HEALTH(recent_attempts), .kind = &kind_number, .about = "Latest attempts that have succeeded or failed" },
+	{ HEALTH(recent_failures), .kind = &kind_number, .about = "Those of them that have failed" },
+	{ HEALTH(failing), .kind = &kind_truth,
+	  .about = "True if most attempts fail, and the queue has not recovered" },
+};
+static const struct json_shape health = { JSON_SHAPE("QueueHealth", health_fields, struct dtss_queue_view),
+					  .tolerant = 1 };
+
 #define QUEUE(member) JSON_MEMBER(struct dtss_queue_counts, member), .flags = JSON_THERE
 static const struct json_field queue_fields[] = {
 	{ .kind = &kind_members,
 	  JSON_AT(struct dtss_queue_counts, view),
 	  .flags = JSON_REQUIRED,
 	  .of = &json_queue_view },
+	{ .kind = &kind_members, JSON_AT(struct dtss_queue_counts, view), .of = &health },
 	{ QUEUE(tasks), .kind = &kind_counts, .words = &summary_counts,
 	  .about = "Task counts by state; a finished task counts until it is removed" },
 };

@@ -20,13 +20,19 @@
 
 #define FIELDS_QUEUE_VIEW(X)                                                                                           \
 	X(NAME, queue, DTSS_NAME_LEN_MAX)                                                                              \
-	X(U8, paused, 3)                                                                                               \
+	X(U8, paused, 7)                                                                                               \
 	FIELDS_LIMITS(X)                                                                                               \
 	X(U64, max_waiting, 0)                                                                                         \
 	X(U64, weight, 0)                                                                                              \
 	X(U64, waiting, 0)                                                                                             \
 	X(U64, ready, 0)                                                                                               \
 	X(U64, running, 0)
+
+#define FIELDS_QUEUE_HEALTH(X)                                                                                         \
+	X(U64, health.oldest_ready_ms, 0)                                                                              \
+	X(U64, health.recent_attempts, 0)                                                                              \
+	X(U64, health.recent_failures, 0)                                                                              \
+	X(U8, health.failing, 1)
 
 #define FIELDS_LIMIT_SETTINGS(X)                                                                                       \
 	X(TEXT, key, DTSS_NAME_LEN_MAX)                                                                                \
@@ -97,6 +103,7 @@ const struct dtss_queue_settings *share_get_queue_settings(struct pass *p)
 
 /* This bit in the byte of paused announces a policy, so a queue without one keeps the encoding of release 0.3. */
 #define QUEUE_VIEW_HAS_POLICY UINT64_C(2)
+#define QUEUE_VIEW_HAS_HEALTH UINT64_C(4) /* likewise, since 0.6 */
 
 static void put_queue_view(struct wire_out *out, const struct dtss_queue_view *view)
 {
@@ -105,9 +112,14 @@ static void put_queue_view(struct wire_out *out, const struct dtss_queue_view *v
 	if (view != NULL)
 		(void)size_import(&known, sizeof known, view);
 	known.paused |= known.policy.set != 0 ? QUEUE_VIEW_HAS_POLICY : 0;
+	known.paused |= known.health.oldest_ready_ms != 0 || known.health.recent_attempts != 0 ? QUEUE_VIEW_HAS_HEALTH :
+												 0;
 	FIELDS_QUEUE_VIEW(FIELDS_PUT)
 	if (known.policy.set != 0)
 		queue_policy_put(out, &known.policy);
+	if (known.paused & QUEUE_VIEW_HAS_HEALTH) {
+		FIELDS_QUEUE_HEALTH(FIELDS_PUT)
+	}
 }
 
 static const struct dtss_queue_view *get_queue_view(struct pass *p)
@@ -119,7 +131,11 @@ static const struct dtss_queue_view *get_queue_view(struct pass *p)
 	if (to->paused & QUEUE_VIEW_HAS_POLICY)
 		queue_policy_get(&p->in, &to->policy);
 	(void)wire_in_range(&p->in, to->policy.remove == 0, 1, 1);
-	to->paused &= ~QUEUE_VIEW_HAS_POLICY;
+	if (to->paused & QUEUE_VIEW_HAS_HEALTH) {
+		FIELDS_QUEUE_HEALTH(FIELDS_GET)
+		(void)wire_in_range(&p->in, to->health.oldest_ready_ms != 0 || to->health.recent_attempts != 0, 1, 1);
+	}
+	to->paused &= ~(QUEUE_VIEW_HAS_POLICY | QUEUE_VIEW_HAS_HEALTH);
 	return room;
 }
 

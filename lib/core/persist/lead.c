@@ -348,6 +348,7 @@ static int lead_begin_epoch(struct dtss_sched *s, struct dtss_time now)
 	s->key_timer.owner = TIMER_KEY;
 	s->wall_offset = (uint64_t)now.wall_ns - now.mono_ns;
 	s->epoch = s->lead.epoch;
+	s->led_ns = now.mono_ns;
 	absence_lead(s, now);
 	s->lead.keys.input = s->key_head;
 	s->key_head = s->key_tail = NULL;

@@ -2,6 +2,7 @@
 #include "core/driver.h"
 #include "core/engine.h"
 #include "core/dispatch/prefetch.h"
+#include "core/query/queue_health.h"
 
 /*
  * What is counted as it happens, for monitors. It is no part of what is stored, and decides nothing.
@@ -73,8 +74,10 @@ void tally_loaded(struct task *t, uint64_t now_ns)
 	t->queue->counts[t->state]++;
 	if (!dtss_task_state_terminal(t->state))
 		t->queue->tally->stats.tasks[t->state]++;
-	if (t->state == DTSS_TASK_READY)
+	if (t->state == DTSS_TASK_READY) {
 		t->ready_ms = tally_ms(now_ns);
+		queue_ready_add(t);
+	}
 }
 
 void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to)
@@ -92,8 +95,12 @@ void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to
 	t->queue->counts[to]++;
 	if (to == DTSS_TASK_LEASED && !prefetch_unstarted(task_live(t)))
 		tally_span(&stats->waits, (uint32_t)(tally_ms(now.mono_ns) - t->ready_ms) * NS_PER_MS);
-	if (to == DTSS_TASK_READY)
+	if (from == DTSS_TASK_READY)
+		queue_ready_remove(t);
+	if (to == DTSS_TASK_READY) {
 		t->ready_ms = tally_ms(now.mono_ns);
+		queue_ready_add(t);
+	}
 }
 
 void tally_started(struct dtss_sched *s, struct dtss_time now, const struct task *t)

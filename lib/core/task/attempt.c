@@ -3,6 +3,7 @@
 #include "core/dispatch/fair.h"
 #include "core/dispatch/isolate.h"
 #include "core/engine.h"
+#include "core/query/queue_health.h"
 #include "core/flow/flow.h"
 #include "core/owner/owner.h"
 #include "core/task/loss.h"
@@ -254,6 +255,12 @@ static void attempt_lost(struct dtss_sched *s, struct dtss_time now, struct task
 	DTSS_ASSERT(!task_live(t) && t->state != DTSS_TASK_RUNNING);
 }
 
+static void attempt_succeeded(struct dtss_sched *s, struct dtss_time now, struct task *t)
+{
+	queue_count_attempt(now, t->queue, 0);
+	task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_EXIT);
+}
+
 static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct task *t,
 			   const struct dtss_typed_outcome *o)
 {
@@ -263,6 +270,7 @@ static void attempt_failed(struct dtss_sched *s, struct dtss_time now, struct ta
 
 	DTSS_ASSERT(t->failed_count <= t->policy->retry.attempts_max);
 	DTSS_ASSERT(task_live(t) == NULL);
+	queue_count_attempt(now, t->queue, 1);
 	if (action == DTSS_RETRY_RETRY && avoid_excuses(s, t))
 		action = DTSS_RETRY_IGNORE;
 	if (action != DTSS_RETRY_IGNORE)
@@ -318,7 +326,7 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 	if (flow_of(t) && check_finish(s, now, t, o))
 		return;
 	if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0)
-		task_move(s, now, t, DTSS_TASK_SUCCEEDED, DTSS_CAUSE_EXIT);
+		attempt_succeeded(s, now, t);
 	else if (o->cause == DTSS_CAUSE_LOST && !given_back)
 		attempt_lost(s, now, t);
 	else if (!given_back && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED &&

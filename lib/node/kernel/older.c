@@ -140,6 +140,10 @@ void node_older_response(struct node_request *r, uint32_t client_release)
 			older_strip_schedule((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule);
 	if (release < 5)
 		older_keep_rules(&r->answer, release < 4 ? 0 : QUEUE_RULES_0_4);
+	if (release < 6 && r->answer.type == DTSS_REQUEST_QUEUES)
+		for (size_t i = 0; i < r->answer.u.queues.count; i++)
+			((struct dtss_queue_view *)r->answer.u.queues.queues[i].view)->health =
+				(struct dtss_queue_health){ 0 };
 	if (release < 5 && r->answer.type == DTSS_REQUEST_EVENTS)
 		older_hide_priorities(r);
 	/* The text still gives the real reason. */

@@ -8,6 +8,7 @@ static const char *const scenarios[] = { "a_filter_can_require_several_labels",
 					 "lists_cover_all_cells",
 					 "bulk_actions_cover_all_cells",
 					 "workers_and_failures_cover_all_cells",
+					 "a_queue_that_fails_in_one_cell_is_shown",
 					 "a_missing_cell_is_named",
 					 "workflows_and_schedules_need_only_their_cell",
 					 "one_cell_responds_as_before" };

@@ -59,6 +59,22 @@ def lists_cover_all_cells():
     has(a.dtss("ls", "--cell", 7, status=1), "cell 7")
 
 
+def a_queue_that_fails_in_one_cell_is_shown():
+    a, b = deployment(2, {"default": "0,1"})
+    b.agent("wb", "--slots", "1")
+    same(cell_of(b.submit(tags=["none"])), 1)
+    until(lambda: a.call("/queues")["queues"][0].get("oldest_ready_ms"), "the other cell sees the age")
+    b.wait_state(b.submit(argv=["false"], retry={"attempts_max": 21, "backoff_ms_min": 1, "backoff_ms_max": 1}), "failed")
+    line = "queue default: 21 of the last 21 attempts failed; oldest ready task "
+    for cell in a, b:
+        has(cell.dtss("top", "--interval", "100ms"), "Failing " + line)
+        has(cell.spawn("queue", "ls").finish()[1], "failing " + line)
+    for _ in range(5):
+        b.wait_state(b.submit(), "succeeded")
+    same([a.call("/queues")["queues"][0].get(member) for member in ("failing", "recent_attempts")], [None, 26])
+    same("ailing" in a.dtss("top", "--interval", "100ms") + a.spawn("queue", "ls").finish()[1], False)
+
+
 def bulk_actions_cover_all_cells():
     (a, b, c), ids = spread()
     start = a.call("/tasks/hold?all=yes&dry_run=yes", {})["start"]

@@ -390,6 +390,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "JoinRequest.name",
 				   "Principal.queues",
 				   "Principal.run_as",
+				   "Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
 				   "SessionCode.code", /* these two need a bearer token; see story/session */
 				   "SignInRequest.code",
 				   "Task.payload",        /* needs a link; see test_calls.py */

@@ -144,7 +144,7 @@ static const struct dtss_group groups[] = {
 	{ .size = sizeof groups[0], .name = "flac" },
 };
 
-static const struct dtss_queue_view queue = { sizeof queue, "night", 1, 2, 3, 4000, 5, 6, 7, 8, 9, 10, { 0 } };
+static const struct dtss_queue_view queue = { sizeof queue, "night", 1, 2, 3, 4000, 5, 6, 7, 8, 9, 10, { 0 }, { 0 } };
 static const struct dtss_queue_counts queues[] = { { "night", { 9, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 }, &queue } };
 static const struct dtss_limit_view limit = { sizeof limit, "db", "alice", 6, 1, 2, 3, 4000, 5, 6, 7, 8 };
 static const struct dtss_limit_view plain_limit = { .size = sizeof plain_limit, .key = "gpu" };

@@ -34,7 +34,7 @@ static const struct {
 	FIXED(dtss_tls_config, 32),     FIXED(dtss_tokens, 40),        FIXED(dtss_violation, 32),
 	FIXED(dtss_work, 32),           FIXED(dtss_worker_view, 112),  FIXED(dtss_zone, 128),
 	FIXED(dtss_worker_health, 32),  FIXED(dtss_graph_problem, 40), FIXED(dtss_outcome, 24),
-	FIXED(dtss_warning, 424),       FIXED(dtss_job_counts, 128),
+	FIXED(dtss_warning, 424),       FIXED(dtss_job_counts, 128),   FIXED(dtss_queue_health, 32),
 };
 
 /* These may grow, because the library writes no more than the caller's size, or BATCH_WRITTEN. */

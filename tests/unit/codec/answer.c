@@ -61,6 +61,22 @@ START_TEST(a_queue_policy_comes_back)
 }
 END_TEST
 
+START_TEST(the_health_of_a_queue_comes_back)
+{
+	struct answer_held sample = *linked_answer(DTSS_REQUEST_QUEUES), *held;
+	struct dtss_queue_counts counts = sample.answer.u.queues.queues[0];
+	struct dtss_queue_view view = *counts.view;
+
+	view.policy = (struct dtss_queue_policy){ (uint64_t)_i, 0, { _i } };
+	view.health = (struct dtss_queue_health){ 1234, 50, 48, 1 };
+	counts.view = &view;
+	sample.answer.u.queues.queues = &counts;
+	held = through_bytes(&sample);
+	link_same_answer(&sample, held);
+	discard(held);
+}
+END_TEST
+
 START_TEST(each_refusal_comes_back)
 {
 	struct answer_held sample = link_refusal((uint32_t)_i), *held;
@@ -322,6 +338,7 @@ Suite *suite_unit_answer(void)
 
 	tcase_add_loop_test(tc, each_type_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, a_queue_policy_comes_back);
+	tcase_add_loop_test(tc, the_health_of_a_queue_comes_back, 0, 2);
 	tcase_add_loop_test(tc, each_refusal_comes_back, 0, LINK_TYPES_END);
 	tcase_add_test(tc, the_reason_for_an_error_comes_back);
 	tcase_add_test(tc, warnings_come_back_with_the_tasks_that_fit);

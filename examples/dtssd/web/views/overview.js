@@ -208,7 +208,7 @@ export default function overview(page) {
     render: ({ found, queues, workers, cluster, groups, series, map }) => [
       pageHeader("Overview"),
       queues.length === 0 && firstSteps(workers),
-      problems.render(found, workers, cluster, queues.length === 0),
+      problems.render(found, workers, cluster, queues),
       tiles(queues, workers),
       principal.role === "submitter" &&
         h("p.hint", null, "The counts cover your queues, including the tasks of other owners."),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: MIT
-// The overview's list of problems: the cluster's own, overdue schedules, failures, stuck tasks and unreachable workers.
+// The overview's list of problems: the cluster's own, overdue schedules, failing queues and tasks, stuck tasks and workers.
 import { optional } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { ago, dated, millis, number, plural } from "../core/format.js";
+import { ago, dated, duration, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
 import { FAILURES, capitalize, outcome } from "../core/states.js";
@@ -264,6 +264,21 @@ function overdueItems(schedules) {
   );
 }
 
+/** @param {any} queue A queue that the scheduler reports as failing. */
+function failingItem({ name, recent_failures: failures, recent_attempts: attempts, oldest_ready_ms: readyMs }) {
+  return item({
+    key: `failing ${name}`,
+    tone: "bad",
+    icon: "queues",
+    title: ["Queue ", h("bdi", null, name), " is failing"],
+    text: [
+      `${failures} of the last ${attempts} attempts failed`,
+      readyMs > 0 && `; the oldest ready task has waited ${duration(readyMs)}`,
+    ],
+    link: ["Open tasks", href.tasks({ queue: name, state: "delayed,ready,failed" })],
+  });
+}
+
 /** @param {Page} page @param {string} since */
 function periodTabs(page, since) {
   return tabs("Period of the failures", [
@@ -330,9 +345,9 @@ export function attention(page, redraw) {
 
     /**
      * @param {{since: string, stuck: Parameters<typeof stuckItem>[0][], complete: boolean, failures: Failure[]}} found
-     * @param {Worker[]} workers @param {Parameters<typeof clusterItems>[0]} cluster @param {boolean} hideIfEmpty
+     * @param {Worker[]} workers @param {Parameters<typeof clusterItems>[0]} cluster @param {any[]} queues
      */
-    render({ since, stuck, complete, failures }, workers, cluster, hideIfEmpty) {
+    render({ since, stuck, complete, failures }, workers, cluster, queues) {
       // A stream of ordinary failures must not push a failed workflow or a quarantined task out of sight.
       const rank = (/** @type {Failure} */ failure) => (failure.group ? 0 : failure.state === "quarantined" ? 1 : 2);
       const sorted = [...failures].sort((a, b) => rank(a) - rank(b));
@@ -340,13 +355,14 @@ export function attention(page, redraw) {
       const items = [
         ...clusterItems(cluster),
         ...overdueItems(schedules.items),
+        ...queues.filter((queue) => queue.failing).map(failingItem),
         ...shown.map((failure) => failureItem(failure, particulars.get(String(failure.task)), complete, since)),
         ...stuck.map(stuckItem),
         workerItem(workers, "paused"),
         workerItem(workers, "offline"),
         workerItem(workers, "suspicious"),
       ].filter(Boolean);
-      if (items.length === 0 && hideIfEmpty) return null;
+      if (items.length === 0 && queues.length === 0) return null;
       const toggle = () => {
         expanded = !expanded;
         redraw();

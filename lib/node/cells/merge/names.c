@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/share.h"
 #include "node/cells/map.h"
 #include "node/cells/merge/merge.h"
 
@@ -103,6 +104,7 @@ static void merge_queues(const struct dtss_node *n, struct node_request *r, cons
 		view->waiting = before.waiting + one->view->waiting;
 		view->ready = before.ready + one->view->ready;
 		view->running = before.running + one->view->running;
+		view->health = share_add_health(before.health, one->view->health);
 		queues[count - 1].name = one->name;
 		queues[count - 1].view = view;
 		for (size_t state = 0; state < DTSS_TASK_STATES; state++)

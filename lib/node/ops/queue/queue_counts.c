@@ -64,7 +64,7 @@ static int queues_by_name(const void *a, const void *b)
 }
 
 /* The names arrive in ascending order. A queue with only finished tasks gets an empty view. */
-static const struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at, const char *name)
+static struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at, const char *name)
 {
 	const struct node_queues *q = r->queues;
 	const struct dtss_queue_view empty = { .size = sizeof empty, .queue = name };
@@ -75,10 +75,12 @@ static const struct dtss_queue_view *queues_view_of(struct node_request *r, size
 }
 
 /* Makes the page from sums that are sorted by queue. */
-static void queues_page(struct node_request *r, const struct dtss_sum *sums, size_t sum_count)
+static void queues_page(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_sum *sums, size_t sum_count)
 {
 	const size_t cap = sum_count < r->queues->limit ? sum_count : r->queues->limit;
 	struct dtss_queue_counts *queues = keep_array(&r->keep, cap, sizeof *queues);
+	struct dtss_queue_view *view;
 	size_t count = 0, view_at = 0;
 
 	for (size_t i = 0; i < sum_count && !r->keep.failed; i++) {
@@ -87,7 +89,9 @@ static void queues_page(struct node_request *r, const struct dtss_sum *sums, siz
 			if (count == cap)
 				break;
 			queues[count].name = keep_string(&r->keep, sums[i].queue);
-			queues[count].view = queues_view_of(r, &view_at, queues[count].name);
+			queues[count].view = view = queues_view_of(r, &view_at, queues[count].name);
+			if (view != NULL && n->sched != NULL)
+				dtss_sched_queue_health(n->sched, now, sums[i].queue, &view->health);
 			count++;
 		}
 		queues[count - 1].tasks[sums[i].state] += sums[i].count;
@@ -113,8 +117,8 @@ static size_t queues_placed(const struct dtss_node *n, const struct node_request
 	return count;
 }
 
-static int queues_merge(const struct dtss_node *n, struct node_request *r, const struct dtss_sum *stored,
-			size_t stored_count)
+static int queues_merge(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			const struct dtss_sum *stored, size_t stored_count)
 {
 	const struct node_queues *q = r->queues;
 	const size_t placed = queues_placed(n, r, NULL);
@@ -136,7 +140,7 @@ static int queues_merge(const struct dtss_node *n, struct node_request *r, const
 			sums[count++] = stored[i];
 	}
 	qsort(sums, count, sizeof *sums, queues_by_name);
-	queues_page(r, sums, count);
+	queues_page(n, now, r, sums, count);
 	return r->keep.failed ? DTSS_E_NOMEM : 0;
 }
 
@@ -146,11 +150,10 @@ static void queues_resume(struct dtss_node *n, struct dtss_time now, struct node
 	struct dtss_store_op op = { .type = DTSS_STORE_SUMS };
 	const int rc = done != NULL ? done->result : node_store_try(n, r, &op, queues_resume);
 
-	(void)now;
 	if (rc < 0)
 		node_answer(n, r, rc == DTSS_E_INVALID ? DTSS_E_UNSUPPORTED : rc, 0);
 	else if (done != NULL)
-		node_answer(n, r, queues_merge(n, r, done->u.sums.sums, done->u.sums.count), 0);
+		node_answer(n, r, queues_merge(n, now, r, done->u.sums.sums, done->u.sums.count), 0);
 }
 
 void node_op_queues(struct dtss_node *n, struct dtss_time now, struct node_request *r,

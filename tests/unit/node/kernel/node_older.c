@@ -140,6 +140,19 @@ START_TEST(an_older_program_sees_a_queue_without_its_policy)
 }
 END_TEST
 
+START_TEST(an_older_program_sees_a_queue_without_its_health)
+{
+	struct dtss_queue_view view = { .size = sizeof view, .health = { 1234, 50, 48, 1 } };
+	const struct dtss_queue_counts counts = { .view = &view };
+	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
+
+	node_older_response(&response, 6);
+	ck_assert_uint_eq(view.health.failing, 1);
+	node_older_response(&response, 5);
+	ck_assert_mem_eq(&view.health, &(struct dtss_queue_health){ 0 }, sizeof view.health);
+}
+END_TEST
+
 START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .key = "k", .flags = DTSS_SPEC_UNIQUE };
@@ -267,6 +280,7 @@ Suite *suite_unit_node_older(void)
 	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
 	tcase_add_test(tc, an_older_program_gets_no_priority_event);
 	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_policy);
+	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_health);
 	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
 	tcase_add_test(tc, an_older_client_sees_a_task_without_its_control_flow);
 	tcase_add_loop_test(tc, only_a_current_worker_gets_checks_and_they_do_not_add_up, 0, 2);
