@@ -159,15 +159,20 @@ enum dtss_request_type {
 	DTSS_REQUEST_LIMIT_SET = 33,     /* u.limit_settings; the response is u.limits, with the keys of that name */
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
-	DTSS_REQUEST_RELAY = 36,   /* u.relay, for another cell's server; the response is u.log; not over a link */
-	DTSS_REQUEST_FORGET = 37,  /* u.worker: declares it dead; since 0.4 */
-	DTSS_REQUEST_RUNS = 38,    /* u.runs; since 0.4 */
-	DTSS_REQUEST_USAGE = 39,   /* u.usage; since 0.4, not over a link */
-	DTSS_REQUEST_CHECK = 40,   /* u.submit: validates one task without creating it; since 0.5 */
-	DTSS_REQUEST_PRIORITY = 41 /* u.priority; since 0.5 */
+	DTSS_REQUEST_RELAY = 36,    /* u.relay, for another cell's server; the response is u.log; not over a link */
+	DTSS_REQUEST_FORGET = 37,   /* u.worker: declares it dead; since 0.4 */
+	DTSS_REQUEST_RUNS = 38,     /* u.runs; since 0.4 */
+	DTSS_REQUEST_USAGE = 39,    /* u.usage; since 0.4, not over a link */
+	DTSS_REQUEST_CHECK = 40,    /* u.submit: validates one task without creating it; since 0.5 */
+	DTSS_REQUEST_PRIORITY = 41, /* u.priority; since 0.5 */
+	DTSS_REQUEST_PROMOTE = 42   /* u.task: ends its delay or backoff; since 0.6 */
 };
 
-enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
+enum dtss_many_flag {
+	DTSS_MANY_COUNT = 1, /* only how many those are */
+	DTSS_MANY_KEEP_BARRIER =
+		2 /* since 0.6: the barrier of a cancel or hold outlasts the last page, until it expires */
+};
 
 /*
  * Answered after about a second, however many tasks there are. Then there may be more: ask again with what the answer says,
@@ -175,12 +180,14 @@ enum dtss_many_flag { DTSS_MANY_COUNT = 1 /* only how many those are */ };
  */
 struct dtss_many {
 	size_t size;
-	uint32_t verb;  /* DTSS_REQUEST_CANCEL, RETRY, HOLD, RELEASE or REMOVE */
+	uint32_t verb;  /* DTSS_REQUEST_CANCEL, RETRY, HOLD, RELEASE or REMOVE; since 0.6, PROMOTE or PRIORITY */
 	uint32_t flags; /* enum dtss_many_flag */
 	/* The oldest first; its limit is not used. Without states: those that the verb can change, and of RETRY those that
 	 * ended badly by themselves. */
 	const struct dtss_task_query *query;
-	uint64_t below; /* only ids below this one; 0: those of all tasks that there are */
+	uint64_t below;   /* only ids below this one; 0: those of all tasks that there are */
+	int32_t priority; /* since 0.6: the new one, for PRIORITY; otherwise 0 */
+	uint32_t reserved;
 };
 
 struct dtss_many_done {
@@ -193,6 +200,7 @@ struct dtss_many_done {
 	uint64_t below;   /* as it was asked for */
 	uint32_t more;    /* 1: there may be more */
 	uint32_t reserved;
+	uint64_t started; /* since 0.6: matching tasks that a worker had started before a CANCEL or HOLD reached them */
 };
 
 /* The tasks of a queue that are unfinished, or finished and still stored. */

@@ -112,7 +112,7 @@ enum dtss_why {
 	DTSS_WHY_CONCURRENCY = 16, /* a concurrency key is full */
 	DTSS_WHY_RATE = 17,        /* a rate key allows no start yet */
 	DTSS_WHY_DEBOUNCE = 18,    /* an earlier task with the same debounce key has not ended */
-	DTSS_WHY_PAUSED = 19,      /* the queue is paused */
+	DTSS_WHY_PAUSED = 19,      /* the queue is paused, or a bulk cancel or hold is in progress */
 	DTSS_WHY_QUEUE_CONCURRENCY = 20,
 	DTSS_WHY_QUEUE_RATE = 21
 };
@@ -234,6 +234,8 @@ DTSS_API int dtss_sched_retry(struct dtss_sched *s, struct dtss_time now, dtss_t
 /* Keeps a task that waits from running, and lets it go again. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
 DTSS_API int dtss_sched_hold(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 DTSS_API int dtss_sched_release(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+/* Since 0.6: ends the delay or backoff of a delayed task. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
+DTSS_API int dtss_sched_promote(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 /* Releases the tasks that await that signal, some at a time. 1: call it again with the same cursor; 0: all have heard it.
  * DTSS_E_INVALID, DTSS_E_TOO_BIG. */
 DTSS_API int dtss_sched_signal(struct dtss_sched *s, struct dtss_time now, const char *name,

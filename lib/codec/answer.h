@@ -58,6 +58,9 @@ void answer_get_warning(struct pass *p, struct dtss_warning *w);
 uint32_t answer_repairs_news(const struct dtss_answer *a);
 void answer_put_repairs(struct wire_out *out, const struct dtss_run_page *page);
 void answer_get_repairs(struct pass *p, const struct dtss_answer *a);
+/* body/list.c: the started tasks of a bulk request. answer_started_news() returns LINKS_NEWS_STARTED or 0. */
+uint32_t answer_started_news(const struct dtss_answer *a);
+void answer_get_started(struct pass *p, const struct dtss_answer *a);
 
 /* body/schedule.c: the status of the first count schedules. answer_status_news() returns LINKS_NEWS_STATUS or 0. */
 uint32_t answer_status_news(const struct dtss_answer *a, size_t count);

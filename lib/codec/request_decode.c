@@ -45,6 +45,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW | REQUEST_NEWS_MARK |
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
 				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
+				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
 				(has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
 	struct dtss_task_query first, *query = &first;
 
@@ -76,6 +77,13 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		p->in.failed |= allow == 0;
 		if (r->u.runs != NULL) /* It exists only in the second pass. */
 			((struct dtss_run_request *)(uintptr_t)r->u.runs)->allow = allow;
+	}
+	if (news & REQUEST_NEWS_PRIORITY) {
+		const int32_t priority = (int32_t)wire_get32(&p->in);
+
+		p->in.failed |= priority == 0;
+		if (r->u.many != NULL) /* Likewise. */
+			((struct dtss_many *)(uintptr_t)r->u.many)->priority = priority;
 	}
 }
 

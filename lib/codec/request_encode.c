@@ -22,6 +22,9 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	struct dtss_workflow workflow;
 	struct dtss_task_query query;
 	struct dtss_run_request runs;
+	struct dtss_many many;
+	const int has_priority = r->type == DTSS_REQUEST_MANY && size_import(&many, sizeof many, r->u.many) == 0 &&
+				 many.priority != 0;
 	const int has_query = request_task_query(r, &query);
 	const int has_allow = r->type == DTSS_REQUEST_RUNS && size_import(&runs, sizeof runs, r->u.runs) == 0 &&
 			      runs.allow != 0;
@@ -33,7 +36,7 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
 				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
-				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0));
+				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {
@@ -55,6 +58,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put_string(out, r->mark);
 	if (has_allow)
 		wire_put64(out, runs.allow);
+	if (has_priority)
+		wire_put32(out, (uint32_t)many.priority);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

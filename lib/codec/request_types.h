@@ -39,6 +39,9 @@
 	X(RELEASE, REQUEST_ACTION, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.release", CONTROL, TASK), \
 	  ROUTE(route_task), node_op_release) \
+	X(PROMOTE, REQUEST_ACTION, ENCODING(task, any, none), \
+	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.promote", CONTROL, TASK), \
+	  ROUTE(route_task), node_op_promote) \
 	X(PRIORITY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(priority, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.priority", CONTROL, PRIORITY), \
 	  ROUTE(route_task), node_op_priority) \

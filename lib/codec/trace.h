@@ -74,13 +74,15 @@
 	X(TRACE_REJECTED, 39, "heartbeat") /* A rejected one, which may have shown a step of the wall clock. */        \
 	X(TRACE_PRIORITY, 40, "priority")                                                                              \
 	X(TRACE_LEAD_TOOK, 41, "lead")                                                                                 \
-	X(TRACE_RECALL, 42, "recall")
+	X(TRACE_RECALL, 42, "recall")                                                                                  \
+	X(TRACE_PROMOTE, 43, "promote")                                                                                \
+	X(TRACE_BARRIER, 44, "barrier")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 43,
+		TRACE_KINDS = 45,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

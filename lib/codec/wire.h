@@ -92,8 +92,9 @@ enum request_news {
 	REQUEST_NEWS_LABELS = 8,  /* the further labels of the query in a FIND or MANY */
 	REQUEST_NEWS_WORKFLOW = 16,
 	REQUEST_NEWS_MARK = 32,
-	REQUEST_NEWS_ALLOW = 64,     /* of a RUNS */
-	REQUEST_NEWS_FOLLOW_UP = 128 /* of a SUBMIT; it has no data */
+	REQUEST_NEWS_ALLOW = 64,      /* of a RUNS */
+	REQUEST_NEWS_FOLLOW_UP = 128, /* of a SUBMIT; it has no data */
+	REQUEST_NEWS_PRIORITY = 65536 /* of a MANY */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,
@@ -141,7 +142,8 @@ enum links_news {
 	LINKS_NEWS_WARNINGS = 65536, /* those of the request and of each task */
 	LINKS_NEWS_STATUS = 131072,  /* the status of each schedule */
 	LINKS_NEWS_REPAIRS = 262144, /* the plan of a rerun, and the stale tasks of each run */
-	LINKS_NEWS_KNOWN = 262144 + 131072 + 65536 + 255
+	LINKS_NEWS_STARTED = 524288, /* that count of a MANY */
+	LINKS_NEWS_KNOWN = 524288 + 262144 + 131072 + 65536 + 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

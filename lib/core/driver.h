@@ -12,6 +12,7 @@
 #include "codec/record.h"
 #include "core/config.h"
 #include "core/deps/retry.h"
+#include "core/dispatch/barrier.h"
 #include "core/dispatch/pause.h"
 #include "core/worker/contact.h"
 #include "core/dispatch/takes.h"

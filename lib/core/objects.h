@@ -240,10 +240,11 @@ struct task {
 	uint16_t failed_count, lost_count, free_count;
 	uint16_t expected; /* attempts, by its loaded record */
 	uint8_t state, cause;
-	uint8_t marks;     /* enum mark: records in the open batch */
-	uint8_t resolving; /* ended, its children are still to be told */
-	uint8_t done;
-	uint8_t flags; /* enum loaded, and what it waits for */
+	uint8_t marks;          /* enum mark: records in the open batch */
+	uint8_t flags;          /* enum loaded, and what it waits for */
+	unsigned resolving : 1; /* ended, its children are still to be told */
+	unsigned done : 1;
+	unsigned barrier : 4; /* The ready task waits behind s->barriers[barrier - 1], or 0; see dispatch/barrier.c. */
 };
 
 int group_blocks(const struct task *t); /* it waits for a group, which has not ended */
@@ -495,7 +496,9 @@ struct dtss_sched {
 	struct worker *prefetching; /* empty between ticks */
 	struct map avoiders;        /* see dispatch/avoid.c */
 	struct avoiders *first_avoiders;
-	size_t avoiding; /* tasks with an avoid_ns */
+	size_t avoiding;                        /* tasks with an avoid_ns */
+	struct barrier *barriers[BARRIERS_MAX]; /* A free place is NULL. */
+	size_t barrier_count;
 	struct task *resolving_head, *resolving_tail;
 	size_t array_count;                   /* without any, nobody looks for what they keep */
 	struct kin *starting, *starting_last; /* of tasks that began: who waits for that is to be told */

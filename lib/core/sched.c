@@ -209,6 +209,7 @@ static void sched_drop_rest(struct dtss_sched *s)
 	map_fini(&s->staged, &mem);
 	map_fini(&s->workers, &mem);
 	map_fini(&s->avoiders, &mem);
+	barrier_free_all(s);
 	removals_drop(s);
 	map_fini(&s->removals, &mem);
 	map_fini(&s->queues, &mem);

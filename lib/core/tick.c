@@ -61,6 +61,7 @@ int dtss_sched_tick(struct dtss_sched *s, struct dtss_time now)
 		error = depend_resolve(s, now, &budget);
 	if (!error)
 		error = groups_tell(s, now, &budget);
+	barrier_tick(s, now, &budget);
 	is_paused = pause_reasons(s) != 0;
 	if (!error && !is_paused)
 		error = dispatch_run(s, now, &budget);
@@ -86,5 +87,7 @@ uint64_t dtss_sched_next_ns(const struct dtss_sched *s)
 	if (s->due_at_once)
 		return 0;
 	next_ns = wheel_next(&s->wheel);
+	if (barrier_next_ns(s) < next_ns)
+		next_ns = barrier_next_ns(s);
 	return s->limits.heap_count && limits_next_ns(s) < next_ns ? limits_next_ns(s) : next_ns;
 }

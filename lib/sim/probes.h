@@ -53,6 +53,8 @@
 	X(SIM_PROBE_FREE_BACKOFF_LONG, "repeated uncounted attempts caused a backoff of seconds")                      \
 	X(SIM_PROBE_RETIRED_LATER, "a finished task was evicted from the engine in a later batch")                     \
 	X(SIM_PROBE_REMOVED, "a task was removed from the store")                                                      \
+	X(SIM_PROBE_PROMOTED, "a promotion ended a delay or backoff early")                                            \
+	X(SIM_PROBE_STOPPED_MANY, "a bulk request cancelled or held a task")                                           \
 	X(SIM_PROBE_REMOVED_MANY, "several tasks were removed by one request")                                         \
 	X(SIM_PROBE_REMOVE_REFUSED, "a removal was refused because the task might still be running")
 

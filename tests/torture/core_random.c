@@ -152,6 +152,8 @@ static void do_operator(void)
 		break;
 	case 2:
 		error = dtss_sched_release(e.s, e.now, id);
+		if (error == DTSS_E_STATE)
+			error = dtss_sched_promote(e.s, e.now, id);
 		break;
 	case 3:
 		error = do_retry(id);

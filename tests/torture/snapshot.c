@@ -259,6 +259,7 @@ static void do_operator(void)
 		BOTH(rc, dtss_sched_hold(s, now, id));
 		break;
 	case 2:
+		BOTH(rc, dtss_sched_promote(s, now, id));
 		BOTH(rc, dtss_sched_release(s, now, id));
 		break;
 	case 3:

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/answer.h"
 #include "codec/body/body.h"
 #include "codec/parts.h"
 #include "codec/query.h"
@@ -81,6 +82,8 @@ int request_check_many(const struct dtss_request *r, struct dtss_problem *ret)
 
 	if (r->u.many == NULL || size_import(&known, sizeof known, r->u.many) < 0)
 		return problem_say(ret, DTSS_E_INVALID, "size", BODY_KNOWN_SIZE, 0);
+	if (known.priority != 0 && known.verb != DTSS_REQUEST_PRIORITY)
+		return problem_say(ret, DTSS_E_INVALID, "priority", "0, except in a change of priorities", 0);
 	return request_check_query(known.query, ret);
 }
 
@@ -118,6 +121,20 @@ void answer_get_many(struct pass *p, struct dtss_answer *a)
 	to->size = sizeof *to;
 	FIELDS_MANY_DONE(FIELDS_GET)
 	a->u.many = many;
+}
+
+uint32_t answer_started_news(const struct dtss_answer *a)
+{
+	return a->type == DTSS_REQUEST_MANY && a->result >= 0 && a->u.many->started != 0 ? LINKS_NEWS_STARTED : 0;
+}
+
+void answer_get_started(struct pass *p, const struct dtss_answer *a)
+{
+	const uint64_t started = wire_get64(&p->in);
+
+	p->in.failed |= a->type != DTSS_REQUEST_MANY || a->result < 0 || started == 0;
+	if (!p->in.failed && a->u.many != NULL) /* It exists only in the second pass, and the decoder still owns it. */
+		((struct dtss_many_done *)a->u.many)->started = started;
 }
 
 /* ---- tasks ---- */

@@ -148,6 +148,10 @@ void dispatch_queue(struct dtss_sched *s, struct task *t)
 
 void dispatch_unqueue(struct dtss_sched *s, struct task *t)
 {
+	if (t->barrier) {
+		barrier_unqueue(s, t);
+		return;
+	}
 	if (t->limits && limit_unqueue(s, t))
 		return;
 	if (t->kin && t->kin->gated) {
@@ -284,6 +288,10 @@ static int dispatch_step(struct dtss_sched *s, struct dtss_time now, size_t *bud
 		t = order_choose(&o);
 		closed = t != o.context && gate_closed(s, now, t);
 		w = t == o.context ? w : reserve_place(s, t);
+	}
+	if (closed && barrier_divert(s, t)) { /* A whole backlog may follow, so each task counts as a step. */
+		*budget -= 1;
+		return 0;
 	}
 	if (closed)
 		return gate_divert(s, now, t);

@@ -7,7 +7,7 @@
 int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
 	(void)now;
-	if (avoid_applies(s, t) && avoid_awaited(s, t))
+	if (barrier_selects(s, t) || (avoid_applies(s, t) && avoid_awaited(s, t)))
 		return 1;
 	return fair_hides(t->queue, t->lane->requirement) ||
 	       (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
@@ -18,6 +18,8 @@ int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	(void)now;
 	DTSS_ASSERT(!fair_hides(t->queue, t->lane->requirement));
+	if (barrier_divert(s, t))
+		return 0;
 	if (avoid_applies(s, t) && avoid_awaited(s, t))
 		return avoid_divert(s, t);
 	if (array_gate(s, t) == GATE_OPEN)

@@ -67,6 +67,8 @@ static int prefetch_unconstrained(const struct dtss_sched *s, const struct task 
 
 	if (s->fair.shares.parties > 1 || q->tenants.parties > 1 || q->by_owner || q->closed || t->limits)
 		return 0;
+	if (barrier_selects(s, t))
+		return 0;
 	if (l && (l->limiters[LIMITER_CONCURRENCY].quota.count || l->limiters[LIMITER_RATE].quota.count))
 		return 0;
 	return !a || (a->task->state == DTSS_TASK_RUNNING && !a->max_active && !a->max_failed);
@@ -85,7 +87,10 @@ static int prefetch_suits(const struct dtss_sched *s, const struct task *t)
 	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
 }
 
-/* S62: no snapshot says which tasks a gate has diverted, so a task that may not start must never count as the next one. */
+/*
+ * S62: no snapshot says which tasks a gate has diverted, so a task that may not start must never count as the next one. The
+ * tasks of a barrier are left to dispatch, which has a budget for them.
+ */
 static int prefetch_divert(struct dtss_sched *s, struct dtss_time now, struct requirement *n)
 {
 	const uint32_t was_parked = n->parked;
@@ -93,7 +98,8 @@ static int prefetch_divert(struct dtss_sched *s, struct dtss_time now, struct re
 	int error = 0;
 
 	for (int aged = 0; aged < 2 && sched_since(s, RULES_0_5); aged++)
-		while (!error && (t = line_first(s, n, aged)) != NULL && gate_closed(s, now, t))
+		while (!error && (t = line_first(s, n, aged)) != NULL && !barrier_selects(s, t) &&
+		       gate_closed(s, now, t))
 			error = gate_divert(s, now, t);
 	if (was_parked && n->heap_at) /* The remaining tasks fit no worker either. */
 		dispatch_park(s, n);

@@ -5,7 +5,7 @@
 int snapshot_quiet(const struct dtss_sched *s)
 {
 	return !s->open.event_count && !s->open.value_count && !s->closed.in_flight && !s->ring.count &&
-	       !s->retiring_head && !s->ending;
+	       !s->retiring_head && !s->ending && !s->barrier_count;
 }
 
 int snapshot_leads(const struct dtss_sched *s)

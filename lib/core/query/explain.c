@@ -382,8 +382,8 @@ static void explain_attempt(const struct dtss_sched *s, const struct task *t, st
 static void explain_ready(struct dtss_sched *s, struct dtss_time now, const struct task *t, struct dtss_explanation *e,
 			  struct sentence *out)
 {
-	if (!explain_pause(s, e, out) && !explain_limit(s, now, t, e, out) && !explain_gate(s, t, e, out) &&
-	    !explain_avoid(s, now, t, e, out))
+	if (!explain_barrier(s, t, e, out) && !explain_pause(s, e, out) && !explain_limit(s, now, t, e, out) &&
+	    !explain_gate(s, t, e, out) && !explain_avoid(s, now, t, e, out))
 		explain_waits_for_worker(s, t, e, out);
 	if (e->why == DTSS_WHY_BUSY && spare_place(s, t) && !(avoid_applies(s, t) && avoid_awaited(s, t))) {
 		e->why = DTSS_WHY_DISPATCHING;

@@ -90,6 +90,18 @@ static int find_match(const struct find *f, const struct task *t)
 	       (!q->group || find_label(t, DTSS_LABEL_GROUP, q->group));
 }
 
+int find_selects(const struct dtss_task_query *query, const struct task *t)
+{
+	const char *owner = query->owner ? spec_owner(task_spec(t), t->spec_len) : NULL;
+
+	if (query->owner && strcmp(query->owner, owner ? owner : "") != 0)
+		return 0;
+	for (size_t i = 0; i < query->label_count; i++)
+		if (!find_label(t, query->labels[i].name, query->labels[i].value))
+			return 0;
+	return find_match(&(const struct find){ .query = query }, t);
+}
+
 /* ---- all of them ---- */
 
 static struct task *find_seek(const struct dtss_sched *s, const struct find *f, uint64_t *at)

@@ -25,6 +25,8 @@ struct find {
 struct find find_begin(const struct dtss_task_query *query);
 /* At most cap, and not all of them when many tasks had to be looked at for these. */
 size_t find_spots(struct dtss_sched *s, struct find *f, struct spot *spots, size_t cap);
+/* Returns 1 if the task passes all filters of the query except its IDs and flags. It allocates no memory. */
+int find_selects(const struct dtss_task_query *query, const struct task *t);
 /* 0: in the middle of a load there may be only some of its records. */
 int find_whole(const struct task *t);
 

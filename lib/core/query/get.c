@@ -13,7 +13,8 @@ static int64_t get_due(const struct task *t)
 
 	if (t->state != DTSS_TASK_DELAYED)
 		return 0;
-	return r->due_wait_ns && backoff > t->not_before_ns ? backoff : t->not_before_ns;
+	/* A task with attempts is past its start time, unless it was promoted. */
+	return r->due_wait_ns && (t->attempt_count || backoff > t->not_before_ns) ? backoff : t->not_before_ns;
 }
 
 static int get_view(struct dtss_sched *s, const struct task *t, struct dtss_task_view *ret_view)

@@ -54,6 +54,8 @@ int dtss_sched_release(struct dtss_sched *s, struct dtss_time now, dtss_task_id 
 
 	if (error)
 		return error;
+	if (t->state == DTSS_TASK_DELAYED)
+		return sched_problem(s, DTSS_E_STATE, "state", "held; to end its delay or backoff, promote it", 0);
 	if (t->state != DTSS_TASK_HELD)
 		return sched_problem(s, DTSS_E_STATE, "state", "held", 0);
 	hold_remember(s, t, TASK_NEWS_RELEASED);

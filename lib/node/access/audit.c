@@ -157,7 +157,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 {
 	struct dtss_token_request tokens;
 	struct dtss_many many;
-	char priority[sizeof "to -2147483648"];
+	char priority[sizeof "bulk, to -2147483648"];
 
 	AUDIT_NAME(entry, request_actions, request->type);
 	switch (audit_subjects[request->type]) {
@@ -170,9 +170,13 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		entry->action = request->u.group.close ? entry->action : NULL;
 		break;
 	case AUDIT_OF_BULK:
-		if (request->u.many != NULL && size_import(&many, sizeof many, request->u.many) == 0)
-			AUDIT_NAME(entry, request_actions, many.verb);
 		entry->detail = "bulk";
+		if (request->u.many == NULL || size_import(&many, sizeof many, request->u.many) != 0)
+			break;
+		AUDIT_NAME(entry, request_actions, many.verb);
+		(void)snprintf(priority, sizeof priority, "bulk, to %d", (int)many.priority);
+		if (many.verb == DTSS_REQUEST_PRIORITY)
+			entry->detail = keep_string(&r->keep, priority);
 		break;
 	case AUDIT_OF_SCHEDULE:
 		audit_describe_schedule(n, r, entry, request->u.schedule);

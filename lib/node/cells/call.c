@@ -147,20 +147,27 @@ static void call_part_answered(struct dtss_node *n, struct node_request *part)
 	node_queue_push(&n->calls->answered, part);
 }
 
-/* An older cell cannot decode a request about runs or priorities. Clients handle that as they handle an unfinished upgrade. */
+/* An older cell cannot decode a request about runs, priorities or promotions. Clients handle that as they handle an unfinished upgrade. */
 static void call_explain_version(struct node_request *part)
 {
 	const struct node_request *whole = part->part->whole;
 	const int is_priority = whole->answer.type == DTSS_REQUEST_PRIORITY;
+	const int is_promotion = whole->answer.type == DTSS_REQUEST_PROMOTE;
 
 	if (part->answer.result != DTSS_E_VERSION ||
-	    (!is_priority && whole->answer.type != DTSS_REQUEST_RUNS && whole->workflow == NULL && whole->mark == NULL))
+	    (!is_priority && !is_promotion && whole->answer.type != DTSS_REQUEST_RUNS && whole->workflow == NULL &&
+	     whole->mark == NULL))
 		return;
-	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u", is_priority ? 5 : 4,
+	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u",
+		       is_promotion ? 6 :
+		       is_priority  ? 5 :
+				      4,
 		       (unsigned)part->part->cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
 	part->reason = DTSS_REASON_CELL_OUTDATED;
 	part->answer.problem = (struct dtss_problem){ is_priority ? "priority" : "runs", part->expected, 0 };
+	if (is_promotion)
+		part->answer.problem.field = "promote";
 	if (whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY)
 		part->answer.problem.field = "reason";
 }

@@ -120,6 +120,25 @@ int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id 
 	return engine_number(n, TRACE_RELEASE, now, dtss_sched_release(n->sched, now, id), id.v);
 }
 
+int node_engine_promote(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_PROMOTE, now, dtss_sched_promote(n->sched, now, id), id.v);
+}
+
+int node_engine_barrier(struct dtss_node *n, struct dtss_time now, const void *filter, size_t len, uint64_t below)
+{
+	const int rc = barrier_set(n->sched, now, filter, len, below);
+	struct wire_out out;
+
+	if (rc < 0 || !node_trace_call(n, &out, TRACE_BARRIER, 0, now, rc, 8 + 4 + len))
+		return rc;
+	wire_put64(&out, below);
+	wire_put32(&out, (uint32_t)len);
+	wire_put_bytes(&out, filter, len);
+	node_trace_done(n, &out);
+	return rc;
+}
+
 /* A message can carry what stands for the same: the engine looks at no other flag, and at no other state. */
 static void engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat)
 {

@@ -221,6 +221,8 @@ int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_recall(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_promote(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
+int node_engine_barrier(struct dtss_node *n, struct dtss_time now, const void *filter, size_t len, uint64_t below);
 int node_engine_signal(struct dtss_node *n, struct dtss_time now, const char *name, struct dtss_signal_cursor *cursor);
 int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_heartbeat *heartbeat);
 int node_engine_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report);

@@ -220,6 +220,15 @@ static int replay_priority(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? priority_set(r->sched, r->info.now, id, priority) : 0;
 }
 
+static int replay_barrier(struct dtss_replay *r, struct wire_in *in)
+{
+	const uint64_t below = wire_get64(in);
+	const size_t len = wire_get_count(in, BARRIER_FILTER_MAX, 1);
+	const void *filter = wire_get_bytes(in, len);
+
+	return replay_whole(in) ? barrier_set(r->sched, r->info.now, filter, len, below) : 0;
+}
+
 /* A call with a single argument names the engine's function. Any other call has a function that decodes its frame. */
 static const struct replay_method {
 	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
@@ -239,12 +248,14 @@ static const struct replay_method {
 	[TRACE_AWAIT] = { .by_number = absence_await },
 	[TRACE_HOLD] = { .by_task = dtss_sched_hold },
 	[TRACE_RELEASE] = { .by_task = dtss_sched_release },
+	[TRACE_PROMOTE] = { .by_task = dtss_sched_promote },
 	[TRACE_FOLLOWED] = { .by_task = retry_followed },
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },
 	[TRACE_RECALL] = { .by_task = prefetch_recall },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_PRIORITY] = { .decode = replay_priority },
+	[TRACE_BARRIER] = { .decode = replay_barrier },
 	[TRACE_RETRY] = { .decode = replay_retry },
 	[TRACE_HEARTBEAT] = { .decode = replay_heartbeat },
 	[TRACE_REJECTED] = { .decode = replay_rejected },

@@ -169,6 +169,10 @@ struct judge_task {
 	uint32_t array_index;
 	uint8_t unique; /* It has DTSS_SPEC_UNIQUE. */
 	uint8_t spec_seen, retired, held_asked, cancel_asked, hold_asked, release_asked, retry_asked, remove_asked;
+	uint8_t may_be_barred; /* A bulk cancel or hold may have raised a barrier that selects it. */
+	uint8_t promote_asked;
+	uint8_t woke_early;   /* It was promoted, and its record has not been seen since. */
+	int64_t woke_wall;    /* Likewise, when a wait ended that a promotion may have ended; otherwise 0. */
 	uint8_t unmet;        /* Its record says that a dependency outside its group is why it was skipped. */
 	uint64_t outdated_by; /* The latest retry in its group for which this final task could no longer wait, or 0. */
 	uint8_t container;    /* It has an image. */

@@ -48,6 +48,7 @@ void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t
 /* S12: since when and how long, once the record tells. */
 static void fold_wait(struct sim *s, struct judge_task *t, const struct dtss_task_record *r)
 {
+	judge_promote_record(s, t, r);
 	if (t->state != DTSS_TASK_DELAYED && t->state != DTSS_TASK_HELD)
 		return;
 	if (r->due_wait_ns < t->wait_low_ns || r->due_wait_ns > t->wait_high_ns || r->due_since_ns != t->since_wall)

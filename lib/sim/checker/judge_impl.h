@@ -181,6 +181,14 @@ void judge_limit_refund(struct sim *s, const struct judge_task *t); /* Its attem
 void judge_limit_lead(struct sim *s);
 void judge_limit_settle(struct sim *s); /* the batch is over */
 
+/* --- flow/judge_bulk.c --- */
+void judge_bulk_asked(struct sim *s, const struct sim_call *call, uint64_t id); /* id: the call's task, or 0 */
+int judge_may_be_barred(const struct sim_judge *j, const struct judge_task *t);
+/* Returns 1 if the response is of a promotion or a bulk cancel or hold, and needs no further check. */
+int judge_bulk_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a, uint64_t id);
+void judge_promote_wakes(struct sim *s, struct judge_task *t, const struct dtss_event *e); /* It leaves delayed. */
+void judge_promote_record(struct sim *s, struct judge_task *t, const struct dtss_task_record *r);
+
 /* --- judge_debounce.c --- */
 uint64_t judge_debounce_front(const struct sim_judge *j, const struct judge_task *t); /* its predecessor, or 0 */
 void judge_debounce_begins(struct sim *s, struct judge_task *t, const struct dtss_event *e);

@@ -185,14 +185,16 @@ static int limit_may_be_kept(const struct sim_judge *j, const struct judge_task 
 
 int judge_limited(const struct sim_judge *j, const struct judge_task *t)
 {
-	return j->limits.changing || limit_full(j, t) || limit_may_throttle(&j->limits, t) ||
-	       judge_debounce_front(j, t) || limit_may_be_kept(j, t);
+	return j->limits.changing || judge_may_be_barred(j, t) || limit_full(j, t) ||
+	       limit_may_throttle(&j->limits, t) || judge_debounce_front(j, t) || limit_may_be_kept(j, t);
 }
 
 uint32_t judge_limit_why(const struct sim_judge *j, const struct judge_task *t)
 {
 	uint32_t why = limit_full(j, t);
 
+	if (judge_may_be_barred(j, t))
+		return 0;
 	if (why == DTSS_WHY_PAUSED || why == DTSS_WHY_QUEUE_CONCURRENCY)
 		return why;
 	if (limit_may_throttle(&j->limits, t))

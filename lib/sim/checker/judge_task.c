@@ -129,8 +129,9 @@ static void task_expires(struct sim *s, const struct judge_task *t, const struct
 		SOMETIMES(s, SIM_PROBE_DEADLINE_OVER_LEADERS);
 }
 
-static void task_wakes(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
+static void task_wakes(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
+	judge_promote_wakes(s, t, e);
 	if (t->not_before_ns > e->wall_ns)
 		sim_violate(s, "S18", "a task started before its not_before", e->task, 0);
 	if (t->wait_ns && t->due_ns && s->judge.event_ns && s->judge.event_ns < t->due_ns)

@@ -293,6 +293,13 @@ int client_uses_large(const struct sim *s);
 int client_uses_containers(const struct sim *s);
 void client_plan(struct sim *s, uint32_t index); /* draws the jobs of a client */
 
+/* --- client_bulk.c --- */
+int client_promotes(const struct sim *s, const struct sim_call *call); /* 1: the call is sent as a promotion. */
+int client_stops_in_bulk(const struct sim *s,
+			 const struct sim_call *call); /* 1: it is sent as a bulk cancel or hold. */
+/* Sends the cancel or hold in r as a bulk request. */
+int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *r);
+
 /* --- client_priority.c --- */
 int32_t client_priority_of(uint64_t id); /* Returns the only priority to which that task is changed. */
 /* In some runs, turns a query about r->u.task into a change of its priority. */

@@ -135,7 +135,11 @@ static int deliver_task(struct sim *s, uint32_t scheduler, const struct sim_call
 		return deliver_remove_all(s, scheduler, job, r);
 	r->type = types[call->ask];
 	r->u.task.v = call->ask == ASK_RETRY && call->arg ? call->arg : job->id;
-	if (call->ask == ASK_EXPLAIN)
+	if (client_stops_in_bulk(s, call))
+		return client_bulk_deliver(s, scheduler, r);
+	if (client_promotes(s, call))
+		r->type = DTSS_REQUEST_PROMOTE;
+	else if (call->ask == ASK_EXPLAIN)
 		client_priority_swap(s, r);
 	return deliver(s, scheduler, r);
 }

@@ -565,6 +565,25 @@ static size_t encode_request_owner(void *buf, size_t cap)
 	return request_encode(&request, buf, cap);
 }
 
+static size_t encode_request_priorities(void *buf, size_t cap)
+{
+	static const struct dtss_task_query query = { .size = sizeof query, .queue = "mail" };
+	static const struct dtss_many many = {
+		.size = sizeof many, .verb = DTSS_REQUEST_PRIORITY, .query = &query, .priority = -7
+	};
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_MANY, .u.many = &many };
+
+	return request_encode(&request, buf, cap);
+}
+
+static size_t encode_answer_started(void *buf, size_t cap)
+{
+	static const struct dtss_many_done done = { .size = sizeof done, .found = 9, .done = 9, .started = 2 };
+	const struct dtss_answer answer = { .size = sizeof answer, .type = DTSS_REQUEST_MANY, .u.many = &done };
+
+	return answer_encode(&answer, NULL, 0, 0, buf, cap);
+}
+
 static size_t encode_request_labels(void *buf, size_t cap)
 {
 	static const struct dtss_pair labels[] = { { "env", "prod" }, { "urgent", NULL } };
@@ -692,6 +711,8 @@ const struct codec_sample codec_samples[] = {
 	{ "message_assign_token", encode_assign_token, again_message },
 	{ "message_renewed_token", encode_renewed_token, again_message },
 	{ "request_owner", encode_request_owner, again_request },
+	{ "request_priorities", encode_request_priorities, again_request },
+	{ "answer_started", encode_answer_started, again_answer },
 	{ "request_labels", encode_request_labels, again_request },
 	{ "request_forwarded", encode_request_forwarded, again_request },
 	{ "answer_cells", encode_answer_cells, again_answer },

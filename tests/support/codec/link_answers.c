@@ -55,7 +55,7 @@ static const struct dtss_task_links links[] = {
 	{ .size = sizeof links[0] }, { .size = sizeof links[0], .retried_by = { 51 }, .culprit = { 52 }, .known = 1 }
 };
 
-static const struct dtss_many_done many = { sizeof many, 100, 90, 8, 4712, SAMPLE_NS, 4711, 1, 0 };
+static const struct dtss_many_done many = { sizeof many, 100, 90, 8, 4712, SAMPLE_NS, 4711, 1, 0, 0 };
 
 static const struct dtss_explanation explanation = {
 	sizeof explanation, DTSS_WHY_NO_TAG, 7, "gpuu", "gpu", { 41 }, 2, "no worker has tag \"gpuu\""
@@ -208,6 +208,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	LINKED(DTSS_REQUEST_RETRY, 1, .u.retry = { 43 }),
 	ANSWER(DTSS_REQUEST_CHECK, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_PRIORITY, .u.retry = { 0 }),
+	ANSWER(DTSS_REQUEST_PROMOTE, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_HOLD, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_RELEASE, .u.retry = { 0 }),
 	LINKED(DTSS_REQUEST_GET, 1, .u.task = &task),
@@ -244,7 +245,7 @@ const struct answer_held *linked_answer(uint32_t type)
 	link_is_full(&task, sizeof task);
 	link_is_full(&attempts[0], sizeof attempts[0]);
 	link_is_full(&links[1], offsetof(struct dtss_task_links, indices)); /* those are news: unit/answer */
-	link_is_full(&many, sizeof many);
+	link_is_full(&many, offsetof(struct dtss_many_done, started));      /* The sample has the bytes of 0.5. */
 	link_is_full(&explanation, sizeof explanation);
 	link_is_full(&eta, sizeof eta);
 	link_is_full(&workers[0], sizeof workers[0]);

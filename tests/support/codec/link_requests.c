@@ -26,7 +26,7 @@ static const struct dtss_task_query query = {
 	.group = "nightly",
 };
 
-static const struct dtss_many many = { sizeof many, DTSS_REQUEST_RETRY, DTSS_MANY_COUNT, &query, 4711 };
+static const struct dtss_many many = { sizeof many, DTSS_REQUEST_RETRY, DTSS_MANY_COUNT, &query, 4711, 0, 0 };
 
 static const char *const tags[] = { "gpu", "linux" };
 static const struct dtss_resource resources[] = { { "mem", 1ULL << 33 }, { "gpu", 2 } };
@@ -104,6 +104,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_CANCEL, .u.task = { 42 }),
 	REQUEST(DTSS_REQUEST_RETRY, .u.task = { 43 }),
 	REQUEST(DTSS_REQUEST_PRIORITY, .u.priority = { { 44 }, -5 }),
+	REQUEST(DTSS_REQUEST_PROMOTE, .u.task = { 44 }),
 	REQUEST(DTSS_REQUEST_HOLD, .u.task = { 44 }),
 	REQUEST(DTSS_REQUEST_RELEASE, .u.task = { 45 }),
 	REQUEST(DTSS_REQUEST_GET, .u.task = { 46 }),
@@ -143,6 +144,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_CANCEL:
 	case DTSS_REQUEST_RETRY:
 	case DTSS_REQUEST_PRIORITY:
+	case DTSS_REQUEST_PROMOTE:
 	case DTSS_REQUEST_HOLD:
 	case DTSS_REQUEST_RELEASE:
 	case DTSS_REQUEST_GET:
@@ -192,7 +194,7 @@ const struct dtss_request *linked_request(uint32_t type)
 	specs[1] = task;
 	link_is_full(&once, sizeof once);
 	link_is_full(&query, offsetof(struct dtss_task_query, owner)); /* Other samples have the rest. */
-	link_is_full(&many, sizeof many);
+	link_is_full(&many, offsetof(struct dtss_many, priority));     /* The sample has the bytes of 0.5. */
 	link_is_full(&heartbeat, sizeof heartbeat);
 	link_is_full(&schedule_request, sizeof schedule_request);
 	link_is_full(&queue_settings, offsetof(struct dtss_queue_settings, policy)); /* It has the bytes of 0.3. */

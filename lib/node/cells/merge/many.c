@@ -47,7 +47,9 @@ static void merge_bulk_next_cell(struct merge *m)
 
 static cell_done merge_bulk_answered;
 
-static void merge_bulk_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t flags)
+/* Sends the request to one cell, for the tasks after that ID. Returns NULL if there is no memory. */
+static struct node_request *merge_bulk_send(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+					    uint32_t cell, uint64_t after, uint32_t flags, cell_done *done)
 {
 	const struct merge *m = r->route;
 	const struct merge_bulk *b = m->state;
@@ -57,15 +59,36 @@ static void merge_bulk_ask(struct dtss_node *n, struct dtss_time now, struct nod
 		.size = sizeof request, .token = flags, .type = DTSS_REQUEST_MANY, .u.many = &many
 	};
 
-	if ((query.after & MERGE_ID_MASK) == 0)
-		query.after = 0;
+	query.after = (after & MERGE_ID_MASK) != 0 ? after : 0;
 	many.query = &query;
 	many.flags |= flags;
-	many.below = (uint64_t)b->cell << DTSS_CELL_SHIFT | m->positions.at[b->cell];
+	many.below = (uint64_t)cell << DTSS_CELL_SHIFT | m->positions.at[cell];
 	if (many.below > b->done.below)
 		many.below = b->done.below;
-	if (cell_ask(n, now, r, b->cell, &request, CELL_ASK_LOCAL, merge_bulk_answered) == NULL)
+	return cell_ask(n, now, r, cell, &request, CELL_ASK_LOCAL, done);
+}
+
+static void merge_bulk_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t flags)
+{
+	const struct merge *m = r->route;
+	const struct merge_bulk *b = m->state;
+
+	if (merge_bulk_send(n, now, r, b->cell, m->query.after, flags, merge_bulk_answered) == NULL)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
+}
+
+/* S70: the later cells raise or renew their barriers, with an empty page. Their responses do not matter. */
+static void merge_bulk_bar(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	const struct merge *m = r->route;
+	const struct merge_bulk *b = m->state;
+
+	if ((b->many.verb != DTSS_REQUEST_CANCEL && b->many.verb != DTSS_REQUEST_HOLD) ||
+	    b->many.flags & DTSS_MANY_COUNT)
+		return;
+	CELL_SET_EACH (cell, &m->cells)
+		if (cell > b->cell && !cell_set_has(&m->missing, cell))
+			(void)merge_bulk_send(n, now, r, cell, DTSS_CELL_LAST_ID(cell), DTSS_MANY_KEEP_BARRIER, NULL);
 }
 
 static void merge_bulk_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -92,6 +115,7 @@ static void merge_bulk_answered(struct dtss_node *n, struct dtss_time now, struc
 	if (part->answer.result == 0) {
 		b->done.found += done->found;
 		b->done.done += done->done;
+		b->done.started += done->started;
 		b->done.left += part->answer.token != 0 ? done->found : done->left;
 		m->query.after = done->after != 0 ? done->after : (uint64_t)b->cell << DTSS_CELL_SHIFT;
 		m->query.after_ns = done->after_ns;
@@ -126,7 +150,9 @@ static struct node_request *merge_bound_ask(struct dtss_node *n, struct dtss_tim
 	const struct merge_bulk *b = ((const struct merge *)r->route)->state;
 	const dtss_task_id none = { DTSS_CELL_LAST_ID(cell) };
 	const struct dtss_task_query query = { .size = sizeof query, .ids = &none, .id_count = 1 };
-	const struct dtss_many many = { sizeof many, b->many.verb, DTSS_MANY_COUNT, &query, 0 };
+	const struct dtss_many many = {
+		.size = sizeof many, .verb = b->many.verb, .flags = DTSS_MANY_COUNT, .query = &query
+	};
 	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_MANY, .u.many = &many };
 
 	return cell_ask(n, now, r, cell, &request, CELL_ASK_LOCAL, NULL);
@@ -149,6 +175,7 @@ static void merge_bounds_known(struct dtss_node *n, struct dtss_time now, struct
 			b->done.below = (uint64_t)cell << DTSS_CELL_SHIFT | m->positions.at[cell];
 	}
 	b->until_ns = node_ns_after(now, MERGE_MANY_MS);
+	merge_bulk_bar(n, now, r);
 	merge_bulk_go_on(n, now, r);
 }
 

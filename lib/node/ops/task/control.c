@@ -71,6 +71,18 @@ void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_requ
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
+void node_op_promote(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	int rc;
+
+	r->task = request->u.task;
+	if (control_refuse(n, r))
+		return;
+	rc = node_engine_promote(n, now, r->task);
+	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+}
+
 void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {

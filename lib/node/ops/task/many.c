@@ -22,6 +22,8 @@
  * A dependency that was retried earlier has a higher ID than its dependent, so it can be in a later page. The dependent's
  * retry finds that out (deps/latest.c) and is postponed. Both go onto a stack, the dependency on top, which is emptied before
  * the page continues.
+ *
+ * S70: a cancel or hold raises a barrier in the engine, so that the tasks of later pages do not start meanwhile.
  */
 #define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
 #define NODE_MANY_LOOK 1000 /* the same when they are only counted */
@@ -32,14 +34,15 @@ struct many_item {
 	uint64_t first;  /* The first task of its lineage, which is newer than the first of each dependency. */
 	uint64_t oldest; /* The lowest ID by which a dependent can refer to it. */
 	uint64_t newest_dependency; /* 0: none matters. */
-	int follows;
+	uint32_t token;             /* enum many_token, or 0 */
 };
 
 /* The token of a part says how it is counted. */
 enum many_token {
 	MANY_FOLLOWS = 1, /* The scheduler may have retried the task by itself just now, which counts as done. */
 	MANY_AHEAD = 2,   /* The task is from a later page, and has not been counted as found. */
-	MANY_ADMITS = 3   /* The part admits the retries of a page, and is not counted. */
+	MANY_ADMITS = 3,  /* The part admits the retries of a page, and is not counted. */
+	MANY_ASSIGNED = 4 /* A worker had the task when its page was read, so a refusal means that it has started. */
 };
 
 struct many_pending {
@@ -65,7 +68,9 @@ struct node_many {
 	int64_t begin_ns; /* by the wall clock */
 	uint64_t after;   /* where the last page began */
 	int64_t after_ns;
+	struct node_bytes barrier; /* its encoded filter; empty: the request has none */
 	uint32_t verb;
+	int32_t priority;
 	uint32_t states;       /* as requested; the query also finds prefetched tasks if these include ready */
 	int spares_prefetched; /* 1: it cancels the tasks of a worker, without naming states */
 	uint32_t flags;
@@ -90,6 +95,9 @@ static const struct many_verb {
 	{ DTSS_REQUEST_HOLD, STATES_WAITING | STATE(LEASED), STATES_WAITING | STATE(RUNNING),
 	  "a state that can be held: blocked, delayed or ready" },
 	{ DTSS_REQUEST_RELEASE, STATE(HELD), STATE(HELD), "held" },
+	{ DTSS_REQUEST_PROMOTE, STATE(DELAYED), STATE(DELAYED), "delayed" },
+	{ DTSS_REQUEST_PRIORITY, STATES_WAITING | STATE(HELD), STATES_WAITING | STATE(HELD) | STATE(RUNNING),
+	  "a waiting state: blocked, held, delayed or ready" },
 	{ DTSS_REQUEST_RETRY, STATES_ENDED, STATES_BAD,
 	  "a terminal state: succeeded, failed, cancelled, skipped, expired or quarantined" },
 	{ DTSS_REQUEST_REMOVE, STATES_ENDED, STATES_ENDED,
@@ -104,6 +112,41 @@ static const struct many_verb *many_verb(uint32_t type)
 		if (many_verbs[i].type == type)
 			return &many_verbs[i];
 	return NULL;
+}
+
+/* ---- the barrier ---- */
+
+/* Returns 1 if the request keeps ready tasks from running, and the engine can tell which ones. */
+static int many_has_barrier(const struct node_many *m)
+{
+	return (m->verb == DTSS_REQUEST_CANCEL || m->verb == DTSS_REQUEST_HOLD) && !(m->flags & DTSS_MANY_COUNT) &&
+	       m->states & STATE(READY) &&
+	       !(m->query.flags & (DTSS_FIND_RETRIED | DTSS_FIND_UNMET | DTSS_FIND_WARNINGS));
+}
+
+/* A submitter's barrier must not delay the tasks of other owners. */
+static void many_barrier_prepare(struct node_request *r)
+{
+	struct node_many *m = r->many;
+	struct dtss_task_query query = m->query;
+	size_t len;
+	void *filter;
+
+	if (!access_manages(r->principal)) {
+		if (query.owner != NULL && strcmp(query.owner, r->principal->name) != 0)
+			return;
+		query.owner = r->principal->name;
+	}
+	len = barrier_encode(&query, NULL, 0);
+	if ((filter = keep_take(&r->keep, len)) != NULL)
+		m->barrier = (struct node_bytes){ filter, barrier_encode(&query, filter, len) };
+}
+
+/* Raises, renews or lifts the barrier. If the engine has no room for it, the request is still correct without one. */
+static void many_barrier(struct dtss_node *n, struct dtss_time now, const struct node_many *m, int is_up)
+{
+	if (m->barrier.len > 0 && n->sched != NULL)
+		(void)node_engine_barrier(n, now, m->barrier.data, m->barrier.len, is_up ? m->done.below : 0);
 }
 
 /* ---- parts ---- */
@@ -132,6 +175,8 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->spared_states = ~r->many->states & (STATE(LEASED) | STATE(RUNNING));
 	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
 		part->admitted = request->u.task;
+	if (request->type == DTSS_REQUEST_PRIORITY)
+		request->u.priority.value = r->many->priority;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);
 	node_actor_did(n, r->actor, before);
@@ -145,6 +190,7 @@ static void many_look(struct dtss_node *n, struct dtss_time now, struct node_req
 	request.u.find = &m->query;
 	m->after = m->query.after;
 	m->after_ns = m->query.after_ns;
+	many_barrier(n, now, m, 1);
 	many_ask(n, now, r, &request);
 }
 
@@ -174,7 +220,7 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 		return 1;
 	if (m->spares_prefetched && (view->attempt_count == 0 || prefetch_never_started(view)))
 		return 1;
-	if (m->verb == DTSS_REQUEST_HOLD) /* Of the running tasks, only an array can be held. */
+	if (m->verb == DTSS_REQUEST_HOLD || m->verb == DTSS_REQUEST_PRIORITY) /* These change a running array too. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	/* Cancelling an array would cancel its waiting indices too. The query finds the running ones by themselves. */
 	if (m->verb == DTSS_REQUEST_CANCEL && view->state == DTSS_TASK_RUNNING && view->attempt_count == 0 &&
@@ -188,6 +234,11 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 	return view->attempt_count == 0 || view->attempts[0].granted_ns >= m->begin_ns;
 }
 
+static int many_is_assigned(const struct dtss_task_view *view)
+{
+	return view->state == DTSS_TASK_LEASED || (view->state == DTSS_TASK_RUNNING && view->attempt_count > 0);
+}
+
 static struct many_item many_item(uint32_t verb, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
@@ -196,7 +247,10 @@ static struct many_item many_item(uint32_t verb, const struct dtss_task_view *vi
 	if (item.first == 0)
 		item.first = view->retry_of.v != 0 ? view->retry_of.v : item.id;
 	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
-	item.follows = view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec));
+	if (view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec)))
+		item.token = MANY_FOLLOWS;
+	else if ((verb == DTSS_REQUEST_CANCEL || verb == DTSS_REQUEST_HOLD) && many_is_assigned(view))
+		item.token = MANY_ASSIGNED;
 	if (verb != DTSS_REQUEST_RETRY && (verb != DTSS_REQUEST_REMOVE || view->state == DTSS_TASK_SUCCEEDED))
 		return item;
 	for (size_t i = 0; i < spec->after_count; i++)
@@ -232,9 +286,7 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 	m->orders = m->query.after != 0;
 	for (size_t begin = m->item_at; m->item_at < m->item_count && m->error == 0; m->item_at++) {
 		const struct many_item *item = &m->items[m->item_at];
-		struct dtss_request request = { .type = m->verb,
-						.token = item->follows ? MANY_FOLLOWS : 0,
-						.u.task = { item->id } };
+		struct dtss_request request = { .type = m->verb, .token = item->token, .u.task = { item->id } };
 
 		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
 									   item->oldest <= newest_dependency))
@@ -315,8 +367,13 @@ static void many_page(const struct dtss_node *n, struct node_many *m, const stru
 	for (size_t i = 0; i < page->u.list.count; i++) {
 		const struct dtss_task_view *view = page->u.list.tasks[i];
 
-		if (view->id.v >= m->done.below || many_spares(n, m, view))
+		if (view->id.v >= m->done.below)
 			continue;
+		if (many_spares(n, m, view)) {
+			m->done.started += m->verb == DTSS_REQUEST_HOLD && m->states & STATE(RUNNING) &&
+					   !(m->flags & DTSS_MANY_COUNT);
+			continue;
+		}
 		m->done.found++;
 		if (m->flags & DTSS_MANY_COUNT)
 			continue;
@@ -367,6 +424,16 @@ static void many_admit(struct dtss_node *n, struct dtss_time now, struct node_re
 	node_followers_admit(n, now, part, many_admitted);
 }
 
+/* Returns 1 if the part of a cancel or hold came too late to keep its task from starting. */
+static int many_was_late(const struct node_request *part)
+{
+	const struct dtss_answer *a = &part->answer;
+
+	if (a->result == 0)
+		return a->type == DTSS_REQUEST_CANCEL && a->u.cancel.stopping;
+	return a->token == MANY_ASSIGNED && (a->result == DTSS_E_STATE || a->result == DTSS_E_NOT_FOUND);
+}
+
 /* What changed meanwhile is no error: it is left as it is. */
 static void many_answered(const struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
@@ -375,6 +442,7 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 
 	DTSS_ASSERT(m->parts > 0);
 	m->parts--;
+	m->done.started += (uint64_t)many_was_late(part);
 	if (result == 0 && part->warnings != NULL && r->warnings == NULL) /* The first warning stands for all. */
 		r->warnings = keep_bytes(&r->keep, &(struct node_warning){ .warning = part->warnings->warning },
 					 sizeof *r->warnings);
@@ -409,7 +477,7 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 /* ---- the whole ---- */
 
 /* What it did counts, also when it cannot go on: then the next time says why. */
-static void many_end(struct dtss_node *n, struct node_request *r)
+static void many_end(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_many *m = r->many;
 
@@ -417,6 +485,7 @@ static void many_end(struct dtss_node *n, struct node_request *r)
 	if (m->error == 0 && m->needed && m->done.done == 0 && m->query.after == 0)
 		m->error = DTSS_E_CONFLICT;
 	if (m->error != 0 && m->done.done == 0) {
+		many_barrier(n, now, m, 0);
 		node_answer(n, r, m->error, 0);
 		return;
 	}
@@ -425,6 +494,7 @@ static void many_end(struct dtss_node *n, struct node_request *r)
 		m->query.after_ns = m->after_ns;
 	}
 	m->done.more = m->error != 0 || m->page_left || m->query.after != 0;
+	many_barrier(n, now, m, m->done.more || m->flags & DTSS_MANY_KEEP_BARRIER);
 	m->done.after = m->query.after;
 	m->done.after_ns = m->query.after_ns;
 	memset(&r->answer.problem, 0, sizeof r->answer.problem);
@@ -447,7 +517,7 @@ static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_re
 	else if (m->error == 0 && m->query.after != 0 && now.mono_ns < m->until_ns)
 		many_look(n, now, r);
 	if (m->parts == 0)
-		many_end(n, r);
+		many_end(n, now, r);
 }
 
 /* A step works on one page. */
@@ -477,7 +547,9 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	const struct many_verb *verb = many_verb(in->verb);
 
 	if (verb == NULL)
-		node_answer_invalid(n, r, "verb", "cancel, retry, hold, release or remove");
+		node_answer_invalid(n, r, "verb", "cancel, retry, hold, release, promote, priority or remove");
+	else if (in->priority != 0 && in->verb != DTSS_REQUEST_PRIORITY)
+		node_answer_invalid(n, r, "priority", "0, except in a change of priorities");
 	else if (in->query == NULL || size_import(query, sizeof *query, in->query) != 0)
 		node_answer_invalid(n, r, "size", "a query whose struct size this library version supports");
 	else if (query->states & ~verb->states)
@@ -520,6 +592,7 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 		return;
 	}
 	m->verb = in.verb;
+	m->priority = in.priority;
 	m->states = query.states;
 	m->spares_prefetched = in.verb == DTSS_REQUEST_CANCEL && query.worker != NULL && in.query->states == 0;
 	if (query.states & STATE(READY))
@@ -529,9 +602,15 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 	m->begin_ns = now.wall_ns;
 	m->done.size = sizeof m->done;
 	m->done.below = in.below != 0 ? in.below : snapshot_next_task(n->sched);
+	if (many_has_barrier(m))
+		many_barrier_prepare(r);
+	if (r->keep.failed) {
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+		return;
+	}
 	r->part_done = many_part_done;
 	node_queue_push(&n->ops->bulk, r);
 	many_look(n, now, r);
 	if (m->parts == 0)
-		many_end(n, r);
+		many_end(n, now, r);
 }

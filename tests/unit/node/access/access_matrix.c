@@ -9,7 +9,7 @@ Suite *suite_unit_access_matrix(void);
 /* The objects of one side. Its submitter, its worker, its group and its schedule all have its name. */
 struct side {
 	const char *name, *queue, *trigger, *boot, *run;
-	dtss_task_id running, ready, held, finished;
+	dtss_task_id running, ready, delayed, held, finished;
 	uint64_t fence;
 };
 static struct side sides[] = {
@@ -39,6 +39,7 @@ static const struct row {
 	{ R(CANCEL), 0,                   "YY YY YN DD DD DD YN YY" },
 	{ R(RETRY), 0,                    "YY YY YN DD DD DD YN YY" },
 	{ R(PRIORITY), 0,                 "YY YY YN DD DD DD YN YY" },
+	{ R(PROMOTE), 0,                  "YY YY YN DD DD DD YN YY" },
 	{ R(HOLD), 0,                     "YY YY YN DD DD DD YN YY" },
 	{ R(RELEASE), 0,                  "YY YY YN DD DD DD YN YY" },
 	{ R(REMOVE), 0,                   "YY YY YN DD DD DD YN YY" },
@@ -136,6 +137,9 @@ static void build(struct side *side)
 	side->running = submit_as(&owner, &spec);
 	side->fence = start_on(&worker, side->running);
 	side->ready = submit_as(&owner, &spec);
+	spec.delay_ms = 3600000;
+	side->delayed = submit_as(&owner, &spec);
+	spec.delay_ms = 0;
 	spec.flags = DTSS_SPEC_HELD;
 	spec.awaits = side->boot;
 	spec.labels = &group;
@@ -190,6 +194,8 @@ static dtss_task_id target(const struct side *side, const struct row *row)
 		return side->finished;
 	if (row->type == R(GET) || row->type == R(EXPLAIN))
 		return side->running;
+	if (row->type == R(PROMOTE))
+		return side->delayed;
 	return row->type == R(RELEASE) ? side->held : side->ready;
 }
 

@@ -521,6 +521,7 @@ END_TEST
  */
 static const uint32_t harmless[][2] = {
 	{ R(PRIORITY) },
+	{ R(PROMOTE) },
 	{ R(HOLD) },
 	{ R(RELEASE) },
 	{ R(REMOVE) },

@@ -319,7 +319,7 @@ END_TEST
 static int bulk(uint32_t verb, uint32_t flags, uint64_t below, const char *cursor)
 {
 	const struct dtss_task_query query = { .size = sizeof query };
-	const struct dtss_many many = { sizeof many, verb, flags & DTSS_MANY_COUNT, &query, below };
+	const struct dtss_many many = { sizeof many, verb, flags & DTSS_MANY_COUNT, &query, below, 0, 0 };
 
 	return ask(1 + (net.cells[1].node == NULL),
 		   (struct dtss_request){ .type = DTSS_REQUEST_MANY,
@@ -351,7 +351,7 @@ END_TEST
 START_TEST(a_bulk_operation_continues_without_a_cursor)
 {
 	struct dtss_task_query query = { .size = sizeof query };
-	struct dtss_many many = { sizeof many, DTSS_REQUEST_CANCEL, 0, &query, 0 };
+	struct dtss_many many = { sizeof many, DTSS_REQUEST_CANCEL, 0, &query, 0, 0, 0 };
 	struct dtss_request request = { .type = DTSS_REQUEST_MANY, .u.many = &many, .cursor = "0-5_5_5" };
 
 	net.cells[1].frozen = 1;
@@ -369,6 +369,40 @@ START_TEST(a_bulk_operation_continues_without_a_cursor)
 	ck_assert_int_eq(ask(1, request), 0);
 	ck_assert_uint_eq(answer.u.many->done, 4);
 	ck_assert_uint_eq(answer.u.many->more, 0);
+}
+END_TEST
+
+/* S70 */
+START_TEST(a_bulk_cancel_bars_the_cells_that_it_has_not_reached)
+{
+	const struct dtss_task_query query = { .size = sizeof query };
+	const struct dtss_many many = { .size = sizeof many, .verb = DTSS_REQUEST_CANCEL, .query = &query };
+	struct dtss_request request = { .type = DTSS_REQUEST_MANY, .u.many = &many, .cursor = "0-5_5_5" };
+	const struct dtss_request explain = { .type = DTSS_REQUEST_EXPLAIN, .u.task = { DTSS_CELL_FIRST_ID(2) } };
+
+	net.cells[1].frozen = 1;
+	(void)net_begin(&net, 0, &request);
+	net_pass(&net, 1500);
+	net.cells[1].frozen = 0;
+	ck_assert_int_eq(net_await(&net, 0, &answer), 0);
+	ck_assert_uint_eq(answer.u.many->more, 1);
+	ck_assert_int_eq(ask(2, explain), 0);
+	ck_assert_uint_eq(answer.u.explanation->why, DTSS_WHY_PAUSED);
+}
+END_TEST
+
+START_TEST(a_bulk_change_of_priority_reaches_every_cell)
+{
+	const struct dtss_task_query query = { .size = sizeof query };
+	const struct dtss_many many = {
+		.size = sizeof many, .verb = DTSS_REQUEST_PRIORITY, .query = &query, .priority = -7
+	};
+
+	ck_assert_int_eq(ask(0, (struct dtss_request){ .type = DTSS_REQUEST_MANY, .u.many = &many }), 0);
+	ck_assert_uint_eq(answer.u.many->done, TASKS);
+	ck_assert_int_eq(ask(0, (struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = { DTSS_CELL_FIRST_ID(2) } }),
+			 0);
+	ck_assert_int_eq(answer.u.task->spec->priority, -7);
 }
 END_TEST
 
@@ -392,7 +426,7 @@ START_TEST(tasks_in_use_do_not_stop_a_removal_in_later_cells)
 	act(DTSS_REQUEST_CANCEL, ids[2]);
 	{
 		const struct dtss_task_query query = { .size = sizeof query, .states = 1U << DTSS_TASK_CANCELLED };
-		const struct dtss_many many = { sizeof many, DTSS_REQUEST_REMOVE, 0, &query, 0 };
+		const struct dtss_many many = { sizeof many, DTSS_REQUEST_REMOVE, 0, &query, 0, 0, 0 };
 		const struct dtss_request request = { .type = DTSS_REQUEST_MANY, .u.many = &many };
 
 		ck_assert_int_eq(ask(1, request), 0);
@@ -633,7 +667,7 @@ START_TEST(each_allocation_may_fail)
 {
 	const struct dtss_task_query query = { .size = sizeof query, .limit = 100 };
 	const struct dtss_audit_query audit = { .size = sizeof audit, .limit = 100 };
-	const struct dtss_many many = { sizeof many, DTSS_REQUEST_HOLD, DTSS_MANY_COUNT, &query, 0 };
+	const struct dtss_many many = { sizeof many, DTSS_REQUEST_HOLD, DTSS_MANY_COUNT, &query, 0, 0, 0 };
 	struct dtss_request requests[] = {
 		{ .type = DTSS_REQUEST_FIND, .u.find = &query },
 		{ .type = DTSS_REQUEST_FIND, .u.find = &query, .cursor = "" },
@@ -682,6 +716,8 @@ Suite *suite_unit_cell_merge(void)
 	tcase_add_test(tcase, a_worker_that_puts_a_schedule_learns_which_role_it_needs);
 	tcase_add_test(tcase, a_bulk_operation_spares_tasks_after_its_bounds);
 	tcase_add_test(tcase, a_bulk_operation_continues_without_a_cursor);
+	tcase_add_test(tcase, a_bulk_cancel_bars_the_cells_that_it_has_not_reached);
+	tcase_add_test(tcase, a_bulk_change_of_priority_reaches_every_cell);
 	tcase_add_test(tcase, a_missing_cell_stops_a_bulk_operation_before_any_change);
 	tcase_add_test(tcase, tasks_in_use_do_not_stop_a_removal_in_later_cells);
 	tcase_add_test(tcase, workers_are_listed_and_drained_in_their_cells);

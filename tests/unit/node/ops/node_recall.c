@@ -144,6 +144,7 @@ START_TEST(a_bulk_operation_on_ready_tasks_includes_it_unless_it_has_started)
 	ck_assert_int_eq(_i < 2 ? give_back() : start(prefetched), 0);
 	ck_assert_uint_eq(farm.answer.u.many->found, 1);
 	ck_assert_uint_eq(farm.answer.u.many->done, _i < 2);
+	ck_assert_uint_eq(farm.answer.u.many->started, _i >= 2);
 }
 END_TEST
 
