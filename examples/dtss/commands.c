@@ -127,10 +127,16 @@ const struct command commands[] = {
 	  "Select tasks by ID, with filters or with --all.",
 	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
 	  .task_operation = &operation_release },
-	{ "priority", "ID... N",
+	{ "promote", "[ID]...",
+	  "End the delay or backoff of waiting tasks.\n"
+	  "They keep their IDs and remaining retries. Select tasks by ID, with filters or with --all.",
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  .task_operation = &operation_promote },
+	{ "priority", "[ID]... N",
 	  "Change the priority of waiting tasks.\n"
-	  "A higher N runs first, and N may be negative. For an array, all unfinished indices change.",
-	  2, INT_MAX, .run = command_priority, .flags = COMMAND_NEEDS_ID },
+	  "A higher N runs first, and N may be negative. For an array, all unfinished indices change. "
+	  "Select tasks by ID, with filters or with --all.",
+	  1, INT_MAX, .run = command_priority, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
 	{ "rm", "[ID]...",
 	  "Remove finished tasks and their output.\n"
 	  "Select tasks by ID, with filters or with --all.",

@@ -406,7 +406,7 @@ static const struct option_def options[] = {
 	{ "defaults", NULL, "discard the options saved by earlier calls of dtss up", FLAG(defaults), .commands = "up" },
 	{ "json", NULL, "print the API response as JSON", FLAG(json),
 	  .commands =
-		  "submit ls show wait why cancel retry hold release rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
+		  "submit ls show wait why cancel retry hold release promote rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
 		  "runs rerun mark priority schedule.backfill store.gc usage" },

@@ -326,7 +326,7 @@ extern const struct json_shape api_schedule_page, api_signal_sent, api_schedule_
 extern const struct json_shape api_group, api_group_page, api_group_page_query;
 extern const struct json_shape api_outbox_made;
 extern const struct json_shape api_event, api_event_query, api_health, api_readiness, api_cluster;
-extern const struct json_shape api_many_live_query, api_many_ended_query, api_many_done;
+extern const struct json_shape api_many_live_query, api_many_ended_query, api_many_priority_query, api_many_done;
 extern const struct json_shape api_list_query, api_log_query, api_explain_query, api_poll_query, api_append_query;
 extern const struct json_shape api_input_query, api_take_query;
 extern const struct json_shape api_result_query, api_parent_query, api_attempt_query;
@@ -366,6 +366,7 @@ void api_task_remove(struct exchange *x);
 void api_task_retry(struct exchange *x);
 void api_task_hold(struct exchange *x);
 void api_task_release(struct exchange *x);
+void api_task_promote(struct exchange *x);
 void api_task_priority(struct exchange *x);
 extern const struct json_shape api_priority;
 void api_workers_list(struct exchange *x);

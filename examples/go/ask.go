@@ -21,7 +21,7 @@ func (j *Jobs) ask(ctx context.Context, kind uint32, body func(w *writer)) (*rea
 
 // changesState reports whether a request needs an idempotency key.
 func changesState(kind uint32) bool {
-	return kind == askSubmit || kind == askCancel || kind == askRetry || kind == askSchedule
+	return kind == askSubmit || kind == askCancel || kind == askRetry || kind == askPromote || kind == askSchedule
 }
 
 // request encodes a request. The caller holds the lock.

@@ -362,6 +362,7 @@ const (
 	cellsOne          = 2                     // DTSS_CELLS_ONE
 	askWaitCheck      = 34                    // DTSS_REQUEST_WAIT_CHECK
 	askCheck          = 40                    // DTSS_REQUEST_CHECK
+	askPromote        = 42                    // DTSS_REQUEST_PROMOTE
 	askCells          = 35                    // DTSS_REQUEST_CELLS
 	askSchedule       = 24                    // DTSS_REQUEST_SCHEDULE
 	askETA            = 22                    // DTSS_REQUEST_ETA

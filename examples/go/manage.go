@@ -216,6 +216,20 @@ func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
 	return r.u64(), nil
 }
 
+// Promote ends the delay or backoff of a task, which keeps its ID and its remaining retries. It returns ErrState if the task
+// is not delayed. It needs a scheduler of release 0.6 or later.
+func (j *Jobs) Promote(ctx context.Context, id uint64) error {
+	j, err := j.acting(ctx)
+	if err != nil {
+		return err
+	}
+	v, err := j.latest(ctx, id)
+	if err == nil {
+		_, err = j.ask(ctx, askPromote, func(w *writer) { w.u64(v.ID) })
+	}
+	return err
+}
+
 // A Schedule submits a task periodically; see the man page dtss_schedule(7). The scheduler stores it, so each run happens
 // once, however many programs register it. A run is skipped while the previous one is unfinished.
 type Schedule struct {

@@ -31,6 +31,17 @@ func TestAQueueWithAPolicyIsListed(t *testing.T) {
 	}
 }
 
+func TestPromoteEndsADelay(t *testing.T) {
+	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+	must(t, j.Pause(ctx, "mail"))
+	id := submit(ctx, t, j, Task{Name: "send", Queue: "mail", Delay: time.Hour})
+
+	must(t, j.Promote(ctx, id))
+	if err := j.Promote(ctx, id); !errors.Is(err, ErrState) {
+		t.Errorf("promoting a ready task: %v", err)
+	}
+}
+
 func TestQueuesAndLimitsCanBeSetAndListed(t *testing.T) {
 	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
 	rate := Rate{10, time.Second, 2}

@@ -397,6 +397,14 @@ int hub_cancel(struct hub *h, uint64_t task, char *message)
 	return hub_ask(h, &ask, DTSS_REQUEST_CANCEL);
 }
 
+int hub_promote(struct hub *h, uint64_t task, char *message)
+{
+	struct hub_ask ask = { .message = message };
+
+	ask.request.u.task.v = task;
+	return hub_ask(h, &ask, DTSS_REQUEST_PROMOTE);
+}
+
 static void keep_retry(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	*(uint64_t *)ask->out = answer->u.retry.v;

@@ -149,6 +149,13 @@ def test_retry_of_all_matches_takes_only_failures(cluster, page):
     assert len(states(cluster)) == 3
 
 
+def test_a_delayed_task_is_promoted(cluster, page):
+    task = cluster.submit(not_before="2099-01-02T03:04:05Z")
+    page.open(cluster, f"#/tasks/{task}")
+    page.click("button", "Promote")
+    page.wait(lambda: states(cluster) == ["succeeded"])
+
+
 def test_live_update_keeps_the_selection_and_the_confirmation(cluster, page):
     first, second, third, fourth = submit_many(cluster, 4, hold=True)
     page.open(cluster, "#/tasks?state=held")

@@ -23,13 +23,18 @@ struct many {
 	json_int_t found;
 	json_int_t done;
 	json_int_t left;
-	json_int_t meant; /* how many it will be; 0: nobody wants to see that */
+	json_int_t started;
+	char argument[32]; /* a further query parameter, with its "&" */
+	json_int_t meant;  /* how many it will be; 0: nobody wants to see that */
 };
 
 const struct task_operation operation_cancel = { "cancel", "cancelled", MANY_FEW, .live = 1 };
 const struct task_operation operation_retry = { "retry", "submitted again", INT64_MAX, .retries = 1 };
 const struct task_operation operation_hold = { "hold", "held", INT64_MAX, .live = 1, .to = DTSS_TASK_HELD };
 const struct task_operation operation_release = { "release", "released", INT64_MAX, .live = 1, .from = DTSS_TASK_HELD };
+const struct task_operation operation_promote = { "promote", "promoted", INT64_MAX, .live = 1,
+						  .from = DTSS_TASK_DELAYED };
+const struct task_operation operation_priority = { "priority", "reprioritized", INT64_MAX, .live = 1 };
 const struct task_operation operation_remove = { "remove", "removed", 0, .removes = 1 };
 
 static void add(struct many *m, const json_t *answer)
@@ -37,6 +42,7 @@ static void add(struct many *m, const json_t *answer)
 	m->found += task_number(answer, "found");
 	m->done += task_number(answer, "done");
 	m->left += task_number(answer, "left");
+	m->started += task_number(answer, "started");
 }
 
 static void show(const struct many *m)
@@ -57,8 +63,8 @@ static int ask_pass(const struct cli *cli, struct many *m, int dry_run)
 	int rc = filter_query(cli, query);
 
 	do {
-		snprintf(path, sizeof path, "/tasks/%s?dry_run=%s%s%s%s%s", m->verb->route, dry_run ? "yes" : "no",
-			 cli->all ? "&all=yes" : "", next[0] ? "&after=" : "", next, query);
+		snprintf(path, sizeof path, "/tasks/%s?dry_run=%s%s%s%s%s%s", m->verb->route, dry_run ? "yes" : "no",
+			 m->argument, cli->all ? "&all=yes" : "", next[0] ? "&after=" : "", next, query);
 		if (rc == 0)
 			rc = call_ask(cli, &call, "POST", path, NULL);
 		if (rc != 0)
@@ -159,6 +165,8 @@ static void print(const struct cli *cli, const struct many *m)
 		return;
 	}
 	sum = json_pack("{s:I s:I s:I}", "found", m->found, "done", m->done, "left", m->left);
+	if (m->started > 0)
+		json_object_set_new(sum, "started", json_integer(m->started));
 	print_json(sum);
 	json_decref(sum);
 }
@@ -193,9 +201,9 @@ int many_indices(struct cli *cli, json_int_t array)
 	return rc;
 }
 
-int many_run(struct cli *cli)
+static int run(struct cli *cli, struct many m)
 {
-	struct many m = { .verb = cli->command->task_operation }, before = m;
+	struct many before = m;
 	int rc;
 
 	if (m.verb->live && (filter_value(cli, "since") || filter_value(cli, "until"))) {
@@ -220,6 +228,8 @@ int many_run(struct cli *cli)
 		retry_hint(cli);
 	if (rc == 0 && m.done > 0 && m.verb->retries && filter_value(cli, "group"))
 		rerun_hint_group(cli, filter_value(cli, "group"));
+	if (m.started > 0)
+		say("%lld %s had already started", (long long)m.started, tasks(m.started));
 	if (m.left > 0 && m.verb->removes)
 		say("%lld %s still in use and not removed; dtss rm ID shows the reason", (long long)m.left,
 		    m.left == 1 ? "task is" : "tasks are");
@@ -227,4 +237,17 @@ int many_run(struct cli *cli)
 		say("%lld %s changed state or may have started on a worker, and %s left alone", (long long)m.left,
 		    tasks(m.left), m.left == 1 ? "was" : "were");
 	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+int many_run(struct cli *cli)
+{
+	return run(cli, (struct many){ .verb = cli->command->task_operation });
+}
+
+int many_set_priority(struct cli *cli, int64_t priority)
+{
+	struct many m = { .verb = &operation_priority };
+
+	snprintf(m.argument, sizeof m.argument, "&priority=%lld", (long long)priority);
+	return run(cli, m);
 }

@@ -16,10 +16,13 @@ struct task_operation {
 };
 
 extern const struct task_operation operation_cancel, operation_retry, operation_hold, operation_release,
-	operation_remove;
+	operation_promote, operation_priority, operation_remove;
 
 /* The verb of the command on all tasks that its filters let through, or only how many those are. Gives the exit status. */
 int many_run(struct cli *cli);
+
+/* Like many_run(), for dtss priority. */
+int many_set_priority(struct cli *cli, int64_t priority);
 
 /* The same to all indices of an array, beside the ids that the command has. 0, or -1: told. */
 int many_indices(struct cli *cli, json_int_t array);

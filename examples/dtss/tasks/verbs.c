@@ -10,6 +10,7 @@
 #include "dtss/tasks/many.h"
 #include "dtss/tasks/order.h"
 #include "dtss/tasks/view.h"
+#include "dtss/tasks/why.h"
 #include "dtss/workflow/rerun_hint.h"
 
 int each_task(struct cli *cli, const char *method, const char *verb,
@@ -53,6 +54,16 @@ static json_int_t reopened_array(const struct call *call)
 	return call->status == 200 ? atoll(task_text(json_object_get(call->json, "labels"), DTSS_LABEL_CONTINUES)) : 0;
 }
 
+/* A user who retries an unfinished task probably wants to skip its backoff. */
+static void advise_unfinished(const struct cli *cli, json_int_t id)
+{
+	struct call call = { .quiet = 1 };
+
+	if (call_ask_task(cli, &call, id) == 0)
+		why_suggest_promote(call.json);
+	call_fini(&call);
+}
+
 /* Retries or removes the operands in the order of their dependencies, and prints the results in the order given. */
 static int each_in_order(struct cli *cli, const struct task_operation *op)
 {
@@ -69,6 +80,8 @@ static int each_in_order(struct cli *cli, const struct task_operation *op)
 	for (int i = 0; i < cli->operand_count; i++) {
 		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, op->route);
 		if (tasks[i].id == 0 || call_ask(cli, &call, "POST", path, NULL) != 0) {
+			if (retry && tasks[i].id != 0 && call_reason(&call) == DTSS_REASON_TASK_UNFINISHED)
+				advise_unfinished(cli, tasks[i].id);
 			status = CLI_FAILED;
 			continue;
 		}

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/log.h"
 #include "common/saved.h"
 #include "common/utf8.h"
@@ -152,6 +153,12 @@ static void print_links(const struct cli *cli, const json_t *answer)
 		printf("; retried as task %lld", (long long)next);
 }
 
+void why_suggest_promote(const json_t *task)
+{
+	if (task && strcmp(task_text(task, "state"), "delayed") == 0)
+		say("to end its delay or backoff, run dtss promote %lld", (long long)task_number(task, "id"));
+}
+
 static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 {
 	const json_t *answer = call->json;
@@ -170,6 +177,8 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	putchar('\n');
 	warnings_show(task, "  warning ");
 	warnings_check_notice(cli, task);
+	if (cli->operand_count == 1 && isatty(STDOUT_FILENO))
+		why_suggest_promote(task);
 	json_decref(task);
 	return CLI_OK;
 }

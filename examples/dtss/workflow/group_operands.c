@@ -103,7 +103,8 @@ static int run_for_ids(struct cli *cli, int id_count)
 
 int group_run_command(struct cli *cli)
 {
-	int count = cli->command->flags & COMMAND_SELECTS ? cli->operand_count : 0;
+	const int takes_groups = cli->command->flags & COMMAND_SELECTS && cli->command->run != command_priority;
+	int count = takes_groups ? cli->operand_count : 0;
 	int ids = 0, groups = 0, status = CLI_OK;
 	char **names = calloc((size_t)count + 1, sizeof *names);
 

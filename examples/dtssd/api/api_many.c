@@ -38,6 +38,7 @@ struct many_query {
 	const char *after;
 	uint32_t dry_run;
 	uint32_t all;
+	int32_t priority;
 };
 
 static const char *const choices[] = { "no", "yes" };
@@ -64,6 +65,19 @@ static const struct json_field live_fields[] = { MANY_FIELDS };
 static const struct json_field ended_fields[] = { MANY_FIELDS, LISTING_ENDED(struct many_query, filters) };
 const struct json_shape api_many_live_query = { JSON_SHAPE("ManyLiveQuery", live_fields, struct many_query) };
 const struct json_shape api_many_ended_query = { JSON_SHAPE("ManyEndedQuery", ended_fields, struct many_query) };
+
+static const struct json_field priority_fields[] = {
+	MANY_FIELDS,
+	{ .name = "priority",
+	  .kind = &kind_number,
+	  JSON_AT(struct many_query, priority),
+	  .min = INT32_MIN,
+	  .max = INT32_MAX,
+	  .flags = JSON_REQUIRED,
+	  .about = "The new priority; a higher one runs first" },
+};
+const struct json_shape api_many_priority_query = { JSON_SHAPE("ManyPriorityQuery", priority_fields,
+							       struct many_query) };
 
 /* ---- what was done ---- */
 
@@ -102,6 +116,8 @@ static const struct json_field done_fields[] = {
 	{ COUNT(done), .flags = JSON_THERE },
 	{ COUNT(left), .flags = JSON_THERE,
 	  .about = "Number of matching tasks left alone because their state had changed in the meantime" },
+	{ COUNT(started), .since = "0.6",
+	  .about = "Number of matching tasks that had already started when a cancel or hold reached them" },
 	{ .name = "next",
 	  .kind = &kind_text,
 	  .write = next_write,
@@ -178,6 +194,7 @@ void api_tasks_verb(struct exchange *x)
 	m->many.size = sizeof m->many;
 	m->many.verb = x->route->verb;
 	m->many.flags = query.dry_run ? DTSS_MANY_COUNT : 0;
+	m->many.priority = query.priority;
 	m->many.query = &m->listing.query;
 	request.u.many = &m->many;
 	request.cursor = m->listing.cursor;

@@ -145,6 +145,11 @@ void api_task_release(struct exchange *x)
 	ask_task(x, DTSS_REQUEST_RELEASE, verb_answered);
 }
 
+void api_task_promote(struct exchange *x)
+{
+	ask_task(x, DTSS_REQUEST_PROMOTE, verb_answered);
+}
+
 static const struct json_field priority_fields[] = {
 	{ .name = "priority",
 	  .kind = &kind_number,

@@ -6,9 +6,10 @@
 #include <string.h>
 
 /* A number as a number, everything else as a text: the field says what it has to be. */
-static json_t *value_of(const char *text)
+static json_t *value_of(const char *text, const struct json_field *field)
 {
-	int is_number = strlen(text) < 19 && strspn(text, "0123456789") == strlen(text);
+	const char *digits = text + (field->min < 0 && text[0] == '-' && text[1]);
+	int is_number = strlen(digits) < 19 && strspn(digits, "0123456789") == strlen(digits);
 
 	return is_number ? json_integer(strtoll(text, NULL, 10)) : json_string(text);
 }
@@ -26,7 +27,7 @@ static int read_parameter(struct exchange *x, const struct json_field *field, vo
 		memcpy((char *)base + field->offset, &text, sizeof text);
 		return 0;
 	}
-	value = given ? value_of(text) : NULL;
+	value = given ? value_of(text, field) : NULL;
 	json_path_push(&r, field->name, -1);
 	rc = field->kind->read(&r, value, field, base);
 	if (rc != 0) {

@@ -52,7 +52,7 @@ static void rpc_submit(struct call *call, const ProtobufCMessage *message)
 	text_fini(&json);
 }
 
-/* ---- Get, Cancel, Retry and Release ---- */
+/* ---- Get, Cancel, Retry, Release and Promote ---- */
 
 static void task_encode(struct text *wire, const struct json_shape *shape, const void *base)
 {
@@ -98,6 +98,13 @@ static void rpc_release(struct call *call, const ProtobufCMessage *message)
 	const Dtss__V1__ReleaseRequest *request = (const void *)message;
 
 	forward_task(call, api_task_release, request->id);
+}
+
+static void rpc_promote(struct call *call, const ProtobufCMessage *message)
+{
+	const Dtss__V1__PromoteRequest *request = (const void *)message;
+
+	forward_task(call, api_task_promote, request->id);
 }
 
 /* ---- Wait ---- */
@@ -324,6 +331,7 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("Cancel", cancel, rpc_cancel, GRPC_ONCE),
 	METHOD("Retry", retry, rpc_retry, GRPC_ONCE),
 	METHOD("Release", release, rpc_release, GRPC_ONCE),
+	METHOD("Promote", promote, rpc_promote, GRPC_ONCE),
 	METHOD("Wait", wait, rpc_wait, 0),
 	METHOD("GetResult", get_result, rpc_get_result, 0),
 	METHOD("ListWorkers", list_workers, rpc_list_workers, 0),

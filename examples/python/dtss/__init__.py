@@ -222,9 +222,14 @@ class Job(Generic[R]):
         """Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too."""
         view = self._view()
         if not view.ended:
+            advice = "; promote() ends its delay or backoff" if view.state == "delayed" else ""
             raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
-                          f"{self} is {view.state}; only a finished job can be retried")
+                          f"{self} is {view.state}; only a finished job can be retried{advice}")
         return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape)
+
+    def promote(self) -> None:
+        """End the job's delay or backoff, like `dtss promote`. Raises Refused if the job is not delayed."""
+        self.queue._hub.promote(self._view().id)
 
     def info(self) -> JobInfo:
         """Return the job's state, times, progress, labels and headers."""

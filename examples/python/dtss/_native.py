@@ -554,6 +554,10 @@ class Hub:
         message = self._message()
         _ok(self._ask(_lib.hub_cancel, task, message), message)
 
+    def promote(self, task: int) -> None:
+        message = self._message()
+        _ok(self._ask(_lib.hub_promote, task, message), message)
+
     def retry(self, task: int) -> int:
         id, message = ctypes.c_uint64(), self._message()
         _ok(self._ask(_lib.hub_retry, task, ctypes.byref(id), message), message)

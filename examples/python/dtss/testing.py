@@ -198,6 +198,9 @@ class Inline:
     def cancel(self, id: int) -> None:
         self._run(id)
 
+    def promote(self, id: int) -> None:
+        self._run(id)
+
     def retry(self, id: int) -> int:
         run = self._run(id)
         run.view = run.view._replace(retried_by=len(self.runs) + 1)

@@ -22,6 +22,21 @@ def test_fatal_fails_without_further_attempts(any_store):
     assert job.info().attempts == 1
 
 
+def test_promote_ends_a_delay(any_store):
+    @any_store.task
+    def remind():
+        return "done"
+
+    job = remind.options(delay=3600).submit()
+    with pytest.raises(dtss.Refused, match=r"promote\(\) ends its delay"):
+        job.retry()
+    job.promote()
+    with pytest.raises(dtss.Refused):
+        job.promote()
+    any_store.work(until_idle=True)
+    assert job.result() == "done"
+
+
 def test_retry_replaces_the_backoff_and_counts_as_an_attempt(any_store):
     starts = []
 

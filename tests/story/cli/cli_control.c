@@ -32,6 +32,43 @@ START_TEST(priority_reports_a_scheduler_that_is_too_old)
 }
 END_TEST
 
+START_TEST(promote_ends_a_backoff_or_a_delay)
+{
+	expect("curl -sf $DTSS_URL/api/v2/tasks -H 'Content-Type: application/json' -d '{\"argv\":[\"test\",\"-e\",\"'$PWD'/up\"],"
+	       "\"retry\":{\"attempts_max\":2,\"backoff_ms_min\":300000}}' >/dev/null && "
+	       "until dtss ls --state delayed | grep -q .; do sleep 0.05; done; touch up",
+	       "");
+	exits("dtss retry 1", 1, "dtss promote 1");
+	exits("dtss release 1", 1, "promote it");
+	expect("dtss promote 1 && dtss wait 1 && dtss ls --columns id,state,tries", "1\tsucceeded\t2\n");
+	exits("dtss promote 1", 1, "already finished");
+	expect("for q in mail mail other; do dtss submit --queue $q --in 1h -- true; done; "
+	       "dtss promote --queue mail --dry-run; dtss promote --queue mail; dtss wait 2 3; "
+	       "dtss ls --state delayed --columns id; dtss audit | grep -c task.promote",
+	       "2\n3\n4\n2 tasks would be promoted\n2 tasks promoted\n4\n2\n");
+}
+END_TEST
+
+START_TEST(priority_takes_filters)
+{
+	expect("for q in mail mail other; do dtss submit --queue $q --hold -- true; done; "
+	       "dtss priority --queue mail -7; dtss ls --columns priority | grep -c 7; dtss audit | grep -c 'bulk, to -7'",
+	       "1\n2\n3\n2 tasks reprioritized\n2\n1\n");
+	exits("dtss priority --queue mail 1 5", 2, "cannot be combined");
+	exits("dtss priority --dry-run 1 5", 2, "--dry-run needs a filter");
+	exits("dtss priority --queue mail", 2, "missing argument");
+}
+END_TEST
+
+START_TEST(a_bulk_operation_reports_the_tasks_that_had_started)
+{
+	expect("dtss submit -- sh -c 'touch began; sleep 600'; until dtss ls --state running | grep -q .; do sleep 0.05; done",
+	       "1\n");
+	expect("dtss hold --all --json", "{\"found\":0,\"done\":0,\"left\":0,\"started\":1}\n");
+	expect("dtss cancel --all 2>err; cat err", "1 task cancelled\ndtss: 1 task had already started\n");
+}
+END_TEST
+
 /* S33 */
 START_TEST(a_task_is_removed_only_after_the_dependents_that_need_it)
 {
@@ -114,6 +151,9 @@ Suite *suite_story_cli_control(void)
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
 	tcase_add_test(tcase, priority_reports_a_scheduler_that_is_too_old);
+	tcase_add_test(tcase, promote_ends_a_backoff_or_a_delay);
+	tcase_add_test(tcase, priority_takes_filters);
+	tcase_add_test(tcase, a_bulk_operation_reports_the_tasks_that_had_started);
 	tcase_add_test(tcase, a_task_is_removed_only_after_the_dependents_that_need_it);
 	tcase_add_test(tcase, the_indices_of_an_array_stay_for_its_dependent);
 	tcase_add_test(tcase, the_hold_state_of_a_retry_survives_a_restart);

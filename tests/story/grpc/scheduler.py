@@ -295,6 +295,12 @@ def tasks_are_awaited_cancelled_and_retried():
     again = api.Retry(id=held)
     same((again.retry_of, api.Get(id=held).retried_by), (held, again.id))
 
+    later = submit(api, not_before="+1h")
+    for _ in range(2):
+        same(api.Promote(id=later, metadata={"idempotency-key": "promote"}).id, later)
+    same(state(api.Wait(id=later)), "succeeded")
+    fails("FAILED_PRECONDITION", f"task {later} has already finished", api.Promote, id=later)
+
 
 def times_are_right_on_any_date():
     _, api = start()

@@ -53,7 +53,7 @@ static const struct {
  * Y: allowed. N: 404. D: 403. U: 401. C: 409. G: 410. '-': allowed, but nothing is found or changed.
  *
  * In a target or a body, $Q is the team and its queue, $S its schedule, group and signal, and $W its worker. The tasks are
- * $R (running with the fencing token $F), $P (its dependency), $T (ready), $H (held) and $X (cancelled). $S-flow is a
+ * $R (running with the fencing token $F), $P (its dependency), $T (ready), $H (held), $L (delayed) and $X (cancelled). $S-flow is a
  * schedule of a workflow, and $N is its cancelled run. $I is the ID of its upload, and $0 a NUL byte.
  */
 #define EVERYBODY "YY YY YY YY YY YY"
@@ -82,6 +82,8 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/retry", V2 "/tasks/retry?queue=$Q&state=cancelled", "", CONTROL_MANY },
 	{ "POST", V2 "/tasks/hold", V2 "/tasks/hold?queue=$Q", "", CONTROL_MANY },
 	{ "POST", V2 "/tasks/release", V2 "/tasks/release?queue=$Q", "", CONTROL_MANY },
+	{ "POST", V2 "/tasks/promote", V2 "/tasks/promote?queue=$Q", "", CONTROL_MANY },
+	{ "POST", V2 "/tasks/priority", V2 "/tasks/priority?queue=$Q&priority=-1", "", CONTROL_MANY },
 	{ "POST", V2 "/tasks/remove", V2 "/tasks/remove?queue=$Q&state=cancelled", "", CONTROL_MANY },
 	{ "GET", V2 "/tasks/{id}", V2 "/tasks/$R", NULL, READ_ATTEMPT },
 	{ "GET", V2 "/tasks/{id}", V2 "/tasks/$X", NULL, "YY YY YN NN YN NN" },
@@ -99,6 +101,7 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/retry", V2 "/tasks/$X/retry", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/mark", V2 "/tasks/$X/mark", "{\"state\":\"succeeded\"}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/priority", V2 "/tasks/$T/priority", "{\"priority\":1}", CONTROL },
+	{ "POST", V2 "/tasks/{id}/promote", V2 "/tasks/$L/promote", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/hold", V2 "/tasks/$T/hold", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/release", V2 "/tasks/$H/release", "", CONTROL },
 	{ "GET", V2 "/workers", NULL, NULL, EVERYBODY },
@@ -320,6 +323,7 @@ static void team_create(struct team *team, const char *name, enum caller_index o
 	submit(team, 'R', "\"tags\":[\"$S\"],\"after\":[$P],\"input\":1");
 	submit(team, 'T', "\"tags\":[\"none\"],\"input\":2");
 	submit(team, 'H', "\"tags\":[\"none\"],\"hold\":true");
+	submit(team, 'L', "\"tags\":[\"none\"],\"not_before\":\"2099-01-02T03:04:05Z\"");
 	submit(team, 'X', "\"tags\":[\"none\"]");
 	post(owner, team, V2 "/tasks/$X/cancel", "");
 	post(owner, team, V2 "/tasks/$R/input?end=1", "$Q");

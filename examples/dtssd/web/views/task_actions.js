@@ -45,6 +45,13 @@ export const OPERATIONS = {
     states: ["held"],
     effect: "A released task starts as soon as its dependencies and a worker allow.",
   },
+  promote: {
+    label: "Promote",
+    past: "Promoted",
+    icon: "right",
+    states: ["delayed"],
+    effect: "Promoting ends a task's delay or backoff. The task keeps its ID and its remaining retries.",
+  },
   cancel: {
     label: "Cancel",
     past: "Cancelled",
@@ -159,7 +166,7 @@ export function priorityButton(task) {
  * @param {string} name @param {Query} query @param {(found: number) => void} report @param {AbortSignal} [signal]
  */
 async function bulk(name, query, report, signal) {
-  const total = { found: 0, done: 0, start: "", missing: /** @type {Set<number>} */ (new Set()) };
+  const total = { found: 0, done: 0, started: 0, start: "", missing: /** @type {Set<number>} */ (new Set()) };
   let { after } = query;
   do {
     const options = { query: { ...query, after }, signal, headers: PARTIAL };
@@ -169,6 +176,7 @@ async function bulk(name, query, report, signal) {
     });
     total.found += part.found;
     total.done += part.done;
+    total.started += part.started || 0;
     total.start = total.start || part.start;
     after = part.next;
     report(total.found);
@@ -207,12 +215,12 @@ export async function applyToMany(name, query, { scope, report, signal }) {
     confirmed = Boolean(await confirm({ title: `${label} ${tasks}?`, body, action: `${label} ${tasks}`, danger }));
     if (!confirmed) return null;
     // Starting at the cursor of the count leaves out the tasks that were submitted while the dialog was open.
-    const { done, missing: lacking } = await bulk(name, { ...query, after: start }, (count) =>
-      report(`${number(count)} of ${number(found)} done…`),
-    );
+    const showProgress = (/** @type {number} */ count) => report(`${number(count)} of ${number(found)} done…`);
+    const { done, started, missing: lacking } = await bulk(name, { ...query, after: start }, showProgress);
     const reason = name === "remove" ? "changed in the meantime, or needed by a dependent" : "changed in the meantime";
     const note = withoutCells(lacking) || (done < found ? ` Omitted ${number(found - done)} (${reason}).` : "");
-    return `${past} ${plural(done, "task")}.${note}`;
+    const late = started > 0 ? ` ${plural(started, "task")} had already started.` : "";
+    return `${past} ${plural(done, "task")}.${late}${note}`;
   });
   report("");
   return confirmed;
