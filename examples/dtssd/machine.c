@@ -5,6 +5,8 @@
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <time.h>
+#include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
 
@@ -17,6 +19,26 @@ void machine_bound_memory(void)
 		log_line(LOG_WARNING,
 			 "cannot configure malloc: memory used by large requests may not be returned to the system");
 #endif
+}
+
+#define TRIM_MS 250    /* So little is freed in this time that returning it takes a few milliseconds. */
+#define TRIM_PARTS 100 /* A fragmented heap takes longer, but gets only one part in so many of the time. */
+
+/* free() returns only the top of the heap, so one surviving block would keep the memory of a whole burst. */
+void machine_trim_memory(uint64_t *due_ns, uint64_t now_ns)
+{
+	struct timespec from = { 0 }, to = { 0 };
+	uint64_t rest_ns;
+
+	if (now_ns < *due_ns)
+		return;
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &from);
+#ifdef __GLIBC__
+	(void)malloc_trim(MEMORY_LONG);
+#endif
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &to);
+	rest_ns = (uint64_t)((to.tv_sec - from.tv_sec) * NS_PER_S + to.tv_nsec - from.tv_nsec) * TRIM_PARTS;
+	*due_ns = now_ns + (rest_ns > TRIM_MS * NS_PER_MS ? rest_ns : TRIM_MS * NS_PER_MS);
 }
 
 unsigned machine_connections(unsigned wanted)

@@ -65,6 +65,7 @@ struct dtssd {
 	int signal_fd;
 	struct told told;
 	uint32_t pause_logged;
+	uint64_t trim_ns; /* when free memory is next returned to the system */
 	struct file_watch watch;
 	struct shared shared; /* with --for */
 	uint64_t used_ns;     /* likewise: when somebody was there last */
@@ -564,6 +565,7 @@ static void one_round(struct dtssd *d)
 	connections_sweep(&s->connections);
 	tell_news(s, &d->told);
 	pause_log(s, &d->pause_logged);
+	machine_trim_memory(&d->trim_ns, s->now.mono_ns);
 	metrics_round(s->metrics, s->now.mono_ns, dtss_now().mono_ns);
 }
 

@@ -79,6 +79,15 @@ int map_reserve(struct map *m, const struct dtss_mem *mem, size_t extra)
 	return cap == m->cap || need == 0 ? DTSS_OK : map_grow(m, mem, cap);
 }
 
+int map_shrink(struct map *m, const struct dtss_mem *mem, size_t bytes_min)
+{
+	size_t cap = m->cap;
+
+	while (cap / 2 * sizeof m->slots[0] >= bytes_min && m->count < cap / 8)
+		cap /= 2;
+	return cap < m->cap && map_grow(m, mem, cap) == DTSS_OK;
+}
+
 void map_insert(struct map *m, uint64_t hash, void *item)
 {
 	DTSS_ASSERT(item != NULL);

@@ -27,6 +27,8 @@ void map_init(struct map *m);
 void map_fini(struct map *m, const struct dtss_mem *mem);
 /* Room for that many more items, so that the next insertions cannot fail. DTSS_E_NOMEM. */
 int map_reserve(struct map *m, const struct dtss_mem *mem, size_t extra);
+/* Moves the items of a table that is less than an eighth full into a smaller one, of at least bytes_min. Returns 1 if it has. */
+int map_shrink(struct map *m, const struct dtss_mem *mem, size_t bytes_min);
 void map_insert(struct map *m, uint64_t hash, void *item);       /* room reserved before; not there yet */
 void map_remove(struct map *m, uint64_t hash, const void *item); /* must be there */
 /* Any order: 1 and the next item from *cursor (0 to begin), or 0. The table must not change meanwhile. */

@@ -264,6 +264,11 @@ int isolate_yield(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 /* An attempt waits for this task, so the task no longer waits for an idle worker. */
 int isolate_waive(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 
+/* --- shrink.c --- */
+#define SCHED_KEPT_BYTES 131072
+/* Cuts oversized buffers, and at most one table, back towards that size. Returns 0 if it should be called again soon. */
+int sched_shrink(struct dtss_sched *s);
+
 /* --- limit_wait.c --- */
 struct sentence;
 /* Returns 1 if that attempt is live, and has a key or is in a queue with a concurrency limit. */

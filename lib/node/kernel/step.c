@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/driver.h"
 #include "node/kernel/node.h"
 #include "node/kernel/recall.h"
+
+#define NODE_SHRINK_MS 5000
 
 /* Resumes one deferred request, so that a step stays short. Returns 1 if there was one. */
 static int node_step_later(struct dtss_node *n, struct dtss_time now)
@@ -26,6 +29,19 @@ static void node_step_parts(struct dtss_node *n, struct dtss_time now)
 	}
 }
 
+/* A steady load pays for growing again only once in NODE_SHRINK_MS. The node does not wake up for this. */
+static void node_step_shrink(struct dtss_node *n, struct dtss_time now)
+{
+	if (n->sched == NULL || now.mono_ns < n->shrink_ns || !sched_shrink(n->sched))
+		return;
+	n->shrink_ns = node_ns_after(now, NODE_SHRINK_MS);
+	if (n->event_count == 0 && n->event_cap * sizeof *n->events > SCHED_KEPT_BYTES) {
+		n->mem.release(n->mem.ctx, n->events, n->event_cap * sizeof *n->events);
+		n->events = NULL;
+		n->event_cap = 0;
+	}
+}
+
 int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 {
 	int i, more = 1;
@@ -34,6 +50,7 @@ int dtss_node_step(struct dtss_node *node, struct dtss_time now)
 		return DTSS_E_FORKED;
 	node_enter(node);
 	node_events_drop(node);
+	node_step_shrink(node, now);
 	node_step_parts(node, now);
 	for (i = 0; i < NODE_STEP_ROUNDS && more; i++) {
 		more = node_round(node, now);

@@ -6,7 +6,8 @@
 
 #define NODE_TRACE_AGAIN_MS_MIN 1000 /* after an error, then twice as long each time */
 #define NODE_TRACE_AGAIN_MS_MAX 600000
-#define NODE_TRACE_SHARE 2 /* a segment is at least so many times as long as its snapshot, which costs time */
+#define NODE_TRACE_SHARE 2           /* a segment is at least so many times as long as its snapshot, which costs time */
+#define NODE_TRACE_KEPT_BYTES 524288 /* A round gives back the room of a longer frame. */
 
 static int trace_room(struct dtss_node *n, size_t size)
 {
@@ -176,6 +177,11 @@ static void recorder_turn(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_recorder *t = n->recorder;
 
+	if (t->cap > NODE_TRACE_KEPT_BYTES) {
+		n->mem.release(n->mem.ctx, t->buf, t->cap);
+		t->buf = NULL;
+		t->cap = 0;
+	}
 	if (n->sched == NULL || (n->trace.on && !t->full))
 		return;
 	if (n->state != DTSS_NODE_LEADING || n->backoff_ms != 0 || now.mono_ns < t->again_ns)

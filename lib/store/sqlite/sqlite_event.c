@@ -71,12 +71,14 @@ static int sqlite_kept_prune(struct sqlite_store *s, const struct sqlite_table *
 	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_run_with(s, table->drop, seq) : rc;
 }
 
+#define SQLITE_ENCODED_KEPT 1048576 /* A small batch gives back a larger room. */
+
 /* The first half of the room is for the encoding, and the second for the same packed. */
 static int sqlite_encode(struct sqlite_store *s, const struct dtss_batch *batch, const void **ret_row, size_t *ret_len)
 {
 	size_t len = dtss_batch_encode(batch, s->encoded, s->encoded_cap / 2), packed;
 
-	if (len > s->encoded_cap / 2) {
+	if (len > s->encoded_cap / 2 || (s->encoded_cap > SQLITE_ENCODED_KEPT && len < s->encoded_cap / 64)) {
 		unsigned char *room = realloc(s->encoded, 3 * len);
 
 		if (room == NULL)
