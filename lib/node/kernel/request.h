@@ -157,6 +157,8 @@ struct node_request {
 	size_t *guest_requests;   /* as in struct node_sender */
 	uint32_t older_release;   /* likewise; the parts of a routed request inherit it */
 	int takes_large;          /* LOG_READ: 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
+	/* RUNS, to stop a backfill: ops/rerun/request.c */
+	struct run_stop *run_stop;
 };
 
 #endif

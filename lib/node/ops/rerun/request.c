@@ -8,6 +8,8 @@
 /* The RUNS request. */
 
 #define RUNS_CANCEL_MAX 10000 /* tasks that one request cancels */
+#define RUNS_CANCEL_SLICE 256 /* tasks that one step cancels, unless a run has more */
+#define RUNS_CANCEL_COST 12   /* The records of a run cost as much as so many tasks. */
 #define RUNS_TRIES_MAX 20000  /* A page ends early once so many tries have been read to find its stale tasks. */
 #define RUNS_RERUN_FLAGS (DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT | DTSS_RERUN_STALE)
 #define RUNS_STATES ((1U << DTSS_RUN_STATE_END) - (1U << DTSS_RUN_QUEUED))
@@ -96,52 +98,104 @@ static void runs_definition(struct dtss_node *n, struct node_request *r, const s
 
 /* ---- stopping a backfill ---- */
 
-/* Returns the number of tasks that it has cancelled, or an error. A run that has started still needs its final tasks. */
-static int runs_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one, const char *label,
-		       const char *value, int spares_finals)
+struct run_stop {
+	const char *schedule;
+	uint64_t before; /* the ID below which single tasks are left; 0: the runs are next */
+	uint64_t cancelled, tasks;
+};
+
+/*
+ * Looks at up to max tasks of the query, and advances its cursor, which becomes 0 at the end. Returns the number of tasks that
+ * it has cancelled, or an error. A run that has started still needs its final tasks.
+ */
+static int runs_cancel(struct dtss_node *n, struct dtss_time now, const struct node_schedule *one,
+		       struct dtss_task_query *q, size_t max, int spares_finals)
 {
-	struct dtss_task_filter filter = schedule_unfinished(label, value);
+	struct find f = find_begin(q);
 	struct dtss_task_view view;
+	struct spot spot;
 	int rc = 0, count = 0;
 
-	while (count < RUNS_CANCEL_MAX && (rc = dtss_sched_task_next(n->sched, &filter, &view)) == 0) {
-		filter.after = view.id.v;
+	while (rc >= 0 && f.more && max > 0) {
+		if (find_spots(n->sched, &f, &spot, 1) == 0 ||
+		    (rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spot.id }, &view)) < 0)
+			continue;
+		max--;
 		if (view.spec->array_of != 0 || !access_same_owner(view.spec, one->plan.def.task) ||
 		    (spares_finals && group_is_final(view.spec)) ||
-		    (strcmp(label, DTSS_LABEL_GROUP) != 0 && workflow_run_of_label(view.spec) != 0))
+		    (q->group == NULL && workflow_run_of_label(view.spec) != 0))
 			continue;
 		rc = node_engine_cancel(n, now, view.id, NULL);
-		if (rc < 0)
-			return rc;
 		count++;
 	}
-	return rc == DTSS_E_NOMEM ? rc : count;
+	q->after = f.more ? f.at.id : 0;
+	return rc < 0 ? rc : count;
 }
 
-/* The last runs go first, so that none of them starts between two requests. */
-static void runs_stop_backfill(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			       const struct node_schedule *one)
+/* The last tasks and runs go first, so that none of them starts between two slices. Returns 1 if more may be left, 0, or an error. */
+static int runs_stop_slice(struct dtss_node *n, struct dtss_time now, struct run_stop *stop,
+			   const struct node_schedule *one)
 {
 	const struct dtss_schedule *def = &one->plan.def;
+	const struct dtss_task_filter filter = schedule_unfinished(backlog_label(BACKLOG_BACKFILL), def->name);
 	const struct node_run *first = run_line(n, def->name, def->task->owner);
-	int rc = runs_cancel(n, now, one, backlog_label(BACKLOG_BACKFILL), def->name, 0), tasks = rc;
-	struct dtss_run_page page = { .cancelled = rc > 0 ? (uint64_t)rc : 0 };
+	struct dtss_task_query q = query_of(&filter);
+	int rc = 0, cost;
 
+	q.order = DTSS_ORDER_NEWEST;
+	q.after = stop->before;
+	if (q.after != 0 && (rc = runs_cancel(n, now, one, &q, RUNS_CANCEL_SLICE, 0)) < 0)
+		return rc;
+	stop->before = q.after;
+	stop->cancelled += (uint64_t)rc;
+	stop->tasks += (uint64_t)rc;
+	cost = stop->before != 0 ? RUNS_CANCEL_SLICE : rc;
 	for (const struct node_run *entry = first != NULL ? first->prev : NULL;
-	     entry != NULL && rc >= 0 && tasks < RUNS_CANCEL_MAX; entry = entry != first ? entry->prev : NULL) {
+	     entry != NULL && cost < RUNS_CANCEL_SLICE; entry = entry != first ? entry->prev : NULL) {
 		const struct dtss_run *run = &entry->record.run;
 
 		if (run->trigger != DTSS_TRIGGER_BACKFILL || run->tries > 1)
 			continue;
-		rc = runs_cancel(n, now, one, DTSS_LABEL_GROUP, run->name, run->state == DTSS_RUN_RUNNING);
-		page.cancelled += rc > 0;
-		tasks += rc;
+		q = (struct dtss_task_query){ .states = filter.states, .group = run->name };
+		rc = runs_cancel(n, now, one, &q, SIZE_MAX, run->state == DTSS_RUN_RUNNING);
+		if (rc < 0)
+			return rc;
+		stop->cancelled += rc > 0;
+		stop->tasks += (uint64_t)rc;
+		cost += rc > 0 ? rc + RUNS_CANCEL_COST : 0;
 	}
-	page.next = tasks >= RUNS_CANCEL_MAX;
+	return cost >= RUNS_CANCEL_SLICE;
+}
+
+static node_resume runs_stop_backfill;
+
+/* Each slice waits for the commit of the one before, and then for a step of its own. */
+static void runs_stop_later(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_store_done *done)
+{
+	(void)now, (void)done;
+	r->resume = runs_stop_backfill;
+	node_queue_push(&n->later, r);
+}
+
+static void runs_stop_backfill(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			       const struct dtss_store_done *done)
+{
+	struct run_stop *stop = r->run_stop;
+	const struct node_schedule *one = schedule_find(n, stop->schedule, &(size_t){ 0 });
+	const int is_visible = one != NULL &&
+			       dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def);
+	const int rc = n->quiet ? DTSS_E_NOSPC : is_visible ? runs_stop_slice(n, now, stop, one) : 0;
+
+	r->seq = node_engine_seq(n);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
-	else
-		runs_answer(n, r, page);
+	else if (!is_visible)
+		schedule_missing(n, r);
+	else if (rc == 0 || stop->tasks >= RUNS_CANCEL_MAX)
+		runs_answer(n, r, (struct dtss_run_page){ .cancelled = stop->cancelled, .next = (uint64_t)rc });
+	else if (!node_hold_unless_stored(n, r, runs_stop_later))
+		runs_stop_later(n, now, r, done);
 }
 
 /* ---- the request ---- */
@@ -196,6 +250,7 @@ static const char *runs_expected(const char *misfit, const struct dtss_run_reque
 static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct dtss_run_request *q)
 {
+	const struct run_stop stop = { .schedule = keep_string(&r->keep, q->schedule), .before = UINT64_MAX };
 	size_t at;
 	const struct node_schedule *one = schedule_find(n, q->schedule, &at);
 
@@ -203,8 +258,10 @@ static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct n
 		schedule_missing(n, r);
 	else if (q->op == DTSS_RUNS_DEFINITION)
 		runs_definition(n, r, one);
+	else if ((r->run_stop = keep_bytes(&r->keep, &stop, sizeof stop)) == NULL)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else
-		runs_stop_backfill(n, now, r, one);
+		runs_stop_backfill(n, now, r, NULL);
 }
 
 void node_op_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)

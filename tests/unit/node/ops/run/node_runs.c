@@ -117,6 +117,34 @@ START_TEST(the_times_of_a_stopped_backfill_can_be_backfilled_again)
 }
 END_TEST
 
+/* _i is 1 for a schedule of a single task. */
+START_TEST(a_long_backfill_is_stopped_in_many_steps)
+{
+	const struct dtss_run_request stop = { .size = sizeof stop, .op = DTSS_RUNS_STOP_BACKFILL, .schedule = "etl" };
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_RUNS, .u.runs = &stop };
+	struct dtss_stats stats = { .size = sizeof stats };
+	const int runs = _i ? 600 : 150;
+	uint64_t cancelled = 0;
+
+	if (_i)
+		slots_put("etl", "@daily", (struct dtss_schedule){ 0 });
+	for (int day = runs; day > 0; day--)
+		etl_backfill(day, NULL, 0);
+	ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &request), 0);
+	for (int i = 0; dtss_node_answer(slots.node, &slots.answer) == 0; i++) {
+		dtss_sched_stats(dtss_node_sched(slots.node), &stats);
+		ck_assert_uint_le(stats.totals[DTSS_TASK_CANCELLED] - cancelled, 256);
+		cancelled = stats.totals[DTSS_TASK_CANCELLED];
+		ck_assert_int_lt(i, 1000);
+		ck_assert_int_eq(dtss_node_step(slots.node, slots.now), 0);
+	}
+	ck_assert_int_eq(slots.answer.result, 0);
+	ck_assert_uint_eq(slots.answer.u.runs->cancelled, runs);
+	ck_assert_uint_eq(slots.answer.u.runs->next, 0);
+	ck_assert_str_eq(etl_work(""), _i ? "" : "etl@1: finally");
+}
+END_TEST
+
 START_TEST(the_tasks_of_a_failed_run_are_removed_together)
 {
 	retain(0, 0);
@@ -250,6 +278,7 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_loop_test(tcase, only_a_variable_can_be_overridden, 0, 2);
 	tcase_add_loop_test(tcase, a_list_is_ordered_and_paged_by_scheduled_time, 0, 2);
 	tcase_add_test(tcase, the_times_of_a_stopped_backfill_can_be_backfilled_again);
+	tcase_add_loop_test(tcase, a_long_backfill_is_stopped_in_many_steps, 0, 2);
 	tcase_add_test(tcase, the_tasks_of_a_failed_run_are_removed_together);
 	tcase_add_test(tcase, a_repaired_run_stays_succeeded_and_then_needs_the_latest_definition);
 	tcase_add_test(tcase, count_limits_remove_the_oldest_runs_whole);
