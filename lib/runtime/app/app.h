@@ -42,9 +42,10 @@ struct dtss_job {
 	uint32_t control;
 	uint64_t delay_ms;
 	char message[DTSS_APP_ERROR_MAX];
-	struct hub_work *steps;  /* of this and earlier attempts, oldest first */
-	struct hub_entry *entry; /* the job's snapshot, once it is needed */
-	struct dtss_app *owner;  /* a connection with the attempt's token, once it is needed */
+	struct hub_work *steps;   /* of this and earlier attempts, oldest first */
+	struct hub_entry *entry;  /* the job's snapshot, once it is needed */
+	struct dtss_app *owner;   /* a connection with the attempt's token, once it is needed */
+	atomic_int is_renumbered; /* 1: work->attempt is that of dtss_job_attempt() */
 	int steps_read;
 	uint64_t steps_offset; /* the bytes that this attempt has stored */
 	int steps_error;       /* of an append that may have been stored, after which the offset is unknown */

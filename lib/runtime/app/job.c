@@ -50,8 +50,24 @@ const char *dtss_job_name(const struct dtss_job *job)
 	return job_work(job)->name;
 }
 
+/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
+static void job_renumber(struct dtss_job *job)
+{
+	struct hub_work *work = job->work;
+
+	pthread_mutex_lock(&job->lock);
+	if (!job->is_renumbered && work->attempt > 1 &&
+	    (job->entry != NULL || hub_describe(job->app->hub, work->task, &job->entry) == 0) &&
+	    job->entry->runs < work->attempt)
+		work->attempt = job->entry->runs > 0 ? job->entry->runs : 1;
+	job->is_renumbered = 1;
+	pthread_mutex_unlock(&job->lock);
+}
+
 uint32_t dtss_job_attempt(const struct dtss_job *job)
 {
+	if (job != NULL && !job->is_renumbered && job->app->pid == getpid())
+		job_renumber((struct dtss_job *)job);
 	return job_work(job)->attempt;
 }
 

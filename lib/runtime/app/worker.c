@@ -8,11 +8,12 @@
 
 /* Handlers, and the threads that run them. */
 
-#define WORKER_ADMIT_MS 2    /* between two checks of whether the scheduler has accepted the worker */
-#define WORKER_RETRY_MS 1000 /* after an error */
-#define WORKER_DECLINES 32   /* in a row, after which the worker looks for jobs that it can run */
-#define WORKER_WARN_MS 60000 /* between two log lines about a lack of room */
-#define WORKER_ROOM_STEPS 17 /* The wait for room grows to the square of this, in seconds. */
+#define WORKER_ADMIT_MS 2      /* between two checks of whether the scheduler has accepted the worker */
+#define WORKER_RETRY_MS 1000   /* after an error */
+#define WORKER_RENUMBER_MAX 32 /* Counting reads all earlier attempts, so a later attempt does it only on demand. */
+#define WORKER_DECLINES 32     /* in a row, after which the worker looks for jobs that it can run */
+#define WORKER_WARN_MS 60000   /* between two log lines about a lack of room */
+#define WORKER_ROOM_STEPS 17   /* The wait for room grows to the square of this, in seconds. */
 
 static __thread struct dtss_job *app_thread_job;
 
@@ -236,13 +237,6 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		app_report(job, NULL, job->result, job->result_len);
 }
 
-/* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
-static void app_renumber(struct dtss_job *job)
-{
-	if (job->work->attempt > 1 && hub_describe(job->app->hub, job->work->task, &job->entry) == 0)
-		job->work->attempt = job->entry->runs > 0 ? job->entry->runs : 1;
-}
-
 static void app_count_running(struct dtss_app *app, int change)
 {
 	pthread_mutex_lock(&app->lock);
@@ -263,7 +257,8 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 	pthread_mutex_init(&job.lock, NULL);
 	if (handler != NULL && !app->closing) {
 		app_count_running(app, 1);
-		app_renumber(&job);
+		if (work->attempt <= WORKER_RENUMBER_MAX)
+			(void)dtss_job_attempt(&job);
 		app_call_handler(&job, handler);
 		app_count_running(app, -1);
 	} else {

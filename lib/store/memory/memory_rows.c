@@ -86,9 +86,9 @@ static struct memory_row *memory_rows_claim(struct memory_rows *m, const struct 
 	else if (r->kind == DTSS_RECORD_TASK)
 		row = t->task;
 	else if (r->kind == DTSS_RECORD_ATTEMPT)
-		for (row = t->attempts; row != NULL && row->sub != r->sub;)
+		for (row = t->attempts; row != NULL && row->sub > r->sub;)
 			row = row->before;
-	if (row == NULL || row->claimed || row->len != r->len || r->key_len > 0)
+	if (row == NULL || row->sub != r->sub || row->claimed || row->len != r->len || r->key_len > 0)
 		return NULL;
 	row->claimed = 1;
 	return row;

@@ -158,6 +158,26 @@ START_TEST(declined_and_snoozed_attempts_are_not_numbered)
 }
 END_TEST
 
+static int snooze_then_fail_often(struct dtss_job *job, void *ctx)
+{
+	app_increment(ctx);
+	if (runs == 1 && dtss_job_record(job, "step", NULL, 0) == 0)
+		return dtss_job_snooze(job, 0);
+	if (runs == 40)
+		ck_assert_uint_eq(dtss_job_attempt(job), 39);
+	return runs < 40;
+}
+
+START_TEST(a_late_attempt_is_numbered_on_demand)
+{
+	const dtss_task_id id =
+		run(snooze_then_fail_often, 1, "", JOB_OPTIONS(.retries = 50, .backoff_ms = 1, .backoff_max_ms = 1));
+
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	ck_assert_int_eq(runs, 40);
+}
+END_TEST
+
 /* ---- results ---- */
 
 static int echo_twice(struct dtss_job *job, void *ctx)
@@ -621,6 +641,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_test(tcase, a_job_without_a_handler_waits_for_one);
 	tcase_add_test(tcase, jobs_overtake_a_backlog_that_has_no_handler);
 	tcase_add_test(tcase, declined_and_snoozed_attempts_are_not_numbered);
+	tcase_add_test(tcase, a_late_attempt_is_numbered_on_demand);
 	tcase_add_test(tcase, the_largest_result_arrives_whole);
 	tcase_add_loop_test(tcase, an_invalid_result_fails_the_job_even_if_the_handler_ignores_the_error, 0, 2);
 	tcase_add_test(tcase, a_job_without_a_result_returns_an_empty_one);
