@@ -26,6 +26,7 @@
  * S70: a cancel or hold raises a barrier in the engine, so that the tasks of later pages do not start meanwhile.
  */
 #define NODE_MANY_PAGE 256  /* some ms, mostly of the store */
+#define NODE_MANY_WAVE 48   /* retries or removals of one step; each reads its task from the store */
 #define NODE_MANY_LOOK 1000 /* the same when they are only counted */
 #define NODE_MANY_MS 1000   /* then it tells how far it is */
 
@@ -290,6 +291,9 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 
 		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
 									   item->oldest <= newest_dependency))
+			return;
+		if (m->item_at - begin == NODE_MANY_WAVE &&
+		    (m->verb == DTSS_REQUEST_RETRY || m->verb == DTSS_REQUEST_REMOVE))
 			return;
 		oldest = item->oldest < oldest ? item->oldest : oldest;
 		if (newest_dependency < item->newest_dependency)
