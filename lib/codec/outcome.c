@@ -37,7 +37,7 @@
 #define PACKED_JOINT "; "
 #define PACKED_DIGEST "image_digest="
 #define PACKED_USAGE "usage="
-#define PACKED_WARNING "warn="
+#define PACKED_WARNING OUTCOME_WARNING_MARK
 #define PACKED_WARNINGS_LEN_MAX 120 /* So much room is left after a SHA-256 digest and a usage. */
 #define PACKED_CODE_LEN_MAX 23      /* Warnings without arguments then always fit. */
 #define PACKED_LAST_LINE "last words: "

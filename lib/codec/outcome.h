@@ -5,6 +5,7 @@
 #include <dtss/outcome.h>
 
 #define OUTCOME_TEXT_SIZE (DTSS_DETAIL_LEN_MAX + 1)
+#define OUTCOME_WARNING_MARK "warn=" /* A packed detail without these bytes has no warning. */
 
 /* Like dtss_outcome_pack(), for an outcome that is known to be valid. Its size is ignored, and its strings may be in text. */
 struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[OUTCOME_TEXT_SIZE]);

@@ -8,6 +8,9 @@
 
 /* What everybody who answers a query has in common. Inline, for the stores in libraries of their own. */
 
+/* A private flag of a query for a store: it has the owner, the labels and the flags of the request; see hints.h. */
+#define QUERY_HINTED 0x80000000u
+
 /* Where a task stands in a list: by id alone, then ns is 0; or by when it finished, and by id among equals. */
 struct spot {
 	int64_t ns;
@@ -188,9 +191,13 @@ static inline size_t query_text_size(const char *text)
 /* Of a copy. */
 static inline size_t query_size(const struct dtss_task_query *q)
 {
-	return sizeof *q + query_text_size(q->queue) + query_text_size(q->name) + query_text_size(q->label_name) +
-	       query_text_size(q->label_value) + query_text_size(q->worker) + query_text_size(q->group) +
-	       query_text_size(q->search) + query_text_size(q->key);
+	size_t hints = query_text_size(q->owner);
+
+	for (size_t i = 0; i < q->label_count; i++)
+		hints += sizeof *q->labels + query_text_size(q->labels[i].name) + query_text_size(q->labels[i].value);
+	return sizeof *q + hints + query_text_size(q->queue) + query_text_size(q->name) +
+	       query_text_size(q->label_name) + query_text_size(q->label_value) + query_text_size(q->worker) +
+	       query_text_size(q->group) + query_text_size(q->search) + query_text_size(q->key);
 }
 
 static inline const char *query_text(char **room, const char *text)
@@ -209,9 +216,16 @@ static inline const char *query_text(char **room, const char *text)
 static inline const struct dtss_task_query *query_copy(void *room, const struct dtss_task_query *q)
 {
 	struct dtss_task_query *copy = room;
-	char *texts = (char *)(copy + 1);
+	struct dtss_pair *labels = (struct dtss_pair *)(void *)(copy + 1);
+	char *texts = (char *)(labels + q->label_count);
 
 	*copy = *q;
+	copy->labels = q->label_count > 0 ? labels : NULL;
+	for (size_t i = 0; i < q->label_count; i++) {
+		labels[i].name = query_text(&texts, q->labels[i].name);
+		labels[i].value = query_text(&texts, q->labels[i].value);
+	}
+	copy->owner = query_text(&texts, q->owner);
 	copy->queue = query_text(&texts, q->queue);
 	copy->name = query_text(&texts, q->name);
 	copy->label_name = query_text(&texts, q->label_name);
@@ -263,8 +277,12 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 				return DTSS_E_INVALID;
 		dst->size = sizeof *dst;
 	}
-	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->flags == 0 &&
-			       dst->id_count == 0 && dst->label_count == 0 ?
+	if (!(dst->flags & QUERY_HINTED)) {
+		dst->owner = NULL;
+		if (dst->flags != 0 || dst->label_count != 0)
+			return DTSS_E_INVALID;
+	}
+	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->id_count == 0 ?
 		       1 :
 		       DTSS_E_INVALID;
 }

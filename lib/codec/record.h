@@ -119,6 +119,12 @@ enum flow_verdict {
 	VERDICT_END = 10
 };
 
+/* Returns 0 if warnings_of_task() can find no warning in these links. */
+static inline int record_may_warn(const struct record_links *links)
+{
+	return links->flow >= FLOW_AFTER_FAILURE || links->array.count > 0;
+}
+
 #define RECORD_LINKS 4 /* numbers, in the order of enum task_news */
 #define RECORD_ARRAY 7 /* numbers of an array, behind all others */
 #define RECORD_TOLERATED (RECORD_LINKS + RECORD_ARRAY)

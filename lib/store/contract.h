@@ -18,6 +18,8 @@
 #define STORE_CHAINS_RESULTS 0x80000000u
 /* Another one: the store must stay below twice its bytes_max, so the node also limits unfinished tasks, results and steps. */
 #define STORE_IS_BOUNDED 0x40000000u
+/* Another one: FIND accepts a query with QUERY_HINTED; see codec/hints.h. */
+#define STORE_TAKES_HINTS 0x20000000u
 
 /* Resets the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
 static inline void contract_info_reset(struct dtss_store_info *info)
@@ -27,7 +29,7 @@ static inline void contract_info_reset(struct dtss_store_info *info)
 	memset(info, 0, size);
 	info->size = size;
 	if (size == sizeof *info)
-		info->reserved = DTSS_STORE_HAS_ARCHIVE;
+		info->reserved = DTSS_STORE_HAS_ARCHIVE | STORE_TAKES_HINTS;
 }
 
 /* Reports the size of a store that must stay below limit. A limit of 0 means none, here and in the next function. */

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/hints.h"
 #include "core/engine.h"
+#include "core/task/warned.h"
 
 /*
  * The table of ids knows in which of its pages there is nothing to be found: see ids.h. In the others each task that has
@@ -11,6 +13,7 @@
 #define FIND_ENDED                                                                                                     \
 	(1u << DTSS_TASK_SUCCEEDED | 1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_SKIPPED |    \
 	 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
+#define FIND_SPEC_BYTES 256 /* A long specification counts as one more task for each so many bytes. */
 
 void find_add(struct dtss_sched *s, struct task *t, const void *spec, size_t len)
 {
@@ -78,13 +81,24 @@ static int find_label(const struct task *t, const char *name, const char *value)
 	return 0;
 }
 
+/* Returns 0 if the owner, further labels or flags certainly exclude the task. The driver decides about the others. */
+static int find_may_pass(const struct dtss_task_query *q, const struct task *t)
+{
+	if (q->flags & (DTSS_FIND_RETRIED | DTSS_FIND_UNMET) && !t->kin && !dtss_task_state_terminal(t->state))
+		return 0;
+	if (q->flags & DTSS_FIND_WARNINGS && !record_may_warn(&task_kin(t)->links) && !warned_attempts(t))
+		return 0;
+	return hints_spec_passes(q, task_spec(t), t->spec_len);
+}
+
 static int find_match(const struct find *f, const struct task *t)
 {
 	const struct dtss_task_query *q = f->query;
 
 	if (!find_whole(t) || !query_in_sets(q, t->state, t->cause) || !query_in_time(q, t->finished_ns))
 		return 0;
-	if (!words_match(q, task_spec(t), t->spec_len) || (q->worker && !find_worker(t, q->worker)))
+	if (!find_may_pass(q, t) || !words_match(q, task_spec(t), t->spec_len) ||
+	    (q->worker && !find_worker(t, q->worker)))
 		return 0;
 	return (!q->label_name || find_label(t, q->label_name, q->label_value)) &&
 	       (!q->group || find_label(t, DTSS_LABEL_GROUP, q->group));
@@ -131,6 +145,7 @@ static size_t find_by_id(struct dtss_sched *s, struct find *f, struct spot *spot
 			break;
 		}
 		f->at.id = t->ready.id;
+		looked += t->spec_len / FIND_SPEC_BYTES;
 		if (find_match(f, t))
 			spots[count++] = f->at;
 	}

@@ -5,7 +5,7 @@
 
 /* S63: an array and a workflow run learn of a task's warnings in the batch in which that task finishes. */
 
-static uint64_t warned_attempts(const struct task *t)
+uint64_t warned_attempts(const struct task *t)
 {
 	uint64_t set = 0;
 

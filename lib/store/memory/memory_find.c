@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/hints.h"
 #include "codec/record.h"
 #include "codec/words.h"
 #include "store/contract.h"
@@ -35,6 +36,8 @@ static int memory_may_pass(const struct dtss_task_query *q, const struct memory_
 /* 1 when it passes, 0, or an error. */
 static int memory_match(const struct memory_store *m, const struct memory_page *page, size_t count)
 {
+	if (!hints_records_pass(page->query, m->records + page->used, count))
+		return 0;
 	if (!query_needs_records(page->query))
 		return 1;
 	return contract_records_match(page->query, m->records + page->used, count, m->mem);

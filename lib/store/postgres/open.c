@@ -95,9 +95,10 @@ static const struct lane_backend backend = {
 static void init(struct pg_store *s)
 {
 	lanes_init(&s->base, "postgres", &backend);
-	s->info = (struct dtss_store_info){
-		.durability = DTSS_DURABILITY_D1, .lead_expires = 1, .shared = 1, .reserved = DTSS_STORE_HAS_ARCHIVE
-	};
+	s->info = (struct dtss_store_info){ .durability = DTSS_DURABILITY_D1,
+					    .lead_expires = 1,
+					    .shared = 1,
+					    .reserved = DTSS_STORE_HAS_ARCHIVE | STORE_TAKES_HINTS };
 	s->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (int i = 0; i < PG_LANES; i++) {
 		lanes_add(&s->base, &s->lanes[i].base);

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/hints.h"
 #include "codec/words.h"
 #include "store/contract.h"
 #include "store/postgres/postgres.h"
@@ -107,19 +108,23 @@ static void add_query(struct pg_params *params, const struct dtss_task_query *q,
 	(void)pg_int(params, q->limit);
 	(void)pg_int(params, !brief || query_needs_records(q));
 	pg_text(params, q->search);
-	add_string(params, q->key);
+	add_string(params, q->key != NULL ? q->key : q->owner); /* It is any text that the specification contains. */
 }
 
 /* Adds the task's records if it matches, which SQL decides only approximately. Returns 1, 0 or an error. */
 static int add_if_matching(struct lane_op *o, int row)
 {
 	size_t start = o->items.len;
-	int error = add_records(o, row, FOUND_RECORDS), matches;
+	const int error = add_records(o, row, FOUND_RECORDS);
+	const size_t count = (o->items.len - start) / sizeof(struct dtss_record);
+	int matches;
 
-	if (error < 0 || !query_needs_records(o->op.u.find))
+	if (error < 0 || count == 0)
 		return error < 0 ? error : 1;
-	matches = contract_records_match(o->op.u.find, (const void *)(o->items.data + start),
-					 (o->items.len - start) / sizeof(struct dtss_record), dtss_mem_libc());
+	matches = hints_records_pass(o->op.u.find, (const void *)(o->items.data + start), count);
+	if (matches && query_needs_records(o->op.u.find))
+		matches = contract_records_match(o->op.u.find, (const void *)(o->items.data + start), count,
+						 dtss_mem_libc());
 	if (matches == 0)
 		o->items.len = start;
 	return matches;

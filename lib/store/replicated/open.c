@@ -22,7 +22,9 @@ static const char *first_problem(const struct repl_store *s)
 
 static int store_info(struct dtss_store *store, struct dtss_store_info *ret_info)
 {
-	struct dtss_store_info info = { .lead_expires = 1, .shared = 1, .reserved = DTSS_STORE_HAS_ARCHIVE };
+	struct dtss_store_info info = { .lead_expires = 1,
+					.shared = 1,
+					.reserved = DTSS_STORE_HAS_ARCHIVE | STORE_TAKES_HINTS };
 	struct repl_store *s = (struct repl_store *)store;
 
 	info.size = ret_info->size >= sizeof info ? sizeof info : CONTRACT_INFO_SIZE_FIRST;

@@ -52,7 +52,7 @@ static int sqlite_find_columns(struct sqlite_find *f, uint64_t id)
 
 	if (q->queue == NULL && q->name == NULL && q->search == NULL && q->causes == 0)
 		return 1;
-	f->cost += SQLITE_COST_ROW;
+	f->cost += SQLITE_COST_QUERY;
 	rc = sqlite_ask(f->s, STATEMENT_COLUMNS_OF, id);
 	if (rc == SQLITE_ROW && sqlite_text_is(st, 0, q->queue) && sqlite_name_passes(st, 1, q)) {
 		const void *data = sqlite3_column_blob(st, 2);
@@ -78,8 +78,11 @@ static int sqlite_find_records(const struct sqlite_find *f, size_t from)
 int sqlite_find_look(struct sqlite_find *f, uint64_t id)
 {
 	struct sqlite_mark mark = sqlite_mark(f->s);
-	int passes = sqlite_find_columns(f, id);
+	uint8_t may = 1;
+	int passes = f->query->flags & QUERY_HINTED ? sqlite_sift_range(f, id, 1, &may) : DTSS_OK;
 
+	if (passes == DTSS_OK && may)
+		passes = sqlite_find_columns(f, id);
 	if (passes <= 0)
 		return passes;
 	passes = sqlite_task_get(f->s, id);
@@ -87,7 +90,7 @@ int sqlite_find_look(struct sqlite_find *f, uint64_t id)
 		passes = sqlite_find_records(f, mark.count);
 	if (passes > 0)
 		return passes;
-	f->cost += SQLITE_COST_TASK;
+	f->cost += SQLITE_COST_TASK + (uint32_t)(f->s->record_count - mark.count);
 	sqlite_rewind(f->s, &mark);
 	return passes;
 }
@@ -154,11 +157,14 @@ int sqlite_span_has(const struct sqlite_find *f, sqlite3_stmt *st)
 static int sqlite_find_span(struct sqlite_find *f, uint64_t first, const uint8_t *marks)
 {
 	int newest = f->query->order == DTSS_ORDER_NEWEST;
-	struct spot spot = { 0, 0 };
+	struct spot spot = { 0, newest ? first : first + SPAN_IDS - 1 };
 	uint8_t may[SPAN_IDS];
-	int error = sqlite_find_sift(f, first, marks, may);
 	uint32_t i;
+	int error;
 
+	if (!query_before(f->query, f->last, spot)) /* Its cost could end the page where it began. */
+		return 1;
+	error = sqlite_find_sift(f, first, marks, may);
 	if (error < 0)
 		return error;
 	for (i = 0; i < SPAN_IDS; i++) {
@@ -204,6 +210,19 @@ static int sqlite_find_by_id(struct sqlite_find *f)
 
 /* ---- by when they finished ---- */
 
+/* Clears the marks of the tasks that cannot pass. DTSS_OK, or an error. */
+static int sqlite_seen_sift(struct sqlite_find *f, struct sqlite_seen *seen)
+{
+	const uint32_t cost = f->cost;
+	uint8_t may[SPAN_IDS];
+	const int error = sqlite_find_sift(f, (seen->number - 1) * SPAN_IDS, seen->marks, may);
+
+	for (size_t i = 0; i < SPAN_IDS; i++)
+		seen->marks[i] = may[i] ? seen->marks[i] : 0;
+	f->has_sifted |= f->cost != cost;
+	return error;
+}
+
 /* May the task pass, by what its span tells? 1, 0, or an error. */
 static int sqlite_find_seen(struct sqlite_find *f, uint64_t id)
 {
@@ -225,7 +244,10 @@ static int sqlite_find_seen(struct sqlite_find *f, uint64_t id)
 		if (rc != SQLITE_ROW && rc != SQLITE_DONE)
 			return sqlite_fail(f->s, f->s->reader, rc);
 	}
-	return seen->has && f->marks[seen->marks[id % SPAN_IDS]];
+	if (!seen->has || !f->marks[seen->marks[id % SPAN_IDS]])
+		return 0;
+	rc = ++seen->looks == SQLITE_SEEN_LOOKS ? sqlite_seen_sift(f, seen) : DTSS_OK;
+	return rc < 0 ? rc : 1;
 }
 
 int sqlite_find_index(struct sqlite_find *f, uint32_t order, struct spot begin, int64_t end, sqlite3_stmt **ret_st)
@@ -276,7 +298,7 @@ static int sqlite_find_by_time(struct sqlite_find *f)
 	int sparse = !f->brief && q->states != 0 && !(q->states >> DTSS_TASK_SUCCEEDED & 1);
 
 	if (error < 0 || !f->more || f->found == q->limit || f->bytes >= DTSS_LIST_BYTES_MAX ||
-	    (f->found > 0 && !sparse))
+	    (f->found > 0 && !sparse) || f->has_sifted)
 		return error;
 	return sqlite_find_rare(f);
 }

@@ -5,17 +5,20 @@
 #include "store/sqlite/sqlite.h"
 
 enum sqlite_cost {
-	SQLITE_COST_ROW = 1, /* of DTSS_SCAN_MAX: a microsecond or less */
+	SQLITE_COST_ROW = 1,   /* of DTSS_SCAN_MAX: a microsecond or less */
+	SQLITE_COST_QUERY = 8, /* a statement that starts at an ID */
 	SQLITE_COST_SPAN = 4,
-	SQLITE_COST_TASK = 10 /* all its records, for nothing */
+	SQLITE_COST_TASK = 20 /* all its records, for nothing */
 };
 
 /* By time tasks come nearly in the order of their ids: so the next stands in one of the spans that were looked at last. */
 #define SQLITE_SEEN 8
+#define SQLITE_SEEN_LOOKS 16 /* Then the rest of a span is sifted at once. */
 
 struct sqlite_seen {
 	uint64_t number; /* + 1; 0: none */
 	int has;         /* 0: it lacks a word */
+	uint32_t looks;  /* at its tasks, one by one */
 	uint8_t marks[SPAN_IDS];
 };
 
@@ -32,7 +35,8 @@ struct sqlite_find {
 	uint32_t cost;
 	size_t bytes;
 	int more;
-	int brief;                             /* ENDED: what tells whether to keep them */
+	int has_sifted; /* by time: 1: the spans alone do not exclude enough for sqlite_find_rare() */
+	int brief;      /* ENDED: what tells whether to keep them */
 	struct sqlite_seen spans[SQLITE_SEEN]; /* by time */
 };
 
@@ -53,6 +57,8 @@ int sqlite_find_index(struct sqlite_find *f, uint32_t order, struct spot begin, 
 
 /* sqlite_sift.c: which tasks of the span with these marks may pass, a byte for each. DTSS_OK, or an error. */
 int sqlite_find_sift(struct sqlite_find *f, uint64_t first, const uint8_t *marks, uint8_t ret_may[SPAN_IDS]);
+/* Likewise for count IDs from first on, at most SPAN_IDS: clears the bytes of may, each 0 or 1, whose tasks cannot pass. */
+int sqlite_sift_range(struct sqlite_find *f, uint64_t first, size_t count, uint8_t *may);
 
 /* sqlite_rare.c: goes on by time when the index has given nothing for long. DTSS_OK, or an error. */
 int sqlite_find_rare(struct sqlite_find *f);

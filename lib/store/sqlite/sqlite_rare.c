@@ -15,6 +15,8 @@
  *
  * When it has cost enough before that, what is known for certain is the page.
  */
+#define RARE_COST_MAX (2 * DTSS_SCAN_MAX)
+
 struct rare_span {
 	int64_t edge;   /* nothing in it comes before that */
 	uint64_t first; /* id */
@@ -119,6 +121,7 @@ static int rare_look(struct rare *r, uint64_t id)
 		return passes;
 	if (!record_end(f->s->records[mark.count].data, f->s->records[mark.count].len, &end))
 		return sqlite_damage(f->s, DTSS_E_CORRUPT);
+	f->cost += SQLITE_COST_QUERY;
 	sqlite_rewind(f->s, &mark);
 	spot = query_spot(f->query, id, end.finished_ns);
 	if (query_in_time(f->query, end.finished_ns) && query_before(f->query, f->last, spot))
@@ -181,7 +184,8 @@ static int rare_choose(struct rare *r, struct spot *ret_end)
 			return DTSS_OK;
 		if (f->cost >= DTSS_SCAN_MAX)
 			error = rare_go_on(r, edge);
-		if (error > 0)
+		/* Spans that overlap in time allow no cursor, so the next page goes on through the index. */
+		if (error > 0 || (error == DTSS_OK && f->cost >= RARE_COST_MAX))
 			return DTSS_OK;
 		if (error == DTSS_OK)
 			error = rare_look_through(r, &r->spans[i]);

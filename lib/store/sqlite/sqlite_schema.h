@@ -145,9 +145,9 @@
 	X(COLUMNS_OF, R, "SELECT queue, name, unpacked(data) FROM history WHERE id = ?1")                              \
 	X(ENDED_OF, R, "SELECT queue, state, finished, size FROM history WHERE id = ?1")                               \
 	X(NAMES_OF, R, "SELECT id, queue, name FROM history WHERE id BETWEEN ?1 AND ?2")                               \
-	X(ROWS_OF, R,                                                                                                  \
-	  "SELECT id, queue, name, unpacked(first), unpacked(data) FROM history WHERE id BETWEEN ?1 AND ?2")           \
-	X(SPECS_OF, R, "SELECT id, unpacked(data) FROM spec WHERE id BETWEEN ?1 AND ?2")                               \
+	X(ROWS_OF, R, "SELECT id, queue, name, first, data FROM history WHERE id BETWEEN ?1 AND ?2")                   \
+	X(SPECS_OF, R, "SELECT id, data FROM spec WHERE id BETWEEN ?1 AND ?2")                                         \
+	X(ATTEMPTS_OF, R, "SELECT id, data FROM attempt WHERE id BETWEEN ?1 AND ?2")                                   \
 	X(TIME_UP, R,                                                                                                  \
 	  "SELECT id, finished FROM history WHERE (finished, id) > (?1, ?2) AND finished < ?3"                         \
 	  " ORDER BY finished, id")                                                                                    \

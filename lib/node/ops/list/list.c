@@ -5,6 +5,7 @@
 #include "codec/task/warning.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "store/contract.h"
 
 /*
  * A page is what the engine holds and what is history, merged in the order of the query; here by id, the oldest first.
@@ -16,33 +17,36 @@
  *
  * So a task that leaves the engine meanwhile is in one of the two at least.
  *
- * Engine and store look at a bounded number of tasks and then end early. When nothing was found by then, the next such
- * slice comes with the next step, so that nobody waits for more than one; after NODE_LIST_SLICES the empty page is answered.
+ * Engine and store look at a bounded number of tasks and then end early. The next such slice comes with the next step, so that
+ * nobody waits for more than one. A page that is not full gets NODE_LIST_SLICES of them, and an empty page so many again, up to
+ * NODE_LIST_EMPTY_SLICES. The engine is asked again only when the slices have passed live_end.
  *
  * Whether a task was retried is told by its links alone, so those flags are the node's business: what they leave out is taken
  * off the page when both have come together. Likewise the indices of an array, of which there may be a million: their ids
  * are one block, so the next page begins behind it.
  *
- * Engine and store know neither owners nor rights. The node leaves out those tasks as they arrive, and asks for larger slices.
+ * The node decides about flags, owners, further labels and rights as the tasks arrive, and asks for larger slices then. The
+ * engine and our own stores get the first three as hints, to skip most tasks without decoding them.
  */
-#define NODE_LIST_SLICES 100
-#define NODE_LIST_SEARCH_SLICES 4 /* A search reads every row, so its client sees progress sooner. */
-#define NODE_LIST_FILTERED 256    /* the smallest slice when the node filters by owner or rights */
+#define NODE_LIST_SLICES 12
+#define NODE_LIST_EMPTY_SLICES 480
+#define NODE_LIST_SEARCH_SLICES 48 /* A search reads every row, so its client sees progress sooner. */
+#define NODE_LIST_SLICE 256        /* tasks: the largest slice, and that of a list which the node filters */
 
 struct node_list {
 	struct dtss_task_query query; /* after: where this slice begins */
 	struct spot *spots;           /* room for a page of each, and one more spot; used by all slices */
 	const struct dtss_task_view **live;
 	const struct dtss_task_view **tasks;
+	size_t count; /* of tasks */
 	size_t live_count;
+	size_t live_at;       /* the next of the engine's */
 	struct spot live_end; /* the engine was asked up to here */
 	uint32_t slices;
 	uint32_t limit;     /* of the page; query.limit is that of a slice */
-	const char *owner;  /* NULL: any */
 	uint32_t old;       /* 1: the store knows LIST alone */
 	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
 	uint32_t states;    /* as requested; if these include ready, the query also finds prefetched tasks */
-	uint32_t flags;     /* enum dtss_find_flag */
 	uint64_t block_end; /* of the last array: the id of its last index */
 };
 
@@ -57,24 +61,34 @@ static int node_list_is_new(const struct dtss_task_query *q)
 	return q->search != NULL || q->key != NULL || q->depends_on.v != 0;
 }
 
-static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view)
+static int node_list_has_hints(const struct dtss_task_query *q)
+{
+	return q->owner != NULL || q->label_count > 0 || (q->flags & ~(uint32_t)DTSS_FIND_NO_INDICES) != 0;
+}
+
+static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view,
+			   const struct record_links *links)
 {
 	const struct dtss_task_query *q = &r->list->query;
-	const char *owner = r->list->owner;
 
 	if (q->states != r->list->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
 		return 0;
-	if ((node_list_is_new(q) || q->label_count > 0) && !dtss_task_query_match(q, view))
+	if ((node_list_is_new(q) || node_list_has_hints(q)) && !dtss_task_query_match(q, view))
 		return 0;
-	if (owner != NULL && strcmp(owner, view->spec->owner != NULL ? view->spec->owner : "") != 0)
+	if (q->flags & (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
+		return 0;
+	if ((q->flags & DTSS_FIND_UNMET && !links->unmet) ||
+	    (q->flags & DTSS_FIND_WARNINGS && warnings_of_task(view, links) == 0))
 		return 0;
 	return r->principal == NULL || node_access_lists(r, view);
 }
 
 /* An array that is not wanted still tells where its block of indices ends. */
-static int node_list_needs(const struct node_request *r, const struct dtss_task_view *view)
+static int node_list_needs(const struct node_request *r, const struct dtss_task_view *view,
+			   const struct record_links *links)
 {
-	return (r->list->flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) || node_list_wants(r, view);
+	return (r->list->query.flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) ||
+	       node_list_wants(r, view, links);
 }
 
 /* ---- the engine's part ---- */
@@ -97,10 +111,10 @@ static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t co
 		rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spots[i].id }, &view);
 		if (rc < 0)
 			return rc;
-		if (!node_list_needs(r, &view))
-			continue;
 		(void)retry_links(n->sched, view.id, &links);
 		(void)node_array_successor(n, &view, &links);
+		if (!node_list_needs(r, &view, &links))
+			continue;
 		l->live[l->live_count] = keep_linked(&r->keep, &view, &links);
 		if (r->keep.failed)
 			return DTSS_E_NOMEM;
@@ -115,7 +129,7 @@ static int node_list_live(struct dtss_node *n, struct node_request *r)
 	struct find f = find_begin(&l->query);
 	size_t count = 0;
 
-	l->live_count = 0;
+	l->live_count = l->live_at = 0;
 	if (f.more)
 		count = find_spots(n->sched, &f, l->spots, l->query.limit + 1);
 	l->live_end = f.at;
@@ -151,8 +165,13 @@ static void node_list_look(struct dtss_node *n, struct node_request *r)
 static void list_look_again(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
+	const struct node_list *l = r->list;
+
 	(void)now, (void)done;
-	node_list_look(n, r);
+	if (l->slices > 0 && query_before(&l->query, query_begin(&l->query), l->live_end))
+		node_list_ask(n, r);
+	else
+		node_list_look(n, r);
 }
 
 /* 0: what is wrong was answered. */
@@ -175,17 +194,17 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 {
 	const struct dtss_principal *p = r->principal;
 
-	if ((q->owner != NULL || q->label_count > 0 || q->flags & DTSS_FIND_WARNINGS || !access_reads_all(p)) &&
-	    q->limit < NODE_LIST_FILTERED)
-		q->limit = NODE_LIST_FILTERED;
+	if (q->limit > NODE_LIST_SLICE || q->owner != NULL || q->label_count > 0 || q->flags & DTSS_FIND_WARNINGS ||
+	    !access_reads_all(p))
+		q->limit = NODE_LIST_SLICE;
+	if (p != NULL && p->role == DTSS_ROLE_SUBMITTER && q->owner == NULL)
+		q->owner = p->name;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];
 	if (q->order == DTSS_ORDER_OLDEST && !query_by_time(q) && q->after < q->depends_on.v)
 		q->after = q->depends_on.v; /* A dependent has a higher ID than its dependency. */
 	if (q->states & 1U << DTSS_TASK_READY)
 		q->states |= 1U << DTSS_TASK_LEASED;
-	q->flags = 0;
-	q->owner = NULL;
 }
 
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
@@ -208,14 +227,12 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	r->list = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
 		l->states = q.states;
-		l->flags = q.flags;
 		l->limit = q.limit;
-		l->owner = keep_string(&r->keep, q.owner);
 		node_list_widen(r, &q);
 		keep_query(&r->keep, &l->query, &q);
 		l->spots = keep_array(&r->keep, q.limit + 1, sizeof *l->spots);
 		l->live = keep_array(&r->keep, q.limit, sizeof *l->live);
-		l->tasks = keep_array(&r->keep, q.limit, sizeof *l->tasks);
+		l->tasks = keep_array(&r->keep, l->limit, sizeof *l->tasks);
 	}
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -260,8 +277,14 @@ static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 	struct dtss_task_query q = r->list->query;
 	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
 
-	q.labels = NULL;
-	q.label_count = 0;
+	if (node_list_has_hints(&q) && n->store_info.reserved & STORE_TAKES_HINTS && !r->list->plain) {
+		q.flags |= QUERY_HINTED;
+	} else {
+		q.flags = 0;
+		q.owner = NULL;
+		q.labels = NULL;
+		q.label_count = 0;
+	}
 	if (r->list->plain) {
 		q.search = q.key = NULL;
 		q.depends_on.v = 0;
@@ -274,7 +297,7 @@ static int node_list_simplify(struct node_list *l)
 {
 	if (l->old)
 		return 0;
-	l->old = l->plain || !node_list_is_new(&l->query);
+	l->old = l->plain || !(node_list_is_new(&l->query) || node_list_has_hints(&l->query));
 	l->plain = 1;
 	return 1;
 }
@@ -297,10 +320,9 @@ static void node_list_ask(struct dtss_node *n, struct node_request *r)
 /* ---- the page ---- */
 
 struct node_page {
-	size_t count;    /* of the list's tasks */
-	struct spot end; /* what stands behind it belongs to a later page */
-	size_t live_at;  /* the next of the engine's */
-	int more;        /* some did not fit */
+	struct spot end;  /* what stands behind it belongs to a later page */
+	int more;         /* some did not fit */
+	int is_continued; /* 1: earlier slices have found tasks */
 	struct spot
 		past; /* no other comes before it but the indices of an array, which were left out; id 0: nothing is */
 };
@@ -319,45 +341,40 @@ static void node_list_past(const struct node_list *l, struct node_page *page, co
 		page->past.id = l->block_end;
 }
 
-static void node_list_add(struct node_request *r, struct node_page *page, const struct dtss_task_view *view)
+/* Of a task that node_list_needs(): returns 1 if it belongs on the page and has room there. */
+static int node_list_takes(struct node_request *r, struct node_page *page, const struct dtss_task_view *view,
+			   const struct record_links *links)
 {
 	struct node_list *l = r->list;
-	int retried = view != NULL && keep_links(view)->successor != 0; /* NULL: no memory, which fails soon */
 
-	if (l->flags & (retried ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
-		return;
-	if (l->flags & DTSS_FIND_NO_INDICES && view != NULL && view->spec->array != NULL) {
+	if (l->query.flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) {
 		if (view->spec->array_of != 0) {
 			node_list_past(l, page, view);
-			return;
+			return 0;
 		}
 		l->block_end = DTSS_ARRAY_TASK(view->id.v, indices_last(view->spec->array));
-		if (!node_list_wants(r, view))
-			return;
+		if (!node_list_wants(r, view, links))
+			return 0;
 	}
-	if (l->flags & DTSS_FIND_UNMET && view != NULL && !keep_links(view)->unmet)
-		return;
-	if (l->flags & DTSS_FIND_WARNINGS && view != NULL && warnings_of_task(view, keep_links(view)) == 0)
-		return;
-	if (page->count == l->limit)
-		page->more = 1;
-	else
-		l->tasks[page->count++] = view;
+	/* Engine and store limit the bytes of one slice only. */
+	page->more |= l->count == l->limit || (page->is_continued && r->keep.total >= DTSS_LIST_BYTES_MAX);
+	return !page->more;
 }
 
 /* The engine's tasks before that spot. */
 static void node_list_live_before(struct node_request *r, struct node_page *page, struct spot spot)
 {
-	const struct node_list *l = r->list;
+	struct node_list *l = r->list;
 
-	while (page->live_at < l->live_count) {
-		const struct dtss_task_view *view = l->live[page->live_at];
+	while (l->live_at < l->live_count) {
+		const struct dtss_task_view *view = l->live[l->live_at];
 		struct spot at = node_list_spot(l, view);
 
 		if (!query_before(&l->query, at, spot) || query_before(&l->query, page->end, at))
 			return;
-		node_list_add(r, page, view);
-		page->live_at++;
+		if (node_list_takes(r, page, view, keep_links(view)))
+			l->tasks[l->count++] = view;
+		l->live_at++;
 	}
 }
 
@@ -383,12 +400,13 @@ static int node_list_history(struct dtss_node *n, struct node_request *r, struct
 		}
 		last = at;
 		node_list_live_before(r, page, at);
-		if (page->live_at < l->live_count && l->live[page->live_at]->id.v == view->id.v)
-			page->live_at++;
+		if (l->live_at < l->live_count && l->live[l->live_at]->id.v == view->id.v)
+			l->live_at++;
 		links = record_links(records[0].data, records[0].len);
 		(void)node_array_successor(n, view, &links);
-		if (!query_before(&l->query, page->end, at) && node_list_needs(r, view))
-			node_list_add(r, page, keep_linked(&r->keep, view, &links));
+		if (!query_before(&l->query, page->end, at) && node_list_needs(r, view, &links) &&
+		    node_list_takes(r, page, view, &links))
+			l->tasks[l->count++] = keep_linked(&r->keep, view, &links);
 		dtss_task_view_free(view, &n->mem);
 		if (r->keep.failed)
 			return DTSS_E_NOMEM;
@@ -412,20 +430,30 @@ static int node_list_end(const struct node_list *l, struct node_page *page, cons
 	return 0;
 }
 
+static int node_list_goes_on(const struct node_request *r)
+{
+	const struct node_list *l = r->list;
+	const int is_search = l->query.search != NULL || l->query.key != NULL;
+
+	if (l->count == 0)
+		return l->slices < (is_search ? NODE_LIST_SEARCH_SLICES : NODE_LIST_EMPTY_SLICES);
+	return l->count < l->limit && l->slices % NODE_LIST_SLICES != 0 && r->keep.total < DTSS_LIST_BYTES_MAX;
+}
+
 static void node_list_answer(struct dtss_node *n, struct node_request *r, struct node_page *page)
 {
 	struct node_list *l = r->list;
 	struct spot next = page->end, end = query_end(&l->query);
-	uint32_t slices = l->query.search != NULL || l->query.key != NULL ? NODE_LIST_SEARCH_SLICES : NODE_LIST_SLICES;
 
 	if (page->more)
-		next = node_list_spot(l, l->tasks[page->count - 1]);
+		next = node_list_spot(l, l->tasks[l->count - 1]);
 	else if (page->past.id != 0 && query_before(&l->query, next, page->past))
 		next = page->past;
 	if (next.id != end.id || next.ns != end.ns) {
 		r->answer.u.list.next = l->query.after = next.id;
 		r->answer.u.list.next_ns = l->query.after_ns = next.ns;
-		if (page->count == 0 && ++l->slices < slices) {
+		l->slices++;
+		if (node_list_goes_on(r)) {
 			node_list_later(n, r);
 			return;
 		}
@@ -434,14 +462,14 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 		r->answer.u.list.next_ns = 0;
 	}
 	r->answer.u.list.tasks = l->tasks;
-	r->answer.u.list.count = page->count;
+	r->answer.u.list.count = l->count;
 	node_answer(n, r, 0, r->seq);
 }
 
 static void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
 	struct node_list *l = r->list;
-	struct node_page page = { 0 };
+	struct node_page page = { .is_continued = l->count > 0 };
 	int rc = done->result;
 
 	if (rc == DTSS_E_INVALID && node_list_simplify(l)) { /* it took what it does not know, and says so only now */
