@@ -48,7 +48,7 @@ enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
 typedef void step_fn(struct exchange *x, const struct dtss_task_view *task);
 
 struct look {
-	struct result_probe probe; /* must be first; has_found means that the task lacks some results */
+	struct result_probe probe; /* must be first; searches an array whose results are too many to pass */
 	enum wanted wanted;
 	size_t position;     /* of the dependency in the specification of the agent's task */
 	int64_t asked_index; /* from the query; -1: none */
@@ -76,7 +76,7 @@ struct look {
 	uint64_t own_try;      /* If the request names an index: the try that counts unless a newer array has one. */
 	uint64_t own_item;     /* item_hash() of that try */
 	char name[DTSS_NAME_LEN_MAX + 1];
-	int is_strict;
+	int is_strict, has_removed_index;
 	char loss[160];
 	struct page page;
 };
@@ -103,7 +103,8 @@ static void add_headers(struct exchange *x)
 
 	if (look->agent && look->has_artifacts)
 		MHD_add_response_header(x->response, ARTIFACTS_HEADER, "1");
-	if (look->probe.has_found && snprintf(id, sizeof id, "%llu", (unsigned long long)look->of) > 0)
+	if ((look->has_removed_index || look->probe.has_found) &&
+	    snprintf(id, sizeof id, "%llu", (unsigned long long)look->of) > 0)
 		MHD_add_response_header(x->response, INCOMPLETE_HEADER, id);
 }
 
@@ -470,7 +471,7 @@ static void look_for_page(struct exchange *x, const struct dtss_task_view *task)
 	for (page->count = 0; page->count < ARRAY_RESULTS_PAGE && first + page->count < total; page->count++)
 		page->indices[page->count] = all[first + page->count];
 	if (!page->pages) {
-		result_probe(x, look->newest_array, 0, pass_no_results);
+		result_probe(x, look->newest_array, pass_no_results);
 	} else if (task_spec_earlier_array(task->spec, task->retry_of.v)) {
 		visit(x, look->must_exist = task->retry_of.v, look_for_page);
 	} else if (!page->has_entry && (task_spec_has_items(task->spec) ||
@@ -494,11 +495,6 @@ static void refuse_incomplete(struct exchange *x, const struct dtss_answer *answ
 	reply_error(x, DTSS_E_NOT_FOUND, "%s", ((const struct look *)x->state)->loss);
 }
 
-static void pass_over_loss(struct exchange *x)
-{
-	((struct look *)x->state)->step(x, NULL);
-}
-
 /* Only a strict task must not run on a part of its input. Agents do not show the response, so its stderr gets the reason too. */
 static void report_loss(struct exchange *x)
 {
@@ -512,11 +508,8 @@ static void report_loss(struct exchange *x)
 		notify(x, look->loss, refuse_incomplete);
 		return;
 	}
-	look->probe.has_found |= look->has_artifacts;
-	if (look->probe.has_found || look->probe.then)
-		pass_over_loss(x);
-	else
-		result_probe(x, look->newest_array, 1, pass_over_loss);
+	look->has_removed_index = 1;
+	look->step(x, NULL);
 }
 
 static void deliver(struct exchange *x, const struct dtss_task_view *task)

@@ -7,10 +7,19 @@
 #include "common/task_spec.h"
 
 /* No record tells whether an array has results, so its indices are read until one has a result. */
-#define PROBE_SAMPLE 32 /* indices; each index of a dependent array may take its own sample */
-#define PROBE_MS 10000  /* An agent waits twice as long for the response. */
+#define PROBE_MS 10000 /* An agent waits twice as long for the response. */
 
 static answered_fn probe_array, probe_result;
+
+/* A search that finds nothing is the slow one, and every index of a dependent array would repeat it. */
+static void probe_end(struct exchange *x)
+{
+	const struct result_probe *p = x->state;
+
+	if (!p->has_found && !p->may_change)
+		x->server->array_without_results = p->newest_array;
+	p->then(x);
+}
 
 static void probe_next(struct exchange *x)
 {
@@ -21,9 +30,9 @@ static void probe_next(struct exchange *x)
 					     .task = { DTSS_ARRAY_TASK(p->array, (uint64_t)index) },
 					     .chunk = { .stream = DTSS_LOG_RESULT, .len = DTSS_RESULT_LEN_MAX } } };
 
-	p->position += p->stride;
+	p->position++;
 	if (p->has_found || x->server->now.mono_ns >= p->until_ns || (index < 0 && !p->earlier_array))
-		p->then(x);
+		probe_end(x);
 	else if (index >= 0)
 		exchange_ask(x, &read, probe_result);
 	else
@@ -36,19 +45,11 @@ static void probe_result(struct exchange *x, const struct dtss_answer *answer)
 	struct result_probe *p = x->state;
 
 	p->has_found = answer->result == 0;
-	if (answer->result != DTSS_E_NOT_FOUND)
+	if (answer->result != DTSS_E_NOT_FOUND) {
 		p->end = 0;
+		p->may_change = 1;
+	}
 	probe_next(x);
-}
-
-/* This is the only sign of results that remains when all indices have been removed. */
-static int command_writes_result(const struct dtss_task_spec *spec)
-{
-	for (size_t i = 0; i < spec->argc; i++)
-		for (const char *at = spec->argv[i]; (at = strstr(at, "DTSS_RESULT")); at++)
-			if (at[strlen("DTSS_RESULT")] != 'S')
-				return 1;
-	return 0;
 }
 
 static void probe_array(struct exchange *x, const struct dtss_answer *answer)
@@ -59,24 +60,23 @@ static void probe_array(struct exchange *x, const struct dtss_answer *answer)
 
 	p->array = p->earlier_array;
 	p->earlier_array = p->position = p->end = 0;
+	p->may_change |= !array || !dtss_task_state_terminal(array->state);
 	if (array && array->spec->array && dtss_node_answer_links(x->server->node, 0, &links) == 0) {
 		free(p->indices);
 		p->indices = strdup(array->spec->array);
 		p->earlier_array = task_spec_earlier_array(array->spec, array->retry_of.v);
 		if (links.indices.succeeded > 0 && !task_spec_label(array->spec, DTSS_LABEL_CONTINUES))
 			p->end = links.indices.begun;
-		p->stride = p->is_sample ? p->end / PROBE_SAMPLE + 1 : 1;
-		p->has_found = p->is_sample && p->end > 0 && command_writes_result(array->spec);
 	}
 	probe_next(x);
 }
 
-void result_probe(struct exchange *x, uint64_t array, int is_sample, void (*then)(struct exchange *x))
+void result_probe(struct exchange *x, uint64_t array, void (*then)(struct exchange *x))
 {
 	*(struct result_probe *)x->state =
 		(struct result_probe){ .then = then,
-				       .is_sample = is_sample,
-				       .earlier_array = array,
+				       .newest_array = array,
+				       .earlier_array = array == x->server->array_without_results ? 0 : array,
 				       .until_ns = x->server->now.mono_ns + PROBE_MS * NS_PER_MS };
 	probe_next(x);
 }

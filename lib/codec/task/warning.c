@@ -45,7 +45,7 @@ static const struct warning_wording {
 	  "got no result and no files from task @, where the same index has another item; give both tasks the same items",
 	  "ID" },
 	{ DTSS_WARNING_DOUBTFUL_DEPENDENCY, DTSS_SUBJECT_ATTEMPT,
-	  "did not get all results or artifacts of array @, which has removed indices or more than 10000 indices; submit it again, split it, or let its indices write files",
+	  "may lack results or artifacts of array @, which has removed indices or more than 10000 indices; submit it again, split it, or let its indices write files",
 	  "ID" },
 
 	{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK,

@@ -67,7 +67,7 @@ def reading_an_incomplete_array_warns():
         has(s.spawn(*command).finish()[1], "warning: the output is incomplete, because 1 of the 3 indices of array 1")
     for dependent, index in (["--after", 1], ""), (["--array", "1", "--after", "each:1"], "[1]"):
         task = s.dtss("submit", "--wait", *dependent, "true").strip()
-        has(s.dtss("show", task + index), "did not get all results or artifacts of array 1,")
+        has(s.dtss("show", task + index), "may lack results or artifacts of array 1,")
     task = s.dtss("submit", "--wait", "--array", "0", "--after", "each:1", "true").strip()
     same(s.call(f"/tasks/{task}").get("warnings"), None)
 

@@ -10,7 +10,7 @@ static const char *const scenarios[] = {
 	"tasks_warn_about_their_control_flow",   "apply_and_rerun_warn",
 	"ported_pipelines_cause_no_warning",     "documented_workflows_cause_no_warning",
 	"backfills_follow_the_history",          "retry_and_mark_warn_about_old_data",
-	"a_large_array_warns_if_it_has_results", "removed_indices_warn_if_the_array_has_results",
+	"a_large_array_warns_if_it_has_results", "removed_indices_warn",
 };
 
 /* S66 */

@@ -149,12 +149,10 @@ def a_large_array_warns_if_it_has_results():
         same(reduce(server, array, "--allow", "doubtful_dependency", *options), ([], ""))
 
 
-def removed_indices_warn_if_the_array_has_results():
+def removed_indices_warn():
     server, mapper = start_mapper()
-    inline = ["sh", "-c", 'echo x >"$DTSS_RESULT"']
-    for argv, removed, is_warned in ((mapper, [0], 0), (mapper, [0, 1], 0), (mapper + ["0", "1"], [0], 1),
-                                     (inline, [], 0), (inline, [0, 1], 1)):
-        array = server.submit(argv=argv, array="0-1")
+    for removed, is_warned in ([], 0), ([0], 1), ([0, 1], 1):
+        array = server.submit(argv=mapper + ["0", "1"], array="0-1")
         server.wait_state(array, "succeeded")
         for index in removed:
             server.dtss("rm", array + 1 + index)
