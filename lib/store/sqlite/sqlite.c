@@ -162,8 +162,10 @@ static int sqlite_poll(struct dtss_store *store, struct dtss_store_done *ret_don
 	struct sqlite_op *o = s->first;
 
 	sqlite_forget(s);
-	if (o == NULL)
+	if (o == NULL) {
+		sqlite_shrink_idle(s);
 		return 0;
+	}
 	sqlite_group_commit(s);
 	DTSS_ASSERT(s->op_count > 0);
 	s->first = o->next;

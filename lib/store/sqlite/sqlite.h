@@ -21,8 +21,8 @@
 #define SQLITE_NAME_MAX (SQLITE_FILE_PATH_MAX + 64) /* room for a path and a suffix */
 #define SQLITE_LENGTH_MAX 504                       /* SQLite opens no database with a longer path. */
 #define SQLITE_FILE_HEADER 100
-/* In KiB. The writer's is small: SQLite walks through all of it at most commits, and old pages are seldom written again. */
-#define SQLITE_CACHE "PRAGMA cache_size=-4096; PRAGMA cache_spill=-32768;"
+/* Pages, or KiB if negative. The writer's is small: SQLite walks through all of it at most commits, and old pages are seldom written again. */
+#define SQLITE_CACHE "PRAGMA cache_size=1024; PRAGMA cache_spill=-32768;"
 #define SQLITE_CACHE_LOAD "PRAGMA cache_size=-1024;"
 #define SQLITE_CACHE_LISTS "PRAGMA cache_size=-65536;" /* what the spans of 10,000,000 tasks take, and more */
 
@@ -139,7 +139,7 @@ struct sqlite_head {
 	struct sqlite_kept batches;
 };
 
-#define SQLITE_WATCH_BYTES 8192
+#define SQLITE_WATCH_BYTES 12288
 
 enum sqlite_moved { SQLITE_IN_PLACE, SQLITE_WAL_UNLINKED, SQLITE_UNLINKED, SQLITE_OVERWRITTEN };
 
@@ -152,6 +152,7 @@ struct sqlite_watch {
 	const volatile uint32_t *index; /* of the WAL, in shared memory; may be NULL */
 	uint32_t checkpoints[3];        /* changes with every checkpoint */
 	int has_pages;
+	int bytes;                               /* that are compared */
 	unsigned char pages[SQLITE_WATCH_BYTES]; /* the start of the database at that checkpoint */
 	enum sqlite_moved moved;
 	int is_sound; /* nothing else had failed when it was unlinked */
@@ -163,6 +164,14 @@ struct sqlite_limit {
 	uint64_t used;     /* bytes of the pages that hold data */
 	int cannot_shrink; /* 1: a VACUUM has failed, and is not repeated */
 	int has_room;      /* 1: the disk had ample space earlier in this transaction */
+	int is_shrinkable; /* 1: the file has auto_vacuum=INCREMENTAL */
+};
+
+struct sqlite_shrink {
+	int is_behind;   /* 1: the file had too many free pages after the last transaction */
+	int has_stepped; /* 1: the last transaction has shortened the file */
+	uint64_t due_ns; /* the earliest time of the next step */
+	uint64_t pages;  /* of the file after the last step */
 };
 
 struct sqlite_store {
@@ -174,6 +183,7 @@ struct sqlite_store {
 	int index_fd; /* likewise of PATH-shm, for sqlite_pin() */
 	struct sqlite_watch watch;
 	struct sqlite_limit limit;
+	struct sqlite_shrink shrink;
 	int patience_ms;          /* how long a connection that is made now waits for others that read the file */
 	struct sqlite_vfs vfs;    /* of the writer */
 	struct sqlite_rows *rows; /* likewise */
@@ -196,6 +206,7 @@ struct sqlite_store {
 	unsigned char *encoded; /* room for a batch as bytes */
 	size_t encoded_cap;
 	int wal_pages;           /* in the WAL after the last commit */
+	int wal_commits;         /* that were synced since the last checkpoint */
 	int failed;              /* 0, or the error of every further operation */
 	int reopen;              /* 1: what is in the file must be settled before it is used again */
 	struct sqlite_op *first; /* submitted and not yet polled */
@@ -464,11 +475,22 @@ int sqlite_load(struct dtss_store *store, const void **ret_data, size_t *ret_len
 /* sqlite.c: dtss_sqlite_open() for say.path, with the page size of sqlite_file_create(). */
 int sqlite_store_open(struct dtss_store **ret_store, struct sqlite_message say, int page_bytes);
 
+/* ---- sqlite_shrink.c: returning free pages to the file system ---- */
+
+/* Shortens the file by a few milliseconds' work if that is due. Call it before COMMIT. Returns an SQLite result code. */
+int sqlite_shrink_step(struct sqlite_store *s);
+/* Commits a step by itself if one is due. Call it while no operation waits; the next one reports a lasting failure. */
+void sqlite_shrink_idle(struct sqlite_store *s);
+/* Returns 1 after a commit whose step has left enough space for a checkpoint to return. */
+int sqlite_shrink_needs_checkpoint(const struct sqlite_store *s);
+
 /* sqlite_limit.c: applies the file's size limit to a new connection. Returns an SQLite result code. */
 int sqlite_limit_load(struct sqlite_store *s);
 /* Measures the file after a commit, and may shrink it. Returns the mode of the checkpoint that the limit needs, or -1. */
 int sqlite_limit_checkpoint(struct sqlite_store *s);
 /* Call this after adding op to the transaction. Returns SQLITE_FULL if its new data would use the disk's reserve. */
 int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op);
+/* Returns the free bytes of the disk, or UINT64_MAX if they are ample or unknown. */
+uint64_t sqlite_limit_disk_free(struct sqlite_store *s);
 
 #endif

@@ -41,14 +41,19 @@ static int backup_copy(struct sqlite_snapshot *from, void *ctx)
 {
 	struct sqlite_copy *copy = ctx;
 	int rc, error = sqlite_verify(from);
+	uint64_t can_shrink = 0;
 	char *sql;
 
+	if (error == DTSS_OK)
+		error = sqlite_snapshot_number(from, "PRAGMA auto_vacuum", &can_shrink);
 	if (error == DTSS_OK)
 		error = backup_create(copy);
 	if (error < 0)
 		return error;
 	copy->newest_ns = from->newest_ns;
-	sql = sqlite3_mprintf("COMMIT; VACUUM INTO %Q", copy->path);
+	/* The pragma converts the copy. On a source that needs no conversion, it would try to write. */
+	sql = sqlite3_mprintf("COMMIT; %s VACUUM INTO %Q", can_shrink ? "" : "PRAGMA auto_vacuum=INCREMENTAL;",
+			      copy->path);
 	rc = sql != NULL ? sqlite3_exec(from->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
 	sqlite3_free(sql);
 	if (rc == SQLITE_OK)

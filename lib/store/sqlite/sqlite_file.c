@@ -11,6 +11,8 @@
 
 #define SQLITE_FILE_MAGIC "SQLite format 3" /* with its NUL */
 #define SQLITE_FILE_ROOM 65536              /* of the WAL at a time */
+/* One small task changes a dozen pages, whatever their size. Pages of 1 KiB would slow down backlogs, lists and large payloads. */
+#define SQLITE_FILE_PAGE_BYTES 2048
 
 /* Where things stand in the header; numbers are big-endian. See "The SQLite database file format", 1.3. */
 enum sqlite_file_offset {
@@ -183,7 +185,7 @@ int sqlite_file_sync_directory(const char *path)
 static int sqlite_file_fill(const struct sqlite_message *message, int page_bytes, const char *path)
 {
 	static const char format[] =
-		"PRAGMA page_size=%d;"
+		"PRAGMA page_size=%d; PRAGMA auto_vacuum=INCREMENTAL;"
 		"PRAGMA journal_mode=OFF; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; BEGIN; PRAGMA application_id=%d;"
 		" PRAGMA user_version=%d; " SQLITE_STORE_SCHEMA
 		" INSERT INTO meta VALUES('epoch', 0), ('seq', 0); COMMIT";
@@ -215,7 +217,7 @@ int sqlite_file_new(const struct sqlite_message *message, int page_bytes, char *
 	fd = open(ret_path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0 || close(fd) < 0)
 		return sqlite_file_say(message, "cannot create the store");
-	error = sqlite_file_fill(message, page_bytes, ret_path);
+	error = sqlite_file_fill(message, page_bytes != 0 ? page_bytes : SQLITE_FILE_PAGE_BYTES, ret_path);
 	if (error < 0)
 		(void)unlink(ret_path); /* Safe to delete: this call has created it. */
 	return error;

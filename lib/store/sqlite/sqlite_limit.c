@@ -17,6 +17,7 @@
 #define LIMIT_PAGE_BYTES 1024        /* Small pages waste less space, and a commit writes fewer bytes. */
 #define LIMIT_SMALL_BYTES 1073741824 /* Above this limit, a file keeps the faster default pages. */
 #define LIMIT_WAL_PARTS 8
+#define LIMIT_INCREMENTAL 2             /* as PRAGMA auto_vacuum reports it */
 #define LIMIT_VACUUM_BYTES_MAX 67108864 /* Rewriting more would stall a running scheduler. */
 #define LIMIT_WAIT_MS 2000              /* for another process that is setting the same limit */
 #define LIMIT_POLL_MS 20
@@ -56,8 +57,12 @@ static uint64_t limit_measure(struct sqlite_store *s)
 int sqlite_limit_load(struct sqlite_store *s)
 {
 	char sql[64];
+	uint64_t vacuum = 0;
 	int rc = limit_read(s->writer, &s->limit.bytes_max);
 
+	if (rc == SQLITE_OK)
+		rc = limit_number(s->writer, "PRAGMA auto_vacuum", &vacuum);
+	s->limit.is_shrinkable = vacuum == LIMIT_INCREMENTAL;
 	if (rc == SQLITE_OK)
 		rc = limit_number(s->writer, "PRAGMA page_size", &s->limit.page_bytes);
 	if (rc != SQLITE_OK || s->limit.bytes_max == 0)
@@ -87,8 +92,7 @@ static int limit_shrink(struct sqlite_store *s, uint64_t used_max)
 	return 1;
 }
 
-/* Returns the free bytes of the disk, or UINT64_MAX if they are ample or unknown. */
-static uint64_t limit_disk_free(struct sqlite_store *s)
+uint64_t sqlite_limit_disk_free(struct sqlite_store *s)
 {
 	struct statvfs disk;
 
@@ -107,7 +111,7 @@ int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op)
 
 	for (size_t i = 0; op->type == DTSS_STORE_COMMIT && !adds && i < op->u.commit->record_count; i++)
 		adds = op->u.commit->records[i].kind == DTSS_RECORD_SPEC && op->u.commit->records[i].flags == 0;
-	if (!adds || (room = limit_disk_free(s)) > LIMIT_DISK_LOW_BYTES)
+	if (!adds || (room = sqlite_limit_disk_free(s)) > LIMIT_DISK_LOW_BYTES)
 		return SQLITE_OK;
 	const int rc = limit_number(s->writer, "PRAGMA page_count", &pages);
 
@@ -125,8 +129,9 @@ int sqlite_limit_checkpoint(struct sqlite_store *s)
 	if (share != 0 && (limit_shrink(s, LIMIT_VACUUM_BYTES_MAX) || wal >= 2 * share))
 		return SQLITE_CHECKPOINT_TRUNCATE;
 	/* A WAL that has filled the disk could not be copied into the file any more. */
-	return (share != 0 && wal >= share) || wal >= limit_disk_free(s) / LIMIT_WAL_PARTS ? SQLITE_CHECKPOINT_PASSIVE :
-											     -1;
+	return (share != 0 && wal >= share) || wal >= sqlite_limit_disk_free(s) / LIMIT_WAL_PARTS ?
+		       SQLITE_CHECKPOINT_PASSIVE :
+		       -1;
 }
 
 /* Returns 1 if a file that another scheduler has open has this limit. */

@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 #include "store/sqlite/sqlite.h"
+#ifdef STATX_INO
+#include <sys/sysmacros.h>
+#endif
 
 /*
  * Notices that the store's path no longer names the database that is open.
@@ -13,6 +17,8 @@
  * a checkpoint, so checkpoints are recognized by the WAL's shared index; see "WAL-mode File Format", section 2.1.
  */
 #define MOVED_INDEX_BYTES 32768
+#define MOVED_BYTES_MIN 8192
+#define MOVED_META_PAGE 3 /* With incremental vacuum, a pointer map comes before it. */
 
 /* Positions of 32-bit words in the index. */
 enum moved_word { MOVED_SALT = 8, MOVED_BACKFILLED = 24, MOVED_ATTEMPTED = 32 };
@@ -40,8 +46,9 @@ static int moved_checkpoints(const struct sqlite_watch *w, uint32_t ret_words[3]
 /* Reads through SQLite's descriptor, because closing another one would drop SQLite's locks. */
 static int moved_read(const struct sqlite_watch *w, unsigned char *ret_pages)
 {
-	int rc = w->file->pMethods->xRead(w->file, ret_pages, SQLITE_WATCH_BYTES, 0);
+	int rc = w->file->pMethods->xRead(w->file, ret_pages, w->bytes, 0);
 
+	memset(ret_pages + w->bytes, 0, (size_t)(SQLITE_WATCH_BYTES - w->bytes));
 	return rc == SQLITE_OK || rc == SQLITE_IOERR_SHORT_READ;
 }
 
@@ -72,6 +79,24 @@ static int moved_overwritten(struct sqlite_watch *w, const struct stat *now)
 	return 0;
 }
 
+/*
+ * Like stat(), but sets only the device and the inode. Since Linux 6.13, a file whose times were read gets a new timestamp at its
+ * next write, and syncing the changed inode can take as long as syncing a commit's pages.
+ */
+static int moved_identify(const char *path, struct stat *ret_st)
+{
+#ifdef STATX_INO
+	struct statx x;
+
+	if (statx(AT_FDCWD, path, 0, STATX_INO, &x) == 0 && (x.stx_mask & STATX_INO) != 0) {
+		ret_st->st_dev = makedev(x.stx_dev_major, x.stx_dev_minor);
+		ret_st->st_ino = x.stx_ino;
+		return 0;
+	}
+#endif
+	return stat(path, ret_st);
+}
+
 static int moved_lost_wal(const struct sqlite_store *s)
 {
 	char path[SQLITE_NAME_MAX];
@@ -80,7 +105,7 @@ static int moved_lost_wal(const struct sqlite_store *s)
 	if (s->watch.file == NULL || s->watch.wal.st_nlink == 0)
 		return 0;
 	(void)snprintf(path, sizeof path, "%s-wal", s->path);
-	return stat(path, &now) < 0 ? errno == ENOENT : !moved_same_file(&now, &s->watch.wal);
+	return moved_identify(path, &now) < 0 ? errno == ENOENT : !moved_same_file(&now, &s->watch.wal);
 }
 
 int sqlite_moved_check(struct sqlite_store *s)
@@ -127,6 +152,7 @@ void sqlite_moved_watch(struct sqlite_store *s)
 	    w->file->pMethods->xShmMap(w->file, 0, MOVED_INDEX_BYTES, 0, &index) == SQLITE_OK)
 		w->index = index;
 	w->has_pages = 0;
+	w->bytes = s->limit.page_bytes * MOVED_META_PAGE > MOVED_BYTES_MIN ? SQLITE_WATCH_BYTES : MOVED_BYTES_MIN;
 	(void)sqlite_moved_check(s); /* The next operation reports it. */
 }
 

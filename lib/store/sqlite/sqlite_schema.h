@@ -62,6 +62,9 @@
 	X(BEGIN, W, "BEGIN IMMEDIATE")                                                                                 \
 	X(COMMIT, W, "COMMIT")                                                                                         \
 	X(ROLLBACK, W, "ROLLBACK")                                                                                     \
+	X(PAGES, W, "PRAGMA page_count")                                                                               \
+	X(FREE_PAGES, W, "PRAGMA freelist_count")                                                                      \
+	X(SHRINK, W, "PRAGMA incremental_vacuum")                                                                      \
 	X(NUMBER_GET, W, "SELECT value FROM meta WHERE key = ?1")                                                      \
 	X(NUMBER_PUT, W, "INSERT OR REPLACE INTO meta VALUES(?1, ?2)")                                                 \
 	X(AFTER_RESET, W,                                                                                              \

@@ -4,7 +4,9 @@
 #include "store/sqlite/sqlite.h"
 
 #define SQLITE_LOG_STREAM_MAX (DTSS_LOG_STREAM_MAX + DTSS_LOG_NOTICE_MAX + DTSS_LOG_TAIL_MAX)
-#define SQLITE_WAL_PAGES_MAX 4000 /* then they are copied into the file; of 4 KiB each */
+#define SQLITE_WAL_BYTES_MAX 16384000 /* Then its pages are copied into the file. */
+/* A sync takes twice as long if the file has grown, so after this many commits the WAL is reused even if it is short. */
+#define SQLITE_WAL_COMMITS_MAX 200
 
 /* ---- the open transaction: all that was written since the last poll ---- */
 
@@ -76,17 +78,25 @@ int sqlite_group_begin(struct sqlite_store *s)
 	return rc == SQLITE_OK ? DTSS_OK : sqlite_group_fail(s, rc == SQLITE_DONE ? SQLITE_CORRUPT : rc);
 }
 
+static int sqlite_wal_is_full(const struct sqlite_store *s)
+{
+	return (uint64_t)s->wal_pages * s->limit.page_bytes >= SQLITE_WAL_BYTES_MAX ||
+	       s->wal_commits >= SQLITE_WAL_COMMITS_MAX;
+}
+
 /*
  * Not SQLite's own automatic one, which ignores what goes wrong: a failed fsync of the file must not be followed by using
  * the WAL again. When there is no space the WAL simply grows on, until a commit finds none either.
  */
 static void sqlite_checkpoint(struct sqlite_store *s)
 {
-	const int mode = sqlite_limit_checkpoint(s);
-	int rc;
+	int rc, mode = sqlite_limit_checkpoint(s);
 
-	if (s->failed || (mode < 0 && s->wal_pages < SQLITE_WAL_PAGES_MAX))
+	if (sqlite_shrink_needs_checkpoint(s))
+		mode = SQLITE_CHECKPOINT_TRUNCATE;
+	if (s->failed || (mode < 0 && !sqlite_wal_is_full(s)))
 		return;
+	s->wal_commits = 0;
 	rc = sqlite3_wal_checkpoint_v2(s->writer, NULL, mode < 0 ? SQLITE_CHECKPOINT_PASSIVE : mode, NULL, NULL);
 	if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY && (rc & 0xff) != SQLITE_LOCKED)
 		(void)sqlite_fail(s, s->writer, rc); /* what was committed stays so */
@@ -105,10 +115,13 @@ int sqlite_group_commit(struct sqlite_store *s)
 	if (rc == SQLITE_OK)
 		rc = sqlite_tally_write(s);
 	if (rc == SQLITE_OK)
+		rc = sqlite_shrink_step(s);
+	if (rc == SQLITE_OK)
 		rc = sqlite_run(s, STATEMENT_COMMIT);
 	if (rc != SQLITE_OK)
 		return sqlite_group_fail(s, rc);
 	s->head = s->group;
+	s->wal_commits += !s->vfs.lazy;
 	error = sqlite_moved_check(s); /* Nothing is acknowledged into a file that has lost its name. */
 	sqlite_group_end(s, error);
 	if (!s->failed)

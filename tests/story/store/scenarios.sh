@@ -37,7 +37,7 @@ a_backup_overwrites_nothing_and_leaves_nothing_partial() {
 	refused 1 'uses this name' dtss store backup jobs.db.new
 	refused 1 'No such file' dtss store backup missing/copy
 	refused 1 'No such file' dtss store backup --path missing.db to/copy
-	refused 1 'cannot copy' sh -c 'ulimit -f 80; dtss store backup to/copy'
+	refused 1 'cannot copy' sh -c 'ulimit -f 20; dtss store backup to/copy'
 	refused 2 'standard input and output' dtss store backup -
 	refused 2 'with --path FILE' dtss store backup --url "$url" to/copy
 	same "$(ls -A to) $(cat to/taken)" "taken precious"

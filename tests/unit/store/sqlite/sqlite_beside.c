@@ -200,6 +200,16 @@ START_TEST(nothing_is_acknowledged_into_a_deleted_wal)
 }
 END_TEST
 
+START_TEST(nothing_is_acknowledged_into_a_replaced_wal)
+{
+	ck_assert(open_store(k.path) == DTSS_OK && kit_lead(&k) == DTSS_OK);
+	ck_assert_int_eq(unlink(beside("-wal")), 0);
+	ck_assert_int_eq(close(open(beside("-wal"), O_RDWR | O_CREAT, 0600)), 0);
+	ck_assert_int_eq(kit_lead(&k), DTSS_E_REPLACED);
+	close_store();
+}
+END_TEST
+
 Suite *suite_unit_sqlite_beside(void)
 {
 	Suite *s = suite_create("unit/sqlite_beside");
@@ -213,6 +223,7 @@ Suite *suite_unit_sqlite_beside(void)
 	tcase_add_test(tc, others_may_read_while_it_is_opened);
 	tcase_add_loop_test(tc, the_program_may_open_and_close_the_files, 0, 2);
 	tcase_add_test(tc, nothing_is_acknowledged_into_a_deleted_wal);
+	tcase_add_test(tc, nothing_is_acknowledged_into_a_replaced_wal);
 	suite_add_tcase(s, tc);
 	return s;
 }
