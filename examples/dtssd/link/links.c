@@ -12,6 +12,7 @@
 #include "common/clock.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/link/file_socket.h"
+#include "dtssd/link/gather.h"
 #include "dtssd/tls/stream.h"
 
 #define LINKS_EVENTS 256
@@ -37,6 +38,7 @@ struct link {
 	int own;   /* that is this one, which looks after outboxes */
 	int known; /* it speaks as a link does */
 	uint64_t until_ns;
+	struct gather_client gather;
 };
 
 struct links {
@@ -52,6 +54,8 @@ struct links {
 	uint64_t due_ns;
 	int accepted;       /* a connection was accepted in this round */
 	size_t round_bytes; /* that were read in this round */
+	uint64_t read_ns;   /* when the reading of this round ended */
+	struct gather gather;
 	unsigned char buffer[LINKS_READ];
 };
 
@@ -242,6 +246,7 @@ static void take(struct link *link, struct dtss_time now)
 	unsigned char *buffer = link->links->buffer;
 	ssize_t len = 1;
 
+	gather_heard(&link->links->gather, &link->gather, now.mono_ns);
 	if (!link->known) {
 		len = recv(link->fd, buffer, LINKS_READ, MSG_DONTWAIT | MSG_PEEK);
 		if (speaks_http(buffer, len)) {
@@ -365,19 +370,30 @@ int links_read(struct links *l, struct dtss_time now)
 		if (l->round_bytes < LINKS_ROUND_BYTES / 8)
 			most = LINKS_EVENTS;
 	}
+	while (l->round_bytes > 0 && l->round_bytes < LINKS_ROUND_BYTES / 8 && gather_wait(&l->gather, l->epoll)) {
+		count = epoll_wait(l->epoll, events, LINKS_EVENTS, 0);
+		for (int i = 0; i < count; i++)
+			look(l, &events[i], now);
+	}
 	if (behind_ns > LINKS_BEHIND_MS * NS_PER_MS)
 		catch_up(l, now, now.mono_ns + 2 * behind_ns);
 	sweep(l, now);
+	l->read_ns = dtss_now().mono_ns;
 	return l->accepted;
 }
 
 void links_write(struct links *l, struct dtss_time now)
 {
-	struct link *link;
+	struct link *link = dtss_guest_next(l->node);
 
-	while ((link = dtss_guest_next(l->node)))
-		if (link->fd >= 0 && !link->blocked)
-			give(link, now);
+	if (link)
+		gather_begin(&l->gather, l->read_ns, dtss_now().mono_ns);
+	for (; link; link = dtss_guest_next(l->node)) {
+		if (link->fd < 0 || link->blocked)
+			continue;
+		gather_wrote(&l->gather, &link->gather);
+		give(link, now);
+	}
 }
 
 void links_end_upgraded(struct links *l, struct dtss_time now)
