@@ -105,7 +105,7 @@ bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects huey or Celery.
 bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
-	@$(if $(filter huey celery,$(or $(filter c go python redis postgres huey celery,$(NAME)),huey)),$(MAKE) --no-print-directory deps-peers)
+	@$(if $(filter huey celery,$(or $(filter c go python redis redis-batch postgres huey celery,$(NAME)),huey)),$(MAKE) --no-print-directory deps-peers)
 	@CC='$(CC)' DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(TOOLS))/python-peers PATH="$$PATH:$(TOOLS)" \
 		/usr/bin/python3 -B tests/bench/steady/main.py \
 		$(addprefix --baseline=,$(filter-out none,$(or $(BASELINE),$(BUILD)/cost/release))) $(NAME)

@@ -4,6 +4,7 @@ Measure job queues whose producers and workers are separate processes. dtss_perf
 
 A figure is the median of the runs, followed by their range. A ratio is computed within each run.
 Latency is the time from the call that submits a job until the job starts; "result ms" lasts until its result arrives.
+"KB/job" is what the server writes during a job's whole life; "disk KB/job" rounds that to whole pages.
 """
 import argparse
 import os
@@ -37,7 +38,10 @@ class Target(NamedTuple):
     bound: str = "at least"
 
 
-TARGETS = [*(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
+TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis"), 0.7),
+           Target("KB/job", Case("stream", "c"), None, 25, "at most"),
+           *(Target("jobs/s", Case(name, "c"), Case(name, "c", "baseline"), 1) for name in ("backlog", "producers")),
+           *(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
            *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
            *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
            *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
@@ -51,6 +55,8 @@ def select(names: List[str], has_baseline: bool) -> List[Case]:
     cases = []
     for workload in [name for name in WORKLOADS if name in names] or WORKLOADS:
         for system in [name for name in SYSTEMS if name in names] or SYSTEMS:
+            if system == "redis-batch" and workload != "backlog":
+                continue
             if workload != "waiting":
                 cases.append(Case(workload, system))
             elif system in LIBDTSS:
@@ -58,7 +64,7 @@ def select(names: List[str], has_baseline: bool) -> List[Case]:
                 if stream not in cases:
                     cases.append(stream)
                 cases.insert(cases.index(stream) + 1, Case(workload, system))
-            if workload == "idle" and system in LIBDTSS and has_baseline:
+            if workload in ("backlog", "stream", "producers", "idle") and system in LIBDTSS and has_baseline:
                 cases.append(Case(workload, system, "baseline"))
     return cases
 
@@ -73,9 +79,9 @@ def print_figures(results: Results) -> None:
         rows = {case: runs for case, runs in results.items() if case.workload == name}
         if rows:
             print(f"\n{name}: {workload.summary}")
-            print(" " * 21, *(f"{figure:>24}" for figure in max((runs[0] for runs in rows.values()), key=len)))
+            print(" " * 26, *(f"{figure:>24}" for figure in max((runs[0] for runs in rows.values()), key=len)))
         for case, runs in rows.items():
-            print(f"{case!s:21}", *(f"{spread([run[figure] for run in runs]):>24}" for figure in runs[0]))
+            print(f"{case!s:26}", *(f"{spread([run[figure] for run in runs]):>24}" for figure in runs[0]))
 
 
 def print_targets(results: Results) -> None:
@@ -86,7 +92,7 @@ def print_targets(results: Results) -> None:
         values = [run[figure] / (results[against][i][figure] if against else 1) for i, run in enumerate(results[case])]
         median, name = statistics.median(values), f"{case} / {against}" if against else str(case)
         is_met = median >= limit if bound == "at least" else median <= limit
-        print(f"{name:36}{figure:10}{spread(values):>20}  target: {bound} {limit}, {'met' if is_met else 'MISSED'}")
+        print(f"{name:40}{figure:10}{spread(values):>20}  target: {bound} {limit}, {'met' if is_met else 'MISSED'}")
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -96,7 +102,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--runs", type=int, default=5, help="number of runs (default: 5)")
     parser.add_argument("--threads", type=int, default=4, help="threads of the worker, at most 64 (default: 4)")
     parser.add_argument("--seconds", type=float, default=1, help="rough length of a case, at most 10 (default: 1)")
-    parser.add_argument("--baseline", type=Path, help="compare the idle latency with a source tree in which "
+    parser.add_argument("--baseline", type=Path, help="compare libdtss with a source tree in which "
                         "make all python has run with the same CFLAGS")
     args = parser.parse_intermixed_args()
     if unknown := set(args.names) - {*WORKLOADS, *SYSTEMS}:
@@ -107,7 +113,7 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"{args.baseline} is not built; run make all python there")
     args.cases = select(args.names, bool(args.baseline))
     if not args.cases:
-        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}")
+        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, and redis-batch runs only backlog")
     return args
 
 

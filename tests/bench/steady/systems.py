@@ -8,7 +8,7 @@ import subprocess
 import sys
 from contextlib import closing
 from pathlib import Path
-from typing import Callable, List, NamedTuple
+from typing import Callable, List, NamedTuple, Optional
 
 import harness
 from harness import Site
@@ -25,6 +25,7 @@ class Tree(NamedTuple):
 class Store(NamedTuple):
     address: str
     unfinished: Callable[[], int]  # counts the jobs whose success is not stored
+    pid: Optional[int] = None  # of the server, if one process does all the writing
 
 
 def start_dtssd(site: Site) -> Store:
@@ -34,15 +35,22 @@ def start_dtssd(site: Site) -> Store:
         states = "blocked,held,delayed,ready,leased,running,failed"
         return len(server.call(f"/tasks?state={states}&limit=100")["tasks"])
 
-    return Store(server.link, unfinished)
+    return Store(server.link, unfinished, server.process.pid)
 
 
 def start_redis(site: Site) -> Store:
     """The last two keys are Celery's."""
     port = site.reserve_port()
-    harness.redis(site, site.path, "127.0.0.1", port, "--appendonly", "yes", "--appendfsync", "always")
+    server = harness.redis(site, site.path, "127.0.0.1", port, "--appendonly", "yes", "--appendfsync", "always")
     count = f"printf '%s %s\\n' LLEN jobs LLEN running LLEN celery HLEN unacked | redis-cli -h 127.0.0.1 -p {port}"
-    return Store(str(port), lambda: sum(map(int, site.shell(count).stdout.split())))
+    return Store(str(port), lambda: sum(map(int, site.shell(count).stdout.split())), server.pid)
+
+
+def start_redis_stream(site: Site) -> Store:
+    store = start_redis(site)
+    cli = f"redis-cli -e -h 127.0.0.1 -p {store.address}"
+    site.shell(f"{cli} XGROUP CREATE jobs workers 0 MKSTREAM")
+    return store._replace(unfinished=lambda: int(site.shell(f"{cli} XPENDING jobs workers").stdout.split()[0]))
 
 
 @functools.lru_cache(None)
@@ -96,6 +104,7 @@ class System(NamedTuple):
 
 SYSTEMS = {"c": System(functools.partial(c_driver, "dtss", "sqlite3"), start_dtssd, 20000),
            "redis": System(functools.partial(c_driver, "redis", "hiredis"), start_redis, 4000),
+           "redis-batch": System(functools.partial(c_driver, "redis_batch", "hiredis"), start_redis_stream, 100000),
            "go": System(go_driver, start_dtssd, 20000),
            "postgres": System(functools.partial(c_driver, "postgres", "libpq"), start_postgres, 3000),
            "huey": System(functools.partial(python_driver, "huey"), start_huey, 1500),

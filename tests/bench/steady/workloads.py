@@ -6,6 +6,7 @@ import math
 import os
 import signal
 import statistics
+from pathlib import Path
 from typing import Any, Dict, List, NamedTuple
 
 import ledger
@@ -36,6 +37,12 @@ def kill_group(process: Process) -> None:
         os.killpg(process.pid, signal.SIGKILL)
 
 
+def written_kb(pid: int) -> Figures:
+    """Return what the process has passed to write calls, and the whole pages that this has made the kernel write."""
+    counts = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
+    return {"KB/job": int(counts["wchar"]) / 1000, "disk KB/job": int(counts["write_bytes"]) / 1000}
+
+
 def measure(site: Site, system: str, driver: List[str], workload: Workload, threads: int, seconds: float) -> Figures:
     """Fail unless every job runs exactly once and its success is stored. Closing the site stops all processes."""
     rate = threads * 1e6 / workload.job_us if workload.job_us else math.inf
@@ -57,6 +64,7 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
     if workload.waiters:
         running += [start("wait") for _ in range(1 if system == "python" else workload.waiters)]
         until(lambda: are_running() and site.read("wait.log").count("waiting\n") == workload.waiters, "clients wait")
+    before = written_kb(store.pid) if store.pid else {}
     if not workload.producers:
         start("fill").finish()
     running.append(start("work"))
@@ -68,8 +76,12 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
           and all(job.ended for job in entries[:count]), f"{system} finishes all jobs")
     assert all(job.runs == bool(job.submitted) for job in entries), f"{system} did not run every job exactly once"
     if workload.producers:
-        return stream_figures(entries[1:count], workload, system in LIBDTSS)
-    return backlog_figures(entries, workload, threads)
+        figures = stream_figures(entries[1:count], workload, system in LIBDTSS)
+    else:
+        figures = backlog_figures(entries, workload, threads)
+    if store.pid and not workload.pause_us:
+        figures.update({name: (kb - before[name]) / count for name, kb in written_kb(store.pid).items()})
+    return figures
 
 
 def backlog_figures(jobs: Any, workload: Workload, threads: int) -> Figures:
