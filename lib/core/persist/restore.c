@@ -183,7 +183,7 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	return error;
 }
 
-static int restore_place(struct task *t, struct wire_in *in)
+static int restore_comeback(struct task *t, struct wire_in *in)
 {
 	if (t->state != DTSS_TASK_READY || !t->attempt_count)
 		return DTSS_E_CORRUPT;
@@ -215,7 +215,7 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID | SNAPSHOT_TASK_BACK);
 	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
-	if (news & SNAPSHOT_TASK_BACK && restore_place(t, in) != 0)
+	if (news & SNAPSHOT_TASK_BACK && restore_comeback(t, in) != 0)
 		return DTSS_E_CORRUPT;
 	if (none.renewed_ns | none.phase_ns | none.due_ns | none.listed)
 		return DTSS_E_CORRUPT; /* it was never tried */
