@@ -86,7 +86,7 @@ static const struct {
 	    { "Run the waiting tasks of a queue first", "dtss priority --queue reports 10" } } },
 	{ "promote",
 	  { { "After an outage, retry a queue's tasks without waiting for their backoff",
-	      "dtss promote --queue mail" } } },
+	      "dtss promote --queue mail --cause exit,timeout,released" } } },
 	{ "hold", { { "Hold all waiting tasks of a queue", "dtss hold --queue nightly" } } },
 	{ "release",
 	  { { "Release task 42", "dtss release 42" },

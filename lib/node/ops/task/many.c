@@ -115,6 +115,12 @@ static const struct many_verb *many_verb(uint32_t type)
 	return NULL;
 }
 
+/* Returns 1 for the operations that miss a task which has started. */
+static int many_needs_waiting(uint32_t verb)
+{
+	return verb == DTSS_REQUEST_HOLD || verb == DTSS_REQUEST_PRIORITY;
+}
+
 /* ---- the barrier ---- */
 
 /* Returns 1 if the request keeps ready tasks from running, and the engine can tell which ones. */
@@ -221,7 +227,7 @@ static int many_spares(const struct dtss_node *n, struct node_many *m, const str
 		return 1;
 	if (m->spares_prefetched && (view->attempt_count == 0 || prefetch_never_started(view)))
 		return 1;
-	if (m->verb == DTSS_REQUEST_HOLD || m->verb == DTSS_REQUEST_PRIORITY) /* These change a running array too. */
+	if (many_needs_waiting(m->verb)) /* These change a running array too. */
 		return view->state == DTSS_TASK_RUNNING && view->attempt_count > 0;
 	/* Cancelling an array would cancel its waiting indices too. The query finds the running ones by themselves. */
 	if (m->verb == DTSS_REQUEST_CANCEL && view->state == DTSS_TASK_RUNNING && view->attempt_count == 0 &&
@@ -250,7 +256,7 @@ static struct many_item many_item(uint32_t verb, const struct dtss_task_view *vi
 	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
 	if (view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec)))
 		item.token = MANY_FOLLOWS;
-	else if ((verb == DTSS_REQUEST_CANCEL || verb == DTSS_REQUEST_HOLD) && many_is_assigned(view))
+	else if ((verb == DTSS_REQUEST_CANCEL || many_needs_waiting(verb)) && many_is_assigned(view))
 		item.token = MANY_ASSIGNED;
 	if (verb != DTSS_REQUEST_RETRY && (verb != DTSS_REQUEST_REMOVE || view->state == DTSS_TASK_SUCCEEDED))
 		return item;
@@ -374,7 +380,7 @@ static void many_page(const struct dtss_node *n, struct node_many *m, const stru
 		if (view->id.v >= m->done.below)
 			continue;
 		if (many_spares(n, m, view)) {
-			m->done.started += m->verb == DTSS_REQUEST_HOLD && m->states & STATE(RUNNING) &&
+			m->done.started += many_needs_waiting(m->verb) && m->states & STATE(RUNNING) &&
 					   !(m->flags & DTSS_MANY_COUNT);
 			continue;
 		}
@@ -428,7 +434,7 @@ static void many_admit(struct dtss_node *n, struct dtss_time now, struct node_re
 	node_followers_admit(n, now, part, many_admitted);
 }
 
-/* Returns 1 if the part of a cancel or hold came too late to keep its task from starting. */
+/* Returns 1 if the task of a part had started before the part reached it. */
 static int many_was_late(const struct node_request *part)
 {
 	const struct dtss_answer *a = &part->answer;

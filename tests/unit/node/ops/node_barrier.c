@@ -219,6 +219,7 @@ END_TEST
 
 START_TEST(a_task_that_has_started_is_counted)
 {
+	static const uint32_t verbs[] = { DTSS_REQUEST_CANCEL, DTSS_REQUEST_HOLD, DTSS_REQUEST_PRIORITY };
 	const dtss_task_id first = submit(rig_spec("mail"), 3);
 
 	r.slots = 1;
@@ -226,7 +227,7 @@ START_TEST(a_task_that_has_started_is_counted)
 	rig_holds(&r, first, r.assign.fence, DTSS_ATTEMPT_RUNNING);
 	rig_reports(&r, first, r.assign.fence, DTSS_REPORT_STARTED, 0);
 	rig_heartbeat(&r);
-	many.verb = _i ? DTSS_REQUEST_HOLD : DTSS_REQUEST_CANCEL;
+	many.verb = verbs[_i];
 	ck_assert(!next_request());
 	ck_assert_uint_eq(total.done, _i ? 2 : 3);
 	ck_assert_uint_eq(total.started, 1);
@@ -245,7 +246,7 @@ Suite *suite_unit_node_barrier(void)
 	tcase_add_test(c, a_submitter_does_not_delay_other_owners);
 	tcase_add_loop_test(c, a_filter_selects_the_same_tasks_for_the_barrier, 0, 7);
 	tcase_add_test(c, a_request_works_when_all_barriers_are_in_use);
-	tcase_add_loop_test(c, a_task_that_has_started_is_counted, 0, 2);
+	tcase_add_loop_test(c, a_task_that_has_started_is_counted, 0, 3);
 	suite_add_tcase(s, c);
 	return s;
 }
