@@ -17,6 +17,7 @@ static void shrink_array(struct dtss_sched *s, void **array, size_t *cap, size_t
 	*cap = kept;
 }
 
+/* NOLINTNEXTLINE(bugprone-sizeof-expression): Some of the arrays hold pointers. */
 #define SHRINK_ARRAY(array, cap) shrink_array(s, (void **)&(array), &(cap), sizeof *(array))
 
 int sched_shrink(struct dtss_sched *s)

@@ -286,8 +286,8 @@ static void measure_backfill(struct busy *b)
 		   "{\"name\":\"etl\",\"cron\":\"0 0 * * *\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"true\"]},"
 		   "{\"name\":\"b\",\"argv\":[\"true\"]},{\"name\":\"c\",\"argv\":[\"true\"]}]}");
 	for (time_t day = 1; day <= runs; day++) {
-		strftime(path, sizeof path, "/api/v2/schedules/etl/fire?slot=%FT%TZ",
-			 gmtime_r(&(time_t){ day * 86400 }, &(struct tm){ 0 }));
+		(void)strftime(path, sizeof path, "/api/v2/schedules/etl/fire?slot=%FT%TZ",
+			       gmtime_r(&(time_t){ day * 86400 }, &(struct tm){ 0 }));
 		(void)call(&b->web, "POST", path, "");
 	}
 	measure(b, "cancel-backfill", "POST", "/api/v2/schedules/etl/backfill/cancel");

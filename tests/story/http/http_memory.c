@@ -12,11 +12,13 @@
 static size_t resident_bytes(void)
 {
 	char path[64], *text;
-	size_t kib = 0;
+	size_t kib;
 
 	snprintf(path, sizeof path, "/proc/%d/status", (int)run.pid);
 	text = file_text(path);
-	ck_assert(strstr(text, "VmRSS:") && sscanf(strstr(text, "VmRSS:"), "VmRSS: %zu", &kib) == 1);
+	ck_assert_ptr_nonnull(strstr(text, "VmRSS:"));
+	kib = strtoul(strstr(text, "VmRSS:") + strlen("VmRSS:"), NULL, 10);
+	ck_assert_uint_gt(kib, 0);
 	free(text);
 	return kib * 1024;
 }
@@ -30,7 +32,7 @@ static void submit(const char *queue)
 	for (int i = 0; i < 20; i++)
 		len += sprintf(body + len, "%c{\"queue\":\"%s\",\"argv\":[\"%*d\"]}", i ? ',' : '[', queue, TASK_BYTES,
 			       0);
-	strcpy(body + len, "]");
+	memcpy(body + len, "]", sizeof "]");
 	http_post(&reply, &run, "/api/v2/tasks", body);
 	ck_assert_msg(reply.status / 100 == 2, "%.200s", reply.body);
 }

@@ -41,7 +41,7 @@ static void merge_bulk_next_cell(struct merge *m)
 	struct merge_bulk *b = m->state;
 
 	b->cell = cell_set_next(&m->cells, b->cell + 1);
-	m->query.after = (uint64_t)b->cell << DTSS_CELL_SHIFT;
+	m->query.after = b->cell * (UINT64_C(1) << DTSS_CELL_SHIFT);
 	m->query.after_ns = 0;
 }
 

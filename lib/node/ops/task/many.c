@@ -468,7 +468,7 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 		m->done.found += result == 0 &&
 				 !part->known; /* Otherwise another part has counted it, or its page will. */
 		m->done.done += result == 0 && !part->known;
-	} else if (result == 0 && (!part->known || part->answer.token != 0)) {
+	} else if (result == 0 && (!part->known || part->answer.token == MANY_FOLLOWS)) {
 		m->done.done++; /* A skipped task may have followed the retry of its dependency just now. */
 	} else if (result == DTSS_E_CONFLICT && m->verb == DTSS_REQUEST_REMOVE) {
 		m->done.left++;

@@ -8,7 +8,7 @@
 /* S68: a task that comes back goes behind those that are already ready. One worker with one slot shows the order. */
 Suite *suite_unit_comeback(void);
 
-#define WAIT_MS 100
+#define WAIT_MS UINT64_C(100)
 
 enum way_back { BY_FAILURE, BY_SNOOZE, BY_CHECK, WAYS_BACK };
 
@@ -167,7 +167,7 @@ START_TEST(a_released_task_keeps_the_place_of_its_id)
 	const dtss_task_id old = submit_job(), busy = submit_job(), fresh = submit_job();
 
 	ck_assert_int_eq(engine_cause_end(&e, old, DTSS_CAUSE_RELEASED), 0);
-	engine_pass(&e, 2 * DTSS_BACKOFF_FREE_MS);
+	engine_pass(&e, UINT64_C(2) * DTSS_BACKOFF_FREE_MS);
 	engine_change(&e, _i);
 	ASSERT_ORDER(busy, old, fresh);
 }

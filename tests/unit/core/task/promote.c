@@ -60,7 +60,7 @@ START_TEST(a_backoff_ends_and_the_remaining_retries_stay)
 	engine_join(&e, "w", 1, NULL);
 	ck_assert_int_eq(engine_exit(&e, id, 1), 0);
 	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "w"), 0);
-	engine_pass(&e, _i % 2 * 2000);
+	engine_pass(&e, _i % 2 ? 2000 : 0);
 	promote(id, DTSS_TASK_READY);
 	limited_survive(&e, _i / 2);
 	engine_pass(&e, 1);

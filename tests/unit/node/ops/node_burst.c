@@ -105,7 +105,7 @@ START_TEST(a_large_page_is_filled_in_small_slices)
 	for (size_t i = 0; i < DTSS_LIST_MAX; i++)
 		ck_assert_uint_eq(answer.u.list.tasks[i]->id.v, 8 + i);
 	ck_assert_uint_eq(pages, 4);
-	ck_assert_uint_le(records_max, 2 * 256);
+	ck_assert_uint_le(records_max, UINT64_C(2) * 256);
 }
 END_TEST
 
@@ -128,7 +128,7 @@ START_TEST(the_buffers_of_a_burst_are_given_back)
 	ck_assert_uint_lt(mem.bytes, before + 2000000); /* a dozen buffers of at most SCHED_KEPT_BYTES */
 	submit(1);
 	rig_step(&r);
-	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ 2 * TASKS }), DTSS_TASK_READY);
+	ck_assert_uint_eq(rig_task_state(&r, (dtss_task_id){ UINT64_C(2) * TASKS }), DTSS_TASK_READY);
 }
 END_TEST
 
