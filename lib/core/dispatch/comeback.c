@@ -12,10 +12,13 @@ struct ready_place comeback_place(const struct ready_item *item)
 	return (struct ready_place){ r->back_after, r->back_turn, item->id };
 }
 
-/* A condition that lets its task run is stored as the task's first snooze, but the task has not had its turn yet. */
+/*
+ * A condition that lets its task run is stored as a first snooze of 1 ms, but the task has not had its turn yet. A manual retry
+ * may inherit the condition's verdict, so the count of snoozes alone does not tell.
+ */
 static int has_just_passed_condition(const struct task *t)
 {
-	return flow_of(t) & FLOW_PASSED && t->kin->links.snoozes == 1;
+	return flow_of(t) & FLOW_PASSED && t->kin->links.snoozes == 1 && t->tries->due_wait_ns <= NS_PER_MS;
 }
 
 static int has_come_back(const struct dtss_sched *s, const struct task *t)
@@ -49,6 +52,16 @@ static int64_t id_issued_ns(const struct task *t)
 	return k->array && !k->retry_of ? k->array->task->created_ns : t->created_ns;
 }
 
+/* A finished index is no longer joined to its array, so the search looks only at unfinished tasks. */
+static const struct task *first_unfinished(const struct dtss_sched *s, uint64_t low, uint64_t high)
+{
+	const struct task *t;
+
+	while ((t = ids_first_between(&s->tasks, low, high)) != NULL && dtss_task_state_terminal(t->state))
+		low = t->ready.id + 1;
+	return t;
+}
+
 /* Returns the lowest ID from low on that was issued after a time, by bisection, or else the next ID to be issued. */
 static uint64_t first_id_since(const struct dtss_sched *s, uint64_t low, int64_t wall_ns)
 {
@@ -56,7 +69,7 @@ static uint64_t first_id_since(const struct dtss_sched *s, uint64_t low, int64_t
 
 	while (low < high) {
 		const uint64_t middle = low + (high - low) / 2;
-		const struct task *t = ids_first_between(&s->tasks, middle, high);
+		const struct task *t = first_unfinished(s, middle, high);
 
 		if (t && id_issued_ns(t) <= wall_ns) {
 			low = t->ready.id + 1;

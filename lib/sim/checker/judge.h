@@ -91,12 +91,13 @@ struct judge_fair_task {
 
 /* See flow/judge_comeback.c. */
 struct judge_comeback {
-	uint8_t is_due;     /* Its last attempt has failed or snoozed, so it goes to the back when it becomes ready. */
-	uint8_t is_back;    /* It is ready, and has done so. */
-	uint8_t is_loaded;  /* A later leader has derived its place from the records. */
-	uint64_t low, high; /* bounds of the last ID that is ahead of it */
-	uint64_t seq;       /* the event that made it ready */
-	int64_t due_wall;   /* the stored end of its backoff */
+	uint8_t is_due; /* Its last attempt has failed or snoozed, so it goes to the back when it becomes ready. */
+	uint8_t has_snoozed;
+	uint8_t is_back;         /* It is ready, and has done so. */
+	uint8_t is_loaded;       /* A later leader has derived its place from the records. */
+	uint64_t low, high;      /* bounds of the last ID that is ahead of it */
+	uint64_t seq;            /* the event that made it ready */
+	int64_t due_wall;        /* the stored end of its backoff */
 	uint32_t overtakes_left; /* how many more tasks that came back may be assigned before it */
 };
 

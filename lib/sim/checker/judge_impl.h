@@ -41,8 +41,8 @@ struct judge_worker *judge_worker_number(struct sim *s, uint64_t number);
 struct judge_worker *judge_worker_named(struct sim *s, const char *name); /* made when there is none */
 
 /* --- flow/judge_comeback.c --- */
-/* Returns 1 if an outcome that leads to a backoff also costs the task its place. */
-int judge_goes_to_back(const struct judge_task *t, const struct dtss_outcome *o, int was_condition);
+/* Returns 1 if an outcome that leads to a backoff also costs the task its place. Call it once for each. */
+int judge_goes_to_back(struct judge_task *t, const struct dtss_outcome *o, int was_condition);
 void judge_comeback_moves(struct sim *s, struct judge_task *t, const struct dtss_event *e);
 void judge_comeback_lead(struct sim *s);
 int judge_is_earlier(const struct judge_task *u,

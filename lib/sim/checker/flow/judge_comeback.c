@@ -8,10 +8,16 @@
  * The count of overtakes does not use those places, and so also checks that the rule achieves its purpose.
  */
 
-int judge_goes_to_back(const struct judge_task *t, const struct dtss_outcome *o, int was_condition)
+int judge_goes_to_back(struct judge_task *t, const struct dtss_outcome *o, int was_condition)
 {
-	if (t->snoozed)
-		return !was_condition;
+	if (t->snoozed) {
+		/* After an inherited verdict, the records cannot tell a first snooze of 1 ms from the condition. */
+		const int looks_like_condition = t->flow.has_passed && !t->comeback.has_snoozed &&
+						 t->wait_low_ns <= NS_PER_MS;
+
+		t->comeback.has_snoozed = 1;
+		return !was_condition && !looks_like_condition;
+	}
 	return o->cause != DTSS_CAUSE_LOST && o->cause != DTSS_CAUSE_RELEASED && o->cause != DTSS_CAUSE_REJECTED &&
 	       o->cause != DTSS_CAUSE_CANCEL;
 }
@@ -63,7 +69,7 @@ static void derive_place(const struct sim_judge *j, uint64_t id, struct judge_co
 		const struct judge_task *u = &j->tasks[JUDGE_AT(other)];
 		const int is_later = issued_wall(j, u) > c->due_wall;
 
-		if (u->state == DTSS_TASK_NEW || u->retired)
+		if (u->state == DTSS_TASK_NEW || u->state >= DTSS_TASK_SUCCEEDED)
 			continue;
 		if (is_later && other - 1 < c->low)
 			c->low = other - 1;
