@@ -67,7 +67,8 @@ def test_search_and_filters_live_in_the_url(cluster, page):
 def test_search_continues_over_several_requests(new_cluster, page):
     cluster = new_cluster(agents=())
     oldest = cluster.submit(name="needle-1")
-    submit_many(cluster, 10000, name="hay")
+    for _ in range(50):  # One request searches about 30 MB of specifications.
+        submit_many(cluster, 200, name="hay", argv=["echo", "x" * 4000])
     newest = cluster.submit(name="needle-2")
     page.open(cluster, "#/tasks?search=needle")
     expect_listed(page, [newest, oldest])
