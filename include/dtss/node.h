@@ -200,7 +200,7 @@ struct dtss_many_done {
 	uint64_t below;   /* as it was asked for */
 	uint32_t more;    /* 1: there may be more */
 	uint32_t reserved;
-	uint64_t started; /* since 0.6: matching tasks that had started before a CANCEL, HOLD or PRIORITY reached them */
+	uint64_t started; /* since 0.6: tasks that had started before a CANCEL, HOLD or PRIORITY reached them */
 };
 
 /* The tasks of a queue that are unfinished, or finished and still stored. */
