@@ -163,6 +163,9 @@ START_TEST(changes_are_audited_and_exported)
 	       "dtss audit | grep -o '\\(queue\\|limit\\)[.].*'",
 	       "queue.pause\ta/b\t-\nqueue.set\ta/b\trate 30/60000ms:1, weight none\nlimit.set\tdb\tconcurrency 4, owner al\n");
 	expect("curl -s --noproxy '*' $DTSS_URL/metrics | grep ^dtss_queue_",
+	       "dtss_queue_attempts_total{queue=\"a/b\",outcome=\"succeeded\"} 0\n"
+	       "dtss_queue_attempts_total{queue=\"a/b\",outcome=\"failed\"} 0\n"
+	       "dtss_queue_failing{queue=\"a/b\"} 0\ndtss_queue_oldest_ready_seconds{queue=\"a/b\"} 0.000\n"
 	       "dtss_queue_paused{queue=\"a/b\"} 1\ndtss_queue_rate_limit{queue=\"a/b\"} 0.5\n");
 }
 END_TEST
