@@ -105,9 +105,17 @@ class Page:
         self.wait(lambda: not self.all(selector, text), f"{selector} with text {text!r} to disappear")
 
     def click(self, selector, text=""):
+        """The browser clicks a point. If the page moves the element away from it at that moment, this clicks again."""
+
         def attempt():
             enabled = [element for element in self.all(selector, text) if element.is_enabled()]
-            return enabled and enabled[0].click() is None
+            if not enabled:
+                return False
+            self.js("""window.missedClick = arguments[0].tagName !== "OPTION";
+                arguments[0].addEventListener("click", () => window.missedClick = false, {capture: true, once: true})""",
+                    enabled[0])
+            enabled[0].click()
+            return not self.js("return window.missedClick")
 
         self.wait(attempt, f"a click on {selector} with text {text!r}")
 
