@@ -97,7 +97,7 @@ int run_task_has_inputs(const struct run_task *task)
 }
 
 /* A continuation only counts the retries of indices. The mark of a waiting task only says why that task has succeeded. */
-static int tries_has_output(const struct run_try *try)
+static int tries_has_output(const struct run_try *try, uint64_t used)
 {
 	const struct dtss_task_view *view = try->view;
 
@@ -106,8 +106,12 @@ static int tries_has_output(const struct run_try *try)
 			try = try->earlier;
 		if (try != NULL && try->view->id.v == view->retry_of.v)
 			return try->view->state != DTSS_TASK_SUCCEEDED;
-		/* The first try of an index is not listed. If it is marked while its array runs, the array stands for it. */
-		return view->spec->array_of == 0 || view->retry_of.v < view->spec->array_of;
+		/*
+		 * The first try of an index is not listed. If it is marked while its array runs, the array stands for it, until
+		 * a retry of the mark takes that success out of the array's count.
+		 */
+		return view->spec->array_of == 0 || view->retry_of.v < view->spec->array_of ||
+		       (keep_links(view)->successor != 0 && view->spec->array_of > used);
 	}
 	if (view->spec->array_of == 0 && spec_array_origin(view->spec) != 0)
 		return 0;
@@ -163,7 +167,7 @@ static int tries_compare(struct keep *k, struct run_task *task, size_t i, const 
 			has_mark = 1;
 			continue;
 		}
-		if (!tries_has_output(try) &&
+		if (!tries_has_output(try, used) &&
 		    (!has_mark || view->spec->array_of != 0 || run_is_partial_array(view->spec)))
 			continue;
 		if (when != DTSS_AFTER_EACH || spec->array == NULL || tries_indices(try) == NULL) {

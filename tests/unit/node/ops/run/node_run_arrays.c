@@ -66,6 +66,27 @@ START_TEST(the_mark_of_a_waiting_index_makes_nothing_stale)
 }
 END_TEST
 
+/* S67: the array's count of successes drops to zero when the mark is retried. */
+START_TEST(a_marked_index_still_counts_after_its_retry)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+	uint64_t array, mark;
+
+	etl_tasks[ETL_LOAD].after_when = &each;
+	etl_tasks[ETL_LOAD].array = "0-1";
+	start_with_array(ETL_EXTRACT);
+	etl_work("");
+	ck_assert_int_eq(dtss_node_slots(slots.node, slots.now, 0), 0);
+	array = etl_retry(1, NULL, 0);
+	slots_pass(1);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 0);
+	mark = etl_retry(DTSS_ARRAY_TASK(array, 0), "checked", 0);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+	etl_retry(mark, NULL, 0);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+}
+END_TEST
+
 START_TEST(an_array_is_skipped_with_the_array_that_it_follows)
 {
 	static const uint8_t notok = DTSS_AFTER_NOTOK;
@@ -153,6 +174,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_test(tcase, a_retried_index_of_a_succeeded_array_counts_in_its_run);
 	tcase_add_loop_test(tcase, an_index_of_a_replaced_or_dropped_array_does_not_run, 0, 2);
 	tcase_add_test(tcase, the_mark_of_a_waiting_index_makes_nothing_stale);
+	tcase_add_test(tcase, a_marked_index_still_counts_after_its_retry);
 	tcase_add_loop_test(tcase, an_array_is_skipped_with_the_array_that_it_follows, 0, 2);
 	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
