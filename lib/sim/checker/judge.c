@@ -286,7 +286,7 @@ void judge_power(struct sim *s)
 
 void judge_recovery(struct sim *s, uint32_t scheduler)
 {
-	(void)scheduler;
+	s->judge.barriers[scheduler] = (struct judge_barrier){ 0 };
 	if (s->judge.fork.on)
 		return;
 	if (s->judge.batches)

@@ -451,6 +451,14 @@ struct judge_reign {
 	uint64_t count;
 };
 
+/* The bulk cancels and holds that one scheduler has received. The times are on its monotonic clock. */
+struct judge_barrier {
+	uint32_t open;                 /* requests without a response */
+	uint64_t asked_ns, replied_ns; /* of the latest request and the latest response */
+	uint64_t epoch;                /* in which the latest request arrived, if it was the only open one; or 0 */
+	uint64_t below;                /* Its barrier selects the lower IDs; 0: it may have been lifted. */
+};
+
 /* What was durable when the last reign of a scheduler ended. */
 struct judge_deposed {
 	uint64_t seq, last_id, fence;
@@ -537,6 +545,8 @@ struct sim_judge {
 	struct judge_signals signals;
 	int64_t notices; /* ends that wait to be told */
 	struct judge_deposed deposed[JUDGE_SCHEDULERS_MAX];
+	struct judge_barrier barriers[JUDGE_SCHEDULERS_MAX];
+	int has_barred;                    /* A task has may_be_barred set. */
 	uint64_t ready[JUDGE_TASKS_MAX];   /* ids */
 	uint64_t live[JUDGE_TASKS_MAX];    /* ids of tasks with a live attempt */
 	uint64_t waits[JUDGE_TASKS_MAX];   /* ids of the other unfinished ones */

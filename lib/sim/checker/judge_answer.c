@@ -55,7 +55,7 @@ static void asked_note(struct sim *s, uint32_t scheduler, const struct sim_call 
 		t->retry_asked |= call->ask == ASK_RETRY;
 		t->remove_asked |= call->ask == ASK_REMOVE;
 	}
-	judge_bulk_asked(s, call, id);
+	judge_bulk_asked(s, scheduler, call, id);
 	if (call->ask == ASK_REMOVE)
 		asked_removal(s, scheduler, &s->clients[call->client].jobs[call->index]);
 	if (call->ask == ASK_PLACEMENT) {
@@ -399,7 +399,7 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		judge_priority_replied(s, asked_task(s, call), a->result);
 		return;
 	}
-	if (judge_bulk_replied(s, call, a, asked_task(s, call)))
+	if (judge_bulk_replied(s, scheduler, call, a, asked_task(s, call)))
 		return;
 	if (call->ask <= ASK_INVALID && a->result == 0)
 		replied_submit(s, call, a, asked);

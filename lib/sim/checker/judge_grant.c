@@ -255,6 +255,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 		sim_violate(s, "S14", "a task was assigned before its dependencies were met", id, 0);
 	if (judge_gated(&s->judge, t))
 		sim_violate(s, "S35", "an index started despite its array's hold or limits", id, t->array_of);
+	judge_barrier_grant(s, id);
 	judge_limit_count(s, s->judge.event_ns);
 	judge_debounce_grant(s, t, id);
 	judge_after_probe(s, t);

@@ -182,10 +182,14 @@ void judge_limit_lead(struct sim *s);
 void judge_limit_settle(struct sim *s); /* the batch is over */
 
 /* --- flow/judge_bulk.c --- */
-void judge_bulk_asked(struct sim *s, const struct sim_call *call, uint64_t id); /* id: the call's task, or 0 */
+/* id is the call's task, or 0. */
+void judge_bulk_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t id);
 int judge_may_be_barred(const struct sim_judge *j, const struct judge_task *t);
 /* Returns 1 if the response is of a promotion or a bulk cancel or hold, and needs no further check. */
-int judge_bulk_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a, uint64_t id);
+int judge_bulk_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a,
+		       uint64_t id);
+void judge_barrier_grant(struct sim *s, uint64_t id);    /* S70: checks the assignment of this task. */
+void judge_barrier_rest(struct sim *s, uint64_t now_ns); /* Ends every excuse once all barriers have expired. */
 void judge_promote_wakes(struct sim *s, struct judge_task *t, const struct dtss_event *e); /* It leaves delayed. */
 void judge_promote_record(struct sim *s, struct judge_task *t, const struct dtss_task_record *r);
 

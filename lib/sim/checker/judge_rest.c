@@ -249,6 +249,7 @@ void judge_rest(struct sim *s, struct dtss_time now)
 		sim_violate(s, "S5", "a worker was not told to stop a superseded attempt", j->strangers,
 			    j->reign.count);
 	judge_limit_count(s, now.mono_ns);
+	judge_barrier_rest(s, now.mono_ns);
 	rest_ready(s, now.mono_ns);
 	rest_workers(s, now.mono_ns);
 	judge_key_rest(s, now.mono_ns);

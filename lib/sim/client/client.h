@@ -295,6 +295,7 @@ void client_plan(struct sim *s, uint32_t index); /* draws the jobs of a client *
 
 /* --- client_bulk.c --- */
 int client_promotes(const struct sim *s, const struct sim_call *call); /* 1: the call is sent as a promotion. */
+int client_keeps_barrier(uint64_t id); /* 1: the bulk request for this task leaves its barrier up. */
 int client_stops_in_bulk(const struct sim *s,
 			 const struct sim_call *call); /* 1: it is sent as a bulk cancel or hold. */
 /* Sends the cancel or hold in r as a bulk request. */

@@ -14,6 +14,11 @@ int client_stops_in_bulk(const struct sim *s, const struct sim_call *call)
 	       !client_asks_once(call, &s->clients[call->client].jobs[call->index]);
 }
 
+int client_keeps_barrier(uint64_t id)
+{
+	return id % 2 == 1;
+}
+
 /* The request is a last page with one task. Its barrier also selects all older tasks, which must start once it has ended. */
 int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *r)
 {
@@ -21,7 +26,7 @@ int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *
 	const struct dtss_task_query query = { .size = sizeof query, .after = id - 1 };
 	const struct dtss_many many = { .size = sizeof many,
 					.verb = r->type,
-					.flags = id % 2 ? DTSS_MANY_KEEP_BARRIER : 0,
+					.flags = client_keeps_barrier(id) ? DTSS_MANY_KEEP_BARRIER : 0,
 					.query = &query,
 					.below = id + 1 };
 

@@ -3,12 +3,20 @@
 
 /* A barrier excuses a ready task from starting, and a promotion is the only reason for a wait to end early (S12, S18). */
 
-void judge_bulk_asked(struct sim *s, const struct sim_call *call, uint64_t id)
+#define JUDGE_BARRIER_NS (3000 * NS_PER_MS) /* as dtss_failure_model(7) states it */
+
+void judge_bulk_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t id)
 {
+	struct judge_barrier *b = &s->judge.barriers[scheduler];
+
 	if (id && client_promotes(s, call))
 		judge_task(s, id)->promote_asked = 1;
 	if (!client_stops_in_bulk(s, call))
 		return;
+	b->below = 0; /* All requests share one barrier, which this one may lift. */
+	b->epoch = b->open++ == 0 && s->judge.reign.scheduler == scheduler ? s->judge.reign.epoch : 0;
+	b->asked_ns = judge_now(s, scheduler).mono_ns;
+	s->judge.has_barred = 1;
 	for (uint64_t older = s->judge.id_base + 1; older <= id; older = judge_next(&s->judge, older))
 		judge_task(s, older)->may_be_barred = 1;
 }
@@ -18,10 +26,44 @@ int judge_may_be_barred(const struct sim_judge *j, const struct judge_task *t)
 	return t->may_be_barred || (t->array_of && j->tasks[JUDGE_AT(t->array_of)].may_be_barred);
 }
 
-int judge_bulk_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a, uint64_t id)
+void judge_barrier_grant(struct sim *s, uint64_t id)
 {
-	if (!client_stops_in_bulk(s, call) || a->result != 0)
-		return a->type == DTSS_REQUEST_PROMOTE || client_stops_in_bulk(s, call);
+	const struct sim_judge *j = &s->judge;
+	const struct judge_barrier *b = &j->barriers[j->reign.scheduler];
+	const int is_up = b->epoch == j->reign.epoch && j->event_ns > b->replied_ns &&
+			  j->event_ns < b->asked_ns + JUDGE_BARRIER_NS;
+
+	if (is_up && id < b->below)
+		sim_violate(s, "S70", "a task was assigned while a barrier selected it", id, b->below);
+}
+
+void judge_barrier_rest(struct sim *s, uint64_t now_ns)
+{
+	const struct judge_barrier *b = &s->judge.barriers[s->judge.reign.scheduler];
+
+	if (!s->judge.has_barred || now_ns < b->replied_ns + JUDGE_BARRIER_NS)
+		return;
+	for (uint32_t i = 0; i < JUDGE_SCHEDULERS_MAX; i++)
+		if (s->judge.barriers[i].open)
+			return; /* That scheduler may take over, and then carry out its request. */
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id))
+		judge_task(s, id)->may_be_barred = 0;
+	s->judge.has_barred = 0;
+}
+
+int judge_bulk_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a,
+		       uint64_t id)
+{
+	struct judge_barrier *b = &s->judge.barriers[scheduler];
+
+	if (!client_stops_in_bulk(s, call))
+		return a->type == DTSS_REQUEST_PROMOTE;
+	b->open -= b->open > 0;
+	b->replied_ns = judge_now(s, scheduler).mono_ns;
+	if (a->result != 0)
+		return 1;
+	if (client_keeps_barrier(id) && !client_access(s)) /* A submitter's barrier selects only its own tasks. */
+		b->below = id + 1;
 	if (a->u.many->started > 0 && !judge_task(s, id)->fence)
 		sim_violate(s, "S70", "a bulk request counts a task as started that was never assigned", id, 0);
 	if (a->u.many->done > 0)
