@@ -195,7 +195,7 @@ static void disk_answered(struct sim *s, struct sim_handle *h, struct sim_disk_o
 	h->last_done_ns = o->done_ns;
 }
 
-static int disk_is_chained(const struct sim *s, const struct sim_disk_op *o)
+int disk_is_chained(const struct sim *s, const struct sim_disk_op *o)
 {
 	return s->disk.features & STORE_CHAINS_RESULTS && o->type == DTSS_STORE_LOG_APPEND &&
 	       o->op.u.log.stream == DTSS_LOG_RESULT;
@@ -214,7 +214,7 @@ static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *
 	o = disk_op_new(s, op, h->index, token);
 	o->due_ns = op->type == DTSS_STORE_COMMIT ? disk_commit_due(s, h) : s->true_ns;
 	for (const struct sim_disk_op *at = h->head; at; at = at->next)
-		o->lost |= disk_is_chained(s, at) && at->result == DTSS_E_NOSPC;
+		o->lost |= disk_is_chained(s, at) && (at->result == DTSS_E_NOSPC || at->result == DTSS_E_IO);
 	if (h->tail)
 		h->tail->next = o;
 	else

@@ -92,6 +92,8 @@ uint64_t disk_next_ns(const struct sim *s, uint32_t scheduler);
 void disk_leader_died(struct sim *s, uint32_t scheduler); /* when it is the leader */
 void disk_due(struct sim *s, struct sim_item *item);      /* SIM_ITEM_DISK */
 void disk_heal(struct sim *s, uint32_t scheduler);
+/* Returns 1 for the write of a result whose failure must also fail the commits after it. */
+int disk_is_chained(const struct sim *s, const struct sim_disk_op *o);
 void disk_orphan(struct sim *s, struct sim_item *item);    /* SIM_ITEM_ORPHAN */
 void disk_item_free(struct sim *s, struct sim_item *item); /* at the end: what it carries */
 

@@ -231,6 +231,8 @@ void disk_carry_out(struct sim *s, struct sim_disk_op *o, const struct dtss_batc
 		s->schedulers[o->scheduler].disk.failed = 1;
 	if (s->schedulers[o->scheduler].disk.failed) {
 		o->result = DTSS_E_IO;
+		for (struct sim_disk_op *later = o->next; later && disk_is_chained(s, o); later = later->next)
+			later->lost = 1; /* It cannot reach the store late either. */
 		return;
 	}
 	switch (o->type) {
