@@ -8,7 +8,9 @@
 /* L1: in the tail some task becomes terminal that often, longest job aside, also when a worker is waited for in vain ... */
 #define RUN_STALLED_NS (60 * SIM_S + SIM_AWAY_MS / 10 * 11 * SIM_MS)
 #define RUN_STALLED_TERMS 2 /* ... and the terms of a dead leader, and of the leases that its heir starts anew */
-#define RUN_LEADER_TERMS 2  /* L3 */
+/* A store that is 25% over its limit delays the retries of a task that keeps failing by this much. */
+#define RUN_THROTTLED_NS (128 * SIM_S)
+#define RUN_LEADER_TERMS 2 /* L3 */
 #define RUN_DOWN_MS 30000
 #define RUN_SETTLE_NS (10 * SIM_S) /* what crashed starts again, and the last slow answers come in */
 
@@ -195,6 +197,8 @@ static int run_stalled(const struct sim *s)
 		return 0;
 	if (s->shared.on) /* A new leader may have to wait out the agents' grace period. */
 		since += run_leader_ns(s) + run_by_clocks(s, s->sched_cfg.orphan_ms / 10 * 11 * SIM_MS, 0);
+	if (draw_is_bounded(s))
+		since += run_by_clocks(s, RUN_THROTTLED_NS, 0);
 	return s->true_ns > since + run_by_clocks(s, RUN_STALLED_NS, RUN_STALLED_TERMS) + s->longest_job_ns;
 }
 
