@@ -101,6 +101,7 @@ void judge_loaded(struct sim *s, uint32_t scheduler)
 {
 	uint32_t i;
 
+	s->judge.barriers[scheduler].epoch = 0; /* S70: a barrier is not stored. */
 	for (i = 0; i < s->judge.worker_count; i++) {
 		struct judge_worker *w = &s->judge.workers[i];
 		struct judge_heard *h = &w->heard[scheduler];
