@@ -20,6 +20,8 @@
 #include "dtss-agent/secret/ca_copy.h"
 
 #define ALONE_LATER_MS 60000 /* so much later than it was told, it is told again */
+#define RESTART_S 30         /* A shorter outage is probably a restart of the scheduler, and causes no warning. */
+#define NOTICE_MS 500        /* A poll needs time to connect, and its response may be held back for seconds. */
 
 /*
  *	wait ──► deadlines ──► signals, children ──► messages ──► attempts ──► actions
@@ -79,6 +81,7 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 	else
 		log_line(LOG_INFO, "shutting down immediately and returning %s to the scheduler",
 			 daemon_tasks(stats.running, tasks));
+	d->notice_ns = d->signals == 1 && d->link == AGENT_LINK_UP ? now.mono_ns + NOTICE_MS * NS_PER_MS : 0;
 	attempts_shut_down(&d->attempts, now.mono_ns);
 	(void)dtss_agent_drain(d->engine, now, grace_ms); /* it cannot fail */
 	for (struct attempt *a = d->attempts.first; a && d->signals > 1; a = a->next)
@@ -171,7 +174,9 @@ static int daemon_waits_in_vain(struct agent_daemon *d, struct dtss_time now)
 
 static void daemon_check_end(struct agent_daemon *d, struct dtss_time now)
 {
-	if (!d->signals && !d->stale)
+	if (now.mono_ns >= d->notice_ns)
+		d->notice_ns = 0;
+	if ((!d->signals && !d->stale) || d->notice_ns)
 		return;
 	if ((dtss_agent_idle(d->engine) && !d->attempts.first) || now.mono_ns >= d->end_ns ||
 	    daemon_waits_in_vain(d, now))
@@ -250,7 +255,7 @@ static void daemon_renew_token(struct agent_daemon *d)
 }
 
 /* Each change once, and what to do about it. */
-static void daemon_link(struct agent_daemon *d)
+static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 {
 	const char *server = daemon_server(d), *why = "";
 	long status = 0;
@@ -264,6 +269,10 @@ static void daemon_link(struct agent_daemon *d)
 	}
 	if (link == AGENT_LINK_REFUSED && status == 401 && d->was_up)
 		daemon_renew_token(d);
+	if (link == AGENT_LINK_DOWN && d->outage_ns && now.mono_ns >= d->outage_ns) {
+		log_line(LOG_WARNING, "the scheduler at %s has been unreachable for %d s: %s", server, RESTART_S, why);
+		d->outage_ns = 0;
+	}
 	if ((int)link == d->link && tls <= d->link_tls)
 		return;
 	d->link_tls = tls;
@@ -273,8 +282,11 @@ static void daemon_link(struct agent_daemon *d)
 			 d->was_up ? "reconnected to the scheduler at %s" : "registered with the scheduler at %s",
 			 server);
 		d->was_up = 1;
+		d->outage_ns = 0;
 	} else if (link == AGENT_LINK_DOWN) {
-		log_line(LOG_WARNING, "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
+		log_line(d->was_up && !tls ? LOG_INFO : LOG_WARNING,
+			 "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
+		d->outage_ns = d->outage_ns ? d->outage_ns : now.mono_ns + RESTART_S * 1000 * NS_PER_MS;
 	} else if (link == AGENT_LINK_REFUSED && status == 401) {
 		daemon_token_rejected(d, server);
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
@@ -338,6 +350,8 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 		int rc = dtss_agent_message(d->engine, now, message);
 
 		if (message->type == DTSS_MESSAGE_ANSWER) {
+			if (d->notice_number && message->u.answer.number >= d->notice_number)
+				d->notice_ns = 0;
 			daemon_result(d, message->u.answer.result);
 			if (d->result == DTSS_OK && journal_answered(&d->journal) == 0)
 				capacity_confirm(&d->capacity, d->engine, now);
@@ -355,7 +369,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			log_line(LOG_WARNING, "dropped a message from the scheduler: %s", dtss_strerror(rc));
 	}
 	finder_step(&d->finder, now);
-	daemon_link(d);
+	daemon_link(d, now);
 	if (agent_transport_wants_heartbeat(d->transport))
 		dtss_agent_again(d->engine, now);
 	/* A farewell would make lost what the next agent can still report of the one before. */
@@ -384,6 +398,8 @@ static void daemon_action(struct agent_daemon *d, struct dtss_time now, const st
 		attempt_stop(&d->attempts, action->u.stop.fence, action->u.stop.force != 0 || d->signals > 1);
 		break;
 	case DTSS_AGENT_SEND:
+		if (!d->notice_number && action->u.message->u.heartbeat.heartbeat.flags & DTSS_HEARTBEAT_STOPPING)
+			d->notice_number = action->u.message->u.heartbeat.heartbeat.number;
 		(void)d->transport->ops->send(d->transport, NULL,
 					      action->u.message); /* the next heartbeat repairs a loss */
 		break;
@@ -509,6 +525,8 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	watches_step(&d->watches, d->watched, d->transport, &d->client, now.mono_ns, ret_until_ns);
 	if ((d->signals || d->stale) && d->end_ns < *ret_until_ns)
 		*ret_until_ns = d->end_ns;
+	if (d->notice_ns && d->notice_ns < *ret_until_ns)
+		*ret_until_ns = d->notice_ns;
 }
 
 int agent_daemon_run(struct agent_daemon *d)

@@ -78,8 +78,10 @@ struct agent_daemon {
 	struct attempts attempts;
 	int transfers_files;
 	int signal_fd;
-	int signals;     /* how often it was told to end */
-	uint64_t end_ns; /* then it ends, whatever is not yet done */
+	int signals;            /* how often it was told to end */
+	uint64_t end_ns;        /* then it ends, whatever is not yet done */
+	uint64_t notice_ns;     /* until when it waits for the scheduler to learn of its shutdown; 0: it does not */
+	uint64_t notice_number; /* the first heartbeat that has announced the shutdown; 0: none */
 	int stale;
 	int over;
 	int status;           /* what to exit with */
@@ -87,11 +89,12 @@ struct agent_daemon {
 	uint64_t token_stamp; /* of the token's file, when it was last read after a rejection */
 	int link_tls;         /* 1: it was told with the cause of a TLS failure */
 	int was_up;
-	int disk_full;     /* 1: the scheduler has reported that, and it was logged */
-	int32_t result;    /* of the last answer */
-	uint64_t stood_ns; /* how long it had stood still, as it was told last */
-	uint64_t alone_ns; /* until when work goes on without a scheduler, likewise; 0: there is one */
-	uint64_t fenced;   /* attempts whose expired lease has been logged */
+	uint64_t outage_ns; /* when the lost link deserves a warning; 0: none is due */
+	int disk_full;      /* 1: the scheduler has reported that, and it was logged */
+	int32_t result;     /* of the last answer */
+	uint64_t stood_ns;  /* how long it had stood still, as it was told last */
+	uint64_t alone_ns;  /* until when work goes on without a scheduler, likewise; 0: there is one */
+	uint64_t fenced;    /* attempts whose expired lease has been logged */
 	struct curl_waitfd *fds;
 	size_t fds_cap;
 	char *worker; /* the name in a URL */

@@ -299,15 +299,16 @@ static void daemon_open_boots(struct agent_daemon *d, const char *base)
 	boot_init(&d->boots[0], d->settings->name, d->journal.boot, base);
 }
 
-/* File permissions are all that keeps a task from the agent's credentials. */
+/* File permissions are all that keeps a task from the agent's credentials. Tasks run as root only after --allow-root. */
 static void daemon_warn_of_accounts(const struct agent_daemon *d)
 {
 	const struct settings *s = d->settings;
 	const int has_credential = s->token.text[0] || s->tls.cert;
+	const int is_personal = s->state_home && !s->tls.ca; /* dtss up gives its token to the tasks on purpose. */
 	struct stat st;
 
 	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
-		log_line(LOG_WARNING, "tasks run as root and have full control of this machine");
+		log_line(LOG_INFO, "tasks run as root and have full control of this machine");
 	for (size_t i = 0; i < d->accounts.count; i++) {
 		const struct account *account = &d->accounts.all[i];
 
@@ -318,7 +319,7 @@ static void daemon_warn_of_accounts(const struct agent_daemon *d)
 				account->name, account->name);
 		else if (account->uid == geteuid() && (has_credential || s->secrets_dir))
 			log_line(
-				LOG_WARNING,
+				is_personal || account->uid == 0 ? LOG_INFO : LOG_WARNING,
 				"tasks run as the agent's own user %s, so they can read %s%s%s; to prevent that, start "
 				"the agent as root and name another user with --user",
 				account->name, has_credential ? "the agent's credentials" : "",

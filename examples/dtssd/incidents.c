@@ -12,17 +12,19 @@
 #define PAUSE_CHECK_NS UINT64_C(1000000000)
 
 static const char *const kind_names[INCIDENT_KINDS] = {
-	[INCIDENT_OFFLINE] = "workers that went offline",
-	[INCIDENT_ONLINE] = "workers that came back",
-	[INCIDENT_LOST] = "lost attempts",
-	[INCIDENT_QUARANTINE] = "quarantined tasks",
-	[INCIDENT_DENIED] = "denied requests",
-	[INCIDENT_FORBIDDEN] = "forbidden requests",
-	[INCIDENT_HANDSHAKE] = "failed TLS handshakes",
+	[INCIDENT_OFFLINE] = "workers that went offline", [INCIDENT_EXITED] = "workers that exited",
+	[INCIDENT_ONLINE] = "workers that came back",     [INCIDENT_LOST] = "lost attempts",
+	[INCIDENT_QUARANTINE] = "quarantined tasks",      [INCIDENT_DENIED] = "denied requests",
+	[INCIDENT_FORBIDDEN] = "forbidden requests",      [INCIDENT_HANDSHAKE] = "failed TLS handshakes",
 };
 
 /* Only a retry can pause a worker. Looking for pauses without a reason would hold up a large fleet every second. */
 static int has_retry_changed;
+
+static enum log_level level_of(size_t kind)
+{
+	return kind == INCIDENT_EXITED || kind == INCIDENT_ONLINE ? LOG_INFO : LOG_WARNING;
+}
 
 static void close_windows(struct server *s)
 {
@@ -32,8 +34,8 @@ static void close_windows(struct server *s)
 		if (window->count == 0 || s->now.mono_ns - window->start_ns < WINDOW_NS)
 			continue;
 		if (window->count > INCIDENT_LINES_MAX)
-			log_line(LOG_WARNING, "%" PRIu64 " more %s were not logged", window->count - INCIDENT_LINES_MAX,
-				 kind_names[kind]);
+			log_line(level_of(kind), "%" PRIu64 " more %s were not logged",
+				 window->count - INCIDENT_LINES_MAX, kind_names[kind]);
 		window->count = 0;
 	}
 }
@@ -84,30 +86,52 @@ static int within_limit(struct server *s, enum incident_kind kind)
 	if (window->count++ == 0)
 		window->start_ns = s->now.mono_ns;
 	if (window->count == INCIDENT_LINES_MAX + 1)
-		log_line(LOG_WARNING, "too many %s; further ones are only counted for up to %d s", kind_names[kind],
+		log_line(level_of(kind), "too many %s; further ones are only counted for up to %d s", kind_names[kind],
 			 INCIDENT_WINDOW_S);
 	return window->count <= INCIDENT_LINES_MAX;
 }
 
-/* The result is valid until the next call on the engine. */
-static const char *worker_name(const struct server *s, uint64_t number)
+/* The result is valid until the next call on the engine. The names are cached, because a whole fleet may stop at once. */
+static struct dtss_worker_view worker_of(const struct server *s, uint64_t number)
 {
+	static json_t *names;
 	struct dtss_sched *sched = dtss_node_sched(s->node);
-	struct dtss_worker_view worker = { 0 };
+	struct dtss_worker_view w = { 0 };
+	char wanted[24], key[24];
+	const char *name;
 
-	while (sched && dtss_sched_worker_next(sched, worker.name, &worker) == 0)
-		if (worker.number == number)
-			return worker.name;
-	return "(unknown)";
+	(void)snprintf(wanted, sizeof wanted, "%" PRIu64, number);
+	name = json_string_value(json_object_get(names, wanted));
+	if (sched && name && dtss_sched_worker_get(sched, name, &w) == 0 && w.number == number)
+		return w;
+	json_decref(names);
+	names = json_object();
+	for (name = NULL; sched && dtss_sched_worker_next(sched, name, &w) == 0; name = w.name) {
+		(void)snprintf(key, sizeof key, "%" PRIu64, w.number);
+		(void)json_object_set_new_nocheck(names, key, json_string_nocheck(w.name));
+	}
+	name = json_string_value(json_object_get(names, wanted));
+	return name && dtss_sched_worker_get(sched, name, &w) == 0 ? w :
+								     (struct dtss_worker_view){ .name = "(unknown)" };
+}
+
+/* A scheduler does not know why a worker has left before its own start. A lost attempt has its own warning. */
+static void worker_went_offline(struct server *s, uint64_t number)
+{
+	const struct dtss_worker_view w = worker_of(s, number);
+	const enum incident_kind kind = w.stopping || w.last_seen_ns == 0 ? INCIDENT_EXITED : INCIDENT_OFFLINE;
+	const char *cause = w.last_seen_ns == 0 ? "not connected to this scheduler" : "stopped sending heartbeats";
+
+	if (within_limit(s, kind))
+		log_line(level_of(kind), "worker %s is offline: it has %s", w.name, w.stopping ? "exited" : cause);
 }
 
 static void worker_changed(struct server *s, const struct dtss_event *e)
 {
-	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE && within_limit(s, INCIDENT_OFFLINE))
-		log_line(LOG_WARNING, "worker %s is offline: it has stopped sending heartbeats",
-			 worker_name(s, e->worker));
+	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE)
+		worker_went_offline(s, e->worker);
 	if (e->from == DTSS_WORKER_OFFLINE && e->to == DTSS_WORKER_ONLINE && within_limit(s, INCIDENT_ONLINE))
-		log_line(LOG_INFO, "worker %s is online again", worker_name(s, e->worker));
+		log_line(LOG_INFO, "worker %s is online again", worker_of(s, e->worker).name);
 }
 
 static void task_changed(struct server *s, const struct dtss_event *e)
@@ -115,7 +139,7 @@ static void task_changed(struct server *s, const struct dtss_event *e)
 	has_retry_changed |= e->attempt > 1;
 	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
 		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s %s", e->task, e->attempt,
-			 worker_name(s, e->worker),
+			 worker_of(s, e->worker).name,
 			 e->to == DTSS_TASK_DELAYED ? "was stopped there, and does not count against lost_max" :
 						      "was lost");
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
@@ -154,10 +178,19 @@ void incidents_denied(const struct exchange *x, const char *reason)
 		      reason);
 }
 
+/* An agent cannot know the name of its token, so it offers the boot signal of its host too, and expects a denial. */
+static int is_boot_report(const struct exchange *x)
+{
+	return x->principal && x->principal->role == DTSS_ROLE_WORKER && x->route && x->route->handle == api_signal &&
+	       strncmp(x->segment, "boot:", strlen("boot:")) == 0;
+}
+
 void incidents_forbidden(const struct exchange *x, const struct dtss_answer *answer)
 {
 	struct problem p = { 0 };
 
+	if (is_boot_report(x))
+		return;
 	problem_of(&p, answer->result, &answer->problem, -1);
 	incidents_denied(x, p.sentence);
 }

@@ -10,6 +10,7 @@
 
 enum incident_kind {
 	INCIDENT_OFFLINE,
+	INCIDENT_EXITED, /* This kind and the next are part of every deploy, so they are no warnings. */
 	INCIDENT_ONLINE,
 	INCIDENT_LOST,
 	INCIDENT_QUARANTINE,

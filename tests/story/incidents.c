@@ -15,7 +15,7 @@ START_TEST(a_dead_worker_and_its_task_are_logged)
 	cli_shell(&c, &run, "echo '{\"argv\":[\"sleep\",\"100\"],\"retry\":{\"lost_max\":1}}' | dtss submit -f -");
 	json_decref(cluster_until(&c, 1, "running"));
 	ck_assert_int_eq(kill(agent, SIGSTOP), 0);
-	cluster_log_has(&c, "dtssd", "worker one is offline");
+	cluster_log_has(&c, "dtssd", "warning: worker one is offline: it has stopped sending heartbeats");
 	cluster_log_has(&c, "dtssd", "task 1: attempt 1 on worker one was lost");
 	cluster_log_has(&c, "dtssd", "task 1 is quarantined, because too many of its attempts were lost");
 	ck_assert_int_eq(kill(agent, SIGCONT), 0);

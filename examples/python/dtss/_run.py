@@ -184,8 +184,10 @@ def _await_jobs(worker: Worker, heard: List[int], stop_timeout: Optional[float])
     """Wait for the running jobs, and for a limited time for the scheduler. Return False if a job is still running."""
     running = worker.slots.started
     if running and heard:
-        log.warning("dtss: waiting for %d running job(s); %s again to stop immediately", len(running),
-                    "press Ctrl-C" if signal.SIGINT in heard else "send SIGTERM")
+        # A deploy is no reason to warn, but Python prints only warnings if logging is not configured.
+        tell = log.info if signal.SIGINT not in heard and log.hasHandlers() else log.warning
+        tell("dtss: waiting for %d running job(s); %s again to stop immediately", len(running),
+             "press Ctrl-C" if signal.SIGINT in heard else "send SIGTERM")
     since = time.monotonic()
     recall_at = since + (math.inf if stop_timeout is None else stop_timeout)
     while not worker.drained.wait(LOOK_S):
