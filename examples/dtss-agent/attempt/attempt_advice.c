@@ -57,10 +57,11 @@ static void list_leftovers(const struct attempt *a, const struct leftovers *foun
 		sprintf(text + len, ", and %zu more", count - i);
 }
 
-/* A task that declares artifacts has said what it wants to keep, so only a file that resembles them is probably a mistake. */
+/* A task with artifacts or a result has said what it wants to keep, so only a file that resembles them is probably a mistake. */
 void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found)
 {
-	const size_t count = a->files.patterns.len > 0 ? found->near_misses : found->count;
+	const int keeps_output = a->files.patterns.len > 0 || a->result.state != RESULT_NONE;
+	const size_t count = keeps_output ? found->near_misses : found->count - found->copies;
 	const char *pattern = a->files.patterns.bytes;
 	char name[HERE_SHOWN_MAX], text[LOG_LINE_MAX];
 

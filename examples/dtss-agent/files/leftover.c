@@ -22,6 +22,8 @@ static struct search {
 	size_t count, cap, entries_left;
 	uint64_t uploads, others; /* the patterns that match an unchanged upload, and those that match another file */
 	char suffixes[512];       /* those of the patterns and artifacts, as far as they fit, such as ".csv/.txt/" */
+	time_t received_s;        /* when the task received its files; 0: it has received none */
+	int is_checkout;          /* The task has cloned a repository into its directory. */
 	int has_link; /* An artifact is a link, so a file that matches no pattern may be kept as its target. */
 } search;
 
@@ -61,7 +63,7 @@ static uint64_t matching_patterns(const char *path)
 /* Returns 1 for caches and other files that nobody misses. A directory may also have a marker that identifies it. */
 static int is_scratch(const char *full, const char *name, int is_directory)
 {
-	static const char *const names[] = { ".*",    "__pycache__", "node_modules", "*.egg-info", "tmp",
+	static const char *const names[] = { ".*",    "__pycache__", "node_modules", "*.egg-info", "tmp", "tmp[._-]*",
 					     "*.tmp", "*.lock",      "*.pid",        "*.pyc",      "*.o" };
 	static const char *const markers[] = { ".git", "pyvenv.cfg", "CACHEDIR.TAG" };
 	char path[PATH_LEN_MAX];
@@ -73,6 +75,17 @@ static int is_scratch(const char *full, const char *name, int is_directory)
 		found = snprintf(path, sizeof path, "%s/%s", full, markers[i]) < PATH_LEN_MAX &&
 			access(path, F_OK) == 0;
 	return found;
+}
+
+/* A file that is older than the task was unpacked or copied, unless a compressor has given it the time of its input. */
+static int is_copy(const char *name, const struct stat *st)
+{
+	static const char *const compressed[] = { "*.gz", "*.bz2", "*.xz", "*.zst", "*.lz4" };
+	int is_old = st->st_mtime < search.received_s;
+
+	for (size_t i = 0; is_old && i < sizeof compressed / sizeof compressed[0]; i++)
+		is_old = fnmatch(compressed[i], name, 0) != 0;
+	return is_old || search.is_checkout;
 }
 
 /* Returns 1 if the path has one of the collected suffixes. Otherwise, it collects the suffix of a path that is kept. */
@@ -114,7 +127,7 @@ static int visit(const char *full, const char *base, const struct stat *st)
 	const char *path = full + strlen(search.kept->dir) + 1;
 	char plain[BUNDLE_PATH_LEN_MAX + 1], *name;
 	uint64_t patterns;
-	int is_upload, is_near_miss, is_similar;
+	int is_upload, is_near_miss, is_similar, is_original;
 
 	if (strlen(path) > BUNDLE_PATH_LEN_MAX || (S_ISDIR(st->st_mode) && is_scratch(full, base, 1))) {
 		if (strcmp(base, "__pycache__") != 0)
@@ -135,10 +148,13 @@ static int visit(const char *full, const char *base, const struct stat *st)
 	name = basename(pattern_narrow(plain, sizeof plain, path));
 	if (name[0] == '.')
 		name[0] = '_';
-	is_near_miss = matching_patterns(plain) != 0 || (is_similar && !is_scratch(full, base, 0));
+	is_original = !is_copy(base, st);
+	is_near_miss = matching_patterns(plain) != 0 || (is_similar && is_original && !is_scratch(full, base, 0));
+	if (!is_near_miss && is_scratch(full, base, 0))
+		return 0;
 	search.found->near_misses += (size_t)is_near_miss;
-	if (is_near_miss || !is_scratch(full, base, 0))
-		add_leftover(search.found, path, is_near_miss ? UINT64_MAX : (uint64_t)st->st_size);
+	search.found->copies += (size_t)(!is_near_miss && !is_original);
+	add_leftover(search.found, path, is_near_miss ? UINT64_MAX : is_original ? (uint64_t)st->st_size + 1 : 0);
 	return 0;
 }
 
@@ -172,6 +188,7 @@ static int walk(char *full, int depth)
 void leftover_find(FILE *received, const struct bundle_source *kept, size_t entries_max, struct leftovers *ret)
 {
 	char full[PATH_MAX];
+	struct stat st;
 	size_t known;
 
 	search = (struct search){ .kept = kept, .found = ret };
@@ -182,10 +199,14 @@ void leftover_find(FILE *received, const struct bundle_source *kept, size_t entr
 		search.count++;
 	if (search.count)
 		qsort(search.hashes, search.count, sizeof(uint64_t), compare);
+	if (search.count && fstat(fileno(received), &st) == 0)
+		search.received_s = st.st_mtime;
+	search.is_checkout = !search.count && snprintf(full, sizeof full, "%s/.git", kept->dir) < (int)sizeof full &&
+			     access(full, F_OK) == 0;
 	do { /* A second pass is needed if a leftover may have come before the artifact that decides about it. */
 		known = strlen(search.suffixes) + (size_t)search.has_link;
 		search.entries_left = entries_max;
-		ret->count = ret->near_misses = 0;
+		ret->count = ret->copies = ret->near_misses = 0;
 		if (snprintf(full, sizeof full, "%s", kept->dir) >= (int)sizeof full || walk(full, 0))
 			search.uploads = 0; /* An incomplete search may have missed a new file. */
 	} while (ret->count > 0 && strlen(search.suffixes) + (size_t)search.has_link > known);

@@ -9,10 +9,11 @@
 /* A leftover is a file that the task has written, and that is not an artifact; dtss_warnings(7) lists the exceptions. */
 struct leftovers {
 	size_t count;
+	size_t copies; /* those of count that were unpacked or checked out, and so exist elsewhere */
 	struct leftover {
 		uint64_t rank;
 		char path[BUNDLE_PATH_LEN_MAX + 1];
-	} named[LEFTOVERS_NAMED]; /* near misses, and then the largest files */
+	} named[LEFTOVERS_NAMED]; /* near misses, then the largest files, and copies last */
 	size_t near_misses;       /* leftovers with an artifact's suffix, or that a wildcard has narrowly skipped */
 	int unchanged; /* 1 + the index of a pattern that matches nothing but unchanged uploads; 0: there is none */
 };
