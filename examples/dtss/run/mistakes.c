@@ -25,7 +25,8 @@
 #define UNITS                                                                                                             \
 	" ms s sec secs second seconds m min mins minute minutes h hr hrs hour hours d day days week weeks month months " \
 	"k K KB KiB M mb MB MiB g G gb GB GiB T TB TiB "
-#define SIMILAR_PROGRAMS " dtss sbatch srun docker podman kubectl helm pip pip3 celery "
+#define SIMILAR_PROGRAMS                                                                                               \
+	" dtss sbatch srun docker podman kubectl helm pip pip3 celery git wget systemctl systemd-run flock "
 
 static int is_listed(const char *list, const char *word, size_t len)
 {

@@ -44,6 +44,12 @@ static void warn_placeholder(struct workflow *w, const struct node *n, const cha
 			      "{{ %s }} stays literal; write ${{ %s }} to substitute the parameter", name, last);
 }
 
+/* Returns 1 if the braces are the pattern of sed's s/{{name}}/value/, which fills in the user's own template. */
+static int is_sed_pattern(const char *text, const char *braces)
+{
+	return braces - text >= 3 && strchr("/|#@", braces[-1]) && braces[-2] == 's' && strchr("'\";", braces[-3]);
+}
+
 /* In other languages, such as Python, {{name}} without spaces is an escaped brace. */
 static void check_placeholders(struct workflow *w, const struct node *n, enum text_use use)
 {
@@ -52,7 +58,8 @@ static void check_placeholders(struct workflow *w, const struct node *n, enum te
 		size_t len = placeholder_name(start);
 		char name[SHOWN_MAX];
 
-		if (len == 0 || (at > n->text && at[-1] == '$') || (use == TEXT_PROGRAM && start == at + 2))
+		if (len == 0 || (at > n->text && at[-1] == '$') || (use == TEXT_PROGRAM && start == at + 2) ||
+		    is_sed_pattern(n->text, at))
 			continue;
 		snprintf(name, sizeof name, "%.*s", (int)len, start);
 		warn_placeholder(w, n, name, use);

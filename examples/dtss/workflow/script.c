@@ -104,26 +104,6 @@ static int is_assignment(const char *line, const char *last)
 	return value[-1] == '=' && value + strcspn(value, BLANKS "\"'`(;|&\\") == last + 1;
 }
 
-/* A line that ends with an operator or a backslash continues on the next line. */
-static int has_several_commands(const char *text)
-{
-	int complete = 0, started = 0;
-
-	for (text += strspn(text, BLANKS); *text; text += strspn(text, BLANKS)) {
-		size_t len = strcspn(text, "\n"), last = len - 1;
-
-		while (strchr(BLANKS, text[last]))
-			last--;
-		if (text[0] != '#' && complete)
-			return 1;
-		started |= text[0] != '#' && !is_assignment(text, text + last);
-		if (text[0] != '#' && started)
-			complete = !strchr("\\|", text[last]) && !(last > 0 && strncmp(text + last - 1, "&&", 2) == 0);
-		text += len;
-	}
-	return 0;
-}
-
 /* Returns 1 if the command starts with one of the words, each of which has a space on both sides. */
 static int starts_with(const char *command, const char *words)
 {
@@ -150,6 +130,58 @@ static const char *command_end(const char *at)
 			depth += (*at == '(') - (*at == ')');
 	}
 	return at;
+}
+
+/* Returns the end of a line of commands, including quoted newlines and a here-document. */
+static const char *line_end(const char *line)
+{
+	const char *end = command_end(line), *mark;
+	size_t len;
+
+	while (*end && *end != '\n')
+		end = command_end(end + strspn(end, ";|&"));
+	mark = memmem(line, (size_t)(end - line), "<<", 2);
+	if (!mark || mark[2] == '<')
+		return end;
+	mark += strspn(mark, "<- '\"\\");
+	len = strspn(mark, IDENTIFIER);
+	for (const char *at = end; len > 0 && (at = strchr(at, '\n'));) {
+		at += strspn(at, "\n\t");
+		if (strncmp(at, mark, len) == 0 && (at[len] == '\n' || !at[len]))
+			return at + len;
+	}
+	return end;
+}
+
+/* Returns 1 for a line that cannot fail, or that handles its failure. last points to its last character. */
+static int is_safe_line(const char *line, const char *last)
+{
+	const size_t len = (size_t)(last + 1 - line);
+
+	if (memmem(line, len, "|| exit", strlen("|| exit")) || memmem(line, len, "|| true", strlen("|| true")))
+		return 1;
+	return is_assignment(line, last) ||
+	       (starts_with(line, " echo printf set export unset umask trap ") && strcspn(line, ";|&>`(") >= len);
+}
+
+/* A line that ends with an operator or a backslash continues on the next line. */
+static int has_several_commands(const char *text)
+{
+	int complete = 0, started = 0;
+
+	for (text += strspn(text, BLANKS); *text; text += strspn(text, BLANKS)) {
+		size_t len = text[0] == '#' ? strcspn(text, "\n") : (size_t)(line_end(text) - text), last = len - 1;
+
+		while (strchr(BLANKS, text[last]))
+			last--;
+		if (text[0] != '#' && complete)
+			return 1;
+		started |= text[0] != '#' && !is_safe_line(text, text + last);
+		if (text[0] != '#' && started)
+			complete = !strchr("\\|", text[last]) && !(last > 0 && strncmp(text + last - 1, "&&", 2) == 0);
+		text += len;
+	}
+	return 0;
 }
 
 /* Returns 1 if a command that may well fail is followed by | or ;. A script with control structures handles failures itself. */

@@ -167,8 +167,11 @@ CHECKING = ["a && b", "a || b", "a;", "echo x | mail ops", "sleep 1; a", "set -e
             "a 'x | y; z' \"|\" \\| \\;", "a $(b | c) `d; e`", "set -eo pipefail; a | b", "X=1; a", "a >| out",
             "for x in 1 2; do a; done", "case $x in a|b) c;; esac", "a; s=$?; b; exit $s", "a # b | c", "# a | b\nc",
             "set -e\na <<END\nx | y\nEND", "#!/bin/sh\na | b", ["sh", "-c", "a | b"],
-            "day=2027-01-01\necho $day", "d=${X%T*}\ne=\n# c\nf='a b'\ng=\"$d $e\"\na"]
-SEVERAL = ["x=$(a)\nb", 'x="`a`"\nb', "x=1 a\nb", 'x="1" a "2"\nb', "a\nx=1", "a &&\nx=1\nb", "x=1\na\nb"]
+            "day=2027-01-01\necho $day", "d=${X%T*}\ne=\n# c\nf='a b'\ng=\"$d $e\"\na",
+            "a <<END\nx\ny\nEND\n", "a <<-'E'\n\tit's\n\tE", "a '\nx\n' y", "echo hi\nexport A=1\na", "a || exit\nb"]
+SEVERAL = ["x=$(a)\nb", 'x="`a`"\nb', "x=1 a\nb", 'x="1" a "2"\nb', "a\nx=1", "a &&\nx=1\nb", "x=1\na\nb",
+           "a <<E\nx\nE\nb", "a '\n'\nb", "a <<<x\nb", "a # it's\nb", "echo x >f\na",
+           "export A=$(a)\nb", "a\necho done"]
 
 
 def files_warn_with_codes():
@@ -180,6 +183,7 @@ def files_warn_with_codes():
     for script in SEVERAL:
         has(script + check({"tasks": {"a": script}}), "w.json:3: warning: a script with several lines")
     has(check({"tasks": {"a": "echo {{item}}"}}), "read $DTSS_ITEM")
+    has(check({"tasks": {"a": "ls 'logs/{{ds}}'"}}), "{{ ds }} stays literal")
     has(check({"expect": "26h", "tasks": {"a": "x"}}, status=1), '"expect"; move it under the top-level "schedule:"')
     for script in CHECKING:
         same((script, check({"tasks": {"a": script}})), (script, ""))
