@@ -3,7 +3,7 @@
 # The other makefiles probe for packages while they are read, so a second make builds the remaining targets.
 
 PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libcurl3-gnutls libyaml-dev check \
-	libgnutls28-dev mandoc lowdown python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin \
+	libgnutls28-dev mandoc lowdown python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin git sqlite3 \
 	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic python3-hypothesis \
 	libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
 	libarchive-dev libexpat1-dev zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack \
