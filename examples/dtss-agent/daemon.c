@@ -70,7 +70,8 @@ static void daemon_told_to_end(struct agent_daemon *d, struct dtss_time now)
 		return;
 	}
 	dtss_agent_stats(d->engine, &stats);
-	if (d->signals == 1 && last_write_stop(d->last, d->attempts.first, d->watches.identity) < 0)
+	if (d->signals == 1 &&
+	    (last_write_stop(d->last, d->attempts.first, d->watches.identity) < 0 || journal_stopping(&d->journal) < 0))
 		log_line(LOG_WARNING,
 			 "cannot record the shutdown; if the agent is killed, its tasks may count as lost");
 	if (d->signals == 1)
@@ -157,8 +158,12 @@ static void daemon_signals(struct agent_daemon *d, struct dtss_time now)
 			daemon_reload(d, now);
 		else if (info.ssi_signo == SIGUSR2)
 			reexec_request(d, now, REEXEC_UPGRADE);
+		else if (info.ssi_signo == SIGURG)
+			d->is_urgent = 1;
 		else if (info.ssi_signo != SIGCHLD)
 			daemon_told_to_end(d, now);
+	if (d->is_urgent && d->signals == 1) /* The two signals can arrive in either order. */
+		(void)dtss_agent_drain(d->engine, now, 0);
 	daemon_reap(d, now);
 }
 

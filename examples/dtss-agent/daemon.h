@@ -79,6 +79,7 @@ struct agent_daemon {
 	int transfers_files;
 	int signal_fd;
 	int signals;            /* how often it was told to end */
+	int is_urgent;          /* 1: after SIGURG, a shutdown does not wait for tasks to finish */
 	uint64_t end_ns;        /* then it ends, whatever is not yet done */
 	uint64_t notice_ns;     /* until when it waits for the scheduler to learn of its shutdown; 0: it does not */
 	uint64_t notice_number; /* the first heartbeat that has announced the shutdown; 0: none */

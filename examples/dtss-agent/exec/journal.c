@@ -96,6 +96,14 @@ static void journal_add_ended(struct journal *j, uint64_t incarnation)
 	j->ended[j->ended_count++] = incarnation;
 }
 
+/* A place is BOOT-ID:DEVICE:INODE. Devices are numbered anew at each boot. */
+static int journal_is_earlier_boot(const struct journal *j, const char *place)
+{
+	const char *inode = strrchr(place, ':'), *own_inode = strrchr(j->place, ':');
+
+	return inode && own_inode && strcmp(inode, own_inode) == 0 && strncmp(place, j->boot, strlen(j->boot)) != 0;
+}
+
 static int journal_line(struct journal *j, char *line)
 {
 	struct kin kin = { 0 }, *known;
@@ -112,6 +120,7 @@ static int journal_line(struct journal *j, char *line)
 	line += 17;
 	if (sscanf(line, "incarnation %" SCNu64 " %95s %" SCNu64, &j->incarnation, place, &j->unanswered) >= 1) {
 		j->is_own = strcmp(place, j->place) == 0;
+		j->has_rebooted = journal_is_earlier_boot(j, place);
 		return 0;
 	}
 	if (sscanf(line, "intent %" SCNu64 " %" SCNu32 " %" SCNu64 " %39s %511s", &kin.task, &kin.attempt, &kin.fence,
@@ -130,8 +139,10 @@ static int journal_line(struct journal *j, char *line)
 		memcpy(known->limited[controller], kin.cgroup, sizeof kin.cgroup);
 	} else if (sscanf(line, "gone %" SCNu64, &fence) == 1) {
 		journal_drop(j, fence);
-	} else if (sscanf(line, "ended %" SCNu64, &ended) == 1 && j->is_own) {
+	} else if (sscanf(line, "ended %" SCNu64, &ended) == 1) {
 		journal_add_ended(j, ended);
+	} else if (sscanf(line, "stopping %" SCNu64, &ended) == 1) {
+		j->stopping = ended;
 	}
 	return 0;
 }
@@ -165,6 +176,10 @@ int journal_read(struct journal *j)
 	}
 	if (rc == 0 && !feof(f))
 		rc = -EIO;
+	/* A cloned disk looks like a reboot, but the agent that wrote it may still run elsewhere, unless it was stopping. */
+	j->is_own |= j->has_rebooted && j->stopping == j->incarnation;
+	if (!j->is_own)
+		j->ended_count = 0;
 	j->damaged += is_empty && j->damaged == 0; /* The file is created with its first line. */
 	free(line);
 	fclose(f);
@@ -332,6 +347,8 @@ int journal_begin(struct journal *j, uint64_t incarnation)
 		rc = journal_write(fd, &end, "ended %" PRIu64, j->ended[i]);
 	for (size_t i = 0; rc == 0 && i < j->count; i++)
 		rc = journal_put(j, fd, &end, &j->live[i]);
+	if (rc == 0 && j->stopping == incarnation)
+		rc = journal_write(fd, &end, "stopping %" PRIu64, incarnation);
 	journal_make_room(fd, end);
 	if (rc == 0 && fsync(fd) < 0)
 		rc = -errno;
@@ -390,6 +407,12 @@ int journal_gone(struct journal *j, uint64_t fence)
 {
 	journal_drop(j, fence);
 	return journal_write(j->fd, &j->end, "gone %" PRIu64, fence);
+}
+
+int journal_stopping(struct journal *j)
+{
+	j->stopping = j->incarnation;
+	return journal_write(j->fd, &j->end, "stopping %" PRIu64, j->stopping);
 }
 
 /*

@@ -17,6 +17,7 @@
  *	limit FENCE CONTROLLER CGROUP                  a group with a limit; CONTROLLER is an enum cgroup_kind
  *	pid FENCE PID START                            the process waits until this is written
  *	gone FENCE                                     no process of it lives any more
+ *	stopping NUMBER                                that incarnation has begun its shutdown
  *
  *	NUL NUL NUL ...                                room, so that a line waits for no block to be allocated
  *
@@ -42,7 +43,9 @@ struct journal {
 	size_t gone;    /* lines that compaction would drop */
 	size_t damaged; /* lines passed over at open */
 
-	int is_own;          /* 1: the file was written under this very lock */
+	int is_own;        /* 1: the file was written under this very lock, in this boot or before an orderly reboot */
+	int has_rebooted;  /* 1: it was written in another boot, under a lock file with the same inode */
+	uint64_t stopping; /* the incarnation that has begun its shutdown; 0: none */
 	uint64_t unanswered; /* incarnations in a row, up to the last, without a response from a scheduler */
 	uint64_t ended[JOURNAL_ENDED_MAX]; /* incarnations that held this very lock, and so cannot be running */
 	size_t ended_count;
@@ -65,6 +68,7 @@ int journal_answered(struct journal *j);                      /* A scheduler has
 int journal_intent(struct journal *j, const struct kin *kin); /* then start it */
 int journal_pid(struct journal *j, uint64_t fence, pid_t pid, uint64_t start);
 int journal_gone(struct journal *j, uint64_t fence);
+int journal_stopping(struct journal *j); /* This incarnation has begun its shutdown. */
 /* Returns 1 if later agents might not name this incarnation, which must then take no task. */
 int journal_is_provisional(const struct journal *j);
 /* Kills all that it lists; for at most wait_ms. The number of attempts of which a process still lives. */
