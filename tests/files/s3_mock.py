@@ -35,6 +35,9 @@ ERRORS = {
     "quota_minio": ("WRITE", 400, "XMinioAdminBucketQuotaExceeded", "Bucket quota exceeded"),
     # Without s3:ListBucket, S3 also does not reveal that an object is missing.
     "no_list_permission": ("LIST MISSING", 403, "AccessDenied", "Access Denied"),
+    "no_key_permission": ("WRITE", 403, "AccessDenied", f"User: arn:aws:sts::123456789012:assumed-role/{'r' * 64}/"
+                          f"{'s' * 64} is not authorized to perform: kms:GenerateDataKey on resource: arn:aws:kms:key"),
+    "wrong_signature": ("WRITE", 403, "SignatureDoesNotMatch", "The request signature does not match."),
     "no_delete_permission": ("DELETE", 403, "AccessDenied", "Access Denied"),
 }
 # These have status 200. The first ends after a complete entry; the second has only a continuation token.

@@ -2,6 +2,8 @@
 """The faults, addresses and credentials of S3, against a mock."""
 import collections
 import json
+import os
+import subprocess
 import time
 
 import pytest
@@ -89,6 +91,38 @@ def test_errors_name_their_cause(site, mock):
         with mock.fault(fault):
             for error in api.send(b"new", status), api.post("/files/uploads", manifest_of(b"stored"), status):
                 assert cause in error and "check the scheduler's AWS" not in error and mock.location not in error
+
+
+def test_a_denial_shows_the_message_of_the_service(site, mock):
+    api = start(site, mock)
+    with mock.fault("no_key_permission"):
+        error = api.send(b"new", 500)
+    assert "kms:GenerateDataKey" in error and "s3:PutObject" not in error
+
+
+def test_an_old_libcurl_is_named_instead_of_the_credentials(site, mock):
+    source = """#include <curl/curl.h>
+        curl_version_info_data *curl_version_info(CURLversion age)
+        { static curl_version_info_data old = { .version = "7.81.0", .version_num = 0x075100 }; return &old; }"""
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", site.path / "old.so"],
+                   input=source, text=True, check=True)
+    mock.env.update(LD_PRELOAD=str(site.path / "old.so"),
+                    ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+    api = start(site, mock)
+    with mock.fault("wrong_signature"):
+        error = api.send(b"new", 500)
+    assert "libcurl 7.88" in error and "7.81.0" in error and "credentials" not in error
+
+
+def test_the_endpoint_of_a_services_section(site, mock):
+    url = mock.env.pop("AWS_ENDPOINT_URL")
+    mock.env.update(https_proxy=url, no_proxy="127.0.0.1")  # Even if the section is ignored, no request leaves.
+    other = f"  endpoint_url = {url}/wrong\n"
+    use_profile(site, mock, f"[services own]\nsqs =\n{other}s3 =\n  endpoint_url = {url}\nsts =\n{other}"
+                f"[services other]\ns3 =\n{other}[default]\nservices = own\n",
+                "[default]\naws_access_key_id = test\naws_secret_access_key = secret\n")
+    start(site, mock).upload(b"data")
+    assert mock.copies(b"data")
 
 
 def test_the_storage_check_lists(site, mock):

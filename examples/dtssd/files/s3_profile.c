@@ -30,6 +30,8 @@ struct profile {
 	struct s3_credentials keys;
 	struct s3_settings settings;
 	char process[PATH_LEN_MAX], role[16];
+	char services[256]; /* the name of a section [services NAME] */
+	int is_in_s3;       /* 1: the line is below "s3 =" in that section */
 };
 
 static struct {
@@ -67,10 +69,21 @@ static void profile_set(struct profile *p, const char *key, const char *value)
 	KEY("region", settings.region);
 	KEY("endpoint_url", settings.endpoint);
 	KEY("addressing_style", settings.addressing_style);
+	KEY("services", services);
 }
 
-/* In the file "config", the section of a profile other than the default is [profile NAME]. */
-static void profile_read(struct profile *p, const char *variable, const char *file)
+/* A key without a value starts the settings of a service. */
+static void services_set(struct profile *p, const char *key, const char *value)
+{
+	if (!value[0] && !strchr("#;", key[0]))
+		p->is_in_s3 = strcasecmp(key, "s3") == 0;
+	if (p->is_in_s3)
+		KEY("endpoint_url", settings.endpoint);
+}
+
+/* Passes each setting of the section [KIND NAME] or [NAME] to set. kind includes the bracket and the space. */
+static void profile_read(struct profile *p, const char *variable, const char *file, const char *kind, const char *name,
+			 void (*set)(struct profile *p, const char *key, const char *value))
 {
 	char path[PATH_LEN_MAX], *text, *rest, *end;
 	struct problem unreadable;
@@ -84,11 +97,11 @@ static void profile_read(struct profile *p, const char *variable, const char *fi
 		line = trim(line);
 		if (line[0] == '[' && (end = strchr(line, ']'))) {
 			*end = '\0';
-			line += strncmp(line, "[profile ", strlen("[profile ")) == 0 ? strlen("[profile ") : 1;
-			is_selected = strcmp(trim(line), env_or("AWS_PROFILE", "default")) == 0;
+			line += strncmp(line, kind, strlen(kind)) == 0 ? strlen(kind) : 1;
+			is_selected = strcmp(trim(line), name) == 0;
 		} else if (is_selected && (end = strchr(line, '='))) {
 			*end = '\0';
-			profile_set(p, trim(line), trim(end + 1));
+			set(p, trim(line), trim(end + 1));
 		}
 	}
 	explicit_bzero(text, len);
@@ -97,9 +110,14 @@ static void profile_read(struct profile *p, const char *variable, const char *fi
 
 static int profile_load(struct profile *p, struct problem *problem)
 {
+	const char *name = env_or("AWS_PROFILE", "default");
+
 	*p = (struct profile){ 0 };
-	profile_read(p, "AWS_CONFIG_FILE", "config");
-	profile_read(p, "AWS_SHARED_CREDENTIALS_FILE", "credentials");
+	profile_read(p, "AWS_CONFIG_FILE", "config", "[profile ", name, profile_set);
+	profile_read(p, "AWS_SHARED_CREDENTIALS_FILE", "credentials", "[profile ", name, profile_set);
+	if (p->services[0] &&
+	    !p->settings.endpoint[0]) /* Release 0.5 has stored files at the profile's own endpoint. */
+		profile_read(p, "AWS_CONFIG_FILE", "config", "[services ", p->services, services_set);
 	if (env_value(
 		    "AWS_ACCESS_KEY_ID")) { /* The profile is then about another account, and maybe another service. */
 		COPY(p->keys.id, env_value("AWS_ACCESS_KEY_ID"));
@@ -116,7 +134,7 @@ static int profile_load(struct profile *p, struct problem *problem)
 		problem, DTSS_E_INVALID,
 		"S3 needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or keys or a credential_process in the "
 		"profile %s of a readable ~/.aws/credentials or ~/.aws/config",
-		env_or("AWS_PROFILE", "default"));
+		name);
 }
 
 /* Returns the process ID, or -1. */

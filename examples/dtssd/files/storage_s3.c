@@ -29,6 +29,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #define LOCATION_LEN_MAX 512
 #define FULL_KEY_CAP (LOCATION_LEN_MAX + STORAGE_KEY_CAP)
 #define S3_KEY_CAP 1025
+#define SIGNING_CURL_MIN 0x075800 /* 7.88.0; the signatures of 7.81 omit headers that S3 requires in them. */
 #define CONNECT_S 5L
 #define REQUEST_S 40L
 /* The sender of a transfer repeats it, so its thread is soon free again. A cleanup would have to start over. */
@@ -51,7 +52,7 @@ struct request {
 	struct text *response;
 	struct page *page; /* of a listing; else NULL */
 	char region[64];   /* of the bucket, if the response names it */
-	char code[64], message[160];
+	char code[64], message[400];
 };
 
 /* ---- listings ---- */
@@ -172,6 +173,23 @@ static const char *permission_of(const struct request *r)
 	return strcmp(r->method, "DELETE") == 0 ? "s3:DeleteObject" : "s3:ListBucket and s3:GetObject";
 }
 
+/* A service that names the denied action, such as kms:GenerateDataKey, knows it better. */
+static void explain_denial(struct request *r)
+{
+	const size_t len = strlen(r->message);
+
+	if (!strchr(r->message, ':'))
+		snprintf(r->message + len, sizeof r->message - len, "%sthe scheduler needs the permission %s",
+			 len ? "; " : "", permission_of(r));
+	s3_credentials_reject();
+}
+
+static int is_due_to_curl(const struct request *r)
+{
+	return curl_version_info(CURLVERSION_NOW)->version_num < SIGNING_CURL_MIN &&
+	       (strcmp(r->code, "SignatureDoesNotMatch") == 0 || strcmp(r->code, "AccessDenied") == 0);
+}
+
 static int classify(struct storage *s, struct request *r, long status)
 {
 	int result = status == 507                                                    ? DTSS_E_NOSPC :
@@ -181,10 +199,8 @@ static int classify(struct storage *s, struct request *r, long status)
 
 	r->code[0] = r->message[0] = '\0';
 	(void)xml_parse(r->response, error_element, r); /* A proxy's error page has no code. */
-	if (strcmp(r->code, "AccessDenied") == 0) {
-		snprintf(r->message, sizeof r->message, "the scheduler needs the permission %s", permission_of(r));
-		s3_credentials_reject();
-	}
+	if (strcmp(r->code, "AccessDenied") == 0)
+		explain_denial(r);
 	if (r->region[0] && strcmp(r->region, settings.region) != 0 && (status / 100 == 3 || status == 400))
 		snprintf(r->message, sizeof r->message, "the bucket is in %s; set AWS_REGION", r->region);
 	for (const struct cause *c = causes; c < causes + sizeof causes / sizeof *causes; c++) {
@@ -195,6 +211,10 @@ static int classify(struct storage *s, struct request *r, long status)
 		if (c->is_about_credentials)
 			s3_credentials_reject();
 	}
+	if (is_due_to_curl(r))
+		snprintf(r->message, sizeof r->message,
+			 "dtssd needs libcurl 7.88 or later to sign requests, but has %s",
+			 curl_version_info(CURLVERSION_NOW)->version);
 	return problem_set(&s->problem, result, "the file storage returned HTTP %ld%s%s%s%s", status,
 			   r->code[0] ? " " : "", r->code, r->message[0] ? ": " : "", r->message);
 }
