@@ -288,7 +288,7 @@ static int create_all(const struct plan *plan)
 	return -1;
 }
 
-static int carry_out(struct plan *plan)
+static int carry_out(struct cli *cli, struct plan *plan)
 {
 	const char *config = plan->profile.paths[PROFILE_CONFIG];
 
@@ -303,7 +303,7 @@ static int carry_out(struct plan *plan)
 			output_printf(stdout, "%-7s %s\n", plan->exists[i] ? "kept" : "created",
 				      plan->profile.paths[i]);
 	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
-	if (given.start && up_start_configured(config) != 0)
+	if (given.start && up_start_cluster(cli, &plan->profile) != 0)
 		return -1;
 	if (!given.start && plan->exists[PROFILE_CONFIG] && !plan->exists[PROFILE_SERVER])
 		puts("If the scheduler is running, send it SIGHUP to load the new certificate.");
@@ -318,7 +318,6 @@ int command_cluster_init(struct cli *cli)
 	struct plan plan = { 0 };
 	int rc;
 
-	(void)cli;
 	given.port = cli->init.port;
 	given.start = cli->init.start;
 	if (given.host_count == 0)
@@ -334,7 +333,7 @@ int command_cluster_init(struct cli *cli)
 		    plan.profile.dir);
 		return CLI_FAILED;
 	}
-	rc = carry_out(&plan);
+	rc = carry_out(cli, &plan);
 	for (int i = 0; i < PROFILE_FILES; i++)
 		free(plan.texts[i]);
 	return rc == 0 ? CLI_OK : CLI_FAILED;

@@ -9,22 +9,30 @@
 #include "common/saved.h"
 #include "dtss/cli.h"
 
-int profile_find(struct profile *ret)
+void profile_at(struct profile *ret, const char *dir)
 {
 	static const char *const names[PROFILE_FILES] = { "ca.key",      "ca.pem",     "server.key", "server.pem",
 							  "admin.token", "dtssd.conf", "url" };
+
+	snprintf(ret->dir, sizeof ret->dir, "%s", dir);
+	for (size_t i = 0; i < PROFILE_FILES; i++)
+		snprintf(ret->paths[i], sizeof ret->paths[i], "%.*s/%.15s", PATH_LEN_MAX - 1, dir, names[i]);
+}
+
+int profile_find(struct profile *ret)
+{
 	const char *xdg = getenv("XDG_CONFIG_HOME"), *home = getenv("HOME");
+	char dir[PATH_LEN_MAX];
 
 	if (xdg && xdg[0] == '/')
-		snprintf(ret->dir, sizeof ret->dir, "%s/dtss", xdg);
+		snprintf(dir, sizeof dir, "%s/dtss", xdg);
 	else if (geteuid() == 0)
-		snprintf(ret->dir, sizeof ret->dir, PROFILE_SYSTEM_DIR);
+		snprintf(dir, sizeof dir, PROFILE_SYSTEM_DIR);
 	else if (home && home[0] == '/')
-		snprintf(ret->dir, sizeof ret->dir, "%s/.config/dtss", home);
+		snprintf(dir, sizeof dir, "%s/.config/dtss", home);
 	else
 		return -1;
-	for (size_t i = 0; i < PROFILE_FILES; i++)
-		snprintf(ret->paths[i], sizeof ret->paths[i], "%.*s/%.15s", PATH_LEN_MAX - 1, ret->dir, names[i]);
+	profile_at(ret, dir);
 	return 0;
 }
 

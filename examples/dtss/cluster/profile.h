@@ -24,6 +24,8 @@ struct profile {
 	char paths[PROFILE_FILES][PATH_LEN_MAX + 16];
 };
 
+/* Sets the paths of the files in dir. */
+void profile_at(struct profile *ret, const char *dir);
 /* Creates nothing. Returns 0, or -1 if this user has no configuration directory. */
 int profile_find(struct profile *ret);
 /* Reads the scheduler's URL or list of URLs. Returns 1, 0 if there is no such file, or -1 after printing an error. */

@@ -37,6 +37,8 @@ static int chosen_add(struct cli *cli, struct home *h, const char *option, const
 		snprintf(h->path, sizeof h->path, "%s", value);
 	if (strcmp(option, "--url") == 0)
 		snprintf(h->last_url, sizeof h->last_url, "%s", value);
+	if (strcmp(option, "--cluster") == 0)
+		snprintf(h->cluster, sizeof h->cluster, "%s", value);
 	for (size_t i = 0; i < count; i++) {
 		if (defs[i].set == up_set && strcmp(defs[i].name, option + 2) == 0 && up_add(cli, &defs[i], value)) {
 			say("too many options, including the saved ones; use --defaults to discard the saved options");
@@ -44,6 +46,14 @@ static int chosen_add(struct cli *cli, struct home *h, const char *option, const
 		}
 	}
 	return 0;
+}
+
+int chosen_exist(const struct home *h)
+{
+	char path[PATH_LEN_MAX + 32];
+
+	chosen_file(h, "", path);
+	return access(path, F_OK) == 0;
 }
 
 int chosen_read(struct cli *cli, struct home *h, char **ret_text)
@@ -54,7 +64,8 @@ int chosen_read(struct cli *cli, struct home *h, char **ret_text)
 	int rc = 0;
 
 	chosen_file(h, "", path);
-	if (access(path, F_OK) != 0)
+	h->cluster[0] = '\0';
+	if (!chosen_exist(h))
 		return 0;
 	if (file_read(path, CHOSEN_BYTES_MAX, ret_text, &len, &p) != 0) {
 		say("%s", p.sentence);
@@ -111,6 +122,8 @@ int chosen_write(const struct cli *cli, const struct home *h)
 		put(file, "--path", h->path);
 		put(file, "--url", cli->url ? cli->url : h->last_url);
 	}
+	if (file && h->cluster[0])
+		put(file, "--cluster", h->cluster);
 	ok = file && fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
 	if (file)
 		ok = fclose(file) == 0 && ok;

@@ -12,10 +12,12 @@ struct home {
 	char config[PATH_LEN_MAX + 32];      /* the default; a directory that an earlier release has used lacks it */
 	struct service scheduler;
 	struct service agent;
-	int lock_fd;                /* of home_open() */
-	int has_units;              /* 1: systemd starts the services; see units.h */
-	int is_unit;                /* 1: this process is the command of a unit */
-	char path[PATH_LEN_MAX];    /* where the agent looks for programs: see chosen.h */
+	int lock_fd;             /* of home_open() */
+	int has_units;           /* 1: systemd starts the services; see units.h */
+	int is_unit;             /* 1: this process is the command of a unit */
+	char path[PATH_LEN_MAX]; /* where the agent looks for programs: see chosen.h */
+	char cluster
+		[PATH_LEN_MAX]; /* from chosen_read(): the directory of the cluster's profile; "": a personal scheduler */
 	char last_url[URL_LEN_MAX]; /* from chosen_read(): the address of the last dtss up, even after dtss down */
 };
 

@@ -16,12 +16,21 @@
 #define SCHEDULER_UNIT "dtss-up-scheduler.service"
 #define AGENT_UNIT "dtss-up-agent.service"
 #define UNIT_START_S ((SERVICE_OTHERS_MS + SERVICE_END_MS + SERVICE_START_MS) / 1000)
-#define UNIT_BYTES_MAX ((size_t)8 * PATH_LEN_MAX)
 #define ESCAPED_MAX ((size_t)2 * PATH_LEN_MAX)
 #define HEADER "# Written by dtss up --install (checksum %016llx). To customize it, use systemctl --user edit.\n"
 #define STATE_LINE "\nEnvironment=\"XDG_STATE_HOME=%s\"\n"
 
+/*
+ * The agent stops its tasks itself, and must outlive a task that runs out of memory. Ubuntu kills a user's manager five seconds
+ * after a shutdown begins, so SIGURG then makes the agent signal its tasks at once.
+ */
+#define AGENT_SETTINGS                                                                                                 \
+	"KillMode=mixed\nOOMPolicy=continue\nDelegate=yes\n"                                                           \
+	"ExecStop=-/bin/sh -c '[ \"$$(systemctl --user is-system-running)\" != stopping ] || kill -s URG $$MAINPID'\n"
+
 enum unit_state { UNIT_ABSENT, UNIT_FOREIGN, UNIT_EDITED, UNIT_OURS };
+
+static const char *const unit_names[] = { AGENT_UNIT, SCHEDULER_UNIT };
 
 static const char *unit_name(const struct service *s)
 {
@@ -199,21 +208,18 @@ static void unit_body(const struct home *h, const struct service *s, const char 
 		 s == &h->agent ? "agent\nWants=" SCHEDULER_UNIT "\nAfter=" SCHEDULER_UNIT : "scheduler", s->program,
 		 escape_state_home(h, '%', state), docker ? "Environment=\"DOCKER_HOST=" : "",
 		 docker ? escape(docker, '%', engine) : "", docker ? "\"\n" : "", escape(dtss, '%', program),
-		 UNIT_START_S, SERVICE_END_MS / 1000,
-		 /* The agent stops its tasks itself, and must outlive a task that runs out of memory. */
-		 s == &h->agent ? "KillMode=mixed\nOOMPolicy=continue\nDelegate=yes\n" : "");
+		 UNIT_START_S, SERVICE_END_MS / 1000, s == &h->agent ? AGENT_SETTINGS : "");
 }
 
-static int unit_write(const struct home *h, const struct service *s, const char *dtss)
+static int unit_store(const char *name, const char *body)
 {
-	char path[PATH_LEN_MAX], fresh[PATH_LEN_MAX + 8], body[UNIT_BYTES_MAX];
+	char path[PATH_LEN_MAX], fresh[PATH_LEN_MAX + 8];
 	int fd, ok;
 
-	if (unit_path("", fresh) != 0 || unit_path(unit_name(s), path) != 0) {
+	if (unit_path("", fresh) != 0 || unit_path(name, path) != 0) {
 		say("neither XDG_CONFIG_HOME nor HOME is set to an absolute path; set one of them");
 		return -1;
 	}
-	unit_body(h, s, dtss, body);
 	ok = file_make_directory(fresh) == 0;
 	snprintf(fresh, sizeof fresh, "%s.new", path);
 	/* Safe to overwrite: check_owner() has found no unit, or an unchanged one of this state directory. */
@@ -224,7 +230,49 @@ static int unit_write(const struct home *h, const struct service *s, const char 
 		say("cannot write %s: %s", path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
+	if (fd >= 0 && !ok)
+		(void)unlink(fresh); /* Safe to delete: this is the incomplete file from above. */
 	return ok ? 0 : -1;
+}
+
+static int unit_write(const struct home *h, const struct service *s, const char *dtss)
+{
+	char body[UNIT_BYTES_MAX];
+
+	unit_body(h, s, dtss, body);
+	return unit_store(unit_name(s), body);
+}
+
+void units_back_up(const struct home *h, struct units_backup *ret)
+{
+	char path[PATH_LEN_MAX];
+
+	for (size_t i = 0; i < LENGTH(unit_names); i++)
+		if (unit_state(h, unit_names[i], path) != UNIT_OURS ||
+		    file_head(path, ret->texts[i], UNIT_BYTES_MAX) < 0)
+			ret->texts[i][0] = '\0';
+}
+
+void units_restore(const struct home *h, const struct units_backup *backup)
+{
+	char path[PATH_LEN_MAX], line[SENTENCE_MAX];
+	struct units_backup now;
+
+	units_back_up(h, &now);
+	for (size_t i = 0; i < LENGTH(unit_names); i++) {
+		if (strcmp(now.texts[i], backup->texts[i]) == 0 || unit_path(unit_names[i], path) != 0)
+			continue;
+		if (backup->texts[i][0]) {
+			(void)unit_store(unit_names[i], strchr(backup->texts[i], '\n') + 1);
+			continue;
+		}
+		/* This fails if the manager reads another directory, but then the unit is neither enabled nor running. */
+		(void)run_tool((const char *[]){ "systemctl", "--user", "disable", "--now", unit_names[i], NULL },
+			       line);
+		if (unlink(path) != 0) /* Safe to delete: this installation has created it. */
+			say("cannot remove %s: %s", path, strerror(errno));
+	}
+	(void)systemctl("daemon-reload", NULL, NULL);
 }
 
 int units_install(const struct home *h)
@@ -242,16 +290,15 @@ int units_install(const struct home *h)
 
 int units_remove(const struct home *h)
 {
-	static const char *const names[] = { AGENT_UNIT, SCHEDULER_UNIT };
 	char path[PATH_LEN_MAX];
 	int removed = 0;
 
 	if (check_owner(h, SCHEDULER_UNIT) != 0 || check_owner(h, AGENT_UNIT) != 0)
 		return -1;
-	for (size_t i = 0; i < LENGTH(names); i++) {
-		if (unit_state(h, names[i], path) != UNIT_OURS)
+	for (size_t i = 0; i < LENGTH(unit_names); i++) {
+		if (unit_state(h, unit_names[i], path) != UNIT_OURS)
 			continue;
-		if (systemctl("disable", "--now", names[i]) != 0)
+		if (systemctl("disable", "--now", unit_names[i]) != 0)
 			return -1;
 		if (unlink(path) != 0) { /* Safe to delete: the checksum shows that --install wrote all of it. */
 			say("cannot remove %s: %s", path, strerror(errno));

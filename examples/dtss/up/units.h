@@ -19,6 +19,17 @@ int unit_is_active(const struct service *s);
 /* Runs a systemctl operation on the unit of s, or on both if s is NULL. A unit that starts needs the directory's lock. */
 int units_control(const char *operation, const struct service *s);
 
+#define UNIT_BYTES_MAX ((size_t)8 * PATH_LEN_MAX)
+
+/* The unit files as they were before an installation: the agent's and the scheduler's. "": there was none. */
+struct units_backup {
+	char texts[2][UNIT_BYTES_MAX];
+};
+
+void units_back_up(const struct home *h, struct units_backup *ret);
+/* Undoes units_install(), however far that got. It stops the units that it removes, and prints any error. */
+void units_restore(const struct home *h, const struct units_backup *backup);
+
 /* These two change nothing if a unit was edited, was written by the user, or is for another state directory. */
 int units_install(const struct home *h); /* Writes and enables the units. */
 int units_remove(const struct home *h);  /* Stops, disables and deletes them. */

@@ -12,12 +12,14 @@
 #include <dtss.h>
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
+#include "dtss/cluster/grow.h"
+#include "dtss/cluster/profile.h"
 #include "dtss/up/chosen.h"
 #include "dtss/up/home.h"
 #include "dtss/up/units.h"
 #include "dtss/tasks/view.h"
 
-#define ARGS_MAX (2 * UP_OPTIONS_MAX + 24)
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 26)
 #define HOST "127.0.0.1"
 
 static const char agent_grace[] =
@@ -142,18 +144,31 @@ static int has_option(const struct cli *cli, const char *option)
 	return 0;
 }
 
+static int start_configured(struct home *h, const char *dir)
+{
+	char *args[ARGS_MAX] = { NULL };
+	struct profile profile;
+
+	profile_at(&profile, dir);
+	(void)add(args, add(args, 1, "--config", profile.paths[PROFILE_CONFIG]), "--log-file", h->scheduler.log);
+	return service_start(&h->scheduler, args);
+}
+
 static int start_scheduler(const struct cli *cli, struct home *h)
 {
-	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX] = "", listen[32];
+	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX], listen[32];
 	size_t n = add_options(cli, 0, args, 1);
 	int any = takes_any_port(cli);
 
 	if (h->has_units)
 		return start_unit(cli, h, &h->scheduler);
-	(void)home_url(h, before);
+	if (home_url(h, before) != 0) /* A failed installation may have stopped the scheduler that cli knows. */
+		memcpy(before, cli->own_url, sizeof before);
 	if (service_end(&h->scheduler, "waiting for dtssd to stop") !=
 	    0) /* A unit replaces one from outside systemd. */
 		return -1;
+	if (h->cluster[0])
+		return start_configured(h, h->cluster);
 	snprintf(listen, sizeof listen, HOST ":%u", up_port(before, any ? 0 : PORT_FIRST));
 	if (n == 1 || any) /* else it is said there */
 		n = add(args, n, "--listen", listen);
@@ -190,7 +205,9 @@ static int start_agent(const struct cli *cli, struct home *h)
 	if (state_home(h, state))
 		n = add(args, n, "--state-home", state);
 	n = add(args, n, "--server", cli->url);
-	n = add(args, n, "--token-file", h->token_file);
+	if (h->cluster[0])
+		n = add(args, n, "--ca", cli->tls.ca);
+	n = add(args, n, "--token-file", cli->token_file);
 	n = add(args, n, "--log-file", h->agent.log);
 	if (geteuid() == 0) /* who may read the token is root already */
 		args[n] = (char *)"--allow-root";
@@ -311,7 +328,7 @@ static int settle_options(struct cli *cli, struct home *h)
 /* The agent and the CLI would need the CA and a name from the certificate. */
 static int refuse_tls(const struct cli *cli, const struct home *h)
 {
-	if (strncmp(cli->own_url, "https://", strlen("https://")) != 0)
+	if (h->cluster[0] || strncmp(cli->own_url, "https://", strlen("https://")) != 0)
 		return 0;
 	if (h->scheduler.child > 0)
 		(void)service_end(&h->scheduler, "waiting for dtssd to stop");
@@ -320,16 +337,35 @@ static int refuse_tls(const struct cli *cli, const struct home *h)
 	return -1;
 }
 
+/* Points cli at the running scheduler. A cluster is reached by the name in its certificate, which may not work on this machine. */
+static int use_scheduler(struct cli *cli, const struct home *h)
+{
+	static char url[DTSS_MEMBERS_MAX * URL_LEN_MAX]; /* These two live as long as cli. */
+	static struct profile profile;
+	struct call call = { 0 };
+	int rc;
+
+	cli->url = cli->own_url;
+	cli->token_file = h->token_file;
+	if (!h->cluster[0])
+		return address_find(cli);
+	profile_at(&profile, h->cluster);
+	if ((rc = profile_url(&profile, url, sizeof url)) == 0)
+		say("%s is missing; run dtss cluster init again", profile.paths[PROFILE_URL]);
+	cli->url = url;
+	cli->tls.ca = profile.paths[PROFILE_CA];
+	cli->token_file = profile.paths[PROFILE_TOKEN];
+	rc = rc > 0 && address_find(cli) == 0 ? call_ask(cli, &call, "GET", "/whoami", NULL) : -1;
+	call_fini(&call);
+	return rc;
+}
+
 static int bring_up(struct cli *cli, struct home *h)
 {
 	char about[SENTENCE_MAX];
 
 	if (settle_options(cli, h) != 0 || (service_pid(&h->scheduler) == 0 && start_scheduler(cli, h) != 0) ||
-	    wait_until(cli, h, NULL, 0) != 0 || refuse_tls(cli, h) != 0)
-		return -1;
-	cli->url = cli->own_url;
-	cli->token_file = h->token_file;
-	if (address_find(cli) != 0)
+	    wait_until(cli, h, NULL, 0) != 0 || refuse_tls(cli, h) != 0 || use_scheduler(cli, h) != 0)
 		return -1;
 	if (bring_agent(cli, h, about) != 0) {
 		if (h->scheduler.child > 0) /* nothing is left of what did not work */
@@ -350,14 +386,12 @@ static int run_unit(struct cli *cli, struct home *h, struct service *s)
 	FILE *file;
 
 	unsetenv(UNIT_VARIABLE); /* A task may run dtss up too. */
-	cli->url = cli->own_url;
-	cli->token_file = h->token_file;
 	if (service_pid(&h->scheduler) && home_url(h, cli->own_url) == 0 && refuse_tls(cli, h) != 0)
 		return -1;
 	if ((s == &h->scheduler && start_scheduler(cli, h) != 0) || wait_until(cli, h, NULL, 0) != 0 ||
 	    refuse_tls(cli, h) != 0)
 		return -1;
-	if (s == &h->agent && (address_find(cli) != 0 || service_end(s, agent_grace) != 0 ||
+	if (s == &h->agent && (use_scheduler(cli, h) != 0 || service_end(s, agent_grace) != 0 ||
 			       bring_agent(cli, h, (char[SENTENCE_MAX]){ 0 }) != 0))
 		return -1;
 	file = pid_file ? fopen(pid_file, "we") : NULL; /* Safe to overwrite: systemd names it for this unit. */
@@ -396,9 +430,21 @@ static int hand_over(const struct cli *cli, struct home *h)
 	return start_unit(cli, h, &h->agent);
 }
 
+/* Starts the services that ran before a failed installation. */
+static void restart_stopped(struct cli *cli, struct home *h, int had_scheduler, int had_agent)
+{
+	if (had_scheduler && service_pid(&h->scheduler) == 0 &&
+	    (start_scheduler(cli, h) != 0 || wait_until(cli, h, NULL, 0) != 0))
+		return;
+	if (had_scheduler && had_agent && use_scheduler(cli, h) == 0)
+		(void)bring_agent(cli, h, (char[SENTENCE_MAX]){ 0 });
+}
+
 static int install(struct cli *cli, struct home *h)
 {
-	const int was_installed = units_installed(h);
+	const int had_scheduler = service_pid(&h->scheduler) > 0, had_agent = service_pid(&h->agent) > 0;
+	struct units_backup backup;
+	int was_active;
 
 	h->has_units = units_available();
 	if (!h->has_units) {
@@ -406,21 +452,38 @@ static int install(struct cli *cli, struct home *h)
 			units_print_crontab(h);
 		return -1;
 	}
-	if (check_options(cli, h) != 0 || units_install(h) != 0)
+	if (check_options(cli, h) != 0)
 		return -1;
-	if (bring_up(cli, h) != 0 || hand_over(cli, h) != 0) {
-		if (!was_installed)
-			(void)units_remove(h);
+	was_active = units_installed(h) && unit_is_active(&h->scheduler);
+	units_back_up(h, &backup);
+	if (units_install(h) != 0 || bring_up(cli, h) != 0 || hand_over(cli, h) != 0) {
+		units_restore(h, &backup);
+		h->has_units = was_active;
+		restart_stopped(cli, h, had_scheduler, had_agent);
 		return -1;
 	}
 	units_explain();
 	return 0;
 }
 
+/* These options describe a personal scheduler, and so does a cluster's deleted configuration. */
+static int leaves_cluster(const struct cli *cli, const struct home *h)
+{
+	struct profile profile;
+
+	profile_at(&profile, h->cluster);
+	return cli->defaults || has_option(cli, "--listen") || has_option(cli, "--config") ||
+	       access(profile.paths[PROFILE_CONFIG], F_OK) != 0;
+}
+
 static int start(struct cli *cli, struct home *h)
 {
 	const char *unit = env_value(UNIT_VARIABLE);
 
+	if (h->cluster[0] && leaves_cluster(cli, h)) {
+		say("using a personal scheduler instead of the cluster in %s", h->cluster);
+		h->cluster[0] = '\0';
+	}
 	h->is_unit = unit != NULL;
 	if (unit)
 		return run_unit(cli, h, strcmp(unit, h->agent.program) == 0 ? &h->agent : &h->scheduler);
@@ -482,29 +545,85 @@ int command_up(struct cli *cli)
 		rc = start(cli, &home);
 	free(before);
 	home_close(&home);
-	if (rc == 0 && url && url[0] && strcmp(url, cli->own_url) != 0 && fflush(stdout) == 0)
+	if (rc == 0 && url && url[0] && cli->url && strcmp(url, cli->url) != 0 && fflush(stdout) == 0)
 		say("DTSS_URL is set, so other commands will connect to %s; unset it to use this scheduler", url);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
 
-int up_start_configured(const char *config)
+/* ---- dtss cluster init --start ---- */
+
+/* Runs the personal scheduler one last time, without an agent. Returns the same as grow_keep_work(). */
+static int prepare_growth(struct cli *cli, struct home *h)
 {
-	char *args[ARGS_MAX] = { NULL }, running[SERVICE_ARGS_MAX];
-	struct cli cli = { 0 };
+	int rc = -1;
+
+	cli->tls = (struct dtss_tls_config){ 0 };
+	if (start_scheduler(cli, h) == 0 && wait_until(cli, h, NULL, 0) == 0 && use_scheduler(cli, h) == 0)
+		rc = grow_keep_work(cli);
+	if (service_end(&h->scheduler, "waiting for dtssd to stop") != 0)
+		rc = -1;
+	h->scheduler.child = 0;
+	return rc;
+}
+
+/* The cluster's configuration file replaces the scheduler's saved options. */
+static void keep_agent_options(struct cli *cli, const struct profile *profile)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < cli->up_count; i++)
+		if (cli->up[i].flags & UP_AGENT)
+			cli->up[count++] = cli->up[i];
+		else if (strcmp(cli->up[i].option, "--config") == 0)
+			say("the cluster does not read %s; copy its settings into %s", cli->up[i].value,
+			    profile->paths[PROFILE_CONFIG]);
+	cli->up_count = count;
+}
+
+/* The cluster works without the agent, so only a failure of the scheduler is an error. */
+static int start_with_agent(struct cli *cli, struct home *h, const struct profile *profile)
+{
+	char about[SENTENCE_MAX];
+
+	memcpy(h->cluster, profile->dir, sizeof h->cluster);
+	keep_agent_options(cli, profile);
+	h->has_units = units_installed(h) && units_available();
+	if (start_scheduler(cli, h) != 0 || wait_until(cli, h, NULL, 0) != 0 || chosen_write(cli, h) != 0)
+		return -1;
+	if (use_scheduler(cli, h) != 0 || bring_agent(cli, h, about) != 0)
+		say("this machine's agent is not running; fix the cause, and run dtss up");
+	else
+		say("%s stays; its tasks run as you and can read the admin token, so create other people's tokens with --user",
+		    about);
+	return 0;
+}
+
+static int start_cluster(struct cli *cli, struct home *h, const struct profile *profile)
+{
+	const int keeps_agent = h->cluster[0] ? 1 : chosen_exist(h) ? prepare_growth(cli, h) : 0;
+
+	if (keeps_agent != 0)
+		return keeps_agent > 0 ? start_with_agent(cli, h, profile) : -1;
+	return start_configured(h, profile->dir) == 0 ? wait_until(cli, h, NULL, 0) : -1;
+}
+
+int up_start_cluster(struct cli *cli, const struct profile *profile)
+{
+	char running[SERVICE_ARGS_MAX], *saved = NULL;
 	struct home home;
 	int rc = -1;
 
 	if (home_open(&home) != 0)
 		return -1;
-	(void)add(args, add(args, 1, "--config", config), "--log-file", home.scheduler.log);
-	if (service_pid(&home.scheduler) == 0)
-		rc = service_start(&home.scheduler, args);
-	else
+	if (service_pid(&home.scheduler) != 0)
 		say("dtssd is already running%s; run dtss down first",
-		    service_option(&home.scheduler, "--config", config, running) ? "" : " without this configuration");
-	if (rc == 0 && (rc = wait_until(&cli, &home, NULL, 0)) == 0)
-		output_printf(stdout, "scheduler at %s; state and logs in %s; stop it with dtss down\n", cli.own_url,
+		    service_option(&home.scheduler, "--config", profile->paths[PROFILE_CONFIG], running) ?
+			    "" :
+			    " without this configuration");
+	else if (chosen_read(cli, &home, &saved) == 0 && (rc = start_cluster(cli, &home, profile)) == 0)
+		output_printf(stdout, "scheduler at %s; state and logs in %s; stop it with dtss down\n", cli->own_url,
 			      home.dir);
+	free(saved);
 	home_close(&home);
 	return rc;
 }

@@ -67,12 +67,15 @@ export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache DTSS_PATH=jobs.db
 
 CLUSTER = [
     Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation; cp .config/dtss/ca.pem ."),
-    Step("dtss run -- whoami", when="dtss workers | grep -q online"),
+    Step("dtss run --on node1", when="dtss workers | grep -q ^node1.online"),
     Step("dtss run --mem 100G", status=125),
     Step("dtss drain", then="dtss workers --json | grep -c 'ECC errors'", prints="1\n"),
-    Step("dtss uncordon", then="dtss run -- true; DTSS_TOKEN=$(cat bob.token) dtss ls"),
+    Step("dtss uncordon", then="dtss run --on node1 -- true; DTSS_TOKEN=$(cat bob.token) dtss ls"),
     Step("dtss ls", status=1),
 ]
+# Control groups are not available everywhere; the agent's own tests cover --enforce.
+JOIN = {"'https://sched.example.org:8443#dtss_...'": '"$(cat invitation)"',
+        "--enforce": "--name node1 --work-dir $PWD/node1"}
 
 STANDBYS = "[ $(dtss cluster status | grep -cw standby) = 2 ]"
 PRODUCTION = [
@@ -101,12 +104,16 @@ def available(present: object, what: str) -> bool:
     return bool(present)
 
 
+def other_hours() -> dict[str, str]:
+    """A real run would shift the task IDs, so move the schedules by 12 hours if they are near."""
+    shifted = {"30 2 *": "30 14 *", "02:30": "14:30", "0 3 ": "0 15 ", "03:00": "15:00"}
+    return shifted if time.gmtime().tm_hour in (2, 3) else {}
+
+
 def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: str = ":") -> None:
     address = "127.0.0.1:" + free_ports(8080)["8080"]
     local = {"--slots 2": f"--slots 2 --listen {address}", "127.0.0.1:8080": address,
-             "/usr/local/share/gocode/src/dtss": f"{SOURCE}/examples/go"}
-    if time.gmtime().tm_hour in (2, 3):  # A real run would shift the task IDs, so move the schedules by 12 hours.
-        local.update({"30 2 *": "30 14 *", "02:30": "14:30", "0 3 ": "0 15 ", "03:00": "15:00"})
+             "/usr/local/share/gocode/src/dtss": f"{SOURCE}/examples/go", **other_hours()}
     with Terminal() as terminal:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state")
         terminal.expect(mock_systemd.install())
@@ -117,22 +124,26 @@ def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: st
         terminal.expect(after)
 
 
-def cluster() -> None:
-    """The scheduler listens on all addresses, so this runs in namespaces with only loopback and their own users."""
-    unshare = ["unshare", "--net", "--mount"]
+def isolate(hosts: str) -> bool:
+    """A cluster's scheduler listens on all addresses, so restart in namespaces without a network and with other users."""
+    unshare = ["unshare", "--net", "--mount", "--uts"]
     if sys.argv[-1] != "isolated":
         if available(subprocess.run([*unshare, "true"], capture_output=True).returncode == 0, "root"):
             os.execvp("unshare", [*unshare, sys.executable, "-B", *sys.argv, "isolated"])
-        return
+        return False
     os.chmod(".", 0o755)
-    Path("hosts").write_text("127.0.0.1 localhost sched.example.org\n")
+    Path("hosts").write_text(hosts)
     Path("passwd").write_text(Path("/etc/passwd").read_text() + "".join(
         f"{name}:x:{uid}:65534::/:/bin/sh\n" for uid, name in enumerate(("ann", "bob", "cho"), 61001)))
-    # Control groups are not available everywhere; the agent's own tests cover --enforce.
-    local = {"'https://sched.example.org:8443#dtss_...'": '"$(cat invitation)"',
-             "--enforce": "--name node1 --work-dir $PWD/node1"}
+    subprocess.run("ip link set lo up && mount --bind hosts /etc/hosts && mount --bind passwd /etc/passwd",
+                   shell=True, check=True)
+    return True
+
+
+def cluster() -> None:
+    if not isolate("127.0.0.1 localhost sched.example.org\n"):
+        return
     with Terminal() as sched, Terminal() as node1, Terminal() as ann:
-        sched.expect("ip link set lo up && mount --bind hosts /etc/hosts && mount --bind passwd /etc/passwd")
         # Tasks of other users find dtss only in the system's default PATH.
         sched.expect('mount -t tmpfs tmpfs /usr/local/sbin && install "$DTSS_BUILD/dtss" /usr/local/sbin')
         sched.expect("export XDG_CONFIG_HOME=$HOME/.config XDG_STATE_HOME=$HOME/.local/state")
@@ -141,7 +152,7 @@ def cluster() -> None:
         # tests/containers runs the section on containers.
         omit = ("Container jobs",) + (() if available(shutil.which("grpcurl"), "grpcurl") else ("Submit over gRPC",))
         try:
-            Reader({"sched": sched, "node1": node1, "ann": ann}, CLUSTER, local, UPDATE).follow("cluster", omit)
+            Reader({"sched": sched, "node1": node1, "ann": ann}, CLUSTER, JOIN, UPDATE).follow("cluster", omit)
             node1.expect("kill $! && wait")
         finally:
             subprocess.run([BUILD / "dtss", "down"], capture_output=True,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 
@@ -71,6 +72,56 @@ def foreign_units(t: Terminal) -> None:
             same(unit.read_text(), text)
     t.expect(f"{ACTIVE} && dtss down && touch mock/absent")
     has(t.expect("dtss up").err, "outside their units")
+
+
+def failed_install(t: Terminal) -> None:
+    address = t.expect(UP).out
+    for broken in "enable|disable", "restart dtss-up-scheduler", "restart dtss-up-agent":
+        Path("mock/broken").write_text(broken)
+        t.expect("dtss up --install", status=1)
+        same(list(UNITS.rglob("dtss*")), [])
+        t.expect("dtss run -- true && dtss up", address)
+    t.expect("rm mock/broken && dtss up --install")
+    before = {path: path.read_text() for path in UNITS.rglob("dtss*")}
+    Path("mock/broken").write_text("enable")
+    t.expect("DOCKER_HOST=unix://$HOME/engine dtss up --install", status=1)
+    same({path: path.read_text() for path in UNITS.rglob("dtss*")}, before)
+    t.expect(f"{ACTIVE} && dtss up", address)
+
+
+BOOT = """await() { until eval "$1"; do sleep 0.02; done; }
+ip link set lo up && cat /proc/sys/kernel/random/uuid >boot && mount --bind boot /proc/sys/kernel/random/boot_id
+dtssd 2>>dtssd.log >/dev/null &
+await 'dtss ls >/dev/null 2>&1'
+dtss-agent --allow-root --slots 2 --grace 600 2>agent.log &
+await 'grep -qs "registered with" agent.log' && dtss run -- true
+eval "$1"
+"""
+STUBBORN = "trap 'echo >>signals' TERM; echo >>starts; while :; do sleep 0.02; done"
+
+
+def short_shutdown(t: Terminal) -> None:
+    """Each boot has its own ID and process namespace, whose end kills the agent while it still waits for its task."""
+    unshare = "unshare --net --pid --fork --kill-child --mount-proc"
+    if not available(subprocess.run(f"{unshare} true", shell=True, capture_output=True).returncode == 0, "root"):
+        return
+
+    def boot(script: str) -> str:
+        Path("script").write_text(script)
+        t.expect(f"rm -f agent.log && {unshare} sh boot.sh '. ./script'")
+        return Path("agent.log").read_text()
+
+    Path("boot.sh").write_text(BOOT)
+    Path("stubborn").write_text(STUBBORN)
+    t.expect("touch starts signals")
+    boot("dtss submit --hold -- sh stubborn && kill $! && wait $!")
+    for count, signals in enumerate(["URG TERM", "TERM URG", "URG TERM"], 1):
+        log = boot(f"""dtss release 2; await '[ $(wc -l <starts) = {count} ]'
+            for name in {signals}; do kill -s $name $!; done; await '[ $(wc -l <signals) = {count} ]'""")
+        assert "name conflict" not in log, log
+    assert "name conflict" not in boot("await '[ $(wc -l <starts) = 4 ]'; dtss show --json 2 >task.json")
+    same(Path("task.json").read_text().count("killed while shutting down"), 3)
+    assert "name conflict" in boot(":")  # Without an announced stop, the disk may be a clone of a running machine.
 
 
 def no_systemd(t: Terminal) -> None:

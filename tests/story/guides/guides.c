@@ -25,14 +25,20 @@ START_TEST(a_chapter_works_from_top_to_bottom)
 }
 END_TEST
 
+START_TEST(the_first_chapters_work_as_one_story)
+{
+	run_script("one_story.py", "");
+}
+END_TEST
+
 START_TEST(the_embedding_programs_print_the_documented_output)
 {
 	run_script("embedding.py", "");
 }
 END_TEST
 
-static const char *const situations[] = { "reboot", "already_up",       "foreign_units", "no_systemd",
-					  "habits", "missing_programs", "advice" };
+static const char *const situations[] = { "reboot",           "already_up", "foreign_units",  "no_systemd",    "habits",
+					  "missing_programs", "advice",     "failed_install", "short_shutdown" };
 
 START_TEST(the_everyday_commands_work)
 {
@@ -84,6 +90,7 @@ Suite *suite_story_guides(void)
 	tcase_set_timeout(t, COMPILE_TIMEOUT_S);
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_loop_test(t, a_chapter_works_from_top_to_bottom, 0, sizeof chapters / sizeof *chapters);
+	tcase_add_test(t, the_first_chapters_work_as_one_story);
 	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
 	tcase_add_loop_test(t, the_everyday_commands_work, 0, sizeof situations / sizeof *situations);
 	tcase_add_test(t, the_cron_equivalents_work);

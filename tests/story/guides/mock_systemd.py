@@ -2,6 +2,7 @@
 """A systemctl that runs the user units below $HOME itself, and a loginctl. Their state is in $HOME/mock.
 
 "systemctl --user start default.target" stands for a boot. While mock/absent exists, there is no service manager.
+Commands that match the regular expression in mock/broken fail.
 """
 from __future__ import annotations
 
@@ -63,6 +64,9 @@ def systemctl(scope: str, operation: str, *words: str) -> None:
     assert operation in ("show", "daemon-reload", "is-active", "start", "stop", "restart", "enable", "disable")
     if (Path.home() / "mock/absent").exists():
         sys.exit("Failed to connect to bus")
+    broken = Path.home() / "mock/broken"
+    if broken.exists() and re.match(broken.read_text(), " ".join([operation, *words])):
+        sys.exit(f"Failed to {operation} unit")
     if words == ("default.target",):
         words = tuple(os.listdir(Path.home() / ".config/systemd/user/default.target.wants"))
     for unit in (Unit(word) for word in words if word[0] != "-"):

@@ -85,6 +85,7 @@ class Reader:
     steps: list[Step]                                    # in the order of the page
     local: dict[str, str] = field(default_factory=dict)  # text of the page, and its replacement in this test
     update: bool = False                                 # rewrite output that differs, instead of failing
+    is_fresh: bool = True                                # False: task IDs and lists differ, so output is not compared
 
     def follow(self, chapter: str, omit: tuple[str, ...] = ()) -> None:
         """Run all sections, except those with the headings in omit."""
@@ -119,7 +120,7 @@ class Reader:
         screen = re.sub(rf"\b{re.escape(socket.gethostname())}\b", "laptop", screen.replace(os.getcwd(), "/home/you"))
         require(status == step.status, f"{command}\nexited with status {status}:\n{screen}")
         require(step.warns or "warning" not in screen.lower(), f"{command}\n{screen}")
-        if not matches(shown, screen):
+        if self.is_fresh and not matches(shown, screen):
             require(self.update, f"{command}\nthe page shows:\n{shown}but it printed:\n{screen}"
                                  "To accept the new output, run this test with DTSS_UPDATE_GUIDE=1.")
             shown = screen.expandtabs()
