@@ -12,6 +12,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/files/files.h"
 #include "dtss/help.h"
+#include "dtss/interrupt.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
@@ -299,6 +300,7 @@ static int finish(struct cli *cli, int status)
 		curl_slist_free_all(cli->headers[i]);
 	near_close(&cli->near);
 	curl_global_cleanup();
+	interrupt_finish();
 	return (lost || missing[0]) && status == CLI_OK ? CLI_FAILED : status;
 }
 
@@ -322,6 +324,7 @@ int main(int argc, char **argv)
 		say("out of memory");
 		return CLI_FAILED;
 	}
+	interrupt_init();
 	log_open("dtss", LOG_TEXT, LOG_WARNING);
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/interrupt.h"
 #include "dtss/output/live.h"
 #include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/indices.h"
@@ -28,8 +29,14 @@ static volatile sig_atomic_t interrupted;
 
 static void interrupt(int number)
 {
+	static uint64_t first_ms;
+
+	if (number != interrupted)
+		first_ms = clock_ms();
 	interrupted = number;
-	(void)signal(number, number == SIGPIPE ? SIG_IGN : SIG_DFL);
+	interrupt_note(number);
+	if (number != SIGPIPE && clock_ms() - first_ms >= INTERRUPT_REPEAT_MS && signal(number, SIG_DFL) != SIG_ERR)
+		(void)raise(number);
 }
 
 /* Returns 0, or -1 after printing an error. */

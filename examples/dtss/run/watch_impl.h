@@ -42,6 +42,8 @@ struct watch {
 	int signals;            /* a signalfd, or -1 */
 	int cancel;             /* to be asked for */
 	int leaving;            /* a signal came */
+	uint32_t signal;        /* the first one, or 0 */
+	uint64_t signal_ms;     /* when it came */
 	int deaf;               /* nobody reads any more what it writes: this ends as by SIGPIPE */
 	int deadlock;           /* The task is being cancelled, because the wait for it could never end. */
 	uint64_t look_ms;       /* when to look at the task, while leaving */

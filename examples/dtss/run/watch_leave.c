@@ -3,6 +3,7 @@
 
 #include <sys/signalfd.h>
 #include <unistd.h>
+#include "dtss/interrupt.h"
 
 /* 1: the scheduler may have heard of the task, though it has not said so. */
 static int watch_was_sent(const struct watch *w)
@@ -39,16 +40,27 @@ void watch_cancel(struct watch *w)
 		w->cancel = 1;
 }
 
+/* Returns 1 if the signal only repeats the first one, and exiting would lose a cancellation that is under way. */
+static int watch_is_repeated(const struct watch *w, uint32_t number)
+{
+	return number == w->signal && w->cancel && !w->again.pause_ms &&
+	       watch_ms() - w->signal_ms < INTERRUPT_REPEAT_MS;
+}
+
 void watch_signals(struct watch *w)
 {
 	struct signalfd_siginfo info;
 
 	if (w->signals < 0 || read(w->signals, &info, sizeof info) != sizeof info)
 		return;
+	interrupt_note((int)info.ssi_signo);
 	if (w->leaving) {
-		watch_part(w);
+		if (!watch_is_repeated(w, info.ssi_signo))
+			watch_part(w);
 		return;
 	}
+	w->signal = info.ssi_signo;
+	w->signal_ms = watch_ms();
 	watch_cancel(w);
 	if (w->over)
 		return;

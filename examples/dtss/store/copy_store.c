@@ -3,6 +3,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include "dtss/interrupt.h"
 
 #define OPERATION_TIMEOUT_S 300
 #define POLL_MS 100
@@ -12,6 +13,7 @@ static volatile sig_atomic_t interrupted;
 static void on_signal(int number)
 {
 	interrupted = number;
+	interrupt_note(number);
 }
 
 void copy_catch_signals(void)

@@ -95,11 +95,16 @@ static int make_root(char root[PATH_LEN_MAX])
 
 static void remove_root(char *root)
 {
+	sigset_t set, before;
+
 	if (!root[0])
 		return;
-	(void)signal(SIGINT, SIG_IGN); /* who is impatient presses twice */
+	/* Ctrl-C must not stop rm, which inherits the mask. It takes effect afterwards. */
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	(void)sigprocmask(SIG_BLOCK, &set, &before);
 	(void)run_program((char *[]){ "rm", "-rf", root, NULL }, NULL);
-	stage_signals();
+	(void)sigprocmask(SIG_SETMASK, &before, NULL);
 }
 
 /* The end of what the tasks have written. */

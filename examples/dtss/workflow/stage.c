@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/group_outcome.h"
+#include "dtss/interrupt.h"
 
 /* Ctrl-C ends all processes, and takes the copies away. */
 static volatile sig_atomic_t stopped;
@@ -18,6 +19,7 @@ static volatile sig_atomic_t stopped;
 static void on_signal(int number)
 {
 	stopped = number;
+	interrupt_note(number);
 }
 
 void stage_signals(void)

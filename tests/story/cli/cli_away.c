@@ -45,7 +45,8 @@ START_TEST(the_second_signal_leaves_a_task_that_cannot_be_cancelled)
 	interrupt();
 	cli_says(&run, 1, "the scheduler is unavailable; waiting to cancel task 1 (press Ctrl-C again to exit");
 	interrupt();
-	ends_with(125, "dtss: task 1 may still be running; run dtss cancel 1 when the scheduler is available\n");
+	ends_with(128 + SIGINT,
+		  "dtss: task 1 may still be running; run dtss cancel 1 when the scheduler is available\n");
 }
 END_TEST
 
@@ -58,7 +59,7 @@ START_TEST(the_first_signal_cancels_when_the_scheduler_is_back)
 	interrupt();
 	cli_says(&run, 1, "is unavailable; waiting to cancel task");
 	cluster_scheduler_start(&c);
-	ends_with(125, "dtss: task 1: cancelled\n");
+	ends_with(128 + SIGINT, "dtss: task 1: cancelled\n");
 }
 END_TEST
 
@@ -74,7 +75,7 @@ START_TEST(who_leaves_before_an_answer_is_told_what_may_be)
 	ck_assert_int_eq(read(client, &byte, 1), 1);
 	ck_assert_int_eq(kill(run.pid, SIGTERM), 0);
 	interrupt();
-	ends_with(125,
+	ends_with(128 + SIGINT,
 		  "dtss: the scheduler did not confirm the submission; use dtss ls to check whether the task exists\n");
 	close(client);
 	close(silent);
@@ -112,7 +113,7 @@ START_TEST(the_first_signal_leaves_when_nothing_was_submitted)
 	cli_start(&c, &run, "--url", url, "run", "true", NULL);
 	until_it_blocks_signals(run.pid);
 	interrupt();
-	ends_with(125, "dtss: nothing was submitted\n");
+	ends_with(128 + SIGINT, "dtss: nothing was submitted\n");
 	close(first);
 	close(full);
 }

@@ -105,7 +105,7 @@ START_TEST(while_it_waits_it_says_why_once)
 	cli_says(&run, 1, "waiting: no worker has tag \"gpuu\" (did you mean \"gpu\"?)\n");
 	ck_assert_int_eq(kill(run.pid, SIGINT), 0);
 	cli_end(&c, &run);
-	ck_assert_int_eq(run.status, 125);
+	ck_assert_int_eq(run.status, 128 + SIGINT);
 	ck_assert_int_eq(cli_count(run.err, "waiting:"), 1);
 	ck_assert_str_eq(run.out, "");
 	task = cluster_until(&c, 1, "cancelled");
@@ -140,7 +140,7 @@ START_TEST(a_signal_cancels_and_a_second_one_leaves)
 	cli_says(&run, 0, "on\n");
 	ck_assert_int_eq(kill(run.pid, SIGINT), 0);
 	cli_end(&c, &run);
-	ck_assert_int_eq(run.status, 125);
+	ck_assert_int_eq(run.status, 128 + SIGINT);
 	json_decref(cluster_until(&c, 1, "cancelled"));
 	cluster_no_strays(&c);
 	cli_start(&c, &run, "run", "--tag", "nobody", "true", NULL);
@@ -150,7 +150,7 @@ START_TEST(a_signal_cancels_and_a_second_one_leaves)
 	ck_assert_int_eq(kill(run.pid, SIGTERM), 0);
 	ck_assert_int_eq(kill(run.pid, SIGINT), 0);
 	cli_end(&c, &run);
-	ck_assert_int_eq(run.status, 125);
+	ck_assert_int_eq(run.status, 128 + SIGINT);
 }
 END_TEST
 

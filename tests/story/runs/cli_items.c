@@ -112,7 +112,7 @@ START_TEST(a_signal_cancels_the_array)
 	cli_says(&run, 0, "done");
 	ck_assert_int_eq(kill(run.pid, SIGINT), 0);
 	cli_end(&c, &run);
-	ck_assert_int_eq(run.status, 125);
+	ck_assert_int_eq(run.status, 128 + SIGINT);
 	expect("dtss wait 1; dtss ls --columns state", "cancelled\n");
 }
 END_TEST
