@@ -26,13 +26,36 @@ static int has_input(void)
 	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
 }
 
+/* A shell without arguments needs a script as its input. */
+static int is_bare_shell(const json_t *task)
+{
+	const json_t *argv = json_object_get(task, "argv");
+
+	return json_array_size(argv) == 1 && (json_lists(task, "argv", "sh") || json_lists(task, "argv", "bash"));
+}
+
+/* Returns 1 if the input probably belongs to a surrounding script or loop: a partly read file, or the parent's own pipe. */
+static int belongs_to_caller(const json_t *task)
+{
+	const off_t offset = lseek(STDIN_FILENO, 0, SEEK_CUR);
+	struct stat own, parent;
+	char path[32];
+
+	if (offset >= 0)
+		return offset > 0;
+	if (is_bare_shell(task)) /* dash makes a here-document its own input too. */
+		return 0;
+	snprintf(path, sizeof path, "/proc/%d/fd/0", (int)getppid());
+	if (stat(path, &parent) != 0)
+		return errno == EACCES; /* The parent is a program such as sudo, which passes on its input. */
+	return fstat(STDIN_FILENO, &own) == 0 && own.st_dev == parent.st_dev && own.st_ino == parent.st_ino;
+}
+
 int input_warn_ignored(const json_t *task)
 {
 	int unread = 0;
 
-	/* A file that has been read in part belongs to a surrounding script or loop. */
-	if (!has_input() || lseek(STDIN_FILENO, 0, SEEK_CUR) > 0 || ioctl(STDIN_FILENO, FIONREAD, &unread) != 0 ||
-	    unread == 0)
+	if (!has_input() || ioctl(STDIN_FILENO, FIONREAD, &unread) != 0 || unread == 0 || belongs_to_caller(task))
 		return 0;
 	return warn_request(task, DTSS_WARNING_IGNORED_INPUT,
 			    "standard input is not passed to the task; %s, or add </dev/null to silence this warning",
