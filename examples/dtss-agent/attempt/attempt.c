@@ -305,20 +305,16 @@ static int attempt_lingers(const struct attempts *all, struct attempt *a, uint64
 static int attempt_settles(const struct attempts *all, struct attempt *a, uint64_t now_ns, int *ret_living)
 {
 	const uint64_t end_ns = a->clearing_ns + INIT_SETTLE_MS * NS_PER_MS;
-	int in_session, detached;
+	struct kin_left left;
 
-	*ret_living = kin_count(&a->kin, attempt_scope(all, a), &in_session, &detached);
-	if (in_session > 0 && now_ns < end_ns && a->stop < 2) {
+	*ret_living = kin_count(&a->kin, attempt_scope(all, a), &left);
+	if (left.in_session + left.daemons > 0 && now_ns < end_ns && a->stop < 2) {
 		a->look_ns = now_ns + (now_ns - a->clearing_ns) / 4 + KILL_AGAIN_MS * NS_PER_MS;
 		return 1;
 	}
 	a->is_settling = 0;
-	attempt_warn_of_kills(a, in_session);
-	/* A daemon, such as the control master of ssh, is usually idle, so it must not fail a strict task. */
-	if (detached > 0 && !(a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES)))
-		attempt_note(
-			all, a,
-			"killing the daemons that the command has left; if their work must finish, run them in the foreground");
+	attempt_warn_of_daemons(all, a, &left);
+	attempt_warn_of_kills(a, left.in_session);
 	/* Safe to kill: the number is not reused while the attempt's session has a process, nor has another process taken it. */
 	if (*ret_living != 0 && kin_start_of(a->kin.pid) == 0)
 		(void)kill(-a->kin.pid, SIGKILL);

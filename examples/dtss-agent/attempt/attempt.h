@@ -171,6 +171,8 @@ void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec 
 void attempt_warn_of_results(const struct attempts *all, struct attempt *a);
 /* Notes that so many processes, which may be 0, are killed after the command's success. */
 void attempt_warn_of_kills(struct attempt *a, int count);
+/* Warns if daemons are among the processes that are about to be killed. Its warning replaces that of a later call of the above. */
+void attempt_warn_of_daemons(const struct attempts *all, struct attempt *a, const struct kin_left *left);
 /* Adds the warnings that apply to the final outcome, which then points into the attempt. */
 void attempt_warn_of_end(struct attempt *a, struct dtss_typed_outcome *outcome);
 /* attempt_end.c: tells the engine how it ended. */

@@ -85,6 +85,22 @@ void attempt_warn_of_kills(struct attempt *a, int count)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_KILLED_PROCESSES, text);
 }
 
+/* A stored warning would fail a strict task that earlier releases ran, so such a task gets a line in its stderr instead. */
+void attempt_warn_of_daemons(const struct attempts *all, struct attempt *a, const struct kin_left *left)
+{
+	char text[48];
+
+	if (left->daemons == 0 || a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES))
+		return;
+	snprintf(text, sizeof text, "%d (daemon %s)", left->in_session + left->daemons, left->daemon);
+	if (!a->warnings.is_strict)
+		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_KILLED_PROCESSES, text);
+	else
+		attempt_note(all, a,
+			     "warning: killing the daemons that the command has left; "
+			     "start a service with systemctl or systemd-run, so that it outlives the task");
+}
+
 /* A trace of the shell, a progress meter and an announcement such as "checking..." are not errors. */
 static int is_progress(const char *line)
 {

@@ -28,6 +28,7 @@ struct proc {
 	char member;
 	char is_sleep; /* it runs sleep(1) */
 	char handles_sigterm;
+	char name[16];
 };
 
 struct proc_table {
@@ -90,6 +91,7 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 				   (field[STAT_BLOCKED] & sigterm ? KIN_BLOCKS : 0) |
 				   (field[STAT_CAUGHT] & sigterm ? KIN_CATCHES : 0),
 	};
+	snprintf(ret_proc->name, sizeof ret_proc->name, "%.15s", open_paren + 1);
 	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0)
 		ret_proc->agent = 1;
 	else if (strcmp(open_paren + 1, KIN_GUARD_NAME) == 0)
@@ -306,7 +308,25 @@ static void kin_send(const struct proc *proc, int signal_number)
 	close(fd);
 }
 
-static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, int *in_session, int *detached)
+/* Ordinary commands start these daemons on demand, and lose no work when they are killed. p may be NULL. */
+static int proc_is_helper(const struct proc *p)
+{
+	static const char *const names[] = { "ssh",     "ssh-agent",       "gpg-agent",   "dirmngr",
+					     "keyboxd", "scdaemon",        "dbus-daemon", "dbus-launch",
+					     "git",     "git-credential-", "sccache" };
+
+	for (size_t i = 0; p && i < sizeof names / sizeof names[0]; i++)
+		if (strcmp(p->name, names[i]) == 0)
+			return 1;
+	return 0;
+}
+
+static int proc_is_daemon(const struct proc_table *t, const struct kin *kin, const struct proc *p)
+{
+	return p->session != kin->pid && !p->is_sleep && !proc_is_helper(p) && !proc_is_helper(proc_find(t, p->parent));
+}
+
+static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, struct kin_left *left)
 {
 	struct proc_table t = { 0 };
 	int living = 0, has_work = 0;
@@ -320,13 +340,14 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 		if (!t.rows[i].member || t.rows[i].dead)
 			continue;
 		living++;
-		*in_session += t.rows[i].session == kin->pid;
+		left->in_session += t.rows[i].session == kin->pid;
 		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep;
-		*detached += t.rows[i].session != kin->pid && !t.rows[i].is_sleep;
+		if (proc_is_daemon(&t, kin, &t.rows[i]) && left->daemons++ == 0)
+			memcpy(left->daemon, t.rows[i].name, sizeof left->daemon);
 		if (signal_number)
 			kin_send(&t.rows[i], signal_number);
 	}
-	*in_session = has_work ? *in_session : 0;
+	left->in_session = has_work ? left->in_session : 0;
 	if (living == 0 && !kin->cgroup[0] && (kin_has_newcomer(&t, kin, scope) || t.unsure))
 		living = KIN_UNSURE;
 	free(t.rows);
@@ -335,13 +356,13 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number)
 {
-	return kin_search(kin, scope, signal_number, &(int){ 0 }, &(int){ 0 });
+	return kin_search(kin, scope, signal_number, &(struct kin_left){ 0 });
 }
 
-int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session, int *ret_detached)
+int kin_count(const struct kin *kin, enum kin_scope scope, struct kin_left *ret_left)
 {
-	*ret_in_session = *ret_detached = 0;
-	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_in_session, ret_detached);
+	*ret_left = (struct kin_left){ 0 };
+	return cgroup_empty(kin->cgroup) ? 0 : kin_search(kin, scope, 0, ret_left);
 }
 
 /* Process 1 of a PID namespace finishes exiting only after all other processes in the namespace have. */

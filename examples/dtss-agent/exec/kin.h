@@ -42,11 +42,14 @@ enum kin_scope {
  * unreadable.
  */
 int kin_signal(const struct kin *kin, enum kin_scope scope, int signal_number);
-/*
- * Returns like kin_signal(), and counts those processes that have not left the attempt's session, as a daemon does. The count is
- * 0 if they all run sleep(1), which a stopped heartbeat loop leaves behind. *ret_detached counts the others, except sleep(1).
- */
-int kin_count(const struct kin *kin, enum kin_scope scope, int *ret_in_session, int *ret_detached);
+/* The processes that outlive a command. Neither count is raised by sleep(1) alone, which a stopped heartbeat loop leaves behind. */
+struct kin_left {
+	int in_session;
+	int daemons;     /* They have left the attempt's session. Known helpers, such as ssh-agent, do not count. */
+	char daemon[16]; /* the name of the first one */
+};
+/* Returns like kin_signal(), and describes the processes in *ret_left. */
+int kin_count(const struct kin *kin, enum kin_scope scope, struct kin_left *ret_left);
 /*
  * Kills the processes that it finds. Call it again until it returns 0, passing the time since the first call: after
  * KILL_UNSURE_MS, an inconclusive search counts as an empty one.

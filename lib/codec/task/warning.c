@@ -61,6 +61,9 @@ static const struct warning_wording {
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
 };
 
+#define WARNING_DAEMON_TEXT                                                                                            \
+	"exited before @ of its processes, which were killed; start a service with systemctl or systemd-run, so that it outlives the task, or use --allow killed_processes"
+
 uint64_t dtss_warning_bit(uint32_t reason)
 {
 	return reason - DTSS_WARNING_FIRST < 64 ? DTSS_WARNING_BIT(reason) & WARNINGS_KNOWN : 0;
@@ -105,6 +108,8 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 					    const char *argument)
 {
 	const struct warning_wording wording = warning_wording(reason);
+	/* The argument of killed_processes is a count, followed by a name in parentheses if there was a daemon. */
+	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument != NULL && strchr(argument, '(');
 	struct dtss_warning w = { reason, attempt ? DTSS_SUBJECT_ATTEMPT : DTSS_SUBJECT_TASK, attempt, 0, 1, "" };
 	struct sentence out = { w.message, DTSS_WARNING_LEN_MAX };
 	const int is_index = task->spec->array_of != 0 && task->spec->array != NULL;
@@ -118,7 +123,7 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	sentence_add(&out, is_index ? "[" : "");
 	sentence_add(&out, is_index ? task->spec->array : "");
 	sentence_add(&out, is_index ? "] " : " ");
-	for (const char *at = wording.text; (one[0] = *at) != '\0'; at++) {
+	for (const char *at = has_daemon ? WARNING_DAEMON_TEXT : wording.text; (one[0] = *at) != '\0'; at++) {
 		if (*at == '^')
 			warning_advise_artifacts(&out, argument);
 		else
