@@ -74,6 +74,7 @@ const char *each_misread_file(char **words, int count)
 
 static void read_input(void)
 {
+	const char *separator;
 	char *text, *line;
 	size_t len;
 
@@ -83,7 +84,8 @@ static void read_input(void)
 	if (strlen(text) != len)
 		snprintf(items.problem.sentence, sizeof items.problem.sentence,
 			 "standard input has a NUL byte; expected one item per line, in UTF-8");
-	for (char *rest = text + (strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0); (line = strsep(&rest, "\n"));) {
+	separator = strchr(text, '\n') ? "\n" : "\r";
+	for (char *rest = text + (strncmp(text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0); (line = strsep(&rest, separator));) {
 		len = strlen(line);
 		if (len > 0 && line[len - 1] == '\r')
 			line[len - 1] = '\0';
@@ -172,6 +174,40 @@ static int check_items(const json_t *task)
 	return -is_refused;
 }
 
+/* Finds a placeholder in SQL, which has a space unlike most file names, and in python -c after a program such as uv. */
+static int has_item_in_other_code(const json_t *argv)
+{
+	int in_sql = 0, in_python = 0, follows_c = 0;
+	json_t *value;
+	size_t i;
+
+	json_array_foreach (argv, i, value) {
+		const char *word = json_string_value(value), *name = basename(word);
+
+		if (has_placeholder(word) && (follows_c || (in_sql && strchr(word, ' '))))
+			return 1;
+		follows_c = in_python && word[0] == '-' && word[1] != '-' && word[strlen(word) - 1] == 'c';
+		in_python = strncmp(name, "python", strlen("python")) == 0 || (in_python && word[0] == '-');
+		in_sql |= strcmp(name, "sqlite3") == 0 || strcmp(name, "duckdb") == 0;
+	}
+	return 0;
+}
+
+/* Applies the scheduler's rule for code to programs that it does not know. Its own list is fixed, so that stored tasks stay valid. */
+static int check_other_code(json_t *task)
+{
+	json_t *probe;
+	int rc;
+
+	if (!has_item_in_other_code(json_object_get(task, "argv")))
+		return 0;
+	probe = json_pack("{s:[s,s,s], s:O, s:O}", "argv", "python", "-c", "{}", "array",
+			  json_object_get(task, "array"), "items", json_object_get(task, "items"));
+	rc = probe ? check_items(probe) : out_of_memory();
+	json_decref(probe);
+	return rc;
+}
+
 int each_complete(json_t *task)
 {
 	json_t *argv = json_object_get(task, "argv"), *value;
@@ -193,5 +229,5 @@ int each_complete(json_t *task)
 	if (!uses_item && ((ends_with_script(task) && json_array_append_new(argv, json_string("sh")) != 0) ||
 			   json_array_append_new(argv, json_string("{}")) != 0))
 		return out_of_memory();
-	return check_items(task);
+	return check_items(task) != 0 ? -1 : check_other_code(task);
 }

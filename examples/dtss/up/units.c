@@ -131,8 +131,9 @@ static int check_characters(const char *text)
 {
 	uint32_t point;
 
-	for (size_t at = 0, len; (len = utf8_decode(text + at, &point)) > 0; at += len) {
-		if (utf8_unsafe(point) || strchr("\"'\\", text[at])) {
+	for (size_t at = 0, len; text[at]; at += len ? len : 1) {
+		len = utf8_decode(text + at, &point);
+		if ((len > 0 && utf8_unsafe(point)) || strchr("\"'\\", text[at])) {
 			say("--install cannot use %s, which contains a quote, a backslash or an unprintable character",
 			    text);
 			return -1;
