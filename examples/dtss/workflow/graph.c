@@ -91,7 +91,8 @@ static int graph_file(struct cli *cli, const char *path)
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
-	schedule_print_heading(&w, cli->dot ? "//" : "#");
+	if (!cli->json)
+		schedule_print_heading(&w, cli->dot ? "//" : "#");
 	tasks = w.ordered;
 	index = json_object();
 	for (size_t i = 0; i < json_array_size(tasks); i++)
