@@ -274,6 +274,20 @@ static int refuse_value(const struct options *o, const struct option_def *def, c
 	return options_refuse(o->program, "--%s: %s", def->name, refusal);
 }
 
+/* The user may not know that word abbreviates the option, and may expect the meaning that it has in another program. */
+static int refuse_abbreviated(const struct options *o, const struct option_def *def, const char *word,
+			      const char *refusal)
+{
+	char bare[64];
+	const char *advice;
+
+	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(word, "="), word);
+	advice = o->advise && strcmp(bare + strspn(bare, "-"), def->name) != 0 ? o->advise(bare) : NULL;
+	if (!advice)
+		return refuse_value(o, def, refusal);
+	return options_refuse(o->program, "%s is short for --%s: %s (%s)", bare, def->name, refusal, advice);
+}
+
 /* One option that getopt_long found: 0 to go on, or options_parse()'s result. */
 static int apply(const struct options *o, int found, const char *word)
 {
@@ -301,6 +315,8 @@ static int apply(const struct options *o, int found, const char *word)
 	def = &o->defs[found - OPTION_FIRST];
 	refusal =
 		(o->set ? o->set : def->set)(&(struct option_arg){ def, optarg, o->ctx, (char *)o->ctx + def->offset });
+	if (refusal && strncmp(word, "--", 2) == 0)
+		return -1 - refuse_abbreviated(o, def, word, refusal);
 	return refusal ? -1 - refuse_value(o, def, refusal) : 0;
 }
 

@@ -183,7 +183,7 @@ static void step_skip(struct step *step, const char *name, int keep)
 		fwrite(step->message + 1, 1, step->len - 1, stdout);
 	else if (!keep && stdout_is_piped(step))
 		say("warning: step %s was skipped, so the pipe or $(...) that reads its output gets nothing; use --keep, "
-		    "or move the pipe inside the step: dtss step %s -- sh -c 'COMMAND | COMMAND'",
+		    "or move the pipe inside the step: dtss step %s -- bash -eo pipefail -c 'COMMAND | COMMAND'",
 		    name, name);
 }
 

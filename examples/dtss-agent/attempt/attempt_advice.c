@@ -42,6 +42,13 @@ void attempt_note_loose_link(const struct attempts *all, struct attempt *a, cons
 	attempt_note(all, a, text);
 }
 
+/* The list separates names with ", ". Inside a name, that space becomes the wildcard, so that the advice still matches the file. */
+static void protect_commas(char *name)
+{
+	while ((name = strstr(name, ", ")))
+		*++name = '?';
+}
+
 /* Lists as many whole names as fit into the argument of a warning, and counts the other files. */
 static void list_leftovers(const struct attempt *a, const struct leftovers *found, size_t count,
 			   char text[LOG_LINE_MAX])
@@ -51,8 +58,13 @@ static void list_leftovers(const struct attempt *a, const struct leftovers *foun
 				     masked_path(a, found->named[0].path))),
 	       i = 1;
 
-	for (; i < count && i < LEFTOVERS_NAMED && len + strlen(", ***") + strlen(found->named[i].path) <= room; i++)
+	protect_commas(text);
+	for (; i < count && i < LEFTOVERS_NAMED && len + strlen(", ***") + strlen(found->named[i].path) <= room; i++) {
+		char *const name = text + len + strlen(", ");
+
 		len += (size_t)sprintf(text + len, ", %s", masked_path(a, found->named[i].path));
+		protect_commas(name);
+	}
 	if (i < count)
 		sprintf(text + len, ", and %zu more", count - i);
 }

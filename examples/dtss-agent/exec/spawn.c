@@ -17,6 +17,7 @@
 #define ENV_LOGIN 7        /* as of a login */
 
 #define IMAGE_ADVICE " (to run a container, put --image before the image's name)"
+#define SCRIPT_ADVICE " (a script needs a first line such as #!/bin/sh)"
 #define LINE_ADVICE " (no shell is used; run a command line with sh -c)"
 
 /* kin.c finds processes by them. All else a task may say: whoever chooses its program chooses what that loads, too. */
@@ -323,10 +324,11 @@ static void explain_exec(const struct spawn_failure *failure, const struct spawn
 			 char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	char name[SPAWN_NAME_MAX], interpreter[INTERPRETER_MAX], why[INTERPRETER_MAX + 36];
-	const char *advice = failure->err != ENOENT ? "" :
-			     is_line(spawn->argv)   ? LINE_ADVICE :
-			     is_image(spawn)        ? IMAGE_ADVICE :
-						      "";
+	const char *advice = failure->err == ENOEXEC ? SCRIPT_ADVICE :
+			     failure->err != ENOENT  ? "" :
+			     is_line(spawn->argv)    ? LINE_ADVICE :
+			     is_image(spawn)         ? IMAGE_ADVICE :
+						       "";
 
 	(void)utf8_cut(name, sizeof name, spawn->argv[0]);
 	if (!failure->interpreter[0])

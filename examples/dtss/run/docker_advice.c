@@ -19,6 +19,7 @@ static const struct {
 	{ " --restart ", "to repeat a failed task, use --retries" },
 	{ " -p -P --publish --expose ", "publishing ports is not supported; see --network host" },
 	{ " --privileged --cap-add --device --security-opt ", "extra privileges are not supported" },
+	{ " --output ", "the scheduler stores the output; to save it, use dtss logs ID >FILE" },
 	{ " --platform ", "not supported: a container has the platform of its worker; select one with --tag" },
 };
 

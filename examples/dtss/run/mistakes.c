@@ -13,6 +13,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
+#include "dtss/workflow/reader.h"
 
 #define PART_MAX 200
 #define PAST_NS INT64_C(60000000000) /* A time without seconds may mean the current minute. */
@@ -84,6 +85,33 @@ static int is_shell_command(const char *word)
 	snprintf(first, sizeof first, "%.*s", (int)strcspn(word, " "), word);
 	return access(word, F_OK) != 0 && (strpbrk(word, "|&;<>") || strstr(word, " -") || strstr(word, " /") ||
 					   (strchr(word, ' ') && (!strchr(first, '/') || is_file(first, X_OK))));
+}
+
+static int is_variable(const char *word)
+{
+	const size_t len = strspn(word, IDENTIFIER);
+
+	return len > 0 && word[len] == '=' && access(word, F_OK) != 0;
+}
+
+/* The first of the words is NAME=VALUE, as it would be in a shell. */
+static int suggest_env(const struct cli *cli, char **words, int count)
+{
+	json_t *options = json_pack("{s:[]}", "argv");
+	char problem[PART_MAX], fix[PART_MAX] = " ";
+	int at = 0;
+
+	for (; at + 1 < count && is_variable(words[at]); at++) {
+		(void)json_array_append_new(json_object_get(options, "argv"), json_string("--env"));
+		(void)json_array_append_new(json_object_get(options, "argv"), json_string(words[at]));
+	}
+	(void)json_array_append_new(json_object_get(options, "argv"), json_string("--"));
+	at += at + 1 < count && strcmp(words[at], "--") == 0;
+	task_command(options, fix + 1, sizeof fix - 1);
+	json_decref(options);
+	snprintf(problem, sizeof problem, "\"%.64s\" is run as the program, because no shell reads the command",
+		 words[0]);
+	return suggest(cli, DTSS_WARNING_MISPLACED_ARGUMENT, problem, fix, words + at, count - at);
 }
 
 /* In "--timeout 2 h" or "--tag a b -- make", the rest of an option's value is the first word of the command. */
@@ -225,15 +253,18 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	if (is_program && words[0][0] == '-')
 		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 				    "\"%.64s\" is taken as the name of a program; put options before --", words[0]);
+	if (is_program && count > 1 && is_variable(words[0]))
+		return suggest_env(cli, words, count);
 	if (is_program && is_shell_command(words[0]) && json_object_get(cli->given, "each"))
-		return warn_request(cli->task, DTSS_WARNING_SHELL_SYNTAX,
-				    "no shell reads the command, so all of it is taken as the name of a program; "
-				    "use sh -c and write \"$1\" for the item, as in: sh -c 'sort \"$1\" | uniq'");
+		return warn_request(
+			cli->task, DTSS_WARNING_SHELL_SYNTAX,
+			"no shell reads the command, so all of it is taken as the name of a program; "
+			"use a shell and write \"$1\" for the item, as in: bash -eo pipefail -c 'sort \"$1\" | uniq'");
 	if (is_program && is_shell_command(words[0]))
 		return suggest(cli, DTSS_WARNING_SHELL_SYNTAX,
 			       "no shell reads the command, so all of it is taken as "
 			       "the name of a program",
-			       " -- sh -c", words, 1);
+			       strpbrk(words[0], "|;") ? " -- bash -eo pipefail -c" : " -- sh -c", words, 1);
 	if (is_program && is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(words[0], X_OK) && count == 1)
 		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",

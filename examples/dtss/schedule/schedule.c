@@ -21,6 +21,7 @@
 #include "dtss/schedule/directory.h"
 #include "dtss/tasks/view.h"
 #include "dtss/run/needs.h"
+#include "dtss/workflow/reader.h"
 
 /* dtss schedule add, and dtss signal. */
 #define FILE_LEN (sizeof DTSS_SIGNAL_FILE - 1)
@@ -176,6 +177,11 @@ void schedule_told(const struct cli *cli, const json_t *schedule)
 	char words[SENTENCE_MAX], next[32];
 
 	(void)schedule_warn(cli, schedule, 1);
+	/* This check comes after the schedule is stored, because earlier releases accepted such a strict schedule. */
+	if (script_hides_failure(json_object_get(cli->task, "argv")))
+		(void)warn_request(json_object_get(schedule, "task"), DTSS_WARNING_UNCHECKED_COMMAND,
+				   "a pipe or a list has the status of its last command, even if another one fails; "
+				   "run the script with bash -eo pipefail -c");
 	if (cli->json) {
 		print_json(schedule);
 		return;
@@ -238,11 +244,50 @@ int schedule_take_name(struct cli *cli, char **words, int count)
 	return 0;
 }
 
+/* Returns the position of the command in operands such as "NAME --cron @daily COMMAND", or 0 if they have another form. */
+static int command_after_options(const struct cli *cli)
+{
+	static const char *const triggers[] = { "cron", "every", "on-signal", "on-file" };
+	struct option_def defs[COMMAND_OPTIONS_MAX];
+	const size_t count = command_options(cli->command, defs);
+	int at = 1, names_trigger = 0;
+
+	while (at < cli->operand_count && strncmp(cli->operands[at], "--", 2) == 0) {
+		const char *name = cli->operands[at++] + 2;
+
+		for (size_t i = 0; i < LENGTH(triggers); i++)
+			names_trigger |= strncmp(name, triggers[i], strlen(triggers[i])) == 0;
+		for (size_t i = 0; i < count; i++)
+			at += defs[i].value && strcmp(defs[i].name, name) == 0;
+	}
+	return names_trigger && at < cli->operand_count ? at : 0;
+}
+
+static int refuse_without_dashes(const struct cli *cli, int command_at)
+{
+	json_t *line = json_pack("{s:[]}", "argv"), *words = json_object_get(line, "argv");
+	char text[SENTENCE_MAX];
+
+	for (int i = 0; i < cli->operand_count; i++) {
+		if (i == command_at)
+			(void)json_array_append_new(words, json_string("--"));
+		(void)json_array_append_new(words, json_string(cli->operands[i]));
+	}
+	task_command(line, text, sizeof text);
+	json_decref(line);
+	return options_refuse("dtss schedule add",
+			      "without --, the options must come before the command \"%.64s\"; "
+			      "if that is the schedule's name, write: dtss schedule add %s%s",
+			      cli->operands[0], json_object_size(cli->given) > 0 ? "... " : "", text);
+}
+
 static int refuse_without_trigger(const struct cli *cli)
 {
 	static const char expected[] =
 		"expected --cron EXPRESSION, --every DURATION, --on-signal NAME or --on-file PATTERN";
 
+	if (command_after_options(cli) > 0 && !json_object_get(cli->given, "--"))
+		return refuse_without_dashes(cli, command_after_options(cli));
 	if (cli->operand_count <= 1)
 		return options_refuse("dtss schedule add", "%s%s", expected,
 				      cli->file ? ", or \"schedule:\" in the file" : "");
@@ -491,7 +536,8 @@ int command_schedule_add(struct cli *cli)
 	    (schedule_bind(cli->schedule) != 0 || schedule_take_times(cli, cli->schedule) != 0 ||
 	     (!cli->file && input_warn_ignored(cli->task) != 0) || schedule_warn(cli, cli->schedule, 0) != 0))
 		rc = -1;
-	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409)
+	if (rc == 0 && (rc = schedule_put(cli, &call, cli->schedule, 1)) != 0 && call.status == 409 &&
+	    strcmp(task_text(call.json, "field"), "renamed_from") != 0)
 		advise_on_conflict(cli, task_text(cli->schedule, "name"));
 	if (rc == 0)
 		schedule_told(cli, call.json);

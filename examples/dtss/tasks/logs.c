@@ -293,6 +293,19 @@ static int follow(struct cli *cli, struct call *call, json_int_t id)
 	return end ? CLI_OK : CLI_FAILED;
 }
 
+/* Explains the empty output of a command that is still running or was killed. */
+static void hint_buffering(const json_t *task)
+{
+	const json_t *attempts = json_object_get(task, "attempts");
+	const json_t *last = json_array_get(attempts, json_array_size(attempts) - 1);
+	const int is_running = strcmp(task_text(task, "state"), "running") == 0;
+
+	if (json_object_get(task, "argv") && !task_is_sensing(task) && (is_running || task_number(last, "signal") > 0))
+		say("task %lld %s; without a terminal, many programs buffer their output: "
+		    "use python -u, --env PYTHONUNBUFFERED=1 or stdbuf -oL",
+		    (long long)task_number(task, "id"), is_running ? "has no output yet" : "was killed without output");
+}
+
 static int print_log(struct cli *cli, struct call *call, json_int_t id)
 {
 	uint64_t end;
@@ -313,6 +326,8 @@ static int print_log(struct cli *cli, struct call *call, json_int_t id)
 	/* A group includes the indices of its arrays. */
 	if (len == 0 && !(json_object_get(cli->given, "group") && task_is_array(call->json)))
 		tell_elsewhere(call->json);
+	if (len == 0 && cli->operand_count == 1 && !cli->from_stderr && !cli->attempt)
+		hint_buffering(call->json);
 	return CLI_OK;
 }
 

@@ -65,6 +65,8 @@ void habits_check_unscheduled(struct workflow *w);
 
 /* script.c: returns the position of the script in a command such as [sh, -c, SCRIPT], or 0. */
 size_t script_position(const json_t *argv);
+/* Returns 1 if the command is a shell with a script that can succeed although a part of a pipe or a list fails. */
+int script_hides_failure(const json_t *argv);
 /* Returns the words of a command line that has no quotes. */
 json_t *script_words(const char *text, size_t len);
 /* Returns the command that runs a script. shell may be NULL. is_test is 1 for a condition or a sensor. */

@@ -185,10 +185,10 @@ static int has_several_commands(const char *text)
 }
 
 /* Returns 1 if a command that may well fail is followed by | or ;. A script with control structures handles failures itself. */
-static int hides_failure(const char *text)
+static int hides_failure(const char *text, int checks_lists, int checks_pipes)
 {
-	const int checks_lists = sets_errexit(text), checks_pipes = strstr(text, "pipefail") != NULL;
-
+	checks_lists |= sets_errexit(text);
+	checks_pipes |= strstr(text, "pipefail") != NULL;
 	if (strstr(text, "$?") || strstr(text, "<<"))
 		return 0;
 	for (const char *at = text, *end; *(at += strspn(at, BLANKS)); at = end + strspn(end, ";|&")) {
@@ -206,6 +206,18 @@ static int hides_failure(const char *text)
 			return 1;
 	}
 	return 0;
+}
+
+int script_hides_failure(const json_t *argv)
+{
+	const size_t position = script_position(argv);
+	int checks_lists = 0, checks_pipes = 0;
+
+	for (size_t i = 1; i < position; i++) {
+		checks_lists |= has_option(word_at(argv, i), 'e') || strcmp(word_at(argv, i), "errexit") == 0;
+		checks_pipes |= strcmp(word_at(argv, i), "pipefail") == 0;
+	}
+	return position > 0 && hides_failure(word_at(argv, position), checks_lists, checks_pipes);
 }
 
 /* ---- interpreters ---- */
@@ -306,7 +318,7 @@ json_t *script_command(struct workflow *w, const struct node *script, const json
 		workflow_warn(w, script, DTSS_WARNING_UNCHECKED_COMMAND,
 			      "a script with several lines continues after a line fails; start it with \"set -e\", "
 			      "or choose a shell, as in \"shell: bash -euo pipefail\"");
-	else if (checked && !shebang && !shell && !is_test && hides_failure(text))
+	else if (checked && !shebang && !shell && !is_test && hides_failure(text, 0, 0))
 		workflow_warn(
 			w, script, DTSS_WARNING_UNCHECKED_COMMAND,
 			"a pipe or a list has the status of its last command, even if another one fails; write && "

@@ -97,6 +97,8 @@ static void schedule_refused(struct exchange *x, const struct dtss_answer *answe
 		reply_field(x, answer->result, "cron", answer->problem.expected);
 	else if (answer->problem.field && strcmp(answer->problem.field, "slot") == 0)
 		reply_field(x, answer->result, "slot", answer->problem.expected);
+	else if (answer->problem.field && strcmp(answer->problem.field, "renamed_from") == 0)
+		reply_refusal(x, answer, NULL);
 	else if (answer->result == DTSS_E_CONFLICT)
 		reply_problem(x, &taken);
 	else

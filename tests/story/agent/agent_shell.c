@@ -55,7 +55,7 @@ static const struct {
 } skipped[] = {
 	{ "dtss step d -- echo data >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
 	{ "{ echo head; dtss step d -- echo data; } >dump", "dtss step d -- sh -c 'COMMAND >FILE'" },
-	{ "dtss step d -- echo data | cat >dump", "dtss step d -- sh -c 'COMMAND | COMMAND'" },
+	{ "dtss step d -- echo data | cat >dump", "dtss step d -- bash -eo pipefail -c 'COMMAND | COMMAND'" },
 	{ "value=$(dtss step d -- echo data)", "use --keep" },
 	{ "dtss step d -- echo data", NULL },
 	{ "dtss step d -- true >dump; dtss step e -- echo data >/dev/null", NULL },

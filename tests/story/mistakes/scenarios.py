@@ -60,7 +60,7 @@ def a_mistaken_command_is_corrected():
     has(err("dtss submit --hold 'a && b'"), "meant: dtss submit ... -- sh -c 'a && b'\n")
     has(err("dtss submit flow.yaml"), "meant: dtss submit -f flow.yaml\n")
     has(err("dtss schedule add --every 1h flow.yaml"), "meant: dtss schedule add ... -f flow.yaml\n")
-    has(err("dtss schedule edit flow.yaml -- 'a | b'"), "meant: dtss schedule edit ... -- sh -c 'a | b'\n")
+    has(err("dtss schedule edit flow.yaml -- 'a | b'"), "meant: dtss schedule edit ... -- bash -eo pipefail -c 'a | b'\n")
     server.agent("w")
     has(err("dtss run echo hi --queue video"), "meant: dtss run --queue video -- echo hi\n")
     has(cleanup.shell("while read h; do dtss run echo $h; done <hosts", "a\n").stderr, "meant: dtss run -n")
