@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
+#include "dtssd/auth/auth.h"
 #include "dtssd/server.h"
 
 #define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))
@@ -174,8 +175,7 @@ void incidents_denied(const struct exchange *x, const char *reason)
 	if (!within_limit(x->server, x->status == MHD_HTTP_UNAUTHORIZED ? INCIDENT_DENIED : INCIDENT_FORBIDDEN))
 		return;
 	(void)snprintf(path, sizeof path, "%.200s%s", x->path, brace ? brace + 1 : "");
-	log_rejection(x->principal ? x->principal->name : NULL, exchange_actor(x, address, sizeof address), path,
-		      reason);
+	log_rejection(auth_client_name(x->principal), exchange_actor(x, address, sizeof address), path, reason);
 }
 
 /* An agent cannot know the name of its token, so it offers the boot signal of its host too, and expects a denial. */

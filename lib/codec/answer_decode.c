@@ -116,6 +116,8 @@ static void answer_get_news(struct pass *p, struct answer_held *held)
 		answer_get_repairs(p, &held->answer);
 	if (news & LINKS_NEWS_STARTED)
 		answer_get_started(p, &held->answer);
+	if (news & LINKS_NEWS_OWNERS)
+		forward_get_owners(p, &held->answer);
 	if ((news & ~(WIRE_NEWS_KIND | WIRE_NEWS_VALUE | LINKS_NEWS_KNOWN)) != 0)
 		p->in.left = 0;
 }

@@ -146,7 +146,7 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 				   (arrays > 0 ? LINKS_NEWS_INDICES : 0) | progress | reasons | error |
 				   forward_answer_news(held) | answer_health_news(answer) |
 				   answer_status_news(answer, page.schedule_count) | answer_repairs_news(answer) |
-				   answer_started_news(answer));
+				   answer_started_news(answer) | forward_owners_news(answer));
 	if (arrays > 0) {
 		wire_put32(out, arrays);
 		answer_put_arrays(out, links, tasks);
@@ -170,6 +170,8 @@ size_t answer_encode_held(const struct answer_held *held, size_t budget, void *b
 		answer_put_repairs(out, answer->u.runs);
 	if (answer_started_news(answer))
 		wire_put64(out, answer->u.many->started);
+	if (forward_owners_news(answer))
+		forward_put_owners(out, answer);
 	if (out->len > DTSS_LINK_FRAME_MAX)
 		return answer_put_refusal(answer, buf, cap);
 	return wire_end(out);

@@ -50,4 +50,9 @@ void forward_get_answer_news(struct pass *p, uint32_t news, struct answer_held *
 void forward_put_principal(struct wire_out *out, const struct dtss_principal *principal); /* NULL is fine */
 const struct dtss_principal *forward_get_principal(struct pass *p);
 
+/* --- forward_body.c: the owners of the tokens in a response --- */
+uint32_t forward_owners_news(const struct dtss_answer *a); /* LINKS_NEWS_OWNERS if a token has one, else 0 */
+void forward_put_owners(struct wire_out *out, const struct dtss_answer *a);
+void forward_get_owners(struct pass *p, struct dtss_answer *a);
+
 #endif

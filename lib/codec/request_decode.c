@@ -37,12 +37,28 @@ static void request_get_labels(struct pass *p, struct dtss_task_query *query)
 	}
 }
 
+/* The principal and the token exist only in the second pass, which fails if the request has none. */
+static void request_get_acting(struct pass *p, struct dtss_request *r, uint32_t news)
+{
+	const char *actor = news & REQUEST_NEWS_ACTOR ? pass_name(p, DTSS_OWNER_LEN_MAX) : NULL;
+	const char *owner = news & REQUEST_NEWS_TOKEN ? pass_name(p, WIRE_TEXT_MAX) : NULL;
+
+	if (p->b.start == NULL)
+		return;
+	p->in.failed |= (actor != NULL && r->principal == NULL) || (owner != NULL && r->u.tokens->token == NULL);
+	if (actor != NULL && !p->in.failed)
+		((struct dtss_principal *)(uintptr_t)r->principal)->actor = actor;
+	if (owner != NULL && !p->in.failed)
+		((struct dtss_token *)(uintptr_t)r->u.tokens->token)->owner = owner;
+}
+
 static void request_get_news(struct pass *p, struct request_held *held)
 {
 	struct dtss_request *r = &held->request;
 	const int has_query = r->type == DTSS_REQUEST_FIND || r->type == DTSS_REQUEST_MANY;
 	const uint32_t news = wire_get_news(
 		&p->in, REQUEST_NEWS_CELLS | REQUEST_NEWS_FORWARD | REQUEST_NEWS_WORKFLOW | REQUEST_NEWS_MARK |
+				REQUEST_NEWS_ACTOR | (r->type == DTSS_REQUEST_TOKEN ? REQUEST_NEWS_TOKEN : 0) |
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
 				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
 				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
@@ -85,6 +101,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		if (r->u.many != NULL) /* Likewise. */
 			((struct dtss_many *)(uintptr_t)r->u.many)->priority = priority;
 	}
+	request_get_acting(p, r, news);
 }
 
 static void request_get(struct pass *p, void *object)

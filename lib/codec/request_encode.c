@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/check.h"
+#include "codec/actor.h"
 #include "codec/body/body.h"
 #include "codec/request.h"
 #include "codec/run_record.h"
@@ -29,6 +30,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	const int has_allow = r->type == DTSS_REQUEST_RUNS && size_import(&runs, sizeof runs, r->u.runs) == 0 &&
 			      runs.allow != 0;
 	const int follows = r->type == DTSS_REQUEST_SUBMIT && r->reserved == REQUEST_FOLLOW_UP && origin == NULL;
+	const char *actor = origin != NULL ? principal_actor(r->principal) : NULL;
+	const char *owner = r->type == DTSS_REQUEST_TOKEN ? token_owner(r->u.tokens->token) : NULL;
 
 	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
 				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
@@ -36,7 +39,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
 				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
-				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0));
+				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0) |
+				   (actor != NULL ? REQUEST_NEWS_ACTOR : 0) | (owner != NULL ? REQUEST_NEWS_TOKEN : 0));
 	if (query.owner != NULL)
 		wire_put_string(out, query.owner);
 	if (request_has_cells(r)) {
@@ -60,6 +64,10 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put64(out, runs.allow);
 	if (has_priority)
 		wire_put32(out, (uint32_t)many.priority);
+	if (actor != NULL)
+		wire_put_string(out, actor);
+	if (owner != NULL)
+		wire_put_string(out, owner);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

@@ -85,6 +85,7 @@ enum answer_news {
 };
 enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
 enum assign_news { ASSIGN_NEWS_TOKEN = 1 };
+enum token_news { TOKEN_NEWS_OWNER = 1 };
 enum request_news {
 	REQUEST_NEWS_OWNER = 1,   /* of the query in a FIND or MANY */
 	REQUEST_NEWS_CELLS = 2,   /* cell_flags, cell and cursor */
@@ -92,9 +93,11 @@ enum request_news {
 	REQUEST_NEWS_LABELS = 8,  /* the further labels of the query in a FIND or MANY */
 	REQUEST_NEWS_WORKFLOW = 16,
 	REQUEST_NEWS_MARK = 32,
-	REQUEST_NEWS_ALLOW = 64,      /* of a RUNS */
-	REQUEST_NEWS_FOLLOW_UP = 128, /* of a SUBMIT; it has no data */
-	REQUEST_NEWS_PRIORITY = 65536 /* of a MANY */
+	REQUEST_NEWS_ALLOW = 64,       /* of a RUNS */
+	REQUEST_NEWS_FOLLOW_UP = 128,  /* of a SUBMIT; it has no data */
+	REQUEST_NEWS_PRIORITY = 65536, /* of a MANY */
+	REQUEST_NEWS_ACTOR = 131072,   /* of the principal in the origin */
+	REQUEST_NEWS_TOKEN = 262144    /* the owner of the token in a TOKEN */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,
@@ -143,7 +146,8 @@ enum links_news {
 	LINKS_NEWS_STATUS = 131072,  /* the status of each schedule */
 	LINKS_NEWS_REPAIRS = 262144, /* the plan of a rerun, and the stale tasks of each run */
 	LINKS_NEWS_STARTED = 524288, /* that count of a MANY */
-	LINKS_NEWS_KNOWN = 524288 + 262144 + 131072 + 65536 + 255
+	LINKS_NEWS_OWNERS = 1048576, /* the owner of each token */
+	LINKS_NEWS_KNOWN = 1048576 + 524288 + 262144 + 131072 + 65536 + 255
 };
 enum batch_news { BATCH_NEWS_ACTORS = 1 }; /* their names, and for each event which of them */
 

@@ -64,7 +64,7 @@ static int features_accept(struct dtss_node *n, struct dtss_time now, struct nod
 		features_no_access(n, now, r, request);
 	return request->principal != NULL;
 #else
-	if (request->principal != NULL && node_access_enter(n, r, request->principal))
+	if (request->principal != NULL && node_access_enter(n, r, request))
 		return 1;
 	if (n->audit != NULL)
 		r->audit = node_audit_begin(n, now, r, request);

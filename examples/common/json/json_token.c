@@ -37,6 +37,10 @@ static const struct json_field create_fields[] = {
 	  .about = "Account for the commands that do not specify a user; it is added to run_as",
 	  .option = { "user", "USER",
 		      "run the token's commands as USER unless they specify --user (default: the agent's choice)" } },
+	{ JSON_MEMBER(struct json_token_wanted, owner), .kind = &kind_text, .min = 1, .since = "0.6",
+	  .about = "Submitter token that this one acts for, and whose rights limit it",
+	  .option = { "owner", "NAME",
+		      "share the tasks and schedules of the submitter token NAME, within its rights" } },
 	{ WANTED_EXPIRES, .about = "Time until the token expires (default: never)",
 	  .option = { "expires", "DURATION", "let the token expire after DURATION, such as 90d (default: never)" } },
 };
@@ -85,17 +89,24 @@ static const struct json_field principal_fields[] = {
 	  .kind = &kind_texts,
 	  JSON_MANY(struct dtss_principal, users, user_count),
 	  .about = "Accounts that a submitter may request" },
+	{ JSON_MEMBER(struct dtss_principal, actor), .kind = &kind_text,
+	  .about = "Name of the caller's token, if that token acts for the owner in name" },
 };
 const struct json_shape json_principal = { JSON_SHAPE("Principal", principal_fields, struct dtss_principal),
 					   .tolerant = 1 };
+/* A stored token has all of those fields but the last. */
+static const struct json_shape stored_principal = { "Principal", principal_fields,
+						    sizeof principal_fields / sizeof principal_fields[0] - 1,
+						    sizeof(struct dtss_principal), .tolerant = 1 };
 
 static const struct json_field token_fields[] = {
-	{ .kind = &kind_members, JSON_AT(struct json_token, principal), .of = &json_principal },
+	{ .kind = &kind_members, JSON_AT(struct json_token, principal), .of = &stored_principal },
 	{ .name = "state",
 	  .kind = &kind_text,
 	  JSON_AT(struct json_token, state),
 	  .flags = JSON_REQUIRED,
-	  .about = "active, invitation, expired or revoked" },
+	  .about = "active, invitation, suspended, expired or revoked" },
+	{ JSON_MEMBER(struct json_token, owner), .kind = &kind_text, .about = "Token that it acts for, if any" },
 	{ JSON_MEMBER(struct json_token, user), .kind = &kind_text,
 	  .about = "Default account of its commands, if any" },
 	{ .name = "created", .kind = &kind_time_ms, JSON_AT(struct json_token, created_ns) },

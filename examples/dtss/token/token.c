@@ -23,6 +23,21 @@ static int is_first(const struct cli *cli)
 	return first;
 }
 
+/* Revoking or replacing an owner also suspends or revives the tokens that act for it. */
+static void report_actors(const struct cli *cli, const char *owner)
+{
+	struct call call = { .quiet = 1 };
+	const json_t *token;
+	size_t i;
+
+	if (call_round(cli, &call, "GET", "/tokens", CALL_JSON, NULL) == 0)
+		json_array_foreach (json_object_get(call.json, "tokens"), i, token)
+			if (strcmp(task_text(token, "owner"), owner) == 0)
+				say("the token %s acts for %s, and is %s", task_text(token, "name"), owner,
+				    task_text(token, "state"));
+	call_fini(&call);
+}
+
 static void print_secret(const struct cli *cli, const json_t *token)
 {
 	if (cli->json)
@@ -42,6 +57,8 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		    "They keep their Unix user, and a schedule stops running if the new token lacks its queue or user. "
 		    "To change the user of a schedule, its owner must run dtss schedule edit SCHEDULE --user USER",
 		    task_text(token, "name"));
+	if (json_is_true(json_object_get(token, "takes_over")))
+		report_actors(cli, task_text(token, "name"));
 	if (!first)
 		return;
 	say("this is the first token, so clients now need a token. On the scheduler's machine, root and the "
@@ -72,9 +89,12 @@ int command_token_create(struct cli *cli)
 
 static void print_tokens(const struct cli *cli, const json_t *tokens)
 {
-	struct table table = { cli, { "NAME", "ROLE", "STATE", "QUEUES", "RUN-AS", "EXPIRES" }, .columns = 6 };
+	struct table table = { cli, { "NAME", "ROLE", "STATE", "QUEUES", "RUN-AS", "EXPIRES", "OWNER" }, .columns = 6 };
 	char queues[NAMES_TEXT_MAX], users[NAMES_TEXT_MAX], marked[NAMES_TEXT_MAX + sizeof "default:"], when[32];
 
+	for (size_t i = 0; i < json_array_size(tokens); i++)
+		if (json_object_get(json_array_get(tokens, i), "owner"))
+			table.columns = 7;
 	for (size_t i = 0; i < json_array_size(tokens); i++) {
 		const json_t *token = json_array_get(tokens, i);
 		const char *cells[] = { task_text(token, "name"),
@@ -82,7 +102,8 @@ static void print_tokens(const struct cli *cli, const json_t *tokens)
 					task_text(token, "state"),
 					table_join(queues, sizeof queues, json_object_get(token, "queues")),
 					table_join(users, sizeof users, json_object_get(token, "run_as")),
-					cli->terminal ? when : task_text(token, "expires") };
+					cli->terminal ? when : task_text(token, "expires"),
+					task_text(token, "owner") };
 
 		task_when(token, "expires", when, sizeof when);
 		if (json_object_get(token, "user")) { /* It is the first of the list. */
@@ -157,9 +178,11 @@ static int revoke_one(const struct cli *cli, const char *name)
 		say("the token \"%s\" is revoked, but a cell is unreachable and keeps accepting the token "
 		    "until it reconnects to cell 0; see dtss cell ls",
 		    name);
-	if (rc == 0 &&
+	if (rc == 0 && !json_object_get(call.json, "owner") &&
 	    (strcmp(task_text(call.json, "role"), "worker") != 0 || json_object_get(call.json, "takes_over")))
 		owned_report(cli, name);
+	if (rc == 0 && strcmp(task_text(call.json, "role"), "submitter") == 0)
+		report_actors(cli, name);
 	call_fini(&call);
 	return rc;
 }

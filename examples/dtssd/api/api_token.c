@@ -19,12 +19,14 @@ struct creation {
 static struct json_token shown_token(const struct exchange *x, const struct dtss_token *token)
 {
 	const char *state = token->flags & DTSS_TOKEN_REVOKED       ? "revoked" :
+			    token->flags & DTSS_TOKEN_SUSPENDED     ? "suspended" :
 			    !auth_is_current(token, x->server->now) ? "expired" :
 			    token->flags & DTSS_TOKEN_INVITATION    ? "invitation" :
 								      "active";
 
 	return (struct json_token){ .principal = token->principal,
 				    .state = state,
+				    .owner = token->owner,
 				    .user = token->flags & DTSS_TOKEN_DEFAULT_USER && token->principal->user_count > 0 ?
 						    token->principal->users[0] :
 						    NULL,
@@ -76,7 +78,9 @@ static void created(struct exchange *x, const struct dtss_answer *answer)
 
 static int ask_to_create(struct exchange *x, struct json_token_wanted *wanted, uint32_t flags, struct problem *p)
 {
-	struct dtss_token token = { .size = sizeof token, .principal = &wanted->principal, .flags = flags };
+	struct dtss_token token = {
+		.size = sizeof token, .principal = &wanted->principal, .flags = flags, .owner = wanted->owner
+	};
 	struct dtss_token_request request = { .op = DTSS_TOKEN_CREATE, .token = &token };
 	struct creation *c = calloc(1, sizeof *c);
 	uint8_t key[DTSS_TOKEN_KEY_LEN];

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "dtssd/auth/auth.h"
 #include "dtssd/server.h"
 
 /* Access rules for the routes that serve data of the daemon itself. The node authorises all other requests. */
@@ -22,7 +23,7 @@ static const char *requirement(const struct exchange *x, enum route_rule rule)
 										"the token of the worker that it names";
 	case ROUTE_RULE_ALL_QUEUES:
 		if (p->role == DTSS_ROLE_ADMIN || p->role == DTSS_ROLE_OPERATOR ||
-		    (p->role == DTSS_ROLE_READER && p->queue_count == 0))
+		    (p->role == DTSS_ROLE_READER && p->queue_count == 0 && !p->actor))
 			return NULL;
 		return "an admin, an operator or a reader of all queues";
 	case ROUTE_RULE_WRITER:
@@ -43,7 +44,7 @@ int rule_refuses(struct exchange *x, enum route_rule rule)
 		return 0;
 	problem_set(&p, DTSS_E_DENIED, "permission denied: this request requires %s, but the caller is %s%s \"%s\"",
 		    required, principal->task.v ? "a task of the " : "the ", role_names[principal->role],
-		    principal->name);
+		    auth_client_name(principal));
 	reply_problem(x, &p);
 	incidents_denied(x, p.sentence);
 	return 1;

@@ -21,7 +21,8 @@ int auth_in_use(const struct auth *a)
 
 int auth_is_current(const struct dtss_token *token, struct dtss_time now)
 {
-	return !(token->flags & DTSS_TOKEN_REVOKED) && (token->expires_ns == 0 || now.wall_ns < token->expires_ns);
+	return !(token->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUSPENDED)) &&
+	       (token->expires_ns == 0 || now.wall_ns < token->expires_ns);
 }
 
 size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time now)
@@ -31,7 +32,8 @@ size_t auth_count_expiring(const struct auth *a, uint32_t role, struct dtss_time
 	for (size_t i = 0; auth_in_use(a) && i < a->tokens.count; i++) {
 		const struct dtss_token *t = a->tokens.tokens[i];
 
-		if (t->expires_ns == 0 || (t->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_INVITATION)) ||
+		if (t->expires_ns == 0 ||
+		    (t->flags & (DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUSPENDED | DTSS_TOKEN_INVITATION)) ||
 		    (!auth_is_current(t, now) && t->principal->role == DTSS_ROLE_READER))
 			continue;
 		count += (role == 0 || t->principal->role == role) && t->expires_ns - now.wall_ns < EXPIRY_NOTICE_NS &&

@@ -20,6 +20,7 @@ static struct caller *allocate(enum caller_kind kind, const struct dtss_principa
 	struct caller *c;
 	char *text;
 
+	size += who->actor ? strlen(who->actor) + 1 : 0;
 	for (size_t i = 0; i < count; i++)
 		size += strlen(i < who->queue_count ? who->queues[i] : who->users[i - who->queue_count]) + 1;
 	c = calloc(1, sizeof *c + count * sizeof c->names[0] + size);
@@ -32,6 +33,7 @@ static struct caller *allocate(enum caller_kind kind, const struct dtss_principa
 	c->kind = kind;
 	c->principal = *who;
 	c->principal.name = copy_text(&text, who->name);
+	c->principal.actor = who->actor ? copy_text(&text, who->actor) : NULL;
 	c->principal.queues = c->names;
 	c->principal.users = c->names + who->queue_count;
 	memcpy(c->hash, hash, sizeof c->hash);
@@ -53,6 +55,11 @@ struct caller *caller_of_principal(const struct dtss_principal *principal)
 const struct dtss_principal *caller_principal(const struct caller *c)
 {
 	return c && c->kind != CALLER_UNRESTRICTED && c->kind != CALLER_INVITATION ? &c->principal : NULL;
+}
+
+const char *auth_client_name(const struct dtss_principal *principal)
+{
+	return !principal ? NULL : principal->actor ? principal->actor : principal->name;
 }
 
 /* A revoked token still limits the rows, because revoking it must not give them more rights. */
@@ -77,6 +84,13 @@ static int resolve(const struct auth *a, enum caller_kind kind, const char *name
 	*ret_who = (struct dtss_principal){ .size = sizeof *ret_who, .name = name, .role = DTSS_ROLE_ADMIN };
 	if (token) {
 		*ret_who = *token->principal;
+		if (token->owner &&
+		    kind == CALLER_ATTEMPT) /* It owns no task, so this one is from an earlier use of its name. */
+			return 0;
+		if (token->owner) {
+			ret_who->actor = ret_who->name;
+			ret_who->name = token->owner;
+		}
 		memcpy(ret_hash, token->hash, DTSS_TOKEN_HASH_LEN);
 		return kind == CALLER_OUTBOX ||
 		       (auth_is_current(token, a->server->now) &&
@@ -141,18 +155,23 @@ static int same_names(const char *const *a, size_t a_count, const char *const *b
 	return a_count == b_count;
 }
 
-/* An attempt, a certificate and an outbox do not send the stored token, so its rotation does not concern them. */
-static int survives_rotation(const struct auth *a, const struct caller *c)
+static int same_rights(const struct dtss_principal *had, const struct dtss_principal *has)
 {
-	const struct dtss_token *token = auth_by_name(a, c->principal.name);
-	const struct dtss_principal *had = &c->principal, *has = token ? token->principal : NULL;
+	return had->role == has->role && strcmp(had->name, has->name) == 0 &&
+	       same_names(had->queues, had->queue_count, has->queues, has->queue_count) &&
+	       same_names(had->users, had->user_count, has->users, has->user_count);
+}
+
+/* An attempt, a certificate and an outbox do not send the stored token, so its rotation does not concern them. */
+static int survives_rotation(const struct auth *a, const struct caller *c, const struct dtss_principal *who)
+{
+	const struct dtss_token *token = auth_by_name(a, auth_client_name(who));
 
 	if (!token || !(token->flags & DTSS_TOKEN_ROTATED))
 		return 0;
 	if (c->kind == CALLER_BEARER)
 		return auth_has_hash(token, c->hash, a->server->now);
-	return had->role == has->role && same_names(had->queues, had->queue_count, has->queues, has->queue_count) &&
-	       same_names(had->users, had->user_count, has->users, has->user_count);
+	return same_rights(&c->principal, who);
 }
 
 enum auth_verdict caller_check(const struct auth *a, const struct caller *c)
@@ -166,8 +185,10 @@ enum auth_verdict caller_check(const struct auth *a, const struct caller *c)
 		return AUTH_VALID; /* It has no rights to lose. */
 	if (c->kind == CALLER_UNRESTRICTED)
 		return auth_in_use(a) ? AUTH_INVALID : AUTH_VALID;
-	if (!resolve(a, c->kind, c->principal.name, &who, hash) ||
-	    (memcmp(hash, c->hash, sizeof hash) != 0 && !survives_rotation(a, c)))
+	if (!resolve(a, c->kind, auth_client_name(&c->principal), &who, hash) ||
+	    (memcmp(hash, c->hash, sizeof hash) != 0 && !survives_rotation(a, c, &who)))
+		return AUTH_INVALID;
+	if (who.actor && !same_rights(&c->principal, &who)) /* The token of its owner has been replaced. */
 		return AUTH_INVALID;
 	return c->kind == CALLER_ATTEMPT ? check_lease(a, c->principal.task, c->principal.fence) : AUTH_VALID;
 }

@@ -260,7 +260,11 @@ static void explain_token(const struct server *s, const char *bearer, char ret[R
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
 	const struct dtss_token *token = token_secret_hash(bearer, hash) == 0 ? auth_by_hash(s->auth, hash) : NULL;
 
-	if (token && !auth_is_current(token, s->now))
+	if (token && token->flags & DTSS_TOKEN_SUSPENDED)
+		snprintf(ret, REASON_CAP,
+			 "the token \"%.64s\" is suspended, because its owner \"%.64s\" leaves it no rights",
+			 token->principal->name, token->owner);
+	else if (token && !auth_is_current(token, s->now))
 		snprintf(ret, REASON_CAP, "the token \"%.64s\" has expired", token->principal->name);
 	else if (token && !auth_has_hash(token, hash, s->now))
 		snprintf(ret, REASON_CAP, "the token \"%.64s\" was rotated, and the client sent the old one",

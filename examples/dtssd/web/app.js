@@ -50,7 +50,7 @@ function drawSidebar() {
           h(
             "span.principal",
             { title: `${principal.name} (${principal.role})` },
-            h("strong", null, principal.name),
+            h("strong", null, principal.actor || principal.name),
             " ",
             principal.role,
           ),

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/actor.h"
 #include "codec/body/body.h"
 #include "codec/forward.h"
 
@@ -301,20 +302,52 @@ void answer_get_tokens(struct pass *p, struct dtss_answer *a)
 	a->u.tokens.count = count;
 }
 
+uint32_t forward_owners_news(const struct dtss_answer *a)
+{
+	for (size_t i = 0; a->type == DTSS_REQUEST_TOKEN && a->result >= 0 && i < a->u.tokens.count; i++)
+		if (a->u.tokens.tokens[i]->owner != NULL)
+			return LINKS_NEWS_OWNERS;
+	return 0;
+}
+
+void forward_put_owners(struct wire_out *out, const struct dtss_answer *a)
+{
+	for (size_t i = 0; i < a->u.tokens.count; i++)
+		wire_put_string(out, a->u.tokens.tokens[i]->owner);
+}
+
+void forward_get_owners(struct pass *p, struct dtss_answer *a)
+{
+	int has_owner = 0;
+
+	p->in.failed |= a->type != DTSS_REQUEST_TOKEN || a->result < 0;
+	for (size_t i = 0; !p->in.failed && i < a->u.tokens.count; i++) {
+		const char *owner = pass_text(p, DTSS_OWNER_LEN_MAX);
+
+		has_owner |= owner != NULL;
+		if (a->u.tokens.tokens != NULL) /* They exist only in the second pass. */
+			((struct dtss_token *)(uintptr_t)a->u.tokens.tokens[i])->owner = owner;
+	}
+	p->in.failed |= !has_owner;
+}
+
 /* ---- checks ---- */
 
-/* These structures have not grown since they appeared. */
 #define BODY_IS_KNOWN(object) ((object) != NULL && (object)->size == sizeof *(object))
+/* For a structure that has grown by this member. */
+#define BODY_IS_KNOWN_UP_TO(object, type, member) (BODY_IS_KNOWN(object) || (object)->size == offsetof(type, member))
 
 static int body_tokens_fit(const struct dtss_token_request *request)
 {
 	const struct dtss_principal *who;
 
-	if (!BODY_IS_KNOWN(request) || (request->token != NULL && !BODY_IS_KNOWN(request->token)))
+	if (!BODY_IS_KNOWN(request) ||
+	    (request->token != NULL && !BODY_IS_KNOWN_UP_TO(request->token, struct dtss_token, owner)))
 		return 0;
 	who = request->token != NULL ? request->token->principal : NULL;
-	return who == NULL || (BODY_IS_KNOWN(who) && (who->queue_count == 0 || who->queues != NULL) &&
-			       (who->user_count == 0 || who->users != NULL));
+	return who == NULL ||
+	       (BODY_IS_KNOWN_UP_TO(who, struct dtss_principal, actor) &&
+		(who->queue_count == 0 || who->queues != NULL) && (who->user_count == 0 || who->users != NULL));
 }
 
 static int body_what_if_fits(const struct dtss_what_if *change)

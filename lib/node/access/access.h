@@ -22,7 +22,7 @@
 void node_access_attach(struct dtss_node *n); /* installs n->ops->access */
 int node_access_role(struct dtss_node *n, struct node_request *r);
 /* Gives a new request its principal, and moves its idempotency key into that principal's scope. */
-int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p);
+int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 
 /* --- admit.c --- */
 /* Takes the place of node_request_run(), and calls it if the request is allowed. */

@@ -212,7 +212,7 @@ static void audit_identify(struct dtss_audit_entry *entry, const struct dtss_pri
 	entry->actor = address != NULL ? address : "local";
 	if (theirs == NULL || size_import(&principal, sizeof principal, theirs) != 0 || principal.name == NULL)
 		return;
-	entry->actor = principal.name;
+	entry->actor = principal_client(&principal);
 	entry->task = principal.task.v;
 	if (entry->log != DTSS_AUDIT_LOAD &&
 	    (principal.task.v != 0 || (principal.role != DTSS_ROLE_ADMIN && principal.role != DTSS_ROLE_OPERATOR)))
@@ -278,6 +278,7 @@ static int audit_token(struct dtss_node *n, struct dtss_audit_entry entry, const
 	char rights[2 * DTSS_NAME_LEN_MAX] = ""; /* It is longer than a detail, so that truncation gets its mark. */
 
 	audit_append_names(rights, sizeof rights, "role ", &roles[who->role], 1);
+	audit_append_names(rights, sizeof rights, "; owner ", &token->owner, token->owner != NULL);
 	audit_append_names(rights, sizeof rights, "; run as ", who->users, who->user_count);
 	audit_append_names(rights, sizeof rights, "; queues ", who->queues, who->queue_count);
 	if (token->flags & DTSS_TOKEN_INVITATION)
@@ -333,7 +334,7 @@ void node_audit_denied(const struct dtss_node *n, const struct dtss_principal *p
 		return;
 	if (problem->field != NULL && problem->expected != NULL)
 		(void)snprintf(reason, sizeof reason, "permission denied: %s", problem->expected);
-	a->config.denied(a->config.ctx, principal != NULL ? principal->name : NULL, address, reason);
+	a->config.denied(a->config.ctx, principal_client(principal), address, reason);
 }
 
 int dtss_node_audit_add(struct dtss_node *node, struct dtss_time now, const struct dtss_principal *principal,

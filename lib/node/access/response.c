@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/spec.h"
 #include "node/access/access.h"
 
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */
@@ -16,6 +17,19 @@ static void response_redact(const void *principal, struct dtss_task_spec *spec, 
 	    (task->state == DTSS_TASK_READY || dtss_principal_may_task(p, DTSS_RIGHT_WORK, task))) {
 		spec->payload = whole.payload;
 		spec->payload_len = whole.payload_len;
+	}
+}
+
+/* A dry run compares the owner's workflows with their files, so its reader sees them as an operator does. */
+static void response_owner_schedules(struct node_request *r)
+{
+	for (size_t i = 0; r->answer.u.schedules.views != NULL && i < r->answer.u.schedules.count; i++) {
+		const struct dtss_schedule *def = r->answer.u.schedules.views[i].schedule;
+		struct dtss_task_spec *tasks = (struct dtss_task_spec *)def->task;
+
+		for (size_t k = 0; k < plan_task_count(def); k++)
+			spec_redact(&tasks[k], def->task_count > 0 ? SPEC_ACCESS_PRIVATE : SPEC_ACCESS_COMMAND,
+				    (struct dtss_pair *)tasks[k].env);
 	}
 }
 
@@ -75,7 +89,9 @@ void node_access_response(struct dtss_node *n, struct node_request *r)
 	const struct dtss_principal *p = r->principal;
 	const uint8_t show = shows[r->answer.type];
 
-	if (show == SHOW_SPECS)
+	if (r->answer.type == DTSS_REQUEST_SCHEDULE && access_reads_owner(p))
+		response_owner_schedules(r);
+	else if (show == SHOW_SPECS)
 		node_answer_each_spec(r, response_redact, p);
 	else if (show == SHOW_WORKERS)
 		response_workers(r);

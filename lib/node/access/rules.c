@@ -106,12 +106,26 @@ static int access_has_scope(const struct dtss_principal *p, const struct dtss_on
 	       !(p->role == DTSS_ROLE_ADMIN && access_is_reserved(p));
 }
 
-int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p)
+/* Checking a schedule changes nothing, so a reader of an owner may do it with the rights of a submitter. */
+static int access_is_dry_run(const struct dtss_request *request)
 {
+	struct dtss_schedule_request known;
+
+	return request->type == DTSS_REQUEST_SCHEDULE && access_reads_owner(request->principal) &&
+	       request->u.schedule != NULL && size_import(&known, sizeof known, request->u.schedule) == 0 &&
+	       known.what == DTSS_SCHEDULE_CHECK;
+}
+
+int node_access_enter(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	const struct dtss_principal *p = request->principal;
+	const int is_dry_run = access_is_dry_run(request);
 	struct dtss_once *once = (struct dtss_once *)r->once; /* the request's own copy */
 
 	/* A client session outlives its requests. The entry cell has scoped the key of a forwarded request. */
-	r->principal = r->guest != NULL && r->origin == NULL ? p : access_keep(&r->keep, p);
+	r->principal = r->guest != NULL && r->origin == NULL && !is_dry_run ? p : access_keep(&r->keep, p);
+	if (!r->keep.failed && is_dry_run)
+		((struct dtss_principal *)r->principal)->role = DTSS_ROLE_SUBMITTER;
 	if (!r->keep.failed && r->origin == NULL && access_has_scope(p, once)) {
 		once->key = access_scoped(r, once->key);
 		once->client = access_scoped(r, once->client != NULL ? once->client : "");

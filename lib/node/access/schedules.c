@@ -150,12 +150,14 @@ static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct
 		node_answer(n, r, rc, 0);
 		return 1;
 	}
-	if (rc < 0 || token_is_dead(token, now) || token->principal->role > DTSS_ROLE_SUBMITTER) {
+	if (rc < 0 || token_is_dead(token, now) || token->principal->role > DTSS_ROLE_SUBMITTER ||
+	    token->owner != NULL) {
 		cut_text(given, sizeof given, name);
 		(void)snprintf(expected, sizeof expected,
 			       "the name of an active admin, operator or submitter token, but \"%s\" %s", given,
 			       rc < 0                    ? "does not exist" :
 			       token_is_dead(token, now) ? "is revoked or expired" :
+			       token->owner != NULL      ? "acts for another owner" :
 							   "has another role");
 		node_answer_invalid(n, r, "owner", expected);
 		return 1;

@@ -10,6 +10,7 @@
  *
  *      "tokens"        the key for attempt tokens, and a stamp that every change renews. It is never removed.
  *      "token/NAME"    the hash and the rights of one token
+ *      "actor/NAME"    the same for a token that has an owner. Release 0.5 ignores it, and may add "token/NAME", which hides it.
  */
 #define TOKEN_STAMP_LEN 16 /* the time of the change, and the last event before it */
 #define TOKEN_HEAD_LEN (DTSS_TOKEN_KEY_LEN + TOKEN_STAMP_LEN)
@@ -41,6 +42,11 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 int token_owns_value(const char *value_name);
 int token_check_value(const char *value_name, const void *data, size_t len, struct keep *k);
 void node_tokens_close(struct dtss_node *n);
+
+/* token_owner.c */
+int token_can_be_owner(const struct dtss_token *token); /* 1: other tokens can act for it until it expires */
+/* Limits each token that has an owner to that owner's rights and lifetime. It changes a result of token_list() in place. */
+void token_bind_all(const struct dtss_token **list, size_t count);
 
 /* token_request.c */
 int token_is_dead(const struct dtss_token *token, struct dtss_time now); /* 1: revoked or expired */

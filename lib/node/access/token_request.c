@@ -35,7 +35,8 @@ int token_is_dead(const struct dtss_token *token, struct dtss_time now)
 /* Such a name is remembered after its token has ended, so that no other client gets its tasks unnoticed. */
 static int token_may_own(const struct dtss_token *token)
 {
-	return token->principal->role != DTSS_ROLE_WORKER || (token->flags & DTSS_TOKEN_SUCCESSOR);
+	return (token->principal->role != DTSS_ROLE_WORKER && token->owner == NULL) ||
+	       (token->flags & DTSS_TOKEN_SUCCESSOR);
 }
 
 static int token_is_reserved(const char *name)
@@ -113,6 +114,32 @@ static int token_check_rights(struct token_change *c)
 	return 0;
 }
 
+/* The attempts of the new token's tasks get the owner's rights, so the owner may be no more than a submitter. */
+static int token_check_owner(struct token_change *c)
+{
+	const struct dtss_token *owner = token_find(c, c->token.owner);
+
+	if (c->token.owner == NULL)
+		return 0;
+	if (!node_gate_pass(c->n, 6))
+		return token_refuse(c, DTSS_E_UNSUPPORTED, "owner", "no owner " GATE_UNTIL_UPGRADED("0.6"));
+	if (owner == NULL || !token_can_be_owner(owner) || token_is_dead(owner, c->now))
+		return token_refuse(c, DTSS_E_INVALID, "owner",
+				    "the name of an active submitter token that has no owner itself");
+	if (token_is_reserved(c->token.owner) || token_is_reserved(c->who.name))
+		return token_refuse(c, DTSS_E_INVALID, "owner",
+				    "no owner, because " DTSS_TOKEN_OUTBOX " cannot have or be one");
+	if (c->who.role != DTSS_ROLE_SUBMITTER && c->who.role != DTSS_ROLE_READER)
+		return token_refuse(c, DTSS_E_INVALID, "role", "submitter or reader for a token with an owner");
+	if (c->who.user_count > 0)
+		return token_refuse(c, DTSS_E_INVALID, c->token.flags & DTSS_TOKEN_DEFAULT_USER ? "user" : "run_as",
+				    "none, because the token has the users of its owner");
+	for (size_t i = 0; i < c->who.queue_count; i++)
+		if (!dtss_principal_may_queue(owner->principal, DTSS_RIGHT_CONTROL, c->who.queues[i]))
+			return token_refuse(c, DTSS_E_INVALID, "queues", "only queues that the owner may use");
+	return 0;
+}
+
 static void token_generate_name(struct token_change *c)
 {
 	char *digits = c->generated + sizeof TOKEN_INVITATION_PREFIX - 1;
@@ -142,7 +169,9 @@ static int token_prepare_answer(struct token_change *c)
 				       i < who->queue_count ? who->queues[i] : who->users[i - who->queue_count]);
 	who->queues = names;
 	who->users = names + who->queue_count;
+	who->actor = NULL;
 	token->principal = who;
+	token->owner = keep_string(&c->r->keep, token->owner);
 	*one = token;
 	c->r->answer.u.tokens.tokens = one;
 	c->r->answer.u.tokens.count = 1;
@@ -196,8 +225,8 @@ static int token_create(struct token_change *c, const struct dtss_token_request 
 	if (c->who.name == NULL && (c->token.flags & DTSS_TOKEN_INVITATION))
 		token_generate_name(c);
 	before = token_find(c, c->who.name);
-	if ((rc = token_check_name(c)) < 0 || (rc = token_check_rights(c)) < 0 ||
-	    (rc = token_check_free(c, before, !(c->token.flags & DTSS_TOKEN_INVITATION))) < 0)
+	if ((rc = token_check_name(c)) < 0 || (rc = token_check_rights(c)) < 0 || (rc = token_check_owner(c)) < 0 ||
+	    (rc = token_check_free(c, before, !(c->token.flags & DTSS_TOKEN_INVITATION) && c->token.owner == NULL)) < 0)
 		return rc;
 	if (token_purge(c) >= DTSS_TOKENS_MAX && before == NULL)
 		return token_refuse(c, DTSS_E_FULL, "tokens", "at most 10000, including revoked ones");
@@ -276,6 +305,7 @@ static int token_rotate(struct token_change *c, const struct dtss_token_request 
 	if (rc < 0)
 		return rc;
 	c->who = *old->principal;
+	c->token.owner = old->owner;
 	c->token.flags = old->flags | DTSS_TOKEN_ROTATED;
 	c->token.created_ns = c->now.wall_ns;
 	memcpy(c->token.previous_hash, old->hash, sizeof old->hash);
@@ -314,6 +344,7 @@ static int token_join(struct token_change *c, const struct dtss_token_request *r
 	if ((rc = token_check_name(c)) < 0 || (before != invitation && (rc = token_check_free(c, before, 0)) < 0))
 		return rc;
 	c->token.flags = 0;
+	c->token.owner = NULL;
 	c->token.created_ns = c->now.wall_ns;
 	c->token.expires_ns = 0;
 	rc = token_store(c, NULL);
@@ -327,6 +358,7 @@ static int token_run(struct token_change *c, const struct dtss_token_request *re
 	int rc;
 
 	if (request->op == DTSS_TOKEN_LIST) {
+		token_bind_all(c->all, c->count);
 		c->r->answer.u.tokens.tokens = c->all;
 		c->r->answer.u.tokens.count = c->count;
 		return 0;

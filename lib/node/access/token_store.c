@@ -8,23 +8,45 @@
 
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
 #define TOKEN_VALUE_PREFIX "token/"
+#define TOKEN_ACTOR_PREFIX "actor/" /* It has the same length. */
 #define TOKEN_VALUE_NAME_CAP (sizeof TOKEN_VALUE_PREFIX + DTSS_OWNER_LEN_MAX)
 #define TOKEN_BYTES_MAX                                                                                                \
-	(192 + (size_t)(1 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
+	(192 + (size_t)(2 + DTSS_PRINCIPAL_QUEUES_MAX + DTSS_PRINCIPAL_USERS_MAX) * (DTSS_NAME_LEN_MAX + 5))
 #define TOKEN_FLAGS                                                                                                    \
 	(DTSS_TOKEN_INVITATION | DTSS_TOKEN_REVOKED | DTSS_TOKEN_SUCCESSOR | DTSS_TOKEN_ROTATED |                      \
 	 DTSS_TOKEN_DEFAULT_USER)
 
-static void token_value_name(const char *name, char ret_name[TOKEN_VALUE_NAME_CAP])
+static void token_value_name(const char *name, int has_owner, char ret_name[TOKEN_VALUE_NAME_CAP])
 {
 	DTSS_ASSERT(strlen(name) <= DTSS_OWNER_LEN_MAX);
-	memcpy(ret_name, TOKEN_VALUE_PREFIX, sizeof TOKEN_VALUE_PREFIX - 1);
+	memcpy(ret_name, has_owner ? TOKEN_ACTOR_PREFIX : TOKEN_VALUE_PREFIX, sizeof TOKEN_VALUE_PREFIX - 1);
 	memcpy(ret_name + sizeof TOKEN_VALUE_PREFIX - 1, name, strlen(name) + 1);
 }
 
 static int token_is_value(const char *value_name)
 {
-	return strncmp(value_name, TOKEN_VALUE_PREFIX, sizeof TOKEN_VALUE_PREFIX - 1) == 0;
+	return strncmp(value_name, TOKEN_VALUE_PREFIX, sizeof TOKEN_VALUE_PREFIX - 1) == 0 ||
+	       strncmp(value_name, TOKEN_ACTOR_PREFIX, sizeof TOKEN_ACTOR_PREFIX - 1) == 0;
+}
+
+static int token_get_value(const struct dtss_sched *s, const char *name, int has_owner, const void **ret_data,
+			   size_t *ret_len)
+{
+	char value_name[TOKEN_VALUE_NAME_CAP];
+
+	token_value_name(name, has_owner, value_name);
+	return value_get(s, value_name, ret_data, ret_len);
+}
+
+static int token_is_listed(const struct dtss_sched *s, const char *value_name)
+{
+	const void *data;
+	size_t len;
+
+	if (strncmp(value_name, TOKEN_ACTOR_PREFIX, sizeof TOKEN_ACTOR_PREFIX - 1) != 0)
+		return token_is_value(value_name);
+	value_name += sizeof TOKEN_ACTOR_PREFIX - 1;
+	return strlen(value_name) <= DTSS_OWNER_LEN_MAX && token_get_value(s, value_name, 0, &data, &len) != 0;
 }
 
 static void token_put_names(struct wire_out *out, const char *const *names, size_t count)
@@ -50,7 +72,9 @@ static size_t token_encode(const struct dtss_token *token, void *buf, size_t cap
 		wire_put_bytes(&out, token->previous_hash, sizeof token->previous_hash);
 		wire_put64(&out, (uint64_t)token->overlap_end_ns);
 	}
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	wire_put_news(&out, WIRE_NEWS_KIND | (token->owner != NULL ? TOKEN_NEWS_OWNER : 0));
+	if (token->owner != NULL)
+		wire_put_string(&out, token->owner);
 	return wire_end(&out);
 }
 
@@ -99,6 +123,8 @@ static int token_decode(const void *data, size_t len, struct keep *k, const stru
 		token_get_hash(&in, token->previous_hash);
 		token->overlap_end_ns = (int64_t)wire_get64(&in);
 	}
+	if (wire_get_news(&in, TOKEN_NEWS_OWNER) & TOKEN_NEWS_OWNER)
+		token->owner = keep_string(k, wire_get_string(&in, DTSS_OWNER_LEN_MAX));
 	*ret_token = token;
 	return k->failed ? DTSS_E_NOMEM : wire_close(&in);
 }
@@ -127,12 +153,12 @@ int token_in_use(const struct dtss_sched *s)
 
 int token_get(const struct dtss_sched *s, const char *name, struct keep *k, const struct dtss_token **ret_token)
 {
-	char value_name[TOKEN_VALUE_NAME_CAP];
 	const void *data;
 	size_t len;
 
-	token_value_name(name, value_name);
-	return value_get(s, value_name, &data, &len) == 0 ? token_decode(data, len, k, ret_token) : DTSS_E_NOT_FOUND;
+	if (token_get_value(s, name, 0, &data, &len) != 0 && token_get_value(s, name, 1, &data, &len) != 0)
+		return DTSS_E_NOT_FOUND;
+	return token_decode(data, len, k, ret_token);
 }
 
 static int token_by_name(const void *a, const void *b)
@@ -155,7 +181,7 @@ int token_list(const struct dtss_sched *s, struct keep *k, const struct dtss_tok
 	if (k->failed)
 		return DTSS_E_NOMEM;
 	for (name = NULL, count = 0; rc == 0 && value_after(s, name, &name, &data, &len) == 0;)
-		if (token_is_value(name))
+		if (token_is_listed(s, name))
 			rc = token_decode(data, len, k, &list[count++]);
 	if (rc == 0 && count > 1)
 		qsort(list, count, sizeof(const struct dtss_token *), token_by_name);
@@ -181,8 +207,10 @@ static int token_head(const struct dtss_sched *s, uint8_t ret_head[TOKEN_HEAD_LE
 int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const char *name,
 	      const struct dtss_token *token, const uint8_t *key)
 {
+	const int has_owner = token != NULL && token->owner != NULL;
 	char value_name[TOKEN_VALUE_NAME_CAP];
 	uint8_t head[TOKEN_HEAD_LEN];
+	const void *other;
 	void *bytes = token != NULL ? keep_take(k, TOKEN_BYTES_MAX) : NULL;
 	size_t len = bytes != NULL ? token_encode(token, bytes, TOKEN_BYTES_MAX) : 0;
 	int rc = k->failed ? DTSS_E_NOMEM : token_head(n->sched, head);
@@ -193,11 +221,15 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	if (rc == 0)
 		memcpy(head, key, DTSS_TOKEN_KEY_LEN);
 	(void)wire_add64(wire_add64(head + DTSS_TOKEN_KEY_LEN, (uint64_t)now.wall_ns), snapshot_seq(n->sched));
-	token_value_name(name, value_name);
-	rc = node_engine_put(n, now, value_name, bytes, len);
+	token_value_name(name, has_owner, value_name);
+	if (token != NULL || value_get(n->sched, value_name, &other, &len) == 0)
+		rc = node_engine_put(n, now, value_name, bytes, token != NULL ? len : 0);
 	if (rc < 0)
 		return rc;
-	rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
+	token_value_name(name, !has_owner, value_name);
+	rc = value_get(n->sched, value_name, &other, &len) == 0 ? node_engine_put(n, now, value_name, NULL, 0) : 0;
+	if (rc == 0)
+		rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
 	if (rc == 0 && n->ops->cells != NULL)
 		rc = n->ops->cells->map_touch(n, now);
 	node_pending_wake(n, PENDING_AT_ONCE); /* An owner may now read the schedule that its task waits for. */
@@ -226,6 +258,11 @@ static int tokens_refresh(struct dtss_node *n, const struct dtss_sched *s)
 	t->count = 0;
 	if (in_use > 0)
 		rc = token_list(s, &t->keep, &t->list, &t->count);
+	if (rc == 0)
+		token_bind_all(t->list, t->count);
+	for (size_t i = 0; rc == 0 && i < t->count; i++)
+		if (t->list[i]->flags & DTSS_TOKEN_SUSPENDED) /* A server from before 0.6 does not know the flag. */
+			((struct dtss_principal *)t->list[i]->principal)->role = 0;
 	memcpy(t->head, head, sizeof head);
 	t->version = in_use > 0 ? ++t->copies : 0;
 	t->known = rc == 0;

@@ -222,13 +222,15 @@ static void restore_audit_unknown(struct dtss_node *n, const struct node_request
 /* A cell that cannot decode one token refuses all later changes of tokens, including revocations. */
 static int restore_token_is_too_new(const struct dtss_node *n, const struct dtss_token_request *request)
 {
+	const int has_owner = token_owner(request->token) != NULL;
+
 	if (n->cells == NULL || request->op != DTSS_TOKEN_CREATE || request->token == NULL ||
-	    !(request->token->flags & DTSS_TOKEN_DEFAULT_USER))
+	    !(has_owner || request->token->flags & DTSS_TOKEN_DEFAULT_USER))
 		return 0;
 	for (size_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
 		const struct cell_peer *peer = n->cells->peers[cell];
 
-		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer, 3)))
+		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer, has_owner ? 5 : 3)))
 			return 1;
 	}
 	return 0;
@@ -250,9 +252,14 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 		return DTSS_E_STATE;
 	}
 	if (restore_token_is_too_new(n, request)) {
-		node_answer_words(r, &(struct dtss_problem){
-					     "user",
-					     "no default user until every cell is reachable and runs release 0.4", 0 });
+		static const struct dtss_problem user = {
+			"user", "no default user until every cell is reachable and runs release 0.4", 0
+		};
+		static const struct dtss_problem owner = {
+			"owner", "no owner until every cell is reachable and runs release 0.6", 0
+		};
+
+		node_answer_words(r, token_owner(request->token) != NULL ? &owner : &user);
 		return DTSS_E_UNSUPPORTED;
 	}
 	rc = map_check_store(n, now);

@@ -12,7 +12,7 @@ void access_wrong_role(char *ret, size_t cap, const struct dtss_principal *p, co
 #undef ACCESS_ROLE_NAME
 	char name[49];
 
-	cut_text(name, sizeof name, p->name);
+	cut_text(name, sizeof name, principal_client(p));
 	if (p->task.v != 0)
 		(void)snprintf(ret, cap, "you need the role %s, but this token belongs to a task of %s \"%s\"", roles,
 			       names[p->role], name);
@@ -28,7 +28,7 @@ void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, en
 	const size_t count = list == ACCESS_QUEUES ? p->queue_count : list == ACCESS_USERS ? p->user_count : 1;
 	char name[49], given[49];
 
-	cut_text(name, sizeof name, p->name);
+	cut_text(name, sizeof name, principal_client(p));
 	cut_text(given, sizeof given, value);
 	(void)snprintf(ret, cap, "\"%s\" may not %s \"%s\"; its token allows %s", name, verbs[list], given,
 		       count > 0 ? "only " : "none");

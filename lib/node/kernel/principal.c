@@ -26,7 +26,10 @@ int access_is_valid(const struct dtss_principal *p)
 {
 	struct dtss_principal known;
 
-	return p->size >= sizeof known && size_import(&known, sizeof known, p) == 0 && p->role < DTSS_ROLE_END &&
+	return p->size >= offsetof(struct dtss_principal, actor) && size_import(&known, sizeof known, p) == 0 &&
+	       p->role < DTSS_ROLE_END &&
+	       (known.actor == NULL || (access_is_name(known.actor, DTSS_OWNER_LEN_MAX) &&
+					(p->role == DTSS_ROLE_SUBMITTER || p->role == DTSS_ROLE_READER))) &&
 	       access_is_name(p->name, DTSS_OWNER_LEN_MAX) &&
 	       access_are_names(p->queues, p->queue_count, DTSS_PRINCIPAL_QUEUES_MAX) &&
 	       access_are_names(p->users, p->user_count, DTSS_PRINCIPAL_USERS_MAX);
@@ -34,11 +37,12 @@ int access_is_valid(const struct dtss_principal *p)
 
 const struct dtss_principal *access_keep(struct keep *k, const struct dtss_principal *p)
 {
-	struct dtss_principal *copy = p != NULL ? keep_bytes(k, p, sizeof *p) : NULL;
+	struct dtss_principal *copy = p != NULL ? keep_take(k, sizeof *p) : NULL;
 
 	if (copy == NULL)
 		return NULL;
-	copy->size = sizeof *copy;
+	(void)size_import(copy, sizeof *copy, p);
+	copy->actor = keep_string(k, copy->actor);
 	copy->name = keep_string(k, p->name);
 	copy->queues = keep_strings(k, p->queues, p->queue_count);
 	copy->users = keep_strings(k, p->users, p->user_count);
@@ -52,7 +56,17 @@ int access_manages(const struct dtss_principal *p)
 
 int access_reads_all(const struct dtss_principal *p)
 {
-	return access_manages(p) || (p->role == DTSS_ROLE_READER && p->queue_count == 0);
+	return access_manages(p) || (p->role == DTSS_ROLE_READER && p->queue_count == 0 && principal_actor(p) == NULL);
+}
+
+int access_reads_owner(const struct dtss_principal *p)
+{
+	return principal_actor(p) != NULL && p->role == DTSS_ROLE_READER;
+}
+
+int access_excludes(const struct dtss_principal *p, const char *owner)
+{
+	return principal_actor(p) != NULL && (owner == NULL || strcmp(owner, p->name) != 0);
 }
 
 /* An admin or operator has every right, except that only an admin's own token can act as a worker. */
@@ -126,7 +140,7 @@ int dtss_principal_may_task(const struct dtss_principal *p, uint32_t right, cons
 	if (p->role == DTSS_ROLE_SUBMITTER)
 		return (right == DTSS_RIGHT_READ || right == DTSS_RIGHT_CONTROL) && access_owns(p, task->spec);
 	if (p->role != DTSS_ROLE_WORKER)
-		return dtss_principal_may_queue(p, right, task->spec->queue);
+		return dtss_principal_may_queue(p, right, task->spec->queue) && !access_excludes(p, task->spec->owner);
 	for (size_t i = 0; i < task->attempt_count; i++)
 		if (access_has_name(p, task->attempts[i].worker, strlen(task->attempts[i].worker)))
 			return right == DTSS_RIGHT_READ || right == DTSS_RIGHT_WORK;
@@ -155,7 +169,8 @@ int dtss_principal_may_event(const struct dtss_principal *p, const struct dtss_e
 	if (p->role == DTSS_ROLE_WORKER)
 		return access_has_name(p, info->worker, strlen(info->worker));
 	if (p->role == DTSS_ROLE_READER)
-		return access_listed(p->queues, p->queue_count, info->queue);
+		return (p->queue_count == 0 || access_listed(p->queues, p->queue_count, info->queue)) &&
+		       !access_excludes(p, info->owner);
 	return p->role == DTSS_ROLE_SUBMITTER && strcmp(info->owner, p->name) == 0;
 }
 
@@ -174,7 +189,8 @@ int dtss_principal_may_schedule(const struct dtss_principal *p, uint32_t right, 
 		return access_manager_may(p, right);
 	if (p->role == DTSS_ROLE_SUBMITTER)
 		return (right == DTSS_RIGHT_READ || right == DTSS_RIGHT_CONTROL) && access_owns(p, schedule->task);
-	if (p->role == DTSS_ROLE_WORKER && !access_watches(p, schedule->signal))
+	if ((p->role == DTSS_ROLE_WORKER && !access_watches(p, schedule->signal)) ||
+	    (access_reads_owner(p) && !access_owns(p, schedule->task)))
 		return 0;
 	for (size_t i = 0; i < plan_task_count(schedule); i++)
 		if (!dtss_principal_may_queue(p, right, plan_task(schedule, i)->queue))

@@ -2,6 +2,7 @@
 #ifndef DTSS_NODE_PRINCIPAL_H
 #define DTSS_NODE_PRINCIPAL_H
 
+#include "codec/actor.h"
 #include "node/kernel/request.h"
 
 /* Questions about a principal, and the wording of denials. Operations use them to filter their results. */
@@ -12,6 +13,9 @@ const struct dtss_principal *access_keep(struct keep *k, const struct dtss_princ
 int access_manages(const struct dtss_principal *p);   /* 1 for NULL, an admin and an operator */
 int access_reads_all(const struct dtss_principal *p); /* the same, and for a reader of all queues */
 int access_owns(const struct dtss_principal *p, const struct dtss_task_spec *spec);
+int access_reads_owner(const struct dtss_principal *p); /* 1 for a reader that acts for an owner */
+/* Returns 1 if p acts for an owner other than this one, which may be NULL. */
+int access_excludes(const struct dtss_principal *p, const char *owner);
 int access_same_owner(const struct dtss_task_spec *a, const struct dtss_task_spec *b);
 int access_has_name(const struct dtss_principal *p, const char *worker, size_t len);
 int access_has_user(const struct dtss_principal *p, const char *user); /* 1 also for no user */

@@ -6,10 +6,10 @@
 /* A restore also restores the access tokens. Their records are compared as bytes, because only a change rewrites one. */
 #define TOKENS_NAMED_MAX 100
 #define TOKENS_TABLE "CREATE TABLE value(side, name TEXT, data, PRIMARY KEY(side, name)) WITHOUT ROWID"
-/* The value "tokens" exists once the store has had a token, and each token has the value "token/NAME". */
+/* The value "tokens" exists once the store has had a token, and each token has the value "token/NAME" or "actor/NAME". */
 #define TOKENS_READ                                                                                                    \
 	"SELECT CAST(name AS TEXT), data FROM named WHERE kind = ?1 AND "                                              \
-	"(CAST(name AS TEXT) = 'tokens' OR CAST(name AS TEXT) GLOB 'token/*')"
+	"(CAST(name AS TEXT) = 'tokens' OR CAST(name AS TEXT) GLOB 'token/*' OR CAST(name AS TEXT) GLOB 'actor/*')"
 #define TOKENS_CELL_MAP "SELECT 1 FROM named WHERE kind = ?1 AND CAST(name AS TEXT) = 'cells'"
 #define TOKENS_OF(side) "SELECT substr(name, 7) FROM value a WHERE side = " #side " AND name <> 'tokens' AND "
 #define TOKENS_BACK TOKENS_OF(1) "data IS NOT (SELECT data FROM value WHERE side = 0 AND name = a.name)"

@@ -255,6 +255,29 @@ def tokens_are_valid_in_all_cells():
     same(second.request("/whoami", token=late).status, 401)
 
 
+def a_token_acts_for_its_owner_in_all_cells():
+    first, second = deployment(2, {"far": "1"})
+    team, eve = (first.call("/tokens", {"name": name, "role": "submitter"})["token"] for name in ("team", "eve"))
+    ann, review = (second.call("/tokens", {"name": name, "role": role, "owner": "team"})
+                   for name, role in (("ann", "submitter"), ("review", "reader")))
+    same((ann["owner"], review["owner"]), ("team", "team"))
+    ann, review = ann["token"], review["token"]
+    same(first.call("/whoami", token=ann), {"name": "team", "role": "submitter", "actor": "ann"})
+    task, foreign = first.submit(ann, queue="far"), first.submit(eve, queue="far")
+    same((cell_of(task), first.call(f"/tasks/{task}", token=team)["owner"]), (1, "team"))
+    entries = first.call("/audit")["entries"]
+    same([entry["actor"] for entry in entries if entry["action"] == "task.submit"], ["ann", "eve"])
+    same([first.request(f"/tasks/{one}", token=review).status for one in (task, foreign)], [200, 404])
+    schedule = {"name": "s", "cron": "@yearly", "task": {"argv": ["true"], "queue": "far"}}
+    same(first.request("/schedules?dry_run=1", schedule, token=review).status, 200)
+    same(first.request("/schedules", schedule, token=review).status, 403)
+    second.dtss("token", "revoke", "team")
+    same([cell.request("/whoami", token=ann).status for cell in (first, second)], [401, 401])
+    second.kill()
+    until(lambda: not first.sees(1))
+    has(first.dtss("token", "create", "x", "--role", "reader", "--owner", "eve", status=1), "every cell is reachable")
+
+
 def store(*arguments):
     return Process("dtss", "store", *arguments).finish()[1]
 

@@ -17,6 +17,7 @@ static const char *const scenarios[] = {
 	"differing_settings_are_reported",
 #ifdef WITH_GNUTLS
 	"tokens_are_valid_in_all_cells",
+	"a_token_acts_for_its_owner_in_all_cells",
 	"a_denied_signal_names_the_reason",
 	"restored_cells_are_accepted_on_request",
 	"a_backup_with_an_old_secret_is_accepted",

@@ -397,6 +397,7 @@ static const char *const but[] = { "GET /readyz 503",
 				   "OutboxRow.missing",
 				   "POST /api/v2/join 201", /* these four need a bearer token; see story/tokens */
 				   "JoinRequest.name",
+				   "Principal.actor",
 				   "Principal.queues",
 				   "Principal.run_as",
 				   "Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
@@ -562,6 +563,7 @@ static void call_token_routes(struct described *d, struct http_reply *reply, con
 		{ "POST", "/api/v2/tokens/t/revoke", "" },
 		{ "POST", "/api/v2/tokens",
 		  "{\"name\":\"t\",\"role\":\"submitter\",\"queues\":[\"q\"],\"run_as\":[\"u\"],\"user\":\"u\",\"expires_ms\":60000}" },
+		{ "POST", "/api/v2/tokens", "{\"name\":\"mate\",\"role\":\"reader\",\"owner\":\"t\"}" },
 		{ "POST", "/api/v2/invitations", "{\"name\":\"w\",\"queues\":[\"q\"],\"expires_ms\":60000}" },
 		{ "GET", "/api/v2/tokens", NULL },
 		{ "GET", "/api/v2/whoami", NULL },

@@ -19,6 +19,9 @@ static const char *const scenarios[] = {
 	"the_audit_trail_names_fields_and_slots",
 	"a_restore_reports_the_tokens_that_it_changes",
 	"rejections_are_plain_sentences",
+	"teammates_share_an_owner",
+	"a_reader_of_the_owner_does_a_dry_run",
+	"an_owner_limits_its_tokens",
 };
 
 START_TEST(the_scenario_passes)

@@ -283,4 +283,102 @@ rejections_are_plain_sentences() {
 	has dtssd.log 'the token "brief" has expired'
 }
 
+deploy_as_analytics() {
+	token analytics submitter --queue etl
+	printf 'name: flow\nschedule: {cron: "@yearly"}\nenv: {MODE: full}\ntasks:\n  a:\n    run: "%s ls --mine"\n' "$DTSS_BUILD/dtss" >flow.yaml
+	ok as analytics apply --project p flow.yaml
+}
+
+teammates_share_an_owner() {
+	deploy_as_analytics
+	token ann submitter --owner analytics && token bob submitter --owner analytics && token eve submitter
+	worker w
+	same "$(dtss token ls | grep ^ann | cut -f 2-4,7 | xargs)" "submitter active etl analytics"
+	refused 1 'no schedule flow' as eve schedule fire flow
+	ok as ann schedule fire flow
+	ok as bob wait flow
+	ok as bob rerun --wait flow@1
+	sed 's/name: flow/name: next/' flow.yaml >next.yaml
+	ok as ann apply --project p flow.yaml next.yaml
+	ok as bob submit --hold -- true
+	same "$(as ann ls --mine --columns owner,queue | sort -u | xargs);$(owners)" "analytics etl;flow analytics next analytics"
+	same "$(dtss audit --actor ann | cut -f 4 | xargs);$(dtss audit --actor bob | cut -f 4 | xargs)" "schedule.fire schedule.create;run.rerun task.submit"
+	same "$(dtss audit --object ann | cut -f 6)" "role submitter; owner analytics"
+	refused 1 '"ann" may not use the queue "web"; its token allows only etl' as ann submit --queue web -- true
+	refused 1 '"ann" acts for another owner' dtss schedule edit flow --owner ann
+	ok dtss store backup --path jobs.db backup.db
+	ok dtss token revoke ann
+	same "$(cat out)" ""
+	refused 1 'wrong, expired or revoked' as ann ls
+	ok as bob schedule fire next
+	ok as bob wait next
+	crash
+	unset DTSS_URL
+	ok dtss store restore --path jobs.db backup.db
+	has out 'revoke or rotate them again: ann$'
+}
+
+a_reader_of_the_owner_does_a_dry_run() {
+	deploy_as_analytics
+	token review reader --owner analytics && token dash reader && token eve submitter
+	ok as eve schedule add foreign --cron @yearly --queue etl -- true
+	ok as analytics schedule add single --cron @yearly --env PASSWORD=hunter2 -- true
+	ok as analytics submit --env PASSWORD=hunter2 -- true
+	ok as eve submit --queue etl -- true
+	same "$(as review ls --columns id);$(owners --token-file review)" "1;flow analytics single analytics"
+	{ as review show 1 --json && as review schedule ls --json; } >seen
+	has seen PASSWORD
+	lacks seen hunter2
+	ok as review apply --dry-run --project p flow.yaml
+	has out '^unchanged	flow'
+	sed 's/name: flow/name: next/' flow.yaml >next.yaml
+	sed 's/full/quick/' flow.yaml >changed.yaml
+	for files in changed.yaml "next.yaml --prune"; do
+		# shellcheck disable=SC2086
+		same "$(as review apply --dry-run --project p $files 2>&1)" "$(as analytics apply --dry-run --project p $files 2>&1)"
+	done
+	refused 1 '"review" has the role reader' as review apply --project p changed.yaml
+	refused 1 '"dash" has the role reader' as dash apply --dry-run --project p flow.yaml
+	ok as analytics apply --dry-run --project p flow.yaml
+	has out '^unchanged	flow'
+	token wide reader --owner eve
+	same "$(curl -s -o out -w '%{http_code}' -H "Authorization: Bearer $(cat wide)" "$url/metrics")" 403
+}
+
+an_owner_limits_its_tokens() {
+	token team submitter --queue etl --queue web --user www && token olga operator && token old submitter
+	token ann submitter --owner team
+	ok dtss token revoke old
+	for owner in nobody olga old ann; do
+		refused 1 '--owner: expected the name of an active submitter token' dtss token create x --role reader --owner $owner
+	done
+	refused 1 'submitter or reader' dtss token create x --role operator --owner team
+	refused 1 'only queues that the owner may use' dtss token create x --role submitter --owner team --queue db
+	refused 1 'the users of its owner' dtss token create x --role submitter --owner team --run-as root
+	refused 1 'an earlier token had it' dtss token create old --role submitter --owner team
+	refused 1 'you need the role admin' as team token create x --role reader --owner team
+	ok as ann submit --queue web -- true
+	ok as ann show 1 --json
+	has out '"user": *"www"'
+	ok dtss token rotate team --overlap 0
+	ok as ann ls
+	ok dtss token revoke team
+	has out 'the token ann acts for team, and is suspended'
+	refused 1 'wrong, expired or revoked' as ann ls
+	has dtssd.log 'the token "ann" is suspended'
+	token team submitter --queue etl
+	has err 'the token ann acts for team, and is active'
+	refused 1 '"ann" may not use the queue "web"' as ann submit --queue web -- true
+	refused 1 '"ann" may not run tasks as the user "www"' as ann submit --user www -- true
+	background follow_events ann
+	eventually grep -q '200 OK' ann.out
+	ok dtss token revoke team
+	eventually test -e ann.ended
+}
+
+follow_events() {
+	curl -siN -H "Authorization: Bearer $(cat "$1")" -H 'Accept: text/event-stream' "$url/api/v2/events" >"$1.out"
+	touch "$1.ended"
+}
+
 "$@"

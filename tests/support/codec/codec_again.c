@@ -598,7 +598,9 @@ static size_t encode_request_labels(void *buf, size_t cap)
 static size_t encode_request_forwarded(void *buf, size_t cap)
 {
 	static const char *const queues[] = { "night" }, *const users[] = { "www" };
-	static const struct dtss_principal alice = { sizeof alice, "alice", 3, 0, queues, 1, users, 1, { 42 }, 91 };
+	static const struct dtss_principal alice = {
+		sizeof alice, "alice", 3, 0, queues, 1, users, 1, { 42 }, 91, NULL
+	};
 	static const dtss_task_id ids[] = { { 5 }, { 6 } };
 	static const struct dtss_task_query query = {
 		.size = sizeof query, .search = "bui", .key = "k", .depends_on = { 4 }, .ids = ids, .id_count = 2

@@ -11,9 +11,12 @@ static uint8_t bytes[4096], again[sizeof bytes];
 static const struct request_origin origin = { 17, 2, 1, 1, { 7, 8 } };
 static const char *const names[] = { "a", "b" };
 static const uint8_t key[DTSS_TOKEN_KEY_LEN] = { 1, 2 }, invitation[DTSS_TOKEN_HASH_LEN] = { 3, 4 };
-static const struct dtss_principal who = { sizeof who, "alice", 3, 0, names, 2, names, 1, { 0 }, 0 };
-static const struct dtss_token token = { sizeof token, &who, { 5 }, 6, 7, 8, 0, { 9 }, 10 };
+static const struct dtss_principal who = { sizeof who, "alice", 3, 0, names, 2, names, 1, { 0 }, 0, NULL };
+static const struct dtss_token token = { sizeof token, &who, { 5 }, 6, 7, 8, 0, { 9 }, 10, NULL };
 static const struct dtss_token *const tokens[] = { &token, &token };
+static const struct dtss_principal mate = { sizeof mate, "alice", 3, .actor = "mate" };
+static const struct dtss_token owned = { sizeof owned, &who, .owner = "team" }, *const mixed[] = { &token, &owned };
+static const struct dtss_token_request owned_request = { sizeof owned_request, 1, .token = &owned };
 static const struct dtss_token_request token_request = { sizeof token_request, 4, 0, &token, "w", key, invitation };
 static const struct dtss_resource weights[] = { { "night", 3 } };
 static const struct dtss_what_if change = { sizeof change, 1, 2, 3, "w", names, 2, weights, 1, 1, 2 };
@@ -35,6 +38,7 @@ static const struct dtss_request requests[] = {
 	{ sizeof requests[0], .type = DTSS_REQUEST_AUDIT, .u.audit = &query },
 	{ sizeof requests[0], .type = DTSS_REQUEST_RECENT_GROUPS, .u.groups = { NULL, 9 } },
 	{ sizeof requests[0], .type = DTSS_REQUEST_USAGE, .u.usage = &usage_query },
+	{ sizeof requests[0], .type = DTSS_REQUEST_TOKEN, .u.tokens = &owned_request, .principal = &mate },
 };
 static const struct dtss_answer answers[] = {
 	{ .type = DTSS_REQUEST_TOKEN, .u.tokens = { tokens, 2 } },
@@ -42,6 +46,7 @@ static const struct dtss_answer answers[] = {
 	{ .type = DTSS_REQUEST_AUDIT, .u.audit = &page },
 	{ .type = DTSS_REQUEST_RECENT_GROUPS, .u.groups.more = 1 },
 	{ .type = DTSS_REQUEST_USAGE, .u.usage = &report },
+	{ .type = DTSS_REQUEST_TOKEN, .u.tokens = { mixed, 2 } },
 };
 
 START_TEST(a_request_travels_only_between_cells)
@@ -97,8 +102,8 @@ Suite *suite_unit_forward(void)
 	Suite *suite = suite_create("unit/forward");
 	TCase *tcase = tcase_create("all");
 
-	tcase_add_loop_test(tcase, a_request_travels_only_between_cells, 0, 5);
-	tcase_add_loop_test(tcase, its_response_travels_back, 0, 5);
+	tcase_add_loop_test(tcase, a_request_travels_only_between_cells, 0, 6);
+	tcase_add_loop_test(tcase, its_response_travels_back, 0, 6);
 	tcase_add_loop_test(tcase, an_incomplete_request_is_not_encoded, 0, 3);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -59,6 +59,15 @@ static void walk_repairs(void)
 	page_walk(&page, bytes, answer_encode_held(&held, 0, bytes, sizeof bytes));
 }
 
+static void walk_acting(void)
+{
+	static const struct dtss_principal ann = { sizeof ann, "team", DTSS_ROLE_READER, .actor = "ann" };
+	static const struct request_origin origin = { .hops = 1 };
+	const struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_GET, .principal = &ann };
+
+	page_walk(&page, bytes, request_encode_forwarded(&request, &origin, bytes, sizeof bytes));
+}
+
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
@@ -108,6 +117,7 @@ START_TEST(the_tables_lead_through_everything_that_is_sent)
 	walk_samples();
 	walk_warnings();
 	walk_repairs();
+	walk_acting();
 	for (i = 0; i < page.count; i++)
 		ck_assert_msg(page.rows[i].seen, "%s of %s is never sent", page.rows[i].cells[0], page.rows[i].table);
 	page_tables_close(&page);

@@ -277,8 +277,8 @@ export function activity(page, redraw) {
     element("div.chart", null, h("canvas", { role: "img", "aria-label": `Chart of the ${name}. A table follows.` })),
   );
   // The series cover all queues, so the scheduler does not give them to a principal that may read only some tasks.
-  const allowed =
-    principal.role !== "submitter" && !(principal.role === "reader" && (principal.queues || []).length > 0);
+  const isLimited = principal.actor || (principal.queues || []).length > 0;
+  const allowed = principal.role !== "submitter" && !(principal.role === "reader" && isLimited);
   const destroy = () => {
     charts.forEach((chart) => chart.destroy());
     charts = [];

@@ -14,7 +14,8 @@ int node_access_sees_group(const struct dtss_node *n, const struct dtss_principa
 	if (group_origin(n->sched, name, &origin) != 0)
 		return 0;
 	if (p->role == DTSS_ROLE_READER)
-		return access_has_queue_hash(p, origin.queue);
+		return access_has_queue_hash(p, origin.queue) &&
+		       (!access_reads_owner(p) || origin.owner == scope_hash(p->name));
 	return p->role == DTSS_ROLE_SUBMITTER && origin.owner == scope_hash(p->name);
 }
 

@@ -197,7 +197,7 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 	if (q->limit > NODE_LIST_SLICE || q->owner != NULL || q->label_count > 0 || q->flags & DTSS_FIND_WARNINGS ||
 	    !access_reads_all(p))
 		q->limit = NODE_LIST_SLICE;
-	if (p != NULL && p->role == DTSS_ROLE_SUBMITTER && q->owner == NULL)
+	if (p != NULL && (p->role == DTSS_ROLE_SUBMITTER || access_reads_owner(p)) && q->owner == NULL)
 		q->owner = p->name;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];

@@ -89,7 +89,9 @@ static void runs_definition(struct dtss_node *n, struct node_request *r, const s
 {
 	struct dtss_workflow *workflow = (struct dtss_workflow *)workflow_description(n, &r->keep, one);
 
-	if (workflow != NULL && !run_shows_values(r->principal, one->plan.def.task->owner)) {
+	/* A reader of the owner needs them for a dry run. It cannot see the schedules of other owners. */
+	if (workflow != NULL && !run_shows_values(r->principal, one->plan.def.task->owner) &&
+	    !access_reads_owner(r->principal)) {
 		workflow->source = NULL;
 		runs_hide_values(workflow->parameters, workflow->parameter_count);
 	}

@@ -63,7 +63,7 @@ static int usage_is_visible(const struct dtss_principal *p, const struct dtss_us
 {
 	if (p != NULL && p->role == DTSS_ROLE_SUBMITTER)
 		return strcmp(part->owner, p->name) == 0;
-	return dtss_principal_may_queue(p, DTSS_RIGHT_READ, part->queue);
+	return dtss_principal_may_queue(p, DTSS_RIGHT_READ, part->queue) && !access_excludes(p, part->owner);
 }
 
 static int usage_take(void *search, const struct dtss_usage *part)

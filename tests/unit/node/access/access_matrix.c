@@ -27,6 +27,7 @@ enum frame { WATCH = 100, AGENT_HEARTBEAT, PROGRAM_HEARTBEAT, RESUME };
  * The columns: admin, operator, submitter, reader, worker, no role, a submitter's attempt, an admin's attempt.
  */
 #define COLUMNS 8
+enum { SUBMITTER_COLUMN = 2, READER_COLUMN = 3, ACTS_FOR_OWNER = COLUMNS /* added to one of those */ };
 #define R(name) DTSS_REQUEST_##name
 #define S(name) DTSS_REQUEST_SCHEDULE, DTSS_SCHEDULE_##name
 static const struct row {
@@ -81,6 +82,7 @@ static const struct row {
 	{ R(CELLS), 1 /* sync */,         "NN DD DD DD DD DD DD DD" }, /* There is no map. */
 	{ S(PUT),                         "YY YY YC DD DD DD YC YY" },
 	{ S(ADD),                         "YY YY YD DD DD DD YD YY" },
+	{ S(CHECK),                       "YY YY YC DD DD DD YC YY" },
 	{ S(REMOVE),                      "YY YY YN DD DD DD YN YY" },
 	{ S(PAUSE),                       "YY YY YN DD DD DD YN YY" },
 	{ S(RESUME),                      "YY YY YN DD DD DD YN YY" },
@@ -180,8 +182,8 @@ static int ask_schedule(const struct dtss_principal *p, const struct side *side,
 {
 	struct dtss_schedule_request request = { .what = what, .name = side->name };
 
-	if (what == DTSS_SCHEDULE_PUT || what == DTSS_SCHEDULE_ADD)
-		return put_schedule(p, side, what, what == DTSS_SCHEDULE_PUT ? side->name : "new");
+	if (what == DTSS_SCHEDULE_PUT || what == DTSS_SCHEDULE_ADD || what == DTSS_SCHEDULE_CHECK)
+		return put_schedule(p, side, what, what != DTSS_SCHEDULE_ADD ? side->name : "new");
 	if (what == DTSS_SCHEDULE_LIST || what == DTSS_SCHEDULE_SIGNAL)
 		request.name = what == DTSS_SCHEDULE_SIGNAL ? side->boot : NULL;
 	request.payload = what == DTSS_SCHEDULE_FILE ? "/in/x" : NULL;
@@ -376,7 +378,7 @@ static char run_case(const struct row *row, size_t column, const struct side *si
 	static const uint32_t roles[COLUMNS] = { DTSS_ROLE_ADMIN,     DTSS_ROLE_OPERATOR, DTSS_ROLE_SUBMITTER,
 						 DTSS_ROLE_READER,    DTSS_ROLE_WORKER,   0,
 						 DTSS_ROLE_SUBMITTER, DTSS_ROLE_ADMIN };
-	struct dtss_principal p = principal_of(sides, roles[column]);
+	struct dtss_principal p = principal_of(sides, roles[column % COLUMNS]);
 	uint64_t digest;
 	char got;
 
@@ -386,7 +388,10 @@ static char run_case(const struct row *row, size_t column, const struct side *si
 		build_finished_run(&sides[i]);
 	build(&sides[0]);
 	build(&sides[1]);
-	if (column >= COLUMNS - 2) {
+	if (column >= ACTS_FOR_OWNER) {
+		p.actor = "mate";
+		p.queue_count = p.role == DTSS_ROLE_SUBMITTER;
+	} else if (column >= COLUMNS - 2) {
 		p.task = sides[0].running;
 		p.fence = sides[0].fence;
 	}
@@ -414,6 +419,29 @@ START_TEST(each_role_gets_its_outcome)
 		}
 		ck_assert_msg(strcmp(got, row->outcomes) == 0, "type %u, variant %u, way %d: got %s instead of %s",
 			      row->type, row->variant, way, got, row->outcomes);
+	}
+}
+END_TEST
+
+/*
+ * A token with an owner has the outcomes of its role. Its reader has all queues here, so that only the owner keeps it from
+ * foreign objects. It sees the workers and counts of those queues, as the owner does, and may check the owner's schedules.
+ */
+START_TEST(a_token_with_an_owner_gets_the_outcome_of_its_role)
+{
+	const struct row *row = &rows[_i];
+	const int is_about_queues = row->type == R(WORKERS) || row->type == R(STATS) || row->type == R(QUEUES);
+	const int is_check = row->type == R(SCHEDULE) && row->variant == DTSS_SCHEDULE_CHECK;
+	const char *submitter = row->outcomes + 3 * (size_t)SUBMITTER_COLUMN;
+	const char *reader = is_about_queues ? "YY" : is_check ? submitter : row->outcomes + 3 * (size_t)READER_COLUMN;
+
+	for (int way = 0; way < CALLERS_WAYS; way++) {
+		for (size_t side = 0; side < 2; side++) {
+			ck_assert_int_eq(run_case(row, ACTS_FOR_OWNER + SUBMITTER_COLUMN, &sides[side], way),
+					 submitter[side]);
+			ck_assert_int_eq(run_case(row, ACTS_FOR_OWNER + READER_COLUMN, &sides[side], way),
+					 reader[side]);
+		}
 	}
 }
 END_TEST
@@ -449,6 +477,7 @@ Suite *suite_unit_access_matrix(void)
 	TCase *tcase = tcase_create("all");
 
 	tcase_add_loop_test(tcase, each_role_gets_its_outcome, 0, ROWS);
+	tcase_add_loop_test(tcase, a_token_with_an_owner_gets_the_outcome_of_its_role, 0, ROWS);
 	tcase_add_test(tcase, every_type_without_a_row_is_invalid);
 	suite_add_tcase(suite, tcase);
 	return suite;

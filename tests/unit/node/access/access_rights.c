@@ -24,10 +24,10 @@ static const struct dtss_principal *owner; /* of the subject */
 static struct dtss_task_spec subject, other;
 static dtss_task_id target; /* the task that the request names */
 
-static void store_token(const struct dtss_principal *p, uint32_t flags)
+static void store_token(const struct dtss_principal *p, const char *its_owner)
 {
 	static const uint8_t key[DTSS_TOKEN_KEY_LEN] = { 1 };
-	const struct dtss_token token = { .size = sizeof token, .principal = p, .hash = { 1 }, .flags = flags };
+	const struct dtss_token token = { .size = sizeof token, .principal = p, .hash = { 1 }, .owner = its_owner };
 	struct dtss_token_request request = { sizeof request, DTSS_TOKEN_REVOKE, 0, &token, p->name, key, NULL };
 
 	(void)ask_as(NULL, (struct dtss_request){ .type = R(TOKEN), .u.tokens = &request });
@@ -41,7 +41,7 @@ static void open_as(int way, const char *name)
 	caller = (struct dtss_principal){ sizeof caller,    name,           DTSS_ROLE_SUBMITTER, .queues = queues,
 					  .queue_count = 2, .users = users, .user_count = 1 };
 	owner = &caller;
-	store_token(&caller, 0);
+	store_token(&caller, NULL);
 	other = spec_in("open");
 	subject = (struct dtss_task_spec){ sizeof subject, .name = "subject", .queue = "secret", .user = "deploy",
 					   .priority = 5,  .argv = command,   .argc = 1 };
@@ -58,7 +58,20 @@ static void withdraw(enum right right)
 	caller.user_count -= right == USER || right == ROLE;
 	caller.role = right == ROLE ? DTSS_ROLE_READER : caller.role;
 	if (strcmp(caller.name, DTSS_TOKEN_OUTBOX) != 0 || right != ROLE) /* That name cannot have another role. */
-		store_token(&caller, 0);
+		store_token(&caller, NULL);
+}
+
+/* The caller becomes the token "mate", with the rights that a server gets for it. Returns 0 if it is suspended. */
+static int act_for_owner(void)
+{
+	struct dtss_tokens all = { .size = sizeof all };
+
+	ck_assert_int_eq(dtss_node_tokens(callers.rig.node, &all), 0);
+	caller = *all.tokens[1]->principal;
+	caller.actor = caller.name;
+	caller.name = all.tokens[1]->owner;
+	ck_assert_str_eq(caller.actor, "mate");
+	return !(all.tokens[1]->flags & DTSS_TOKEN_SUSPENDED);
 }
 
 /* ---- preparations ---- */
@@ -479,7 +492,7 @@ static int outcome_of(int result, dtss_task_id newest)
 		       '-';
 }
 
-static void try_way(int row, enum right right, int connection)
+static void try_way(int row, enum right right, int connection, int as_mate)
 {
 	static const char *const reasons[RIGHTS] = {
 		"", "queue \"secret\"", "user \"deploy\"", "cap", "role", "owner"
@@ -493,7 +506,15 @@ static void try_way(int row, enum right right, int connection)
 	open_as(connection, way->act == submit_row ? DTSS_TOKEN_OUTBOX : "ann");
 	owner = right == OWNER ? &as_operator : owner;
 	way->prepare();
+	if (as_mate)
+		store_token(&(struct dtss_principal){ sizeof caller, "mate", .role = DTSS_ROLE_SUBMITTER },
+			    caller.name);
 	withdraw(right);
+	if (as_mate && !act_for_owner()) {
+		ck_assert_int_eq(right, ROLE);
+		callers_close();
+		return;
+	}
 	newest = task_newest();
 	before = last_event();
 	result = way->act();
@@ -511,7 +532,15 @@ static void try_way(int row, enum right right, int connection)
 START_TEST(each_way_needs_each_right)
 {
 	for (int right = 0; right < RIGHTS; right++)
-		try_way(_i / CALLERS_WAYS, (enum right)right, _i % CALLERS_WAYS);
+		try_way(_i / CALLERS_WAYS, (enum right)right, _i % CALLERS_WAYS, 0);
+}
+END_TEST
+
+/* The owner prepares the subject and loses the right. Then another token acts for it. An outbox cannot have one. */
+START_TEST(each_way_needs_each_right_of_the_owner)
+{
+	for (int right = 0; right < RIGHTS && ways[_i].act != submit_row; right++)
+		try_way(_i, (enum right)right, right % CALLERS_WAYS, 1);
 }
 END_TEST
 
@@ -667,6 +696,7 @@ Suite *suite_unit_access_rights(void)
 
 	tcase_set_timeout(matrix, 60);
 	tcase_add_loop_test(matrix, each_way_needs_each_right, 0, WAYS * CALLERS_WAYS);
+	tcase_add_loop_test(matrix, each_way_needs_each_right_of_the_owner, 0, WAYS);
 	tcase_add_test(matrix, every_request_that_can_create_a_task_is_in_the_matrix);
 	tcase_add_loop_test(refusals, a_refusal_names_only_a_task_of_the_caller, 0, 2);
 	tcase_add_test(refusals, a_task_that_does_not_follow_is_no_obstacle);

@@ -90,6 +90,33 @@ START_TEST(a_member_of_0_5_keeps_only_the_gate_of_0_6_closed)
 }
 END_TEST
 
+static int create_token(const char *name, const char *owner)
+{
+	static const uint8_t key[DTSS_TOKEN_KEY_LEN];
+	const struct dtss_principal who = { sizeof who, name, .role = DTSS_ROLE_SUBMITTER };
+	const struct dtss_token token = { sizeof token, &who, .owner = owner };
+	const struct dtss_token_request tokens = { sizeof tokens, DTSS_TOKEN_CREATE, .token = &token, .key = key };
+	const struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_TOKEN, .u.tokens = &tokens };
+	struct dtss_answer answer = { .size = sizeof answer };
+
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &request), 0);
+	peers_pass(&p, 100);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	return answer.result;
+}
+
+START_TEST(a_token_with_an_owner_needs_0_6)
+{
+	p.server.members[0].release = 5;
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
+	ck_assert_int_eq(create_token("team", NULL), 0);
+	ck_assert_int_eq(create_token("ann", "team"), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(create_token("ann", "team"), 0);
+}
+END_TEST
+
 START_TEST(the_gate_opens_after_the_last_old_member_has_left)
 {
 	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
@@ -277,6 +304,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_checked_fixture(upgrade, setup, teardown);
 	tcase_add_test(upgrade, each_release_has_its_own_gate);
 	tcase_add_test(upgrade, a_member_of_0_5_keeps_only_the_gate_of_0_6_closed);
+	tcase_add_test(upgrade, a_token_with_an_owner_needs_0_6);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
