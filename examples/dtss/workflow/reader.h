@@ -89,6 +89,8 @@ const struct node *workflow_place(const struct workflow *w, size_t task, const c
 json_t *task_settings_read(struct workflow *w, const struct node *map, unsigned scope);
 /* Returns defaults overridden by own. */
 json_t *task_settings_merge(const json_t *defaults, const json_t *own);
+/* Removes a default for arrays or debouncing from the other tasks. If no task can use it, it stays and causes an error. */
+void task_settings_narrow(const struct workflow *w, const json_t *defaults);
 /* Rejects container options in the file's defaults if no task has an image. */
 int task_settings_check_used(const struct workflow *w, const json_t *defaults);
 /* Removes the submitter's directory from the tasks that have or receive files. */

@@ -219,6 +219,8 @@ static int read_tasks(struct workflow *w, const json_t *base)
 		if (final_task(w, key))
 			rc = workflow_add_task(w, key->name, final_task(w, key), defaults, 1);
 	if (rc == 0)
+		task_settings_narrow(w, defaults);
+	if (rc == 0)
 		rc = task_settings_check_used(w, own);
 	json_decref(own);
 	return rc;

@@ -273,9 +273,11 @@ static void drop_callers_value(const struct workflow *w, json_t *task, const cha
 		(void)json_object_del(task, member);
 }
 
-/* Only a command inherits files, and a task with files does not inherit --cwd. */
+/* Only a command inherits files and secrets, and a task with files does not inherit --cwd. */
 static void inherit_files(const struct workflow *w, const json_t *own, json_t *task)
 {
+	if (!has_command(own) && !json_object_get(own, "secrets"))
+		(void)json_object_del(task, "secrets");
 	if (!has_command(own) && !task_has_files(own)) {
 		(void)json_object_del(task, "uploads");
 		(void)json_object_del(task, "artifacts");
@@ -299,6 +301,34 @@ void workflow_detach_tasks(const struct workflow *w, int keeps_env)
 			drop_callers_value(w, task, "here_env");
 	}
 	json_decref(fresh);
+}
+
+static int has_key(const struct workflow *w, size_t task, const char *key)
+{
+	return workflow_place(w, task, key) != w->said[task];
+}
+
+void task_settings_narrow(const struct workflow *w, const json_t *defaults)
+{
+	/* A member, and the keys of which a task needs one to use it. */
+	static const char *const needs[][3] = { { "max_active", "array", "for_each" },
+						{ "max_failed", "array", "for_each" },
+						{ "debounce_ms", "debounce", "debounce" },
+						{ "debounce_max_ms", "debounce", "debounce" } };
+
+	for (size_t k = 0; k < LENGTH(needs); k++) {
+		int is_used = 0;
+
+		for (size_t i = 0; i < json_array_size(w->tasks); i++)
+			is_used |= has_key(w, i, needs[k][1]) || has_key(w, i, needs[k][2]);
+		for (size_t i = 0; is_used && i < json_array_size(w->tasks); i++) {
+			json_t *task = json_array_get(w->tasks, i);
+
+			if (!has_key(w, i, needs[k][1]) && !has_key(w, i, needs[k][2]) &&
+			    json_object_get(task, needs[k][0]) == json_object_get(defaults, needs[k][0]))
+				(void)json_object_del(task, needs[k][0]);
+		}
+	}
 }
 
 int task_settings_check_used(const struct workflow *w, const json_t *defaults)
