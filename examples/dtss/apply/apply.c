@@ -10,6 +10,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/needs.h"
+#include "dtss/schedule/moved.h"
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/tasks/filter.h"
@@ -78,6 +79,7 @@ static int take_stored(void *ctx, const json_t *view)
 	if (json_object_set_new(d->stored, name, definition) != 0)
 		return out_of_memory();
 	apply_put_hashes(definition, apply_take_hashes(definition));
+	(void)json_object_set_new(d->views, name, json_deep_copy(view));
 	(void)json_object_set(d->paused, name, json_object_get(view, "paused"));
 	if (!is_wanted && !d->cli->prune && !apply_new_name(d->wanted, name))
 		return 0;
@@ -235,6 +237,7 @@ static int store(struct deployment *d, const char *name)
 	apply_print_directories(checked);
 	(void)fflush(stdout);
 	schedule_note_queued(d->cli, stored, checked);
+	schedule_note_moved(json_object_get(d->views, task_text(stored, "name")), checked, 1);
 	schedule_warn_long_wait(checked);
 	(void)schedule_warn_unwatched(d->cli, checked, 0);
 	return 0;
@@ -285,8 +288,8 @@ int command_apply(struct cli *cli)
 {
 	const char *project = filter_value(cli, "project");
 	struct deployment d = { .cli = cli, .call.quiet = 1, .project = project ? project : "default" };
-	json_t **const objects[] = { &d.unused, &d.commits, &d.paths, &d.wanted,  &d.checked,
-				     &d.stored, &d.paused,  &d.gone,  &d.skipped, &d.cells };
+	json_t **const objects[] = { &d.unused, &d.commits, &d.paths,   &d.wanted, &d.checked, &d.stored,
+				     &d.paused, &d.gone,    &d.skipped, &d.cells,  &d.views };
 	int rc = -1;
 
 	if (cli->prune && !project)

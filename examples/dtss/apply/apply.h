@@ -22,6 +22,7 @@ struct deployment {
 	json_t *stored;  /* the current definition */
 	json_t *skipped; /* a file that is not a workflow, by each name that its schedule could have */
 	json_t *paused;
+	json_t *views; /* the whole response about it, under its stored name */
 	json_t *cells; /* its cell, as far as that is known; -1: there is no cell map */
 	json_t *gone;  /* with --prune: the project's schedules that no file defines */
 };

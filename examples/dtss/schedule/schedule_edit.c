@@ -9,6 +9,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
+#include "dtss/schedule/moved.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
@@ -227,7 +228,7 @@ int command_schedule_edit(struct cli *cli)
 {
 	const char *owner = filter_value(cli, "owner");
 	struct call call = { 0 };
-	json_t *definition = NULL, *old = NULL;
+	json_t *definition = NULL, *old = NULL, *view = NULL;
 	int rc, has_workflow, status = CLI_OK;
 	char *path;
 
@@ -241,6 +242,7 @@ int command_schedule_edit(struct cli *cli)
 	if (rc == 0) {
 		definition = schedule_definition(call.json);
 		old = json_deep_copy(definition);
+		view = json_deep_copy(call.json);
 		has_workflow = cli->file || (json_object_get(definition, "tasks") && cli->operand_count == 1);
 		status = schedule_check_options(cli, has_workflow, cli->operand_count > 1);
 		rc = status == CLI_OK && old ? merge(cli, definition, old) : -1;
@@ -254,10 +256,11 @@ int command_schedule_edit(struct cli *cli)
 		schedule_keep_source(cli, definition); /* The scheduler keeps it only for unchanged tasks. */
 	if (rc == 0)
 		rc = schedule_put(cli, &call, definition, 0);
-	if (rc == 0)
+	if (rc == 0) {
 		schedule_told(cli, call.json);
-	if (rc == 0)
 		schedule_note_queued(cli, old, call.json);
+		schedule_note_moved(view, call.json, cli->file != NULL);
+	}
 	if (rc == 0 && owner)
 		note_new_user(definition, call.json);
 	if (rc == 0 && owner && task_number(call.json, "runs") > 0 &&
@@ -267,6 +270,7 @@ int command_schedule_edit(struct cli *cli)
 		    owner);
 	json_decref(definition);
 	json_decref(old);
+	json_decref(view);
 	free(path);
 	call_fini(&call);
 	return rc == 0 || status != CLI_OK ? status : CLI_FAILED;
