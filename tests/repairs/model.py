@@ -13,6 +13,7 @@ class Record:
         self.input_names = set()  # of its dependencies in that definition
         self.base = None  # the definition of its latest whole rerun, with which a plan compares it
         self.is_marked = self.has_passed = False
+        self.was_skipped = False  # before its latest try, so a mark may have replaced an unfinished wait
         self.tried = self.whole = 0  # the times of its latest try, and of the latest that kept no index or condition
         self.decided = self.marked = 0  # the times of its latest whole rerun, and of its latest mark
         self.ran, self.produced = {}, {}  # by part: the times of its last execution, and of its last successful one
@@ -47,6 +48,7 @@ class Model:
                 if not node["partial"]:
                     record.base, record.decided = record.task, now
             record.id, record.tried, record.is_marked = node["id"], now, "marked" in node
+            record.was_skipped = record.state == "skipped"
             record.state = "left_out" if node["reason"] == "left_out" else node["state"]
             if record.is_marked:
                 record.marked = now
@@ -83,6 +85,9 @@ class Model:
         """
         found = defaultdict(set)
         for key, record in self.records.items():
+            if record.is_marked and record.task.after_run and self.awaited.succeeded > record.marked:
+                if not surely or record.was_skipped and not record.produced and not record.has_passed:
+                    found[key] |= INDICES
             if record.is_marked or record.state == "skipped" and (surely or record.task.kind == "plain"):
                 continue  # A skipped try of some indices keeps the output of the others.
             since = min(record.ran.values(), default=record.tried) if surely else record.whole

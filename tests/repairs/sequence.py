@@ -53,6 +53,7 @@ class Workflow:
         self.model = Model(dict(self.tasks), awaited and awaited.model)
         self.deployed, self.keys, self.world = {}, set(self.tasks), defaultdict(lambda: (0, 0))
         self.run, self.stale, self.is_mixed = None, set(), False
+        self.behind = set()  # the waits that are stale only because the awaited run is
         self.path = self.scheduler.site.path / name
         self.path.mkdir()
         (self.path / "log").touch()
@@ -133,17 +134,30 @@ class Workflow:
 
     def check_run(self, run):
         model = self.model
-        self.stale = {key_of(entry["task"]) for entry in run.get("stale_tasks", [])}
-        self.note(f"    {run['state']}; stale: {sorted(self.stale)}")
+        reasons = {key_of(entry["task"]): entry["reason"] for entry in run.get("stale_tasks", [])}
+        self.behind = {key for key, reason in reasons.items() if reason == "downstream_run"}
+        self.stale = set(reasons) - self.behind
+        self.note(f"    {run['state']}; stale: {sorted(self.stale)}; behind: {sorted(self.behind)}")
         assert run["tries"] == self.run["tries"] and not (self.path / "log").read_text(), "it ran again by itself"
         assert (run["state"] == "succeeded") == model.has_succeeded(), "the run's state does not follow from its tasks"
-        assert run.get("stale", 0) == len(self.stale), "the count of stale tasks is wrong"
+        assert run.get("stale", 0) == len(reasons), "the count of stale tasks is wrong"
+        self.check_chain()
         assert not (wrong := self.stale - set(model.stale(False))), f"{wrong} is stale, but no input has run again"
         assert not (wrong := set(model.stale(True)) - self.stale), f"{wrong} has a newer input, but is not stale"
         self.sequence.counts["stale runs"] += bool(self.stale)
         if model.has_succeeded() and not self.stale and (not model.awaited or model.awaited.has_succeeded()):
             model.compare(self.world)
             self.sequence.counts["comparisons with a clean run"] += 1
+
+    def check_chain(self) -> None:
+        """A wait that has succeeded is stale while its run is."""
+        is_stale = self.awaited and self.awaited.stale and self.awaited.model.has_succeeded()
+        waits = {key: record for key, record in self.model.records.items()
+                 if is_stale and record.task.after_run and not record.is_marked}
+        assert self.behind <= set(waits), f"{self.behind} is stale, but the awaited run is not"
+        met = {key for key, record in waits.items() if record.state == "succeeded"}
+        assert met <= self.behind | self.stale, f"{met} has waited for a stale run, but is not stale"
+        self.sequence.counts["stale chains"] += bool(self.behind)
 
     def check_waits(self) -> None:
         """The awaited run has failed since, so no plan may run a task that is downstream of a finished wait."""
@@ -309,5 +323,13 @@ class Workflow:
         self.rerun(failed=True, latest=self.random.random() < .8)
 
     def repair_stale(self):
-        assert bool(self.list_runs("&stale=1")) == bool(self.stale), "the filter for stale runs is wrong"
+        assert bool(self.list_runs("&stale=1")) == bool(self.stale | self.behind), "the filter for stale runs is wrong"
+        if self.behind:  # The repair of the awaited run may fail, and this one would then wait for ever.
+            body = {"stale": True, "latest": True, "dry_run": True}
+            plan = self.scheduler.call(f"/runs/{self.run['name']}/rerun", body)["plan"]
+            for workflow, keys in (self.awaited, self.awaited.stale), (self, self.behind):
+                chosen = {key_of(e["task"]) for e in plan if e["run"] == workflow.run["name"] and e["selected"]}
+                assert keys & set(workflow.tasks) <= chosen, f"the plan omits stale tasks of {workflow.name}"
+            assert plan[0]["run"] == self.awaited.run["name"], "the awaited run is not repaired first"
+            return self.awaited.repair_stale()
         self.rerun(stale=True, latest=self.random.random() < .5)

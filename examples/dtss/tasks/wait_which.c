@@ -73,8 +73,10 @@ static int wait_for_more(struct cli *cli, const char *group, json_int_t after, i
 /* The remaining tasks of an incomplete run may all have succeeded although the run has not. */
 static int check_incomplete(const struct cli *cli, const char *name)
 {
-	json_t *run = runs_get(cli, name);
+	json_t *run = runs_get(cli, name), *task;
+	const char *option = "--failed";
 	int status = CLI_OK;
+	size_t i;
 
 	if (json_is_true(json_object_get(run, "incomplete"))) {
 		say("run %s is incomplete, because some of its tasks were removed; its recorded state is %s", name,
@@ -82,8 +84,11 @@ static int check_incomplete(const struct cli *cli, const char *name)
 		if (strcmp(task_text(run, "state"), "failed") == 0 || strcmp(task_text(run, "state"), "cancelled") == 0)
 			status = CLI_FAILED;
 	}
+	json_array_foreach (json_object_get(run, "stale_tasks"), i, task)
+		if (strcmp(task_text(task, "reason"), "downstream_run") == 0)
+			option = "--stale";
 	if (task_number(run, "stale") > 0)
-		say("warning: tasks were computed from outdated inputs; use dtss rerun %s --failed", name);
+		say("warning: tasks were computed from outdated inputs; use dtss rerun %s %s", name, option);
 	json_decref(run);
 	return status;
 }

@@ -104,6 +104,24 @@ static const char *next_reason(const json_t *plan, size_t *at, char text[TABLE_C
 	return text;
 }
 
+/* Returns 1 if it has named a run that stays stale, because the scheduler cannot repair a run upstream of it. */
+static int tell_still_stale(const struct cli *cli, const struct period *period)
+{
+	const struct runs_query query = {
+		filter_value(cli, "schedule"), filter_value(cli, "state"), period->from_ns, period->to_ns, 1, 1
+	};
+	struct call call = { .quiet = 1 };
+	json_t *runs = json_array();
+	const int is_found = runs_list(cli, &call, &query, runs) == 0 && json_array_size(runs) > 0;
+
+	if (is_found)
+		say("nothing runs again; see dtss runs %s for a stale run that must be repaired separately",
+		    task_text(json_array_get(runs, 0), "name"));
+	json_decref(runs);
+	call_fini(&call);
+	return is_found;
+}
+
 /* Scripts rely on three columns, so the reasons go to stderr unless stdout is a terminal. */
 static void print_plan(const struct cli *cli, const struct period *period, const json_t *runs, const json_t *plan)
 {
@@ -136,7 +154,7 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 	print_notices(plan);
 	if (i == 0 && plan)
 		say("nothing runs again");
-	else if (i == 0)
+	else if (i == 0 && !(cli->stale && tell_still_stale(cli, period)))
 		say("no runs that you may read %s; use dtss runs to list the runs", cli->stale  ? "are stale" :
 										    cli->failed ? "need a repair" :
 												  "match");

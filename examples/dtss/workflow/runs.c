@@ -49,7 +49,7 @@ static void count_tasks(const struct cli *cli, const json_t *run, char counts[TA
 
 static void add_row(struct table *t, const struct period *period, const json_t *run)
 {
-	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32], note[48] = "";
+	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32], note[80] = "";
 	const long long stale = task_number(run, "stale");
 	const char *other = json_is_true(json_object_get(run, "removed"))                   ? "tasks removed" :
 			    json_is_true(json_object_get(run, "incomplete"))                ? "incomplete" :
@@ -63,10 +63,12 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 	task_span(run, "started", "finished", runtime, sizeof runtime);
 	count_tasks(t->cli, run, counts);
 	if (stale > 0)
-		snprintf(note, sizeof note, "%lld stale%s%s", stale, other[0] ? ", " : "", other);
+		snprintf(note, sizeof note, "%lld stale%s", stale, other[0] ? ", " : "");
+	snprintf(note + strlen(note), sizeof note - strlen(note), "%s", other);
+	if (commit[0] && json_is_true(json_object_get(run, "mixed")))
+		snprintf(note + strlen(note), sizeof note - strlen(note), "%smixed commits", note[0] ? ", " : "");
 	table_add(t, (const char *[]){ task_text(run, "name"), scheduled, task_text(run, "state"),
-				       task_text(run, "trigger"), tries, runtime, counts, stale > 0 ? note : other,
-				       brief });
+				       task_text(run, "trigger"), tries, runtime, counts, note, brief });
 }
 
 static void print_runs(const struct cli *cli, const struct period *period, const json_t *runs, size_t count)

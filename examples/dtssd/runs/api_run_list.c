@@ -53,8 +53,12 @@ static void run_warnings_write(struct text *t, const struct json_field *field, c
 	};
 	const int is_removed = (run->flags & DTSS_RUN_REMOVED) != 0;
 	size_t count = (run->flags & DTSS_RUN_WARNINGS) != 0;
+	const char *option = is_removed ? "--latest" : "--failed";
 
 	(void)field;
+	for (size_t i = 0; i < run->stale_count; i++)
+		if (run->stale[i].reason == DTSS_REPAIR_DOWNSTREAM_RUN)
+			option = "--stale";
 	if (count > 0 && is_removed)
 		snprintf(w->message, sizeof w->message, "tasks of this run had warnings before they were removed");
 	else if (count > 0)
@@ -65,8 +69,7 @@ static void run_warnings_write(struct text *t, const struct json_field *field, c
 			(struct dtss_warning){ .reason = DTSS_WARNING_STALE, .subject = DTSS_SUBJECT_RUN, .count = 1 };
 		snprintf(w[count++].message, sizeof w->message,
 			 "%zu %s computed from outdated inputs; repair the run with dtss rerun %s %s", run->stale_count,
-			 run->stale_count == 1 ? "task was" : "tasks were", run->name,
-			 is_removed ? "--latest" : "--failed");
+			 run->stale_count == 1 ? "task was" : "tasks were", run->name, option);
 	}
 	json_warnings_put(t, w, count);
 }
@@ -146,6 +149,8 @@ static const struct json_field run_fields[] = {
 	{ RUN(version), .kind = &kind_text, .write = version_write,
 	  .about = "A hash of the definition that the latest try used, as 16 hexadecimal digits; absent if unknown" },
 	{ RUN(commit), .kind = &kind_text, .about = "Git commit of that definition; absent if unknown" },
+	{ AS("mixed", flags), .kind = &kind_truth, .bit = DTSS_RUN_MIXED, .since = "0.6",
+	  .about = "True if some of its tasks last ran with an earlier definition than version and commit name" },
 	{ RUN(tasks), .kind = &kind_counts, .words = &summary_counts, .flags = JSON_THERE,
 	  .about = "The latest tries of its tasks, counted by state" },
 	{ RUN(allowed), .kind = &kind_number, .about = "Number of allowed failures, which tasks counts as succeeded" },
@@ -162,7 +167,7 @@ static const struct json_field run_fields[] = {
 	  .since = "0.5",
 	  .about = "Present if a task has finished with a warning, in any try, or is stale" },
 	{ AS("stale", stale_count), .kind = &kind_number, .since = "0.5",
-	  .about = "Number of finished tasks with an input that has a newer successful try" },
+	  .about = "Number of finished tasks with an input that has a newer successful try, or is a stale run" },
 	{ .name = "stale_tasks",
 	  JSON_MANY(struct shown_run, run.stale, run.stale_count),
 	  .kind = &kind_objects,

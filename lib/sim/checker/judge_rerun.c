@@ -37,10 +37,21 @@ int judge_mark_asked(const struct sim_judge *j, const struct judge_task *t)
 	return t->mark_asked;
 }
 
-static int rerun_covers(const struct dtss_run_request *request, const struct judge_run *run)
+/* Returns 1 if a task of the named run has waited for this run. */
+static int rerun_is_upstream(struct sim *s, const char *name, const struct judge_run *run)
+{
+	for (const struct judge_task *t = s->judge.tasks; t <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; t++)
+		if (t->flow.waited_ns == run->now.scheduled_ns && !t->flow.gave_up && run->name[0] == 's' &&
+		    s->judge.runs[JUDGE_AT(t->run)].name == name)
+			return 1;
+	return 0;
+}
+
+static int rerun_covers(struct sim *s, const struct dtss_run_request *request, const struct judge_run *run)
 {
 	if (request->name)
-		return request->name == run->name;
+		return request->name == run->name ||
+		       (request->flags & DTSS_RERUN_STALE && rerun_is_upstream(s, request->name, run));
 	return run->name[0] == 's' && run->now.scheduled_ns >= request->from_ns &&
 	       run->now.scheduled_ns < request->to_ns;
 }
@@ -52,7 +63,7 @@ static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, ui
 	uint32_t matches = 0;
 
 	for (struct judge_rerun *r = s->judge.reruns; r < s->judge.reruns + JUDGE_RERUNS_MAX; r++) {
-		if (!r->is_open || !rerun_covers(&r->request, run) || !judge_selects(s, r, first, shape))
+		if (!r->is_open || !rerun_covers(s, &r->request, run) || !judge_selects(s, r, first, shape))
 			continue;
 		match = r;
 		matches++;

@@ -508,6 +508,10 @@ static void call_stale_routes(struct described *d, struct http_reply *reply, con
 	described_call(d, reply, run, "POST", path, "{\"stale\":true,\"dry_run\":true}");
 	described_call(d, reply, run, "POST", SCHEDULES "/y/rerun", "{" PERIOD ",\"stale\":true,\"dry_run\":true}");
 	ck_assert_msg(strstr(reply->body, "downstream of b"), "%s", reply->body);
+	described_call(d, reply, run, "POST", SCHEDULES,
+		       "{\"name\":\"y\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"new\"]},"
+		       "{\"name\":\"b\",\"argv\":[\"b\"]}]}");
+	described_call(d, reply, run, "POST", path, "{\"task\":\"b\",\"latest\":true,\"dry_run\":true}");
 }
 
 #define BLOCK "982d9e3eb996f559e633f4d194def3761d909f5a3b647d1a851fead67c32c9d1" /* the SHA-256 of "text" */

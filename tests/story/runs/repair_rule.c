@@ -28,6 +28,13 @@ static const char *const scenarios[] = {
 	"an_optional_wait_that_gave_up_becomes_stale",
 	"a_retry_or_mark_warns_about_outdated_inputs",
 	"a_wait_across_midnight_gets_a_warning",
+	"one_rerun_repairs_a_chain_in_order",
+	"a_chain_follows_a_repair_that_has_not_finished",
+	"a_chain_names_a_run_that_it_cannot_repair",
+	"a_marked_wait_becomes_stale",
+	"a_partial_repair_shows_that_it_mixes_commits",
+	"a_default_applies_only_where_it_can",
+	"a_new_time_that_skips_or_repeats_today_is_reported",
 };
 
 START_TEST(a_repaired_run_is_consistent)

@@ -3,6 +3,8 @@
 
 import json
 import re
+import subprocess
+import time
 from pathlib import Path
 
 from harness import Scheduler, has, main, same, until
@@ -391,6 +393,134 @@ def a_wait_across_midnight_gets_a_warning() -> None:
         site.deploy({"t": "true"}, cron=cron)
         site.deploy({"w": {"after_run": "etl", "give_up": "1s"}}, "report", tz="Europe/Berlin")
         same("another date" in site.spawn("schedule", "fire", "report").finish(0)[1], warns)
+
+
+def three_levels():
+    """Return a site on which weekly has waited for two days of daily, and each of those for hourly."""
+    site = Site()
+    site.deploy({"get": logs("get"), "load": logs("load", after="get")}, "hourly", cron="0 1,2 1-5 1 *")
+    site.deploy({"w": {"after_run": "hourly"}, "sum": logs("daily", after="w")}, "daily")
+    site.deploy({"w": {"after_run": "daily"}, "before": {"after_run": {"schedule": "daily", "offset": "-1d"}},
+                 "sum": logs("weekly$unit", after=["w", "before"])}, "weekly", {"set": {"unit": ""}}, cron="0 4 2 1 *")
+    return site, *(site.backfill(name, 2) for name in ("hourly", "daily", "weekly"))
+
+
+def one_rerun_repairs_a_chain_in_order():
+    site, hourly, daily, weekly = three_levels()
+    same((site.rerun(hourly), site.stale(daily), site.stale(weekly)), (["get", "load"], {"w": hourly}, {"before": daily}))
+    same(re.findall(r"^\S+", site.dtss("runs", "--stale"), re.M), [daily, weekly])
+    has(site.dtss("runs", weekly), f"before: downstream of run {daily}", f"dtss rerun {weekly} --stale")
+    has(site.dtss("why", site.id("before")), f"run {daily} is stale (see dtss rerun {weekly} --stale)")
+    has(site.spawn("wait", "--group", weekly).finish(0)[1], f"dtss rerun {weekly} --stale")
+    has(site.dtss("rerun", weekly, "--failed", status=1), f"the stale run {daily}; use --stale")
+    same(site.plan(weekly, "--stale"), {"w": f"stale because of run {hourly}", "sum": "downstream of before",
+                                        "before": f"downstream of run {daily}"})
+    same((site.rerun("--schedule", "weekly", "--stale"), site.dtss("runs", "--stale")), (["daily", "weekly"], ""))
+    same(site.retry(site.id("get")), ["get"])
+    same(site.rerun(weekly, "--stale", "--set", "unit=_kg"), ["load", "daily", "weekly_kg"])
+    same(site.dtss("runs", "--stale"), "")
+
+
+def a_chain_follows_a_repair_that_has_not_finished():
+    site, hourly, _, _ = three_levels()
+    site.dtss("queue", "pause", "default")
+    site.dtss("rerun", hourly, "--task", "load")
+    site.dtss("rerun", "--schedule", "weekly", "--stale")
+    site.dtss("queue", "resume", "default")
+    same((site.ran(), site.dtss("runs", "--stale")), (["load", "daily", "weekly"], ""))
+
+
+def a_chain_names_a_run_that_it_cannot_repair():
+    site, hourly, daily, weekly = three_levels()
+    site.rerun(hourly)
+    site.dtss("schedule", "rm", "daily")
+    has(site.dtss("rerun", weekly, "--stale", status=1), f"the stale run {daily}, which must be repaired separately")
+    has(site.spawn("rerun", "--schedule", "weekly", "--stale").finish(0)[1], f"see dtss runs {weekly}")
+    same((site.ran(), site.stale(weekly)), ([], {"before": daily}))
+
+
+def a_marked_wait_becomes_stale():
+    site = Site()
+    site.deploy({"t": "test -e ok"})
+    source = site.backfill()
+    for name, give_up in ("waits", "1h"), ("gives_up", "1ms"):
+        site.deploy({name: {"after_run": "etl", "give_up": give_up}, "sum": logs(name, after=name)}, name)
+        site.dtss("schedule", "backfill", name, "--from", "2020-01-01", "--to", "2020-01-02")
+        site.wait_state(site.id(name), "blocked" if name == "waits" else "failed")
+        site.dtss("mark", site.id(name), "succeeded")
+        same(site.ran(), [name])
+    site.rerun(source)
+    same((site.dtss("runs", "--stale"), site.plan("--schedule", "waits", *PERIOD, "--failed")), ("", {}))
+    Path("ok").touch()
+    site.rerun(source)
+    site.stop()
+    site.start()
+    for name in "waits", "gives_up":
+        run = site.runs(name)[0]["name"]
+        same(site.stale(run), {name: source})
+        same((site.rerun(run, "--stale"), site.stale(run)), ([name], {}))
+
+
+def a_partial_repair_shows_that_it_mixes_commits():
+    def deploy(tasks):
+        Path("etl.json").write_text(json.dumps({"tasks": tasks, "cwd": str(Path.cwd()), "schedule": "0 3 1 1 *"}))
+        for command in ["init", "-q"], ["add", "etl.json"], ["commit", "-qm", "edit"]:
+            subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *command], check=True)
+        site.dtss("apply", "etl.json")
+
+    def note():
+        return site.dtss("runs", "etl").split("\t")[7]
+
+    site = Site()
+    deploy({"a": logs("old")})
+    run = site.backfill()
+    deploy({"a": logs("fixed"), "b": logs("added")})
+    same(note(), "-")
+    same((site.rerun(run, "--failed", "--latest"), note()), (["added"], "mixed commits"))
+    same(site.call(f"/runs/{run}")["mixed"], True)
+    same((sorted(site.rerun(run)), note()), (["added", "fixed"], "-"))
+
+
+def a_default_applies_only_where_it_can():
+    site = Site()
+    site.deploy({"t": "true"})
+    defaults = {"secrets": ["KEY"], "max_active": 2, "max_failed": 1, "debounce_max": "1m"}
+    site.deploy({"wait": {"after_run": "etl"}, "plain": "true", "array": {"run": "true", "array": "1-2"},
+                 "each": {"run": "true", "for_each": "plain"}, "late": {"run": "true", "debounce": "k=1s"}},
+                "report", defaults)
+    members = "secrets", "max_active", "max_failed", "debounce_max_ms"
+    same({task["name"]: [name for name in members if task.get(name)] for task in site.call("/schedules/report")["tasks"]},
+         {"wait": [], "plain": ["secrets"], "array": [*members[:3]], "each": [*members[:3]],
+          "late": ["secrets", "debounce_max_ms"]})
+    for top, task, error in ({}, {"secrets": ["KEY"]}, "with a command"), ({"max_active": 2}, {}, "is not an array"):
+        Path("bad.json").write_text(json.dumps({**top, "tasks": {"wait": {"after_run": "etl", **task}}}))
+        has(site.dtss("submit", "--dry-run", "-f", "bad.json", status=1), error)
+
+
+def a_new_time_that_skips_or_repeats_today_is_reported():
+    def edit(cron):
+        return site.spawn("schedule", "edit", "etl", "--cron", cron).finish(0)[1]
+
+    def apply(cron, *options):
+        Path("etl.json").write_text(json.dumps({"tasks": {"t": logs("t")}, "cwd": str(Path.cwd()),
+                                                "schedule": {"cron": cron, "tz": noon}}))
+        return site.spawn("apply", "etl.json", *options).finish(0)[1]
+
+    def follow(advice):
+        site.dtss(*re.search(r"`dtss (.*)`", advice)[1].split())
+
+    site = Site()
+    noon = f"Etc/GMT{time.gmtime().tm_hour - 12:+d}"
+    same([apply("0 18 * * *"), apply("0 19 * * *"), edit("0 20 * * *")], ["", "", ""])
+    has(apply("0 6 * * *", "--dry-run"), "etl gets no run today")
+    follow(edit("0 6 * * *"))
+    same((site.ran(), site.runs("etl")[0]["local_time"][11:16], edit("0 7 * * *")), (["t"], "06:00", ""))
+    advice = apply("0 18 * * *")
+    has(advice, "etl has already run today")
+    today = site.call("/schedules/etl")["next"]
+    follow(advice)
+    assert site.call("/schedules/etl")["next"] > today, "the second run is still due"
+    same([edit("*/30 * * * *"), edit("5,35 * * * *")], ["", ""])
 
 
 main(globals())

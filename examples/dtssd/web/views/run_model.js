@@ -8,11 +8,12 @@ import { field } from "../core/widgets.js";
 
 /**
  * @typedef {{name: string, value: string, fixed?: boolean, set?: boolean}} Parameter
- * @typedef {{run: string, task: string, id?: number, indices?: string, message: string, selected?: boolean}} Repair
+ * @typedef {{run: string, task: string, id?: number, indices?: string, reason?: string, message: string,
+ *   selected?: boolean}} Repair
  * @typedef {{name: string, schedule?: string, scheduled: string, trigger: string, state: string, tries: number,
  *   version?: string, tasks: import("./parts.js").Counts, removed?: boolean, incomplete?: boolean, created: string,
  *   first_started?: string, first_finished?: string, started?: string, finished?: string, parameters?: Parameter[],
- *   allowed?: number, commit?: string, warnings?: import("../core/states.js").Warning[],
+ *   allowed?: number, commit?: string, mixed?: boolean, warnings?: import("../core/states.js").Warning[],
  *   local_time?: string, selected?: string[], stale_tasks?: Repair[],
  *   nodes?: import("./workflow_node.js").GraphNode[]}} RunRecord
  */

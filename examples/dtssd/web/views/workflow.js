@@ -31,10 +31,10 @@ function timesOf(nodes) {
 
 /**
  * @param {{created: string | number, started?: string, finished?: string | number, tries?: number,
- *   commit?: string}} times
+ *   commit?: string, mixed?: boolean}} times
  * @param {{schedule: string, slot: string}} origin
  */
-function subtitle({ created, started, finished, tries = 1, commit }, { schedule, slot }) {
+function subtitle({ created, started, finished, tries = 1, commit, mixed }, { schedule, slot }) {
   return [
     slot ? ["Scheduled for ", h("strong", null, dated(slot)), " · submitted "] : "Submitted ",
     at(created),
@@ -45,6 +45,7 @@ function subtitle({ created, started, finished, tries = 1, commit }, { schedule,
       elapsed(started || created, finished),
     ],
     commit && [" · commit ", h("span.mono", null, commit.replace(/^([0-9a-f]{12})[0-9a-f]+/, "$1"))],
+    commit && mixed && " (some tasks ran with an earlier one)",
   ];
 }
 

@@ -15,7 +15,7 @@ import { loadWorkflow, schedulePath } from "./schedule_parts.js";
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("./run_model.js").RunRecord} RunRecord */
 /** @typedef {import("./run_model.js").Repair} Repair */
-/** @typedef {{task?: string, failed?: boolean, latest?: boolean}} Choice */
+/** @typedef {{task?: string, failed?: boolean, stale?: boolean, latest?: boolean}} Choice */
 
 const RUNS_SHOWN = 10;
 const RUN_CHOICES = [

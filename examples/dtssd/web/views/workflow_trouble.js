@@ -170,9 +170,10 @@ export function workflowActions(page, run, nodes, counts) {
   const failed = total(counts, FAILURES) > 0 || nodes.some(hasFailed);
   if (can("submit") && run && hasEnded(run)) {
     const kinds = [run.state !== "succeeded" && run.state, run.stale_tasks && "stale"].filter(Boolean).join(" and ");
+    const stale = (run.stale_tasks || []).some(({ reason }) => reason === "downstream_run") || undefined;
     return [
       rerunButton("Rerun…", page, group, {}),
-      kinds && rerunButton(`Rerun the ${kinds} tasks…`, page, group, { failed: true }),
+      kinds && rerunButton(`Rerun the ${kinds} tasks…`, page, group, { failed: true, stale }),
     ];
   }
   return (

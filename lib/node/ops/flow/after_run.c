@@ -224,6 +224,24 @@ int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_
 	return rc;
 }
 
+/* The runs have not been read, so no count of their tries exceeds the stamp, and only their times decide. */
+int after_run_mark(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	struct dtss_task_view task = { 0 };
+	const struct dtss_principal *owner;
+	struct run_window window;
+	struct keep keep;
+	int rc = dtss_sched_task_get(n->sched, id, &task);
+
+	keep_init(&keep, &n->mem);
+	if (rc == 0)
+		rc = node_owner_rights(n, task.spec->owner, &keep, &owner);
+	if (rc == 0 && after_run_window(n, owner, &task, &window))
+		rc = run_input_record(n, now, &task, window.times, (struct run_stamp){ UINT64_MAX, task.created_ns });
+	keep_fini(&keep);
+	return rc == DTSS_E_NOMEM ? rc : 0;
+}
+
 /* It reads the runs itself, because the cache ignores what the principal may see. */
 int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume)
 {

@@ -30,6 +30,8 @@ static inline int after_run_has(struct span times, int64_t ns)
 
 /* after_run.c */
 int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, uint64_t pending_ns);
+/* Records that this new mark has gone without its runs, so that their next success makes it stale. 0 or DTSS_E_NOMEM. */
+int after_run_mark(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 /* Forgets the windows that no task has needed since the previous call, or all of them. */
 void after_run_sweep(struct dtss_node *n, int all);
 /* Call this when the schedule's runs or timetable change between these two times, inclusive. run may be NULL. */

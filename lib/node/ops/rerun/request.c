@@ -31,6 +31,13 @@ static void runs_hide_values(const struct dtss_parameter *parameters, size_t cou
 
 static node_resume runs_listed;
 
+/* The last run of a page still has half of the chain's limit for itself. */
+static int runs_page_is_full(const struct run_list *l, const struct run_chain *chain)
+{
+	return l->try_count + (chain != NULL ? chain->try_count : 0) > RUNS_TRIES_MAX ||
+	       (chain != NULL && chain->waits > RUN_CHAIN_MAX / 2);
+}
+
 static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	struct run_list *l = r->run_list;
@@ -38,7 +45,7 @@ static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct 
 	if (read->run->stale_count > 0 || !(l->query.flags & DTSS_RERUN_STALE))
 		l->runs[l->kept++] = read->run;
 	l->try_count += read->try_count;
-	if (++l->assessed < l->page.count && l->try_count > RUNS_TRIES_MAX) {
+	if (++l->assessed < l->page.count && runs_page_is_full(l, read->history->chain)) {
 		l->page.count = l->assessed;
 		l->page.next_ns = read->run->scheduled_ns;
 		l->page.next = read->run->id;
@@ -51,6 +58,7 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 {
 	const int is_lookup = n->cells != NULL && n->ops->cells->is_lookup(r);
 	struct run_list *l = r->run_list;
+	struct run_chain *chain = r->run_read != NULL ? r->run_read->history->chain : NULL;
 	struct run_read *read;
 
 	(void)done;
@@ -60,7 +68,8 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 		read->run = (struct dtss_run *)l->runs[l->assessed]; /* the request's own copy */
 		read->name = read->run->name;
 		read->reads_engine = 1;
-		run_assess(n, now, r, read, 0, runs_one_assessed);
+		run_assess_chain(n, now, r, read, 0, chain != NULL ? chain : run_chain_new(&r->keep, read->run),
+				 runs_one_assessed);
 		return;
 	}
 	l->page.count = l->kept;
@@ -82,7 +91,7 @@ static void runs_found(struct dtss_node *n, struct dtss_time now, struct node_re
 	if (!run_shows_values(r->principal, read->run->owner))
 		runs_hide_values(read->run->parameters, read->run->parameter_count);
 	read->reads_engine = 1;
-	run_assess(n, now, r, read, 0, runs_assessed);
+	run_assess_chain(n, now, r, read, 0, run_chain_new(&r->keep, read->run), runs_assessed);
 }
 
 static void runs_definition(struct dtss_node *n, struct node_request *r, const struct node_schedule *one)

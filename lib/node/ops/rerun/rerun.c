@@ -403,6 +403,14 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 {
 	const char *changed = NULL;
 
+	if (plan->read->history->behind != NULL) {
+		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
+				   r->rerun->query.flags & DTSS_RERUN_STALE ?
+					   "has waited for the stale run TASK, which must be repaired separately" :
+					   "has waited for the stale run TASK; use --stale to repair both",
+				   plan->read->history->behind);
+		return;
+	}
 	for (size_t i = 0; i < plan->count && changed == NULL; i++)
 		changed = rerun_leaves_alone(&plan->tasks[i]) || plan->tasks[i].has_new_script ?
 				  plan->tasks[i].spec.name :
@@ -433,12 +441,22 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 {
 	struct rerun *all = r->rerun;
 	struct rerun_plan *plan = &all->plans[all->at];
+	int rc;
 
 	/* A repetition finds its own runs active, which is no reason to refuse it. */
 	if ((run_is_active(read->run) || run_has_changed(n, read->name, read->since)) && rerun_is_repeated(n, now, r))
 		return;
 	if (run_has_changed(n, read->name, read->since)) {
 		rerun_begin(n, now, r);
+		return;
+	}
+	if ((rc = rerun_add_upstream(n, r)) != 0) {
+		if (rc > 0)
+			rerun_read_next(n, now, r); /* It comes back to this run. */
+		else if (rc == DTSS_E_TOO_BIG)
+			node_answer_error(n, r, rc, "run", RERUN_TOO_MANY_RUNS);
+		else
+			node_answer(n, r, rc, 0);
 		return;
 	}
 	if (!rerun_passes_over(all, read) && rerun_plan(n, r, &all->query, plan))
@@ -451,7 +469,7 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 				  "a rerun can have at most 10000 tasks; select fewer runs");
 	else if (all->run_count > DTSS_RERUN_RUNS_MAX)
 		node_answer_error(n, r, DTSS_E_TOO_BIG, "run", RERUN_TOO_MANY_RUNS);
-	else if (plan->selected == 0 && all->query.name != NULL)
+	else if (plan->selected == 0 && all->query.name != NULL && !plan->is_upstream)
 		rerun_refuse_empty(n, r, plan);
 	else
 		rerun_reduce(n, now, r, rerun_reduced);
@@ -460,6 +478,8 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	struct rerun *all = r->rerun;
+	/* The repair of one run needs the chain only to explain a refusal. */
+	const int needs_chain = all->query.flags & (all->query.name != NULL ? DTSS_RERUN_FAILED : DTSS_RERUN_STALE);
 
 	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
 		(void)rerun_refuse(n, r, DTSS_E_NOT_FOUND, &all->plans[all->at].run, "does not exist", NULL);
@@ -467,9 +487,11 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 	}
 	all->plans[all->at].read = read;
 	all->plans[all->at].run = *read->run;
+	if (needs_chain && all->chain == NULL)
+		all->chain = run_chain_new(&r->keep, read->run);
 	if (all->at > 0 || !rerun_is_repeated(n, now, r))
-		run_assess(n, now, r, read, !(all->query.flags & DTSS_RERUN_STALE) || all->waits_for_itself,
-			   rerun_tries_read);
+		run_assess_chain(n, now, r, read, !(all->query.flags & DTSS_RERUN_STALE) || all->waits_for_itself,
+				 all->chain, rerun_tries_read);
 }
 
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)
@@ -489,7 +511,8 @@ static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct nod
 
 	all->plans = keep_array(&r->keep, count, sizeof *all->plans);
 	all->count = count;
-	all->at = all->task_count = all->run_count = 0;
+	all->at = all->task_count = all->run_count = all->upstream_count = 0;
+	all->chain = NULL;
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;

@@ -38,13 +38,16 @@ struct rerun_plan {
 	const char *indices;       /* the indices of it that the request names, or NULL */
 	struct rerun_task **order; /* the selected tasks, each after its dependencies */
 	size_t selected;
+	int is_upstream; /* 1: the request does not name the run, but one that has waited for it. */
 };
 
 /* The state of a request. Everything is in its arena. */
 struct rerun {
 	struct dtss_run_request query;
-	struct rerun_plan *plans; /* the earliest scheduled time first */
+	struct rerun_plan *plans; /* the earliest scheduled time first, but each after the runs upstream of it */
 	size_t count, at;
+	struct run_chain *chain;      /* NULL: no run has needed one yet. */
+	size_t upstream_count;        /* the plans with is_upstream */
 	size_t task_at, after_at;     /* the dependency outside plans[at] that is being read */
 	size_t task_count, run_count; /* selected so far */
 	int waits_for_itself;         /* 1: a task that was planned so far waits for a run of its own schedule. */
@@ -117,6 +120,14 @@ int rerun_order(struct rerun_plan *plan);
 int rerun_has_old_items(const struct rerun_plan *plan, const struct rerun_task *task);
 /* Reduces the selected arrays of the current plan to the indices that must run, and calls done unless it answers r. */
 void rerun_reduce(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *done);
+
+/* ---- rerun_upstream.c ---- */
+
+/*
+ * Inserts plans for the stale runs upstream of the current plan, which has been assessed, and makes the first of them current.
+ * Returns 1 if it has inserted any, 0, DTSS_E_TOO_BIG or DTSS_E_NOMEM.
+ */
+int rerun_add_upstream(struct dtss_node *n, struct node_request *r);
 
 /* ---- rerun_report.c ---- */
 

@@ -119,9 +119,9 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 	rerun_match(k, plan, specs, count);
 }
 
-static int plan_overrides(const struct node_request *r, const char *name)
+static int plan_overrides(const struct node_request *r, const struct rerun_plan *plan, const char *name)
 {
-	for (size_t i = 0; r->workflow != NULL && i < r->workflow->parameter_count; i++)
+	for (size_t i = 0; r->workflow != NULL && !plan->is_upstream && i < r->workflow->parameter_count; i++)
 		if (strcmp(r->workflow->parameters[i].name, name) == 0)
 			return 1;
 	return 0;
@@ -145,7 +145,7 @@ static int plan_take_parameters(struct dtss_node *n, struct node_request *r, str
 		const struct dtss_workflow set = { .parameters = &old.parameters[i], .parameter_count = 1 };
 		const struct dtss_parameter *own = run_parameter(&plan->run, set.parameters->name);
 
-		if (!(set.parameters->flags & DTSS_PARAMETER_SET) || own == NULL || plan_overrides(r, own->name))
+		if (!(set.parameters->flags & DTSS_PARAMETER_SET) || own == NULL || plan_overrides(r, plan, own->name))
 			continue;
 		if (own->flags & DTSS_PARAMETER_FIXED && strcmp(own->value, set.parameters->value) != 0)
 			return rerun_refuse(
@@ -299,7 +299,7 @@ int rerun_plan(struct dtss_node *n, struct node_request *r, const struct dtss_ru
 			     plan_take_tries(&r->keep, plan, one != NULL ? one->plan.def.task_count : 0)))
 		return 1;
 	if ((one != NULL && plan_take_parameters(n, r, plan, one)) || plan_lacks_memory(n, r) ||
-	    run_override(n, r, &plan->run, r->workflow))
+	    run_override(n, r, &plan->run, plan->is_upstream ? NULL : r->workflow))
 		return 1;
 	if (one != NULL)
 		plan_take_definition(n, &r->keep, plan, one);

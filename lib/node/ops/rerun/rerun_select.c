@@ -102,8 +102,10 @@ static const char *select_awaited(struct dtss_node *n, struct node_request *r, c
 	all->waits_for_itself |= window.is_own;
 	if (!run_task_has_inputs(task->past) || keep_links(view)->flow & FLOW_NEEDS_RUN)
 		return NULL;
-	for (size_t i = all->at; window.is_own && i-- > 0;)
-		if (all->plans[i].selected > 0 && after_run_includes(n, &window, &all->plans[i].run))
+	for (size_t i = all->at; (window.is_own || all->upstream_count > 0) && i-- > 0;)
+		if (all->plans[i].selected > 0 &&
+		    rerun_same_text(all->plans[i].run.schedule, after_run_name(n, view)) &&
+		    after_run_includes(n, &window, &all->plans[i].run))
 			return all->plans[i].run.name;
 	target = after_run_target(n, r->principal, after_run_name(n, view));
 	first = target != NULL ? run_line(n, target->plan.def.name, target->plan.def.task->owner) : NULL;
@@ -475,8 +477,7 @@ int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan 
 		is_stale |= task->awaited != NULL;
 	}
 	for (const struct run_input *input = plan->read->history->inputs; input != NULL; input = input->next)
-		if (input->broken != NULL && run_input_task(plan->read->history, input) != NULL &&
-		    !(keep_links(rerun_find_id(plan, input->first)->past->basis->view)->flow & FLOW_NEEDS_RUN))
+		if (input->broken != NULL && run_input_reader(plan->read->history, input) != NULL)
 			rerun_find_id(plan, input->first)->awaited = input->broken;
 	if (query->flags & DTSS_RERUN_STALE && !is_stale)
 		plan->count = 0;

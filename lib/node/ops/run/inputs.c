@@ -115,17 +115,37 @@ int run_inputs_take(struct dtss_node *n, struct node_request *r, const struct dt
 	return rc < 0 ? rc : done->u.rows.count == DTSS_LIST_MAX;
 }
 
+/* Returns 1 if the latest try is a mark that has made this record; see after_run_mark(). */
+static int inputs_is_of_mark(const struct run_task *task, const struct run_input *input)
+{
+	const struct dtss_task_view *view = task->latest->view;
+
+	return slot_label(view->spec, DTSS_LABEL_MARKED) != NULL && input->stamp.tries == UINT64_MAX &&
+	       input->stamp.finished_ns == view->created_ns;
+}
+
 struct run_task *run_input_task(const struct run_history *h, const struct run_input *input)
 {
 	struct run_task *task = run_history_find(h, input->first);
 
-	if (task == NULL || input->reason != DTSS_REPAIR_STALE_RUN || !run_task_has_inputs(task))
+	if (task == NULL || input->reason != DTSS_REPAIR_STALE_RUN)
 		return NULL;
+	if (!run_task_has_inputs(task))
+		return inputs_is_of_mark(task, input) ? task : NULL;
 	const struct dtss_task_view *view = task->basis->view;
 	const uint64_t flow = keep_links(view)->flow;
 	const int went_without = view->spec->allow_failure && flow / FLOW_VERDICT == VERDICT_GAVE_UP;
 
 	return view->spec->after_run != NULL && (!(flow & FLOW_NEEDS_RUN) || went_without) ? task : NULL;
+}
+
+struct run_task *run_input_reader(const struct run_history *h, const struct run_input *input)
+{
+	struct run_task *task = run_input_task(h, input);
+
+	return task != NULL && run_task_has_inputs(task) && !(keep_links(task->basis->view)->flow & FLOW_NEEDS_RUN) ?
+		       task :
+		       NULL;
 }
 
 int run_inputs_settle(struct dtss_node *n, struct dtss_time now, const struct run_history *h, struct dtss_run *run)

@@ -11,6 +11,8 @@
  * Reads what is needed to find the stale tasks of a run:
  *
  *      its input records ──► the runs that each has waited for ──► its tries ──► their dependencies outside the run
+ *              ▲                               │
+ *              └─── each that may be stale ────┘
  */
 static void stale_set(struct run_task *task, uint32_t reason, const char *subject)
 {
@@ -37,6 +39,24 @@ static void stale_done(struct dtss_node *n, struct dtss_time now, struct node_re
 	r->run_read->history->done(n, now, r, r->run_read);
 }
 
+static const char *stale_name(struct node_request *r, const struct run_input *input, const struct dtss_run *run)
+{
+	return run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) : input->source;
+}
+
+static void stale_take_upstream(struct node_request *r, struct run_history *h)
+{
+	for (const struct run_awaited *one = h->awaited; one != NULL; one = one->next) {
+		struct run_task *task = run_input_reader(h, one->input);
+
+		if (task == NULL || !run_needs_repair(&one->upstream->read))
+			continue;
+		h->behind = stale_name(r, one->input, one->upstream->read.run);
+		if (r->rerun == NULL && !task->stale)
+			stale_set(task, DTSS_REPAIR_DOWNSTREAM_RUN, h->behind);
+	}
+}
+
 static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct run_history *h = r->run_read->history;
@@ -48,6 +68,7 @@ static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_
 	for (const struct run_input *input = h->inputs; input != NULL; input = input->next, most++)
 		if (input->newer != NULL && run_input_task(h, input) != NULL)
 			stale_set(run_input_task(h, input), input->reason, input->newer);
+	stale_take_upstream(r, r->run_read->history);
 	run->stale = stale = keep_array(&r->keep, most, sizeof *stale);
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -147,13 +168,78 @@ static void stale_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 	stale_read_outside(n, now, r, NULL);
 }
 
-/* ---- awaited runs ---- */
+/* ---- the runs upstream ---- */
 
-static const char *stale_name(struct node_request *r, const struct dtss_run *run)
+/* A schedule's waits for its own runs are not followed, because they lead through its whole history. */
+static int stale_follows(const struct run_read *read, const struct dtss_run *run)
 {
-	return run_is_visible(r->principal, run) ? keep_string(&r->keep, run->name) :
-						   r->run_read->history->input->source;
+	const struct run_chain *chain = read->history->chain;
+
+	if (chain == NULL || chain->waits == RUN_CHAIN_MAX || read->run->flags & DTSS_RUN_REMOVED)
+		return 0;
+	return run->state == DTSS_RUN_SUCCEEDED && run->flags & RUN_MAY_BE_STALE &&
+	       DTSS_TASK_CELL(run->id) == DTSS_TASK_CELL(read->run->id) &&
+	       (read->run->schedule == NULL || strcmp(read->run->schedule, run->schedule) != 0);
 }
+
+/* Check k->failed. */
+static void stale_add_awaited(struct keep *k, struct run_history *h, const struct dtss_run *run)
+{
+	struct run_upstream **link = &h->chain->buckets[run->id % RUN_CHAIN_BUCKETS];
+	struct run_awaited *one = keep_take(k, sizeof *one);
+	struct dtss_run *copy;
+
+	while (*link != NULL && (*link)->read.run->id != run->id)
+		link = &(*link)->next;
+	if (*link == NULL && (copy = keep_take(k, sizeof *copy)) != NULL) {
+		run_keep(k, copy, run);
+		*link = keep_bytes(k, &(struct run_upstream){ .read = { copy->name, .run = copy, .reads_engine = 1 } },
+				   sizeof **link);
+	}
+	if (k->failed)
+		return;
+	*one = (struct run_awaited){ h->awaited, h->input, *link };
+	h->awaited = h->awaited_at = one;
+	h->chain->waits++;
+}
+
+static void stale_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+			struct run_history history);
+static run_read_done stale_upstream_assessed;
+
+/* A run whose assessment is under way counts as not stale, so a cycle ends here. */
+static void stale_read_upstream(struct dtss_node *n, struct dtss_time now, struct node_request *r)
+{
+	struct run_read *read = r->run_read;
+	struct run_history *h = read->history;
+	int is_doubtful = (read->run->flags & DTSS_RUN_UNVERIFIED) != 0;
+
+	while (h->awaited_at != NULL && h->awaited_at->upstream->read.history != NULL)
+		h->awaited_at = h->awaited_at->next;
+	if (h->awaited_at != NULL) {
+		stale_begin(n, now, r, &h->awaited_at->upstream->read,
+			    (struct run_history){ .chain = h->chain, .waiter = read, .done = stale_upstream_assessed });
+		return;
+	}
+	for (const struct run_input *input = h->inputs; input != NULL; input = input->next)
+		is_doubtful |= input->newer != NULL;
+	for (const struct run_awaited *one = h->awaited; one != NULL; one = one->next)
+		is_doubtful |= run_needs_repair(&one->upstream->read);
+	if (h->needs_tries || (is_doubtful && !(read->run->flags & DTSS_RUN_REMOVED)))
+		run_read_tries(n, r, read, stale_tries_read);
+	else
+		stale_finish(n, now, r);
+}
+
+static void stale_upstream_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				    struct run_read *read)
+{
+	read->history->chain->try_count += read->try_count;
+	r->run_read = read->history->waiter;
+	stale_read_upstream(n, now, r);
+}
+
+/* ---- awaited runs ---- */
 
 static void stale_visit(struct node_request *r, const struct dtss_run *run)
 {
@@ -164,20 +250,21 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 	h->needs_tries |= r->rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
 	h->may_hide_success |= run->tries > 1 && run->state != DTSS_RUN_SUCCEEDED;
 	if (run_stamp_add(&h->stamp, run))
-		h->input->newer = stale_name(r, run);
+		h->input->newer = stale_name(r, h->input, run);
 	if ((run->state > DTSS_RUN_SUCCEEDED && run->finished_ns > h->input->stamp.finished_ns) ||
 	    (r->rerun == NULL && run_is_active(run)))
-		h->input->broken = stale_name(r, run);
+		h->input->broken = stale_name(r, h->input, run);
 	if (r->run_list->query.op == RUN_LIST_SUCCESSES)
 		h->stamp.tries = 0; /* The recorded sum may not include these runs, so only their times count. */
+	else if (run->scheduled_ns != h->visited_ns && stale_follows(r->run_read, run))
+		stale_add_awaited(&r->keep, h, run);
+	h->visited_ns = run->scheduled_ns; /* The first run of a time supersedes the others. */
 }
 
 static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	struct run_read *read = r->run_read;
-	struct run_history *h = read->history;
-	int is_doubtful = (read->run->flags & DTSS_RUN_UNVERIFIED) != 0;
+	struct run_history *h = r->run_read->history;
 
 	(void)done;
 	if (h->input != NULL && h->stamp.tries <= h->input->stamp.tries &&
@@ -200,17 +287,13 @@ static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct no
 				h->input->times);
 
 			h->stamp = (struct run_stamp){ 0 };
+			h->visited_ns = INT64_MIN;
 			run_list_each(n, r, &query, stale_visit, stale_read_runs);
 			return;
 		}
 		h->input->newer = h->input->source;
 	}
-	for (const struct run_input *input = h->inputs; input != NULL; input = input->next)
-		is_doubtful |= input->newer != NULL;
-	if (h->needs_tries || (is_doubtful && !(read->run->flags & DTSS_RUN_REMOVED)))
-		run_read_tries(n, r, read, stale_tries_read);
-	else
-		stale_finish(n, now, r);
+	stale_read_upstream(n, now, r);
 }
 
 static void stale_read_inputs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -228,17 +311,28 @@ static void stale_read_inputs(struct dtss_node *n, struct dtss_time now, struct 
 		stale_read_runs(n, now, r, NULL);
 }
 
-void run_assess(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
-		int needs_tries, run_read_done *done)
+static void stale_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+			struct run_history history)
 {
-	const struct run_history empty = { .done = done, .needs_tries = needs_tries, .list = r->run_list };
-
+	history.list = r->run_list;
 	r->run_read = read;
-	read->history = keep_bytes(&r->keep, &empty, sizeof empty);
+	read->history = keep_bytes(&r->keep, &history, sizeof history);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (!(read->run->flags & DTSS_RUN_HAS_INPUTS))
 		stale_read_runs(n, now, r, NULL);
 	else if (run_find(n, read->name) == NULL || !node_hold_unless_stored(n, r, stale_read_inputs))
 		stale_read_inputs(n, now, r, NULL);
+}
+
+void run_assess_chain(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+		      int needs_tries, struct run_chain *chain, run_read_done *done)
+{
+	stale_begin(n, now, r, read, (struct run_history){ .chain = chain, .done = done, .needs_tries = needs_tries });
+}
+
+void run_assess(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+		int needs_tries, run_read_done *done)
+{
+	run_assess_chain(n, now, r, read, needs_tries, NULL, done);
 }

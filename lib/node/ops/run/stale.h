@@ -11,6 +11,7 @@
  *
  *      a dependency     The task's specification names the try that it waited for.          (tries.c)
  *      an awaited run   An input record has a stamp of the runs that ended the wait.        (inputs.c)
+ *      its own inputs   An awaited run is assessed in turn, and may be stale itself.        (stale.c)
  *
  * A run that has neither of RUN_MAY_BE_STALE costs no read.
  */
@@ -24,7 +25,7 @@ struct run_task {
 	const struct run_try *base;  /* the try that has its definition, since a retry may have only a part of that */
 	const struct run_try *basis; /* the try that has its inputs; later ones kept some indices or its condition */
 	uint64_t since;              /* Its output is not older than the task with this ID; 0: only basis tells. */
-	uint32_t stale;              /* DTSS_REPAIR_STALE, DTSS_REPAIR_STALE_RUN or 0 */
+	uint32_t stale;              /* DTSS_REPAIR_STALE, _STALE_RUN, _DOWNSTREAM_RUN or 0 */
 	const char *subject;         /* of that reason */
 	struct index_set behind;     /* the stale indices; empty if the task is stale as a whole, or not at all */
 };
@@ -48,6 +49,29 @@ struct run_input {
 	const char *broken; /* not stored: the name of an awaited run whose later try did not succeed, or NULL */
 };
 
+#define RUN_CHAIN_MAX 50000 /* One request follows at most so many waits to runs that may be stale. */
+#define RUN_CHAIN_BUCKETS 509
+
+/* A run that others have waited for. A request assesses it once. */
+struct run_upstream {
+	struct run_upstream *next; /* in its bucket */
+	struct run_read read;      /* Its history is NULL until the assessment begins. */
+	int is_planned;            /* 1: the rerun has a plan for it. */
+};
+
+/* The upstream runs of one request, by ID. */
+struct run_chain {
+	struct run_upstream *buckets[RUN_CHAIN_BUCKETS];
+	size_t waits, try_count; /* read so far */
+};
+
+/* A succeeded run in the period of an input. Runs of the same schedule, and those in other cells, are left out. */
+struct run_awaited {
+	struct run_awaited *next;
+	const struct run_input *input;
+	struct run_upstream *upstream;
+};
+
 /* The result of run_assess(), in the arena of its request. */
 struct run_history {
 	struct run_task *tasks; /* by first try; none if the tries were not read */
@@ -55,9 +79,15 @@ struct run_history {
 	struct run_try **by_id; /* the tries of the run */
 	size_t try_count;
 	struct run_input *inputs;
-	int lacks_first; /* 1: the first try of a task has been removed. */
-	int has_outside; /* 1: a task depends on one outside the run. */
+	int lacks_first;             /* 1: the first try of a task has been removed. */
+	int has_outside;             /* 1: a task depends on one outside the run. */
+	struct run_chain *chain;     /* NULL: the awaited runs are not assessed. */
+	struct run_awaited *awaited; /* those that may be stale; for each input, the earliest first */
+	const char *behind;          /* the name of one that needs a repair, or NULL */
 	/* while reading */
+	struct run_read *waiter; /* the run whose assessment continues after this one, or NULL */
+	struct run_awaited *awaited_at;
+	int64_t visited_ns;
 	run_read_done *done;
 	int needs_tries;
 	struct run_list *list; /* the request's own */
@@ -69,13 +99,25 @@ struct run_history {
 	uint64_t asked, unchanged; /* tasks outside the run */
 };
 
+/* Returns an empty chain, or NULL if the run has no waits and so needs none. Check k->failed. */
+static inline struct run_chain *run_chain_new(struct keep *k, const struct dtss_run *run)
+{
+	return run->flags & DTSS_RUN_HAS_INPUTS ? keep_take(k, sizeof(struct run_chain)) : NULL;
+}
+
+/* Returns 1 if an assessed run is stale, or if a rerun has found that something upstream of it is being repaired. */
+static inline int run_needs_repair(const struct run_read *read)
+{
+	return read->run->stale_count > 0 || read->history->needs_tries || read->history->behind != NULL;
+}
+
 /* ---- tries.c: none of these reads the store. Check k->failed. ---- */
 
 /* Fills in the tasks of read->history, and finds those that are stale because of another task of the run. */
 void run_history_build(struct keep *k, const struct run_read *read);
 /* Returns the task that has or had a try with this ID, or NULL. */
 struct run_task *run_history_find(const struct run_history *h, uint64_t id);
-/* Returns 1 if the task has finished, and was neither marked nor skipped as a whole. Only such a task can be stale. */
+/* Returns 1 if the task has finished, and was neither marked nor skipped as a whole. Other tasks use no input. */
 int run_task_has_inputs(const struct run_task *task);
 /* Returns 1 if a successful try of dependency i, later than the one that the task names, was too late for the task. */
 int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try, uint64_t last_fence);
@@ -97,6 +139,8 @@ void run_inputs_ask(struct dtss_node *n, struct node_request *r, node_resume *re
 int run_inputs_take(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);
 /* Returns the task whose current output rests on this wait, or NULL. */
 struct run_task *run_input_task(const struct run_history *h, const struct run_input *input);
+/* The same, but NULL if the task went without the runs, because it gave up or was marked. */
+struct run_task *run_input_reader(const struct run_history *h, const struct run_input *input);
 /* Before the tasks of an assessed run are removed, reduces its records to those that still count, and updates its flags. */
 int run_inputs_settle(struct dtss_node *n, struct dtss_time now, const struct run_history *h, struct dtss_run *run);
 
@@ -105,5 +149,11 @@ int run_inputs_settle(struct dtss_node *n, struct dtss_time now, const struct ru
 /* Sets read->history and the stale tasks of read->run, then calls done. The tries are read only if needed, or on request. */
 void run_assess(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
 		int needs_tries, run_read_done *done);
+/*
+ * The same, but unless chain is NULL, it also assesses the runs upstream. A wait for a stale run is then stale, except in a
+ * rerun, which only gets history->behind: repeating that task is useless until the other run is repaired.
+ */
+void run_assess_chain(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
+		      int needs_tries, struct run_chain *chain, run_read_done *done);
 
 #endif

@@ -87,13 +87,14 @@ static void query_assessed(struct dtss_node *n, struct dtss_time now, struct nod
 	(void)now;
 	for (size_t i = 0; i < read->run->stale_count; i++) {
 		const struct dtss_repair *stale = &read->run->stale[i];
+		const int is_indirect = stale->reason == DTSS_REPAIR_DOWNSTREAM_RUN;
 
 		if (stale->id != r->task.v)
 			continue;
-		(void)snprintf(text, sizeof text,
-			       "%s; it is stale because %s%s has a newer successful try (see dtss rerun %s --failed)",
-			       e->text, stale->reason == DTSS_REPAIR_STALE_RUN ? "run " : "", stale->subject,
-			       stale->run);
+		(void)snprintf(text, sizeof text, "%s; it is stale because %s%s %s (see dtss rerun %s %s)", e->text,
+			       stale->reason != DTSS_REPAIR_STALE ? "run " : "", stale->subject,
+			       is_indirect ? "is stale" : "has a newer successful try", stale->run,
+			       is_indirect ? "--stale" : "--failed");
 		e->text = keep_string(&r->keep, text);
 	}
 	node_answer(n, r, 0, read->run->stale_count > 0 ? node_engine_seq(n) : 0);
@@ -103,7 +104,7 @@ static void query_run_read(struct dtss_node *n, struct dtss_time now, struct nod
 {
 	read->reads_engine = 1;
 	if (read->run != NULL && run_is_visible(r->principal, read->run))
-		run_assess(n, now, r, read, 0, query_assessed);
+		run_assess_chain(n, now, r, read, 0, run_chain_new(&r->keep, read->run), query_assessed);
 	else
 		node_answer(n, r, 0, 0);
 }

@@ -113,15 +113,46 @@ static struct judge_stale stale_awaited(struct sim *s, const struct judge_task *
 	return sum;
 }
 
+/* A mark that stands for an unfinished wait is stale once the run succeeds later, by the clock. */
+static struct judge_stale stale_marked(struct sim *s, const struct judge_task *t, uint64_t seq)
+{
+	const struct judge_task *old = judge_task(s, t->retry_of);
+	const int is_certain = (old->flow.awaited_ns || old->flow.gave_up) && !old->flow.is_mark &&
+			       !stale_keeps_output(s, t) && !stale_lacks_try(s, t);
+	struct judge_stale sum = { 0 };
+
+	for (const struct judge_run *run = s->judge.runs; run <= &s->judge.runs[JUDGE_AT(s->judge.last_id)]; run++) {
+		const int is_later = run->now.state == DTSS_RUN_SUCCEEDED && run->now.finished_ns > t->created_wall;
+
+		if (run->name[0] != 's' || run->now.scheduled_ns != t->flow.awaited_ns)
+			continue;
+		if (is_later || run->succeeded_seq >= stale_changed_seq(t))
+			sum.may = ~0U;
+		if (is_later && is_certain && run->changed_seq <= seq && !run->forgotten)
+			sum.must = ~0U;
+	}
+	return sum;
+}
+
+/* Returns the try that has read the inputs of t, or NULL if t has used none. */
+static const struct judge_task *stale_basis(struct sim *s, const struct judge_task *t)
+{
+	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark ||
+	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t) && !(t->array && stale_keeps_output(s, t))))
+		return NULL;
+	while (stale_keeps_output(s, t))
+		t = judge_task(s, t->retry_of);
+	return t;
+}
+
 struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64_t seq)
 {
 	struct judge_stale sum = { 0 };
 
-	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark ||
-	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t) && !(t->array && stale_keeps_output(s, t))))
+	if (t->flow.is_mark && t->flow.awaited_ns)
+		return stale_marked(s, t, seq);
+	if (!(t = stale_basis(s, t)))
 		return sum;
-	while (stale_keeps_output(s, t))
-		t = judge_task(s, t->retry_of);
 	if (t->flow.waited_ns)
 		sum = stale_awaited(s, t, seq);
 	for (uint32_t i = 0; i < t->after_count; i++) {
@@ -142,28 +173,71 @@ struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64
 	return sum;
 }
 
+/* Returns 1 if the checker knows what a response must say about the run. */
+static int stale_is_settled(struct sim *s, const struct judge_run *run, uint64_t seq)
+{
+	if (run->changed_seq > seq || run->forgotten || run->now.flags & DTSS_RUN_INCOMPLETE)
+		return 0;
+	for (const struct judge_task *t = judge_task(s, run->now.id); t <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)];
+	     t++)
+		if (t->home == run->now.id && stale_changed_seq(t) > seq)
+			return 0;
+	return 1;
+}
+
+/* Returns whether the newest run that t has waited for is stale itself. The workload has no longer chains. */
+static struct judge_stale stale_upstream(struct sim *s, const struct judge_task *t, uint64_t seq)
+{
+	const struct judge_task *basis = t->removed ? NULL : stale_basis(s, t);
+	struct judge_stale sum = { 0 };
+
+	if (!basis || !basis->flow.waited_ns || basis->flow.gave_up)
+		return sum;
+	for (const struct judge_run *run = s->judge.runs; run <= &s->judge.runs[JUDGE_AT(s->judge.last_id)]; run++) {
+		if (run->name[0] != 's' || run->now.scheduled_ns != basis->flow.waited_ns)
+			continue;
+		sum.must = 0;
+		if (!stale_is_settled(s, run, seq)) {
+			sum.may = ~0U;
+			continue;
+		}
+		for (const struct judge_task *p = judge_task(s, run->now.id);
+		     run->now.state == DTSS_RUN_SUCCEEDED && p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; p++) {
+			if (p->run != run->now.id || p->successor || p->superseded)
+				continue;
+			sum.may |= judge_stale(s, p, seq).may;
+			if (!(run->now.flags & DTSS_RUN_UPGRADED) && !stale_lacks_try(s, t))
+				sum.must |= judge_stale(s, p, seq).must;
+		}
+	}
+	return sum;
+}
+
 void judge_stale_replied(struct sim *s, const struct judge_run *run, const struct dtss_run *said, uint64_t seq)
 {
 	const struct judge_task *const end = &s->judge.tasks[JUDGE_AT(s->judge.last_id) + 1];
 	size_t found = 0;
 
-	if (run->changed_seq > seq || run->forgotten || run->now.flags & DTSS_RUN_INCOMPLETE)
+	if (!stale_is_settled(s, run, seq))
 		return;
-	for (const struct judge_task *t = judge_task(s, run->now.id); t < end; t++)
-		if (t->home == run->now.id && stale_changed_seq(t) > seq)
-			return;
 	for (const struct judge_task *t = judge_task(s, run->now.id); t < end; t++) {
 		const uint64_t id = judge_id_of(&s->judge, t);
-		int is_shown = 0;
+		uint64_t reason = 0;
 
 		if (t->run != run->now.id || t->successor || t->superseded)
 			continue;
 		for (size_t i = 0; i < said->stale_count; i++)
-			is_shown |= strcmp(said->stale[i].task, t->name) == 0 &&
-				    said->stale[i].id == (t->removed ? 0 : id);
-		found += (size_t)is_shown;
+			if (strcmp(said->stale[i].task, t->name) == 0 && said->stale[i].id == (t->removed ? 0 : id))
+				reason = said->stale[i].reason;
+		const int is_indirect = reason == DTSS_REPAIR_DOWNSTREAM_RUN, is_shown = reason && !is_indirect;
+
+		found += reason != 0;
 		if (is_shown && !judge_stale(s, t, seq).may)
 			sim_violate(s, "S67", "a task is shown as stale, but no input has a newer try", id, t->run);
+		if (is_indirect && !stale_upstream(s, t, seq).may)
+			sim_violate(s, "S67", "a wait is shown as stale, but its run is not stale", id, t->run);
+		if (!reason && stale_upstream(s, t, seq).must)
+			sim_violate(s, "S67", "a wait for a stale run is not shown as stale", id, t->run);
 		/* Retries from before the upgrade have left no trace in the run's record. */
 		if (!is_shown && !(run->now.flags & DTSS_RUN_UPGRADED) && judge_stale(s, t, seq).must)
 			sim_violate(s, "S67", "a stale task is not shown as stale", id, t->run);
