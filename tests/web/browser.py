@@ -112,8 +112,7 @@ class Page:
             if not enabled:
                 return False
             self.js("""window.missedClick = arguments[0].tagName !== "OPTION";
-                arguments[0].addEventListener("click", () => window.missedClick = false, {capture: true, once: true})""",
-                    enabled[0])
+                arguments[0].addEventListener("click", () => window.missedClick = false, true)""", enabled[0])
             enabled[0].click()
             return not self.js("return window.missedClick")
 

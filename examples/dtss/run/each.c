@@ -193,19 +193,20 @@ static int has_item_in_other_code(const json_t *argv)
 	return 0;
 }
 
-/* Applies the scheduler's rule for code to programs that it does not know. Its own list is fixed, so that stored tasks stay valid. */
-static int check_other_code(json_t *task)
+/* The scheduler does not know these programs. Items with spaces have always worked in their strings, so only an escape is refused. */
+static int check_other_code(const json_t *task)
 {
-	json_t *probe;
-	int rc;
+	const char *list = json_string_value(json_object_get(task, "items")), *escape = strpbrk(list, "'\"\\;");
+	size_t number = 1;
 
-	if (!has_item_in_other_code(json_object_get(task, "argv")))
+	if (!escape || !has_item_in_other_code(json_object_get(task, "argv")))
 		return 0;
-	probe = json_pack("{s:[s,s,s], s:O, s:O}", "argv", "python", "-c", "{}", "array",
-			  json_object_get(task, "array"), "items", json_object_get(task, "items"));
-	rc = probe ? check_items(probe) : out_of_memory();
-	json_decref(probe);
-	return rc;
+	for (; list < escape; list++)
+		number += *list == '\n';
+	say("--each: item %zu: expected no quote, backslash or semicolon in an item that runs as code; "
+	    "pass it outside the code, or read $DTSS_ITEM",
+	    number);
+	return -1;
 }
 
 int each_complete(json_t *task)

@@ -124,7 +124,7 @@ def items_and_paths_do_not_become_code():
     each = "dtss submit --dry-run --each"
     for command in ("""uv run python -uc 'open("{}")'""", """sqlite3 db "select '{}'" """, "duckdb -c 'from {}'"):
         has(err(f"""{each} a "it's" -- {command}""", 1), "item 2", "as code")
-        same(err(f"{each} a.csv -- {command}"), "")
+        same(err(f"{each} a.csv 'b c (1).csv' -- {command}"), "")
     for command in ("uv run python -c 'import sys' {}", "uv run python x.py -c {}", "sqlite3 {} 'select 1'"):
         same(err(f"""{each} "it's" -- {command}"""), "")
     cleanup.shell(r"printf 'a\rb\r' | dtss run --each - -- printf '[%s]'", "[a][b]")
