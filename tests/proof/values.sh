@@ -19,5 +19,5 @@ copy=$(mktemp -d) && trap 'rm -rf "$copy"' EXIT
 # Unset fields are neither restored nor compared.
 plant _models.py '/used -= /d; s/name in used or has_root/True or has_root/'
 # A result that its annotation does not restore causes no warning.
-plant _call.py 's/change = _convert.check(value, copy)/change = ""/'
+plant _call.py 's/change = _convert.check(value, copy, .*/change = ""/'
 echo "values python=3.8,3.14 pydantic=1,2 seed=$seed rounds=$rounds bugs_found=2 failures=0"

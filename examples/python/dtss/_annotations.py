@@ -12,6 +12,8 @@ from collections import abc
 from contextlib import suppress
 from typing import Any, Callable, Dict, List, Literal, Tuple, TypeVar, Union
 
+from ._numbers import builtin_for
+
 UNIONS = (Union, getattr(types, "UnionType", Union))
 LISTS = (list, abc.Sequence, abc.MutableSequence, abc.Collection, abc.Iterable)
 SETS: Dict[Any, type] = {set: set, frozenset: frozenset, abc.Set: set, abc.MutableSet: set}
@@ -70,7 +72,7 @@ def split(annotation: Any) -> Tuple[Any, Tuple[Any, ...]]:
         return split(_substitute(kind.__value__, dict(zip(kind.__type_params__, arguments))))
     if kind is object or isinstance(kind, TypeVar):
         return Any, ()
-    return type(None) if kind is None else str if _form(kind) == "LiteralString" else kind, arguments
+    return type(None) if kind is None else str if _form(kind) == "LiteralString" else builtin_for(kind), arguments
 
 
 @functools.lru_cache(maxsize=1000)

@@ -12,7 +12,7 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _foreign, _json
+from . import _convert, _foreign, _json, _numbers
 from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
@@ -24,6 +24,8 @@ _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decoder = json.JSONDecoder()
 CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
 INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
+INJECTED = ("if a decorator supplies an argument, make it the last parameter, give it a default such as session=None, "
+            "and let the decorator pass it by keyword")
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
 
 
@@ -38,6 +40,12 @@ def name_of(function: Callable[..., Any]) -> str:
                         "name the task with @q.task(name=...)")
         module = spec.name if spec is not None else _module_of(path or "")
     return f"{module}.{function.__qualname__}".replace(".<locals>", "")
+
+
+def is_interactive(function: Any) -> bool:
+    """Whether the function was defined at the top level of a REPL or a notebook, where it may be defined again."""
+    return (hasattr(sys, "ps1") and getattr(function, "__module__", "") == "__main__" and inspect.isfunction(function)
+            and "<" not in function.__qualname__)
 
 
 def _module_of(path: str) -> str:
@@ -146,6 +154,7 @@ class Shape:
     def __init__(self, name: str, function: Callable[..., Any]) -> None:
         self.name, self._function = name, function
         self._annotations: Dict[str, Any] = {}
+        self._kinds_by_name: Dict[str, List[Any]] = {}
         self._warned: Set[Tuple[str, str]] = set()
         self._seen: Set[Tuple[str, type]] = set()
         self.signature = signature_of(function)
@@ -169,11 +178,19 @@ class Shape:
         """Return the tags of the calls that this version of the function submits, apart from unusual ones."""
         return self._tags[self._required:]
 
+    def _bound(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> inspect.BoundArguments:
+        try:
+            return self.signature.bind(*arguments, **named)
+        except TypeError as error:
+            if not hasattr(self._function, "__wrapped__"):
+                raise
+            raise TypeError(f"{self.name}: {error}; {INJECTED}") from None
+
     def _bind(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Skipped parameters get their defaults, as in release 0.2, unless JSON cannot represent the default."""
         if self._ordinary and not named and self._required <= len(arguments) <= len(self.parameters):
             return dict(zip(self.names, arguments))
-        bound = self.signature.bind(*arguments, **named)
+        bound = self._bound(arguments, named)
         given = set(bound.arguments)
         count = max((i + 1 for i, name in enumerate(self.names) if name in given), default=0)
         if len(given) < count:
@@ -190,6 +207,15 @@ class Shape:
             return parts_of(self._annotation(name))
         except Exception:  # The annotation may use names that only a type checker imports.
             return [(None, ())]
+
+    def _kinds(self, name: str) -> List[Any]:
+        if name not in self._kinds_by_name:
+            self._kinds_by_name[name] = [kind for kind, _ in self._parts(name)]
+        return self._kinds_by_name[name]
+
+    def may_spell_floats(self, name: str, text: bytes) -> bool:
+        """Whether the JSON has a string such as "NaN", and this annotation has a float to restore it."""
+        return bool(_numbers.SPECIAL_TEXT.search(text)) and float in self._kinds(name)
 
     def names_a_class(self, name: str, test: Callable[[Any], bool] = _convert.is_class) -> bool:
         return any(test(kind) for kind, _ in self.typed.get(name, ()))
@@ -230,11 +256,13 @@ class Shape:
             if not _json.is_plain(values) or any(values.get(name) is not None for name in self.typed):
                 raise Error(f"{self.name}: the call depends on type annotations")
             return tag, payload
-        for name, value in values.items():
+        for name in values:
+            value = values[name] = _numbers.scalars(values[name])
             try:
                 text = to_json(value, f"{self.name}: argument {name}")
             except Error as refusal:
-                values[name], converted[name] = self.convert(name, value, refusal), "encoded"
+                values[name] = self.convert(name, value, refusal)
+                converted[name] = "encoded" if self.is_annotated(name) else ""
                 continue
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
                 converted[name] = "restored" if restores else ""
@@ -247,9 +275,10 @@ class Shape:
         with suppress(Exception):
             copy = self.decode(name, _convert.encode(value))
             if not _json.is_plain(copy) and copy == value:
-                self.warn(name, _convert.check(value, copy))
+                self.warn(name, _convert.check(value, copy, self._kinds(name)))
                 return True
-        self.warn(name, _convert.EQUIVALENT)
+        with suppress(ValueError):  # An object of the program may call itself equal to anything.
+            self.warn(name, _convert.check(value, _decode(_encode(value)), self._kinds(name)))
         return False
 
     def warn(self, name: str, change: str) -> None:
@@ -268,7 +297,7 @@ class Shape:
         data = None
         try:
             _encode(data := _convert.encode(value))
-            self.warn(name, _convert.check(value, _convert.restore(data, self._annotation(name))))
+            self.warn(name, _convert.check(value, _convert.restore(data, self._annotation(name)), self._kinds(name)))
             return data
         except Exception as error:
             annotation, problem = self._given(name), str(error)
@@ -297,6 +326,8 @@ class Shape:
             return _convert.untyped(data)
 
     def unpack_result(self, result: bytes, remote: bool = False) -> Any:
+        if remote and "return" not in self.typed and self.may_spell_floats("return", result):
+            return self.adopt("return", unchecked(result))
         if not result.endswith(CONVERTED):
             return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
@@ -318,20 +349,25 @@ class Shape:
         """Return the defaults other than None that the payload of a call lacks, as a JSON object, or else ""."""
         passed, members = self._bind(arguments, named), []
         for p in self.parameters:
-            if p.name not in passed and p.default is not p.empty and p.default is not None:
+            if p.name not in passed and p.default is not p.empty and p.default is not None \
+                    and not _numbers.is_special(p.default):  # Go cannot read the string for a float.
                 with suppress(Exception):  # A default such as ... has no JSON form.
                     members.append(_encode({p.name: _convert.encode(p.default)})[1:-1])
         return "{%s}" % ",".join(members) if members else ""
 
     def arguments(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
         """Return the value of each parameter in this call, including defaults."""
-        bound = self.signature.bind(*arguments, **named)
+        bound = self._bound(arguments, named)
         bound.apply_defaults()
         return dict(bound.arguments)
 
     def unpack(self, payload: bytes, tag: str) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
         """Rebuild a call, which another version of the function may have submitted."""
-        return self.call_of(_decode(payload.decode()), tag)
+        values = _decode(payload.decode())
+        for name in list(values) if b'NaN"' in payload or b'Infinity"' in payload else ():
+            if name in self.names and name not in self.typed and self.may_spell_floats(name, payload):
+                values[name] = self.adopt(name, values[name])
+        return self.call_of(values, tag)
 
     def _warn_of_mismatch(self, name: str, values: Dict[str, Any], tag: str) -> None:
         """Report an argument that a deploy may have retyped or renamed. Released programs pass such arguments."""
@@ -385,6 +421,7 @@ class Shape:
 
     def pack_result(self, value: Any) -> bytes:
         what, raw = f"the result of {self.name}", isinstance(self, RawShape)
+        value = _numbers.scalars(value)
         try:
             text = to_result(value, what, DTSS_RESULT_LEN_MAX, raw)
             if raw or not self.restores("return", value):
@@ -405,7 +442,7 @@ class Shape:
         """The function has done its work, so a result that changes causes a warning and does not fail the job."""
         try:
             copy = _convert.restore(data, self._annotation("return"))
-            change = _convert.check(value, copy)
+            change = _convert.check(value, copy, self._kinds("return"))
         except Exception as error:
             self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
                                                f"has no return annotation that restores it: {error}")

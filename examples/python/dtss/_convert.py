@@ -9,13 +9,15 @@ import base64
 import dataclasses
 import json
 import re
+from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum, Flag
-from typing import Any, Callable, Dict, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
+from pathlib import PurePath
+from typing import Any, Callable, Dict, Iterator, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
 from uuid import UUID
 
-from . import _foreign, _models
+from . import _foreign, _models, _numbers
 from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
 from ._json import Number, Reference, Unset
 from ._models import Opaque, UnknownField
@@ -25,8 +27,6 @@ T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
                                         type(None): ()}
 MICROSECOND = timedelta(microseconds=1)
-EQUIVALENT = ("becomes an equivalent value of another type, such as a str for an enum or a Decimal, a list for a tuple "
-              "or an offset for a time zone; annotate the exact type, or convert the value yourself")
 
 
 class Origin(Enum):
@@ -67,7 +67,9 @@ def _iso(data: Any, needs: str) -> str:
     return re.sub(r"\.([0-9]+)", lambda found: "." + found[1][:6].ljust(6, "0"), data.replace("Z", "+00:00"))
 
 
+PATH = Codec(str, lambda data: _expect(data, str))  # The annotation chooses the class.
 _codecs: Dict[type, Codec] = {
+    PurePath: PATH,
     UUID: Codec(str, lambda data: UUID(_expect(data, str))),
     Decimal: Codec(str, lambda data: Decimal(str(_expect(data, str, int, float)))),
     datetime: Codec(datetime.isoformat, lambda data: datetime.fromisoformat(_iso(data, "T"))),
@@ -82,7 +84,7 @@ def register_type(kind: Type[T], encode: Callable[[T], Any], decode: Callable[[A
     """
     Allow instances of a class as arguments and results. Call this in both the submitter and the worker.
 
-        dtss.register_type(Path, str, Path)
+        dtss.register_type(Fraction, str, Fraction)
 
     encode(instance) returns a JSON value, and decode(value) returns the instance.
     """
@@ -91,6 +93,7 @@ def register_type(kind: Type[T], encode: Callable[[T], Any], decode: Callable[[A
     if kind is object or issubclass(kind, (str, int, float, list, dict)):
         raise TypeError(f"register_type({kind.__name__}): its instances are passed as plain JSON values")
     _codecs[kind] = Codec(encode, decode)
+    _numbers.registered.add(kind)
 
 
 def _codec_of(kind: type) -> Optional[Codec]:
@@ -107,7 +110,9 @@ def _text(data: Any) -> str:
 
 def encode(value: Any) -> Any:
     """Return the value's JSON form. Tuples remain, so that decode() can reject those that have no annotation."""
-    kind = type(value)
+    kind = type(value := _numbers.scalar(value))
+    if _numbers.is_special(value):
+        return _numbers.spell(value)
     if kind in SCALARS or kind in (Reference, Unset):
         return value
     if kind is Returned:
@@ -131,6 +136,10 @@ def encode(value: Any) -> Any:
         return encode(_fields(value))
     if is_model(kind):
         return _models.encode(value)
+    for method, call in ("to_dicts", "()"), ("tolist", "()"), ("to_list", "()"), ("to_dict", '("records")'):
+        if hasattr(kind, method) and hasattr(kind, "shape"):  # an array or a table of numpy, pandas or Polars
+            raise ValueError(f"{kind.__name__} is not a supported type; use its .{method}{call}, or save it to a file "
+                             "and pass the path")
     raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
 
 
@@ -186,7 +195,9 @@ def decode(data: Any, annotation: Any, lenient: bool = False) -> Any:
 
 def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, lenient: bool) -> Any:
     if kind in SCALARS:
-        return _expect(data, *SCALARS[kind] or (kind,))
+        return float(data) if kind is float and data in _numbers.SPECIAL else _expect(data, *SCALARS[kind] or (kind,))
+    if _codec_of(kind) is PATH:
+        return kind(PATH.decode(data))
     if codec := _codec_of(kind):
         if not isinstance(value := codec.decode(json.loads(_dumps(data))), kind):
             raise ValueError(f"{kind.__name__} needs its own dtss.register_type()")
@@ -248,11 +259,16 @@ def untyped(data: Any) -> Any:
     return float(data) if type(data) is Number else str(data) if type(data) is Unset else data
 
 
+def _rank(member: Any) -> int:
+    """Types of JSON come late, because they need no conversion. Floats and paths must not take the place of a str."""
+    kind = split(member)[0]
+    return 2 if kind is float or (isinstance(kind, type) and _codec_of(kind) is PATH) else int(member in SCALARS)
+
+
 def _decode_union(data: Any, members: Tuple[Any, ...], lenient: bool) -> Any:
-    """Types of JSON come last, because a value of such a type usually needs no conversion."""
     problems = []
     matches: List[Any] = []
-    for member in sorted(members, key=lambda member: member in SCALARS):
+    for member in sorted(members, key=_rank):
         try:
             value = decode(data, member, lenient)
         except Exception as error:
@@ -263,7 +279,7 @@ def _decode_union(data: Any, members: Tuple[Any, ...], lenient: bool) -> Any:
             return value
         if not (matches and member in SCALARS):
             matches.append(value)
-        elif not data.exact and value not in map(encode, matches):  # No Decimal has the JSON form "007".
+        elif not data.exact and encode(value) not in map(encode, matches):  # No Decimal has the JSON form "007".
             return value
     for value in matches:
         if data.exact and _essence(value) == _essence(data.value):
@@ -324,8 +340,12 @@ def _essence(value: Any, strict: bool = False) -> Any:
     `strict` adds what tells equivalent values apart: subclasses, a Decimal's trailing zeros, a time zone's rules,
     and a model's private values and unset fields.
     """
-    kind = type(value)
+    kind = type(value := _numbers.scalar(value))
     detail: Any = strict and (float if kind is int else kind)
+    if _numbers.is_special(value):
+        return float, _numbers.spell(value)
+    if not strict and isinstance(value, PurePath) and _codec_of(kind) is PATH:
+        return detail, str(value)
     if value is None or isinstance(value, (str, int, float)) or (kind is Decimal and value.is_finite() and not strict):
         return detail, Decimal(str(value)) if kind is float and not value.is_integer() else value
     if strict and isinstance(value, datetime) and value.tzinfo:
@@ -362,22 +382,65 @@ def _members(value: Any) -> Dict[Any, Any]:
     return _fields(value) if dataclasses.is_dataclass(value) else value if isinstance(value, dict) else {}
 
 
-def _difference(value: Any, copy: Any, strict: bool, path: str = "") -> Tuple[str, Any, Any]:
+def _difference(value: Any, copy: Any, path: str = "") -> Tuple[str, Any, Any]:
     """Return the path of the first part that differs, and both versions of that part."""
     old, new = _members(value), _members(copy)
     for name in old if type(value) is type(copy) and old.keys() == new.keys() else ():
-        if _essence(old[name], strict) != _essence(new[name], strict):
-            return _difference(old[name], new[name], strict, f"{path}.{name}" if isinstance(name, str) else path)
+        if _essence(old[name]) != _essence(new[name]):
+            return _difference(old[name], new[name], f"{path}.{name}" if isinstance(name, str) else path)
     return path[1:], value, copy
 
 
-def check(value: Any, copy: Any) -> str:
-    """Return "" if the copy is the same as the value, or how it differs if it is equivalent. Else raise ValueError."""
+def _changes(value: Any, copy: Any, path: str = "") -> Iterator[Tuple[str, Any, Any]]:
+    """Like _difference() for equivalent values, but yield all parts that differ, including containers and keys."""
+    if _essence(value, True) == _essence(copy, True):
+        return
+    old, new = ({item: item for item in each} if isinstance(each, (set, frozenset)) else _members(each)
+                for each in (value, copy))
+    is_comparable = old and old.keys() == new.keys()
+    if type(value) is not type(copy) or not is_comparable:
+        yield path[1:], value, copy
+    keys = {key: key for key in new}
+    for name in old if is_comparable else ():
+        yield from _changes(name, keys[name], path)
+        yield from _changes(old[name], new[name], f"{path}.{name}" if isinstance(name, str) else path)
+
+
+def _is_expected(old: Any, new: Any, kinds: List[Any]) -> bool:
+    """Whether the annotation, whose classes are `kinds`, asks for this change, as dict does for a Counter."""
+    if type(old) is type(new):
+        return type(old) is Decimal and bool(old == new)  # Pydantic 1 drops trailing zeros.
+    if type(old) in kinds or (Any in kinds and type(new) in SCALARS) or _loses_zone(old, new):
+        return False
+    if isinstance(old, PurePath) and type(new) is str:
+        return str in kinds
+    for kind in kinds if isinstance(old, (type(new), tuple, frozenset)) else ():
+        with suppress(TypeError):  # Any, unions and TypedDicts have no instances.
+            if isinstance(old, kind) and isinstance(new, kind):
+                return True
+    return False
+
+
+def _loses_zone(old: Any, new: Any) -> bool:
+    return isinstance(old, datetime) and bool(old.tzinfo) and _essence(old, True)[0][1] != _essence(new, True)[0][1]
+
+
+def check(value: Any, copy: Any, kinds: List[Any]) -> str:
+    """
+    Return "" if the copy is the value that its annotation promises, or how it differs if it is equivalent. Else raise
+    ValueError. `kinds` are the classes that the annotation names.
+    """
     if _essence(copy, True) == _essence(value, True):
         return ""
-    is_equivalent = _essence(copy) == _essence(value)
-    path, old, new = _difference(value, copy, is_equivalent)
-    if is_equivalent:
-        return EQUIVALENT if _essence(old) == _essence(new) else f"loses the value of its field {path}"
-    kinds = "" if type(new) is type(old) else f" ({type(old).__name__} becomes {type(new).__name__})"
-    raise ValueError(f"{'its field ' + path if path else 'it'} would change when converted to JSON and back{kinds}")
+    if _essence(copy) == _essence(value):
+        for path, old, new in _changes(value, copy):
+            if _essence(old) != _essence(new):
+                return f"loses the value of its field {path}"
+            if not _is_expected(old, new, kinds):
+                change = (f"the time zone {old.tzinfo} becomes an offset; pass UTC" if _loses_zone(old, new) else
+                          f"{type(old).__name__} becomes {type(new).__name__}; annotate the exact type, or convert it")
+                return f"becomes an equivalent value{path and ' in its field ' + path}: {change}"
+        return ""
+    path, old, new = _difference(value, copy)
+    types = "" if type(new) is type(old) else f" ({type(old).__name__} becomes {type(new).__name__})"
+    raise ValueError(f"{'its field ' + path if path else 'it'} would change when converted to JSON and back{types}")

@@ -302,6 +302,8 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
     values, checked = _json.loads(_json.attach(work.payload, unset)), converted.split(",") if converted else []
     strict, foreign = set(checked), {name for name in values if converted is None and name in shape.typed
                                      and (has_nil or not _is_int_for_decimal(shape, name, work.payload))}
+    if converted is None:
+        foreign.update(name for name in values if name in shape.names and shape.may_spell_floats(name, work.payload))
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
     def get(name: str, id: bytes) -> Any:

@@ -12,6 +12,7 @@ from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 from ._annotations import is_model, parts_of
 from ._json import Unset
 from ._native import Error
+from ._numbers import is_special, spell
 
 
 class UnknownField(Error):
@@ -107,10 +108,35 @@ def _has_fields(value: Any, data: Any) -> bool:
     return isinstance(data, dict) and (is_model(kind) or dataclasses.is_dataclass(kind)) and not has_root(kind)
 
 
+def _dump(model: Any) -> str:
+    return str(model.model_dump_json(by_alias=True, round_trip=True) if _is_v2(type(model))
+               else model.json(by_alias=True))
+
+
+def _spelled(model: Any, text: str) -> Any:
+    """Parse a model's JSON. Pydantic writes null or invalid JSON for NaN, so use a string if the model reads that."""
+    whole = json.loads(text)
+    if not any(is_special(value) for value, _ in pairs(model, whole)):
+        return whole
+    for value, data in pairs(model, whole):
+        places: Any = ()
+        if _has_fields(value, data):
+            places = [(key, getattr(value, name, None)) for key, name in names_of(type(value)).items() if key in data]
+        elif isinstance(data, dict) and isinstance(value, dict):
+            places = zip(data, value.values())
+        elif isinstance(data, list) and isinstance(value, (list, tuple)):
+            places = zip(range(len(data)), value)
+        for place, item in places:
+            data[place] = spell(item) if is_special(item) else data[place]
+    with suppress(ValueError):
+        if _dump(_validate(type(model), whole)) == text:
+            return whole
+    return json.loads(text)
+
+
 def encode(model: Any) -> Any:
     """Unset fields are included, because other languages lack the defaults and a factory would make other values."""
-    whole = json.loads(model.model_dump_json(by_alias=True, round_trip=True) if _is_v2(type(model))
-                       else model.json(by_alias=True))
+    whole = _spelled(model, _dump(model))
     for value, data in pairs(model, whole):
         if isinstance(value, (set, frozenset)) and isinstance(data, list):
             data.sort(key=json.dumps)

@@ -32,9 +32,9 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _json, _step_django, _step_tx
+from . import _json, _numbers, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
-from ._call import Shape, from_json, is_json, name_of, to_result
+from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
 from ._interrupt import aside
 from ._models import UnknownField
 from ._native import Error, Refused, Unstorable, outages
@@ -302,7 +302,12 @@ class Step:
                              "the name of a parameter, or True for all arguments")
         self.twin = 0  # tells apart the functions that one factory has made
         # A module that is loaded again may redefine its functions. Lambdas, closures and methods exist side by side.
-        if not running and (self.named or inspect.ismethod(function) or "<" in function.__qualname__):
+        has_twins = self.named or inspect.ismethod(function) or "<" in function.__qualname__
+        if is_interactive(function):  # Only the first run of a notebook's cell counts.
+            cell = f"{self.identity}/{function.__qualname__}"
+            known[cell] += 1
+            has_twins = has_twins and known[cell] == 1
+        if not running and has_twins:
             self.twin = known[self.identity]
             if self.twin and (key or self.named):
                 raise self._duplicate()
@@ -407,12 +412,12 @@ class Step:
 
     def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
-        what = f"the result of step {call.name}"
+        what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
             value = to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
             mark = TYPED if self.shape.restores("return", result) else b""
         except Unstorable as refusal:
-            if "return" not in self.shape.typed or is_json(result):
+            if self.signature.return_annotation is self.signature.empty or is_json(result):
                 raise
             data = self.shape.convert("return", result, refusal)
             mark = TYPED + _json.trailer_for(data)

@@ -205,7 +205,7 @@ def test_further_annotations(memory, annotation, value):
     (date, datetime.max, "annotation datetime.date"), (Tuple[int, int], (1, 2, 3), "expected 2 items"),
     (List[Union[UUID, str]], [ID, str(ID)], "it would change"), (dict, {1: 2}, "it would change"),
     (Dict[Any, int], {1: 1, "1": 2}, "the same JSON form"), (complex, 1j, "complex is not a supported type"),
-    (Tuple[float], (float("nan"),), "Out of range"), ("Undefined", ID, "'Undefined' is not defined"),
+    (Tuple[Any], (float("nan"),), "float becomes str"), ("Undefined", ID, "'Undefined' is not defined"),
     (Tree, dataclasses.make_dataclass("Bush", [], bases=(Tree,))(Decimal(1), []), "it would change")])
 def test_a_value_that_cannot_be_converted_fails_at_submit(memory, annotation, value, problem):
     with pytest.raises(dtss.Error, match=f"echo0: argument value is not .* cannot be converted: .*{problem}"):

@@ -336,7 +336,7 @@ def test_a_string_enum_stays_an_enum(memory):
 
 
 def test_an_equivalent_value_warns_the_caller(memory):
-    for annotation, value in (Any, Status.PAID), (dict, collections.Counter("a")), (List[int], (1,)):
+    for annotation, value in (Any, Status.PAID), (Any, collections.Counter("a")), (List[int], (1,)):
         with pytest.warns(RuntimeWarning, match="argument value becomes an equivalent value"):
             echo_of(memory, annotation).submit(value)
     job = returning(memory, Any, (1, 2)).submit()
