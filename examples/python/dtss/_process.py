@@ -25,6 +25,7 @@ from typing import Any, List, Optional, Set, Tuple
 from . import _attempt, _loop, _signals, _stall
 from . import _declared as c
 from ._attempt import Attempt, log
+from ._fork import Inheritance
 from ._interrupt import interruptibly
 from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, Work
 from ._output import Output
@@ -75,7 +76,7 @@ class Child:
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
 
-    def serve(self, announce: bool) -> None:
+    def serve(self, announce: bool, inheritance: Inheritance) -> None:
         """With `announce`, the first message is the error of the start hooks, or None."""
         hooks = self.queue._lifecycle
         try:
@@ -84,6 +85,7 @@ class Child:
             with suppress(ConnectionError):
                 self.channel.send(str(error))
             return
+        inheritance.warn()
         if hooks.cancel_queries:
             _signals.start_thread("dtss-stop", self._await_stop)
         hooks.around_job = functools.partial(self.output.capture, hooks.around_job)
@@ -189,7 +191,8 @@ def start_session(lifeline: Connection) -> None:
 class Process:
     """The supervisor's handle for one child process."""
 
-    def __init__(self, worker: Worker) -> None:
+    def __init__(self, worker: Worker, inheritance: Inheritance) -> None:
+        self.inheritance = inheritance
         self.status: Optional[int] = None  # the exit status, or minus the signal number
         self.unknown = False  # The child has ended, but its status was not available.
         self.stop = mmap.mmap(-1, 1)  # shared with the child
@@ -205,6 +208,7 @@ class Process:
                 self.pid = os.fork()
                 if self.pid == 0:
                     self._become_child(worker, channel, lifeline)
+                inheritance.children += 1
         self.poll = select.poll()
         self.poll.register(self.channel.fileno(), select.POLLIN)
 
@@ -215,11 +219,12 @@ class Process:
             _private.add(channel)
             _attempt.running.clear()
             _attempt.child_pid, _stall.own = os.getpid(), self.stall
+            self.inheritance.separate()
             child = Child(worker, channel, self.stop, self.output)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
             _signals.set_mask(worker.mask - {signal.SIGTERM})
-            child.serve(self.announces)
+            child.serve(self.announces, self.inheritance)
             status = 0
         except Exception:
             traceback.print_exc()
@@ -290,8 +295,9 @@ class Process:
 
 
 class ProcessRunner:
-    def __init__(self, max_jobs: Optional[int], max_memory: Optional[int], worker: Worker) -> None:
-        self.worker, self.max_jobs, self.max_memory = worker, max_jobs, max_memory
+    def __init__(self, max_jobs: Optional[int], max_memory: Optional[int], inheritance: Inheritance,
+                 worker: Worker) -> None:
+        self.worker, self.max_jobs, self.max_memory, self.inheritance = worker, max_jobs, max_memory, inheritance
         self.process: Optional[Process] = None
         self.jobs = 0  # that the process has run
         self.spent = False  # The process has reached a limit.
@@ -310,7 +316,7 @@ class ProcessRunner:
         if self.process is not None and (self.spent or self.process.has_exited()):
             self.close()
         if self.process is None:
-            self.process, self.jobs, self.spent = Process(self.worker), 0, False
+            self.process, self.jobs, self.spent = Process(self.worker, self.inheritance), 0, False
             if self.process.announces:
                 self._await_start_hooks(self.process)
         return self.process

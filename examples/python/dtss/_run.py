@@ -9,7 +9,7 @@ import signal
 import sys
 import threading
 import time
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional, Sequence
 
 from . import _declared as c
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 LOOK_S = 0.05  # how often the caller checks for signals
 ADMIT_S = 0.005  # how often a starting worker checks whether the scheduler has accepted it
 CTRL_C_S = 2.0  # After Ctrl-C, a worker waits this long for the scheduler to store the last outcomes.
+WNOTHREAD = 0x20000000  # With this flag, Linux's waitpid() ignores the children of other threads.
 COUNT_MAX = 10000  # of threads, of processes and of prefetched jobs
 
 
@@ -40,8 +41,10 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
+        from . import _queues
+        from ._fork import Inheritance
         from ._process import ProcessRunner  # Most programs never need to import multiprocessing.
-        runner = functools.partial(ProcessRunner, max_jobs, max_memory)
+        runner = functools.partial(ProcessRunner, max_jobs, max_memory, Inheritance(list(_queues)))
     slots = Slots(processes or threads, prefetch)
     if queue.path is not None:
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
@@ -160,15 +163,34 @@ def _stop_signals() -> Iterator[List[int]]:
         _signals.restore()
 
 
+def _reaper() -> Callable[[], None]:
+    """
+    Return a function that reaps orphans if the worker is PID 1, as in a container.
+
+    Orphans become children of the main thread. The subprocesses of jobs belong to other threads, and the program's own
+    exist already, so both keep their exit status for the code that waits for them.
+    """
+    is_init = os.getpid() == 1 and os.path.realpath("/proc/self") == "/proc/1"
+    if not is_init or threading.current_thread() is not threading.main_thread():
+        return lambda: None
+    earlier = set(os.listdir("/proc"))
+
+    def reap() -> None:
+        for pid in filter(str.isdecimal, set(os.listdir("/proc")) - earlier):
+            with suppress(ChildProcessError):
+                os.waitpid(int(pid), os.WNOHANG | WNOTHREAD)
+    return reap
+
+
 def _work(worker: Worker, until_idle: bool, runs_hooks: bool, stop_timeout: Optional[float]) -> None:
     if runs_hooks:
         worker.queue._lifecycle.start()
     try:
         with _stop_signals() as heard:
-            worker.heard = heard
+            worker.heard, reap = heard, _reaper()
             worker.start(until_idle)
             while not (worker.stop.wait(LOOK_S) or heard):
-                pass
+                reap()
             worker.stop.set()
             if not _await_jobs(worker, heard, stop_timeout):
                 runs_hooks = False  # The jobs may still be using what the hooks would close.

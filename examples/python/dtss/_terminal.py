@@ -76,7 +76,9 @@ def _forward(worker: int, number: Any) -> None:
 
 
 def _exit_like(worker: int) -> NoReturn:
-    status = os.waitpid(worker, 0)[1]
+    pid = status = 0
+    while pid != worker:  # As PID 1 of a container, this process also inherits orphans.
+        pid, status = os.wait()
     if status != 0:  # The worker did not wait for its jobs.
         with suppress(ProcessLookupError, PermissionError):
             os.killpg(worker, signal.SIGKILL)
