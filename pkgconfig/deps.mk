@@ -131,7 +131,7 @@ django:
 		command -v micromamba >/dev/null || { echo 'deps: Django comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 		echo "deps: installing Django $$version from conda-forge in $(TOOLS)"; \
 		micromamba create -qy -p $(TOOLS)/django-$$version --override-channels -c conda-forge python=3.12 django=$$version \
-			pytest psycopg sqlalchemy >/dev/null || exit 1; \
+			pytest psycopg psycopg-pool sqlalchemy greenlet aiosqlite redis-py >/dev/null || exit 1; \
 	done
 # Debian 12 has only Python 3.11 and Pydantic 1. Hypothesis 6.114 needs Python 3.9, but its package does not say so.
 pythons:
@@ -140,7 +140,7 @@ pythons:
 		command -v micromamba >/dev/null || { echo 'deps: micromamba is missing; put it in PATH' >&2; exit 1; }; \
 		echo "deps: installing Python $$version from conda-forge in $(TOOLS)"; \
 		micromamba create -qy -p $(abspath $(TOOLS))/python-$$version --override-channels -c conda-forge python=$$version \
-			'pydantic>=2' "hypothesis$$([ $$version != 3.8 ] || echo '<6.114')" pytest >/dev/null || exit 1; \
+			'pydantic>=2' "hypothesis$$([ $$version != 3.8 ] || echo '<6.114')" pytest numpy nomkl >/dev/null || exit 1; \
 	done
 # Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
 zig:

@@ -189,7 +189,8 @@ check-values: python $(BUILD)/supervise
 		[ -x $$python ] || { echo "make check-values needs Python $$version; run make deps-values" >&2; exit 1; }; \
 		PYDANTIC="pydantic $$([ $$version = 3.14 ] || echo pydantic.v1)" VALUES_SEED=$(or $(SEED),1) \
 		VALUES_EXAMPLES=$(or $(ROUNDS),60) PYTHONPATH=$(or $(VALUES_PACKAGE),$$DTSS_PYTHON) $(supervise) $$python -B -m pytest \
-			-q -p no:cacheprovider --tb=short $(addprefix examples/python/tests/,test_values.py test_released_values.py) \
+			-q -p no:cacheprovider --tb=short $(addprefix examples/python/tests/,test_values.py test_released_values.py \
+			test_ordinary_values.py numpy_values.py test_habits.py) \
 			$(VALUES_TESTS) || exit 1; \
 	done
 

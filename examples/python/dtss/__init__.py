@@ -35,10 +35,11 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
                     cast, overload)
 
 from . import _declared as c
-from . import _container, _convert, _info, _inputs, _keys, _limits, _loop, _options, _schedule, _steps, _unique
+from . import _async_tx, _container, _convert, _info, _inputs, _keys, _limits, _loop, _options, _schedule, _steps
+from . import _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, progress, running, waiter
-from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, name_of, unchecked
+from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, is_interactive, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
@@ -50,7 +51,7 @@ from ._native import (NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Hub, Refused, Sto
                       lacks_cell, tag_prefix)
 from ._options import Options
 from ._outbox import CELL_SHIFT, Outboxes
-from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, driver_of
+from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres
 from ._rejections import Rejections
 from ._row_check import check_row
 from ._run import declare, work
@@ -209,7 +210,13 @@ class Job(Generic[R]):
 
     def cancel(self) -> None:
         """Cancel the job. If it is running, current().stopping becomes true inside its function."""
-        self.queue._hub.cancel(self._view().id)
+        try:
+            self.queue._hub.cancel(self._view().id)
+        except Refused as error:
+            if error.reason != "task_finished":
+                raise
+            raise Refused(error.code, f"{self} has already finished, so it cannot be cancelled; to ignore this, catch "
+                                      'dtss.Refused and check that its reason is "task_finished"') from None
         if self.queue.path is not None and self.queue._transaction(None) is not None:
             log.warning("dtss: %s was cancelled inside a transaction, but a rollback does not undo that; "
                         "use transaction.on_commit(job.cancel)", self)
@@ -583,8 +590,13 @@ class Task(Generic[P, R]):
                 log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
 
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
-        """Like submit(), for use in asyncio code."""
-        if cast(Dict[str, Any], kwargs).get("tx", self._options.tx) is not None:
+        """Like submit(), for use in asyncio code. tx= can also be an async session or connection."""
+        named = cast(Dict[str, Any], kwargs)
+        if _async_tx.is_async(tx := named.get("tx", self._options.tx)):
+            named.pop("tx", None)
+            return await relayed(_async_tx.submit(
+                self.queue._outboxes, tx, lambda stand_in: self._submit_call(self._pack(args, named), stand_in)))
+        if tx is not None:
             return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
         return await relayed(self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs)))
 
@@ -848,7 +860,7 @@ class Queue:
         spec = made[0]
         with self._submit_deadline():
             check_row(made)
-            if not (driver_of(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
+            if not (is_postgres(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
                 self._hub_to_submit()
             if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
                 use_start_times(made)
@@ -865,7 +877,7 @@ class Queue:
 
     def _outboxes_take_delays(self, tx: Any) -> bool:
         """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
-        if driver_of(tx):
+        if is_postgres(tx):
             return True
         if not self._takes_delays and self.path is not None:
             with suppress(OSError, http.client.HTTPException, ValueError):
@@ -937,8 +949,18 @@ class Queue:
         if remote:
             self._remote[task.name] = shape
         elif self.tasks.setdefault(task.name, task) is not task:
-            raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another")
+            self._redefine(task)
         return task
+
+    def _redefine(self, task: Task[Any, Any]) -> None:
+        """Replace a task and its schedules if an interactive session has defined its function again."""
+        old, new = self.tasks[task.name].function, task.function
+        if not (is_interactive(old) and is_interactive(new) and old.__qualname__ == new.__qualname__):
+            is_wrapper = "<locals>" in getattr(new, "__qualname__", "")
+            raise Error(f"{task.name}: a task with this name is already registered; use name= to choose another"
+                        + ", or, if a decorator has wrapped the function, use @functools.wraps in it" * is_wrapper)
+        self.tasks[task.name] = task
+        self._schedules = {name: each for name, each in self._schedules.items() if each.task.name != task.name}
 
     def around(self, middleware: Around) -> Around:
         """

@@ -8,6 +8,7 @@ import logging
 import os
 import signal
 import subprocess
+import sys
 import threading
 import time
 import traceback
@@ -38,15 +39,36 @@ log = logging.getLogger("dtss")
 running: Set[Attempt] = set()  # all attempts of this process, or of the process that it was forked from
 child_pid = 0  # set in a worker's child process
 _attempt: contextvars.ContextVar[Optional[Attempt]] = contextvars.ContextVar("dtss", default=None)
+_probe: contextvars.ContextVar[object] = contextvars.ContextVar("dtss.probe")
+THREADS_INHERIT = getattr(sys.flags, "thread_inherit_context", False)  # the default of free-threaded Python 3.14
 os.register_at_fork(after_in_child=lambda: _attempt.set(None))  # The job stays the parent's.
+
+
+def _is_inherited_context() -> bool:
+    """Whether the caller runs in the context that its thread got from its creator, and not in one passed to it."""
+    _probe.set(mark := object())
+    return (getattr(threading.current_thread(), "_context", None) or {}).get(_probe) is mark
 
 
 def current() -> Optional[Attempt]:
     """Return the Attempt that the calling thread is running, or None outside a job."""
-    return _attempt.get()
+    attempt = _attempt.get()
+    if THREADS_INHERIT and attempt and attempt._thread != threading.get_ident() and _is_inherited_context():
+        return None  # A pool's thread also serves other jobs than the one that happened to start it.
+    return attempt
 
 
-def progress(done: int, total: Optional[int] = None, message: str = "") -> None:
+def _counts(done: Any, total: Any) -> Tuple[int, int]:
+    """Return the integers that the scheduler accepts, with 0 for an unknown total. Raise if there are none."""
+    if total and total < 100 and (done % 1 or total % 1):  # Rounding would turn 0.5 of 1 into no progress.
+        done, total = 100 * done / total, 100
+    if done < 0 or (total or 0) < 0:
+        raise ValueError("negative")
+    done = min(int(done), c.DTSS_PROGRESS_MAX)
+    return done, min(max(done, int(total)), c.DTSS_PROGRESS_MAX) if total else 0
+
+
+def progress(done: float, total: Optional[float] = None, message: str = "") -> None:
     """Report the progress of the current job, like Attempt.progress(). Outside a job, do nothing."""
     if attempt := current():
         attempt.progress(done, total, message)
@@ -57,7 +79,7 @@ def _add_job_to_log_records() -> None:
     make = logging.getLogRecordFactory()
 
     def make_record(*args: Any, **kwargs: Any) -> logging.LogRecord:
-        record, attempt = make(*args, **kwargs), _attempt.get()
+        record, attempt = make(*args, **kwargs), current()
         vars(record).update(dtss_job=attempt and attempt.job, dtss_task=attempt and attempt._task.name,
                             dtss_attempt=attempt and attempt.number)
         return record
@@ -132,6 +154,7 @@ class Attempt:
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
+        self._thread, self._was_async = threading.get_ident(), False
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
         self._link: Optional[Hub] = None  # the connection with the attempt's token
@@ -148,19 +171,21 @@ class Attempt:
         """The time that a schedule submitted this job for, in the time zone of every(), or None for other jobs."""
         return _schedule.time_of(self._work, self._task.queue._schedules.get(self._work.schedule))
 
-    def progress(self, done: int, total: Optional[int] = None, message: str = "") -> None:
+    def progress(self, done: float, total: Optional[float] = None, message: str = "") -> None:
         """
         Report how far the job is, for `dtss ls`, `dtss show`, the web UI and Job.info().
 
         The call does not wait for the scheduler and causes no commit. The message is cut off after 255 bytes.
+        Values that cannot be reported cause a warning, and never an exception.
         """
-        if not (isinstance(done, int) and isinstance(total, (int, type(None))) and isinstance(message, str)
-                and 0 <= done <= (done if total is None else total) <= c.DTSS_PROGRESS_MAX):
-            raise ValueError(f"progress({done!r}, {total!r}, {message!r}): expected integers with "
-                             f"0 <= done <= total <= {c.DTSS_PROGRESS_MAX}, and a string")
-        if self._pid != os.getpid():
+        report = None
+        with suppress(TypeError, ValueError, ArithmeticError):
+            report = *_counts(done, total), cut(str(message or ""), c.DTSS_PROGRESS_MESSAGE_LEN_MAX)
+        if report is None:
+            problem = "progress() has ignored a call; done and total must be finite numbers that are not negative"
+        elif self._pid != os.getpid():
             problem = "progress() has no effect in a child process of the job"
-        elif self._host.progress(self.fence, (done, total or 0, cut(message, c.DTSS_PROGRESS_MESSAGE_LEN_MAX))):
+        elif self._host.progress(self.fence, report):
             return
         else:
             problem = "progress() needs a scheduler of release 0.3 or later; upgrade dtssd"
@@ -239,6 +264,7 @@ class Attempt:
 
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
+            self._was_async = isinstance(error, asyncio.CancelledError)
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
         if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
             log.warning("dtss: job %d waits for a worker with other code: %s", self.job, error)

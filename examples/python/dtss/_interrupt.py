@@ -15,7 +15,7 @@ import threading
 import time
 import weakref
 from contextlib import contextmanager, suppress
-from contextvars import ContextVar
+from contextvars import Context, ContextVar
 from queue import Empty, SimpleQueue
 from typing import Any, Callable, Iterator, List, Optional, Tuple, TypeVar, cast
 
@@ -48,7 +48,7 @@ def _start(function: Callable[..., Any], arguments: Tuple[Any, ...], deliver: Ca
         inbox = _idle.pop()
     except IndexError:
         inbox = SimpleQueue()
-        start_thread("dtss-call", _serve, inbox)
+        Context().run(start_thread, "dtss-call", _serve, inbox)  # It must not inherit this caller's deadline.
     inbox.put((function, arguments, deliver))
 
 

@@ -17,11 +17,11 @@ def _name(hook: Hook) -> str:
     return getattr(hook, "__qualname__", repr(hook))
 
 
-def _call(hook: Hook) -> None:
+def _call(hook: Hook, drive: Callable[..., Any]) -> None:
     """An async hook runs on the event loop of the jobs, so that they can use the connections that it opens."""
     value = hook()
     if inspect.iscoroutine(value):
-        _loop.run(value, 0, lambda: False)
+        drive(value, 0, lambda: False)
 
 
 class Lifecycle:
@@ -36,17 +36,17 @@ class Lifecycle:
     def __bool__(self) -> bool:
         return bool(self.on_start or self.on_stop)
 
-    def start(self) -> None:
+    def start(self, drive: Callable[..., Any] = _loop.run) -> None:
         for hook in self.on_start:
             try:
-                _call(hook)
+                _call(hook, drive)
             except Exception as error:
                 log.exception("dtss: start hook %s failed", _name(hook))
                 raise Error(f"start hook {_name(hook)} failed: {error!r}") from error
 
-    def stop(self) -> None:
+    def stop(self, drive: Callable[..., Any] = _loop.run) -> None:
         for hook in reversed(self.on_stop):
             try:
-                _call(hook)
+                _call(hook, drive)
             except Exception:
                 log.exception("dtss: stop hook %s failed", _name(hook))

@@ -20,7 +20,7 @@ from ._attempt import log
 from ._declared import DTSS_E_DENIED
 from ._interrupt import time_left
 from ._native import PATIENCE_S, BadTransaction, Error, Refused, Rejected, Unavailable
-from ._postgres import Row, SqlOutbox, Uncommitted, driver_of
+from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
 from ._spec import pairs_of
 
 T = TypeVar("T")
@@ -78,7 +78,7 @@ class Outboxes:
 
     def __init__(self, store: Optional[str], token: Optional[str], queue: str, schema: str, files: Files) -> None:
         self.store, self.token, self.queue, self.files = store or "", token, queue, files
-        self.sql = SqlOutbox(schema, self._identity)
+        self.sql = SqlOutbox(schema, self._identity, self.find)
         self._tables: Dict[str, _Table] = {}
         self._identify_at = 0.0
         self._cells: Dict[bytes, Tuple[float, int, List[int]]] = {}  # by queue: expiry, this cell, the queue's cells
@@ -99,13 +99,13 @@ class Outboxes:
         """Returns a function that gives the job's id, or None while the row waits for the scheduler."""
         if not self.store:
             raise Error("tx= does not work with an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
-        if driver_of(tx):
+        if is_postgres(tx):
             if not is_remote(self.store):
                 raise BadTransaction("a PostgreSQL connection needs a PostgreSQL store, "
                                      f"but {self.store} is a SQLite store")
             return self.sql.insert(tx, task, payload)
         if not isinstance(tx, sqlite3.Connection):
-            raise TypeError("tx: expected a synchronous SQLAlchemy session or connection, psycopg connection or "
+            raise TypeError("tx: expected a SQLAlchemy session or connection, psycopg connection or "
                             f"sqlite3.Connection, not {type(tx).__name__}")
         with closing(tx.cursor()) as cursor:
             cursor.row_factory = None

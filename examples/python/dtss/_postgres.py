@@ -8,14 +8,18 @@ import os
 import re
 import sys
 import threading
+import time
 import uuid
-from contextlib import closing
-from typing import Any, Callable, Dict, Optional, Set, Tuple
+from collections import deque
+from contextlib import closing, contextmanager, suppress
+from typing import Any, Callable, Deque, Dict, Iterator, Optional, Set, Tuple
 
 from ._native import BadTransaction, Error, Rejected
 
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
+DRAFTS_MAX = 32  # work(until_idle=True) waits for this many of the newest rows of async connections.
+LOOKUP_S, LOOKUP_POLL_S = 2.0, 0.005
 NO_STORE = ("3F000", "42883")  # The schema or the function does not exist.
 REF = re.compile("(row|job)-[0-9a-f]{32}")  # A Job.ref names a row of an outbox, or is the value of REF_LABEL.
 REF_LABEL = "dtss-ref"
@@ -43,6 +47,22 @@ class Row:
 
 class Lookup(Row):
     """A job that is known only by its ref."""
+
+
+class Draft:
+    """Stands in for an async connection. SqlOutbox.insert() leaves a statement here, which the caller then runs."""
+
+    def __init__(self, identity: str, transaction: int, links: bool) -> None:
+        self.identity, self.transaction, self.links = identity, transaction, links
+        self.statement: Tuple[Any, ...] = ()
+        self.ref = ""  # the result of the statement
+
+    def ref_in(self, tx: Any) -> Optional[str]:
+        return self.ref if self.links and isinstance(tx, Draft) and tx.transaction == self.transaction else None
+
+
+def is_postgres(tx: object) -> bool:
+    return isinstance(tx, Draft) or driver_of(tx) is not None
 
 
 def driver_of(tx: object) -> Any:
@@ -94,8 +114,8 @@ def commit_probe(tx: Any) -> Callable[[], bool]:
 class _Reader:
     """A connection of our own. It sees only committed rows, and still works when tx is back in its pool."""
 
-    def __init__(self, tx: Any, role: str) -> None:
-        self.driver, self.role = driver_of(tx), role
+    def __init__(self, tx: Any, role: str, driver: Any = None) -> None:
+        self.driver, self.role = driver or driver_of(tx), role
         given = tx.info.get_parameters() if self.driver.__name__ == "psycopg" else tx.info.dsn_parameters
         self.parameters = {"connect_timeout": CONNECT_TIMEOUT_S, **given, "password": tx.info.password or None}
         self._reset()
@@ -138,28 +158,55 @@ class _Reader:
 class SqlOutbox:
     """The outbox of a PostgreSQL store. `identify` asks the scheduler for the identity of its store."""
 
-    def __init__(self, schema: str, identify: Callable[[], Optional[str]]) -> None:
-        self.name, self._identify, self._identity = schema, identify, ""
+    def __init__(self, schema: str, identify: Callable[[], Optional[str]],
+                 find: Callable[[str], Optional[int]]) -> None:
+        self.name, self._identify, self._identity, self._find = schema, identify, "", find
+        self._drafts: Deque[Row] = deque(maxlen=DRAFTS_MAX)
         self._schema = '"' + schema.replace('"', '""').replace("%", "%%") + '"'
         self._readers: Dict[Tuple[str, str], _Reader] = {}
         self._queues: Set[str] = set()
 
+    @contextmanager
+    def requiring_store(self, database: str) -> Iterator[None]:
+        """Explain the error of a statement that has not found the store's functions."""
+        try:
+            yield
+        except Exception as error:
+            cause = getattr(error, "orig", error)  # SQLAlchemy wraps the driver's exception.
+            if (getattr(cause, "sqlstate", None) or getattr(cause, "pgcode", None)) not in NO_STORE:
+                raise
+            raise BadTransaction(f"{database} has no store in schema {self.name}; connect to the "
+                                 "scheduler's database, and pass its schema as dtss.open(schema=)") from error
+
+    def _check_store(self, identity: str, database: str) -> None:
+        if identity != self._identity:
+            self._identity = self._identify() or self._identity
+        if self._identity and identity != self._identity:
+            raise BadTransaction(f"schema {self.name} of {database} holds store {identity}, "
+                                 f"but the scheduler uses store {self._identity}")
+
+    def draft_query(self) -> Tuple[str, str]:
+        """Return a query for the arguments of a Draft, and its parameter."""
+        return (f"SELECT {self._schema}.store_identity(), txid_current(), to_regproc(%s::text) IS NOT NULL",
+                self._schema.replace("%%", "%") + ".outbox_link")
+
+    def _insert_draft(self, draft: Draft, task: str, payload: bytes) -> Row:
+        """The program may lack a synchronous driver for a _Reader, so the scheduler looks up the job's ID."""
+        self._check_store(draft.identity, "the database")
+        draft.statement = f"SELECT {self._schema}.submit(%s::text::jsonb, %s::bytea)::text", task, payload
+        row = Row(lambda: self._find(uuid.UUID(draft.ref).hex), lambda: f"row-{uuid.UUID(draft.ref).hex}", draft.ref_in)
+        self._drafts.append(row)
+        return row
+
     def insert(self, tx: Any, task: str, payload: bytes) -> Callable[[], Optional[int]]:
         """Return a function that gives the job's ID, or None while the row waits for the scheduler."""
-        try:
+        if isinstance(tx, Draft):
+            return self._insert_draft(tx, task, payload)
+        with self.requiring_store(database := f"database {tx.info.dbname}"):
             identity, role = _first_row(tx, f"SELECT {self._schema}.store_identity(), current_user::text")
             _require_transaction(tx)
-            if identity != self._identity:
-                self._identity = self._identify() or self._identity
-            if self._identity and identity != self._identity:
-                raise BadTransaction(f"schema {self.name} of database {tx.info.dbname} holds store {identity}, "
-                                     f"but the scheduler uses store {self._identity}")
+            self._check_store(identity, database)
             ref, = _first_row(tx, f"SELECT {self._schema}.submit(%s::jsonb, %s::bytea)::text", task, payload)
-        except driver_of(tx).Error as error:
-            if (getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)) not in NO_STORE:
-                raise
-            raise BadTransaction(f"database {tx.info.dbname} has no store in schema {self.name}; connect to the "
-                                 "scheduler's database, and pass its schema as dtss.open(schema=)") from error
         self._queues.add(json.loads(task)["queue"])
         key = tx.info.dsn if hasattr(tx.info, "dsn") else tx.dsn, role
         reader = self._readers.get(key) or self._readers.setdefault(key, _Reader(tx, role))
@@ -192,6 +239,14 @@ class SqlOutbox:
 
     def waiting(self, queue: str) -> bool:
         """Whether a committed row is waiting in that queue, or in one that this process has submitted to."""
+        for row in list(self._drafts):
+            with suppress(Error, ValueError):  # The row is not committed, or has not been inserted.
+                until = time.monotonic() + LOOKUP_S
+                while row() is None:  # The scheduler's first response only starts the lookup.
+                    if time.monotonic() >= until:
+                        return True
+                    time.sleep(LOOKUP_POLL_S)
+                self._drafts.remove(row)
         sql = f"SELECT 1 FROM {self._schema}.submissions WHERE processed_at IS NULL AND queue = ANY(%s) LIMIT 1"
         try:
             return any(reader.select(sql, [queue, *self._queues]) for reader in list(self._readers.values()))

@@ -3,12 +3,15 @@
 import sys
 from typing import Any
 
+from ._async_tx import is_async
 from ._native import BadTransaction
 from ._step_tx import note_submit, note_write
 
 
 def unwrap_sqlalchemy(tx: Any) -> Any:
     """Return the driver's connection in SQLAlchemy's transaction. Any other object is returned as it is."""
+    if is_async(tx):
+        raise TypeError(f"tx: {type(tx).__name__} is async; submit each job with `await task.asubmit(..., tx=...)`")
     orm, engine = sys.modules.get("sqlalchemy.orm"), sys.modules.get("sqlalchemy.engine")
     if orm and isinstance(tx, (orm.Session, orm.scoped_session)):
         tx = tx.connection()

@@ -51,10 +51,17 @@ def note_submit(connection: Any) -> None:
         steps[-1].append(connection)
 
 
+def outside_steps() -> contextvars.Context:
+    """Return a copy of the context for a submission that the enclosing steps have been told of already."""
+    context = contextvars.copy_context()
+    context.run(_written.set, ())
+    return context
+
+
 def _is_open(connection: Any) -> bool:
     with suppress(Exception):  # It may be closed, or a transaction of SQLAlchemy.
-        return bool(connection.info.transaction_status == IN_TRANSACTION if driver_of(connection)
-                    else connection.in_transaction)
+        return bool(connection.info.transaction_status == IN_TRANSACTION
+                    if driver_of(connection) or hasattr(connection, "pgconn") else connection.in_transaction)
     return False
 
 

@@ -32,6 +32,7 @@ STUCK_S = 2.0  # A stopping worker reports a wait that has lasted this long.
 GRACE_S = 5.0  # for a job to stop; for a child process, unless the scheduler's kill_grace_ms is shorter
 DOUBT_S = 2.0  # after a signal has killed a job's subprocess, for a shutdown to reach the worker too
 NOTES_MAX = 100  # lines per attempt
+COROUTINE_ENDED = "; its coroutine has ended, but any call that it started with asyncio.to_thread() runs to its end"
 
 
 class Runner(Protocol):
@@ -68,11 +69,13 @@ class ThreadRunner:
             self.blocked = False
             _signals.set_mask(self.worker.mask)
         began = time.monotonic()
-        outcome = Attempt(self.worker, self.worker.queue.tasks[work.name], work)._run()
+        attempt = Attempt(self.worker, self.worker.queue.tasks[work.name], work)
+        outcome = attempt._run()
         if outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling:
             late = 0 < work.timeout_ms <= (time.monotonic() - began + POLL_S) * 1000
-            log.warning("dtss: job %d (%s) %s, and has stopped", work.task, work.name,
-                        "timed out" if late else "was cancelled or lost its lease")
+            log.warning("dtss: job %d (%s) %s%s", work.task, work.name,
+                        "timed out" if late else "was cancelled or lost its lease",
+                        COROUTINE_ENDED if attempt._was_async else ", and has stopped")
         return outcome
 
     def close(self) -> None:

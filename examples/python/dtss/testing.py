@@ -10,6 +10,8 @@ Arguments, results and step values are converted to JSON and back, as in product
 Set dtss_inline.kill = True to simulate crashes. Each job is then killed twice at each step: once after the step has run
 but before its result is stored, and once after the result is stored.
 
+Set dtss_inline.hooks = True to run a queue's start hooks before its first job, and its stop hooks after the test.
+
 A step that is replayed with different arguments, or that cannot be recorded, causes a StepWarning.
 """
 from __future__ import annotations
@@ -32,12 +34,12 @@ import pytest
 
 from . import Queue, Task, Uncommitted
 from . import _declared as c
-from . import _loop
+from . import _async_tx, _loop
 from ._access import Files
 from ._attempt import Attempt
 from ._info import STATES
 from ._native import Error, Hub, Refused, View, Work, cut
-from ._postgres import REF_LABEL, Row, commit_probe, driver_of
+from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
 from ._row_check import check_row
 from ._spec import AFTER_WHEN, Packed, pairs_of, payload_of, spec_from, texts_of
 
@@ -84,7 +86,8 @@ class Inline:
     """The value of the dtss_inline fixture. It replaces the scheduler connection of every queue."""
 
     def __init__(self) -> None:
-        self.kill = False
+        self.kill = self.hooks = False
+        self._started: List[Queue] = []  # Their start hooks have run.
         self.runs: List[Run] = []
         self._keys: Dict[Tuple[Any, ...], int] = {}
         self._refs: Dict[str, Callable[[], Optional[int]]] = {}
@@ -102,6 +105,14 @@ class Inline:
     def submit(self, specs: Any, count: int) -> List[int]:
         for spec in specs:
             Hub.check(spec)
+        if self.hooks and (queue := self._queue.now) not in self._started:
+            self._started.append(queue)  # A hook may submit a job.
+            try:
+                queue._lifecycle.start(self._drive)
+            except Error:
+                self._started.remove(queue)
+                raise
+            self.of(queue)
         return [self._submit(spec) for spec in specs]
 
     def _submit(self, spec: Any) -> int:
@@ -167,11 +178,14 @@ class Inline:
         return self._loop.run_until_complete(coroutine)
 
     def close(self) -> None:
+        while self._started:
+            self._started.pop()._lifecycle.stop(self._drive)
         if self._loop is not None:
             for task in asyncio.all_tasks(self._loop):
                 task.cancel()
             self._loop.run_until_complete(self._loop.shutdown_asyncgens())
             self._loop.close()
+            self._loop = None
 
     def _run(self, id: int) -> Run:
         if not 1 <= id <= len(self.runs):
@@ -267,7 +281,8 @@ class Inline:
         if hasattr(tx, "postpone"):  # a transaction of dtss.django
             row: Row = tx.postpone(made, lambda: task._submit(linked()))
             return row if getattr(task.queue, "on_commit") else self._row(row)
-        committed = commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx)
+        committed = (tx.committed if isinstance(tx, _AsyncProbe) else
+                     commit_probe(tx) if driver_of(tx) else _sqlite_commit_probe(tx))
 
         @functools.lru_cache(maxsize=None)
         def job_id() -> int:
@@ -336,6 +351,33 @@ def _sqlite_commit_probe(tx: sqlite3.Connection) -> Callable[[], bool]:
     return committed
 
 
+class _AsyncProbe:
+    """Stands in for an async connection. It needs no event loop to tell whether the transaction has committed."""
+
+    def __init__(self, connection: Any, driver: Any, transaction: int) -> None:
+        self.transaction, self.outcomes = transaction, []  # type: int, List[bool]
+        self.reader = _Reader(driver, "none", sys.modules["psycopg"]) if connection is None else None
+        if connection is not None:
+            listen, sync = sys.modules["sqlalchemy.event"].listen, connection.sync_connection
+            savepoint = sync.get_nested_transaction()
+            listen(sync, "commit", lambda *_: self.outcomes.append(True))
+            listen(sync, "rollback", lambda *_: self.outcomes.append(False))
+            listen(sync, "rollback_savepoint",
+                   lambda *_: self.outcomes.append(False) if sync.get_nested_transaction() is savepoint else None)
+
+    def committed(self) -> bool:
+        if self.reader is None:
+            return self.outcomes[:1] == [True]
+        with closing(self.reader):
+            return self.reader.select("SELECT txid_status(%s::bigint)", self.transaction) == ("committed",)
+
+
+async def _submit_async(outboxes: Any, tx: Any, submit_with: Callable[[Any], Any]) -> Any:
+    connection, driver = await _async_tx.begin(tx)
+    transaction, = (0,) if connection else await _async_tx.first_row(None, driver, "SELECT txid_current()")
+    return submit_with(_AsyncProbe(connection, driver, transaction))
+
+
 @pytest.fixture(autouse=True)
 def _dtss_empty_django_queue() -> Iterator[None]:
     """A test that is not one of Django's test cases must not leave jobs in the project's in-memory queue either."""
@@ -353,5 +395,6 @@ def dtss_inline(monkeypatch: pytest.MonkeyPatch) -> Iterator[Inline]:
     monkeypatch.setattr(Queue, "work", lambda *args, **options: inline.work())
     monkeypatch.setattr(Queue, "_id_of", lambda queue, ref: inline.id_of(ref))
     monkeypatch.setattr(Task, "_insert", lambda *args: inline.later(*args))
+    monkeypatch.setattr(_async_tx, "submit", _submit_async)
     yield inline
     inline.close()

@@ -148,11 +148,27 @@ def test_progress_and_snoozes_of_a_child_process(place):
     q.close()
 
 
-@pytest.mark.parametrize("values", [(-1,), (2, 1), (0.5, 1), (1, 2, None), (2 ** 64,)])
-def test_bad_progress_is_rejected(memory, values):
-    job = memory.task(name="report")(lambda: dtss.current().progress(*values)).submit()
+@pytest.mark.parametrize("values, shown", [
+    ((128, 100), (128, 128, "")), ((0.5, 1), (50, 100, "")), ((700.5, 1e3, 7), (700, 1000, "7")),
+    ((1, 2, None), (1, 2, "")), ((2 ** 64, 1), (2 ** 53 - 1, 2 ** 53 - 1, ""))])
+def test_unusual_progress_is_reported(memory, caplog, values, shown):
+    @memory.task
+    def report():
+        dtss.progress(*values)
+        while not (progress := memory.job(dtss.current().job).info().progress):
+            pass
+        return list(progress)
+
+    job = report.submit()
     memory.work(until_idle=True)
-    assert "0 <= done <= total" in job.info().error
+    assert tuple(job.result()) == shown and not caplog.records
+
+
+def test_bad_progress_warns_once(memory, caplog):
+    calls = [(-1,), (1, -1), ("1",), (None,), (float("nan"), 3), (float("inf"),)]
+    job = memory.task(name="report")(lambda: len([dtss.progress(*values) for values in calls])).submit()
+    memory.work(until_idle=True)
+    assert job.result() == len(calls) and caplog.text.count("progress() has ignored a call") == 1
 
 
 def test_log_records_carry_the_job(memory, caplog):
