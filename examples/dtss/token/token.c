@@ -23,6 +23,17 @@ static int is_first(const struct cli *cli)
 	return first;
 }
 
+/* Returns 0 if the scheduler says that it has no task. An earlier client has then hardly left a key. */
+static int may_have_keys(const struct cli *cli)
+{
+	struct call call = { .quiet = 1 };
+	const int is_empty = call_round(cli, &call, "GET", "/tasks?limit=1", CALL_JSON, NULL) == 0 &&
+			     call_succeeded(&call) && json_array_size(json_object_get(call.json, "tasks")) == 0;
+
+	call_fini(&call);
+	return !is_empty;
+}
+
 /* Revoking or replacing an owner also suspends or revives the tokens that act for it. */
 static void report_actors(const struct cli *cli, const char *owner)
 {
@@ -63,9 +74,10 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		return;
 	say("this is the first token, so clients now need a token. On the scheduler's machine, root and the "
 	    "scheduler's own user are exempt unless dtssd has --token-file; see dtss_security(7)");
-	say("warning: idempotency keys, singletons and limit keys are separate for each token. A key "
-	    "that was used before now is not recognized when an outbox or a client with a new token "
-	    "repeats it, so that task runs again");
+	if (may_have_keys(cli))
+		say("warning: idempotency keys, singletons and limit keys are separate for each token. A key "
+		    "that was used before now is not recognized when an outbox or a client with a new token "
+		    "repeats it, so that task runs again");
 }
 
 /* The options have put the role and the limits into cli->task. */

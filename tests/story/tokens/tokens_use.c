@@ -41,11 +41,18 @@ static void teardown(void)
 	dtssd_clean(&server);
 }
 
+START_TEST(the_first_token_warns_of_the_keys_of_earlier_tasks)
+{
+	yields("dtss submit --hold --key k -- true && dtss token create ci --role submitter | wc -c", "1\n70\n");
+	ck_assert_ptr_nonnull(strstr(run.err, "repeats it, so that task runs again"));
+}
+END_TEST
+
 START_TEST(the_cli_creates_lists_and_rotates_tokens)
 {
 	yields("dtss token create ci --role submitter --queue a --queue b --run-as bob --expires 90d | wc -c", "70\n");
 	ck_assert_ptr_nonnull(strstr(run.err, "this is the first token"));
-	ck_assert_ptr_nonnull(strstr(run.err, "repeats it, so that task runs again"));
+	ck_assert_ptr_null(strstr(run.err, "warning"));
 	ck_assert_ptr_nonnull(strstr(run.err, "are exempt unless dtssd has --token-file"));
 	yields("umask 077; dtss token create alice --role submitter >old && dtss --token-file old submit --hold -- true",
 	       "1\n");
@@ -255,6 +262,7 @@ Suite *suite_story_tokens_use(void)
 	tcase_set_timeout(tc, 90);
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, the_cli_creates_lists_and_rotates_tokens);
+	tcase_add_test(tc, the_first_token_warns_of_the_keys_of_earlier_tasks);
 	tcase_add_test(tc, mistakes_are_explained_and_leave_the_store_without_tokens);
 	tcase_add_test(tc, the_first_token_loses_and_repeats_no_submission);
 	tcase_add_test(tc, an_attempt_acts_for_its_owner_until_it_ends);
