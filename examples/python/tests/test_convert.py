@@ -193,7 +193,8 @@ def test_only_the_refused_arguments_are_converted_and_recorded(on_file):
     (Union[float, timedelta], timedelta.max), (OrderId, ID), (Literal[Color.RED, 5], Color.RED), (Tuple[()], ()),
     (tuple, (1, [2])), (set, {1, "a"}), (Dict[Tuple[int, int], Any], {(1, 2): {}}), (Tuple[Level, int], (Level.LOW, 1)),
     (Tree, Tree(Decimal("NaN"), [Tree(Decimal(1), [])])), (PurePath, PurePath("/a"))])
-def test_further_annotations(memory, annotation, value):
+def test_further_annotations(memory, monkeypatch, annotation, value):
+    monkeypatch.delitem(dtss._convert._codecs, PurePath)  # Later tests get the built-in conversion back.
     dtss.register_type(PurePath, str, PurePath)
     job = echo_of(memory, annotation).submit(value)
     memory.work(until_idle=True)
