@@ -27,6 +27,7 @@ struct batch {
 
 static volatile sig_atomic_t interrupted;
 
+/* NOLINTBEGIN(bugprone-signal-handler, cert-sig30-c): The callees only read the clock and set a flag. */
 static void interrupt(int number)
 {
 	static uint64_t first_ms;
@@ -38,6 +39,7 @@ static void interrupt(int number)
 	if (number != SIGPIPE && clock_ms() - first_ms >= INTERRUPT_REPEAT_MS && signal(number, SIG_DFL) != SIG_ERR)
 		(void)raise(number);
 }
+/* NOLINTEND(bugprone-signal-handler, cert-sig30-c) */
 
 /* Returns 0, or -1 after printing an error. */
 static int print_finished(struct batch *b)

@@ -2,7 +2,7 @@
 // The signed-in principal and what its role allows. The scheduler enforces the rules; the UI only hides actions.
 import { get, optional } from "./api.js";
 
-/** @type {{name?: string, role?: string, queues?: string[]}} */
+/** @type {{name?: string, actor?: string, role?: string, queues?: string[]}} */
 export let principal = {};
 /** False if the scheduler admits the reader without a session. */
 export let signedIn = false;

@@ -479,7 +479,8 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 {
 	struct rerun *all = r->rerun;
 	/* The repair of one run needs the chain only to explain a refusal. */
-	const int needs_chain = all->query.flags & (all->query.name != NULL ? DTSS_RERUN_FAILED : DTSS_RERUN_STALE);
+	const uint32_t needs_chain = all->query.flags &
+				     (all->query.name != NULL ? DTSS_RERUN_FAILED : DTSS_RERUN_STALE);
 
 	if (read->run == NULL || !run_is_visible(r->principal, read->run)) {
 		(void)rerun_refuse(n, r, DTSS_E_NOT_FOUND, &all->plans[all->at].run, "does not exist", NULL);
