@@ -23,7 +23,7 @@ static int is_first(const struct cli *cli)
 	return first;
 }
 
-/* Returns 0 if the scheduler says that it has no task. An earlier client has then hardly left a key. */
+/* Returns 0 if the scheduler has no tasks. The key of a removed task can still exist then, but that is rare. */
 static int may_have_keys(const struct cli *cli)
 {
 	struct call call = { .quiet = 1 };
