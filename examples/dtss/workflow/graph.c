@@ -91,8 +91,7 @@ static int graph_file(struct cli *cli, const char *path)
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
-	if (!cli->json)
-		schedule_print_heading(&w, cli->dot ? "//" : "#");
+	schedule_print_heading(&w, cli->dot ? "//" : "#");
 	tasks = w.ordered;
 	index = json_object();
 	for (size_t i = 0; i < json_array_size(tasks); i++)

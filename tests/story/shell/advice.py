@@ -137,10 +137,13 @@ def items_and_paths_do_not_become_code():
     same(list(Path().glob("config/**/*.service")), [])
 
 
-def a_graph_in_json_has_no_comment():
+def a_graph_in_json_keeps_its_comments():
     connect()
     cleanup.write("w.yaml", "description: Nightly\nschedule: '@daily'\ntasks: {a: date}\n")
-    same([json.loads(line)["name"] for line in cleanup.shell("dtss graph --json w.yaml").stdout.splitlines()], ["a"])
+    description, schedule, task = cleanup.shell("dtss graph --json w.yaml").stdout.splitlines()
+    same(description, "# Nightly")
+    has(schedule, "# schedule: ")
+    same(json.loads(task)["name"], "a")
 
 
 main(globals())

@@ -18,7 +18,7 @@ static const char *const scenarios[] = {
 	"advice.py recommended_commands_work",
 	"advice.py a_refused_rename_names_its_key",
 	"advice.py items_and_paths_do_not_become_code",
-	"advice.py a_graph_in_json_has_no_comment",
+	"advice.py a_graph_in_json_keeps_its_comments",
 };
 
 START_TEST(the_scenario_passes)
