@@ -120,7 +120,7 @@ enum dtss_run_flag {
 	DTSS_RUN_INCOMPLETE = 2, /* A user or release 0.3 has removed tasks from it, so its state may be wrong. */
 	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
 	DTSS_RUN_MIXED = 8,      /* Only some of its tasks have run with the definition that version names. */
-	DTSS_RUN_WARNINGS = 16,  /* Since 0.5: in some try, one of its tasks has finished with a warning. */
+	DTSS_RUN_WARNINGS = 16,  /* Since 0.5: a task has a warning; see task_warnings in dtss_warnings(7). */
 	/* Since 0.5. Only a run with one of these two flags can have stale tasks. */
 	DTSS_RUN_UNVERIFIED =
 		32, /* It has had a retry or mark since its last repair, or depends on tasks outside it. */

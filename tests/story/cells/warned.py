@@ -101,8 +101,37 @@ def runs(s):
     same([(w["code"], w["subject"]) for w in s.call(f"/runs/{run}")["warnings"]], [("task_warnings", "run")])
 
 
+def replaced_tries(s):
+    def check(run, is_warned):
+        s.spawn("wait", "--group", run).finish(0)
+        [row] = [line.split("\t") for line in s.dtss("runs").splitlines() if line.startswith(f"{run}\t")]
+        same((row[7], "task_warnings" in s.dtss("runs", run)), ("warnings" if is_warned else "-", is_warned))
+
+    def start(name, **more):
+        """Each task, or each index, leaves a process behind in its first try only."""
+        script = f"if mkdir {Path.cwd()}/{name}$N$DTSS_ARRAY_INDEX; then tail -f /dev/null & fi"
+        tasks = {key: {"run": script, "tags": ["real"], "env": {"N": key}, **more} for key in "ab"}
+        Path("flow.json").write_text(json.dumps({"name": name, "tasks": tasks}))
+        warned(s, "submit", "--wait", "-f", "flow.json")
+        [run] = [line.split("\t")[0] for line in s.dtss("runs").splitlines() if line.startswith(name)]
+        return run
+
+    run = start("single")
+    first, second = listed(s, "--group", run)
+    s.dtss("retry", first)
+    check(run, True)
+    s.dtss("retry", second)
+    check(run, False)
+    run = start("indices", array="1-2")
+    s.dtss("rerun", run, "--task", "a")
+    check(run, True)
+    s.dtss("rerun", run, "--task", "b[1]")
+    check(run, True)
+    s.dtss("rerun", run, "--task", "b")
+    check(run, False)
+
+
 def repeated_output(s):
-    s.agent("real", "--tags", "real")
     for script, count in ("echo partial", 1), ("dtss step d -- echo once", 0):
         lines = warned(s, "run", "--tag", "real", "--retries", 1, "--", "sh", "-c",
                        f'PATH={BUILD}:$PATH; {script}; test "$DTSS_ATTEMPT" = 2')
@@ -116,6 +145,8 @@ def commands_show_warnings():
     arrays(s)
     runs(s)
     wait_for_many(s, lambda _, **task: s.submit(**task))
+    s.agent("real", "--tags", "real")
+    replaced_tries(s)
     repeated_output(s)
 
 

@@ -10,7 +10,7 @@
 #define RUNS_CANCEL_MAX 10000 /* tasks that one request cancels */
 #define RUNS_CANCEL_SLICE 256 /* tasks that one step cancels, unless a run has more */
 #define RUNS_CANCEL_COST 12   /* The records of a run cost as much as so many tasks. */
-#define RUNS_TRIES_MAX 20000  /* A page ends early once so many tries have been read to find its stale tasks. */
+#define RUNS_TRIES_MAX 20000  /* A page ends early once so many tries have been read to assess its runs. */
 #define RUNS_RERUN_FLAGS (DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT | DTSS_RERUN_STALE)
 #define RUNS_STATES ((1U << DTSS_RUN_STATE_END) - (1U << DTSS_RUN_QUEUED))
 
@@ -29,6 +29,31 @@ static void runs_hide_values(const struct dtss_parameter *parameters, size_t cou
 		((struct dtss_parameter *)parameters)[i].value = ""; /* They are a copy in the request's arena. */
 }
 
+/* The record has the flag for a warning in any try, so the tries must be read if one may have been replaced. */
+static int runs_doubts_warnings(const struct dtss_run *run)
+{
+	return run->flags & DTSS_RUN_WARNINGS && !(run->flags & (DTSS_RUN_REMOVED | DTSS_RUN_INCOMPLETE)) &&
+	       (run->tries > 1 || run->flags & DTSS_RUN_UNVERIFIED);
+}
+
+/* Clears the flag in the response if no task has a warning. A mark, or a try of only some indices, replaces no warning. */
+static void runs_drop_old_warnings(const struct run_read *read)
+{
+	if (!runs_doubts_warnings(read->run) || read->is_cut)
+		return;
+	for (size_t i = 0; i < read->history->count; i++)
+		for (const struct run_try *try = read->history->tasks[i].newest; try != NULL; try = try->earlier) {
+			const struct dtss_task_spec *spec = try->view->spec;
+
+			if (warnings_of_task(try->view, keep_links(try->view)) != 0 &&
+			    !(spec->allow & DTSS_WARNING_BIT(DTSS_WARNING_TASK_WARNINGS)))
+				return;
+			if (spec->array_of == 0 && !run_is_partial_array(spec) && !slot_label(spec, DTSS_LABEL_MARKED))
+				break;
+		}
+	read->run->flags &= ~(uint32_t)DTSS_RUN_WARNINGS;
+}
+
 static node_resume runs_listed;
 
 /* The last run of a page still has half of the chain's limit for itself. */
@@ -42,6 +67,7 @@ static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct 
 {
 	struct run_list *l = r->run_list;
 
+	runs_drop_old_warnings(read);
 	if (read->run->stale_count > 0 || !(l->query.flags & DTSS_RERUN_STALE))
 		l->runs[l->kept++] = read->run;
 	l->try_count += read->try_count;
@@ -62,14 +88,15 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct run_read *read;
 
 	(void)done;
-	while (l->assessed < l->page.count && (is_lookup || !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE)))
+	while (l->assessed < l->page.count && (is_lookup || !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE ||
+							      runs_doubts_warnings(l->runs[l->assessed]))))
 		l->runs[l->kept++] = l->runs[l->assessed++];
 	if (l->assessed < l->page.count && (read = keep_take(&r->keep, sizeof *read)) != NULL) {
 		read->run = (struct dtss_run *)l->runs[l->assessed]; /* the request's own copy */
 		read->name = read->run->name;
 		read->reads_engine = 1;
-		run_assess_chain(n, now, r, read, 0, chain != NULL ? chain : run_chain_new(&r->keep, read->run),
-				 runs_one_assessed);
+		run_assess_chain(n, now, r, read, runs_doubts_warnings(read->run),
+				 chain != NULL ? chain : run_chain_new(&r->keep, read->run), runs_one_assessed);
 		return;
 	}
 	l->page.count = l->kept;
@@ -79,6 +106,7 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 static void runs_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	(void)now;
+	runs_drop_old_warnings(read);
 	runs_answer(n, r, (struct dtss_run_page){ .runs = (const struct dtss_run *const *)&read->run, .count = 1 });
 }
 
@@ -91,7 +119,8 @@ static void runs_found(struct dtss_node *n, struct dtss_time now, struct node_re
 	if (!run_shows_values(r->principal, read->run->owner))
 		runs_hide_values(read->run->parameters, read->run->parameter_count);
 	read->reads_engine = 1;
-	run_assess_chain(n, now, r, read, 0, run_chain_new(&r->keep, read->run), runs_assessed);
+	run_assess_chain(n, now, r, read, runs_doubts_warnings(read->run), run_chain_new(&r->keep, read->run),
+			 runs_assessed);
 }
 
 static void runs_definition(struct dtss_node *n, struct node_request *r, const struct node_schedule *one)
