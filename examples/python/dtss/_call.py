@@ -442,16 +442,14 @@ class Shape:
         """The function has done its work, so a result that changes causes a warning and does not fail the job."""
         try:
             copy = _convert.restore(data, self._annotation("return"))
-            change = _convert.check(value, copy, self._kinds("return"))
+            change = _convert.check(value, copy, self._kinds("return"), is_result=True)
         except Exception as error:
             self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
                                                f"has no return annotation that restores it: {error}")
             return INEXACT
-        if change and _json.is_plain(copy):  # A reader can supply the types.
-            return INEXACT
         if change:
             self.log_once("return", "change", f"the result of {self.name} {change}")
-        return CONVERTED
+        return INEXACT if change and _json.is_plain(copy) else CONVERTED  # A reader can supply the types of plain JSON.
 
 
 class RawShape(Shape):

@@ -385,7 +385,11 @@ def _members(value: Any) -> Dict[Any, Any]:
 def _difference(value: Any, copy: Any, path: str = "") -> Tuple[str, Any, Any]:
     """Return the path of the first part that differs, and both versions of that part."""
     old, new = _members(value), _members(copy)
-    for name in old if type(value) is type(copy) and old.keys() == new.keys() else ():
+    is_alike = type(value) is type(copy) or (type(value), type(copy)) == (tuple, list)
+    for key in old if isinstance(value, dict) and isinstance(copy, dict) else ():
+        if key not in new and (text := _text(encode(key))) in new:
+            return path[1:], key, text
+    for name in old if is_alike and old.keys() == new.keys() else ():
         if _essence(old[name]) != _essence(new[name]):
             return _difference(old[name], new[name], f"{path}.{name}" if isinstance(name, str) else path)
     return path[1:], value, copy
@@ -425,10 +429,11 @@ def _loses_zone(old: Any, new: Any) -> bool:
     return isinstance(old, datetime) and bool(old.tzinfo) and _essence(old, True)[0][1] != _essence(new, True)[0][1]
 
 
-def check(value: Any, copy: Any, kinds: List[Any]) -> str:
+def check(value: Any, copy: Any, kinds: List[Any], is_result: bool = False) -> str:
     """
     Return "" if the copy is the value that its annotation promises, or how it differs if it is equivalent. Else raise
-    ValueError. `kinds` are the classes that the annotation names.
+    ValueError. `kinds` are the classes that the annotation names. A job's result may have lists for its tuples, as in
+    Celery, unless the annotation names a tuple.
     """
     if _essence(copy, True) == _essence(value, True):
         return ""
@@ -436,7 +441,8 @@ def check(value: Any, copy: Any, kinds: List[Any]) -> str:
         for path, old, new in _changes(value, copy):
             if _essence(old) != _essence(new):
                 return f"loses the value of its field {path}"
-            if not _is_expected(old, new, kinds):
+            is_plain_tuple = is_result and (type(old), type(new)) == (tuple, list) and tuple not in kinds
+            if not is_plain_tuple and not _is_expected(old, new, kinds):
                 change = (f"the time zone {old.tzinfo} becomes an offset; pass UTC" if _loses_zone(old, new) else
                           f"{type(old).__name__} becomes {type(new).__name__}; annotate the exact type, or convert it")
                 return f"becomes an equivalent value{path and ' in its field ' + path}: {change}"

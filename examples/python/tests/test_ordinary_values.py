@@ -2,6 +2,7 @@
 """Values that fit their annotations arrive without a warning. make check-values runs this on other Pythons."""
 import collections
 import dataclasses
+import inspect
 import json
 import math
 from datetime import datetime, timedelta, tzinfo
@@ -48,6 +49,25 @@ def test_special_floats_and_paths_arrive_unchanged(memory, quiet, annotation, va
     (Sequence[int], (1, 2), [1, 2]), (Set[str], {Status.PAID}, {"paid"})])
 def test_a_value_becomes_the_annotated_type_without_a_warning(memory, quiet, annotation, value, expected):
     assert exact(arrivals(memory, annotation, value)) == exact([expected] * 4)
+
+
+@pytest.mark.parametrize("annotation, value, expected", [
+    (inspect.Signature.empty, (1, "a"), [1, "a"]), (Any, [(), (1, (2,))], [[], [1, [2]]]),
+    (dict, {"shape": (2, 3)}, {"shape": [2, 3]}), (list, [(1, "row")], [[1, "row"]])])
+def test_a_returned_tuple_becomes_a_list_without_a_warning(memory, quiet, annotation, value, expected):
+    first = returning(memory, annotation, value).submit()
+    assert finish(memory.task(name="untyped")(lambda got: repr(got)).submit(first)) == repr(expected)
+    assert exact(first.result()) == exact(expected)
+
+
+@pytest.mark.parametrize("value, field, change", [
+    ((1, {"total": Decimal(1)}), "its field total", "Decimal becomes str"),
+    ({"by_year": {2027: 1}}, "its field by_year", "int becomes str"),
+    ({"pair": (1, 2), "at": collections.namedtuple("Point", "x")(1)}, "its field at", "Point becomes list")])
+def test_a_changed_result_gets_one_warning_with_its_field_and_types(memory, caplog, recwarn, value, field, change):
+    finish(returning(memory, Any, value).submit())
+    [message] = caplog.messages
+    assert field in message and change in message and not [each for each in recwarn if each.category is RuntimeWarning]
 
 
 def test_a_model_with_a_decimal_causes_no_warning(memory, quiet, pydantic):

@@ -141,8 +141,7 @@ def test_a_lost_field_warns(memory, Cached, caplog, recwarn):
         echo.submit(cached(Cached, 5))
     with pytest.warns(RuntimeWarning, match="step produce: the result loses the value of its field _cache"):
         assert finish(memory.task(name="stepping")(lambda: step().id).submit()) == 1
-    with pytest.warns(RuntimeWarning, match="the result .* loses a part"):
-        finish(returning(memory, Cached, Cached(id=1, cost=5)).submit())
+    finish(returning(memory, Cached, Cached(id=1, cost=5)).submit())
     finish(returning(memory, Cached, cached(Cached, 5)).submit())
     assert "its field cost would change" in caplog.text and "loses the value of its field _cache" in caplog.text
 
@@ -230,7 +229,7 @@ def test_the_marks_of_0_5_are_read(on_file, annotation, stored, expected):
 
 def test_results_have_only_the_marks_of_0_4(memory):
     Wide = dataclasses.make_dataclass("Wide", [("more", int)], bases=(Refund,))
-    for annotation, value, stored in [(Seat, Seat(3, 17), b"[3,17] \t"), (Any, (1,), b"[1]\t \t"),
+    for annotation, value, stored in [(Seat, Seat(3, 17), b"[3,17] \t"), (Any, (1,), b"[1] \t"),
                                       (Any, DAY, b'"2027-01-05"\t \t'),
                                       (Refund, Wide(Decimal(1), 2), b'{"amount":"1","more":2}\t \t')]:
         job = returning(memory, annotation, value).submit()
