@@ -28,6 +28,39 @@ def test_a_scalar_needs_no_annotation_and_is_valid_progress(memory):
     assert exact(finish(task.submit(task.submit(np.int64(2))))) == exact(8)
 
 
+def test_ordinary_jobs_print_no_warning(place):
+    place.write("app.py", """
+        import dtss, numpy
+        q = dtss.open("jobs.db")
+
+        @q.task
+        def total(rows: list, column: int) -> int:
+            return numpy.array(rows)[:, column].sum()
+
+        @q.task
+        def mean(values: list) -> float:
+            return numpy.array(values, dtype=numpy.float32).mean()
+
+        @q.task
+        def describe(rows):
+            table = numpy.array(rows)
+            return table.shape, table.max()
+
+        @q.task
+        def report(count: int, average: float) -> str:
+            return f"{count} {average}"
+    """)
+    program = place.begin("-c", """if True:
+        from app import *
+        rows = [[1, 2], [3, 4]]
+        jobs = [total.submit(rows, 1), mean.submit([1, 2]), mean.submit([1, None]), describe.submit(rows)]
+        jobs.append(report.submit(jobs[0], jobs[2]))
+        q.work(processes=1, until_idle=True)
+        print([job.result() for job in jobs])
+    """)
+    assert program.communicate(timeout=60) == ("[6, 1.5, nan, [[2, 2], 4], '6 nan']\n", "")
+
+
 def test_an_array_gets_an_error_with_the_remedy(memory):
     with pytest.raises(dtss.Error, match=r"ndarray is not a supported type; use its \.tolist\(\)"):
         echo_of(memory, np.ndarray).submit(np.zeros(2))
