@@ -36,6 +36,7 @@ void judge_after_run_ends(struct sim *s, struct judge_task *t, const struct dtss
 	SOMETIMES(s, e->to == DTSS_TASK_FAILED ? SIM_PROBE_RUN_GIVEN_UP : SIM_PROBE_RUN_AWAITED);
 	t->flow.waited_ns = e->to == DTSS_TASK_FAILED && !t->flow.allows_failure ? 0 : t->flow.awaited_ns;
 	t->flow.gave_up = e->to == DTSS_TASK_FAILED;
-	t->flow.waited_seq = s->judge.last_seq;
+	if (!t->flow.has_passed)
+		t->flow.waited_seq = s->judge.last_seq;
 	t->flow.awaited_ns = 0;
 }

@@ -19,6 +19,8 @@ void judge_check_retried(struct sim *s, struct judge_task *t, const struct judge
 	for (uint32_t i = 0; t->is_rerun && i < t->after_count; i++)
 		t->flow.has_passed &= judge_task(s, t->after[i])->try != t->try;
 	t->flow.needs_condition &= !t->flow.has_passed;
+	if (t->flow.has_passed) /* S67: the verdict that it keeps rests on the wait of an earlier try. */
+		t->flow.waited_seq = old->flow.waited_seq;
 }
 
 void judge_check_started(struct sim *s, uint64_t fence, const struct dtss_task_spec *spec)
