@@ -70,7 +70,7 @@ void clock_draw(struct sim *s, uint32_t place)
 		c->rate = CLOCK_MILLION / 2 + (uint32_t)((sim_choose(s, 1501) + 500) % 1501) * 1000;
 	else if (sim_choose(s, 2))
 		c->rate = CLOCK_MILLION - 10000 + (uint32_t)sim_choose(s, 20001);
-	if (sim_choose(s, 2))
+	if (sim_choose(s, 2) && !draw_is_chained(s))
 		clock_step_wall(s, place);
 }
 

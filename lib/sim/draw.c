@@ -128,6 +128,20 @@ int draw_has_outage(const struct sim *s)
 	return !s->cfg.sched && !s->sweep.on && s->sched_cfg.seed % 11 == 4;
 }
 
+/* One run in 23, unless wall clocks are set, because after_run needs them to agree. This is not drawn either. */
+int draw_is_chained(const struct sim *s)
+{
+	return !s->cfg.sched && !s->sweep.on && s->sched_cfg.seed % 23 == 7 && !s->faults.rate[DTSS_SIM_FAULT_WALL];
+}
+
+/* A chain needs two runs to succeed in turn before the operator, who stops when the faults end, can make it stale. */
+static void draw_ease_faults(struct sim *s)
+{
+	for (uint32_t i = 0; i < DTSS_SIM_FAULTS; i++)
+		s->faults.rate[i] = (s->faults.rate[i] + 7) / 8;
+	s->faults_end_ns = s->begin_ns + 89 * SIM_S;
+}
+
 static void draw_config(struct sim *s)
 {
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };
@@ -210,6 +224,8 @@ void draw_all(struct sim *s)
 	if (draw_is_shared(s))
 		shared_draw(s);
 	draw_enabled_faults(s);
+	if (draw_is_chained(s))
+		draw_ease_faults(s);
 	s->worker_count =
 		draw_up_to(s, cfg->workers_max, 1 + (uint32_t)sim_choose(s, DTSS_SIM_WORKERS_MAX)); /* often few */
 	if (draw_is_brief(s))

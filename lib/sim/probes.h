@@ -383,7 +383,11 @@
 	X(SIM_PROBE_ITEMS_BAD, "an array could not read its items")                                                    \
 	X(SIM_PROBE_ITEMS_RETRIED, "some items of an array were retried")                                              \
 	X(SIM_PROBE_RUN_AWAITED, "a task continued after the run of another schedule")                                 \
-	X(SIM_PROBE_RUN_GIVEN_UP, "a task gave up waiting for a run")
+	X(SIM_PROBE_RUN_GIVEN_UP, "a task gave up waiting for a run")                                                  \
+	X(SIM_PROBE_STALE_WAIT, "a wait was shown as stale because its run had succeeded again")                       \
+	X(SIM_PROBE_STALE_CHAIN, "a wait was shown as stale because its run was stale")                                \
+	X(SIM_PROBE_STALE_MARK, "a marked wait was shown as stale")                                                    \
+	X(SIM_PROBE_RERUN_UPSTREAM, "a rerun included a stale run upstream")
 
 #define SIM_PROBE_PREFETCH_MAP(X)                                                                                      \
 	X(SIM_PROBE_PREFETCHED, "a task was prefetched")                                                               \

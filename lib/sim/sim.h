@@ -433,6 +433,7 @@ int draw_is_fair(const struct sim *s);
 int draw_is_brief(const struct sim *s);
 int draw_has_outage(const struct sim *s); /* 1: jobs that keep failing or snoozing compete with fresh ones */
 int draw_is_bounded(const struct sim *s); /* 1: the store reports a size limit, and is often near it */
+int draw_is_chained(const struct sim *s); /* 1: workflows wait for runs of s0, which an operator makes stale */
 void draw_all(struct sim *s);
 void draw_rates(struct sim *s, uint32_t first, uint32_t end); /* of these classes of faults */
 uint32_t draw_up_to(struct sim *s, uint32_t cap, uint32_t n); /* 1 to n, and at most cap unless that is 0 */

@@ -186,6 +186,36 @@ START_TEST(a_rerun_tells_two_tasks_of_one_job_apart)
 }
 END_TEST
 
+static int is_chained(uint64_t seed)
+{
+	const struct dtss_sim_config cfg = { .size = sizeof cfg, .seed = seed };
+	struct sim *s = sim_new(&cfg, dtss_mem_libc());
+	int is_one;
+
+	ck_assert_ptr_nonnull(s);
+	choice_seed(&s->choice, seed);
+	draw_all(s);
+	is_one = draw_is_chained(s);
+	sim_free(s);
+	return is_one;
+}
+
+/* S67. Other seeds hardly ever get this far, so they are passed over. */
+START_TEST(staleness_follows_a_chain_of_waits)
+{
+	static const uint32_t wanted[] = { SIM_PROBE_STALE_WAIT, SIM_PROBE_STALE_CHAIN, SIM_PROBE_STALE_MARK,
+					   SIM_PROBE_RERUN_UPSTREAM };
+	uint64_t seed = 1;
+
+	for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
+		for (; probes[wanted[i]] == 0 && seed <= 10 * SEEDS; seed++)
+			if (is_chained(seed))
+				run_seed(seed);
+		ck_assert_msg(probes[wanted[i]] > 0, "never: %s", sim_probe_text(wanted[i]));
+	}
+}
+END_TEST
+
 START_TEST(a_seed_is_a_run)
 {
 	uint64_t before[SIM_PROBES], after[SIM_PROBES];
@@ -212,11 +242,15 @@ Suite *suite_torture_sim(void)
 {
 	Suite *suite = suite_create("torture_sim");
 	TCase *clusters = tcase_create("clusters");
+	TCase *chains = tcase_create("chains");
 
 	tcase_set_timeout(clusters, 600);
 	tcase_add_test(clusters, clusters_with_faults_keep_their_promises);
 	tcase_add_test(clusters, a_seed_is_a_run);
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
 	suite_add_tcase(suite, clusters);
+	tcase_set_timeout(chains, 600);
+	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
+	suite_add_tcase(suite, chains);
 	return suite;
 }

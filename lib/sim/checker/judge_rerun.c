@@ -70,6 +70,8 @@ static void rerun_match(struct sim *s, struct judge_run *run, uint64_t first, ui
 	}
 	if (matches == 0)
 		sim_violate(s, "S44", "the tasks of a rerun are not those that a request selected", first, created);
+	if (matches == 1 && match->request.name && match->request.name != run->name)
+		SOMETIMES(s, SIM_PROBE_RERUN_UPSTREAM);
 	if (matches == 1)
 		match->is_stored = 1;
 	if (matches == 1 && match->request.flags == DTSS_RERUN_LATEST && !match->request.task)

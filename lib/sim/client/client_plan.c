@@ -189,6 +189,10 @@ static void plan_uses(struct sim *s)
 	if (draw_is_bounded(s)) /* It needs the history that schedules and client_retains() provide. */
 		s->clients[0].uses |= 1u << USE_LATE | 1u << USE_VIEWS | 1u << USE_PLACES | 1u << USE_CANCEL |
 				      1u << USE_EXPLAIN;
+	if (draw_is_chained(s)) { /* It needs client_awaits_runs(). */
+		s->clients[0].uses |= 1u << USE_VIEWS | 1u << USE_INVALID | 1u << USE_CANCEL | 1u << USE_GROUPS;
+		s->clients[0].uses &= ~(1u << USE_CONFLICT);
+	}
 	s->clients[0].walls_agree = plan_walls_agree(s);
 	if (!s->clients[0].walls_agree)
 		s->clients[0].uses &= ~(1u << USE_NOT_BEFORE);
@@ -282,7 +286,7 @@ void client_plan(struct sim *s, uint32_t index)
 		if (!group_left) {
 			group_begin = i;
 			group_left = 1;
-			if (plan_use(s, USE_GROUPS, 4))
+			if (plan_use(s, USE_GROUPS, draw_is_chained(s) ? 1 : 4))
 				group_left = 2 + (uint32_t)sim_choose(s, SIM_GROUP_MAX - 1);
 			if (group_left > c->job_count - i)
 				group_left = c->job_count - i;

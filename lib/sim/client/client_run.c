@@ -39,12 +39,13 @@ int client_retention(const struct sim *s, struct dtss_node *node)
 	return client_retains(s) ? dtss_node_retention(node, &retention) : 0;
 }
 
-/* The submitted groups that have an odd number are workflows. */
+/* The submitted groups that have an odd number are workflows. With draw_is_chained(), all are. */
 const struct dtss_workflow *client_job_workflow(const struct sim *s, const struct sim_job *job, uint32_t count)
 {
 	static const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "jobs" };
+	const int is_workflow = draw_is_chained(s) ? job->team != 0 : job->team % 2 == 1;
 
-	return client_runs(s) && count > 1 && job->team % 2 == 1 ? &workflow : NULL;
+	return client_runs(s) && count > 1 && is_workflow ? &workflow : NULL;
 }
 
 /* A submitter with access rules may not read s0. */
@@ -56,17 +57,30 @@ int client_awaits_runs(const struct sim *s)
 
 int client_job_await(const struct sim *s, struct sim_job *job)
 {
+	const int takes_any = draw_is_chained(s) && job->number % 2 == 1; /* Only a wait that lasts can be marked. */
 	int64_t ns = 0;
 
 	if (!client_awaits_runs(s) || !client_job_workflow(s, job, job->group) || job->last || !s->faults_on)
 		return 1;
 	for (const struct judge_run *run = s->judge.runs; !ns && run < s->judge.runs + JUDGE_TASKS_MAX; run++)
-		if (run->name[0] == 's' && run->now.state == DTSS_RUN_SUCCEEDED &&
+		if (run->name[0] == 's' && (takes_any ? run->now.state != 0 : run->now.state == DTSS_RUN_SUCCEEDED) &&
 		    run->now.scheduled_ns % (int64_t)(15 * SIM_S) == 0)
 			ns = run->now.scheduled_ns;
 	for (uint32_t i = 0; i + 1 < job->group; i++)
 		job[i].awaited_ns = job[i].flow && !(job[i].limited && job[i].debounced) ? ns : 0;
 	return ns != 0;
+}
+
+/* To make waits stale, the operator retries the first task of a succeeded run, leaves that run unrepaired, and marks waits. */
+static int run_op_fits_chain(const struct judge_task *t, const struct dtss_run *run, uint32_t op)
+{
+	const int is_awaitable = t->schedule && run->state == DTSS_RUN_SUCCEEDED;
+
+	if (op == RUN_MARK)
+		return t->run && t->state != DTSS_TASK_SUCCEEDED && (t->flow.awaited_ns || t->flow.gave_up);
+	if (op == RUN_RETRY)
+		return is_awaitable && t->member == 0;
+	return op != RUN_RERUN || !is_awaitable;
 }
 
 static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t op, int is_choosy)
@@ -75,6 +89,8 @@ static int run_op_fits(const struct sim *s, const struct judge_task *t, uint32_t
 	const int is_finished = t->state >= DTSS_TASK_SUCCEEDED;
 
 	if (t->state == DTSS_TASK_NEW || (t->successor && op != RUN_MARK))
+		return 0;
+	if (is_choosy && draw_is_chained(s) && !run_op_fits_chain(t, run, op))
 		return 0;
 	if (op == RUN_MARK)
 		return t->state != DTSS_TASK_SUCCEEDED && (t->run || t->job || t->array || t->array_of);
@@ -97,6 +113,19 @@ static uint64_t run_pick(struct sim *s, uint32_t op)
 	return 0;
 }
 
+/* Few tasks fit into a simulation, so the operator spends them on retries and on the repair of single runs, and lists more. */
+static void run_favour_chain(struct sim_call *call)
+{
+	if (call->more == RUN_STOP || (call->more == RUN_BACKFILL && call->index % 4 != 0))
+		call->more = RUN_LIST;
+	if (call->more == RUN_CANCEL)
+		call->more = RUN_RETRY;
+	if (call->more == RUN_LIST)
+		call->kind &= ~1U; /* The list includes the submitted workflows. */
+	if (call->more == RUN_RERUN)
+		call->kind = (call->kind | DTSS_RERUN_FAILED) & ~(uint32_t)RUN_KIND_RANGE;
+}
+
 void client_run_turn(struct sim *s)
 {
 	struct sim_client *c = &s->clients[0];
@@ -110,6 +139,8 @@ void client_run_turn(struct sim *s)
 		call->more = (uint32_t)sim_choose(s, SIM_RUN_OPS + 3);
 		call->more = call->more < SIM_RUN_OPS ? call->more : RUN_RERUN;
 		call->kind = (uint32_t)sim_choose(s, SIM_RUN_KINDS);
+		if (draw_is_chained(s))
+			run_favour_chain(call);
 		call->arg = run_pick(s, call->more);
 	}
 	if (JUDGE_AT(s->judge.last_id) >= SIM_RETRIED_MAX || (!call->arg && call->more > RUN_BACKFILL))
@@ -159,7 +190,7 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 	ret->flags |= call->index % 11 == 0 ? DTSS_RERUN_DRY : 0;
 	if (ret->name && call->kind & RUN_KIND_TASK && !(ret->flags & DTSS_RERUN_FAILED))
 		ret->task = run_task_name(t, call->index);
-	if (ret->flags & DTSS_RERUN_FAILED && call->index % 3 == 1)
+	if (ret->flags & DTSS_RERUN_FAILED && (draw_is_chained(s) ? call->index % 3 != 0 : call->index % 3 == 1))
 		ret->flags ^= DTSS_RERUN_FAILED | DTSS_RERUN_STALE;
 }
 

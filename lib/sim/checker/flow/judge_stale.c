@@ -232,6 +232,10 @@ void judge_stale_replied(struct sim *s, const struct judge_run *run, const struc
 		const int is_indirect = reason == DTSS_REPAIR_DOWNSTREAM_RUN, is_shown = reason && !is_indirect;
 
 		found += reason != 0;
+		if (is_indirect)
+			SOMETIMES(s, SIM_PROBE_STALE_CHAIN);
+		if (reason == DTSS_REPAIR_STALE_RUN)
+			SOMETIMES(s, t->flow.is_mark ? SIM_PROBE_STALE_MARK : SIM_PROBE_STALE_WAIT);
 		if (is_shown && !judge_stale(s, t, seq).may)
 			sim_violate(s, "S67", "a task is shown as stale, but no input has a newer try", id, t->run);
 		if (is_indirect && !stale_upstream(s, t, seq).may)
