@@ -47,9 +47,10 @@ struct dtss_config {
 	uint64_t orphan_ms; /* how long agents may go on while the port refuses them, since no other machine could lead;
 	                       0: they may not */
 	uint64_t door; /* a number for the address at which they find it; when it changes, orphan_ms is waited for */
-	uint64_t ageing_ms;  /* a task that has been ready for so long competes with the highest priority; 0: never */
-	uint64_t reserve_ms; /* a large task that has been ready for so long may reserve a worker; 0: never */
-	uint64_t cell;       /* below DTSS_CELLS_MAX; it becomes bits 40 to 47 of every task ID */
+	uint64_t ageing_ms;    /* a task that has been ready for so long competes with the highest priority; 0: never */
+	uint64_t reserve_ms;   /* a large task that has been ready for so long may reserve a worker; 0: never */
+	uint64_t cell;         /* below DTSS_CELLS_MAX; it becomes bits 40 to 47 of every task ID */
+	uint64_t local_id_max; /* since 0.6: a command without tags, up to this ID, requires DTSS_TAG_LOCAL */
 };
 
 /* A request that is to be done once, however often it arrives. */

@@ -44,6 +44,7 @@ enum dtss_worker_kind {
 #define DTSS_TAG_PREFETCH "dtss:prefetch:" /* since 0.4: then the number of tasks that it may hold beyond its slots */
 #define DTSS_TAG_PREFETCH_AUTO "dtss:prefetch:auto" /* since 0.5: offers DTSS_PREFETCH_AUTO; older leaders ignore it */
 #define DTSS_TAG_SPARE_SLOT "dtss:spare-slot"       /* since 0.5: it starts one notification beyond its slots */
+#define DTSS_TAG_LOCAL "dtss:local"                 /* since 0.6: see local_id_max in struct dtss_config */
 
 /* Since 0.4. The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
 #define DTSS_TAG_REPLACES "dtss:replaces:"

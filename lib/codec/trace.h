@@ -90,7 +90,8 @@ enum trace_kind {
 enum trace_head_news {
 	TRACE_HEAD_ABSENCE = 1,    /* orphan_ms and door, of the configuration */
 	TRACE_HEAD_STARVATION = 2, /* ageing_ms and reserve_ms */
-	TRACE_HEAD_CELL = 4
+	TRACE_HEAD_CELL = 4,
+	TRACE_HEAD_LOCAL = 8
 };
 
 /* The numbers of QUEUE_SET and LIMIT_SET, which follow the names. */

@@ -320,7 +320,15 @@ void policy_put(struct dtss_sched *s, struct policy *p);
 const struct task *shared_twin(const struct task *t, const uint8_t *spec, size_t len);
 /* Gives t its policy and its lane: those of its twin, if it has one. DTSS_E_NOMEM. */
 int shared_get(struct dtss_sched *s, const struct dtss_task_spec *spec, const struct task *twin, struct task *t);
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len);
+/* Returns a new reference to the requirement of the task with this ID, or NULL if there is no memory. */
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len,
+				    uint64_t id);
+
+/* Returns 1 if the task is older than the cluster. It may then require more than a newer task with the same specification. */
+static inline int sched_is_local_id(const struct dtss_sched *s, uint64_t id)
+{
+	return id <= s->cfg.local_id_max;
+}
 void requirement_put(struct dtss_sched *s, struct requirement *n);
 /* Returns 1 if both have the same required tags and resources, whatever their queues and preferences. */
 int requirement_same_needs(const struct pool_requirement *a, const struct pool_requirement *b);

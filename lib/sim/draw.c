@@ -173,6 +173,8 @@ static void draw_config(struct sim *s)
 	/* A quarter of the runs have a cell number. This is not drawn, so that the other runs keep their choices. */
 	if (!s->cfg.sched && c->seed / 1000 % 4 == 3)
 		c->cell = c->seed % 2 ? DTSS_CELLS_MAX - 1 : 1 + c->seed / 2 % (DTSS_CELLS_MAX - 1);
+	if (!s->cfg.sched && c->seed % 19 == 5)
+		c->local_id_max = 1 + c->seed / 19 % 16;
 	if (!c->lease_ms)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }

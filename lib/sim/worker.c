@@ -68,7 +68,7 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
-	const char *tags[sizeof w->tags / sizeof w->tags[0] + 4];
+	const char *tags[sizeof w->tags / sizeof w->tags[0] + 5];
 	struct dtss_agent_config cfg;
 
 	memset(&cfg, 0, sizeof cfg);
@@ -94,6 +94,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 		tags[cfg.tag_count++] = JUDGE_PREFETCH_TAG;
 	if (worker_has_spare_slot(s, index))
 		tags[cfg.tag_count++] = DTSS_TAG_SPARE_SLOT;
+	if (s->sched_cfg.local_id_max != 0 && index == 0)
+		tags[cfg.tag_count++] = DTSS_TAG_LOCAL;
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;

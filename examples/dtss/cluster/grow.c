@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/cluster/grow.h"
 
+#include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
@@ -16,6 +18,7 @@ struct growth {
 	struct cli *cli;
 	char host[DTSS_NAME_LEN_MAX + 1];
 	size_t task_count;
+	json_int_t last_id; /* of those tasks */
 };
 
 /* A task with tags has already chosen its workers. */
@@ -72,7 +75,32 @@ static int bind_schedule(void *ctx, const json_t *view)
 
 static int count_local_task(void *ctx, json_t *task)
 {
-	((struct growth *)ctx)->task_count += (size_t)needs_this_machine(task);
+	struct growth *g = ctx;
+
+	if (needs_this_machine(task)) {
+		g->task_count++;
+		g->last_id = task_number(task, "id");
+	}
+	return 0;
+}
+
+/* A task cannot be edited, so the scheduler binds it by its ID. Returns 0, or -1 after printing an error. */
+static int bind_queued_tasks(const struct growth *g, const char *config)
+{
+	FILE *file = fopen(config, "ae");
+	int is_written = file &&
+			 fprintf(file,
+				 "\n# Commands that were queued before the cluster existed stay on this machine.\n"
+				 "local_id_max = %lld\n",
+				 (long long)g->last_id) > 0;
+
+	if (file && fclose(file) != 0)
+		is_written = 0;
+	if (!is_written) {
+		say("cannot write %s: %s", config, strerror(errno));
+		return -1;
+	}
+	say("%zu unfinished %s on this machine", g->task_count, g->task_count == 1 ? "task stays" : "tasks stay");
 	return 0;
 }
 
@@ -91,7 +119,7 @@ static int is_only_machine(const struct growth *g)
 	return rc;
 }
 
-int grow_keep_work(struct cli *cli)
+int grow_keep_work(struct cli *cli, const char *config)
 {
 	struct growth g = { .cli = cli };
 	int rc;
@@ -103,9 +131,5 @@ int grow_keep_work(struct cli *cli)
 		return out_of_memory();
 	if (schedules_each(cli, bind_schedule, &g) != 0 || pages_each(cli, PAGES_OLDEST, count_local_task, &g) != 0)
 		return -1;
-	if (g.task_count > 0)
-		say("%zu unfinished %s this machine's files, but any worker may run %s; wait before you add a machine, "
-		    "or restrict that machine to other queues with dtss cluster invite --queue",
-		    g.task_count, g.task_count == 1 ? "task uses" : "tasks use", g.task_count == 1 ? "it" : "them");
-	return 1;
+	return g.task_count == 0 || bind_queued_tasks(&g, config) == 0 ? 1 : -1;
 }

@@ -19,7 +19,7 @@
 #include "dtss/up/units.h"
 #include "dtss/tasks/view.h"
 
-#define ARGS_MAX (2 * UP_OPTIONS_MAX + 26)
+#define ARGS_MAX (2 * UP_OPTIONS_MAX + 28)
 #define HOST "127.0.0.1"
 
 static const char agent_grace[] =
@@ -206,7 +206,7 @@ static int start_agent(const struct cli *cli, struct home *h)
 		n = add(args, n, "--state-home", state);
 	n = add(args, n, "--server", cli->url);
 	if (h->cluster[0])
-		n = add(args, n, "--ca", cli->tls.ca);
+		n = add(args, add(args, n, "--ca", cli->tls.ca), "--tag", DTSS_TAG_LOCAL);
 	n = add(args, n, "--token-file", cli->token_file);
 	n = add(args, n, "--log-file", h->agent.log);
 	if (geteuid() == 0) /* who may read the token is root already */
@@ -553,13 +553,13 @@ int command_up(struct cli *cli)
 /* ---- dtss cluster init --start ---- */
 
 /* Runs the personal scheduler one last time, without an agent. Returns the same as grow_keep_work(). */
-static int prepare_growth(struct cli *cli, struct home *h)
+static int prepare_growth(struct cli *cli, struct home *h, const struct profile *profile)
 {
 	int rc = -1;
 
 	cli->tls = (struct dtss_tls_config){ 0 };
 	if (start_scheduler(cli, h) == 0 && wait_until(cli, h, NULL, 0) == 0 && use_scheduler(cli, h) == 0)
-		rc = grow_keep_work(cli);
+		rc = grow_keep_work(cli, profile->paths[PROFILE_CONFIG]);
 	if (service_end(&h->scheduler, "waiting for dtssd to stop") != 0)
 		rc = -1;
 	h->scheduler.child = 0;
@@ -600,7 +600,7 @@ static int start_with_agent(struct cli *cli, struct home *h, const struct profil
 
 static int start_cluster(struct cli *cli, struct home *h, const struct profile *profile)
 {
-	const int keeps_agent = h->cluster[0] ? 1 : chosen_exist(h) ? prepare_growth(cli, h) : 0;
+	const int keeps_agent = h->cluster[0] ? 1 : chosen_exist(h) ? prepare_growth(cli, h, profile) : 0;
 
 	if (keeps_agent != 0)
 		return keeps_agent > 0 ? start_with_agent(cli, h, profile) : -1;

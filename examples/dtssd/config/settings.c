@@ -266,6 +266,7 @@ static const struct option_def keys[] = {
 	{ "reserve_ms", NUMBER(sched.reserve_ms, 0, DTSS_AGEING_MS_MAX), .flags = KEY_CLUSTER },
 	{ "away_ms", NUMBER(away_ms, 0, DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
 	{ "orphan_ms", NUMBER(sched.orphan_ms, 0, DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER },
+	{ "local_id_max", NUMBER(sched.local_id_max, 0, JSON_INTEGER_MAX) },
 	{ "lead_ms", NUMBER(lead_ms, DTSS_LEAD_MS_MIN, LEAD_MS_MAX) },
 	{ "event_bytes_max", NUMBER(event_bytes_max, DTSS_EVENT_BYTES_MIN, JSON_INTEGER_MAX), .flags = KEY_CLUSTER },
 	{ "store_bytes_max", NUMBER(store_bytes_max, DTSS_REPLICATED_BYTES_MIN, JSON_INTEGER_MAX),

@@ -194,9 +194,10 @@ static const char *tenant_key(const struct queue *q, const struct dtss_task_spec
 	return q->fair.by_owner ? "" : NULL;
 }
 
-struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len)
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len,
+		      uint64_t id)
 {
-	struct requirement *n = requirement_get(s, spec, spec_len);
+	struct requirement *n = requirement_get(s, spec, spec_len, id);
 	const char *key = tenant_key(q, spec);
 	struct lane *keyless, *lane;
 

@@ -119,7 +119,8 @@ struct fair_state {
 };
 
 /* Returns a new reference to the lane for a task of that queue, or NULL if there is no memory. */
-struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len);
+struct lane *lane_get(struct dtss_sched *s, struct queue *q, const struct dtss_task_spec *spec, size_t spec_len,
+		      uint64_t id);
 void lane_put(struct dtss_sched *s, struct lane *lane); /* The queue must still exist. */
 
 #endif

@@ -37,7 +37,7 @@ static int queues_move(struct dtss_sched *s, struct task *t)
 	DTSS_ASSERT(t->lane->requirement->pool.queue == 0);
 	if (spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
 		return DTSS_E_NOMEM;
-	lane = lane_get(s, t->queue, spec, t->spec_len);
+	lane = lane_get(s, t->queue, spec, t->spec_len, t->ready.id);
 	dtss_spec_free(spec, &s->mem);
 	if (!lane)
 		return DTSS_E_NOMEM;

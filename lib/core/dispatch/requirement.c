@@ -287,10 +287,19 @@ static struct requirement *requirement_with(struct dtss_sched *s, const struct d
 	return requirement_of(s, &with, takes_sort_of(spec));
 }
 
-struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len)
+struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t spec_len,
+				    uint64_t id)
 {
+	static const char *const local[] = { DTSS_TAG_LOCAL };
 	const char *release = spec_release_tag(spec, spec_len);
+	struct dtss_task_spec bound;
 
+	if (sched_is_local_id(s, spec->array_of ? spec->array_of : id) && !spec->tag_count && spec_is_command(spec)) {
+		bound = *spec;
+		bound.tags = local;
+		bound.tag_count = 1;
+		spec = &bound;
+	}
 	/* whoever names a user uses something of release 2 */
 	return release ? requirement_with(s, spec, release) : requirement_of(s, spec, takes_sort_of(spec));
 }

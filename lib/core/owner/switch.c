@@ -17,7 +17,7 @@ static int owner_switch_add(struct dtss_sched *s, struct owner_switch *change, s
 	if (sched_grow(s, (void **)&change->moves, &change->cap, change->count + 1, sizeof *change->moves) != 0 ||
 	    spec_decode(task_spec(t), t->spec_len, &s->mem, &spec) != 0)
 		return DTSS_E_NOMEM;
-	lane = lane_get(s, t->queue, spec, t->spec_len);
+	lane = lane_get(s, t->queue, spec, t->spec_len, t->ready.id);
 	dtss_spec_free(spec, &s->mem);
 	if (lane == NULL)
 		return DTSS_E_NOMEM;

@@ -120,6 +120,8 @@ static int load_said_alike(struct dtss_sched *s, const struct load_spec *in, str
 
 	if (!t || t->key || !spec_alike(task_spec(t), t->spec_len, in->spec, in->spec_len))
 		return 0;
+	if (sched_is_local_id(s, t->ready.id) != sched_is_local_id(s, in->id))
+		return 0;
 	DTSS_ASSERT(t->queue == q);
 	DTSS_ASSERT(t->lane && t->policy);
 	ret->key = NULL;
@@ -154,7 +156,7 @@ static int load_said(struct dtss_sched *s, const struct load_spec *in, struct lo
 	notice_asked(s, spec);
 	ret->queue = queue_get(s, spec->queue);
 	ret->policy = ret->queue ? policy_get(s, &spec->retry) : NULL;
-	ret->lane = ret->policy ? lane_get(s, ret->queue, spec, in->spec_len) : NULL;
+	ret->lane = ret->policy ? lane_get(s, ret->queue, spec, in->spec_len, in->id) : NULL;
 	ret->key = NULL;
 	error = ret->lane ? 0 : DTSS_E_NOMEM;
 	if (!error && spec->key)

@@ -235,6 +235,8 @@ static int task_prepare(struct dtss_sched *s, const struct dtss_task_spec *spec,
 	if (error)
 		return error;
 	twin = how->before ? shared_twin(s->prepared[how->before - 1], s->scratch, len) : NULL;
+	if (twin && sched_is_local_id(s, twin->ready.id))
+		twin = NULL;
 	q = twin ? twin->queue : queue_find(s, spec->queue);
 	error = prepare_full(s, q, how);
 	if (!error && q && !how->replaces && limit_max_waiting(q) != UINT32_MAX)

@@ -51,7 +51,7 @@ void trace_put_config_news(struct wire_out *out, const struct dtss_config *cfg)
 {
 	uint32_t news = (cfg->orphan_ms != 0 || cfg->door != 0 ? TRACE_HEAD_ABSENCE : 0) |
 			(cfg->ageing_ms != 0 || cfg->reserve_ms != 0 ? TRACE_HEAD_STARVATION : 0) |
-			(cfg->cell != 0 ? TRACE_HEAD_CELL : 0);
+			(cfg->cell != 0 ? TRACE_HEAD_CELL : 0) | (cfg->local_id_max != 0 ? TRACE_HEAD_LOCAL : 0);
 
 	wire_put_news(out, news);
 	if (news & TRACE_HEAD_ABSENCE) {
@@ -64,11 +64,14 @@ void trace_put_config_news(struct wire_out *out, const struct dtss_config *cfg)
 	}
 	if (news & TRACE_HEAD_CELL)
 		wire_put64(out, cfg->cell);
+	if (news & TRACE_HEAD_LOCAL)
+		wire_put64(out, cfg->local_id_max);
 }
 
 void trace_get_config_news(struct wire_in *in, struct dtss_config *cfg)
 {
-	uint32_t news = wire_get_news(in, TRACE_HEAD_ABSENCE | TRACE_HEAD_STARVATION | TRACE_HEAD_CELL);
+	uint32_t news =
+		wire_get_news(in, TRACE_HEAD_ABSENCE | TRACE_HEAD_STARVATION | TRACE_HEAD_CELL | TRACE_HEAD_LOCAL);
 
 	if (news & TRACE_HEAD_ABSENCE) {
 		cfg->orphan_ms = wire_get64(in);
@@ -80,4 +83,6 @@ void trace_get_config_news(struct wire_in *in, struct dtss_config *cfg)
 	}
 	if (news & TRACE_HEAD_CELL)
 		cfg->cell = wire_get64(in);
+	if (news & TRACE_HEAD_LOCAL)
+		cfg->local_id_max = wire_get64(in);
 }

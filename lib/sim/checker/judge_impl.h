@@ -76,7 +76,7 @@ void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w
 int judge_fits(const struct judge_worker *w, const struct judge_requirement *n);
 /* Beyond doubt online, open, and with a load that is known, at that time; ns is on the leader's clock. */
 int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns, uint64_t at_true_ns);
-uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec);
+uint32_t judge_requirement_intern(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
 /* A time on a scheduler's clock, as it counts since that stood still: what was decided before may be stored after. */
 uint64_t judge_counted(const struct sim *s, uint32_t scheduler, uint64_t at_ns);
 uint64_t judge_after_takeover(const struct sim *s, uint32_t scheduler,

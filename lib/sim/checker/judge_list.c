@@ -75,7 +75,7 @@ static int requirement_has_flow(const struct dtss_task_spec *spec)
 	return spec->run_if || spec->run_unless || spec->allow_failure || spec->check_every_ms || spec->after_run;
 }
 
-uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *spec)
+uint32_t judge_requirement_intern(struct sim *s, uint64_t id, const struct dtss_task_spec *spec)
 {
 	struct sim_judge *j = &s->judge;
 	const int has_files = spec->uploads || spec->artifact_count;
@@ -85,6 +85,9 @@ uint32_t judge_requirement_intern(struct sim *s, const struct dtss_task_spec *sp
 	memset(&n, 0, sizeof n);
 	for (i = 0; i < spec->tag_count; i++)
 		n.tags |= judge_tag_bit(s, spec->tags[i]);
+	if ((spec->array_of ? spec->array_of : id) <= s->sched_cfg.local_id_max && !n.tags &&
+	    (spec->argc || spec->image))
+		n.tags |= judge_tag_bit(s, "dtss:local"); /* S21: it must stay on the first machine */
 	if (spec->image)
 		n.tags |= judge_tag_bit(s, "dtss:containers"); /* S21: it must not run on the host */
 	if (spec->volume_count)

@@ -128,7 +128,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->has_uploads = spec->uploads != NULL;
 	t->has_artifacts = spec->artifact_count > 0;
 	t->loss.is_command = spec->argc || spec->image;
-	t->requirement = judge_requirement_intern(s, spec);
+	t->requirement = judge_requirement_intern(s, id, spec);
 	judge_priority_spec(s, id, spec);
 	judge_fair_spec(s, t, spec);
 	t->awaits = spec->awaits != NULL;

@@ -16,9 +16,9 @@ LOCAL = {"retry 2": "retry $(dtss ls --state failed --label schedule=backup --co
 CRON = [Step("mv notes Notes"), Step("dtss wait backup", status=1), Step("cat alerts.txt", when="test -s alerts.txt")]
 MORE_WORK = """dtss schedule add clean --cron @yearly -- find . -name '*.tmp' -delete &&
     echo 'tasks: {a: echo a >a.txt, b: {run: cp a.txt b.txt, after: a}}' >copy.yaml &&
-    dtss schedule add copy --cron @yearly -f copy.yaml && queued=$(dtss submit --hold -- touch queued.txt)"""
-FINISH_QUEUED = Step("dtss cluster init", then="dtss release $queued >&2 && dtss wait $queued && ls queued.txt",
-                     prints="queued.txt\n")
+    dtss schedule add copy --cron @yearly -f copy.yaml &&
+    queued=$(dtss submit --hold -- touch queued.txt) &&
+    sweep=$(dtss submit --after $queued --array 1-3 -- sh -c 'touch index$DTSS_ARRAY_INDEX.txt')"""
 
 
 class Machine(Terminal):
@@ -38,6 +38,7 @@ def check_schedules(sched: Terminal) -> None:
     """One slot of the first machine is taken, so a task that may run anywhere goes to node1."""
     sched.expect("mkfifo busy && blocker=$(dtss submit --on laptop -- cat busy) && exec 7>busy")
     sched.expect("dtss run --cwd / --no-env -- hostname", "node1\n")
+    sched.expect("dtss release $queued >&2 && dtss wait $sweep >&2 && ls queued.txt index?.txt | wc -l", "4\n")
     sched.expect("""rm notes.tgz alerts.txt && touch old.tmp && dtss signal deployed v2 && dtss wait announce &&
         for name in $(dtss schedule ls | cut -f 1 | grep -v announce); do
         { dtss schedule fire $name && dtss wait $name; } >&2 || echo $name failed; done""", "")
@@ -55,9 +56,9 @@ def story(sched: Terminal, node1: Machine, ann: Terminal) -> None:
     Reader(terminals, FIRST_STEPS, is_fresh=False).follow("first-steps")
     Reader(terminals, CRON, LOCAL, is_fresh=False).follow("cron")
     sched.expect(f"{MORE_WORK} && dtss down")
-    Reader(terminals, [FINISH_QUEUED, *CLUSTER], LOCAL, is_fresh=False).follow(
+    Reader(terminals, CLUSTER, LOCAL, is_fresh=False).follow(
         "cluster", omit=("Run a sweep", "Submit over gRPC", "Container jobs"))
-    has(Path("init.log").read_text(), "schedule clean stays", '"on: laptop"', "1 unfinished task", "2 slots stays")
+    has(Path("init.log").read_text(), "schedule clean stays", '"on: laptop"', "2 unfinished tasks stay", "2 slots stays")
     sched.expect(f"{ACTIVE} && systemctl --user stop {BOTH} && systemctl --user start default.target")
     sched.expect("dtss run --on node1 -- true")
     check_schedules(sched)
