@@ -39,7 +39,7 @@ from . import _async_tx, _container, _convert, _info, _inputs, _keys, _limits, _
 from . import _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, progress, running, waiter
-from ._call import CONVERTED, RawShape, Shape, from_json, is_interactive, name_of, unchecked
+from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, is_interactive, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
@@ -395,7 +395,11 @@ class Job(Generic[R]):
             return cast(R, result if self._raw else from_json(result))
         name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
         self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
-        return cast(R, self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result))
+        value: R = self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result)
+        if self._shape and name in tasks and result.endswith(INEXACT):
+            self._shape.warn("return", "becomes an equivalent value, or loses a part, because the return annotation "
+                                       "does not restore it; the worker's log names the part and its type")
+        return value
 
 
 async def _aside(function: Callable[..., R], *arguments: Any) -> R:

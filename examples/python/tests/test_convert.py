@@ -217,7 +217,8 @@ def test_a_value_that_cannot_be_converted_fails_at_submit(memory, annotation, va
 def test_a_result_without_a_matching_annotation_is_plain_json(memory, caplog):
     jobs = memory.task(name="pair")(lambda: (ID, 2)).submit_many([(), ()])
     memory.work(until_idle=True)
-    assert jobs.results() == [[str(ID), 2]] * 2 and "UUID becomes str" in caplog.text
+    with pytest.warns(RuntimeWarning, match="the result becomes an equivalent value"):
+        assert jobs.results() == [[str(ID), 2]] * 2
     assert jobs[1].result_as(Any) == [str(ID), 2] and jobs[0].result_as(Tuple[UUID, int]) == (ID, 2)
     assert caplog.text.count("the result of pair is stored as plain JSON") == 1
     with pytest.raises(dtss.Error, match="the result of job 1 does not match"):

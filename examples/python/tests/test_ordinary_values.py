@@ -64,10 +64,11 @@ def test_a_returned_tuple_becomes_a_list_without_a_warning(memory, quiet, annota
     ((1, {"total": Decimal(1)}), "its field total", "Decimal becomes str"),
     ({"by_year": {2027: 1}}, "its field by_year", "int becomes str"),
     ({"pair": (1, 2), "at": collections.namedtuple("Point", "x")(1)}, "its field at", "Point becomes list")])
-def test_a_changed_result_gets_one_warning_with_its_field_and_types(memory, caplog, recwarn, value, field, change):
-    finish(returning(memory, Any, value).submit())
+def test_a_changed_result_is_logged_once_with_its_field_and_types(memory, caplog, value, field, change):
+    with pytest.warns(RuntimeWarning, match="the worker's log names the part"):
+        finish(returning(memory, Any, value).submit())
     [message] = caplog.messages
-    assert field in message and change in message and not [each for each in recwarn if each.category is RuntimeWarning]
+    assert field in message and change in message
 
 
 def test_a_model_with_a_decimal_causes_no_warning(memory, quiet, pydantic):

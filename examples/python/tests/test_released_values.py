@@ -141,7 +141,8 @@ def test_a_lost_field_warns(memory, Cached, caplog, recwarn):
         echo.submit(cached(Cached, 5))
     with pytest.warns(RuntimeWarning, match="step produce: the result loses the value of its field _cache"):
         assert finish(memory.task(name="stepping")(lambda: step().id).submit()) == 1
-    finish(returning(memory, Cached, Cached(id=1, cost=5)).submit())
+    with pytest.warns(RuntimeWarning, match="the result .* loses a part"):
+        finish(returning(memory, Cached, Cached(id=1, cost=5)).submit())
     finish(returning(memory, Cached, cached(Cached, 5)).submit())
     assert "its field cost would change" in caplog.text and "loses the value of its field _cache" in caplog.text
 

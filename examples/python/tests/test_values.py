@@ -118,14 +118,14 @@ def test_jobs_survive_the_removal_of_a_field(on_file, pydantic):
     assert [finish(on_file.job(job.id)).a for job in jobs] == [1] * 5
 
 
-def test_a_subclass_keeps_its_fields_for_a_reader_that_has_them(memory, pydantic, caplog):
+def test_a_subclass_keeps_its_fields_for_a_reader_that_has_them(memory, pydantic):
     Base = pydantic.create_model("Base", a=(int, 0))
     Sub = pydantic.create_model("Sub", __base__=Base, b=(int, 0))
     for value in Sub(), Sub(b=1):
         first = returning(memory, Base, value).submit()
         assert finish(echo_of(memory, Sub).submit(first)) == value
-        assert type(first.result()) is Base and "Sub becomes Base" in caplog.text
-        caplog.clear()
+        with pytest.warns(RuntimeWarning, match="loses a part"):
+            assert type(first.result()) is Base
 
 
 def test_models_and_dataclasses_read_the_json_of_go(on_file, pydantic, caplog):
@@ -207,8 +207,9 @@ def test_a_result_that_only_changes_types_arrives_with_a_warning(memory, pydanti
             (Meta, Meta(m={"a": UUID(int=1)}), Meta(m={"a": str(UUID(int=1))}))]:
         first = returning(memory, annotation, value).submit()
         assert finish(echo_of(memory, annotation).submit(first)) == expected
-        assert first.result() == expected and " becomes " in caplog.text
-        caplog.clear()
+        with pytest.warns(RuntimeWarning, match="the result becomes") as caught:
+            assert first.result() == expected
+        assert caught[0].filename == __file__
     assert exact(finish(returning(memory, Invoice, Invoice(1)).submit())) == exact(Invoice(one))
     assert "becomes an equivalent value" in caplog.text
 
@@ -338,6 +339,10 @@ def test_an_equivalent_value_warns_the_caller(memory):
     for annotation, value in (Any, Status.PAID), (Any, collections.Counter("a")), (List[int], (1,)):
         with pytest.warns(RuntimeWarning, match="argument value becomes an equivalent value"):
             echo_of(memory, annotation).submit(value)
+    job = returning(memory, Any, {1: 2}).submit()
+    memory.work(until_idle=True)
+    with pytest.warns(RuntimeWarning, match="the result becomes an equivalent value"):
+        assert job.result() == {"1": 2}
 
 
 @dataclasses.dataclass
