@@ -139,10 +139,8 @@ static void task_changed(struct server *s, const struct dtss_event *e)
 {
 	has_retry_changed |= e->attempt > 1;
 	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
-		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s %s", e->task, e->attempt,
-			 worker_of(s, e->worker).name,
-			 e->to == DTSS_TASK_DELAYED ? "was stopped there, and does not count against lost_max" :
-						      "was lost");
+		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task,
+			 e->attempt, worker_of(s, e->worker).name);
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
 		log_line(LOG_WARNING, "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
 			 e->cause == DTSS_CAUSE_LOST_MAX ? "too many of its attempts were lost" :

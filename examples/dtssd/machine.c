@@ -10,6 +10,8 @@
 #include "common/limits.h"
 #include "common/log.h"
 
+#define FILES_AMPLE 4096 /* Only a very large cluster needs more descriptors. */
+
 /* The C library would raise the length from which it gives memory back with each long body, and give back what is at its top
  * with each little thing. */
 void machine_bound_memory(void)
@@ -52,7 +54,8 @@ unsigned machine_connections(unsigned wanted)
 		log_line(LOG_WARNING, "cannot raise the limit on open files");
 	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + HTTP_FILES_KEPT)
 		return wanted;
-	log_line(LOG_WARNING, "the limit on open files is only %llu, which restricts the number of connections",
+	log_line(files.rlim_cur < FILES_AMPLE ? LOG_WARNING : LOG_INFO,
+		 "the limit on open files is only %llu, which restricts the number of connections",
 		 (unsigned long long)files.rlim_cur);
 	return files.rlim_cur > 2 * HTTP_FILES_KEPT ? (unsigned)files.rlim_cur - HTTP_FILES_KEPT : HTTP_FILES_KEPT;
 }
