@@ -29,19 +29,19 @@
 	  ROUTE(route_submit), node_op_submit) \
 	X(CANCEL, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, cancel), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.cancel", CONTROL, TASK), \
-	  ROUTE(route_task), node_op_cancel) \
+	  ROUTE(route_task), node_op_stop) \
 	X(RETRY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, retry), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.retry", CONTROL, RETRY), \
 	  ROUTE(route_task), node_op_retry) \
 	X(HOLD, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.hold", CONTROL, TASK), \
-	  ROUTE(route_task), node_op_hold) \
+	  ROUTE(route_task), node_op_stop) \
 	X(RELEASE, REQUEST_ACTION, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.release", CONTROL, TASK), \
-	  ROUTE(route_task), node_op_release) \
+	  ROUTE(route_task), node_op_expedite) \
 	X(PROMOTE, REQUEST_ACTION, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.promote", CONTROL, TASK), \
-	  ROUTE(route_task), node_op_promote) \
+	  ROUTE(route_task), node_op_expedite) \
 	X(PRIORITY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(priority, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.priority", CONTROL, PRIORITY), \
 	  ROUTE(route_task), node_op_priority) \

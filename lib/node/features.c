@@ -94,7 +94,7 @@ static int features_route(struct dtss_node *n, struct dtss_time now, struct node
 	(void)now;
 	if (r->principal != NULL && WITH_ACCESS(node_access_role(n, r)))
 		return 1;
-	if (!r->routable || n->sched == NULL)
+	if (!r->cell.routable || n->sched == NULL)
 		return 0;
 	if (n->cells != NULL && n->calls->config.open != NULL)
 		return WITH_CELLS(node_route(n, now, r, request));
@@ -105,9 +105,9 @@ static int features_route(struct dtss_node *n, struct dtss_time now, struct node
 static void features_respond(struct dtss_node *n, struct node_request *r, int result)
 {
 	(void)result;
-	if (n->audit != NULL && r->call == NULL)
+	if (n->audit != NULL && r->cell.call == NULL)
 		(void)WITH_ACCESS(node_audit_end(n, r, result));
-	if (r->principal != NULL && r->call == NULL && r->answer.result == 0)
+	if (r->principal != NULL && r->cell.call == NULL && r->answer.result == 0)
 		(void)WITH_ACCESS(node_access_response(n, r));
 }
 
@@ -244,7 +244,7 @@ static uint64_t features_due_ns(const struct dtss_node *n)
 	next = node_earlier(next, node_parked_next_ns(n));
 	for (const struct node_request *r = n->guests->watchers.head; r != NULL; r = r->next)
 		if (r->answer.type == DTSS_REQUEST_LOG_READ) /* See node_guest_await(). */
-			next = node_earlier(next, r->watch_after);
+			next = node_earlier(next, OP_LOG(r).deadline_ns);
 	if (n->calls->peers != NULL)
 		next = node_earlier(next, WITH_CELLS(node_cells_next_ns(n)));
 	if (n->map != NULL)

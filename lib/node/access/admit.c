@@ -192,9 +192,9 @@ static int admit_objects(struct dtss_node *n, struct dtss_time now, struct node_
 	case ADMIT_SUBMIT:
 		if (node_access_submit(n, r, &a->request))
 			return 1;
-		r->must_exist = checks_tasks &&
-				node_submit_adds(n, a->request.u.submit.specs, a->request.u.submit.count) == 0;
-		return checks_tasks && !r->must_exist && admit_tasks(n, r, a);
+		OP_SUBMIT(r).must_exist =
+			checks_tasks && node_submit_adds(n, a->request.u.submit.specs, a->request.u.submit.count) == 0;
+		return checks_tasks && !OP_SUBMIT(r).must_exist && admit_tasks(n, r, a);
 	case ADMIT_LOG_READ:
 		return admit_log_read(n, r, a->request.u.log_read.chunk.stream) ||
 		       (checks_tasks && admit_tasks(n, r, a));

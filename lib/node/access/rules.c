@@ -78,7 +78,8 @@ int node_access_role(struct dtss_node *n, struct node_request *r)
 	if (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT)
 		return node_deny(n, r, "role", "the token of a task cannot manage tokens or send heartbeats", 0);
 	/* Only the cell of an attempt knows whether it is live, and that cell has checked a forwarded request. */
-	if (p->task.v != 0 && DTSS_TASK_CELL(p->task.v) != n->sched_cfg.cell && r->routable && r->origin == NULL)
+	if (p->task.v != 0 && DTSS_TASK_CELL(p->task.v) != n->sched_cfg.cell && r->cell.routable &&
+	    r->sender.origin == NULL)
 		return node_deny(n, r, "token", "the token of a task is valid only at the cell that runs the task", 0);
 	if (p->task.v != 0 && DTSS_TASK_CELL(p->task.v) == n->sched_cfg.cell && n->sched != NULL &&
 	    !dtss_sched_fence_live(n->sched, p->task, p->fence))
@@ -123,10 +124,11 @@ int node_access_enter(struct dtss_node *n, struct node_request *r, const struct 
 	struct dtss_once *once = (struct dtss_once *)r->once; /* the request's own copy */
 
 	/* A client session outlives its requests. The entry cell has scoped the key of a forwarded request. */
-	r->principal = r->guest != NULL && r->origin == NULL && !is_dry_run ? p : access_keep(&r->keep, p);
+	r->principal = r->sender.guest != NULL && r->sender.origin == NULL && !is_dry_run ? p :
+											    access_keep(&r->keep, p);
 	if (!r->keep.failed && is_dry_run)
 		((struct dtss_principal *)r->principal)->role = DTSS_ROLE_SUBMITTER;
-	if (!r->keep.failed && r->origin == NULL && access_has_scope(p, once)) {
+	if (!r->keep.failed && r->sender.origin == NULL && access_has_scope(p, once)) {
 		once->key = access_scoped(r, once->key);
 		once->client = access_scoped(r, once->client != NULL ? once->client : "");
 	}

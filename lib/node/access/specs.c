@@ -14,7 +14,7 @@
 static int specs_lacks_queue(const struct node_request *r, const struct dtss_principal *p,
 			     const struct dtss_task_spec *spec)
 {
-	const int is_ambiguous = r->guest != NULL || strcmp(r->principal->name, DTSS_TOKEN_OUTBOX) == 0;
+	const int is_ambiguous = r->sender.guest != NULL || strcmp(r->principal->name, DTSS_TOKEN_OUTBOX) == 0;
 
 	return spec->queue == NULL || (is_ambiguous && strcmp(spec->queue, "default") == 0 &&
 				       !dtss_principal_may_queue(p, DTSS_RIGHT_CONTROL, spec->queue));

@@ -2,16 +2,16 @@
 #include "codec/wire.h"
 #include "node/cells/relay.h"
 
-/* Holds another cell's RELAY_AWAIT until one of its tasks finishes. r->watch_after is the last event that was examined for it. */
+/* Holds another cell's RELAY_AWAIT until one of its tasks finishes. */
 
 static size_t await_count(const struct node_request *r)
 {
-	return r->chunk.len / 8;
+	return OP_RELAY(r).body.len / 8;
 }
 
 static uint64_t await_id(const struct node_request *r, size_t i)
 {
-	return wire_load64((const uint8_t *)r->chunk.data + 8 * i);
+	return wire_load64((const uint8_t *)OP_RELAY(r).body.data + 8 * i);
 }
 
 static int await_has(const struct node_request *r, uint64_t task)
@@ -46,7 +46,7 @@ static void await_release(struct dtss_node *n, const struct dtss_guest *guest)
 {
 	for (struct node_request *r = n->calls->awaits.head, *next; r != NULL; r = next) {
 		next = r->next;
-		if (r->guest == guest) {
+		if (r->sender.guest == guest) {
 			node_queue_remove(r);
 			node_answer(n, r, 0, 0);
 		}
@@ -56,7 +56,7 @@ static void await_release(struct dtss_node *n, const struct dtss_guest *guest)
 void cell_await_begin(struct dtss_node *n, struct node_request *r, uint32_t kind)
 {
 	if (kind == RELAY_AWAIT_ANEW)
-		await_release(n, r->guest);
+		await_release(n, r->sender.guest);
 	for (size_t i = 0; i < await_count(r); i++) {
 		struct dtss_task_view view = { 0 };
 
@@ -65,7 +65,7 @@ void cell_await_begin(struct dtss_node *n, struct node_request *r, uint32_t kind
 		else if (dtss_task_state_terminal(view.state))
 			await_add(r, await_id(r, i), view.state);
 	}
-	r->watch_after = n->stored;
+	OP_RELAY(r).examined = n->stored;
 	if (r->answer.u.log.len > 0 || r->keep.failed)
 		node_answer(n, r, 0, node_engine_seq(n));
 	else
@@ -76,12 +76,12 @@ static void await_examine(const struct dtss_node *n, struct node_request *r)
 {
 	size_t at = n->event_count;
 
-	while (at > 0 && n->events[at - 1].seq > r->watch_after)
+	while (at > 0 && n->events[at - 1].seq > OP_RELAY(r).examined)
 		at--;
-	for (; at < n->event_count && n->events[at].seq == r->watch_after + 1; at++) {
+	for (; at < n->event_count && n->events[at].seq == OP_RELAY(r).examined + 1; at++) {
 		const struct dtss_event *event = &n->events[at];
 
-		r->watch_after++;
+		OP_RELAY(r).examined++;
 		if (event->type == DTSS_EVENT_TASK && dtss_task_state_terminal(event->to) && await_has(r, event->task))
 			await_add(r, event->task, event->to);
 	}
@@ -95,8 +95,8 @@ int cell_await_round(struct dtss_node *n)
 	for (struct node_request *r = n->calls->awaits.head, *next; r != NULL; r = next) {
 		next = r->next;
 		await_examine(n, r);
-		if (r->answer.u.log.len == 0 && !r->keep.failed && r->watch_after == n->stored && n->sched != NULL &&
-		    !r->guest->closed)
+		if (r->answer.u.log.len == 0 && !r->keep.failed && OP_RELAY(r).examined == n->stored &&
+		    n->sched != NULL && !r->sender.guest->closed)
 			continue;
 		node_queue_remove(r);
 		node_answer(n, r, n->sched != NULL ? 0 : DTSS_E_NOT_LEADER, 0);

@@ -18,10 +18,10 @@ static node_callback call_free;
 
 static struct cell_call *call_of(struct dtss_node *n, struct node_request *whole)
 {
-	struct cell_call *call = whole->call;
+	struct cell_call *call = whole->cell.call;
 
 	if (call == NULL) {
-		call = whole->call = keep_take(&whole->keep, sizeof *call);
+		call = whole->cell.call = keep_take(&whole->keep, sizeof *call);
 		if (call == NULL)
 			return NULL;
 		call->cleanup = whole->cleanup;
@@ -41,45 +41,45 @@ static int call_attach(struct dtss_node *n, struct node_request *whole, struct n
 
 	if (call == NULL)
 		return DTSS_E_NOMEM;
-	*(call->last != NULL ? &call->last->part->next : &call->parts) = part;
+	*(call->last != NULL ? &call->last->cell.part->next : &call->parts) = part;
 	call->last = part;
 	call->pending++;
-	call->writes |= !part->reads;
-	part->part->whole = whole;
-	part->older_release = whole->older_release;
+	call->writes |= !part->cell.reads;
+	part->cell.part->whole = whole;
+	part->sender.older_release = whole->sender.older_release;
 	return 0;
 }
 
 /* Ends a part that has no whole, before its callback. */
 static void cell_cancel(struct dtss_node *n, struct node_request *part)
 {
-	part->part->whole = NULL;
-	part->part->done = NULL;
-	if (part->part->peer != NULL)
+	part->cell.part->whole = NULL;
+	part->cell.part->done = NULL;
+	if (part->cell.part->peer != NULL)
 		cell_peer_withdraw(part);
 	else if (part->queue == &n->calls->answered)
 		node_queue_remove(part);
-	else if (!part->part->finished)
+	else if (!part->cell.part->finished)
 		return; /* This cell is executing it. It is freed after its response. */
 	node_request_free(n, part);
 }
 
 void cell_forget(struct dtss_node *n, struct node_request *whole)
 {
-	struct cell_call *call = whole->call;
+	struct cell_call *call = whole->cell.call;
 	struct node_request *part, *next;
 
 	for (part = call->parts; part != NULL; part = next) {
-		next = part->part->next;
+		next = part->cell.part->next;
 		cell_cancel(n, part);
 	}
-	call->parts = call->last = whole->adopted = NULL;
+	call->parts = call->last = whole->cell.adopted = NULL;
 	call->pending = 0;
 }
 
 static void call_free(struct dtss_node *n, struct node_request *whole)
 {
-	const struct cell_call *call = whole->call;
+	const struct cell_call *call = whole->cell.call;
 
 	cell_forget(n, whole);
 	*(call->prev != NULL ? &call->prev->next : &n->calls->wholes) = call->next;
@@ -89,18 +89,18 @@ static void call_free(struct dtss_node *n, struct node_request *whole)
 
 int cell_detour_begin(struct dtss_node *n, struct node_request *r)
 {
-	DTSS_ASSERT(r->call == NULL);
+	DTSS_ASSERT(r->cell.call == NULL);
 	if (call_of(n, r) == NULL)
 		return DTSS_E_NOMEM;
-	r->call->is_detour = 1;
+	r->cell.call->is_detour = 1;
 	return 0;
 }
 
 void cell_detour_end(struct dtss_node *n, struct node_request *r)
 {
 	call_free(n, r);
-	r->cleanup = r->call->cleanup;
-	r->call = NULL;
+	r->cleanup = r->cell.call->cleanup;
+	r->cell.call = NULL;
 }
 
 /* A whole that has its response is in a queue, or has been handed out. */
@@ -141,16 +141,16 @@ void cell_calls_end(struct dtss_node *n, int answer)
 /* n is the peer, if another cell has responded. */
 static void call_part_answered(struct dtss_node *n, struct node_request *part)
 {
-	n = part->part->node;
+	n = part->cell.part->node;
 	n->again = 1;
-	part->part->peer = NULL;
+	part->cell.part->peer = NULL;
 	node_queue_push(&n->calls->answered, part);
 }
 
 /* An older cell cannot decode a request about runs, priorities or promotions. Clients handle that as they handle an unfinished upgrade. */
 static void call_explain_version(struct node_request *part)
 {
-	const struct node_request *whole = part->part->whole;
+	const struct node_request *whole = part->cell.part->whole;
 	const int is_priority = whole->answer.type == DTSS_REQUEST_PRIORITY;
 	const int is_promotion = whole->answer.type == DTSS_REQUEST_PROMOTE;
 
@@ -162,7 +162,7 @@ static void call_explain_version(struct node_request *part)
 		       is_promotion ? 6 :
 		       is_priority  ? 5 :
 				      4,
-		       (unsigned)part->part->cell);
+		       (unsigned)part->cell.part->cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
 	part->reason = DTSS_REASON_CELL_OUTDATED;
 	part->answer.problem = (struct dtss_problem){ is_priority ? "priority" : "runs", part->expected, 0 };
@@ -174,24 +174,24 @@ static void call_explain_version(struct node_request *part)
 
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)
 {
-	struct node_request *whole = part->part->whole;
+	struct node_request *whole = part->cell.part->whole;
 	cell_all_done *all_done;
 
-	part->part->finished = 1;
+	part->cell.part->finished = 1;
 	if (whole == NULL) {
-		if (part->part->done != NULL)
-			part->part->done(n, now, NULL, part);
+		if (part->cell.part->done != NULL)
+			part->cell.part->done(n, now, NULL, part);
 		node_request_free(n, part);
 		return;
 	}
-	whole->call->pending--;
+	whole->cell.call->pending--;
 	if (!call_is_open(n, whole))
 		return;
 	call_explain_version(part);
-	if (part->part->done != NULL) {
-		part->part->done(n, now, whole, part);
-	} else if (whole->call->pending == 0 && (all_done = whole->call->all_done) != NULL) {
-		whole->call->all_done = NULL;
+	if (part->cell.part->done != NULL) {
+		part->cell.part->done(n, now, whole, part);
+	} else if (whole->cell.call->pending == 0 && (all_done = whole->cell.call->all_done) != NULL) {
+		whole->cell.call->all_done = NULL;
 		all_done(n, now, whole);
 	}
 }
@@ -241,22 +241,22 @@ void cell_calls_resume(struct dtss_node *n, struct dtss_time now)
 
 void cell_when_all(struct node_request *whole, cell_all_done *done)
 {
-	DTSS_ASSERT(whole->call->pending > 0);
-	whole->call->all_done = done;
+	DTSS_ASSERT(whole->cell.call->pending > 0);
+	whole->cell.call->all_done = done;
 }
 
 void cell_respond(struct dtss_node *n, struct node_request *whole, struct node_request *part)
 {
-	DTSS_ASSERT(part->part->whole == whole && part->part->finished);
-	whole->adopted = part;
+	DTSS_ASSERT(part->cell.part->whole == whole && part->cell.part->finished);
+	whole->cell.adopted = part;
 	whole->answer.problem = part->answer.problem;
 	whole->reason = part->reason;
 	whole->answer.u = part->answer.u;
-	if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->reads && part->answer.result == 0 &&
+	if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->cell.reads && part->answer.result == 0 &&
 	    part->answer.u.schedules.count == 1)
-		cell_result_item(whole, part->part->cell);
+		cell_result_item(whole, part->cell.part->cell);
 	/* The part may have changed something, so a lack of memory must not hide its response. */
-	whole->keep.failed = whole->keep.failed && whole->result != NULL;
+	whole->keep.failed = whole->keep.failed && whole->cell.result != NULL;
 	node_answer(n, whole, part->answer.result, 0);
 }
 
@@ -267,19 +267,19 @@ int cell_is_missing(const struct node_request *part)
 
 struct cell_result *cell_result(struct node_request *whole)
 {
-	if (whole->result == NULL)
-		whole->result = keep_take(&whole->keep, sizeof *whole->result);
-	return whole->result;
+	if (whole->cell.result == NULL)
+		whole->cell.result = keep_take(&whole->keep, sizeof *whole->cell.result);
+	return whole->cell.result;
 }
 
 void cell_result_item(struct node_request *r, uint32_t cell)
 {
 	const uint8_t item = (uint8_t)cell;
 
-	if (r->guest != NULL || cell_result(r) == NULL)
+	if (r->sender.guest != NULL || cell_result(r) == NULL)
 		return;
-	r->result->cells.items = keep_bytes(&r->keep, &item, 1);
-	r->result->cells.item_count = r->result->cells.items != NULL;
+	r->cell.result->cells.items = keep_bytes(&r->keep, &item, 1);
+	r->cell.result->cells.item_count = r->cell.result->cells.items != NULL;
 }
 
 void cell_result_missing(struct node_request *whole, const struct cell_set *missing)
@@ -291,8 +291,8 @@ void cell_result_missing(struct node_request *whole, const struct cell_set *miss
 		cells[count++] = (uint8_t)cell;
 	if (cell_result(whole) == NULL)
 		return;
-	whole->result->cells.missing = keep_bytes(&whole->keep, cells, count);
-	whole->result->cells.missing_count = whole->result->cells.missing != NULL ? count : 0;
+	whole->cell.result->cells.missing = keep_bytes(&whole->keep, cells, count);
+	whole->cell.result->cells.missing_count = whole->cell.result->cells.missing != NULL ? count : 0;
 }
 
 /* ---- asking ---- */
@@ -325,11 +325,11 @@ static struct node_request *call_part(struct dtss_node *n, struct node_request *
 
 	if (p != NULL) {
 		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .flags = flags };
-		part->reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
-		p->repeatable = part->reads || request->type == DTSS_REQUEST_LOG_APPEND ||
+		part->cell.reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
+		p->repeatable = part->cell.reads || request->type == DTSS_REQUEST_LOG_APPEND ||
 				(request->once != NULL && request_is(request->type, REQUEST_ONCE));
-		part->part = p;
-		part->deliver = call_part_answered;
+		part->cell.part = p;
+		part->sender.deliver = call_part_answered;
 	}
 	if (p != NULL && (whole == NULL || call_attach(n, whole, part) == 0)) {
 		n->dirty = 1;
@@ -340,7 +340,7 @@ static struct node_request *call_part(struct dtss_node *n, struct node_request *
 	return NULL;
 }
 
-/* Returns 0 and the request in r->frame, or 1 if it has answered r. */
+/* Returns 0 and the request in r->link.frame, or 1 if it has answered r. */
 static int call_encode(struct dtss_node *n, struct node_request *r, const struct dtss_request *request,
 		       const struct request_origin *origin)
 {
@@ -352,15 +352,10 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 		node_answer_problem(n, r, rc, &problem);
 		return 1;
 	}
-	r->frame_len = request_encode_forwarded(request, origin, bytes, sizeof bytes);
-	r->frame = r->frame_len <= DTSS_LINK_FRAME_MAX ? keep_take(&r->keep, r->frame_len) : NULL;
-	if (r->frame == NULL)
-		node_answer(n, r, r->keep.failed ? DTSS_E_NOMEM : DTSS_E_TOO_BIG, 0);
-	else if (r->frame_len <= sizeof bytes)
-		memcpy(r->frame, bytes, r->frame_len);
-	else
-		(void)request_encode_forwarded(request, origin, r->frame, r->frame_len);
-	return r->frame == NULL;
+	rc = node_linked_encode(r, request, origin, bytes, sizeof bytes);
+	if (rc < 0)
+		node_answer(n, r, rc, 0);
+	return rc < 0;
 }
 
 int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t cell, const char *reason)
@@ -376,11 +371,11 @@ int cell_refuse(struct dtss_node *n, struct node_request *r, int error, uint32_t
 static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_request *part,
 			struct dtss_request *request)
 {
-	const struct cell_part *p = part->part;
-	const struct request_origin *before = p->whole != NULL ? p->whole->origin : NULL;
+	const struct cell_part *p = part->cell.part;
+	const struct request_origin *before = p->whole != NULL ? p->whole->sender.origin : NULL;
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
-	if (part->older_release == 2)
+	if (part->sender.older_release == 2)
 		origin.flags |= FORWARD_RELEASE(2);
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
@@ -392,16 +387,16 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {
-		if (part->older_release >= 3 && request->type == DTSS_REQUEST_SCHEDULE &&
+		if (part->sender.older_release >= 3 && request->type == DTSS_REQUEST_SCHEDULE &&
 		    request->u.schedule->what == DTSS_SCHEDULE_PUT &&
-		    !cell_peer_is_older(n->cells->peers[p->cell], part->older_release))
-			origin.flags |= FORWARD_RELEASE(part->older_release);
+		    !cell_peer_is_older(n->cells->peers[p->cell], part->sender.older_release))
+			origin.flags |= FORWARD_RELEASE(part->sender.older_release);
 		origin.version = n->cells->version;
 		if (cell_is_restored(n) &&
 		    cell_map(n)->recovery.base != 0) /* It asks for the versions that it has lost. */
 			origin.version = cell_map(n)->recovery.base;
 		cell_site_identity(n, origin.identity);
-		part->serial = request->token = ++n->serial;
+		part->link.token = request->token = ++n->serial;
 		if (!call_encode(n, part, request, &origin))
 			cell_peer_send(n->cells->peers[p->cell], now, part);
 	}
@@ -459,7 +454,7 @@ struct node_request *cell_ask_url(struct dtss_node *n, struct dtss_time now, str
 
 	if (part == NULL)
 		return NULL;
-	part->serial = asked.token = ++n->serial;
+	part->link.token = asked.token = ++n->serial;
 	asked.once = request->once;
 	if (call_encode(n, part, &asked, NULL))
 		return part;
@@ -491,7 +486,9 @@ void cell_fan_out(struct dtss_node *n, struct dtss_time now, struct node_request
 	CELL_SET_EACH (cell, cells) {
 		if (cell_ask(n, now, whole, cell, request, flags | CELL_ASK_LOCAL, NULL) == NULL) {
 			node_answer(n, whole,
-				    whole->call != NULL && whole->call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
+				    whole->cell.call != NULL && whole->cell.call->writes ? DTSS_E_UNKNOWN :
+											   DTSS_E_NOMEM,
+				    0);
 			return;
 		}
 	}

@@ -53,7 +53,7 @@ struct cell_part {
 };
 
 struct cell_call {
-	struct node_request *parts; /* the first one; the others follow by part->part->next */
+	struct node_request *parts; /* the first one; the others follow by part->cell.part->next */
 	size_t pending;             /* parts that have not finished; a callback's own part has */
 	/* private */
 	struct node_request *whole, *last;
@@ -66,7 +66,8 @@ struct cell_call {
 };
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): The argument is a declarator. */
-#define CELL_PARTS_EACH(at, whole) for (struct node_request *at = (whole)->call->parts; (at); (at) = (at)->part->next)
+#define CELL_PARTS_EACH(at, whole)                                                                                     \
+	for (struct node_request *at = (whole)->cell.call->parts; (at); (at) = (at)->cell.part->next)
 
 /* Starts a part; request is borrowed, and its token stays in part->answer.token. whole and done may be NULL. Returns NULL if
  * there is no memory; the caller then answers the whole with DTSS_E_NOMEM. */

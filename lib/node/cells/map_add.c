@@ -158,7 +158,7 @@ const char *map_merge_urls(struct keep *k, const char *known, const char *member
 /* The map to which the cell is added. While cell 0 is alone, its entry is made anew. Returns 0 after it has answered r. */
 static int add_base(struct dtss_node *n, struct node_request *r, struct cell_map *ret_map)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	struct cell_entry *own = keep_take(&r->keep, sizeof *own);
 
 	*ret_map = (struct cell_map){ .version = 1, .cell_count = 1, .lineage = map_lineage(n) };
@@ -187,7 +187,7 @@ static int add_base(struct dtss_node *n, struct node_request *r, struct cell_map
 /* A cell that cell 0 reaches must be reachable for the new cell too. */
 static void add_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 
 	if (part->answer.result != 0)
 		cell_set_add(&c->missing, (uint32_t)c->request.cell);
@@ -210,12 +210,12 @@ static void add_copy_overrides(struct dtss_node *n, struct dtss_time now, struct
 {
 	const struct dtss_request list = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_LIST });
 	struct dtss_request set = { .size = sizeof set, .type = DTSS_REQUEST_LIMIT_SET };
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 	const uint32_t cell = (uint32_t)c->request.cell, flags = CELL_ASK_LOCAL | CELL_ASK_SYSTEM;
 	int asked = 1;
 
 	CELL_PARTS_EACH (part, r)
-		if (part->part->cell == cell && part->answer.result != 0) {
+		if (part->cell.part->cell == cell && part->answer.result != 0) {
 			map_refuse(n, r, DTSS_E_STATE,
 				   "cell %u was added, but its setup is incomplete (%.300s); repeat the command",
 				   (unsigned)cell, map_problem_of(part));
@@ -236,7 +236,7 @@ static void add_copy_overrides(struct dtss_node *n, struct dtss_time now, struct
 
 static void add_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 	struct dtss_limit_settings one, *all;
 	const void *at = NULL;
 	size_t count = 0;
@@ -288,7 +288,7 @@ static void add_refuse_twin(struct dtss_node *n, struct node_request *r, const s
 {
 	map_refuse(n, r, DTSS_E_CONFLICT,
 		   "cannot add %.128s: it is cell %u, which is still running at %.128s; stop that one first",
-		   ((struct map_change *)r->route)->request.url, (unsigned)cell, cell_map_find(map, cell)->url);
+		   ((struct map_change *)r->cell.route)->request.url, (unsigned)cell, cell_map_find(map, cell)->url);
 }
 
 static const char *add_problem(const struct node_request *part)
@@ -326,7 +326,7 @@ static void add_check(struct dtss_node *n, struct dtss_time now, struct node_req
 static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
 	const struct dtss_cell_view *view = map_view_of(part);
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 	char object[DTSS_NAME_LEN_MAX + 1];
 	struct cell_entry entry;
 	char secret[CELL_SECRET_CAP];
@@ -362,7 +362,7 @@ static void add_joined(struct dtss_node *n, struct dtss_time now, struct node_re
 
 static void add_join(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	struct dtss_cell_request join = { .op = DTSS_CELL_JOIN, .flags = request->flags };
 	const struct dtss_request ask = map_ask(&join);
 	struct cell_map map;
@@ -397,7 +397,7 @@ static void add_checked(struct dtss_node *n, struct dtss_time now, struct node_r
 	if (differs || (is_denied && first != NULL))
 		map_refuse(n, r, DTSS_E_CONFLICT,
 			   "cannot add %.300s: the URLs lead to different cells; add each cell with its own command",
-			   ((struct map_change *)r->route)->request.url);
+			   ((struct map_change *)r->cell.route)->request.url);
 	else if (first != NULL && first->state == DTSS_CELL_RESTORED && first->number != 0 &&
 		 cell_peer_problem(n, first->number) == NULL)
 		add_refuse_twin(n, r, cell_map(n), first->number);
@@ -408,10 +408,10 @@ static void add_checked(struct dtss_node *n, struct dtss_time now, struct node_r
 static void add_check(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_request status = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS });
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	char url[DTSS_CELL_URL_MAX + 1];
 
-	if (r->call != NULL)
+	if (r->cell.call != NULL)
 		cell_forget(n, r);
 	if (strchr(request->url, ',') == NULL && !(request->flags & DTSS_CELL_FORCE)) {
 		add_join(n, now, r);
@@ -429,7 +429,7 @@ static void add_check(struct dtss_node *n, struct dtss_time now, struct node_req
 
 void map_add(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	const struct cell_map *map = cell_map(n);
 
 	if (request->url == NULL || request->url[0] == '\0')

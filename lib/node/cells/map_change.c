@@ -7,7 +7,8 @@
 static int change_is_running(const struct dtss_node *n)
 {
 	for (const struct cell_call *call = n->calls->wholes; call != NULL; call = call->next) {
-		const struct map_change *c = call->whole->answer.type == DTSS_REQUEST_CELLS ? call->whole->route : NULL;
+		const struct map_change *c = call->whole->answer.type == DTSS_REQUEST_CELLS ? call->whole->cell.route :
+											      NULL;
 
 		if (c != NULL && call->whole->queue == NULL && call->whole != n->given)
 			return 1;
@@ -46,11 +47,11 @@ static struct map_change *change_keep(struct keep *k, const struct dtss_cell_req
 /* A recovery allows the removal of a cell that it awaits. For an ADD, the decision follows when the cell is known. */
 static void change_start(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	const uint32_t cell = (uint32_t)request->cell;
 	struct cell_map map;
 
-	if (r->call != NULL)
+	if (r->cell.call != NULL)
 		cell_forget(n, r);
 	if (request->op == DTSS_CELL_ADD)
 		map_add(n, now, r);
@@ -80,7 +81,7 @@ static void change_run(struct dtss_node *n, struct dtss_time now, struct node_re
 		node_answer(n, r, rc, 0);
 		return;
 	}
-	r->route = c;
+	r->cell.route = c;
 	if (cell_map(n) != NULL && (n->map->is_recovering || cell_map(n)->recovery.base != 0))
 		map_push(n, now, r, change_fetched);
 	else
@@ -94,7 +95,7 @@ void map_change_begin(struct dtss_node *n, struct dtss_time now, struct node_req
 	struct dtss_request onward = map_ask(&same);
 	const struct cell_map *map = cell_map(n);
 
-	onward.cell_flags = r->cell_flags & DTSS_CELLS_PARTIAL;
+	onward.cell_flags = r->cell.flags & DTSS_CELLS_PARTIAL;
 	if (cell_self(n) != 0 && (map == NULL || cell_map_find(map, cell_self(n)) == NULL))
 		map_refuse_outsider(n, r);
 	else if (cell_self(n) != 0)

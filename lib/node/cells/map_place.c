@@ -34,7 +34,7 @@ static struct cell_list place_wanted(const struct map_change *c)
 static void place_ask_status(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct cell_set *cells, cell_all_done *done)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	const struct dtss_request status =
 		map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS, .queue = c->request.queue });
 
@@ -129,7 +129,7 @@ static int place_mark_empty(const struct cell_placement *placement, const struct
 
 static void place_clean(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	struct cell_placement placement;
 	struct cell_map map;
 	int changed = 0;
@@ -183,7 +183,7 @@ uint64_t map_keys_ms(const struct cell_placement *placement, struct dtss_time no
 
 static void place_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	const struct cell_set earlier = place_holders(n, cell_map_placement(cell_map(n), c->request.queue));
 
 	cell_forget(n, r);
@@ -244,7 +244,7 @@ static int place_refuses_failed(struct dtss_node *n, struct node_request *r)
 		map_refuse(
 			n, r, DTSS_E_STATE,
 			"the queue was not changed, because its old and new cells must respond, and cell %u did not: %.300s",
-			(unsigned)part->part->cell, map_problem_of(part));
+			(unsigned)part->cell.part->cell, map_problem_of(part));
 		return 1;
 	}
 	return 0;
@@ -267,7 +267,7 @@ static void place_refuse_history(struct dtss_node *n, struct dtss_time now, stru
 
 static void place_store(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	struct cell_previous *previous = keep_array(&r->keep, CELL_PREVIOUS_MAX + 1, sizeof *previous);
 	struct cell_placement placement = { c->request.queue, 0, place_wanted(c), previous, 0 };
 	int64_t until_ns = now.wall_ns + (int64_t)(c->key_ttl_ms * NS_PER_MS);
@@ -301,7 +301,7 @@ static void place_store(struct dtss_node *n, struct dtss_time now, struct node_r
 /* Returns 1 if that old cell keeps the queue from moving, and r was answered. */
 static int place_refuses_view(struct dtss_node *n, struct node_request *r, const struct dtss_cell_view *view)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
 	if (view->unfinished > 0)
 		map_refuse(
@@ -322,7 +322,7 @@ static int place_refuses_view(struct dtss_node *n, struct node_request *r, const
 
 static void place_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 	const struct cell_list old = cell_map_placement(cell_map(n), c->request.queue)->cells;
 	struct dtss_request set = { .size = sizeof set, .type = DTSS_REQUEST_QUEUE_SET };
 	struct cell_set added = { { 0 } };
@@ -333,7 +333,7 @@ static void place_checked(struct dtss_node *n, struct dtss_time now, struct node
 		const struct dtss_cell_view *view = map_view_of(part);
 
 		if (view == NULL || !cell_list_has(old, view->number)) {
-			cell_set_add(&added, part->part->cell);
+			cell_set_add(&added, part->cell.part->cell);
 			continue;
 		}
 		if (place_refuses_view(n, r, view))
@@ -353,7 +353,7 @@ static void place_checked(struct dtss_node *n, struct dtss_time now, struct node
 /* Sorts the cells of the request. Returns 1 if they are invalid, and r was answered. */
 static int place_refuses_cells(struct dtss_node *n, struct node_request *r, struct cell_set *ret_cells)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	uint8_t *sorted = (uint8_t *)request->cells;
 
 	if (request->queue == NULL || request->queue[0] == '\0' || request->cell_count == 0) {
@@ -386,7 +386,7 @@ static int place_refuses_cells(struct dtss_node *n, struct node_request *r, stru
 
 void map_place_queue(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	struct cell_set cells = { { 0 } };
 	struct cell_list old;
 

@@ -57,11 +57,12 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	      const struct dtss_cell_request *request)
 {
 	struct dtss_cell_report *report = keep_take(&r->keep, sizeof *report);
-	const int is_outsider = r->origin != NULL && cell_map(n) != NULL &&
-				(cell_map_removed(cell_map(n), r->origin->cell) ||
-				 cell_map_rejects(cell_map(n), r->origin->cell, r->origin->identity));
-	const int is_awaited = r->origin != NULL && cell_map(n) != NULL && map_awaits(cell_map(n), r->origin->cell);
-	uint64_t theirs = is_outsider || is_awaited ? r->origin->version : UINT64_MAX;
+	const int is_outsider = r->sender.origin != NULL && cell_map(n) != NULL &&
+				(cell_map_removed(cell_map(n), r->sender.origin->cell) ||
+				 cell_map_rejects(cell_map(n), r->sender.origin->cell, r->sender.origin->identity));
+	const int is_awaited = r->sender.origin != NULL && cell_map(n) != NULL &&
+			       map_awaits(cell_map(n), r->sender.origin->cell);
+	uint64_t theirs = is_outsider || is_awaited ? r->sender.origin->version : UINT64_MAX;
 	const int64_t version = map_accept(n, now, &r->keep, request->copy, request->copy_len, &theirs);
 
 	if (version < 0 || report == NULL) {
@@ -71,11 +72,11 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 	*report =
 		(struct dtss_cell_report){ .size = sizeof *report, .version = (uint64_t)version, .cell = cell_self(n) };
 	if (is_awaited && request->copy_len > 0) /* After a failure, the next report leads to another copy. */
-		(void)map_hear(n, now, &r->keep, r->origin->cell, r->origin->identity);
-	if (r->origin != NULL && !is_outsider && request->url != NULL)
-		map_learn_urls(n, now, &r->keep, r->origin->cell, request->url);
+		(void)map_hear(n, now, &r->keep, r->sender.origin->cell, r->sender.origin->identity);
+	if (r->sender.origin != NULL && !is_outsider && request->url != NULL)
+		map_learn_urls(n, now, &r->keep, r->sender.origin->cell, request->url);
 	if (cell_map(n) != NULL && cell_map(n)->version > theirs) /* The sender was restored or removed. */
-		(void)map_copy_for(n, &r->keep, r->origin != NULL ? r->origin->cell : 0, &report->copy,
+		(void)map_copy_for(n, &r->keep, r->sender.origin != NULL ? r->sender.origin->cell : 0, &report->copy,
 				   &report->copy_len);
 	r->answer.u.cells = report;
 	node_answer(n, r, 0, node_engine_seq(n));
@@ -84,18 +85,18 @@ void map_sync(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 static void push_done(struct dtss_node *n, struct dtss_time now, struct node_request *whole, struct node_request *part)
 {
 	const struct dtss_cell_report *report = part->answer.result == 0 ? part->answer.u.cells : NULL;
-	const struct cell_entry *entry = push_is_ours(n) ? cell_map_find(cell_map(n), part->part->cell) : NULL;
+	const struct cell_entry *entry = push_is_ours(n) ? cell_map_find(cell_map(n), part->cell.part->cell) : NULL;
 	uint64_t theirs;
 
 	(void)whole;
 	if (!push_is_ours(n))
 		return;
-	n->map->confirmed[part->part->cell] = report != NULL ? report->version : 0;
+	n->map->confirmed[part->cell.part->cell] = report != NULL ? report->version : 0;
 	if (report != NULL && entry != NULL &&
 	    (report->copy == NULL || map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0) &&
 	    map_hear(n, now, &part->keep, entry->number, entry->identity) == 0)
 		return;
-	n->map->sent[part->part->cell] = 0;
+	n->map->sent[part->cell.part->cell] = 0;
 	if (n->map->push_ns == DTSS_NEVER)
 		n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
 }
@@ -108,11 +109,11 @@ static void pull_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	(void)whole;
 	if (!push_is_ours(n))
 		return;
-	n->map->sent[part->part->cell] = 0;
+	n->map->sent[part->cell.part->cell] = 0;
 	n->map->push_ns = node_ns_after(now, PUSH_AGAIN_MS);
-	if (report != NULL && report->copy != NULL && report->version != n->map->confirmed[part->part->cell] &&
+	if (report != NULL && report->copy != NULL && report->version != n->map->confirmed[part->cell.part->cell] &&
 	    map_accept(n, now, &part->keep, report->copy, report->copy_len, &theirs) > 0)
-		n->map->confirmed[part->part->cell] = report->version;
+		n->map->confirmed[part->cell.part->cell] = report->version;
 }
 
 /* Returns 1 if it has sent a request. A restored cell 0 only fetches newer versions, because its original may be running. */
@@ -157,13 +158,13 @@ uint64_t cell_map_next_ns(const struct dtss_node *n)
 
 static void push_confirmed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 
 	c->missing = (struct cell_set){ { 0 } };
 	CELL_PARTS_EACH (part, r)
-		if (part->answer.type == DTSS_REQUEST_CELLS && part->part->cell != 0 &&
+		if (part->answer.type == DTSS_REQUEST_CELLS && part->cell.part->cell != 0 &&
 		    (part->answer.result != 0 || part->answer.u.cells->version < c->version))
-			cell_set_add(&c->missing, part->part->cell);
+			cell_set_add(&c->missing, part->cell.part->cell);
 	c->pushed(n, now, r);
 }
 
@@ -171,8 +172,8 @@ static void push_confirmed(struct dtss_node *n, struct dtss_time now, struct nod
 static void push_durable(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_request version = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC });
-	struct map_change *c = r->route;
-	const struct node_request *own = r->call->last;
+	struct map_change *c = r->cell.route;
+	const struct node_request *own = r->cell.call->last;
 
 	if (own->answer.result != 0 || cell_map(n) == NULL) {
 		map_refuse(n, r, own->answer.result != 0 ? own->answer.result : DTSS_E_NOMEM,
@@ -189,22 +190,22 @@ static void push_durable(struct dtss_node *n, struct dtss_time now, struct node_
 void map_push(struct dtss_node *n, struct dtss_time now, struct node_request *r, cell_all_done *pushed)
 {
 	const struct dtss_request version = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_SYNC });
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 
 	c->pushed = pushed;
-	if (c->result == NULL && r->call != NULL)
+	if (c->result == NULL && r->cell.call != NULL)
 		cell_forget(n, r);
 	cell_fan_out(n, now, r, &(struct cell_set){ { 1 } }, &version, CELL_ASK_SYSTEM, push_durable);
 }
 
 int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char *done)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
 	if (cell_set_next(&c->missing, 0) >= DTSS_CELLS_MAX)
 		return 0;
 	cell_result_missing(r, &c->missing);
-	if (done == NULL || (r->cell_flags & DTSS_CELLS_PARTIAL))
+	if (done == NULL || (r->cell.flags & DTSS_CELLS_PARTIAL))
 		return 0;
 	map_refuse(n, r, DTSS_E_UNKNOWN,
 		   "%s, but not yet in %s; cell 0 delivers the change when the connection is back", done,
@@ -217,7 +218,7 @@ int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char 
 /* A new token is shown only once, so its response succeeds even if a cell is missing. */
 static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
 	(void)now;
 	if (map_refuses_missing(n, r,
@@ -234,7 +235,7 @@ static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_
 /* A revoked worker token leaves no trace, so the repetition of its revocation must wait for the cells too. */
 static void token_changed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
-	struct map_change *c = r->route;
+	struct map_change *c = r->cell.route;
 
 	c->result = part;
 	if (part->answer.result == 0 || (part->answer.result == DTSS_E_NOT_FOUND && c->revokes))
@@ -245,9 +246,9 @@ static void token_changed(struct dtss_node *n, struct dtss_time now, struct node
 
 static void token_start(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
-	if (r->call != NULL)
+	if (r->cell.call != NULL)
 		cell_forget(n, r);
 	if (cell_ask(n, now, r, 0, c->waiting, CELL_ASK_LOCAL, token_changed) == NULL)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -270,7 +271,7 @@ int cell_route_token(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	if (map_refuses_restored(n, r))
 		return 1;
-	r->route = c = keep_take(&r->keep, sizeof *c);
+	r->cell.route = c = keep_take(&r->keep, sizeof *c);
 	if (c == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return 1;

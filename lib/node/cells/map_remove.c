@@ -14,7 +14,7 @@
 /* If a cell is missing, cell 0 takes the remaining steps later. */
 static void remove_secret(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
 	if (cell_set_next(&c->missing, 0) < DTSS_CELLS_MAX ||
 	    (!cell_secret_is_changing(cell_map(n)) && c->version == cell_map(n)->version)) {
@@ -27,7 +27,7 @@ static void remove_secret(struct dtss_node *n, struct dtss_time now, struct node
 
 static void remove_told(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 
 	if (part->answer.result != 0)
 		map_refuse(n, r, DTSS_E_STATE,
@@ -40,7 +40,7 @@ static void remove_told(struct dtss_node *n, struct dtss_time now, struct node_r
 /* request.url is the address of the removed cell if that cell was reachable, and request.token is a secret that it has. */
 static void remove_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	struct dtss_cell_request copy = { .op = DTSS_CELL_SYNC };
 	const struct dtss_request sync = map_ask(&copy);
 
@@ -55,7 +55,7 @@ static void remove_pushed(struct dtss_node *n, struct dtss_time now, struct node
 static int remove_refuses_queues(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct cell_map *map)
 {
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	const unsigned cell = (unsigned)request->cell;
 	char span[64] = "";
 
@@ -122,7 +122,7 @@ void map_remove_entry(struct cell_map *map, uint32_t cell)
 static void remove_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
 	const struct dtss_cell_view *view = map_view_of(part);
-	struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	const unsigned cell = (unsigned)request->cell;
 	char object[sizeof "255"], secret[CELL_SECRET_CAP];
 	struct cell_map map;
@@ -164,7 +164,7 @@ static void remove_checked(struct dtss_node *n, struct dtss_time now, struct nod
 void map_remove_cell(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct dtss_request status = map_ask(&(struct dtss_cell_request){ .op = DTSS_CELL_STATUS });
-	const struct dtss_cell_request *request = &((struct map_change *)r->route)->request;
+	const struct dtss_cell_request *request = &((struct map_change *)r->cell.route)->request;
 	const uint64_t cell = request->cell;
 
 	if (request->secret == NULL)

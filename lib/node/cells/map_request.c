@@ -220,7 +220,7 @@ static struct dtss_cell_view *report_begin(struct dtss_node *n, struct node_requ
 
 void map_report(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct map_change *c = r->route;
+	const struct map_change *c = r->cell.route;
 	const char *queue = c->request.op == DTSS_CELL_PLACE ? c->request.queue : NULL;
 	struct dtss_cell_view *views = report_begin(n, r, (uint32_t)c->request.cell);
 
@@ -245,7 +245,7 @@ static void list_done(struct dtss_node *n, struct dtss_time now, struct node_req
 	(void)now;
 	(void)snprintf(restored, sizeof restored, "cell %u " CELL_RESTORED_TEXT, (unsigned)(uint8_t)cell_self(n));
 	CELL_PARTS_EACH (part, r) {
-		const struct cell_entry *entry = cell_map_find(cell_map(n), part->part->cell);
+		const struct cell_entry *entry = cell_map_find(cell_map(n), part->cell.part->cell);
 		struct dtss_cell_view *view = views != NULL && entry != NULL ? &views[entry - cell_map(n)->cells] :
 									       NULL;
 

@@ -62,18 +62,18 @@ const char *cell_peer_problem(const struct dtss_node *n, uint32_t cell)
 
 void cell_peer_withdraw(struct node_request *part)
 {
-	struct cell_peer *peer = part->part->peer;
+	struct cell_peer *peer = part->cell.part->peer;
 	struct node_linked *l = peer->link->linked;
 
 	if (l->unsent == part)
 		l->unsent = part->next;
 	node_queue_remove(part);
-	part->part->peer = NULL;
+	part->cell.part->peer = NULL;
 }
 
 static void peer_fail(struct cell_peer *peer, struct node_request *part, const char *why)
 {
-	const int unknown = part->sent && !part->reads;
+	const int unknown = part->link.sent && !part->cell.reads;
 	const size_t cap = strlen(why) + sizeof "cell 255 is unreachable: ";
 	char *text = keep_take(&part->keep, cap);
 	struct cell_set missing = { { 0 } };
@@ -234,7 +234,7 @@ static uint64_t peer_give_up_ns(const struct cell_peer *peer)
 
 static int peer_may_wait(const struct cell_peer *peer, const struct node_request *part)
 {
-	return (part->part->flags & CELL_ASK_PATIENT) && peer_give_up_ns(peer) != 0;
+	return (part->cell.part->flags & CELL_ASK_PATIENT) && peer_give_up_ns(peer) != 0;
 }
 
 void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part)
@@ -245,8 +245,8 @@ void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_re
 		peer_fail(peer, part, peer_problem(peer));
 		return;
 	}
-	part->part->peer = peer;
-	part->begun = now;
+	part->cell.part->peer = peer;
+	part->link.queued_ns = now.mono_ns;
 	node_linked_push(peer->link, part);
 }
 
@@ -262,7 +262,7 @@ static void peer_down(struct cell_peer *peer, struct dtss_time now)
 	all = now.mono_ns >= peer_give_up_ns(peer);
 	for (part = peer->link->asked.head; (all || broke) && part != NULL; part = next) {
 		next = part->next;
-		if ((all && !peer_may_wait(peer, part)) || (part->sent && !part->part->repeatable))
+		if ((all && !peer_may_wait(peer, part)) || (part->link.sent && !part->cell.part->repeatable))
 			peer_fail(peer, part, peer_problem(peer));
 	}
 }
@@ -274,9 +274,9 @@ static void peer_expire(struct cell_peer *peer, struct dtss_time now)
 
 	peer->expire_ns = node_ns_after(now, PEER_AGAIN_MS);
 	for (part = peer->link->asked.head;
-	     part != NULL && now.mono_ns >= node_ns_after(part->begun, DTSS_LINK_PATIENCE_MS); part = next) {
+	     part != NULL && now.mono_ns >= part->link.queued_ns + DTSS_LINK_PATIENCE_MS * NS_PER_MS; part = next) {
 		next = part->next;
-		if (!(part->part->flags & CELL_ASK_WAIT))
+		if (!(part->cell.part->flags & CELL_ASK_WAIT))
 			peer_fail(peer, part, "no response within 60 s");
 	}
 }

@@ -2,7 +2,7 @@
 #include "node/cells/relay.h"
 #include "node/cells/cells.h"
 
-/* Hands a DTSS_REQUEST_RELAY to the program that serves the node. While it waits, its data is in r->chunk. */
+/* Hands a DTSS_REQUEST_RELAY to the program that serves the node. */
 
 void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		   const struct dtss_request *request)
@@ -10,13 +10,13 @@ void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_reques
 	const uint32_t kind = request->u.relay.kind;
 
 	(void)now;
-	if (kind > RELAY_AWAIT_ANEW || (kind != RELAY_SERVER && (r->guest == NULL || r->principal != NULL)) ||
+	if (kind > RELAY_AWAIT_ANEW || (kind != RELAY_SERVER && (r->sender.guest == NULL || r->principal != NULL)) ||
 	    (request->u.relay.data == NULL && request->u.relay.len > 0)) {
 		node_answer_invalid(n, r, "relay", "kind 0 and a pointer to the data");
 		return;
 	}
-	r->chunk.len = request->u.relay.len;
-	r->chunk.data = keep_bytes(&r->keep, request->u.relay.data, request->u.relay.len);
+	OP_RELAY(r).body.len = request->u.relay.len;
+	OP_RELAY(r).body.data = keep_bytes(&r->keep, request->u.relay.data, request->u.relay.len);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (kind == RELAY_SERVER)
@@ -34,10 +34,10 @@ int dtss_node_relayed(struct dtss_node *node, struct dtss_relayed *ret_request)
 	DTSS_ASSERT(ret_request->size >= sizeof *ret_request);
 	node_queue_remove(r);
 	node_queue_push(&node->calls->relays_taken, r);
-	ret_request->ticket = r->serial = ++node->serial;
+	ret_request->ticket = OP_RELAY(r).ticket = ++node->serial;
 	ret_request->principal = r->principal;
-	ret_request->data = r->chunk.data;
-	ret_request->len = r->chunk.len;
+	ret_request->data = OP_RELAY(r).body.data;
+	ret_request->len = OP_RELAY(r).body.len;
 	return 1;
 }
 
@@ -46,7 +46,7 @@ void dtss_node_relay_answer(struct dtss_node *node, uint64_t ticket, int result,
 {
 	struct node_request *r = node_is_own(node) ? node->calls->relays_taken.tail : NULL;
 
-	while (r != NULL && r->serial != ticket)
+	while (r != NULL && OP_RELAY(r).ticket != ticket)
 		r = r->prev;
 	if (r == NULL)
 		return;

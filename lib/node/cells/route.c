@@ -44,7 +44,7 @@ static int route_task(struct dtss_node *n, struct dtss_time now, struct node_req
 static int route_get(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request)
 {
-	if (!cell_waiters_has(n, r->guest, request->u.task))
+	if (!cell_waiters_has(n, r->sender.guest, request->u.task))
 		return route_task(n, now, r, request);
 	cell_forward(n, now, r, DTSS_TASK_CELL(request->u.task.v), request, CELL_ASK_LOCAL | CELL_ASK_PATIENT);
 	return 1;
@@ -107,11 +107,11 @@ static int route_type(struct dtss_node *n, struct dtss_time now, struct node_req
 /* A restored store may know revoked tokens and an old map, so it may only exchange its copy for the newest. */
 static int route_distrusts(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
-	const uint32_t sender = r->origin->cell;
+	const uint32_t sender = r->sender.origin->cell;
 
 	if (cell_map(n) != NULL && cell_map_removed(cell_map(n), sender) && !cell_is_report(request))
 		return cell_refuse(n, r, DTSS_E_STATE, sender, CELL_REMOVED_TEXT);
-	if (!cell_map_rejects(cell_map(n), sender, r->origin->identity) || cell_is_sync(request))
+	if (!cell_map_rejects(cell_map(n), sender, r->sender.origin->identity) || cell_is_sync(request))
 		return 0;
 	return cell_refuse(n, r, DTSS_E_STATE, sender, CELL_RESTORED_TEXT);
 }
@@ -125,13 +125,14 @@ int node_route(struct dtss_node *n, struct dtss_time now, struct node_request *r
 		node_answer_invalid(n, r, "cursor", "no cursor for this request");
 		return 1;
 	}
-	if (r->origin != NULL && route_distrusts(n, r, request))
+	if (r->sender.origin != NULL && route_distrusts(n, r, request))
 		return 1;
 	if (request->type == DTSS_REQUEST_TOKEN && request->cell_flags & (DTSS_CELLS_HERE | DTSS_CELLS_ONE)) {
 		node_answer_invalid(n, r, "cells", "no selection of a cell, because all cells share their tokens");
 		return 1;
 	}
-	if (request->cell_flags & DTSS_CELLS_HERE || (r->origin != NULL && r->origin->flags & CELL_ASK_LOCAL))
+	if (request->cell_flags & DTSS_CELLS_HERE ||
+	    (r->sender.origin != NULL && r->sender.origin->flags & CELL_ASK_LOCAL))
 		return route_here(n, now, r, request);
 	if (r->actor == NULL)
 		r->actor = keep_string(&r->keep, request->actor);

@@ -123,7 +123,7 @@ void cell_waiters_note(struct dtss_node *n, const struct node_request *r)
 	const struct dtss_task_view *task = r->answer.u.task;
 
 	if (r->answer.result != 0 || DTSS_TASK_CELL(task->id.v) == cell_self(n) ||
-	    dtss_task_state_terminal(task->state) || cell_waiters_has(n, r->guest, task->id))
+	    dtss_task_state_terminal(task->state) || cell_waiters_has(n, r->sender.guest, task->id))
 		return;
 	if (n->calls->waiters == NULL) {
 		n->calls->waiters = n->mem.alloc(n->mem.ctx, sizeof *n->calls->waiters);
@@ -131,16 +131,16 @@ void cell_waiters_note(struct dtss_node *n, const struct node_request *r)
 			*n->calls->waiters = (struct node_waiters){ .poll_ns = DTSS_NEVER, .retry_ns = DTSS_NEVER };
 	}
 	if (n->calls->waiters != NULL)
-		waiters_add(n, n->calls->waiters, r->guest, task->id.v);
+		waiters_add(n, n->calls->waiters, r->sender.guest, task->id.v);
 	else
-		waiters_report_loss(r->guest);
+		waiters_report_loss(r->sender.guest);
 	n->dirty = 1;
 }
 
 /* The events repeat the number that the client has, so that its position in this cell's log stays. */
 static void waiters_respond(struct dtss_node *n, struct node_waiters *w, struct node_request *r)
 {
-	struct dtss_guest *guest = r->guest;
+	struct dtss_guest *guest = r->sender.guest;
 	struct dtss_event *events = keep_array(&r->keep, guest->finished, sizeof *events);
 	size_t count = 0;
 
@@ -148,7 +148,7 @@ static void waiters_respond(struct dtss_node *n, struct node_waiters *w, struct 
 	for (struct waiter *at = w->all; at < w->all + w->count && !r->keep.failed; at++) {
 		if (at->guest != guest || at->state == 0)
 			continue;
-		events[count++] = (struct dtss_event){ .seq = r->watch_after,
+		events[count++] = (struct dtss_event){ .seq = OP_EVENTS(r).after,
 						       .task = at->task,
 						       .wall_ns = (int64_t)(n->awake_ns + n->wall_offset),
 						       .type = DTSS_EVENT_TASK,
@@ -165,13 +165,13 @@ static void waiters_respond(struct dtss_node *n, struct node_waiters *w, struct 
 
 int cell_waiters_tell(struct dtss_node *n, struct node_request *r)
 {
-	if (r->guest->finished == 0 && !(r->guest->news & GUEST_NEWS_LOST))
+	if (r->sender.guest->finished == 0 && !(r->sender.guest->news & GUEST_NEWS_LOST))
 		return 0;
 	node_queue_remove(r);
-	if (r->guest->finished > 0) {
+	if (r->sender.guest->finished > 0) {
 		waiters_respond(n, n->calls->waiters, r);
 	} else {
-		r->guest->news &= (uint8_t)~GUEST_NEWS_LOST;
+		r->sender.guest->news &= (uint8_t)~GUEST_NEWS_LOST;
 		node_answer(n, r, DTSS_E_AGAIN, 0);
 	}
 	return 1;
@@ -224,7 +224,7 @@ static void waiters_request_ended(struct node_waiters *w, struct dtss_time now, 
 	waiters_compact(w);
 	w->ask_ns = 0;
 	if (failed)
-		cell_set_add(&w->failed, part->part->cell);
+		cell_set_add(&w->failed, part->cell.part->cell);
 	if (failed && w->retry_ns == DTSS_NEVER)
 		w->retry_ns = node_ns_after(now, WAITERS_AGAIN_MS);
 }

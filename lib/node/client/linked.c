@@ -143,7 +143,7 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 static int linked_must_stay(const struct dtss_node *n)
 {
 	for (const struct node_request *r = n->asked.head; r != NULL; r = r->next)
-		if (r->sent && r->answer.type == DTSS_REQUEST_SUBMIT)
+		if (r->link.sent && r->answer.type == DTSS_REQUEST_SUBMIT)
 			return 1;
 	return n->agent != NULL;
 }

@@ -71,6 +71,9 @@ void node_linked_close(struct dtss_node *n);
 void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request);
 int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len);
+/* Encodes into r->link.frame, in one pass if the scratch space at room suffices. Returns 0, DTSS_E_TOO_BIG or DTSS_E_NOMEM. */
+int node_linked_encode(struct node_request *r, const struct dtss_request *request, const struct request_origin *origin,
+		       uint8_t *room, size_t cap);
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 /* linked_probe.c */

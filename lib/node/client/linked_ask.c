@@ -77,22 +77,19 @@ static void linked_unreachable(struct dtss_node *n, struct node_request *r, int 
 	node_answer(n, r, result, 0);
 }
 
-/* The free end of the stream serves as scratch, so that most requests are encoded once. DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
-static int linked_encode(struct node_linked *l, struct node_request *r, const struct dtss_request *request)
+int node_linked_encode(struct node_request *r, const struct dtss_request *request, const struct request_origin *origin,
+		       uint8_t *room, size_t cap)
 {
-	size_t cap = 0;
-	uint8_t *room = link_stream_room(&l->out, 1, &cap);
-
-	r->frame_len = request_encode(request, room, cap);
-	if (r->frame_len > DTSS_LINK_FRAME_MAX)
+	r->link.frame_len = request_encode_forwarded(request, origin, room, cap);
+	if (r->link.frame_len > DTSS_LINK_FRAME_MAX)
 		return DTSS_E_TOO_BIG;
-	r->frame = keep_take(&r->keep, r->frame_len);
-	if (r->frame == NULL)
+	r->link.frame = keep_take(&r->keep, r->link.frame_len);
+	if (r->link.frame == NULL)
 		return DTSS_E_NOMEM;
-	if (r->frame_len <= cap)
-		memcpy(r->frame, room, r->frame_len);
+	if (r->link.frame_len <= cap)
+		memcpy(r->link.frame, room, r->link.frame_len);
 	else
-		(void)request_encode(request, r->frame, r->frame_len);
+		(void)request_encode_forwarded(request, origin, r->link.frame, r->link.frame_len);
 	return 0;
 }
 
@@ -103,6 +100,8 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	char key[LINKED_KEY_MAX + 1];
 	struct dtss_problem problem;
 	struct dtss_once once;
+	uint8_t *room;
+	size_t cap = 0;
 	int rc;
 
 	/* its keys say who it is */
@@ -118,13 +117,14 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 		node_answer_problem(n, r, rc, &problem);
 		return;
 	}
-	r->serial = asked.token = ++n->serial;
-	r->begun = now;
+	r->link.token = asked.token = ++n->serial;
+	r->link.queued_ns = now.mono_ns;
 	if (n->linked->release < 5)
 		asked.reserved = 0;
 	n->linked->submitted |= asked.type == DTSS_REQUEST_SUBMIT;
 	linked_once(n->linked, now, &asked, &once, key);
-	rc = linked_encode(n->linked, r, &asked);
+	room = link_stream_room(&n->linked->out, 1, &cap);
+	rc = node_linked_encode(r, &asked, NULL, room, cap);
 	if (rc < 0) {
 		node_answer(n, r, rc, 0);
 		return;
@@ -151,9 +151,9 @@ int node_linked_put(struct dtss_node *n)
 
 	while (l->state == LINKED_HERE && l->unsent != NULL && (l->sent < DTSS_LINK_ASKED_MAX || l->peer) &&
 	       link_stream_len(&l->out) < DTSS_LINK_UNREAD_MAX) {
-		if (link_stream_add(&l->out, l->unsent->frame, l->unsent->frame_len) < 0)
+		if (link_stream_add(&l->out, l->unsent->link.frame, l->unsent->link.frame_len) < 0)
 			break;
-		l->unsent->sent = l->unsent->sent ? 2 : 1;
+		l->unsent->link.sent = l->unsent->link.sent ? 2 : 1;
 		l->unsent = l->unsent->next;
 		l->sent++;
 		count++;
@@ -185,7 +185,7 @@ static int linked_may_have_acted(const struct node_request *r)
 
 	return (a->result == DTSS_E_NOT_LEADER || a->result == DTSS_E_NOSPC || a->result == DTSS_E_NOMEM ||
 		a->result == DTSS_E_IO || is_busy) &&
-	       (r->part != NULL ? !r->reads : request_is(a->type, REQUEST_ONCE));
+	       (r->cell.part != NULL ? !r->cell.reads : request_is(a->type, REQUEST_ONCE));
 }
 
 /* What an answer points to stands in its bytes, which therefore stay with the request. */
@@ -196,28 +196,29 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	const uint8_t *bytes;
 	int rc;
 
-	while (r != n->linked->unsent && r->serial != serial)
+	while (r != n->linked->unsent && r->link.token != serial)
 		r = r->next;
 	if (r == n->linked->unsent)
 		return 0; /* nobody waits for it any more */
 	bytes = keep_bytes(&r->keep, frame, len);
-	rc = bytes == NULL ? DTSS_E_NOMEM : answer_decode(bytes, len, &n->mem, &r->held);
-	if (rc == 0 && r->held->answer.type != r->answer.type)
+	rc = bytes == NULL ? DTSS_E_NOMEM : answer_decode(bytes, len, &n->mem, &r->link.response);
+	if (rc == 0 && r->link.response->answer.type != r->answer.type)
 		rc = DTSS_E_CORRUPT;
-	if (rc == 0 && linked_is_deposed(n->linked, &r->held->answer))
+	if (rc == 0 && linked_is_deposed(n->linked, &r->link.response->answer))
 		rc = DTSS_E_NOT_LEADER;
 	if (rc < 0) { /* the link breaks, and it is asked again */
-		answer_free(r->held, &n->mem);
-		r->held = NULL;
+		answer_free(r->link.response, &n->mem);
+		r->link.response = NULL;
 		r->keep.failed = 0;
 		return rc;
 	}
 	linked_done(n, r);
 	token = r->answer.token;
-	r->answer = r->held->answer;
+	r->answer = r->link.response->answer;
 	r->answer.token = token;
-	r->reason = dtss_reason_code(r->held->reason)[0] != '\0' ? r->held->reason : link_legacy_reason(&r->answer);
-	if (r->sent > 1 && linked_may_have_acted(r))
+	r->reason = dtss_reason_code(r->link.response->reason)[0] != '\0' ? r->link.response->reason :
+									    link_legacy_reason(&r->answer);
+	if (r->link.sent > 1 && linked_may_have_acted(r))
 		r->answer.result = DTSS_E_UNKNOWN;
 	node_answer(n, r, r->answer.result, 0);
 	return 0;
@@ -233,8 +234,9 @@ static void linked_deny(struct dtss_node *n)
 		if (r->answer.type == DTSS_REQUEST_LOG_APPEND || r->waited == NODE_WATCHED)
 			continue;
 		linked_done(n, r);
-		linked_unreachable(
-			n, r, r->sent && request_is(r->answer.type, REQUEST_ONCE) ? DTSS_E_UNKNOWN : DTSS_E_DENIED);
+		linked_unreachable(n, r,
+				   r->link.sent && request_is(r->answer.type, REQUEST_ONCE) ? DTSS_E_UNKNOWN :
+											      DTSS_E_DENIED);
 	}
 }
 
@@ -250,7 +252,7 @@ void node_linked_withdraw(struct dtss_node *n, uint64_t token)
 			linked_done(n, r);
 		else
 			node_queue_remove(r);
-		linked_unreachable(n, r, r->sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER);
+		linked_unreachable(n, r, r->link.sent ? DTSS_E_UNKNOWN : DTSS_E_NOT_LEADER);
 		return;
 	}
 }
@@ -265,14 +267,14 @@ void node_linked_give_up(struct dtss_node *n, struct dtss_time now)
 		return;
 	while (n->linked->replaced && (r = n->asked.head) != NULL) {
 		linked_done(n, r);
-		sent = r->sent && n->error == DTSS_E_IO && request_is(r->answer.type, REQUEST_ONCE);
+		sent = r->link.sent && n->error == DTSS_E_IO && request_is(r->answer.type, REQUEST_ONCE);
 		node_answer(n, r, sent ? DTSS_E_UNKNOWN : n->error, 0);
 	}
 	if (node_linked_denied(n->linked, now, LINKED_DENIED_MS))
 		linked_deny(n);
 	while (n->linked->state != LINKED_HERE && (r = n->asked.head) != NULL &&
-	       now.mono_ns - r->begun.mono_ns >= DTSS_LINK_PATIENCE_MS * NS_PER_MS) {
-		sent = r->sent;
+	       now.mono_ns - r->link.queued_ns >= DTSS_LINK_PATIENCE_MS * NS_PER_MS) {
+		sent = r->link.sent;
 		linked_done(n, r);
 		if (n->linked->error == DTSS_E_DENIED && !sent)
 			linked_unreachable(n, r, DTSS_E_DENIED);

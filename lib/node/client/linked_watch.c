@@ -7,11 +7,11 @@ static void watch_frame(struct dtss_node *n, struct node_request *r)
 {
 	const uint32_t flags = n->wants_events == NODE_WANTS_COMPLETIONS ? LINK_WATCH_OWN : 0;
 
-	r->serial = ++n->serial;
-	r->frame_len = link_watch_encode(r->serial, n->linked->watch_after, flags, NULL, 0);
-	r->frame = keep_take(&r->keep, r->frame_len);
-	if (r->frame != NULL)
-		(void)link_watch_encode(r->serial, n->linked->watch_after, flags, r->frame, r->frame_len);
+	r->link.token = ++n->serial;
+	r->link.frame_len = link_watch_encode(r->link.token, n->linked->watch_after, flags, NULL, 0);
+	r->link.frame = keep_take(&r->keep, r->link.frame_len);
+	if (r->link.frame != NULL)
+		(void)link_watch_encode(r->link.token, n->linked->watch_after, flags, r->link.frame, r->link.frame_len);
 }
 
 /* Without room they are asked for again. What is not kept there any more is not told. */
@@ -55,10 +55,10 @@ void node_linked_watch(struct dtss_node *n, struct dtss_time now)
 		return;
 	}
 	r->waited = NODE_WATCHED;
-	r->deliver = node_linked_events;
-	r->begun = now;
+	r->sender.deliver = node_linked_events;
+	r->link.queued_ns = now.mono_ns;
 	watch_frame(n, r);
-	if (r->frame == NULL) {
+	if (r->link.frame == NULL) {
 		node_request_free(n, r);
 		node_starve(n, now);
 		return;

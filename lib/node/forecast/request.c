@@ -15,7 +15,7 @@ static int forecast_part_done(struct dtss_node *n, struct dtss_time now, struct 
 
 static void node_forecast_free(struct dtss_node *n, struct node_request *r)
 {
-	struct forecast *f = r->forecast;
+	struct forecast *f = OP_FORECAST(r);
 
 	forecast_engine_destroy(f);
 	map_fini(&f->tasks, &n->mem);
@@ -23,7 +23,7 @@ static void node_forecast_free(struct dtss_node *n, struct node_request *r)
 	map_fini(&f->names, &n->mem);
 	n->forecasts->count--;
 	n->forecasts->what_if_count -= r->answer.type == DTSS_REQUEST_WHAT_IF;
-	r->forecast = NULL;
+	OP_FORECAST(r) = NULL;
 	r->cleanup = NULL;
 }
 
@@ -51,7 +51,7 @@ struct forecast *forecast_create(struct dtss_node *n, struct dtss_time now, stru
 		node_answer(n, r, DTSS_E_FULL, 0);
 		return NULL;
 	}
-	f = r->forecast = keep_take(&r->keep, sizeof *f);
+	f = OP_FORECAST(r) = keep_take(&r->keep, sizeof *f);
 	if (f == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return NULL;
@@ -118,7 +118,7 @@ static int forecast_page(struct forecast *f, const struct dtss_answer *page)
 
 static void node_forecast_answered(struct dtss_node *n, struct dtss_time now, struct node_request *part)
 {
-	struct forecast *f = part->whole->forecast;
+	struct forecast *f = OP_FORECAST(part->whole);
 	const int is_page = part->answer.type == DTSS_REQUEST_FIND;
 	int rc = part->answer.result != 0 ? part->answer.result : node_refusal(n, part->answer.type);
 
@@ -186,7 +186,7 @@ static int forecast_slice(struct forecast *f, struct dtss_time now)
 static void forecast_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	struct forecast *f = r->forecast;
+	struct forecast *f = OP_FORECAST(r);
 	int rc = forecast_check(f, now);
 
 	(void)n, (void)done;

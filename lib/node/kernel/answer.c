@@ -14,8 +14,8 @@ void node_answer_ready(struct dtss_node *n, struct node_request *r)
 		return;
 	if (r->whole != NULL)
 		node_queue_push(&n->parts, r);
-	else if (r->deliver != NULL)
-		r->deliver(n, r);
+	else if (r->sender.deliver != NULL)
+		r->sender.deliver(n, r);
 	else if (r->waited == NODE_GIVEN_UP)
 		node_request_free(n, r);
 	else

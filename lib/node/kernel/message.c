@@ -75,8 +75,8 @@ static int node_message_report(struct dtss_node *n, struct dtss_time now, const 
 	if (report->kind != DTSS_REPORT_ENDED ||
 	    outcome_circumstance(report->outcome.err) != DTSS_CIRCUMSTANCE_PROVISIONAL)
 		return message_report_throttled(n, now, *report);
-	while (r != NULL && (r->answer.type != DTSS_REQUEST_LOG_APPEND || r->chunk.stream != DTSS_LOG_RESULT ||
-			     r->chunk.fence != report->fence))
+	while (r != NULL && (r->answer.type != DTSS_REQUEST_LOG_APPEND || OP_LOG(r).chunk.stream != DTSS_LOG_RESULT ||
+			     OP_LOG(r).chunk.fence != report->fence))
 		r = r->next;
 	if (r == NULL || !(n->store_info.reserved & STORE_CHAINS_RESULTS))
 		return DTSS_E_AGAIN;

@@ -354,7 +354,7 @@ int node_store_wait(struct dtss_node *n, struct node_patience *p);
 /* As dtss_node_request(), of one that is known to this version. sender is NULL for this process. */
 int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
 		 const struct node_sender *sender);
-void node_request_from(struct node_request *r, const struct node_sender *sender); /* all but the origin */
+void node_request_from(struct node_request *r, const struct node_sender *sender); /* It does not copy the origin. */
 struct node_request *node_request_new(struct dtss_node *n, uint64_t token, uint32_t type);
 void node_request_free(struct dtss_node *n, struct node_request *r);
 void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r,

@@ -44,7 +44,7 @@ uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedu
 {
 	uint32_t release = old->expect_ms != 0 || old->max_active_runs != 0 ? 5 : old->task_count > 0 ? 3 : 2;
 
-	for (size_t i = 0; r->older_release != 0 && i < plan_task_count(old); i++) {
+	for (size_t i = 0; r->sender.older_release != 0 && i < plan_task_count(old); i++) {
 		struct dtss_task_spec task = old->task[i];
 
 		if (r->principal != NULL) /* The access check has kept the owner. */
@@ -52,7 +52,7 @@ uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedu
 		if (spec_release(&task) > release)
 			release = spec_release(&task);
 	}
-	return r->older_release != 0 && r->older_release < release ? release : 0;
+	return r->sender.older_release != 0 && r->sender.older_release < release ? release : 0;
 }
 
 static void older_strip(const void *release, struct dtss_task_spec *spec, const struct dtss_task_view *task)

@@ -106,7 +106,7 @@ void node_once_end(struct dtss_node *n, struct node_request *r)
 	case DTSS_REQUEST_SCHEDULE:
 		if (r->answer.u.schedules.views == NULL)
 			id.v = r->answer.u.schedules.count;
-		else if (r->fire != NULL)
+		else if (OP_FIRE(r) != NULL)
 			id = r->answer.u.schedules.views->last_task;
 		break;
 	default:

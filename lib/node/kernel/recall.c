@@ -37,8 +37,7 @@ static int recall_stops_tasks(uint32_t type)
 int node_recall_delays(struct dtss_node *n, struct node_request *r)
 {
 	if (!recall_stops_tasks(r->answer.type) || r->answer.result != 0 || r->recall_until_ns != 0 ||
-	    n->sched == NULL || (r->whole != NULL && r->whole->many != NULL) ||
-	    !prefetch_any_stopped(n->sched, n->awake_ns))
+	    n->sched == NULL || r->whole != NULL || !prefetch_any_stopped(n->sched, n->awake_ns))
 		return 0;
 	recall_wait(n, r, n->awake_ns);
 	return 1;

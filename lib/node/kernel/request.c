@@ -26,12 +26,12 @@ void node_request_free(struct dtss_node *n, struct node_request *r)
 	DTSS_ASSERT(r->queue == NULL && n->request_count > 0);
 	if (r->cleanup != NULL)
 		r->cleanup(n, r);
-	if (r->guest != NULL) {
-		DTSS_ASSERT(*r->guest_requests > 0);
-		--*r->guest_requests;
+	if (r->sender.guest != NULL) {
+		DTSS_ASSERT(*r->sender.request_count > 0);
+		--*r->sender.request_count;
 	}
-	if (r->held != NULL)
-		answer_free(r->held, &n->mem);
+	if (r->link.response != NULL)
+		answer_free(r->link.response, &n->mem);
 	keep_fini(&r->keep);
 	n->request_count--;
 	n->mem.release(n->mem.ctx, r, sizeof *r);
@@ -144,11 +144,8 @@ static void request_act(struct dtss_node *n, struct dtss_time now, struct node_r
 
 void node_request_from(struct node_request *r, const struct node_sender *sender)
 {
-	r->guest = sender->guest;
-	r->guest_requests = sender->request_count;
-	r->deliver = sender->deliver;
-	r->older_release = sender->older_release;
-	++*r->guest_requests;
+	r->sender = *sender;
+	++*sender->request_count;
 }
 
 int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_request *request,
@@ -172,9 +169,9 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 		return DTSS_E_NOMEM;
 	if (sender != NULL)
 		node_request_from(r, sender);
-	r->routable = 1;
-	r->cell_flags = request->cell_flags;
-	if (origin != NULL && (r->origin = keep_bytes(&r->keep, origin, sizeof *origin)) == NULL) {
+	r->cell.routable = 1;
+	r->cell.flags = request->cell_flags;
+	if (origin != NULL && (r->sender.origin = keep_bytes(&r->keep, origin, sizeof *origin)) == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return 0;
 	}

@@ -4,6 +4,7 @@
 
 #include <dtss/node.h>
 #include <dtss/warning.h>
+#include "base/check.h"
 #include "codec/record.h"
 #include "node/kernel/keep.h"
 #include "node/kernel/queue.h"
@@ -18,11 +19,11 @@ typedef void node_resume(struct dtss_node *n, struct dtss_time now, struct node_
 			 const struct dtss_store_done *done);
 typedef void node_callback(struct dtss_node *n, struct node_request *r);
 
-/* The client of a link that a request comes from. */
+/* Where a request comes from. It is zero for a request of the program itself. */
 struct node_sender {
-	struct dtss_guest *guest;
-	size_t *request_count; /* The kernel counts the guest's requests here. */
-	node_callback *deliver;
+	struct dtss_guest *guest;            /* the client of a link; NULL: this process */
+	size_t *request_count;               /* The kernel counts the guest's requests here. */
+	node_callback *deliver;              /* takes over the answered request; NULL: it is for the program */
 	const struct request_origin *origin; /* NULL unless another cell has forwarded the request */
 	/* The release of the client, or of the one that the other cell speaks for, if it lacks some task fields; else 0. */
 	uint32_t older_release;
@@ -52,113 +53,152 @@ struct node_warning {
 	struct dtss_warning warning;
 };
 
+/* The state of the one operation that a request executes. Use it only through the OP_ macros below. */
+union request_op {
+	struct {
+		uint64_t map_version; /* of the cell map when the request began to wait */
+		uint64_t conflict;    /* the task that has the key of an outbox row, but other options; or 0 */
+		size_t warn_at;       /* The search for warnings continues with this task. */
+		size_t outcome_at;    /* The outcomes of the keys of all earlier tasks have been read. */
+		uint8_t is_follow_up; /* see REQUEST_FOLLOW_UP */
+		uint8_t must_exist;   /* 1: it was admitted only because all its tasks existed. */
+	} submit;
+	struct {
+		int32_t priority;
+		uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
+	} control;
+	struct {
+		struct node_removal *removal; /* NULL until the task has been found */
+		struct node_expiry *expiry;   /* NULL if a user has requested the removal */
+	} remove;
+	struct {
+		struct node_list *scan;
+		struct node_list_ids *ids; /* replaces scan if the query names its tasks */
+	} list;
+	struct {
+		uint64_t after; /* the last event that the client has */
+		uint32_t limit;
+		int describe;
+		struct node_event_filter *filter;
+		struct dtss_event_info *infos; /* of the response, with describe */
+	} events;
+	struct {
+		struct dtss_log_chunk chunk;
+		struct node_steps *steps; /* NULL unless it searches the attempts for step results */
+		uint64_t deadline_ns;     /* of the wait in node_guest_await() */
+		uint32_t attempt;
+		int takes_large; /* 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
+	} log;
+	struct {
+		struct node_bytes body;
+		uint64_t ticket;   /* The program's response quotes it. */
+		uint64_t examined; /* RELAY_AWAIT: the last event that was compared with its tasks */
+	} relay;
+	struct node_many *many;
+	struct node_queues *queues;
+	struct node_fire *fire; /* NULL unless it fires a schedule for a past time */
+	struct forecast *forecast;
+};
+
+/* Each macro is an lvalue for the state of r's operation, which starts as zero. It asserts that r has one of the types. */
+#define OP_TYPE(name) (UINT64_C(1) << DTSS_REQUEST_##name)
+#define OP_STATE(r, member, types) (*(DTSS_ASSERT((types) >> (r)->answer.type & 1), &(r)->op.member))
+#define OP_SUBMIT(r) OP_STATE(r, submit, OP_TYPE(SUBMIT))
+#define OP_CONTROL(r) OP_STATE(r, control, OP_TYPE(CANCEL) | OP_TYPE(HOLD) | OP_TYPE(PRIORITY))
+#define OP_REMOVE(r) OP_STATE(r, remove, OP_TYPE(REMOVE))
+#define OP_LIST(r) OP_STATE(r, list, OP_TYPE(LIST) | OP_TYPE(FIND))
+#define OP_EVENTS(r) OP_STATE(r, events, OP_TYPE(EVENTS))
+#define OP_LOG(r) OP_STATE(r, log, OP_TYPE(LOG_APPEND) | OP_TYPE(LOG_READ))
+#define OP_RELAY(r) OP_STATE(r, relay, OP_TYPE(RELAY))
+#define OP_MANY(r) OP_STATE(r, many, OP_TYPE(MANY))
+#define OP_QUEUES(r) OP_STATE(r, queues, OP_TYPE(QUEUES))
+#define OP_FIRE(r) OP_STATE(r, fire, OP_TYPE(SCHEDULE))
+#define OP_FORECAST(r) OP_STATE(r, forecast, OP_TYPE(ETA) | OP_TYPE(WHAT_IF))
+
 struct node_request {
 	struct node_request *prev;
 	struct node_request *next;
 	struct node_queue *queue;
-	uint64_t serial;        /* of what it asked the store */
-	uint64_t seq;           /* what the answer rests on */
-	node_resume *resume;    /* NULL: the response is complete */
-	node_callback *deliver; /* takes over the answered request; NULL: it is for the program */
-	node_callback *cleanup; /* before it is freed; may be NULL */
+	struct keep keep;           /* At this offset, its first bytes are aligned and none are wasted. */
+	uint64_t serial;            /* of what it asked the store */
+	uint64_t seq;               /* what the answer rests on */
+	node_resume *resume;        /* NULL: the response is complete */
+	node_callback *cleanup;     /* before it is freed; may be NULL */
+	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
 	/* Takes over an answered part. Returns 1 if that has used up the step. */
 	int (*part_done)(struct dtss_node *n, struct dtss_time now, struct node_request *part);
-	uint32_t waited; /* enum node_waited: not to be handed out */
-	dtss_task_id task;
+	uint32_t waited;          /* enum node_waited: not to be handed out */
+	uint64_t recall_until_ns; /* 0 unless it has waited for prefetched tasks; see recall.h */
+	struct node_sender sender;
 	const char *actor;                      /* of one that goes on later */
-	const struct dtss_once *once;           /* NULL: each time anew */
+	const struct dtss_workflow *workflow;   /* a copy of the one in struct dtss_request */
 	const struct dtss_principal *principal; /* NULL: no restriction */
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
-	struct node_event_filter *filter;       /* EVENTS: ops/events/filter.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
+	const struct dtss_once *once;           /* NULL: each time anew */
+	struct dtss_time begun;                 /* when the engine was asked for once */
 	int refusal;                            /* The error that a duplicate of it has got, or 0; see once.c. */
 	uint32_t reason;                        /* of answer.problem; 0: the general one of the error */
 	struct node_warning *warnings;          /* of the response; see warn.h */
-	struct dtss_time begun;                 /* when the engine was asked for once */
-	struct keep keep;
 	struct dtss_answer answer;
 	char field[64]; /* behind answer.problem */
 	char expected[192];
-	/* SUBMIT and RETRY with dependencies: a copy, to fill in what became of them */
-	struct dtss_task_spec *specs;
-	size_t spec_count;
-	size_t spec_at; /* the one that is looked up */
-	size_t after_at;
-	const struct node_blame *blames; /* of those that were looked up */
-	uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
-	uint64_t retried;                /* how many retries there were when the store was asked */
-	uint8_t is_follow_up;            /* SUBMIT: see REQUEST_FOLLOW_UP */
+	dtss_task_id task;         /* that it acts on, or looks up */
+	struct record_links links; /* of that task */
+	uint64_t retried;          /* how many retries there were when the store was asked */
+	union request_op op;
+	/* Each of these structures belongs to a layer that serves several operations. */
+	struct {                              /* The dependency lookup of SUBMIT and RETRY: ops/deps/after.c */
+		struct dtss_task_spec *specs; /* a copy, to fill in the outcomes of the dependencies */
+		size_t count;
+		size_t spec_at, after_at;        /* the dependency that is looked up */
+		const struct node_blame *blames; /* of those that were looked up */
+		uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
+	} deps;
+	struct { /* Workflow runs: ops/run/run.h */
+		struct run_read *read;
+		struct run_list *list;
+		struct rerun *rerun;
+		struct run_stop *stop;
+		struct run_upgrade *upgrade;
+		uint64_t expiry_since; /* change_count when the search for expired records began */
+	} runs;
+	struct {                /* The client of a link, which sends the request to a scheduler or to another cell */
+		uint8_t *frame; /* the encoded request */
+		size_t frame_len;
+		uint64_t token; /* The response quotes it. */
+		uint64_t queued_ns;
+		uint32_t sent;                /* 1: it may have been executed; 2: it was sent again. */
+		struct answer_held *response; /* owns the memory that answer points to */
+	} link;
+	struct {                              /* Routing between cells: cells/call.h */
+		struct cell_call *call;       /* NULL unless it has asked for parts */
+		struct cell_part *part;       /* NULL unless it is such a part */
+		struct cell_result *result;   /* NULL: its response has no optional members */
+		struct node_request *adopted; /* the part whose response is its own; NULL: none */
+		void *route;                  /* the state of its router */
+		uint32_t flags;               /* enum dtss_cell_flag */
+		uint8_t reads;                /* 1: It is a part that changes nothing. */
+		uint8_t routable;             /* 1: It comes from a client or another cell. */
+	} cell;
 	/* RETRY */
-	struct node_bytes record;       /* the TASK of the old one */
-	uint8_t ran;                    /* 1: the old one had all that it waited for */
-	uint8_t known;                  /* 1: it had been retried before */
-	uint8_t must_exist;             /* 1: a submission was admitted only because all its tasks existed */
-	uint8_t follower;               /* 1: nobody asked, but it was skipped because of one that was retried */
-	uint8_t rewired;                /* 1: a dependency has been replaced by its retry */
-	uint8_t lacks_array;            /* 1: the task is an index whose array was removed or replaced */
-	uint8_t exceeds;                /* RETRY_EXCEEDS, or 0 */
-	uint8_t for_finals;             /* 1: finals.c has made it */
-	uint8_t orders;                 /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
-	uint8_t all_indices;            /* 1: an array runs its succeeded indices again too */
-	uint8_t postponed;              /* 1: it has found such a dependency */
-	uint8_t internal;               /* 1: needed.c or retention has made it */
-	struct record_links links;      /* of the task that is the answer, or was asked for */
-	struct node_list *list;         /* LIST, FIND: list.c */
-	struct node_list_ids *list_ids; /* FIND with IDs: list_ids.c */
-	struct node_queues *queues;     /* QUEUES: queue_counts.c */
-	struct node_fire *fire;         /* SCHEDULE, for a past slot: schedule_fire.c */
-	struct node_many *many;         /* MANY: many.c */
-	struct forecast *forecast;      /* ETA, WHAT_IF: forecast/ */
-	struct node_array *array;       /* RETRY of one: array.c */
-	struct node_reopen *reopen;     /* RETRY of an index or a continuation: array_reopen.c */
-	struct node_removal *removal;   /* REMOVE: deps/remove.c */
+	struct node_bytes record;   /* the TASK of the old one */
+	uint8_t ran;                /* 1: the old one had all that it waited for */
+	uint8_t known;              /* 1: it had been retried before */
+	uint8_t follower;           /* 1: nobody asked, but it was skipped because of one that was retried */
+	uint8_t rewired;            /* 1: a dependency has been replaced by its retry */
+	uint8_t lacks_array;        /* 1: the task is an index whose array was removed or replaced */
+	uint8_t exceeds;            /* RETRY_EXCEEDS, or 0 */
+	uint8_t for_finals;         /* 1: finals.c has made it */
+	uint8_t orders;             /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
+	uint8_t all_indices;        /* 1: an array runs its succeeded indices again too */
+	uint8_t postponed;          /* 1: it has found such a dependency */
+	uint8_t is_index;           /* 1: the task, or an earlier try of it, is an index of an array */
+	struct node_array *array;   /* RETRY of one: array.c */
+	struct node_reopen *reopen; /* RETRY of an index or a continuation: array_reopen.c */
 	struct node_followers *followers; /* RETRY, MANY and a rerun: deps/followers.c */
 	dtss_task_id admitted;            /* RETRY: the task whose followers have been admitted, or 0 */
-	/* Runs; see ops/run/run.h. The first two are copies from the request. */
-	const struct dtss_workflow *workflow;
-	const char *mark;
-	struct run_read *run_read;
-	struct run_list *run_list;
-	struct rerun *rerun;
-	struct run_upgrade *run_upgrade;
-	struct node_expiry *expiry; /* REMOVE by retention: see ops/remove/needed.h */
-	uint8_t is_index;           /* likewise, and in a mark: 1 if it is an index of an array */
-	uint8_t passes_run;         /* likewise: 1 if no run keeps it */
-	struct node_request *whole; /* it is a part of that one; NULL: it is nobody's */
-	/* cells/ */
-	const struct request_origin *origin; /* NULL unless another cell has forwarded it: codec/forward.h */
-	struct cell_call *call;              /* NULL unless it has asked for parts */
-	struct cell_part *part;              /* NULL unless it is such a part */
-	struct cell_result *result;          /* NULL: its response has no optional members */
-	struct node_request *adopted;        /* the part whose response is its own; NULL: none */
-	void *route;                         /* the state of its router */
-	uint64_t map_version;                /* see cell_submit_will_wait() */
-	uint32_t cell_flags;                 /* enum dtss_cell_flag */
-	uint32_t reads;                      /* 1: It is a part that changes nothing. */
-	uint32_t routable;                   /* 1: It comes from a client or another cell. */
-	/* CANCEL, HOLD and PRIORITY */
-	uint64_t recall_until_ns; /* 0 unless it has waited for prefetched tasks; see recall.h */
-	int32_t priority;
-	uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
-	/* EVENTS */
-	uint64_t watch_after;
-	uint32_t watch_limit;
-	int describe;
-	const struct dtss_event_info *infos; /* of the response, with describe */
-	/* LOG_READ */
-	struct dtss_log_chunk chunk;
-	struct node_steps *steps; /* NULL: it looks for none */
-	uint32_t attempt;
-	uint32_t sent;            /* over a link: 1: it may have been done; 2: it was sent again */
-	uint8_t *frame;           /* over a link: as it is asked */
-	size_t frame_len;         /* likewise */
-	struct answer_held *held; /* likewise: what the answer points to */
-	struct dtss_guest *guest; /* who asks over a link; NULL: this process */
-	size_t *guest_requests;   /* as in struct node_sender */
-	uint32_t older_release;   /* likewise; the parts of a routed request inherit it */
-	int takes_large;          /* LOG_READ: 1: the client has room for a result of DTSS_RESULT_LEN_MAX bytes. */
-	/* RUNS, to stop a backfill: ops/rerun/request.c */
-	struct run_stop *run_stop;
+	const char *mark;                 /* a copy of the one in struct dtss_request */
 };
 
 #endif

@@ -72,17 +72,17 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	size_t size = ret_links->size;
 	int rc;
 
-	if (r->adopted != NULL)
-		return node_answer_links(n, r->adopted, i, ret_links);
-	if (r->call != NULL) {
+	if (r->cell.adopted != NULL)
+		return node_answer_links(n, r->cell.adopted, i, ret_links);
+	if (r->cell.call != NULL) {
 		struct answer_held merged = { .answer = r->answer };
 
-		merged.links = r->result != NULL ? r->result->links : NULL;
-		merged.link_count = r->result != NULL ? r->result->link_count : 0;
+		merged.links = r->cell.result != NULL ? r->cell.result->links : NULL;
+		merged.link_count = r->cell.result != NULL ? r->cell.result->link_count : 0;
 		return answer_task_links(&merged, i, ret_links);
 	}
-	if (r->held != NULL)
-		return answer_task_links(r->held, i, ret_links);
+	if (r->link.response != NULL)
+		return answer_task_links(r->link.response, i, ret_links);
 	rc = answer_links(n, r, i, &found);
 	if (rc < 0)
 		return rc;
@@ -130,11 +130,11 @@ uint32_t dtss_node_answer_reason(struct dtss_node *node, const struct dtss_answe
 
 struct dtss_answer_cells node_answer_cells(const struct node_request *r)
 {
-	if (r->result != NULL)
-		return r->result->cells;
-	if (r->adopted != NULL)
-		return node_answer_cells(r->adopted);
-	return r->held != NULL ? r->held->cells : (struct dtss_answer_cells){ 0 };
+	if (r->cell.result != NULL)
+		return r->cell.result->cells;
+	if (r->cell.adopted != NULL)
+		return node_answer_cells(r->cell.adopted);
+	return r->link.response != NULL ? r->link.response->cells : (struct dtss_answer_cells){ 0 };
 }
 
 void dtss_node_answer_cells(struct dtss_node *node, struct dtss_answer_cells *ret_cells)
@@ -152,13 +152,13 @@ const struct dtss_event_info *node_answer_infos(const struct node_request *r)
 {
 	if (r->answer.type != DTSS_REQUEST_EVENTS || r->answer.result != 0)
 		return NULL;
-	if (r->result != NULL && r->result->infos != NULL)
-		return r->result->infos;
-	if (r->adopted != NULL)
-		return node_answer_infos(r->adopted);
-	if (r->held != NULL)
-		return r->held->infos;
-	return r->infos;
+	if (r->cell.result != NULL && r->cell.result->infos != NULL)
+		return r->cell.result->infos;
+	if (r->cell.adopted != NULL)
+		return node_answer_infos(r->cell.adopted);
+	if (r->link.response != NULL)
+		return r->link.response->infos;
+	return OP_EVENTS(r).infos;
 }
 
 const struct dtss_event_info *dtss_node_answer_event(struct dtss_node *node, size_t i)

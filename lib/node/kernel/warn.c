@@ -50,12 +50,13 @@ static const struct dtss_warning *node_answer_warning(const struct node_request 
 {
 	const struct node_warning *w;
 
-	for (; r->adopted != NULL; r = r->adopted)
+	for (; r->cell.adopted != NULL; r = r->cell.adopted)
 		for (w = r->answer.result >= 0 ? r->warnings : NULL; w != NULL; w = w->next)
 			if (i-- == 0)
 				return &w->warning;
-	if (r->held != NULL && i < r->held->warning_count && r->held->warnings[i].subject == DTSS_SUBJECT_SUBMISSION)
-		return &r->held->warnings[i];
+	if (r->link.response != NULL && i < r->link.response->warning_count &&
+	    r->link.response->warnings[i].subject == DTSS_SUBJECT_SUBMISSION)
+		return &r->link.response->warnings[i];
 	for (w = r->answer.result >= 0 ? r->warnings : NULL; w != NULL && i > 0; i--)
 		w = w->next;
 	return w != NULL ? &w->warning : NULL;

@@ -239,7 +239,7 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 	held.link_count = count;
 	held.cells = node_answer_cells(r);
 	held.infos = node_answer_infos(r);
-	held.has_zone = r->origin != NULL && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.result == 0 &&
+	held.has_zone = r->sender.origin != NULL && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.result == 0 &&
 			r->answer.u.schedules.views != NULL && r->answer.u.schedules.count > 0 &&
 			r->answer.u.schedules.views->schedule->zone_len > 0;
 	if ((links == NULL && count > 0) || node_warnings_for_link(r, &r->keep, &held) != 0)
@@ -262,7 +262,7 @@ void node_guest_denied(const struct dtss_guest *guest, const struct dtss_problem
 
 static void guest_deliver(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_guest *guest = r->guest;
+	struct dtss_guest *guest = r->sender.guest;
 
 	if (r->answer.result == DTSS_E_DENIED && !guest->peer) /* The entry cell reports a denial. */
 		node_guest_denied(guest, &r->answer.problem);

@@ -98,11 +98,11 @@ static void subscriptions_match(struct dtss_node *n, uint64_t after, uint64_t ta
 void node_guest_subscribe(struct dtss_node *n, const struct node_request *r)
 {
 	const uint64_t task = r->answer.u.task->id.v;
-	struct dtss_guest *guest = r->guest;
+	struct dtss_guest *guest = r->sender.guest;
 	struct node_guests *g = n->guests;
 	struct subscription *s;
 
-	if (r->adopted != NULL || dtss_task_state_terminal(r->answer.u.task->state) ||
+	if (r->cell.adopted != NULL || dtss_task_state_terminal(r->answer.u.task->state) ||
 	    subscription_find(&guest->subscriptions, task) != NULL)
 		return;
 	if (guest->subscriptions.count + guest->completion_count == DTSS_EVENTS_MAX ||
@@ -141,15 +141,15 @@ void node_guests_match(struct dtss_node *n)
 
 void node_guest_complete(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_event *events = keep_array(&r->keep, r->guest->completion_count, sizeof *events);
+	struct dtss_event *events = keep_array(&r->keep, r->sender.guest->completion_count, sizeof *events);
 
 	r->answer.u.events.events = events;
-	r->answer.u.events.actors = keep_array(&r->keep, r->guest->completion_count, sizeof(const char *));
+	r->answer.u.events.actors = keep_array(&r->keep, r->sender.guest->completion_count, sizeof(const char *));
 	r->answer.u.events.last = n->stored;
-	for (const struct subscription *s = r->guest->completions; s != NULL && !r->keep.failed; s = s->next)
+	for (const struct subscription *s = r->sender.guest->completions; s != NULL && !r->keep.failed; s = s->next)
 		events[r->answer.u.events.count++] = (struct dtss_event){
 			.seq = n->guests->settled_seq, .task = s->task, .type = DTSS_EVENT_TASK, .to = s->state
 		};
-	completions_free(n, r->guest); /* After DTSS_E_NOMEM, the client reads its tasks again. */
+	completions_free(n, r->sender.guest); /* After DTSS_E_NOMEM, the client reads its tasks again. */
 	node_answer(n, r, 0, 0);
 }

@@ -49,7 +49,7 @@ int node_guest_watch(struct dtss_guest *guest, const uint8_t *frame, size_t len)
 		node_answer(n, r, 0, 0);
 		return 0;
 	}
-	r->watch_after = after;
+	OP_EVENTS(r).after = after;
 	node_queue_push(&n->guests->watchers, r);
 	return 0;
 }
@@ -59,9 +59,9 @@ static int guest_recent(struct dtss_node *n, struct node_request *r)
 {
 	size_t first = 0;
 
-	if (n->event_count == 0 || n->events[0].seq > r->watch_after + 1)
+	if (n->event_count == 0 || n->events[0].seq > OP_EVENTS(r).after + 1)
 		return 0;
-	while (first < n->event_count && n->events[first].seq <= r->watch_after)
+	while (first < n->event_count && n->events[first].seq <= OP_EVENTS(r).after)
 		first++;
 	if (first == n->event_count || n->event_count - first > DTSS_EVENTS_MAX)
 		return 0;
@@ -75,7 +75,7 @@ static int guest_recent(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
-/* The request waits among the watchers, with its deadline in watch_after. One that needs an access check is not held. */
+/* The request waits among the watchers. One that needs an access check is not held. */
 int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struct dtss_request *request)
 {
 	const struct dtss_log_chunk *chunk = &request->u.log_read.chunk;
@@ -93,11 +93,11 @@ int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struc
 	if (r == NULL)
 		return 0;
 	r->task = view.id;
-	r->attempt = RESULT_OF_SUCCESS;
-	r->chunk = *chunk;
-	r->chunk.fence = view.attempts[view.attempt_count - 1].fence;
+	OP_LOG(r).attempt = RESULT_OF_SUCCESS;
+	OP_LOG(r).chunk = *chunk;
+	OP_LOG(r).chunk.fence = view.attempts[view.attempt_count - 1].fence;
 	r->answer.u.log.offset = (uint64_t)view.created_ns;
-	r->watch_after = node_ns_after(now, GUEST_AWAIT_MS);
+	OP_LOG(r).deadline_ns = node_ns_after(now, GUEST_AWAIT_MS);
 	node_result_begin_read(r);
 	node_queue_push(&n->guests->watchers, r);
 	return 1;
@@ -106,30 +106,31 @@ int node_guest_await(struct dtss_guest *guest, struct dtss_time now, const struc
 /* Returns 1 if the wait is over. An event is durable, and spares the store a lookup of the task. */
 static int guest_awaited(struct dtss_node *n, struct node_request *r)
 {
-	const int is_live = n->sched != NULL && dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
+	const int is_live = n->sched != NULL && dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
 	const struct dtss_event *end = NULL;
 
 	for (size_t i = 0; !is_live && i < n->event_count; i++)
 		if (n->events[i].type == DTSS_EVENT_TASK && n->events[i].task == r->task.v &&
 		    dtss_task_state_terminal(n->events[i].to))
 			end = &n->events[i];
-	if (end == NULL && n->awake_ns < r->watch_after)
+	if (end == NULL && n->awake_ns < OP_LOG(r).deadline_ns)
 		return 0;
 	node_queue_remove(r);
-	if (end == NULL || end->to != DTSS_TASK_SUCCEEDED || end->fence != r->chunk.fence) {
+	if (end == NULL || end->to != DTSS_TASK_SUCCEEDED || end->fence != OP_LOG(r).chunk.fence) {
 		node_answer(n, r, 0, 0);
 		return 1;
 	}
 	r->answer.u.log.attempt = end->attempt;
 	r->answer.u.log.ended = 1;
-	node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, 0);
+	node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, 0);
 	return 1;
 }
 
 /* Returns 1 if it has responded to the watch. */
 static int guest_tell_filtered(struct dtss_node *n, struct node_request *r)
 {
-	const int is_lost = r->guest->filter == GUEST_FILTER_LOST, has_news = is_lost || r->guest->completions != NULL;
+	const int is_lost = r->sender.guest->filter == GUEST_FILTER_LOST,
+		  has_news = is_lost || r->sender.guest->completions != NULL;
 
 	node_queue_remove(r);
 	if (is_lost)
@@ -137,7 +138,7 @@ static int guest_tell_filtered(struct dtss_node *n, struct node_request *r)
 	else if (has_news)
 		node_guest_complete(n, r);
 	else
-		node_queue_push(&r->guest->idle_watches, r);
+		node_queue_push(&r->sender.guest->idle_watches, r);
 	return has_news;
 }
 
@@ -158,19 +159,19 @@ int node_guests_tell(struct dtss_node *n)
 			count++;
 			continue;
 		}
-		if (r->guest->filter == GUEST_FILTER_ON || r->guest->filter == GUEST_FILTER_LOST) {
+		if (r->sender.guest->filter == GUEST_FILTER_ON || r->sender.guest->filter == GUEST_FILTER_LOST) {
 			count += guest_tell_filtered(n, r);
 			continue;
 		}
-		if (n->stored <= r->watch_after && !r->guest->closed)
+		if (n->stored <= OP_EVENTS(r).after && !r->sender.guest->closed)
 			continue;
 		node_queue_remove(r);
 		count++;
-		if (r->guest->closed || guest_recent(n, r)) {
+		if (r->sender.guest->closed || guest_recent(n, r)) {
 			node_events_answer(n, r);
 			continue;
 		}
-		node_events_read(n, r, r->watch_after, 0);
+		node_events_read(n, r, OP_EVENTS(r).after, 0);
 	}
 	return (cells != NULL && cells->await_round(n)) || count > 0;
 }

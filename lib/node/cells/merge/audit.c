@@ -11,7 +11,7 @@ static const struct dtss_audit_entry *merge_entry(struct merge_item item)
 static struct node_request *merge_audit_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 					    uint32_t cell, size_t limit)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct dtss_audit_query query = *(const struct dtss_audit_query *)m->state;
 	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_AUDIT, .u.audit = &query };
 
@@ -45,7 +45,7 @@ static size_t merge_audit_gaps(const struct merge *m, struct dtss_audit_gap *gap
 
 static void merge_audit_respond(struct dtss_node *n, struct node_request *r, uint64_t next)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct dtss_audit_page *page = keep_take(&r->keep, sizeof *page);
 	struct dtss_audit_entry *entries = keep_array(&r->keep, m->item_count, sizeof *entries);
 	struct dtss_audit_gap *gaps = keep_array(&r->keep, DTSS_AUDIT_LOG_END, sizeof *gaps);
@@ -65,7 +65,7 @@ static void merge_audit_respond(struct dtss_node *n, struct node_request *r, uin
 static void merge_audit_by_id(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	(void)now;
-	merge_audit_respond(n, r, merge_sequence_next(r->route));
+	merge_audit_respond(n, r, merge_sequence_next(r->cell.route));
 }
 
 static int merge_audit_compare(const struct merge *m, struct merge_item a, struct merge_item b)
@@ -76,7 +76,7 @@ static int merge_audit_compare(const struct merge *m, struct merge_item a, struc
 
 static void merge_audit_by_time(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	(void)now;
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))

@@ -11,7 +11,7 @@ static const struct dtss_group *merge_group(struct merge_item item)
 
 static void merge_groups_respond(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct dtss_group *groups = keep_array(&r->keep, m->item_count, sizeof *groups);
 
 	(void)now;
@@ -29,7 +29,7 @@ static void merge_groups_respond(struct dtss_node *n, struct dtss_time now, stru
 static struct node_request *merge_groups_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 					     uint32_t cell, size_t limit)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const struct dtss_request request = { .size = sizeof request,
 					      .type = DTSS_REQUEST_GROUPS,
 					      .u.groups = { m->state, limit } };
@@ -40,7 +40,7 @@ static struct node_request *merge_groups_ask(struct dtss_node *n, struct dtss_ti
 
 static void merge_groups_located(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	if (merge_collect(n, r, DTSS_E_NOT_FOUND))
 		return;
@@ -68,7 +68,7 @@ static void merge_groups_located(struct dtss_node *n, struct dtss_time now, stru
 static struct node_request *merge_recent_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 					     uint32_t cell, size_t limit)
 {
-	const uint64_t wanted = ((const struct merge *)r->route)->positions.at[cell] + limit;
+	const uint64_t wanted = ((const struct merge *)r->cell.route)->positions.at[cell] + limit;
 	const struct dtss_request request = { .size = sizeof request,
 					      .type = DTSS_REQUEST_RECENT_GROUPS,
 					      .u.groups.limit = wanted < DTSS_LIST_MAX ? (size_t)wanted :
@@ -96,7 +96,7 @@ static int merge_recent_compare(const struct merge *m, struct merge_item a, stru
 
 static void merge_recent_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))
 		return;

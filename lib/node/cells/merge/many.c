@@ -20,7 +20,7 @@ struct merge_bulk {
 
 static void merge_bulk_end(struct dtss_node *n, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct merge_bulk *b = m->state;
 
 	b->done.more = b->cell < DTSS_CELLS_MAX;
@@ -51,7 +51,7 @@ static cell_done merge_bulk_answered;
 static struct node_request *merge_bulk_send(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 					    uint32_t cell, uint64_t after, uint32_t flags, cell_done *done)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	const struct merge_bulk *b = m->state;
 	struct dtss_task_query query = m->query;
 	struct dtss_many many = b->many;
@@ -70,7 +70,7 @@ static struct node_request *merge_bulk_send(struct dtss_node *n, struct dtss_tim
 
 static void merge_bulk_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t flags)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	const struct merge_bulk *b = m->state;
 
 	if (merge_bulk_send(n, now, r, b->cell, m->query.after, flags, merge_bulk_answered) == NULL)
@@ -80,7 +80,7 @@ static void merge_bulk_ask(struct dtss_node *n, struct dtss_time now, struct nod
 /* S70: the later cells raise or renew their barriers, with an empty page. Their responses do not matter. */
 static void merge_bulk_bar(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	const struct merge_bulk *b = m->state;
 
 	if ((b->many.verb != DTSS_REQUEST_CANCEL && b->many.verb != DTSS_REQUEST_HOLD) ||
@@ -93,7 +93,7 @@ static void merge_bulk_bar(struct dtss_node *n, struct dtss_time now, struct nod
 
 static void merge_bulk_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const struct merge_bulk *b = m->state;
 
 	while (cell_set_has(&m->missing, b->cell))
@@ -108,7 +108,7 @@ static void merge_bulk_go_on(struct dtss_node *n, struct dtss_time now, struct n
 static void merge_bulk_answered(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				struct node_request *part)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct merge_bulk *b = m->state;
 	const struct dtss_many_done *done = part->answer.u.many;
 
@@ -129,7 +129,7 @@ static void merge_bulk_answered(struct dtss_node *n, struct dtss_time now, struc
 		   part->answer.token == 0) {
 		b->needed = part;
 		merge_bulk_ask(n, now, r, DTSS_MANY_COUNT); /* The refusal does not say how many tasks are left. */
-	} else if (cell_is_missing(part) && r->cell_flags & DTSS_CELLS_PARTIAL) {
+	} else if (cell_is_missing(part) && r->cell.flags & DTSS_CELLS_PARTIAL) {
 		cell_set_add(&m->missing, b->cell);
 		merge_bulk_go_on(n, now, r);
 	} else if (b->done.done > 0) {
@@ -147,7 +147,7 @@ static void merge_bulk_answered(struct dtss_node *n, struct dtss_time now, struc
 static struct node_request *merge_bound_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 					    uint32_t cell)
 {
-	const struct merge_bulk *b = ((const struct merge *)r->route)->state;
+	const struct merge_bulk *b = ((const struct merge *)r->cell.route)->state;
 	const dtss_task_id none = { DTSS_CELL_LAST_ID(cell) };
 	const struct dtss_task_query query = { .size = sizeof query, .ids = &none, .id_count = 1 };
 	const struct dtss_many many = {
@@ -160,7 +160,7 @@ static struct node_request *merge_bound_ask(struct dtss_node *n, struct dtss_tim
 
 static void merge_bounds_known(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct merge_bulk *b = m->state;
 
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))
@@ -181,7 +181,7 @@ static void merge_bounds_known(struct dtss_node *n, struct dtss_time now, struct
 
 static void merge_bounds_find(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	int asked = 0;
 
 	CELL_SET_EACH (cell, &m->cells) {

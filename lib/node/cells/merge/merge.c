@@ -19,14 +19,14 @@ struct merge *merge_begin(struct dtss_node *n, struct node_request *r, size_t li
 	}
 	m->cells = n->cells->members;
 	m->limit = limit;
-	r->route = m;
+	r->cell.route = m;
 	return m;
 }
 
 static struct merge_source merge_source(struct node_request *part)
 {
 	const struct dtss_answer *a = &part->answer;
-	struct merge_source s = { part, a, part->part->cell, 0, 0, 0 };
+	struct merge_source s = { part, a, part->cell.part->cell, 0, 0, 0 };
 
 	if (a->type == DTSS_REQUEST_FIND) {
 		s.count = a->u.list.count;
@@ -54,17 +54,17 @@ static struct merge_source merge_source(struct node_request *part)
 
 int merge_collect(struct dtss_node *n, struct node_request *r, int tolerated)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
-	if (r->call == NULL)
+	if (r->cell.call == NULL)
 		return 0;
-	for (struct node_request *part = m->collected != NULL ? m->collected->part->next : r->call->parts; part != NULL;
-	     part = part->part->next) {
+	for (struct node_request *part = m->collected != NULL ? m->collected->cell.part->next : r->cell.call->parts;
+	     part != NULL; part = part->cell.part->next) {
 		m->collected = part;
 		if (part->answer.result == 0) {
 			m->sources[m->source_count++] = merge_source(part);
 		} else if (cell_is_missing(part)) {
-			cell_set_add(&m->missing, part->part->cell);
+			cell_set_add(&m->missing, part->cell.part->cell);
 			m->absent = m->absent != NULL ? m->absent : part;
 		} else if (part->answer.result != tolerated) {
 			merge_fail(n, r, part);
@@ -76,9 +76,9 @@ int merge_collect(struct dtss_node *n, struct node_request *r, int tolerated)
 
 int merge_refuses(struct dtss_node *n, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
-	if (m->absent == NULL || r->cell_flags & DTSS_CELLS_PARTIAL)
+	if (m->absent == NULL || r->cell.flags & DTSS_CELLS_PARTIAL)
 		return 0;
 	merge_fail(n, r, m->absent);
 	return 1;
@@ -86,7 +86,7 @@ int merge_refuses(struct dtss_node *n, struct node_request *r)
 
 static void merge_name_missing(struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	if (cell_set_next(&m->missing, 0) < DTSS_CELLS_MAX)
 		cell_result_missing(r, &m->missing);
@@ -126,7 +126,7 @@ static void merge_add_stats(struct dtss_stats *sum, const struct dtss_stats *one
 /* Event numbers and epochs cannot be added, so they are those of this cell. */
 static void merge_stats_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct dtss_stats *sum = keep_take(&r->keep, sizeof *sum);
 
 	(void)now;
@@ -148,7 +148,7 @@ static void merge_stats_done(struct dtss_node *n, struct dtss_time now, struct n
 
 static void merge_usage_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct totals sum = { .keep = &r->keep };
 	int rc = 0;
 
@@ -167,12 +167,12 @@ static void merge_usage_done(struct dtss_node *n, struct dtss_time now, struct n
 /* After a move, the old cell forgets the agent. That the agent is online in its new cell is then no error. */
 static void merge_skip_online(const struct node_request *r)
 {
-	struct node_request *parts = r->call != NULL ? r->call->parts : NULL;
+	struct node_request *parts = r->cell.call != NULL ? r->cell.call->parts : NULL;
 	int forgotten = 0;
 
-	for (const struct node_request *part = parts; part != NULL; part = part->part->next)
+	for (const struct node_request *part = parts; part != NULL; part = part->cell.part->next)
 		forgotten |= part->answer.result == 0;
-	for (struct node_request *part = parts; part != NULL && forgotten; part = part->part->next)
+	for (struct node_request *part = parts; part != NULL && forgotten; part = part->cell.part->next)
 		if (part->answer.result == DTSS_E_STATE && strcmp(part->answer.problem.field, "worker") == 0)
 			part->answer.result = DTSS_E_NOT_FOUND;
 }
@@ -180,7 +180,7 @@ static void merge_skip_online(const struct node_request *r)
 /* An agent that has moved is known to two cells, so a missing cell matters even if another one has the name. */
 static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	(void)now;
 	if (r->answer.type == DTSS_REQUEST_FORGET)
@@ -189,7 +189,7 @@ static void merge_worker_done(struct dtss_node *n, struct dtss_time now, struct 
 		return;
 	if (m->source_count == 0) {
 		merge_fail(n, r, m->absent != NULL ? m->absent : m->collected);
-	} else if (m->absent != NULL && !(r->cell_flags & DTSS_CELLS_PARTIAL)) {
+	} else if (m->absent != NULL && !(r->cell.flags & DTSS_CELLS_PARTIAL)) {
 		merge_name_missing(r);
 		node_answer_like(n, r, DTSS_E_UNKNOWN, m->absent); /* It has had an effect. */
 	} else {

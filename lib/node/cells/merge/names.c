@@ -230,7 +230,7 @@ static void merge_name_differences(const struct dtss_node *n, struct node_reques
 
 void merge_names_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	(void)now;
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))

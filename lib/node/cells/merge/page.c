@@ -6,7 +6,7 @@
 /* Returns the number of items that it has made room for, or 0 if there is no memory. */
 static size_t merge_page_room(struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	size_t total = 0;
 
 	for (size_t i = 0; i < m->source_count; i++)
@@ -35,7 +35,7 @@ static uint32_t merge_walk_cell(const struct merge *m)
 
 static void merge_walk_end(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	if (merge_page_room(r) > 0)
 		for (size_t i = 0; i < m->source_count; i++)
@@ -51,7 +51,7 @@ static void merge_walk_answered(struct dtss_node *n, struct dtss_time now, struc
 
 static void merge_walk_on(struct dtss_node *n, struct dtss_time now, struct node_request *r, size_t count)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const uint32_t cell = merge_walk_cell(m);
 
 	if (cell == DTSS_CELLS_MAX) {
@@ -67,7 +67,7 @@ static void merge_walk_on(struct dtss_node *n, struct dtss_time now, struct node
 
 static void merge_walk_answered(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	size_t count = 0, bytes = 0;
 
 	if (merge_collect(n, r, 0))
@@ -77,7 +77,7 @@ static void merge_walk_answered(struct dtss_node *n, struct dtss_time now, struc
 		bytes += m->sources[i].count > 0 ? m->sources[i].part->keep.total : 0;
 		m->more = m->sources[i].more;
 	}
-	if (m->absent != NULL && count > 0 && !(r->cell_flags & DTSS_CELLS_PARTIAL)) {
+	if (m->absent != NULL && count > 0 && !(r->cell.flags & DTSS_CELLS_PARTIAL)) {
 		/* The page ends before the missing cell, so that only a client that wants the next page fails. */
 		m->missing = (struct cell_set){ { 0 } };
 		m->more = 1;
@@ -95,7 +95,7 @@ static void merge_walk_answered(struct dtss_node *n, struct dtss_time now, struc
 void merge_walk(struct dtss_node *n, struct dtss_time now, struct node_request *r, merge_asker *ask,
 		cell_all_done *finish)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	m->ask = ask;
 	m->finish = finish;
@@ -107,7 +107,7 @@ void merge_walk(struct dtss_node *n, struct dtss_time now, struct node_request *
 void merge_ask_all(struct dtss_node *n, struct dtss_time now, struct node_request *r, merge_asker *ask, size_t limit,
 		   cell_all_done *done)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	if (cell_set_next(&m->cells, 0) == DTSS_CELLS_MAX) {
 		done(n, now, r);
@@ -137,7 +137,7 @@ static struct merge_source *merge_first(const struct merge *m, merge_compare *co
 /* The page ends when the page of a cell is used up, because that cell's next element could precede all others. */
 void merge_pick(struct node_request *r, merge_compare *compare)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const size_t total = merge_page_room(r);
 	size_t distinct = 0, bytes = 0;
 	int full = 0;
@@ -164,7 +164,7 @@ void merge_pick(struct node_request *r, merge_compare *compare)
 
 void merge_name_cells(struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct cell_result *result = cell_result(r);
 	uint8_t *cells = keep_take(&r->keep, m->item_count);
 

@@ -54,12 +54,12 @@ static void recent_ask(struct dtss_node *n, struct dtss_time now, struct node_re
 
 static void recent_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	const struct recent *state = m->state;
 
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else if (r->call == NULL || r->call->pending == 0)
+	else if (r->cell.call == NULL || r->cell.call->pending == 0)
 		state->then(n, now, r);
 }
 
@@ -68,10 +68,10 @@ static void recent_probed(struct dtss_node *n, struct dtss_time now, struct node
 	struct recent_probe *probe = (struct recent_probe *)(uintptr_t)part->answer.token;
 	const int is_first = probe->found == 0;
 	const struct dtss_task_view *task;
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	/* Only a search can do without its cell. The other probes concern tasks that the page needs. */
-	if (probe->done != NULL && cell_is_missing(part) && r->cell_flags & DTSS_CELLS_PARTIAL) {
+	if (probe->done != NULL && cell_is_missing(part) && r->cell.flags & DTSS_CELLS_PARTIAL) {
 		cell_set_add(&m->missing, probe->cell);
 		cell_set_remove(&m->cells, probe->cell);
 		recent_go_on(n, now, r);
@@ -112,7 +112,7 @@ static int recent_compare(const struct merge *m, struct merge_item a, struct mer
 /* The page ends where the first cell has stopped searching. That cell's page may be empty. */
 static void recent_merge(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const struct recent *state = m->state;
 	struct merge_item end = { NULL, 0 };
 	uint64_t next = 0;
@@ -162,7 +162,7 @@ static void recent_time_source(struct dtss_node *n, struct dtss_time now, struct
 
 static void recent_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct recent *state = m->state;
 
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))
@@ -178,9 +178,9 @@ static void recent_listed(struct dtss_node *n, struct dtss_time now, struct node
 
 static void recent_list(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	if (r->call != NULL)
+	if (r->cell.call != NULL)
 		cell_forget(n, r);
-	merge_ask_all(n, now, r, merge_tasks_ask, merge_sequence_share(r->route), recent_listed);
+	merge_ask_all(n, now, r, merge_tasks_ask, merge_sequence_share(r->cell.route), recent_listed);
 }
 
 /* ---- where the page begins ---- */
@@ -188,7 +188,7 @@ static void recent_list(struct dtss_node *n, struct dtss_time now, struct node_r
 /* The first probe of a search has found the cell's newest task. */
 static void recent_search(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct recent_probe *p)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const struct recent *state = m->state;
 	const struct spot start = { state->start.ns, m->query.after };
 
@@ -205,7 +205,7 @@ static void recent_search(struct dtss_node *n, struct dtss_time now, struct node
 
 static void recent_seek(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct recent *state = m->state;
 
 	state->then = recent_list;
@@ -222,7 +222,7 @@ static void recent_seek(struct dtss_node *n, struct dtss_time now, struct node_r
 
 void merge_recent(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct recent *state = m->state = keep_take(&r->keep, sizeof *state);
 	const uint64_t after = m->query.after;
 

@@ -46,7 +46,7 @@ static void merge_runs_cut(struct merge *m, struct dtss_run_page *page)
 
 static void merge_runs_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct dtss_run_page page = { .size = sizeof page };
 	const struct dtss_run **runs;
 

@@ -11,7 +11,7 @@
 
 int merge_sequence_seek(struct dtss_node *n, struct node_request *r, uint64_t after, const char *cursor)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	const uint32_t first = after <= DTSS_TASK_ID_MAX ? DTSS_TASK_CELL(after) : DTSS_CELLS_MAX;
 
 	if (cursor != NULL && after != 0) {
@@ -78,7 +78,7 @@ uint64_t merge_sequence_next(const struct merge *m)
 /* A missing cell keeps its position, so each later page either names it again or has its elements. */
 void merge_sequence_cursor(struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 
 	for (const struct merge_source *s = m->sources; s < m->sources + m->source_count; s++) {
 		uint64_t *at = &m->positions.at[s->cell];

@@ -33,7 +33,7 @@ static const struct dtss_task_view *merge_task(struct merge_item item)
 struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t cell,
 				     size_t limit)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	struct dtss_task_query query = m->query;
 	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_FIND, .u.find = &query };
 
@@ -46,7 +46,7 @@ struct node_request *merge_tasks_ask(struct dtss_node *n, struct dtss_time now, 
 
 void merge_tasks_respond(struct dtss_node *n, struct node_request *r, int64_t next_ns, uint64_t next)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 	const struct dtss_task_view **tasks =
 		keep_array(&r->keep, m->item_count, sizeof(const struct dtss_task_view *));
 	struct dtss_task_links *links = keep_array(&r->keep, m->item_count, sizeof *links);
@@ -72,7 +72,7 @@ void merge_tasks_respond(struct dtss_node *n, struct node_request *r, int64_t ne
 static void merge_tasks_by_id(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	(void)now;
-	merge_tasks_respond(n, r, 0, merge_sequence_next(r->route));
+	merge_tasks_respond(n, r, 0, merge_sequence_next(r->cell.route));
 }
 
 /* ---- interleaved ---- */
@@ -91,7 +91,7 @@ static int merge_tasks_compare(const struct merge *m, struct merge_item a, struc
 
 static void merge_tasks_by_submission(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
 	(void)now;
 	if (merge_collect(n, r, 0) || merge_refuses(n, r))
@@ -104,7 +104,7 @@ static void merge_tasks_by_submission(struct dtss_node *n, struct dtss_time now,
 /* The page ends where the first cell has stopped searching. That cell's page may be empty. */
 static void merge_tasks_by_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct merge *m = r->route;
+	struct merge *m = r->cell.route;
 	struct spot end = { 0, 0 };
 
 	(void)now;
@@ -133,16 +133,16 @@ static void merge_tasks_by_finish(struct dtss_node *n, struct dtss_time now, str
 /* An application worker lists the unfinished tasks to learn which tags it needs, and whether any work is left for it. */
 static int merge_is_for_worker(const struct node_request *r, const struct dtss_task_query *q)
 {
-	return r->answer.type == DTSS_REQUEST_LIST && r->guest != NULL && r->guest->incarnation != 0 &&
+	return r->answer.type == DTSS_REQUEST_LIST && r->sender.guest != NULL && r->sender.guest->incarnation != 0 &&
 	       query_unfinished_only(q) && q->queue == NULL && q->name == NULL && q->label_name == NULL;
 }
 
 /* The client libraries promise the newest tasks, and continue after an ID. */
 static int merge_is_recent(const struct node_request *r, const struct dtss_request *request)
 {
-	const struct merge *m = r->route;
+	const struct merge *m = r->cell.route;
 
-	return r->guest != NULL && m->descending && request->cursor == NULL &&
+	return r->sender.guest != NULL && m->descending && request->cursor == NULL &&
 	       (request->cell_flags & ~(uint32_t)DTSS_CELLS_PARTIAL) == 0 && m->query.id_count == 0 &&
 	       cell_set_next(&m->cells, cell_set_next(&m->cells, 0) + 1) < DTSS_CELLS_MAX;
 }

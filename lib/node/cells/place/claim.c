@@ -111,8 +111,8 @@ int place_claims_queue(const struct dtss_node *n, const char *queue)
 static void claim_checked(struct dtss_node *n, struct dtss_time now, struct node_request *whole,
 			  struct node_request *part)
 {
-	const uint32_t cell = part->part->cell;
-	struct key_claim *c = part->route;
+	const uint32_t cell = part->cell.part->cell;
+	struct key_claim *c = part->cell.route;
 	const char *next;
 	const void *data;
 	size_t len;
@@ -147,7 +147,7 @@ static void claim_ask_if_due(struct dtss_node *n, struct dtss_time now, const vo
 	part = cell_ask(n, now, NULL, claim_next(&c, 0), &request, CELL_ASK_LOCAL | CELL_ASK_LOOKUP | CELL_ASK_SYSTEM,
 			claim_checked);
 	if (part != NULL)
-		part->route = keep_bytes(&part->keep, &c, sizeof c);
+		part->cell.route = keep_bytes(&part->keep, &c, sizeof c);
 }
 
 static void claim_sweep(struct dtss_node *n, struct dtss_time now, size_t count)

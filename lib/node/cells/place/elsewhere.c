@@ -6,7 +6,7 @@
 /*
  * Adds a schedule's runs in other cells to a list that an operation reads. The other cells are asked with CELL_ASK_LOOKUP, so
  * they do not look for stale tasks, which could ask this cell again. A request may assess many runs in a row. It therefore reads
- * beyond the times that it needs, and keeps the result in r->route.
+ * beyond the times that it needs, and keeps the result in r->cell.route.
  */
 #define ELSEWHERE_AHEAD_NS (INT64_C(14) * 86400 * 1000000000)
 
@@ -33,7 +33,7 @@ static int elsewhere_is_before(const struct dtss_run *a, const struct dtss_run *
 
 static void elsewhere_insert(struct node_request *r, const struct dtss_run *run)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 	size_t at = l->page.count;
 
 	if (l->visit != NULL) {
@@ -50,7 +50,7 @@ static void elsewhere_insert(struct node_request *r, const struct dtss_run *run)
 static void elsewhere_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct elsewhere *e)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 
 	for (const struct elsewhere_run *at = e->runs; at != NULL && !r->keep.failed; at = at->next)
 		if (at->run.scheduled_ns >= l->query.from_ns && at->run.scheduled_ns < l->query.to_ns)
@@ -75,7 +75,7 @@ static void elsewhere_listed(struct dtss_node *n, struct dtss_time now, struct n
 			     struct node_request *part)
 {
 	const struct dtss_run_page *page = part != NULL && part->answer.result == 0 ? part->answer.u.runs : NULL;
-	struct elsewhere *e = r->route;
+	struct elsewhere *e = r->cell.route;
 	struct dtss_run_request query = e->query;
 	struct elsewhere_run *copy;
 
@@ -86,14 +86,14 @@ static void elsewhere_listed(struct dtss_node *n, struct dtss_time now, struct n
 		copy->next = e->runs;
 		e->runs = copy;
 	}
-	if (page != NULL && page->next != 0 && page->next_ns >= r->run_list->query.from_ns) {
+	if (page != NULL && page->next != 0 && page->next_ns >= r->runs.list->query.from_ns) {
 		query.after_ns = page->next_ns;
 		query.after = page->next;
-		elsewhere_ask(n, now, r, part->part->cell, &query);
+		elsewhere_ask(n, now, r, part->cell.part->cell, &query);
 	} else if (page != NULL && page->next != 0 && page->next_ns >= e->query.from_ns) {
 		e->query.from_ns = page->next_ns + 1;
 	}
-	if (r->call->pending == 0) {
+	if (r->cell.call->pending == 0) {
 		cell_detour_end(n, r);
 		elsewhere_finish(n, now, r, e);
 	}
@@ -101,16 +101,16 @@ static void elsewhere_listed(struct dtss_node *n, struct dtss_time now, struct n
 
 int cell_list_is_partial(const struct node_request *r)
 {
-	const struct elsewhere *e = r->route;
+	const struct elsewhere *e = r->cell.route;
 
 	return e != NULL && e->lacks_cell;
 }
 
 int cell_list_elsewhere(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct dtss_run_request *q = &r->run_list->query;
-	const int reads_ahead = r->run_list->visit != NULL && q->to_ns < INT64_MAX - ELSEWHERE_AHEAD_NS;
-	struct elsewhere *e = r->route;
+	const struct dtss_run_request *q = &r->runs.list->query;
+	const int reads_ahead = r->runs.list->visit != NULL && q->to_ns < INT64_MAX - ELSEWHERE_AHEAD_NS;
+	struct elsewhere *e = r->cell.route;
 	size_t at;
 	const struct node_schedule *one = schedule_find(n, q->schedule, &at);
 
@@ -134,8 +134,8 @@ int cell_list_elsewhere(struct dtss_node *n, struct dtss_time now, struct node_r
 					      .from_ns = reads_ahead ? 0 : q->from_ns,
 					      .to_ns = q->to_ns + reads_ahead * ELSEWHERE_AHEAD_NS,
 					      .limit = DTSS_LIST_MAX };
-	e->next = r->route;
-	r->route = e;
+	e->next = r->cell.route;
+	r->cell.route = e;
 	CELL_SET_EACH (cell, &n->cells->members) {
 		if (cell_peer_problem(n, cell) != NULL)
 			e->lacks_cell = 1;

@@ -280,10 +280,10 @@ struct node_request *place_lookup_read(struct node_request *r, struct place_plan
 
 		if (answer->result != 0 && !needs_failed) {
 			failed = part;
-			needs_failed = cell_set_has(required, part->part->cell);
+			needs_failed = cell_set_has(required, part->cell.part->cell);
 		}
 		for (size_t i = 0; answer->result == 0 && i < answer->u.submit.count && i < plan->count; i++)
-			lookup_note(&plan->tasks[i], part->part->cell, answer->u.submit.ids[i].v);
+			lookup_note(&plan->tasks[i], part->cell.part->cell, answer->u.submit.ids[i].v);
 	}
 	for (size_t i = 0; i < plan->count; i++)
 		if (lookup_lacks_name(plan, i) || (needs_failed && plan->tasks[i].asking != PLACE_NO_STEP &&
@@ -338,8 +338,8 @@ int place_lookup_respond(struct dtss_node *n, struct dtss_time now, struct node_
 		if ((uint64_t)specs[i].not_before_ns > n->cells->version)
 			return 0;
 		if (specs[i].priority != PLACE_NO_STEP &&
-		    cell_map_placement(cell_map(n), specs[i].queue)->version > r->origin->version) {
-			cell_refuse(n, r, DTSS_E_NOT_LEADER, r->origin->cell,
+		    cell_map_placement(cell_map(n), specs[i].queue)->version > r->sender.origin->version) {
+			cell_refuse(n, r, DTSS_E_NOT_LEADER, r->sender.origin->cell,
 				    PLACE_OLD_MAP); /* The new homes would miss its claim. */
 			return 1;
 		}
@@ -350,10 +350,10 @@ int place_lookup_respond(struct dtss_node *n, struct dtss_time now, struct node_
 	for (size_t i = 0; i < count && !r->keep.failed && rc >= 0; i++) {
 		uint32_t rival = PLACE_NOWHERE;
 
-		(void)place_claim_get(n, &specs[i], specs[i].owner, r->origin->cell, &rival);
+		(void)place_claim_get(n, &specs[i], specs[i].owner, r->sender.origin->cell, &rival);
 		ids[i].v = lookup_names(n, &specs[i], specs[i].owner) | (uint64_t)rival << LOOKUP_RIVAL_SHIFT;
 		if (!(ids[i].v & LOOKUP_BIT(PLACE_ITS_KEY)) && lookup_stores_claim(n, &specs[i]))
-			rc = place_claim_put(n, now, &specs[i], r->origin->cell);
+			rc = place_claim_put(n, now, &specs[i], r->sender.origin->cell);
 	}
 	r->audit = NULL;
 	node_answer(n, r, rc < 0 ? rc : 0,

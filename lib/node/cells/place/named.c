@@ -14,20 +14,20 @@
 static void named_responded(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    struct node_request *part)
 {
-	const int is_change = r->answer.type == DTSS_REQUEST_SCHEDULE && r->call->writes;
+	const int is_change = r->answer.type == DTSS_REQUEST_SCHEDULE && r->cell.call->writes;
 	int is_partial = 0;
 
 	(void)now;
 	CELL_PARTS_EACH (other, r) {
-		if (!other->part->finished && is_change && cell_peer_problem(n, other->part->cell) == NULL)
+		if (!other->cell.part->finished && is_change && cell_peer_problem(n, other->cell.part->cell) == NULL)
 			return;
-		is_partial |= !other->part->finished || cell_is_missing(other);
-		if (other->part->finished && other->answer.result != DTSS_E_NOT_FOUND && !cell_is_missing(other) &&
+		is_partial |= !other->cell.part->finished || cell_is_missing(other);
+		if (other->cell.part->finished && other->answer.result != DTSS_E_NOT_FOUND && !cell_is_missing(other) &&
 		    part->answer.result != 0)
 			part = other;
 	}
 	if (part->answer.result == DTSS_E_NOT_FOUND || cell_is_missing(part)) {
-		if (r->call->pending > 0)
+		if (r->cell.call->pending > 0)
 			return;
 		CELL_PARTS_EACH (other, r)
 			if (cell_is_missing(other) && part->answer.result != DTSS_E_UNKNOWN)
@@ -45,7 +45,9 @@ void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *
 {
 	CELL_SET_EACH (cell, &n->cells->members) {
 		if (cell_ask(n, now, r, cell, request, CELL_ASK_LOCAL, named_responded) == NULL) {
-			node_answer(n, r, r->call != NULL && r->call->pending > 0 ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
+			node_answer(n, r,
+				    r->cell.call != NULL && r->cell.call->pending > 0 ? DTSS_E_UNKNOWN : DTSS_E_NOMEM,
+				    0);
 			return;
 		}
 	}

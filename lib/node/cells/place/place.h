@@ -39,7 +39,7 @@ int cell_is_lookup(const struct node_request *r); /* 1: it was sent with CELL_AS
 /* Adds the task's cell to an explanation that is about missing workers. */
 void cell_explain(const struct dtss_node *n, struct node_request *r, struct dtss_explanation *explanation);
 /*
- * Returns 0 if the schedule of r->run_list has been in this cell at all the times of its query. Otherwise it adds the runs in
+ * Returns 0 if the schedule of r->runs.list has been in this cell at all the times of its query. Otherwise it adds the runs in
  * other cells and calls the list's done, now or later, or answers the request with an error.
  */
 int cell_list_elsewhere(struct dtss_node *n, struct dtss_time now, struct node_request *r);

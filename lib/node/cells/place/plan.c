@@ -103,7 +103,7 @@ int place_is_generated_once(const struct node_request *r)
 {
 	const char *rest = place_skip_random(r->once->key, "dtss-", PLACE_KEY_DIGITS);
 
-	return (rest != NULL && *rest == '/') || (r->guest != NULL && r->once->hash == DTSS_REQUEST_SUBMIT);
+	return (rest != NULL && *rest == '/') || (r->sender.guest != NULL && r->once->hash == DTSS_REQUEST_SUBMIT);
 }
 
 /* Python's submit_many() makes up a group only to count its jobs. */

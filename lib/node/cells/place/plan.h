@@ -156,7 +156,7 @@ void place_find(struct dtss_node *n, struct dtss_time now, struct node_request *
 int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const char *what, const char *repeat);
 
 /* --- rerun.c --- */
-/* Routes and answers the rerun that r->route holds. Its runs belong to that schedule, in that range of times. */
+/* Routes and answers the rerun that r->cell.route holds. Its runs belong to that schedule, in that range of times. */
 void place_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *schedule,
 		 int64_t from_ns, int64_t to_ns);
 

@@ -55,7 +55,7 @@ static int replace_ask(struct dtss_node *n, struct dtss_time now, struct node_re
 /* The values that were set for the old run still apply. Only the last run completes the request, so it gets the key. */
 static int replace_fire(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *old)
 {
-	const struct place_rerun *p = r->route;
+	const struct place_rerun *p = r->cell.route;
 	const uint32_t flags = replace_newest(r, p->runs[p->at]) == p->runs[p->at] ? CELL_ASK_LOOKUP : 0;
 	struct dtss_parameter *set = keep_array(&r->keep, p->declared.parameter_count, sizeof *set);
 	struct dtss_workflow overrides = { .size = sizeof overrides, .parameters = set };
@@ -101,7 +101,7 @@ static void replace_respond(struct dtss_node *n, struct node_request *r, const s
 
 static void replace_fail(struct dtss_node *n, struct node_request *r, struct node_request *part)
 {
-	const struct place_rerun *p = r->route;
+	const struct place_rerun *p = r->cell.route;
 	char text[2 * sizeof r->expected];
 
 	(void)snprintf(text, sizeof text, "only %lu of %lu runs were started; the next failed with %s (%.200s)",
@@ -118,7 +118,7 @@ static void replace_fail(struct dtss_node *n, struct node_request *r, struct nod
 /* part is the step that has finished, or NULL at first. */
 static void replace_step(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct node_request *part)
 {
-	struct place_rerun *p = r->route;
+	struct place_rerun *p = r->cell.route;
 	const int64_t ns = p->runs[p->at]->scheduled_ns;
 	int has_asked = 1;
 
@@ -146,13 +146,13 @@ static void replace_step(struct dtss_node *n, struct dtss_time now, struct node_
 								   .limit = 1 },
 					replace_step);
 	if (!has_asked)
-		node_answer(n, r, r->call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
+		node_answer(n, r, r->cell.call->writes ? DTSS_E_UNKNOWN : DTSS_E_NOMEM, 0);
 }
 
 /* Returns 1 if it has refused the request. With a key, the schedule's cell tells a repetition from a second replacement. */
 static int replace_is_refused(struct dtss_node *n, struct node_request *r, const struct dtss_run *run)
 {
-	const struct place_rerun *p = r->route;
+	const struct place_rerun *p = r->cell.route;
 	const struct dtss_run_request *q = p->request->u.runs;
 	const struct dtss_run *newest = replace_newest(r, run);
 	const char *why = NULL;
@@ -204,14 +204,14 @@ static int place_select(const struct node_request *r, struct place_rerun *p, con
 				      (q->states != 0 && !(q->states >> run->state & 1)) ||
 					      (q->flags & DTSS_RERUN_STALE && run->stale_count == 0))
 			continue;
-		is_misled |= DTSS_TASK_CELL(newest->id) != part->part->cell;
+		is_misled |= DTSS_TASK_CELL(newest->id) != part->cell.part->cell;
 		if (newest == run)
-			cell_set_add(&p->cells, part->part->cell);
+			cell_set_add(&p->cells, part->cell.part->cell);
 		if (newest == run && p->count < DTSS_LIST_MAX)
 			p->runs[p->count++] = run;
 	}
 	if (page->next != 0) {
-		cell_set_add(&p->cells, part->part->cell);
+		cell_set_add(&p->cells, part->cell.part->cell);
 		p->count = DTSS_LIST_MAX;
 	}
 	return is_misled;
@@ -220,7 +220,7 @@ static int place_select(const struct node_request *r, struct place_rerun *p, con
 /* A cell that is down blocks a rerun unless the selected runs are in the cell of their schedule. */
 static void place_rerun_located(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct place_rerun *p = r->route;
+	struct place_rerun *p = r->cell.route;
 	struct cell_set misled = { { 0 } };
 	struct node_request *failed = NULL;
 	char where[24], text[sizeof r->expected];
@@ -233,12 +233,12 @@ static void place_rerun_located(struct dtss_node *n, struct dtss_time now, struc
 			failed = answer->result != DTSS_E_NOT_FOUND ? part : failed;
 		} else if (answer->type == DTSS_REQUEST_SCHEDULE) {
 			p->def = answer->u.schedules.views->schedule;
-			p->home = part->part->cell;
+			p->home = part->cell.part->cell;
 		} else if (answer->u.runs->workflow != NULL) {
 			p->declared.parameters = answer->u.runs->workflow->parameters;
 			p->declared.parameter_count = answer->u.runs->workflow->parameter_count;
 		} else if (replace_is_list(part) && place_select(r, p, part)) {
-			cell_set_add(&misled, part->part->cell);
+			cell_set_add(&misled, part->cell.part->cell);
 		}
 	}
 	cell = p->count > 0 ? cell_set_next(&p->cells, 0) : p->home;
@@ -269,11 +269,11 @@ void place_rerun(struct dtss_node *n, struct dtss_time now, struct node_request 
 	};
 	const struct dtss_schedule_request get = { sizeof get, DTSS_SCHEDULE_GET, .name = schedule };
 	const struct dtss_request request = { .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &get };
-	const struct place_rerun p = { .request = r->route,
+	const struct place_rerun p = { .request = r->cell.route,
 				       .home = cell_self(n),
 				       .runs = keep_array(&r->keep, DTSS_LIST_MAX, sizeof(const struct dtss_run *)) };
 
-	r->route = keep_bytes(&r->keep, &p, sizeof p);
+	r->cell.route = keep_bytes(&r->keep, &p, sizeof p);
 	CELL_SET_EACH (cell, &n->cells->members) {
 		if (r->keep.failed || cell_ask(n, now, r, cell, &request, CELL_ASK_LOCAL, NULL) == NULL ||
 		    !replace_ask(n, now, r, cell, definition, NULL) || !replace_ask(n, now, r, cell, list, NULL)) {

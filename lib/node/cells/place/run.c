@@ -21,7 +21,7 @@ static void place_in_schedule_cell(struct dtss_node *n, struct dtss_time now, st
 /* A name that was used again means the newest run. It exists nowhere only if every cell says so. */
 static void place_run_located(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct dtss_request *request = r->route;
+	const struct dtss_request *request = r->cell.route;
 	struct node_request *found = NULL, *failed = NULL;
 	const struct dtss_run *run;
 
@@ -38,7 +38,7 @@ static void place_run_located(struct dtss_node *n, struct dtss_time now, struct 
 	if (run != NULL && run->schedule != NULL && request->u.runs->flags & DTSS_RERUN_LATEST)
 		place_rerun(n, now, r, run->schedule, run->scheduled_ns, run->scheduled_ns + 1);
 	else if (run != NULL)
-		cell_forward(n, now, r, found->part->cell, request, CELL_ASK_LOCAL);
+		cell_forward(n, now, r, found->cell.part->cell, request, CELL_ASK_LOCAL);
 	else
 		cell_respond(n, r, found != NULL ? found : failed);
 }
@@ -61,8 +61,8 @@ int cell_route_runs(struct dtss_node *n, struct dtss_time now, struct node_reque
 	}
 	if (q.name == NULL && (q.op == DTSS_RUNS_GET || q.schedule == NULL))
 		return 0;
-	r->route = node_keep_request(n, r, &known);
-	if (r->route == NULL)
+	r->cell.route = node_keep_request(n, r, &known);
+	if (r->cell.route == NULL)
 		return 1;
 	where = (struct dtss_run_request){ .size = sizeof where, .op = DTSS_RUNS_GET, .name = q.name };
 	if (q.name == NULL)

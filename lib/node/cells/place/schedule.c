@@ -69,7 +69,8 @@ static void place_tie_watcher(struct node_request *r, struct place_put *put)
 
 			if (place_is_watcher(worker, put->watcher) &&
 			    (put->plan.fixed.kind == PLACE_FREE || worker->status == DTSS_WORKER_ONLINE))
-				put->plan.fixed = (struct place_tie){ PLACE_WORKER, part->part->cell, put->watcher, 0 };
+				put->plan.fixed =
+					(struct place_tie){ PLACE_WORKER, part->cell.part->cell, put->watcher, 0 };
 		}
 	}
 }
@@ -81,8 +82,9 @@ static uint32_t place_holder(const struct dtss_node *n, struct node_request *r, 
 
 	CELL_PARTS_EACH (part, r)
 		if (part->answer.type == DTSS_REQUEST_SCHEDULE && part->answer.result == 0 && holder != cell_self(n) &&
-		    part->part->cell != except && strcmp(part->answer.u.schedules.views->schedule->name, name) == 0)
-			holder = part->part->cell;
+		    part->cell.part->cell != except &&
+		    strcmp(part->answer.u.schedules.views->schedule->name, name) == 0)
+			holder = part->cell.part->cell;
 	return holder;
 }
 
@@ -91,7 +93,7 @@ static struct node_request *place_unheard(struct node_request *r, const struct p
 {
 	CELL_PARTS_EACH (part, r)
 		if (part->answer.result != 0 && part->answer.result != DTSS_E_NOT_FOUND &&
-		    cell_list_has(plan->tasks[0].placement->cells, part->part->cell))
+		    cell_list_has(plan->tasks[0].placement->cells, part->cell.part->cell))
 			return part;
 	return NULL;
 }
@@ -122,7 +124,7 @@ static int place_warn_twin(struct dtss_node *n, struct node_request *r)
 
 static void place_put_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct place_put *put = r->route;
+	struct place_put *put = r->cell.route;
 	const int is_rename = put->def.renamed_from != NULL &&
 			      place_holder(n, r, put->def.name, PLACE_NOWHERE) == PLACE_NOWHERE;
 	const char *name = is_rename ? put->def.renamed_from : put->def.name;
@@ -215,7 +217,7 @@ static int place_put_keep(struct dtss_node *n, struct node_request *r, struct pl
 static int place_put(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_schedule_request *known, int stay)
 {
-	struct place_put *put = r->route = keep_take(&r->keep, sizeof *put);
+	struct place_put *put = r->cell.route = keep_take(&r->keep, sizeof *put);
 	struct dtss_problem problem;
 	size_t at;
 

@@ -17,11 +17,11 @@ static void place_fail_denied(struct dtss_node *n, struct node_request *r, const
 
 	CELL_PARTS_EACH (part, r)
 		if (cell_is_missing(part))
-			cell_set_add(&missing, part->part->cell);
+			cell_set_add(&missing, part->cell.part->cell);
 	cell_result_missing(r, &missing);
 	if (text != NULL) {
-		(void)snprintf(text, cap, "%s in %s, but cell %u refused: %s", what, in, (unsigned)denied->part->cell,
-			       why);
+		(void)snprintf(text, cap, "%s in %s, but cell %u refused: %s", what, in,
+			       (unsigned)denied->cell.part->cell, why);
 		r->answer.problem = (struct dtss_problem){ DTSS_CELL_FIELD, text, 0 };
 	}
 	node_answer(n, r, DTSS_E_DENIED, 0);
@@ -34,7 +34,7 @@ int place_fail_unless_all(struct dtss_node *n, struct node_request *r, const cha
 	struct node_request *failed = NULL;
 
 	CELL_PARTS_EACH (part, r) {
-		cell_set_add(part->answer.result == 0 ? &reached : &missing, part->part->cell);
+		cell_set_add(part->answer.result == 0 ? &reached : &missing, part->cell.part->cell);
 		if (part->answer.result != 0 && (failed == NULL || cell_is_missing(failed)))
 			failed = part;
 	}

@@ -50,7 +50,7 @@ static size_t split_culprit(const struct place_plan *plan, const struct node_req
 	size_t found = 0, position = 0;
 
 	for (size_t i = 0; i < plan->count && position <= part->answer.problem.index; i++) {
-		if (plan->tasks[i].cell == part->part->cell) {
+		if (plan->tasks[i].cell == part->cell.part->cell) {
 			found = i;
 			position++;
 		}
@@ -86,10 +86,10 @@ static void split_fail_partly(struct dtss_node *n, struct node_request *r, const
 	if (cell_is_missing(failed))
 		(void)snprintf(text + len, sizeof text - len,
 			       "cell %u is unreachable; repeating the request with the same keys is safe",
-			       (unsigned)failed->part->cell);
+			       (unsigned)failed->cell.part->cell);
 	else
 		(void)snprintf(text + len, sizeof text - len, "cell %u rejected task [%lu]: %s%s",
-			       (unsigned)failed->part->cell, (unsigned long)split_culprit(r->route, failed),
+			       (unsigned)failed->cell.part->cell, (unsigned long)split_culprit(r->cell.route, failed),
 			       has_words ? "expected " : "",
 			       has_words ? answer->problem.expected : dtss_strerror(answer->result));
 	node_answer_problem(n, r, split_may_recover(answer->result) ? DTSS_E_UNKNOWN : DTSS_E_STATE, &problem);
@@ -104,7 +104,7 @@ static void split_merge(struct dtss_node *n, struct node_request *r, const struc
 		size_t position = 0;
 
 		for (size_t i = 0; i < plan->count && position < part->answer.u.submit.count && !r->keep.failed; i++) {
-			if (plan->tasks[i].cell == part->part->cell) {
+			if (plan->tasks[i].cell == part->cell.part->cell) {
 				ids[i] = part->answer.u.submit.ids[position];
 				known[i] = part->answer.u.submit.known[position++];
 			}
@@ -124,16 +124,16 @@ static void split_done(struct dtss_node *n, struct dtss_time now, struct node_re
 	(void)now;
 	CELL_PARTS_EACH (part, r) {
 		if (split_has_created(part))
-			cell_set_add(&created, part->part->cell);
+			cell_set_add(&created, part->cell.part->cell);
 		if (part->answer.result != 0 && (failed == NULL || part->answer.result == DTSS_E_UNKNOWN))
 			failed = part;
 	}
 	if (failed == NULL) {
-		split_merge(n, r, r->route);
+		split_merge(n, r, r->cell.route);
 	} else if (cell_set_next(&created, 0) < DTSS_CELLS_MAX) {
 		split_fail_partly(n, r, failed, &created);
 	} else {
-		failed->answer.problem.index = split_culprit(r->route, failed);
+		failed->answer.problem.index = split_culprit(r->cell.route, failed);
 		cell_respond(n, r, failed);
 	}
 }

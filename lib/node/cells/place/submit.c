@@ -14,7 +14,7 @@
 #define PLACE_CONTESTED "and another cell got the same key at the same time; submit the task again"
 
 struct place_submit {
-	struct place_plan plan;   /* first, because split.c finds it in r->route too */
+	struct place_plan plan;   /* first, because split.c finds it in r->cell.route too */
 	struct cell_set required; /* of the lookup that is under way */
 	uint64_t until_ns;        /* the end of that wait */
 	int is_kept;              /* 1: The specifications no longer point to the caller's memory. */
@@ -24,9 +24,9 @@ static cell_all_done place_again, place_looked_up;
 
 int cell_is_lookup(const struct node_request *r)
 {
-	if (r->fire != NULL && r->part != NULL)
-		return (r->part->flags & CELL_ASK_LOOKUP) != 0;
-	return r->origin != NULL && r->origin->flags & CELL_ASK_LOOKUP;
+	if (r->answer.type == DTSS_REQUEST_SCHEDULE && OP_FIRE(r) != NULL && r->cell.part != NULL)
+		return (r->cell.part->flags & CELL_ASK_LOOKUP) != 0;
+	return r->sender.origin != NULL && r->sender.origin->flags & CELL_ASK_LOOKUP;
 }
 
 /* Returns 0 if there is no memory, and the request has been answered. */
@@ -46,7 +46,7 @@ static int place_keep(struct dtss_node *n, struct node_request *r, struct place_
 
 static void place_await(struct dtss_node *n, struct dtss_time now, struct node_request *r, const char *reason)
 {
-	struct place_submit *s = r->route;
+	struct place_submit *s = r->cell.route;
 
 	if (now.mono_ns >= s->until_ns)
 		cell_refuse(n, r, DTSS_E_NOT_LEADER, cell_self(n), reason);
@@ -62,7 +62,7 @@ static void place_send(struct dtss_node *n, struct dtss_time now, struct node_re
 					      .u.submit = { plan->specs, plan->count },
 					      .once = r->once,
 					      .workflow = r->workflow,
-					      .cell_flags = r->cell_flags & DTSS_CELLS_REPEATED };
+					      .cell_flags = r->cell.flags & DTSS_CELLS_REPEATED };
 
 	if (cell_set_next(&plan->used, cell + 1) < DTSS_CELLS_MAX)
 		place_split(n, now, r, plan);
@@ -79,7 +79,7 @@ static int place_is_all_here(const struct dtss_node *n, const struct place_plan 
 /* Returns 0 if the request belongs to this cell and needs no further lookup. */
 static int place_advance(struct dtss_node *n, struct dtss_time now, struct node_request *r, int is_first)
 {
-	struct place_submit *s = r->route;
+	struct place_submit *s = r->cell.route;
 	struct place_plan *plan = &s->plan;
 	const int solved = place_solve(plan, cell_map(n));
 	const int is_here = solved && place_is_all_here(n, plan);
@@ -91,7 +91,7 @@ static int place_advance(struct dtss_node *n, struct dtss_time now, struct node_
 	if (is_first &&
 	    node_once_begin(n, now, r, plan->count)) /* This cell may have executed it under an older map. */
 		return 1;
-	if (is_first && !is_here && r->origin != NULL && r->origin->version > plan->version)
+	if (is_first && !is_here && r->sender.origin != NULL && r->sender.origin->version > plan->version)
 		place_await(n, now, r, PLACE_OLD_MAP);
 	else if (must_ask && place_keep(n, r, s))
 		place_lookup_ask(n, now, r, plan, &asked, place_looked_up);
@@ -106,8 +106,8 @@ static int place_advance(struct dtss_node *n, struct dtss_time now, struct node_
 static void place_fail_lookup(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			      const struct node_request *failed)
 {
-	const struct place_submit *s = r->route;
-	const uint32_t cell = failed->part->cell;
+	const struct place_submit *s = r->cell.route;
+	const uint32_t cell = failed->cell.part->cell;
 	const struct cell_placement *moved = cell_is_missing(failed) ? place_lookup_moved(&s->plan, now, cell) : NULL;
 	char span[64] = "";
 
@@ -125,7 +125,7 @@ static void place_fail_lookup(struct dtss_node *n, struct dtss_time now, struct 
 
 static void place_looked_up(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct place_submit *s = r->route;
+	struct place_submit *s = r->cell.route;
 	struct node_request *failed;
 
 	if (s->plan.version != n->cells->version) {
@@ -188,7 +188,7 @@ static int place_decide(struct dtss_node *n, struct dtss_time now, struct node_r
 
 static void place_again(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct place_submit *s = r->route;
+	struct place_submit *s = r->cell.route;
 
 	cell_forget(n, r);
 	if (!place_decide(n, now, r, &s->plan))
@@ -200,7 +200,7 @@ static void place_again(struct dtss_node *n, struct dtss_time now, struct node_r
 /* Returns 1 if the client may repeat the request through another entry cell. */
 static int place_has_own_once(const struct node_request *r)
 {
-	return r->once != NULL && r->origin == NULL && r->once->key != NULL && r->once->part != ONCE_RECEIPT &&
+	return r->once != NULL && r->sender.origin == NULL && r->once->key != NULL && r->once->part != ONCE_RECEIPT &&
 	       !place_is_generated_once(r);
 }
 
@@ -226,8 +226,8 @@ static void place_derive_keys(struct node_request *r, struct place_plan *plan)
 /* The submit goes on if the cell does not respond, because its tasks do not need that cell. */
 static void place_key_checked(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct place_submit *s = r->route;
-	const struct dtss_answer *answer = &r->call->parts->answer;
+	struct place_submit *s = r->cell.route;
+	const struct dtss_answer *answer = &r->cell.call->parts->answer;
 
 	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
 	if (answer->result == DTSS_E_REUSED)
@@ -274,7 +274,7 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct node_re
 	if (place_claim_get(n, spec, r->principal != NULL ? r->principal->name : spec->owner, 0, NULL) != 0)
 		return 0;
 	if (place_key(spec) == NULL)
-		return cell_list_has(placement->cells, cell_self(n)) && !(r->cell_flags & DTSS_CELLS_REPEATED);
+		return cell_list_has(placement->cells, cell_self(n)) && !(r->cell.flags & DTSS_CELLS_REPEATED);
 	cells = place_cells(placement->cells);
 	return placement->previous_count == 0 && place_choose(&cells, place_key_hash(spec->key)) == cell_self(n);
 }
@@ -320,7 +320,7 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 		node_answer_problem(n, r, rc, &problem);
 		return 1;
 	}
-	r->route = s = keep_take(&r->keep, sizeof *s);
+	r->cell.route = s = keep_take(&r->keep, sizeof *s);
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return 1;
@@ -328,7 +328,7 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 	s->until_ns = node_ns_after(now, PLACE_MAP_WAIT_MS);
 	s->plan.owner = r->principal != NULL ? r->principal->name : NULL;
 	s->plan.preferred = cell_self(n);
-	s->plan.is_repeated = !stay && r->cell_flags & DTSS_CELLS_REPEATED;
+	s->plan.is_repeated = !stay && r->cell.flags & DTSS_CELLS_REPEATED;
 	if (is_outbox) /* The receipt and its tasks share one commit. */
 		s->plan.fixed = (struct place_tie){ PLACE_OUTBOX, cell_self(n), NULL, 0 };
 	else if (stay)
@@ -348,14 +348,16 @@ int cell_route_submit(struct dtss_node *n, struct dtss_time now, struct node_req
 
 void cell_submit_will_wait(const struct dtss_node *n, struct node_request *r)
 {
-	r->map_version = n->cells->version;
+	OP_SUBMIT(r).map_version = n->cells->version;
 }
 
 /* A submit without a plan had no claim when it began. */
 int cell_submit_is_stale(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
-	const struct place_submit *s = r->part != NULL && r->part->whole != NULL ? r->part->whole->route : r->route;
-	const uint64_t version = s != NULL ? s->plan.version : r->map_version, seq = s != NULL ? s->plan.seq : 0;
+	const struct place_submit *s =
+		r->cell.part != NULL && r->cell.part->whole != NULL ? r->cell.part->whole->cell.route : r->cell.route;
+	const uint64_t version = s != NULL ? s->plan.version : OP_SUBMIT(r).map_version,
+		       seq = s != NULL ? s->plan.seq : 0;
 	const char *reason = NULL;
 
 	for (size_t i = 0; i < count && reason == NULL; i++) {

@@ -15,7 +15,6 @@ struct node_event_filter {
 	size_t kept; /* the visible ones so far, which have moved to the front */
 	size_t lookups;
 	struct dtss_event last;
-	struct dtss_event_info *infos; /* NULL: the request does not ask for them */
 };
 
 static node_resume events_found;
@@ -26,13 +25,14 @@ static int events_describe(struct dtss_node *n, struct node_request *r, const st
 			   struct dtss_event_info *ret_info)
 {
 	const int is_worker = r->principal != NULL && r->principal->role == DTSS_ROLE_WORKER;
-	struct keep *copy = r->describe ? &r->keep : NULL;
+	struct keep *copy = OP_EVENTS(r).describe ? &r->keep : NULL;
 
 	*ret_info = events_anonymous;
-	if (event->worker != 0 && (r->describe || is_worker))
+	if (event->worker != 0 && (OP_EVENTS(r).describe || is_worker))
 		ret_info->worker = names_worker(n, event->worker, copy);
 	/* The name of the worker decides what a worker may read. */
-	if (event->task == 0 || (is_worker && (!r->describe || !dtss_principal_may_event(r->principal, ret_info))))
+	if (event->task == 0 ||
+	    (is_worker && (!OP_EVENTS(r).describe || !dtss_principal_may_event(r->principal, ret_info))))
 		return 0;
 	return names_task(n, event->task, copy, ret_info);
 }
@@ -41,7 +41,7 @@ static void events_filter(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_event *events = (struct dtss_event *)r->answer.u.events.events;
 	const char **actors = (const char **)r->answer.u.events.actors;
-	struct node_event_filter *f = r->filter;
+	struct node_event_filter *f = OP_EVENTS(r).filter;
 	struct dtss_event_info info;
 
 	for (; f->at < r->answer.u.events.count; f->at++) {
@@ -60,14 +60,14 @@ static void events_filter(struct dtss_node *n, struct node_request *r)
 		f->last = events[f->at];
 		if (!dtss_principal_may_event(r->principal, &info))
 			continue;
-		if (f->infos != NULL)
-			f->infos[f->kept] = info;
+		if (OP_EVENTS(r).infos != NULL)
+			OP_EVENTS(r).infos[f->kept] = info;
 		events[f->kept] = f->last;
 		actors[f->kept++] = actors[f->at];
 	}
 	if (f->kept == 0 || events[f->kept - 1].seq != f->last.seq) {
-		if (f->infos != NULL)
-			f->infos[f->kept] = events_anonymous;
+		if (OP_EVENTS(r).infos != NULL)
+			OP_EVENTS(r).infos[f->kept] = events_anonymous;
 		events[f->kept] =
 			(struct dtss_event){ .seq = f->last.seq, .wall_ns = f->last.wall_ns, .type = DTSS_EVENT_VALUE };
 		actors[f->kept++] = NULL;
@@ -80,7 +80,7 @@ void node_events_answer(struct dtss_node *n, struct node_request *r)
 {
 	const size_t count = r->answer.u.events.count;
 
-	if ((access_reads_all(r->principal) && !r->describe) || count == 0 || r->keep.failed) {
+	if ((access_reads_all(r->principal) && !OP_EVENTS(r).describe) || count == 0 || r->keep.failed) {
 		node_answer(n, r, 0, 0);
 		return;
 	}
@@ -88,11 +88,10 @@ void node_events_answer(struct dtss_node *n, struct node_request *r)
 		node_answer(n, r, DTSS_E_NOT_LEADER, 0);
 		return;
 	}
-	r->filter = keep_take(&r->keep, sizeof *r->filter);
-	if (r->filter != NULL && r->describe)
-		r->infos = r->filter->infos = keep_array(&r->keep, count, sizeof *r->filter->infos);
-	if (r->filter == NULL || r->keep.failed ||
-	    names_prepare(n, r->answer.u.events.events, count, r->describe) != 0) {
+	OP_EVENTS(r).filter = keep_take(&r->keep, sizeof *OP_EVENTS(r).filter);
+	if (OP_EVENTS(r).describe)
+		OP_EVENTS(r).infos = keep_array(&r->keep, count, sizeof *OP_EVENTS(r).infos);
+	if (r->keep.failed || names_prepare(n, r->answer.u.events.events, count, OP_EVENTS(r).describe) != 0) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
@@ -102,7 +101,7 @@ void node_events_answer(struct dtss_node *n, struct node_request *r)
 static void events_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_store_done *done)
 {
-	const uint64_t id = r->answer.u.events.events[r->filter->at].task;
+	const uint64_t id = r->answer.u.events.events[OP_EVENTS(r).filter->at].task;
 	struct node_found found;
 	int rc = node_found_task(n, id, done, &found);
 

@@ -9,8 +9,8 @@ void node_events_read(struct dtss_node *n, struct node_request *r, uint64_t afte
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_EVENTS };
 
-	op.u.follow.seq = r->watch_after = after;
-	r->watch_limit = limit > 0 ? limit : DTSS_EVENTS_MAX;
+	op.u.follow.seq = OP_EVENTS(r).after = after;
+	OP_EVENTS(r).limit = limit > 0 ? limit : DTSS_EVENTS_MAX;
 	r->seq = 0;
 	node_store_ask(n, r, &op, events_resume);
 }
@@ -19,7 +19,7 @@ void node_op_events(struct dtss_node *n, struct dtss_time now, struct node_reque
 		    const struct dtss_request *request)
 {
 	(void)now;
-	r->describe = request->describe != 0;
+	OP_EVENTS(r).describe = request->describe != 0;
 	if (request->u.events.limit > DTSS_EVENTS_MAX)
 		node_answer_invalid(n, r, "limit", "at most 10000 events at a time");
 	else
@@ -32,10 +32,10 @@ static size_t node_watch_take(struct node_request *r, const struct dtss_batch *b
 {
 	size_t i;
 
-	for (i = 0; i < batch->event_count && count < r->watch_limit; i++) {
+	for (i = 0; i < batch->event_count && count < OP_EVENTS(r).limit; i++) {
 		const struct dtss_event *e = &batch->events[i];
 
-		if (e->seq <= r->watch_after)
+		if (e->seq <= OP_EVENTS(r).after)
 			continue;
 		if (events != NULL) {
 			events[count] = *e;

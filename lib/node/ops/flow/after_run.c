@@ -121,8 +121,8 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 			return;
 		wait->reader = NULL;
 		wait->stamp = (struct run_stamp){ 0 };
-		for (size_t i = 0; i < r->run_list->page.count; i++) {
-			const struct dtss_run *run = r->run_list->page.runs[i];
+		for (size_t i = 0; i < r->runs.list->page.count; i++) {
+			const struct dtss_run *run = r->runs.list->page.runs[i];
 
 			(void)run_stamp_add(&wait->stamp, run);
 			if (run->finished_ns >
@@ -263,7 +263,7 @@ int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_req
 	} else if (run_wait_is_hidden(n, owner, after_run_name(n, &task)) &&
 		   after_run_target(n, r->principal, after_run_name(n, &task)) != NULL) {
 		sentence_add(&out, ", but the task's owner may not read that schedule");
-	} else if (r->run_list == NULL) {
+	} else if (r->runs.list == NULL) {
 		after_run_list(n, r, after_run_name(n, &task), &window, resume);
 		return 1;
 	} else if (after_run_select(n, r, &window, &(struct span){ 0 })) {

@@ -53,7 +53,7 @@ void after_run_list(struct dtss_node *n, struct node_request *r, const char *sch
 int after_run_select(struct dtss_node *n, struct node_request *r, const struct run_window *window,
 		     struct span *ret_times)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 	const struct dtss_run_request exact = after_run_query(l->query.schedule, window->times);
 	size_t kept = 0;
 	int has_moved = 0;
@@ -196,8 +196,8 @@ static int rule_was_complete(const struct dtss_node *n, const struct node_schedu
 int after_run_is_met(const struct dtss_node *n, const struct node_request *r, const struct run_window *window,
 		     struct sentence *out)
 {
-	const struct node_schedule *one = after_run_target(n, r->principal, r->run_list->query.schedule);
-	const struct dtss_run_page *page = &r->run_list->page;
+	const struct node_schedule *one = after_run_target(n, r->principal, r->runs.list->query.schedule);
+	const struct dtss_run_page *page = &r->runs.list->page;
 	struct rule_tally t = { .last_ns = INT64_MIN, .regular_ns = INT64_MIN };
 	const int is_partial = n->cells != NULL && n->ops->cells->list_is_partial(r);
 	struct timetable timetable;

@@ -15,7 +15,7 @@ static void items_ask_result(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_LOG_READ };
 
-	op.u.log = r->chunk;
+	op.u.log = OP_LOG(r).chunk;
 	node_store_ask(n, r, &op, items_result_read);
 }
 
@@ -50,9 +50,9 @@ static void items_source_found(struct dtss_node *n, struct dtss_time now, struct
 	} else if (source->cause != DTSS_CAUSE_EXIT || source->attempt_count == 0) {
 		items_decide(n, now, r, VERDICT_NO_RESULT); /* It was marked. */
 	} else {
-		r->chunk.fence = source->attempts[source->attempt_count - 1].fence;
-		r->chunk.stream = DTSS_LOG_RESULT;
-		r->chunk.len = DTSS_RESULT_LEN_MAX;
+		OP_LOG(r).chunk.fence = source->attempts[source->attempt_count - 1].fence;
+		OP_LOG(r).chunk.stream = DTSS_LOG_RESULT;
+		OP_LOG(r).chunk.len = DTSS_RESULT_LEN_MAX;
 		node_result_begin_read(r);
 		items_ask_result(n, r);
 	}

@@ -69,9 +69,9 @@ static int node_list_has_hints(const struct dtss_task_query *q)
 static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view,
 			   const struct record_links *links)
 {
-	const struct dtss_task_query *q = &r->list->query;
+	const struct dtss_task_query *q = &OP_LIST(r).scan->query;
 
-	if (q->states != r->list->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
+	if (q->states != OP_LIST(r).scan->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
 		return 0;
 	if ((node_list_is_new(q) || node_list_has_hints(q)) && !dtss_task_query_match(q, view))
 		return 0;
@@ -87,7 +87,7 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 static int node_list_needs(const struct node_request *r, const struct dtss_task_view *view,
 			   const struct record_links *links)
 {
-	return (r->list->query.flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) ||
+	return (OP_LIST(r).scan->query.flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) ||
 	       node_list_wants(r, view, links);
 }
 
@@ -95,7 +95,7 @@ static int node_list_needs(const struct node_request *r, const struct dtss_task_
 
 static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t count)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 	const struct spot *spots = l->spots;
 	struct record_links links;
 	struct dtss_task_view view;
@@ -125,7 +125,7 @@ static int node_list_copy(struct dtss_node *n, struct node_request *r, size_t co
 
 static int node_list_live(struct dtss_node *n, struct node_request *r)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 	struct find f = find_begin(&l->query);
 	size_t count = 0;
 
@@ -165,7 +165,7 @@ static void node_list_look(struct dtss_node *n, struct node_request *r)
 static void list_look_again(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	const struct node_list *l = r->list;
+	const struct node_list *l = OP_LIST(r).scan;
 
 	(void)now, (void)done;
 	if (l->slices > 0 && query_before(&l->query, query_begin(&l->query), l->live_end))
@@ -224,7 +224,7 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 		node_list_ids_begin(n, r, &q);
 		return;
 	}
-	r->list = l = keep_take(&r->keep, sizeof *l);
+	OP_LIST(r).scan = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
 		l->states = q.states;
 		l->limit = q.limit;
@@ -267,17 +267,17 @@ static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_LIST };
 
-	if (!node_list_filter(&r->list->query, &op.u.list))
+	if (!node_list_filter(&OP_LIST(r).scan->query, &op.u.list))
 		return DTSS_E_INVALID;
 	return node_store_try(n, r, &op, list_resume);
 }
 
 static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_task_query q = r->list->query;
+	struct dtss_task_query q = OP_LIST(r).scan->query;
 	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
 
-	if (node_list_has_hints(&q) && n->store_info.reserved & STORE_TAKES_HINTS && !r->list->plain) {
+	if (node_list_has_hints(&q) && n->store_info.reserved & STORE_TAKES_HINTS && !OP_LIST(r).scan->plain) {
 		q.flags |= QUERY_HINTED;
 	} else {
 		q.flags = 0;
@@ -285,7 +285,7 @@ static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 		q.labels = NULL;
 		q.label_count = 0;
 	}
-	if (r->list->plain) {
+	if (OP_LIST(r).scan->plain) {
 		q.search = q.key = NULL;
 		q.depends_on.v = 0;
 	}
@@ -307,8 +307,8 @@ static void node_list_ask(struct dtss_node *n, struct node_request *r)
 	int rc;
 
 	do
-		rc = r->list->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
-	while (rc == DTSS_E_INVALID && node_list_simplify(r->list));
+		rc = OP_LIST(r).scan->old ? node_list_ask_old(n, r) : node_list_ask_find(n, r);
+	while (rc == DTSS_E_INVALID && node_list_simplify(OP_LIST(r).scan));
 	if (rc == DTSS_E_INVALID)
 		node_answer_invalid(n, r, "query",
 				    "a filter by state, queue, name or label, oldest first "
@@ -345,7 +345,7 @@ static void node_list_past(const struct node_list *l, struct node_page *page, co
 static int node_list_takes(struct node_request *r, struct node_page *page, const struct dtss_task_view *view,
 			   const struct record_links *links)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 
 	if (l->query.flags & DTSS_FIND_NO_INDICES && view->spec->array != NULL) {
 		if (view->spec->array_of != 0) {
@@ -364,7 +364,7 @@ static int node_list_takes(struct node_request *r, struct node_page *page, const
 /* The engine's tasks before that spot. */
 static void node_list_live_before(struct node_request *r, struct node_page *page, struct spot spot)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 
 	while (l->live_at < l->live_count) {
 		const struct dtss_task_view *view = l->live[l->live_at];
@@ -381,7 +381,7 @@ static void node_list_live_before(struct node_request *r, struct node_page *page
 static int node_list_history(struct dtss_node *n, struct node_request *r, struct node_page *page,
 			     const struct dtss_record *records, size_t count)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 	struct spot last = query_begin(&l->query), at;
 	struct dtss_task_view *view;
 	struct record_links links;
@@ -432,7 +432,7 @@ static int node_list_end(const struct node_list *l, struct node_page *page, cons
 
 static int node_list_goes_on(const struct node_request *r)
 {
-	const struct node_list *l = r->list;
+	const struct node_list *l = OP_LIST(r).scan;
 	const int is_search = l->query.search != NULL || l->query.key != NULL;
 
 	if (l->count == 0)
@@ -442,7 +442,7 @@ static int node_list_goes_on(const struct node_request *r)
 
 static void node_list_answer(struct dtss_node *n, struct node_request *r, struct node_page *page)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 	struct spot next = page->end, end = query_end(&l->query);
 
 	if (page->more)
@@ -468,7 +468,7 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 
 static void node_list_rows(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	struct node_list *l = r->list;
+	struct node_list *l = OP_LIST(r).scan;
 	struct node_page page = { .is_continued = l->count > 0 };
 	int rc = done->result;
 

@@ -70,7 +70,7 @@ static void list_ids_sort(struct node_list_ids *l, uint64_t cell)
 static void list_ids_take(struct node_request *r, size_t i, const struct dtss_task_view *view,
 			  const struct record_links *links)
 {
-	struct node_list_ids *l = r->list_ids;
+	struct node_list_ids *l = OP_LIST(r).ids;
 	const uint32_t unwanted = (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED) |
 				  (view->spec->array_of != 0 ? DTSS_FIND_NO_INDICES : 0) |
 				  (links->unmet ? 0 : DTSS_FIND_UNMET) |
@@ -86,7 +86,7 @@ static void list_ids_take(struct node_request *r, size_t i, const struct dtss_ta
 
 static int list_ids_from_engine(struct dtss_node *n, struct node_request *r)
 {
-	struct node_list_ids *l = r->list_ids;
+	struct node_list_ids *l = OP_LIST(r).ids;
 
 	for (size_t i = 0; i < l->count; i++) {
 		struct dtss_task_view view = { 0 };
@@ -107,7 +107,7 @@ static int list_ids_from_engine(struct dtss_node *n, struct node_request *r)
 
 static int list_ids_from_store(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	struct node_list_ids *l = r->list_ids;
+	struct node_list_ids *l = OP_LIST(r).ids;
 	const size_t i = l->at++;
 	struct node_found found;
 	const int rc = node_found_task(n, l->entries[i].id, done, &found);
@@ -121,7 +121,7 @@ static int list_ids_from_store(struct dtss_node *n, struct node_request *r, cons
 
 static void list_ids_answer(struct dtss_node *n, struct node_request *r)
 {
-	const struct node_list_ids *l = r->list_ids;
+	const struct node_list_ids *l = OP_LIST(r).ids;
 	const struct dtss_task_view **tasks = keep_array(&r->keep, l->count, sizeof(const struct dtss_task_view *));
 
 	for (size_t i = 0; i < l->count && !r->keep.failed; i++)
@@ -135,7 +135,7 @@ static void list_ids_answer(struct dtss_node *n, struct node_request *r)
 static void list_ids_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	struct node_list_ids *l = r->list_ids;
+	struct node_list_ids *l = OP_LIST(r).ids;
 	struct dtss_store_op op = { .type = DTSS_STORE_GET };
 	int rc = done != NULL ? list_ids_from_store(n, r, done) : 0;
 
@@ -159,7 +159,7 @@ void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const stru
 	struct node_list_ids *l = keep_take(&r->keep, sizeof *l);
 	int rc = DTSS_E_NOMEM;
 
-	r->list_ids = l;
+	OP_LIST(r).ids = l;
 	if (l != NULL) {
 		keep_query(&r->keep, &l->query, query);
 		l->entries = keep_array(&r->keep, query->id_count, sizeof *l->entries);

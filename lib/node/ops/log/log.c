@@ -82,12 +82,12 @@ static void node_log_progress(struct dtss_node *n, struct node_request *r, dtss_
 /* S53: an append proves the start of a prefetched attempt. A loss would otherwise erase the attempt, and with it its steps. */
 static int node_log_note_start(struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	if (node_log_is_input(r->chunk.stream) || !prefetch_holds(n->sched, r->task))
+	if (node_log_is_input(OP_LOG(r).chunk.stream) || !prefetch_holds(n->sched, r->task))
 		return 0;
 	return node_engine_report(n, now,
 				  &(struct dtss_report){ .size = sizeof(struct dtss_report),
 							 .task = r->task,
-							 .fence = r->chunk.fence,
+							 .fence = OP_LOG(r).chunk.fence,
 							 .attempt = 1,
 							 .kind = DTSS_REPORT_STARTED });
 }
@@ -124,7 +124,7 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		return;
 	}
 	r->task = request->u.log_append.task;
-	r->chunk = chunk;
+	OP_LOG(r).chunk = chunk;
 	if ((chunk.stream == DTSS_LOG_RESULT || chunk.stream == DTSS_LOG_STEPS) && node_store_refuse_chunk(n, now, r))
 		return;
 	rc = chunk.stream == DTSS_LOG_RESULT ? node_result_frame(r, &chunk) : 0;
@@ -147,10 +147,10 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (!node_log_check(n, r, &request->u.log_read.chunk))
 		return;
 	r->task = request->u.log_read.task;
-	r->attempt = request->u.log_read.attempt;
-	r->chunk = request->u.log_read.chunk;
-	r->chunk.data = NULL;
-	if (r->chunk.stream == DTSS_LOG_RESULT)
+	OP_LOG(r).attempt = request->u.log_read.attempt;
+	OP_LOG(r).chunk = request->u.log_read.chunk;
+	OP_LOG(r).chunk.data = NULL;
+	if (OP_LOG(r).chunk.stream == DTSS_LOG_RESULT)
 		node_result_begin_read(r);
 	rc = dtss_sched_task_get(n->sched, r->task, &view);
 	if (rc == DTSS_E_NOT_FOUND)
@@ -163,7 +163,8 @@ void node_op_log_read(struct dtss_node *n, struct dtss_time now, struct node_req
 
 static int node_log_wants_success(const struct node_request *r)
 {
-	return r->attempt == RESULT_OF_SUCCESS && r->chunk.stream == DTSS_LOG_RESULT && r->guest != NULL;
+	return OP_LOG(r).attempt == RESULT_OF_SUCCESS && OP_LOG(r).chunk.stream == DTSS_LOG_RESULT &&
+	       r->sender.guest != NULL;
 }
 
 static void node_log_none(struct dtss_node *n, struct node_request *r, uint64_t seq)
@@ -200,7 +201,7 @@ static int node_log_is_returned(const struct dtss_task_view *view)
 /* Whether it has ended is looked at before its bytes are: what came last is then in them. */
 void node_log_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
-	const struct dtss_attempt_view *attempt = node_log_attempt(view, r->attempt);
+	const struct dtss_attempt_view *attempt = node_log_attempt(view, OP_LOG(r).attempt);
 
 	if (node_log_wants_success(r)) {
 		r->answer.u.log.offset = (uint64_t)view->created_ns;
@@ -208,34 +209,34 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 		if (dtss_task_warnings(view, NULL, &(struct dtss_warning){ 0 }, 1) > 0)
 			attempt = NULL; /* The client then reads the task, and so gets its warnings. */
 	}
-	if (r->chunk.stream == DTSS_LOG_STEPS && r->attempt == 0) {
+	if (OP_LOG(r).chunk.stream == DTSS_LOG_STEPS && OP_LOG(r).attempt == 0) {
 		node_steps_task(n, r, view, seq);
 		return;
 	}
-	if (node_log_is_input(r->chunk.stream)) {
-		r->chunk.fence = DTSS_INPUT_FENCE(view->spec->input);
+	if (node_log_is_input(OP_LOG(r).chunk.stream)) {
+		OP_LOG(r).chunk.fence = DTSS_INPUT_FENCE(view->spec->input);
 		r->answer.u.log.ended = dtss_task_state_terminal(view->state) != 0;
-		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, seq);
 		return;
 	}
-	if (attempt == NULL && r->attempt != 0 && !node_log_wants_success(r)) {
+	if (attempt == NULL && OP_LOG(r).attempt != 0 && !node_log_wants_success(r)) {
 		node_answer_error(n, r, DTSS_E_NOT_FOUND, "attempt", "the number of an existing attempt of this task");
 		return;
 	}
-	if (attempt == NULL && r->chunk.stream == DTSS_LOG_RESULT) {
+	if (attempt == NULL && OP_LOG(r).chunk.stream == DTSS_LOG_RESULT) {
 		node_log_none(n, r, seq);
 		return;
 	}
 	if (attempt == NULL) {
-		r->answer.u.log.offset = r->chunk.offset;
+		r->answer.u.log.offset = OP_LOG(r).chunk.offset;
 		r->answer.u.log.ended = dtss_task_state_terminal(view->state) != 0;
 		node_answer(n, r, 0, seq);
 		return;
 	}
-	r->chunk.fence = attempt->fence;
+	OP_LOG(r).chunk.fence = attempt->fence;
 	r->answer.u.log.attempt = attempt->attempt;
 	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED && !node_log_is_returned(view);
-	node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, seq);
+	node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, seq);
 }
 
 /* A store that has mixed up its answers: whoever asked has room for what was asked for, and for no more. */
@@ -244,7 +245,8 @@ static int node_log_is_it(const struct node_request *r, const struct dtss_store_
 	const struct dtss_log_chunk *got = &done->u.log;
 
 	return done->type != DTSS_STORE_LOG_READ || done->result != 0 ||
-	       (got->offset == r->chunk.offset && got->len <= r->chunk.len && (got->data != NULL || got->len == 0));
+	       (got->offset == OP_LOG(r).chunk.offset && got->len <= OP_LOG(r).chunk.len &&
+		(got->data != NULL || got->len == 0));
 }
 
 static void node_log_result(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
@@ -254,11 +256,11 @@ static void node_log_result(struct dtss_node *n, struct node_request *r, const s
 	if (rc == 0 && done->type == DTSS_STORE_LOG_READ)
 		rc = node_result_read(r, &done->u.log);
 	else if (rc == 0)
-		r->answer.u.log.offset = r->chunk.len;
+		r->answer.u.log.offset = OP_LOG(r).chunk.len;
 	if (rc == DTSS_E_NOT_FOUND)
 		node_log_none(n, r, r->seq);
 	else if (rc == 1)
-		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, r->seq);
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, r->seq);
 	else
 		node_answer(n, r, rc, r->seq);
 }
@@ -271,7 +273,7 @@ static void log_resume(struct dtss_node *n, struct dtss_time now, struct node_re
 		node_answer(n, r, DTSS_E_CORRUPT, 0);
 		return;
 	}
-	if (r->chunk.stream == DTSS_LOG_RESULT) {
+	if (OP_LOG(r).chunk.stream == DTSS_LOG_RESULT) {
 		node_log_result(n, r, done);
 		return;
 	}

@@ -67,8 +67,8 @@ int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk)
 /* A store may allocate all that it is asked for, so the first read covers only a small result. */
 void node_result_begin_read(struct node_request *r)
 {
-	r->takes_large = r->chunk.len >= DTSS_RESULT_LEN_MAX;
-	r->chunk.len = RESULT_HEAD + DTSS_RESULT_SMALL_MAX;
+	OP_LOG(r).takes_large = OP_LOG(r).chunk.len >= DTSS_RESULT_LEN_MAX;
+	OP_LOG(r).chunk.len = RESULT_HEAD + DTSS_RESULT_SMALL_MAX;
 }
 
 int node_result_read(struct node_request *r, const struct dtss_log_chunk *stored)
@@ -84,12 +84,12 @@ int node_result_read(struct node_request *r, const struct dtss_log_chunk *stored
 	if (bytes[0] != RESULT_FORMAT && bytes[0] != RESULT_FORMAT_LARGE)
 		return DTSS_E_VERSION;
 	len = stored->len < RESULT_HEAD ? SIZE_MAX : bytes[1] | (size_t)bytes[2] << 8 | (size_t)bytes[3] << 16;
-	if (bytes[0] == RESULT_FORMAT_LARGE && len <= DTSS_RESULT_LEN_MAX && RESULT_HEAD + len > r->chunk.len) {
-		if (!r->takes_large) { /* It would cut the result, or overflow its buffer. */
+	if (bytes[0] == RESULT_FORMAT_LARGE && len <= DTSS_RESULT_LEN_MAX && RESULT_HEAD + len > OP_LOG(r).chunk.len) {
+		if (!OP_LOG(r).takes_large) { /* It would cut the result, or overflow its buffer. */
 			node_answer_words(r, &too_large);
 			return DTSS_E_VERSION;
 		}
-		r->chunk.len = RESULT_HEAD + len;
+		OP_LOG(r).chunk.len = RESULT_HEAD + len;
 		return 1;
 	}
 	if (stored->len < RESULT_HEAD || len > stored->len - RESULT_HEAD)

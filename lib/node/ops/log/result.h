@@ -17,9 +17,9 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 int node_result_late(const struct dtss_node *n, dtss_task_id task, uint64_t fence);
 /* Makes of it what is stored. DTSS_E_NOMEM. */
 int node_result_frame(struct node_request *r, struct dtss_log_chunk *chunk);
-/* Turns the client's r->chunk into the first read from the store. */
+/* Turns the client's OP_LOG(r).chunk into the first read from the store. */
 void node_result_begin_read(struct node_request *r);
-/* Into the answer. 1: it is large, so read r->chunk again. DTSS_E_NOT_FOUND: there is none; DTSS_E_VERSION, DTSS_E_CORRUPT,
+/* Into the answer. 1: it is large, so read OP_LOG(r).chunk again. DTSS_E_NOT_FOUND: there is none; DTSS_E_VERSION, DTSS_E_CORRUPT,
  * DTSS_E_NOMEM. */
 int node_result_read(struct node_request *r, const struct dtss_log_chunk *stored);
 

@@ -16,23 +16,23 @@ struct node_steps {
 
 void node_steps_none(struct dtss_node *n, struct node_request *r)
 {
-	r->steps = NULL;
-	r->answer.u.log.offset = r->chunk.offset;
+	OP_LOG(r).steps = NULL;
+	r->answer.u.log.offset = OP_LOG(r).chunk.offset;
 	r->answer.u.log.ended = 1;
 	node_answer(n, r, 0, r->seq);
 }
 
 static void steps_look(struct dtss_node *n, struct node_request *r)
 {
-	struct node_steps *steps = r->steps;
+	struct node_steps *steps = OP_LOG(r).steps;
 	struct dtss_task_view view = { 0 };
 	int rc;
 
 	if (steps->left > 0) {
-		r->chunk.fence = steps->fences[--steps->left];
+		OP_LOG(r).chunk.fence = steps->fences[--steps->left];
 		r->answer.u.log.ended = r->answer.u.log.ended ||
-					!dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
-		node_log_ask(n, r, DTSS_STORE_LOG_READ, &r->chunk, r->seq);
+					!dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
+		node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, r->seq);
 		return;
 	}
 	if (steps->before.v == 0) {
@@ -51,21 +51,19 @@ static void steps_look(struct dtss_node *n, struct node_request *r)
 
 void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
-	struct node_steps *steps = r->steps != NULL ? r->steps : keep_take(&r->keep, sizeof *steps);
-	const char *try = slot_label(view->spec, DTSS_LABEL_TRY);
+	struct node_steps *steps = OP_LOG(r).steps != NULL ? OP_LOG(r).steps : keep_take(&r->keep, sizeof *steps);
+	const char *label = slot_label(view->spec, DTSS_LABEL_TRY);
 	size_t i;
 
-	try = try != NULL ?
-	try:
-		"";
+	label = label != NULL ? label : "";
 	r->seq = seq > r->seq ? seq : r->seq;
-	if (r->steps != NULL && (view->state == DTSS_TASK_SUCCEEDED || strcmp(try, steps->try) != 0)) {
+	if (OP_LOG(r).steps != NULL && (view->state == DTSS_TASK_SUCCEEDED || strcmp(label, steps->try) != 0)) {
 		node_steps_none(n, r);
 		return;
 	}
 	if (steps != NULL) {
 		steps->fences = keep_array(&r->keep, view->attempt_count, sizeof steps->fences[0]);
-		steps->try = keep_string(&r->keep, try);
+		steps->try = keep_string(&r->keep, label);
 	}
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -75,19 +73,19 @@ void node_steps_task(struct dtss_node *n, struct node_request *r, const struct d
 		steps->fences[i] = view->attempts[i].fence;
 	steps->left = view->attempt_count;
 	steps->before = view->retry_of;
-	r->steps = steps;
+	OP_LOG(r).steps = steps;
 	steps_look(n, r);
 }
 
 int node_steps_too_late(const struct dtss_node *n, const struct node_request *r, const struct dtss_store_done *done)
 {
-	return r->chunk.stream == DTSS_LOG_STEPS && done->result == 0 &&
-	       !dtss_sched_fence_live(n->sched, r->task, r->chunk.fence);
+	return OP_LOG(r).chunk.stream == DTSS_LOG_STEPS && done->result == 0 &&
+	       !dtss_sched_fence_live(n->sched, r->task, OP_LOG(r).chunk.fence);
 }
 
 int node_steps_go_on(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	if (r->steps == NULL || done->result != 0 || done->u.log.len > 0 || r->chunk.offset > 0)
+	if (OP_LOG(r).steps == NULL || done->result != 0 || done->u.log.len > 0 || OP_LOG(r).chunk.offset > 0)
 		return 0;
 	steps_look(n, r);
 	return 1;

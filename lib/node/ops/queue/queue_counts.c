@@ -20,14 +20,14 @@ struct node_queues {
 
 static int queues_wanted(const struct node_request *r, const char *name)
 {
-	return (r->queues->after == NULL || strcmp(name, r->queues->after) > 0) &&
+	return (OP_QUEUES(r)->after == NULL || strcmp(name, OP_QUEUES(r)->after) > 0) &&
 	       dtss_principal_may_queue(r->principal, DTSS_RIGHT_READ, name);
 }
 
 /* One view beyond the limit tells whether another page follows. */
 static void queues_views(const struct dtss_node *n, struct node_request *r)
 {
-	struct node_queues *q = r->queues;
+	struct node_queues *q = OP_QUEUES(r);
 	struct dtss_queue_view view = { .size = sizeof view, .queue = q->after };
 
 	q->views = keep_array(&r->keep, q->limit + 1, sizeof *q->views);
@@ -41,7 +41,7 @@ static void queues_views(const struct dtss_node *n, struct node_request *r)
 
 static void queues_from_engine(const struct dtss_node *n, struct node_request *r)
 {
-	struct node_queues *q = r->queues;
+	struct node_queues *q = OP_QUEUES(r);
 	const uint32_t *counts;
 	const char *name;
 	size_t cursor = 0;
@@ -66,7 +66,7 @@ static int queues_by_name(const void *a, const void *b)
 /* The names arrive in ascending order. A queue with only finished tasks gets an empty view. */
 static struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at, const char *name)
 {
-	const struct node_queues *q = r->queues;
+	const struct node_queues *q = OP_QUEUES(r);
 	const struct dtss_queue_view empty = { .size = sizeof empty, .queue = name };
 
 	if (name != NULL && *at < q->view_count && strcmp(q->views[*at].queue, name) == 0)
@@ -78,7 +78,7 @@ static struct dtss_queue_view *queues_view_of(struct node_request *r, size_t *at
 static void queues_page(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_sum *sums, size_t sum_count)
 {
-	const size_t cap = sum_count < r->queues->limit ? sum_count : r->queues->limit;
+	const size_t cap = sum_count < OP_QUEUES(r)->limit ? sum_count : OP_QUEUES(r)->limit;
 	struct dtss_queue_counts *queues = keep_array(&r->keep, cap, sizeof *queues);
 	struct dtss_queue_view *view;
 	size_t count = 0, view_at = 0;
@@ -120,7 +120,7 @@ static size_t queues_placed(const struct dtss_node *n, const struct node_request
 static int queues_merge(const struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_sum *stored, size_t stored_count)
 {
-	const struct node_queues *q = r->queues;
+	const struct node_queues *q = OP_QUEUES(r);
 	const size_t placed = queues_placed(n, r, NULL);
 	struct dtss_sum *sums =
 		keep_array(&r->keep, q->live_count + q->view_count + placed + stored_count + 1, sizeof *sums);
@@ -163,14 +163,14 @@ void node_op_queues(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_invalid(n, r, "limit", "1..1000");
 		return;
 	}
-	r->queues = keep_take(&r->keep, sizeof *r->queues);
-	if (r->queues != NULL) {
-		r->queues->after = keep_string(&r->keep, request->u.queues.after);
-		r->queues->limit = request->u.queues.limit;
+	OP_QUEUES(r) = keep_take(&r->keep, sizeof *OP_QUEUES(r));
+	if (OP_QUEUES(r) != NULL) {
+		OP_QUEUES(r)->after = keep_string(&r->keep, request->u.queues.after);
+		OP_QUEUES(r)->limit = request->u.queues.limit;
 		queues_from_engine(n, r);
 		queues_views(n, r);
 	}
-	if (r->queues == NULL || r->keep.failed)
+	if (OP_QUEUES(r) == NULL || r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (!node_hold_unless_stored(n, r, queues_resume))
 		queues_resume(n, now, r, NULL);

@@ -184,12 +184,14 @@ void node_needed_answered(struct dtss_node *n, struct node_request *r)
 	if (r == d->page) {
 		needed_page(n, &r->answer);
 	} else if (r->answer.type == DTSS_REQUEST_REMOVE) {
+		const struct node_expiry *expiry = OP_REMOVE(r).expiry;
+
 		node_runs_answered(n, r);
 		d->expiring--;
 		d->kept |= result < 0 && result != DTSS_E_NOT_FOUND;
-		if (r->expiry != NULL && (r->expiry->is_kept || result == DTSS_E_CONFLICT)) {
-			n->ops->prune.needed += r->expiry->rule == 0 ? r->expiry->bytes : 0;
-			node_retention_kept(n, r->expiry);
+		if (expiry != NULL && (expiry->is_kept || result == DTSS_E_CONFLICT)) {
+			n->ops->prune.needed += expiry->rule == 0 ? expiry->bytes : 0;
+			node_retention_kept(n, expiry);
 		}
 	}
 }
@@ -205,7 +207,6 @@ static void needed_ask(struct dtss_node *n)
 		return;
 	}
 	r->waited = NODE_GIVEN_UP;
-	r->internal = 1;
 	r->cleanup = node_needed_answered;
 	n->ops->needed.page = r;
 	request.u.list.states = ((1u << DTSS_TASK_STATES) - 1) & ~(1u << DTSS_TASK_NEW | 1u << DTSS_TASK_SUCCEEDED);

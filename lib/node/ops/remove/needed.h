@@ -39,9 +39,11 @@ enum expiry_reason {
 /* A removal that no user has requested. */
 struct node_expiry {
 	enum expiry_reason reason;
-	size_t rule;    /* the number of the retention rule, from 1; 0: none */
-	uint64_t bytes; /* of the task, if known */
-	int is_kept;    /* 1: the task's array, group or run has kept it. */
+	size_t rule;        /* the number of the retention rule, from 1; 0: none */
+	uint64_t bytes;     /* of the task, if known */
+	int is_kept;        /* 1: the task's array, group or run has kept it. */
+	uint8_t is_index;   /* 1: the task is an index of an array. */
+	uint8_t passes_run; /* 1: no run keeps the task. */
 };
 
 /* needed.c */

@@ -45,15 +45,15 @@ int node_remove_now(struct dtss_node *n, struct dtss_time now, dtss_task_id id, 
 
 void node_remove_decline(struct dtss_node *n, struct node_request *r, int is_soon)
 {
-	r->expiry->is_kept = 1;
-	n->ops->needed.kept |= is_soon || r->expiry->reason != EXPIRY_AGE;
+	OP_REMOVE(r).expiry->is_kept = 1;
+	n->ops->needed.kept |= is_soon || OP_REMOVE(r).expiry->reason != EXPIRY_AGE;
 	node_answer(n, r, 0, 0);
 }
 
 /* A group that no task waits for may be fed for ever, so it keeps a limited number of tasks for a limited time. */
 static int removal_group_may_keep(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	const struct node_removal *m = r->removal;
+	const struct node_removal *m = OP_REMOVE(r).removal;
 	struct group_state group;
 	const int exists = group_state_get(n->sched, m->group, &group) == 0;
 	uint64_t count = 0;
@@ -61,16 +61,17 @@ static int removal_group_may_keep(const struct dtss_node *n, struct dtss_time no
 
 	for (uint32_t state = DTSS_TASK_SUCCEEDED; exists && state < DTSS_TASK_STATES; state++)
 		count += group.counts[state];
-	until_ns = r->expiry->reason == EXPIRY_AGE ? node_retention_until(n, now, m->queue, m->state) : now.wall_ns;
+	until_ns = OP_REMOVE(r).expiry->reason == EXPIRY_AGE ? node_retention_until(n, now, m->queue, m->state) :
+							       now.wall_ns;
 	return count <= OPEN_GROUP_TASKS_MAX && m->finished_ns >= until_ns - OPEN_GROUP_DELAY_NS_MAX;
 }
 
 static int removal_group_keeps(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	const struct node_removal *m = r->removal;
+	const struct node_removal *m = OP_REMOVE(r).removal;
 	struct group_state group;
 
-	if (r->expiry == NULL || r->expiry->reason == EXPIRY_OVERFLOW || m->group == NULL ||
+	if (OP_REMOVE(r).expiry == NULL || OP_REMOVE(r).expiry->reason == EXPIRY_OVERFLOW || m->group == NULL ||
 	    group_state_get(n->sched, m->group, &group) != 0)
 		return 0;
 	if (group.is_awaited || group.closed || !group.is_busy)
@@ -80,15 +81,16 @@ static int removal_group_keeps(const struct dtss_node *n, struct dtss_time now, 
 
 static int removal_is_pruning(const struct node_request *r)
 {
-	return r->expiry != NULL && r->expiry->reason != EXPIRY_AGE && r->expiry->rule == 0;
+	return OP_REMOVE(r).expiry != NULL && OP_REMOVE(r).expiry->reason != EXPIRY_AGE &&
+	       OP_REMOVE(r).expiry->rule == 0;
 }
 
 /* The retry of a group repeats only its unsuccessful tasks, so such a task keeps the succeeded ones. */
 static int removal_waits_for_retry(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	return r->expiry != NULL &&
-	       (r->expiry->reason == EXPIRY_AGE || (removal_is_pruning(r) && n->ops->prune.keeps_failures)) &&
-	       r->removal->group != NULL && r->removal->state == DTSS_TASK_SUCCEEDED &&
+	return OP_REMOVE(r).expiry != NULL &&
+	       (OP_REMOVE(r).expiry->reason == EXPIRY_AGE || (removal_is_pruning(r) && n->ops->prune.keeps_failures)) &&
+	       OP_REMOVE(r).removal->group != NULL && OP_REMOVE(r).removal->state == DTSS_TASK_SUCCEEDED &&
 	       removal_group_may_keep(n, now, r);
 }
 
@@ -115,10 +117,10 @@ static run_read_done removal_run_read;
 /* Returns 1 if the record of the task's run must be read first. A copy that needs no change may be outdated. */
 static int removal_needs_run(const struct dtss_node *n, const struct node_request *r)
 {
-	const struct run_read *read = r->run_read;
+	const struct run_read *read = r->runs.read;
 
-	if (!r->removal->is_loss || read == NULL)
-		return r->removal->is_loss;
+	if (!OP_REMOVE(r).removal->is_loss || read == NULL)
+		return OP_REMOVE(r).removal->is_loss;
 	return run_is_intact(read->run) && (run_has_changed(n, read->name, read->since) ||
 					    (run_is_active(read->run) && run_find(n, read->name) == NULL));
 }
@@ -130,8 +132,8 @@ static int removal_needs_run(const struct dtss_node *n, const struct node_reques
  */
 static int removal_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct node_removal *m = r->removal;
-	const struct dtss_run *run = m->is_loss ? r->run_read->run : NULL;
+	const struct node_removal *m = OP_REMOVE(r).removal;
+	const struct dtss_run *run = m->is_loss ? r->runs.read->run : NULL;
 	const int rc = node_remove_now(n, now, r->task, m->state);
 
 	if (rc == 0 && removal_is_pruning(r) && m->state != DTSS_TASK_SUCCEEDED) {
@@ -148,7 +150,7 @@ static int removal_apply(struct dtss_node *n, struct dtss_time now, struct node_
 /* The last check and the removal happen in one step, so no dependent can be submitted in between. */
 static void removal_check(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_removal *m = r->removal;
+	struct node_removal *m = OP_REMOVE(r).removal;
 	int rc;
 
 	for (size_t i = 0; n->ops->needed.state == NEEDED_KNOWN && i < m->name_count; i++) {
@@ -192,6 +194,7 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 			  const struct node_found *found)
 {
 	const struct dtss_task_view *view = found->view;
+	struct node_removal *m = OP_REMOVE(r).removal;
 	struct record_links links;
 
 	if (retry_links(n->sched, view->id, &links) || !dtss_task_state_terminal(view->state)) {
@@ -200,34 +203,34 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 		return;
 	}
-	if (r->internal && node_run_removal(n, r, view))
+	if (OP_REMOVE(r).expiry != NULL && node_run_removal(n, r, view))
 		return;
-	if (r->removal == NULL)
-		r->removal = keep_take(&r->keep, sizeof *r->removal);
-	if (r->removal == NULL) {
+	if (m == NULL)
+		m = OP_REMOVE(r).removal = keep_take(&r->keep, sizeof *m);
+	if (m == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	*r->removal = (struct node_removal){ .id = view->id, .state = view->state, .retried = r->retried };
-	r->removal->run = keep_string(&r->keep, view->spec->array_of == 0 ? run_of_spec(n, view->spec) : NULL);
-	r->removal->finished_ns = view->finished_ns;
-	r->removal->queue = keep_string(&r->keep, access_queue(view->spec));
-	r->removal->group = keep_string(&r->keep, slot_label(view->spec, DTSS_LABEL_GROUP));
+	*m = (struct node_removal){ .id = view->id, .state = view->state, .retried = r->retried };
+	m->run = keep_string(&r->keep, view->spec->array_of == 0 ? run_of_spec(n, view->spec) : NULL);
+	m->finished_ns = view->finished_ns;
+	m->queue = keep_string(&r->keep, access_queue(view->spec));
+	m->group = keep_string(&r->keep, slot_label(view->spec, DTSS_LABEL_GROUP));
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	r->removal->is_loss = r->removal->run != NULL && !r->internal && found->links.successor == 0;
-	removal_lineage(r->removal, found);
-	if (r->internal && found->links.successor == 0 && group_is_final(view->spec)) /* A user may remove it. */
-		removal_name(r->removal, node_needed_group(group_of(view->spec)));
+	m->is_loss = m->run != NULL && OP_REMOVE(r).expiry == NULL && found->links.successor == 0;
+	removal_lineage(m, found);
+	if (OP_REMOVE(r).expiry != NULL && found->links.successor == 0 && group_is_final(view->spec))
+		removal_name(m, node_needed_group(group_of(view->spec))); /* A user may remove it. */
 	else if (removal_waits_for_retry(n, now, r))
-		r->removal->peers = node_needed_group(r->removal->group);
-	removal_name(r->removal, r->removal->peers);
+		m->peers = node_needed_group(m->group);
+	removal_name(m, m->peers);
 	if (view->spec->array_of != 0) {
 		r->task.v = spec_array_origin(view->spec);
 		node_lookup_ask(n, r);
-	} else if (r->internal && view->spec->array != NULL) {
+	} else if (OP_REMOVE(r).expiry != NULL && view->spec->array != NULL) {
 		removal_array(n, now, r, found); /* Readers reach the indices through the earlier tries. */
 	} else {
 		removal_check(n, now, r);
@@ -238,7 +241,7 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 static int removal_array_keeps(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct node_found *found)
 {
-	const struct node_removal *m = r->removal;
+	const struct node_removal *m = OP_REMOVE(r).removal;
 	const uint32_t state = found != NULL ? found->view->state : m->state;
 	const int64_t own_ns = node_retention_until(n, now, m->queue, m->state);
 	const int64_t array_ns = node_retention_until(n, now, m->queue, state);
@@ -248,15 +251,16 @@ static int removal_array_keeps(struct dtss_node *n, struct dtss_time now, struct
 			    (found != NULL && !dtss_task_state_terminal(found->view->state));
 	const int64_t ended_ns = is_live ? now.wall_ns : found != NULL ? found->view->finished_ns : INT64_MIN;
 
-	r->removal->array = r->task;
-	if (!is_live && r->expiry->reason == EXPIRY_LIMIT && (r->expiry->rule != 0 || n->ops->prune.keeps_failures) &&
-	    m->state == DTSS_TASK_SUCCEEDED && state != DTSS_TASK_SUCCEEDED) {
-		r->expiry->is_kept = 1; /* This may last for weeks, so it does not hasten the next pass. */
+	OP_REMOVE(r).removal->array = r->task;
+	if (!is_live && OP_REMOVE(r).expiry->reason == EXPIRY_LIMIT &&
+	    (OP_REMOVE(r).expiry->rule != 0 || n->ops->prune.keeps_failures) && m->state == DTSS_TASK_SUCCEEDED &&
+	    state != DTSS_TASK_SUCCEEDED) {
+		OP_REMOVE(r).expiry->is_kept = 1; /* This may last for weeks, so it does not hasten the next pass. */
 		node_answer(n, r, 0, 0);
 		return 1;
 	}
-	if (r->expiry->reason == EXPIRY_OVERFLOW ||
-	    (!is_live && (r->expiry->reason == EXPIRY_LIMIT || ended_ns < until_ns)))
+	if (OP_REMOVE(r).expiry->reason == EXPIRY_OVERFLOW ||
+	    (!is_live && (OP_REMOVE(r).expiry->reason == EXPIRY_LIMIT || ended_ns < until_ns)))
 		return 0;
 	node_remove_decline(n, r, ended_ns < until_ns + EXPIRY_SOON_NS);
 	return 1;
@@ -268,15 +272,15 @@ static void removal_array(struct dtss_node *n, struct dtss_time now, struct node
 	dtss_task_id next = retry_newest(n->sched, r->task);
 
 	if (found != NULL)
-		removal_lineage(r->removal, found);
+		removal_lineage(OP_REMOVE(r).removal, found);
 	else
-		removal_name(r->removal, r->task.v);
+		removal_name(OP_REMOVE(r).removal, r->task.v);
 	if (found != NULL && found->links.successor > r->task.v)
 		next.v = found->links.successor;
 	if (next.v != r->task.v) {
 		r->task = next;
 		node_lookup_ask(n, r);
-	} else if (!r->internal || !removal_array_keeps(n, now, r, found)) {
+	} else if (OP_REMOVE(r).expiry == NULL || !removal_array_keeps(n, now, r, found)) {
 		removal_check(n, now, r);
 	}
 }
@@ -291,17 +295,17 @@ static void removal_refuse(struct dtss_node *n, struct node_request *r, const st
 		dtss_task_state_terminal(dependent->state) ?
 			"task %llu (%s) depends on task %llu and could not be retried without it; remove task %llu first" :
 			"task %llu (%s) needs task %llu; wait until task %llu succeeds, or cancel and remove it",
-		id, dtss_task_state_name(dependent->state), (unsigned long long)r->removal->id.v, id);
+		id, dtss_task_state_name(dependent->state), (unsigned long long)OP_REMOVE(r).removal->id.v, id);
 	if (!dtss_principal_may_task(r->principal, DTSS_RIGHT_READ, dependent))
 		(void)snprintf(expected, sizeof expected, "a task of another owner needs task %llu; ask an operator",
-			       (unsigned long long)r->removal->id.v);
+			       (unsigned long long)OP_REMOVE(r).removal->id.v);
 	node_answer_error(n, r, DTSS_E_CONFLICT, "dependents", expected);
 }
 
 static void removal_dependent(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			      const struct node_found *found)
 {
-	struct node_removal *m = r->removal;
+	struct node_removal *m = OP_REMOVE(r).removal;
 	int needs = found == NULL || (found->view->state != DTSS_TASK_SUCCEEDED && found->links.successor == 0);
 
 	if (needs && m->suspect != r->task.v) { /* Its submission, retry or removal may not be stored yet. */
@@ -319,8 +323,10 @@ static void removal_dependent(struct dtss_node *n, struct dtss_time now, struct 
 
 int node_remove_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
 {
-	if (r->removal != NULL && r->removal->id.v != 0)
-		(r->removal->name != 0 ? removal_dependent : removal_array)(n, now, r, found);
+	const struct node_removal *m = r->answer.type == DTSS_REQUEST_REMOVE ? OP_REMOVE(r).removal : NULL;
+
+	if (m != NULL && m->id.v != 0)
+		(m->name != 0 ? removal_dependent : removal_array)(n, now, r, found);
 	else if (found != NULL)
 		removal_begin(n, now, r, found);
 	else
@@ -335,12 +341,11 @@ int node_remove_expired(struct dtss_node *n, dtss_task_id id, struct node_expiry
 	if (r == NULL)
 		return DTSS_E_NOMEM;
 	r->waited = NODE_GIVEN_UP;
-	r->internal = 1;
-	r->expiry = keep_bytes(&r->keep, &expiry, sizeof expiry);
+	OP_REMOVE(r).expiry = keep_bytes(&r->keep, &expiry, sizeof expiry);
 	r->cleanup = node_needed_answered;
 	r->task = id;
 	n->ops->needed.expiring++;
-	if (r->expiry != NULL)
+	if (OP_REMOVE(r).expiry != NULL)
 		node_lookup(n, r);
 	else
 		node_answer(n, r, DTSS_E_NOMEM, 0);

@@ -21,14 +21,14 @@ static int node_runs_guard_removals(struct dtss_node *n)
 
 int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
 {
-	const char *name = node_runs_guard_removals(n) && !r->passes_run ? slot_label(view->spec, DTSS_LABEL_GROUP) :
-									   NULL;
+	const int may_be_kept = node_runs_guard_removals(n) && !OP_REMOVE(r).expiry->passes_run;
+	const char *name = may_be_kept ? slot_label(view->spec, DTSS_LABEL_GROUP) : NULL;
 	struct run_read read = { .name = keep_string(&r->keep, name) };
 
 	if (name == NULL || name[0] == '\0')
 		return 0;
-	r->is_index = view->spec->array_of != 0;
-	r->run_read = keep_bytes(&r->keep, &read, sizeof read);
+	OP_REMOVE(r).expiry->is_index = view->spec->array_of != 0;
+	r->runs.read = keep_bytes(&r->keep, &read, sizeof read);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else
@@ -40,9 +40,11 @@ int node_run_removal(struct dtss_node *n, struct node_request *r, const struct d
 /* The indices of an active run are not bounded by the size of its workflow, so an overflowing store drops them. */
 static void expire_apply(struct dtss_node *n, struct node_request *r, const struct dtss_run *kept)
 {
-	r->passes_run = kept == NULL || r->task.v < kept->id ||
-			(r->expiry->reason == EXPIRY_OVERFLOW && r->is_index && run_is_active(kept));
-	if (r->passes_run)
+	struct node_expiry *expiry = OP_REMOVE(r).expiry;
+
+	expiry->passes_run = kept == NULL || r->task.v < kept->id ||
+			     (expiry->reason == EXPIRY_OVERFLOW && expiry->is_index && run_is_active(kept));
+	if (expiry->passes_run)
 		node_lookup(n, r);
 	else
 		node_remove_decline(n, r, 0);
@@ -55,8 +57,8 @@ static void expire_decide(struct dtss_node *n, struct node_request *r, const str
 
 	for (struct node_request *other = all->removals.head, *next; other != NULL; other = next) {
 		next = other->next;
-		if (strcmp(other->run_read->name, r->run_read->name) != 0 ||
-		    (kept != NULL && other->expiry->reason > r->expiry->reason))
+		if (strcmp(other->runs.read->name, r->runs.read->name) != 0 ||
+		    (kept != NULL && OP_REMOVE(other).expiry->reason > OP_REMOVE(r).expiry->reason))
 			continue;
 		node_queue_remove(other);
 		expire_apply(n, other, kept);
@@ -108,7 +110,7 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 		const struct dtss_task_view *view = try->view;
 
 		if (node_prune_spares(n, now, view->finished_ns) ||
-		    (r->expiry->reason == EXPIRY_AGE &&
+		    (OP_REMOVE(r).expiry->reason == EXPIRY_AGE &&
 		     view->finished_ns >= node_retention_until(n, now, access_queue(view->spec), view->state))) {
 			expire_decide(n, r, read->run); /* Retention comes back when that task is old enough. */
 			return;
@@ -141,7 +143,7 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 	until_ns = node_retention_until(n, now, run->queue, run_task_state(run));
 	if (run_is_active(run) || run_has_task_in_engine(n, run->name) != 0 ||
 	    node_prune_spares(n, now, run->finished_ns) ||
-	    (r->expiry->reason == EXPIRY_AGE && run->finished_ns >= until_ns)) {
+	    (OP_REMOVE(r).expiry->reason == EXPIRY_AGE && run->finished_ns >= until_ns)) {
 		n->ops->needed.kept |= run->finished_ns < until_ns + EXPIRY_SOON_NS;
 		expire_decide(n, r, run);
 		return;
@@ -162,7 +164,7 @@ void run_expire_next(struct dtss_node *n, struct dtss_time now)
 		return;
 	}
 	all->worker = r;
-	run_read_record(n, now, r, r->run_read->name, expire_run_read);
+	run_read_record(n, now, r, r->runs.read->name, expire_run_read);
 }
 
 /* ---- the records ---- */
@@ -170,7 +172,7 @@ void run_expire_next(struct dtss_node *n, struct dtss_time now)
 enum expire_next {
 	EXPIRE_CONTINUE,
 	EXPIRE_STOP, /* No later record can be due. */
-	EXPIRE_READ  /* The record in r->run_read is due unless it still has tasks. */
+	EXPIRE_READ  /* The record in r->runs.read is due unless it still has tasks. */
 };
 
 /* A record does not say that its tasks were removed by hand. The search for them waits until their own ages have passed. */
@@ -188,7 +190,7 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 	struct node_run *entry;
 
 	if (n->quiet || read->try_count > 0 || run_find(n, read->name) != NULL ||
-	    run_has_changed(n, read->name, r->retried)) {
+	    run_has_changed(n, read->name, r->runs.expiry_since)) {
 		n->ops->runs.passed++;
 		node_answer(n, r, 0, 0);
 		return;
@@ -222,7 +224,8 @@ static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_
 	if (copy == NULL)
 		return DTSS_E_NOMEM;
 	run_keep(&r->keep, copy, run);
-	r->run_read = keep_bytes(&r->keep, &(struct run_read){ .name = copy->name, .run = copy }, sizeof *r->run_read);
+	r->runs.read =
+		keep_bytes(&r->keep, &(struct run_read){ .name = copy->name, .run = copy }, sizeof *r->runs.read);
 	return r->keep.failed ? DTSS_E_NOMEM : EXPIRE_READ;
 }
 
@@ -248,7 +251,7 @@ static void expire_records_resume(struct dtss_node *n, struct dtss_time now, str
 		block_free(record, &n->mem);
 	}
 	if (rc == EXPIRE_READ) {
-		run_assess(n, now, r, r->run_read, 1, expire_record_read);
+		run_assess(n, now, r, r->runs.read, 1, expire_record_read);
 		return;
 	}
 	if (rc != 0 || done->u.rows.count < EXPIRE_PAGE) {
@@ -260,7 +263,7 @@ static void expire_records_resume(struct dtss_node *n, struct dtss_time now, str
 
 void run_expire_records(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	r->retried = n->ops->runs.change_count;
+	r->runs.expiry_since = n->ops->runs.change_count;
 	if (!node_hold_unless_stored(n, r, expire_records_resume))
 		expire_records_resume(n, now, r, NULL);
 }

@@ -65,7 +65,7 @@ static int runs_page_is_full(const struct run_list *l, const struct run_chain *c
 
 static void runs_one_assessed(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 
 	runs_drop_old_warnings(read);
 	if (read->run->stale_count > 0 || !(l->query.flags & DTSS_RERUN_STALE))
@@ -83,8 +83,8 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 			const struct dtss_store_done *done)
 {
 	const int is_lookup = n->cells != NULL && n->ops->cells->is_lookup(r);
-	struct run_list *l = r->run_list;
-	struct run_chain *chain = r->run_read != NULL ? r->run_read->history->chain : NULL;
+	struct run_list *l = r->runs.list;
+	struct run_chain *chain = r->runs.read != NULL ? r->runs.read->history->chain : NULL;
 	struct run_read *read;
 
 	(void)done;
@@ -221,7 +221,7 @@ static void runs_stop_later(struct dtss_node *n, struct dtss_time now, struct no
 static void runs_stop_backfill(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_store_done *done)
 {
-	struct run_stop *stop = r->run_stop;
+	struct run_stop *stop = r->runs.stop;
 	const struct node_schedule *one = schedule_find(n, stop->schedule, &(size_t){ 0 });
 	const int is_visible = one != NULL &&
 			       dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def);
@@ -298,7 +298,7 @@ static void runs_of_schedule(struct dtss_node *n, struct dtss_time now, struct n
 		schedule_missing(n, r);
 	else if (q->op == DTSS_RUNS_DEFINITION)
 		runs_definition(n, r, one);
-	else if ((r->run_stop = keep_bytes(&r->keep, &stop, sizeof stop)) == NULL)
+	else if ((r->runs.stop = keep_bytes(&r->keep, &stop, sizeof stop)) == NULL)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else
 		runs_stop_backfill(n, now, r, NULL);

@@ -191,7 +191,7 @@ static int rerun_check(struct dtss_node *n, struct dtss_time now, struct node_re
 /* Returns 1 if it has answered the request. The new tasks do not allow this warning, so that a later rerun gets it again. */
 static int rerun_warn(struct dtss_node *n, struct node_request *r, struct dtss_task_spec *specs)
 {
-	const struct rerun *all = r->rerun;
+	const struct rerun *all = r->runs.rerun;
 	const uint64_t own = DTSS_WARNING_BIT(DTSS_WARNING_OLD_DEFINITION);
 
 	for (size_t i = 0; i < all->task_count; i++) {
@@ -241,7 +241,7 @@ static int rerun_is_repeated(struct dtss_node *n, struct dtss_time now, struct n
 static void rerun_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			const struct dtss_store_done *done)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	struct dtss_task_spec *specs = keep_array(&r->keep, all->task_count, sizeof *specs);
 	dtss_task_id *ids = keep_array(&r->keep, all->task_count, sizeof *ids);
 	const uint64_t before = snapshot_seq(n->sched);
@@ -285,7 +285,7 @@ static int rerun_is_refused(struct dtss_node *n, struct node_request *r, const s
 
 static void rerun_admit(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct rerun *all = r->rerun;
+	const struct rerun *all = r->runs.rerun;
 
 	if (node_admits_all(n, r->principal)) {
 		rerun_apply(n, now, r, NULL);
@@ -333,7 +333,7 @@ static int rerun_follows_retry(const struct dtss_node *n, const struct node_foun
 /* A task that has run had what it depended on, even if that has been removed since. Returns 0 or an error. */
 static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	struct dtss_after *after = rerun_next_outside(all);
 	struct rerun_task *task = all->plans[all->at].order[all->task_at];
 	const uint32_t when = spec_when(&task->spec, all->after_at);
@@ -363,7 +363,7 @@ static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const
 static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_store_done *done)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	const int rc = done != NULL ? rerun_take_outside(n, r, done) : 0;
 	const struct dtss_after *after = rerun_next_outside(all);
 
@@ -386,7 +386,7 @@ static void rerun_read_outside(struct dtss_node *n, struct dtss_time now, struct
 static void rerun_reduced(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_store_done *done)
 {
-	struct rerun_plan *plan = &r->rerun->plans[r->rerun->at];
+	struct rerun_plan *plan = &r->runs.rerun->plans[r->runs.rerun->at];
 	uint32_t flags = plan->read->history->has_outside ? DTSS_RUN_UNVERIFIED : 0;
 
 	for (size_t i = 0; i < plan->count; i++) {
@@ -405,7 +405,7 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 
 	if (plan->read->history->behind != NULL) {
 		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
-				   r->rerun->query.flags & DTSS_RERUN_STALE ?
+				   r->runs.rerun->query.flags & DTSS_RERUN_STALE ?
 					   "has waited for the stale run TASK, which must be repaired separately" :
 					   "has waited for the stale run TASK; use --stale to repair both",
 				   plan->read->history->behind);
@@ -417,7 +417,7 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 				  NULL;
 	(void)rerun_refuse(
 		n, r, DTSS_E_STATE, &plan->run,
-		r->rerun->query.flags & DTSS_RERUN_STALE ?
+		r->runs.rerun->query.flags & DTSS_RERUN_STALE ?
 			"has no stale task" :
 		changed != NULL ?
 			"has no failed, cancelled or stale task; TASK has changed, but is left alone unless you name it with --task" :
@@ -439,7 +439,7 @@ static int rerun_passes_over(const struct rerun *all, const struct run_read *rea
 
 static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	struct rerun_plan *plan = &all->plans[all->at];
 	int rc;
 
@@ -477,7 +477,7 @@ static void rerun_tries_read(struct dtss_node *n, struct dtss_time now, struct n
 
 static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	/* The repair of one run needs the chain only to explain a refusal. */
 	const uint32_t needs_chain = all->query.flags &
 				     (all->query.name != NULL ? DTSS_RERUN_FAILED : DTSS_RERUN_STALE);
@@ -497,7 +497,7 @@ static void rerun_record_read(struct dtss_node *n, struct dtss_time now, struct 
 
 static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct rerun *all = r->rerun;
+	const struct rerun *all = r->runs.rerun;
 
 	if (all->at < all->count)
 		run_read_record(n, now, r, all->plans[all->at].run.name, rerun_record_read);
@@ -508,7 +508,7 @@ static void rerun_read_next(struct dtss_node *n, struct dtss_time now, struct no
 static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			   const struct dtss_run *const *runs, size_t count)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 
 	all->plans = keep_array(&r->keep, count, sizeof *all->plans);
 	all->count = count;
@@ -526,10 +526,10 @@ static void rerun_read_all(struct dtss_node *n, struct dtss_time now, struct nod
 static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_store_done *done)
 {
-	struct dtss_run_page *page = &r->run_list->page;
-	const struct dtss_run **runs = r->run_list->runs;
+	struct dtss_run_page *page = &r->runs.list->page;
+	const struct dtss_run **runs = r->runs.list->runs;
 	size_t at;
-	const struct node_schedule *one = schedule_find(n, r->rerun->query.schedule, &at);
+	const struct node_schedule *one = schedule_find(n, r->runs.rerun->query.schedule, &at);
 
 	(void)done;
 	for (size_t i = page->count; i-- > 0;) /* Only a day with one time is certain to be replaced as a whole. */
@@ -541,7 +541,7 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 	if (page->next != 0)
 		node_answer_error(
 			n, r, DTSS_E_TOO_BIG, "run",
-			r->rerun->query.flags & DTSS_RERUN_STALE ?
+			r->runs.rerun->query.flags & DTSS_RERUN_STALE ?
 				"a rerun can search at most 20000 runs for stale tasks; choose a shorter period" :
 				RERUN_TOO_MANY_RUNS);
 	else if (page->count == 0 &&
@@ -556,7 +556,7 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 
 static void rerun_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	const struct dtss_run named = { .name = all->query.name }, *runs = &named;
 
 	if (all->reads++ == RERUN_READS_MAX)
@@ -576,7 +576,7 @@ void run_rerun(struct dtss_node *n, struct dtss_time now, struct node_request *r
 	all.query.task = keep_string(&r->keep, query->task);
 	all.query.limit = query->flags & DTSS_RERUN_STALE ? RERUN_SEARCH_MAX : DTSS_RERUN_RUNS_MAX;
 	all.query.flags |= query->flags & DTSS_RERUN_STALE ? DTSS_RERUN_FAILED : 0;
-	r->rerun = keep_bytes(&r->keep, &all, sizeof all);
+	r->runs.rerun = keep_bytes(&r->keep, &all, sizeof all);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else

@@ -83,8 +83,8 @@ static const char *reduce_refusal(struct keep *k, const struct rerun_plan *plan,
 /* Decides on the next task; failed is NULL if it runs as a whole. Returns 1 if it has answered the request. */
 static int reduce_decide(struct dtss_node *n, struct node_request *r, const char *failed)
 {
-	const struct rerun_plan *plan = &r->rerun->plans[r->rerun->at];
-	struct rerun_task *task = plan->order[r->rerun->array_at++];
+	const struct rerun_plan *plan = &r->runs.rerun->plans[r->runs.rerun->at];
+	struct rerun_task *task = plan->order[r->runs.rerun->array_at++];
 	const char *refusal = task == plan->named ? reduce_refusal(&r->keep, plan, failed) : NULL;
 
 	if (refusal != NULL && !r->keep.failed)
@@ -101,13 +101,13 @@ static void reduce_listed(struct dtss_node *n, struct dtss_time now, struct node
 			  const struct dtss_store_done *done)
 {
 	(void)done;
-	if (!reduce_decide(n, r, r->rerun->array.array))
-		rerun_reduce(n, now, r, r->rerun->reduced);
+	if (!reduce_decide(n, r, r->runs.rerun->array.array))
+		rerun_reduce(n, now, r, r->runs.rerun->reduced);
 }
 
 void rerun_reduce(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *done)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	const struct rerun_plan *plan = &all->plans[all->at];
 
 	all->reduced = done;
@@ -119,7 +119,7 @@ void rerun_reduce(struct dtss_node *n, struct dtss_time now, struct node_request
 			const uint64_t origin = spec_array_origin(view->spec);
 
 			all->array = *view->spec;
-			r->specs = &all->array;
+			r->deps.specs = &all->array;
 			r->links = *keep_links(view);
 			node_array_reduce(n, now, r, origin != 0 ? origin : view->id.v, reduce_listed);
 			return;

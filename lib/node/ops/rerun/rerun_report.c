@@ -32,7 +32,7 @@ static struct dtss_repair report_step(const struct rerun_plan *plan, const struc
 
 void rerun_report(struct node_request *r, int is_planned)
 {
-	const struct rerun *all = r->rerun;
+	const struct rerun *all = r->runs.rerun;
 	const struct dtss_run **runs = keep_array(&r->keep, all->count, sizeof(const struct dtss_run *));
 	struct dtss_run_page page = { .size = sizeof page, .runs = runs };
 	struct dtss_repair *steps;

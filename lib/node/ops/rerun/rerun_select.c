@@ -91,7 +91,7 @@ static void select_for_itself(const struct dtss_run_request *query, const struct
 /* Returns the name of a run that the task has waited for, and that is active again or is part of this rerun; or NULL. */
 static const char *select_awaited(struct dtss_node *n, struct node_request *r, const struct rerun_task *task)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	const struct dtss_task_view *view = task->latest != NULL ? task->past->basis->view : NULL;
 	const struct node_schedule *target;
 	const struct node_run *first;
@@ -203,7 +203,7 @@ static int select_is_doubtful(const struct rerun_task *task)
 static int select_protect(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan,
 			  struct rerun_task *task)
 {
-	const struct dtss_run_request *query = &r->rerun->query;
+	const struct dtss_run_request *query = &r->runs.rerun->query;
 	const struct dtss_task_spec asked = { .size = sizeof asked,
 					      .strict = (query->flags & DTSS_RERUN_STRICT) != 0,
 					      .allow = query->allow | task->spec.allow };
@@ -462,7 +462,7 @@ static int select_find_named(struct dtss_node *n, struct node_request *r, struct
 
 int rerun_select(struct dtss_node *n, struct node_request *r, struct rerun_plan *plan)
 {
-	const struct dtss_run_request *query = &r->rerun->query;
+	const struct dtss_run_request *query = &r->runs.rerun->query;
 	int is_stale = plan->read->run->stale_count > 0;
 
 	if (query->task != NULL && select_find_named(n, r, plan, query->task))

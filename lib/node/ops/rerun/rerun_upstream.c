@@ -15,7 +15,7 @@ static int upstream_is_repairable(const struct dtss_node *n, const struct node_r
 	if (one == NULL || one->plan.def.task_count == 0 || !access_same_owner(one->plan.def.task, &spec))
 		return 0;
 	if (run->flags & DTSS_RUN_MIXED && run->version != workflow_version(one) &&
-	    !(r->rerun->query.flags & DTSS_RERUN_LATEST))
+	    !(r->runs.rerun->query.flags & DTSS_RERUN_LATEST))
 		return 0;
 	return run_is_intact(run) && run_is_visible(r->principal, run) &&
 	       (access_manages(r->principal) || access_owns(r->principal, &spec));
@@ -46,7 +46,7 @@ static void upstream_insert(struct rerun *all, const struct dtss_run *run)
 /* Returns 0 or an error. The limit on the runs of a rerun bounds the recursion. */
 static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_history *h, int is_requested)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	int rc = 0;
 
 	for (const struct run_awaited *one = h->awaited; one != NULL && rc == 0; one = one->next) {
@@ -79,7 +79,7 @@ static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_
 
 int rerun_add_upstream(struct dtss_node *n, struct node_request *r)
 {
-	struct rerun *all = r->rerun;
+	struct rerun *all = r->runs.rerun;
 	const size_t at = all->at, count = all->count;
 	const struct run_read *read = all->plans[at].read;
 	int rc = 0;

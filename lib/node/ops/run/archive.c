@@ -102,7 +102,7 @@ int run_scanned(struct dtss_node *n, const struct dtss_record *row, struct run_r
 
 static void archive_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
 {
-	struct run_read *read = r->run_read;
+	struct run_read *read = r->runs.read;
 
 	if (run != NULL && (read->run = keep_take(&r->keep, sizeof *read->run)) != NULL)
 		run_keep(&r->keep, read->run, run);
@@ -118,7 +118,8 @@ static void archive_found(struct dtss_node *n, struct dtss_time now, struct node
 static void archive_record_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				  const struct dtss_store_done *done)
 {
-	const struct run_read *read = r->run_read;
+	const int is_user_removal = r->answer.type == DTSS_REQUEST_REMOVE && OP_REMOVE(r).expiry == NULL;
+	const struct run_read *read = r->runs.read;
 	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
 	struct run_record *record = NULL;
 	int rc;
@@ -133,7 +134,7 @@ static void archive_record_resume(struct dtss_node *n, struct dtss_time now, str
 	/* Each part of a bulk removal changes the run, so a removal decides for itself whether to read it again. */
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
-	else if ((r->removal == NULL || r->internal) && run_has_changed(n, read->name, read->since))
+	else if (!is_user_removal && run_has_changed(n, read->name, read->since))
 		run_read_record(n, now, r, read->name, read->done);
 	else
 		archive_found(n, now, r,
@@ -149,7 +150,7 @@ void run_read_record(struct dtss_node *n, struct dtss_time now, struct node_requ
 				       .since = n->ops->runs.change_count,
 				       .done = done };
 
-	r->run_read = keep_bytes(&r->keep, &read, sizeof read);
+	r->runs.read = keep_bytes(&r->keep, &read, sizeof read);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (entry != NULL)
@@ -228,7 +229,7 @@ static void archive_merge(struct run_read *read, uint64_t id)
 
 static void archive_add_try(struct node_request *r, const struct node_found *found)
 {
-	struct run_read *read = r->run_read;
+	struct run_read *read = r->runs.read;
 	struct run_try *try;
 
 	archive_merge(read, found->view->id.v);
@@ -241,7 +242,7 @@ static void archive_add_try(struct node_request *r, const struct node_found *fou
 
 static int archive_add_page(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
 {
-	const uint64_t before = r->run_read->after;
+	const uint64_t before = r->runs.read->after;
 	struct node_found found;
 	size_t used = 0;
 	int rc = done->result;
@@ -261,7 +262,7 @@ static int archive_add_page(struct dtss_node *n, struct node_request *r, const s
 static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_store_done *done)
 {
-	struct run_read *read = r->run_read;
+	struct run_read *read = r->runs.read;
 	struct dtss_task_query query = { .size = sizeof query, .limit = DTSS_LIST_MAX, .group = read->name };
 	const int rc = done != NULL ? archive_add_page(n, r, done) : 0;
 
@@ -283,7 +284,7 @@ static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, stru
 
 void run_read_tries(struct dtss_node *n, struct node_request *r, struct run_read *read, run_read_done *done)
 {
-	r->run_read = read;
+	r->runs.read = read;
 	read->done = done;
 	read->end = &read->tries;
 	read->after = read->run != NULL ? read->run->id - 1 : 0;

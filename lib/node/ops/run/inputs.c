@@ -73,8 +73,8 @@ int run_input_record(struct dtss_node *n, struct dtss_time now, const struct dts
 
 void run_inputs_ask(struct dtss_node *n, struct node_request *r, node_resume *resume)
 {
-	const struct run_input *last = r->run_read->history->inputs;
-	const uint64_t run = r->run_read->run->id;
+	const struct run_input *last = r->runs.read->history->inputs;
+	const uint64_t run = r->runs.read->run->id;
 	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
 
 	run_scan(n, r,
@@ -108,7 +108,7 @@ int run_inputs_take(struct dtss_node *n, struct node_request *r, const struct dt
 		if (rc < 0)
 			return rc;
 		rc = body->kind == DTSS_RECORD_ARCHIVE ?
-			     inputs_add(&r->keep, r->run_read->history, body->u.archive.data, body->u.archive.len) :
+			     inputs_add(&r->keep, r->runs.read->history, body->u.archive.data, body->u.archive.len) :
 			     DTSS_E_CORRUPT;
 		dtss_record_free(body, &n->mem);
 	}

@@ -11,7 +11,7 @@ static node_resume run_list_resume;
 
 static uint32_t run_list_scan_limit(const struct node_request *r)
 {
-	const struct run_list *l = r->run_list;
+	const struct run_list *l = r->runs.list;
 
 	return l->query.states != 0 || l->query.flags & DTSS_RERUN_STALE || !access_reads_all(r->principal) ||
 			       l->query.limit >= DTSS_LIST_MAX ?
@@ -21,7 +21,7 @@ static uint32_t run_list_scan_limit(const struct node_request *r)
 
 static void run_list_scan(struct dtss_node *n, struct node_request *r)
 {
-	const struct run_list *l = r->run_list;
+	const struct run_list *l = r->runs.list;
 	const struct dtss_run_request *q = &l->query;
 	const enum run_index index = q->op == RUN_LIST_SUCCESSES ? RUN_BY_SUCCESS :
 				     q->schedule != NULL         ? RUN_BY_SCHEDULE :
@@ -41,7 +41,7 @@ static void run_list_scan(struct dtss_node *n, struct node_request *r)
 /* Returns 1 if the run belongs on the next page. */
 static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss_run *run)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 	const int is_own = l->query.schedule == NULL || strcmp(l->query.schedule, run->schedule) == 0;
 	const int is_superseded = l->newest_only && l->has_time && l->page.next_ns == run->scheduled_ns;
 	struct dtss_run *copy;
@@ -70,7 +70,7 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 static void run_list_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	struct run_list *l = r->run_list;
+	struct run_list *l = r->runs.list;
 	struct run_record *record;
 	int rc = done != NULL ? done->result : 0;
 
@@ -108,7 +108,7 @@ void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run
 	l.page = (struct dtss_run_page){
 		.size = sizeof l.page, .runs = l.runs, .next_ns = query->after_ns, .next = query->after
 	};
-	r->run_list = keep_bytes(&r->keep, &l, sizeof l);
+	r->runs.list = keep_bytes(&r->keep, &l, sizeof l);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else if (!node_hold_unless_stored(n, r, run_list_resume))
@@ -120,7 +120,7 @@ void run_list_each(struct dtss_node *n, struct node_request *r, const struct dts
 {
 	const struct run_list l = { .query = *query, .visit = visit, .done = done };
 
-	r->run_list = keep_bytes(&r->keep, &l, sizeof l);
+	r->runs.list = keep_bytes(&r->keep, &l, sizeof l);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 	else

@@ -64,8 +64,8 @@ static int repair_warn(struct dtss_node *n, struct node_request *r, const struct
 {
 	const struct node_schedule *one = run->schedule != NULL ? schedule_find(n, run->schedule, &(size_t){ 0 }) :
 								  NULL;
-	const struct dtss_task_spec lenient = { .size = sizeof lenient, .allow = r->specs->allow };
-	const char *try = slot_label(r->specs, DTSS_LABEL_TRY);
+	const struct dtss_task_spec lenient = { .size = sizeof lenient, .allow = r->deps.specs->allow };
+	const char *try = slot_label(r->deps.specs, DTSS_LABEL_TRY);
 	char latest[16];
 
 	if (r->follower || r->for_finals || r->warnings != NULL || r->keep.failed)
@@ -79,7 +79,7 @@ static int repair_warn(struct dtss_node *n, struct node_request *r, const struct
 			return 1;
 	(void)snprintf(latest, sizeof latest, "%lu", (unsigned long)run->tries);
 	return one != NULL && one->plan.def.task_count > 0 && run->version != 0 &&
-	       access_same_owner(one->plan.def.task, r->specs) &&
+	       access_same_owner(one->plan.def.task, r->deps.specs) &&
 	       (run->version != workflow_version(one) ||
 		(run->flags & DTSS_RUN_MIXED && (try == NULL || strcmp(try, latest) != 0))) &&
 	       node_warn(n, r, &lenient, 0, DTSS_WARNING_OLD_DEFINITION,
@@ -90,9 +90,9 @@ static int repair_warn(struct dtss_node *n, struct node_request *r, const struct
 int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_request *r, run_read_done *again,
 		   struct node_run **ret_entry)
 {
-	const char *name = run_of_spec(n, r->specs);
+	const char *name = run_of_spec(n, r->deps.specs);
 	const struct node_run *active = name != NULL ? run_find(n, name) : NULL;
-	const struct run_read *read = r->run_read;
+	const struct run_read *read = r->runs.read;
 	int rc;
 
 	*ret_entry = NULL;
@@ -100,7 +100,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 		if (repair_refuse_index(n, r) || repair_warn(n, r, &active->record.run, NULL))
 			return 1;
 		if (active->record.run.tries > 1)
-			run_unchain(&r->keep, r->specs);
+			run_unchain(&r->keep, r->deps.specs);
 		if (!(active->record.run.flags & DTSS_RUN_UNVERIFIED))
 			(void)run_set_flag(n, &active->record.run, DTSS_RUN_UNVERIFIED);
 		return 0;
@@ -110,19 +110,19 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 		run_read_record(n, now, r, name, again);
 		return 1;
 	}
-	if (name != NULL && read->run == NULL && slot_label(r->specs, SLOT_LABEL_SCHEDULE) != NULL &&
+	if (name != NULL && read->run == NULL && slot_label(r->deps.specs, SLOT_LABEL_SCHEDULE) != NULL &&
 	    strchr(name, '@') != NULL)
 		return repair_refuse_index(n, r); /* Retention has removed the record too. */
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;
-	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL && r->specs->after_count > 0 &&
+	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL && r->deps.specs->after_count > 0 &&
 	    !r->follower && !r->for_finals) {
-		run_assess(n, now, r, r->run_read, 0, again);
+		run_assess(n, now, r, r->runs.read, 0, again);
 		return 1;
 	}
 	if (repair_refuse_index(n, r) || repair_warn(n, r, read->run, read->history))
 		return 1;
-	run_unchain(&r->keep, r->specs);
+	run_unchain(&r->keep, r->deps.specs);
 	*ret_entry = run_new(n, read->run);
 	rc = *ret_entry != NULL ? run_begin_try(n, now, &(*ret_entry)->record.run) : DTSS_E_NOMEM;
 	if (rc == 0)

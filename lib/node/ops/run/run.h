@@ -200,7 +200,7 @@ void run_read_record(struct dtss_node *n, struct dtss_time now, struct node_requ
 void run_read_tries(struct dtss_node *n, struct node_request *r, struct run_read *read, run_read_done *done);
 int run_has_task_in_engine(const struct dtss_node *n, const char *name); /* 1, 0 or DTSS_E_NOMEM */
 
-/* ---- list.c: fills r->run_list, and then calls done ---- */
+/* ---- list.c: fills r->runs.list, and then calls done ---- */
 
 void run_list(struct dtss_node *n, struct node_request *r, const struct dtss_run_request *query, int newest_only,
 	      node_resume *done);

@@ -24,7 +24,7 @@ static void stale_set(struct run_task *task, uint32_t reason, const char *subjec
 /* After its schedule has moved to another cell, a run is repaired by a new one there. */
 static void stale_visit_own(struct node_request *r, const struct dtss_run *other)
 {
-	struct dtss_run *run = r->run_read->run;
+	struct dtss_run *run = r->runs.read->run;
 
 	if (DTSS_TASK_CELL(other->id) != DTSS_TASK_CELL(run->id) && run_supersedes(other, run) &&
 	    other->state == DTSS_RUN_SUCCEEDED && scope_hash(other->owner) == scope_hash(run->owner))
@@ -35,8 +35,8 @@ static void stale_done(struct dtss_node *n, struct dtss_time now, struct node_re
 		       const struct dtss_store_done *done)
 {
 	(void)done;
-	r->run_list = r->run_read->history->list;
-	r->run_read->history->done(n, now, r, r->run_read);
+	r->runs.list = r->runs.read->history->list;
+	r->runs.read->history->done(n, now, r, r->runs.read);
 }
 
 static const char *stale_name(struct node_request *r, const struct run_input *input, const struct dtss_run *run)
@@ -52,15 +52,15 @@ static void stale_take_upstream(struct node_request *r, struct run_history *h)
 		if (task == NULL || !run_needs_repair(&one->upstream->read))
 			continue;
 		h->behind = stale_name(r, one->input, one->upstream->read.run);
-		if (r->rerun == NULL && !task->stale)
+		if (r->runs.rerun == NULL && !task->stale)
 			stale_set(task, DTSS_REPAIR_DOWNSTREAM_RUN, h->behind);
 	}
 }
 
 static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	const struct run_history *h = r->run_read->history;
-	struct dtss_run *run = r->run_read->run;
+	const struct run_history *h = r->runs.read->history;
+	struct dtss_run *run = r->runs.read->run;
 	const int is_removed = (run->flags & DTSS_RUN_REMOVED) != 0;
 	struct dtss_repair *stale;
 	size_t most = h->count;
@@ -68,7 +68,7 @@ static void stale_finish(struct dtss_node *n, struct dtss_time now, struct node_
 	for (const struct run_input *input = h->inputs; input != NULL; input = input->next, most++)
 		if (input->newer != NULL && run_input_task(h, input) != NULL)
 			stale_set(run_input_task(h, input), input->reason, input->newer);
-	stale_take_upstream(r, r->run_read->history);
+	stale_take_upstream(r, r->runs.read->history);
 	run->stale = stale = keep_array(&r->keep, most, sizeof *stale);
 	if (r->keep.failed) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -141,7 +141,7 @@ static uint64_t stale_take_outside(struct keep *k, struct run_history *h, const 
 static void stale_read_outside(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_store_done *done)
 {
-	struct run_history *h = r->run_read->history;
+	struct run_history *h = r->runs.read->history;
 	struct node_found found;
 	const int rc = done != NULL ? node_found_task(n, h->asked, done, &found) : DTSS_E_NOT_FOUND;
 
@@ -210,7 +210,7 @@ static run_read_done stale_upstream_assessed;
 /* A run whose assessment is under way counts as not stale, so a cycle ends here. */
 static void stale_read_upstream(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct run_read *read = r->run_read;
+	struct run_read *read = r->runs.read;
 	struct run_history *h = read->history;
 	int is_doubtful = (read->run->flags & DTSS_RUN_UNVERIFIED) != 0;
 
@@ -235,7 +235,7 @@ static void stale_upstream_assessed(struct dtss_node *n, struct dtss_time now, s
 				    struct run_read *read)
 {
 	read->history->chain->try_count += read->try_count;
-	r->run_read = read->history->waiter;
+	r->runs.read = read->history->waiter;
 	stale_read_upstream(n, now, r);
 }
 
@@ -243,20 +243,20 @@ static void stale_upstream_assessed(struct dtss_node *n, struct dtss_time now, s
 
 static void stale_visit(struct node_request *r, const struct dtss_run *run)
 {
-	struct run_history *h = r->run_read->history;
+	struct run_history *h = r->runs.read->history;
 
 	if (!run_is_visible(h->owner, run))
 		return;
-	h->needs_tries |= r->rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
+	h->needs_tries |= r->runs.rerun != NULL && run_is_active(run); /* The rerun may have to wait for it again. */
 	h->may_hide_success |= run->tries > 1 && run->state != DTSS_RUN_SUCCEEDED;
 	if (run_stamp_add(&h->stamp, run))
 		h->input->newer = stale_name(r, h->input, run);
 	if ((run->state > DTSS_RUN_SUCCEEDED && run->finished_ns > h->input->stamp.finished_ns) ||
-	    (r->rerun == NULL && run_is_active(run)))
+	    (r->runs.rerun == NULL && run_is_active(run)))
 		h->input->broken = stale_name(r, h->input, run);
-	if (r->run_list->query.op == RUN_LIST_SUCCESSES)
+	if (r->runs.list->query.op == RUN_LIST_SUCCESSES)
 		h->stamp.tries = 0; /* The recorded sum may not include these runs, so only their times count. */
-	else if (run->scheduled_ns != h->visited_ns && stale_follows(r->run_read, run))
+	else if (run->scheduled_ns != h->visited_ns && stale_follows(r->runs.read, run))
 		stale_add_awaited(&r->keep, h, run);
 	h->visited_ns = run->scheduled_ns; /* The first run of a time supersedes the others. */
 }
@@ -264,12 +264,12 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
-	struct run_history *h = r->run_read->history;
+	struct run_history *h = r->runs.read->history;
 
 	(void)done;
 	if (h->input != NULL && h->stamp.tries <= h->input->stamp.tries &&
 	    h->stamp.finished_ns <= h->input->stamp.finished_ns) {
-		struct dtss_run_request earlier = r->run_list->query;
+		struct dtss_run_request earlier = r->runs.list->query;
 
 		h->input->newer = NULL;
 		if (h->may_hide_success && earlier.op != RUN_LIST_SUCCESSES) {
@@ -283,7 +283,7 @@ static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct no
 	for (h->input = h->input != NULL ? h->input->next : h->inputs; h->input != NULL; h->input = h->input->next) {
 		if (h->input->reason == DTSS_REPAIR_STALE_RUN) {
 			const struct dtss_run_request query = after_run_query(
-				keep_string(&r->keep, schedule_name_now(n, h->input->source, r->run_read->run->id)),
+				keep_string(&r->keep, schedule_name_now(n, h->input->source, r->runs.read->run->id)),
 				h->input->times);
 
 			h->stamp = (struct run_stamp){ 0 };
@@ -302,7 +302,7 @@ static void stale_read_inputs(struct dtss_node *n, struct dtss_time now, struct 
 	int rc = done != NULL ? run_inputs_take(n, r, done) : 1;
 
 	if (rc == 0)
-		rc = node_owner_rights(n, r->run_read->run->owner, &r->keep, &r->run_read->history->owner);
+		rc = node_owner_rights(n, r->runs.read->run->owner, &r->keep, &r->runs.read->history->owner);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
 	else if (rc > 0)
@@ -314,8 +314,8 @@ static void stale_read_inputs(struct dtss_node *n, struct dtss_time now, struct 
 static void stale_begin(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read,
 			struct run_history history)
 {
-	history.list = r->run_list;
-	r->run_read = read;
+	history.list = r->runs.list;
+	r->runs.read = read;
 	read->history = keep_bytes(&r->keep, &history, sizeof history);
 	if (r->keep.failed)
 		node_answer(n, r, DTSS_E_NOMEM, 0);

@@ -133,7 +133,7 @@ int run_stamp_add(struct run_stamp *stamp, const struct dtss_run *run);
 /* Records the wait of a task, if it is in a run. Call it before the verdict; it invalidates the specification of task. */
 int run_input_record(struct dtss_node *n, struct dtss_time now, const struct dtss_task_view *task, struct span times,
 		     struct run_stamp stamp);
-/* Asks the store for the next page of the records of r->run_read. */
+/* Asks the store for the next page of the records of r->runs.read. */
 void run_inputs_ask(struct dtss_node *n, struct node_request *r, node_resume *resume);
 /* Adds that page to the history. Returns 1 if there may be another. */
 int run_inputs_take(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done);

@@ -125,7 +125,7 @@ static uint64_t start_version(struct keep *k, const struct dtss_task_spec *specs
 int node_run_submit(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_task_spec *specs, size_t count, dtss_task_id *ret_ids, uint8_t *ret_known)
 {
-	struct start_submit submit = { n, now, specs, r->hashes, count, ret_ids, ret_known };
+	struct start_submit submit = { n, now, specs, r->deps.hashes, count, ret_ids, ret_known };
 	const struct dtss_task_spec first = start_spec(specs, 0);
 	struct dtss_run run = { .name = group_of(&first),
 				.workflow = r->workflow->name,

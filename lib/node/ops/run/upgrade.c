@@ -97,7 +97,7 @@ static void upgrade_finished(struct dtss_run *run, const struct run_read *read, 
 
 static void upgrade_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
-	const struct run_upgrade *u = r->run_upgrade;
+	const struct run_upgrade *u = r->runs.upgrade;
 	struct group_state group;
 	const int has_group = group_state_get(n->sched, read->name, &group) == 0,
 		  is_held = run_has_task_in_engine(n, read->name);
@@ -139,7 +139,7 @@ static void upgrade_run_read(struct dtss_node *n, struct dtss_time now, struct n
 static void upgrade_next(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_runs *all = &n->ops->runs;
-	struct run_upgrade *u = r->run_upgrade;
+	struct run_upgrade *u = r->runs.upgrade;
 	struct dtss_run run;
 
 	while (u->at < u->count) {
@@ -174,9 +174,9 @@ static void upgrade_resume(struct dtss_node *n, struct dtss_time now, struct nod
 /* The worker has been answered as a FIND. It goes on as a RUNS request. */
 static void upgrade_page_read(struct dtss_node *n, struct node_request *r)
 {
-	struct run_upgrade *u = r->run_upgrade;
+	struct run_upgrade *u = r->runs.upgrade;
 
-	r->deliver = NULL;
+	r->sender.deliver = NULL;
 	r->answer.type = DTSS_REQUEST_RUNS;
 	if (r->answer.result < 0) {
 		node_request_free(n, r);
@@ -198,13 +198,13 @@ void run_upgrade(struct dtss_node *n, struct node_request *r)
 					       .after = n->ops->runs.after,
 					       .label_name = DTSS_LABEL_GROUP };
 
-	r->run_upgrade = keep_bytes(&r->keep, &u, sizeof u);
-	if (r->run_upgrade == NULL) {
+	r->runs.upgrade = keep_bytes(&r->keep, &u, sizeof u);
+	if (r->runs.upgrade == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
 	r->answer.type = DTSS_REQUEST_FIND;
-	r->deliver = upgrade_page_read;
+	r->sender.deliver = upgrade_page_read;
 	node_list_begin(n, r,
 			&(struct dtss_request){
 				.size = sizeof(struct dtss_request), .type = DTSS_REQUEST_FIND, .u.find = &query });

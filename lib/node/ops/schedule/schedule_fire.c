@@ -40,11 +40,12 @@ int64_t slot_by_hand(int64_t wall_ns)
 
 static void fires_outdate(const struct node_queue *queue, int64_t slot_ns)
 {
-	struct node_request *r;
+	for (struct node_request *r = queue->head; r != NULL; r = r->next) {
+		struct node_fire *fire = r->answer.type == DTSS_REQUEST_SCHEDULE ? OP_FIRE(r) : NULL;
 
-	for (r = queue->head; r != NULL; r = r->next)
-		if (r->fire != NULL && (slot_ns == 0 || r->fire->slot_ns == slot_ns))
-			r->fire->outdated = 1;
+		if (fire != NULL && (slot_ns == 0 || fire->slot_ns == slot_ns))
+			fire->outdated = 1;
+	}
 }
 
 void schedule_fires_outdate(struct dtss_node *n, int64_t slot_ns)
@@ -95,7 +96,7 @@ static void fire_submit(struct dtss_node *n, struct dtss_time now, struct node_r
 {
 	struct node_schedule *one = n->ops->schedules.names[at];
 	const struct dtss_schedule *def = &one->plan.def;
-	const int is_past = r->fire != NULL, is_run = def->task_count > 0 && node_runs_ready(n);
+	const int is_past = OP_FIRE(r) != NULL, is_run = def->task_count > 0 && node_runs_ready(n);
 	const struct slots before = one->slots;
 	struct dtss_run overridden;
 	const struct schedule_run run = { .slot_ns = slot_ns,
@@ -149,9 +150,9 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 	char expected[80];
 	struct dtss_problem problem = { "slot", expected, 0 };
 
-	if (name == NULL || strcmp(name, r->fire->name) != 0 || scope_hash(view->spec->owner) != r->fire->owner)
+	if (name == NULL || strcmp(name, OP_FIRE(r)->name) != 0 || scope_hash(view->spec->owner) != OP_FIRE(r)->owner)
 		return 0;
-	if (r->fire->has_runs && workflow_run_of_label(view->spec) != 0)
+	if (OP_FIRE(r)->has_runs && workflow_run_of_label(view->spec) != 0)
 		return 0; /* The record of its run decides. */
 	if (view->state == DTSS_TASK_CANCELLED && workflow_run_of_label(view->spec) == 0 &&
 	    slot_label(view->spec, backlog_label(BACKLOG_BACKFILL)) != NULL)
@@ -164,7 +165,7 @@ static int fire_compare(struct node_request *r, const struct dtss_task_view *vie
 
 static int fire_search_engine(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_task_filter filter = fire_filter(r->fire);
+	struct dtss_task_filter filter = fire_filter(OP_FIRE(r));
 	struct dtss_task_view view;
 	int rc;
 
@@ -186,7 +187,7 @@ static int fire_search_page(struct dtss_node *n, struct node_request *r, const s
 		rc = fire_compare(r, view);
 		dtss_task_view_free(view, &n->mem);
 	}
-	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= r->fire->after)
+	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= OP_FIRE(r)->after)
 		return DTSS_E_CORRUPT; /* A page that goes back would be asked for again and again. */
 	return rc;
 }
@@ -195,7 +196,7 @@ static void fire_ask(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_store_op op = { .type = DTSS_STORE_LIST };
 
-	op.u.list = fire_filter(r->fire);
+	op.u.list = fire_filter(OP_FIRE(r));
 	node_store_ask(n, r, &op, schedule_fire_resume);
 }
 
@@ -212,14 +213,14 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 {
 	int rc = schedule_settle(n, now, one);
 
-	r->fire->after = 0;
-	r->fire->outdated = 0;
-	r->fire->has_runs = node_runs_ready(n);
+	OP_FIRE(r)->after = 0;
+	OP_FIRE(r)->outdated = 0;
+	OP_FIRE(r)->has_runs = node_runs_ready(n);
 	if (rc == 0)
 		rc = fire_search_engine(n, r);
 	if (rc != 0)
 		node_answer(n, r, rc, node_engine_seq(n));
-	else if (fire_is_early(one, r->fire->slot_ns, now.wall_ns))
+	else if (fire_is_early(one, OP_FIRE(r)->slot_ns, now.wall_ns))
 		node_answer_error(n, r, DTSS_E_STATE, "slot",
 				  "a time in the past that the schedule will not run automatically");
 	else if (node_engine_seq(n) > n->stored)
@@ -232,36 +233,36 @@ static void fire_search(struct dtss_node *n, struct dtss_time now, struct node_r
 static void fire_conclude(struct dtss_node *n, struct dtss_time now, struct node_request *r, int rc)
 {
 	size_t at;
-	struct node_schedule *one = schedule_find(n, r->fire->name, &at);
+	struct node_schedule *one = schedule_find(n, OP_FIRE(r)->name, &at);
 
 	if (one != NULL && n->ops->access != NULL &&
 	    n->ops->access->schedule_op(n, r, DTSS_SCHEDULE_FIRE, &one->plan.def))
 		return; /* Another owner's schedule has the name now, or this one was edited. */
-	if (schedule_change(n, now, r, r->fire->name))
+	if (schedule_change(n, now, r, OP_FIRE(r)->name))
 		return;
 	if (rc != 0) {
 		node_answer(n, r, rc, 0);
 	} else if (one == NULL) {
 		schedule_missing(n, r);
-	} else if (r->fire->outdated) {
+	} else if (OP_FIRE(r)->outdated) {
 		fire_search(n, now, r, one);
 	} else {
-		schedule_fires_outdate(n, r->fire->slot_ns);
-		fire_submit(n, now, r, at, r->fire->slot_ns);
+		schedule_fires_outdate(n, OP_FIRE(r)->slot_ns);
+		fire_submit(n, now, r, at, OP_FIRE(r)->slot_ns);
 	}
 }
 
 static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     const struct dtss_store_done *done)
 {
-	const struct dtss_run_page *page = &r->run_list->page;
+	const struct dtss_run_page *page = &r->runs.list->page;
 	char expected[sizeof r->expected];
 	int rc = 0;
 
 	(void)done;
 	for (size_t i = 0; rc == 0 && i < page->count; i++) {
-		if (scope_hash(page->runs[i]->owner) != r->fire->owner ||
-		    (page->runs[i]->created_ns <= r->fire->replaced_ns && !run_is_active(page->runs[i])))
+		if (scope_hash(page->runs[i]->owner) != OP_FIRE(r)->owner ||
+		    (page->runs[i]->created_ns <= OP_FIRE(r)->replaced_ns && !run_is_active(page->runs[i])))
 			continue;
 		(void)snprintf(expected, sizeof expected, "a scheduled time that has no run yet, but it has run %.100s",
 			       page->runs[i]->name);
@@ -274,9 +275,9 @@ static void fire_runs_listed(struct dtss_node *n, struct dtss_time now, struct n
 /* A time whose run was cancelled can run again. */
 static void fire_search_runs(struct dtss_node *n, struct node_request *r)
 {
-	const struct dtss_run_request query = { .schedule = r->fire->name,
-						.from_ns = r->fire->slot_ns,
-						.to_ns = r->fire->slot_ns + 1,
+	const struct dtss_run_request query = { .schedule = OP_FIRE(r)->name,
+						.from_ns = OP_FIRE(r)->slot_ns,
+						.to_ns = OP_FIRE(r)->slot_ns + 1,
 						.states = ~(1U << DTSS_RUN_CANCELLED),
 						.limit = FIRE_PAGE };
 
@@ -291,12 +292,12 @@ static void schedule_fire_resume(struct dtss_node *n, struct dtss_time now, stru
 
 	if (done == NULL) {
 		fire_ask(n, r);
-	} else if (rc == 0 && done->u.rows.next == 0 && r->fire->has_runs && n->ops->runs.count > 0) {
+	} else if (rc == 0 && done->u.rows.next == 0 && OP_FIRE(r)->has_runs && n->ops->runs.count > 0) {
 		fire_search_runs(n, r);
 	} else if (rc != 0 || done->u.rows.next == 0) {
 		fire_conclude(n, now, r, rc);
 	} else {
-		r->fire->after = done->u.rows.next;
+		OP_FIRE(r)->after = done->u.rows.next;
 		node_queue_push(&n->later, r);
 	}
 }
@@ -314,15 +315,15 @@ void schedule_fire(struct dtss_node *n, struct dtss_time now, struct node_reques
 		node_answer_invalid(n, r, "slot", "a time in whole seconds");
 		return;
 	}
-	r->fire = keep_take(&r->keep, sizeof *r->fire);
-	if (r->fire == NULL) {
+	OP_FIRE(r) = keep_take(&r->keep, sizeof *OP_FIRE(r));
+	if (OP_FIRE(r) == NULL) {
 		node_answer(n, r, DTSS_E_NOMEM, 0);
 		return;
 	}
-	memcpy(r->fire->name, one->plan.def.name, strlen(one->plan.def.name) + 1);
-	slot_text(r->fire->slot, slot_ns);
-	r->fire->slot_ns = slot_ns;
-	r->fire->replaced_ns = n->cells != NULL && n->ops->cells->is_lookup(r) ? one->slots.created_ns : INT64_MIN;
-	r->fire->owner = scope_hash(one->plan.def.task->owner);
+	memcpy(OP_FIRE(r)->name, one->plan.def.name, strlen(one->plan.def.name) + 1);
+	slot_text(OP_FIRE(r)->slot, slot_ns);
+	OP_FIRE(r)->slot_ns = slot_ns;
+	OP_FIRE(r)->replaced_ns = n->cells != NULL && n->ops->cells->is_lookup(r) ? one->slots.created_ns : INT64_MIN;
+	OP_FIRE(r)->owner = scope_hash(one->plan.def.task->owner);
 	fire_search(n, now, r, one);
 }

@@ -222,7 +222,7 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 	char message[DTSS_WARNING_LEN_MAX + 1];
 
 	made->previous_sum = sum == old_sum ? old->previous_sum : old_sum;
-	if (sum != old->previous_sum || r->guest == NULL || r->workflow != NULL || task->argc > 0 ||
+	if (sum != old->previous_sum || r->sender.guest == NULL || r->workflow != NULL || task->argc > 0 ||
 	    task->image != NULL)
 		return 0;
 	(void)snprintf(message, sizeof message,

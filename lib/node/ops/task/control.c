@@ -11,8 +11,8 @@ static int control_is_spared(struct dtss_node *n, const struct node_request *r)
 {
 	struct dtss_task_view view = { 0 };
 
-	return r->spared_states != 0 && dtss_sched_task_get(n->sched, r->task, &view) == 0 &&
-	       r->spared_states >> view.state & 1;
+	return OP_CONTROL(r).spared_states != 0 && dtss_sched_task_get(n->sched, r->task, &view) == 0 &&
+	       OP_CONTROL(r).spared_states >> view.state & 1;
 }
 
 static void control_apply(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -28,20 +28,13 @@ static void control_apply(struct dtss_node *n, struct dtss_time now, struct node
 	else if (r->answer.type == DTSS_REQUEST_HOLD)
 		rc = node_engine_hold(n, now, r->task);
 	else
-		rc = node_engine_priority(n, now, r->task, r->priority);
+		rc = node_engine_priority(n, now, r->task, OP_CONTROL(r).priority);
 	if (stopping)
 		r->answer.u.cancel.stopping = 1;
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
-void node_op_cancel(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		    const struct dtss_request *request)
-{
-	r->task = request->u.task;
-	node_recall_then(n, now, r, control_apply);
-}
-
-void node_op_hold(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
+void node_op_stop(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	r->task = request->u.task;
 	node_recall_then(n, now, r, control_apply);
@@ -59,27 +52,15 @@ static int control_refuse(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
-void node_op_release(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request)
+void node_op_expedite(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		      const struct dtss_request *request)
 {
 	int rc;
 
 	r->task = request->u.task;
 	if (control_refuse(n, r))
 		return;
-	rc = node_engine_release(n, now, r->task);
-	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
-}
-
-void node_op_promote(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-		     const struct dtss_request *request)
-{
-	int rc;
-
-	r->task = request->u.task;
-	if (control_refuse(n, r))
-		return;
-	rc = node_engine_promote(n, now, r->task);
+	rc = (request->type == DTSS_REQUEST_RELEASE ? node_engine_release : node_engine_promote)(n, now, r->task);
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
@@ -89,7 +70,7 @@ void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_req
 	if (node_gate_refuse(n, r, 5, "priority"))
 		return;
 	r->task = request->u.priority.task;
-	r->priority = request->u.priority.value;
+	OP_CONTROL(r).priority = request->u.priority.value;
 	if (!control_refuse(n, r))
 		node_recall_then(n, now, r, control_apply);
 }

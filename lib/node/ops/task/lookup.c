@@ -30,15 +30,6 @@ void node_lookup_ask(struct dtss_node *n, struct node_request *r)
 	node_ask_task(n, r, r->task.v, lookup_resume);
 }
 
-static void node_lookup_unknown(struct dtss_node *n, struct node_request *r)
-{
-	if (r->steps != NULL) { /* of the task whose place it took */
-		node_steps_none(n, r);
-		return;
-	}
-	node_answer_error(n, r, DTSS_E_NOT_FOUND, "id", "the ID of a task");
-}
-
 int node_found_read(struct dtss_node *n, struct node_found *found, const struct dtss_record *records, size_t count,
 		    size_t *ret_used)
 {
@@ -111,7 +102,9 @@ static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node
 		node_found_free(n, &found);
 	} else if (done->result != DTSS_E_NOT_FOUND) {
 		node_answer(n, r, rc, 0);
+	} else if (r->answer.type == DTSS_REQUEST_LOG_READ && OP_LOG(r).steps != NULL) {
+		node_steps_none(n, r); /* The task whose place it took has been removed. */
 	} else if (!node_reopen_found(n, now, r, NULL) && !node_remove_found(n, now, r, NULL)) {
-		node_lookup_unknown(n, r);
+		node_answer_error(n, r, DTSS_E_NOT_FOUND, "id", "the ID of a task");
 	}
 }

@@ -134,7 +134,7 @@ static int many_has_barrier(const struct node_many *m)
 /* A submitter's barrier must not delay the tasks of other owners. */
 static void many_barrier_prepare(struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 	struct dtss_task_query query = m->query;
 	size_t len;
 	void *filter;
@@ -169,21 +169,23 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 		refusal = node_actor_reserve(n, r->actor);
 	part = refusal == 0 ? node_request_new(n, request->token, request->type) : NULL;
 	if (part == NULL) {
-		r->many->error = refusal != 0 ? refusal : DTSS_E_NOMEM;
+		OP_MANY(r)->error = refusal != 0 ? refusal : DTSS_E_NOMEM;
 		return;
 	}
 	before = snapshot_seq(n->sched);
-	r->many->parts++;
+	OP_MANY(r)->parts++;
 	part->whole = r;
 	part->actor = r->actor;
 	part->principal = r->principal;
-	part->orders = r->many->orders && request->type == DTSS_REQUEST_RETRY;
+	part->orders = OP_MANY(r)->orders && request->type == DTSS_REQUEST_RETRY;
 	part->all_indices = r->all_indices;
-	part->spared_states = ~r->many->states & (STATE(LEASED) | STATE(RUNNING));
+	if (request->type == DTSS_REQUEST_CANCEL || request->type == DTSS_REQUEST_HOLD ||
+	    request->type == DTSS_REQUEST_PRIORITY)
+		OP_CONTROL(part).spared_states = ~OP_MANY(r)->states & (STATE(LEASED) | STATE(RUNNING));
 	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
 		part->admitted = request->u.task;
 	if (request->type == DTSS_REQUEST_PRIORITY)
-		request->u.priority.value = r->many->priority;
+		request->u.priority.value = OP_MANY(r)->priority;
 	request->size = sizeof *request;
 	node_request_begin(n, now, part, request);
 	node_actor_did(n, r->actor, before);
@@ -191,7 +193,7 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 
 static void many_look(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 	struct dtss_request request = { .type = DTSS_REQUEST_FIND };
 
 	request.u.find = &m->query;
@@ -287,7 +289,7 @@ static int many_dependents_first(const void *a, const void *b)
 /* Starts the operation on the next tasks, up to one that may have to wait for the outcome of an earlier one. */
 static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 	uint64_t oldest = UINT64_MAX, newest_dependency = 0;
 
 	m->orders = m->query.after != 0;
@@ -313,7 +315,7 @@ static void many_push(struct node_request *r, struct many_pending **list, struct
 	struct many_pending *pending = keep_take(&r->keep, sizeof *pending);
 
 	if (pending == NULL) {
-		r->many->error = DTSS_E_NOMEM;
+		OP_MANY(r)->error = DTSS_E_NOMEM;
 		return;
 	}
 	*pending = entry;
@@ -323,7 +325,7 @@ static void many_push(struct node_request *r, struct many_pending **list, struct
 
 int node_many_first(struct node_request *r, const struct dtss_task_view *dependency)
 {
-	struct node_many *m = r->whole->many;
+	struct node_many *m = OP_MANY(r->whole);
 
 	if (dependency->id.v >= m->done.below || !dtss_task_query_match(&m->query, dependency) ||
 	    (dependency->spec->array_of != 0 && m->query.flags & DTSS_FIND_NO_INDICES))
@@ -348,7 +350,7 @@ static void many_stack(struct node_many *m, struct many_pending **list)
 
 static void many_stack_wave(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 	const uint64_t level = m->stack->level;
 
 	for (size_t i = 0; i < NODE_MANY_PAGE && m->stack != NULL && m->stack->level == level && m->error == 0; i++) {
@@ -410,22 +412,23 @@ static void many_admit(struct dtss_node *n, struct dtss_time now, struct node_re
 {
 	struct node_request *part;
 
-	r->many->error = node_refusal(n, DTSS_REQUEST_RETRY);
-	if (r->many->error != 0 || node_admits_all(n, r->principal))
+	OP_MANY(r)->error = node_refusal(n, DTSS_REQUEST_RETRY);
+	if (OP_MANY(r)->error != 0 || node_admits_all(n, r->principal))
 		return;
 	part = node_request_new(n, MANY_ADMITS, DTSS_REQUEST_RETRY);
 	if (part == NULL) {
-		r->many->error = DTSS_E_NOMEM;
+		OP_MANY(r)->error = DTSS_E_NOMEM;
 		return;
 	}
-	r->many->parts++;
+	OP_MANY(r)->parts++;
 	part->whole = r;
 	part->principal = r->principal;
 	node_followers_begin(part);
 	for (size_t i = 0; i < page->u.list.count; i++) {
 		const struct dtss_task_view *view = page->u.list.tasks[i];
 
-		if (view->id.v >= r->many->done.below || many_spares(n, r->many, view) || node_retry_is_left_out(view))
+		if (view->id.v >= OP_MANY(r)->done.below || many_spares(n, OP_MANY(r), view) ||
+		    node_retry_is_left_out(view))
 			continue;
 		if (node_admit_refuse(n, part, r->principal, view->spec, ADMISSION_REPLACES, 0))
 			return;
@@ -447,7 +450,7 @@ static int many_was_late(const struct node_request *part)
 /* What changed meanwhile is no error: it is left as it is. */
 static void many_answered(const struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 	int32_t result = part->answer.result;
 
 	DTSS_ASSERT(m->parts > 0);
@@ -489,7 +492,7 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 /* What it did counts, also when it cannot go on: then the next time says why. */
 static void many_end(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 
 	node_queue_remove(r);
 	if (m->error == 0 && m->needed && m->done.done == 0 && m->query.after == 0)
@@ -514,7 +517,7 @@ static void many_end(struct dtss_node *n, struct dtss_time now, struct node_requ
 
 static void many_go_on(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
-	struct node_many *m = r->many;
+	struct node_many *m = OP_MANY(r);
 
 	many_stack(m, &m->postponed);
 	many_stack(m, &m->ahead);
@@ -536,11 +539,11 @@ static int many_part_done(struct dtss_node *n, struct dtss_time now, struct node
 	struct node_request *r = part->whole;
 
 	many_answered(n, r, part);
-	if (part->answer.type == DTSS_REQUEST_FIND && r->many->error == 0 && r->many->verb == DTSS_REQUEST_RETRY &&
-	    r->many->item_count > 0)
+	if (part->answer.type == DTSS_REQUEST_FIND && OP_MANY(r)->error == 0 &&
+	    OP_MANY(r)->verb == DTSS_REQUEST_RETRY && OP_MANY(r)->item_count > 0)
 		many_admit(n, now, r, &part->answer);
 	node_request_free(n, part);
-	if (r->many->parts > 0)
+	if (OP_MANY(r)->parts > 0)
 		return 0;
 	many_go_on(n, now, r);
 	return 1;
@@ -594,7 +597,7 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 	}
 	if (!many_check(n, r, &in, &query))
 		return;
-	r->many = m = keep_take(&r->keep, sizeof *m);
+	OP_MANY(r) = m = keep_take(&r->keep, sizeof *m);
 	if (m != NULL)
 		keep_query(&r->keep, &m->query, &query);
 	if (r->keep.failed) {

@@ -62,8 +62,8 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 			bytes += dtss_spec_encode(&known, NULL, 0) + TASK_STORED_BYTES;
 	}
 	/* Without a second share, a backlog that fills the first could never submit its follow-ups and finish. */
-	if (bytes == 0 ||
-	    (bytes <= share && bytes + snapshot_task_bytes(n->sched) <= (r->is_follow_up ? 2 * share : share)))
+	if (bytes == 0 || (bytes <= share &&
+			   bytes + snapshot_task_bytes(n->sched) <= (OP_SUBMIT(r).is_follow_up ? 2 * share : share)))
 		return 0;
 	if (bytes > share)
 		node_answer_oversize(n, r);
@@ -77,13 +77,13 @@ int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct 
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	struct node_prune *p = &n->ops->prune;
-	uint64_t writing = r->chunk.len;
+	uint64_t writing = OP_LOG(r).chunk.len;
 
-	if (!prune_is_bounded(n) || r->chunk.offset + r->chunk.len <= PRUNE_SMALL_BYTES)
+	if (!prune_is_bounded(n) || OP_LOG(r).chunk.offset + OP_LOG(r).chunk.len <= PRUNE_SMALL_BYTES)
 		return 0;
 	for (const struct node_request *other = n->asked.head; other != NULL; other = other->next)
-		writing += other->answer.type == DTSS_REQUEST_LOG_APPEND ? other->chunk.len : 0;
-	if (r->chunk.offset + r->chunk.len > node_store_share(n)) {
+		writing += other->answer.type == DTSS_REQUEST_LOG_APPEND ? OP_LOG(other).chunk.len : 0;
+	if (OP_LOG(r).chunk.offset + OP_LOG(r).chunk.len > node_store_share(n)) {
 		node_answer_oversize(n, r);
 	} else if (writing <= node_store_share(n) &&
 		   n->store_info.bytes + writing <= prune_mark(n, PRUNE_LATE_PERCENT) &&
@@ -92,7 +92,7 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 		return 0;
 	} else if (p->give_up_ns != 0 && now.mono_ns >= p->give_up_ns && (p->exhausted || p->waits)) {
 		/* Until a result fits, each such attempt is released, so that the tasks which free room get its slot. */
-		p->give_up_ns = r->chunk.stream == DTSS_LOG_RESULT ? p->give_up_ns : 0;
+		p->give_up_ns = OP_LOG(r).chunk.stream == DTSS_LOG_RESULT ? p->give_up_ns : 0;
 		node_answer_because(n, r, DTSS_E_CONFLICT, DTSS_REASON_STORE_FULL, "store",
 				    "room beside the results that other tasks need; raise store_bytes_max");
 	} else {

@@ -42,7 +42,7 @@ void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
 int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share */
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
-/* Responds and returns 1 if the result or steps in r->chunk do not fit a bounded store: never (DTSS_E_TOO_BIG), not yet
+/* Responds and returns 1 if the result or steps in OP_LOG(r).chunk do not fit a bounded store: never (DTSS_E_TOO_BIG), not yet
  * (DTSS_E_FULL), or not after ten seconds of waiting (DTSS_E_CONFLICT). */
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 /* Responds with an error and returns 1 if the new tasks would exceed their share of such a store. */

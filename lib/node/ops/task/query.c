@@ -67,7 +67,7 @@ static void query_explain(struct dtss_node *n, struct dtss_time now, struct node
 	if (rc == 0)
 		r->answer.u.explanation = keep_explanation(&r->keep, &explanation);
 	if (rc != 0 || !after_run_explain(n, now, r, query_explain))
-		node_answer_engine(n, r, rc, r->run_list != NULL ? node_engine_seq(n) : dtss_sched_seq(n->sched));
+		node_answer_engine(n, r, rc, r->runs.list != NULL ? node_engine_seq(n) : dtss_sched_seq(n->sched));
 }
 
 void node_op_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r,

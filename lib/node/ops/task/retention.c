@@ -384,8 +384,9 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 	if (retention_decides(t, task->queue, task->state) == t->at) {
 		if (task->finished_ns >= retention_until(t, rule->said.age_ms, now) && reason == EXPIRY_AGE)
 			return 0;
-		rc = node_remove_expired(n, (dtss_task_id){ task->id },
-					 (struct node_expiry){ reason, t->at + 1, task->bytes, 0 });
+		rc = node_remove_expired(
+			n, (dtss_task_id){ task->id },
+			(struct node_expiry){ .reason = reason, .rule = t->at + 1, .bytes = task->bytes });
 		if (rc < 0)
 			return rc;
 		rule->over_count -= rule->over_count > 0;

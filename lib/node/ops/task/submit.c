@@ -22,10 +22,10 @@ static int node_submit_copy(struct node_request *r, const struct dtss_task_spec 
 		return DTSS_E_INVALID;
 	rc = dtss_spec_check(&known, ret_problem);
 	if (rc < 0) {
-		ret_problem->index = r->spec_count > 1 ? i : ret_problem->index;
+		ret_problem->index = r->deps.count > 1 ? i : ret_problem->index;
 		return rc;
 	}
-	keep_spec(&r->keep, &r->specs[i], &known);
+	keep_spec(&r->keep, &r->deps.specs[i], &known);
 	return r->keep.failed ? DTSS_E_NOMEM : 0;
 }
 
@@ -39,19 +39,20 @@ static int node_submit_keep(struct dtss_node *n, struct node_request *r, const s
 
 	if (n->cells != NULL)
 		n->ops->cells->submit_will_wait(n, r);
-	r->specs = keep_array(&r->keep, count, sizeof *r->specs);
-	r->spec_count = count;
+	r->deps.specs = keep_array(&r->keep, count, sizeof *r->deps.specs);
+	r->deps.count = count;
 	r->retried = n->ops->retried_count;
-	if (r->specs == NULL)
+	if (r->deps.specs == NULL)
 		rc = DTSS_E_NOMEM;
 	for (i = 0; i < count && rc == 0; i++) {
 		const void *spec = (const char *)specs + i * specs->size; /* of the program's version */
 
 		rc = node_submit_copy(r, spec, i, &problem);
 	}
-	if (rc == 0 && retry_covers_siblings(n->sched, r->specs, count)) {
-		r->hashes = keep_array(&r->keep, count, sizeof *r->hashes);
-		rc = r->hashes != NULL ? retry_sibling_hashes(n->sched, r->specs, count, r->hashes) : DTSS_E_NOMEM;
+	if (rc == 0 && retry_covers_siblings(n->sched, r->deps.specs, count)) {
+		r->deps.hashes = keep_array(&r->keep, count, sizeof *r->deps.hashes);
+		rc = r->deps.hashes != NULL ? retry_sibling_hashes(n->sched, r->deps.specs, count, r->deps.hashes) :
+					      DTSS_E_NOMEM;
 	}
 	if (rc < 0)
 		node_answer_problem(n, r, rc, &problem);
@@ -81,7 +82,7 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct dtss_problem problem;
 	int rc;
 
-	if (r->must_exist && node_submit_adds(n, specs, count) > 0) {
+	if (OP_SUBMIT(r).must_exist && node_submit_adds(n, specs, count) > 0) {
 		/* A key was forgotten meanwhile. When the client repeats the request, its dependencies are checked. */
 		node_answer(n, r, DTSS_E_UNKNOWN, 0);
 		return;
@@ -99,19 +100,19 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 		    node_admit_refuse(n, r, r->principal, &specs[i],
 				      submit_has_key(n->sched, &specs[i]) ? ADMISSION_UNCAPPED : 0, i))
 			return;
-	if (n->cells != NULL && (r->spec_count > 0 || r->admission != NULL) &&
+	if (n->cells != NULL && (r->deps.count > 0 || r->admission != NULL) &&
 	    n->ops->cells->submit_is_stale(n, r, specs, count))
 		return;
 	if (r->workflow != NULL && node_run_check_name(n, r, specs, count))
 		return;
-	rc = r->specs == NULL ? node_submit_warn(n, now, r, specs, count) : 0;
+	rc = r->deps.specs == NULL ? node_submit_warn(n, now, r, specs, count) : 0;
 	if (rc > 0 || (rc < 0 && (node_submit_keep(n, r, specs, count) || node_submit_ask_outcomes(n, r))))
 		return;
 	rc = DTSS_E_NOT_FOUND;
-	if (r->specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
+	if (r->deps.specs != NULL || !retry_leads(n->sched, specs, count) || node_submit_adds(n, specs, count) == 0)
 		rc = r->workflow != NULL ? node_run_submit(n, now, r, specs, count, ids, known) :
-					   node_engine_submit(n, now, specs, r->hashes, count, ids, known);
-	if (rc == DTSS_E_NOT_FOUND && r->specs == NULL) { /* Only the store has a dependency, or it was retried. */
+					   node_engine_submit(n, now, specs, r->deps.hashes, count, ids, known);
+	if (rc == DTSS_E_NOT_FOUND && r->deps.specs == NULL) { /* Only the store has a dependency, or it was retried. */
 		if (!node_submit_keep(n, r, specs, count))
 			node_after_begin(n, now, r);
 		return;
@@ -155,12 +156,10 @@ static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_t
 static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_store_done *done)
 {
-	const struct dtss_request request = { .u.submit = { .specs = r->specs, .count = r->spec_count } };
+	const struct dtss_request request = { .u.submit = { .specs = r->deps.specs, .count = r->deps.count } };
 
 	(void)done;
-	r->specs = NULL;
-	r->hashes = NULL;
-	r->spec_count = 0; /* Otherwise the outcomes of its keys would count as read. */
+	memset(&r->deps, 0, sizeof r->deps); /* It starts again, like a request that has not waited. */
 	if (node_once_begin(n, now, r, request.u.submit.count) ||
 	    (n->cells != NULL && n->ops->cells->submit_is_stale(n, r, request.u.submit.specs, request.u.submit.count)))
 		return;
@@ -174,19 +173,19 @@ static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct
 static void node_submit_adopt(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			      const struct dtss_store_done *done)
 {
-	const struct dtss_task_spec asked = r->specs[0];
+	const struct dtss_task_spec asked = r->deps.specs[0];
 	struct node_found found;
 	int rc;
 
 	if (done == NULL) {
-		node_ask_task(n, r, r->task.v, node_submit_adopt);
+		node_ask_task(n, r, OP_SUBMIT(r).conflict, node_submit_adopt);
 		return;
 	}
-	rc = node_found_task(n, r->task.v, done, &found);
-	for (int fields = 7; rc == 0 && fields >= 0 && key_conflicts(n->sched, r->specs); fields--) {
-		r->specs->retry = (fields & 1 ? found.view->spec : &asked)->retry;
-		r->specs->timeout_ms = (fields & 2 ? found.view->spec : &asked)->timeout_ms;
-		r->specs->priority = (fields & 4 ? found.view->spec : &asked)->priority;
+	rc = node_found_task(n, OP_SUBMIT(r).conflict, done, &found);
+	for (int fields = 7; rc == 0 && fields >= 0 && key_conflicts(n->sched, r->deps.specs); fields--) {
+		r->deps.specs->retry = (fields & 1 ? found.view->spec : &asked)->retry;
+		r->deps.specs->timeout_ms = (fields & 2 ? found.view->spec : &asked)->timeout_ms;
+		r->deps.specs->priority = (fields & 4 ? found.view->spec : &asked)->priority;
 	}
 	if (rc == 0)
 		node_found_free(n, &found);
@@ -222,7 +221,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		node_answer_problem(n, r, DTSS_E_TOO_BIG, &problem);
 		return;
 	}
-	r->is_follow_up |= request->reserved == REQUEST_FOLLOW_UP;
+	OP_SUBMIT(r).is_follow_up |= request->reserved == REQUEST_FOLLOW_UP;
 	if (node_submit_parks(n, r, specs, count)) {
 		r->resume = node_submit_unpark;
 		if (!node_submit_keep(n, r, specs, count))
@@ -230,8 +229,8 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 		return;
 	}
 	/* An outbox halves a refused batch, so a conflicting row arrives alone. */
-	if (count == 1 && r->once != NULL && r->once->part == ONCE_RECEIPT && r->task.v == 0 &&
-	    (r->task.v = key_conflicts(n->sched, specs)) != 0) {
+	if (count == 1 && r->once != NULL && r->once->part == ONCE_RECEIPT && OP_SUBMIT(r).conflict == 0 &&
+	    (OP_SUBMIT(r).conflict = key_conflicts(n->sched, specs)) != 0) {
 		if (!node_submit_keep(n, r, specs, count) && !node_hold_unless_stored(n, r, node_submit_adopt))
 			node_submit_adopt(n, now, r, NULL);
 		return;
@@ -239,7 +238,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 	problem.index = node_submit_too_new(n, specs, count, &problem);
 	if (problem.index < count)
 		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
-	else if (node_store_lacks_room(n, r->is_follow_up) && node_submit_adds(n, specs, count) > 0)
+	else if (node_store_lacks_room(n, OP_SUBMIT(r).is_follow_up) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
 	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count) &&
 		 !node_warn_graph(n, r, specs, count, 0))

@@ -16,29 +16,28 @@
 static void submit_outcome_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				  const struct dtss_store_done *done)
 {
-	struct dtss_task_spec *specs = r->specs;
+	struct dtss_task_spec *specs = r->deps.specs;
 	struct node_found found;
 	uint32_t state;
-	uint64_t id = key_outcome(n->sched, &specs[r->spec_at], &state);
+	uint64_t id = key_outcome(n->sched, &specs[OP_SUBMIT(r).outcome_at], &state);
 
 	if (id != 0 && node_found_task(n, id, done, &found) == 0) {
-		key_set_outcome(n->sched, &specs[r->spec_at], found.view->state);
+		key_set_outcome(n->sched, &specs[OP_SUBMIT(r).outcome_at], found.view->state);
 		node_found_free(n, &found);
 	}
-	r->spec_at++;
-	if (node_submit_ask_outcomes(n, r) || node_once_begin(n, now, r, r->spec_count))
+	OP_SUBMIT(r).outcome_at++;
+	if (node_submit_ask_outcomes(n, r) || node_once_begin(n, now, r, r->deps.count))
 		return;
-	r->specs = NULL; /* The dependencies have not been looked up yet. */
-	r->hashes = NULL;
-	r->spec_at = 0;
-	node_submit_run(n, now, r, specs, r->spec_count);
+	r->deps.specs = NULL; /* The dependencies have not been looked up yet. */
+	r->deps.hashes = NULL;
+	node_submit_run(n, now, r, specs, r->deps.count);
 }
 
 int node_submit_ask_outcomes(struct dtss_node *n, struct node_request *r)
 {
-	for (; r->spec_at < r->spec_count; r->spec_at++) {
+	for (; OP_SUBMIT(r).outcome_at < r->deps.count; OP_SUBMIT(r).outcome_at++) {
 		uint32_t state;
-		const uint64_t id = key_outcome(n->sched, &r->specs[r->spec_at], &state);
+		const uint64_t id = key_outcome(n->sched, &r->deps.specs[OP_SUBMIT(r).outcome_at], &state);
 
 		if (id != 0 && state == DTSS_TASK_NEW) {
 			node_ask_task(n, r, id, submit_outcome_resume);
@@ -171,13 +170,12 @@ int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct dtss_task_spec spec;
 	uint32_t state;
 
-	/* After the wait for the store, the loop continues at r->after_at. */
-	for (size_t i = r->after_at;
+	for (size_t i = OP_SUBMIT(r).warn_at;
 	     i < count && size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0; i++) {
 		const unsigned long long id = key_outcome(n->sched, &spec, &state);
 
-		if (id != 0 && state == DTSS_TASK_NEW && r->spec_count == 0) {
-			r->spec_at = r->after_at = i;
+		if (id != 0 && state == DTSS_TASK_NEW && OP_SUBMIT(r).outcome_at < count) {
+			OP_SUBMIT(r).outcome_at = OP_SUBMIT(r).warn_at = i;
 			return -1;
 		}
 		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_unique(n, r, &spec, i) ||
@@ -193,6 +191,5 @@ int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_requ
 		if (node_warn(n, r, &spec, i, DTSS_WARNING_KEY_FAILED, text))
 			return 1;
 	}
-	r->after_at = 0;
 	return 0;
 }

@@ -10,7 +10,7 @@
  */
 int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_spec *specs, size_t count);
-/* Reads the missing outcomes for r->specs, and then calls node_submit_run(). Returns 0 if none is missing. */
+/* Reads the missing outcomes for r->deps.specs, and then calls node_submit_run(). Returns 0 if none is missing. */
 int node_submit_ask_outcomes(struct dtss_node *n, struct node_request *r);
 
 #endif

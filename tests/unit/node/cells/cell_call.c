@@ -246,7 +246,7 @@ static void count_missing(struct dtss_node *n, struct dtss_time now, struct node
 	(void)now;
 	CELL_PARTS_EACH (part, whole)
 		if (cell_is_missing(part))
-			cell_set_add(&missing, part->part->cell);
+			cell_set_add(&missing, part->cell.part->cell);
 	cell_result_missing(whole, &missing);
 	node_answer(n, whole, 0, 0);
 }
