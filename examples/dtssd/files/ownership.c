@@ -16,6 +16,17 @@
 #define STOP_RECORD_CAP 80         /* "EPOCH.PROCESS\nSEQ\n" */
 #define SITE_BESIDE "beside-store" /* A default directory is copied or moved together with its store. */
 
+enum ownership_state { STATE_NOT_LEADING, STATE_UNCHECKED, STATE_OWNER, STATE_COPY }; /* See ownership.h. */
+
+/* The result of a check is the first of these that applies. Only OUTDATED and OWNER write to the storage. */
+enum verdict {
+	VERDICT_UNLISTED = 1, /* The record lists none of this store's sites. */
+	VERDICT_MARKED,       /* There is no record, and an earlier check has found this store outdated. */
+	VERDICT_MAYBE_RESTORED, /* The store has forked since the record's epoch, and nothing proves that it lost nothing. */
+	VERDICT_OUTDATED, /* The subdirectory has an epoch or a fencing token from a history that the store lacks. */
+	VERDICT_OWNER
+};
+
 static int has_site(const char *list, const char *site)
 {
 	return memmem(list, strlen(list), site, SITE_LEN) != NULL;
@@ -45,8 +56,9 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 {
 	const struct ownership *o = ctx;
 	const uint64_t fence = ref_fence(ref->name);
+	const int is_skipped_by_fork = fence > o->fork_fence && fence < o->fork_epoch;
 
-	return fence > o->fence || (fence > o->fork_fence && fence < o->fork_epoch);
+	return fence > o->fence || is_skipped_by_fork;
 }
 
 static int visit_claim(void *ctx, const struct storage_object *claim)
@@ -55,7 +67,7 @@ static int visit_claim(void *ctx, const struct storage_object *claim)
 	const uint64_t epoch = strtoull(claim->name, NULL, 10);
 
 	o->recorded_epoch = epoch > o->recorded_epoch ? epoch : o->recorded_epoch;
-	return epoch >= o->epoch;
+	return epoch >= o->check_epoch;
 }
 
 /* Returns 1 if the subdirectory shows a history that this store lacks, 0 if not, or an error. */
@@ -63,10 +75,13 @@ static int is_outdated(struct ownership *o, struct file_session *s, const char *
 {
 	struct storage *storage = &s->storage;
 	char key[STORAGE_KEY_CAP];
-	int rc = o->record[0] ?
-			 o->recorded_epoch >= o->epoch && strncmp(o->record, leader, strlen(leader)) != 0 :
-			 storage->ops->list(storage, repository_key(key, s->store, "epochs", ""), visit_claim, o);
+	const int names_other_leader = strncmp(o->record, leader, strlen(leader)) != 0;
+	int rc;
 
+	if (o->record[0])
+		rc = names_other_leader && o->recorded_epoch >= o->check_epoch;
+	else
+		rc = storage->ops->list(storage, repository_key(key, s->store, "epochs", ""), visit_claim, o);
 	if (rc == 0)
 		rc = storage->ops->list(storage, repository_key(key, s->store, "refs", ""), visit_ref, o);
 	/* A deposed leader sees the same, so this one must still lead after it has looked. */
@@ -87,6 +102,7 @@ static int remove_superseded(void *ctx, const struct storage_object *own_ref)
 	return s->storage.ops->remove(&s->storage, repository_key(key, s->store, "refs", own_ref->name));
 }
 
+/* Returns VERDICT_OWNER, by order of the operator, or an error. */
 static int take_over(struct ownership *o, struct file_session *s)
 {
 	char key[STORAGE_KEY_CAP], copy[STORE_NAME_CAP];
@@ -96,7 +112,7 @@ static int take_over(struct ownership *o, struct file_session *s)
 		rc = s->storage.ops->list(&s->storage,
 					  repository_key(key, directory_of_copy(copy, s->store, site), "refs", ""),
 					  remove_superseded, s);
-	return rc;
+	return rc != 0 ? rc : VERDICT_OWNER;
 }
 
 /* Reads STORE/name as a string. Returns 0 or an error; a missing object is empty. */
@@ -113,7 +129,19 @@ static int read_text(struct file_session *s, const char *name, char *ret, size_t
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }
 
-/* For a fork that this scheduler has not witnessed. Returns 0 if it was a restart, 1 if it may be a restore, or an error. */
+/* A restore looks like a failover, but a member that lives through the fork would have proven any loss. */
+static int has_missed_fork(const struct ownership *o)
+{
+	const int has_forked_since_record = o->recorded_epoch != 0 && o->recorded_epoch < o->fork_epoch;
+	const int has_joined_after_fork = o->recorded_epoch < o->joined_fork_epoch;
+
+	return has_forked_since_record && has_joined_after_fork;
+}
+
+/*
+ * For a missed fork. Returns 0 if it lost nothing, 1 if it may be a restore, or an error. Redis also forks when it restarts:
+ * then STORE/stopped shows that the recorded leader has stopped in good order, and the store has that leader's last event.
+ */
 static int may_be_restore(const struct ownership *o, struct file_session *s)
 {
 	const size_t len = strcspn(o->record, "\n") + 1;
@@ -125,8 +153,9 @@ static int may_be_restore(const struct ownership *o, struct file_session *s)
 	rc = read_text(s, "stopped", stopped, sizeof stopped);
 	if (rc != 0)
 		return rc;
-	return !o->record[0] || strncmp(stopped, o->record, len) != 0 ||
-	       o->fork_seq < strtoull(stopped + len, NULL, 10);
+	if (!o->record[0] || strncmp(stopped, o->record, len) != 0)
+		return 1;
+	return o->fork_seq < strtoull(stopped + len, NULL, 10);
 }
 
 /* Safe to overwrite: the owner's record names this process, so the stop of any earlier leader no longer counts. */
@@ -148,50 +177,55 @@ static int stop_run(struct file_job *job, struct file_session *s)
 	return rc;
 }
 
-/* Returns 1 if this store is a copy, 0 if it is the owner, or an error. key is that of the record. */
-static int is_copy(struct ownership *o, struct file_session *s, const char *key, const char *leader)
+static int lists_own_site(const struct ownership *o)
 {
-	struct storage *storage = &s->storage;
-	char mark[STORAGE_KEY_CAP] = "stores/";
-	int rc, is_listed = 0;
-
 	for (const char *site = o->own_sites; *site; site += SITE_LEN + 1)
-		is_listed |= has_site(o->record, site);
-	if (o->record[0] && !is_listed)
-		return 1;
-	/* Without a record, the original runs release 0.4 and has yet to create it. The copy then marks only itself. */
-	directory_of_copy(mark + strlen(mark), s->store, o->own_sites);
-	rc = o->record[0] ? DTSS_E_NOT_FOUND : storage->ops->get(storage, mark, NULL);
-	if (rc != DTSS_E_NOT_FOUND)
-		return rc == 0 ? 1 : rc;
-	o->recorded_epoch = strtoull(o->record, NULL, 10);
-	rc = is_outdated(o, s, leader);
-	if (rc >= 0 && o->recorded_epoch && o->recorded_epoch < o->fork_epoch && o->recorded_epoch < o->joined_fork) {
-		const int verdict = may_be_restore(o, s);
+		if (has_site(o->record, site))
+			return 1;
+	return 0;
+}
 
-		if (verdict != 0)
-			return verdict;
-	}
-	if (rc ==
-	    1) /* Safe to overwrite: a record without sites stops every cleanup. After a failure, the next check repeats it. */
-		(void)storage->ops->put(storage, o->record[0] ? key : mark, leader, strlen(leader));
-	return rc;
+/* Returns an enum verdict or an error. mark is the key of this store's mark, and leader the first line of its record. */
+static int verdict_of(struct ownership *o, struct file_session *s, const char *mark, const char *leader)
+{
+	int rc, outdated;
+
+	if (o->record[0] && !lists_own_site(o))
+		return VERDICT_UNLISTED;
+	rc = o->record[0] ? DTSS_E_NOT_FOUND : s->storage.ops->get(&s->storage, mark, NULL);
+	if (rc != DTSS_E_NOT_FOUND)
+		return rc < 0 ? rc : VERDICT_MARKED;
+	o->recorded_epoch = strtoull(o->record, NULL, 10);
+	outdated = is_outdated(o, s, leader);
+	if (outdated < 0)
+		return outdated;
+	rc = has_missed_fork(o) ? may_be_restore(o, s) : 0;
+	if (rc != 0)
+		return rc < 0 ? rc : VERDICT_MAYBE_RESTORED;
+	return outdated ? VERDICT_OUTDATED : VERDICT_OWNER;
 }
 
 static int check_run(struct file_job *job, struct file_session *s)
 {
 	struct ownership *o = (struct ownership *)job;
-	char key[STORAGE_KEY_CAP], record[OWNER_RECORD_CAP];
+	char key[STORAGE_KEY_CAP], mark[STORAGE_KEY_CAP] = "stores/", record[OWNER_RECORD_CAP];
 	int rc = read_text(s, "owner", o->record, sizeof o->record);
 
 	if (rc != 0)
 		return rc;
 	snprintf(key, sizeof key, "%s/owner", s->store);
-	snprintf(record, sizeof record, "%llu.%llu\n", (unsigned long long)o->epoch,
+	directory_of_copy(mark + strlen(mark), s->store, o->own_sites);
+	snprintf(record, sizeof record, "%llu.%llu\n", (unsigned long long)o->check_epoch,
 		 (unsigned long long)o->files->process);
-	rc = o->is_taking_over ? take_over(o, s) : is_copy(o, s, key, record);
-	o->passed = rc == 0;
-	if (rc != 0)
+	rc = o->is_taking_over ? take_over(o, s) : verdict_of(o, s, mark, record);
+	o->passed = rc == VERDICT_OWNER;
+	/*
+	 * Safe to overwrite: a record without sites stops every cleanup, also after this store has caught up. Without a record,
+	 * the original runs release 0.4 and has yet to create it, so the copy marks only itself. The next check repeats a failure.
+	 */
+	if (rc == VERDICT_OUTDATED)
+		(void)s->storage.ops->put(&s->storage, o->record[0] ? key : mark, record, strlen(record));
+	if (!o->passed)
 		return rc < 0 ? rc : 0;
 	add_sites(record, sizeof record, o->sites);
 	if (!o->is_taking_over && strchr(o->record, '\n'))
@@ -207,6 +241,15 @@ static int check_run(struct file_job *job, struct file_session *s)
 
 /* ---- on the loop ---- */
 
+static enum ownership_state state_of(const struct ownership *o)
+{
+	if (o->leading_epoch == 0)
+		return STATE_NOT_LEADING;
+	if (o->leading_epoch != o->verdict_epoch)
+		return STATE_UNCHECKED;
+	return o->is_owner ? STATE_OWNER : STATE_COPY;
+}
+
 /* A copy also lists the members of the original, but those are in an earlier epoch. A member that loads is in none. */
 static void list_sites(struct ownership *o)
 {
@@ -218,7 +261,7 @@ static void list_sites(struct ownership *o)
 	if (!o->files->server->membership || dtss_node_cluster(o->files->server->node, &cluster, &self) != 0)
 		return;
 	for (size_t i = 0; i < cluster.member_count; i++)
-		if ((cluster.members[i].epoch == o->seen_epoch || cluster.members[i].epoch == 0) &&
+		if ((cluster.members[i].epoch == o->leading_epoch || cluster.members[i].epoch == 0) &&
 		    site_of_member(site, &cluster.members[i]))
 			add_sites(o->sites, sizeof o->sites, site);
 }
@@ -242,7 +285,7 @@ static void check_done(struct file_job *job)
 	o->waiting = NULL;
 	o->due_ns = result == 0 && is_recorded(o) ? 0 : o->files->server->now.mono_ns + RETRY_MS * NS_PER_MS;
 	if (result == 0) {
-		o->checked_epoch = o->epoch;
+		o->verdict_epoch = o->check_epoch;
 		o->is_owner = o->passed;
 		memcpy(o->directory, job->store, sizeof o->directory);
 		if (!o->is_owner)
@@ -269,20 +312,22 @@ static struct dtss_cluster view_of(const struct server *s)
 	return cluster;
 }
 
-/* Returns the epoch, or 0. Until the first check of an epoch, no ref is written, so the fence of its start applies. */
-static uint64_t observe(struct ownership *o)
+/* Updates what the loop has seen. Until the first check of an epoch, no ref is written, so the fence of its start applies. */
+static enum ownership_state observe(struct ownership *o)
 {
 	const struct server *s = o->files->server;
 	const uint64_t epoch = file_service_epoch(o->files);
+	const int is_still_unchecked = epoch == o->leading_epoch && state_of(o) == STATE_UNCHECKED;
 
-	if (o->joined_fork == UINT64_MAX && s->membership && (epoch || s->membership->leader_url[0]))
-		o->joined_fork = view_of(s).fork_epoch;
-	if (epoch && (epoch != o->seen_epoch || epoch == o->checked_epoch))
+	if (o->joined_fork_epoch == UINT64_MAX && s->membership && (epoch || s->membership->leader_url[0]))
+		o->joined_fork_epoch = view_of(s).fork_epoch;
+	if (epoch && !is_still_unchecked)
 		o->fence = dtss_sched_fence_last(dtss_node_sched(s->node));
 	if (epoch)
 		o->seq = dtss_node_stored(s->node);
-	o->leading_ms = epoch && epoch == o->epoch ? s->now.mono_ns / NS_PER_MS : 0;
-	return o->seen_epoch = epoch;
+	o->leading_ms = epoch && epoch == o->check_epoch ? s->now.mono_ns / NS_PER_MS : 0;
+	o->leading_epoch = epoch;
+	return state_of(o);
 }
 
 static void add_job(struct ownership *o, struct file_job *job, const char *directory)
@@ -305,8 +350,8 @@ static void check_start(struct ownership *o)
 	o->fork_seq = cluster.fork_seq;
 	o->fork_epoch = cluster.fork_epoch;
 	o->is_running = 1;
-	o->is_taking_over &= o->epoch == o->seen_epoch; /* The order was for one epoch. */
-	o->epoch = o->seen_epoch;
+	o->is_taking_over &= o->check_epoch == o->leading_epoch; /* The order was for one epoch. */
+	o->check_epoch = o->leading_epoch;
 	o->leading_ms = o->files->server->now.mono_ns / NS_PER_MS;
 	list_sites(o);
 	add_job(o, &o->job, NULL);
@@ -319,7 +364,7 @@ void ownership_init(struct ownership *o, struct file_service *files, const char 
 
 	o->job = (struct file_job){ .run = check_run, .done = check_done };
 	o->files = files;
-	o->joined_fork = UINT64_MAX;
+	o->joined_fork_epoch = UINT64_MAX;
 	o->type = type;
 	snprintf(o->own_sites, sizeof o->own_sites, "%s\n%s", site, is_beside ? SITE_BESIDE "\n" : "");
 }
@@ -344,29 +389,31 @@ void ownership_stop(struct ownership *o)
 
 void ownership_step(struct ownership *o)
 {
-	const uint64_t epoch = observe(o);
+	const enum ownership_state state = observe(o);
+	const int is_too_soon = o->leading_epoch == o->check_epoch && o->files->server->now.mono_ns < o->due_ns;
 
-	if (!epoch || o->is_running || (epoch == o->epoch && o->files->server->now.mono_ns < o->due_ns))
+	if (state == STATE_NOT_LEADING || o->is_running || is_too_soon)
 		return;
 	list_sites(o);
-	/* A default directory is created on demand. */
-	if (epoch == o->checked_epoch ? o->is_owner && !is_recorded(o) : !o->files->is_default)
+	/* A default directory is created on demand, so its first check waits for a job. */
+	if ((state == STATE_UNCHECKED && !o->files->is_default) || (state == STATE_OWNER && !is_recorded(o)))
 		check_start(o);
 }
 
 void ownership_take_over(struct ownership *o)
 {
 	log_line(LOG_WARNING, "taking over the file storage %s", o->files->location);
-	o->epoch = observe(o);
+	(void)observe(o);
+	o->check_epoch = o->leading_epoch;
 	o->is_taking_over = 1;
 }
 
 void ownership_run(struct ownership *o, struct file_job *job, int is_fresh)
 {
-	const uint64_t epoch = observe(o);
+	const enum ownership_state state = observe(o);
 
-	if (!epoch || (epoch == o->checked_epoch && !is_fresh)) {
-		add_job(o, job, epoch ? o->directory : NULL);
+	if (state == STATE_NOT_LEADING || (state != STATE_UNCHECKED && !is_fresh)) {
+		add_job(o, job, state == STATE_NOT_LEADING ? NULL : o->directory);
 		return;
 	}
 	job->next = o->waiting;
