@@ -157,6 +157,15 @@ static void list_prune(struct posix_list *list)
 	list->count = kept;
 }
 
+/* after_url points into the JSON object of a member, whose state follows its URL. */
+static int list_is_silent(const char *after_url)
+{
+	const char *state = strstr(after_url, "\"state\":\"silent\"");
+
+	return state != NULL && state < after_url + strcspn(after_url, "}");
+}
+
+/* In a copy of a store, the silent members are those of the original. */
 void posix_list_learn(struct posix_list *list, const char *json)
 {
 	static const char member[] = "\"url\":\"";
@@ -165,7 +174,8 @@ void posix_list_learn(struct posix_list *list, const char *json)
 	if (url == NULL)
 		return;
 	for (; url != NULL && (end = strchr(url + strlen(member), '"')) != NULL; url = strstr(end, member))
-		(void)list_name(list, url + strlen(member), (size_t)(end - url) - strlen(member));
+		if (!list_is_silent(end))
+			(void)list_name(list, url + strlen(member), (size_t)(end - url) - strlen(member));
 	list_prune(list);
 }
 

@@ -2,6 +2,7 @@
 /* How a program dials a dtssd. */
 #include <arpa/inet.h>
 #include <check.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -153,6 +154,52 @@ START_TEST(a_standby_that_names_a_leader_does_not_deny)
 }
 END_TEST
 
+/* Accepts the next connection of a dial, and responds to its request. */
+static void respond(struct dtss_wire *wire, int fd, const char *response)
+{
+	struct pollfd pending = { fd, POLLIN, 0 };
+	struct dtss_time now = dtss_now();
+	char request[1024];
+	int peer;
+
+	while (poll(&pending, 1, 0) == 0 || ((struct posix_wire *)wire)->state != POSIX_UPGRADING) {
+		ck_assert_int_eq(wire->ops->dial(wire, now), DTSS_E_AGAIN);
+		wire->ops->wait(wire, 1, DTSS_NEVER, &now);
+	}
+	peer = accept(fd, NULL, NULL);
+	ck_assert_int_gt(read(peer, request, sizeof request), 0);
+	dprintf(peer, "%s", response);
+	close(peer);
+}
+
+/* In a copy of a store, the silent members are those of the original. The errors name each address that was dialled. */
+START_TEST(a_silent_member_is_not_learned)
+{
+	struct sockaddr_in address, silent, leader;
+	int fds[] = { bound(&address), bound(&silent), bound(&leader) };
+	struct dtss_wire *wire = wire_to(&address);
+	char text[512];
+
+	ck_assert_int_eq(listen(fds[0], 2), 0);
+	snprintf(text, sizeof text, "HTTP/1.1 307 Moved\r\nDtss-Leader: http://127.0.0.1:%u\r\n\r\n",
+		 ntohs(leader.sin_port));
+	respond(wire, fds[0], text);
+	snprintf(text, sizeof text,
+		 "HTTP/1.0 200 OK\r\n\r\n{\"members\":[{\"url\":\"http://127.0.0.1:%u\",\"state\":\"leading\"},"
+		 "{\"url\":\"http://127.0.0.1:%u\",\"self\":false,\"state\":\"silent\"}]}",
+		 ntohs(leader.sin_port), ntohs(silent.sin_port));
+	respond(wire, fds[0], text);
+	ck_assert_int_eq(dial_to_the_end(wire), DTSS_E_NOT_LEADER);
+	snprintf(text, sizeof text, "dtss://127.0.0.1:%u:", ntohs(leader.sin_port));
+	ck_assert_ptr_nonnull(strstr(wire->ops->why(wire), text));
+	snprintf(text, sizeof text, "dtss://127.0.0.1:%u:", ntohs(silent.sin_port));
+	ck_assert_ptr_null(strstr(wire->ops->why(wire), text));
+	wire->ops->close(wire);
+	for (int i = 0; i < 3; i++)
+		close(fds[i]);
+}
+END_TEST
+
 Suite *suite_unit_wire_tcp(void)
 {
 	Suite *suite = suite_create("unit/wire_tcp");
@@ -162,6 +209,7 @@ Suite *suite_unit_wire_tcp(void)
 	tcase_add_test(tcase, a_program_sleeps_while_the_server_does_not_answer);
 	tcase_add_test(tcase, a_proxy_that_refuses_does_not_prove_that_nobody_leads);
 	tcase_add_test(tcase, a_standby_that_names_a_leader_does_not_deny);
+	tcase_add_test(tcase, a_silent_member_is_not_learned);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
