@@ -318,7 +318,7 @@ func (c *cluster) learn(ctx context.Context, address string) {
 	if err != nil {
 		return
 	}
-	var list struct{ Members []struct{ URL string } }
+	var list struct{ Members []struct{ URL, State string } }
 	w := &wire{Conn: conn, in: bufio.NewReader(io.LimitReader(conn, listBytesMax))}
 	response, err := get(ctx, w, address, c.token, "GET /api/v2/cluster HTTP/1.1", memberWait)
 	if err != nil || response.StatusCode != http.StatusOK || json.NewDecoder(response.Body).Decode(&list) != nil {
@@ -326,7 +326,9 @@ func (c *cluster) learn(ctx context.Context, address string) {
 	}
 	var urls []string
 	for _, member := range list.Members {
-		urls = append(urls, member.URL)
+		if member.State != "silent" { // In a copy of a store, those are the members of the original.
+			urls = append(urls, member.URL)
+		}
 	}
 	c.setMembers(urls)
 }

@@ -3,7 +3,11 @@
 package dtss
 
 import (
+	"context"
 	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 )
@@ -109,5 +113,18 @@ func TestANamedLeaderMustDenyByAResponse(t *testing.T) {
 	c.deny("b:1", "http://a:1", start.Add(time.Minute))
 	if c.leaderless(urls) != start {
 		t.Error("the leader's own response does not count")
+	}
+}
+
+func TestASilentMemberIsNotLearned(t *testing.T) {
+	standby := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `{"members":[{"url":"http://a:1","state":"leading"},{"url":"http://b:1","state":"silent"}]}`)
+	}))
+	defer standby.Close()
+	c, err := newCluster("dtss://"+standby.Listener.Addr().String(), "")
+	must(t, err)
+	c.learn(context.Background(), c.addresses[0])
+	if c.find("a:1") < 0 || c.find("b:1") >= 0 {
+		t.Errorf("the addresses are %v", c.addresses)
 	}
 }
