@@ -160,7 +160,7 @@ $(BUILD)/libdtss-tls.so.$(version): LIBS += -pthread
 
 runtime_objects := $(call objects,$(sort $(wildcard lib/runtime/*.c)))
 app_objects := $(runtime_objects) $(call objects,$(call under,lib/runtime/app,*.c))
-app_shared_objects := $(call objects,lib/base/size.c lib/codec/cut.c)
+app_shared_objects := $(call objects,lib/base/size.c lib/base/sentence.c lib/codec/cut.c lib/codec/legacy/tags.c)
 missing_app := $(missing_sqlite)$(filter LINK,$(omitted))
 $(app_objects): C99 := $(C11)
 $(BUILD)/private/libdtss-app.a: $(app_objects) $(app_shared_objects)

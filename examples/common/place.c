@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/files.h"
+#include "common/legacy.h"
 #include "common/limits.h"
 #include "common/statx.h"
 #include "common/task_spec.h"
@@ -22,10 +23,7 @@
  *	                                         a file system from another, though all have the same inode
  *
  * machine-id(5) is for this machine alone, so nothing leaves it but half of a sum.
- *
- * Only the lower bits of host are compared. place_sign() puts the machine's fingerprint into the upper ones.
  */
-#define HOST_BITS ((UINT64_C(1) << 26) - 1)
 
 /* Of the identity in a file; 0: there is none. */
 static uint64_t place_identity(const char *path)
@@ -67,7 +65,7 @@ int place_of(const char *path, struct place *ret_place)
 
 int place_same(const struct place *a, const struct place *b)
 {
-	return (a->boot && a->boot == b->boot) || (a->host && b->host && ((a->host ^ b->host) & HOST_BITS) == 0);
+	return (a->boot && a->boot == b->boot) || (a->host && b->host && legacy_host_has_directory(a->host, b->host));
 }
 
 /* Machines that were cloned from one image can share a machine ID, and containers often have none. */
@@ -78,11 +76,6 @@ uint64_t place_machine(void)
 
 	(void)gethostname(name, sizeof name - 1);
 	return place_number(text_hash(TEXT_HASH, name, strlen(name)), &id, sizeof id);
-}
-
-uint64_t place_sign(uint64_t host)
-{
-	return (place_machine() & ~HOST_BITS) | (host & HOST_BITS);
 }
 
 /* The fingerprint is in here_env or here_host. Before 0.5, there may be only a file that this user alone can find. */
@@ -96,13 +89,13 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	env = caller_env_find(spec->here_env, spec->owner, &(mode_t){ 0 }, &(int){ 0 });
 	found = env != NULL;
 	free(env);
-	return found || spec->here_env == place_machine() || spec->here_host == place_sign(spec->here_host);
+	return found || spec->here_env == place_machine() || legacy_host_has_machine(spec->here_host, place_machine());
 }
 
-/* With --no-env, here_env is the fingerprint with which here_host is signed. */
+/* With --no-env, here_env is the fingerprint that here_host has too. */
 int place_wants_env(const struct dtss_task_spec *spec)
 {
-	return spec->here_env != 0 && ((spec->here_env ^ spec->here_host) & ~HOST_BITS) != 0 &&
+	return spec->here_env != 0 && !legacy_host_has_machine(spec->here_host, spec->here_env) &&
 	       !task_spec_label(spec, "schedule") && !task_spec_label(spec, "notice_of");
 }
 

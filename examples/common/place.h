@@ -20,8 +20,6 @@ int place_same(const struct place *a, const struct place *b);
 
 /* Returns the fingerprint of this machine, which survives reboots. A task without a saved environment carries it in here_env. */
 uint64_t place_machine(void);
-/* Returns host with part of that fingerprint in it, for a task whose here_env is taken by a saved environment. */
-uint64_t place_sign(uint64_t host);
 
 /* Returns 1 if the submitter has saved its environment for the task. */
 int place_wants_env(const struct dtss_task_spec *spec);

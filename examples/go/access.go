@@ -6,13 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
-	"unicode/utf8"
 )
 
 const (
@@ -111,33 +108,4 @@ func (l *ownerLink) close() {
 	if l.ended = true; l.jobs != nil {
 		l.jobs.Close()
 	}
-}
-
-// queueTags returns the tags that restrict a worker to these queues; see dtss_queue_tags_make(3).
-func queueTags(queues []string) ([]string, error) {
-	const partMax = tagMax - len("dtss:queue+00.0:")
-	if len(queues) > queuesMax {
-		return nil, fail(ErrTooBig.Code, "Queues has %d names, but the limit is %d", len(queues), queuesMax)
-	}
-	var tags []string
-	for i, name := range queues {
-		if name == "" || len(name) > nameMax || strings.Contains(name, "\x00") || !utf8.ValidString(name) {
-			return nil, fail(ErrInvalid.Code, "Queues: %q: expected a queue name of 1 to %d bytes", name, nameMax)
-		}
-		if len(queueTag)+len(name) <= tagMax {
-			tags = append(tags, queueTag+name)
-			continue
-		}
-		for part := 0; name != ""; part++ {
-			n := len(name)
-			if n > partMax {
-				for n = partMax; !utf8.RuneStart(name[n]); {
-					n--
-				}
-			}
-			tags = append(tags, fmt.Sprintf("dtss:queue+%02d.%d:%s", i, part, name[:n]))
-			name = name[n:]
-		}
-	}
-	return tags, nil
 }

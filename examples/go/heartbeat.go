@@ -78,7 +78,7 @@ func workerTags(own []string) []string {
 func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, count uint32) {
 	tags := workerTags(append(append([]string{}, w.j.options.Tags...), w.j.queueTags...))
 	if n := w.j.prefetchLimit(); n > 0 && len(tags) < tagsMax {
-		tags, w.offered = append(tags, prefetchTag+strconv.Itoa(n)), true
+		tags, w.offered = append(tags, packPrefetch(n)), true
 	}
 	if len(tags) < tagsMax { // No task needs this tag, so it comes last. It shows the worker's version.
 		tags = append(tags, "dtss:"+strconv.Itoa(release))

@@ -2,7 +2,121 @@
 
 package dtss
 
-import "strings"
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// Released formats carry some values in other fields. Only this file packs and unpacks them, as lib/codec/legacy does:
+//
+//	err      a circumstance above every errno value, or packedDelay with flags and the delay
+//	detail   image_digest=DIGEST; usage=PEAKKiB,CPUms,DURATIONms; warn=CODE(ARGUMENT); MESSAGE, with any of these parts
+//	tags     dtss:prefetch:COUNT, dtss:queue:NAME, and dtss:queue+QUEUE.PART:TEXT for each part of a long name
+
+type circumstance int
+
+const (
+	circumstanceNone        circumstance = 0
+	circumstancePermanent   circumstance = packedPermanent
+	circumstanceDelay       circumstance = packedDelay
+	circumstanceDeclined    circumstance = packedDeclined
+	circumstanceTransient   circumstance = packedTransient
+	circumstanceSilentCheck circumstance = packedSilentCheck
+	circumstanceProvisional circumstance = packedProvisional
+	circumstancePrefetched  circumstance = packedPrefetched
+)
+
+// pack returns the fields err and detail for a scheduler of this release.
+func (o *outcome) pack(release int) (err int, detail string) {
+	err = int(o.circumstance)
+	if o.circumstance == circumstanceDelay {
+		delay := ms(o.delay)
+		if delay >= packedSeconds {
+			delay = packedSeconds | (delay+999)/1000
+		}
+		if err |= int(delay); o.hasStored {
+			err |= packedStored
+		}
+	}
+	message := o.message
+	if o.repeated != "" && release >= 5 {
+		name := notInArgument.ReplaceAllString(fmt.Sprintf("%.20s", o.repeated), "?") // at most 80 bytes
+		if message != "" {
+			message = "; " + message
+		}
+		message = cut("warn=repeated_step(" + name + ")" + message)
+	}
+	if o.took == 0 || release < 4 {
+		return err, message
+	}
+	if detail = "usage=,," + strconv.FormatInt(o.took.Milliseconds()+1, 10) + "ms"; message != "" {
+		detail += "; " + message
+	}
+	if cut(detail) != detail {
+		return err, message // The end of a long message matters more than the duration.
+	}
+	return err, detail
+}
+
+var notInArgument = regexp.MustCompile(`[;[:cntrl:]]`)
+
+var detailPrefix = regexp.MustCompile(`^(?:image_digest=([a-z0-9]+:[a-f0-9]{32,})(?:; |$))?(?:usage=\d+KiB,\d+ms(?:; |$))?` +
+	`(?:warn=[a-z_]+(?:\([^;]+\))?(?:; |$))*`)
+
+// splitDetail separates the image's digest from the message about an attempt, and drops the usage and the warnings.
+func splitDetail(detail string) (digest, message string) {
+	found := detailPrefix.FindStringSubmatch(detail)
+	return found[1], detail[len(found[0]):]
+}
+
+// packPrefetch returns the tag that offers to hold count assignments beyond the worker's slots.
+func packPrefetch(count int) string { return prefetchTag + strconv.Itoa(count) }
+
+// queueTags returns the tags that restrict a worker to these queues; see dtss_queue_tags_make(3).
+func queueTags(queues []string) ([]string, error) {
+	const partMax = tagMax - len("dtss:queue+00.0:")
+	if len(queues) > queuesMax {
+		return nil, fail(ErrTooBig.Code, "Queues has %d names, but the limit is %d", len(queues), queuesMax)
+	}
+	var tags []string
+	for i, name := range queues {
+		if name == "" || len(name) > nameMax || strings.Contains(name, "\x00") || !utf8.ValidString(name) {
+			return nil, fail(ErrInvalid.Code, "Queues: %q: expected a queue name of 1 to %d bytes", name, nameMax)
+		}
+		if len(queueTag)+len(name) <= tagMax {
+			tags = append(tags, queueTag+name)
+			continue
+		}
+		for part := 0; name != ""; part++ {
+			n := len(name)
+			if n > partMax {
+				for n = partMax; !utf8.RuneStart(name[n]); {
+					n--
+				}
+			}
+			tags = append(tags, fmt.Sprintf("dtss:queue+%02d.%d:%s", i, part, name[:n]))
+			name = name[n:]
+		}
+	}
+	return tags, nil
+}
+
+var escapedStart = regexp.MustCompile(`"\\u00[2-7][0-9a-f][A-Za-z0-9+/=]+"`)
+
+// isText reports whether Python has marked the string as the bytes of a Pydantic model, by escaping its first character.
+func (d *decoding) isText(s string) bool {
+	if d.texts == nil {
+		d.texts = map[string]bool{}
+		for _, found := range escapedStart.FindAll(d.text, -1) {
+			text, _ := strconv.Unquote(string(found))
+			d.texts[text] = true
+		}
+	}
+	return d.texts[s]
+}
 
 // Schedulers before release 0.5 send no reasons. Only this file may recognise their messages, which can no longer change.
 

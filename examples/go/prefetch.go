@@ -57,4 +57,4 @@ func (w *worker) dequeue(a *Attempt) {
 }
 
 // returned is the outcome that does not use up the number of a prefetched attempt.
-var returned = outcome{cause: causeReleased, circumstance: packedPrefetched, message: "the worker returned the task without starting it"}
+var returned = outcome{cause: causeReleased, circumstance: circumstancePrefetched, message: "the worker returned the task without starting it"}

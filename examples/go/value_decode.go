@@ -107,20 +107,6 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 	}
 }
 
-var escapedStart = regexp.MustCompile(`"\\u00[2-7][0-9a-f][A-Za-z0-9+/=]+"`)
-
-// isText reports whether Python has marked the string as the bytes of a Pydantic model, by escaping its first character.
-func (d *decoding) isText(s string) bool {
-	if d.texts == nil {
-		d.texts = map[string]bool{}
-		for _, found := range escapedStart.FindAll(d.text, -1) {
-			text, _ := strconv.Unquote(string(found))
-			d.texts[text] = true
-		}
-	}
-	return d.texts[s]
-}
-
 // mapKey converts a member name that json.Unmarshal has already accepted as a key.
 func mapKey(t reflect.Type, name string) reflect.Value {
 	if t == reflect.TypeOf(name) {

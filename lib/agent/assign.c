@@ -2,8 +2,8 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/container.h"
+#include "codec/legacy/legacy.h"
 #include "codec/spare.h"
-#include "codec/spec.h"
 #include "base/check.h"
 
 /* Why an assignment is not taken; cause NONE: it is. */
@@ -166,7 +166,7 @@ static int agent_assign_is_spare(struct dtss_agent *a, const struct dtss_message
 	int result;
 
 	if (a->max_tasks == 0 || agent_used(a) > a->max_tasks + a->prefetched ||
-	    !spare_offered(a->tags, a->tag_count) || !wire_whole(m->spec, m->spec_len))
+	    !legacy_has_spare_slot(a->tags, a->tag_count) || !wire_whole(m->spec, m->spec_len))
 		return 0;
 	result = spec_decode(m->spec, m->spec_len, &a->mem, &spec);
 	if (result < 0)

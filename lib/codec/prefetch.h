@@ -4,6 +4,7 @@
 
 #include <dtss/task.h>
 #include <dtss/worker.h>
+#include "codec/outcome.h"
 
 /*
  * A worker offers to hold assignments beyond its slots with a tag, so prefetching needs no new message or record, and older
@@ -14,8 +15,10 @@
 #define PREFETCH_RECALL_MS (DTSS_PREFETCH_WAIT_MS + 500) /* By then, even an unreachable worker has given a task up. */
 
 /* Returns 1 if the task's only attempt was prefetched and has not started. It may be live, returned or lost. */
-int prefetch_never_started(const struct dtss_task_view *task);
-/* Returns the number of assignments that the tags offer, at most DTSS_PREFETCH_MAX. "auto" offers automatic. */
-uint32_t prefetch_offered(const char *const *tags, size_t count, uint32_t automatic);
+static inline int prefetch_never_started(const struct dtss_task_view *task)
+{
+	return task->attempt_count == 1 && task->attempts->started_ns == 0 &&
+	       outcome_circumstance(task->attempts->outcome.err) == DTSS_CIRCUMSTANCE_PREFETCHED;
+}
 
 #endif

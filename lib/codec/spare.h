@@ -9,15 +9,6 @@
 
 #define NOTICE_LABEL "notice_of" /* Every notification has this label, and a submitter cannot set it. */
 
-/* Returns 1 if a worker with these tags has a spare slot. */
-static inline int spare_offered(const char *const *tags, size_t count)
-{
-	while (count-- > 0)
-		if (strcmp(tags[count], DTSS_TAG_SPARE_SLOT) == 0)
-			return 1;
-	return 0;
-}
-
 static inline int spec_is_notice(const struct dtss_task_spec *spec)
 {
 	return spec->label_count > 0 && slot_label(spec, NOTICE_LABEL) != NULL;

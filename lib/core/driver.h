@@ -8,6 +8,7 @@
  */
 #include <dtss/sched.h>
 #include <dtss/share.h>
+#include "codec/legacy/legacy.h"
 #include "base/sentence.h"
 #include "codec/record.h"
 #include "core/config.h"
@@ -15,7 +16,6 @@
 #include "core/dispatch/barrier.h"
 #include "core/dispatch/pause.h"
 #include "core/worker/contact.h"
-#include "core/dispatch/takes.h"
 #include "core/flow/pending.h"
 #include "core/query/find.h"
 #include "core/rules.h"

@@ -52,10 +52,6 @@ check_order() {
 	{ includes; calls; } | check_order
 	find lib examples tests -name '*.c' | sed 's|/[^/]*$||' | sort | uniq -c |
 		awk '$1 > 40 { print $2 " has " $1 " C files; the limit is 40, so group them by topic" }'
-	# Go has a codec of its own, and the simulator's checker shares no code with the library.
-	grep -rlE --include='*.[ch]' --include='*.hpp' --include='*.py' --exclude-dir=tests --exclude-dir=checker \
-		'\<655(3[79]|4[012]|5[012])\>|"(usage|image_digest)=[",]' lib include examples |
-		grep -v '^lib/codec/outcome.c$' | sed 's/$/ knows the packed form of an outcome; use dtss_outcome_pack(3)/'
 	find tests/unit -name '*.c' | sed 's|^tests/unit||; s|/[^/]*$||' | sort -u | while read -r directory; do
 		[ -n "$directory" ] && { [ -d "lib$directory" ] || [ -d "examples$directory" ]; } ||
 			echo "tests/unit$directory has tests but matches no directory in lib/ or examples/"

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/legacy.h"
 
 #define WORKER(member) JSON_AT(struct dtss_worker_view, member)
 #define HEALTH(member) JSON_AT(struct json_shown_worker, health.member)
@@ -42,11 +43,8 @@ static const char *container_word(const char *tag)
 int json_tag_is_own(const char *tag)
 {
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
-	       strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
 	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || strcmp(tag, DTSS_TAG_FILES) == 0 ||
-	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || strcmp(tag, DTSS_TAG_SPARE_SLOT) == 0 || container_word(tag) ||
-	       strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0 ||
-	       strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0;
+	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag) || legacy_tag_is_setting(tag);
 }
 
 /* Those that people gave it. */

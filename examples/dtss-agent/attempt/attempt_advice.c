@@ -4,6 +4,7 @@
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/legacy.h"
 #include "common/log.h"
 #include "common/utf8.h"
 
@@ -42,31 +43,19 @@ void attempt_note_loose_link(const struct attempts *all, struct attempt *a, cons
 	attempt_note(all, a, text);
 }
 
-/* The list separates names with ", ". Inside a name, that space becomes the wildcard, so that the advice still matches the file. */
-static void protect_commas(char *name)
-{
-	while ((name = strstr(name, ", ")))
-		*++name = '?';
-}
-
 /* Lists as many whole names as fit into the argument of a warning, and counts the other files. */
 static void list_leftovers(const struct attempt *a, const struct leftovers *found, size_t count,
 			   char text[LOG_LINE_MAX])
 {
-	const size_t room = DTSS_OUTCOME_ARGUMENT_LEN_MAX - strlen(", and 199999 more");
-	size_t len = strlen(utf8_cut(text, (count > 1 ? room : DTSS_OUTCOME_ARGUMENT_LEN_MAX) + 1,
-				     masked_path(a, found->named[0].path))),
-	       i = 1;
+	char first[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1];
+	const size_t cap = count > 1 ? LEGACY_FILES_LEN_MAX + 1 : sizeof first;
+	size_t i = 1;
 
-	protect_commas(text);
-	for (; i < count && i < LEFTOVERS_NAMED && len + strlen(", ***") + strlen(found->named[i].path) <= room; i++) {
-		char *const name = text + len + strlen(", ");
-
-		len += (size_t)sprintf(text + len, ", %s", masked_path(a, found->named[i].path));
-		protect_commas(name);
-	}
-	if (i < count)
-		sprintf(text + len, ", and %zu more", count - i);
+	text[0] = '\0';
+	legacy_files_add(text, utf8_cut(first, cap, masked_path(a, found->named[0].path)));
+	for (; i < count && i < LEFTOVERS_NAMED && legacy_files_fit(text, found->named[i].path); i++)
+		legacy_files_add(text, masked_path(a, found->named[i].path));
+	legacy_files_end(text, count - i);
 }
 
 /* A task with artifacts or a result has said what it wants to keep, so only a file that resembles them is probably a mistake. */

@@ -39,11 +39,12 @@ from . import _async_tx, _container, _convert, _info, _inputs, _keys, _limits, _
 from . import _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, progress, running, waiter
-from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, is_interactive, name_of, unchecked
+from ._call import RawShape, Shape, from_json, is_interactive, name_of, unchecked
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
 from ._interrupt import aside, deadline, holding, time_left
+from ._legacy import Form, form_of
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
@@ -391,12 +392,12 @@ class Job(Generic[R]):
 
     def _result(self, view: View) -> R:
         result = self._stored(view)
-        if self._raw or not (result and (result.endswith(CONVERTED) or self.queue._remote)):
+        if self._raw or not (result and (form_of(result) is not Form.PLAIN or self.queue._remote)):
             return cast(R, result if self._raw else from_json(result))
         name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
         self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
         value: R = self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result)
-        if self._shape and name in tasks and result.endswith(INEXACT):
+        if self._shape and name in tasks and form_of(result) is Form.INEXACT:
             self._shape.warn("return", "becomes an equivalent value, or loses a part, because the return annotation "
                                        "does not restore it; the worker's log names the part and its type")
         return value

@@ -12,18 +12,17 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _foreign, _json, _numbers
+from . import _convert, _json, _legacy, _numbers
 from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
+from ._legacy import Form, form_of
 from ._models import UnknownField
 from ._native import Error, Unstorable, tag_prefix
 from ._warnings import caller
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode
 _decoder = json.JSONDecoder()
-CONVERTED = b" \t"  # This suffix marks a converted result. Other readers of JSON ignore it.
-INEXACT = b"\t" + CONVERTED  # The return annotation does not restore this result.
 INJECTED = ("if a decorator supplies an argument, make it the last parameter, give it a default such as session=None, "
             "and let the decorator pass it by keyword")
 STARS: Dict[Any, str] = {inspect.Parameter.VAR_POSITIONAL: "*", inspect.Parameter.VAR_KEYWORD: "**"}
@@ -128,7 +127,7 @@ def is_json(value: Any) -> bool:
 
 def unchecked(result: bytes) -> Returned:
     """Prepare a result for another annotation than the one that its worker has checked."""
-    return Returned(_json.loads(result), Origin.CONVERTED if result.endswith(CONVERTED) else Origin.RESULT)
+    return Returned(_legacy.loads(result), Origin.RESULT if form_of(result) is Form.PLAIN else Origin.CONVERTED)
 
 
 def _describe(name: str) -> str:
@@ -266,7 +265,7 @@ class Shape:
                 continue
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
                 converted[name] = "restored" if restores else ""
-        return tag, _compact(values, _encode(values)) + _json.trailer_for(values)
+        return tag, _compact(values, _encode(values)) + _legacy.suffix_for(values)
 
     def restores(self, name: str, value: Any) -> bool:
         """Whether a value that equals its JSON, such as a StrEnum, needs the annotation and is restored by it."""
@@ -328,12 +327,12 @@ class Shape:
     def unpack_result(self, result: bytes, remote: bool = False) -> Any:
         if remote and "return" not in self.typed and self.may_spell_floats("return", result):
             return self.adopt("return", unchecked(result))
-        if not result.endswith(CONVERTED):
+        if (form := form_of(result)) is Form.PLAIN:
             return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
             return from_json(result)
-        data = _json.loads(result)
-        return self.decode("return", Returned(data, Origin.INEXACT) if result.endswith(INEXACT) else data)
+        data = _legacy.loads(result)
+        return self.decode("return", Returned(data, Origin.INEXACT) if form is Form.INEXACT else data)
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
@@ -431,14 +430,14 @@ class Shape:
                 raise
         try:
             data = _convert.encode(value)
-            text, trailer = _encode(data).encode(), _json.trailer_for(data)
-            mark = trailer + self._mark(value, _json.loads(text + trailer))
+            text = _encode(data).encode()
+            mark = _legacy.suffix_for(data, self._form(value, _legacy.loads(text + _legacy.suffix_for(data))))
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
-        text = _foreign.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
+        text = _legacy.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
-    def _mark(self, value: Any, data: Any) -> bytes:
+    def _form(self, value: Any, data: Any) -> Form:
         """The function has done its work, so a result that changes causes a warning and does not fail the job."""
         try:
             copy = _convert.restore(data, self._annotation("return"))
@@ -446,10 +445,10 @@ class Shape:
         except Exception as error:
             self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
                                                f"has no return annotation that restores it: {error}")
-            return INEXACT
+            return Form.INEXACT
         if change:
             self.log_once("return", "change", f"the result of {self.name} {change}")
-        return INEXACT if change and _json.is_plain(copy) else CONVERTED  # A reader can supply the types of plain JSON.
+        return Form.INEXACT if change and _json.is_plain(copy) else Form.CONVERTED  # A reader can type plain JSON.
 
 
 class RawShape(Shape):

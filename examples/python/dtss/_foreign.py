@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import dataclasses
-import re
 from datetime import timedelta
 from typing import Any
 
@@ -12,7 +11,6 @@ from . import _models
 from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
 
 AMBIGUOUS_NS = 10 ** 6  # A smaller duration may have been meant as seconds.
-BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
 
 
 def adapt(data: Any, annotation: Any, for_model: bool = False, path: str = "value") -> Any:
@@ -47,11 +45,3 @@ def adapt(data: Any, annotation: Any, for_model: bool = False, path: str = "valu
         other = arguments[1] if kind in DICTS and arguments else Any
         return {key: adapt(item, hints.get(key, other), for_model, f"{path}.{key}") for key, item in data.items()}
     return data
-
-
-def mark_text(text: bytes, value: Any, data: Any) -> bytes:
-    """Pydantic writes bytes as text. If that looks like Base64, escape its first character, so that Go can tell."""
-    found = {part for part, form in _models.pairs(value, data) if type(part) is bytes and part == str(form).encode()}
-    if not found:
-        return text
-    return BASE64.sub(lambda m: b'"\\u%04x%s"' % (m[1][0], m[1][1:]) if m[1] in found else m[0], text)

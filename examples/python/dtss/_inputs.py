@@ -20,13 +20,14 @@ from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
-from . import _foreign, _json, _order
+from . import _foreign, _json, _legacy, _order
 from ._annotations import is_model
-from ._call import CONVERTED, INEXACT, RawShape, Shape, from_json, is_json, to_json, unchecked
+from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, is_class, untyped
 from ._info import info_of
 from ._interrupt import deadline
+from ._legacy import Form, form_of
 from ._models import pairs
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
@@ -89,13 +90,13 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
     if ("encoded" in typed.values() and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
         tags.append(TYPED_TAG)
     if converted and shape.name not in task.queue.tasks:
-        payload = _foreign.mark_text(payload, [args, kwargs], encode([args, kwargs]))
+        payload = _legacy.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
         if stamps := {stamp for name in converted for stamp in _stamps(shape, name)}:
             headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
         if any(shape.names_a_class(name, is_model) for name in converted):
-            payload, headers[UNSET_HEADER] = _json.detach(payload)
+            payload, headers[UNSET_HEADER] = _legacy.detach(payload)
         options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
@@ -233,15 +234,15 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
     """Restore a result by the return annotation of its own function, as far as this worker knows that."""
     remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
     shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
-    has_class, inexact = task.shape.names_a_class(name), result.endswith(INEXACT)
-    if not annotated and (result.endswith(CONVERTED) if shape is None else inexact):
+    has_class, inexact = task.shape.names_a_class(name), form_of(result) is Form.INEXACT
+    if not annotated and (form_of(result) is not Form.PLAIN if shape is None else inexact):
         task.shape.log_once(name, "untyped", f"{task.name}: argument {name} is a result that no annotation restores, "
                                              "so it may arrive as plain JSON; annotate the parameter")
     doubtful = annotated and (remote or inexact)
     if shape is None or (doubtful and "return" not in shape.typed):
         return unchecked(result)
     if doubtful and has_class and not remote:
-        return Returned(_json.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
+        return Returned(_legacy.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
     except Error as error:
@@ -295,11 +296,11 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
     shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
     remote = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
     if task._raw or not (converted or has_nil or remote or shape.typed.keys() - {"return"} or any(
-            isinstance(result, Error) or (result or b"").endswith(CONVERTED) for result in results.values())):
+            isinstance(result, Error) or form_of(result or b"") is not Form.PLAIN for result in results.values())):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return shape.unpack(payload, work.tag)
-    values, checked = _json.loads(_json.attach(work.payload, unset)), converted.split(",") if converted else []
+    values, checked = _legacy.loads(work.payload, unset), converted.split(",") if converted else []
     strict, foreign = set(checked), {name for name in values if converted is None and name in shape.typed
                                      and (has_nil or not _is_int_for_decimal(shape, name, work.payload))}
     if converted is None:
@@ -310,7 +311,7 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
         result = results[id]
         if isinstance(result, Error) or not result:
             return result or None
-        is_converted = result.endswith(CONVERTED)
+        is_converted = form_of(result) is not Form.PLAIN
         if not (is_converted or ((remote or name in shape.typed) and producer(id) not in task.queue.tasks)):
             return Returned(from_json(result), Origin.EXACT)
         returned = _as_returned(task, name, producer(id), result)

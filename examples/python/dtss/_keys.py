@@ -9,7 +9,7 @@ import time
 from contextlib import suppress
 from typing import Any, Dict, List, Optional, Set, Tuple, TypeVar, cast
 
-from . import _convert, _json
+from . import _convert, _json, _legacy
 from . import _declared as c
 from ._access import is_remote
 from ._annotations import is_model
@@ -67,7 +67,7 @@ def _search(task: Any, queue: str) -> Dict[str, JobInfo]:
         with deadline(until := time.monotonic() + SEARCH_S):
             while time.monotonic() < until:
                 for job in hub.find(query, -1, None, info_of):
-                    is_earlier = UNSET_HEADER not in job.headers or job.payload.endswith(b"\n")
+                    is_earlier = UNSET_HEADER not in job.headers or _legacy.marks_defaults(job.payload)
                     if is_earlier and (job.key or "").startswith(task.name[:50] + ":") \
                             and (key := _current_key(task.shape, job)) != job.key:
                         found[key] = job._replace(payload=b"")
@@ -102,12 +102,12 @@ def same_patch(task: Any, call: Packed, job: J) -> J:
     """Patch(name=None) and Patch(mail=None) have the same JSON and key. Return a job that clears the call's fields."""
     marks = call.options.headers.get(UNSET_HEADER)
     if marks is None or call.options.key != unique_key(task.shape, call.payload) \
-            or not (mine := _cleared(_json.loads(_json.attach(call.payload, marks)))):
+            or not (mine := _cleared(_legacy.loads(call.payload, marks))):
         return job
     theirs = mine
     with suppress(Error, TimeoutError), task.queue._submit_deadline():  # The submission itself has succeeded.
         info = cast(Any, job).info()
-        theirs = _cleared(_json.loads(_json.attach(info.payload, info.headers.get(UNSET_HEADER))))
+        theirs = _cleared(_legacy.loads(info.payload, info.headers.get(UNSET_HEADER)))
     if mine <= theirs:
         return job
     key = key_of_call(task.name, f"{call.options.key}{sorted(map(repr, mine))}".encode())

@@ -15,7 +15,7 @@ import time
 from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Sequence, Set
 
 from . import _declared as c
-from . import _inputs, _options
+from . import _inputs, _legacy, _options
 from ._attempt import log
 from ._native import Error, Hub, Work
 from ._slots import PREFERRED_MAX, Offer
@@ -23,11 +23,7 @@ from ._slots import PREFERRED_MAX, Offer
 if TYPE_CHECKING:
     from . import Queue, Task
 
-TAKES_TAGGED = "dtss:takes:tagged"
-TAKES_PAYLOADS = "dtss:takes:payloads"  # Jobs of raw tasks require no tag.
-PREFERS = "dtss:prefers:"
-PREFETCH = "dtss:prefetch:"
-TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 10  # Three each for the release and containers; TAKES_*; _inputs.
+TAGS_MAX = c.DTSS_WORKER_TAGS_MAX - PREFERRED_MAX - 10  # Three each for the release and containers; takes; _inputs.
 OWN_TAGS_MAX = 32
 READY = 1 << c.DTSS_TASK_READY
 UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c.DTSS_TASK_RUNNING
@@ -63,9 +59,8 @@ class Routes:
         self._modules = {name.rpartition(".")[0] for name in queue.tasks}
 
     def advertised(self, offer: Offer) -> List[str]:
-        takes = [TAKES_PAYLOADS if self.raw else TAKES_TAGGED] if self.shared else []
-        prefetch = [] if offer.prefetch == 0 else [f"{PREFETCH}{offer.prefetch or 'auto'}"]
-        return self.tags + self.own + takes + prefetch + [f"{PREFERS}{job}" for job in offer.preferred]
+        takes = None if not self.shared else "payloads" if self.raw else "tagged"  # Jobs of raw tasks require no tag.
+        return self.tags + self.own + _legacy.worker_tags(takes, offer.prefetch, offer.preferred)
 
     def runs(self, name: str) -> bool:
         task = self.queue.tasks.get(name)

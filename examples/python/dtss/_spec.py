@@ -20,7 +20,7 @@ AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 # The package sets these headers for the worker. The task and middleware do not see them.
 CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
-UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _json.py.
+UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _legacy.py.
 DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
 ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.

@@ -6,10 +6,7 @@ A call has two names. Both start with the name of the enclosing step, and end wi
 with a number. The short name has function names, as in release 0.2: "pay_seller/pay#2", 'mail["a"]'. The full name has
 modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
 
-The stored value is the result as JSON, followed by digests of the arguments and of the full name. The digests are
-written as white space, so release 0.2 can still read the value. A leading tab marks a step that was part of a Django
-transaction. A newline before the JSON marks a result that the return annotation restores, and may be followed by the
-trailer of _json.py.
+The stored value is the result as JSON, with digests of the arguments and of the full name; see _legacy.py.
 """
 from __future__ import annotations
 
@@ -32,20 +29,18 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _json, _numbers, _step_django, _step_tx
+from . import _legacy, _numbers, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
 from ._interrupt import aside
+from ._legacy import unpack_step
 from ._models import UnknownField
 from ._native import Error, Refused, Unstorable, outages
 
 Key = Union[None, bool, str, Callable[..., Any]]
-BLANKS = b" \t\r\n"
-DIGEST_LEN = 16  # Each blank holds two bits.
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
                pathlib.PurePath, complex, range)
 FULL = "@"  # the first character of a full name
-TRANSACTIONAL, TYPED = b"\t", b"\n"
 
 _defined: Dict[str, Set[str]] = {}  # the identities of this process's steps, by short name
 
@@ -121,7 +116,7 @@ class Steps:
         if full in self.values:
             return full
         if short in self.values:
-            owner = _digests(self.values[short])[DIGEST_LEN:]
+            owner = unpack_step(self.values[short]).full_name
             if owner != _digest(path.full) and not (owner and path.pinned and path.unique):
                 return full
         return short if self.taken.setdefault(short, full) == full else full
@@ -130,7 +125,7 @@ class Steps:
         """Return the stored steps that a call without a record may have replaced: their functions are gone."""
         with self.naming:
             names = sorted(self.inherited.pop(_unquoted(parent.short), set()).difference(_defined))
-        moved = path.unique and _digests(self.values.get(_fit(path.short), b""))
+        moved = path.unique and unpack_step(self.values.get(_fit(path.short), b"")).arguments
         return names + [_label(path.short[len(parent.short):].lstrip("/"))] if moved else names
 
     def _pass(self, name: str) -> None:
@@ -178,7 +173,7 @@ class Steps:
     def complete(self, call: Call, before: _step_django.Marks, name: str, value: bytes) -> bytes:
         """Record a step now, or when the transactions that it has used commit."""
         _step_django.reject_manual(name)
-        marked = TRANSACTIONAL + value if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
+        marked = _legacy.transactional_step(value) if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
         deferred = _step_django.Deferred(before, value, lambda: self.record(name, marked))
         if not deferred.hooks:
             return self.record(name, value)
@@ -203,13 +198,9 @@ class Steps:
             return self.values[name]
 
 
-def _digests(value: bytes) -> bytes:
-    return value[len(value.rstrip(BLANKS)):]
-
-
 def _is_flat(name: str, value: bytes) -> bool:
     """Whether release 0.2 stored the record."""
-    return not (_digests(value) or name.startswith(FULL))
+    return not (unpack_step(value).arguments or name.startswith(FULL))
 
 
 def _unquoted(name: str) -> str:
@@ -258,7 +249,7 @@ def _digest(values: Any) -> bytes:
         text = _describe(values, [])
     except (RecursionError, RuntimeError, ValueError):  # The value contains itself, is changing, or is a huge integer.
         text = "?"
-    return bytes(BLANKS[byte % len(BLANKS)] for byte in hashlib.sha256(text.encode()).digest()[:DIGEST_LEN])
+    return _legacy.step_digest(text)
 
 
 def _warn(attempt: Attempt, text: str) -> bool:
@@ -378,7 +369,7 @@ class Step:
             for orphan in steps.orphans(parent, path):
                 _report(attempt, f"an earlier attempt completed a step named {orphan} that this worker has not "
                                  f"defined; if it was renamed or moved, it runs again unless it has name={orphan!r}")
-        elif not digest.startswith(_digests(stored)[:DIGEST_LEN]) and (key is None or self.strict):
+        elif not digest.startswith(unpack_step(stored).arguments) and (key is None or self.strict):
             self._doubt(attempt, f"step {name} was recorded with different arguments, so its stored result may belong "
                                  "to another call" + self._advice())
         return Call(path, name, digest, stored, arguments if key is None else None, group)
@@ -402,11 +393,11 @@ class Step:
         _report(attempt, text)
 
     def unpack(self, value: bytes) -> Any:
-        if not value.lstrip(TRANSACTIONAL).startswith(TYPED):
-            return from_json(value)
-        trailer = value[value.index(TYPED) + 1:-len(value.lstrip())]
+        stored = unpack_step(value)
+        if not stored.is_typed:
+            return from_json(stored.text)
         try:
-            return self.shape.decode("return", _json.loads(value.strip() + trailer))
+            return self.shape.decode("return", _legacy.loads(stored.text))
         except UnknownField as error:
             raise _Declined(error) from None
 
@@ -415,12 +406,12 @@ class Step:
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
             value = to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
-            mark = TYPED if self.shape.restores("return", result) else b""
+            mark = _legacy.typed_step_prefix() if self.shape.restores("return", result) else b""
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
                 raise
             data = self.shape.convert("return", result, refusal)
-            mark = TYPED + _json.trailer_for(data)
+            mark = _legacy.typed_step_prefix(data)
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
@@ -477,7 +468,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         steps = _steps_of(attempt)
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is not None:
-            if call.stored.startswith(TRANSACTIONAL):
+            if unpack_step(call.stored).is_transactional:
                 steps.watch_unrecorded(call, {})
             return step.unpack(call.stored)
         before = _step_django.marks()
@@ -496,7 +487,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         steps = _steps_of(attempt)  # Nothing is awaited before begin(), so concurrent calls are numbered in order.
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is not None:
-            if call.stored.startswith(TRANSACTIONAL):
+            if unpack_step(call.stored).is_transactional:
                 await _in_django(steps.watch_unrecorded, call, {})
             return step.unpack(call.stored)
         before = await _in_django(_step_django.marks) or {}

@@ -3,9 +3,9 @@
 #include <string.h>
 #include <dtss/node.h>
 #include "base/sentence.h"
+#include "codec/legacy/legacy.h"
 #include "codec/outcome.h"
 #include "codec/record.h"
-#include "codec/spec.h"
 
 /*
  * The messages of the warnings that are stored with an attempt or derived from a task. Each follows the name of the task.
@@ -77,28 +77,27 @@ static struct warning_wording warning_wording(uint32_t reason)
 	return (struct warning_wording){ reason, DTSS_SUBJECT_ATTEMPT, dtss_reason_text(reason), "" };
 }
 
-/* Adds the options that keep all files of a list such as "a, b" or "a, b, and 2 more", quoted for a shell. */
+/* Adds the options that keep all files of the list, quoted for a shell. */
 static void warning_advise_artifacts(struct sentence *out, const char *list)
 {
-	const char *last = list, *end;
 	char one[2] = "";
+	size_t len;
 
-	for (end = list; *end != '\0'; end++)
-		last = strncmp(end, ", ", 2) == 0 ? end : last;
-	sentence_add(out, last == list ? "it with" : "them with");
-	if (strncmp(last, ", and ", 6) == 0) { /* text-match: the stored list has this format */
+	sentence_add(out, *legacy_files_next(list, &len) == '\0' ? "it with" : "them with");
+	if (legacy_files_are_incomplete(list)) {
 		sentence_add(out, " patterns that match them all, such as --artifact '*'");
 		return;
 	}
-	for (const char *at = list; *at != '\0'; at += *at != '\0' ? 2 : 0) {
-		const char *quote = "";
+	while (*list != '\0') {
+		const char *name = list, *quote = "";
 
-		for (end = at; *end != '\0' && strncmp(end, ", ", 2) != 0; end++)
-			quote = strchr(" !\"#$&'()*<>?[\\]`{|}~", *end) != NULL ? "'" : quote;
+		list = legacy_files_next(list, &len);
+		for (size_t i = 0; i < len; i++)
+			quote = strchr(" !\"#$&'()*<>?[\\]`{|}~", name[i]) != NULL ? "'" : quote;
 		sentence_add(out, " --artifact ");
 		sentence_add(out, quote);
-		for (; at < end; at++)
-			sentence_add(out, (one[0] = *at) == '\'' ? "?" : one);
+		for (size_t i = 0; i < len; i++)
+			sentence_add(out, (one[0] = name[i]) == '\'' ? "?" : one);
 		sentence_add(out, quote);
 	}
 }
@@ -108,8 +107,7 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 					    const char *argument)
 {
 	const struct warning_wording wording = warning_wording(reason);
-	/* The argument of killed_processes is a count, followed by a name in parentheses if there was a daemon. */
-	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument != NULL && strchr(argument, '(');
+	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument && legacy_killed_daemon(argument);
 	struct dtss_warning w = { reason, attempt ? DTSS_SUBJECT_ATTEMPT : DTSS_SUBJECT_TASK, attempt, 0, 1, "" };
 	struct sentence out = { w.message, DTSS_WARNING_LEN_MAX };
 	const int is_index = task->spec->array_of != 0 && task->spec->array != NULL;

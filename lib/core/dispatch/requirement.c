@@ -4,7 +4,6 @@
 #include "codec/spec_files.h"
 #include "core/engine.h"
 #include "core/dispatch/queues.h"
-#include "core/dispatch/takes.h"
 
 /* A task requires its own tags, one each for its release, user, secrets and files, and those for its container. */
 #define REQUIREMENT_TAGS_MAX (DTSS_TASK_TAGS_MAX + 4 + CONTAINER_TAGS_MAX)

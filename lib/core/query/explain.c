@@ -9,7 +9,6 @@
 #include "core/task/outage.h"
 #include "core/task/snooze.h"
 #include "base/sentence.h"
-#include "core/dispatch/takes.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 

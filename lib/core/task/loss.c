@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/loss.h"
-#include "core/dispatch/takes.h"
 
 /* S11: decides whether a lost attempt counts against lost_max. DTSS_ATTEMPTS_MAX bounds the losses that do not. */
 

@@ -10,27 +10,10 @@
  *
  * Both are in the worker's record, so the next leader comes to the same conclusion.
  */
-static int replaced_tag_names(const char *tag, uint64_t incarnation)
-{
-	const size_t prefix = sizeof DTSS_TAG_REPLACES - 1;
-	size_t at = strlen(tag);
-
-	if (strncmp(tag, DTSS_TAG_REPLACES, prefix) != 0)
-		return 0;
-	for (; at > prefix && incarnation > 0 && tag[at - 1] == (char)('0' + incarnation % 10); at--)
-		incarnation /= 10;
-	return at == prefix && incarnation == 0;
-}
-
 static int replaced_proves(uint64_t old, uint64_t incarnation, const char *const *tags, size_t tag_count)
 {
-	size_t i;
-
 	DTSS_ASSERT(old < incarnation);
-	for (i = 0; i < tag_count; i++)
-		if (tags[i] && replaced_tag_names(tags[i], old))
-			return 1;
-	return incarnation == old + 1;
+	return incarnation == old + 1 || legacy_replaces(tags, tag_count, old);
 }
 
 int worker_outlived(const struct dtss_sched *s, const struct worker *w, uint64_t incarnation)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/spare.h"
 #include "core/dispatch/spare.h"
 #include "core/engine.h"
-#include "core/dispatch/takes.h"
 #include "core/worker/health.h"
 #include "core/dispatch/prefetch.h"
 
@@ -55,7 +53,7 @@ void worker_deafen(struct worker *w, uint64_t task, uint64_t fence)
 
 static void worker_adopt(const struct dtss_sched *s, struct worker *w, const struct worker_shape *shape)
 {
-	uint8_t takes = takes_named(shape->tags, shape->tag_count);
+	uint8_t takes = legacy_takes(shape->tags, shape->tag_count);
 
 	DTSS_ASSERT(shape->made);
 	DTSS_ASSERT(shape->tag_count <= shape->tag_cap && shape->resource_count <= shape->resource_cap);
@@ -63,8 +61,8 @@ static void worker_adopt(const struct dtss_sched *s, struct worker *w, const str
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
 	w->prefetch.max =
-		prefetch_offered(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
-	w->spare.is_offered = (uint8_t)spare_offered(shape->tags, shape->tag_count);
+		legacy_prefetch(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
+	w->spare.is_offered = (uint8_t)legacy_has_spare_slot(shape->tags, shape->tag_count);
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 #include "base/units.h"
+#include "codec/legacy/legacy.h"
 #include "runtime/app/error.h"
 #include "runtime/impl.h"
 
@@ -107,7 +108,7 @@ struct app_waiter {
 struct app_survey {
 	uint64_t cursor; /* where the next survey starts */
 	size_t count;
-	char tags[APP_PREFERRED_MAX][sizeof "dtss:prefers:" + 20];
+	char tags[APP_PREFERRED_MAX][DTSS_TAG_LEN_MAX + 1];
 };
 
 struct dtss_app {
@@ -115,10 +116,10 @@ struct dtss_app {
 	struct dtss_wire *wire; /* belongs to the hub */
 	char *address;          /* the location, if that is the address of a scheduler; otherwise NULL */
 	pid_t pid;
-	int is_alone;                                     /* 1: no other worker can connect to its scheduler */
-	const char **tags;                                /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
-	size_t tag_count;                                 /* from the options */
-	char prefetch_tag[sizeof DTSS_TAG_PREFETCH + 20]; /* "" if prefetching is off */
+	int is_alone;                            /* 1: no other worker can connect to its scheduler */
+	const char **tags;                       /* from the options, then DTSS_TAG_TAKES_PAYLOADS */
+	size_t tag_count;                        /* from the options */
+	char prefetch_tag[DTSS_TAG_LEN_MAX + 1]; /* "" if prefetching is off */
 	int events_pipe[2];
 	size_t stack_bytes;                /* of a worker thread; 0: the default */
 	void *failure_user;                /* NULL: no DTSS_APP_FAILED events */

@@ -164,11 +164,8 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 			      options->prefetch, DTSS_PREFETCH_MAX);
 	if (rc < 0)
 		return rc;
-	if (options->prefetch > 0)
-		(void)snprintf(app->prefetch_tag, sizeof app->prefetch_tag, DTSS_TAG_PREFETCH "%" PRId64,
-			       options->prefetch);
-	else if (options->prefetch == 0)
-		memcpy(app->prefetch_tag, DTSS_TAG_PREFETCH_AUTO, sizeof DTSS_TAG_PREFETCH_AUTO);
+	if (options->prefetch >= 0)
+		legacy_pack_prefetch(app->prefetch_tag, (uint32_t)options->prefetch);
 	app->stack_bytes = (size_t)options->stack_bytes;
 	app->failure_user = options->failure_user;
 	app->pid = getpid();

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_LEGACY_H
+#define COMMON_LEGACY_H
+
+#include <stdio.h>
+#include <string.h>
+#include <dtss.h>
+
+/* The programs pack values into other fields only here. lib/codec/legacy describes the tags and the arguments of warnings. */
+
+/* The lower 26 bits of here_host identify a directory. The upper ones are those of its machine's fingerprint, since 0.5. */
+#define LEGACY_DIRECTORY_BITS ((UINT64_C(1) << 26) - 1)
+
+static inline uint64_t legacy_pack_host(uint64_t machine, uint64_t directory)
+{
+	return (machine & ~LEGACY_DIRECTORY_BITS) | (directory & LEGACY_DIRECTORY_BITS);
+}
+
+static inline int legacy_host_has_machine(uint64_t host, uint64_t machine)
+{
+	return host == legacy_pack_host(machine, host);
+}
+
+static inline int legacy_host_has_directory(uint64_t host, uint64_t directory)
+{
+	return host == legacy_pack_host(host, directory);
+}
+
+/* Returns 1 if the tag is a setting for the scheduler, which no task requires. */
+static inline int legacy_tag_is_setting(const char *tag)
+{
+	return strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
+	       strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0 ||
+	       strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0 ||
+	       strcmp(tag, DTSS_TAG_SPARE_SLOT) == 0;
+}
+
+static inline void legacy_prefetch_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count)
+{
+	snprintf(ret_tag, DTSS_TAG_LEN_MAX + 1, DTSS_TAG_PREFETCH "%u", count);
+}
+
+static inline void legacy_replaces_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], unsigned long long incarnation)
+{
+	snprintf(ret_tag, DTSS_TAG_LEN_MAX + 1, DTSS_TAG_REPLACES "%llu", incarnation);
+}
+
+/* The names in a list of several files may take this many bytes, so that a count of the others still fits. */
+#define LEGACY_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
+
+/* Returns 1 if the list has room for this name, and also for the three bytes of a mask. */
+static inline int legacy_files_fit(const char *list, const char *name)
+{
+	return strlen(list) + strlen(", ***") + strlen(name) <= LEGACY_FILES_LEN_MAX;
+}
+
+/* Appends a name that fits. The space of a ", " in it becomes a wildcard, so that the advice still matches the file. */
+static inline void legacy_files_add(char *list, const char *name)
+{
+	const char *separator = list[0] ? ", " : "";
+	char *at = list + strlen(list);
+
+	sprintf(at, "%s%s", separator, name);
+	for (at += strlen(separator); (at = strstr(at, ", "));)
+		*++at = '?';
+}
+
+/* Ends the list with the number of files that it does not name. */
+static inline void legacy_files_end(char *list, size_t unnamed)
+{
+	if (unnamed > 0)
+		sprintf(list + strlen(list), ", and %zu more", unnamed);
+}
+
+/* Writes the argument of killed_processes for count processes, one of which is this daemon. */
+static inline void legacy_pack_daemon(char *ret_argument, size_t cap, int count, const char *daemon)
+{
+	snprintf(ret_argument, cap, "%d (daemon %s)", count, daemon);
+}
+
+#endif

@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: MIT
+r"""
+Packs and unpacks the values that released formats carry in white space, which other readers of JSON ignore, or in tags.
+
+    payload      JSON [TRAILER]
+    result       JSON [[TRAILER] MARK]
+    step value   ["\t"] ["\n" [TRAILER]] JSON [DIGEST DIGEST]
+
+A TRAILER lists the unset fields of models. Between two "\r", it has one character for each object member in document
+order: a tab if the member is unset, and otherwise a space. Idempotency keys compare payloads, so the trailer of a
+payload moves to a header if it fits. A MARK is a value of Form. StepValue explains the parts of a step value.
+"""
+from __future__ import annotations
+
+import base64
+import enum
+import hashlib
+import json
+import re
+import zlib
+from typing import Any, Iterable, Iterator, List, NamedTuple, Optional, Tuple
+
+from ._json import Number, Unset
+from ._models import pairs
+
+HEADER_MAX = 512
+_TRAILER = re.compile(rb"\r([ \t]+)\r")
+_BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
+_BLANKS, _DIGEST_LEN = b" \t\r\n", 16  # Each blank of a digest holds two bits.
+
+
+class Form(enum.Enum):
+    """How a stored result relates to the value that the function has returned."""
+
+    PLAIN = b""  # It is that value, or another program has stored it.
+    CONVERTED = b" \t"  # The return annotation restores the value.
+    INEXACT = b"\t \t"  # The value was converted, but the return annotation does not restore it.
+
+
+def form_of(result: bytes) -> Form:
+    if not result.endswith(Form.CONVERTED.value):
+        return Form.PLAIN
+    return Form.INEXACT if result.endswith(Form.INEXACT.value) else Form.CONVERTED
+
+
+def _flags(data: Any) -> bytes:
+    if isinstance(data, dict):
+        return b"".join((b"\t" if type(key) is Unset else b" ") + _flags(item) for key, item in data.items())
+    return b"".join(map(_flags, data)) if isinstance(data, (list, tuple)) else b""
+
+
+def suffix_for(data: Any, form: Form = Form.PLAIN) -> bytes:
+    """Return the white space that must follow the data's JSON: its trailer, and the mark of a result."""
+    flags = _flags(data).rstrip(b" ")
+    return (flags and b"\r" + flags + b"\r") + form.value
+
+
+def detach(payload: bytes) -> Tuple[bytes, str]:
+    """Return the payload without its trailer, and the trailer as the value of a header."""
+    text = payload.rstrip()
+    header = base64.b64encode(zlib.compress(payload[len(text):])).decode() if text != payload else ""
+    return (text, header) if len(header) <= HEADER_MAX else (payload, "")
+
+
+def _with_unset(data: Any, flags: Iterator[str]) -> Any:
+    if isinstance(data, dict):
+        return {Unset(key) if next(flags, "") == "\t" else key: _with_unset(item, flags) for key, item in data.items()}
+    return [_with_unset(item, flags) for item in data] if isinstance(data, list) else data
+
+
+def loads(text: bytes, header: Optional[str] = None) -> Any:
+    """Parse JSON and its trailer, which may be in a header. _convert.decode() removes each Unset and Number."""
+    text += zlib.decompress(base64.b64decode(header)) if header else b""
+    data, found = json.loads(text, parse_float=Number), _TRAILER.match(text, len(text.rstrip()))
+    return _with_unset(data, iter(found[1].decode())) if found else data
+
+
+def marks_defaults(payload: bytes) -> bool:
+    """Whether release 0.5 has added white space to the payload, because a model's field was set to its default."""
+    return payload.endswith(b"\n")
+
+
+def mark_text(text: bytes, value: Any, data: Any) -> bytes:
+    """Pydantic writes bytes as text. If that looks like Base64, escape its first character, so that Go can tell."""
+    found = {part for part, form in pairs(value, data) if type(part) is bytes and part == str(form).encode()}
+    if not found:
+        return text
+    return _BASE64.sub(lambda m: b'"\\u%04x%s"' % (m[1][0], m[1][1:]) if m[1] in found else m[0], text)
+
+
+class StepValue(NamedTuple):
+    text: bytes  # JSON; for loads() if is_typed
+    is_transactional: bool  # "\t": the step was part of a Django transaction.
+    is_typed: bool  # "\n": the return annotation restores the result.
+    arguments: bytes  # The two digests may be cut off at the size limit, and release 0.2 stored none.
+    full_name: bytes
+
+
+def unpack_step(value: bytes) -> StepValue:
+    is_typed, digests = value.lstrip(b"\t").startswith(b"\n"), value[len(value.rstrip(_BLANKS)):]
+    text = value.strip() + value[value.index(b"\n") + 1:-len(value.lstrip())] if is_typed else value
+    return StepValue(text, value.startswith(b"\t"), is_typed, digests[:_DIGEST_LEN], digests[_DIGEST_LEN:])
+
+
+def typed_step_prefix(data: Any = None) -> bytes:
+    """Return the white space that must precede the JSON of a result that the return annotation restores."""
+    return b"\n" + suffix_for(data)
+
+
+def transactional_step(value: bytes) -> bytes:
+    return b"\t" + value
+
+
+def step_digest(text: str) -> bytes:
+    return bytes(_BLANKS[byte % len(_BLANKS)] for byte in hashlib.sha256(text.encode()).digest()[:_DIGEST_LEN])
+
+
+def worker_tags(takes: Optional[str], prefetch: Optional[int], preferred: Iterable[int]) -> List[str]:
+    """Return the tags for these settings; see lib/codec/legacy/tags.c. None takes all tasks, or prefetches "auto"."""
+    tags = [f"dtss:takes:{takes}"] if takes else []
+    tags += [] if prefetch == 0 else [f"dtss:prefetch:{prefetch or 'auto'}"]
+    return tags + [f"dtss:prefers:{job}" for job in preferred]
