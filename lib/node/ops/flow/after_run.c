@@ -132,7 +132,7 @@ static void run_wait_listed(struct dtss_node *n, struct dtss_time now, struct no
 		}
 		wait->poll_ns = must_poll ? node_ns_after(now, WAIT_POLL_MS) : 0;
 		if (is_partial) /* The runs of that cell must not look new when it is back. */
-			wait->stamp.tries = UINT64_MAX;
+			wait->stamp.tries = RUN_TRIES_UNKNOWN;
 		wait->state = after_run_is_met(n, r, &wait->window, &(struct sentence){ unused, 0 }) ? RUN_WAIT_MET :
 												       RUN_WAIT_UNMET;
 	}
@@ -224,7 +224,7 @@ int after_run_look(struct dtss_node *n, struct dtss_time now, const struct dtss_
 	return rc;
 }
 
-/* The runs have not been read, so no count of their tries exceeds the stamp, and only their times decide. */
+/* A mark reads no runs. inputs_is_of_mark() recognizes its stamp. */
 int after_run_mark(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 {
 	struct dtss_task_view task = { 0 };
@@ -237,7 +237,8 @@ int after_run_mark(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
 	if (rc == 0)
 		rc = node_owner_rights(n, task.spec->owner, &keep, &owner);
 	if (rc == 0 && after_run_window(n, owner, &task, &window))
-		rc = run_input_record(n, now, &task, window.times, (struct run_stamp){ UINT64_MAX, task.created_ns });
+		rc = run_input_record(n, now, &task, window.times,
+				      (struct run_stamp){ RUN_TRIES_UNKNOWN, task.created_ns });
 	keep_fini(&keep);
 	return rc == DTSS_E_NOMEM ? rc : 0;
 }

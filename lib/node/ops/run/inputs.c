@@ -115,12 +115,12 @@ int run_inputs_take(struct dtss_node *n, struct node_request *r, const struct dt
 	return rc < 0 ? rc : done->u.rows.count == DTSS_LIST_MAX;
 }
 
-/* Returns 1 if the latest try is a mark that has made this record; see after_run_mark(). */
+/* Returns 1 if the latest try is a mark that has made this record: after_run_mark() stamps it with that try's creation time. */
 static int inputs_is_of_mark(const struct run_task *task, const struct run_input *input)
 {
 	const struct dtss_task_view *view = task->latest->view;
 
-	return slot_label(view->spec, DTSS_LABEL_MARKED) != NULL && input->stamp.tries == UINT64_MAX &&
+	return slot_label(view->spec, DTSS_LABEL_MARKED) != NULL && input->stamp.tries == RUN_TRIES_UNKNOWN &&
 	       input->stamp.finished_ns == view->created_ns;
 }
 

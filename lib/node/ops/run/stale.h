@@ -32,9 +32,11 @@ struct run_task {
 
 /* Summarizes the succeeded runs of a period. A new successful try raises tries, and normally finished_ns too. */
 struct run_stamp {
-	uint64_t tries;
+	uint64_t tries; /* or RUN_TRIES_UNKNOWN */
 	int64_t finished_ns;
 };
+#define RUN_TRIES_UNKNOWN                                                                                              \
+	UINT64_MAX /* Not all runs were read. No count exceeds this one, so only their times decide. */
 
 /* The runs that a task has waited for. It also preserves the verdict on a stale task that retention has removed. */
 struct run_input {
