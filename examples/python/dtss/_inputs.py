@@ -9,6 +9,7 @@ A job of an open transaction has no ID yet. Its reference is {"$row":N}, which t
 """
 from __future__ import annotations
 
+import enum
 import functools
 import json
 import re
@@ -43,6 +44,17 @@ BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 INTEGERS = re.compile(r"[-0-9\[\], ]+")  # the JSON of an integer or of lists of them
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
+
+
+class Conversion(enum.IntEnum):
+    """How a parameter's annotation applies. Of an argument and the results inside it, the highest value counts."""
+
+    NONE = 0  # The value is passed as it is.
+    LENIENT = 1  # Nobody has checked the value. If it does not match, it is passed as plain JSON, with a warning.
+    STRICT = 2  # Python has converted the value to JSON. If it does not match, the attempt fails.
+
+
+ORIGINS = {Conversion.NONE: Origin.EXACT, Conversion.LENIENT: Origin.ARGUMENT, Conversion.STRICT: None}
 
 
 def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
@@ -231,24 +243,62 @@ def _producer(queue: Queue, work: Work, id: bytes) -> str:
 
 
 def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) -> Returned:
-    """Restore a result by the return annotation of its own function, as far as this worker knows that."""
+    """
+    Restore a result by the return annotation of its producer, for parameter `name`. The first matching row applies.
+
+        1  This worker does not know the producer                   left as JSON
+        2  In doubt, and the return annotation is of JSON types     left as JSON
+        3  In doubt, local, and the parameter names a class         left as JSON, for that class to convert
+        4  The return annotation matches                            restored
+        5  In doubt, unless only the producer names a class         left as JSON
+        6  Otherwise                                                an error
+
+    A result is in doubt if it is remote or inexact, and the parameter has an annotation, which may fit it better.
+    """
     remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
     shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
-    has_class, inexact = task.shape.names_a_class(name), form_of(result) is Form.INEXACT
-    if not annotated and (form_of(result) is not Form.PLAIN if shape is None else inexact):
+    has_class, form = task.shape.names_a_class(name), form_of(result)
+    loses_types = form is Form.INEXACT or (form is Form.CONVERTED and shape is None)
+    if loses_types and not annotated:
         task.shape.log_once(name, "untyped", f"{task.name}: argument {name} is a result that no annotation restores, "
                                              "so it may arrive as plain JSON; annotate the parameter")
-    doubtful = annotated and (remote or inexact)
-    if shape is None or (doubtful and "return" not in shape.typed):
+    in_doubt = annotated and (remote or form is Form.INEXACT)
+    if shape is None or (in_doubt and "return" not in shape.typed):  # rows 1 and 2
         return unchecked(result)
-    if doubtful and has_class and not remote:
+    if in_doubt and not remote and has_class:  # row 3
         return Returned(_legacy.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
     try:
         return Returned(shape.unpack_result(result, remote), Origin.EXACT)
     except Error as error:
-        if doubtful and (has_class or not shape.names_a_class("return")):
+        if in_doubt and (has_class or not shape.names_a_class("return")):  # row 5
             return unchecked(result)
         raise type(error)(f"{task.name}: argument {name}: {error}") from None
+
+
+def _is_converted(result: Any) -> bool:
+    return isinstance(result, bytes) and form_of(result) is not Form.PLAIN
+
+
+def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], str],
+           has_types: bool) -> Tuple[Any, Conversion]:
+    """
+    Return the value that replaces a reference in parameter `name`, and the conversion that it needs.
+
+        a failure, or no result                                     NONE
+        plain JSON of a local task, or without a type to apply      NONE
+        plain JSON of another program                               LENIENT
+        converted, but equal to its JSON, as a StrEnum is           LENIENT
+        converted                                                   STRICT
+
+    `has_types`: the parameter or a remote task has an annotation beyond JSON. Calling `producer` costs a request.
+    """
+    if isinstance(result, Error) or not result:
+        return result or None, Conversion.NONE
+    if not _is_converted(result) and (not has_types or producer() in task.queue.tasks):
+        return Returned(from_json(result), Origin.EXACT), Conversion.NONE
+    returned = _as_returned(task, name, producer(), result)
+    equals_json = returned.exact and not _json.is_plain(returned.value) and is_json(returned.value)
+    return returned, Conversion.STRICT if _is_converted(result) and not equals_json else Conversion.LENIENT
 
 
 def _is_int_for_decimal(shape: Shape, name: str, payload: bytes) -> bool:
@@ -262,6 +312,19 @@ def _is_int_for_decimal(shape: Shape, name: str, payload: bytes) -> bool:
     values = json.loads(payload)
     is_compact = payload == json.dumps(values, separators=(",", ":")).encode()
     return is_compact and bool(INTEGERS.fullmatch(json.dumps(values[name])))
+
+
+def _conversion(shape: Shape, name: str, payload: bytes, headers: Dict[str, str]) -> Conversion:
+    """Return the conversion that an argument needs, apart from the results inside it."""
+    if CONVERTED_HEADER in headers:  # A Python submitter has listed the arguments that it has converted.
+        return Conversion.STRICT if name in _listed(headers) else Conversion.NONE
+    if name in shape.typed and (NIL_HEADER in headers or not _is_int_for_decimal(shape, name, payload)):
+        return Conversion.LENIENT
+    return Conversion.LENIENT if name in shape.names and shape.may_spell_floats(name, payload) else Conversion.NONE
+
+
+def _listed(headers: Dict[str, str]) -> List[str]:
+    return names.split(",") if (names := headers.get(CONVERTED_HEADER)) else []
 
 
 def _adopt(shape: Shape, name: str, data: Any, given: Any) -> Any:
@@ -287,43 +350,31 @@ def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: C
 
 
 def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
-    """
-    Rebuild a call, with the result of each job in place of its reference.
-
-    Without the header that lists the converted arguments, all annotations apply.
-    """
-    converted, unset, has_nil = headers.get(CONVERTED_HEADER), headers.get(UNSET_HEADER), NIL_HEADER in headers
+    """Rebuild a call, with the result of each job in place of its reference. Conversion explains the annotations."""
     shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
-    remote = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
-    if task._raw or not (converted or has_nil or remote or shape.typed.keys() - {"return"} or any(
-            isinstance(result, Error) or form_of(result or b"") is not Form.PLAIN for result in results.values())):
+    listed, has_nil = _listed(headers), NIL_HEADER in headers
+    has_remote_types = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
+    arguments_are_json = not (listed or has_nil or shape.typed.keys() - {"return"})
+    results_are_json = not (has_remote_types or any(isinstance(r, Error) or _is_converted(r) for r in results.values()))
+    if task._raw or (arguments_are_json and results_are_json):
         missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
         payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
         return shape.unpack(payload, work.tag)
-    values, checked = _legacy.loads(work.payload, unset), converted.split(",") if converted else []
-    strict, foreign = set(checked), {name for name in values if converted is None and name in shape.typed
-                                     and (has_nil or not _is_int_for_decimal(shape, name, work.payload))}
-    if converted is None:
-        foreign.update(name for name in values if name in shape.names and shape.may_spell_floats(name, work.payload))
+    values = _legacy.loads(work.payload, headers.get(UNSET_HEADER))
+    needed = {name: _conversion(shape, name, work.payload, headers) for name in values}
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 
     def get(name: str, id: bytes) -> Any:
-        result = results[id]
-        if isinstance(result, Error) or not result:
-            return result or None
-        is_converted = form_of(result) is not Form.PLAIN
-        if not (is_converted or ((remote or name in shape.typed) and producer(id) not in task.queue.tasks)):
-            return Returned(from_json(result), Origin.EXACT)
-        returned = _as_returned(task, name, producer(id), result)
-        equals_json = returned.exact and not _json.is_plain(returned.value) and is_json(returned.value)  # as a StrEnum
-        (strict if is_converted and not equals_json else foreign).add(name)
-        return returned
+        value, conversion = _input(task, name, results[id], lambda: producer(id),
+                                   has_remote_types or name in shape.typed)
+        needed[name] = max(needed[name], conversion)
+        return value
 
-    for name in checked:
+    for name in listed:
         if written := list(map(int, headers.get(ORDER_HEADER, "").split())):
             _order.check(_stamps(shape, name), written, f"{task.name}: argument {name}")
     for name in values:
-        if name in checked and not shape.is_annotated(name):
+        if name in listed and not shape.is_annotated(name):
             problem = (f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
                        "with a type annotation")
             if TYPED_TAG in work.tags:
@@ -332,11 +383,11 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
         if has_nil:
             with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
                 values[name] = _foreign.adapt(values[name], shape._annotation(name))
-        origin = None if name in checked else Origin.ARGUMENT if name in foreign else Origin.EXACT
-        data = _fill(given := values[name], origin, results, functools.partial(get, name))
-        if name not in shape.names or not (name in strict or name in foreign):
+        given, origin = values[name], ORIGINS[needed[name]]
+        data = _fill(given, origin, results, functools.partial(get, name))  # get() may increase needed[name].
+        if needed[name] is Conversion.NONE or name not in shape.names:
             values[name] = untyped(data)
-        elif name in strict:
+        elif needed[name] is Conversion.STRICT:
             values[name] = shape.decode(name, data)
         else:
             values[name] = _adopt(shape, name, data, given if origin is Origin.ARGUMENT and not has_nil else None)
