@@ -5,19 +5,9 @@
 
 /* A request that waits in front of its handler must not point to the caller's memory. The codec can copy any type. */
 
-static void *copy_alloc(void *ctx, size_t size)
-{
-	return keep_take(ctx, size);
-}
-
-static void copy_release(void *ctx, void *memory, size_t size)
-{
-	(void)ctx, (void)memory, (void)size;
-}
-
 struct dtss_request *node_keep_request(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
-	const struct dtss_mem mem = { .alloc = copy_alloc, .release = copy_release, .ctx = &r->keep };
+	const struct dtss_mem mem = keep_mem(&r->keep);
 	const struct request_origin origin = { .hops = 1 };
 	struct dtss_request *copy = NULL;
 	struct dtss_problem problem;

@@ -7,6 +7,9 @@
 #include "base/keep.h"
 #include "codec/record.h"
 
+/* Returns an allocator that takes from the arena. Its memory is released only with the arena. */
+struct dtss_mem keep_mem(struct keep *k);
+
 /* Deep copies into an arena. The result is valid only if failed is not set afterwards. */
 const char *const *keep_strings(struct keep *k, const char *const *texts, size_t count);
 void keep_spec(struct keep *k, struct dtss_task_spec *ret_copy, const struct dtss_task_spec *spec);

@@ -184,3 +184,18 @@ const struct dtss_workflow *keep_workflow(struct keep *k, const struct dtss_work
 
 	return keep_bytes(k, &copy, sizeof copy);
 }
+
+static void *keep_mem_alloc(void *ctx, size_t size)
+{
+	return keep_take(ctx, size);
+}
+
+static void keep_mem_release(void *ctx, void *memory, size_t size)
+{
+	(void)ctx, (void)memory, (void)size;
+}
+
+struct dtss_mem keep_mem(struct keep *k)
+{
+	return (struct dtss_mem){ .alloc = keep_mem_alloc, .release = keep_mem_release, .ctx = k };
+}

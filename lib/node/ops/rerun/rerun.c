@@ -34,19 +34,15 @@ static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_pl
 	spec.after = after;
 	for (size_t i = 0; after != NULL && i < spec.after_count; i++) {
 		const struct rerun_task *dependency = rerun_dependency(plan, &after[i]);
-		const struct dtss_task_view *view =
-			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+		const struct dtss_task_view *view = rerun_kept_try(plan, &after[i]);
 
-		if (view != NULL)
-			after[i] = (struct dtss_after){
-				view->id,
-				retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)) |
-					(view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0) |
-					(view->spec->artifact_count > 0 ? SPEC_OUTCOME_ARTIFACTS : 0),
-				0
-			};
-		else if (dependency != NULL)
+		if (view != NULL) {
+			after[i] = rerun_after(view, keep_links(view));
+			after[i].outcome |= (view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0) |
+					    (view->spec->artifact_count > 0 ? SPEC_OUTCOME_ARTIFACTS : 0);
+		} else if (dependency != NULL) {
 			after[i].task.v = DTSS_TASK_SIBLING + base + dependency->position - 1;
+		}
 	}
 	return spec;
 }
@@ -59,9 +55,7 @@ static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct 
 
 	(void)retry_links(n->sched, id, &links);
 	for (size_t i = 0; links.culprit != 0 && i < task->spec.after_count; i++) {
-		const struct rerun_task *dependency = rerun_dependency(plan, &task->spec.after[i]);
-		const struct dtss_task_view *view =
-			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+		const struct dtss_task_view *view = rerun_kept_try(plan, &task->spec.after[i]);
 		const dtss_task_id cause = { view != NULL         ? keep_links(view)->culprit :
 					     task->causes != NULL ? task->causes[i] :
 								    0 };
@@ -291,7 +285,6 @@ static void rerun_admit(struct dtss_node *n, struct dtss_time now, struct node_r
 		rerun_apply(n, now, r, NULL);
 		return;
 	}
-	node_followers_begin(r);
 	for (const struct rerun_plan *plan = all->plans; plan != all->plans + all->count; plan++) {
 		for (size_t i = 0; i < plan->selected; i++) {
 			const struct rerun_task *task = plan->order[i];
@@ -302,7 +295,7 @@ static void rerun_admit(struct dtss_node *n, struct dtss_time now, struct node_r
 				node_followers_add(r, task->latest->view, keep_links(task->latest->view), 0);
 		}
 	}
-	node_followers_admit(n, now, r, rerun_apply);
+	node_followers_admit(n, now, r, 0, rerun_apply);
 }
 
 /* ---- dependencies outside the run ---- */
@@ -324,10 +317,9 @@ static struct dtss_after *rerun_next_outside(struct rerun *all)
 /* L1: a condition on a failure moves to the retry only if this try has neither met it nor succeeded. */
 static int rerun_follows_retry(const struct dtss_node *n, const struct node_found *found, uint32_t when)
 {
-	const struct dtss_task_view *view = found->view;
-	const uint32_t outcome = retry_outcome(view->state, view->cause, view->started_ns, &found->links);
+	const struct dtss_after after = rerun_after(found->view, &found->links);
 
-	return !spec_when_is_failure(when) || retry_hopes(n->sched, &(struct dtss_after){ view->id, outcome, 0 }, when);
+	return !spec_when_is_failure(when) || retry_hopes(n->sched, &after, when);
 }
 
 /* A task that has run had what it depended on, even if that has been removed since. Returns 0 or an error. */
@@ -348,8 +340,7 @@ static int rerun_take_outside(struct dtss_node *n, struct node_request *r, const
 		 !spec_pins_source(&task->spec, all->after_at))
 		after->task.v = found.links.successor;
 	else if (dtss_task_state_terminal(found.view->state))
-		after->outcome =
-			retry_outcome(found.view->state, found.view->cause, found.view->started_ns, &found.links);
+		after->outcome = rerun_after(found.view, &found.links).outcome;
 	if (task->causes == NULL)
 		task->causes = keep_array(&r->keep, task->spec.after_count, sizeof *task->causes);
 	if (task->causes != NULL)

@@ -62,6 +62,20 @@ static inline struct rerun_task *rerun_dependency(const struct rerun_plan *plan,
 	return after->task.v >= DTSS_TASK_SIBLING ? &plan->tasks[after->task.v - DTSS_TASK_SIBLING] : NULL;
 }
 
+/* Returns the latest try of a dependency in the run that does not run again, or NULL. */
+static inline const struct dtss_task_view *rerun_kept_try(const struct rerun_plan *plan, const struct dtss_after *after)
+{
+	const struct rerun_task *dependency = rerun_dependency(plan, after);
+
+	return dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
+}
+
+/* Returns a dependency on a finished try, with its outcome. */
+static inline struct dtss_after rerun_after(const struct dtss_task_view *view, const struct record_links *links)
+{
+	return (struct dtss_after){ view->id, retry_outcome(view->state, view->cause, view->started_ns, links), 0 };
+}
+
 /* Returns the task that has or had a try with this ID, or NULL. */
 static inline struct rerun_task *rerun_find_id(const struct rerun_plan *plan, uint64_t id)
 {

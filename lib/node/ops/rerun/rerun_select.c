@@ -403,16 +403,12 @@ static int select_check_named(struct dtss_node *n, struct node_request *r, const
 			      const struct rerun_task *named)
 {
 	for (size_t i = 0; i < named->spec.after_count; i++) {
-		const struct rerun_task *dependency = rerun_dependency(plan, &named->spec.after[i]);
-		const struct dtss_task_view *view =
-			dependency != NULL && !dependency->is_selected ? dependency->latest->view : NULL;
-		struct dtss_after after = { { 0 }, 0, 0 };
+		const struct dtss_task_view *view = rerun_kept_try(plan, &named->spec.after[i]);
+		struct dtss_after after;
 
 		if (view == NULL)
 			continue;
-		after = (struct dtss_after){
-			view->id, retry_outcome(view->state, view->cause, view->started_ns, keep_links(view)), 0
-		};
+		after = rerun_after(view, keep_links(view));
 		if (retry_culprit(n->sched, &after, spec_when(&named->spec, i)).v != 0 ||
 		    flow_leaves_out(spec_when(&named->spec, i), after.outcome))
 			return rerun_refuse(

@@ -423,18 +423,17 @@ static void many_admit(struct dtss_node *n, struct dtss_time now, struct node_re
 	OP_MANY(r)->parts++;
 	part->whole = r;
 	part->principal = r->principal;
-	node_followers_begin(part);
 	for (size_t i = 0; i < page->u.list.count; i++) {
 		const struct dtss_task_view *view = page->u.list.tasks[i];
 
-		if (view->id.v >= OP_MANY(r)->done.below || many_spares(n, OP_MANY(r), view) ||
-		    node_retry_is_left_out(view))
+		if (view->id.v >= OP_MANY(r)->done.below || node_retry_obstacle(view) != NULL ||
+		    many_spares(n, OP_MANY(r), view))
 			continue;
 		if (node_admit_refuse(n, part, r->principal, view->spec, ADMISSION_REPLACES, 0))
 			return;
 		node_followers_add(part, view, keep_links(view), 1);
 	}
-	node_followers_admit(n, now, part, many_admitted);
+	node_followers_admit(n, now, part, 0, many_admitted);
 }
 
 /* Returns 1 if the task of a part had started before the part reached it. */
