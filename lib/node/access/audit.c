@@ -299,7 +299,7 @@ static int audit_done(struct dtss_node *n, const struct node_request *r, struct 
 		(void)snprintf(detail, sizeof detail, "as task %llu%s%s", (unsigned long long)r->answer.u.retry.v,
 			       r->mark != NULL && r->mark[0] != '\0' ? ": " : "", r->mark != NULL ? r->mark : "");
 		entry.detail = r->whole == NULL ? detail : entry.detail;
-		return r->known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
+		return OP_RETRY(r).known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_PRIORITY:
 	case AUDIT_OF_TASK:
 		return audit_add_tasks(n, &entry, r->task.v, r->task.v);

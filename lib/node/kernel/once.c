@@ -41,7 +41,7 @@ static void once_known(struct node_request *r, const dtss_task_id *ids, const ui
 		break;
 	case DTSS_REQUEST_RETRY:
 		r->answer.u.retry = ids[0];
-		r->known = flags[0];
+		OP_RETRY(r).known = flags[0];
 		break;
 	case DTSS_REQUEST_SCHEDULE: /* a signal, if there is nothing to show */
 		if (r->answer.u.schedules.views == NULL)
@@ -101,7 +101,7 @@ void node_once_end(struct dtss_node *n, struct node_request *r)
 		break;
 	case DTSS_REQUEST_RETRY:
 		id = r->answer.u.retry;
-		flag = r->known;
+		flag = OP_RETRY(r).known;
 		break;
 	case DTSS_REQUEST_SCHEDULE:
 		if (r->answer.u.schedules.views == NULL)

@@ -53,6 +53,12 @@ struct node_warning {
 	struct dtss_warning warning;
 };
 
+enum node_retry_cause {
+	NODE_RETRY_REQUESTED, /* A client has asked for it, alone or in bulk. */
+	NODE_RETRY_SKIPPED,   /* The task was skipped because of one that has been retried: ops/deps/follow.c */
+	NODE_RETRY_FINAL      /* It is a final task of a group in which a task has been retried: ops/deps/finals.c */
+};
+
 /* The state of the one operation that a request executes. Use it only through the OP_ macros below. */
 union request_op {
 	struct {
@@ -63,6 +69,20 @@ union request_op {
 		uint8_t is_follow_up; /* see REQUEST_FOLLOW_UP */
 		uint8_t must_exist;   /* 1: it was admitted only because all its tasks existed. */
 	} submit;
+	struct {
+		enum node_retry_cause cause;
+		dtss_task_id admitted;      /* the task whose followers have been admitted, or 0 */
+		struct node_bytes record;   /* the TASK record of the old task */
+		uint64_t origin;            /* the array whose unsuccessful indices are replaced, or 0 */
+		struct node_reopen *reopen; /* NULL unless it needs a second task: ops/deps/array_reopen.c */
+		uint8_t all_indices;        /* 1: an array runs its succeeded indices again too. */
+		uint8_t orders;             /* 1: it is part of a bulk retry, and lets its dependencies go first. */
+		uint8_t postponed;          /* 1: it has found such a dependency. */
+		uint8_t known;              /* 1: the task had been retried before. */
+		uint8_t is_index;           /* 1: the task, or an earlier try of it, is an index of an array. */
+		uint8_t lacks_array;        /* 1: the task is an index whose array was removed or replaced. */
+		uint8_t exceeds;            /* RETRY_EXCEEDS, or 0 */
+	} retry;
 	struct {
 		int32_t priority;
 		uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
@@ -104,6 +124,7 @@ union request_op {
 #define OP_TYPE(name) (UINT64_C(1) << DTSS_REQUEST_##name)
 #define OP_STATE(r, member, types) (*(DTSS_ASSERT((types) >> (r)->answer.type & 1), &(r)->op.member))
 #define OP_SUBMIT(r) OP_STATE(r, submit, OP_TYPE(SUBMIT))
+#define OP_RETRY(r) OP_STATE(r, retry, OP_TYPE(RETRY))
 #define OP_CONTROL(r) OP_STATE(r, control, OP_TYPE(CANCEL) | OP_TYPE(HOLD) | OP_TYPE(PRIORITY))
 #define OP_REMOVE(r) OP_STATE(r, remove, OP_TYPE(REMOVE))
 #define OP_LIST(r) OP_STATE(r, list, OP_TYPE(LIST) | OP_TYPE(FIND))
@@ -132,6 +153,7 @@ struct node_request {
 	struct node_sender sender;
 	const char *actor;                      /* of one that goes on later */
 	const struct dtss_workflow *workflow;   /* a copy of the one in struct dtss_request */
+	const char *mark;                       /* likewise */
 	const struct dtss_principal *principal; /* NULL: no restriction */
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */
@@ -154,6 +176,8 @@ struct node_request {
 		size_t spec_at, after_at;        /* the dependency that is looked up */
 		const struct node_blame *blames; /* of those that were looked up */
 		uint64_t *hashes;                /* SUBMIT: as of retry_submit() */
+		uint8_t were_met; /* 1: the task that is retried has run, or is marked, so they count as met. */
+		uint8_t rewired;  /* 1: a dependency has been replaced by its retry. */
 	} deps;
 	struct { /* Workflow runs: ops/run/run.h */
 		struct run_read *read;
@@ -181,24 +205,8 @@ struct node_request {
 		uint8_t reads;                /* 1: It is a part that changes nothing. */
 		uint8_t routable;             /* 1: It comes from a client or another cell. */
 	} cell;
-	/* RETRY */
-	struct node_bytes record;   /* the TASK of the old one */
-	uint8_t ran;                /* 1: the old one had all that it waited for */
-	uint8_t known;              /* 1: it had been retried before */
-	uint8_t follower;           /* 1: nobody asked, but it was skipped because of one that was retried */
-	uint8_t rewired;            /* 1: a dependency has been replaced by its retry */
-	uint8_t lacks_array;        /* 1: the task is an index whose array was removed or replaced */
-	uint8_t exceeds;            /* RETRY_EXCEEDS, or 0 */
-	uint8_t for_finals;         /* 1: finals.c has made it */
-	uint8_t orders;             /* 1: a part of a bulk retry that lets its dependencies go first; see many.c */
-	uint8_t all_indices;        /* 1: an array runs its succeeded indices again too */
-	uint8_t postponed;          /* 1: it has found such a dependency */
-	uint8_t is_index;           /* 1: the task, or an earlier try of it, is an index of an array */
-	struct node_array *array;   /* RETRY of one: array.c */
-	struct node_reopen *reopen; /* RETRY of an index or a continuation: array_reopen.c */
-	struct node_followers *followers; /* RETRY, MANY and a rerun: deps/followers.c */
-	dtss_task_id admitted;            /* RETRY: the task whose followers have been admitted, or 0 */
-	const char *mark;                 /* a copy of the one in struct dtss_request */
+	struct node_array *array;         /* The search for unsuccessful indices: ops/deps/array.c */
+	struct node_followers *followers; /* The admission of a retry's followers: ops/deps/followers.c */
 };
 
 #endif

@@ -89,7 +89,7 @@ int node_answer_links(struct dtss_node *n, const struct node_request *r, size_t 
 	memset(&links, 0, sizeof links);
 	links.retried_by.v = found.successor;
 	links.culprit.v = found.culprit;
-	links.known = r->known;
+	links.known = a->type == DTSS_REQUEST_RETRY && OP_RETRY(r).known;
 	links.size = size;
 	links.indices.count = found.array.count;
 	links.indices.begun = found.array.begun;

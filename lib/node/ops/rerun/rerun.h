@@ -52,7 +52,6 @@ struct rerun {
 	size_t task_count, run_count; /* selected so far */
 	int waits_for_itself;         /* 1: a task that was planned so far waits for a run of its own schedule. */
 	size_t array_at;              /* the task of plans[at] whose indices are being read */
-	struct dtss_task_spec array;  /* its latest try */
 	node_resume *reduced;
 	uint32_t reads;
 };

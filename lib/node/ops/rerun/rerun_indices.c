@@ -98,10 +98,9 @@ static int reduce_decide(struct dtss_node *n, struct node_request *r, const char
 }
 
 static void reduce_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
-			  const struct dtss_store_done *done)
+			  const struct index_set *failed)
 {
-	(void)done;
-	if (!reduce_decide(n, r, r->runs.rerun->array.array))
+	if (!reduce_decide(n, r, failed != NULL ? index_set_list(&r->keep, failed) : NULL))
 		rerun_reduce(n, now, r, r->runs.rerun->reduced);
 }
 
@@ -116,12 +115,11 @@ void rerun_reduce(struct dtss_node *n, struct dtss_time now, struct node_request
 		const struct dtss_task_view *view = reduce_is_possible(plan, task) ? task->latest->view : NULL;
 
 		if (view != NULL && view->state != DTSS_TASK_SUCCEEDED) {
+			const struct record_array *far = &keep_links(view)->array;
 			const uint64_t origin = spec_array_origin(view->spec);
 
-			all->array = *view->spec;
-			r->deps.specs = &all->array;
-			r->links = *keep_links(view);
-			node_array_reduce(n, now, r, origin != 0 ? origin : view->id.v, reduce_listed);
+			node_array_search(n, r, node_array_indices(&r->keep, view->spec, far), far,
+					  origin != 0 ? origin : view->id.v, reduce_listed);
 			return;
 		}
 		if (reduce_decide(n, r, view != NULL ? "" : NULL))

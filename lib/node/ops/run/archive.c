@@ -227,36 +227,19 @@ static void archive_merge(struct run_read *read, uint64_t id)
 	}
 }
 
-static void archive_add_try(struct node_request *r, const struct node_found *found)
+static int archive_add_try(struct dtss_node *n, struct node_request *r, const struct node_found *found)
 {
 	struct run_read *read = r->runs.read;
 	struct run_try *try;
 
+	(void)n;
 	archive_merge(read, found->view->id.v);
-	if (found->view->id.v <= read->after || (try = archive_new_try(&r->keep, found->view, &found->links)) == NULL)
-		return;
-	try->record = (struct node_bytes){ keep_bytes(&r->keep, found->record->data, found->record->len),
-					   found->record->len };
-	archive_append(read, try);
-}
-
-static int archive_add_page(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *done)
-{
-	const uint64_t before = r->runs.read->after;
-	struct node_found found;
-	size_t used = 0;
-	int rc = done->result;
-
-	for (size_t at = 0; rc == 0 && at < done->u.rows.count; at += used) {
-		rc = node_found_read(n, &found, done->u.rows.records + at, done->u.rows.count - at, &used);
-		if (rc < 0)
-			return rc;
-		archive_add_try(r, &found);
-		node_found_free(n, &found);
+	if (found->view->id.v > read->after && (try = archive_new_try(&r->keep, found->view, &found->links)) != NULL) {
+		try->record = (struct node_bytes){ keep_bytes(&r->keep, found->record->data, found->record->len),
+						   found->record->len };
+		archive_append(read, try);
 	}
-	if (rc == 0 && done->u.rows.next != 0 && done->u.rows.next <= before)
-		return DTSS_E_CORRUPT;
-	return rc == 0 && r->keep.failed ? DTSS_E_NOMEM : rc;
+	return 0;
 }
 
 static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
@@ -264,11 +247,11 @@ static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, stru
 {
 	struct run_read *read = r->runs.read;
 	struct dtss_task_query query = { .size = sizeof query, .limit = DTSS_LIST_MAX, .group = read->name };
-	const int rc = done != NULL ? archive_add_page(n, r, done) : 0;
+	const int rc = done != NULL ? node_found_each(n, r, done, read->after, archive_add_try) : 0;
 
 	read->is_cut = read->try_count > ARCHIVE_TRIES_MAX;
-	if (rc < 0) {
-		node_answer(n, r, rc, 0);
+	if (rc < 0 || (done != NULL && r->keep.failed)) {
+		node_answer(n, r, rc < 0 ? rc : DTSS_E_NOMEM, 0);
 	} else if (done != NULL && (done->u.rows.next == 0 || read->is_cut)) {
 		archive_merge(read, UINT64_MAX);
 		read->done(n, now, r, read);

@@ -51,7 +51,7 @@ const char *run_of_spec(const struct dtss_node *n, const struct dtss_task_spec *
 /* An index outlives an array that was replaced or removed. Its retry would then count for nothing in the run. */
 static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 {
-	if (!r->lacks_array || r->follower)
+	if (!OP_RETRY(r).lacks_array || OP_RETRY(r).cause == NODE_RETRY_SKIPPED)
 		return 0;
 	node_answer_error(n, r, DTSS_E_STATE, "state",
 			  "in its run any more, because its array was replaced or removed; use dtss rerun");
@@ -68,7 +68,7 @@ static int repair_warn(struct dtss_node *n, struct node_request *r, const struct
 	const char *try = slot_label(r->deps.specs, DTSS_LABEL_TRY);
 	char latest[16];
 
-	if (r->follower || r->for_finals || r->warnings != NULL || r->keep.failed)
+	if (OP_RETRY(r).cause != NODE_RETRY_REQUESTED || r->warnings != NULL || r->keep.failed)
 		return 0;
 	for (const struct run_input *input = h != NULL ? h->inputs : NULL; input != NULL; input = input->next)
 		if (input->broken != NULL &&
@@ -116,7 +116,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 	if (name == NULL || read->run == NULL || r->task.v < read->run->id)
 		return 0;
 	if (read->run->flags & DTSS_RUN_HAS_INPUTS && read->history == NULL && r->deps.specs->after_count > 0 &&
-	    !r->follower && !r->for_finals) {
+	    OP_RETRY(r).cause == NODE_RETRY_REQUESTED) {
 		run_assess(n, now, r, r->runs.read, 0, again);
 		return 1;
 	}

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "node/ops/deps/array.h"
 #include "node/ops/ops.h"
 
 static node_resume lookup_resume;
@@ -48,6 +47,23 @@ void node_found_free(struct dtss_node *n, struct node_found *found)
 	dtss_task_view_free(found->view, &n->mem);
 }
 
+int node_found_each(struct dtss_node *n, struct node_request *r, const struct dtss_store_done *page, uint64_t after,
+		    node_found_visit *visit)
+{
+	struct node_found found;
+	size_t used = 0;
+	int rc = page->result;
+
+	for (size_t at = 0; rc == 0 && at < page->u.rows.count; at += used) {
+		rc = node_found_read(n, &found, page->u.rows.records + at, page->u.rows.count - at, &used);
+		if (rc < 0)
+			return rc;
+		rc = visit(n, r, &found);
+		node_found_free(n, &found);
+	}
+	return rc == 0 && page->u.rows.next != 0 && page->u.rows.next <= after ? DTSS_E_CORRUPT : rc;
+}
+
 int node_found_task(struct dtss_node *n, uint64_t task, const struct dtss_store_done *done, struct node_found *ret)
 {
 	size_t used;
@@ -72,8 +88,7 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 		node_explain_task(n, now, r, found->view);
 		break;
 	case DTSS_REQUEST_RETRY:
-		if (!node_reopen_found(n, now, r, found))
-			node_retry_task(n, now, r, found);
+		node_retry_task(n, now, r, found);
 		break;
 	case DTSS_REQUEST_REMOVE:
 		(void)node_remove_found(n, now, r, found);
@@ -104,7 +119,7 @@ static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer(n, r, rc, 0);
 	} else if (r->answer.type == DTSS_REQUEST_LOG_READ && OP_LOG(r).steps != NULL) {
 		node_steps_none(n, r); /* The task whose place it took has been removed. */
-	} else if (!node_reopen_found(n, now, r, NULL) && !node_remove_found(n, now, r, NULL)) {
+	} else if (!node_remove_found(n, now, r, NULL)) {
 		node_answer_error(n, r, DTSS_E_NOT_FOUND, "id", "the ID of a task");
 	}
 }

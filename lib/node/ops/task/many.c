@@ -74,6 +74,7 @@ struct node_many {
 	int32_t priority;
 	uint32_t states;       /* as requested; the query also finds prefetched tasks if these include ready */
 	int spares_prefetched; /* 1: it cancels the tasks of a worker, without naming states */
+	int all_indices;       /* 1: it names the state succeeded, which selects those indices of a failed array too */
 	uint32_t flags;
 	uint32_t parts; /* that are not answered */
 	int32_t error;
@@ -177,13 +178,14 @@ static void many_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	part->whole = r;
 	part->actor = r->actor;
 	part->principal = r->principal;
-	part->orders = OP_MANY(r)->orders && request->type == DTSS_REQUEST_RETRY;
-	part->all_indices = r->all_indices;
 	if (request->type == DTSS_REQUEST_CANCEL || request->type == DTSS_REQUEST_HOLD ||
 	    request->type == DTSS_REQUEST_PRIORITY)
 		OP_CONTROL(part).spared_states = ~OP_MANY(r)->states & (STATE(LEASED) | STATE(RUNNING));
-	if (request->type == DTSS_REQUEST_RETRY && request->token != MANY_AHEAD)
-		part->admitted = request->u.task;
+	if (request->type == DTSS_REQUEST_RETRY) {
+		OP_RETRY(part).orders = OP_MANY(r)->orders;
+		OP_RETRY(part).all_indices = OP_MANY(r)->all_indices;
+		OP_RETRY(part).admitted.v = request->token != MANY_AHEAD ? request->u.task.v : 0;
+	}
 	if (request->type == DTSS_REQUEST_PRIORITY)
 		request->u.priority.value = OP_MANY(r)->priority;
 	request->size = sizeof *request;
@@ -450,6 +452,7 @@ static int many_was_late(const struct node_request *part)
 static void many_answered(const struct dtss_node *n, struct node_request *r, const struct node_request *part)
 {
 	struct node_many *m = OP_MANY(r);
+	const int is_retry = part->answer.type == DTSS_REQUEST_RETRY, is_known = is_retry && OP_RETRY(part).known;
 	int32_t result = part->answer.result;
 
 	DTSS_ASSERT(m->parts > 0);
@@ -463,14 +466,14 @@ static void many_answered(const struct dtss_node *n, struct node_request *r, con
 	} else if (part->answer.token == MANY_ADMITS) {
 		m->error = result;
 		node_answer_words(r, &part->answer.problem);
-	} else if (part->postponed && result == DTSS_E_STATE) {
+	} else if (is_retry && OP_RETRY(part).postponed && result == DTSS_E_STATE) {
 		many_push(r, &m->postponed, (struct many_pending){ .id = part->task.v, .token = part->answer.token });
 	} else if (part->answer.token == MANY_AHEAD &&
 		   (result == 0 || result == DTSS_E_STATE || result == DTSS_E_NOT_FOUND)) {
 		m->done.found += result == 0 &&
-				 !part->known; /* Otherwise another part has counted it, or its page will. */
-		m->done.done += result == 0 && !part->known;
-	} else if (result == 0 && (!part->known || part->answer.token == MANY_FOLLOWS)) {
+				 !is_known; /* Otherwise another part has counted it, or its page will. */
+		m->done.done += result == 0 && !is_known;
+	} else if (result == 0 && (!is_known || part->answer.token == MANY_FOLLOWS)) {
 		m->done.done++; /* A skipped task may have followed the retry of its dependency just now. */
 	} else if (result == DTSS_E_CONFLICT && m->verb == DTSS_REQUEST_REMOVE) {
 		m->done.left++;
@@ -571,8 +574,6 @@ static int many_check(struct dtss_node *n, struct node_request *r, struct dtss_m
 	else if (query->order != DTSS_ORDER_OLDEST)
 		node_answer_invalid(n, r, "order", "oldest");
 	else if (node_list_ids_check(n, r, query)) {
-		/* Naming the state succeeded also selects the succeeded indices of a failed array. */
-		r->all_indices = (query->states & STATE(SUCCEEDED)) != 0;
 		/* Tasks that are named by ID are meant in any state that allows the operation. */
 		if (query->states == 0)
 			query->states = verb->meant | (query->id_count > 0 ? verb->states : 0);
@@ -606,6 +607,7 @@ void node_op_many(struct dtss_node *n, struct dtss_time now, struct node_request
 	m->verb = in.verb;
 	m->priority = in.priority;
 	m->states = query.states;
+	m->all_indices = (in.query->states & STATE(SUCCEEDED)) != 0;
 	m->spares_prefetched = in.verb == DTSS_REQUEST_CANCEL && query.worker != NULL && in.query->states == 0;
 	if (query.states & STATE(READY))
 		m->query.states |= STATE(LEASED);
