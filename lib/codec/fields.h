@@ -5,6 +5,7 @@
 #include <dtss/node.h>
 #include "codec/parts.h"
 #include "codec/pass.h"
+#include "codec/query_fields.h"
 
 #define FIELDS_TEXT_MAX 1024 /* of what a scheduler says in words */
 
@@ -33,23 +34,6 @@
 	X(TEXT, name, DTSS_NAME_LEN_MAX)                                                                               \
 	X(TEXT, label_name, DTSS_NAME_LEN_MAX)                                                                         \
 	X(TEXT, label_value, DTSS_LABEL_VALUE_LEN_MAX)
-
-#define FIELDS_QUERY(X)                                                                                                \
-	X(U32, states, 0)                                                                                              \
-	X(U32, limit, 0)                                                                                               \
-	X(U32, order, 0)                                                                                               \
-	X(U32, flags, 0)                                                                                               \
-	X(U64, causes, 0)                                                                                              \
-	X(U64, after, 0)                                                                                               \
-	X(I64, after_ns, 0)                                                                                            \
-	X(I64, since_ns, 0)                                                                                            \
-	X(I64, until_ns, 0)                                                                                            \
-	X(TEXT, queue, DTSS_NAME_LEN_MAX)                                                                              \
-	X(TEXT, name, DTSS_NAME_LEN_MAX)                                                                               \
-	X(TEXT, label_name, DTSS_NAME_LEN_MAX)                                                                         \
-	X(TEXT, label_value, DTSS_LABEL_VALUE_LEN_MAX)                                                                 \
-	X(TEXT, worker, DTSS_NAME_LEN_MAX)                                                                             \
-	X(TEXT, group, DTSS_LABEL_VALUE_LEN_MAX)
 
 /* Behind it stand its counts by state. */
 #define FIELDS_GROUP(X)                                                                                                \
@@ -229,5 +213,13 @@
 /* With a struct wire_out *out and a struct *from, and with a struct pass *p and a struct *to. */
 #define FIELDS_PUT(kind, member, max) FIELDS_PUT_##kind(out, from->member);
 #define FIELDS_GET(kind, member, max) to->member = FIELDS_GET_##kind(p, max);
+
+/* query_wire.c. A set of parts is a bit set of the column "part" in query_fields.h; other bits are ignored. */
+/* Returns the parts in which the query has a filter set. */
+uint64_t query_parts(const struct dtss_task_query *q);
+/* Writes all members of these parts, whether they are set or not. The query must have passed query_check(). */
+void query_put(struct wire_out *out, const struct dtss_task_query *q, uint64_t parts);
+/* Reads them, and leaves the other members alone. Strings point into the input, and arrays into the block of p. */
+void query_get(struct pass *p, struct dtss_task_query *q, uint64_t parts);
 
 #endif

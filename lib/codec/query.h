@@ -5,6 +5,8 @@
 #include <string.h>
 #include <dtss/error.h>
 #include <dtss/store.h>
+#include "codec/problem.h"
+#include "codec/query_fields.h"
 
 /* What everybody who answers a query has in common. Inline, for the stores in libraries of their own. */
 
@@ -102,15 +104,34 @@ static inline int query_needs_records(const struct dtss_task_query *q)
 	       q->depends_on.v != 0 || q->search != NULL;
 }
 
-#define QUERY_LABELS_EXPECTED "at most 32 labels, each with a name"
+/* Returns 1 if the query has a filter set that belongs to one of the appliers, a bit set of enum query_applier. */
+static inline int query_has(const struct dtss_task_query *q, unsigned appliers)
+{
+#define X(kind, member, limit, part, applier, condition) || (appliers & QUERY_BY_##applier && q->member)
+	return 0 QUERY_FIELDS(X);
+#undef X
+}
 
-static inline int query_labels_valid(const struct dtss_task_query *q)
+/* Returns 1 if the ID is among the query's IDs. */
+static inline int query_has_id(const struct dtss_task_query *q, uint64_t id)
+{
+	for (size_t i = 0; i < q->id_count; i++)
+		if (q->ids[i].v == id)
+			return 1;
+	return 0;
+}
+
+/* Checks the arrays of a query. Returns DTSS_OK, or DTSS_E_INVALID with static strings in *ret_problem. */
+static inline int query_check(const struct dtss_task_query *q, struct dtss_problem *ret_problem)
 {
 	int valid = q->label_count == 0 || (q->label_count <= DTSS_LABELS_MAX && q->labels != NULL);
 
+	if (q->id_count > DTSS_QUERY_IDS_MAX || (q->id_count > 0 && q->ids == NULL))
+		return problem_say(ret_problem, DTSS_E_INVALID, "ids", "at most 500 task IDs", 0);
 	for (size_t i = 0; valid && i < q->label_count; i++)
 		valid = q->labels[i].name != NULL && q->labels[i].name[0] != '\0';
-	return valid;
+	return valid ? DTSS_OK :
+		       problem_say(ret_problem, DTSS_E_INVALID, "labels", "at most 32 labels, each with a name", 0);
 }
 
 static inline int query_fold(char c)
@@ -188,16 +209,17 @@ static inline size_t query_text_size(const char *text)
 	return text != NULL ? strlen(text) + 1 : 0;
 }
 
-/* Of a copy. */
+/* Returns the bytes that query_copy() needs. */
 static inline size_t query_size(const struct dtss_task_query *q)
 {
-	size_t hints = query_text_size(q->owner);
+	size_t size = sizeof *q;
 
 	for (size_t i = 0; i < q->label_count; i++)
-		hints += sizeof *q->labels + query_text_size(q->labels[i].name) + query_text_size(q->labels[i].value);
-	return sizeof *q + hints + query_text_size(q->queue) + query_text_size(q->name) +
-	       query_text_size(q->label_name) + query_text_size(q->label_value) + query_text_size(q->worker) +
-	       query_text_size(q->group) + query_text_size(q->search) + query_text_size(q->key);
+		size += sizeof *q->labels + query_text_size(q->labels[i].name) + query_text_size(q->labels[i].value);
+#define X(kind, member, limit, part, applier, condition) QUERY_IF_TEXT_##kind(size += query_text_size(q->member);)
+	QUERY_FIELDS(X)
+#undef X
+	return size;
 }
 
 static inline const char *query_text(char **room, const char *text)
@@ -212,7 +234,7 @@ static inline const char *query_text(char **room, const char *text)
 	return copy;
 }
 
-/* Into room for query_size() bytes, aligned for the struct. */
+/* Copies a query for a store, which has no IDs, into query_size() bytes that are aligned for the struct. */
 static inline const struct dtss_task_query *query_copy(void *room, const struct dtss_task_query *q)
 {
 	struct dtss_task_query *copy = room;
@@ -225,15 +247,10 @@ static inline const struct dtss_task_query *query_copy(void *room, const struct 
 		labels[i].name = query_text(&texts, q->labels[i].name);
 		labels[i].value = query_text(&texts, q->labels[i].value);
 	}
-	copy->owner = query_text(&texts, q->owner);
-	copy->queue = query_text(&texts, q->queue);
-	copy->name = query_text(&texts, q->name);
-	copy->label_name = query_text(&texts, q->label_name);
-	copy->label_value = query_text(&texts, q->label_value);
-	copy->worker = query_text(&texts, q->worker);
-	copy->group = query_text(&texts, q->group);
-	copy->search = query_text(&texts, q->search);
-	copy->key = query_text(&texts, q->key);
+#define X(kind, member, limit, part, applier, condition)                                                               \
+	QUERY_IF_TEXT_##kind(copy->member = query_text(&texts, q->member);)
+	QUERY_FIELDS(X)
+#undef X
 	return copy;
 }
 
@@ -282,9 +299,9 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 		if (dst->flags != 0 || dst->label_count != 0)
 			return DTSS_E_INVALID;
 	}
-	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST && dst->id_count == 0 ?
-		       1 :
-		       DTSS_E_INVALID;
+	if (query_has(dst, QUERY_BY_NODE))
+		return DTSS_E_INVALID;
+	return dst->limit >= 1 && dst->limit <= DTSS_LIST_MAX && dst->order <= DTSS_ORDER_NEWEST ? 1 : DTSS_E_INVALID;
 }
 
 #endif

@@ -20,6 +20,8 @@
  */
 
 #define REQUEST_FOLLOW_UP 1 /* in reserved: a running task needs this SUBMIT in order to finish */
+/* The extension bits that carry only filters. Each is present exactly if one of its filters is set. */
+#define REQUEST_FILTER_NEWS (REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS | QUERY_NEWS_ALL)
 
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
 int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query);

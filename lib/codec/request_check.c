@@ -52,8 +52,7 @@ static int request_check_all(const struct dtss_request *request, int forwarded, 
 	rc = request_check_extensions(&r, &workflow, ret_problem);
 	if (rc == DTSS_OK)
 		rc = request_encoding(r.type)->check(&r, ret_problem);
-	if (rc == DTSS_OK && !forwarded && request_task_query(&r, &query) &&
-	    (query.search != NULL || query.key != NULL || query.depends_on.v != 0 || query.id_count != 0))
+	if (rc == DTSS_OK && !forwarded && request_task_query(&r, &query) && query_parts(&query) & REQUEST_NEWS_FORWARD)
 		return problem_say(ret_problem, DTSS_E_INVALID, "query",
 				   "no search, key, depends_on or ids over a link; use the HTTP API", 0);
 	return rc;

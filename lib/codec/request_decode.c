@@ -22,21 +22,6 @@ static void request_get_once(struct pass *p, const struct dtss_once **ret_once)
 	*ret_once = once;
 }
 
-static void request_get_labels(struct pass *p, struct dtss_task_query *query)
-{
-	struct dtss_pair *labels, label;
-
-	query->label_count = pass_count(p, DTSS_LABELS_MAX, 2 * sizeof(uint32_t));
-	query->labels = labels = pass_array(p, query->label_count, sizeof *labels);
-	p->in.failed |= query->label_count == 0;
-	for (size_t i = 0; i < query->label_count; i++) {
-		label.name = pass_name(p, WIRE_TEXT_MAX);
-		label.value = pass_text(p, WIRE_TEXT_MAX);
-		if (labels != NULL)
-			labels[i] = label;
-	}
-}
-
 /* The principal and the token exist only in the second pass, which fails if the request has none. */
 static void request_get_acting(struct pass *p, struct dtss_request *r, uint32_t news)
 {
@@ -62,13 +47,12 @@ static void request_get_news(struct pass *p, struct request_held *held)
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
 				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
 				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
-				(has_query ? REQUEST_NEWS_OWNER | REQUEST_NEWS_LABELS : 0));
-	struct dtss_task_query first, *query = &first;
+				(has_query ? REQUEST_FILTER_NEWS : 0));
+	struct dtss_task_query first = { 0 }, *query = &first;
 
 	if (has_query && p->b.start != NULL) /* The query exists only in the second pass. */
 		query = (void *)(uintptr_t)(r->type == DTSS_REQUEST_FIND ? r->u.find : r->u.many->query);
-	if (news & REQUEST_NEWS_OWNER)
-		query->owner = pass_name(p, DTSS_OWNER_LEN_MAX);
+	query_get(p, query, news & REQUEST_NEWS_OWNER);
 	if (news & REQUEST_NEWS_CELLS) {
 		r->cell_flags = wire_get8(&p->in);
 		r->cell = wire_get8(&p->in);
@@ -79,8 +63,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 		forward_get_origin(p, r, has_query ? query : NULL, &held->origin);
 	else
 		p->in.failed |= !request_is(r->type, REQUEST_LINK);
-	if (news & REQUEST_NEWS_LABELS)
-		request_get_labels(p, query);
+	query_get(p, query, news & REQUEST_NEWS_LABELS);
 	if (news & REQUEST_NEWS_WORKFLOW)
 		r->workflow = pass_workflow_description(p);
 	if (news & REQUEST_NEWS_MARK)
@@ -102,6 +85,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 			((struct dtss_many *)(uintptr_t)r->u.many)->priority = priority;
 	}
 	request_get_acting(p, r, news);
+	query_get(p, query, news & QUERY_NEWS_ALL);
+	p->in.failed |= (query_parts(query) & REQUEST_FILTER_NEWS) != (news & REQUEST_FILTER_NEWS);
 }
 
 static void request_get(struct pass *p, void *object)

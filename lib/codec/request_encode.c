@@ -27,22 +27,20 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	const int has_priority = r->type == DTSS_REQUEST_MANY && size_import(&many, sizeof many, r->u.many) == 0 &&
 				 many.priority != 0;
 	const int has_query = request_task_query(r, &query);
+	const uint32_t filters = (uint32_t)query_parts(&query) & REQUEST_FILTER_NEWS;
 	const int has_allow = r->type == DTSS_REQUEST_RUNS && size_import(&runs, sizeof runs, r->u.runs) == 0 &&
 			      runs.allow != 0;
 	const int follows = r->type == DTSS_REQUEST_SUBMIT && r->reserved == REQUEST_FOLLOW_UP && origin == NULL;
 	const char *actor = origin != NULL ? principal_actor(r->principal) : NULL;
 	const char *owner = r->type == DTSS_REQUEST_TOKEN ? token_owner(r->u.tokens->token) : NULL;
 
-	wire_put_news(out, WIRE_NEWS_KIND | (query.owner != NULL ? REQUEST_NEWS_OWNER : 0) |
-				   (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
+	wire_put_news(out, WIRE_NEWS_KIND | filters | (request_has_cells(r) ? REQUEST_NEWS_CELLS : 0) |
 				   (origin != NULL ? REQUEST_NEWS_FORWARD : 0) |
-				   (query.label_count > 0 ? REQUEST_NEWS_LABELS : 0) |
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
 				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
 				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0) |
 				   (actor != NULL ? REQUEST_NEWS_ACTOR : 0) | (owner != NULL ? REQUEST_NEWS_TOKEN : 0));
-	if (query.owner != NULL)
-		wire_put_string(out, query.owner);
+	query_put(out, &query, filters & REQUEST_NEWS_OWNER);
 	if (request_has_cells(r)) {
 		wire_put8(out, r->cell_flags);
 		wire_put8(out, r->cell);
@@ -50,12 +48,7 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 	}
 	if (origin != NULL)
 		forward_put_origin(out, r, has_query ? &query : NULL, origin);
-	if (query.label_count > 0)
-		wire_put32(out, (uint32_t)query.label_count);
-	for (size_t i = 0; i < query.label_count; i++) {
-		wire_put_string(out, query.labels[i].name);
-		wire_put_string(out, query.labels[i].value);
-	}
+	query_put(out, &query, filters & REQUEST_NEWS_LABELS);
 	if (r->workflow != NULL && workflow_import(&workflow, r->workflow, NULL) == DTSS_OK)
 		workflow_put(out, &workflow);
 	if (r->mark != NULL)
@@ -68,6 +61,7 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put_string(out, actor);
 	if (owner != NULL)
 		wire_put_string(out, owner);
+	query_put(out, &query, filters & QUERY_NEWS_ALL);
 }
 
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap)

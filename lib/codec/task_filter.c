@@ -3,97 +3,74 @@
 #include "codec/query.h"
 #include "base/size.h"
 
-static int filter_string(const char *wanted, const char *s)
+/* The conditions of query_fields.h. Each returns 1 if the task passes a filter that is set. */
+
+/* A text that the task lacks counts as empty. */
+static int filter_is(const char *wanted, const char *text)
 {
-	return wanted == NULL || strcmp(wanted, s) == 0;
+	return strcmp(wanted, text != NULL ? text : "") == 0;
 }
 
+/* A NULL value matches any. */
 static int filter_label(const char *name, const char *value, const struct dtss_task_spec *spec)
 {
-	size_t i;
-
-	if (name == NULL)
-		return 1;
-	for (i = 0; i < spec->label_count; i++) {
+	for (size_t i = 0; i < spec->label_count; i++)
 		if (strcmp(spec->labels[i].name, name) == 0)
-			return filter_string(value, spec->labels[i].value);
-	}
+			return value == NULL || filter_is(value, spec->labels[i].value);
 	return 0;
 }
 
 static int filter_labels(const struct dtss_task_query *q, const struct dtss_task_spec *spec)
 {
-	size_t i;
-
-	for (i = 0; i < q->label_count; i++) {
+	for (size_t i = 0; i < q->label_count; i++)
 		if (!filter_label(q->labels[i].name, q->labels[i].value, spec))
 			return 0;
-	}
-	return filter_label(q->label_name, q->label_value, spec);
+	return 1;
 }
 
 /* An older program may pass a specification that ends before the owner. */
-static const char *filter_owner(const struct dtss_task_spec *spec)
+static int filter_owner(const char *owner, const struct dtss_task_spec *spec)
 {
-	return spec->size > offsetof(struct dtss_task_spec, owner) && spec->owner != NULL ? spec->owner : "";
+	return filter_is(owner, spec->size > offsetof(struct dtss_task_spec, owner) ? spec->owner : NULL);
 }
 
-static int filter_worker(const struct dtss_task_query *q, const struct dtss_task_view *view)
+static int filter_worker(const char *worker, const struct dtss_task_view *view)
 {
-	size_t i;
-
-	for (i = 0; q->worker != NULL && i < view->attempt_count; i++) {
-		if (strcmp(view->attempts[i].worker, q->worker) == 0)
+	for (size_t i = 0; i < view->attempt_count; i++)
+		if (strcmp(view->attempts[i].worker, worker) == 0)
 			return 1;
-	}
-	return q->worker == NULL;
+	return 0;
 }
 
 static int filter_dependency(uint64_t id, const struct dtss_task_spec *spec)
 {
-	size_t i;
-
-	for (i = 0; id != 0 && i < spec->after_count; i++) {
+	for (size_t i = 0; i < spec->after_count; i++)
 		if (spec->after[i].task.v == id)
 			return 1;
-	}
-	return id == 0;
+	return 0;
 }
 
-static int filter_id(const struct dtss_task_query *q, uint64_t id)
+/* Searches the name, or the command of a task that has no name. */
+static int filter_search(const struct dtss_task_query *q, const struct dtss_task_spec *spec)
 {
-	size_t i;
-
-	for (i = 0; i < q->id_count; i++) {
-		if (q->ids[i].v == id)
-			return 1;
-	}
-	return q->id_count == 0;
-}
-
-static int filter_command(const char *search, const struct dtss_task_spec *spec)
-{
+	const char *name = spec->name != NULL ? spec->name : "";
 	struct query_command command;
 
+	if (name[0] != '\0' || q->search[0] == '\0')
+		return query_in_name(q, name, strlen(name));
 	command.len = 0;
 	for (size_t i = 0; i < spec->argc; i++)
 		query_command_add(&command, spec->argv[i], strlen(spec->argv[i]));
-	return query_in_command(search, &command);
+	return query_in_command(q->search, &command);
 }
 
 static int filter_match(const struct dtss_task_query *q, const struct dtss_task_view *view)
 {
 	const struct dtss_task_spec *spec = view->spec;
-	const char *name = spec->name != NULL ? spec->name : "";
 
-	return query_in_sets(q, view->state, view->cause) && query_in_time(q, view->finished_ns) &&
-	       filter_string(q->queue, spec->queue != NULL ? spec->queue : "default") && filter_string(q->name, name) &&
-	       (q->search == NULL || query_in_name(q, name, strlen(name)) ||
-		(name[0] == '\0' && filter_command(q->search, spec))) &&
-	       filter_string(q->key, spec->key != NULL ? spec->key : "") && filter_dependency(q->depends_on.v, spec) &&
-	       filter_id(q, view->id.v) && (q->owner == NULL || strcmp(q->owner, filter_owner(spec)) == 0) &&
-	       filter_labels(q, spec) && filter_label(q->group != NULL ? DTSS_LABEL_GROUP : NULL, q->group, spec) &&
-	       filter_worker(q, view);
+#define X(kind, member, limit, part, applier, condition) &&(!q->member || (condition))
+	return 1 QUERY_FIELDS(X);
+#undef X
 }
 
 int dtss_task_query_match(const struct dtss_task_query *query, const struct dtss_task_view *view)

@@ -74,7 +74,7 @@ enum wire_kind {
 	WIRE_TRACE = 128 /* + enum trace_kind: lib/codec/trace.h */
 };
 
-/* What came after the first release, in each kind: bits of wire_put_news(). Those of a task are in spec_fields.h. */
+/* What came after the first release, in each kind: bits of wire_put_news(). See also spec_fields.h and query_fields.h. */
 enum answer_news {
 	ANSWER_NEWS_RELEASE = 1,
 	ANSWER_NEWS_AWAY = 2,

@@ -36,20 +36,16 @@ static int request_check_query(const struct dtss_task_query *query, struct dtss_
 	if (query == NULL || size_import(&known, sizeof known, query) < 0)
 		return problem_say(ret, DTSS_E_INVALID, "size",
 				   "a query whose struct size this library version supports", 0);
-	if (known.id_count > DTSS_QUERY_IDS_MAX || (known.id_count > 0 && known.ids == NULL))
-		return problem_say(ret, DTSS_E_INVALID, "ids", "at most 500 task IDs", 0);
-	if (!query_labels_valid(&known))
-		return problem_say(ret, DTSS_E_INVALID, "labels", QUERY_LABELS_EXPECTED, 0);
-	return DTSS_OK;
+	return query_check(&known, ret);
 }
 
 static void request_put_query(struct wire_out *out, const struct dtss_task_query *query)
 {
-	struct dtss_task_query known, *from = &known;
+	struct dtss_task_query known;
 	int error = size_import(&known, sizeof known, query);
 
 	DTSS_ASSERT(error == DTSS_OK);
-	FIELDS_QUERY(FIELDS_PUT)
+	query_put(out, &known, QUERY_BODY);
 }
 
 static const struct dtss_task_query *request_get_query(struct pass *p)
@@ -57,7 +53,7 @@ static const struct dtss_task_query *request_get_query(struct pass *p)
 	struct dtss_task_query *query = pass_array(p, 1, sizeof *query), first, *to = query != NULL ? query : &first;
 
 	to->size = sizeof *to;
-	FIELDS_QUERY(FIELDS_GET)
+	query_get(p, to, QUERY_BODY);
 	return query;
 }
 

@@ -18,12 +18,6 @@
 	X(U64, task.v, 0)                                                                                              \
 	X(U64, fence, 0)
 
-/* The IDs follow. */
-#define FIELDS_SEARCH(X)                                                                                               \
-	X(TEXT, search, WIRE_TEXT_MAX)                                                                                 \
-	X(TEXT, key, WIRE_TEXT_MAX)                                                                                    \
-	X(U64, depends_on.v, 0)
-
 #define FIELDS_INFO(X)                                                                                                 \
 	X(NAME, name, FIELDS_TEXT_MAX)                                                                                 \
 	X(NAME, queue, FIELDS_TEXT_MAX)                                                                                \
@@ -64,29 +58,6 @@ const struct dtss_principal *forward_get_principal(struct pass *p)
 	return principal;
 }
 
-static void forward_put_search(struct wire_out *out, const struct dtss_task_query *from)
-{
-	FIELDS_SEARCH(FIELDS_PUT)
-	wire_put32(out, (uint32_t)from->id_count);
-	for (size_t i = 0; i < from->id_count; i++)
-		wire_put64(out, from->ids[i].v);
-}
-
-static void forward_get_search(struct pass *p, struct dtss_task_query *to)
-{
-	dtss_task_id *ids;
-
-	FIELDS_SEARCH(FIELDS_GET)
-	to->id_count = pass_count(p, DTSS_QUERY_IDS_MAX, sizeof(uint64_t));
-	to->ids = ids = pass_array(p, to->id_count, sizeof *ids);
-	for (size_t i = 0; i < to->id_count; i++) {
-		const uint64_t id = wire_get64(&p->in);
-
-		if (ids != NULL)
-			ids[i].v = id;
-	}
-}
-
 void forward_put_origin(struct wire_out *out, const struct dtss_request *r, const struct dtss_task_query *query,
 			const struct request_origin *origin)
 {
@@ -98,7 +69,7 @@ void forward_put_origin(struct wire_out *out, const struct dtss_request *r, cons
 	forward_put_principal(out, r->principal);
 	wire_put8(out, query != NULL);
 	if (query != NULL)
-		forward_put_search(out, query);
+		query_put(out, query, REQUEST_NEWS_FORWARD);
 }
 
 void forward_get_origin(struct pass *p, struct dtss_request *r, struct dtss_task_query *query,
@@ -114,7 +85,7 @@ void forward_get_origin(struct pass *p, struct dtss_request *r, struct dtss_task
 	r->describe = wire_in_range(&p->in, wire_get8(&p->in), 0, r->type == DTSS_REQUEST_EVENTS);
 	r->principal = forward_get_principal(p);
 	if (wire_in_range(&p->in, wire_get8(&p->in), query != NULL, query != NULL) && query != NULL)
-		forward_get_search(p, query);
+		query_get(p, query, REQUEST_NEWS_FORWARD);
 }
 
 uint32_t forward_answer_news(const struct answer_held *held)

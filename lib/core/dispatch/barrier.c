@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sentence.h"
+#include "codec/fields.h"
 #include "core/engine.h"
 
 /*
@@ -14,10 +15,8 @@
  * client renew it just by asking for the next page. No snapshot can begin while one exists, so only traces record barriers.
  */
 struct barrier {
-	struct dtss_task_query query; /* Its strings and the IDs point into filter. */
-	struct dtss_pair labels[DTSS_LABELS_MAX];
-	const uint8_t *ids;
-	size_t id_count;
+	struct dtss_task_query query; /* Its strings point into filter, and its arrays into room. */
+	uint64_t room[DTSS_QUERY_IDS_MAX + DTSS_LABELS_MAX * sizeof(struct dtss_pair) / sizeof(uint64_t)];
 	uint64_t below;    /* 0: it has ended, and its tasks are returning. */
 	uint64_t until_ns; /* mono */
 	struct ready diverted;
@@ -25,47 +24,29 @@ struct barrier {
 	uint8_t filter[];
 };
 
-#define BARRIER_STRINGS(X) X(queue) X(name) X(label_name) X(label_value) X(worker) X(group) X(owner) X(search) X(key)
+/* The filters that find_selects() can evaluate. */
+#define BARRIER_PARTS (QUERY_BODY | REQUEST_NEWS_OWNER | REQUEST_NEWS_FORWARD | REQUEST_NEWS_LABELS)
 
 size_t barrier_encode(const struct dtss_task_query *query, void *buf, size_t cap)
 {
 	struct wire_out out = { buf, cap, 0 };
+	struct dtss_task_query filter = *query;
 
-	wire_put64(&out, query->causes);
-	wire_put64(&out, query->depends_on.v);
-#define X(member) wire_put_string(&out, query->member);
-	BARRIER_STRINGS(X)
-#undef X
-	wire_put32(&out, (uint32_t)query->label_count);
-	for (size_t i = 0; i < query->label_count; i++) {
-		wire_put_string(&out, query->labels[i].name);
-		wire_put_string(&out, query->labels[i].value);
-	}
-	wire_put32(&out, (uint32_t)query->id_count);
-	for (size_t i = 0; i < query->id_count; i++)
-		wire_put64(&out, query->ids[i].v);
+	filter.states = filter.flags = filter.limit = 0;
+	filter.after = 0;
+	filter.after_ns = 0;
+	if ((query_parts(query) & ~BARRIER_PARTS) == 0)
+		query_put(&out, &filter, BARRIER_PARTS);
 	return out.len;
 }
 
 /* Returns 0 if the filter is invalid. */
 static int barrier_decode(struct barrier *b)
 {
-	struct wire_in in = wire_part(b->filter, b->len);
+	struct pass p = { .in = wire_part(b->filter, b->len), .b = { (uint8_t *)b->room, 0, sizeof b->room } };
 
-	b->query.causes = wire_get64(&in);
-	b->query.depends_on.v = wire_get64(&in);
-#define X(member) b->query.member = wire_get_optional(&in, WIRE_TEXT_MAX);
-	BARRIER_STRINGS(X)
-#undef X
-	b->query.labels = b->labels;
-	b->query.label_count = wire_get_count(&in, DTSS_LABELS_MAX, 2 * sizeof(uint32_t));
-	for (size_t i = 0; i < b->query.label_count; i++) {
-		b->labels[i].name = wire_get_string(&in, WIRE_TEXT_MAX);
-		b->labels[i].value = wire_get_optional(&in, WIRE_TEXT_MAX);
-	}
-	b->id_count = wire_get_count(&in, DTSS_QUERY_IDS_MAX, sizeof(uint64_t));
-	b->ids = wire_take(&in, b->id_count * sizeof(uint64_t));
-	return wire_close(&in) == DTSS_OK;
+	query_get(&p, &b->query, BARRIER_PARTS);
+	return wire_close(&p.in) == DTSS_OK;
 }
 
 static int barrier_add(struct dtss_sched *s, const void *filter, size_t len, struct barrier **ret_barrier)
@@ -115,10 +96,7 @@ int barrier_set(struct dtss_sched *s, struct dtss_time now, const void *filter, 
 
 static int barrier_has_id(const struct barrier *b, uint64_t id)
 {
-	for (size_t i = 0; i < b->id_count; i++)
-		if (wire_load64(b->ids + i * sizeof id) == id)
-			return 1;
-	return b->id_count == 0;
+	return b->query.id_count == 0 || query_has_id(&b->query, id);
 }
 
 unsigned barrier_selects(const struct dtss_sched *s, const struct task *t)

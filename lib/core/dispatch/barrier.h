@@ -13,7 +13,7 @@ struct task;
 #define BARRIER_FILTER_MAX 32768
 
 /* --- for the driver --- */
-/* Encodes the filters of a query, except for its states and flags. Returns the length, which may exceed cap. */
+/* Encodes a query without its states, flags and page. Returns the length, which may exceed cap; 0: no barrier can select by it. */
 size_t barrier_encode(const struct dtss_task_query *query, void *buf, size_t cap);
 /*
  * Raises the barrier with this encoded filter for the IDs under below, or renews it, for BARRIER_MS. If below is 0, it lifts

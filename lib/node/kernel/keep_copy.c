@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/prefetch.h"
+#include "codec/query_fields.h"
 #include "codec/spec.h"
 #include "base/check.h"
 #include "node/kernel/keep.h"
@@ -135,15 +136,10 @@ void keep_worker(struct keep *k, struct dtss_worker_view *ret_copy, const struct
 void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct dtss_task_query *query)
 {
 	*ret_copy = *query;
-	ret_copy->queue = keep_string(k, query->queue);
-	ret_copy->name = keep_string(k, query->name);
-	ret_copy->label_name = keep_string(k, query->label_name);
-	ret_copy->group = keep_string(k, query->group);
-	ret_copy->label_value = keep_string(k, query->label_value);
-	ret_copy->worker = keep_string(k, query->worker);
-	ret_copy->owner = keep_string(k, query->owner);
-	ret_copy->search = keep_string(k, query->search);
-	ret_copy->key = keep_string(k, query->key);
+#define X(kind, member, limit, part, applier, condition)                                                               \
+	QUERY_IF_TEXT_##kind(ret_copy->member = keep_string(k, query->member);)
+	QUERY_FIELDS(X)
+#undef X
 	ret_copy->ids = keep_bytes(k, query->ids, query->id_count * sizeof *query->ids);
 	ret_copy->labels = keep_pairs(k, query->labels, query->label_count);
 }

@@ -150,6 +150,9 @@ uint64_t node_retention_runs_max(const struct dtss_node *n);
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 int node_list_ids_check(struct dtss_node *n, struct node_request *r,
 			const struct dtss_task_query *query); /* 0: refused */
+/* Returns 1 if the task passes the flags of a query, except DTSS_FIND_NO_INDICES, and the request's principal may list it. */
+int node_list_shows(const struct node_request *r, uint32_t flags, const struct dtss_task_view *view,
+		    const struct record_links *links);
 void node_list_ids_begin(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query);
 
 /* group/owner.c */

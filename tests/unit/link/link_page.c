@@ -127,6 +127,8 @@ END_TEST
 /* ---- fields of one type could stand in another order ---- */
 
 #define NAME_OF(kind, member, max) #member,
+#define BODY_NAME(kind, member, limit, part, applier, condition) (part) == QUERY_BODY ? #member : NULL,
+#define FIELDS_QUERY(X) QUERY_FIELDS(BODY_NAME)
 #define NAMES(table, list) static const char *const table##_names[] = { list(NAME_OF) NULL };
 #define TABLES(X)                                                                                                      \
 	X(idempotency, FIELDS_ONCE)                                                                                    \

@@ -55,15 +55,20 @@ static struct spot node_list_spot(const struct node_list *l, const struct dtss_t
 	return query_spot(&l->query, view->id.v, view->finished_ns);
 }
 
-/* Returns 1 if the query has a filter that a store may not know. */
-static int node_list_is_new(const struct dtss_task_query *q)
-{
-	return q->search != NULL || q->key != NULL || q->depends_on.v != 0;
-}
-
 static int node_list_has_hints(const struct dtss_task_query *q)
 {
-	return q->owner != NULL || q->label_count > 0 || (q->flags & ~(uint32_t)DTSS_FIND_NO_INDICES) != 0;
+	return query_has(q, QUERY_BY_HINT) || (q->flags & ~(uint32_t)DTSS_FIND_NO_INDICES) != 0;
+}
+
+int node_list_shows(const struct node_request *r, uint32_t flags, const struct dtss_task_view *view,
+		    const struct record_links *links)
+{
+	if (flags & (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
+		return 0;
+	if ((flags & DTSS_FIND_UNMET && !links->unmet) ||
+	    (flags & DTSS_FIND_WARNINGS && warnings_of_task(view, links) == 0))
+		return 0;
+	return r->principal == NULL || node_access_lists(r, view);
 }
 
 static int node_list_wants(const struct node_request *r, const struct dtss_task_view *view,
@@ -73,14 +78,9 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 
 	if (q->states != OP_LIST(r).scan->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
 		return 0;
-	if ((node_list_is_new(q) || node_list_has_hints(q)) && !dtss_task_query_match(q, view))
+	if (query_has(q, QUERY_BY_BOTH | QUERY_BY_HINT | QUERY_BY_NODE) && !dtss_task_query_match(q, view))
 		return 0;
-	if (q->flags & (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED))
-		return 0;
-	if ((q->flags & DTSS_FIND_UNMET && !links->unmet) ||
-	    (q->flags & DTSS_FIND_WARNINGS && warnings_of_task(view, links) == 0))
-		return 0;
-	return r->principal == NULL || node_access_lists(r, view);
+	return node_list_shows(r, q->flags, view, links);
 }
 
 /* An array that is not wanted still tells where its block of indices ends. */
@@ -194,8 +194,8 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 {
 	const struct dtss_principal *p = r->principal;
 
-	if (q->limit > NODE_LIST_SLICE || q->owner != NULL || q->label_count > 0 || q->flags & DTSS_FIND_WARNINGS ||
-	    !access_reads_all(p))
+	if (q->limit > NODE_LIST_SLICE || query_has(q, QUERY_BY_HINT | QUERY_BY_NODE) ||
+	    q->flags & DTSS_FIND_WARNINGS || !access_reads_all(p))
 		q->limit = NODE_LIST_SLICE;
 	if (p != NULL && (p->role == DTSS_ROLE_SUBMITTER || access_reads_owner(p)) && q->owner == NULL)
 		q->owner = p->name;
@@ -272,23 +272,25 @@ static int node_list_ask_old(struct dtss_node *n, struct node_request *r)
 	return node_store_try(n, r, &op, list_resume);
 }
 
+/* Removes the filters of these appliers, a bit set of enum query_applier. */
+static void node_list_strip(struct dtss_task_query *q, unsigned appliers)
+{
+#define X(kind, member, limit, part, applier, condition) q->member = appliers & QUERY_BY_##applier ? 0 : q->member;
+	QUERY_FIELDS(X)
+#undef X
+	if (q->label_count == 0)
+		q->labels = NULL; /* An older store rejects a query that has anything but zeros in newer members. */
+}
+
 static int node_list_ask_find(struct dtss_node *n, struct node_request *r)
 {
-	struct dtss_task_query q = OP_LIST(r).scan->query;
+	const struct node_list *l = OP_LIST(r).scan;
+	const int hinted = node_list_has_hints(&l->query) && n->store_info.reserved & STORE_TAKES_HINTS && !l->plain;
+	struct dtss_task_query q = l->query;
 	struct dtss_store_op op = { .type = DTSS_STORE_FIND, .u.find = &q };
 
-	if (node_list_has_hints(&q) && n->store_info.reserved & STORE_TAKES_HINTS && !OP_LIST(r).scan->plain) {
-		q.flags |= QUERY_HINTED;
-	} else {
-		q.flags = 0;
-		q.owner = NULL;
-		q.labels = NULL;
-		q.label_count = 0;
-	}
-	if (OP_LIST(r).scan->plain) {
-		q.search = q.key = NULL;
-		q.depends_on.v = 0;
-	}
+	node_list_strip(&q, QUERY_BY_NODE | (hinted ? 0 : QUERY_BY_HINT) | (l->plain ? QUERY_BY_BOTH : 0));
+	q.flags = hinted ? q.flags | QUERY_HINTED : 0;
 	return node_store_try(n, r, &op, list_resume);
 }
 
@@ -297,7 +299,7 @@ static int node_list_simplify(struct node_list *l)
 {
 	if (l->old)
 		return 0;
-	l->old = l->plain || !(node_list_is_new(&l->query) || node_list_has_hints(&l->query));
+	l->old = l->plain || !(query_has(&l->query, QUERY_BY_BOTH) || node_list_has_hints(&l->query));
 	l->plain = 1;
 	return 1;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include "codec/task/warning.h"
 #include "node/ops/ops.h"
 
 /*
@@ -23,10 +22,10 @@ struct node_list_ids {
 
 int node_list_ids_check(struct dtss_node *n, struct node_request *r, const struct dtss_task_query *query)
 {
-	if (query->id_count > DTSS_QUERY_IDS_MAX || (query->id_count > 0 && query->ids == NULL))
-		node_answer_invalid(n, r, "ids", "at most 500 task IDs");
-	else if (!query_labels_valid(query))
-		node_answer_invalid(n, r, "labels", QUERY_LABELS_EXPECTED);
+	struct dtss_problem problem;
+
+	if (query_check(query, &problem) != DTSS_OK)
+		node_answer_invalid(n, r, problem.field, problem.expected);
 	else if (query->id_count > 0 && query_by_time(query))
 		node_answer_invalid(n, r, "ids", "either task IDs or a time range, not both");
 	else
@@ -71,13 +70,10 @@ static void list_ids_take(struct node_request *r, size_t i, const struct dtss_ta
 			  const struct record_links *links)
 {
 	struct node_list_ids *l = OP_LIST(r).ids;
-	const uint32_t unwanted = (links->successor != 0 ? DTSS_FIND_NOT_RETRIED : DTSS_FIND_RETRIED) |
-				  (view->spec->array_of != 0 ? DTSS_FIND_NO_INDICES : 0) |
-				  (links->unmet ? 0 : DTSS_FIND_UNMET) |
-				  (warnings_of_task(view, links) ? 0 : DTSS_FIND_WARNINGS);
+	const int is_hidden_index = l->query.flags & DTSS_FIND_NO_INDICES && view->spec->array_of != 0;
 
-	if (l->query.flags & unwanted || !dtss_task_query_match(&l->query, view) ||
-	    (r->principal != NULL && !node_access_lists(r, view)))
+	if (is_hidden_index || !dtss_task_query_match(&l->query, view) ||
+	    !node_list_shows(r, l->query.flags, view, links))
 		return;
 	l->entries[i].task = keep_linked(&r->keep, view, links);
 	if (r->keep.total >= DTSS_LIST_BYTES_MAX)
