@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "common/task_filters.h"
 
 #define WORD_MAX 32
 
@@ -124,10 +125,16 @@ const struct option_group help_task_groups[] = {
 	{ NULL, NULL },
 };
 
+/* A filter that no group names comes last among the filters. */
+#define FILTER(parameter, reader, release, about, option) FILTER_##option
+#define FILTER_OPTION(name, value, help) " " name
+#define FILTER_NO_OPTION
+
 static const struct option_group filter_groups[] = {
 	{ "Common options", "follow tail stderr all state name since limit" },
 	{ "Filters (a task must match all that you give)",
-	  "search key queue label group owner mine worker array cause warnings until" },
+	  "search key queue label group owner mine worker array cause warnings until" TASK_FILTERS(FILTER)
+		  TASK_FILTERS_FINISHED(FILTER) },
 	{ "Selection", "retried indices cell" },
 	{ "Confirmation", "dry-run yes" },
 	{ "Output", "new attempt at sort columns json jsonl" },

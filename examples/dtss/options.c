@@ -8,6 +8,7 @@
 #include "common/json/json_forecast.h"
 #include "common/json/json_share.h"
 #include "common/json/json_token.h"
+#include "common/task_filters.h"
 #include "common/units.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/run/each.h"
@@ -123,37 +124,22 @@ static const char *set_dst_fold(const struct option_arg *arg)
 #define FLAG(member) OPTION_FLAG(struct cli, member)
 #define TEXT(member) OPTION_TEXT(struct cli, member)
 #define COUNT(member, max) OPTION_UINT(struct cli, member, 1, max), .expected = "expected a positive integer"
+#define FILTER(parameter, reader, release, about, option) FILTER_##option
+#define FILTER_OPTION(name, value, help) { name, value, help, .set = set_filter, .flags = COMMAND_SELECTS },
+#define FILTER_NO_OPTION
 
 /*
  * A command takes a row if it is named in .commands, with a dot for the space, or if it has one of the .flags.
  * A row with neither is a connection option, which every command and dtss itself take.
  */
 static const struct option_def options[] = {
-	{ "name", "NAME", "select tasks with this name", .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "search", "TEXT", "select tasks whose name, or else command, contains TEXT, ignoring case", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
-	{ "key", "KEY", "select tasks that were submitted with this idempotency key", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
-	{ "queue", "QUEUE", "select tasks in this queue", .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "label", "NAME[=VALUE]", "select tasks with this label (repeatable)", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
-	{ "state", "STATE,STATE", "select tasks in one of these states, such as running,failed", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
-	{ "cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory",
-	  .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "worker", "WORKER", "select tasks that are or were assigned to this worker", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
-	{ "owner", "NAME", "select tasks that were submitted with the token NAME", .set = set_filter,
-	  .flags = COMMAND_SELECTS },
+	/* clang-format off */
+	TASK_FILTERS(FILTER)
 	{ "mine", NULL, "select tasks that you own", FLAG(mine), .flags = COMMAND_SELECTS },
 	{ "warnings", NULL, "select tasks that have warnings; see dtss_warnings(7)", .set = set_yes_filter,
 	  .commands = "ls show why" },
-	{ "array", "ID", "select the indices of this array", .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "group", "GROUP", "select tasks in this group", .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "since", "TIME",
-	  "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h",
-	  .set = set_filter, .flags = COMMAND_SELECTS },
-	{ "until", "TIME", "select tasks that finished before TIME", .set = set_filter, .flags = COMMAND_SELECTS },
+	TASK_FILTERS_FINISHED(FILTER)
+	/* clang-format on */
 	{ "since", "TIME", "show entries since TIME: an RFC 3339 time, or an age such as 12h", .set = set_filter,
 	  .commands = "audit" },
 	{ "actor", "NAME", "show only the actions of the token NAME (without tokens, NAME is the client's address)",

@@ -18,6 +18,8 @@ const char *filter_set(struct cli *cli, const char *name, const char *value)
 		return "this filter can be given only once";
 	if (same == DTSS_LABELS_MAX)
 		return "this filter can be given at most 32 times";
+	if (cli->filter_count == FILTERS_MAX)
+		return "too many filters";
 	cli->filters[cli->filter_count].name = name;
 	cli->filters[cli->filter_count++].value = value;
 	return NULL;
@@ -89,6 +91,7 @@ int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])
 	query[0] = '\0';
 	for (size_t i = 0; i < cli->filter_count; i++) {
 		char *escaped = curl_easy_escape(NULL, cli->filters[i].value, 0);
+		char *name = query + len;
 
 		len += (size_t)snprintf(query + len, CALL_PATH_MAX - len, "&%s=%s", cli->filters[i].name,
 					escaped ? escaped : "");
@@ -97,6 +100,9 @@ int filter_query(const struct cli *cli, char query[CALL_PATH_MAX])
 			say("the filters are too long");
 			return -1;
 		}
+		for (; *name != '='; name++) /* A parameter has "_" where its option has "-". */
+			if (*name == '-')
+				*name = '_';
 	}
 	return 0;
 }

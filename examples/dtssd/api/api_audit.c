@@ -112,12 +112,11 @@ void api_audit(struct exchange *x)
 {
 	struct parameters given = { .limit = DTSS_LIST_MAX };
 	struct dtss_audit_query query;
-	struct listing period = { 0 };
+	int64_t since_ns = 0;
 
-	if (exchange_query(x, &given) != 0 ||
-	    listing_read(x, &(struct listing_query){ .since = given.since }, &period) != 0)
+	if (exchange_query(x, &given) != 0 || listing_read_time(x, "since", given.since, &since_ns) != 0)
 		return;
-	query = (struct dtss_audit_query){ sizeof query, given.after,  period.query.since_ns, given.actor,
+	query = (struct dtss_audit_query){ sizeof query, given.after,  since_ns,    given.actor,
 					   given.limit,  given.action, given.object };
 	exchange_fetch(x,
 		       &(struct dtss_request){

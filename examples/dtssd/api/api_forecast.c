@@ -36,13 +36,9 @@ void api_task_eta(struct exchange *x)
 
 static void ask_what_if(struct exchange *x, struct json_what_if *wanted)
 {
-	const struct listing_query period = { .since = wanted->since, .until = wanted->until };
-	struct listing times = { 0 };
-
-	if (listing_read(x, &period, &times) != 0)
+	if (listing_read_time(x, "since", wanted->since, &wanted->change.since_ns) != 0 ||
+	    listing_read_time(x, "until", wanted->until, &wanted->change.until_ns) != 0)
 		return;
-	wanted->change.since_ns = times.query.since_ns;
-	wanted->change.until_ns = times.query.until_ns;
 	wanted->change.set_placement = wanted->policy != 0;
 	wanted->change.placement = wanted->policy != 0 ? wanted->policy - 1 : 0;
 	exchange_ask(x, &(struct dtss_request){ .type = DTSS_REQUEST_WHAT_IF, .u.what_if = &wanted->change },

@@ -59,42 +59,22 @@ static void list_answered(struct exchange *x, const struct dtss_answer *answer)
 
 /* ---- what is asked for ---- */
 
-struct query {
-	struct listing_query filters;
-	uint32_t order;
-	uint32_t limit;
-	uint64_t after;
-	const char *cursor;
-};
-
 static const char *const orders[] = { "oldest", "newest" };
 static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
 
-#define QUERY(member) JSON_MEMBER(struct query, member)
+#define QUERY(member) .name = #member, JSON_AT(struct listing, query.member)
+/* clang-format off */
 static const struct json_field query_fields[] = {
-	LISTING_FILTERS(struct query, filters),
-	LISTING_ENDED(struct query, filters),
+	TASK_FILTERS(LISTING_FIELD) TASK_FILTERS_FINISHED(LISTING_FIELD)
 	{ QUERY(order), .kind = &kind_word, .words = &order_words, .about = "Sort order (default: oldest)" },
 	{ QUERY(after), .kind = &kind_number, .max = DTSS_TASK_ID_MAX,
 	  .about = "The value of next from the previous page (default: 0, the first page)" },
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of tasks per page (default: 100)" },
-	MERGED_CURSOR_PARAMETER(struct query),
+	MERGED_CURSOR_PARAMETER(struct listing),
 };
-const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct query) };
-
-static int read_query(struct exchange *x, struct listing *l)
-{
-	struct query query = { .limit = LIST_LIMIT_DEFAULT };
-
-	if (exchange_query(x, &query) != 0 || listing_read(x, &query.filters, l) != 0)
-		return DTSS_E_INVALID;
-	l->query.limit = query.limit;
-	l->query.order = query.order;
-	l->query.after = query.after;
-	l->cursor = merged_cursor(query.cursor);
-	return 0;
-}
+/* clang-format on */
+const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct listing) };
 
 /* ---- asking ---- */
 
@@ -127,8 +107,12 @@ void api_tasks_list(struct exchange *x)
 	struct dtss_request last = { .type = DTSS_REQUEST_GET };
 	struct listing *l = exchange_state(x, sizeof *l, free);
 
-	if (!l || read_query(x, l) != 0)
+	if (!l)
 		return;
+	l->query.limit = LIST_LIMIT_DEFAULT;
+	if (exchange_query(x, l) != 0 || listing_read(x, l) != 0)
+		return;
+	l->cursor = merged_cursor(l->cursor);
 	last.u.task.v = l->query.after;
 	if (l->query.after && (l->query.since_ns || l->query.until_ns))
 		exchange_ask(x, &last, last_answered);

@@ -28,56 +28,43 @@ struct progress {
 };
 
 struct many {
-	struct listing listing;
+	struct listing listing; /* first */
 	struct dtss_many many;
-	int whole; /* 1: The cursor followed a "~". */
-};
-
-struct many_query {
-	struct listing_query filters; /* first */
 	const char *after;
 	uint32_t dry_run;
 	uint32_t all;
-	int32_t priority;
+	int whole; /* 1: The cursor followed a "~". */
 };
 
 static const char *const choices[] = { "no", "yes" };
 static const struct json_words choice_words = { choices, 0, 2 };
 
-#define MANY_FIELDS                                                                                                    \
-	LISTING_FILTERS(struct many_query, filters),                                                                   \
-		{ .name = "after",                                                                                     \
-		  .kind = &kind_text,                                                                                  \
-		  JSON_AT(struct many_query, after),                                                                   \
-		  .about = "The value of next from the previous response" },                                           \
-		{ .name = "all",                                                                                       \
-		  .kind = &kind_word,                                                                                  \
-		  JSON_AT(struct many_query, all),                                                                     \
-		  .words = &choice_words,                                                                              \
-		  .about = "Set to yes to select all tasks; otherwise a filter is required" },                         \
-	{                                                                                                              \
-		.name = "dry_run", .kind = &kind_word, JSON_AT(struct many_query, dry_run), .words = &choice_words,    \
-		.about = "Set to yes to count the matching tasks without changing them"                                \
-	}
+/* clang-format off */
+#define MANY_FIELDS TASK_FILTERS(LISTING_FIELD) \
+	{ JSON_MEMBER(struct many, after), .kind = &kind_text, .about = "The value of next from the previous response" }, \
+	{ JSON_MEMBER(struct many, all), .kind = &kind_word, .words = &choice_words, \
+	  .about = "Set to yes to select all tasks; otherwise a filter is required" }, \
+	{ JSON_MEMBER(struct many, dry_run), .kind = &kind_word, .words = &choice_words, \
+	  .about = "Set to yes to count the matching tasks without changing them" }
+/* clang-format on */
 
 /* Only what has ended has a time at which it did. */
 static const struct json_field live_fields[] = { MANY_FIELDS };
-static const struct json_field ended_fields[] = { MANY_FIELDS, LISTING_ENDED(struct many_query, filters) };
-const struct json_shape api_many_live_query = { JSON_SHAPE("ManyLiveQuery", live_fields, struct many_query) };
-const struct json_shape api_many_ended_query = { JSON_SHAPE("ManyEndedQuery", ended_fields, struct many_query) };
+static const struct json_field ended_fields[] = { MANY_FIELDS, TASK_FILTERS_FINISHED(LISTING_FIELD) };
+const struct json_shape api_many_live_query = { JSON_SHAPE("ManyLiveQuery", live_fields, struct many) };
+const struct json_shape api_many_ended_query = { JSON_SHAPE("ManyEndedQuery", ended_fields, struct many) };
 
 static const struct json_field priority_fields[] = {
 	MANY_FIELDS,
 	{ .name = "priority",
 	  .kind = &kind_number,
-	  JSON_AT(struct many_query, priority),
+	  JSON_AT(struct many, many.priority),
 	  .min = INT32_MIN,
 	  .max = INT32_MAX,
 	  .flags = JSON_REQUIRED,
 	  .about = "The new priority; a higher one runs first" },
 };
-const struct json_shape api_many_priority_query = { JSON_SHAPE("ManyPriorityQuery", priority_fields,
-							       struct many_query) };
+const struct json_shape api_many_priority_query = { JSON_SHAPE("ManyPriorityQuery", priority_fields, struct many) };
 
 /* ---- what was done ---- */
 
@@ -149,7 +136,7 @@ static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 /* ---- what is to be done ---- */
 
 /* A filter that is there and empty is a mistake, such as a variable that a script did not set; and so may be no filter. */
-static int many_check(struct exchange *x, const struct many_query *query)
+static int many_check(struct exchange *x, const struct many *m)
 {
 	const struct json_shape *known = x->route->query;
 	size_t given = 0;
@@ -160,9 +147,9 @@ static int many_check(struct exchange *x, const struct many_query *query)
 
 		if (text && !text[0])
 			return reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
-		given += text && known->fields[i].offset < sizeof query->filters;
+		given += text && known->fields[i].offset < sizeof m->listing;
 	}
-	if (given == 0 && !query->all)
+	if (given == 0 && !m->all)
 		return reply_field(x, DTSS_E_INVALID, "all", "a filter such as queue, or all=yes to select every task");
 	return 0;
 }
@@ -186,15 +173,13 @@ void api_tasks_verb(struct exchange *x)
 {
 	struct many *m = exchange_state(x, sizeof *m, free);
 	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
-	struct many_query query = { 0 };
 
-	if (!m || exchange_query(x, &query) != 0 || many_check(x, &query) != 0 ||
-	    listing_read(x, &query.filters, &m->listing) != 0 || many_after(x, query.after, m) != 0)
+	if (!m || exchange_query(x, m) != 0 || many_check(x, m) != 0 || listing_read(x, &m->listing) != 0 ||
+	    many_after(x, m->after, m) != 0)
 		return;
 	m->many.size = sizeof m->many;
 	m->many.verb = x->route->verb;
-	m->many.flags = query.dry_run ? DTSS_MANY_COUNT : 0;
-	m->many.priority = query.priority;
+	m->many.flags = m->dry_run ? DTSS_MANY_COUNT : 0;
 	m->many.query = &m->listing.query;
 	request.u.many = &m->many;
 	request.cursor = m->listing.cursor;

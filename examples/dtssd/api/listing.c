@@ -90,7 +90,7 @@ static enum MHD_Result read_label(void *cls, enum MHD_ValueKind kind, const char
 }
 
 /* The store searches by one label and the node checks the others. An array's label goes first, as it selects indices. */
-static int read_labels(struct exchange *x, uint64_t array, struct listing *l)
+static int read_labels(struct exchange *x, struct listing *l)
 {
 	struct label_reader r = { .listing = l };
 	size_t first = 0;
@@ -98,10 +98,10 @@ static int read_labels(struct exchange *x, uint64_t array, struct listing *l)
 	exchange_each(x, MHD_GET_ARGUMENT_KIND, read_label, &r);
 	if (r.expected || (r.has_empty && l->query.label_count > 0))
 		return reply_field(x, DTSS_E_INVALID, "label", r.expected ? r.expected : "NAME or NAME=VALUE");
-	if (array != 0) {
-		snprintf(l->array, sizeof l->array, "%llu", (unsigned long long)array);
+	if (l->array != 0) {
+		snprintf(l->array_text, sizeof l->array_text, "%llu", (unsigned long long)l->array);
 		l->query.label_name = DTSS_LABEL_ARRAY;
-		l->query.label_value = l->array;
+		l->query.label_value = l->array_text;
 	} else if (l->query.label_count > 0) {
 		for (size_t i = 0; i < l->query.label_count; i++)
 			if (strcmp(l->labels[i].name, DTSS_LABEL_ARRAY) == 0)
@@ -139,8 +139,7 @@ static int read_ids(struct exchange *x, const char *at, struct listing *l)
 	return 0;
 }
 
-/* A time, or how long ago by the scheduler's clock. */
-static int read_instant(struct exchange *x, const char *field, const char *text, int64_t *ret_ns)
+int listing_read_time(struct exchange *x, const char *field, const char *text, int64_t *ret_ns)
 {
 	int64_t ms;
 
@@ -153,26 +152,17 @@ static int read_instant(struct exchange *x, const char *field, const char *text,
 	return 0;
 }
 
-int listing_read(struct exchange *x, const struct listing_query *filters, struct listing *l)
+int listing_read(struct exchange *x, struct listing *l)
 {
 	uint64_t state_set;
 
-	if (listing_read_set(x, &states, filters->state, &state_set) != 0 ||
-	    listing_read_set(x, &causes, filters->cause, &l->query.causes) != 0 ||
-	    read_labels(x, filters->array, l) != 0 || read_ids(x, filters->ids, l) != 0 ||
-	    read_instant(x, "since", filters->since, &l->query.since_ns) != 0 ||
-	    read_instant(x, "until", filters->until, &l->query.until_ns) != 0)
+	if (listing_read_set(x, &states, l->state, &state_set) != 0 ||
+	    listing_read_set(x, &causes, l->cause, &l->query.causes) != 0 || read_labels(x, l) != 0 ||
+	    read_ids(x, l->id_list, l) != 0 || listing_read_time(x, "since", l->since, &l->query.since_ns) != 0 ||
+	    listing_read_time(x, "until", l->until, &l->query.until_ns) != 0)
 		return DTSS_E_INVALID;
 	l->query.size = sizeof l->query;
 	l->query.states = (uint32_t)state_set;
-	l->query.queue = filters->queue;
-	l->query.name = filters->name;
-	l->query.worker = filters->worker;
-	l->query.group = filters->group;
-	l->query.owner = filters->owner;
-	l->query.search = filters->search;
-	l->query.key = filters->key;
-	l->query.depends_on.v = filters->depends_on;
-	l->query.flags = filters->retried | filters->indices | filters->warnings;
+	l->query.flags = l->retried | l->indices | l->warnings;
 	return 0;
 }

@@ -60,10 +60,10 @@ static const struct json_field failures_fields[] = {
 const struct json_shape api_failures = { JSON_SHAPE("Failures", failures_fields, struct failures), .tolerant = 1 };
 
 static const struct json_field query_fields[] = {
-	{ JSON_MEMBER(struct listing_query, since), .kind = &kind_text,
+	{ JSON_MEMBER(struct listing, since), .kind = &kind_text,
 	  .about = "Only tasks finished at or after this time or age (default: 24h)" },
 };
-const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query_fields, struct listing_query) };
+const struct json_shape api_failures_query = { JSON_SHAPE("FailuresQuery", query_fields, struct listing) };
 
 /* The node could drop these tasks too, but would then read up to 100 pages of them before the time limit is checked. */
 static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
@@ -102,11 +102,10 @@ static void reply_failures(struct exchange *x, struct scan *scan)
 
 void api_failures_list(struct exchange *x)
 {
-	struct listing_query filters = { .state = "failed,expired,quarantined", .since = "24h" };
-	struct listing listing = { 0 };
+	struct listing listing = { .state = "failed,expired,quarantined", .since = "24h" };
 	struct scan *scan;
 
-	if (exchange_query(x, &filters) != 0 || listing_read(x, &filters, &listing) != 0)
+	if (exchange_query(x, &listing) != 0 || listing_read(x, &listing) != 0)
 		return;
 	scan = scan_new(x);
 	if (!scan)

@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef COMMON_TASK_FILTERS_H
+#define COMMON_TASK_FILTERS_H
+
+/*
+ * The filters of task lists and bulk operations, as the programs offer them. See dtss_hacking(7).
+ *
+ *      parameter   its name in an HTTP query and in the gRPC message ListRequest
+ *      reader      TEXT(member), NUMBER(member, min, max) or WORD(member, words): where dtssd stores it in struct listing
+ *      release     the first release that has it; NULL: 0.1
+ *      about       its description in OpenAPI, or NULL
+ *      option      OPTION(name, value, help) of every dtss command that selects tasks, or NO_OPTION. The option has the name
+ *                  of the parameter, with "-" for "_".
+ */
+/* clang-format off */
+#define TASK_FILTERS(X) \
+	X(state, TEXT(state), NULL, "Comma-separated list of states", \
+	  OPTION("state", "STATE,STATE", "select tasks in one of these states, such as running,failed")) \
+	X(cause, TEXT(cause), NULL, "Comma-separated list of causes", \
+	  OPTION("cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory")) \
+	X(queue, TEXT(query.queue), NULL, NULL, OPTION("queue", "QUEUE", "select tasks in this queue")) \
+	X(name, TEXT(query.name), NULL, NULL, OPTION("name", "NAME", "select tasks with this name")) \
+	X(label, TEXT(label), NULL, "Label, as NAME or NAME=VALUE; repeat to require several", \
+	  OPTION("label", "NAME[=VALUE]", "select tasks with this label (repeatable)")) \
+	X(worker, TEXT(query.worker), NULL, "Only tasks that have or had an attempt on this worker", \
+	  OPTION("worker", "WORKER", "select tasks that are or were assigned to this worker")) \
+	X(owner, TEXT(query.owner), "0.3", "Only tasks with this owner", \
+	  OPTION("owner", "NAME", "select tasks that were submitted with the token NAME")) \
+	X(search, TEXT(query.search), "0.3", "Only tasks whose name contains this text, in any ASCII case", \
+	  OPTION("search", "TEXT", "select tasks whose name, or else command, contains TEXT, ignoring case")) \
+	X(key, TEXT(query.key), "0.3", "Only tasks with this key", \
+	  OPTION("key", "KEY", "select tasks that were submitted with this idempotency key")) \
+	X(ids, TEXT(id_list), "0.3", "Comma-separated list of at most 500 task IDs", NO_OPTION) \
+	X(depends_on, NUMBER(query.depends_on.v, 1, DTSS_TASK_ID_MAX), "0.3", \
+	  "Only tasks that have this task as a dependency", NO_OPTION) \
+	X(warnings, WORD(warnings, listing_warnings), "0.5", \
+	  "yes: only tasks that have a warning, or whose indices have one", NO_OPTION) \
+	X(array, NUMBER(array, 0, DTSS_TASK_ID_MAX), "0.2", "Only the indices of this task array", \
+	  OPTION("array", "ID", "select the indices of this array")) \
+	X(group, TEXT(query.group), "0.2", "Only tasks in this group", OPTION("group", "GROUP", "select tasks in this group"))
+
+/* The bulk operations on unfinished tasks do not take these. */
+#define TASK_FILTERS_FINISHED(X) \
+	X(since, TEXT(since), NULL, "Only tasks finished at or after this time or age, e.g. 12h", OPTION("since", "TIME", \
+	  "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h")) \
+	X(until, TEXT(until), NULL, "Only tasks finished before this time or age", \
+	  OPTION("until", "TIME", "select tasks that finished before TIME")) \
+	X(retried, WORD(retried, listing_retried), "0.2", \
+	  "yes: only tasks replaced by a retry; no: exclude those tasks", NO_OPTION) \
+	X(indices, WORD(indices, listing_indices), "0.2", \
+	  "no: list each task array as one task, without its indices", NO_OPTION)
+/* clang-format on */
+
+#endif
