@@ -58,7 +58,8 @@ def story(sched: Terminal, node1: Machine, ann: Terminal) -> None:
     sched.expect(f"{MORE_WORK} && dtss down")
     Reader(terminals, CLUSTER, LOCAL, is_fresh=False).follow(
         "cluster", omit=("Run a sweep", "Submit over gRPC", "Container jobs"))
-    has(Path("init.log").read_text(), "schedule clean stays", '"on: laptop"', "2 unfinished tasks stay", "2 slots stays")
+    has(Path("init.log").read_text(), "schedule clean stays", '"on: laptop"', "2 unfinished tasks stay",
+        "2 slots stays")
     sched.expect(f"{ACTIVE} && systemctl --user stop {BOTH} && systemctl --user start default.target")
     sched.expect("dtss run --on node1 -- true")
     check_schedules(sched)
