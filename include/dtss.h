@@ -46,6 +46,7 @@
 /* Level 3, the engine: the scheduling logic and its data. It is pure C99, without I/O, a clock or threads. */
 #include <dtss/sched.h>
 #include <dtss/agent.h>
+#include <dtss/classify.h>
 #include <dtss/cron.h>
 #include <dtss/error.h>
 #include <dtss/graph.h>

@@ -382,13 +382,6 @@ inline pairs pairs_of(const dtss_pair *values, std::size_t count)
 	return all;
 }
 
-/* Whether the error is a fault of the scheduler or its store. An attempt that fails because of one uses no retry. */
-inline bool is_outage(int code)
-{
-	return code == DTSS_E_NOT_LEADER || code == DTSS_E_UNKNOWN || code == DTSS_E_NOSPC || code == DTSS_E_IO ||
-	       code == DTSS_E_NOMEM || code == DTSS_E_BUSY || code == DTSS_E_EPOCH || code == DTSS_E_BUG;
-}
-
 /* A task requires this tag if its payload has references to other tasks; see dtss_results(7). */
 inline const char *inputs_tag()
 {
@@ -982,7 +975,7 @@ class core
 		calls_.erase(request.token);
 		if (!c.done)
 			why.set(DTSS_E_UNKNOWN);
-		if (is_outage(why.code) && !for_work)
+		if (dtss_error_is_outage(why.code) && !for_work)
 			note_outage();
 		lock.unlock();
 		for (const dtss_warning &warning : c.warnings)
@@ -1076,7 +1069,7 @@ class core
 			int rc = server_is_away() ? DTSS_E_NOT_LEADER : f(node_);
 
 			settle();
-			if ((!is_outage(rc) && rc != DTSS_E_FULL) || out_of_time() || clock::now() >= until)
+			if ((!dtss_error_is_outage(rc) && rc != DTSS_E_FULL) || out_of_time() || clock::now() >= until)
 				return rc;
 			(void)stored_.wait_for(lock, std::chrono::milliseconds(100));
 		}
@@ -1645,7 +1638,7 @@ class attempt : public detail::declinable<attempt>
 			value = f();
 			rc = record(scope.name, value);
 		}
-		if (detail::is_outage(rc))
+		if (dtss_error_is_outage(rc))
 			outage_ = true;
 		if (rc < 0)
 			why.set(rc, "step " + scope.name);
@@ -1676,6 +1669,7 @@ class attempt : public detail::declinable<attempt>
 		failure_ = std::move(why);
 		exit_code_ = exit_code;
 		control_ = DTSS_CONTROL_NONE;
+		delay_ms_ = 0;
 	}
 	/* The task fails without further attempts. */
 	void fatal(std::string why)
@@ -1701,6 +1695,7 @@ class attempt : public detail::declinable<attempt>
       private:
 	friend class detail::core;
 	friend class node;
+	template <class... E> friend middleware retry_on();
 
 	attempt(detail::core &core, const dtss_work &work)
 	    : core_(core), task_(work.task.v), fence_(work.fence), number_(work.attempt), spec_(nullptr),
@@ -1884,38 +1879,36 @@ class attempt : public detail::declinable<attempt>
 			logged_ += text.size();
 	}
 
-	/* Decides the outcome, once the result is stored or is not needed. */
-	void conclude(bool stopping, bool released)
+	/* With the core's lock. Decides the outcome, once the result is stored or is not needed. cause is EXIT or RELEASED. */
+	void conclude(dtss_node *node, dtss_cause cause)
 	{
+		const dtss_progress none = { 0, 0, "" };
+		dtss_attempt_facts facts = dtss_attempt_facts();
 		dtss_typed_outcome outcome = dtss_typed_outcome();
 
-		if (declined_) {
-			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.circumstance = DTSS_CIRCUMSTANCE_DECLINED;
+		if (declined_)
 			failure_ = "no handler for task name \"" + name() + "\"";
-		} else if (stalled_ && stopping) { /* The library applies this only to a timeout. */
-			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
-			failure_ = "it timed out after waiting for the scheduler or its store";
-			exit_code_ = 0;
-		} else if (released) {
-			outcome.cause = DTSS_CAUSE_RELEASED;
-		} else if (outage_ && exit_code_ != 0 && control_ == DTSS_CONTROL_NONE) {
-			outcome.cause = DTSS_CAUSE_RELEASED;
-			outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
-			exit_code_ = 0;
-		} else {
-			outcome.cause = stopping ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_EXIT;
-		}
 		failure_.resize(std::min<std::size_t>(failure_.size(), DTSS_DETAIL_LEN_MAX));
+		facts.size = sizeof facts;
+		facts.cause = cause;
+		facts.exit_code = exit_code_;
+		facts.message = detail::text(failure_);
+		facts.delay_ms = delay_ms_;
+		facts.control = control_;
+		if (dtss_node_stopping(node, fence_) != 0) /* Only the node knows the real cause, and substitutes it. */
+			facts.stop = outage_ || stalled_ ? DTSS_CAUSE_TIMEOUT : DTSS_CAUSE_CANCEL;
+		facts.outage = outage_ ? DTSS_CIRCUMSTANCE_TRANSIENT : DTSS_CIRCUMSTANCE_NONE;
+		facts.has_stalled = stalled_;
+		facts.is_declined = declined_;
+		/* number() counts an interrupted attempt. A scheduler that lacks snoozes also lacks progress reports. */
+		facts.is_interrupted = facts.keeps_record = interrupted_;
+		facts.cannot_snooze = interrupted_ &&
+				      dtss_node_progress(node, dtss_now(), fence_, &none) == DTSS_E_VERSION;
 		outcome.size = sizeof outcome;
-		outcome.exit_code = exit_code_;
-		outcome.message = detail::text(failure_);
+		(void)dtss_attempt_classify(&facts, &outcome);
 		outcome.warnings[0] = { DTSS_WARNING_REPEATED_STEP, repeated_.c_str() };
 		outcome.warning_count = repeated_.empty() ? 0 : 1;
 		(void)dtss_outcome_pack(&outcome, &packed_, detail_);
-		if (packed_.cause == DTSS_CAUSE_EXIT && control_ != DTSS_CONTROL_NONE)
-			(void)dtss_outcome_set_control(&packed_, control_, delay_ms_);
 	}
 
 	detail::core &core_;
@@ -1981,10 +1974,10 @@ inline void core::finish(attempt *a)
 	dtss_node_work_done(node_, a->fence_);
 	give_up_at_ = clock::now() + stop_wait_;
 	a->append_until_ns_ = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
-	const bool stopping = dtss_node_stopping(node_, a->fence_) != 0;
-
-	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || (a->stalled_ && stopping))
-		a->conclude(stopping, a->exit_code_ != 0 && a->interrupted_ && stopped_);
+	a->interrupted_ = a->interrupted_ && stopped_ && a->exit_code_ != 0; /* A handler that succeeds has finished. */
+	a->stalled_ = a->stalled_ && dtss_node_stopping(node_, a->fence_) != 0;
+	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || a->stalled_)
+		a->conclude(node_, DTSS_CAUSE_EXIT);
 	if (!store_end(a))
 		ends_.push_back(a);
 }
@@ -2006,7 +1999,7 @@ inline bool core::store_result(attempt &a)
 	}
 	if (!a.append_.done)
 		return false;
-	if ((is_outage(why.code) || why.code == DTSS_E_FULL || why.code == DTSS_E_AGAIN) && now < a.append_until_ns_) {
+	if (dtss_error_is_temporary(why.code) && now < a.append_until_ns_) {
 		a.append_at_ns_ = std::min(a.append_at_ns_, now + 250000000);
 		return false;
 	}
@@ -2027,8 +2020,8 @@ inline bool core::store_end(attempt *a)
 		if (!answered && !out_of_time())
 			return false;
 		calls_.erase(a->append_token_);
-		a->stalled_ = false;
-		a->conclude(dtss_node_stopping(node_, a->fence_) != 0, !answered);
+		a->outage_ = a->outage_ && answered;
+		a->conclude(node_, answered ? DTSS_CAUSE_EXIT : DTSS_CAUSE_RELEASED);
 	}
 	const int rc = dtss_node_end(node_, dtss_now(), a->fence_, &a->packed_);
 
@@ -2050,7 +2043,7 @@ inline void core::give_back()
 		while (dtss_node_take(node_, dtss_now(), &work) == 1) {
 			if (!work.stop) {
 				ends_.push_back(new attempt(*this, work));
-				ends_.back()->conclude(false, true);
+				ends_.back()->conclude(node_, DTSS_CAUSE_RELEASED);
 				running_.insert(work.task.v);
 			}
 			settle();
@@ -2195,9 +2188,10 @@ template <class... E> middleware retry_on()
 		try {
 			proceed();
 		} catch (const std::exception &e) {
-			if (detail::is_one_of<E..., retry, snooze>(e) ||
-			    (detail::is_one_of<error>(e) && (static_cast<const error &>(e).code() == DTSS_E_CLOSED ||
-							     detail::is_outage(static_cast<const error &>(e).code()))))
+			if (a.interrupted_ || detail::is_one_of<E..., retry, snooze>(e) ||
+			    (detail::is_one_of<error>(e) &&
+			     (static_cast<const error &>(e).code() == DTSS_E_CLOSED ||
+			      dtss_error_is_outage(static_cast<const error &>(e).code()))))
 				throw;
 			a.fatal(e.what());
 		} catch (...) {
@@ -2789,7 +2783,7 @@ class node
 
 			while (earlier > id)
 				earlier = get(earlier, removed).retry_of;
-			if (detail::is_outage(removed.code))
+			if (dtss_error_is_outage(removed.code))
 				why = removed;
 			if (earlier == id && newest != id)
 				return newest_success(newest, why);
@@ -3067,7 +3061,7 @@ inline std::vector<std::string> attempt::dependency_results(problem &why)
 
 		results.push_back(why ? std::string() : reader->result_of(input, why));
 	}
-	if (detail::is_outage(why.code))
+	if (dtss_error_is_outage(why.code))
 		outage_ = true;
 	return results;
 }

@@ -62,22 +62,6 @@ func (d *Decision) Error() string {
 
 func (d *Decision) Unwrap() error { return d.Err }
 
-// decide applies a Decision to the outcome. The caller holds the lock.
-func (a *Attempt) decide(d *Decision) {
-	if a.jobs.greeting.release < 3 {
-		a.message = cut("retry control needs a scheduler of release 0.3 or later; " + a.message)
-		return
-	}
-	switch d.Kind {
-	case DecideFatal:
-		a.circumstance = circumstancePermanent
-	case DecideRetry:
-		a.circumstance, a.delay = circumstanceDelay, d.Delay
-	case DecideSnooze:
-		a.cause, a.exitCode, a.circumstance, a.delay, a.hasStored = causeReleased, 0, circumstanceDelay, d.Delay, a.stored
-	}
-}
-
 // RetryOn returns middleware that makes every error fatal, unless errors.Is matches it with one of these. A Decision,
 // ErrNoHandler and an outage of the scheduler are passed through, and so is any error after the handler's context is done.
 func RetryOn(retryable ...error) Middleware {

@@ -20,16 +20,6 @@ func isOutage(err error) bool {
 	return errors.As(err, &outage{}) || (errors.As(err, &e) && e.outage)
 }
 
-// mayPass reports whether the error of a request is a fault of the scheduler or its store, and not one of the request.
-func mayPass(err error) bool {
-	for _, fault := range []error{ErrNotLeader, ErrUnknown, ErrNoSpace, ErrIO, ErrNoMemory, ErrBusy, ErrEpoch, ErrBug} {
-		if errors.Is(err, fault) {
-			return true
-		}
-	}
-	return false
-}
-
 // classify marks such an error of a handler's request. An outage of another store is an ordinary failure of the task.
 func (j *Jobs) classify(ctx context.Context, err error) error {
 	if e, ok := err.(*Error); ok && mayPass(e) && Current(ctx) != nil {
@@ -43,7 +33,7 @@ func (j *Jobs) classify(ctx context.Context, err error) error {
 func persist(ctx context.Context, store func() error) error {
 	for until := time.Now().Add(outageMax * time.Millisecond); ; {
 		err := store()
-		if !mayPass(err) && !errors.Is(err, ErrAgain) && !errors.Is(err, ErrFull) {
+		if !isTemporary(err) {
 			return err
 		}
 		if time.Now().After(until) {

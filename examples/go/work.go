@@ -275,7 +275,7 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 				where = fmt.Sprintf(" in a method of the handler's error (%T)", err)
 			}
 			f = describe(fmt.Errorf("panic%s: %v", where, value))
-			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.text, debug.Stack()))
+			a.log(ctx, fmt.Sprintf("%s\n\n%s", f.message, debug.Stack()))
 		}
 		finish(result, f)
 	}()
@@ -290,13 +290,8 @@ var exited = describe(errors.New("the handler called runtime.Goexit or panic(nil
 // A failure holds what the worker needs to know about an error. The methods of a handler's error can panic, for example on a
 // nil pointer, so only describe calls them.
 type failure struct {
-	err       error
-	text      string
-	exitCode  int
-	declined  bool
-	outage    bool
-	signalled bool
-	decision  *Decision
+	facts
+	err error
 }
 
 // describe returns nil for nil.
@@ -304,14 +299,16 @@ func describe(err error) *failure {
 	if err == nil {
 		return nil
 	}
-	f := &failure{err: err, text: err.Error(), exitCode: 1, declined: errors.Is(err, ErrNoHandler)}
+	f := &failure{facts{exitCode: 1, message: err.Error(), declined: errors.Is(err, ErrNoHandler)}, err}
 	var coded interface{ ExitCode() int }
 	if errors.As(err, &coded) && coded.ExitCode() != 0 {
 		f.exitCode = coded.ExitCode()
 	}
-	errors.As(err, &f.decision)
-	f.outage = f.decision == nil && isOutage(err)
-	f.signalled = isSignalled(err)
+	var decision *Decision
+	if errors.As(err, &decision) && decision != nil {
+		f.control, f.delay = decision.Kind, decision.Delay
+	}
+	f.outage, f.signalled = decision == nil && isOutage(err), isSignalled(err)
 	return f
 }
 
@@ -380,10 +377,8 @@ func (w *worker) amend(a *Attempt, f *failure) {
 	if w.held[a.Fence] != a {
 		return
 	}
-	a.circumstance, a.endTold = circumstanceNone, time.Time{}
-	if f != nil {
-		a.fail(f)
-	}
+	a.classify(w.facts(a, f))
+	a.endTold = time.Time{}
 	w.advance()
 }
 
@@ -404,36 +399,35 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 	return err
 }
 
-// fail sets the outcome by the class of the failure. The caller holds the lock.
-func (a *Attempt) fail(f *failure) {
-	a.exitCode, a.message = f.exitCode, cut(f.text)
-	switch {
-	case f.declined:
-		a.cause, a.exitCode, a.circumstance = causeReleased, 0, circumstanceDeclined
-	case f.outage:
-		a.cause, a.exitCode, a.circumstance = causeReleased, 0, circumstanceTransient
-	case f.decision != nil:
-		a.decide(f.decision)
+// facts returns what the worker has observed of an attempt whose handler has returned. The caller holds the lock.
+func (w *worker) facts(a *Attempt, failed *failure) (f facts) {
+	if failed != nil {
+		f = failed.facts
 	}
+	hasControl := w.j.greeting.release >= 3
+	if f.control != 0 && !hasControl {
+		f.control, f.message = 0, "retry control needs a scheduler of release 0.3 or later; "+f.message
+	}
+	// A handler that has seen its context end may have returned early, even with nil. Any other success survives a shutdown
+	// and a lost lease.
+	mayBeUnfinished := failed != nil || a.interrupted
+	if a.stop == causeReleased {
+		f.interrupted = mayBeUnfinished
+	} else if a.stop != causeLost || mayBeUnfinished {
+		f.stop = a.stop
+	}
+	f.message, f.stalled = cut(f.message), f.outage || atomic.LoadInt32(&a.stalled) != 0
+	f.keepsRecord = a.stored || f.interrupted // Number counts an interrupted attempt.
+	f.cannotSnooze = !hasControl || a.isCheck
+	return f
 }
 
-// end notes how it ended. A handler whose context was cancelled may have returned early, so its task runs again; one that had
-// already returned nil has succeeded, unless it was cancelled or timed out. The caller holds the lock.
+// end notes how the attempt ended. The caller holds the lock.
 func (w *worker) end(a *Attempt, f *failure) {
-	a.cause, a.exitCode, a.message = causeExit, 0, ""
-	if f != nil {
-		a.fail(f)
-	}
-	if a.stop == causeTimeout && (atomic.LoadInt32(&a.stalled) != 0 || (f != nil && f.outage)) {
-		a.fail(describe(outage{errors.New("it timed out after waiting for the scheduler or its store")}))
-	} else if a.stop != 0 && (f != nil || a.interrupted || a.cancel == nil || (a.stop != causeReleased && a.stop != causeLost)) {
-		if a.cause != a.stop && a.circumstance != circumstanceDeclined {
-			a.circumstance = circumstanceNone // The stop overrides the handler's decision.
-			if f != nil && f.decision != nil && f.decision.Err == nil {
-				a.message = "" // It would describe a snooze or a retry that does not happen.
-			}
-		}
+	if a.cancel == nil && a.stop != 0 { // It has not started.
 		a.cause = a.stop
+	} else {
+		a.classify(w.facts(a, f))
 	}
 	if a.isCheck && !a.stored && a.circumstance == circumstanceNone {
 		a.circumstance = circumstanceSilentCheck

@@ -15,14 +15,7 @@
 
 int hub_is_outage(int error)
 {
-	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_NOSPC || error == DTSS_E_IO ||
-	       error == DTSS_E_NOMEM || error == DTSS_E_BUSY || error == DTSS_E_EPOCH || error == DTSS_E_BUG;
-}
-
-/* Returns 1 if the same request may succeed later. */
-static int end_may_come(int error)
-{
-	return hub_is_outage(error) || error == DTSS_E_FULL || error == DTSS_E_AGAIN;
+	return dtss_error_is_outage(error);
 }
 
 /* The attempt must not succeed without its result. It fails if the result is at fault or the wait is over, and else runs again. */
@@ -32,28 +25,27 @@ static void end_without_result(struct hub *h, struct hub_end *end, struct dtss_t
 	const int is_full = end->append.reason == DTSS_REASON_STORE_FULL,
 		  never_fits = is_full && error == DTSS_E_TOO_BIG;
 	char message[sizeof end->detail];
-	struct dtss_typed_outcome o = {
-		.size = sizeof o, .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .message = message
-	};
+	const struct dtss_attempt_facts facts = { .size = sizeof facts,
+						  .exit_code = 1,
+						  .message = message,
+						  .outage = is_too_new || dtss_error_is_temporary(error) ?
+								    0 :
+								    DTSS_CIRCUMSTANCE_TRANSIENT,
+						  .is_permanent = (uint8_t)never_fits };
+	struct dtss_typed_outcome o = { .size = sizeof o };
 
 	snprintf(message, sizeof message, "its result cannot be stored: %s",
 		 never_fits ? "it exceeds an eighth of store_bytes_max" :
 		 is_full    ? "the results that other jobs need fill the store; raise store_bytes_max" :
 		 is_too_new ? HUB_RESULT_TOO_NEW :
 			      dtss_strerror(error));
-	if (!is_too_new && !end_may_come(error)) {
-		o.cause = DTSS_CAUSE_RELEASED;
-		o.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
-		o.exit_code = 0;
-	}
+	(void)dtss_attempt_classify(&facts, &o);
 	if (o.cause == DTSS_CAUSE_RELEASED && now.mono_ns >= h->warn_ns) {
 		(void)fprintf(stderr, "dtss: job %llu will run again because %s\n",
 			      (unsigned long long)end->append.request.u.log_append.task.v, message);
 		h->warn_ns = now.mono_ns + HUB_WARN_NS;
 	}
 	(void)dtss_outcome_pack(&o, &end->outcome, end->detail);
-	if (never_fits)
-		(void)dtss_outcome_set_control(&end->outcome, DTSS_CONTROL_FATAL, 0);
 }
 
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
@@ -80,7 +72,7 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 		if (!end->append.done)
 			return 0;
 		rc = end->append.result;
-		if (end_may_come(rc) && now.mono_ns < end->give_up_ns) {
+		if (dtss_error_is_temporary(rc) && now.mono_ns < end->give_up_ns) {
 			end->state = HUB_END_NEW;
 			end->again_ns = now.mono_ns + (rc == DTSS_E_FULL ? HUB_FULL_NS : HUB_AGAIN_NS);
 			return 0;
@@ -98,9 +90,9 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 	}
 	rc = dtss_node_end(h->node, now, end->fence, &end->outcome);
 	hub_turn_events(h);
-	if (rc != DTSS_E_AGAIN && end_may_come(rc))
+	if (rc != DTSS_E_AGAIN && dtss_error_is_temporary(rc))
 		end->again_ns = now.mono_ns + HUB_AGAIN_NS;
-	return !end_may_come(rc);
+	return !dtss_error_is_temporary(rc);
 }
 
 /* An attempt's chunks are stored in order and before its outcome, after which the scheduler would reject them. */
@@ -257,14 +249,18 @@ int hub_log(struct hub *h, uint64_t task, uint64_t fence, uint32_t stream, uint6
 	return end_report(h, end);
 }
 
-int hub_control(struct dtss_typed_outcome *outcome, uint32_t control, uint64_t delay_ms)
+int hub_classify(struct hub *h, uint64_t fence, struct dtss_attempt_facts *facts,
+		 struct dtss_typed_outcome *ret_outcome)
 {
-	struct dtss_outcome packed = { .exit_code = outcome->exit_code, .detail = outcome->message };
-	const int rc = dtss_outcome_set_control(&packed, control, delay_ms);
+	const int stopping = hub_stopping(h, fence);
+	int rc;
 
-	if (rc == 0)
-		dtss_outcome_unpack(&packed, outcome, NULL);
-	return rc;
+	/* The node replaces a cancellation with the real cause, such as a lost lease. */
+	facts->stop = stopping == 2 ? DTSS_CAUSE_TIMEOUT : stopping == 1 ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_NONE;
+	/* A scheduler that lacks snoozes also lacks progress reports. */
+	facts->cannot_snooze = facts->is_interrupted && hub_progress(h, fence, 0, 0, "") == DTSS_E_VERSION;
+	rc = dtss_attempt_classify(facts, ret_outcome);
+	return rc < 0 ? rc : ret_outcome->cause == DTSS_CAUSE_EXIT && ret_outcome->exit_code == 0;
 }
 
 int hub_flush(struct hub *h, int timeout_ms)

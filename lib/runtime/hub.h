@@ -260,11 +260,13 @@ int hub_watched(struct hub *hub, uint64_t *ret_tasks, int max); /* those that ma
 /* 1 and an attempt, which is given back to hub_free(); 0: there was none in that time, or it has no slots. */
 int hub_take(struct hub *hub, int timeout_ms, struct hub_work **ret_work);
 void hub_free(struct hub_work *work);
+int hub_is_outage(int error); /* dtss_error_is_outage() for Python, which sees only these functions */
 /*
- * Returns 1 if the error reports a fault of the scheduler or its store, and not one of the request. An attempt that fails
- * because of it is released as transient, and uses no retry.
+ * Like dtss_attempt_classify(), but first adds to *facts the stop request and whether the scheduler supports snoozes.
+ * Returns 1 for a success, which is for hub_finish(), and 0 for an outcome for hub_fail().
  */
-int hub_is_outage(int error);
+int hub_classify(struct hub *hub, uint64_t fence, struct dtss_attempt_facts *facts,
+		 struct dtss_typed_outcome *ret_outcome);
 /* Both functions store the outcome in the background. text is the result, or NULL. */
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 /* hub_finish() and hub_take() of a prefetched attempt. Returns NULL, having finished nothing, if it would have to wait. */
@@ -275,8 +277,6 @@ int hub_fail(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss_t
 /* Appends to a running attempt's stdout or stderr in the background. Its outcome is stored after this text. */
 int hub_log(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, uint64_t offset, const char *text,
 	    size_t len);
-/* As dtss_outcome_set_control(). Pass the outcome to hub_fail(); the text of a snooze should be NULL. */
-int hub_control(struct dtss_typed_outcome *outcome, uint32_t control, uint64_t delay_ms);
 /* As dtss_node_progress(). */
 int hub_progress(struct hub *hub, uint64_t fence, uint64_t done, uint64_t total, const char *text);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */

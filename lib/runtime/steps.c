@@ -61,7 +61,7 @@ static int steps_append(struct hub *h, uint64_t task, const struct dtss_log_chun
 		const int rc = hub_ask(h, &ask, DTSS_REQUEST_LOG_APPEND);
 
 		is_unknown |= rc == DTSS_E_UNKNOWN;
-		if (!hub_is_outage(rc) && rc != DTSS_E_FULL)
+		if (!dtss_error_is_outage(rc) && rc != DTSS_E_FULL)
 			return rc;
 		if (dtss_now().mono_ns >= give_up_ns || !steps_are_wanted(h, chunk->fence))
 			return is_unknown ? DTSS_E_UNKNOWN : rc;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /*
  * Prints size and offsets of every public struct of the first release, on a machine with 64-bit pointers. The gate
- * tests/lint/abi.sh compares with tests/golden/layout.txt, which that release printed.
+ * tests/lint/abi.sh compares with tests/golden/layout.txt, which that release printed. Later structs are appended.
  */
 #include <stddef.h>
 #include <stdio.h>
@@ -261,6 +261,15 @@ static const struct line lines[] = {
 		FIELD(dtss_sim_result, choices), FIELD(dtss_sim_result, tasks), FIELD(dtss_sim_result, batches),
 		FIELD(dtss_sim_result, schedulers), FIELD(dtss_sim_result, workers), FIELD(dtss_sim_result, clients),
 		FIELD(dtss_sim_result, reserved),
+	STRUCT(dtss_attempt_facts), FIELD(dtss_attempt_facts, size), FIELD(dtss_attempt_facts, cause),
+		FIELD(dtss_attempt_facts, exit_code), FIELD(dtss_attempt_facts, signal),
+		FIELD(dtss_attempt_facts, err), FIELD(dtss_attempt_facts, message),
+		FIELD(dtss_attempt_facts, delay_ms), FIELD(dtss_attempt_facts, control),
+		FIELD(dtss_attempt_facts, stop), FIELD(dtss_attempt_facts, outage),
+		FIELD(dtss_attempt_facts, has_stalled), FIELD(dtss_attempt_facts, is_declined),
+		FIELD(dtss_attempt_facts, is_permanent), FIELD(dtss_attempt_facts, is_interrupted),
+		FIELD(dtss_attempt_facts, is_signalled), FIELD(dtss_attempt_facts, keeps_record),
+		FIELD(dtss_attempt_facts, cannot_snooze),
 };
 /* clang-format on */
 

@@ -9,12 +9,15 @@ app_link := -pthread -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
 
 .PHONY: for-app
 check-programs: for-app
-for-app: $(BUILD)/app-member $(BUILD)/app-daemon
+for-app: $(BUILD)/app-member $(BUILD)/app-daemon $(BUILD)/app-outcomes
 
 $(BUILD)/app-daemon: $(BUILD)/examples/daemon/daemon.o $(app_libraries) | $(app_loaded)
 	$(call link,-pie $^ $(app_link))
 
 $(BUILD)/app-member: $(BUILD)/tests/app/member.o $(app_libraries) | $(app_loaded)
+	$(call link,-pie $^ $(app_link))
+
+$(BUILD)/app-outcomes: $(BUILD)/tests/app/outcomes.o $(app_libraries)
 	$(call link,-pie $^ $(app_link))
 
 # SQLite must call the fsync() and fdatasync() of this program.

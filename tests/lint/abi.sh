@@ -36,7 +36,7 @@ needed=$(objdump -p "$build/libdtss.so" | awk '$1 == "NEEDED" { print $2 }')
 # grow. Those that a program fills in, and whose size member says how much of them there is, may, at their end. So may an
 # answer, as long as it is not the largest message, and a batch, of which dtss_sched_batch() fills in what it then had. A store
 # fills in the newer part of its info only if the size asks for it.
-grows="dtss_task_spec dtss_config dtss_node_config dtss_agent_config dtss_request dtss_message_answer dtss_message_assign dtss_batch dtss_store_op dtss_store_info"
+grows="dtss_task_spec dtss_config dtss_node_config dtss_agent_config dtss_request dtss_message_answer dtss_message_assign dtss_batch dtss_store_op dtss_store_info dtss_attempt_facts"
 ${CC:-cc} -std=c99 -Iinclude tests/abi/layout.c -o "$tmp/layout" && "$tmp/layout" >"$tmp/layout.txt" || code=1
 awk -v grows=" $grows " '
 	{ value = $NF; name = $0; sub(/ [0-9]+$/, "", name) }

@@ -3,6 +3,7 @@
  *      PATH work N                      works on N tasks at a time until its standard input ends
  *      PATH do NAME COUNT ATTEMPTS      submits so many, with the payloads 0, 1, ..., and says what they leave
  *      PATH cancel                      one that goes on until it is told to stop
+ *      PATH outcomes                    is the worker of tests/app/outcomes.py
  *      PATH check NAME                  runs one of the C++ scenarios of wrapper_checks.hpp */
 #include <dtss.hpp>
 #include <chrono>
@@ -134,6 +135,26 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 	return true;
 }
 
+static void end(dtss::node &jobs, dtss::attempt &a)
+{
+	auto has = [&a](const char *word) { return a.payload().find(word) != std::string::npos; };
+	dtss::problem closed;
+
+	note(a.payload().c_str(), "");
+	if (has("shutdown"))
+		(void)jobs.wait(1, closed);
+	while (!has("now") && !has("shutdown") && !a.stopping())
+		nap();
+	if (has("fail"))
+		a.fail("no luck");
+	if (has("fatal"))
+		a.fatal("no luck");
+	if (has("retry"))
+		a.retry(std::chrono::hours(1));
+	if (has("snooze"))
+		a.snooze(std::chrono::hours(1));
+}
+
 int main(int, char **argv)
 {
 	std::string what = argv[2], line;
@@ -152,6 +173,10 @@ int main(int, char **argv)
 		return 0;
 	if (what == "work") {
 		jobs.work(std::stoi(argv[3]), handle);
+		while (std::getline(std::cin, line))
+			;
+	} else if (what == "outcomes") {
+		jobs.work(16, [&jobs](dtss::attempt &a) { end(jobs, a); });
 		while (std::getline(std::cin, line))
 			;
 	} else if (what == "eta") {

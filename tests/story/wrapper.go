@@ -4,6 +4,7 @@
 //
 //	PATH work N                  works on N tasks at a time until its standard input ends
 //	PATH do NAME COUNT ATTEMPTS  submits so many, with the payloads 0, 1, ..., and says what they leave
+//	PATH outcomes                is the worker of tests/app/outcomes.py
 //	PATH cancel                  one that goes on until it is told to stop
 //	PATH eta                     submits "greet" with a delay of 90 minutes, and prints its estimate in whole hours
 //	PATH result ID               prints "waiting", and then "done" when the task has succeeded
@@ -109,13 +110,24 @@ var handlers = dtss.Names{
 	},
 }
 
-func work(ctx context.Context, jobs *dtss.Jobs, n int) {
+func end(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
+	note(string(a.Payload), "")
+	when, how, _ := strings.Cut(string(a.Payload), "-")
+	if when != "now" {
+		<-ctx.Done()
+	}
+	err := errors.New("no luck")
+	return nil, map[string]error{"fail": err, "fatal": dtss.Fatal(err), "retry": dtss.RetryAfter(time.Hour, err),
+		"snooze": dtss.Snooze(time.Hour)}[how]
+}
+
+func work(ctx context.Context, jobs *dtss.Jobs, n int, handle dtss.Handler) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		io.Copy(io.Discard, os.Stdin)
 		cancel()
 	}()
-	if err := jobs.Work(ctx, n, handlers.Handle); !errors.Is(err, context.Canceled) {
+	if err := jobs.Work(ctx, n, handle); !errors.Is(err, context.Canceled) {
 		log.Fatal(err)
 	}
 }
@@ -159,7 +171,9 @@ func main() {
 	}
 	switch os.Args[2] {
 	case "work":
-		work(ctx, jobs, numbers[0])
+		work(ctx, jobs, numbers[0], handlers.Handle)
+	case "outcomes":
+		work(ctx, jobs, 16, end)
 	case "eta":
 		eta(ctx, jobs)
 	case "cancel":

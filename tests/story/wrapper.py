@@ -6,6 +6,7 @@ import signal
 import sys
 import threading
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import dtss
@@ -86,7 +87,26 @@ def endless():
     note("stopped")
 
 
+def end(payload):
+    when, how = payload.decode().split("-")
+    with suppress(dtss.Stopped):  # Only a child process gets this exception.
+        note(payload.decode())
+        until(lambda: when == "now" or (sys.argv[3] == "threads" and dtss.current().stopping))
+    if how != "succeed":
+        raise {"fail": ValueError("no luck"), "fatal": dtss.Fatal("no luck"), "retry": dtss.Retry(after=3600),
+               "snooze": dtss.Snooze(3600)}[how]
+
+
+def outcomes(runner):
+    q.task(name="end", raw=True)(end)
+    serve(stop_timeout=0.01, **{runner: 16})
+
+
 def work(threads):
+    serve(threads=int(threads), queues=os.environ.get("WRAPPER_QUEUE", "").split() or None)
+
+
+def serve(**options):
     def stop():
         sys.stdin.read()
         os.kill(os.getpid(), signal.SIGTERM)
@@ -94,7 +114,7 @@ def work(threads):
     logging.getLogger("dtss").disabled = True
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     threading.Thread(target=stop, daemon=True).start()
-    q.work(int(threads), queues=os.environ.get("WRAPPER_QUEUE", "").split() or None)
+    q.work(**options)
 
 
 def cancel():
@@ -156,7 +176,7 @@ def chord(queue):
     print("done")
 
 
-{"work": work, "cancel": cancel, "eta": eta, "do": do, "result": result, "list": reporting(jobs),
+{"work": work, "outcomes": outcomes, "cancel": cancel, "eta": eta, "do": do, "result": result, "list": reporting(jobs),
  "submit": reporting(lambda queue: greet.options(queue=queue).submit(b"")),
  "chord": reporting(chord),
  "get": reporting(lambda id: q.job(int(id)).state)}[sys.argv[2]](*sys.argv[3:])

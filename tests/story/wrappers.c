@@ -302,6 +302,19 @@ START_TEST(a_server_that_is_gone_at_once_is_followed_by_another)
 }
 END_TEST
 
+static const char *const worker_kinds[] = { "agent", "c", "cpp", "go", "python-threads", "python-processes" };
+
+START_TEST(all_workers_reach_the_same_outcomes_from_the_same_facts)
+{
+	char command[256];
+
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/app/outcomes.py %s",
+		       worker_kinds[_i]);
+	if (strcmp(worker_kinds[_i], "go") != 0 || begin(1))
+		outside_ok(command, "");
+}
+END_TEST
+
 Suite *suite_story_wrappers(void)
 {
 	Suite *s = suite_create("story_wrappers");
@@ -322,6 +335,8 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, a_server_that_is_gone_at_once_is_followed_by_another, 0, LANGUAGES);
 	tcase_add_loop_test(t, cpp_stops_without_a_server, 0, 2);
 	tcase_add_loop_test(t, cpp_scenarios_have_their_results, 0, sizeof cpp_checks / sizeof cpp_checks[0]);
+	tcase_add_loop_test(t, all_workers_reach_the_same_outcomes_from_the_same_facts, 0,
+			    sizeof worker_kinds / sizeof worker_kinds[0]);
 	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;

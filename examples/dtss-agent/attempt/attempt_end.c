@@ -50,10 +50,6 @@ static void attempt_remarks(struct attempt *a, char ret_last_line[DTSS_DETAIL_LE
 
 	if (a->outcome.cause == DTSS_CAUSE_OOM && !a->container && !a->detail[0])
 		attempt_remark(a, "a process was killed for lack of memory on the worker; reserve memory with --mem");
-	if (a->has_stalled && a->files.stop_cause == DTSS_CAUSE_TIMEOUT) {
-		a->outcome = fault_outcome(FAULT_TRANSIENT, 0);
-		attempt_remark(a, "it timed out after a step had waited for the scheduler or its store");
-	}
 	attempt_files_judge(a);
 	if (attempt_lacks_upload(a))
 		attempt_remark(a, "to send a file with the task, use --upload");
@@ -79,6 +75,33 @@ static void attempt_remarks(struct attempt *a, char ret_last_line[DTSS_DETAIL_LE
 	}
 }
 
+/*
+ * Replaces the outcome of the command with that of the attempt. A command never snoozes at a shutdown: released clients take its
+ * snooze for a check, so dtss run would not report that the command starts again and repeats its output.
+ */
+static void attempt_classify(const struct attempts *all, struct attempt *a)
+{
+	const struct dtss_typed_outcome own = a->outcome;
+	const struct dtss_attempt_facts facts = { .size = sizeof facts,
+						  .cause = own.cause,
+						  .exit_code = own.exit_code,
+						  .signal = own.signal,
+						  .err = own.err,
+						  .stop = a->interrupted && a->files.stop_cause != DTSS_CAUSE_RELEASED ?
+								  a->files.stop_cause :
+								  0,
+						  .outage = own.cause == DTSS_CAUSE_RELEASED ? own.circumstance : 0,
+						  .has_stalled = a->has_stalled != 0,
+						  .is_interrupted = a->interrupted && all->shutdown_ns,
+						  .cannot_snooze = 1 };
+
+	a->outcome.size = sizeof a->outcome;
+	if (dtss_attempt_classify(&facts, &a->outcome) == 0 && a->outcome.message != NULL)
+		attempt_remark(a, "%s", a->outcome.message);
+	else
+		a->outcome.message = own.message;
+}
+
 void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
 	char line[DTSS_DETAIL_LEN_MAX + 1] = "", text[DTSS_DETAIL_LEN_MAX + 1];
@@ -86,6 +109,7 @@ void attempt_deliver(struct attempts *all, struct attempt *a, struct dtss_time n
 	struct dtss_outcome packed;
 
 	attempt_remarks(a, line);
+	attempt_classify(all, a);
 	for (int i = 0; i < 2; i++)
 		a->is_silent &= a->streams[i].held || a->streams[i].size + a->streams[i].beyond == 0;
 	if (a->is_silent && a->result.state == RESULT_NONE && !a->outcome.err && !a->outcome.circumstance)

@@ -68,9 +68,8 @@ void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t 
 {
 	if (a->doubt_ns && all->shutdown_ns && a->outcome.cause != DTSS_CAUSE_OOM &&
 	    (!has_exited_zero(a) || guard_was_signalled(all->guard))) {
-		attempt_remark(a, "%sinterrupted by a shutdown of the worker",
-			       has_exited_zero(a) ? "exited with status 0, but handles SIGTERM and may have been " :
-						    "");
+		if (has_exited_zero(a))
+			attempt_remark(a, "exited with status 0, but handles SIGTERM and may not have finished");
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		a->interrupted = 1;
 	}

@@ -23,7 +23,7 @@ from ._control import Fatal, Retry, Snooze
 from ._interrupt import deadline, holding
 from ._middleware import Call
 from ._models import UnknownField
-from ._native import DECLINED, RELEASED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
+from ._native import DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
 from ._spec import CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER
 
 if TYPE_CHECKING:
@@ -272,23 +272,23 @@ class Attempt:
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
                                          and not self._uses_other_store):
             log.warning("dtss: job %d (%s) will run again after an outage: %s", self.job, self._task.name, error)
-            return RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_TRANSIENT, detail=str(error))
+            return Outcome(exit_code=1, detail=str(error), outage=c.DTSS_CIRCUMSTANCE_TRANSIENT)
         if isinstance(error, Snooze):  # A traceback in the job's log would make the record grow with each snooze.
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
-                           delay_ms=round(error.seconds * 1000), has_steps=bool(self._steps and self._steps.offset))
+                           delay_ms=round(error.seconds * 1000), keeps_record=bool(self._steps and self._steps.offset))
         if isinstance(error, Retry):
             log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
             return Outcome(exit_code=1, detail=str(error), trace=traceback.format_exc(),
                            control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
-                           delay_ms=round((error.after or 0) * 1000), signalled=_is_signalled(error))
+                           delay_ms=round((error.after or 0) * 1000), is_signalled=_is_signalled(error))
         log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
         detail = "".join(traceback.format_exception_only(type(error), error)).strip()
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"
-        final = isinstance(error, (Fatal, Unstorable)) or not isinstance(error, self._task._retry_on)
-        return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(),
-                       circumstance=c.DTSS_CIRCUMSTANCE_PERMANENT if final else 0, signalled=_is_signalled(error))
+        return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(), is_signalled=_is_signalled(error),
+                       control=c.DTSS_CONTROL_FATAL if isinstance(error, Fatal) else 0,
+                       is_permanent=isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
 
     def _check_wait(self, queue: Queue, job: int) -> None:
         """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""

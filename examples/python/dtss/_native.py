@@ -171,29 +171,35 @@ class Work(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """How an attempt ended."""
+    """How an attempt ended: its result, its stderr, and the facts from which dtss_attempt_classify(3) decides."""
 
     result: Optional[bytes] = None
+    trace: str = ""  # the attempt's stderr
+    trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
+    detail: str = ""
+    # The rest are the fields of struct dtss_attempt_facts with the same names.
     cause: int = c.DTSS_CAUSE_EXIT
     exit_code: int = 0
     signal: int = 0
-    detail: str = ""
-    trace: str = ""  # the attempt's stderr
-    circumstance: int = 0  # enum dtss_circumstance
-    control: int = 0  # DTSS_CONTROL_RETRY or DTSS_CONTROL_SNOOZE
+    control: int = 0
     delay_ms: int = 0
-    trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
-    signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
-    has_steps: bool = False  # A snoozing attempt has recorded steps, which a worker does not see of a child process.
+    outage: int = 0
+    has_stalled: bool = False
+    is_declined: bool = False
+    is_permanent: bool = False
+    is_interrupted: bool = False
+    is_signalled: bool = False
+    keeps_record: bool = False
 
     @property
     def succeeded(self) -> bool:
-        return self.exit_code == 0 and self.cause == c.DTSS_CAUSE_EXIT
+        return self.exit_code == 0 and self.cause == c.DTSS_CAUSE_EXIT and not self.is_interrupted
 
 
+FACTS = Outcome._fields[Outcome._fields.index("cause"):]
 SUCCEEDED = Outcome()
 RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
-DECLINED = RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_DECLINED)  # The scheduler tries the other workers first.
+DECLINED = RELEASED._replace(is_declined=True)  # The scheduler tries the other workers first.
 
 
 class View(NamedTuple):
@@ -624,11 +630,10 @@ class Hub:
             return
         detail = cut(outcome.detail, c.DTSS_DETAIL_LEN_MAX)
         text = outcome.trace.encode(errors="replace")[:c.DTSS_LOG_CHUNK_MAX]
-        how = c.dtss_typed_outcome(c.sizeof(c.dtss_typed_outcome), outcome.cause, outcome.exit_code, outcome.signal,
-                                   circumstance=outcome.circumstance, message=detail or None)
-        if outcome.control:
-            _ok(_lib.hub_control(how, outcome.control, outcome.delay_ms))
-            how.has_stored = outcome.has_steps
+        facts = c.dtss_attempt_facts(c.sizeof(c.dtss_attempt_facts), message=detail or None,
+                                     **{name: getattr(outcome, name) for name in FACTS})
+        how = c.dtss_typed_outcome(c.sizeof(c.dtss_typed_outcome))
+        _ok(_lib.hub_classify(self._hub, work.fence, facts, how))
         _ok(_lib.hub_fail(self._hub, work.task, work.fence, how, text or None, len(text)))
 
     def end_and_take(self, work: Work, outcome: Outcome) -> Optional[Work]:

@@ -36,8 +36,6 @@ REAP_S = 0.002
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
-STALLED = RELEASED._replace(circumstance=c.DTSS_CIRCUMSTANCE_TRANSIENT,
-                            detail="it timed out after waiting for the scheduler or its store")
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
 _forking = threading.RLock()
@@ -406,11 +404,10 @@ class ProcessRunner:
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
         timed_out = self.worker.hub.timed_out(work)
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
-        if not self.worker.hub.stopping(work):
+        if is_recalled := not self.worker.hub.stopping(work):
             reason = "is handed back, because the worker's stop timeout has passed"
-        stopped = STOPPED
-        if timed_out and process.stall.has_happened():
-            stopped, reason = STALLED, reason + " because of an outage, and will run again"
+        if has_stalled := timed_out and process.stall.has_happened():
+            reason += " because of an outage, and will run again"
         process.stop[0] = 1
         process.send_signal(signal.SIGTERM)
         self._report(work, f"{reason}; sent SIGTERM to its process group")
@@ -421,7 +418,8 @@ class ProcessRunner:
         if process.end(deadline, whole_group=True):
             self._report(work, f"did not stop within {grace:g} s; killed its process group")
         self.process = None
-        return stopped._replace(trace=(outcome.trace if outcome else "") + "\n".join(self.lines) + "\n")
+        trace = (outcome.trace if outcome else "") + "\n".join(self.lines) + "\n"
+        return (outcome if outcome and is_recalled else STOPPED)._replace(trace=trace, has_stalled=has_stalled)
 
     def _died(self, process: Process, work: Work) -> Outcome:
         """

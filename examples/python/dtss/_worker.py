@@ -266,11 +266,10 @@ class Worker:
 
     def _finish(self, work: Work, outcome: Outcome, inbox: SimpleQueue[Optional[Work]], close: bool) -> Optional[Work]:
         """Report the outcome. Return the next job if one is at hand, which saves waking another thread."""
-        if outcome.signalled and self.stop.wait(DOUBT_S):  # A shutdown signals processes in no particular order.
+        if outcome.is_signalled and self.stop.wait(DOUBT_S):  # A shutdown signals processes in no particular order.
             self._recalled.add(work.fence)
         if work.fence in self._recalled:  # Even if its function has returned a value, it may have returned early.
-            outcome = RELEASED._replace(detail="its worker was shutting down", trace=outcome.trace,
-                                        trace_offset=outcome.trace_offset)
+            outcome = outcome._replace(is_interrupted=True, keeps_record=True)  # Attempt.number counts this attempt.
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
         if outcome.trace and (outcome.succeeded or outcome.trace_offset):
@@ -284,7 +283,7 @@ class Worker:
             slots.stopping = bool(self.heard) or self.stop.is_set()
             following = None
             try:
-                if self.aborted and outcome.cause != c.DTSS_CAUSE_EXIT:
+                if self.aborted and (outcome.cause != c.DTSS_CAUSE_EXIT or outcome.is_interrupted):
                     return None
                 if not (slots.is_simple() and self._offered.slots == slots.count):
                     self._offer(work.fence)

@@ -159,7 +159,7 @@ class Inline:
                 raise Error(f"job {run.id} ({task.name}) has snoozed {SNOOZES_MAX} times; dtss_inline does not wait, "
                             "so mock the condition that the job waits for")
             failed += not run.killed
-            final = outcome.circumstance == c.DTSS_CIRCUMSTANCE_PERMANENT or failed >= spec.retry.attempts_max
+            final = outcome.is_permanent or outcome.control == c.DTSS_CONTROL_FATAL or failed >= spec.retry.attempts_max
             if outcome.succeeded or (final and not run.killed):
                 run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail,
                                 reason="succeeded" if outcome.succeeded else "exit", control=outcome.control)

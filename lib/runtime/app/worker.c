@@ -24,7 +24,7 @@ struct dtss_job *app_current_job(const struct dtss_app *app)
 
 int app_job_note(struct dtss_job *job, int error)
 {
-	if (job != NULL && hub_is_outage(error))
+	if (job != NULL && dtss_error_is_outage(error))
 		job->saw_outage = 1;
 	return error;
 }
@@ -140,21 +140,22 @@ static void app_count_decline(struct dtss_app *app)
 
 /* ---- one attempt ---- */
 
-/* Without memory for a report, the attempt would keep its lease for ever. */
-static void app_report(struct dtss_job *job, const struct dtss_typed_outcome *outcome, const char *text, size_t len)
+/* Reports the outcome that follows from the facts. Without memory for a report, the attempt would keep its lease for ever. */
+static void app_report(struct dtss_job *job, struct dtss_attempt_facts facts)
 {
 	const struct hub_work *work = job->work;
 	struct hub *hub = job->app->hub;
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
+	const size_t message_len = strlen(job->message);
+	const size_t len = message_len > DTSS_DETAIL_LEN_MAX ? message_len :
+							       0; /* A cut message is also stored whole. */
+	const int is_plain_success = facts.cause == DTSS_CAUSE_EXIT && facts.exit_code == 0 && !facts.has_stalled;
+	const int has_succeeded = is_plain_success || hub_classify(hub, work->fence, &facts, &outcome) == 1;
 
-	while ((outcome != NULL ? hub_fail(hub, work->task, work->fence, outcome, text, len) :
-				  hub_finish(hub, work->task, work->fence, text, len)) == DTSS_E_NOMEM)
+	while ((has_succeeded ? hub_finish(hub, work->task, work->fence, job->result, job->result_len) :
+				hub_fail(hub, work->task, work->fence, &outcome, len > 0 ? job->message : NULL, len)) ==
+	       DTSS_E_NOMEM)
 		(void)poll(NULL, 0, WORKER_RETRY_MS);
-}
-
-/* Unlike a release, a snooze has no backoff. A scheduler that lacks it also lacks progress reports. */
-static int app_can_snooze(const struct dtss_job *job)
-{
-	return hub_progress(job->app->hub, job->work->fence, 0, 0, "") != DTSS_E_VERSION;
 }
 
 /* A snooze adds no record to the full store. It grows, so that the newer jobs, which free the room, get their turn. */
@@ -179,42 +180,24 @@ static void app_wait_for_room(struct dtss_job *job)
 	job->delay_ms = step * step * WORKER_RETRY_MS;
 }
 
-static void app_report_failure(struct dtss_job *job, int status)
+/* Returns the facts about a handler that has returned this status. One that succeeds has finished, even if the app is closing. */
+static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int status)
 {
-	struct dtss_typed_outcome outcome = { .size = sizeof outcome,
-					      .cause = DTSS_CAUSE_RELEASED,
-					      .message = job->message };
-	const size_t len = strlen(job->message) > DTSS_DETAIL_LEN_MAX ? strlen(job->message) : 0;
+	const int has_failed = status != 0 || job->failed;
 
-	if (job->interrupted && job->control == DTSS_CONTROL_NONE) {
-		outcome.message = "its app was closing";
-		if (app_can_snooze(job))
-			job->control = DTSS_CONTROL_SNOOZE;
-	} else if (job->lacks_room && job->control == DTSS_CONTROL_NONE) {
-		app_wait_for_room(job);
-	} else if (job->saw_outage && job->control == DTSS_CONTROL_NONE) {
-		outcome.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT;
-	} else {
-		outcome.cause = DTSS_CAUSE_EXIT;
-		outcome.exit_code = status > 0 ? status : 1;
-	}
-	if (job->control != DTSS_CONTROL_NONE)
-		(void)hub_control(&outcome, job->control, job->delay_ms); /* The delay has been checked. */
-	if (outcome.cause == DTSS_CAUSE_RELEASED && outcome.circumstance != DTSS_CIRCUMSTANCE_TRANSIENT &&
-	    hub_stopping(job->app->hub, job->work->fence) > 0)
-		outcome.message = NULL; /* The timeout or the cancellation decides the outcome. */
-	app_report(job, &outcome, len > 0 ? job->message : NULL,
-		   len); /* A message that was cut is also stored whole. */
+	return (struct dtss_attempt_facts){ .size = sizeof(struct dtss_attempt_facts),
+					    .cause = DTSS_CAUSE_EXIT,
+					    .exit_code = status > 0 ? status : has_failed,
+					    .message = job->message,
+					    .delay_ms = job->delay_ms,
+					    .control = job->control,
+					    .outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0,
+					    .has_stalled = job->stalled != 0,
+					    .is_interrupted = has_failed && job->interrupted };
 }
 
 static void app_call_handler(struct dtss_job *job, const struct app_handler *handler)
 {
-	static const struct dtss_typed_outcome stalled = {
-		.size = sizeof stalled,
-		.cause = DTSS_CAUSE_RELEASED,
-		.circumstance = DTSS_CIRCUMSTANCE_TRANSIENT,
-		.message = "it timed out after waiting for the scheduler or its store"
-	};
 	const unsigned errors = app_error_count();
 	int status;
 
@@ -228,12 +211,9 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 		(void)snprintf(job->message, sizeof job->message, "the handler returned %d%s%.900s", status,
 			       errors != app_error_count() ? " after this error: " : "",
 			       errors != app_error_count() ? dtss_app_error() : "");
-	if (job->stalled && hub_stopping(job->app->hub, job->work->fence) == 2)
-		app_report(job, &stalled, NULL, 0);
-	else if (status != 0 || job->failed)
-		app_report_failure(job, status);
-	else
-		app_report(job, NULL, job->result, job->result_len);
+	if (job->lacks_room && (status != 0 || job->failed) && !job->interrupted && job->control == DTSS_CONTROL_NONE)
+		app_wait_for_room(job);
+	app_report(job, app_facts(job, status));
 }
 
 static void app_count_running(struct dtss_app *app, int change)
@@ -250,7 +230,7 @@ static void app_count_running(struct dtss_app *app, int change)
 static void app_run_job(struct dtss_app *app, struct hub_work *work)
 {
 	const struct app_handler *handler = app_handler_find(app, work->name);
-	struct dtss_typed_outcome released = { .size = sizeof released, .cause = DTSS_CAUSE_RELEASED };
+	struct dtss_attempt_facts unstarted = { .size = sizeof unstarted, .cause = DTSS_CAUSE_RELEASED };
 	struct dtss_job job = { .app = app, .work = work };
 
 	pthread_mutex_init(&job.lock, NULL);
@@ -262,9 +242,9 @@ static void app_run_job(struct dtss_app *app, struct hub_work *work)
 		app_count_running(app, -1);
 	} else {
 		(void)snprintf(job.message, sizeof job.message, "no handler for task name \"%.200s\"", work->name);
-		released.circumstance = handler == NULL ? DTSS_CIRCUMSTANCE_DECLINED : DTSS_CIRCUMSTANCE_NONE;
-		released.message = handler == NULL ? job.message : NULL;
-		app_report(&job, &released, NULL, 0);
+		unstarted.is_declined = handler == NULL;
+		unstarted.message = handler == NULL ? job.message : NULL;
+		app_report(&job, unstarted);
 		if (!app->closing)
 			app_count_decline(app);
 	}

@@ -59,7 +59,7 @@ START_TEST(an_attempt_that_stops_for_the_close_does_not_count)
 	start("job", work_until_closing, &runs);
 	app_await(&runs, 1);
 	app_reopen("jobs.db", NULL);
-	CONTAINS(app_info(id)->error, "closing");
+	CONTAINS(app_info(id)->error, "interrupted by a shutdown");
 	start("job", app_echo, NULL);
 	app_result_is(id, "1");
 }

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: MIT */
+/* The C worker of outcomes.py. Usage: app-outcomes ADDRESS */
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <dtss/app.h>
+
+#define HOUR_MS 3600000
+
+static int end(struct dtss_job *job, void *ctx)
+{
+	const char *payload = dtss_job_payload(job, NULL);
+	FILE *begun = fopen(payload, "w");
+
+	(void)ctx;
+	if (begun == NULL || fclose(begun) != 0)
+		return 2;
+	while (strstr(payload, "now") == NULL && dtss_job_stopping(job) == 0)
+		(void)poll(NULL, 0, 1);
+	if (strstr(payload, "fatal") != NULL)
+		return dtss_job_fatal(job, "no luck");
+	if (strstr(payload, "retry") != NULL)
+		return dtss_job_retry_after(job, HOUR_MS, "no luck");
+	if (strstr(payload, "snooze") != NULL)
+		return dtss_job_snooze(job, HOUR_MS);
+	return strstr(payload, "fail") != NULL;
+}
+
+int main(int argc, char **argv)
+{
+	struct dtss_app *app;
+
+	if (argc < 2 || dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_handle(app, "end", end, NULL) < 0 ||
+	    dtss_app_start(app, 16) < 0) {
+		(void)fprintf(stderr, "%s\n", dtss_app_error());
+		return 1;
+	}
+	while (getchar() != EOF)
+		;
+	return dtss_app_close(app, 30000) < 0;
+}
