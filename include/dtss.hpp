@@ -1695,7 +1695,6 @@ class attempt : public detail::declinable<attempt>
       private:
 	friend class detail::core;
 	friend class node;
-	template <class... E> friend middleware retry_on();
 
 	attempt(detail::core &core, const dtss_work &work)
 	    : core_(core), task_(work.task.v), fence_(work.fence), number_(work.attempt), spec_(nullptr),
@@ -1901,7 +1900,7 @@ class attempt : public detail::declinable<attempt>
 		facts.has_stalled = stalled_;
 		facts.is_declined = declined_;
 		/* number() counts an interrupted attempt. A scheduler that lacks snoozes also lacks progress reports. */
-		facts.is_interrupted = facts.keeps_record = interrupted_;
+		facts.is_interrupted = facts.is_aborted = facts.keeps_record = interrupted_;
 		facts.cannot_snooze = interrupted_ &&
 				      dtss_node_progress(node, dtss_now(), fence_, &none) == DTSS_E_VERSION;
 		outcome.size = sizeof outcome;
@@ -2188,7 +2187,7 @@ template <class... E> middleware retry_on()
 		try {
 			proceed();
 		} catch (const std::exception &e) {
-			if (a.interrupted_ || detail::is_one_of<E..., retry, snooze>(e) ||
+			if (detail::is_one_of<E..., retry, snooze>(e) ||
 			    (detail::is_one_of<error>(e) &&
 			     (static_cast<const error &>(e).code() == DTSS_E_CLOSED ||
 			      dtss_error_is_outage(static_cast<const error &>(e).code()))))

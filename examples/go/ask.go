@@ -133,7 +133,7 @@ func markUnknown(r reader) {
 	r.u32() // type
 	at := r.b
 	switch result := r.i32(); {
-	case result == ErrNotLeader.Code, result == ErrNoSpace.Code, result == ErrNoMemory.Code,
+	case result == ErrNotLeader.Code, result == ErrNoSpace.Code, result == ErrNoMemory.Code, result == ErrIO.Code,
 		result == ErrFull.Code && r.text() == "":
 		binary.LittleEndian.PutUint32(at, uint32(ErrUnknown.Code))
 	}

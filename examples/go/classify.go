@@ -17,7 +17,7 @@ type facts struct {
 	delay    time.Duration
 	stop     uint8
 
-	outage, stalled, declined, interrupted, signalled, keepsRecord, cannotSnooze bool
+	outage, stalled, declined, interrupted, aborted, keepsRecord, cannotSnooze bool
 }
 
 // classify sets the outcome like dtss_attempt_classify(). It leaves the duration and the warnings alone.
@@ -25,7 +25,7 @@ func (o *outcome) classify(f facts) {
 	o.cause, o.exitCode, o.message = causeExit, f.exitCode, f.message
 	o.circumstance, o.delay, o.hasStored = circumstanceNone, 0, false
 	release := func(c circumstance) { o.cause, o.exitCode, o.circumstance = causeReleased, 0, c }
-	if f.interrupted && f.signalled {
+	if f.interrupted && f.aborted {
 		f.control = 0
 	}
 	switch {

@@ -22,7 +22,7 @@ func TestThePortAgreesWithTheVectorsOfTheLibrary(t *testing.T) {
 			got = fmt.Sprint(digit[mayPass(fail(code, ""))], digit[isTemporary(fail(code, ""))])
 		} else if _, err := fmt.Sscanf(input, "attempt %d %d %d %d", &f.control, &f.stop, &flags, &keepsRecord); err == nil {
 			f.exitCode, f.keepsRecord = 3*(flags&1), keepsRecord != 0
-			for i, fact := range []*bool{&f.outage, &f.stalled, &f.declined, &f.interrupted, &f.signalled, &f.cannotSnooze} {
+			for i, fact := range []*bool{&f.outage, &f.stalled, &f.declined, &f.interrupted, &f.aborted, &f.cannotSnooze} {
 				*fact = flags&(2<<i) != 0
 			}
 			var o outcome

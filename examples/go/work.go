@@ -291,7 +291,8 @@ var exited = describe(errors.New("the handler called runtime.Goexit or panic(nil
 // nil pointer, so only describe calls them.
 type failure struct {
 	facts
-	err error
+	err       error
+	signalled bool
 }
 
 // describe returns nil for nil.
@@ -299,7 +300,7 @@ func describe(err error) *failure {
 	if err == nil {
 		return nil
 	}
-	f := &failure{facts{exitCode: 1, message: err.Error(), declined: errors.Is(err, ErrNoHandler)}, err}
+	f := &failure{facts: facts{exitCode: 1, message: err.Error(), declined: errors.Is(err, ErrNoHandler)}, err: err}
 	var coded interface{ ExitCode() int }
 	if errors.As(err, &coded) && coded.ExitCode() != 0 {
 		f.exitCode = coded.ExitCode()
@@ -412,7 +413,7 @@ func (w *worker) facts(a *Attempt, failed *failure) (f facts) {
 	// and a lost lease.
 	mayBeUnfinished := failed != nil || a.interrupted
 	if a.stop == causeReleased {
-		f.interrupted = mayBeUnfinished
+		f.interrupted, f.aborted = mayBeUnfinished, true
 	} else if a.stop != causeLost || mayBeUnfinished {
 		f.stop = a.stop
 	}

@@ -20,7 +20,7 @@ struct dtss_attempt_facts {
 	uint8_t is_declined;    /* The worker has no handler for the task. */
 	uint8_t is_permanent;   /* The task does not retry this type of error. */
 	uint8_t is_interrupted; /* The worker's shutdown may have kept the work from finishing. */
-	uint8_t is_signalled;   /* SIGTERM, SIGHUP or SIGINT has killed a subprocess of the handler. */
+	uint8_t is_aborted;     /* The shutdown has reached the handler as an error, so its control is void. */
 	uint8_t keeps_record;   /* After a snooze, the next attempt must not replace this one. */
 	uint8_t cannot_snooze;  /* The scheduler or the task's clients would misread a snooze at a shutdown. */
 	uint8_t reserved[5];

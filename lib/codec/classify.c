@@ -31,8 +31,8 @@ static struct dtss_typed_outcome classify_release(uint32_t circumstance, const c
 /* Applies the first rule that matches. */
 static struct dtss_typed_outcome classify_end(const struct dtss_attempt_facts *f)
 {
-	/* A handler whose subprocess the shutdown has killed took that for a real failure, so its decision is void. */
-	const uint32_t control = f->is_interrupted && f->is_signalled ? DTSS_CONTROL_NONE : f->control;
+	/* An aborted handler may have taken the shutdown for a real failure, so its decision is void. */
+	const uint32_t control = f->is_interrupted && f->is_aborted ? DTSS_CONTROL_NONE : f->control;
 	const int has_failed = f->cause > DTSS_CAUSE_EXIT || f->exit_code != 0;
 	struct dtss_typed_outcome o = { .cause = f->cause != DTSS_CAUSE_NONE ? f->cause : DTSS_CAUSE_EXIT,
 					.exit_code = f->exit_code,

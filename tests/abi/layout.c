@@ -268,7 +268,7 @@ static const struct line lines[] = {
 		FIELD(dtss_attempt_facts, stop), FIELD(dtss_attempt_facts, outage),
 		FIELD(dtss_attempt_facts, has_stalled), FIELD(dtss_attempt_facts, is_declined),
 		FIELD(dtss_attempt_facts, is_permanent), FIELD(dtss_attempt_facts, is_interrupted),
-		FIELD(dtss_attempt_facts, is_signalled), FIELD(dtss_attempt_facts, keeps_record),
+		FIELD(dtss_attempt_facts, is_aborted), FIELD(dtss_attempt_facts, keeps_record),
 		FIELD(dtss_attempt_facts, cannot_snooze),
 };
 /* clang-format on */

@@ -43,7 +43,9 @@ if kind == "agent":  # A command has no retry control, and cannot snooze.
     cases["shutdown-fail"] = ("released", None, 0, 0)
     worker = scheduler.agent("w", "--slots", 16, "--grace", 1)
 else:
-    cases = EXPECTED
+    cases = dict(EXPECTED)
+    if kind != "c":  # A handler that gets the shutdown as an error may take it for a failure, so its control is void.
+        cases.update({case: EXPECTED["shutdown-fail"] for case in cases if case.startswith("shutdown")})
     queue = dtss.open(scheduler.link)
     end = queue.task(name="end", raw=True, retries=1, backoff=3600, timeout=3600)(lambda payload: None)
     program = BUILD / ("app-outcomes" if kind == "c" else "wrapper-" + kind.partition("-")[0])

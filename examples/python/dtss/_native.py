@@ -177,6 +177,7 @@ class Outcome(NamedTuple):
     trace: str = ""  # the attempt's stderr
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
     detail: str = ""
+    is_signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
     # The rest are the fields of struct dtss_attempt_facts with the same names.
     cause: int = c.DTSS_CAUSE_EXIT
     exit_code: int = 0
@@ -188,7 +189,7 @@ class Outcome(NamedTuple):
     is_declined: bool = False
     is_permanent: bool = False
     is_interrupted: bool = False
-    is_signalled: bool = False
+    is_aborted: bool = False
     keeps_record: bool = False
 
     @property

@@ -404,7 +404,7 @@ class ProcessRunner:
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
         timed_out = self.worker.hub.timed_out(work)
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
-        if is_recalled := not self.worker.hub.stopping(work):
+        if not self.worker.hub.stopping(work):
             reason = "is handed back, because the worker's stop timeout has passed"
         if has_stalled := timed_out and process.stall.has_happened():
             reason += " because of an outage, and will run again"
@@ -419,7 +419,7 @@ class ProcessRunner:
             self._report(work, f"did not stop within {grace:g} s; killed its process group")
         self.process = None
         trace = (outcome.trace if outcome else "") + "\n".join(self.lines) + "\n"
-        return (outcome if outcome and is_recalled else STOPPED)._replace(trace=trace, has_stalled=has_stalled)
+        return STOPPED._replace(trace=trace, has_stalled=has_stalled)
 
     def _died(self, process: Process, work: Work) -> Outcome:
         """

@@ -269,7 +269,8 @@ class Worker:
         if outcome.is_signalled and self.stop.wait(DOUBT_S):  # A shutdown signals processes in no particular order.
             self._recalled.add(work.fence)
         if work.fence in self._recalled:  # Even if its function has returned a value, it may have returned early.
-            outcome = outcome._replace(is_interrupted=True, keeps_record=True)  # Attempt.number counts this attempt.
+            # Its record is kept, because Attempt.number counts this attempt.
+            outcome = outcome._replace(is_interrupted=True, is_aborted=True, keeps_record=True)
         if work.fence in self._notes:
             outcome = outcome._replace(trace="".join(self._notes.pop(work.fence)) + outcome.trace)
         if outcome.trace and (outcome.succeeded or outcome.trace_offset):
