@@ -76,7 +76,7 @@ def loads(text: bytes, header: Optional[str] = None) -> Any:
 
 
 def marks_defaults(payload: bytes) -> bool:
-    """Whether release 0.5 has added white space to the payload, because a model's field was set to its default."""
+    """Whether release 0.5 marked a model's field as set to its default; it then computed the job's key differently."""
     return payload.endswith(b"\n")
 
 
