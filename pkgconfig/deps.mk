@@ -11,7 +11,7 @@ PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
-# Node.js runs only the linters of the web UI. One that is already installed is used, wherever it came from.
+# Node.js runs only linters and tests. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
 PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
@@ -97,10 +97,10 @@ unpack-dagre: unpack-postgresql
 	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
 		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done && \
 		cd root && cp --parents usr/share/doc/*/copyright $(dagre) $(TOOLS)/web) && rm -r $$tmp
-# The lock file pins axe-core, TypeScript and ESLint. Debian has no axe-core, and its ESLint cannot parse current JavaScript.
+# The lock file pins the npm tools. Debian lacks most of them, and its ESLint cannot parse current JavaScript.
 web-tools: packages
 	@! cmp -s tests/web/package-lock.json $(TOOLS)/node/installed.json || exit 0; \
-	echo 'deps: installing axe-core, TypeScript and ESLint in $(TOOLS)/node'; \
+	echo 'deps: installing the npm tools in $(TOOLS)/node'; \
 	mkdir -p $(TOOLS)/node && cp tests/web/package.json tests/web/package-lock.json $(TOOLS)/node && cd $(TOOLS)/node && \
 	npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null && cp package-lock.json installed.json
 # Debian has no grpcurl.
