@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/conflict.h"
+#include "dtssd/api/job.h"
 #include "dtssd/api/warnings.h"
 #include "dtssd/relay/tunnel.h"
 #include "dtssd/runs/api_run.h"
@@ -295,14 +296,9 @@ static void all_answered(struct exchange *x, const struct dtss_answer *answer)
 			item_ask(x, s, i);
 }
 
-static int read_specs(struct json_reader *r, const json_t *body, struct dtss_task_spec *specs)
+static void submit_all(struct exchange *x, struct json_reader *r, json_t *whole, const struct dtss_workflow *workflow)
 {
-	return json_is_array(body) ? json_read_tasks(r, body, specs) : json_read_task(r, body, specs);
-}
-
-static void submit_all(struct exchange *x, struct json_reader *r, const json_t *body,
-		       const struct dtss_workflow *workflow)
-{
+	json_t *body = workflow ? json_object_get(whole, "tasks") : whole;
 	size_t count = json_is_array(body) ? json_array_size(body) : 1;
 	struct dtss_request request = { .type = DTSS_REQUEST_SUBMIT, .workflow = workflow };
 	struct dtss_task_spec *specs;
@@ -314,7 +310,7 @@ static void submit_all(struct exchange *x, struct json_reader *r, const json_t *
 		return;
 	}
 	specs = json_reader_alloc(r, count, sizeof *specs);
-	if (!specs || read_specs(r, body, specs) != 0) {
+	if (!specs || job_read_tasks(r, x->body, whole, body, exchange_header(x, TRACE_HEADER), specs) != 0) {
 		reply_problem(x, &r->problem);
 		return;
 	}
@@ -357,8 +353,12 @@ static void line_begin(struct exchange *x, struct submit *s, size_t index, const
 	struct json_reader r = { 0 };
 	struct dtss_task_spec spec;
 	json_t *value = json_read_text(&r, line, len);
-	int rc = value ? json_read_task(&r, value, &spec) : r.problem.code;
+	int rc = r.problem.code;
 
+	if (json_is_object(value))
+		rc = job_read_tasks(&r, line, value, value, exchange_header(x, TRACE_HEADER), &spec);
+	else if (value)
+		rc = json_read_task(&r, value, &spec); /* It describes the error. */
 	s->items[index].line = line;
 	s->items[index].line_len = len;
 	if (rc == 0) {
@@ -423,14 +423,13 @@ static void submit_lines(struct exchange *x)
 
 struct submission {
 	struct dtss_workflow workflow;
-	const json_t *tasks;
 };
 
 /* The tasks are read later, so that an error names a task as it does for POST /tasks. */
 static int tasks_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
 	(void)field;
-	((struct submission *)base)->tasks = value;
+	(void)base;
 	return json_is_array(value) ? 0 : json_expected(r, DTSS_E_INVALID, "an array of tasks");
 }
 
@@ -446,7 +445,7 @@ static const struct json_field submission_fields[] = {
 	  .kind = &kind_objects,
 	  .read = tasks_read,
 	  .flags = JSON_REQUIRED,
-	  .of = &json_task,
+	  .of = &api_submitted_task,
 	  .about = "The tasks; their label group must name one new group, which is the name of the run" },
 };
 const struct json_shape api_run_submission = { JSON_SHAPE("RunSubmission", submission_fields, struct submission) };
@@ -462,7 +461,7 @@ static void submit_json(struct exchange *x, int is_run)
 	if (!body || (is_run && json_read(&r, body, &api_run_submission, &run) != 0))
 		reply_problem(x, &r.problem);
 	else
-		submit_all(x, &r, is_run ? run.tasks : body, is_run ? &run.workflow : NULL);
+		submit_all(x, &r, body, is_run ? &run.workflow : NULL);
 	json_reader_fini(&r);
 	json_decref(body);
 	if (!x->state || !((const struct submit *)x->state)->keyed)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include "common/utf8.h"
+#include "dtssd/api/job.h"
 
 #define MEMBER_NAME_MAX 40
 
@@ -67,12 +68,12 @@ void conflict_field(const char *text, size_t len, size_t position, const struct 
 {
 	struct json_reader r = { 0 };
 	json_t *whole = json_read_text(&r, text, len);
-	const json_t *of_run = json_object_get(whole, "tasks"), *body = of_run ? of_run : whole;
+	json_t *of_run = json_object_get(whole, "tasks"), *body = of_run ? of_run : whole;
 	size_t count = json_is_array(body) ? json_array_size(body) : 1;
 	struct dtss_task_spec *specs = body && position < count ? json_reader_alloc(&r, count, sizeof *specs) : NULL;
 
 	field[0] = '\0';
-	if (specs && (json_is_array(body) ? json_read_tasks(&r, body, specs) : json_read_task(&r, body, specs)) == 0)
+	if (specs && job_read_tasks(&r, text, whole, body, NULL, specs) == 0)
 		compare(specs[position], stored, field);
 	json_reader_fini(&r);
 	json_decref(whole);

@@ -172,8 +172,8 @@ static json_t *body_of(const struct route *route)
 {
 	if (route->handle == api_tasks_submit)
 		return json_pack("{s:b, s:{s:{s:{s:[o, o]}}, s:{s:o}}}", "required", 1, "content", "application/json",
-				 "schema", "oneOf", reference(&json_task), many(&json_task), "application/x-ndjson",
-				 "schema", reference(&json_task));
+				 "schema", "oneOf", reference(route->takes), many(route->takes), "application/x-ndjson",
+				 "schema", reference(route->takes));
 	if (raw_of(route).takes && strcmp(route->method, "GET") != 0)
 		return json_pack("{s:o}", "content", raw_content(raw_of(route).takes));
 	if (!route->takes)

@@ -13,6 +13,7 @@
 #include "dtssd/api/api_share.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/api/job.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/cluster/pause.h"
@@ -40,7 +41,7 @@ const struct route routes[] = {
 	ROUTE("GET", "/api/v1/workers", NODE, api_v1_workers, ROUTE_V1, NULL,
 	      "List the workers available for placement", NULL, &api_v1_worker),
 	ROUTE("POST", V2 "/tasks", NODE, api_tasks_submit, ROUTE_COMMIT | ROUTE_ONCE, NULL,
-	      "Submit one task, or several as a JSON array or NDJSON", &json_task, &json_task_view),
+	      "Submit one task, or several as a JSON array or NDJSON", &api_submitted_task, &json_task_view),
 	ROUTE("GET", V2 "/tasks", NODE, api_tasks_list, 0, &api_list_query, "List tasks", NULL, &api_task_page),
 	VERB_ROUTE(DTSS_REQUEST_CANCEL, "POST", V2 "/tasks/cancel", NODE, api_tasks_verb, ROUTE_COMMIT,
 		   &api_many_live_query, "Cancel all matching tasks", NULL, &api_many_done),

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/job.h"
 #include "dtssd/grpc/h2.h"
 #include "dtssd/grpc/proto.h"
 
@@ -78,6 +79,8 @@ void h2_request_header(struct h2_stream *stream, const char *name, size_t name_l
 		keep_value(stream, &stream->cell, value, "dtss-cell: expected at most one value");
 	else if (NAME_IS("dtss-partial"))
 		keep_value(stream, &stream->partial, value, "dtss-partial: expected at most one value");
+	else if (NAME_IS(TRACE_HEADER) && !stream->traceparent) /* Tracing must not make a call fail. */
+		stream->traceparent = strdup(value);
 }
 
 /* Returns 1 if it has ended the call. */
@@ -107,7 +110,8 @@ void h2_metadata_free(struct h2_stream *stream)
 	free(stream->once_key);
 	free(stream->cell);
 	free(stream->partial);
-	stream->authorization = stream->once_key = stream->cell = stream->partial = NULL;
+	free(stream->traceparent);
+	stream->authorization = stream->once_key = stream->cell = stream->partial = stream->traceparent = NULL;
 	stream->metadata[0] = NULL;
 }
 
@@ -129,6 +133,7 @@ void h2_request_admit(struct h2_stream *stream)
 	pair = add_pair(pair, MHD_HTTP_HEADER_AUTHORIZATION, stream->authorization);
 	pair = add_pair(pair, ONCE_HEADER, stream->once_key);
 	pair = add_pair(pair, CELL_HEADER, stream->cell);
+	pair = add_pair(pair, TRACE_HEADER, stream->traceparent);
 	(void)add_pair(pair, PARTIAL_HEADER, stream->partial);
 	if (refuses_headers(stream) || h2_exchange_renew(stream) != 0 || (stream->method->flags & GRPC_OPEN))
 		h2_metadata_free(stream); /* A client without a token must not be able to hold much memory. */

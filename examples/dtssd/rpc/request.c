@@ -180,6 +180,19 @@ static int write_field(struct json_reader *r, struct text *t, const ProtobufCFie
 	return 0;
 }
 
+/* The field args holds JSON text, which must be exactly one value. */
+static int write_args(struct json_reader *r, struct text *t, const char *text)
+{
+	struct json_reader inner = { 0 };
+	json_t *value = json_read_text(&inner, text, strlen(text));
+
+	if (!value)
+		return json_expected(r, inner.problem.code, "the text of one JSON value");
+	json_decref(value);
+	text_json(t, text, strlen(text));
+	return 0;
+}
+
 /* Protocol buffers have no null, so the field remove_NAME stands for the member "NAME": null. */
 #define REMOVE_PREFIX "remove_"
 
@@ -202,6 +215,8 @@ static int write_member(struct json_reader *r, struct text *t, const ProtobufCMe
 			return json_expected(r, DTSS_E_INVALID, expected);
 	}
 	text_key(t, field->name);
+	if (strcmp(field->name, "args") == 0)
+		return write_args(r, t, *(const char *const *)(const void *)v.first);
 	return write_field(r, t, field, v);
 }
 

@@ -41,6 +41,22 @@ START_TEST(the_scenario_passes)
 }
 END_TEST
 
+static const char *const job_scenarios[] = {
+	"python_handlers_are_called",
+	"go_handlers_are_called",
+	"c_handlers_get_the_exact_payload",
+	"every_form_of_submission_takes_jobs",
+	"an_agent_takes_no_job",
+	"conflicts_name_the_field",
+	"a_traceparent_is_copied_but_not_compared",
+};
+
+START_TEST(jobs_are_submitted_over_http_and_grpc)
+{
+	grpc_story_run("jobs.py", job_scenarios[_i]);
+}
+END_TEST
+
 /* It imports the package in DTSS_PYTHON. */
 START_TEST(every_interface_applies_the_same_rules_to_a_graph)
 {
@@ -69,6 +85,8 @@ Suite *suite_story_grpc_scheduler(void)
 	tcase_set_timeout(tc, 180);
 	tcase_add_checked_fixture(tc, outside_enter, outside_leave);
 	tcase_add_loop_test(tc, the_scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
+	tcase_add_loop_test(tc, jobs_are_submitted_over_http_and_grpc, 0,
+			    sizeof job_scenarios / sizeof job_scenarios[0]);
 	tcase_add_test(tc, every_interface_applies_the_same_rules_to_a_graph);
 	if (postgres_available())
 		tcase_add_test(tc, the_methods_work_on_postgresql);

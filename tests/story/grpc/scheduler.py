@@ -86,7 +86,9 @@ def the_messages_have_every_member_of_the_http_api():
         return [field for field in pool.FindMessageTypeByName(f"dtss.v1.{name}").fields if field.name not in without]
 
     for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min"
-    compare_schema(document, schemas["Task"], fields("Task", "spec") + fields("TaskSpec"), "Task", for_the_cli)
+    stored = fields("TaskSpec", "handler", "args", "args_base64", "python")
+    compare_schema(document, schemas["Task"], fields("Task", "spec") + stored, "Task", for_the_cli)
+    compare_schema(document, schemas["Spec"], fields("TaskSpec"), "Spec", for_the_cli)
     compare_schema(document, schemas["Worker"], fields("Worker"), "Worker")
     for_null = [field.name for field in fields("QueueSettings") if field.name.startswith("remove_")]
     for name in "Queue", "QueueSettings", "Limit", "LimitSettings":

@@ -403,7 +403,11 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
 				   "SessionCode.code", /* these two need a bearer token; see story/session */
 				   "SignInRequest.code",
-				   "Task.payload",        /* needs a link; see test_calls.py */
+				   "Task.payload", /* needs a link; see test_calls.py */
+				   "Spec.handler", /* these four are in story/grpc_scheduler */
+				   "Spec.args",
+				   "Spec.args_base64",
+				   "Spec.python",
 				   "Spec.array_of",       /* of an index, which begins at a worker */
 				   "PlannedTask.indices", /* likewise; see story/repair_rule */
 				   NULL };

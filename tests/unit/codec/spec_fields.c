@@ -247,6 +247,9 @@ START_TEST(the_proto_file_has_the_fields_of_the_table)
 		name = strrchr(declared, ' ');
 		if (name == NULL) /* a value of an enum */
 			continue;
+		if (strcmp(name, " handler") == 0 || strcmp(name, " args") == 0 || strcmp(name, " args_base64") == 0 ||
+		    strcmp(name, " python") == 0) /* dtssd turns these into the name, the payload and a tag. */
+			continue;
 		while (offer < offers + count && !(offer->has_grpc && strcmp(offer->name, name + 1) == 0))
 			offer++;
 		ck_assert_msg(offer < offers + count, "the table lacks%s", name);

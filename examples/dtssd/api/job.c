@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/job.h"
+
+#include <stdio.h>
+#include <string.h>
+#include "common/bundle/manifest.h"
+
+/* A job is rewritten as an ordinary task with a name and a stand-in command, and gets its payload after that task was read. */
+#define BLANKS " \t\r\n"
+#define TAG_DIGEST_LEN 10
+
+struct job {
+	const char *handler, *base64;
+	uint32_t python;
+	const char *payload;
+	size_t len;
+};
+
+/* ---- the text of args, which jansson would round. It has validated the text, so these scans stay within it. ---- */
+
+/* Returns the end of the string, or of the single character, at text. */
+static const char *token_end(const char *at)
+{
+	if (*at == '"')
+		for (at++; *at != '"'; at++)
+			at += *at == '\\';
+	return at + 1;
+}
+
+/* Returns the comma, colon or bracket that ends the name or the value at text. */
+static const char *value_end(const char *at)
+{
+	for (int depth = 0; depth > 0 || !strchr(",:]}", *at); at = token_end(at))
+		depth += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
+	return at;
+}
+
+/* Returns the text of a member's value, or NULL. jansson keeps the members in the order of the text. */
+static const char *member_text(json_t *object, const char *text, const char *name)
+{
+	const char *key, *at = json_object_get(object, name) ? strchr(text, '{') : NULL;
+
+	for (void *member = json_object_iter(object); at && member; member = json_object_iter_next(object, member)) {
+		key = json_object_iter_key(member);
+		at = value_end(at + 1) + 1;
+		if (strcmp(key, name) == 0)
+			break;
+		at = value_end(at);
+	}
+	return at;
+}
+
+/* Workers expect compact JSON, and an idempotency key must not depend on the layout. */
+static int take_args(struct json_reader *r, struct job *job, const char *at)
+{
+	const char *end = value_end(at);
+	char *payload = json_reader_alloc(r, (size_t)(end - at), 1);
+
+	job->payload = payload;
+	for (const char *next; payload && (at += strspn(at, BLANKS)) < end; at = next) {
+		next = token_end(at);
+		memcpy(payload + job->len, at, (size_t)(next - at));
+		job->len += (size_t)(next - at);
+	}
+	return payload ? 0 : DTSS_E_NOMEM;
+}
+
+/* ---- the members ---- */
+
+static int args_skip(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
+{
+	(void)r, (void)value, (void)field, (void)base;
+	return 0;
+}
+
+static json_t *args_describe(const struct json_field *field)
+{
+	(void)field;
+	return json_object();
+}
+
+static const struct json_kind kind_args = { args_skip, NULL, args_describe, NULL };
+
+static const struct json_field job_fields[] = {
+	{ JSON_MEMBER(struct job, handler), .kind = &kind_text, .min = 1, .since = "0.6",
+	  .about = "Name of the handler to call instead of a command; not in schedules" },
+	{ .name = "args", .kind = &kind_args, .since = "0.6", .about = "The handler's payload: any JSON value" },
+	{ .name = "args_base64",
+	  .kind = &kind_text,
+	  JSON_AT(struct job, base64),
+	  .since = "0.6",
+	  .about = "A binary payload in Base64, instead of args" },
+	{ JSON_MEMBER(struct job, python), .kind = &kind_truth, .since = "0.6",
+	  .about = "The handler is a Python task, and args is an object of its keyword arguments" },
+	{ .kind = &kind_members, .of = &json_task },
+};
+/* It takes the place of json_task in the OpenAPI document, so that generated clients keep their type. */
+const struct json_shape api_submitted_task = { JSON_SHAPE("Spec", job_fields, struct job) };
+
+static int job_refuse(struct json_reader *r, const char *field, const char *expected)
+{
+	(void)json_path_push(r, field, -1);
+	return json_expected(r, DTSS_E_INVALID, expected);
+}
+
+static int take_base64(struct json_reader *r, struct job *job)
+{
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+	const size_t count = strspn(job->base64, digits), padding = strspn(job->base64 + count, "=");
+	char *payload = json_reader_alloc(r, count, 1);
+	uint32_t bits = 0;
+
+	if (job->base64[count + padding] || padding > 2 || (count + padding) % 4 != 0)
+		return job_refuse(r, "args_base64", "Base64 with padding and without line breaks");
+	for (size_t i = 0; payload && i < count; i++) {
+		bits = bits << 6 | (uint32_t)(strchr(digits, job->base64[i]) - digits);
+		if (i % 4 != 0)
+			payload[job->len++] = (char)(bits >> (6 - 2 * (i % 4)));
+	}
+	job->payload = payload;
+	return payload ? 0 : DTSS_E_NOMEM;
+}
+
+/* Returns the member, which is created from fresh if it is absent or null. One of the wrong type is rejected later. */
+static json_t *task_part(json_t *task, const char *name, json_t *fresh)
+{
+	if (!json_object_get(task, name) || json_is_null(json_object_get(task, name)))
+		(void)json_object_set(task, name, fresh);
+	json_decref(fresh);
+	return json_object_get(task, name);
+}
+
+static int job_nomem(struct json_reader *r)
+{
+	return problem_set(&r->problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+}
+
+/* Returns 0, or -1 if there is no memory. A task's own header takes precedence. */
+static int add_header(json_t *task, const char *name, const char *value)
+{
+	json_t *headers = task_part(task, "headers", json_object());
+
+	if (headers && (!json_is_object(headers) || json_object_get(headers, name) ||
+			json_object_size(headers) >= DTSS_HEADERS_MAX))
+		return 0;
+	return json_object_set_new(headers, name, json_string(value));
+}
+
+/* Adds the tag "name(a,b)", which routes a call to the Python workers that accept its arguments, as the Go client does. */
+static int tag_call(struct json_reader *r, json_t *task, const struct job *job, json_t *args)
+{
+	char *tag = json_reader_alloc(r, strlen(job->handler) + job->len + sizeof "()", 1), hash[DIGEST_LEN + 1];
+	json_t *tags = task_part(task, "tags", json_array()), *value;
+	size_t len;
+	const char *name;
+
+	if (!tag || !tags)
+		return job_nomem(r);
+	len = (size_t)sprintf(tag, "%s(", job->handler);
+	json_object_foreach (args, name, value) {
+		if (!name[0] || strpbrk(name, "(),*"))
+			return job_refuse(r, "args", "an object whose member names are parameters of the function");
+		len += (size_t)sprintf(tag + len, "%s,", name);
+	}
+	len -= json_object_size(args) > 0;
+	tag[len++] = ')';
+	if (len > DTSS_TAG_LEN_MAX) {
+		if (!digest_of(hash, tag, len)[0])
+			return job_refuse(r, "python", "a signature of at most 64 bytes, because dtssd lacks GnuTLS");
+		for (len = DTSS_TAG_LEN_MAX - 1 - TAG_DIGEST_LEN; (tag[len] & 0xC0) == 0x80;)
+			len--;
+		(void)sprintf(tag + len, "~%.*s", TAG_DIGEST_LEN, hash);
+	}
+	if (json_is_array(tags) && !json_lists(task, "tags", tag) && json_array_insert_new(tags, 0, json_string(tag)))
+		return job_nomem(r);
+	return add_header(task, "dtss-nil", "empty") == 0 ? 0 :
+							    job_nomem(r); /* It marks a call from another language. */
+}
+
+static int is_given(const json_t *task, const char *name)
+{
+	return json_object_get(task, name) && !json_is_null(json_object_get(task, name));
+}
+
+static int job_check(struct json_reader *r, const json_t *task, const struct job *job)
+{
+	static const char *const excluded[] = { "argv", "image", "name" };
+	const int has_args = is_given(task, "args");
+
+	if (!job->handler && (has_args || job->base64 || job->python))
+		return job_refuse(r, "handler", "the name of a handler, which args, args_base64 and python require");
+	for (size_t i = 0; job->handler && i < sizeof excluded / sizeof excluded[0]; i++)
+		if (is_given(task, excluded[i]))
+			return job_refuse(r, excluded[i], "none, because handler names the task and says what runs");
+	if (job->handler && strlen(job->handler) > DTSS_NAME_LEN_MAX)
+		return job_refuse(r, "handler", "a name of at most 255 bytes");
+	if (job->base64 && (has_args || job->python))
+		return job_refuse(r, "args_base64", "none, because the task has args or python");
+	if (job->python && has_args && !json_is_object(json_object_get(task, "args")))
+		return job_refuse(r, "args", "an object of keyword arguments, because python is true");
+	return 0;
+}
+
+static int job_rewrite(struct json_reader *r, json_t *task, const char *text, struct job *job)
+{
+	const char *args = member_text(task, text, "args");
+	const struct json_field *field;
+	int rc = 0;
+
+	for (field = job_fields; rc == 0 && field->name; field++) {
+		const size_t mark = json_path_push(r, field->name, -1);
+
+		if (is_given(task, field->name))
+			rc = field->kind->read(r, json_object_get(task, field->name), field, job);
+		json_path_pop(r, mark);
+	}
+	if (rc != 0 || (rc = job_check(r, task, job)) != 0)
+		return rc;
+	if (job->python && !is_given(task, "args"))
+		args = "{},";
+	if (job->handler && (job->base64 || args))
+		rc = job->base64 ? take_base64(r, job) : take_args(r, job, args);
+	if (rc == 0 && job->len > DTSS_PAYLOAD_LEN_MAX)
+		rc = job_refuse(r, job->base64 ? "args_base64" : "args", "a payload of at most 1 MiB");
+	if (rc == 0 && job->handler && job->len == 0 && is_given(task, "after_run"))
+		rc = job_refuse(r, "args", "a value, because a task with after_run and no payload only waits");
+	if (rc == 0 && job->python)
+		rc = tag_call(r, task, job, json_object_get(task, "args"));
+	if (rc == 0 && job->handler &&
+	    (json_object_set(task, "name", json_object_get(task, "handler")) != 0 ||
+	     json_object_set_new(task, "argv", json_pack("[s]", "-")) != 0))
+		rc = job_nomem(r);
+	for (field = job_fields; field->name; field++)
+		(void)json_object_del(task, field->name);
+	return rc;
+}
+
+/* W3C Trace Context requires that a malformed header is dropped. */
+static int is_traceparent(const char *text)
+{
+	int end = 0;
+
+	if (text)
+		(void)sscanf(text, "%*2[0-9a-f]-%*32[0-9a-f]-%*16[0-9a-f]-%*2[0-9a-f]%n", &end);
+	return end == 55 && !text[end] && strncmp(text, "ff", 2) != 0 && strspn(text + 3, "0") < 32 &&
+	       strspn(text + 36, "0") < 16;
+}
+
+int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t *tasks, const char *traceparent,
+		   struct dtss_task_spec *specs)
+{
+	const int is_array = json_is_array(tasks), is_traced = is_traceparent(traceparent);
+	const size_t count = is_array ? json_array_size(tasks) : 1;
+	struct job *jobs = json_reader_alloc(r, count, sizeof *jobs);
+	int rc = jobs ? 0 : DTSS_E_NOMEM;
+
+	text = tasks == body ? text : member_text(body, text, "tasks");
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		json_t *task = is_array ? json_array_get(tasks, i) : tasks;
+		const size_t mark = is_array ? json_path_push(r, "", (long)i) : 0;
+
+		if (is_array)
+			text = (i == 0 ? strchr(text, '[') : value_end(text)) + 1;
+		rc = job_rewrite(r, task, text, &jobs[i]);
+		if (rc == 0 && is_traced && json_is_object(task) && add_header(task, TRACE_HEADER, traceparent) != 0)
+			rc = job_nomem(r);
+		json_path_pop(r, mark);
+	}
+	if (rc == 0)
+		rc = is_array ? json_read_tasks(r, tasks, specs) : json_read_task(r, tasks, specs);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (!jobs[i].handler)
+			continue;
+		specs[i].argv = NULL;
+		specs[i].argc = 0;
+		specs[i].payload = jobs[i].len ? jobs[i].payload : NULL;
+		specs[i].payload_len = jobs[i].len;
+	}
+	return rc;
+}
