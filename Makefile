@@ -60,6 +60,7 @@
 #: make check-containers  test container tasks on a private Podman service, as root; ENGINE=docker uses Docker, and
 #:                    CONTAINER_TESTS="test_pull.py -k timeout" selects tests
 #: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
+#: make check-openapi  lint the OpenAPI document and run a client that is generated from it; needs make deps-web
 #: make check-grpcurl  test the gRPC services with grpcurl
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
 #: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package

@@ -6,7 +6,8 @@
  * The filters of task lists and bulk operations, as the programs offer them. See dtss_hacking(7).
  *
  *      parameter   its name in an HTTP query and in the gRPC message ListRequest
- *      reader      TEXT(member), NUMBER(member, min, max) or WORD(member, words): where dtssd stores it in struct listing
+ *      reader      TEXT(member), NUMBER(member, min, max), WORD(member, words) or SET(member, words): where dtssd stores
+ *                  it in struct listing
  *      release     the first release that has it; NULL: 0.1
  *      about       its description in OpenAPI, or NULL
  *      option      OPTION(name, value, help) of every dtss command that selects tasks, or NO_OPTION. The option has the name
@@ -14,9 +15,9 @@
  */
 /* clang-format off */
 #define TASK_FILTERS(X) \
-	X(state, TEXT(state), NULL, "Comma-separated list of states", \
+	X(state, SET(state, listing_states), NULL, "Only tasks in one of these states", \
 	  OPTION("state", "STATE,STATE", "select tasks in one of these states, such as running,failed")) \
-	X(cause, TEXT(cause), NULL, "Comma-separated list of causes", \
+	X(cause, SET(cause, listing_causes), NULL, "Only tasks with one of these causes", \
 	  OPTION("cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory")) \
 	X(queue, TEXT(query.queue), NULL, NULL, OPTION("queue", "QUEUE", "select tasks in this queue")) \
 	X(name, TEXT(query.name), NULL, NULL, OPTION("name", "NAME", "select tasks with this name")) \

@@ -43,6 +43,7 @@ unless = $(shell export PATH="$$PATH:$(TOOLS):/usr/sbin:/sbin"; { $(1); } >/dev/
 lacks_servers = $(call unless,command -v go && bash examples/demo/postgres.sh check,run make deps)
 lacks_web = $(call unless,command -v go && command -v chromedriver && \
 	{ python3 -c 'import selenium' || /usr/bin/python3 -c 'import selenium'; },run make deps-web)
+lacks_openapi = $(call unless,command -v node && ls $(TOOLS)/node/node_modules/.bin/redocly,run make deps-web)
 lacks_raft = $(if $(missing_raft),run make deps-raft)
 lacks_damage = $(lacks_raft)
 lacks_files-asan = $(or $(call unless,command -v weed,run make deps-files deps-raft),$(lacks_raft))

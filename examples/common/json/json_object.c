@@ -58,18 +58,20 @@ static json_t *describe_field(const struct json_field *field)
 	return schema;
 }
 
-static void describe_members(const struct json_shape *shape, json_t *properties, json_t *required)
+/* A member is required if it has one of the flags in promise. */
+static void describe_members(const struct json_shape *shape, json_t *properties, json_t *required, uint32_t promise)
 {
 	for (size_t i = 0; i < shape->count; i++) {
 		const struct json_field *field = &shape->fields[i];
 
 		if (!field->name) {
 			/* else whether they are there depends */
-			describe_members(field->of, properties, field->flags & JSON_REQUIRED ? required : NULL);
+			describe_members(field->of, properties, field->flags & JSON_REQUIRED ? required : NULL,
+					 promise);
 			continue;
 		}
 		json_object_set_new(properties, field->name, describe_field(field));
-		if (required && (field->flags & JSON_REQUIRED))
+		if (required && (field->flags & promise))
 			json_array_append_new(required, json_string(field->name));
 	}
 }
@@ -78,7 +80,8 @@ json_t *json_describe(const struct json_shape *shape)
 {
 	json_t *properties = json_object(), *required = json_array(), *schema;
 
-	describe_members(shape, properties, required);
+	/* Tolerant shapes describe responses. A request may omit a member that we would always write. */
+	describe_members(shape, properties, required, shape->tolerant ? JSON_THERE : JSON_REQUIRED);
 	schema = json_pack("{s:s, s:o}", "type", "object", "properties", properties);
 	if (json_array_size(required) > 0)
 		json_object_set(schema, "required", required);

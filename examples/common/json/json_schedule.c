@@ -463,7 +463,7 @@ static void unlisted_write(struct text *t, const struct json_field *field, const
 }
 
 static const struct json_field view_fields[] = {
-	{ .kind = &kind_members, VIEW(schedule), .of = &json_schedule },
+	{ .kind = &kind_members, VIEW(schedule), .flags = JSON_REQUIRED, .of = &json_schedule },
 	{ .name = "paused", .kind = &kind_truth, VIEW(paused), .flags = JSON_THERE },
 	{ .name = "created", .kind = &kind_time, VIEW(created_ns), .about = "When the schedule was created" },
 	{ .name = "next", .kind = &kind_time, VIEW(next_ns), .about = "Next scheduled time" },

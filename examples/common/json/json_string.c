@@ -59,7 +59,7 @@ static void text_write(struct text *t, const struct json_field *field, const voi
 
 static json_t *text_describe(const struct json_field *field)
 {
-	json_t *schema = json_pack("{s:s}", "type", "string");
+	json_t *schema = field->words ? kind_word.describe(field) : json_pack("{s:s}", "type", "string");
 
 	if (field->min > 0)
 		json_object_set_new(schema, "minLength", json_integer(field->min));

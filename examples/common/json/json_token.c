@@ -99,17 +99,20 @@ static const struct json_shape stored_principal = { "Principal", principal_field
 						    sizeof principal_fields / sizeof principal_fields[0] - 1,
 						    sizeof(struct dtss_principal), .tolerant = 1 };
 
+static const char *const state_names[] = { "active", "invitation", "suspended", "expired", "revoked" };
+static const struct json_words states = { state_names, 0, sizeof state_names / sizeof state_names[0] };
+
 static const struct json_field token_fields[] = {
 	{ .kind = &kind_members, JSON_AT(struct json_token, principal), .of = &stored_principal },
 	{ .name = "state",
 	  .kind = &kind_text,
 	  JSON_AT(struct json_token, state),
 	  .flags = JSON_REQUIRED,
-	  .about = "active, invitation, suspended, expired or revoked" },
+	  .words = &states },
 	{ JSON_MEMBER(struct json_token, owner), .kind = &kind_text, .about = "Token that it acts for, if any" },
 	{ JSON_MEMBER(struct json_token, user), .kind = &kind_text,
 	  .about = "Default account of its commands, if any" },
-	{ .name = "created", .kind = &kind_time_ms, JSON_AT(struct json_token, created_ns) },
+	{ .name = "created", .kind = &kind_time_ms, JSON_AT(struct json_token, created_ns), .flags = JSON_REQUIRED },
 	{ .name = "expires", .kind = &kind_time_ms, JSON_AT(struct json_token, expires_ns), .about = "Absent: never" },
 	{ .name = "overlap_ends",
 	  .kind = &kind_time_ms,

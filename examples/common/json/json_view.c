@@ -186,7 +186,7 @@ static const struct json_field attempt_fields[] = {
 	  .write = cpu_ms_write,
 	  .since = "0.3",
 	  .about = "User and system CPU time of the attempt's processes, in milliseconds" },
-	{ .name = "granted_at", .kind = &kind_time_ms, ATTEMPT(granted_ns) },
+	{ .name = "granted_at", .kind = &kind_time_ms, ATTEMPT(granted_ns), .flags = JSON_REQUIRED },
 	{ .name = "started_at", .kind = &kind_time_ms, ATTEMPT(started_ns) },
 	{ .name = "ended_at", .kind = &kind_time_ms, ATTEMPT(ended_ns) },
 };
@@ -281,7 +281,7 @@ static const struct json_field task_fields[] = {
 	  .write = left_out_write,
 	  .since = "0.4",
 	  .about = "True if the task was skipped because of a condition, which is not a failure" },
-	{ .name = "created_at", .kind = &kind_time_ms, TASK(created_ns) },
+	{ .name = "created_at", .kind = &kind_time_ms, TASK(created_ns), .flags = JSON_REQUIRED },
 	{ .name = "started_at", .kind = &kind_time_ms, TASK(started_ns), .about = "When the first attempt started" },
 	{ .name = "finished_at",
 	  .kind = &kind_time_ms,
@@ -468,7 +468,7 @@ static const struct json_shape explanation = { JSON_SHAPE(NULL, why_fields, stru
 
 static const struct json_field explained_fields[] = {
 	{ .name = "id", .kind = &kind_number, JSON_AT(struct json_explained, task), .flags = JSON_THERE },
-	{ .kind = &kind_members, JSON_AT(struct json_explained, why), .of = &explanation },
+	{ .kind = &kind_members, JSON_AT(struct json_explained, why), .flags = JSON_REQUIRED, .of = &explanation },
 	{ .name = "at",
 	  .kind = &kind_number,
 	  JSON_AT(struct json_explained, at),

@@ -246,7 +246,6 @@ static const struct json_field worker_fields[] = {
 	  .kind = &kind_number,
 	  .write = release_write,
 	  JSON_AT(struct dtss_worker_view, tag_count),
-	  .flags = JSON_ALWAYS,
 	  .since = "0.2",
 	  .about = "Release number of the agent; determines which task features it supports" },
 	{ .name = "resources",

@@ -239,7 +239,7 @@ struct gap {
 	const struct dtss_answer *answer;
 };
 static const struct json_field gap_fields[] = {
-	{ .kind = &kind_members, JSON_AT(struct gap, problem), .of = &json_error_brief },
+	{ .kind = &kind_members, JSON_AT(struct gap, problem), .flags = JSON_REQUIRED, .of = &json_error_brief },
 	{ .kind = &kind_members, JSON_AT(struct gap, answer), .of = &api_log_length },
 };
 const struct json_shape api_log_gap = { JSON_SHAPE("LogGap", gap_fields, struct gap), .tolerant = 1 };

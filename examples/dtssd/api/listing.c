@@ -12,6 +12,10 @@
 static const struct listing_choice states = { "state", dtss_task_state_name, DTSS_TASK_BLOCKED, DTSS_TASK_STATES };
 static const struct listing_choice causes = { "cause", dtss_cause_name, DTSS_CAUSE_EXIT, DTSS_CAUSE_RULE + 1 };
 
+#define WORD(name, value, text) [value] = (text),
+static const char *const state_names[] = { DTSS_TASK_STATE_MAP(WORD) }, *const cause_names[] = { DTSS_CAUSE_MAP(WORD) };
+const struct json_words listing_states = { state_names, DTSS_TASK_BLOCKED, DTSS_TASK_STATES };
+const struct json_words listing_causes = { cause_names, DTSS_CAUSE_EXIT, DTSS_CAUSE_RULE + 1 };
 static const char *const retried_names[] = { NULL, "yes", "no" };
 const struct json_words listing_retried = { retried_names, DTSS_FIND_RETRIED, DTSS_FIND_NOT_RETRIED + 1 };
 static const char *const indices_names[] = { [DTSS_FIND_NO_INDICES] = "no" };
@@ -38,9 +42,26 @@ static int unknown_word(struct exchange *x, const struct listing_choice *of, con
 	return DTSS_E_INVALID;
 }
 
-int listing_read_set(struct exchange *x, const struct listing_choice *of, const char *at, uint64_t *ret_set)
+int listing_repeats(const struct json_field *parameter)
 {
-	*ret_set = 0;
+	return strcmp(parameter->name, "label") == 0 || (parameter->kind == &kind_text && parameter->words);
+}
+
+struct set_reader {
+	struct exchange *x;
+	const struct listing_choice *of;
+	uint64_t set;
+	int rc;
+};
+
+static enum MHD_Result read_words(void *cls, enum MHD_ValueKind kind, const char *key, const char *at)
+{
+	struct set_reader *r = cls;
+	const struct listing_choice *of = r->of;
+
+	(void)kind;
+	if (strcmp(key, of->field) != 0)
+		return MHD_YES;
 	while (at && *at) {
 		size_t len = strcspn(at, ",");
 		char text[32], *word;
@@ -50,12 +71,24 @@ int listing_read_set(struct exchange *x, const struct listing_choice *of, const 
 		word = saved_trim(text);
 		while (i < of->end && strcmp(of->name(i), word) != 0)
 			i++;
-		if (i == of->end)
-			return unknown_word(x, of, word);
-		*ret_set |= UINT64_C(1) << i;
+		if (i == of->end) {
+			r->rc = unknown_word(r->x, of, word);
+			return MHD_NO;
+		}
+		r->set |= UINT64_C(1) << i;
 		at += len + (at[len] == ',');
 	}
-	return 0;
+	return MHD_YES;
+}
+
+int listing_read_set(struct exchange *x, const struct listing_choice *of, const char *at, uint64_t *ret_set)
+{
+	struct set_reader r = { .x = x, .of = of };
+
+	if (read_words(&r, MHD_GET_ARGUMENT_KIND, of->field, at) == MHD_YES)
+		exchange_each(x, MHD_GET_ARGUMENT_KIND, read_words, &r);
+	*ret_set = r.set;
+	return r.rc;
 }
 
 struct label_reader {

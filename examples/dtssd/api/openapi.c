@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/server.h"
 
+#include <ctype.h>
 #include <string.h>
 #include "common/bundle/manifest.h"
+#include "common/json/json_warning.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/api/listing.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
@@ -39,7 +42,31 @@ static json_t *many(const struct json_shape *shape)
 	return json_pack("{s:s, s:o}", "type", "array", "items", reference(shape));
 }
 
-/* The {} of the path: a task's id, or a worker's name. */
+static json_t *property_of(const json_t *schema, const char *name)
+{
+	return json_object_get(json_object_get(schema, "properties"), name);
+}
+
+/*
+ * Describes a submitted task, or else the other shape unless that is NULL. That shape declares id too, with a value that no
+ * task has, so that a typed client can read id from the union. It cannot be null, because openapi-fetch drops such a member.
+ */
+static json_t *task_or(const struct json_shape *other)
+{
+	json_t *schema = other ? json_describe(other) : NULL;
+	json_t *bare = json_pack("{s:s, s:s, s:{s:{s:s, s:s}, s:o}, s:[s], s:b}", "type", "object", "description",
+				 "A task that was removed, or cannot be read at the moment", "properties", "id", "type",
+				 "integer", "format", "int64", "warnings", many(&json_warning), "required", "id",
+				 "additionalProperties", 0);
+
+	if (schema)
+		json_object_set_new(json_object_get(schema, "properties"), "id",
+				    json_pack("{s:s, s:[i], s:s}", "type", "integer", "enum", 0, "description",
+					      "Always absent; only a single task has an ID"));
+	return json_pack("{s:{s:[o, o, o*]}}", "schema", "oneOf", reference(&json_task_view), bare, schema);
+}
+
+/* The {} of the path, such as a task's id or a worker's name. */
 static json_t *segment_of(const char *path)
 {
 	const char *brace = strchr(path, '{');
@@ -47,8 +74,8 @@ static json_t *segment_of(const char *path)
 
 	if (!brace)
 		return NULL;
-	return json_pack("{s:s, s:s, s:b, s:{s:s}}", "name", is_id ? "id" : "name", "in", "path", "required", 1,
-			 "schema", "type", is_id ? "integer" : "string");
+	return json_pack("{s:s%, s:s, s:b, s:{s:s}}", "name", brace + 1, strcspn(brace + 1, "}"), "in", "path",
+			 "required", 1, "schema", "type", is_id ? "integer" : "string");
 }
 
 static int covers_cells(const struct route *route)
@@ -107,6 +134,18 @@ static void add_request_headers(json_t *array, const struct route *route)
 					  "dtss(1) sends it when it repeats a submit that may have been executed"));
 }
 
+static json_t *query_parameter(const struct json_field *field, json_t *schema)
+{
+	if (listing_repeats(field))
+		schema = json_pack("{s:s, s:O*, s:{s:s, s:O*}}", "type", "array", "description",
+				   json_object_get(schema, "description"), "items", "type", "string", "enum",
+				   json_object_get(schema, "enum"));
+	else
+		json_incref(schema);
+	return json_pack("{s:s, s:s, s:b, s:o}", "name", field->name, "in", "query", "required",
+			 (field->flags & JSON_REQUIRED) != 0, "schema", schema);
+}
+
 static json_t *parameters_of(const struct route *route)
 {
 	json_t *array = json_array(), *segment = segment_of(route->path), *query;
@@ -118,10 +157,7 @@ static json_t *parameters_of(const struct route *route)
 	for (size_t i = 0; query && i < route->query->count; i++) {
 		const struct json_field *field = &route->query->fields[i];
 
-		json_array_append_new(array,
-				      json_pack("{s:s, s:s, s:b, s:O}", "name", field->name, "in", "query", "required",
-						(field->flags & JSON_REQUIRED) != 0, "schema",
-						json_object_get(json_object_get(query, "properties"), field->name)));
+		json_array_append_new(array, query_parameter(field, property_of(query, field->name)));
 	}
 	json_decref(query);
 	return array;
@@ -193,8 +229,7 @@ static int upgrades(const struct route *route)
 static json_t *answer_of(const struct route *route)
 {
 	if (route->handle == api_tasks_submit)
-		return json_pack("{s:{s:{s:[o, o]}}}", "application/json", "schema", "oneOf",
-				 reference(&json_task_view), reference(&api_task_page));
+		return json_pack("{s:o}", "application/json", task_or(&api_task_page));
 	if (route->handle == api_v1_workers)
 		return json_pack("{s:{s:o}}", "application/json", "schema", many(route->gives));
 	if (route->handle == api_events)
@@ -271,18 +306,50 @@ static json_t *responses_of(const struct route *route)
 					    json_pack("{s:s, s:{s:{s:o}}}", "description", others[i].about, "content",
 						      "application/json", "schema", reference(others[i].gives)));
 	if (route->handle == api_tasks_submit)
-		json_object_set_new(json_object_get(json_object_get(all, "200"), "content"), "application/x-ndjson",
-				    json_pack("{s:{s:[o, o]}}", "schema", "oneOf", reference(&json_task_view),
-					      reference(&json_error)));
+		json_object_set_new(json_object_get(all, "200"), "content",
+				    json_pack("{s:o, s:o}", "application/json", task_or(NULL), "application/x-ndjson",
+					      task_or(&json_error)));
 	if (raw_of(route).empty && !route->gives)
 		json_object_set_new(all, "204", json_pack("{s:s}", "description", raw_of(route).empty));
 	add_headers(all, route);
 	return all;
 }
 
+/* Skips /api/v2/, or /api/ before v1, or else the first slash. */
+static const char *short_path(const struct route *route)
+{
+	if (route->flags & ROUTE_V1)
+		return route->path + strlen("/api/");
+	return route->path + (strncmp(route->path, "/api/v2/", strlen("/api/v2/")) == 0 ? strlen("/api/v2/") : 1);
+}
+
+/*
+ * Generated clients name their methods after these IDs, so the rule must never change. An ID is the method and the words
+ * of the path, and a parameter makes the word before it singular: POST /tasks/{id}/cancel is postTaskCancel.
+ */
+static json_t *operation_id(const struct route *route)
+{
+	char id[128];
+	size_t len = 0;
+
+	for (const char *at = route->method; *at; at++)
+		id[len++] = (char)tolower((unsigned char)*at);
+	for (const char *at = short_path(route); *at && len < sizeof id; at++) {
+		if (*at == '{') {
+			len -= id[len - 1] == 's';
+			at = strchr(at, '}');
+		} else if (isalnum((unsigned char)*at)) {
+			id[len++] = (char)(isalnum((unsigned char)at[-1]) ? *at : toupper((unsigned char)*at));
+		}
+	}
+	return json_stringn(id, len);
+}
+
 static json_t *operation_of(const struct route *route)
 {
-	json_t *object = json_pack("{s:s, s:o, s:o}", "summary", route->summary, "parameters", parameters_of(route),
+	const char *tag = short_path(route);
+	json_t *object = json_pack("{s:o, s:[s%], s:s, s:o, s:o}", "operationId", operation_id(route), "tags", tag,
+				   strcspn(tag, "/."), "summary", route->summary, "parameters", parameters_of(route),
 				   "responses", responses_of(route));
 	json_t *body = body_of(route);
 
@@ -314,6 +381,26 @@ static void add_schema(json_t *schemas, const struct json_shape *shape)
 	add_members(schemas, shape);
 }
 
+/* These members always exist, but their fields also serve other schemas, in which they may be absent. */
+static const struct {
+	const char *schema, *member;
+} present[] = { { "Error", "reason" },     { "Task", "queue" }, { "Task", "retry" }, { "Task", "reason" },
+		{ "Task", "reason_text" }, { "Token", "name" }, { "Token", "role" } };
+
+/* Adds the facts that no single field table has. */
+static void refine_schemas(json_t *schemas)
+{
+	const json_t *event = json_object_get(schemas, api_event.name);
+	json_t *states = json_pack("[O, O]", property_of(json_object_get(schemas, json_task_view.name), "state"),
+				   property_of(json_object_get(schemas, json_worker.name), "status"));
+
+	json_object_set(property_of(event, "from"), "oneOf", states);
+	json_object_set_new(property_of(event, "to"), "oneOf", states);
+	for (size_t i = 0; i < sizeof present / sizeof present[0]; i++)
+		json_array_append_new(json_object_get(json_object_get(schemas, present[i].schema), "required"),
+				      json_string(present[i].member));
+}
+
 static json_t *schemas_of_routes(void)
 {
 	json_t *schemas = json_object();
@@ -326,6 +413,7 @@ static json_t *schemas_of_routes(void)
 	}
 	for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
 		add_schema(schemas, others[i].gives);
+	refine_schemas(schemas);
 	return schemas;
 }
 
@@ -343,8 +431,8 @@ json_t *openapi_document(void)
 		json_object_set_new(path, strcmp(routes[i].method, "GET") == 0 ? "get" : "post",
 				    operation_of(&routes[i]));
 	}
-	return json_pack("{s:s, s:{s:s, s:s}, s:[{s:[]}], s:o, s:{s:o, s:{s:{s:s, s:s}}}}", "openapi", "3.0.3", "info",
-			 "title", "dtssd", "version", dtss_version(), "security", "token", "paths", paths, "components",
-			 "schemas", schemas_of_routes(), "securitySchemes", "token", "type", "http", "scheme",
-			 "bearer");
+	return json_pack("{s:s, s:{s:s, s:s}, s:[{s:s}], s:[{s:[]}], s:o, s:{s:o, s:{s:{s:s, s:s}}}}", "openapi",
+			 "3.0.3", "info", "title", "dtssd", "version", dtss_version(), "servers", "url", "/",
+			 "security", "token", "paths", paths, "components", "schemas", schemas_of_routes(),
+			 "securitySchemes", "token", "type", "http", "scheme", "bearer");
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtssd/api/listing.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/origin.h"
@@ -56,7 +57,7 @@ int admit_refuses_caller(struct exchange *x, const char *method)
 
 /* ---- the query ---- */
 
-/* Refuses an unknown parameter, and a second value for any but the filter label. */
+/* Refuses an unknown parameter, and a second value for any but a list. */
 static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const char *key, const char *value)
 {
 	struct exchange *x = cls;
@@ -69,7 +70,7 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 		nearest_try(&near, query->fields[i].name);
 		if (strcmp(query->fields[i].name, key) != 0)
 			continue;
-		if (exchange_parameter(x, key) == value || strcmp(key, "label") == 0)
+		if (exchange_parameter(x, key) == value || listing_repeats(&query->fields[i]))
 			return MHD_YES;
 		reply_field(x, DTSS_E_INVALID, key, "one value");
 		return MHD_NO;

@@ -18,6 +18,10 @@ struct shown_member {
 	int64_t clock_skew_ms;
 };
 
+/* The node's states by their number, and then one that only this file reports. */
+static const char *const states[] = { "unknown", "loading", "standby", "leading", "recovering", "failed", "silent" };
+static const struct json_words state_words = { states, 0, sizeof states / sizeof states[0] };
+
 #define MEMBER(field) .name = #field, JSON_AT(struct shown_member, member.field), .flags = JSON_THERE
 static const struct json_field member_fields[] = {
 	{ MEMBER(url), .kind = &kind_text, .about = "Advertised URL; empty if the store is not shared" },
@@ -25,7 +29,7 @@ static const struct json_field member_fields[] = {
 	{ MEMBER(leader), .kind = &kind_truth, .about = "Whether the member holds the leader lease" },
 	{ JSON_MEMBER(struct shown_member, self), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "Whether the member is the one that responded" },
-	{ JSON_MEMBER(struct shown_member, state), .kind = &kind_text, .flags = JSON_THERE,
+	{ JSON_MEMBER(struct shown_member, state), .kind = &kind_text, .flags = JSON_THERE, .words = &state_words,
 	  .about = "One of loading, standby, leading, recovering, failed; silent if it has not registered for 5 s; "
 		   "unknown if the responding member cannot read the store" },
 	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
@@ -100,8 +104,7 @@ const struct json_shape api_cluster = { JSON_SHAPE("Cluster", cluster_fields, st
 
 static struct shown_member show(const struct dtss_member *member, uint32_t self, uint64_t head_seq)
 {
-	static const char *const states[] = { "unknown", "loading", "standby", "leading", "recovering", "failed" };
-	const char *state = states[member->state < sizeof states / sizeof states[0] ? member->state : 0];
+	const char *state = states[member->state <= DTSS_NODE_FAILED ? member->state : 0];
 
 	/* A new standby learns its position only from its next registration. */
 	if (member->state == DTSS_NODE_STANDBY && member->seq == 0 && head_seq > 0)

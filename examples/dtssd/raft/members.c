@@ -33,11 +33,17 @@ static const struct json_field ticket_fields[] = {
 };
 const struct json_shape api_raft_ticket = { JSON_SHAPE("RaftTicket", ticket_fields, struct ticket), .tolerant = 1 };
 
+static const char *const roles[] = {
+	[DTSS_RAFT_JOINING] = "joining", [DTSS_RAFT_VOTER] = "voter", [DTSS_RAFT_LEADER] = "leader"
+};
+static const struct json_words role_words = { roles, 0, sizeof roles / sizeof roles[0] };
+
 #define MEMBER(field) .name = #field, JSON_AT(struct raft_shown, field), .flags = JSON_THERE
 static const struct json_field member_fields[] = {
 	{ MEMBER(id), .kind = &kind_text, .about = "ID of the member, in 16 hexadecimal digits" },
 	{ MEMBER(url), .kind = &kind_text, .about = "Advertised URL" },
-	{ MEMBER(role), .kind = &kind_text, .about = "One of leader, voter, or joining until it has caught up" },
+	{ MEMBER(role), .kind = &kind_text, .words = &role_words,
+	  .about = "One of leader, voter, or joining until it has caught up" },
 	{ MEMBER(online), .kind = &kind_truth, .about = "Whether the responding member has heard from it within 3 s" },
 	{ MEMBER(behind), .kind = &kind_number,
 	  .about = "Log entries that the responding member has and this one lacks" },
@@ -58,9 +64,6 @@ struct change {
 
 void raft_list(const struct server *s, struct raft_list *ret)
 {
-	static const char *const roles[] = {
-		[DTSS_RAFT_JOINING] = "joining", [DTSS_RAFT_VOTER] = "voter", [DTSS_RAFT_LEADER] = "leader"
-	};
 	int count = raft_store_of(s) ? dtss_raft_members(raft_store_of(s), ret->members) : 0;
 
 	ret->count = count > 0 ? (size_t)count : 0;

@@ -41,8 +41,11 @@ static void version_write(struct text *t, const struct json_field *field, const 
 /* An empty array differs from none. */
 static void nodes_write(struct text *t, const struct json_field *field, const void *base)
 {
+	struct json_field always = *field;
+
+	always.flags |= JSON_ALWAYS;
 	if (((const struct shown_run *)base)->nodes)
-		kind_objects.write(t, field, base);
+		kind_objects.write(t, &always, base);
 }
 
 static void run_warnings_write(struct text *t, const struct json_field *field, const void *base)
@@ -186,7 +189,6 @@ static const struct json_field run_fields[] = {
 	  .kind = &kind_objects,
 	  .write = nodes_write,
 	  JSON_MANY(struct shown_run, nodes, node_count),
-	  .flags = JSON_ALWAYS,
 	  .of = &api_graph_node,
 	  .about = "With tasks=1: the latest tries of its tasks; absent if the page has too many tasks" },
 };
@@ -344,8 +346,8 @@ static const struct json_field query_fields[] = {
 	{ QUERY("schedule", schedule), .kind = &kind_text, .about = "Only the runs of this schedule" },
 	{ QUERY("from", from_ns), .kind = &kind_time, .about = "Only runs scheduled at or after this time" },
 	{ QUERY("to", to_ns), .kind = &kind_time, .about = "Only runs scheduled before this time" },
-	{ JSON_MEMBER(struct run_query, state), .kind = &kind_text,
-	  .about = "Only runs in these states, separated by commas: queued, running, succeeded, failed, cancelled" },
+	{ JSON_MEMBER(struct run_query, state), .kind = &kind_text, .words = &api_run_states,
+	  .about = "Only runs in one of these states" },
 	{ JSON_MEMBER(struct run_query, stale), .kind = &kind_number, .max = 1, .since = "0.5",
 	  .about = "Set to 1 to get only runs with stale tasks" },
 	{ QUERY("limit", limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: MIT
+// A generated client, without a cast. tsc fails if a line that expects an error has none.
+import assert from "node:assert/strict";
+import createClient from "openapi-fetch";
+import type { components, paths } from "./dtss-api.js";
+
+type Schemas = components["schemas"];
+
+const headers = { Authorization: `Bearer ${process.env.DTSS_TOKEN}` };
+const api = createClient<paths>({ baseUrl: process.env.DTSS_URL, headers });
+
+const { data: one } = await api.POST("/api/v2/tasks", { body: { argv: ["true"], labels: { a: "1", b: "2" } } });
+assert(one?.id);
+const id: number = one.id;
+assert("state" in one);
+const always: string[] = [one.state, one.queue, one.created_at, one.reason];
+assert(always.every(Boolean));
+
+const body = [{ argv: ["true"], labels: { a: "1", b: "2" }, hold: true }, { argv: ["true"], labels: { a: "1", b: "3" } }];
+const { data: many } = await api.POST("/api/v2/tasks", { body });
+assert(many && "tasks" in many);
+
+const query = { label: ["a=1", "b=2"] };
+const { data: page } = await api.GET("/api/v2/tasks", { params: { query: { ...query, state: ["ready", "held"] } } });
+assert.deepEqual(page?.tasks.map((task) => task.id), [id, many.tasks[0].id]);
+
+// @ts-expect-error: no task has this state
+const { error } = await api.GET("/api/v2/tasks", { params: { query: { state: ["done"] } } });
+assert.equal(error?.field, "state");
+
+type Words<T> = string extends T ? never : T;
+export const states: [
+  Words<Schemas["Task"]["state"]>,
+  Words<Schemas["Token"]["state"]>,
+  Words<Schemas["Member"]["state"]>,
+  Words<Schemas["RaftMember"]["role"]>,
+  Words<Schemas["Event"]["from"]>,
+  Words<Schemas["Event"]["to"]>,
+] = ["ready", "revoked", "silent", "voter", "running", "online"];
