@@ -22,6 +22,7 @@
 #include "dtssd/store/select.h"
 #include "dtssd/store/site.h"
 #include "dtssd/store/sql_outbox.h"
+#include "dtssd/lease/proxy.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
 #include "dtssd/link/links.h"
@@ -199,6 +200,8 @@ static int open_node(struct dtssd *d)
 	rc = open_trace(d, &config.trace);
 	if (rc == 0)
 		rc = mail_open(&d->server.mail, &config.transport);
+	if (rc == 0)
+		rc = leases_open(&d->server, &config.transport);
 	if (rc != 0) {
 		config.store->ops->close(config.store);
 		if (config.trace)
@@ -397,6 +400,8 @@ static int idle_ms(const struct dtssd *d)
 		next = d->server.connections.due_ns;
 	if (links_next_ns(d->server.links) < next)
 		next = links_next_ns(d->server.links);
+	if (leases_next_ns(&d->server) < next)
+		next = leases_next_ns(&d->server);
 	if (feed_next_ns(&d->server) < next)
 		next = feed_next_ns(&d->server);
 	if (host_next_ns(&d->server) < next)
@@ -551,11 +556,13 @@ static void one_round(struct dtssd *d)
 	if (!s->membership && file_watch_check(&d->watch, accepted))
 		return;
 	sql_outbox_step(s->sql_outbox, s);
+	leases_step(s);
 	give_up_failed_store(d, dtss_node_step(s->node, s->now)); /* A failed node reports it in every response. */
 	auth_sweep(&d->auth);
 	links_write(s->links, s->now);
 	mail_flush(s->mail, s->now);
 	server_answers(s);
+	leases_step(s);
 	if (s->membership)
 		follow_cluster(d);
 	past_answer(s);

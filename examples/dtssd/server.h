@@ -20,6 +20,7 @@ struct feed;
 struct file_service;
 struct grpc;
 struct host;
+struct leases;
 struct links;
 struct outboxes;
 struct follower;
@@ -53,6 +54,7 @@ struct server {
 	struct links *links;           /* programs that speak no HTTP */
 	struct token link_token;       /* which the upgraded links have shown */
 	struct mailroom *mail;         /* the transport's other side: what waits for agents */
+	struct leases *leases;         /* the workers of the lease API; see lease/proxy.h */
 	const struct token *token;
 	struct auth *auth;               /* the stored tokens */
 	struct users *users;             /* who is served without one; NULL: whoever comes */
@@ -174,6 +176,7 @@ enum route_rule {
 	ROUTE_RULE_NODE = 1,   /* The handler only makes requests of the node, which authorises each of them. */
 	ROUTE_RULE_ANY,        /* every client that was admitted */
 	ROUTE_RULE_WORKER,     /* the worker that the path names */
+	ROUTE_RULE_WORKERS,    /* admins and workers; the handler checks the worker's name */
 	ROUTE_RULE_ALL_QUEUES, /* those who may read every queue */
 	ROUTE_RULE_WRITER,     /* everyone but a reader */
 	ROUTE_RULE_ADMIN

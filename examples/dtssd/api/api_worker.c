@@ -7,6 +7,7 @@
 #include "dtssd/api/merged.h"
 #include "dtssd/api/pass.h"
 #include "dtssd/cells/headers.h"
+#include "dtssd/lease/proxy.h"
 #include "dtssd/relay/tunnel.h"
 
 struct page {
@@ -48,6 +49,8 @@ static void reply_workers(struct exchange *x, const struct dtss_answer *answer)
 		shown[i] = (struct json_shown_worker){ .view = workers[i], .cell = cells ? &cells[i] : NULL };
 		if (answer->u.workers.health)
 			shown[i].health = answer->u.workers.health[i];
+		if (worker_is_proxy(&workers[i])) /* It also claims the slots that no request asks for. */
+			shown[i].view.used = workers[i].leased;
 		if (has_exited(&workers[i])) {
 			shown[i].view.status = DTSS_WORKER_OFFLINE;
 			shown[i].view.stopping = 0;

@@ -12,8 +12,7 @@
 struct job {
 	const char *handler, *base64;
 	uint32_t python;
-	const char *payload;
-	size_t len;
+	struct job_bytes payload;
 };
 
 /* ---- the text of args, which jansson would round. It has validated the text, so these scans stay within it. ---- */
@@ -27,40 +26,39 @@ static const char *token_end(const char *at)
 	return at + 1;
 }
 
-/* Returns the comma, colon or bracket that ends the name or the value at text. */
-static const char *value_end(const char *at)
+const char *job_value_end(const char *at)
 {
 	for (int depth = 0; depth > 0 || !strchr(",:]}", *at); at = token_end(at))
 		depth += (*at == '[' || *at == '{') - (*at == ']' || *at == '}');
 	return at;
 }
 
-/* Returns the text of a member's value, or NULL. jansson keeps the members in the order of the text. */
-static const char *member_text(json_t *object, const char *text, const char *name)
+/* jansson keeps the members in the order of the text. */
+const char *job_member_text(json_t *object, const char *text, const char *name)
 {
 	const char *key, *at = json_object_get(object, name) ? strchr(text, '{') : NULL;
 
 	for (void *member = json_object_iter(object); at && member; member = json_object_iter_next(object, member)) {
 		key = json_object_iter_key(member);
-		at = value_end(at + 1) + 1;
+		at = job_value_end(at + 1) + 1;
 		if (strcmp(key, name) == 0)
 			break;
-		at = value_end(at);
+		at = job_value_end(at);
 	}
 	return at;
 }
 
 /* Workers expect compact JSON, and an idempotency key must not depend on the layout. */
-static int take_args(struct json_reader *r, struct job *job, const char *at)
+int job_compact(struct json_reader *r, const char *at, struct job_bytes *bytes)
 {
-	const char *end = value_end(at);
+	const char *end = job_value_end(at);
 	char *payload = json_reader_alloc(r, (size_t)(end - at), 1);
 
-	job->payload = payload;
+	bytes->data = payload;
 	for (const char *next; payload && (at += strspn(at, BLANKS)) < end; at = next) {
 		next = token_end(at);
-		memcpy(payload + job->len, at, (size_t)(next - at));
-		job->len += (size_t)(next - at);
+		memcpy(payload + bytes->len, at, (size_t)(next - at));
+		bytes->len += (size_t)(next - at);
 	}
 	return payload ? 0 : DTSS_E_NOMEM;
 }
@@ -79,7 +77,7 @@ static json_t *args_describe(const struct json_field *field)
 	return json_object();
 }
 
-static const struct json_kind kind_args = { args_skip, NULL, args_describe, NULL };
+const struct json_kind kind_args = { args_skip, NULL, args_describe, NULL };
 
 static const struct json_field job_fields[] = {
 	{ JSON_MEMBER(struct job, handler), .kind = &kind_text, .min = 1, .since = "0.6",
@@ -103,21 +101,21 @@ static int job_refuse(struct json_reader *r, const char *field, const char *expe
 	return json_expected(r, DTSS_E_INVALID, expected);
 }
 
-static int take_base64(struct json_reader *r, struct job *job)
+int job_decode(struct json_reader *r, const char *field, const char *base64, struct job_bytes *bytes)
 {
 	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	const size_t count = strspn(job->base64, digits), padding = strspn(job->base64 + count, "=");
+	const size_t count = strspn(base64, digits), padding = strspn(base64 + count, "=");
 	char *payload = json_reader_alloc(r, count, 1);
 	uint32_t bits = 0;
 
-	if (job->base64[count + padding] || padding > 2 || (count + padding) % 4 != 0)
-		return job_refuse(r, "args_base64", "Base64 with padding and without line breaks");
+	if (base64[count + padding] || padding > 2 || (count + padding) % 4 != 0)
+		return job_refuse(r, field, "Base64 with padding and without line breaks");
 	for (size_t i = 0; payload && i < count; i++) {
-		bits = bits << 6 | (uint32_t)(strchr(digits, job->base64[i]) - digits);
+		bits = bits << 6 | (uint32_t)(strchr(digits, base64[i]) - digits);
 		if (i % 4 != 0)
-			payload[job->len++] = (char)(bits >> (6 - 2 * (i % 4)));
+			payload[bytes->len++] = (char)(bits >> (6 - 2 * (i % 4)));
 	}
-	job->payload = payload;
+	bytes->data = payload;
 	return payload ? 0 : DTSS_E_NOMEM;
 }
 
@@ -146,10 +144,25 @@ static int add_header(json_t *task, const char *name, const char *value)
 	return json_object_set_new(headers, name, json_string(value));
 }
 
+int job_tag_fit(char *signature)
+{
+	size_t len = strlen(signature);
+	char hash[DIGEST_LEN + 1];
+
+	if (len <= DTSS_TAG_LEN_MAX)
+		return 0;
+	if (!digest_of(hash, signature, len)[0])
+		return -1;
+	for (len = DTSS_TAG_LEN_MAX - 1 - TAG_DIGEST_LEN; (signature[len] & 0xC0) == 0x80;)
+		len--;
+	(void)sprintf(signature + len, "~%.*s", TAG_DIGEST_LEN, hash);
+	return 0;
+}
+
 /* Adds the tag "name(a,b)", which routes a call to the Python workers that accept its arguments, as the Go client does. */
 static int tag_call(struct json_reader *r, json_t *task, const struct job *job, json_t *args)
 {
-	char *tag = json_reader_alloc(r, strlen(job->handler) + job->len + sizeof "()", 1), hash[DIGEST_LEN + 1];
+	char *tag = json_reader_alloc(r, strlen(job->handler) + job->payload.len + sizeof "()", 1);
 	json_t *tags = task_part(task, "tags", json_array()), *value;
 	size_t len;
 	const char *name;
@@ -163,14 +176,9 @@ static int tag_call(struct json_reader *r, json_t *task, const struct job *job, 
 		len += (size_t)sprintf(tag + len, "%s,", name);
 	}
 	len -= json_object_size(args) > 0;
-	tag[len++] = ')';
-	if (len > DTSS_TAG_LEN_MAX) {
-		if (!digest_of(hash, tag, len)[0])
-			return job_refuse(r, "python", "a signature of at most 64 bytes, because dtssd lacks GnuTLS");
-		for (len = DTSS_TAG_LEN_MAX - 1 - TAG_DIGEST_LEN; (tag[len] & 0xC0) == 0x80;)
-			len--;
-		(void)sprintf(tag + len, "~%.*s", TAG_DIGEST_LEN, hash);
-	}
+	tag[len] = ')';
+	if (job_tag_fit(tag) != 0)
+		return job_refuse(r, "python", "a signature of at most 64 bytes, because dtssd lacks GnuTLS");
 	if (json_is_array(tags) && !json_lists(task, "tags", tag) && json_array_insert_new(tags, 0, json_string(tag)))
 		return job_nomem(r);
 	return add_header(task, "dtss-nil", "empty") == 0 ? 0 :
@@ -203,7 +211,7 @@ static int job_check(struct json_reader *r, const json_t *task, const struct job
 
 static int job_rewrite(struct json_reader *r, json_t *task, const char *text, struct job *job)
 {
-	const char *args = member_text(task, text, "args");
+	const char *args = job_member_text(task, text, "args");
 	const struct json_field *field;
 	int rc = 0;
 
@@ -219,10 +227,11 @@ static int job_rewrite(struct json_reader *r, json_t *task, const char *text, st
 	if (job->python && !is_given(task, "args"))
 		args = "{},";
 	if (job->handler && (job->base64 || args))
-		rc = job->base64 ? take_base64(r, job) : take_args(r, job, args);
-	if (rc == 0 && job->len > DTSS_PAYLOAD_LEN_MAX)
+		rc = job->base64 ? job_decode(r, "args_base64", job->base64, &job->payload) :
+				   job_compact(r, args, &job->payload);
+	if (rc == 0 && job->payload.len > DTSS_PAYLOAD_LEN_MAX)
 		rc = job_refuse(r, job->base64 ? "args_base64" : "args", "a payload of at most 1 MiB");
-	if (rc == 0 && job->handler && job->len == 0 && is_given(task, "after_run"))
+	if (rc == 0 && job->handler && job->payload.len == 0 && is_given(task, "after_run"))
 		rc = job_refuse(r, "args", "a value, because a task with after_run and no payload only waits");
 	if (rc == 0 && job->python)
 		rc = tag_call(r, task, job, json_object_get(task, "args"));
@@ -254,13 +263,13 @@ int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t
 	struct job *jobs = json_reader_alloc(r, count, sizeof *jobs);
 	int rc = jobs ? 0 : DTSS_E_NOMEM;
 
-	text = tasks == body ? text : member_text(body, text, "tasks");
+	text = tasks == body ? text : job_member_text(body, text, "tasks");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		json_t *task = is_array ? json_array_get(tasks, i) : tasks;
 		const size_t mark = is_array ? json_path_push(r, "", (long)i) : 0;
 
 		if (is_array)
-			text = (i == 0 ? strchr(text, '[') : value_end(text)) + 1;
+			text = (i == 0 ? strchr(text, '[') : job_value_end(text)) + 1;
 		rc = job_rewrite(r, task, text, &jobs[i]);
 		if (rc == 0 && is_traced && json_is_object(task) && add_header(task, TRACE_HEADER, traceparent) != 0)
 			rc = job_nomem(r);
@@ -273,8 +282,8 @@ int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t
 			continue;
 		specs[i].argv = NULL;
 		specs[i].argc = 0;
-		specs[i].payload = jobs[i].len ? jobs[i].payload : NULL;
-		specs[i].payload_len = jobs[i].len;
+		specs[i].payload = jobs[i].payload.len ? jobs[i].payload.data : NULL;
+		specs[i].payload_len = jobs[i].payload.len;
 	}
 	return rc;
 }

@@ -6,6 +6,23 @@
 
 #define TRACE_HEADER "traceparent"
 
+struct job_bytes {
+	const char *data; /* in the reader's memory */
+	size_t len;
+};
+
+/* Any JSON value. It is not read, because jansson would round numbers; use its text instead. */
+extern const struct json_kind kind_args;
+/* These two need text that jansson has accepted. The first returns the text of a member's value, or NULL. The second returns the
+ * comma, colon or bracket that ends a name or a value. */
+const char *job_member_text(json_t *object, const char *text, const char *name);
+const char *job_value_end(const char *text);
+/* These append a value's text without white space, or decode the Base64 of a field, to empty bytes. They return as json_read(). */
+int job_compact(struct json_reader *r, const char *text, struct job_bytes *bytes);
+int job_decode(struct json_reader *r, const char *field, const char *base64, struct job_bytes *bytes);
+/* Shortens a signature to a tag, as Python does. Returns 0, or -1 if that needs GnuTLS. */
+int job_tag_fit(char *signature);
+
 /* Describes a submitted task: the members of json_task, and those that make it a job for a handler. It cannot be read. */
 extern const struct json_shape api_submitted_task;
 

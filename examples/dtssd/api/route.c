@@ -17,6 +17,7 @@
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/cluster/pause.h"
+#include "dtssd/lease/api_lease.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/summary/summary.h"
@@ -91,6 +92,16 @@ const struct route routes[] = {
 	      "End the delay or backoff of a task", NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/priority", NODE, api_task_priority, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Change the priority of a waiting task or an unfinished array", &api_priority, &json_task_view),
+	ROUTE("POST", V2 "/leases", WORKERS, api_leases_take, 0, NULL,
+	      "Take jobs for handlers, optionally after completing others", &api_lease_request, &api_lease_page),
+	ROUTE("POST", V2 "/leases/{lease}/extend", WORKERS, api_lease_extend, ROUTE_COMMIT, NULL,
+	      "Extend a lease, and learn whether to stop its job", &api_lease_extension, &api_lease_status),
+	ROUTE("POST", V2 "/leases/{lease}/complete", WORKERS, api_lease_complete, ROUTE_COMMIT, NULL,
+	      "Record the success of a leased job", &api_lease_result, &api_lease_ended),
+	ROUTE("POST", V2 "/leases/{lease}/fail", WORKERS, api_lease_fail, ROUTE_COMMIT, NULL,
+	      "Record the failure of a leased job", &api_lease_failure, &api_lease_ended),
+	ROUTE("POST", V2 "/leases/{lease}/release", WORKERS, api_lease_release, ROUTE_COMMIT, NULL,
+	      "Return a leased job without using a retry", &api_lease_delay, &api_lease_ended),
 	ROUTE("GET", V2 "/workers", NODE, api_workers_list, 0, NULL, "List workers, sorted by name", NULL,
 	      &api_worker_page),
 	VERB_ROUTE(DTSS_REQUEST_DRAIN, "POST", V2 "/workers/{name}/drain", NODE, api_worker_verb,

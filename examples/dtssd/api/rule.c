@@ -21,6 +21,10 @@ static const char *requirement(const struct exchange *x, enum route_rule rule)
 	case ROUTE_RULE_WORKER:
 		return dtss_principal_may_worker(p, DTSS_RIGHT_WORK, &worker) ? NULL :
 										"the token of the worker that it names";
+	case ROUTE_RULE_WORKERS:
+		if ((p->role == DTSS_ROLE_ADMIN || p->role == DTSS_ROLE_WORKER) && p->task.v == 0)
+			return NULL;
+		return "an admin or a worker";
 	case ROUTE_RULE_ALL_QUEUES:
 		if (p->role == DTSS_ROLE_ADMIN || p->role == DTSS_ROLE_OPERATOR ||
 		    (p->role == DTSS_ROLE_READER && p->queue_count == 0 && !p->actor))

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/api/api_forecast.h"
+#include "dtssd/lease/api_lease.h"
 #include "dtssd/rpc/cell_map.h"
 #include "dtssd/relay/members.h"
 #include "dtssd/rpc/direct.h"
@@ -319,6 +320,42 @@ static void rpc_what_if(struct call *call, const ProtobufCMessage *message)
 	gateway_body(call, (struct forward){ .handle = api_what_if, .replied = what_if_replied }, message, NULL);
 }
 
+/* ---- leases ---- */
+
+static void leases_replied(struct call *call, const struct forward_reply *reply)
+{
+	gateway_reply(call, reply, &dtss__v1__lease_response__descriptor);
+}
+
+static void rpc_lease(struct call *call, const ProtobufCMessage *message)
+{
+	gateway_body(call, (struct forward){ .handle = api_leases_take, .replied = leases_replied }, message, NULL);
+}
+
+static void lease_replied(struct call *call, const struct forward_reply *reply)
+{
+	const int extends = call->exchange->route->handle == api_lease_extend;
+
+	gateway_reply(call, reply, extends ? &dtss__v1__lease_status__descriptor : &dtss__v1__lease_ended__descriptor);
+}
+
+/* The field lease becomes the path's segment, and the others the body. */
+#define LEASE_METHOD(verb, Type)                                                                                       \
+	static void rpc_##verb##_lease(struct call *call, const ProtobufCMessage *message)                             \
+	{                                                                                                              \
+		Dtss__V1__##Type##LeaseRequest body = *(const Dtss__V1__##Type##LeaseRequest *)(const void *)message;  \
+		const struct forward forward = { .handle = api_lease_##verb,                                           \
+						 .segment = body.lease,                                                \
+						 .replied = lease_replied };                                           \
+                                                                                                                       \
+		body.lease = (char *)protobuf_c_empty_string;                                                          \
+		gateway_body(call, forward, &body.base, NULL);                                                         \
+	}
+LEASE_METHOD(extend, Extend)
+LEASE_METHOD(complete, Complete)
+LEASE_METHOD(fail, Fail)
+LEASE_METHOD(release, Release)
+
 #define METHOD(name, request, start, flags)                                                                            \
 	{                                                                                                              \
 		"/dtss.v1.Scheduler/" name, &dtss__v1__##request##_request__descriptor, start, flags                   \
@@ -334,6 +371,11 @@ const struct grpc_method scheduler_methods[] = {
 	METHOD("Promote", promote, rpc_promote, GRPC_ONCE),
 	METHOD("Wait", wait, rpc_wait, 0),
 	METHOD("GetResult", get_result, rpc_get_result, 0),
+	METHOD("Lease", lease, rpc_lease, 0),
+	METHOD("ExtendLease", extend_lease, rpc_extend_lease, 0),
+	METHOD("CompleteLease", complete_lease, rpc_complete_lease, 0),
+	METHOD("FailLease", fail_lease, rpc_fail_lease, 0),
+	METHOD("ReleaseLease", release_lease, rpc_release_lease, 0),
 	METHOD("ListWorkers", list_workers, rpc_list_workers, 0),
 	METHOD("ListQueues", list_queues, rpc_list_queues, 0),
 	METHOD("SetQueue", set_queue, rpc_set_queue, 0),

@@ -64,6 +64,41 @@ START_TEST(every_interface_applies_the_same_rules_to_a_graph)
 }
 END_TEST
 
+static const char *const lease_scenarios[] = {
+	"a_job_is_leased_and_completed",
+	"failures_use_retries_but_releases_do_not",
+	"a_backlog_takes_one_commit_for_each_call",
+	"only_waiting_requests_get_jobs",
+	"each_lease_expires_by_itself",
+	"a_poison_job_runs_alone",
+	"leases_survive_a_restart",
+	"cancels_and_timeouts_stop_a_job",
+	"queues_tags_limits_and_drains_apply",
+	"unknown_handlers_are_declined",
+	"python_calls_reach_a_signature",
+	"a_lease_has_the_results_of_its_dependencies",
+	"a_lease_belongs_to_its_token",
+	"bad_requests_change_nothing",
+	"the_json_poll_delivers_a_payload",
+	"grpc_has_the_same_methods",
+};
+
+START_TEST(workers_take_leases)
+{
+	grpc_story_run("leases.py", lease_scenarios[_i]);
+}
+END_TEST
+
+START_TEST(leases_survive_a_failover)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
+	grpc_story_run("leases.py", "leases_survive_a_failover");
+}
+END_TEST
+
 START_TEST(the_methods_work_on_postgresql)
 {
 	struct postgres pg;
@@ -88,8 +123,11 @@ Suite *suite_story_grpc_scheduler(void)
 	tcase_add_loop_test(tc, jobs_are_submitted_over_http_and_grpc, 0,
 			    sizeof job_scenarios / sizeof job_scenarios[0]);
 	tcase_add_test(tc, every_interface_applies_the_same_rules_to_a_graph);
-	if (postgres_available())
+	tcase_add_loop_test(tc, workers_take_leases, 0, sizeof lease_scenarios / sizeof lease_scenarios[0]);
+	if (postgres_available()) {
 		tcase_add_test(tc, the_methods_work_on_postgresql);
+		tcase_add_test(tc, leases_survive_a_failover);
+	}
 	suite_add_tcase(s, tc);
 	return s;
 }

@@ -60,6 +60,7 @@ static const struct {
 #define ADMINS "YY DD DD DD DD DD"
 #define MANAGERS "YY YY DD DD DD DD"
 #define AGENTS "YY DD DD DD DD YD"
+#define NO_LEASE "NN DD DD DD DD NN"
 #define CONTROL "YY YY YN NN DD DD"
 #define CONTROL_MANY "YY YY Y- -- DD DD"
 #define READ "YY YY YN NN YN DD"
@@ -104,6 +105,14 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/promote", V2 "/tasks/$L/promote", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/hold", V2 "/tasks/$T/hold", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/release", V2 "/tasks/$H/release", "", CONTROL },
+	{ "POST", V2 "/leases", NULL, "{\"worker\":\"$W~lease\",\"handlers\":[\"h\"]}", AGENTS },
+	{ "POST", V2 "/leases", NULL, "{\"worker\":\"own-worker~queue\",\"handlers\":[\"h\"],\"queues\":[\"$Q\"]}",
+	  AGENTS },
+	/* story/grpc_scheduler tests real leases with the tokens of others. */
+	{ "POST", V2 "/leases/{lease}/extend", V2 "/leases/none/extend", "", NO_LEASE },
+	{ "POST", V2 "/leases/{lease}/complete", V2 "/leases/none/complete", "", NO_LEASE },
+	{ "POST", V2 "/leases/{lease}/fail", V2 "/leases/none/fail", "", NO_LEASE },
+	{ "POST", V2 "/leases/{lease}/release", V2 "/leases/none/release", "", NO_LEASE },
 	{ "GET", V2 "/workers", NULL, NULL, EVERYBODY },
 	{ "POST", V2 "/workers/{name}/drain", V2 "/workers/$W/drain", "", MANAGERS },
 	{ "POST", V2 "/workers/{name}/cordon", V2 "/workers/$W/cordon", "", MANAGERS },

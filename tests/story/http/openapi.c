@@ -373,7 +373,8 @@ static const char *const but[] = { "GET /readyz 503",
 				   "Attempt.cpu_ms",
 				   "Answer.away_ms",
 				   "Assignment.spec_bytes",
-				   "Assignment.token", /* needs stored tokens */
+				   "Assignment.token", /* these two need stored tokens */
+				   "Lease.token",
 				   "Answer.watched",
 				   "Answer.members", /* these four: see story/cluster_member */
 				   "Answer.members_version",
@@ -562,6 +563,37 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 	described_call(d, reply, run, "POST", "/api/v2/files/gc?age_ms=60000&take_over=1", "");
 }
 
+#define LEASES "/api/v2/leases"
+#define JOB "{\"handler\":\"h\",\"queue\":\"l\""
+
+/* Each step submits a job, which depends on the previous one if that has a result, and then takes it and ends it. */
+static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char *const calls[][3] = {
+		{ ",\"args_base64\":\"/w==\"", "complete", "{\"result_base64\":\"/w==\"}" },
+		{ ",\"timeout_ms\":600000,\"env\":{\"A\":\"b\"}", "complete", "{\"result\":1}" },
+		{ ",\"headers\":{\"traceparent\":\"t\"}", "release", "{\"delay_ms\":600000}" },
+		{ ",\"array\":\"0\"", "fail", "{\"error\":\"e\",\"retry\":true,\"retry_after_ms\":600000}" },
+		{ "", "extend", "{\"progress\":{\"done\":1,\"total\":2,\"message\":\"m\"}}" },
+	};
+	char text[256], after[32] = "";
+
+	for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+		snprintf(text, sizeof text, JOB "%s%s}", calls[i][0], i < 3 ? after : "");
+		http_post(reply, run, TASKS, text);
+		snprintf(after, sizeof after, ",\"after\":[%d]", (int)http_int(reply, "id"));
+		described_call(d, reply, run, "POST", LEASES,
+			       "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"tags\":[],\"max\":1,"
+			       "\"wait_ms\":9000,\"complete\":[{\"lease\":\"a\",\"result\":1},"
+			       "{\"lease\":\"b\",\"result_base64\":\"\"}]}");
+		snprintf(text, sizeof text, LEASES "/%s/%s", http_text(reply, "leases.0.lease"), calls[i][1]);
+		if (strcmp(calls[i][1], "extend") == 0)
+			http_post(reply, run, TASKS "/cancel?queue=l", "");
+		described_call(d, reply, run, "POST", text, calls[i][2]);
+		ck_assert_msg(reply->status == 200, "%s: %s", text, reply->body);
+	}
+}
+
 /* These come last, because the first token gives all later tasks an owner. */
 static void call_token_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -650,6 +682,7 @@ START_TEST(what_is_described_is_what_comes)
 	call_run_routes(&d, &reply, &run);
 	call_stale_routes(&d, &reply, &run);
 	submit_control_flow(&d, &reply, &run);
+	call_lease_routes(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS these routes are described, but cannot succeed. */
 		call_file_routes(&d, &reply, &run);
 		call_token_routes(&d, &reply, &run);

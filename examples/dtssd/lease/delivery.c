@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/lease/delivery.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/api/job.h"
+#include "dtssd/auth/auth.h"
+#include "dtssd/http/relay.h"
+
+#define RESPONSE_MAX 67108864
+#define REFERENCE "{\"$job\":" /* In the payload of a task with the tag dtss:inputs, an ID and a brace follow. */
+
+struct value {
+	struct text text;
+	int is_present;
+	int is_quoted; /* gRPC carries JSON as a string. */
+};
+
+struct input {
+	uint64_t id;
+	struct value result;
+};
+
+#define FAILURE(...)                                                                                                   \
+	{                                                                                                              \
+		.size = sizeof(struct dtss_attempt_facts), .exit_code = 1, __VA_ARGS__                                 \
+	}
+static const struct dtss_attempt_facts
+	too_big = FAILURE(.control = DTSS_CONTROL_FATAL,
+			  .message = "the arguments and the results of the dependencies exceed 64 MiB"),
+	unresolved = FAILURE(.control = DTSS_CONTROL_FATAL,
+			     .message = "the arguments refer to a task that is not a succeeded dependency"),
+	unreadable =
+		FAILURE(.outage = DTSS_CIRCUMSTANCE_TRANSIENT, .message = "cannot read the result of a dependency");
+
+/* ---- the text of a lease ---- */
+
+/* The checksums tell stores and tokens apart. They need no secret, because a token acts only under its own worker names. */
+static void lease_format(const struct exchange *x, dtss_task_id task, uint64_t fence, char text[LEASE_TEXT_CAP])
+{
+	const char *client = x->principal ? auth_client_name(x->principal) : "";
+	const uint8_t *identity = leases_identity(x->server);
+	const uint64_t store = text_hash(TEXT_HASH, identity, identity ? DTSS_IDENTITY_LEN : 0);
+	const int len = snprintf(text, LEASE_TEXT_CAP, "%" PRIu64 "-%" PRIu64 "-%016" PRIx64 "-", task.v, fence, store);
+
+	snprintf(text + len, (size_t)(LEASE_TEXT_CAP - len), "%016" PRIx64,
+		 text_hash(text_hash(TEXT_HASH, text, (size_t)len), client, strlen(client)));
+}
+
+int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_task, uint64_t *ret_fence)
+{
+	char own[LEASE_TEXT_CAP];
+	int checked = 0, end = 0;
+
+	(void)sscanf(text, "%*16[0-9]-%*19[0-9]-%*16[0-9a-f]-%n%*16[0-9a-f]%n", &checked, &end);
+	if (end == 0 || text[end] || end != checked + 16)
+		return DTSS_E_NOT_FOUND;
+	ret_task->v = strtoull(text, NULL, 10);
+	*ret_fence = strtoull(strchr(text, '-') + 1, NULL, 10);
+	if (DTSS_TASK_CELL(ret_task->v) != x->server->sched->cell)
+		return DTSS_E_NOT_LEADER;
+	lease_format(x, *ret_task, *ret_fence, own);
+	if (strncmp(own, text, (size_t)checked) != 0)
+		return DTSS_E_FENCED;
+	return strcmp(own, text) == 0 ? 0 : DTSS_E_DENIED;
+}
+
+/* ---- a lease as JSON ---- */
+
+static void put_base64(struct text *t, const uint8_t *bytes, size_t len)
+{
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+
+	text_add(t, "\"", 1);
+	for (size_t i = 0; i < len; i += 3) {
+		const unsigned bits = (unsigned)bytes[i] << 16 | (i + 1 < len ? (unsigned)bytes[i + 1] << 8 : 0) |
+				      (i + 2 < len ? bytes[i + 2] : 0U);
+		const char group[] = { digits[bits >> 18], digits[bits >> 12 & 63],
+				       digits[i + 1 < len ? bits >> 6 & 63 : 64],
+				       digits[i + 2 < len ? bits & 63 : 64] };
+
+		text_add(t, group, sizeof group);
+	}
+	text_add(t, "\"", 1);
+}
+
+/* JSON passes unchanged, so that no number is rounded. Other bytes go into the Base64 field, which is the next one. */
+static void value_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const struct value *v = (const void *)((const char *)base + field->offset);
+	json_t *json = NULL;
+
+	if (v->is_present && strlen(v->text.bytes) == v->text.len - 1)
+		json = json_loads(v->text.bytes, JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+	if (v->is_present)
+		text_key(t, field[!json].name);
+	if (json && v->is_quoted)
+		text_string(t, v->text.bytes);
+	else if (json)
+		text_json(t, v->text.bytes, v->text.len - 1);
+	else if (v->is_present)
+		put_base64(t, (const uint8_t *)v->text.bytes, v->text.len - 1);
+	json_decref(json);
+}
+
+/* Ends the text with a NUL. Returns 0 if there is no memory. */
+static int value_close(struct value *v, const struct exchange *x)
+{
+	text_add(&v->text, "", 1);
+	v->is_quoted = x->relay != NULL;
+	return v->is_present = !v->text.failed;
+}
+
+struct lease_view {
+	char lease[LEASE_TEXT_CAP];
+	dtss_task_id id;
+	uint32_t attempt;
+	const char *handler, *queue, *traceparent, *token, *index;
+	struct value args;
+	const struct input *dependencies;
+	const struct dtss_pair *env;
+	size_t dependency_count, env_count;
+	uint64_t expires_in_ms, timeout_ms;
+};
+
+static void index_write(struct text *t, const struct json_field *field, const void *base)
+{
+	const char *index = ((const struct lease_view *)base)->index;
+
+	if (index)
+		text_put_number(t, field->name, strtoull(index, NULL, 10));
+}
+
+static void nothing_write(struct text *t, const struct json_field *field, const void *base)
+{
+	(void)t, (void)field, (void)base;
+}
+
+static const struct json_field input_fields[] = {
+	{ JSON_MEMBER(struct input, id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
+	{ JSON_MEMBER(struct input, result), .kind = &kind_args, .write = value_write,
+	  .about = "Its result; absent if it has none, or is an array" },
+	{ .name = "result_base64", .kind = &kind_text, .write = nothing_write, .about = "A result that is not JSON" },
+};
+static const struct json_shape input = { JSON_SHAPE("LeaseDependency", input_fields, struct input), .tolerant = 1 };
+
+#define VIEW(member) JSON_MEMBER(struct lease_view, member)
+static const struct json_field lease_fields[] = {
+	{ VIEW(lease), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN, .about = "Opaque name of the lease" },
+	{ VIEW(id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
+	{ VIEW(attempt), .kind = &kind_number, .max = DTSS_ATTEMPTS_MAX, .flags = JSON_THERE },
+	{ VIEW(handler), .kind = &kind_text, .flags = JSON_THERE },
+	{ VIEW(queue), .kind = &kind_text, .flags = JSON_THERE },
+	{ VIEW(args), .kind = &kind_args, .write = value_write, .about = "The payload; null if it is empty" },
+	{ .name = "args_base64", .kind = &kind_text, .write = nothing_write, .about = "A payload that is not JSON" },
+	{ VIEW(expires_in_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .flags = JSON_THERE },
+	{ .name = "dependencies",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct lease_view, dependencies, dependency_count),
+	  .flags = JSON_THERE,
+	  .of = &input },
+	{ VIEW(timeout_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX },
+	{ VIEW(index), .kind = &kind_number, .write = index_write, .max = UINT32_MAX,
+	  .about = "Index in a task array" },
+	{ .name = "env", .kind = &kind_pairs, JSON_MANY(struct lease_view, env, env_count) },
+	{ VIEW(traceparent), .kind = &kind_text },
+	{ VIEW(token), .kind = &kind_text, .about = "Acts for the task's owner until the lease ends" },
+};
+const struct json_shape api_lease = { JSON_SHAPE("Lease", lease_fields, struct lease_view), .tolerant = 1 };
+
+/* ---- inputs ---- */
+
+/* Returns the next reference in the payload from *at on, and moves *at behind it; or returns NULL. */
+static const char *reference_next(const struct dtss_task_spec *spec, const char **at, uint64_t *ret_id)
+{
+	const char *end = (const char *)spec->payload + spec->payload_len, *found;
+	size_t tag = 0;
+
+	while (tag < spec->tag_count && strcmp(spec->tags[tag], "dtss:inputs") != 0)
+		tag++;
+	while (tag < spec->tag_count && (found = memmem(*at, (size_t)(end - *at), REFERENCE, strlen(REFERENCE)))) {
+		*ret_id = 0;
+		for (*at = found + strlen(REFERENCE); *at < end && **at >= '0' && **at <= '9'; ++*at)
+			*ret_id = *ret_id * 10 + (uint64_t)(**at - '0');
+		if (*ret_id && *at < end && *(*at)++ == '}')
+			return found;
+	}
+	return NULL;
+}
+
+static struct input *input_find(const struct delivery *d, uint64_t id, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (d->inputs[i].id == id)
+			return &d->inputs[i];
+	return NULL;
+}
+
+/* After the retry of a dependency, the payload still refers to the first try. */
+static void inputs_list(struct delivery *d, const struct dtss_task_spec *spec)
+{
+	const char *at = spec->payload;
+	uint64_t id;
+
+	if (!(d->inputs = calloc(2 * spec->after_count + 1, sizeof *d->inputs))) {
+		d->failure = &unreadable;
+		return;
+	}
+	for (; d->input_count < spec->after_count; d->input_count++)
+		d->inputs[d->input_count].id = spec->after[d->input_count].task.v;
+	while (!d->failure && at && reference_next(spec, &at, &id)) {
+		if (!input_find(d, id, d->input_count))
+			d->inputs[d->input_count++].id = id;
+		if (d->input_count > 2 * spec->after_count)
+			d->failure = &unresolved;
+	}
+}
+
+static void inputs_free(struct delivery *d)
+{
+	while (d->input_count > 0)
+		text_fini(&d->inputs[--d->input_count].result.text);
+	free(d->inputs);
+	d->inputs = NULL;
+	d->fetched = d->bytes = 0;
+	d->failure = NULL;
+}
+
+static void input_fetched(void *ctx)
+{
+	struct delivery *d = ctx;
+	struct exchange *fetch = d->fetch, *x = d->x;
+	const size_t dependencies = (*d->next)->spec->after_count;
+	struct value *result = &d->inputs[d->fetched].result;
+
+	if (fetch->status == MHD_HTTP_OK)
+		text_add(&result->text, fetch->relay->text, fetch->relay->len);
+	if (fetch->status == MHD_HTTP_OK ? !value_close(result, x) : fetch->status >= MHD_HTTP_TOO_MANY_REQUESTS)
+		d->failure = &unreadable;
+	else if (d->fetched >= dependencies && !input_find(d, fetch->task, dependencies))
+		d->failure = &unresolved; /* The task's owner may have no right to read it. */
+	else if ((d->bytes += result->text.len) > RESPONSE_MAX)
+		d->failure = &too_big;
+	d->fetched++;
+	fetch->connection = NULL; /* It is freed when its handler has returned. */
+	delivery_run(d);
+	exchange_release(x);
+}
+
+/* Runs GET /tasks/{id}/result, which follows retries and reaches other cells. Returns 0 if there is no memory. */
+static int input_fetch(struct delivery *d)
+{
+	static const char *const first[] = { "first", "1", NULL };
+	struct relay *relay = malloc(sizeof *relay);
+	struct exchange *fetch;
+	char path[64], allow[64];
+
+	snprintf(path, sizeof path, "/api/v2/tasks/%" PRIu64 "/result", d->inputs[d->fetched].id);
+	if (!relay || !(fetch = d->fetch = exchange_create(d->x->server, d->x->peer, path))) {
+		free(relay);
+		return 0;
+	}
+	*relay = (struct relay){ .wake = input_fetched, .ctx = d };
+	relay->query = d->fetched >= (*d->next)->spec->after_count ? first : NULL;
+	fetch->relay = relay;
+	fetch->route = route_find("GET", fetch->path, &fetch->segment, allow, sizeof allow);
+	fetch->delegated = 1;
+	fetch->asked++;
+	d->x->asked++;
+	api_task_result(fetch);
+	exchange_release(fetch);
+	return 1;
+}
+
+static const char *header_of(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->header_count; i++)
+		if (strcmp(spec->headers[i].name, name) == 0)
+			return spec->headers[i].value;
+	return NULL;
+}
+
+/* Adds the defaults of a Python declaration, which are an object too, and replaces the references. */
+static void args_resolve(const struct delivery *d, const struct dtss_task_spec *spec, struct text *args)
+{
+	const char *from = spec->payload, *at = from, *found, *defaults = header_of(spec, "dtss-defaults");
+	uint64_t id;
+
+	if (spec->payload_len == 0) {
+		text_add(args, "null", strlen("null"));
+		return;
+	}
+	if (defaults && strlen(defaults) > 2 && spec->payload_len > 1 && *from == '{') {
+		text_add(args, defaults, strlen(defaults) - 1);
+		at = ++from;
+		text_add(args, ",", *from != '}');
+	}
+	for (; args->len <= RESPONSE_MAX && (found = reference_next(spec, &at, &id)); from = at) {
+		const struct text *result = &input_find(d, id, d->input_count)->result.text;
+
+		text_add(args, from, (size_t)(found - from));
+		text_add(args, result->len > 1 ? result->bytes : "null", result->len > 1 ? result->len - 1 : 4);
+	}
+	text_add(args, from, spec->payload_len - (size_t)(from - (const char *)spec->payload));
+}
+
+static void lease_write(struct delivery *d, const struct grant *g)
+{
+	const struct dtss_task_spec *spec = g->spec;
+	struct lease_view view = { .id = g->task, .attempt = g->attempt, .handler = spec->name, .queue = spec->queue };
+	const size_t before = d->leases.len;
+
+	lease_format(d->x, g->task, g->fence, view.lease);
+	view.expires_in_ms = leases_period_ms(d->x->server);
+	view.dependencies = d->inputs;
+	view.dependency_count = spec->after_count;
+	view.timeout_ms = spec->timeout_ms;
+	view.index = spec->array_of ? spec->array : NULL;
+	view.env = spec->env;
+	view.env_count = spec->env_count;
+	view.token = g->token;
+	view.traceparent = header_of(spec, TRACE_HEADER);
+	args_resolve(d, spec, &view.args.text);
+	if (value_close(&view.args, d->x))
+		json_write(&d->leases, &api_lease, &view);
+	else
+		d->failure = &unreadable;
+	if (d->leases.len > RESPONSE_MAX) {
+		d->leases.len = before;
+		d->failure = before ? &grant_undelivered : &too_big;
+	}
+	text_fini(&view.args.text);
+}
+
+void delivery_run(struct delivery *d)
+{
+	for (struct grant *g; d->x->connection && !d->x->status && (g = *d->next); inputs_free(d)) {
+		if (!d->inputs)
+			inputs_list(d, g->spec);
+		if (!d->failure && d->fetched < d->input_count) {
+			if (input_fetch(d))
+				return;
+			d->failure = &unreadable;
+		}
+		if (!d->failure)
+			lease_write(d, g);
+		if (d->failure) {
+			*d->next = g->next;
+			grant_end(d->x->server, g, d->failure);
+		} else {
+			d->next = &g->next;
+		}
+	}
+	d->done(d->x);
+}
+
+void delivery_fini(struct delivery *d)
+{
+	inputs_free(d);
+	text_fini(&d->leases);
+}

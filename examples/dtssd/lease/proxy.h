@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_LEASE_PROXY_H
+#define DTSSD_LEASE_PROXY_H
+
+#include <dtss/classify.h>
+#include "dtssd/server.h"
+
+/*
+ * A proxy is the worker that the engine sees for one worker name of the lease API. It sends ordinary heartbeats.
+ *
+ *	waiting call (demand) ──► free slots ─┐                  ┌─► assignment (grant) ──► a waiting call, or back
+ *	extend ──► the attempt is listed ─────┼─► heartbeat ──► node
+ *	complete, fail, release ──► report ───┘                  └─► acknowledgement ──► the call's response
+ *
+ * The engine alone expires leases. It leaves an unlisted, started attempt alone while the heartbeat has not seen its fencing
+ * token, so a proxy lists an attempt only to extend it. Nothing here is stored: a new leader rebuilds it from the attempts.
+ */
+#define LEASE_TAG "dtss:leases" /* marks the workers that are proxies */
+#define LEASES_MAX 1000         /* of one call, and of one worker */
+#define LEASE_CALLS_MAX 10000   /* that wait at a time */
+
+struct proxy;
+
+/* An assignment that has not reached its client yet. */
+struct grant {
+	struct grant *next;
+	dtss_task_id task;
+	uint64_t fence;
+	uint32_t attempt;
+	struct dtss_task_spec *spec;
+	char token[];
+};
+
+/* A call that waits for work. Its owner sets the first five members, and takes the grants. */
+struct demand {
+	struct exchange *x;
+	void (*done)(struct exchange *x, int error);
+	uint64_t until_ns;
+	uint32_t room;   /* for further grants */
+	size_t blockers; /* It does not time out while the call's own reports may still free slots. */
+	struct grant *grants;
+	struct demand *next;
+	struct proxy *proxy; /* NULL: it does not wait */
+	int is_offered;      /* The engine knows of its room. */
+	uint64_t closed_seq; /* It takes only the assignments up to this event; 0: it is open. */
+};
+
+/* The end of an attempt on its way to the engine. Its owner sets the first five members. */
+struct report {
+	void (*done)(struct report *report, int result); /* 0: it is durable. DTSS_E_FENCED, or a temporary error. */
+	dtss_task_id task;
+	uint64_t fence;
+	uint32_t attempt;
+	int is_storing; /* Its result is being written; call proxy_touch() after clearing this. */
+	struct dtss_typed_outcome outcome;
+	char message[DTSS_DETAIL_LEN_MAX + 1], packed[DTSS_DETAIL_LEN_MAX + 1];
+	struct report *next;
+	struct proxy *proxy; /* NULL: it is not on its way */
+	uint64_t number;     /* of the heartbeat that carried it; 0: none did */
+	int is_provisional, is_answered, result;
+};
+
+struct holding {
+	struct proxy *proxy;
+	uint32_t attempt;
+	uint32_t stop; /* DTSS_CAUSE_CANCEL, DTSS_CAUSE_TIMEOUT or 0 */
+	int is_live;   /* 0: the lease has expired, but the task has no newer attempt. */
+};
+
+/* Puts the proxies in front of *transport, which then owns them, and sets s->leases. Returns 0 or DTSS_E_NOMEM. */
+int leases_open(struct server *s, struct dtss_transport **transport);
+/* Call this before and after each step of the node. It calls the done() functions. */
+void leases_step(struct server *s);
+uint64_t leases_next_ns(const struct server *s);
+/* Returns the identity of the store, or NULL unless the node leads. The functions below require that it leads. */
+const uint8_t *leases_identity(struct server *s);
+uint64_t leases_period_ms(const struct server *s);
+int worker_is_proxy(const struct dtss_worker_view *worker);
+
+/* Lets the demand wait as that worker. tags and handlers are lists of NUL-terminated strings, which it may exchange for others.
+ * Returns 0, or the code of the problem. */
+int proxy_wait(struct demand *demand, const char *name, struct text *tags, struct text *handlers, struct problem *p);
+/* Returns 1 if this is the last attempt of its task, is live or lost, and belongs to a proxy that x's caller may act as. */
+int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, struct holding *ret_holding);
+void proxy_extend(struct proxy *proxy, uint64_t fence);
+/* Classifies the facts, which must be valid, and sends the report. */
+void proxy_report(struct proxy *proxy, struct report *report, const struct dtss_attempt_facts *facts);
+/* Frees a grant. Unless facts is NULL, it first ends the attempt, which no client will run. */
+void grant_end(struct server *s, struct grant *grant, const struct dtss_attempt_facts *facts);
+extern const struct dtss_attempt_facts grant_undelivered;
+/* These three accept what does not wait, or NULL for the proxy. After the first two, done() is not called. */
+void demand_withdraw(struct demand *demand);
+void report_withdraw(struct report *report);
+void proxy_touch(struct proxy *proxy);
+
+#endif
