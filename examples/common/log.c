@@ -90,7 +90,7 @@ static void write_line(const char *line, size_t len)
 	}
 }
 
-void log_line(enum log_level level, const char *fmt, ...)
+void log_about(enum log_level level, uint64_t task, const char *worker, const char *fmt, ...)
 {
 	char message[LOG_LINE_MAX], clean[LOG_LINE_MAX], at[RFC3339_LEN], line[LOG_LINE_MAX + 128];
 	json_t *object;
@@ -113,6 +113,10 @@ void log_line(enum log_level level, const char *fmt, ...)
 	}
 	object = json_pack("{s:s, s:s, s:s, s:s}", "time", at, "program", log_settings.program, "level",
 			   level_names[level], "message", clean);
+	if (task)
+		(void)json_object_set_new(object, "task", json_integer((json_int_t)task));
+	if (worker)
+		(void)json_object_set_new(object, "worker", json_string(worker));
 	json = object ? json_dumps(object, JSON_COMPACT | JSON_ENSURE_ASCII) : NULL;
 	if (json) {
 		write_line(json, strlen(json));

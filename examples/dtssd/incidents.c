@@ -61,11 +61,11 @@ static void log_pauses(const struct server *s)
 		const int was_paused = json_object_get(known, w.name) != NULL;
 
 		if (health.pauses && json_object_set_new_nocheck(paused, w.name, json_true()) == 0 && !was_paused)
-			log_line(LOG_WARNING,
-				 "worker %s is paused: tasks fail there but succeed elsewhere; see dtss show %" PRIu64,
-				 w.name, health.task.v);
+			log_about(LOG_WARNING, health.task.v, w.name,
+				  "worker %s is paused: tasks fail there but succeed elsewhere; see dtss show %" PRIu64,
+				  w.name, health.task.v);
 		if (!health.pauses && was_paused)
-			log_line(LOG_INFO, "worker %s is no longer paused", w.name);
+			log_about(LOG_INFO, 0, w.name, "worker %s is no longer paused", w.name);
 	}
 	json_decref(known);
 	known = paused;
@@ -124,7 +124,8 @@ static void worker_went_offline(struct server *s, uint64_t number)
 	const char *cause = w.last_seen_ns == 0 ? "not connected to this scheduler" : "stopped sending heartbeats";
 
 	if (within_limit(s, kind))
-		log_line(level_of(kind), "worker %s is offline: it has %s", w.name, w.stopping ? "exited" : cause);
+		log_about(level_of(kind), 0, w.name, "worker %s is offline: it has %s", w.name,
+			  w.stopping ? "exited" : cause);
 }
 
 static void worker_changed(struct server *s, const struct dtss_event *e)
@@ -132,20 +133,23 @@ static void worker_changed(struct server *s, const struct dtss_event *e)
 	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE)
 		worker_went_offline(s, e->worker);
 	if (e->from == DTSS_WORKER_OFFLINE && e->to == DTSS_WORKER_ONLINE && within_limit(s, INCIDENT_ONLINE))
-		log_line(LOG_INFO, "worker %s is online again", worker_of(s, e->worker).name);
+		log_about(LOG_INFO, 0, worker_of(s, e->worker).name, "worker %s is online again",
+			  worker_of(s, e->worker).name);
 }
 
 static void task_changed(struct server *s, const struct dtss_event *e)
 {
 	has_retry_changed |= e->attempt > 1;
 	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
-		log_line(LOG_WARNING, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task,
-			 e->attempt, worker_of(s, e->worker).name);
+		log_about(LOG_WARNING, e->task, worker_of(s, e->worker).name,
+			  "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task, e->attempt,
+			  worker_of(s, e->worker).name);
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
-		log_line(LOG_WARNING, "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
-			 e->cause == DTSS_CAUSE_LOST_MAX ? "too many of its attempts were lost" :
-							   "a retry rule matched",
-			 e->task);
+		log_about(LOG_WARNING, e->task, NULL,
+			  "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
+			  e->cause == DTSS_CAUSE_LOST_MAX ? "too many of its attempts were lost" :
+							    "a retry rule matched",
+			  e->task);
 }
 
 void incidents_event(struct server *s, const struct dtss_event *event)

@@ -300,6 +300,7 @@ static int open_server(struct dtssd *d)
 	d->signal_fd = machine_signals();
 	d->server.sched = &d->sched;
 	d->server.hosts = d->settings.hosts;
+	d->server.origins = d->settings.origins;
 	d->server.trace = d->trace[0] ? d->trace : NULL;
 	d->server.now = dtss_now();
 	d->server.due_ns = DTSS_NEVER;
@@ -440,6 +441,7 @@ static void reload(struct dtssd *d)
 		log_line(LOG_INFO, "the token has changed");
 	}
 	d->server.hosts = d->settings.hosts;
+	d->server.origins = d->settings.origins;
 	(void)dtss_node_notify_default(d->server.node, d->settings.notify_run); /* Its length has been checked. */
 	d->cluster_settings.publish = 1;
 	d->membership.token_check_ns = 0;

@@ -7,6 +7,7 @@
 #include "dtssd/api/warnings.h"
 #include "dtssd/api/metrics.h"
 #include "dtssd/auth/auth.h"
+#include "dtssd/auth/origin.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/events/feed.h"
@@ -393,6 +394,7 @@ static enum MHD_Result send_reply(struct exchange *x)
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
 	identity_report(x);
 	leader_report(x);
+	origin_report(x);
 	metrics_request(x->server->metrics, x->route, x->status);
 	result = MHD_queue_response(x->connection, x->status, x->response);
 	MHD_destroy_response(x->response);
@@ -428,7 +430,8 @@ static enum MHD_Result answer(struct exchange *x)
 {
 	if (x->peer->state != CONNECTION_BUSY)
 		connection_enter(x->peer, CONNECTION_BUSY);
-	if (!x->status && !x->begun && !standby_refuses(x)) { /* The leadership may have ended since the head came. */
+	/* The leadership may have ended since the head came. */
+	if (!x->status && !x->begun && !standby_refuses(x) && !exchange_refuses_body(x)) {
 		x->begun = 1;
 		x->server->requests++;
 		x->route->handle(x);

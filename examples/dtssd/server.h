@@ -60,6 +60,7 @@ struct server {
 	struct users *users;             /* who is served without one; NULL: whoever comes */
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
 	const char *hosts;               /* names that a Host may have; NULL: none but localhost and addresses */
+	const char *origins;             /* whose pages may call the API with a token; NULL: none */
 	const char *listening;           /* the URL of its port; NULL: it has none */
 	const char *trace;               /* where the node records; NULL: it does not */
 	struct feed *feed;               /* the event streams; NULL: none is open */
@@ -281,6 +282,8 @@ int exchange_query(struct exchange *x, void *base);
 /* Reads the body, which may be empty, into the structure that the route takes, and calls send() or replies with the error.
  * What was read lives only during that call. */
 void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base));
+/* Returns 1, after it has replied, if the body names a filter or an option although the route does not read it. */
+int exchange_refuses_body(struct exchange *x);
 /* The id in the path: 0, or 404 has been replied. */
 int exchange_task(struct exchange *x, dtss_task_id *ret_id);
 
@@ -321,6 +324,7 @@ void server_touch(struct server *s, uint64_t task);
 
 /* openapi.c: the description of the API, made from the routes and what they take and give. */
 json_t *openapi_document(void);
+int route_takes_bytes(const struct route *route); /* 1: its body is data, not JSON fields */
 extern const struct json_shape api_v1_beat, api_v1_status, api_v1_place, api_v1_placement, api_v1_worker;
 extern const struct json_shape api_task_page, api_task_removed, api_worker_page, api_worker_name, api_worker_reason,
 	api_log_length, api_log_gap;

@@ -221,10 +221,11 @@ int json_read(struct json_reader *r, const json_t *value, const struct json_shap
 {
 	const char *key;
 	json_t *member;
+	void *next;
 
 	if (!json_is_object(value))
 		return json_expected(r, DTSS_E_INVALID, "a JSON object");
-	json_object_foreach ((json_t *)value, key, member) {
+	json_object_foreach_safe ((json_t *)value, next, key, member) {
 		size_t i = 0;
 		int rc;
 
@@ -234,6 +235,11 @@ int json_read(struct json_reader *r, const json_t *value, const struct json_shap
 			continue;
 		if (i == shape->count)
 			return unknown_field(r, key, shape);
+		/* A null stands for an absent member. It is removed, because later checks ask whether the member exists. */
+		if (json_is_null(member) && !(shape->fields[i].flags & (JSON_REQUIRED | JSON_NULLABLE))) {
+			(void)json_object_del((json_t *)value, key);
+			continue;
+		}
 		rc = read_member(r, member, &shape->fields[i], base);
 		if (rc != 0)
 			return rc;

@@ -2,16 +2,27 @@
 #include "common/json/json_start.h"
 
 #include <stdio.h>
+#include <string.h>
 #include "common/units.h"
+
+/* units_time_ms() takes only positive numbers, so the unit is tried with 1. */
+static int is_zero(const char *text)
+{
+	char one[8];
+	int64_t ms;
+
+	return text[0] == '0' && !strpbrk(text + 1, "0123456789") &&
+	       snprintf(one, sizeof one, "1%s", text + 1) < (int)sizeof one && units_time_ms(one, INT64_MAX, &ms) == 0;
+}
 
 static int start_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
 	const char *text = json_text_of(value);
-	int64_t ms;
+	int64_t ms = 0;
 
 	if (!text || text[0] != '+')
 		return kind_time.read(r, value, field, base);
-	if (units_time_ms(text + 1, DTSS_DURATION_MS_MAX, &ms) != 0)
+	if (!is_zero(text + 1) && units_time_ms(text + 1, DTSS_DURATION_MS_MAX, &ms) != 0)
 		return json_expected(r, DTSS_E_INVALID, "a delay such as \"+90s\" or \"+2h\"");
 	((struct dtss_task_spec *)base)->delay_ms = (uint64_t)ms;
 	return 0;

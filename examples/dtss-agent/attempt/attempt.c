@@ -206,8 +206,8 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 	if (force)
 		(void)attempt_kill(all, a, 0); /* repeated until its first process has ended */
 	else if (kin_signal(&a->kin, attempt_scope(all, a), SIGTERM) == -1)
-		log_line(LOG_ERROR, "task %llu: cannot send SIGTERM because /proc is unreadable",
-			 (unsigned long long)a->kin.task);
+		log_about(LOG_ERROR, a->kin.task, NULL, "task %llu: cannot send SIGTERM because /proc is unreadable",
+			  (unsigned long long)a->kin.task);
 }
 
 /*
@@ -341,8 +341,8 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 	if (living != 0) {
 		a->look_ns = now.mono_ns + KILL_AGAIN_MS * NS_PER_MS;
 		if (now.mono_ns - a->clearing_ns > JOURNAL_KILL_MS * NS_PER_MS) {
-			log_line(LOG_WARNING, "task %llu: cannot kill %d of its processes",
-				 (unsigned long long)a->kin.task, living);
+			log_about(LOG_WARNING, a->kin.task, NULL, "task %llu: cannot kill %d of its processes",
+				  (unsigned long long)a->kin.task, living);
 			a->clearing_ns = now.mono_ns;
 		}
 		return;

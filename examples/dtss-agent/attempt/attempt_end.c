@@ -63,8 +63,9 @@ static void attempt_remarks(struct attempt *a, char ret_last_line[DTSS_DETAIL_LE
 			a,
 			"ran without the submitter's environment: the file that holds it does not belong to the task's owner");
 	if (lost > 0) {
-		log_line(LOG_WARNING, "task %llu: %llu bytes of output could not be delivered to the scheduler",
-			 (unsigned long long)a->kin.task, (unsigned long long)lost);
+		log_about(LOG_WARNING, a->kin.task, NULL,
+			  "task %llu: %llu bytes of output could not be delivered to the scheduler",
+			  (unsigned long long)a->kin.task, (unsigned long long)lost);
 		attempt_remark(a, "%llu bytes of output could not be delivered", (unsigned long long)lost);
 	}
 	if (a->result.state != RESULT_NONE && a->result.state != RESULT_TAKEN) {

@@ -299,7 +299,8 @@ static void note_wait(struct attempt *a, const char *why)
 	if (!why[0])
 		return;
 	if (!a->files.why[0])
-		log_line(LOG_WARNING, "task %llu: %s; retrying", (unsigned long long)a->kin.task, masked(a, why));
+		log_about(LOG_WARNING, a->kin.task, NULL, "task %llu: %s; retrying", (unsigned long long)a->kin.task,
+			  masked(a, why));
 	(void)utf8_cut(a->files.why, sizeof a->files.why, masked(a, why));
 }
 

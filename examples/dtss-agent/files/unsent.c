@@ -47,12 +47,14 @@ int unsent_keep(const char *dir, uint64_t task, uint32_t attempt)
 	snprintf(path, sizeof path, "%.*s/unsent-task-%" PRIu64 "-attempt-%" PRIu32 "-%lld", (int)(agent - dir), dir,
 		 task, attempt, (long long)time(NULL));
 	if (rename(dir, path) < 0) { /* Safe to overwrite: rename() replaces only an empty directory. */
-		log_line(LOG_ERROR, "task %" PRIu64 ": its unsent artifacts are lost: cannot move them to %s: %s", task,
-			 path, strerror(errno));
+		log_about(LOG_ERROR, task, NULL,
+			  "task %" PRIu64 ": its unsent artifacts are lost: cannot move them to %s: %s", task, path,
+			  strerror(errno));
 		return 0;
 	}
-	log_line(LOG_WARNING, "task %" PRIu64 ": its artifacts were not stored; keeping its files in %s for %d days",
-		 task, path, UNSENT_DAYS);
+	log_about(LOG_WARNING, task, NULL,
+		  "task %" PRIu64 ": its artifacts were not stored; keeping its files in %s for %d days", task, path,
+		  UNSENT_DAYS);
 	return 1;
 }
 

@@ -184,8 +184,9 @@ static void spec_transfer(struct container *c, struct state s)
 	if (rc == DTSS_E_NOMEM)
 		state_fail(s, ENOMEM);
 	else if (rc < 0)
-		log_line(LOG_WARNING, "task %llu keeps running, but its saved specification cannot be read: %s",
-			 (unsigned long long)c->kin.task, dtss_strerror(rc));
+		log_about(LOG_WARNING, c->kin.task, NULL,
+			  "task %llu keeps running, but its saved specification cannot be read: %s",
+			  (unsigned long long)c->kin.task, dtss_strerror(rc));
 }
 
 /* The entry keeps the sweep from removing the container as a leftover. */

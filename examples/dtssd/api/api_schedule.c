@@ -239,11 +239,14 @@ static int read_description(struct put *put)
 {
 	const struct json_shape shape = { .fields = definition_fields + 1, .count = api_schedule_definition.count - 1 };
 
+	for (size_t i = 0; i < json_schedule.count; i++) /* Some are looked for before json_read() removes a null. */
+		if (json_is_null(json_object_get(put->body, json_schedule.fields[i].name)))
+			json_object_del(put->body, json_schedule.fields[i].name);
 	put->description = json_object();
 	for (const struct json_field *field = shape.fields; field < shape.fields + shape.count; field++) {
 		json_t *value = json_object_get(put->body, field->name);
 
-		if (value && !json_object_get(put->body, "tasks"))
+		if (value && !json_is_null(value) && !json_object_get(put->body, "tasks"))
 			return problem_field(&put->reader.problem, DTSS_E_INVALID, field->name,
 					     "this field only together with \"tasks\"");
 		if (!put->description || (value && json_object_set(put->description, field->name, value) != 0))

@@ -197,6 +197,11 @@ static struct raw_route raw_of(const struct route *route)
 	return (struct raw_route){ 0 };
 }
 
+int route_takes_bytes(const struct route *route)
+{
+	return raw_of(route).takes != NULL;
+}
+
 static json_t *raw_content(const char *type)
 {
 	return json_pack("{s:{s:{s:s, s:s*}}}", type, "schema", "type", "string", "format",

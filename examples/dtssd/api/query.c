@@ -2,8 +2,10 @@
 #include "dtssd/server.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/runs/api_run.h"
 
 /* A number as a number, everything else as a text: the field says what it has to be. */
 static json_t *value_of(const char *text, const struct json_field *field)
@@ -64,4 +66,61 @@ void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange 
 	json_reader_fini(&r);
 	json_decref(body);
 	exchange_drop_body(x);
+}
+
+/* ---- a body that the route does not read ---- */
+
+static int names_option(const struct exchange *x, const char *name)
+{
+	const struct json_shape *const shapes[] = { x->route->query, &api_many_ended_query, &json_task, &api_rerun };
+
+	for (size_t i = 0; i < sizeof shapes / sizeof shapes[0]; i++)
+		for (size_t k = 0; shapes[i] && k < shapes[i]->count; k++)
+			if (strcmp(shapes[i]->fields[k].name, name) == 0)
+				return 1;
+	return 0;
+}
+
+/* A value that the URL has too is not lost. Returns 1 after it has replied. */
+static int refuses_member(struct exchange *x, const char *name, const char *value)
+{
+	const char *in_url = exchange_parameter(x, name) ? exchange_parameter(x, name) : x->segment;
+
+	if (!names_option(x, name) || (value && in_url && strcmp(value, in_url) == 0))
+		return 0;
+	reply_field(x, DTSS_E_INVALID, name,
+		    x->route->query ? "no such field in the body, because this route reads only query parameters" :
+				      "no such field, because this route takes no filters or options");
+	return 1;
+}
+
+int exchange_refuses_body(struct exchange *x)
+{
+	struct json_reader r = { 0 };
+	char *rest, *pair, number[24];
+	const char *name;
+	json_t *body, *value;
+
+	if (!x->body || x->route->takes || route_takes_bytes(x->route))
+		return 0;
+	body = json_read_text(&r, x->body, x->body_len);
+	json_object_foreach (body, name, value) {
+		const char *text = json_is_true(value) ? "yes" : json_text_of(value);
+
+		if (json_is_integer(value) && snprintf(number, sizeof number, "%lld", json_integer_value(value)) > 0)
+			text = number;
+		if (!json_is_null(value) && !json_is_false(value) && refuses_member(x, name, text))
+			break;
+	}
+	/* Otherwise it may be a form, as from curl -d dry_run=yes. The body must stay intact for an idempotency key. */
+	rest = body ? NULL : json_reader_alloc(&r, x->body_len + 1, 1);
+	if (rest)
+		memcpy(rest, x->body, x->body_len);
+	while (!x->status && (pair = strsep(&rest, "&"))) {
+		name = strsep(&pair, "=");
+		(void)refuses_member(x, name, pair);
+	}
+	json_reader_fini(&r);
+	json_decref(body);
+	return x->status != 0;
 }

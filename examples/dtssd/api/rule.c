@@ -20,7 +20,7 @@ static const char *requirement(const struct exchange *x, enum route_rule rule)
 		return NULL;
 	case ROUTE_RULE_WORKER:
 		return dtss_principal_may_worker(p, DTSS_RIGHT_WORK, &worker) ? NULL :
-										"the token of the worker that it names";
+										"the token of the worker that it names (a token may use the names TOKEN and TOKEN~suffix)";
 	case ROUTE_RULE_WORKERS:
 		if ((p->role == DTSS_ROLE_ADMIN || p->role == DTSS_ROLE_WORKER) && p->task.v == 0)
 			return NULL;

@@ -109,7 +109,7 @@ void admit(struct exchange *x, const char *method, const char *version)
 		reply_status(x, x->flaw.status, &p);
 		return;
 	}
-	if (assets_serve(x, method))
+	if (origin_preflight(x, method) || assets_serve(x, method))
 		return;
 	x->route = route_find(method, x->path, &x->segment, allow, sizeof allow);
 	if (x->route && x->route->handle == api_link && cell_peer_claimed(x)) {

@@ -62,6 +62,43 @@ static int names_have(const char *names, const char *name, size_t len)
 	return 0;
 }
 
+static int is_allowed_origin(const struct exchange *x)
+{
+	const char *origin = header(x, MHD_HTTP_HEADER_ORIGIN);
+
+	return origin && origin[0] && x->server->origins && names_have(x->server->origins, origin, strlen(origin));
+}
+
+int origin_preflight(struct exchange *x, const char *method)
+{
+	const char *origin = header(x, MHD_HTTP_HEADER_ORIGIN), *asked = header(x, "Access-Control-Request-Headers");
+	struct problem p = { 0 };
+
+	if (strcmp(method, "OPTIONS") != 0 || !origin || !header(x, "Access-Control-Request-Method"))
+		return 0;
+	if (!is_allowed_origin(x)) {
+		problem_set(&p, DTSS_E_DENIED, "Origin \"%.64s\" is not in the setting \"origins\" of dtssd.conf",
+			    origin);
+		reply_status(x, MHD_HTTP_FORBIDDEN, &p);
+		return 1;
+	}
+	reply_bytes(x, MHD_HTTP_NO_CONTENT, "", 0);
+	MHD_add_response_header(x->response, "Access-Control-Allow-Methods", "GET, HEAD, POST");
+	MHD_add_response_header(x->response, "Access-Control-Allow-Headers", asked ? asked : "Authorization");
+	MHD_add_response_header(x->response, "Access-Control-Max-Age", "600");
+	return 1;
+}
+
+void origin_report(struct exchange *x)
+{
+	if (x->server->origins)
+		MHD_add_response_header(x->response, MHD_HTTP_HEADER_VARY, MHD_HTTP_HEADER_ORIGIN);
+	if (!is_allowed_origin(x))
+		return;
+	MHD_add_response_header(x->response, "Access-Control-Allow-Origin", header(x, MHD_HTTP_HEADER_ORIGIN));
+	MHD_add_response_header(x->response, "Access-Control-Expose-Headers", "*");
+}
+
 static int is_in_certificate(const struct exchange *x, const char *host, size_t len)
 {
 	char name[256];

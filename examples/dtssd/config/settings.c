@@ -58,6 +58,19 @@ static const char *set_notify_run(const struct option_arg *arg)
 								  set_text(arg);
 }
 
+static const char *set_origins(const struct option_arg *arg)
+{
+	for (const char *at = arg->value; *(at += strspn(at, ", \t"));) {
+		int len = 0;
+
+		(void)sscanf(at, "%*[a-z-]://%*[^/*, \t]%n", &len);
+		if (len == 0 || !strchr(", \t", at[len]))
+			return "expected origins such as https://app.example.org, without a path or a wildcard";
+		at += len;
+	}
+	return set_text(arg);
+}
+
 /* As an option it has no value, and means yes. */
 static const char *set_yes(const struct option_arg *arg)
 {
@@ -287,6 +300,7 @@ static const struct option_def keys[] = {
 	{ "placement", .set = set_placement, AT(sched.placement), .flags = KEY_CLUSTER },
 	{ "notify_run", TEXT(notify_run, set_notify_run, KEY_PATH | KEY_LIVE | KEY_OWN_MESSAGE) },
 	{ "hosts", TEXT(hosts, set_text, KEY_LIVE) },
+	{ "origins", TEXT(origins, set_origins, KEY_LIVE) },
 	{ "keep", TEXT(keep, set_keep, KEY_CLUSTER | KEY_LIVE | KEY_OWN_MESSAGE) },
 	{ "run_age_ms", NUMBER(run_age_ms, 1, 100 * DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
 	{ "run_count_max", NUMBER(run_count_max, 1, 1000000000), .flags = KEY_CLUSTER | KEY_LIVE },

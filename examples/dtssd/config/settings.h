@@ -40,6 +40,7 @@ struct settings {
 	char *files;              /* a directory or s3://BUCKET/PREFIX; NULL: beside the database */
 	uint64_t files_bytes_max; /* 0: the default */
 	char *hosts;              /* names with commas between them */
+	char *origins;            /* likewise */
 	char *notify_run;         /* for schedules without a notification command; NULL: none */
 	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */
 	char *keep;               /* retention.h; NULL: the default */

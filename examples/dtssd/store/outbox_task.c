@@ -124,7 +124,7 @@ void outbox_log_warnings(struct dtss_node *node, const struct dtss_answer *answe
 		return;
 	for (size_t i = 0; (w = dtss_node_answer_warning(node, i)) != NULL && w->index < answer->u.submit.count; i++) {
 		quiet_until_ns = dtss_now().mono_ns + 10 * NS_PER_S;
-		log_line(LOG_WARNING, "task %llu from an outbox: %s",
-			 (unsigned long long)answer->u.submit.ids[w->index].v, w->message);
+		log_about(LOG_WARNING, answer->u.submit.ids[w->index].v, NULL, "task %llu from an outbox: %s",
+			  (unsigned long long)answer->u.submit.ids[w->index].v, w->message);
 	}
 }

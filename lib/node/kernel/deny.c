@@ -40,6 +40,8 @@ void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, en
 		if (!fits)
 			return;
 	}
+	if (list == ACCESS_NAMES)
+		(void)snprintf(ret + strlen(ret), cap - strlen(ret), " and %s~suffix", name);
 }
 
 int node_deny(struct dtss_node *n, struct node_request *r, const char *field, const char *reason, size_t index)

@@ -56,7 +56,7 @@ static const struct {
 	{ "{\"argv\":[\"true\"],\"env\":{\"A\":\"1\",\"A\":\"2\"}}", "INVALID", "A", "duplicate field" },
 	{ "{\"argv\":\"true\"}", "INVALID", "argv", "array of strings" },
 	{ "{\"argv\":[\"true\",1]}", "INVALID", "argv[1]", "a string" },
-	{ "{\"argv\":null}", "INVALID", "argv", "array of strings" },
+	{ "{\"argv\":null}", "INVALID", "argv", "at least one" },
 	{ "{}", "INVALID", "argv", "at least one" },
 	{ "{\"argv\":[]}", "INVALID", "argv", "at least one" },
 	{ "{\"argv\":[\"true\"],\"nmae\":\"x\"}", "INVALID", "nmae", "did you mean \"name\"?" },

@@ -179,7 +179,7 @@ START_TEST(a_transport_gets_the_same_checks)
 		       DTSS_E_DENIED, "role",
 		       "admin or worker to send heartbeats, but \"alice\" has the role submitter");
 	assert_problem(dtss_node_authorize_heartbeat(callers.rig.node, &as_wb, &message, &room, problem), DTSS_E_DENIED,
-		       "name", "\"wb\" may not act as the worker \"wa\"");
+		       "name", "\"wb\" may not act as the worker \"wa\"; its token allows only wb and wb~suffix");
 	assert_problem(dtss_node_authorize_heartbeat(callers.rig.node, &as_wa, &message, &room, problem),
 		       DTSS_E_TOO_BIG, "tags", "at most 256");
 	hb->tag_count--;
