@@ -75,6 +75,9 @@ def c_members(header, struct):
     return {name for name in names if not re.fullmatch(r"size|argc|\w+_(count|len)", name)}
 
 
+JOB = "handler", "args", "args_base64", "python"  # No task stores these; story/grpc/jobs.py tests them.
+
+
 class Interface:
     writes = needs = adds = reads = filters = schedule_writes = task_writes = frozenset()
     schedule_needs = {"name", "task"}
@@ -100,7 +103,7 @@ class Http(Interface):
         spec, retry, rule, schedule, run, parameter = (
             schemas[name]["properties"].keys()
             for name in ("Spec", "Retry", "Rule", "Schedule", "RunSubmission", "Parameter"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry"} - forms.JSON.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB} - forms.JSON.names())
                 | (rule - {*forms.json_rule({}), "action"}) | (schedule - SCHEDULE.keys() - WORKFLOW.keys())
                 | (run - {"workflow", "parameters", "tasks"}) | (parameter - {"name", "value", "fixed"}))
 
@@ -176,7 +179,7 @@ class Grpc(Http):
     def unknown(self):
         spec, retry, rule = (stubs.message(f"dtss.v1.{name}").DESCRIPTOR.fields_by_name.keys()
                              for name in ("TaskSpec", "RetryPolicy", "RetryPolicy.Rule"))
-        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry"} - forms.GRPC.names())
+        return (({*spec, *(f"retry.{name}" for name in retry)} - {"retry", *JOB} - forms.GRPC.names())
                 | (set(rule) - {*forms.json_rule({}), "action"}))
 
     @classmethod

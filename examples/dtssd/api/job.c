@@ -2,6 +2,7 @@
 #include "dtssd/api/job.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/bundle/manifest.h"
 
@@ -33,19 +34,29 @@ const char *job_value_end(const char *at)
 	return at;
 }
 
-/* jansson keeps the members in the order of the text. */
+/* Returns 1 if the string at text is the name, which has only letters. They may be written as \u0061. */
+static int spells_name(const char *at, const char *name)
+{
+	char digits[5] = "";
+
+	for (at = strchr(at, '"') + 1; *name; name++) {
+		const int is_escape = at[0] == '\\' && at[1] == 'u';
+
+		if ((is_escape ? strtol(memcpy(digits, at + 2, 4), NULL, 16) : *at) != *name)
+			return 0;
+		at += is_escape ? strlen("\\u0061") : 1;
+	}
+	return *at == '"';
+}
+
+/* The text may have more members than the object, because json_read() removes nulls. */
 const char *job_member_text(json_t *object, const char *text, const char *name)
 {
-	const char *key, *at = json_object_get(object, name) ? strchr(text, '{') : NULL;
+	const char *at = json_object_get(object, name) ? strchr(text, '{') : NULL;
 
-	for (void *member = json_object_iter(object); at && member; member = json_object_iter_next(object, member)) {
-		key = json_object_iter_key(member);
-		at = job_value_end(at + 1) + 1;
-		if (strcmp(key, name) == 0)
-			break;
-		at = job_value_end(at);
-	}
-	return at;
+	while (at && !spells_name(at, name))
+		at = job_value_end(job_value_end(at + 1) + 1);
+	return at ? job_value_end(at + 1) + 1 : NULL;
 }
 
 /* Workers expect compact JSON, and an idempotency key must not depend on the layout. */

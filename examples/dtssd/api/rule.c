@@ -19,8 +19,9 @@ static const char *requirement(const struct exchange *x, enum route_rule rule)
 	case ROUTE_RULE_ANY:
 		return NULL;
 	case ROUTE_RULE_WORKER:
-		return dtss_principal_may_worker(p, DTSS_RIGHT_WORK, &worker) ? NULL :
-										"the token of the worker that it names (a token may use the names TOKEN and TOKEN~suffix)";
+		return dtss_principal_may_worker(p, DTSS_RIGHT_WORK, &worker) ?
+			       NULL :
+			       "the token of the worker that it names (a token may use the names TOKEN and TOKEN~suffix)";
 	case ROUTE_RULE_WORKERS:
 		if ((p->role == DTSS_ROLE_ADMIN || p->role == DTSS_ROLE_WORKER) && p->task.v == 0)
 			return NULL;

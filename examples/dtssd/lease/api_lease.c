@@ -50,7 +50,10 @@ struct call {
 
 static const struct json_field result_fields[] = {
 	{ BODY(lease), .kind = &kind_text, .flags = JSON_REQUIRED },
-	{ .name = "result", .kind = &kind_args, .about = "The job's result: any JSON value of at most 2 MiB" },
+	{ .name = "result",
+	  .kind = &kind_args,
+	  .flags = JSON_NULLABLE,
+	  .about = "The job's result: any JSON value of at most 2 MiB" },
 	{ BODY(result_base64), .kind = &kind_text, .about = "A binary result in Base64, instead of result" },
 };
 static const struct json_shape completion = { JSON_SHAPE("LeaseCompletion", result_fields, struct body) };

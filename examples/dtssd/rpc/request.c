@@ -86,10 +86,10 @@ static int out_of_memory(struct problem *p)
 
 static int write_message(struct json_reader *r, struct text *t, const ProtobufCMessage *message);
 
-/* JSON has no infinity and no NaN. The handler rejects null with the field's name and its range. */
+/* JSON has no infinity and no NaN. The handler rejects a string with the field's name and its range. */
 static void write_double(struct text *t, double number)
 {
-	char digits[32] = "null";
+	char digits[32] = "\"not finite\"";
 
 	if (isfinite(number))
 		snprintf(digits, sizeof digits, "%.17g", number);

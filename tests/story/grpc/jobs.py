@@ -129,7 +129,7 @@ def every_form_of_submission_takes_jobs():
     expected = ['[{},"]"]', None, "7"]
     stored = server.call("/tasks", tasks)["tasks"]
     same((payloads(stored), stored[2]["after"], stored[2]["priority"], "argv" in stored[2]), (expected, [1], 3, False))
-    run = {"workflow": "w", "tasks": [{**task, "labels": {"group": "g"}} for task in tasks]}
+    run = {"parameters": None, "workflow": "w", "tasks": [{**task, "labels": {"group": "g"}} for task in tasks]}
     same(payloads(server.call("/runs", run)["tasks"]), expected)
     lines = server.request("/tasks", '{"handler":"a","args":1}\n[]\n{"args":2}\n{"args":3,"handler":"a"}', NDJSON)
     first, array, bad, last = map(json.loads, lines.data.splitlines())
