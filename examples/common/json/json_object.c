@@ -48,7 +48,7 @@ static json_t *describe_field(const struct json_field *field)
 {
 	json_t *schema = field->kind->describe(field);
 
-	if (field->flags & JSON_NULLABLE)
+	if (field->flags & JSON_NULLABLE && json_object_get(schema, "type")) /* OpenAPI requires a type beside it. */
 		json_object_set_new(schema, "nullable", json_true());
 	if (json_object_get(schema, "$ref") || !field->about)
 		return schema;
