@@ -63,6 +63,8 @@
 #: make check-openapi  lint the OpenAPI document and run a client that is generated from it; needs make deps-web
 #: make check-grpcurl  test the gRPC services with grpcurl
 #: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
+#: make check-typescript  test the TypeScript package, and the guide's workers in shell and Ruby
+#: make deps-typescript  like deps, plus the npm tools, jq, Ruby, and Node.js 18 from conda-forge (needs micromamba)
 #: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package
 #: make deps-telemetry  like deps, plus the SDKs of both from conda-forge (needs micromamba)
 #: make check-values  test Python's arguments and results on Python 3.8 and 3.14; PYTHONS=3.14 selects one
@@ -95,7 +97,7 @@
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
 #:
 #: Measure
-#: make bench-steady  measure separate producers and workers beside Redis, PostgreSQL, huey and Celery;
+#: make bench-steady  measure separate producers and workers beside Redis, PostgreSQL, huey, Celery and BullMQ;
 #:                    NAME="backlog c redis --runs 3" selects some, and BASELINE=none omits the last release
 #: make bench-peers   compare dtssd with Redis, PostgreSQL, Gearman and beanstalkd, after unpacking their Debian
 #:                    packages; NAME="peers:redis,dtssd" selects some

@@ -13,6 +13,7 @@ PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multil
 	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only linters and tests. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
+PACKAGES_deps-typescript := jq ruby $(if $(shell command -v npm),,npm)
 PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
@@ -22,7 +23,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-files deps-launch deps-portability deps-values deps-html,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -50,13 +51,13 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons others $(others)
-$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web,$(wanted)),web-tools) \
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 others $(others)
+$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web deps-typescript,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
 		$(if $(filter deps-portability,$(wanted)),zig) $(if $(filter deps-files,$(wanted)),seaweedfs) \
-		$(if $(filter deps-values,$(wanted)),pythons)
+		$(if $(filter deps-values,$(wanted)),pythons) $(if $(filter deps-typescript,$(wanted)),node-18)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -142,6 +143,12 @@ pythons:
 		micromamba create -qy -p $(abspath $(TOOLS))/python-$$version --override-channels -c conda-forge python=$$version \
 			'pydantic>=2' "hypothesis$$([ $$version != 3.8 ] || echo '<6.114')" pytest numpy nomkl >/dev/null || exit 1; \
 	done
+# The system's Node.js may be newer than the oldest that the TypeScript package supports.
+node-18:
+	@[ ! -x $(TOOLS)/node-18/bin/node ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Node.js 18 comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Node.js 18 from conda-forge in $(TOOLS)/node-18'; \
+	micromamba create -qy -p $(abspath $(TOOLS))/node-18 --override-channels -c conda-forge nodejs=18.20 >/dev/null
 # Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
 zig:
 	@[ ! -x $(TOOLS)/zig/bin/zig ] || exit 0; \

@@ -2,7 +2,7 @@
 # A mixed workload without retries, during outages. SEED chooses their order and lengths, and ROUNDS their number.
 
 .PHONY: check-disruptions disruption-programs
-disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go) python
+disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go typescript/package.json) python
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \

@@ -45,14 +45,24 @@ var record = dtss.Define(dtss.Task{Name: "record", Queue: "go"}, func(_ context.
 	return total, os.WriteFile(ledger(s.Round, "go"), []byte(strconv.Itoa(total)), 0o600)
 })
 
+type link struct {
+	Round int `json:"round"`
+	Value int `json:"value"`
+}
+
+// chain ends a chain that Python submits, and that passes through Python and TypeScript.
+var chain = dtss.Define(dtss.Task{Name: "chain", Queue: "go"}, func(_ context.Context, l link) (int, error) {
+	return l.Value, os.WriteFile(ledger(l.Round, "chain"), []byte(strconv.Itoa(l.Value)), 0o600)
+})
+
 func run(ctx context.Context) error {
-	jobs, err := dtss.Options{Queues: []string{"go"}}.Open(ctx, os.Getenv("LOCATION"))
+	jobs, err := dtss.Options{Queues: []string{"go"}, Tags: []string{"chain(round,value)"}}.Open(ctx, os.Getenv("LOCATION"))
 	if err != nil {
 		return err
 	}
 	defer jobs.Close()
 	if os.Args[1] == "work" {
-		return jobs.Work(ctx, 6, dtss.Handlers(double, record))
+		return jobs.Work(ctx, 6, dtss.Handlers(double, record, chain))
 	}
 	round, _ := strconv.Atoi(os.Args[2])
 	parts, err := double.SubmitMany(ctx, jobs, []int{round, round})

@@ -31,6 +31,14 @@ def record(name, values):
     (LEDGER / name).write_text(str(sum(values)))
 
 
+@q.task(name="triple", queue="typescript", remote=True)
+def triple_in_typescript(round, value): ...
+
+
+@q.task(name="chain", queue="go", remote=True)
+def record_in_go(round, value): ...
+
+
 if sys.argv[1] == "work":
     q.work(threads=6, prefetch=8)
 else:
@@ -39,5 +47,6 @@ else:
         square.submit_many([(i,) for i in range(300)])
     squares = square.submit_many([(round_ + i,) for i in range(3)])
     record.submit(f"{round_}.python", [wait_for_gate.submit(round_, square.submit(round_))])
+    record_in_go.submit(round_, triple_in_typescript.submit(round_, square.submit(round_)))
     for i in range(FAN_INS):
         record.submit(f"{round_}.fan-in.{i}", squares.as_argument())

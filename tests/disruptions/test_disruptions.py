@@ -28,8 +28,8 @@ from storages import Mount
 HERE = pathlib.Path(__file__).resolve().parent
 SEED, ROUNDS = int(os.environ.get("SEED") or 1), int(os.environ.get("ROUNDS") or 0)
 PROGRAMS = {"python": [sys.executable, "-B", HERE / "jobs.py"], "go": [f"{BUILD}/disruptions-go"],
-            "c": [f"{BUILD}/disruptions-c"]}
-GATED = "python", "go", "c", "sweep", "plain", "trapping"
+            "c": [f"{BUILD}/disruptions-c"], "typescript": ["node", f"{BUILD}/typescript/tests/disruptions/jobs.js"]}
+GATED = "python", "go", "c", "typescript", "sweep", "plain", "trapping"
 FAN_INS, PERIOD_S = 40, 3
 
 # Retention by count applies at once; by age, it would wait for a minute after each start. The jobs of a program that
@@ -74,7 +74,7 @@ tasks:
 def expected(round_):
     return {"reduce": " ".join(map(str, [round_, 2 * round_, 3 * round_, 4 * round_, 1, 2, 3, 4])),
             "join": f"{20001 - round_} {round_}", "python": str(round_ ** 2 + 1), "go": str(4 * round_),
-            "c": str(round_),
+            "c": str(round_), "typescript": str(3 * round_), "chain": str(3 * round_ ** 2),
             **{f"fan-in.{i}": str(sum((round_ + j) ** 2 for j in range(3))) for i in range(FAN_INS)}}
 
 
@@ -175,8 +175,8 @@ class Production:
             self.dtss("queue", "pause", language)
         for process in [self.spawn(language, "submit", str(self.round)) for language in PROGRAMS]:
             assert process.wait() == 0
-        self.dtss("queue", "resume", "go")
-        self.dtss("queue", "resume", "c")
+        for language in "go", "c", "typescript":
+            self.dtss("queue", "resume", language)
         self.wait(lambda: all(self.entry(f"{name}.started").exists() for name in GATED[1:]), "the tasks start")
         if self.round % 4 == 1:
             self.await_retention()

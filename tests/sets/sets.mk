@@ -52,7 +52,9 @@ lacks_roundtrip = $(if $(missing_grpc),run make deps,$(lacks_servers))
 lacks_alerts = $(or $(call unless,command -v promtool && command -v faketime,run make deps-proof),$(lacks_raft),$(lacks_servers))
 lacks_released = $(or $(call unless,command -v go && command -v mypy,run make deps-proof),\
 	$(call unless,git cat-file -e $$(cat tests/release/$(firstword $(RELEASED))/commit),it needs the git history))
-lacks_disruptions = $(lacks_servers)
+lacks_disruptions = $(or $(lacks_servers),$(call unless,command -v node && ls $(TOOLS)/node/node_modules/@types/node,run make deps-typescript))
+lacks_typescript = $(call unless,command -v npm && command -v jq && command -v ruby && \
+	ls $(TOOLS)/node-18/bin/node $(TOOLS)/node/node_modules/@types/node,run make deps-typescript)
 lacks_containers-asan = $(or $(call unless,bash tests/containers/engine.sh check,run make deps-containers),\
 	$(call unless,[ "$$(id -u)" = 0 ],run it as root))
 lacks_django = $(call unless,ls $(django_versions:%=$(TOOLS)/django-%/bin/python),run make deps-django)

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: MIT
+// Real schedulers and mock servers on loopback, which end with their test. make check-typescript sets the environment.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, writeFileSync } from "node:fs";
+import * as http from "node:http";
+import type { AddressInfo } from "node:net";
+import { resolve } from "node:path";
+import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+export interface Task {
+  state: string;
+  failed_count?: number;
+  lost_count?: number;
+  stopping?: boolean;
+  progress?: object;
+  attempts: { state: string; worker: string; cause?: string; delay_ms?: number }[];
+}
+
+export const directory = () => resolve(mkdtempSync("test-"));
+
+export async function until(condition: () => unknown): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!(await condition())) {
+    if (performance.now() > deadline) throw new Error(`not within a minute: ${condition}`);
+    await sleep(10);
+  }
+}
+
+export async function scheduler(t: TestContext, config = "", ...options: string[]) {
+  const cwd = directory();
+  writeFileSync(`${cwd}/dtssd.conf`, config);
+  const start = async (address: string) => {
+    const words = ["--store", "sqlite:s.db", "--config", "dtssd.conf", "--listen", address, ...options];
+    const child = spawn(`${process.env.DTSS_BUILD}/dtssd`, words, { cwd, stdio: ["ignore", "pipe", "ignore"] });
+    t.after(() => child.kill("SIGKILL"));
+    const [line] = await once(child.stdout, "data");
+    return { child, url: String(line).trim().split(" ")[2] };
+  };
+  const { child, url } = await start("127.0.0.1:0");
+  const api = async <T>(path: string, method = "GET") => (await (await fetch(`${url}/api/v2${path}`, { method })).json()) as T;
+  return {
+    url,
+    api,
+    task: (id: number) => api<Task>(`/tasks/${id}`),
+    kill: () => child.kill("SIGKILL") && once(child, "exit"),
+    restart: () => start(new URL(url).host),
+  };
+}
+
+/** Return the address of a mock server. */
+export async function mock(t: TestContext, listener: http.RequestListener): Promise<string> {
+  const server = http.createServer(listener).listen(0, "127.0.0.1");
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
+  await once(server, "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Return the address of a proxy. It drops the response if `drops` returns true for the request's body. */
+export function proxy(t: TestContext, target: string, drops: (body: string) => boolean): Promise<string> {
+  return mock(t, (request, response) => {
+    let body = "", isDropped = false;
+    const onward = http.request(target + request.url, { method: request.method, headers: request.headers }, (reply) => {
+      if (isDropped) response.destroy();
+      else reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers));
+    });
+    request.on("data", (chunk) => (body += chunk)).on("end", () => (isDropped = drops(body))).pipe(onward);
+    onward.on("error", () => response.destroy());
+    response.on("close", () => onward.destroy());
+  });
+}

@@ -1,0 +1,21 @@
+# SPDX-License-Identifier: MIT
+# The TypeScript package, and the guide's chapter on HTTP. tests/lint/typescript.sh runs ESLint.
+
+.PHONY: check-typescript
+node_modules := $(abspath $(TOOLS))/node/node_modules
+typescript_build := $(abspath $(BUILD))/typescript
+
+# The output mirrors the source tree. Its package.json makes Node.js read it as CommonJS, wherever it is.
+$(BUILD)/typescript/package.json: tests/disruptions/jobs.ts tests/typescript/tsconfig.json \
+		$(wildcard examples/typescript/*.json examples/typescript/*/*.ts)
+	@[ -d $(node_modules)/typescript ] || { echo 'the TypeScript package needs tsc; run make deps-typescript' >&2; exit 1; }
+	$(call say,TSC examples/typescript)
+	$(quiet)node $(node_modules)/typescript/bin/tsc -p tests/typescript --typeRoots $(node_modules)/@types --outDir $(@D)
+	@echo '{}' >$@
+
+# The package's tests run on the oldest Node.js that it supports, and the guide on the system's.
+check-typescript: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise typescript/package.json) python python-launcher
+	@[ -z '$(lacks_typescript)' ] || { echo 'make check-typescript needs its tools; run make deps-typescript' >&2; exit 1; }
+	@$(test_environment) export DTSS_NODE_MODULES=$(node_modules); tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
+	cd $$tmp && $(supervise) $(abspath $(TOOLS))/node-18/bin/node $(typescript_build)/examples/typescript/tests/client.test.js && \
+	$(supervise) python3 -B $(CURDIR)/tests/story/guides/http_chapter.py
