@@ -103,11 +103,14 @@ bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/repeats.py $(PACKAGE) \
 		$(addsuffix /build/python,$(or $(BASELINE),$(BUILD)/cost/release))
 
-# BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects huey or Celery.
+# BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects a system that needs them.
+steady_selects = $(filter $(1),$(or $(filter c go python typescript redis redis-batch postgres huey celery bullmq,$(NAME)),$(1)))
 bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
-	@$(if $(filter huey celery,$(or $(filter c go python redis redis-batch postgres huey celery,$(NAME)),huey)),$(MAKE) --no-print-directory deps-peers)
+	@$(if $(call steady_selects,huey celery),$(MAKE) --no-print-directory deps-peers)
+	@$(if $(and $(call steady_selects,typescript bullmq),$(lacks_typescript)),$(MAKE) --no-print-directory deps-typescript)
+	@$(if $(call steady_selects,typescript),$(MAKE) -s --no-print-directory $(BUILD)/typescript/package.json)
 	@CC='$(CC)' DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(TOOLS))/python-peers PATH="$$PATH:$(TOOLS)" \
-		/usr/bin/python3 -B tests/bench/steady/main.py \
+		NODE_PATH=$(node_modules) /usr/bin/python3 -B tests/bench/steady/main.py \
 		$(addprefix --baseline=,$(filter-out none,$(or $(BASELINE),$(BUILD)/cost/release))) $(NAME)
 
 # FIGURES names the saved output of "dtss-bench --plain place" and "bench-peers --plain". Without it, both run first.

@@ -43,6 +43,7 @@ TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis"), 0.7),
            *(Target("jobs/s", Case(name, "c"), Case(name, "c", "baseline"), 1) for name in ("backlog", "producers")),
            *(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
            *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
+           Target("jobs/s", Case("backlog", "typescript"), Case("backlog", "bullmq"), 1),
            *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
            *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
            *(Target(figure, Case("idle", name), Case("idle", name, "baseline"), 1, "at most")

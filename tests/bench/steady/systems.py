@@ -39,10 +39,11 @@ def start_dtssd(site: Site) -> Store:
 
 
 def start_redis(site: Site) -> Store:
-    """The last two keys are Celery's."""
+    """The keys are those of the C driver, Celery and BullMQ."""
     port = site.reserve_port()
     server = harness.redis(site, site.path, "127.0.0.1", port, "--appendonly", "yes", "--appendfsync", "always")
-    count = f"printf '%s %s\\n' LLEN jobs LLEN running LLEN celery HLEN unacked | redis-cli -h 127.0.0.1 -p {port}"
+    keys = "LLEN jobs LLEN running LLEN celery HLEN unacked LLEN bull:jobs:wait LLEN bull:jobs:active"
+    count = f"printf '%s %s\\n' {keys} | redis-cli -h 127.0.0.1 -p {port}"
     return Store(str(port), lambda: sum(map(int, site.shell(count).stdout.split())), server.pid)
 
 
@@ -96,6 +97,11 @@ def python_driver(queue: str, tree: Tree) -> List[str]:
             f"PYTHONPYCACHEPREFIX={tree.drivers}/bytecode", sys.executable, str(HERE / "driver.py"), queue]
 
 
+def node_driver(queue: str, tree: Tree) -> List[str]:
+    return ["env", f"NODE_PATH={os.environ['NODE_PATH']}", f"DTSS_TYPESCRIPT={tree.build}/typescript", "node",
+            str(HERE / "driver.cjs"), queue]
+
+
 class System(NamedTuple):
     build_driver: Callable[[Tree], List[str]]  # returns the command
     start: Callable[[Site], Store]
@@ -109,5 +115,7 @@ SYSTEMS = {"c": System(functools.partial(c_driver, "dtss", "sqlite3"), start_dts
            "postgres": System(functools.partial(c_driver, "postgres", "libpq"), start_postgres, 3000),
            "huey": System(functools.partial(python_driver, "huey"), start_huey, 1500),
            "python": System(functools.partial(python_driver, "dtss"), start_dtssd, 8000),
-           "celery": System(functools.partial(python_driver, "celery"), start_redis, 500)}
-LIBDTSS = "c", "go", "python"
+           "celery": System(functools.partial(python_driver, "celery"), start_redis, 500),
+           "typescript": System(functools.partial(node_driver, "dtss"), start_dtssd, 3000),
+           "bullmq": System(functools.partial(node_driver, "bullmq"), start_redis, 3000)}
+LIBDTSS = "c", "go", "python"  # the clients that use the link protocol
