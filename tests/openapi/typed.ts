@@ -28,6 +28,17 @@ assert.deepEqual(page?.tasks.map((task) => task.id), [id, many.tasks[0].id]);
 const { error } = await api.GET("/api/v2/tasks", { params: { query: { state: ["done"] } } });
 assert.equal(error?.field, "state");
 
+await api.POST("/api/v2/tasks", { body: { handler: "add", args: [1, { n: 2 }] } });
+const { data: taken } = await api.POST("/api/v2/leases", { body: { worker: "w", handlers: ["add"], wait_ms: 20000 } });
+assert(taken);
+const { lease, args, dependencies, expires_in_ms } = taken.leases[0];
+assert.deepEqual([args, dependencies.length, taken.completed.length, expires_in_ms > 0], [[1, { n: 2 }], 0, 0, true]);
+const params = { path: { lease } };
+const { data: status } = await api.POST("/api/v2/leases/{lease}/extend", { params });
+assert.equal(status?.stop, false);
+const { data: ended } = await api.POST("/api/v2/leases/{lease}/complete", { params, body: { result: { sum: 3 } } });
+assert.equal(ended?.attempt, 1);
+
 type Words<T> = string extends T ? never : T;
 export const states: [
   Words<Schemas["Task"]["state"]>,

@@ -208,6 +208,12 @@ static json_t *raw_content(const char *type)
 			 strcmp(type, BYTES) == 0 ? "binary" : NULL);
 }
 
+static int may_omit_body(const struct route *route)
+{
+	return route->handle == api_schedule_fire || route->handle == api_run_rerun ||
+	       route->handle == api_worker_verb || strstr(route->path, "{lease}");
+}
+
 /* Returns NULL for a route that takes no body. */
 static json_t *body_of(const struct route *route)
 {
@@ -219,10 +225,8 @@ static json_t *body_of(const struct route *route)
 		return json_pack("{s:o}", "content", raw_content(raw_of(route).takes));
 	if (!route->takes)
 		return NULL;
-	return json_pack("{s:b, s:{s:{s:o}}}", "required",
-			 route->handle != api_schedule_fire && route->handle != api_run_rerun &&
-				 route->handle != api_worker_verb,
-			 "content", "application/json", "schema", reference(route->takes));
+	return json_pack("{s:b, s:{s:{s:o}}}", "required", !may_omit_body(route), "content", "application/json",
+			 "schema", reference(route->takes));
 }
 
 /* Returns NULL for a route whose successful response has no body. */
