@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 import pytest
-from harness import Scheduler, Site
+from harness import Scheduler, Site, blocks, source
 
 MODULES = Path(os.environ["DTSS_NODE_MODULES"])
 OFFLINE = {"REDOCLY_TELEMETRY": "off", "REDOCLY_SUPPRESS_UPDATE_NOTICE": "true"}
@@ -36,9 +36,11 @@ def compiled(project):
     (project.path / "node_modules").symlink_to(MODULES)
     project.write("package.json", '{"type": "module"}')
     shutil.copy(Path(__file__).with_name("typed.ts"), project.path)
+    example, = (block for block in blocks(source("guide/http.md")) if "import createClient" in block)
+    project.write("guide.ts", example)
     run(project, "openapi-typescript", "openapi.json", "-o", "dtss-api.ts")
     run(project, "tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022", "--types", "node",
-        "typed.ts")
+        "typed.ts", "guide.ts")
     return project.path
 
 
@@ -70,6 +72,7 @@ def test_operations_have_stable_ids_and_tags(document):
         "get /api/v2/tasks/{id}": ("getTask", "tasks"),
         "post /api/v2/tasks/cancel": ("postTasksCancel", "tasks"),
         "post /api/v2/tasks/{id}/cancel": ("postTaskCancel", "tasks"),
+        "post /api/v2/leases/{lease}/complete": ("postLeaseComplete", "leases"),
         "post /api/v2/what-if": ("postWhatIf", "what-if"),
         "get /api/v2/openapi.json": ("getOpenapiJson", "openapi"),
         "get /api/v1/workers": ("getV1Workers", "v1"),
@@ -119,3 +122,9 @@ def test_a_set_may_repeat_or_have_commas(server):
 
 def test_a_generated_client_needs_no_cast(server, compiled):
     run_client(server, compiled / "typed.js")
+
+
+def test_the_example_of_the_guide_runs_a_job(server, compiled):
+    assert not re.search(r"\b(as|any)\b|@ts-|[\w)\]]!", (compiled / "guide.ts").read_text()), "the example has a cast"
+    assert run_client(server, compiled / "guide.js") == "1 [ 'succeeded' ]\n"
+    assert server.call("/tasks/1/result") == "sent"
