@@ -30,6 +30,7 @@ struct proxy {
 	uint64_t incarnation;
 	uint64_t unheard; /* The engine assigns nothing until a heartbeat has seen this fencing token; or 0. */
 	uint32_t slots, unoffered, members_version; /* as of the last heartbeat */
+	int knows_leave;                            /* likewise; a shutdown waits for every busy worker's heartbeat */
 	uint64_t beat_ns, due_ns;
 	char name[];
 };
@@ -440,6 +441,7 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	for (struct demand *d = p->demands; d; d = d->next)
 		d->is_offered = 1;
 	p->unheard = 0;
+	p->knows_leave = all->server->leaving;
 	p->beat_ns = all->server->now.mono_ns;
 	proxy_touch(p);
 }
@@ -463,6 +465,7 @@ static int proxy_has_news(struct proxy *p, struct load load)
 		is_alive |= l->expires_ns > now_ns;
 		p->due_ns = earlier(p->due_ns, l->start_ns ? l->start_ns : l->expires_ns);
 	}
+	has_news |= p->leases && p->all->server->leaving && !p->knows_leave;
 	return has_news || (is_alive && (proxy_is_silent(p) || p->members_version != p->all->members_version));
 }
 
@@ -701,11 +704,11 @@ void leases_step(struct server *s)
 
 	if (!leases_identity(s))
 		return;
-	if (all->due_ns <= s->now.mono_ns || s->stopping) {
+	if (all->due_ns <= s->now.mono_ns || s->leaving) {
 		all->due_ns = DTSS_NEVER;
 		for (size_t i = 0; i < PROXY_BUCKETS; i++) {
 			for (struct proxy *p = all->buckets[i]; p; p = p->next) {
-				if (p->due_ns <= s->now.mono_ns || s->stopping)
+				if (p->due_ns <= s->now.mono_ns || s->leaving)
 					proxy_touch(p);
 				else
 					all->due_ns = earlier(all->due_ns, p->due_ns);
