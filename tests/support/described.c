@@ -105,6 +105,14 @@ static int scalar_fits(const json_t *schema, const char *type, const json_t *val
 	return json_is_string(value) && !words;
 }
 
+/* Only the arguments and the result of a job may be any JSON value. */
+static int is_job_value(const char *where)
+{
+	const char *member = strrchr(where, '.');
+
+	return member && (strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0);
+}
+
 static int fits(struct look *look, json_t *schema, const json_t *value, const char *where)
 {
 	json_t *forms = json_object_get(schema, "oneOf"), *form;
@@ -121,6 +129,8 @@ static int fits(struct look *look, json_t *schema, const json_t *value, const ch
 		return wrong(look, where, "has none of its forms");
 	schema = resolve(look, schema);
 	type = json_string_value(json_object_get(schema, "type"));
+	if (!type && is_job_value(where))
+		return 1;
 	ck_assert_msg(type != NULL, "%s is described without a type", where);
 	if (strcmp(type, "object") == 0)
 		return object_fits(look, schema, value, where);

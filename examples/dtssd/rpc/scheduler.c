@@ -339,22 +339,20 @@ static void lease_replied(struct call *call, const struct forward_reply *reply)
 	gateway_reply(call, reply, extends ? &dtss__v1__lease_status__descriptor : &dtss__v1__lease_ended__descriptor);
 }
 
-/* The field lease becomes the path's segment, and the others the body. */
-#define LEASE_METHOD(verb, Type)                                                                                       \
+/* The field lease becomes the path's segment, and the other fields are the body. */
+#define LEASE_METHOD(verb, Request)                                                                                    \
 	static void rpc_##verb##_lease(struct call *call, const ProtobufCMessage *message)                             \
 	{                                                                                                              \
-		Dtss__V1__##Type##LeaseRequest body = *(const Dtss__V1__##Type##LeaseRequest *)(const void *)message;  \
-		const struct forward forward = { .handle = api_lease_##verb,                                           \
-						 .segment = body.lease,                                                \
-						 .replied = lease_replied };                                           \
-                                                                                                                       \
+		Request body = *(const Request *)(const void *)message;                                                \
+		struct forward forward = { .handle = api_lease_##verb, .replied = lease_replied };                     \
+		forward.segment = body.lease;                                                                          \
 		body.lease = (char *)protobuf_c_empty_string;                                                          \
 		gateway_body(call, forward, &body.base, NULL);                                                         \
 	}
-LEASE_METHOD(extend, Extend)
-LEASE_METHOD(complete, Complete)
-LEASE_METHOD(fail, Fail)
-LEASE_METHOD(release, Release)
+LEASE_METHOD(extend, Dtss__V1__ExtendLeaseRequest)
+LEASE_METHOD(complete, Dtss__V1__CompleteLeaseRequest)
+LEASE_METHOD(fail, Dtss__V1__FailLeaseRequest)
+LEASE_METHOD(release, Dtss__V1__ReleaseLeaseRequest)
 
 #define METHOD(name, request, start, flags)                                                                            \
 	{                                                                                                              \

@@ -79,6 +79,7 @@ static const char *const lease_scenarios[] = {
 	"a_lease_has_the_results_of_its_dependencies",
 	"a_lease_belongs_to_its_token",
 	"bad_requests_change_nothing",
+	"sizes_and_workers_are_limited",
 	"the_json_poll_delivers_a_payload",
 	"grpc_has_the_same_methods",
 };

@@ -115,14 +115,17 @@ def failures_use_retries_but_releases_do_not():
 def a_backlog_takes_one_commit_for_each_call():
     server = Server()
     first = server.call("/tasks", [{"handler": "h", "args": n} for n in range(160)])["tasks"][0]["id"]
-    leases, before, costs = take(server, max=16), commits(server), []
+    leases, counts = take(server, max=16), []
     while leases:
         same(len(leases), 16)
+        server.wait_state(leases[-1]["id"], "running")
+        counts.append(commits(server))
         complete = [{"lease": lease["lease"], "result": lease["args"]} for lease in leases]
         page = server.call("/leases", asking(max=16, complete=complete))
         same(page["completed"], [{"lease": lease["lease"]} for lease in leases])
-        leases, before, costs = page["leases"], (after := commits(server)), [*costs, after - before]
-    assert min(costs) == 1 and max(costs) <= 2, costs  # A slow client also causes a commit for the starts.
+        leases = page["leases"]
+    # The second commit stores the starts, for which this test waits.
+    same(min(after - before for before, after in zip(counts, counts[1:])), 2)
     same([causes(server, first + n) for n in (0, 159)], [["exit"]] * 2)
     same((server.request(f"/tasks/{first + 159}/result").text, worker(server)["max_tasks"]), ("159", 16))
     page = server.call("/leases", {"max": 0, "complete": [complete[0], {"lease": "x"}]})
@@ -359,6 +362,24 @@ def bad_requests_change_nothing():
     same(act(server, {"lease": str(1 << 40) + lease["lease"]}, "complete"), (503, "NOT_LEADER"))
     same(causes(server, task), [None])
     same(server.call(f"/leases/{lease['lease']}/complete", ""), ended(lease))
+
+
+def sizes_and_workers_are_limited():
+    server = Server("memory", "workers_max = 1\n")
+    big = submit(server)
+    act(server, one(server), "complete", result="x" * ((2 << 20) - 2))
+    too_big = submit(server, after=[big], args=[{"$job": big}] * 32, tags=["dtss:inputs"], retry={"attempts_max": 5})
+    same(take(server), [])
+    has(server.wait_state(too_big, "failed")["attempts"][0]["detail"], "exceed 64 MiB")
+    server.call("/tasks", [{"handler": "h"}] * 1001)
+    leases = take(server, max=1000)
+    while len(leases) < 1000:
+        leases += take(server, max=1000, wait_ms=LONG_MS)
+    same((len(leases), take(server)), (1000, []))
+    page = server.call("/leases", asking(wait_ms=LONG_MS, complete=[{"lease": each["lease"]} for each in leases]))
+    same((len(page["leases"]), [each for each in page["completed"] if "error" in each]), (1, []))
+    status, error = server.probe("/leases", asking(worker="v"))
+    same((status, error["reason"]), (429, "too_many_workers"))
 
 
 def the_json_poll_delivers_a_payload():
