@@ -12,6 +12,8 @@ $(BUILD)/typescript/package.json: tests/disruptions/jobs.ts tests/typescript/tsc
 	$(call say,TSC examples/typescript)
 	$(quiet)node $(node_modules)/typescript/bin/tsc -p tests/typescript --typeRoots $(node_modules)/@types --outDir $(@D)
 	@echo '{}' >$@
+# Two checks use it, and make check-all runs them at the same time.
+check-programs: $(if $(wildcard $(node_modules)/@types/node),$(BUILD)/typescript/package.json)
 
 # The package's tests run on the oldest Node.js that it supports, and the guide on the system's.
 check-typescript: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise typescript/package.json) python python-launcher
