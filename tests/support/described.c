@@ -113,14 +113,6 @@ static int is_job_value(const char *where)
 	return member && (strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0);
 }
 
-/* Only the arguments and the result of a job may lack a type, which is how OpenAPI describes any JSON value. */
-static int takes_any_json(const char *where)
-{
-	const char *member = strrchr(where, '.');
-
-	return member && (strcmp(member, ".args") == 0 || strcmp(member, ".result") == 0);
-}
-
 static int fits(struct look *look, json_t *schema, const json_t *value, const char *where)
 {
 	json_t *forms = json_object_get(schema, "oneOf"), *form;
@@ -138,8 +130,6 @@ static int fits(struct look *look, json_t *schema, const json_t *value, const ch
 	schema = resolve(look, schema);
 	type = json_string_value(json_object_get(schema, "type"));
 	if (!type && is_job_value(where))
-		return 1;
-	if (!type && takes_any_json(where))
 		return 1;
 	ck_assert_msg(type != NULL, "%s is described without a type", where);
 	if (strcmp(type, "object") == 0)
