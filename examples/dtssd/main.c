@@ -474,6 +474,7 @@ static int wait_for_news(struct dtssd *d)
 		{ .fd = server_fd(d->server.daemon), .events = POLLIN },
 		{ .fd = d->signal_fd, .events = POLLIN },
 		{ .fd = cell_wires_fd(&d->wires), .events = POLLIN },
+		{ .fd = leases_closed_fd(&d->server), .events = POLLIN },
 		{ .fd = dtss_node_fd(d->server.node), .events = POLLIN }, /* -1 is skipped */
 		{ .fd = sql_outbox_fd(d->server.sql_outbox), .events = POLLIN },
 		{ .fd = past_fd(&d->server), .events = POLLIN },
@@ -488,6 +489,8 @@ static int wait_for_news(struct dtssd *d)
 
 	if (ready > 0 && fds[2].revents)
 		cell_wires_look(&d->wires);
+	if (ready > 0 && fds[3].revents)
+		leases_notice_closed(&d->server);
 	if (ready <= 0 || !fds[1].revents || read(d->signal_fd, &info, sizeof info) != sizeof info)
 		return is_unused(d);
 	if (info.ssi_signo != SIGHUP)

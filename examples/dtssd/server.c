@@ -129,15 +129,21 @@ void exchange_resume(struct exchange *x)
 	MHD_resume_connection(x->connection);
 }
 
+int exchange_socket(const struct exchange *x)
+{
+	if (!x->connection || x->relay)
+		return -1;
+	return MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
 int exchange_left(const struct exchange *x)
 {
-	struct pollfd fd = { .events = POLLRDHUP };
+	struct pollfd fd = { .fd = exchange_socket(x), .events = POLLRDHUP };
 
 	if (!x->connection) /* The client left while the store was working. */
 		return 1;
 	if (x->relay) /* A cancelled call ends its exchange at once. */
 		return 0;
-	fd.fd = MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 	return poll(&fd, 1, 0) == 1 && (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
 }
 

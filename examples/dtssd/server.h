@@ -276,6 +276,8 @@ void exchange_suspend(struct exchange *x);
 void exchange_resume(struct exchange *x);
 /* 1 when the client has closed its end. */
 int exchange_left(const struct exchange *x);
+/* Returns the client's socket, or -1 if the client has left or the request came through gRPC or another cell. */
+int exchange_socket(const struct exchange *x);
 /* query.c: the parameters into the structure that the route's query has; what is not there, or empty, stays as it is. 0,
  * or an error that has been replied. */
 int exchange_query(struct exchange *x, void *base);

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <unistd.h>
 #include "common/utf8.h"
 
 #define PROXY_BUCKETS 1024
@@ -41,6 +43,7 @@ struct leases {
 	struct server *server;
 	struct dtss_node_info node; /* Its epoch is 0 unless the node leads. */
 	struct proxy *buckets[PROXY_BUCKETS], *touched, *beats;
+	int epoll; /* reports the bucket of a worker whose client has closed its connection */
 	size_t demand_count;
 	uint64_t number, heartbeat_ns, due_ns;
 	uint32_t members_version;
@@ -88,9 +91,14 @@ void proxy_touch(struct proxy *p)
 	p->all->touched = p;
 }
 
+static uint32_t proxy_bucket(const char *name)
+{
+	return (uint32_t)((text_hash(TEXT_HASH, name, strlen(name)) >> 20) % PROXY_BUCKETS);
+}
+
 static struct proxy **proxy_link(struct leases *all, const char *name)
 {
-	struct proxy **link = &all->buckets[(text_hash(TEXT_HASH, name, strlen(name)) >> 20) % PROXY_BUCKETS];
+	struct proxy **link = &all->buckets[proxy_bucket(name)];
 
 	while (*link && strcmp((*link)->name, name) != 0)
 		link = &(*link)->next;
@@ -279,6 +287,32 @@ static uint32_t demand_check(struct demand *d)
 	return d->room;
 }
 
+/* A worker that has exited must not get the next job. If the watch fails, that job is returned and costs no retry. */
+static void demand_watch(const struct demand *d)
+{
+	struct epoll_event event = { .events = EPOLLRDHUP | EPOLLONESHOT, .data.u32 = proxy_bucket(d->proxy->name) };
+	const int epoll = d->proxy->all->epoll, fd = exchange_socket(d->x);
+
+	if (fd >= 0 && epoll_ctl(epoll, EPOLL_CTL_MOD, fd, &event) != 0)
+		(void)epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event);
+}
+
+int leases_closed_fd(const struct server *s)
+{
+	return s->leases ? s->leases->epoll : -1;
+}
+
+void leases_notice_closed(struct server *s)
+{
+	struct epoll_event event;
+
+	while (epoll_wait(s->leases->epoll, &event, 1, 0) == 1)
+		for (struct proxy *p = s->leases->buckets[event.data.u32]; p; p = p->next)
+			for (struct demand *d = p->demands; d; d = d->next)
+				if (demand_check(d) == 0)
+					proxy_touch(p);
+}
+
 int proxy_wait(struct demand *d, const char *name, struct text *tags, struct text *handlers, struct problem *problem)
 {
 	struct leases *all = d->x->server->leases;
@@ -307,6 +341,7 @@ int proxy_wait(struct demand *d, const char *name, struct text *tags, struct tex
 	*link = d;
 	d->proxy = p;
 	all->demand_count++;
+	demand_watch(d);
 	proxy_touch(p);
 	return 0;
 }
@@ -652,6 +687,7 @@ static void leases_close(struct dtss_transport *transport)
 	leases_reset(all);
 	all->agents->ops->close(all->agents);
 	all->server->leases = NULL;
+	close(all->epoll);
 	free(all);
 }
 
@@ -661,7 +697,8 @@ int leases_open(struct server *s, struct dtss_transport **transport)
 						       leases_poll, leases_fd, leases_close };
 	struct leases *all = calloc(1, sizeof *all);
 
-	if (!all) {
+	if (!all || (all->epoll = epoll_create1(EPOLL_CLOEXEC)) < 0) {
+		free(all);
 		(*transport)->ops->close(*transport);
 		return DTSS_E_NOMEM;
 	}

@@ -141,9 +141,11 @@ def only_waiting_requests_get_jobs():
     leases += take(server, max=100)
     same(sorted((lease["id"], lease["attempt"]) for lease in leases), [(task, 1) for task in sorted(tasks)])
     waiting(server, 1, worker="gone").close()
+    for _ in range(2):  # The scheduler notices the closed connection in the round that answers the first request.
+        worker(server, "gone")
     task = submit(server, retry={"attempts_max": 1, "lost_max": 1})
     same(one(server)["id"], task)
-    assert causes(server, task) in ([None], ["rejected", None]), view(server, task)
+    same(causes(server, task), [None])
     other = waiting(server, 1, worker="v")
     same(server.probe("/leases", asking(worker="v", queues=["q"]))[1]["code"], "CONFLICT")
     server.stop()
