@@ -5,6 +5,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
+import { urlToHttpOptions } from "node:url";
 
 /** How long a request asks the scheduler to wait. */
 export const WAIT_MS = 20_000;
@@ -76,7 +77,7 @@ interface Reply {
 
 export class Transport {
   private readonly origins: string[];
-  private readonly agents: { http: http.Agent; https: https.Agent };
+  private readonly targets: http.RequestOptions[];
   private readonly token?: string;
   private current = 0;
 
@@ -90,7 +91,10 @@ export class Transport {
       return new URL(text).origin;
     });
     if (!this.origins.length) throw new TypeError("url: expected at least one address");
-    this.agents = { http: new http.Agent({ keepAlive: true }), https: new https.Agent({ keepAlive: true, ca }) };
+    this.targets = this.origins.map((origin) => {
+      const { protocol, hostname, port } = urlToHttpOptions(new URL(origin));
+      return { protocol, hostname, port, agent: new (protocol === "https:" ? https : http).Agent({ keepAlive: true, ca }) };
+    });
   }
 
   /** Return the body of a successful response. Throws the scheduler's refusal, or the reason of the signal. */
@@ -99,7 +103,7 @@ export class Transport {
     for (let failures = 1, untrusted = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;
-      const { data, error, leader } = await this.send(this.origins[index], path, body, call);
+      const { data, error, leader } = await this.send(index, path, body, call);
       if (!error) return data ?? Buffer.alloc(0);
       call.signal?.throwIfAborted();
       untrusted = error.reason === "UNTRUSTED" ? untrusted + 1 : 0;
@@ -116,11 +120,11 @@ export class Transport {
     }
   }
 
-  private send(origin: string, path: string, body: string | undefined, call: Call): Promise<Reply> {
-    const token = this.token, isTls = origin.startsWith("https:");
+  private send(index: number, path: string, body: string | undefined, call: Call): Promise<Reply> {
+    const token = this.token, origin = this.origins[index], target = this.targets[index];
     const headers = { "content-type": "application/json", ...call.headers, ...(token && { authorization: `Bearer ${token}` }) };
-    const options = { method: body ? "POST" : "GET", headers, agent: isTls ? this.agents.https : this.agents.http };
-    const request = (isTls ? https : http).request(`${origin}/api/v2${path}`, options);
+    const options = { ...target, method: body ? "POST" : "GET", path: `/api/v2${path}`, headers };
+    const request = (target.protocol === "https:" ? https : http).request(options);
     const expire = () => request.destroy(new Error("no response in time"));
     const leftMs = Math.max(0, (call.deadline ?? Infinity) - performance.now());
     const timer = setTimeout(expire, Math.min((call.waitMs ?? 0) + RESPONSE_MS, leftMs + LAST_RESPONSE_MS));

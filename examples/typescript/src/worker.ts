@@ -234,7 +234,8 @@ export class Worker {
     const timeoutAt = performance.now() + (lease.timeout_ms || Infinity);
     let timer: NodeJS.Timeout;
     const plan = (expiresInMs: number) => {
-      const timeoutMs = controller.signal.aborted ? Infinity : timeoutAt - performance.now();
+      // Node.js creates a signal at its first use, which costs more than the rest of a short job.
+      const timeoutMs = !lease.timeout_ms || controller.signal.aborted ? Infinity : timeoutAt - performance.now();
       timer = setTimeout(() => void extend(), Math.max(EXTEND_MS_MIN, Math.min(expiresInMs / 3, EXTEND_MS_MAX, timeoutMs)));
     };
     const extend = async () => {
