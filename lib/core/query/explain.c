@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/decline.h"
 #include "core/dispatch/spare.h"
 #include "core/dispatch/pause.h"
 #include "core/driver.h"
@@ -334,6 +335,8 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 		explain_snooze(now, t, out);
 	else if (outage_was_last(t))
 		explain_free_retry(t, "waits for an outage to end, and uses no retry: ", out);
+	else if (decline_was_last(t))
+		explain_free_retry(t, "its worker declined it, which uses no retry: ", out);
 	else if (last && last->cause == DTSS_CAUSE_REJECTED && last->detail)
 		explain_free_retry(t, "its worker could not run it, which uses no retry: ", out);
 	else
