@@ -7,6 +7,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/auth/auth.h"
+#include "dtssd/lease/proxy.h"
 #include "dtssd/server.h"
 
 #define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))
@@ -116,12 +117,19 @@ static struct dtss_worker_view worker_of(const struct server *s, uint64_t number
 								     (struct dtss_worker_view){ .name = "(unknown)" };
 }
 
-/* A scheduler does not know why a worker has left before its own start. A lost attempt has its own warning. */
+/*
+ * A scheduler does not know why a worker has left before its own start, and a worker with leases just stops asking. A lost
+ * attempt has its own warning.
+ */
 static void worker_went_offline(struct server *s, uint64_t number)
 {
 	const struct dtss_worker_view w = worker_of(s, number);
-	const enum incident_kind kind = w.stopping || w.last_seen_ns == 0 ? INCIDENT_EXITED : INCIDENT_OFFLINE;
-	const char *cause = w.last_seen_ns == 0 ? "not connected to this scheduler" : "stopped sending heartbeats";
+	const int is_proxy = worker_is_proxy(&w);
+	const enum incident_kind kind = w.stopping || w.last_seen_ns == 0 || is_proxy ? INCIDENT_EXITED :
+											INCIDENT_OFFLINE;
+	const char *cause = w.last_seen_ns == 0 ? "not connected to this scheduler" :
+			    is_proxy            ? "stopped asking for jobs" :
+						  "stopped sending heartbeats";
 
 	if (within_limit(s, kind))
 		log_about(level_of(kind), 0, w.name, "worker %s is offline: it has %s", w.name,

@@ -203,6 +203,7 @@ void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_f
 	(void)dtss_attempt_classify(facts, &r->outcome);
 	if (r->outcome.message)
 		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
+	r->is_late = !l;
 	r->proxy = p;
 	r->next = p->reports;
 	p->reports = r;
@@ -390,6 +391,15 @@ static int proxy_is_silent(const struct proxy *p)
 	return !p->beat_ns || p->beat_ns + p->all->heartbeat_ns <= p->all->server->now.mono_ns;
 }
 
+/* A late success counts only until its task is assigned again, so the worker asks for nothing until that is decided. */
+static int proxy_has_late_success(const struct proxy *p)
+{
+	for (const struct report *r = p->reports; r; r = r->next)
+		if (r->is_late)
+			return 1;
+	return 0;
+}
+
 /* It also forgets the leases that have ended. The slots grow at once, and shrink only while the worker is idle. */
 static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 {
@@ -409,7 +419,7 @@ static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 	}
 	(void)dtss_sched_worker_get(sched, p->name, &view);
 	load.in_flight = view.leased > known ? view.leased - known : 0;
-	for (const struct demand *d = p->demands; d; d = d->next)
+	for (const struct demand *d = proxy_has_late_success(p) ? NULL : p->demands; d; d = d->next)
 		load.wanted += d->closed_seq ? 0 : d->room;
 	needed = (uint32_t)earlier(needed + (load.wanted > load.in_flight ? load.wanted : load.in_flight), LEASES_MAX);
 	load.slots = needed > p->slots || (load.wanted && proxy_is_silent(p)) ? needed : p->slots;

@@ -57,6 +57,7 @@ struct report {
 	struct report *next;
 	struct proxy *proxy; /* NULL: it is not on its way */
 	uint64_t number;     /* of the heartbeat that carried it; 0: none did */
+	int is_late;         /* Its lease had expired. */
 	int is_provisional, is_answered, result;
 };
 

@@ -15,6 +15,8 @@ const RESPONSE_MS = 10_000;
 const LAST_RESPONSE_MS = 2_000;
 const PAUSE_MS_MAX = 1_000;
 const RETRIED_STATUSES = [307, 429, 502, 503, 504];
+/** JSON.stringify escapes a surrogate only if its partner is missing, as in a string that was cut inside an emoji. */
+const LONE_SURROGATE = /(\\\\)|\\ud[89a-f][0-9a-f]{2}/g;
 
 /** `code` and `reason` are the scheduler's, or UNAVAILABLE if it did not respond; see dtss_reasons(7). */
 export class DtssError extends Error {
@@ -99,7 +101,8 @@ export class Transport {
 
   /** Return the body of a successful response. Throws the scheduler's refusal, or the reason of the signal. */
   async call(path: string, call: Call): Promise<Buffer> {
-    const body = call.body && JSON.stringify(call.body), count = this.origins.length;
+    const body = call.body && JSON.stringify(call.body).replace(LONE_SURROGATE, (_, backslash?: string) => backslash ?? "\ufffd");
+    const count = this.origins.length;
     for (let failures = 1, untrusted = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;

@@ -53,6 +53,7 @@ scenario("values and the results of dependencies arrive unchanged", async (t) =>
   const { errors } = work(t, client, { "add(a,b)": add, any: (args, job) => (args === "inputs" ? job.dependencies : args) });
   for (const value of [{ text: "é\n😀", list: [1.5, null] }, 0, "", false, null, Buffer.from([0, 255])])
     assert.deepEqual(await client.result(await client.submit("any", value)), value);
+  assert.equal(await client.result(await client.submit("any", "\\ud83d 😀".slice(0, -1))), "\\ud83d \ufffd");
   const id = await client.submit("add", { a: 1, b: 2 }, { python: true });
   assert.deepEqual(await client.result(await client.submit("any", "inputs", { after: [id] })), [{ id, result: 3 }]);
   assert.deepEqual(errors, []);

@@ -71,6 +71,8 @@ static const char *const lease_scenarios[] = {
 	"only_waiting_requests_get_jobs",
 	"each_lease_expires_by_itself",
 	"a_poison_job_runs_alone",
+	"a_late_success_precedes_new_leases",
+	"a_worker_may_stop_asking",
 	"leases_survive_a_restart",
 	"cancels_and_timeouts_stop_a_job",
 	"queues_tags_limits_and_drains_apply",

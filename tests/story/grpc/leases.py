@@ -172,6 +172,23 @@ def each_lease_expires_by_itself():
     same([server.request(f"/tasks/{task}/result").text for task in tasks[1:]], ["1", '"fresh"'])
 
 
+def a_late_success_precedes_new_leases():
+    server = Server("memory", SHORT_LEASE)
+    task = submit(server)
+    late = one(server)
+    until(lambda: causes(server, task) == ["lost"])
+    same(server.call("/leases", asking(complete=[{"lease": late["lease"], "result": 1}])),
+         {"leases": [], "completed": [{"lease": late["lease"]}]})
+    same(server.request(f"/tasks/{task}/result").text, "1")
+
+
+def a_worker_may_stop_asking():
+    server = Server("memory", "heartbeat_ms = 100\nsuspicious_ms = 300\noffline_ms = 600\n")
+    same(take(server), [])
+    until(lambda: "stopped asking for jobs" in server.log())
+    same([line for line in server.log().splitlines() if "warning" in line and "offline" in line], [])
+
+
 def a_poison_job_runs_alone():
     server = Server("memory", SHORT_LEASE)
     poison, *healthy = [submit(server, retry={"lost_max": 2}) for _ in range(3)]
@@ -270,6 +287,8 @@ def unknown_handlers_are_declined():
     foreign, own = [submit(server, handler="other", retry={"attempts_max": 1}) for _ in range(5)], submit(server)
     same(one(server)["id"], own)
     same(causes(server, foreign[0])[0], "released")
+    until(lambda: take(server) or "declined it, which uses no retry: the worker has no handler" in
+          server.request(f"/tasks/{foreign[0]}/explain").text)
     same(sorted(one(server, worker="v", handlers=["other"])["id"] for _ in foreign), foreign)
 
 
