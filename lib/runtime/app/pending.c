@@ -235,14 +235,20 @@ static struct app_calls *pending_after_cancel(struct dtss_app *app, struct app_c
 	return &app->queued;
 }
 
+/* A read gets DTSS_E_NOSPC while the scheduler reloads after a write to a full disk, which is no outcome of the job. */
+static int pending_may_read_again(int error)
+{
+	return error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN || error == DTSS_E_FULL ||
+	       error == DTSS_E_NOSPC;
+}
+
 static struct app_calls *pending_advance(struct dtss_app *app, struct app_call *call, int error)
 {
 	if (call->event.type == DTSS_APP_CANCELLED)
 		return pending_after_cancel(app, call, error);
 	if (call->phase == APP_GET_CULPRIT)
 		return pending_after_culprit(app, call, error);
-	if (call->phase != APP_SUBMIT &&
-	    (error == DTSS_E_NOT_LEADER || error == DTSS_E_UNKNOWN || error == DTSS_E_AGAIN || error == DTSS_E_FULL))
+	if (call->phase != APP_SUBMIT && pending_may_read_again(error))
 		return &app->parked;
 	if (call->phase == APP_FIND && error == 0)
 		return pending_after_find(app, call);

@@ -63,6 +63,22 @@ START_TEST(an_outage_neither_fails_a_job_nor_repeats_its_step)
 }
 END_TEST
 
+START_TEST(a_wait_outlasts_a_full_disk)
+{
+	dtss_task_id id;
+
+	open_store();
+	SUCCEEDS(dtss_app_handle(app, "job", app_echo, NULL));
+	SUCCEEDS(dtss_app_start(app, 1));
+	id = app_add("job", "done", NULL);
+	SUCCEEDS(dtss_app_wait(app, id, APP_WAIT_MS));
+	faulty_type = DTSS_STORE_LOG_READ;
+	faults = 1;
+	app_result_is(id, "done");
+	ck_assert_int_eq(faults, 0);
+}
+END_TEST
+
 /* The store recovers only once the timeout has passed. In the second case, the job then times out by its own fault. */
 static int step_until_timeout(struct dtss_job *job, void *hangs)
 {
@@ -275,6 +291,7 @@ Suite *suite_unit_app_failures(void)
 	TCase *tcase = app_case(suite);
 
 	tcase_add_loop_test(tcase, an_outage_neither_fails_a_job_nor_repeats_its_step, 0, 2);
+	tcase_add_test(tcase, a_wait_outlasts_a_full_disk);
 	tcase_add_loop_test(tcase, a_timeout_after_a_stalled_step_uses_no_retry, 0, 2);
 	tcase_add_loop_test(tcase, a_failed_disk_is_reported_at_once_and_by_the_close, 0, 2);
 	tcase_add_test(tcase, the_close_reports_rejected_submissions_that_nobody_has_seen);
