@@ -545,7 +545,7 @@ static int profile_take(struct exchange *x, struct parsed *in, struct text *tags
 	const struct body *b = &in->body;
 	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_HEARTBEAT };
 	struct dtss_heartbeat *hb = &message.u.heartbeat.heartbeat;
-	const char **all = json_reader_alloc(&in->reader, b->tag_count + 2 * DTSS_WORKER_TAGS_MAX, sizeof *all);
+	const char **all = json_reader_alloc(&in->reader, b->tag_count + (size_t)2 * DTSS_WORKER_TAGS_MAX, sizeof *all);
 	struct dtss_heartbeat_room room;
 	struct dtss_queue_tags queues;
 	struct dtss_problem found;

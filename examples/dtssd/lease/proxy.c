@@ -673,7 +673,7 @@ static void leases_reset(struct leases *all)
 
 	all->node.epoch = 0;
 	for (size_t i = 0; i < PROXY_BUCKETS; i++) {
-		for (struct proxy *p; (p = all->buckets[i]); proxy_free(p)) {
+		for (struct proxy *p = all->buckets[i], *next; p; p = next) {
 			p->is_touched = 1; /* That keeps it out of the list. */
 			while ((d = p->demands)) {
 				demand_withdraw(d);
@@ -683,6 +683,8 @@ static void leases_reset(struct leases *all)
 				report_withdraw(r);
 				r->done(r, DTSS_E_NOT_LEADER);
 			}
+			next = p->next;
+			proxy_free(p);
 		}
 	}
 	all->touched = all->beats = NULL;

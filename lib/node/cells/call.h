@@ -65,9 +65,10 @@ struct cell_call {
 	struct cell_call *prev, *next;
 };
 
-/* NOLINTNEXTLINE(bugprone-macro-parentheses): The argument is a declarator. */
+/* NOLINTBEGIN(bugprone-macro-parentheses): The argument is a declarator. */
 #define CELL_PARTS_EACH(at, whole)                                                                                     \
 	for (struct node_request *at = (whole)->cell.call->parts; (at); (at) = (at)->cell.part->next)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 /* Starts a part; request is borrowed, and its token stays in part->answer.token. whole and done may be NULL. Returns NULL if
  * there is no memory; the caller then answers the whole with DTSS_E_NOMEM. */

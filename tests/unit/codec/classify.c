@@ -140,7 +140,7 @@ static void print_vectors(FILE *out)
 	      "# FLAGS, from bit 0: exit code 3, outage, stalled, declined, interrupted, aborted, cannot snooze\n",
 	      out);
 #define ERROR(name, value, text)                                                                                       \
-	if (value < 0)                                                                                                 \
+	if ((value) < 0)                                                                                               \
 		fprintf(out, "error %d: %d %d\n", value, dtss_error_is_outage(value), dtss_error_is_temporary(value));
 	DTSS_ERROR_MAP(ERROR)
 	for (uint32_t control = 0; control <= DTSS_CONTROL_SNOOZE; control++)

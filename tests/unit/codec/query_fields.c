@@ -10,13 +10,13 @@ Suite *suite_unit_query_fields(void);
 enum kind { U32, U64, I64, TEXT, IDS, LABELS };
 
 static const struct row {
-	enum kind kind;
 	size_t offset, size;
 	uint64_t part;
+	enum kind kind;
 	unsigned applier;
 } rows[] = {
 #define X(kind, member, limit, part, applier, condition)                                                               \
-	{ kind, offsetof(struct dtss_task_query, member), sizeof(((struct dtss_task_query *)0)->member), part,         \
+	{ offsetof(struct dtss_task_query, member), sizeof(((struct dtss_task_query *)0)->member), part, kind,         \
 	  QUERY_BY_##applier },
 	QUERY_FIELDS(X)
 #undef X
@@ -30,11 +30,10 @@ static struct dtss_task_query query_with(const struct row *row)
 {
 	static const dtss_task_id id = { 7 };
 	static const struct dtss_pair label = { "team", NULL };
-	static const char *const text = "text";
 	struct dtss_task_query q = { .size = sizeof q };
 
 	if (row->kind == TEXT)
-		memcpy((char *)&q + row->offset, &text, sizeof text);
+		*(const char **)(void *)((char *)&q + row->offset) = "text";
 	else if (row->kind == IDS)
 		q.ids = &id, q.id_count = 1;
 	else if (row->kind == LABELS)
@@ -58,12 +57,12 @@ static void assert_copied(const struct row *row, const struct dtss_task_query *q
 
 START_TEST(every_member_has_a_row)
 {
-	const struct dtss_task_query q = { 0 };
 	size_t size = offsetof(struct dtss_task_query, states) + 2 * sizeof(void *); /* size, ids and labels */
 
 	for (size_t i = 0; i < ROWS; i++)
 		size += rows[i].size;
-	ck_assert_uint_lt(sizeof q - size, sizeof(uint64_t)); /* A 32-bit machine may add padding. */
+	ck_assert_uint_lt(sizeof(struct dtss_task_query) - size,
+			  sizeof(uint64_t)); /* A 32-bit machine may add padding. */
 }
 END_TEST
 
