@@ -140,18 +140,22 @@ static void worker_changed(struct server *s, const struct dtss_event *e)
 {
 	if (e->to == DTSS_WORKER_OFFLINE && e->from != DTSS_WORKER_OFFLINE)
 		worker_went_offline(s, e->worker);
-	if (e->from == DTSS_WORKER_OFFLINE && e->to == DTSS_WORKER_ONLINE && within_limit(s, INCIDENT_ONLINE))
-		log_about(LOG_INFO, 0, worker_of(s, e->worker).name, "worker %s is online again",
-			  worker_of(s, e->worker).name);
+	if (e->from == DTSS_WORKER_OFFLINE && e->to == DTSS_WORKER_ONLINE && within_limit(s, INCIDENT_ONLINE)) {
+		const char *name = worker_of(s, e->worker).name;
+
+		log_about(LOG_INFO, 0, name, "worker %s is online again", name);
+	}
 }
 
 static void task_changed(struct server *s, const struct dtss_event *e)
 {
 	has_retry_changed |= e->attempt > 1;
-	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
-		log_about(LOG_WARNING, e->task, worker_of(s, e->worker).name,
-			  "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task, e->attempt,
-			  worker_of(s, e->worker).name);
+	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST)) {
+		const char *name = worker_of(s, e->worker).name;
+
+		log_about(LOG_WARNING, e->task, name, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost",
+			  e->task, e->attempt, name);
+	}
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
 		log_about(LOG_WARNING, e->task, NULL,
 			  "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,
