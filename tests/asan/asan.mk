@@ -23,7 +23,7 @@ asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli
 $(eval $(call runner_rules,-asan,$(asan_suites),programs))
 asan-programs: stage
 	@+$(in_asan_build) $(addprefix $(asan_build)/,dtssd dtss dtss-agent probe supervise wrapper-cpp wrapper-python app-member \
-		app-daemon) python
+		app-daemon app-outcomes) python
 
 # The in-process tests of libdtss-app have a small runner of their own.
 asan-app: asan-programs
