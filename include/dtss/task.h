@@ -234,10 +234,16 @@ struct dtss_task_spec {
 	/* The items of an array, one per line, from index 0; \n stands for a newline and \\ for a backslash. An index gets its
 	 * item in DTSS_ITEM, and in place of {} in argv; {.} is the item without its extension. */
 	const char *items;
+	/* Since release 6. A task that sets one of these requires a worker of release 6. */
+	/* The submitter's environment, for a task whose cwd is on a shared file system. env and the worker's own variables
+	 * override it, and an idempotency key does not compare it. */
+	const struct dtss_pair *shared_env;
+	size_t shared_env_count; /* at most DTSS_ENV_MAX */
+	uint64_t no_requeue;     /* 1: the task fails if an attempt that may have started is lost or released. */
 };
 
 /* The newest release that has added a field to a task. Since 0.5. */
-#define DTSS_SPEC_RELEASE 5
+#define DTSS_SPEC_RELEASE 6
 
 /* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */
 #define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE
