@@ -81,7 +81,7 @@ enum dtss_outcome_flag {
 };
 
 /* In place of an id in dtss_after: this number and the index of another specification of the same submit. */
-#define DTSS_TASK_SIBLING UINT64_C(4611686018427387904)
+#define DTSS_TASK_SIBLING 4611686018427387904U
 
 struct dtss_after {
 	dtss_task_id task;

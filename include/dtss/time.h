@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <dtss/version.h>
 
-#define DTSS_NEVER UINT64_MAX /* a deadline that does not exist */
+#define DTSS_NEVER 18446744073709551615U /* no deadline; UINT64_MAX as a literal, for binding generators */
 
 /*
  * The time, twice: it goes into every verb, and the library never asks for it. mono_ns (from any origin, never

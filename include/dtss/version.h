@@ -11,12 +11,19 @@
 /* Grows with each release in which schedulers and agents learned to say something new. 1 was 0.1. */
 #define DTSS_RELEASE 6
 
-/* Every function that a program may call carries this mark; all other symbols stay inside the shared library. */
-#if defined(__GNUC__) && __GNUC__ >= 4
+/* Every function that a program may call carries this mark; all other symbols stay inside the shared library. A vendored copy
+ * may define it as empty, and so export nothing under -fvisibility=hidden. */
+#ifndef DTSS_API
+#if defined(__GNUC__) && __GNUC__ >= 4 && !defined(_WIN32)
 #define DTSS_API __attribute__((visibility("default")))
-#define DTSS_NORETURN __attribute__((__noreturn__, __cold__))
 #else
 #define DTSS_API
+#endif
+#endif
+
+#if defined(__GNUC__) && __GNUC__ >= 4
+#define DTSS_NORETURN __attribute__((__noreturn__, __cold__))
+#else
 #define DTSS_NORETURN
 #endif
 
