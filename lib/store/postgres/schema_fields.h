@@ -14,6 +14,7 @@
 #define PG_SINCE_3
 #define PG_SINCE_4
 #define PG_SINCE_5 " + 1"
+#define PG_SINCE_6 " + 1"
 
 /*
  * The types in SQL(name, type). Each gives a JSON type, says whether the field is in the lists of ranges, of names and of
