@@ -72,15 +72,21 @@ static int is_own(const char *variable)
 	return !strchr(variable, '=') || variable[0] == '=';
 }
 
-/* A task that submits further tasks must not write its secrets to disk. With an owner, each attempt gets its own token. */
-static int is_secret(const char *variable, const char *owner)
+int caller_env_is_secret(const char *variable)
 {
 	const size_t len = strcspn(variable, "=");
 
 	for (const char *at = getenv(CALLER_ENV_SECRETS); at && *at; at += strcspn(at, ","), at += *at == ',')
 		if (strcspn(at, ",") == len && strncmp(at, variable, len) == 0)
 			return 1;
-	return owner && strncmp(variable, "DTSS_TOKEN=", strlen("DTSS_TOKEN=")) == 0;
+	return 0;
+}
+
+/* A task that submits further tasks must not write its secrets to disk. With an owner, each attempt gets its own token. */
+static int is_secret(const char *variable, const char *owner)
+{
+	return caller_env_is_secret(variable) ||
+	       (owner && strncmp(variable, "DTSS_TOKEN=", strlen("DTSS_TOKEN=")) == 0);
 }
 
 static int compare(const void *a, const void *b)

@@ -22,6 +22,8 @@
 
 /* An agent lists the names of a task's secrets in this variable, separated by commas. Those variables are not saved. */
 #define CALLER_ENV_SECRETS "DTSS_SECRETS"
+/* Returns 1 if that list names the variable, which has the form NAME=VALUE. */
+int caller_env_is_secret(const char *variable);
 
 /* Keeps that of this process. owner may be NULL. 0, or a negative errno: it has no place, or is too big. */
 int caller_env_keep(const char *owner, uint64_t *ret_number);

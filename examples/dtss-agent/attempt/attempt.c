@@ -142,17 +142,21 @@ static void attempt_exec(struct attempts *all, struct attempt *a, struct dtss_ti
 	struct spawn_failure failure;
 	ssize_t n;
 
-	while ((n = read(a->exec_fd, &failure, sizeof failure)) == sizeof failure && failure.step == SPAWN_HERE)
+	while ((n = read(a->exec_fd, &failure, sizeof failure)) == sizeof failure && failure.step == SPAWN_HERE) {
 		a->here_err = failure.err;
+		attempt_warn_of_access(a);
+	}
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
 	close(a->exec_fd);
 	a->exec_fd = -1;
 	a->state = ATTEMPT_RUNNING;
 	if (n == sizeof failure) {
-		if (failure.step == SPAWN_EXEC || failure.step == SPAWN_CWD || failure.step == SPAWN_HERE_GONE)
-			a->outcome = fault_outcome(fault_of_errno(failure.err), failure.err);
 		spawn_explain(&failure, &a->spawn, a->detail);
+		if (failure.step == SPAWN_CWD && a->spawn.is_shared)
+			attempt_remark(a, "worker %s needs this directory to run a shared task", all->worker);
+		else if (failure.step == SPAWN_EXEC || failure.step == SPAWN_CWD || failure.step == SPAWN_HERE_GONE)
+			a->outcome = fault_outcome(fault_of_errno(failure.err), failure.err);
 		attempt_fail(a, failure.err, a->detail);
 		attempt_rejected(all, a, now);
 	} else if (a->outcome.cause == DTSS_CAUSE_NONE) {

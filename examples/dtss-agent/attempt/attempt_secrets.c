@@ -100,7 +100,7 @@ static int add_token(struct attempt *a, const struct attempts *all, const struct
 	err = all->store_file ? spawn_set_variable(&a->spawn, "DTSS_PATH", all->store_file) : set_urls(&a->spawn, all);
 	if (!err && all->ca_file && !task_spec_variable(spec, "DTSS_CA"))
 		err = spawn_set_variable(&a->spawn, "DTSS_CA", all->ca_file);
-	if (err || task_spec_variable(spec, "DTSS_TOKEN"))
+	if (err || !token || task_spec_variable(spec, "DTSS_TOKEN"))
 		return err;
 	err = secrets_add(&a->secrets, "DTSS_TOKEN", token, strlen(TOKEN_ATTEMPT_PREFIX));
 	return err ? err : spawn_set_variable(&a->spawn, "DTSS_TOKEN", token);
@@ -129,7 +129,7 @@ int attempt_secrets(struct attempt *a, const struct attempts *all, const struct 
 		a->outcome = fault_outcome(FAULT_TASK, err);
 	if (!err && spec->secret_count > 0)
 		err = set_secret_names(&a->spawn, spec);
-	if (!err && token)
+	if (!err && (token || a->spawn.is_shared)) /* The submitter's address may be a local one. */
 		err = add_token(a, all, spec, token);
 	else if (!err && spec->artifact_count > 0)
 		err = add_address(a, all, spec);

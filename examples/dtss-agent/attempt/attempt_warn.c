@@ -38,7 +38,15 @@ static int expects_other_worker(const struct dtss_task_spec *spec)
 
 void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec *spec)
 {
-	if (a->here_err && !a->spawn.has_caller_env && place_wants_env(spec) && !expects_other_worker(spec))
+	a->misses_env = !a->spawn.has_caller_env && place_wants_env(spec) && !expects_other_worker(spec);
+	if (a->here_err && a->misses_env)
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
+}
+
+/* A stored warning would fail a strict task that earlier releases ran, so such a task only has the remark in its outcome. */
+void attempt_warn_of_access(struct attempt *a)
+{
+	if (a->misses_env && !a->warnings.is_strict)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
 }
 

@@ -8,13 +8,14 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/limits.h"
+#include "common/shared_env.h"
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
 #define SPAWN_NAME_MAX 150 /* bytes of a name or path in a sentence */
 #define SPAWN_UMASK 022    /* unless the task has its caller's environment */
 #define ENV_OURS 6         /* DTSS_* */
-#define ENV_LOGIN 7        /* as of a login */
+#define ENV_LOGIN 8        /* as of a login */
 
 #define IMAGE_ADVICE " (to run a container, put --image before the image's name)"
 #define SCRIPT_ADVICE " (a script needs a first line such as #!/bin/sh)"
@@ -53,16 +54,35 @@ static const char *env_value(const struct dtss_task_spec *spec, const char *call
 	return NULL;
 }
 
+/* Returns shared_env in the format of caller_env_find(), or NULL if memory is short. */
+static char *env_of_shared(const struct dtss_task_spec *spec)
+{
+	size_t size = 1;
+	char *text;
+
+	for (size_t i = 0; i < spec->shared_env_count; i++)
+		size += strlen(spec->shared_env[i].name) + strlen(spec->shared_env[i].value) + 2;
+	text = calloc(size, 1);
+	for (size_t i = 0, len = 0; text && i < spec->shared_env_count; i++)
+		len += (size_t)sprintf(text + len, "%s=%s", spec->shared_env[i].name, spec->shared_env[i].value) + 1;
+	return text;
+}
+
+/* The variables that the agent has set so far take precedence. */
 static int env_put_caller(struct spawn *spawn, size_t *n, const struct dtss_task_spec *spec, const char *caller)
 {
+	const size_t ours = *n;
 	int err = 0;
 
 	for (; !err && caller; caller = caller_env_next(caller)) {
 		char *name = strndup(caller, strcspn(caller, "="));
+		size_t i = 0;
 
+		while (i < ours && strncmp(spawn->envp[i], caller, strcspn(caller, "=") + 1) != 0)
+			i++;
 		if (!name)
 			err = ENOMEM;
-		else if (!env_refused(name) && !env_value(spec, NULL, name))
+		else if (i == ours && !env_value(spec, NULL, name))
 			err = env_put(spawn->envp, n, name, caller + strlen(name) + 1);
 		free(name);
 	}
@@ -82,6 +102,8 @@ static int env_put_login(struct spawn *spawn, size_t *n, const struct dtss_task_
 		{ "SHELL", "/bin/sh" },
 		{ "LANG", "C.UTF-8" },
 		{ "XDG_STATE_HOME", account->uid == geteuid() ? spawn->state_home : NULL },
+		/* The path may be a link that leads to another place on each machine. */
+		{ "PWD", spawn->is_shared && spec->cwd && spec->cwd[0] == '/' ? spec->cwd : NULL },
 	};
 	int err = 0;
 
@@ -218,6 +240,18 @@ static int spawn_paths(struct spawn *spawn, const char *name, const char *own, c
 	return err ? err : spawn_search(spawn, &n, name, search);
 }
 
+static int spawn_umask(struct spawn *spawn, const char *text, char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	if (!text)
+		return 0;
+	if (!text[0] || text[strspn(text, "01234567")] || strtoul(text, NULL, 8) > 0777) {
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, SHARED_ENV_UMASK ": expected an octal number up to 777");
+		return EINVAL;
+	}
+	spawn->umask = (mode_t)strtoul(text, NULL, 8);
+	return 0;
+}
+
 int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
 		  const char *search, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
@@ -235,10 +269,15 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		if (!(spawn->argv[i] = strdup(spec->argv[i])))
 			return ENOMEM;
 	spawn->umask = SPAWN_UMASK;
-	if (!spawn->account->drop && !spec->image)
+	spawn->is_shared = spec->shared_env_count > 0;
+	if (spawn->is_shared && !(caller = env_of_shared(spec)))
+		return ENOMEM;
+	if (!caller && !spawn->account->drop && !spec->image)
 		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
 	spawn->has_caller_env = caller != NULL;
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
+	if (!err && spawn->is_shared)
+		err = spawn_umask(spawn, env_value(spec, caller, SHARED_ENV_UMASK), detail);
 	if (!err)
 		err = spawn_trace_context(spawn, spec);
 	if (!err && !spec->image)

@@ -42,19 +42,36 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
 
+/* A list omits shared_env, which is many times as large as the rest of a task. */
+struct listed {
+	struct dtss_task_view view;
+	struct dtss_task_spec spec;
+};
+
 static void list_answered(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct page page = { .next = answer->u.list.next, .cursor = merged_answer(x).cursor };
+	struct listed *copies = malloc((answer->u.list.count + 1) * sizeof *copies);
 
-	page.tasks = calloc(answer->u.list.count + 1, sizeof *page.tasks);
-	if (!page.tasks) {
-		reply_nomem(x);
-		return;
+	page.tasks = copies ? calloc(answer->u.list.count + 1, sizeof *page.tasks) : NULL;
+	for (; page.tasks && page.count < answer->u.list.count; page.count++) {
+		const struct dtss_task_view *task = answer->u.list.tasks[page.count];
+		struct listed *copy = &copies[page.count];
+
+		if (task->spec->shared_env_count > 0) {
+			*copy = (struct listed){ *task, *task->spec };
+			copy->view.spec = &copy->spec;
+			copy->spec.shared_env_count = 0;
+			task = &copy->view;
+		}
+		page.tasks[page.count] = shown_task(x, task, page.count);
 	}
-	for (; page.count < answer->u.list.count; page.count++)
-		page.tasks[page.count] = shown_task(x, answer->u.list.tasks[page.count], page.count);
-	reply_object(x, MHD_HTTP_OK, &api_task_page, &page);
+	if (page.tasks)
+		reply_object(x, MHD_HTTP_OK, &api_task_page, &page);
+	else
+		reply_nomem(x);
 	free(page.tasks);
+	free(copies);
 }
 
 /* ---- what is asked for ---- */

@@ -24,7 +24,7 @@ static const struct warning_wording {
 	  "did not write its artifact @, which matches only unchanged uploads; check where the command writes its output",
 	  "pattern" },
 	{ DTSS_WARNING_OTHER_ENVIRONMENT, DTSS_SUBJECT_ATTEMPT,
-	  "ran on a worker that has neither your environment nor your directory; use --env and --upload, or --no-env if it needs neither",
+	  "ran on a worker that has neither your environment nor your directory; use --shared on a shared file system, --env and --upload elsewhere, or --no-env if it needs neither",
 	  "" },
 	{ DTSS_WARNING_MASKED_OUTPUT, DTSS_SUBJECT_ATTEMPT,
 	  "printed the value of @, which became *** in its standard output; write data to a file, and keep that with --artifact",

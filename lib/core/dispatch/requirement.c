@@ -291,9 +291,10 @@ struct requirement *requirement_get(struct dtss_sched *s, const struct dtss_task
 {
 	static const char *const local[] = { DTSS_TAG_LOCAL };
 	const char *release = spec_release_tag(spec, spec_len);
+	const int needs_local = !spec->tag_count && !spec->shared_env_count;
 	struct dtss_task_spec bound;
 
-	if (sched_is_local_id(s, spec->array_of ? spec->array_of : id) && !spec->tag_count && spec_is_command(spec)) {
+	if (sched_is_local_id(s, spec->array_of ? spec->array_of : id) && needs_local && spec_is_command(spec)) {
 		bound = *spec;
 		bound.tags = local;
 		bound.tag_count = 1;

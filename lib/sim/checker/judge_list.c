@@ -85,7 +85,7 @@ uint32_t judge_requirement_intern(struct sim *s, uint64_t id, const struct dtss_
 	memset(&n, 0, sizeof n);
 	for (i = 0; i < spec->tag_count; i++)
 		n.tags |= judge_tag_bit(s, spec->tags[i]);
-	if ((spec->array_of ? spec->array_of : id) <= s->sched_cfg.local_id_max && !n.tags &&
+	if ((spec->array_of ? spec->array_of : id) <= s->sched_cfg.local_id_max && !n.tags && !spec->shared_env_count &&
 	    (spec->argc || spec->image))
 		n.tags |= judge_tag_bit(s, "dtss:local"); /* S21: it must stay on the first machine */
 	if (spec->image)
