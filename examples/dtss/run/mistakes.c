@@ -185,47 +185,25 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 	return 0;
 }
 
-/* Appends our equivalent of the sbatch option at the start of text, unless the command line has it. */
-static void translate_directive(const struct cli *cli, const char *text, char fix[PART_MAX])
-{
-	static const struct {
-		const char *theirs, *ours, *unit;
-	} table[] = { { " --time -t ", "timeout", "m" }, { " --cpus-per-task -c ", "cpus", "" },
-		      { " --mem ", "mem", "M" },         { " --gpus -G --gres ", "gpus", "" },
-		      { " --array -a ", "array", "" },   { " --partition -p --constraint -C ", "tag", "" },
-		      { " --job-name -J ", "name", "" } };
-	const size_t name_len = text[1] == '-' ? strcspn(text, "= \t\n") : strnlen(text, 2), used = strlen(fix);
-	const char *value = text + name_len + strspn(text + name_len, "= \t");
-	int len = (int)strcspn(value, " \t\r\n");
-	const char *colon = memrchr(value, ':', (size_t)len);
-
-	if (colon && strncmp(value, "gpu:", 4) == 0) { /* as in --gres=gpu:a100:2 */
-		len -= (int)(colon + 1 - value);
-		value = colon + 1;
-	}
-	for (size_t i = 0; i < LENGTH(table); i++)
-		if (is_listed(table[i].theirs, text, name_len) && !json_object_get(cli->given, table[i].ours) &&
-		    command_field(cli, table[i].ours, &(json_t *){ NULL }))
-			snprintf(fix + used, PART_MAX - used, " --%s %s%.*s%s", table[i].ours,
-				 table[i].unit[0] && colon && colon == strchr(value, ':') ? "00:" : "", len, value,
-				 (int)strspn(value, "0123456789") == len ? table[i].unit : "");
-}
-
-static int check_directives(const struct cli *cli, char **words, int count)
+/* Earlier releases accepted some of these scripts in strict mode, so the warning never refuses one. */
+static void check_directives(const struct cli *cli, char **words, int count)
 {
 	const char *script = words[count > 1 && is_listed(" sh bash ", basename(words[0]), strlen(basename(words[0])))];
 	FILE *file = is_file(script, R_OK) ? fopen(script, "re") : NULL;
-	char head[SCRIPT_HEAD_BYTES] = "\n", fix[PART_MAX] = "";
+	char head[SCRIPT_HEAD_BYTES] = "\n";
+	json_t *policy;
 
 	if (!file)
-		return 0;
+		return;
 	(void)!fread(head + 1, 1, sizeof head - 2, file);
 	(void)fclose(file);
-	for (const char *at = head; (at = strstr(at, "\n#SBATCH ")); at++)
-		translate_directive(cli, at + 1 + strcspn(at + 1, "-\n"), fix);
-	return fix[0] ? suggest(cli, DTSS_WARNING_IGNORED_DIRECTIVE, "the script's #SBATCH lines are ignored", fix,
-				words, count) :
-			0;
+	if (!strstr(head, "\n#SBATCH ") && !strstr(head, "\n#SBATCH\t"))
+		return;
+	policy = json_pack("{s:O*}", "allow", json_object_get(cli->task, "allow"));
+	(void)warn_request(policy, DTSS_WARNING_IGNORED_DIRECTIVE,
+			   "the script's #SBATCH lines are ignored; to apply them, submit it with the sbatch in "
+			   "PREFIX/lib/dtss/slurm; see dtss-slurm(1)");
+	json_decref(policy);
 }
 
 /* GNU parallel itself may be the command, also after a wrapper such as nice. */
@@ -281,7 +259,8 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 	if (!json_object_get(cli->given, "--") &&
 	    (check_pattern(cli, words, count, end) != 0 || check_late_option(cli, words, count, end) != 0))
 		return -1;
-	return check_directives(cli, words, count);
+	check_directives(cli, words, count);
+	return 0;
 }
 
 /* Returns the directory in which the task runs, or NULL if this machine cannot see it. */

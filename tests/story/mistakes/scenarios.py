@@ -25,13 +25,11 @@ MISTAKES = {
     "echo --retries=2 hi": "dtss submit ... --retries=2 ... -- echo",
     "sleep 5 --wait": "dtss submit ... --wait -- sleep 5",
     "--upload *.dat -- wc -l": "dtss submit ... --upload '*.dat' -- wc -l",
-    "./job.sh": "dtss submit ... --timeout 90m --cpus 2 --gpus 1 ./job.sh",
-    "--cpus 2 bash job.sh": "dtss submit ... --timeout 90m --gpus 1 bash job.sh",
 }
 CORRECT = ["sh -c 'a && b'", "'/opt/My App/run'", "'./a b'", "cat flow.yaml", "-- echo hi --queue video",
            "--queue a ./worker --queue b", "./train --gpus 2 --timeout 5 --name x", "pip install --retries 3 x",
            "git log -- --queue", "--upload '*.dat' -- wc", "--upload job.sh grep -- x", "--image db 'SELECT 1; END'",
-           "--timeout 1h --cpus 1 --gpus 1 ./job.sh", "cat job.sh", "--allow shell_syntax 'a && b'"]
+           "--allow ignored_directive ./job.sh", "cat job.sh", "--allow shell_syntax 'a && b'"]
 
 
 def connect(server):
@@ -55,6 +53,9 @@ def a_mistaken_command_is_corrected():
     write_files()
     for arguments, meant in MISTAKES.items():
         has(err(f"dtss submit --dry-run {arguments}"), "dtss: warning: ", f"; you probably meant: {meant}\n")
+    cleanup.write("output.sh", "#SBATCH --output=log\n")
+    for arguments in "./job.sh", "--timeout 1h --cpus 1 --gpus 1 bash job.sh", "--strict sh output.sh":
+        has(err(f"dtss submit --dry-run {arguments}"), "warning: the script's #SBATCH", "lib/dtss/slurm", "dtss-slurm(1)")
     for arguments in CORRECT:
         same((arguments, err(f"dtss submit --dry-run {arguments}")), (arguments, ""))
     has(err("dtss submit --hold 'a && b'"), "meant: dtss submit ... -- sh -c 'a && b'\n")
