@@ -89,6 +89,11 @@ static const struct json_field asked_fields[] = {
 	{ .name = "resources",
 	  .take = gpus_take,
 	  .option = { "gpus", "NUMBER", "reserve GPUs (same as --resource gpu=NUMBER)" } },
+	{ .name = "shared",
+	  .kind = &kind_truth,
+	  .option = { "shared", NULL,
+		      "run on any worker in your directory, on a shared file system, and with your environment "
+		      "unless it is a schedule (default: $DTSS_SHARED)" } },
 	{ .name = "uploads",
 	  .kind = &kind_texts,
 	  .option = { "upload", "PATH", "send a file or directory with the task (repeatable)" } },

@@ -323,7 +323,7 @@ static const struct json_field task_fields[] = {
 	      "temporary directory)",
 	      OPTION("cwd", "DIR",
 		     "working directory on the worker (default: your current directory if the worker has it, "
-		     "otherwise a temporary directory)")),
+		     "otherwise a temporary directory); to send your environment too, use --shared")),
 	MANY(tags, tag_count, kind_texts, 0, "Tags that a worker must have to run the task",
 	     OPTION("tag", "TAG", "require a worker that has TAG (repeatable)")),
 	MANY(resources, resource_count, kind_resources, 0, "Amount of each resource to reserve on the worker",
@@ -562,7 +562,8 @@ static const struct json_field task_fields[] = {
 	  JSON_MANY(struct dtss_task_spec, shared_env, shared_env_count),
 	  .flags = JSON_CALLED,
 	  .since = "0.6",
-	  .about = "The submitter's environment, for a cwd that the workers share; an idempotency key does not compare it" },
+	  .about =
+		  "The submitter's environment, for a cwd that the workers share; an idempotency key does not compare it" },
 	PLAIN(no_requeue, kind_truth, 0, 0, "0.6",
 	      "The task fails if an attempt that may have started is lost or released",
 	      OPTION("no-requeue", NULL, "fail instead of starting again after a crash, a shutdown or a drain")),

@@ -347,6 +347,11 @@ static void tell_rejection(const struct cli *cli, const struct call *call)
 		tell_queue_full(cli, message);
 		return;
 	}
+	if (call_reason(call) == DTSS_REASON_UNKNOWN_FIELD && strstr(field, "shared_env")) {
+		say("scheduler at %s cannot run shared tasks (--shared, DTSS_SHARED); upgrade it to release 0.6",
+		    cli->url);
+		return;
+	}
 	(void)snprintf(option, sizeof option, "%s", field);
 	for (size_t i = 0; i < LENGTH(resources); i++)
 		if (strcmp(option, resources[i][0]) == 0)

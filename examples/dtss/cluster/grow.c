@@ -31,7 +31,8 @@ static int needs_this_machine(const json_t *task)
 	if (json_array_size(json_object_get(task, "secrets")) > 0)
 		return 1;
 	return is_container ? json_array_size(json_object_get(task, "volumes")) > 0 :
-			      task_text(task, "here")[0] || task_text(task, "cwd")[0];
+			      !json_object_get(task, "shared_env") &&
+				      (task_text(task, "here")[0] || task_text(task, "cwd")[0]);
 }
 
 /* A notification ignores the task's tags, but shares its preference. Returns 0, or -1 after printing an error. */

@@ -15,6 +15,7 @@
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
+#include "dtss/run/shared.h"
 #include "dtss/tasks/view.h"
 
 /* Steals the value. */
@@ -24,23 +25,20 @@ static int caller_set(struct cli *cli, const char *name, json_t *value)
 }
 
 /* The worker has another directory of its own, so a relative path would mean nothing there. */
-static int caller_absolute(struct cli *cli, const char *cwd, const char *here)
+int caller_absolute(json_t *task, const char *cwd, const char *here)
 {
-	char *path = NULL;
-	int rc;
-
 	if (!here) {
 		say("--cwd: cannot determine the current directory: %s", strerror(errno));
 		return -1;
 	}
 	while (strncmp(cwd, "./", 2) == 0)
 		cwd += 2 + strspn(cwd + 2, "/");
-	if (cwd[0] == '\0' || strcmp(cwd, ".") == 0)
-		return caller_set(cli, "cwd", json_string(here));
-	rc = asprintf(&path, "%s/%s", here, cwd);
-	rc = rc < 0 ? -1 : caller_set(cli, "cwd", json_string(path));
-	free(path);
-	return rc;
+	if (json_object_set_new(task, "cwd",
+				!cwd[0] || strcmp(cwd, ".") == 0 ? json_string(here) :
+								   json_sprintf("%s/%s", here, cwd)) == 0)
+		return 0;
+	say("cannot use the directory %s: its path is not valid UTF-8, or memory is short", here);
+	return -1;
 }
 
 static int caller_here(struct cli *cli, const char *here)
@@ -63,10 +61,13 @@ static int caller_here(struct cli *cli, const char *here)
 
 int caller_place(struct cli *cli)
 {
-	const char *cwd = json_string_value(json_object_get(cli->task, "cwd"));
+	const char *cwd;
 	char *here;
 	int rc;
 
+	if (!cli->file && shared_resolve(cli, cli->task, 1) != 0) /* Each task of a file decides for itself. */
+		return -1;
+	cwd = json_string_value(json_object_get(cli->task, "cwd"));
 	if (cwd && cwd[0] == '\0')
 		return json_object_del(cli->task, "cwd"); /* a fresh one, whoever has ours */
 	if (cwd && cwd[0] == '/')
@@ -80,7 +81,7 @@ int caller_place(struct cli *cli)
 	if (!cwd && task_has_files(cli->task) && !task_notifies(cli->task))
 		return 0;
 	here = get_current_dir_name();
-	rc = cwd ? caller_absolute(cli, cwd, here) : caller_here(cli, here);
+	rc = cwd ? caller_absolute(cli->task, cwd, here) : caller_here(cli, here);
 	free(here);
 	return rc;
 }
@@ -141,7 +142,7 @@ int caller_env(struct cli *cli)
 	uint64_t number;
 	int rc;
 
-	if (json_task_has_image(cli->task))
+	if (json_task_has_image(cli->task) || json_object_get(cli->task, "shared_env"))
 		return 0;
 	if (cli->no_env)
 		return json_object_get(cli->task, "here") ? caller_saved_env(cli, place_machine()) : 0;

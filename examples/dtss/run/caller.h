@@ -13,5 +13,7 @@ int caller_output(struct cli *cli);
 int caller_env(struct cli *cli);
 /* Likewise, on which machine, for a task that has the caller's directory but no saved environment. */
 int caller_machine(struct cli *cli);
+/* Sets the task's cwd to the relative path cwd under here, which is NULL if it is unknown. Returns as caller_place() does. */
+int caller_absolute(json_t *task, const char *cwd, const char *here);
 
 #endif

@@ -72,7 +72,9 @@ static void print_list(const char *member, const json_t *list)
 
 static void print_member(const char *member, json_t *value)
 {
-	if (json_is_object(value)) {
+	if (strcmp(member, "shared_env") == 0) {
+		printf("  %s: %zu variables\n", member, json_object_size(value));
+	} else if (json_is_object(value)) {
 		print_pairs(member, value);
 	} else if (json_is_array(value)) {
 		print_list(member, value);

@@ -8,6 +8,7 @@
 #include "common/json/json_container.h"
 #include "common/saved.h"
 #include "dtss/files/files.h"
+#include "dtss/run/shared.h"
 #include "dtss/run/shell_text.h"
 #include "dtss/run/needs.h"
 
@@ -337,6 +338,15 @@ static int take_warning_options(json_t *task, const json_t *options)
 	return rc;
 }
 
+/* Applies --shared or its default to a task in JSON, in which "shared" is an unknown member. */
+static int take_shared(json_t *task, const struct cli *cli)
+{
+	if (json_object_get(task, "shared") || json_object_get(task, "shared_env"))
+		return 0;
+	(void)json_object_set(task, "shared", json_object_get(cli->task, "shared")); /* It may be absent. */
+	return shared_resolve(cli, task, 0);
+}
+
 json_t *jobs_task(const struct jobs *jobs, size_t i)
 {
 	char key[DTSS_NAME_LEN_MAX + 32];
@@ -351,7 +361,7 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
 		     json_task_bypass_entrypoint(task);
 	if (!jobs->options && json_is_object(task))
-		rc = take_warning_options(task, jobs->defaults);
+		rc = take_warning_options(task, jobs->cli->task) || take_shared(task, jobs->cli);
 	if (rc == 0 && task && jobs->key && !json_object_get(task, "key") &&
 	    !json_is_true(json_object_get(task, "unique"))) {
 		snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);
@@ -458,7 +468,13 @@ int jobs_read(struct cli *cli, struct jobs *jobs, char *text, size_t len)
 
 	*jobs = (struct jobs){ .options = cli->lines ? cli->task : NULL };
 	rc = cli->lines ? read_commands(jobs, text) : read_values(jobs, text, len);
-	jobs->defaults = cli->task;
+	jobs->cli = cli;
+	if (rc == 0 && !cli->lines) { /* An error that is common to all tasks is printed once. */
+		json_t *probe = json_object();
+
+		rc = take_shared(probe, cli);
+		json_decref(probe);
+	}
 	if (rc == 0 && jobs->count == 0) {
 		say("%s: no tasks found in %s", option, path);
 		rc = -1;

@@ -9,9 +9,9 @@ struct jobs {
 	json_t *tasks;     /* the array, if lines is NULL */
 	struct job *lines; /* NULL: the tasks are one array, which is accepted or rejected as a whole */
 	size_t count;
-	json_t *options;        /* for --lines: the other members of each task; borrowed */
-	const json_t *defaults; /* has "strict" and "allow" for tasks in JSON; borrowed */
-	const char *key;        /* borrowed */
+	json_t *options;       /* for --lines: the other members of each task; borrowed */
+	const struct cli *cli; /* has --strict, --allow and --shared for tasks in JSON; borrowed */
+	const char *key;       /* borrowed */
 };
 
 /* What --file or --lines names; to be freed. 0, or -1: told. */

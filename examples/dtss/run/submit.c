@@ -63,6 +63,9 @@ static void take_outcome(const struct cli *cli, const struct jobs *jobs, size_t 
 	if (json_is_object(outcome) && !json_object_get(outcome, "error")) {
 		print_submitted(cli, outcome);
 		progress->taken++;
+	} else if (strcmp(task_text(outcome, "field"), "shared_env") == 0) { /* That holds for every further line. */
+		if (progress->refused++ == 0)
+			call_tell(cli, &(struct call){ .status = 400, .json = outcome });
 	} else {
 		take_refusal(outcome, (json_int_t)jobs_line(jobs, i), progress);
 	}
@@ -442,7 +445,8 @@ static int submit_on_each(struct cli *cli, struct call *call)
 int command_submit(struct cli *cli)
 {
 	size_t keys = (json_object_get(cli->task, "key") != NULL) + (json_object_get(cli->task, "env") != NULL) +
-		      (json_object_get(cli->task, "strict") != NULL) + (json_object_get(cli->task, "allow") != NULL);
+		      (json_object_get(cli->task, "strict") != NULL) + (json_object_get(cli->task, "allow") != NULL) +
+		      (json_object_get(cli->task, "shared") != NULL);
 	struct call call = { 0 };
 	struct task_set set = { .since_ns = dtss_now().wall_ns };
 	const int has_command = submit_has_command(cli);
@@ -453,7 +457,7 @@ int command_submit(struct cli *cli)
 	if (cli->file && json_object_size(cli->task) > keys)
 		return options_refuse(
 			"dtss submit",
-			"put task options in the file; --key, --env and --set are the only ones that --file accepts, besides --strict and --allow");
+			"put task options in the file; --key, --env and --set are the only ones that --file accepts, besides --shared, --strict and --allow");
 	if (cli->on && !has_command)
 		return options_refuse("dtss submit", "--on-each requires a command, not --file or --lines");
 	if (!cli->file && submit_check_set(cli) != 0)

@@ -23,6 +23,7 @@ void schedule_directory_forget(json_t *task)
 {
 	for (size_t i = 0; i < PLACE_MEMBERS; i++)
 		json_object_del(task, place_members[i]);
+	json_object_del(task, "shared_env");
 }
 
 static const json_t *first_host_task(const json_t *definition)
@@ -86,7 +87,8 @@ int schedule_directory_choose(struct cli *cli, const json_t *definition)
 
 	if (json_object_get(cli->unset, "cwd"))
 		return 0;
-	if (!old || json_object_get(cli->task, "cwd") || json_task_has_image(cli->task) || task_has_files(cli->task))
+	if (!old || json_object_get(cli->task, "cwd") || json_object_get(cli->task, "shared") ||
+	    json_task_has_image(cli->task) || task_has_files(cli->task))
 		rc = schedule_place(cli);
 	else
 		rc = keep(cli, definition, old);

@@ -168,7 +168,8 @@ static int merge(struct cli *cli, json_t *definition, const json_t *old)
 	if (json_object_get(cli->schedule, "signal") && !task_text(definition, "signal")[0] &&
 	    strcmp(task_text(definition, "overlap"), "skip") == 0)
 		json_object_del(definition, "overlap");
-	if ((cli->operand_count > 1 || cli->file || json_object_get(cli->task, "cwd")) &&
+	if ((cli->operand_count > 1 || cli->file || json_object_get(cli->task, "cwd") ||
+	     json_object_get(cli->task, "shared")) &&
 	    schedule_directory_choose(cli, old) != 0)
 		return -1;
 	if (cli->operand_count > 1 && (task_take_command(cli, cli->operands + 1, cli->operand_count - 1) != 0 ||

@@ -274,6 +274,8 @@ void print_members(const json_t *object)
 			output_printf(stdout, "%s", command);
 		else if (strcmp(name, "cause") == 0)
 			output_printf(stdout, "%s", task_cause(object));
+		else if (strcmp(name, "shared_env") == 0)
+			printf("%zu variables", json_object_size(value));
 		else
 			print_value(value);
 		putchar('\n');

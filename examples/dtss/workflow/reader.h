@@ -95,6 +95,8 @@ void task_settings_narrow(const struct workflow *w, const json_t *defaults);
 int task_settings_check_used(const struct workflow *w, const json_t *defaults);
 /* Removes the submitter's directory from the tasks that have or receive files. */
 void workflow_detach_tasks(const struct workflow *w, int keeps_env);
+/* Resolves the key "shared" and its defaults, once all tasks are read. */
+int workflow_share_tasks(const struct workflow *w, const struct cli *cli);
 /* Appends a task to w->tasks. */
 int workflow_add_task(struct workflow *w, const char *name, const struct node *definition, const json_t *defaults,
 		      int is_final);

@@ -299,7 +299,7 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 	if (check_shape(w) != 0 ||
 	    parameters_read(w, tree_get(w->tree.top, "set"), json_object_get(cli->set, "set")) != 0 ||
 	    read_name(w) != 0 || read_description(w) != 0 || timing_read(w) != 0 || read_tasks(w, cli->task) != 0 ||
-	    workflow_after(w) != 0)
+	    workflow_share_tasks(w, cli) != 0 || workflow_after(w) != 0)
 		return -1;
 	if (cli->command && cli->command->flags & COMMAND_RUNS_WORKFLOW)
 		habits_check_unscheduled(w);

@@ -135,7 +135,7 @@ static void tell_refusal(const struct cli *cli, const struct call *call, const s
 	const char *member = "";
 	const size_t i = call_rejected_task(call, &member);
 
-	if (i < json_array_size(w->tasks))
+	if (i < json_array_size(w->tasks) && strcmp(member, "shared_env") != 0)
 		(void)workflow_wrong(w, w->said[i], "%s: %s: %s", task_text(json_array_get(w->tasks, i), "name"),
 				     member, call_field_message(call));
 	else

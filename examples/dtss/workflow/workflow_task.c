@@ -7,6 +7,8 @@
 #include "common/group_outcome.h"
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
+#include "dtss/run/shared.h"
+#include "dtss/tasks/view.h"
 #include "dtss/tasks/flow.h"
 #include "dtss/workflow/timing.h"
 
@@ -306,6 +308,24 @@ void workflow_detach_tasks(const struct workflow *w, int keeps_env)
 static int has_key(const struct workflow *w, size_t task, const char *key)
 {
 	return workflow_place(w, task, key) != w->said[task];
+}
+
+int workflow_share_tasks(const struct workflow *w, const struct cli *cli)
+{
+	json_t *fresh = files_fresh_tasks(w->tasks), *task;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && (task = json_array_get(w->tasks, i)); i++) {
+		const int is_own = has_key(w, i, "shared");
+
+		/* A task that receives artifacts expects them in its directory. */
+		if (!is_own && (!json_object_get(task, "argv") || json_object_get(fresh, task_text(task, "name"))))
+			(void)json_object_del(task, "shared");
+		else
+			rc = shared_resolve(cli, task, is_own);
+	}
+	json_decref(fresh);
+	return rc;
 }
 
 void task_settings_narrow(const struct workflow *w, const json_t *defaults)
