@@ -58,7 +58,8 @@ static const struct workflow_key declared[] = {
 static int is_indirect(const char *member)
 {
 	static const char *const members[] = { "run_if",     "run_unless",          "check_every_ms",
-					       "give_up_ms", "after_run_same_time", "after_run_offset_ms" };
+					       "give_up_ms", "after_run_same_time", "after_run_offset_ms",
+					       "shared_env" };
 
 	for (size_t i = 0; i < LENGTH(members); i++)
 		if (strcmp(member, members[i]) == 0)

@@ -451,6 +451,15 @@ static int is_overridden(const char *file, const char *task, const struct workfl
 	return strcmp(key->name, "entrypoint") == 0 && strstr(task, " entrypoint:") && !strstr(file, "image:");
 }
 
+/* "shared" leaves nothing in a task if it is false, and its default skips the tasks that need a fresh directory. */
+static int leaves_unshared(const char *file, int in_file, const struct workflow_key *key)
+{
+	if (strcmp(key->name, "shared") != 0)
+		return 0;
+	return (!in_file && !strstr(file, "shared:")) || strstr(file, "image:") || strstr(file, "upload") ||
+	       strstr(file, "artifact");
+}
+
 /* Adds random keys to a file, one by one. The task "plain" inherits every default. Returns how many were accepted. */
 static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 {
@@ -467,7 +476,8 @@ static size_t grow_file(uint64_t seed, size_t key_count, const json_t *schema)
 		json_t *after;
 
 		random_line(&r, key->name, in_file, &serial, parts[in_file] + len, sizeof parts[0] - len);
-		if (repeats_an_alias(parts[in_file], len, key) || (in_file && is_overridden(parts[1], parts[0], key))) {
+		if (repeats_an_alias(parts[in_file], len, key) || (in_file && is_overridden(parts[1], parts[0], key)) ||
+		    leaves_unshared(parts[1], in_file, key)) {
 			parts[in_file][len] = '\0';
 			continue;
 		}
