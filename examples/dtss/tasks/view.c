@@ -368,16 +368,17 @@ int tell_again(json_int_t id, const json_t *attempt)
 	static const char *const ends[][2] = { { "lost", "was lost" },
 					       { "released", "released the task" },
 					       { "rejected", "rejected the task" } };
+	const char *cause = task_text(attempt, "cause");
 	char end[64];
 
 	/* A lost attempt has a message only if its worker has reported it. */
-	if (strcmp(task_text(attempt, "cause"), "lost") == 0 && task_text(attempt, "detail")[0]) {
+	if ((strcmp(cause, "lost") == 0 || strcmp(cause, "rejected") == 0) && task_text(attempt, "detail")[0]) {
 		say("task %lld on worker %s: %s; retrying", (long long)id, task_text(attempt, "worker"),
 		    task_text(attempt, "detail"));
 		return 1;
 	}
 	for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
-		if (strcmp(task_text(attempt, "cause"), ends[i][0]) == 0) {
+		if (strcmp(cause, ends[i][0]) == 0) {
 			say("task %lld: worker %s %s; retrying", (long long)id, task_text(attempt, "worker"),
 			    ends[i][1]);
 			return 1;

@@ -272,6 +272,7 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 		  struct sentence *out)
 {
 	const struct worker *w = t->state == DTSS_TASK_READY && avoid_applies(s, t) ? avoid_awaited(s, t) : NULL;
+	const struct attempt *last = t->attempt_count ? &t->tries->at[t->attempt_count - 1] : NULL;
 
 	if (!w)
 		return 0;
@@ -294,6 +295,12 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	}
 	sentence_quoted(out, isolate_waits(s, t) ? " for an idle worker, such as " : " for another worker, such as ",
 			e->subject, "");
+	if (last && last->cause == DTSS_CAUSE_REJECTED && last->detail) {
+		const char *message = dtss_outcome_image(&(struct dtss_outcome){ .detail = last->detail }, NULL);
+
+		sentence_add(out, "; the last attempt was rejected: ");
+		sentence_add(out, message ? message : "its worker gave no cause");
+	}
 	return 1;
 }
 
