@@ -68,6 +68,7 @@ $(BUILD)/$(1) $(BUILD)/movable/$(1): $(BUILD)/examples/$(1)/main.o $(BUILD)/$(1)
 	$$(call link,$$(RPATH) -pie $$^ $$(as_needed) $(call package_libs,$(needs_$(1))) -lm)
 endef
 $(foreach p,$(programs),$(eval $(call program_rules,$(p))))
+include examples/dtss-slurm/slurm.mk
 
 # dtss-sim-strained uses the placement indexes even for a few workers, and compares each choice with a linear scan.
 strained := $(patsubst lib/%.c,$(BUILD)/strained/%.o,$(wildcard lib/core/pool/*.c))

@@ -16,7 +16,7 @@ workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 pages := $(wildcard man/*.[1-8])
 guide_pages := $(if $(shell command -v lowdown),$(patsubst %,$(BUILD)/man/dtss_%.7,tutorial admin migrating))
 manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages))) $(call in,share/man/man7,$(guide_pages))
-manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) \
+manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) $(slurm_manifest) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json examples/dtssd/alerts.yml)) \
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
@@ -37,7 +37,7 @@ $(foreach m,$(libraries),$(eval $(call stage_rule,$(m))))
 
 # SOURCE:DESTINATION of every installed file, with the directory variables applied.
 place = $(patsubst bin/%,$(BINDIR)/%,$(patsubst lib/%,$(LIBDIR)/%,$(patsubst include/%,$(INCLUDEDIR)/%,\
-	$(patsubst share/%,$(DATADIR)/%,$(patsubst share/man/%,$(MANDIR)/%,$(1))))))
+	$(patsubst share/%,$(DATADIR)/%,$(patsubst share/man/%,$(MANDIR)/%,$(1:prefix/%=$(PREFIX)/%))))))
 installed = $(foreach m,$(manifest),$(call source,$(m)):$(DESTDIR)$(strip $(call place,$(call destination,$(m)))))
 
 # The files for pkg-config and CMake use relative paths for directories under PREFIX, so an installation can be moved.
@@ -82,7 +82,7 @@ install: all $(workflow_schema) $(guide_pages)
 uninstall:
 	@for m in $(installed); do set -- "$$@" "$${m#*:}"; done; rm -f "$$@"
 	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
-		"$(DESTDIR)$(DATADIR)/dtss" 2>/dev/null || :
+		"$(DESTDIR)$(DATADIR)/dtss" "$(DESTDIR)$(PREFIX)/lib/dtss/slurm" "$(DESTDIR)$(PREFIX)/lib/dtss" 2>/dev/null || :
 
 # ---- binary packages ----------------------------------------------------------------------------------------------
 
@@ -94,7 +94,7 @@ deb: all-packages all
 	@BUILD=$(BUILD) MAKE='$(MAKE)' sh pkgconfig/deb/make.sh
 
 # These programs search their own directory for libraries first. RPATH, unlike RUNPATH, also covers indirect dependencies.
-movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent)
+movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent dtss-slurm)
 $(movable): RPATH := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
-dist: all-packages $(movable) $(guide_pages)
+dist: all-packages slurm $(movable) $(guide_pages)
 	@BUILD=$(BUILD) GUIDE_PAGES='$(guide_pages)' sh pkgconfig/dist/make.sh $(movable)

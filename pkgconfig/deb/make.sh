@@ -45,6 +45,7 @@ for name in libdtss-postgres libdtss-raft libdtss-redis libdtss-tls; do
 	fi
 done
 move libdtss0 'usr/lib/*.so.*'
+move dtss 'usr/lib/dtss/*'
 move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/gocode/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
 move dtss '*'
 
@@ -63,7 +64,7 @@ unit dtss-agent
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|'
 
 find debian/libdtss*0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
-find debian/dtss/usr/bin -type f -exec strip -R .comment -R .note --strip-unneeded {} +
+find debian/dtss/usr -type f \( -path '*/bin/*' -o -name dtss-slurm \) -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/libdtss-dev -name '*.a' -exec strip -R .comment -R .note --strip-debug --enable-deterministic-archives {} +
 
 for package in $libraries libdtss-dev dtss; do
@@ -83,7 +84,7 @@ for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package
 
 for package in $libraries libdtss-dev dtss; do
 	to=debian/$package
-	elves=$(find "$to/usr" -type f \( -name '*.so.*' -o -path '*/bin/*' \) | sort)
+	elves=$(find "$to/usr" -type f \( -name '*.so.*' -o -path '*/bin/*' -o -name dtss-slurm \) | sort)
 	: >substvars
 	[ -z "$elves" ] || dpkg-shlibdeps -l"$all/usr/lib/$machine" -Tsubstvars $elves
 	dpkg-gencontrol -p"$package" -P"$to" -Tsubstvars -fdebian/files

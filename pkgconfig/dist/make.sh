@@ -24,6 +24,10 @@ for program in "$@"; do
 	sed "s|@MINOR@|$minor|; s|@LOADER@|$loader|" "$here/run.sh" >"$to/bin/${program##*/}"
 	chmod 755 "$to/bin/${program##*/}"
 done
+if [ -e "$to/bin/dtss-slurm" ]; then # Slurm's commands stay off the PATH.
+	rm "$to/bin/dtss-slurm"
+	cp -RP "$BUILD/slurm" "$to/lib/dtss/"
+fi
 
 # As in make install, the other names of a page, such as dtss-retry, are .so requests.
 awk -f pkgconfig/manual.awk man/*.[1578] | while IFS=: read -r page file; do

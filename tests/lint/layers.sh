@@ -36,6 +36,7 @@ check_order() {
 		{ split($1, from, "/"); split($2, to, "/"); user = from[2]; used = to[1] }
 		$2 ~ /[.][.]\// { reject("write the path from lib/ or examples/"); next }
 		from[1] == "examples" {
+			if (user == "dtss-slurm" && used == "dtss") next # It shares the client code.
 			if (used != user && used != "common") reject("a program may use only include/, its own directory and common/")
 			next
 		}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-slurm/launch.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+/* The command of a job's task. It runs on the worker as the job's user, and turns the task into a Slurm job. */
+
+/* Sets each of the comma-separated variables, unless the value is NULL. */
+static void set(const char *names, const char *value)
+{
+	for (const char *name; value && (name = list_next(&names));)
+		if (setenv(name, value, 1) != 0)
+			fail("out of memory");
+}
+
+static void set_number(const char *names, int64_t value)
+{
+	if (value > 0)
+		set(names, text_of("%lld", (long long)value));
+}
+
+/* Returns a path of a new file in memory. It disappears with this process, however that ends. */
+static char *memory_file(const char *bytes, size_t len)
+{
+	const int fd = memfd_create("slurm_script", MFD_CLOEXEC);
+
+	if (fd < 0 || write(fd, bytes, len) != (ssize_t)len)
+		fail("cannot create a file in memory: %s", strerror(errno));
+	return text_of("/proc/%d/fd/%d", (int)getpid(), fd);
+}
+
+static void set_variables(void)
+{
+	static const char *const from_task[][2] = {
+		{ "DTSS_TASK", "SLURM_JOB_ID,SLURM_JOBID" },
+		{ "DTSS_CPUS", "SLURM_CPUS_ON_NODE,SLURM_JOB_CPUS_PER_NODE" },
+		{ "DTSS_ARRAY_TASK", "SLURM_ARRAY_JOB_ID" },
+		{ "DTSS_ARRAY_INDEX", "SLURM_ARRAY_TASK_ID" },
+		{ "DTSS_ARRAY_COUNT", "SLURM_ARRAY_TASK_COUNT" },
+		{ "DTSS_ARRAY_MIN", "SLURM_ARRAY_TASK_MIN" },
+		{ "DTSS_ARRAY_MAX", "SLURM_ARRAY_TASK_MAX" },
+		{ "CUDA_VISIBLE_DEVICES", "SLURM_JOB_GPUS" },
+	};
+	static const char *const from_options[][2] = {
+		{ "job-name", "SLURM_JOB_NAME" }, { "account", "SLURM_JOB_ACCOUNT" },
+		{ "qos", "SLURM_JOB_QOS" },       { "cpus-per-task", "SLURM_CPUS_PER_TASK" },
+		{ "gpus", "SLURM_GPUS" },         { "gpus-per-node", "SLURM_GPUS_PER_NODE" },
+	};
+	const char *per_node = given_or("ntasks-per-node", given("tasks-per-node"));
+	const char *step = strchr(given_or("array", ""), ':');
+	char host[HOST_NAME_MAX + 1] = "";
+
+	if (!env_value("DTSS_TASK") || !env_value("DTSS_ATTEMPT"))
+		fail("only an agent runs this command; use sbatch or srun");
+	for (size_t i = 0; i < LENGTH(from_task); i++)
+		set(from_task[i][1], env_value(from_task[i][0]));
+	for (size_t i = 0; i < LENGTH(from_options); i++)
+		set(from_options[i][1], given(from_options[i][0]));
+	(void)gethostname(host, sizeof host - 1);
+	host[strcspn(host, ".")] = '\0';
+	set("SLURMD_NODENAME,SLURM_JOB_NODELIST,SLURM_NODELIST", host);
+	set("SLURM_JOB_NUM_NODES,SLURM_NNODES", "1");
+	set("SLURM_NODEID,SLURM_PROCID,SLURM_LOCALID,SLURM_GTIDS", "0");
+	set("SLURM_CLUSTER_NAME", CLUSTER_NAME);
+	set("SLURM_JOB_PARTITION", given_or("partition", DEFAULT_PARTITION));
+	set("SLURM_JOB_USER", login_name(NULL));
+	set("SLURM_JOB_UID", text_of("%u", (unsigned)getuid()));
+	set("SLURM_NTASKS_PER_NODE", per_node);
+	set("SLURM_NTASKS,SLURM_NPROCS", given_or("ntasks", per_node));
+	set_number("SLURM_TASKS_PER_NODE", request_tasks());
+	set_number("SLURM_MEM_PER_NODE", given_mib("mem"));
+	set_number("SLURM_MEM_PER_CPU", given_mib("mem-per-cpu"));
+	set_number("SLURM_ARRAY_TASK_STEP", step ? strtol(step + 1, NULL, 10) : given("array") != NULL);
+	set_number("SLURM_RESTART_COUNT", strtol(env_value("DTSS_ATTEMPT"), NULL, 10) - 1);
+	set_number("SLURM_JOB_START_TIME", time(NULL));
+	set_number("SLURM_JOB_END_TIME", given_limit("time") ? time(NULL) + given_limit("time") : 0);
+	set(STEPS_VARIABLE, memory_file("", 0));
+}
+
+/* Returns the timer of the script, and leaves that of the steps in a variable. */
+static struct launch_timer plan_signal(void)
+{
+	const struct warning_signal s = given_signal();
+	const int64_t limit_s = given_limit("time");
+	/* A signal at the very start would come before its handler. */
+	const int64_t after_s = s.lead_s < limit_s ? limit_s - s.lead_s : limit_s / 2;
+	const struct launch_timer timer = { limit_s ? s.number : 0, clock_ms() + (uint64_t)after_s * 1000 };
+
+	if (!timer.signal || s.for_script)
+		return timer;
+	set(SIGNAL_VARIABLE, text_of("%d@%llu", timer.signal, (unsigned long long)timer.at_ms));
+	return (struct launch_timer){ 0 };
+}
+
+static char *script_file(void)
+{
+	int len = 0;
+	char *script = getenv(SCRIPT_VARIABLE) ? curl_easy_unescape(NULL, getenv(SCRIPT_VARIABLE), 0, &len) : NULL;
+	char *path;
+
+	if (!script)
+		fail("the task has no script; use sbatch");
+	path = memory_file(script, (size_t)len);
+	curl_free(script);
+	(void)unsetenv(SCRIPT_VARIABLE);
+	return path;
+}
+
+/* The task ends as the script did. */
+static int job_status(int status)
+{
+	sigset_t fatal;
+
+	if (WIFEXITED(status) && WEXITSTATUS(status) == REQUEUE_STATUS && !given("no-requeue"))
+		fail("the script exited with status %d, which is reserved; recording status 1", REQUEUE_STATUS);
+	if (WIFEXITED(status))
+		return WEXITSTATUS(status);
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0 });
+	(void)signal(WTERMSIG(status), SIG_DFL);
+	(void)sigemptyset(&fatal);
+	(void)sigaddset(&fatal, WTERMSIG(status));
+	(void)sigprocmask(SIG_UNBLOCK, &fatal, NULL);
+	(void)raise(WTERMSIG(status));
+	return CLI_SIGNAL + WTERMSIG(status);
+}
+
+int job_main(int argc, char **argv)
+{
+	const uint64_t start_ms = clock_ms();
+	struct launch launch = { 0 };
+	int status, is_late;
+
+	command_name = "sbatch";
+	launch.argv = argv + given_read(job_options, argc, argv, 1);
+	if (!launch.argv[0])
+		fail("the task has no script; use sbatch");
+	set_variables();
+	if (!given("no-requeue"))
+		set_number(PID_VARIABLE, getpid());
+	launch.argv[0] = script_file();
+	launch.timers[0] = plan_signal();
+	launch_redirect(given_or("output", launch_default_output(given("array") != NULL)));
+	status = launch_run(&launch);
+	is_late = given_limit("time") && (int64_t)(clock_ms() - start_ms) / 1000 + 2 >= given_limit("time");
+	if (launch.was_stopped)
+		complain("job %s was stopped %s", getenv("DTSS_TASK"),
+			 is_late ? "at its time limit" : "by a cancellation or by its worker");
+	return job_status(status);
+}
+
+int step_main(int argc, char **argv)
+{
+	char **command;
+
+	command_name = "srun";
+	command = argv + given_read(job_options, argc, argv, 1);
+	set_variables();
+	(void)plan_signal();
+	given_set("chdir", NULL); /* The task has applied these two. */
+	given_set("time", NULL);
+	return srun_step(command);
+}

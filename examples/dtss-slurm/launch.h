@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef SLURM_LAUNCH_H
+#define SLURM_LAUNCH_H
+
+#include "dtss-slurm/request.h"
+
+/* What a batch script and a step have in common on the worker: their files, and the process that watches over them. */
+
+#define PID_VARIABLE RUNNING_PREFIX "PID"       /* of dtss-slurm job, unless the job may not be requeued */
+#define STEPS_VARIABLE RUNNING_PREFIX "STEPS"   /* a file with one byte for each step that has started */
+#define SIGNAL_VARIABLE RUNNING_PREFIX "SIGNAL" /* "NUMBER@MS": the signal of the steps, and its clock_ms() */
+#define NO_INDEX "4294967294"                   /* the value of %a in a job that is no index */
+
+/* The values of the % patterns in a file name. array is NULL unless the job is an index, and step is NULL in the script. */
+struct pattern_values {
+	const char *id, *array, *index, *name, *user, *node, *step;
+};
+/* Returns the file name for a pattern. */
+const char *launch_file_name(const char *pattern, const struct pattern_values *values);
+/* Returns the pattern of a batch job's output if it has no --output. */
+const char *launch_default_output(int is_array);
+
+/* Redirects the standard streams of this process as --input, --error and --open-mode say, and stdout unless output is NULL. */
+void launch_redirect(const char *output);
+
+struct launch_timer {
+	int signal; /* 0: none */
+	uint64_t at_ms;
+};
+struct launch {
+	char **argv;
+	int is_step;                   /* A step has its own process group, which receives the job's signals to srun. */
+	struct launch_timer timers[2]; /* the warning, and the time limit of a step */
+	int was_stopped;               /* set by launch_run(): the worker has sent SIGTERM */
+};
+/* Runs the command and returns its wait status. It does not return if scontrol requeues the job. */
+int launch_run(struct launch *launch);
+/* Asks the job that this process belongs to for a requeue. Returns 0, or -1 if it may not be requeued. */
+int launch_requeue(void);
+
+/* Runs a command as a step of the job that this process belongs to. Returns the exit status of srun. */
+int srun_step(char **command);
+
+#endif

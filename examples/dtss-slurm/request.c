@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-slurm/request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include "common/rfc3339.h"
+#include "common/shared_env.h"
+#include "dtss-slurm/jobs.h"
+
+#define ONE_NODE "a job runs on one machine, and without MPI"
+#define SYSTEM_PATH "/usr/local/bin:/usr/bin:/bin"
+#define SUBMIT_ONLY "export,parsable,quiet,wait,wrap" /* The command of the task omits these options. */
+
+/* Returns the member, and first sets it to the empty value if it is missing. */
+static json_t *member_of(json_t *task, const char *name, json_t *(*empty)(void))
+{
+	if (!json_object_get(task, name))
+		json_object_set_new(task, name, empty());
+	return json_object_get(task, name);
+}
+
+static void add_tags(json_t *task, const char *member, const char *prefix, const char *list)
+{
+	for (const char *tag; (tag = list_next(&list));)
+		if (!json_lists(task, member, tag = text_of("%s%s", prefix, tag)))
+			json_array_append_new(member_of(task, member, json_array), utf8_string(tag));
+}
+
+static void add_features(json_t *task, const char *member, const char *option)
+{
+	char *list = text_of("%s", given_or(option, ""));
+
+	if (strpbrk(list, "|[(*"))
+		fail("--%s: only features that are joined by & are supported, not \"%s\"", option, list);
+	for (char *and; (and = strchr(list, '&'));)
+		*and = ',';
+	add_tags(task, member, "", list);
+}
+
+int64_t request_tasks(void)
+{
+	const char *nodes = given_or("nodes", "1");
+
+	if (strcmp(nodes, "1") != 0 && strncmp(nodes, "1-", 2) != 0)
+		fail("--nodes=%s is not supported: " ONE_NODE, nodes);
+	if (strcmp(given_or("mpi", "none"), "none") != 0)
+		fail("--mpi=%s is not supported: " ONE_NODE, given("mpi"));
+	if (strchr(hosts_expand(given("nodelist")), ','))
+		fail("--nodelist=%s is not supported: " ONE_NODE, given("nodelist"));
+	return given_count("ntasks", given_count("ntasks-per-node", given_count("tasks-per-node", 1)));
+}
+
+/* Adds a resource from "[TYPE:]COUNT" or "TYPE". The type becomes a tag. */
+static void add_resource(json_t *task, const char *name, char *text, int64_t times)
+{
+	char *colon = strrchr(text, ':'), *last = colon ? colon + 1 : text;
+	int64_t count = 1;
+
+	if (last[0] >= '0' && last[0] <= '9') {
+		if (option_number(last, 0, INT32_MAX, &count) != 0)
+			fail("expected a number of the resource %s, not \"%s\"", name, last);
+		*(colon ? colon : text) = '\0';
+	}
+	if (count == 0)
+		return;
+	add_tags(task, "tags", "", text);
+	json_object_set_new(member_of(task, "resources", json_object), name, json_integer(count * times));
+}
+
+/* The scheduler cannot give a task a whole worker, so --exclusive asks for all CPUs of the smallest one. */
+static int64_t smallest_worker_cpus(void)
+{
+	const json_t *worker;
+	int64_t least = 0;
+	size_t i;
+
+	json_array_foreach (json_object_get(scheduler_get("/workers"), "workers"), i, worker) {
+		const int64_t cpus = task_number(json_object_get(worker, "resources"), "cpu") / 1000;
+		const int is_usable = strcmp(task_text(worker, "status"), "offline") != 0 &&
+				      worker_serves(worker, given_or("partition", ""));
+
+		if (is_usable && cpus > 0 && (least == 0 || cpus < least))
+			least = cpus;
+	}
+	return least;
+}
+
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
+static void add_resources(json_t *task)
+{
+	static const char *const gpu_options[] = { "gpus-per-task", "gpus-per-node", "gpus" };
+	json_t *resources = member_of(task, "resources", json_object);
+	const char *list = strcasecmp(given_or("gres", ""), "none") == 0 ? NULL : given("gres");
+	const int64_t tasks = request_tasks();
+	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus;
+	double mib;
+
+	for (char *rest; (rest = list_next(&list));) {
+		const char *name = strsep(&rest, ":");
+
+		add_resource(task, name, rest ? rest : text_of("1"), 1);
+	}
+	for (size_t i = 0; i < LENGTH(gpu_options); i++)
+		if (given(gpu_options[i]))
+			add_resource(task, "gpu", text_of("%s", given(gpu_options[i])), i == 0 ? tasks : 1);
+	gpus = json_integer_value(json_object_get(resources, "gpu"));
+	if (gpus > INT32_MAX || cpus > INT32_MAX)
+		fail("the job asks for too many CPUs or GPUs");
+	cpus = greater(cpus, gpus * given_count("cpus-per-gpu", 0));
+	mib = (double)given_mib("mem") + (double)given_mib("mem-per-cpu") * (double)cpus +
+	      (double)given_mib("mem-per-gpu") * (double)gpus;
+	if (mib > INT32_MAX)
+		fail("the job asks for too much memory");
+	if (given("exclusive"))
+		cpus = greater(cpus, smallest_worker_cpus());
+	json_object_set_new(resources, "cpu", json_integer(cpus * 1000));
+	if (mib > 0)
+		json_object_set_new(resources, "memory", json_integer((int64_t)mib * MIB));
+}
+
+/* Adds one condition, such as "afterok:12:13_4". */
+static void add_dependency(json_t *task, char *text)
+{
+	static const char *const kinds[][2] = { { "afterok", "ok" },
+						{ "afterany", "any" },
+						{ "after", "started" },
+						{ "afternotok", "notok" },
+						{ "aftercorr", "each" } };
+	const char *kind = text[0] >= '0' && text[0] <= '9' ? "afterany" : strsep(&text, ":"), *when = NULL;
+
+	for (size_t i = 0; i < LENGTH(kinds); i++)
+		when = strcmp(kind, kinds[i][0]) == 0 ? kinds[i][1] : when;
+	if (!when || !text || strpbrk(text, "?+"))
+		fail("--dependency: expected singleton, or after, afterok, afternotok, afterany or aftercorr with job "
+		     "IDs and without ? or +, not \"%s\"",
+		     given("dependency"));
+	for (const char *id; (id = strsep(&text, ":"));) {
+		const char *entry = text_of("%s:%lld", when, (long long)job_raw_id(id));
+
+		if (!json_lists(task, "after", entry))
+			json_array_append_new(member_of(task, "after", json_array), json_string(entry));
+	}
+}
+
+static void add_start(json_t *task)
+{
+	const char *list = given("dependency"), *nice = given("nice");
+	const char *priority = !nice ? given_or("priority", "0") : nice[0] ? nice : "100";
+	char instant[RFC3339_LEN];
+	int64_t number;
+
+	for (char *condition; (condition = list_next(&list));) {
+		if (strcmp(condition, "singleton") == 0)
+			json_object_set_new(task, "singleton", json_true());
+		else
+			add_dependency(task, condition);
+	}
+	if (option_number(priority, -INT32_MAX, INT32_MAX, &number) != 0)
+		fail("--%s: expected an integer, not \"%s\"", nice ? "nice" : "priority", priority);
+	if (number != 0)
+		json_object_set_new(task, "priority", json_integer(nice ? -number : number));
+	if (given("hold"))
+		json_object_set_new(task, "hold", json_true());
+	if (!given("begin") || (number = given_instant("begin", 1)) <= time(NULL))
+		return;
+	if (number > INT64_MAX / NS_PER_S)
+		fail("--begin: \"%s\" is too far in the future", given("begin"));
+	rfc3339_format(instant, number * NS_PER_S, 0);
+	json_object_set_new(task, "not_before", json_string(instant));
+}
+
+static void add_array(json_t *task, const char *text)
+{
+	const struct indices indices = indices_read(text);
+	const char *limit = strchr(text, '%');
+	int64_t most = 0;
+
+	if (strchr(text, ']') || (limit && option_number(limit + 1, 0, DTSS_ARRAY_INDEX_MAX, &most) != 0))
+		fail("--array: expected indices and an optional limit, such as 1-100%%10, not \"%s\"", text);
+	json_object_set_new(task, "array", json_string(indices_text(&indices)));
+	if (most > 0)
+		json_object_set_new(task, "max_active", json_integer(most));
+}
+
+json_t *request_words(const char *text, const char *separators)
+{
+	json_t *words = lasting_json(json_array());
+	char *word = lasting(strlen(text) + 1);
+
+	while (*(text += strspn(text, separators)) && *text != '#') {
+		char *end = word, quote = 0;
+
+		for (; *text && (quote || !strchr(separators, *text)); text++) {
+			if (quote ? *text == quote : *text == '"' || *text == '\'')
+				quote = (char)(quote ? 0 : *text);
+			else
+				*end++ = *text;
+		}
+		*end = '\0';
+		if (quote)
+			fail("unmatched quote in \"%s\"", word);
+		json_array_append_new(words, utf8_string(word));
+	}
+	return words;
+}
+
+/* Removes the variables whose names the predicate selects. */
+static void variables_remove(int (*selects)(const char *name, const void *ctx), const void *ctx)
+{
+	char **kept = environ;
+
+	for (char **at = environ; *at; at++)
+		if (!selects(text_of("%.*s", (int)strcspn(*at, "="), *at), ctx))
+			*kept++ = *at;
+	*kept = NULL;
+}
+
+/* Slurm's variables, those of the task and those that name its GPUs always stay. */
+static int is_unlisted(const char *name, const void *names)
+{
+	return !list_has(names, name) && strncmp(name, "SLURM_", 6) != 0 && strncmp(name, "DTSS_", 5) != 0 &&
+	       strncmp(name, "CUDA_", 5) != 0;
+}
+
+static int is_of_job(const char *name, const void *ctx)
+{
+	(void)ctx;
+	return strncmp(name, "SLURM", 5) == 0 || strncmp(name, RUNNING_PREFIX, strlen(RUNNING_PREFIX)) == 0;
+}
+
+void request_export(void)
+{
+	const char *names = "";
+	int keeps_all = 0;
+	json_t *word;
+	size_t i;
+
+	json_array_foreach (request_words(given_or("export", "ALL"), ","), i, word) {
+		char *value = text_of("%s", json_string_value(word));
+		const char *name = strsep(&value, "=");
+
+		keeps_all |= !value && strcasecmp(name, "ALL") == 0;
+		names = text_of("%s,%s", names, name);
+		if (value && setenv(name, value, 1) != 0)
+			fail("--export: cannot set \"%s\": %s", name, strerror(errno));
+	}
+	if (!keeps_all)
+		variables_remove(is_unlisted, names);
+}
+
+/* The job finds dtss-slurm and Slurm's commands at the front of its PATH. */
+static json_t *job_environment(const char *here)
+{
+	char directory[PATH_LEN_MAX], host[HOST_NAME_MAX + 1] = "";
+	const char *path;
+	json_t *variables;
+
+	if (getenv("SLURM_JOB_ID")) /* They describe the job that is submitting this one. */
+		variables_remove(is_of_job, NULL);
+	request_export();
+	program_beside("slurm", directory);
+	path = env_value("PATH") ? env_value("PATH") : SYSTEM_PATH;
+	if (directory[0] == '/' && (strcspn(path, ":") != strlen(directory) || strstr(path, directory) != path))
+		path = text_of("%s:%s", directory, path);
+	(void)gethostname(host, sizeof host - 1);
+	variables = shared_env_capture();
+	if (!variables)
+		exit(CLI_FAILED);
+	json_object_set_new(variables, "PATH", utf8_string(path));
+	json_object_set_new(variables, "SLURM_SUBMIT_DIR", utf8_string(here));
+	json_object_set_new(variables, "SLURM_SUBMIT_HOST", utf8_string(host));
+	return variables;
+}
+
+static json_t *job_command(const char *mode, char **words, int count)
+{
+	json_t *argv = json_pack("[s, s]", "dtss-slurm", mode), *value;
+	const char *name;
+
+	json_object_foreach (given_all(), name, value) {
+		const struct slurm_option *o = job_options;
+
+		while (strcmp(o->name, name) != 0)
+			o++;
+		if (!list_has(SUBMIT_ONLY, name))
+			json_array_append_new(argv, json_sprintf(o->argument == FLAG ? "--%s" : "--%s=%s", name,
+								 json_string_value(value)));
+	}
+	json_array_append_new(argv, json_string("--"));
+	for (int i = 0; i < count; i++)
+		json_array_append_new(argv, utf8_string(words[i]));
+	return argv;
+}
+
+static const char *job_directory(const char *here)
+{
+	const char *path = given_or("chdir", "");
+
+	return path[0] == '/' ? path : path[0] && strcmp(path, ".") != 0 ? text_of("%s/%s", here, path) : here;
+}
+
+json_t *request_task(const char *mode, char **words, int count)
+{
+	const char *here = getcwd(lasting(PATH_LEN_MAX), PATH_LEN_MAX), *partition = given_or("partition", "");
+	json_t *task = lasting_json(json_pack("{s:{s:o}}", "labels", JOB_LABEL, utf8_string(login_name(NULL))));
+
+	if (!here)
+		fail("cannot determine the current directory: %s", strerror(errno));
+	if (strchr(partition, ','))
+		fail("--partition: a job can have only one partition, not \"%s\"", partition);
+	if (!list_has("append,truncate", given_or("open-mode", "truncate")))
+		fail("--open-mode: expected append or truncate, not \"%s\"", given("open-mode"));
+	(void)given_signal();
+	if (!given_or("job-name", "")[0])
+		given_set("job-name", basename(words[0]));
+	json_object_set_new(task, "name", json_string(given("job-name")));
+	json_object_set_new(task, "cwd", utf8_string(job_directory(here)));
+	json_object_set_new(task, "argv", job_command(mode, words, count));
+	json_object_set_new(task, "no_requeue", json_boolean(!given("requeue")));
+	if (partition[0])
+		json_object_set_new(task, "queue", json_string(partition));
+	if (given_limit("time"))
+		json_object_set_new(task, "timeout_ms", json_integer(given_limit("time") * 1000));
+	if (given("array"))
+		add_array(task, given("array"));
+	add_start(task);
+	add_resources(task);
+	add_features(task, "tags", "constraint");
+	add_features(task, "prefer_tags", "prefer");
+	add_tags(task, "tags", DTSS_TAG_ON, hosts_expand(given("nodelist")));
+	add_tags(task, "avoid_tags", DTSS_TAG_ON, hosts_expand(given("exclude")));
+	(void)scheduler(); /* It needs variables that --export may remove. */
+	json_object_set_new(task, "shared_env", job_environment(here));
+	return task;
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef SLURM_REQUEST_H
+#define SLURM_REQUEST_H
+
+#include "dtss-slurm/values.h"
+
+/* The task that sbatch or srun submits for its options. */
+
+#define RUNNING_PREFIX "DTSS_SLURM_" /* of the variables by which the parts of a running job find each other */
+#define REQUEUE_STATUS 213 /* dtss-slurm job exits with it to run again. A retry rule keeps that from counting. */
+/* The script travels in the environment of dtss-slurm job, because that is private and stays out of task lists. */
+#define SCRIPT_VARIABLE RUNNING_PREFIX "SCRIPT"
+
+extern const struct slurm_option job_options[];
+
+/* Returns the number of Slurm tasks that the options ask for. It fails if they need several nodes or MPI. */
+int64_t request_tasks(void);
+/* Returns a task that runs "dtss-slurm MODE OPTION... -- WORD...". It changes the environment, as request_export() does. */
+json_t *request_task(const char *mode, char **words, int count);
+/* Applies --export to the environment of this process. */
+void request_export(void);
+/* Splits a text at the separators, except within quotes, which are removed. A word that starts with # ends the text. */
+json_t *request_words(const char *text, const char *separators);
+
+#endif

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-slurm/fields.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#define FORMAT "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
+#define FORMAT_LONG "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+
+static const struct slurm_option options[] = { { "account", 'A', LIST, MAPPED, "SQUEUE_ACCOUNT", NULL },
+					       { "array", 'r', FLAG, MAPPED, "SQUEUE_ARRAY", NULL },
+					       { "clusters", 'M', VALUE, MAPPED, NULL, NULL },
+					       { "Format", 'O', VALUE, MAPPED, "SQUEUE_FORMAT2", NULL },
+					       { "format", 'o', VALUE, MAPPED, "SQUEUE_FORMAT", NULL },
+					       { "jobs", 'j', LIST, MAPPED, NULL, NULL },
+					       { "long", 'l', FLAG, MAPPED, NULL, NULL },
+					       { "me", 0, FLAG, MAPPED, NULL, NULL },
+					       { "name", 'n', LIST, MAPPED, "SQUEUE_NAMES", NULL },
+					       { "nodelist", 'w', VALUE, MAPPED, NULL, NULL },
+					       { "noheader", 'h', FLAG, MAPPED, NULL, NULL },
+					       { "partition", 'p', LIST, MAPPED, "SQUEUE_PARTITION", NULL },
+					       { "qos", 'q', LIST, MAPPED, "SQUEUE_QOS", NULL },
+					       { "sort", 'S', VALUE, MAPPED, "SQUEUE_SORT", NULL },
+					       { "states", 't', LIST, MAPPED, "SQUEUE_STATES", NULL },
+					       { "user", 'u', LIST, MAPPED, "SQUEUE_USERS", NULL },
+					       { "all", 'a', FLAG, NO_EFFECT, NULL, NULL },
+					       { "local", 0, FLAG, NO_EFFECT, NULL, NULL },
+					       { "noconvert", 0, FLAG, NO_EFFECT, NULL, NULL },
+					       { "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
+					       { "iterate", 'i', VALUE, REFUSED, NULL, NULL },
+					       { "json", 0, FLAG, REFUSED, NULL, NULL },
+					       { "start", 0, FLAG, REFUSED, NULL, NULL },
+					       { "steps", 's', OPTIONAL_VALUE, REFUSED, NULL, NULL },
+					       { 0 } };
+
+const struct slurm_column queue_columns[] = { { "Account", JOB_ACCOUNT, 'a', "ACCOUNT", 0 },
+					      { "ArrayJobID", JOB_ARRAY, 'F', "ARRAY_JOB_ID", 0 },
+					      { "ArrayTaskID", JOB_INDICES, 'K', "ARRAY_TASK_ID", 0 },
+					      { "BatchHost", JOB_NODE, 'B', "EXEC_HOST", 0 },
+					      { "Cluster", JOB_CLUSTER, 0, "CLUSTER", 0 },
+					      { "Command", JOB_COMMAND, 'o', "COMMAND", 0 },
+					      { "Comment", JOB_COMMENT, 'k', "COMMENT", 0 },
+					      { "cpus-per-task", JOB_CPUS_PER_TASK, 0, "CPUS_PER_TASK", 0 },
+					      { "Dependency", JOB_DEPENDENCY, 'E', "DEPENDENCY", 0 },
+					      { "EndTime", JOB_END, 'e', "END_TIME", 0 },
+					      { "exit_code", JOB_EXIT_CODE, 0, "EXIT_CODE", 0 },
+					      { "Feature", JOB_FEATURES, 'f', "FEATURES", 0 },
+					      { "JobArrayID", JOB_ID, 'i', "JOBID", 0 },
+					      { "JobID", JOB_RAW_ID, 'A', "JOBID", 0 },
+					      { "MinCpus", JOB_CPUS_PER_TASK, 'c', "MIN_CPUS", 0 },
+					      { "MinMemory", JOB_MEMORY, 'm', "MIN_MEMORY", 0 },
+					      { "Name", JOB_NAME, 'j', "NAME", 0 },
+					      { "Nice", JOB_NICE, 'y', "NICE", 0 },
+					      { "NodeList", JOB_NODE, 'N', "NODELIST", 0 },
+					      { "NumCPUs", JOB_CPUS, 'C', "CPUS", 0 },
+					      { "NumNodes", JOB_NODES, 'D', "NODES", 0 },
+					      { "NumTasks", JOB_TASKS, 0, "TASKS", 0 },
+					      { "Partition", JOB_PARTITION, 'P', "PARTITION", 0 },
+					      { "Priority", JOB_PRIORITY, 'p', "PRIORITY", 0 },
+					      { "PriorityLong", JOB_PRIORITY, 'Q', "PRIORITY", 0 },
+					      { "QOS", JOB_QOS, 'q', "QOS", 0 },
+					      { "Reason", JOB_REASON, 'r', "REASON", 0 },
+					      { "ReasonList", JOB_NODE_OR_REASON, 'R', "NODELIST(REASON)", 0 },
+					      { "Requeue", JOB_REQUEUE, 0, "REQUEUE", 0 },
+					      { "RestartCnt", JOB_RESTARTS, 0, "RESTART_COUNT", 0 },
+					      { "StartTime", JOB_START, 'S', "START_TIME", 0 },
+					      { "State", JOB_STATE, 'T', "STATE", 0 },
+					      { "StateCompact", JOB_STATE_CODE, 't', "ST", 0 },
+					      { "STDERR", JOB_STDERR, 0, "STDERR", 0 },
+					      { "STDIN", JOB_STDIN, 0, "STDIN", 0 },
+					      { "STDOUT", JOB_STDOUT, 0, "STDOUT", 0 },
+					      { "SubmitTime", JOB_SUBMITTED, 'V', "SUBMIT_TIME", 0 },
+					      { "TimeLeft", JOB_LEFT, 'L', "TIME_LEFT", 0 },
+					      { "TimeLimit", JOB_LIMIT, 'l', "TIME_LIMIT", 0 },
+					      { "TimeUsed", JOB_ELAPSED, 'M', "TIME", 0 },
+					      { "tres-alloc", JOB_TRES, 0, "TRES_ALLOC", 0 },
+					      { "tres-per-node", JOB_GRES, 'b', "TRES_PER_NODE", 0 },
+					      { "UserName", JOB_USER, 'u', "USER", 0 },
+					      { "WorkDir", JOB_DIRECTORY, 'Z', "WORK_DIR", 0 },
+					      { 0 } };
+
+/* Turns a list such as "P,-t" into cells. A cell whose text ends with "-" sorts in descending order. */
+static struct layout_cell *sort_keys(const char *list)
+{
+	const char *format = "";
+
+	for (const char *key; (key = list_next(&list));)
+		format = text_of("%s%s%%%s", format, key[0] == '-' ? "-" : "", key + strspn(key, "+-"));
+	return layout_of_format(queue_columns, format);
+}
+
+static int by_keys(const void *left, const void *right, void *keys)
+{
+	const struct job *a = left, *b = right;
+
+	for (const struct layout_cell *key = keys; key->column; key++) {
+		const int order =
+			strverscmp(field_for_squeue(a, key->column->field), field_for_squeue(b, key->column->field));
+
+		if (order != 0)
+			return strchr(key->before, '-') ? -order : order;
+	}
+	return (a->raw_id > b->raw_id) - (a->raw_id < b->raw_id);
+}
+
+static const struct layout_cell *given_layout(void)
+{
+	if (given("Format"))
+		return layout_of_list(queue_columns, given("Format"));
+	return layout_of_format(queue_columns, given_or("format", given("long") ? FORMAT_LONG : FORMAT));
+}
+
+int squeue_main(int argc, char **argv)
+{
+	const struct layout_cell *layout;
+	struct jobs jobs;
+
+	given_read_only(options, argc, argv);
+	layout = given_layout();
+	jobs = jobs_find(&(struct job_query){
+		.ids = given("jobs"),
+		.users = jobs_given_users(),
+		.names = given("name"),
+		.partitions = given("partition"),
+		.accounts = given("account"),
+		.qos = given("qos"),
+		.nodes = given("nodelist") ? hosts_expand(given("nodelist")) : NULL,
+		.states = given("states") ? job_states_read(given("states")) : ACTIVE_STATES,
+		.since_s = time(NULL) - RECENT_S,
+		.expands = given("array") != NULL,
+	});
+	if (given("jobs") && !strchr(given("jobs"), ',') && !jobs.is_known)
+		fail("Invalid job id specified");
+	if (jobs.count > 1)
+		qsort_r(jobs.at, jobs.count, sizeof *jobs.at, by_keys, sort_keys(given_or("sort", "P,t")));
+	if (given("long") && !given("noheader"))
+		layout_print_date();
+	if (!given("noheader"))
+		layout_print(layout, field_for_squeue, NULL);
+	for (size_t i = 0; i < jobs.count; i++)
+		layout_print(layout, field_for_squeue, &jobs.at[i]);
+	return CLI_OK;
+}
