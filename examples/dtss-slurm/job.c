@@ -81,6 +81,7 @@ static void set_variables(void)
 	set_number("SLURM_RESTART_COUNT", strtol(env_value("DTSS_ATTEMPT"), NULL, 10) - 1);
 	set_number("SLURM_JOB_START_TIME", time(NULL));
 	set_number("SLURM_JOB_END_TIME", given_limit("time") ? time(NULL) + given_limit("time") : 0);
+	set(MODE_VARIABLE, given("open-mode"));
 	set(STEPS_VARIABLE, memory_file("", 0));
 }
 

@@ -9,6 +9,7 @@
 #define PID_VARIABLE RUNNING_PREFIX "PID"       /* of dtss-slurm job, unless the job may not be requeued */
 #define STEPS_VARIABLE RUNNING_PREFIX "STEPS"   /* a file with one byte for each step that has started */
 #define SIGNAL_VARIABLE RUNNING_PREFIX "SIGNAL" /* "NUMBER@MS": the signal of the steps, and its clock_ms() */
+#define MODE_VARIABLE RUNNING_PREFIX "MODE"     /* the --open-mode of the job, which is the default of its steps */
 #define NO_INDEX "4294967294"                   /* the value of %a in a job that is no index */
 
 /* The values of the % patterns in a file name. array is NULL unless the job is an index, and step is NULL in the script. */

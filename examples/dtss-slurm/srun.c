@@ -61,6 +61,8 @@ int srun_step(char **command)
 		launch.timers[1] = (struct launch_timer){ SIGTERM, clock_ms() + (uint64_t)given_limit("time") * 1000 };
 	if (given("chdir") && chdir(given("chdir")) != 0)
 		fail("cannot enter %s: %s", given("chdir"), strerror(errno));
+	if (!given("open-mode"))
+		given_set("open-mode", env_value(MODE_VARIABLE));
 	number_step();
 	request_export();
 	launch_redirect(given("output"));

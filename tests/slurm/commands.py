@@ -216,6 +216,13 @@ def test_a_job_requeues_itself_under_its_id(lab):
     lab.reaches(3, "COMPLETED")
 
 
+def test_a_step_appends_if_its_job_does(lab):
+    lab.shell("for file in kept replaced; do echo old >$file; done")
+    steps = "srun -o kept echo new; srun --open-mode=truncate -o replaced echo new"
+    lab.shell(f"sbatch -W --open-mode=append --wrap '{steps}'")
+    assert (lab.read("kept"), lab.read("replaced")) == ("old\nnew\n", "new\n")
+
+
 def test_only_a_job_with_requeue_outlasts_its_worker(lab):
     for options in "", "--requeue":
         lab.sbatch(f"{options} --open-mode=append --wrap 'echo run; {GATE}'")
