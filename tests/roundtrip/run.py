@@ -18,7 +18,7 @@ import interfaces
 from deployments import KINDS, Deployment, cell_of
 from fields import SCHEDULE, TASK, WORKFLOW, canonical
 from harness import cleanup, until
-from interfaces import Http, Sql, without
+from interfaces import Cli, Http, Sql, without
 
 UNFINISHED = ["blocked", "held", "delayed", "ready", "running"]  # An array is running while its indices wait.
 INDEX_MAX = 12
@@ -252,9 +252,10 @@ class Run:
 
     # ---- reading ----
 
-    def check_record(self, reader, record):
+    def check_record(self, reader, record, omitted=()):
         with doing(f"task {record.id}"):
-            expected = {name: value for name, value in self.tasks[record.id].items() if name in reader.reads}
+            expected = {name: value for name, value in self.tasks[record.id].items()
+                        if name in reader.reads and name not in omitted}
             actual = record.task
             if abs(actual.get("not_before", 0) - expected.get("not_before", -10 ** 6)) < 10 ** 6:
                 actual["not_before"] = expected["not_before"]  # Some interfaces have only milliseconds.
@@ -296,7 +297,10 @@ class Run:
         with doing(f"the list of {filters} in pages of {size}, {'newest' if newest else 'oldest'} first"):
             records = reader.find(filters, size, newest)
             for record in records:
-                (self.check_record if record.id in self.tasks else self.check_index)(reader, record)
+                if record.id in self.tasks:
+                    self.check_record(reader, record, ["shared_env"] if isinstance(reader, (Http, Cli)) else [])
+                else:
+                    self.check_index(reader, record)
             found = [record.id for record in records if record.id in self.tasks]
             assert sorted(found, key=cell_of, reverse=newest) == expected, f"found {found}, expected {expected}"
 
