@@ -279,6 +279,8 @@ var specFields = [...]byte{
 	51: 'N', // strict
 	52: 'N', // allow
 	53: 'T', // items
+	54: 'P', // shared_env
+	55: 'N', // no_requeue
 }
 
 // The output streams that Jobs.Output can read.

@@ -80,7 +80,7 @@ func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, co
 	if n := w.j.prefetchLimit(); n > 0 && len(tags) < tagsMax {
 		tags, w.offered = append(tags, packPrefetch(n)), true
 	}
-	if len(tags) < tagsMax { // No task needs this tag, so it comes last. It shows the worker's version.
+	if len(tags) < tagsMax { // Few tasks need this tag, so it comes last.
 		tags = append(tags, "dtss:"+strconv.Itoa(release))
 	}
 	slots, flags := w.slots, uint8(0)

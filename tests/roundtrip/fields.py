@@ -200,6 +200,8 @@ TASK = {
     "artifacts": Field(distinct(text(1024, WORD + " é/*?[]\\,", prefix="a"), 64), is_set=True),
     "strict": Field(yes),
     "allow": Field(some_of(WARNINGS), is_set=True),
+    "no_requeue": Field(yes),
+    "shared_env": Field(mapping(text(80, prefix="e"), text(300, TEXT, 0), 40)),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),
     "here_boot": Field(number(1, 2 ** 53)),
@@ -236,7 +238,8 @@ WORKFLOW = {  # The scheduler keeps these beside a schedule's tasks, and only HT
     "project": Field(text(255)),
     "commit": Field(text(255)),
 }
-CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min"}  # Only dtss(1) is meant to set these.
+# Only dtss(1) is meant to set these.
+CALLED = {"here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env"}
 SET_BY_SCHEDULER = {"owner", "array_of"}
 
 NEEDS = {"entrypoint": "image", "pull": "image", "network": "image", "volumes": "image", "notify_on": "notify_run",

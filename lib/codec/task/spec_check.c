@@ -128,19 +128,19 @@ static int spec_check_argv(const struct dtss_task_spec *spec, struct dtss_proble
 	return error;
 }
 
-static int spec_check_env(const struct dtss_task_spec *spec, struct dtss_problem *ret)
+static int spec_check_env(const char *field, const struct dtss_pair *env, size_t count, struct dtss_problem *ret)
 {
 	int error = DTSS_OK;
 	size_t i;
 
-	for (i = 0; i < spec->env_count && error == DTSS_OK; i++) {
-		error = spec_check_long(ret, "env", i, spec->env[i].name);
-		if (error == DTSS_OK && (spec->env[i].name[0] == '\0' || strchr(spec->env[i].name, '=') != NULL))
-			error = problem_say(ret, DTSS_E_INVALID, "env", "non-empty variable names without '='", i);
+	for (i = 0; i < count && error == DTSS_OK; i++) {
+		error = spec_check_long(ret, field, i, env[i].name);
+		if (error == DTSS_OK && (env[i].name[0] == '\0' || strchr(env[i].name, '=') != NULL))
+			error = problem_say(ret, DTSS_E_INVALID, field, "non-empty variable names without '='", i);
 		if (error == DTSS_OK)
-			error = spec_check_long(ret, "env", i, spec->env[i].value);
+			error = spec_check_long(ret, field, i, env[i].value);
 	}
-	return error < 0 ? error : spec_check_unique(ret, "env", spec->env, spec->env_count, sizeof spec->env[0]);
+	return error < 0 ? error : spec_check_unique(ret, field, env, count, sizeof env[0]);
 }
 
 /* The engine separates an owner from its idempotency keys with a control character. */
@@ -439,7 +439,8 @@ int spec_check_fields(const struct dtss_task_spec *spec, struct dtss_problem *re
 	/* A table of functions would keep the compiler from inlining them. */
 	error = error ? error : spec_check_strings(spec, ret_problem);
 	error = error ? error : spec_check_argv(spec, ret_problem);
-	error = error ? error : spec_check_env(spec, ret_problem);
+	error = error ? error : spec_check_env("env", spec->env, spec->env_count, ret_problem);
+	error = error ? error : spec_check_env("shared_env", spec->shared_env, spec->shared_env_count, ret_problem);
 	error = error ? error : spec_check_tags(spec, ret_problem);
 	error = error ? error : spec_check_resources(spec, ret_problem);
 	error = error ? error : spec_check_labels(spec, ret_problem);

@@ -4,6 +4,9 @@
 #include "codec/spec.h"
 #include "node/worker/local.h"
 
+#define TUNE_STUCK_ROOM                                                                                                \
+	5 /* DTSS_TAG_STUCK and the tags of releases 2 to 5. Later ones are left out if they do not fit. */
+
 void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
 {
 	size_t all = count;
@@ -24,7 +27,7 @@ int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck)
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	if (count + DTSS_SPEC_RELEASE > DTSS_WORKER_TAGS_MAX)
+	if (count + TUNE_STUCK_ROOM > DTSS_WORKER_TAGS_MAX)
 		return DTSS_E_FULL;
 	node_enter(node);
 	if (tags == NULL && (tags = keep_array(&node->keep, count + DTSS_RELEASE, sizeof *tags)) == NULL)

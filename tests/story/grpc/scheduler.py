@@ -85,7 +85,7 @@ def the_messages_have_every_member_of_the_http_api():
     def fields(name, *without):
         return [field for field in pool.FindMessageTypeByName(f"dtss.v1.{name}").fields if field.name not in without]
 
-    for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min"
+    for_the_cli = "here", "here_boot", "here_host", "here_env", "input", "input_min", "shared_env"
     stored = fields("TaskSpec", "handler", "args", "args_base64", "python")
     compare_schema(document, schemas["Task"], fields("Task", "spec") + stored, "Task", for_the_cli)
     compare_schema(document, schemas["Spec"], fields("TaskSpec"), "Spec", for_the_cli)
@@ -147,6 +147,7 @@ def a_specification_means_the_same_as_over_http():
         ({"argv": ["a"], "key": "3d", "run_if": "b", "allow_failure": True, "check_every_ms": 5, "give_up_ms": 9},) * 2,
         ({"argv": ["a"], "key": "3e", "after": [str(first)], "after_when": ["CONDITION_ITEMS"]},
          {"argv": ["a"], "key": "3e", "after": [f"items:{first}"]}),
+        ({"argv": ["a"], "key": "3r", "no_requeue": True},) * 2,
         ({"argv": ["a"], "key": "3f", "uploads": "0" * 64, "artifacts": ["b/*", "a"]},) * 2,
         ({"argv": ["a"], "key": "4", "array": "1-5", "max_active": 2, "max_failed": 1},) * 2,
         ({"argv": ["a", "{}"], "key": "4a", "array": "0-1", "items": "x\ny\n"},) * 2,

@@ -216,6 +216,16 @@ static size_t encode_spec_strict(void *buf, size_t cap)
 	return dtss_spec_encode(&spec, buf, cap);
 }
 
+static size_t encode_spec_shared(void *buf, size_t cap)
+{
+	static const struct dtss_pair env[] = { { "PATH", "/bin" }, { "BASH_FUNC_module%%", "() { :; }" } };
+	const struct dtss_task_spec spec = {
+		.size = sizeof spec, .shared_env = env, .shared_env_count = 2, .no_requeue = 1
+	};
+
+	return dtss_spec_encode(&spec, buf, cap);
+}
+
 static size_t encode_spec_listed_items(void *buf, size_t cap)
 {
 	const struct dtss_task_spec spec = { .size = sizeof spec, .array = "0-1", .items = "a\nb\n" };
@@ -707,6 +717,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_unless", encode_spec_unless, again_spec },
 	{ "spec_files", encode_spec_files, again_spec },
 	{ "spec_strict", encode_spec_strict, again_spec },
+	{ "spec_shared", encode_spec_shared, again_spec },
 	{ "spec_listed_items", encode_spec_listed_items, again_spec },
 	{ "spec_items", encode_spec_items, again_spec },
 	{ "record_task_flow", encode_task_flow, again_task_links },

@@ -48,6 +48,22 @@ START_TEST(zero_is_a_valid_beginning)
 }
 END_TEST
 
+START_TEST(a_shared_environment_follows_the_rules_of_env)
+{
+	struct dtss_pair env[] = { { "BASH_FUNC_module%%", "() { :; }" }, { "A", "" } };
+
+	spec.shared_env = env;
+	spec.shared_env_count = 2;
+	accepted();
+	env[1].name = "A=";
+	refused(DTSS_E_INVALID, "shared_env", "non-empty variable names without '='", 1);
+	env[1] = (struct dtss_pair){ "A", NULL };
+	refused(DTSS_E_INVALID, "shared_env", "a string", 1);
+	env[1] = env[0];
+	refused(DTSS_E_INVALID, "shared_env", "unique names", 1);
+}
+END_TEST
+
 START_TEST(the_size_must_be_known)
 {
 	struct {
@@ -234,6 +250,7 @@ Suite *suite_unit_spec_check(void)
 	tcase_add_checked_fixture(tc, setup, NULL);
 	tcase_add_test(tc, zero_is_a_valid_beginning);
 	tcase_add_test(tc, the_size_must_be_known);
+	tcase_add_test(tc, a_shared_environment_follows_the_rules_of_env);
 	tcase_add_loop_test(tc, names_are_at_most_255_bytes, 0, 3);
 	tcase_add_test(tc, queue_key_and_cwd_are_not_empty);
 	tcase_add_test(tc, durations_are_at_most_a_year);

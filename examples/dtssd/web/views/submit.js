@@ -107,7 +107,11 @@ const INPUTS = {
   headers: { label: "Headers", rows: 3, hint: "One NAME=VALUE on each line.", parse: parsePairs },
 };
 
-const SWITCHES = { hold: "Hold until released", strict: "Strict: a warning refuses or fails the task" };
+const SWITCHES = {
+  hold: "Hold until released",
+  strict: "Strict: a warning refuses or fails the task",
+  no_requeue: "No requeue: fail if the worker is lost or stops",
+};
 
 /** @param {HTMLFormElement} form */
 function specification(form) {

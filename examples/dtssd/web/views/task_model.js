@@ -24,7 +24,7 @@ import { number } from "../core/format.js";
  *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
  *   artifacts?: string[], reason?: string, reason_text?: string, strict?: boolean, allow?: string[],
- *   warnings?: import("../core/states.js").Warning[]}} Task
+ *   no_requeue?: boolean, warnings?: import("../core/states.js").Warning[]}} Task
  */
 
 /** @param {Task} task @returns {Attempt | undefined} */
