@@ -28,6 +28,9 @@
 #define CA_DAYS 3650
 #define SERVER_DAYS 730
 #define SERVICE_USER "dtss" /* of the systemd unit */
+/* A scheduler that has the token already joins an existing cluster, whose shared settings it must not change. */
+#define NEW_CLUSTER_SETTINGS                                                                                           \
+	"\n# Small tasks may overtake a large one for this long; see dtss_fairness(7).\nreserve_ms = 60000\n"
 
 static struct {
 	const char *hosts[HOSTS_MAX];
@@ -210,12 +213,12 @@ static int make_texts(struct plan *plan)
 	    asprintf(&plan->texts[PROFILE_URL], "%s\n", url) >= 0 &&
 	    asprintf(&plan->texts[PROFILE_CONFIG],
 		     "# Created by dtss cluster init; see dtssd.conf(5).\n"
-		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n\n"
+		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n%s\n"
 		     "# For several schedulers, see dtss_cluster(7) and set:\n"
 		     "# store = postgres:CONNINFO\n# advertise = %s\n",
 		     ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER],
 		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN],
-		     url) >= 0)
+		     plan->exists[PROFILE_TOKEN] ? "" : NEW_CLUSTER_SETTINGS, url) >= 0)
 		return 0;
 	return out_of_memory();
 }

@@ -84,6 +84,8 @@ int reserve_instead(struct dtss_sched *s, struct dtss_time now, const struct tas
 /* Ends the reservations that have become useless. Returns a reserved worker that has room for its task, or NULL. */
 struct worker *reserve_review(struct dtss_sched *s, struct dtss_time now);
 struct worker *reserve_find(const struct dtss_sched *s, const struct task *t); /* its first; NULL: none */
+/* Returns 1 if a later task holds resources that the ready task needs, and got them after that task was submitted. */
+int reserve_would_help(const struct dtss_sched *s, const struct task *t);
 void reserve_begin(struct dtss_sched *s, struct worker *w, struct task *t);
 void reserve_end(struct dtss_sched *s, struct worker *w);
 

@@ -55,6 +55,17 @@ int reserve_blocks(const struct worker *w, const struct task *t)
 	return w->reserved_for != NULL && keeps_out(w->reserved_for, t);
 }
 
+int reserve_would_help(const struct dtss_sched *s, const struct task *t)
+{
+	for (const struct worker *w = s->first_worker; w != NULL; w = w->next)
+		for (const struct task *small = is_large_enough(w, t) ? w->live : NULL; small != NULL;
+		     small = small->tries->next_live)
+			if (share_a_resource(needs_of(t), needs_of(small)) && ready_before(&t->ready, &small->ready) &&
+			    task_live(small)->granted_ns >= t->created_ns)
+				return 1;
+	return 0;
+}
+
 /* Hides the workers that are reserved against the task from the pool, or shows them again. */
 static void reserve_hide(struct dtss_sched *s, const struct task *t, int hidden)
 {

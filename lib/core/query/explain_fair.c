@@ -159,6 +159,8 @@ void explain_fair(struct dtss_sched *s, struct dtss_time now, const struct task 
 		explain_comeback(s, now, t, out);
 	if (s->cfg.ageing_ms == 0)
 		explain_polling(s, t, out);
+	if (s->cfg.reserve_ms == 0 && t->lane->requirement->pool.resource_count > 0 && reserve_would_help(s, t))
+		sentence_add(out, "; smaller tasks are overtaking it; set reserve_ms in dtssd.conf to prevent that");
 	if (s->cfg.reserve_ms != 0 && !t->ready.starved && t->lane->requirement->pool.resource_count > 0) {
 		sentence_add(out, "; if smaller tasks overtake it, the task may reserve a worker in ");
 		write_time_left(out, now, t, s->cfg.reserve_ms);

@@ -138,6 +138,35 @@ START_TEST(a_busy_worker_is_described_by_the_resource_in_use)
 }
 END_TEST
 
+static dtss_task_id submit_cpus(uint64_t cpus, int32_t priority)
+{
+	const struct dtss_resource want = { "cpu", cpus * 1000 };
+
+	spec.resources = &want;
+	spec.resource_count = 1;
+	spec.priority = priority;
+	engine_pass(&e, 10);
+	return submit();
+}
+
+START_TEST(a_large_task_that_is_overtaken_learns_of_reserve_ms)
+{
+	dtss_task_id first, large;
+
+	join_with("a", 4000, "memory", 1);
+	first = submit_cpus(2, 0);
+	(void)submit_cpus(2, 0);
+	large = submit_cpus(4, 100);
+	(void)submit_cpus(2, 0);
+	ck_assert_ptr_null(strstr(engine_text(&e, large), "reserve_ms"));
+	ck_assert_int_eq(engine_exit(&e, first, 0), 0);
+	expect(large, DTSS_WHY_BUSY,
+	       BUSY("\"a\" has 0 CPUs free and the task needs 4 CPUs") "; smaller tasks are overtaking it; "
+								       "set reserve_ms in dtssd.conf to prevent that");
+	ck_assert_ptr_null(strstr(engine_text(&e, submit_cpus(4, 0)), "reserve_ms"));
+}
+END_TEST
+
 START_TEST(those_that_would_fit_are_away)
 {
 	struct engine_agent *a = engine_join(&e, "a", 1, NULL);
@@ -278,6 +307,7 @@ Suite *suite_unit_explain(void)
 	tcase_add_test(c, nobody_has_that_much);
 	tcase_add_test(c, a_missing_combination_is_not_blamed_on_one_resource);
 	tcase_add_test(c, a_busy_worker_is_described_by_the_resource_in_use);
+	tcase_add_test(c, a_large_task_that_is_overtaken_learns_of_reserve_ms);
 	tcase_add_test(c, those_that_would_fit_are_away);
 	tcase_add_test(c, those_that_would_fit_are_busy);
 	tcase_add_test(c, it_is_about_to_go);
