@@ -140,7 +140,9 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 		w.change()
 		return 0
 	}
-	if a.cancel != nil && !a.startAcked && now.Sub(a.startTold) >= tellAgain {
+	// A release without its start would tell the scheduler that the handler never ran.
+	releases := a.state == ended && a.cause == causeReleased && now.Sub(a.endTold) >= tellAgain
+	if a.cancel != nil && !a.startAcked && (releases || now.Sub(a.startTold) >= tellAgain) {
 		one(1)
 		a.startTold = now
 		n++

@@ -276,4 +276,10 @@ int agent_assign(struct dtss_agent *a, const struct dtss_message_assign *m);
 void agent_awake(struct dtss_agent *a, uint64_t now_ns); /* standstill.c: before the time goes on */
 void agent_enter(struct dtss_agent *a, struct dtss_time now);
 
+/* S71: returns 1 if the scheduler would conclude from the attempt's end alone that it never started. */
+static inline int agent_end_needs_start(const struct agent_attempt *t)
+{
+	return t->outcome.cause == DTSS_CAUSE_RELEASED || t->outcome.cause == DTSS_CAUSE_REJECTED;
+}
+
 #endif

@@ -129,8 +129,9 @@ static size_t agent_heartbeat_reports(struct dtss_agent *a)
 	a->more = 0;
 	for (i = 0; i < a->count; i++) {
 		struct agent_attempt *t = a->attempts[i];
-		int started = t->started && !t->started_acked && agent_report_due(a, t->started_told_ns);
 		int ended = t->state == AGENT_ENDED && agent_report_due(a, t->ended_told_ns);
+		int started = t->started && !t->started_acked &&
+			      (agent_report_due(a, t->started_told_ns) || (ended && agent_end_needs_start(t)));
 
 		if (!agent_listed(t) || !(started || ended))
 			continue;

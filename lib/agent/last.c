@@ -21,7 +21,7 @@ const struct dtss_message *dtss_agent_last(struct dtss_agent *a)
 		return NULL;
 	for (i = 0; i < a->count; i++) {
 		a->attempts[i]->ended_told_ns = 0;
-		a->attempts[i]->started_acked = 1; /* an end says that too */
+		a->attempts[i]->started_acked |= !agent_end_needs_start(a->attempts[i]); /* Other ends imply it. */
 	}
 	a->send = 1;
 	agent_heartbeat_make(a);
@@ -29,7 +29,7 @@ const struct dtss_message *dtss_agent_last(struct dtss_agent *a)
 }
 
 /* DTSS_E_NOMEM. What the driver may have read from a file is believed as far as it could be true. */
-static int agent_recall_one(struct dtss_agent *a, const struct dtss_report *report)
+static int agent_recall_one(struct dtss_agent *a, const struct dtss_report *report, int has_started)
 {
 	struct agent_attempt *t;
 
@@ -47,6 +47,7 @@ static int agent_recall_one(struct dtss_agent *a, const struct dtss_report *repo
 	t->fence = report->fence;
 	t->attempt = report->attempt;
 	t->given = 1; /* its driver is told when it may forget it */
+	t->started = has_started != 0;
 	t->outcome = report->outcome;
 	t->outcome.detail = NULL;
 	if (report->outcome.detail != NULL) {
@@ -71,6 +72,6 @@ int agent_recall(struct dtss_agent *a, const struct dtss_message *last)
 		return DTSS_E_INVALID;
 	memcpy(a->identity, m->identity, DTSS_IDENTITY_LEN); /* those of another store would mean other tasks */
 	for (i = 0; result == 0 && i < m->report_count; i++)
-		result = agent_recall_one(a, &m->reports[i]);
+		result = agent_recall_one(a, &m->reports[i], i > 0 && m->reports[i - 1].fence == m->reports[i].fence);
 	return result;
 }

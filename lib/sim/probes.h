@@ -130,6 +130,8 @@
 	X(SIM_PROBE_WORKER_DECLARED_DEAD, "an operator declared a worker dead")                                        \
 	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
 	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \
+	X(SIM_PROBE_NO_REQUEUE_LOST, "a task with no_requeue failed, because it was lost")                             \
+	X(SIM_PROBE_NO_REQUEUE_RELEASED, "a task with no_requeue failed, because it was released or rejected")         \
 	X(SIM_PROBE_LOST_WHILE_STOPPING, "a worker was lost after it had announced its stop")                          \
 	X(SIM_PROBE_SUSPECT_ALONE, "a suspect was assigned to an idle worker")                                         \
 	X(SIM_PROBE_LOSS_REFUNDED, "a late report took a loss off the count")                                          \

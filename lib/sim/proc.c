@@ -65,6 +65,7 @@ static void proc_runs(struct sim *s, uint32_t worker, struct sim_proc *p)
 {
 	struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 
+	judge_requeue_runs(s, p);
 	p->started_ns = 0;
 	if (p->timeout_ms)
 		p->timeout_ns = now.mono_ns + p->timeout_ms * SIM_MS;

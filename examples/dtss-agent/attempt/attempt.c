@@ -430,6 +430,8 @@ uint64_t attempts_step(struct attempts *all, struct dtss_time now)
 void attempts_settle(struct attempts *all, struct dtss_time now)
 {
 	for (struct attempt *a = all->first; a; a = a->next) {
+		if (a->state == ATTEMPT_STARTING) /* Its command may have run, which a release alone would deny. */
+			(void)dtss_agent_started(all->engine, now, a->kin.fence);
 		if (a->state <= ATTEMPT_CLEARING)
 			attempt_gone(all, a);
 		if (a->outcome.cause == DTSS_CAUSE_NONE) /* it was killed just now, for this agent ends */

@@ -84,7 +84,7 @@ int last_write_stop(const char *path, const struct attempt *first, const uint8_t
 		count++;
 	if (count == 0)
 		return 0;
-	if (!(reports = calloc(count, sizeof *reports)))
+	if (!(reports = calloc(2 * count, sizeof *reports)))
 		return -ENOMEM;
 	m->heartbeat =
 		(struct dtss_heartbeat){ .size = sizeof m->heartbeat, .name = "stop", .kind = DTSS_WORKER_AGENT };
@@ -93,13 +93,17 @@ int last_write_stop(const char *path, const struct attempt *first, const uint8_t
 	for (const struct attempt *a = first; a; a = a->next) {
 		const struct dtss_outcome released = { .cause = DTSS_CAUSE_RELEASED,
 						       .detail = "its worker was killed while shutting down" };
+		struct dtss_report report = { .size = sizeof report,
+					      .task = { a->kin.task },
+					      .fence = a->kin.fence,
+					      .attempt = a->kin.attempt,
+					      .kind = DTSS_REPORT_STARTED };
 
-		reports[m->report_count++] = (struct dtss_report){ .size = sizeof *reports,
-								   .task = { a->kin.task },
-								   .fence = a->kin.fence,
-								   .attempt = a->kin.attempt,
-								   .kind = DTSS_REPORT_ENDED,
-								   .outcome = released };
+		if ((a->kin.pid || a->container) && 2 * count <= DTSS_HEARTBEAT_REPORTS_MAX)
+			reports[m->report_count++] = report; /* A release alone says that the command never ran. */
+		report.kind = DTSS_REPORT_ENDED;
+		report.outcome = released;
+		reports[m->report_count++] = report;
 	}
 	snprintf(stop, sizeof stop, "%s.stop", path);
 	rc = last_write(stop, &message);

@@ -22,6 +22,8 @@ uint32_t dtss_attempt_reason(const struct dtss_task_view *task, size_t index)
 	DTSS_ASSERT(index < task->attempt_count);
 	if (attempt->state != DTSS_ATTEMPT_ENDED)
 		return DTSS_REASON_NONE;
+	if (index + 1 == task->attempt_count && task->state == DTSS_TASK_FAILED && task->cause == DTSS_CAUSE_RELEASED)
+		return DTSS_REASON_RELEASED; /* With no_requeue, no wait follows an outage or a shutdown. */
 	needs_text = attempt->outcome.cause == DTSS_CAUSE_START_FAILED ||
 		     attempt->outcome.exit_code == DTSS_STRICT_EXIT_CODE;
 	(void)outcome_unpack(&attempt->outcome, &o, needs_text ? text : NULL);

@@ -5,6 +5,7 @@
 #include "core/driver.h"
 #include "core/flow/flow.h"
 #include "core/limit/limit.h"
+#include "core/task/loss.h"
 #include "core/worker/health.h"
 
 /*
@@ -84,7 +85,7 @@ static int prefetch_suits(const struct dtss_sched *s, const struct task *t)
 	if (task_kin(t)->group && sched_since(s, RULES_0_5)) /* An assignment ends its wait for the group for good. */
 		return 0;
 	return (t->attempt_count == 0 || prefetch_returned(t)) && t->policy->retry.lost_max > 1 &&
-	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR));
+	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR)) && !loss_is_fatal(t);
 }
 
 /*

@@ -292,6 +292,15 @@ static void explain_waits_for_worker(const struct dtss_sched *s, const struct ta
 	}
 }
 
+static void explain_not_requeued(struct sentence *out, uint32_t cause)
+{
+	sentence_add(out, cause == DTSS_CAUSE_LOST ? ", because it was lost with its worker" :
+			  cause == DTSS_CAUSE_RELEASED ?
+						     ", because it was released by its worker" :
+						     ", because its worker dropped it or did not confirm the start");
+	sentence_add(out, "; it may have run in part and has no_requeue, so check its output before you retry it");
+}
+
 void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 {
 	sentence_add(out, "the task has ended: ");
@@ -300,6 +309,8 @@ void explain_outcome(struct sentence *out, uint32_t state, uint32_t cause)
 		sentence_add(out, ", because it did not start before its start deadline");
 	else if (state == DTSS_TASK_SKIPPED && cause == DTSS_CAUSE_NONE)
 		sentence_add(out, ", because it handles failures and its group had none");
+	else if (state == DTSS_TASK_FAILED && cause >= DTSS_CAUSE_REJECTED && cause <= DTSS_CAUSE_LOST)
+		explain_not_requeued(out, cause);
 	else if (state == DTSS_TASK_QUARANTINED && cause == DTSS_CAUSE_LOST_MAX)
 		sentence_add(out, ", because too many of its attempts lost their worker (retry.lost_max); "
 				  "check whether it crashes workers or exhausts their memory, then retry it");

@@ -308,6 +308,14 @@ static int attempt_given_back(const struct task *t, const struct dtss_typed_outc
 	return o->cause == DTSS_CAUSE_LOST && t->tries->at[t->attempt_count - 1].given_back;
 }
 
+/* S71: the task is not at fault, so the attempt counts against neither of its limits. */
+static void attempt_not_requeued(struct dtss_sched *s, struct dtss_time now, struct task *t,
+				 const struct dtss_typed_outcome *o)
+{
+	s->meta.losses += o->cause == DTSS_CAUSE_LOST && !attempt_given_back(t, o);
+	task_move(s, now, t, DTSS_TASK_FAILED, o->cause == DTSS_CAUSE_CANCEL ? DTSS_CAUSE_RELEASED : o->cause);
+}
+
 /* What the task does after its attempt ended. */
 static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct task *t,
 			   const struct dtss_typed_outcome *o)
@@ -327,6 +335,8 @@ static void attempt_decide(struct dtss_sched *s, struct dtss_time now, struct ta
 		return;
 	if (o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0)
 		attempt_succeeded(s, now, t);
+	else if (loss_ends_task(t, o))
+		attempt_not_requeued(s, now, t, o);
 	else if (o->cause == DTSS_CAUSE_LOST && !given_back)
 		attempt_lost(s, now, t);
 	else if (!given_back && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED &&
@@ -389,7 +399,7 @@ void attempt_end(struct dtss_sched *s, struct dtss_time now, struct task *t, con
 	if (t->tries->progress)
 		progress_free(s, t);
 	attempt_record_end(s, now, t, o);
-	if (o->cause == DTSS_CAUSE_LOST)
+	if (o->cause == DTSS_CAUSE_LOST && !loss_ends_task(t, o))
 		loss_classify(s, t);
 	health_ended(s, now, t, a->worker);
 	a->worker = NULL;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/task/loss.h"
+#include "core/flow/flow.h"
 
 /* S11: decides whether a lost attempt counts against lost_max. DTSS_ATTEMPTS_MAX bounds the losses that do not. */
 
@@ -72,4 +73,32 @@ const char *loss_detail(const struct attempt *a)
 	return attempt_circumstance(a) == DTSS_CIRCUMSTANCE_LOST_ALONE ?
 		       "it was running alone when its worker was lost" :
 		       NULL;
+}
+
+int loss_is_fatal(const struct task *t)
+{
+	struct dtss_task_spec spec;
+
+	flow_peek(t, &spec);
+	return spec.no_requeue != 0;
+}
+
+/*
+ * S71: a worker reports a start before it releases or rejects the attempt, so its word proves that there was none. Its silence
+ * proves nothing, and that includes a rejection for a start that was not confirmed in time.
+ */
+static int loss_may_have_started(const struct attempt *a, const struct dtss_typed_outcome *o)
+{
+	if (o->circumstance == DTSS_CIRCUMSTANCE_DECLINED)
+		return 0;
+	return a->started_ns != 0 || o->cause == DTSS_CAUSE_LOST || (o->cause == DTSS_CAUSE_REJECTED && !a->rejected);
+}
+
+int loss_ends_task(const struct task *t, const struct dtss_typed_outcome *o)
+{
+	/* A handler that a shutdown has interrupted is reported as a snooze without a delay. */
+	const int is_own_wish = outcome_control(o, NULL) == DTSS_CONTROL_SNOOZE && o->delay_ms > 0;
+
+	return o->cause >= DTSS_CAUSE_REJECTED && !is_own_wish && !(flow_of(t) & FLOW_CONDITION) &&
+	       loss_may_have_started(&t->tries->at[t->attempt_count - 1], o) && loss_is_fatal(t);
 }

@@ -18,5 +18,9 @@ void loss_note_stop(const struct dtss_sched *s, const struct worker *w);
 void loss_classify(const struct dtss_sched *s, struct task *t);
 /* Returns the attempt's own detail, or else a description of its loss, or NULL. */
 const char *loss_detail(const struct attempt *a);
+/* Returns 1 if the task has no_requeue. */
+int loss_is_fatal(const struct task *t);
+/* Returns 1 if the task must fail because of no_requeue, given the outcome of its last attempt. */
+int loss_ends_task(const struct task *t, const struct dtss_typed_outcome *o);
 
 #endif

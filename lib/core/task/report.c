@@ -138,6 +138,7 @@ static int report_ended(struct dtss_sched *s, struct dtss_time now, struct task 
 	    (o->cause != DTSS_CAUSE_START_FAILED && o->cause != DTSS_CAUSE_REJECTED && o->cause != DTSS_CAUSE_RELEASED))
 		report_began(s, now, t, a);
 	a->given_back = o->cause == DTSS_CAUSE_LOST;
+	a->rejected |= o->cause == DTSS_CAUSE_REJECTED;
 	attempt_end(s, now, t, o, detail);
 	return 0;
 }

@@ -98,6 +98,8 @@ static void node_message_reports(struct dtss_node *n, struct dtss_time now, cons
 		int rc = node_message_report(n, now, &m->reports[i]);
 		struct dtss_ack *ack = &reply->acks[answer->ack_count];
 
+		if (rc == DTSS_E_NOMEM && m->reports[i].kind == DTSS_REPORT_STARTED)
+			break; /* S71: a release must not overtake its start. */
 		if (rc != 0 && rc != DTSS_E_FENCED)
 			continue; /* not now: it is reported again */
 		if (dtss_sched_seq(n->sched) > reply->seq)

@@ -169,6 +169,9 @@ struct judge_task {
 	uint64_t array_of;    /* of an index: its array */
 	uint32_t array_index;
 	uint8_t unique; /* It has DTSS_SPEC_UNIQUE. */
+	uint8_t no_requeue;
+	uint64_t
+		unfinished_run; /* With no_requeue: the fence of a command that has run, and has no outcome of its own. */
 	uint8_t spec_seen, retired, held_asked, cancel_asked, hold_asked, release_asked, retry_asked, remove_asked;
 	uint8_t may_be_barred; /* A bulk cancel or hold may have raised a barrier that selects it. */
 	uint8_t promote_asked;
@@ -634,6 +637,7 @@ void judge_fork_acknowledged(struct sim *s, uint64_t task);
 int judge_fork_may_overlap(struct sim *s, uint64_t task);
 void judge_fork_end(struct sim *s);
 /* --- judge_check.c --- */
+void judge_requeue_runs(struct sim *s, const struct sim_proc *p); /* Its command or condition has begun. */
 void judge_check_started(struct sim *s, uint64_t fence, const struct dtss_task_spec *spec);
 /* --- judge_retry.c --- */
 uint32_t judge_left_behind(const struct sim *s); /* tasks that are still to be retried with another */

@@ -22,7 +22,7 @@ static int after_failed_by_worker(const struct judge_task *p)
 {
 	return (p->state == DTSS_TASK_FAILED || p->state == DTSS_TASK_QUARANTINED) &&
 	       (p->cause == DTSS_CAUSE_START_FAILED || p->cause == DTSS_CAUSE_LOST_MAX ||
-		p->cause == DTSS_CAUSE_ATTEMPTS);
+		p->cause == DTSS_CAUSE_ATTEMPTS || (p->cause >= DTSS_CAUSE_REJECTED && p->cause <= DTSS_CAUSE_LOST));
 }
 
 /* HOLDS: it has begun to run; NEVER: it has not. */

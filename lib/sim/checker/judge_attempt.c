@@ -279,6 +279,14 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 	return DTSS_TASK_DELAYED;
 }
 
+static uint32_t attempt_ends_for_good(struct sim *s, const struct dtss_outcome *o)
+{
+	SOMETIMES(s, o->cause == DTSS_CAUSE_LOST ? SIM_PROBE_NO_REQUEUE_LOST : SIM_PROBE_NO_REQUEUE_RELEASED);
+	s->judge.losses += o->cause == DTSS_CAUSE_LOST;
+	s->counts.losses += o->cause == DTSS_CAUSE_LOST;
+	return DTSS_TASK_FAILED;
+}
+
 static void attempt_backs_off(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	t->since_wall = e->wall_ns;
@@ -372,7 +380,10 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (t->live == DTSS_ATTEMPT_STOPPING) {
 		attempt_stopped(s, t, o);
 	} else {
-		to = is_excused ? DTSS_TASK_READY : judge_check_ended(s, t, o, e);
+		if (judge_requeue_ended(s, t, o, e, f && (f->unlisted || attempt_was_reported(f, o))))
+			to = attempt_ends_for_good(s, o);
+		else
+			to = is_excused ? DTSS_TASK_READY : judge_check_ended(s, t, o, e);
 		if (!to && judge_fault_excused(s, t, o, e->to)) {
 			t->free++;
 			attempt_wait(t, 0);

@@ -93,6 +93,11 @@ void judge_loss_grant(struct sim *s, uint64_t id, struct judge_worker *w, int is
 int judge_loss_counts(struct sim *s, struct judge_task *t); /* Returns 1 if the loss counts against lost_max. */
 void judge_loss_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o); /* after any attempt */
 
+/* --- worker/judge_requeue.c --- */
+/* Returns 1 if no_requeue fails the task. is_vouched: its worker has reported the outcome, or has dropped the attempt. */
+int judge_requeue_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o, const struct dtss_event *e,
+			int is_vouched);
+
 /* --- worker/judge_prefetch.c --- */
 uint32_t judge_prefetch_room(struct sim *s, const struct judge_worker *w); /* leases beyond its slots */
 void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker *w);

@@ -94,7 +94,9 @@ uint32_t judge_requirement_intern(struct sim *s, uint64_t id, const struct dtss_
 		n.tags |= judge_tag_bit(s, "dtss:containers:volumes");
 	if (has_files)
 		n.tags |= judge_tag_bit(s, "dtss:files"); /* S21: it must not run without its files */
-	if (spec->strict)
+	if (spec->no_requeue)
+		n.tags |= judge_tag_bit(s, "dtss:6"); /* S71: an older agent may omit the start before a release */
+	else if (spec->strict)
 		n.tags |= judge_tag_bit(s, "dtss:5"); /* S63: an older agent reports no warnings */
 	else if (spec->payload_len > DTSS_SPEC_SMALL_MAX || requirement_has_flow(spec) || has_files)
 		n.tags |= judge_tag_bit(s, "dtss:4"); /* S13: an older agent cannot decode it */

@@ -14,6 +14,7 @@ void client_flow_spec(uint32_t number, struct dtss_task_spec *spec)
 
 	spec->allow_failure = number % 5 < 2;
 	spec->strict = number % 9 < 2;
+	spec->no_requeue = number % 11 < 3;
 	spec->allow = number % 6 < 2 ? DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) : 0;
 	if (spec->strict) /* The clients repeat keys, and owners use the same limit keys, on purpose. */
 		spec->allow |= DTSS_WARNING_BIT(DTSS_WARNING_KEY_FAILED) |

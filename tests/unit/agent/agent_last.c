@@ -75,6 +75,41 @@ START_TEST(the_next_one_reports_it_until_it_is_acknowledged)
 }
 END_TEST
 
+static void reports_start_and_release(const struct dtss_message *message)
+{
+	const struct dtss_message_heartbeat *m = &message->u.heartbeat;
+
+	ck_assert_uint_eq(m->report_count, 3);
+	ck_assert_uint_eq(m->reports[1].kind, DTSS_REPORT_STARTED);
+	ck_assert_uint_eq(m->reports[1].fence, 2);
+	ck_assert_uint_eq(m->reports[2].outcome.cause, DTSS_CAUSE_RELEASED);
+}
+
+/* S71: a release alone would say that the command never ran. */
+START_TEST(a_release_keeps_its_unacknowledged_start)
+{
+	const struct dtss_time now = { 1000000000, 1 }, soon = { 100000000, 1 };
+	const struct dtss_message *last;
+	struct dtss_agent_action action;
+	struct dtss_agent *agent;
+	struct agent_story s;
+	int result;
+
+	ends(&s);
+	ck_assert_int_eq(story_started(&s, 2), 0);
+	ck_assert_int_eq(dtss_agent_ended(s.agent, soon, 2, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED }), 0);
+	last = dtss_agent_last(s.agent);
+	reports_start_and_release(last);
+	agent = next(last, 0, &result);
+	ck_assert_int_eq(result, 0);
+	ck_assert_int_eq(dtss_agent_tick(agent, now), 0);
+	ck_assert_int_eq(dtss_agent_next_action(agent, &action), 1);
+	reports_start_and_release(action.u.message);
+	over(agent);
+	story_close(&s);
+}
+END_TEST
+
 START_TEST(without_memory_there_is_no_agent)
 {
 	const struct dtss_message *last;
@@ -124,6 +159,7 @@ Suite *suite_unit_agent_last(void)
 	TCase *tc = tcase_create("all");
 
 	tcase_add_test(tc, the_next_one_reports_it_until_it_is_acknowledged);
+	tcase_add_test(tc, a_release_keeps_its_unacknowledged_start);
 	tcase_add_test(tc, without_memory_there_is_no_agent);
 	tcase_add_test(tc, what_cannot_be_true_is_passed_over);
 	suite_add_tcase(s, tc);

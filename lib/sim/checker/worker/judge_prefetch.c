@@ -19,7 +19,7 @@ static int prefetch_is_forbidden(const struct sim_judge *j, const struct judge_t
 		if (t->keys.concurrency[i] || t->keys.rates[i].interval_ns)
 			return 1;
 	return t->attempts > t->returned || t->policy.lost_max == 1 || t->deadline_ms || t->container ||
-	       (a && (a->max_active || a->max_failed));
+	       t->no_requeue || (a && (a->max_active || a->max_failed));
 }
 
 /* The checks of every grant cover the order, as if the worker had a free slot for this task's requirement. */

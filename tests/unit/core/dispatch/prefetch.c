@@ -255,6 +255,15 @@ START_TEST(nothing_is_prefetched_behind_a_task_that_must_not_be_lost)
 }
 END_TEST
 
+START_TEST(a_task_with_no_requeue_is_not_prefetched)
+{
+	agent->tags[agent->tag_count++] = "dtss:6";
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	ck_assert_uint_eq(engine_state(&e, submit((struct dtss_task_spec){ .no_requeue = (uint64_t)_i })),
+			  _i ? DTSS_TASK_READY : DTSS_TASK_LEASED);
+}
+END_TEST
+
 START_TEST(a_retry_is_not_prefetched)
 {
 	const dtss_task_id id = plain();
@@ -352,6 +361,7 @@ Suite *suite_unit_prefetch(void)
 	tcase_add_loop_test(tcase, a_start_that_is_reported_with_the_end_keeps_a_short_duration, 0, 2);
 	tcase_add_test(tcase, nothing_is_prefetched_behind_a_task_that_must_not_be_lost);
 	tcase_add_test(tcase, a_retry_is_not_prefetched);
+	tcase_add_loop_test(tcase, a_task_with_no_requeue_is_not_prefetched, 0, 2);
 	tcase_add_test(tcase, a_return_that_an_older_leader_counted_is_not_overwritten);
 	tcase_add_test(tcase, a_worker_with_placements_does_not_prefetch);
 	tcase_add_test(tcase, a_snapshot_keeps_the_pace);
