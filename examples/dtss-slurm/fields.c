@@ -62,6 +62,8 @@ static const char *time_value(const struct job *job, enum job_field field, const
 	case JOB_SUBMITTED:
 		return instant_text(task_time(job->task, "created_at") / NS_PER_S, d);
 	case JOB_START:
+		if (!start && end && !d->foresees)
+			return "None";
 		return instant_text(start || !d->foresees ? start : task_time(job->task, "due_at") / NS_PER_S, d);
 	case JOB_END:
 		return instant_text(!end && start && limit && d->foresees ? start + limit : end, d);

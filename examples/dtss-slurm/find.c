@@ -155,12 +155,18 @@ static int is_wanted(const struct search *s, json_int_t id, json_int_t array)
 	return array > 0 && json_object_get(s->wanted, key_of(array, key));
 }
 
+static int is_too_old(const struct search *s, const json_t *task)
+{
+	const int64_t finished_ns = task_time(task, "finished_at");
+
+	return finished_ns > 0 && finished_ns / NS_PER_S < s->query->since_s;
+}
+
 static void add(struct search *s, struct job job)
 {
 	const struct job_query *q = s->query;
-	const int64_t finished_ns = task_time(job.task, "finished_at");
 
-	if (job.state != COMPLETING && finished_ns > 0 && finished_ns / NS_PER_S < q->since_s)
+	if (job.state != COMPLETING && is_too_old(s, job.task))
 		return;
 	s->jobs.is_known = 1;
 	if (!(q->states & STATE_BIT(job.state)) || !list_has(q->users, job_user(&job)) ||
@@ -197,6 +203,7 @@ static void add_group(struct search *s, const json_t *array)
 	struct job job = { array, task_is_final(array) ? CANCELLED : PENDING, id, id, NULL, 0, 0 };
 	char key[KEY_LEN];
 
+	s->jobs.is_known |= is_wanted(s, id, 0) && !is_too_old(s, array); /* Its finished indices may not be listed. */
 	for (size_t i = 0; i < all.count; i++) {
 		const json_t *task = json_object_get(s->tasks, key_of(DTSS_ARRAY_TASK(id, all.at[i]), key));
 

@@ -83,8 +83,14 @@ void layout_print_value(const char *value, int width, const char *mark)
 void layout_print(const struct layout_cell *cells, const char *(*value)(const void *row, int field), const void *row)
 {
 	for (; cells->column; cells++) {
+		const char *text = row ? value(row, cells->column->field) : cells->column->header;
+		const int is_duration = row && cells->column->letter && strchr("lLM", cells->column->letter);
+
 		(void)fputs(cells->before, stdout);
-		layout_print_value(row ? value(row, cells->column->field) : cells->column->header, cells->width, "");
+		if (is_duration) /* Without its last digits, it would be another duration. */
+			printf("%*s", cells->width, text);
+		else
+			layout_print_value(text, cells->width, "");
 	}
 	(void)puts(cells->before);
 }

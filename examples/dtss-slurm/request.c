@@ -98,7 +98,7 @@ static void add_resources(json_t *task)
 	json_t *resources = member_of(task, "resources", json_object);
 	const char *list = strcasecmp(given_or("gres", ""), "none") == 0 ? NULL : given("gres");
 	const int64_t tasks = request_tasks();
-	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus;
+	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus, per_gpu;
 	double mib;
 
 	for (char *rest; (rest = list_next(&list));) {
@@ -110,9 +110,10 @@ static void add_resources(json_t *task)
 		if (given(gpu_options[i]))
 			add_resource(task, "gpu", text_of("%s", given(gpu_options[i])), i == 0 ? tasks : 1);
 	gpus = json_integer_value(json_object_get(resources, "gpu"));
-	if (gpus > INT32_MAX || cpus > INT32_MAX)
+	per_gpu = given_count("cpus-per-gpu", given_count("ntasks-per-gpu", 0) * given_count("cpus-per-task", 1));
+	if (gpus > INT32_MAX || cpus > INT32_MAX || per_gpu > INT32_MAX)
 		fail("the job asks for too many CPUs or GPUs");
-	cpus = greater(cpus, gpus * given_count("cpus-per-gpu", 0));
+	cpus = greater(cpus, gpus * per_gpu);
 	mib = (double)given_mib("mem") + (double)given_mib("mem-per-cpu") * (double)cpus +
 	      (double)given_mib("mem-per-gpu") * (double)gpus;
 	if (mib > INT32_MAX)

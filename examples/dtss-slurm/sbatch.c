@@ -142,8 +142,10 @@ int sbatch_main(int argc, char **argv)
 		fail("Batch job submission failed: %s", call.json ? task_text(call.json, "error") : call.error);
 	free(body);
 	id = task_number(call.json, "id");
-	if (given("parsable") || !given("quiet"))
-		printf(given("parsable") ? "%lld\n" : "Submitted batch job %lld\n", (long long)id);
+	if (given("parsable"))
+		printf("%lld%s\n", (long long)id, given("clusters") ? ";" CLUSTER_NAME : "");
+	else if (!given("quiet"))
+		printf("Submitted batch job %lld\n", (long long)id);
 	(void)fflush(stdout);
 	if (isatty(STDERR_FILENO)) /* Snakemake takes the last word of both streams for the ID. */
 		warn_if_stuck(&call, id);

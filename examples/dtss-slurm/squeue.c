@@ -90,6 +90,11 @@ static struct layout_cell *sort_keys(const char *list)
 	return layout_of_format(queue_columns, format);
 }
 
+static int is_held(const struct job *job)
+{
+	return strcmp(task_text(job->task, "state"), "held") == 0;
+}
+
 static int by_keys(const void *left, const void *right, void *keys)
 {
 	const struct job *a = left, *b = right;
@@ -101,6 +106,8 @@ static int by_keys(const void *left, const void *right, void *keys)
 		if (order != 0)
 			return strchr(key->before, '-') ? -order : order;
 	}
+	if (is_held(a) != is_held(b)) /* Slurm sorts by priority, and a held job has none. */
+		return is_held(a) - is_held(b);
 	return (a->raw_id > b->raw_id) - (a->raw_id < b->raw_id);
 }
 

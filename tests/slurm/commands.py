@@ -94,6 +94,7 @@ def test_options_become_task_fields(idle):
     task = idle.task("-a 9,1-5:2,3%2 --requeue --mail-type=END -d singleton,afterok:1,afternotok:1")
     assert (task["array"], task["max_active"], task["singleton"]) == ("1,3,5,9", 2, True)
     assert sorted(task["after_when"]) == ["notok", "ok"] and not task.get("no_requeue")
+    assert idle.task("--gpus 2 --ntasks-per-gpu 1 -c 3")["resources"] == {"cpu": 6000, "gpu": 2}
     idle.add_agent()
     assert idle.task("--exclusive")["resources"] == {"cpu": 8000}
 
@@ -156,6 +157,7 @@ def test_ends_have_slurms_states_and_statuses(lab):
     lab.shell("squeue -h; squeue -hj 1; squeue -h -t all -o %i:%t", "5:CA\n1:F\n2:F\n3:F\n4:F\n")
     assert "Invalid job id" in lab.error("squeue -j 99")
     lab.shell("sbatch -W -a 1-3 --wrap 'exit $((SLURM_ARRAY_TASK_ID % 3))'", status=2)
+    lab.shell("squeue -hj 7", "")
 
 
 def test_an_array_is_listed_and_cancelled_by_index(lab):
@@ -184,6 +186,12 @@ def test_scancel_takes_only_what_it_names(idle):
     assert idle.scheduler.call(f"/tasks/{other}")["state"] == "ready"
     assert "No job" in idle.error("scancel") and "not supported" in idle.error("scancel -s USR1 1")
     assert "Invalid job id" in idle.error("sbatch -d afterok:1_0 --wrap true")
+
+
+def test_waiting_jobs_are_printed_as_slurm_prints_them(idle):
+    idle.shell("sbatch --parsable -M dtss -H -t 2-3 --wrap true; sbatch --parsable -t 5 --wrap true", "1;dtss\n2\n")
+    idle.shell("squeue -h -o '%i %.9l'", "2      5:00\n1 2-03:00:00\n")
+    idle.shell("scancel 1; sacct -nP -j 1,2 -o start", "None\nUnknown\n")
 
 
 def test_dependencies_order_jobs(lab):
