@@ -92,6 +92,7 @@
 #:                    PLANTED=NAME selects one, SAMPLE=10 SEED=N a sample, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
+#: make deps-slurm-real  like deps, plus Slurm and MariaDB, unpacked, for make proof PART=slurm-compare and bench-slurm
 #: make deps-portability  like deps, plus Zig from conda-forge (needs micromamba), for make proof PART=portability
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
@@ -108,6 +109,8 @@
 #: make bench-python  compare the Python package with RQ, Celery and huey; NAME=burn runs 1,000,000 empty jobs
 #: make bench-go      compare the Go package with the C client; MS=2000 sets the length of each run
 #: make bench-launch  compare 3,000 empty commands with xargs, GNU parallel and Slurm; NAME=dtss selects one
+#: make bench-slurm   compare 1,000 sbatch jobs with Slurm, as root; NAME="dtss --rounds 3" selects one side
+#: make bench-squeue  time squeue and sacct with 10,000 waiting and 1,000,000 finished jobs; takes NAME="--finished N"
 #: make bench-cost    count instructions, system calls, commits and bytes per task, beside the last release;
 #:                    NAME=engine selects one path, and BASELINE=DIR compares with a tree that was built with the same CFLAGS
 #: make bench-repeats  count the jobs that run twice when a Python worker is killed, beside the last release or BASELINE=DIR

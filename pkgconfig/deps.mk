@@ -23,7 +23,7 @@ PACKAGES_deps-peers := python3-rq python3-celery
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -162,17 +162,24 @@ huey:
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS)/python-peers && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge python=3.12 huey >/dev/null && \
 	cp -R $$tmp/env/lib/python3.12/site-packages/huey $(TOOLS)/python-peers/
-# Installing Slurm or GNU parallel would start services, so they are unpacked, and only their libraries are installed.
-launchers: unpack-dagre
-	@[ ! -d $(TOOLS)/launchers ] || exit 0; \
-	debs='parallel slurmctld slurmd slurm-client slurm-wlm-basic-plugins'; \
+# unpack_whole PACKAGES,NAME: a recipe that unpacks the packages into $(TOOLS)/NAME and installs only their libraries.
+unpack_whole = [ ! -d $(TOOLS)/$(2) ] || exit 0; \
+	debs='$(1)'; \
 	apt-cache show slurmd >/dev/null 2>&1 || $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq || exit 1; \
 	libraries=$$(apt-cache depends $$debs | sed -n 's/^ *Depends: \(z\{0,1\}lib.*\)/\1/p' | sort -u); \
 	($(call install,$$libraries)) || exit 1; \
 	echo "deps: unpacking $$debs"; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
 	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
-		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/launchers
+		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/$(2)
+# Installing Slurm, MUNGE, MariaDB or GNU parallel would start services.
+slurm_debs := slurmctld slurmd slurm-client slurm-wlm-basic-plugins
+launchers: unpack-dagre
+	@$(call unpack_whole,parallel $(slurm_debs),launchers)
+.PHONY: slurm-real
+deps-slurm-real: slurm-real
+slurm-real: unpack-dagre
+	@$(call unpack_whole,$(slurm_debs) slurmdbd slurm-wlm-mysql-plugin munge mariadb-server-core,slurm-real)
 libraft: unpack-dagre
 	@sh pkgconfig/deps-raft.sh
 others: $(wanted)
