@@ -71,6 +71,9 @@
 #: make deps-values   like deps, plus both interpreters from conda-forge (needs micromamba)
 #: make check-django  test the Django integration; DJANGO=6.0 selects a release, and DJANGO_TESTS=WORD selects tests
 #: make deps-django   like deps, plus Django 4.2, 5.2 and 6.0 from conda-forge (needs micromamba)
+#: make check-slurm   test Slurm's commands with a script, dask-jobqueue and submitit, as root; SLURM_TESTS=dask:kill selects
+#: make deps-slurm    like deps, plus those two tools from conda-forge (needs micromamba)
+#: make deps-slurm-tools  also Snakemake, batchtools, Parsl and Toil, for make proof PART=slurm
 #: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
 #: make check-damage  damage each kind of file that a store or the agent keeps; takes SEED=N, ROUNDS=N and
 #:                    DAMAGE_TESTS="test_sqlite.py -k wal"

@@ -20,10 +20,15 @@ PACKAGES_deps-web += $(PACKAGES_deps-html)
 PACKAGES_deps-grpcurl := openssl
 PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
+# The Python packages are Snakemake's dependencies; see the target slurm-tools.
+PACKAGES_deps-slurm-tools := r-cran-batchtools $(addprefix python3-,appdirs configargparse connection-pool datrie \
+	docutils git humanfriendly jinja2 jsonschema nbformat pkg-resources psutil pulp ratelimiter requests retry stopit tabulate \
+	throttler toposort wrapt yaml)
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
-	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real,$(MAKECMDGOALS))
+	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
+	deps-slurm deps-slurm-tools,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -51,13 +56,15 @@ install = missing=; for p in $(1); do \
 	$$sudo apt-get update -qq && \
 	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 others $(others)
+.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 \
+	slurm-python slurm-tools others $(others)
 $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web deps-typescript,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
 		$(if $(filter deps-portability,$(wanted)),zig) $(if $(filter deps-files,$(wanted)),seaweedfs) \
-		$(if $(filter deps-values,$(wanted)),pythons) $(if $(filter deps-typescript,$(wanted)),node-18)
+		$(if $(filter deps-values,$(wanted)),pythons) $(if $(filter deps-typescript,$(wanted)),node-18) \
+		$(if $(filter deps-slurm deps-slurm-tools,$(wanted)),slurm-python) $(if $(filter deps-slurm-tools,$(wanted)),slurm-tools)
 	@:
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
@@ -149,6 +156,27 @@ node-18:
 	command -v micromamba >/dev/null || { echo 'deps: Node.js 18 comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 	echo 'deps: installing Node.js 18 from conda-forge in $(TOOLS)/node-18'; \
 	micromamba create -qy -p $(abspath $(TOOLS))/node-18 --override-channels -c conda-forge nodejs=18.20 >/dev/null
+# Debian 12 has neither dask-jobqueue nor submitit. The tests that dask-jobqueue ships need pytest-asyncio and cryptography.
+slurm-python:
+	@[ ! -x $(TOOLS)/slurm-python/bin/pytest ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: dask-jobqueue comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing dask-jobqueue and submitit from conda-forge in $(TOOLS)/slurm-python'; \
+	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/slurm-python --override-channels -c conda-forge \
+		python=3.12 dask-jobqueue=0.9.0 submitit=1.5.4 pytest pytest-asyncio cryptography >/dev/null
+# Installing Snakemake would install the whole Azure SDK for smart_open, which works without it. So these two are unpacked.
+# The packages after Toil are for the tests of Parsl and Toil. Parsl's do not load in pytest 9.
+slurm-tools: unpack-dagre slurm-python
+	@[ ! -d $(TOOLS)/snakemake ] || exit 0; \
+	debs='snakemake python3-smart-open'; \
+	echo "deps: unpacking $$debs"; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
+	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
+		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/snakemake
+	@[ ! -x $(TOOLS)/slurm-tools/bin/toil ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Parsl and Toil come from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Parsl and Toil from conda-forge in $(TOOLS)/slurm-tools'; \
+	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/slurm-tools --override-channels -c conda-forge \
+		python=3.12 parsl=2026.4.20 toil=9.2.0 'pytest<9' pytest-timeout rsync sqlalchemy pandas nomkl >/dev/null
 # Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
 zig:
 	@[ ! -x $(TOOLS)/zig/bin/zig ] || exit 0; \

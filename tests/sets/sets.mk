@@ -61,6 +61,8 @@ lacks_django = $(call unless,ls $(django_versions:%=$(TOOLS)/django-%/bin/python
 lacks_grpcurl = $(if $(missing_grpc),run make deps,$(call unless,command -v grpcurl,run make deps-grpcurl))
 lacks_telemetry = $(call unless,ls $(TOOLS)/telemetry/bin/python,run make deps-telemetry)
 lacks_values = $(call unless,ls $(foreach v,$(or $(PYTHONS),3.8 3.14),$(TOOLS)/python-$(v)/bin/python),run make deps-values)
+lacks_slurm = $(or $(call unless,ls $(TOOLS)/slurm-python/bin/python,run make deps-slurm),\
+	$(call unless,[ "$$(id -u)" = 0 ],run it as root))
 skipped_checks = $(strip $(foreach c,$(other_checks),$(if $(lacks_$(c)),$(c))))
 report_skipped = $(foreach c,$(skipped),echo '$(1) check-$(c); $(strip $(lacks_$(c)))';)
 
