@@ -31,7 +31,7 @@ SUITES = {
 KNOWN_FAILURES = {
     "test_slurm.test_slurm_runner": "it calls srun -n 4, and our srun runs one task",
     "test_jobqueue_core.test_security": "the package lacks the test's key.pem",
-    "test_jobqueue_core.test_security_temporary": "in some runs, Dask's client loses its own scheduler",
+    "test_jobqueue_core.test_security_temporary": "it passes alone; here, Dask's client loses Dask's scheduler",
     "TestCWLWorkflow.test_slurm_node_memory": "conda-forge's toil-cwl-runner is broken, also without Slurm",
 }
 
