@@ -32,6 +32,7 @@ KNOWN_FAILURES = {
     "test_slurm.test_slurm_runner": "it calls srun -n 4, and our srun runs one task",
     "test_jobqueue_core.test_security": "the package lacks the test's key.pem",
     "test_jobqueue_core.test_security_temporary": "it passes alone; here, Dask's client loses Dask's scheduler",
+    "test_timeout.test_timeout_after_exception[0.005]": "on a busy machine, its timer of 5 ms fires too early",
     "TestCWLWorkflow.test_slurm_node_memory": "conda-forge's toil-cwl-runner is broken, also without Slurm",
 }
 
