@@ -186,6 +186,13 @@ START_TEST(a_rerun_tells_two_tasks_of_one_job_apart)
 }
 END_TEST
 
+/* S67: two items are retried as one array, and the one that another array follows fails again. */
+START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
+{
+	run_seed(1387);
+}
+END_TEST
+
 static int is_chained(uint64_t seed)
 {
 	const struct dtss_sim_config cfg = { .size = sizeof cfg, .seed = seed };
@@ -248,6 +255,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, clusters_with_faults_keep_their_promises);
 	tcase_add_test(clusters, a_seed_is_a_run);
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
+	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);

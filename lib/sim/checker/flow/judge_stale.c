@@ -67,6 +67,14 @@ static int stale_is_awaited(struct sim *s, const struct judge_task *t, uint32_t 
 	return p->array_of == t->after[i] && (!p->retry_of || t->when[i] != JUDGE_AFTER_FOLLOWED);
 }
 
+/* Returns the indices that were retried together with the index p. Their array records only how many have succeeded. */
+static uint32_t stale_retried_with(struct sim *s, const struct judge_task *p)
+{
+	const struct judge_array *array = &s->judge.arrays[judge_task(s, p->array_of)->array - 1];
+
+	return p->retry_of || array->origin ? 1U << p->array_index : array->all;
+}
+
 /* Returns the effect of p, a successful try of dependency i that is newer than the one which t names. */
 static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t, uint32_t i,
 				       const struct judge_task *p)
@@ -81,9 +89,10 @@ static struct judge_stale stale_effect(struct sim *s, const struct judge_task *t
 	if (all && when != DTSS_AFTER_ITEMS) {
 		const int is_part = is_each && p->array_of;
 		const int is_alone = is_part && (p->retry_of || stale_keeps_output(s, judge_task(s, p->array_of)));
-		const uint32_t behind = all & ~stale_redone(s, t, p) & (is_part ? 1U << p->array_index : ~0U);
+		const uint32_t older = all & ~stale_redone(s, t, p);
+		const uint32_t behind = is_part ? older & 1U << p->array_index : older;
 
-		return (struct judge_stale){ behind, is_alone ? behind : ~0U, 0, 0 };
+		return (struct judge_stale){ behind, is_alone ? older & stale_retried_with(s, p) : ~0U, 0, 0 };
 	}
 	if (!t->flow.last_grant_seq || stale_changed_seq(p) > t->flow.last_grant_seq)
 		return (struct judge_stale){ ~0U, ~0U, 0, 0 };

@@ -165,6 +165,28 @@ START_TEST(an_array_is_stale_while_a_failed_index_has_an_old_input)
 }
 END_TEST
 
+/* S67: both indices of load are retried as one array. The one that report follows fails again, and the other may succeed. */
+START_TEST(indices_that_are_retried_together_count_as_new_together)
+{
+	static const uint8_t each = DTSS_AFTER_EACH;
+
+	etl_tasks[ETL_LOAD].array = "1-2";
+	etl_tasks[ETL_LOAD].allow_failure = 1;
+	etl_tasks[ETL_REPORT].array = "0-1";
+	etl_tasks[ETL_REPORT].after_when = &each;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_REPORT + 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("load");
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	etl_retry(2, NULL, 0);
+	ck_assert_str_eq(etl_work(_i ? "1" : "load"), "etl@1: load load");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, _i ? 1 : 0);
+	etl_rerun("etl@1", DTSS_RERUN_FAILED, NULL, 0);
+	ck_assert_str_eq(etl_work(""), _i ? "etl@1: load report" : "etl@1: report load load report");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 0);
+}
+END_TEST
+
 Suite *suite_unit_node_run_arrays(void)
 {
 	Suite *suite = suite_create("unit/node_run_arrays");
@@ -180,6 +202,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
 	tcase_add_loop_test(tcase, arrays_that_are_cancelled_together_leave_the_engine, 0, 2);
 	tcase_add_loop_test(tcase, an_array_is_stale_while_a_failed_index_has_an_old_input, 0, 2);
+	tcase_add_loop_test(tcase, indices_that_are_retried_together_count_as_new_together, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
