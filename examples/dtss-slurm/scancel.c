@@ -3,23 +3,25 @@
 
 #include <stdlib.h>
 
-static const struct slurm_option options[] = { { "account", 'A', VALUE, MAPPED, NULL, NULL },
-					       { "clusters", 'M', VALUE, MAPPED, NULL, NULL },
-					       { "jobname", 0, VALUE, MAPPED, NULL, NULL },
-					       { "me", 0, FLAG, MAPPED, NULL, NULL },
-					       { "name", 'n', VALUE, MAPPED, NULL, NULL },
-					       { "nodelist", 'w', VALUE, MAPPED, NULL, NULL },
-					       { "partition", 'p', VALUE, MAPPED, NULL, NULL },
-					       { "qos", 'q', VALUE, MAPPED, NULL, NULL },
-					       { "state", 't', VALUE, MAPPED, NULL, NULL },
-					       { "user", 'u', VALUE, MAPPED, NULL, NULL },
-					       { "batch", 'b', FLAG, NO_EFFECT, NULL, NULL },
-					       { "full", 'f', FLAG, NO_EFFECT, NULL, NULL },
-					       { "quiet", 'Q', FLAG, NO_EFFECT, NULL, NULL },
-					       { "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
-					       { "interactive", 'i', FLAG, REFUSED, NULL, NULL },
-					       { "signal", 's', VALUE, REFUSED, NULL, NULL },
-					       { 0 } };
+static const struct slurm_option options[] = {
+	{ "account", 'A', VALUE, MAPPED, NULL, NULL },
+	{ "clusters", 'M', VALUE, MAPPED, NULL, NULL },
+	{ "jobname", 0, VALUE, MAPPED, NULL, NULL },
+	{ "me", 0, FLAG, MAPPED, NULL, NULL },
+	{ "name", 'n', VALUE, MAPPED, NULL, NULL },
+	{ "nodelist", 'w', VALUE, MAPPED, NULL, NULL },
+	{ "partition", 'p', VALUE, MAPPED, NULL, NULL },
+	{ "qos", 'q', VALUE, MAPPED, NULL, NULL },
+	{ "state", 't', VALUE, MAPPED, NULL, NULL },
+	{ "user", 'u', VALUE, MAPPED, NULL, NULL },
+	{ "batch", 'b', FLAG, NO_EFFECT, NULL, NULL },
+	{ "full", 'f', FLAG, NO_EFFECT, NULL, NULL },
+	{ "quiet", 'Q', FLAG, NO_EFFECT, NULL, NULL },
+	{ "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
+	{ "interactive", 'i', FLAG, REFUSED, NULL, NULL },
+	{ "signal", 's', VALUE, REFUSED, NULL, NULL },
+	{ 0 },
+};
 
 /* The scheduler returns after a second, and the tasks that it has cancelled do not match again. */
 static void cancel(const char *ids)

@@ -4,25 +4,27 @@
 #include <string.h>
 #include "dtss-slurm/values.h"
 
-static const struct slurm_option options[] = { { "clusters", 'M', VALUE, MAPPED, NULL, NULL },
-					       { "Format", 'O', VALUE, MAPPED, NULL, NULL },
-					       { "format", 'o', VALUE, MAPPED, "SINFO_FORMAT", NULL },
-					       { "long", 'l', FLAG, MAPPED, NULL, NULL },
-					       { "Node", 'N', FLAG, MAPPED, NULL, NULL },
-					       { "nodes", 'n', VALUE, MAPPED, NULL, NULL },
-					       { "noheader", 'h', FLAG, MAPPED, NULL, NULL },
-					       { "partition", 'p', LIST, MAPPED, "SINFO_PARTITION", NULL },
-					       { "states", 't', LIST, MAPPED, NULL, NULL },
-					       { "summarize", 's', FLAG, MAPPED, NULL, NULL },
-					       { "all", 'a', FLAG, NO_EFFECT, NULL, NULL },
-					       { "exact", 'e', FLAG, NO_EFFECT, NULL, NULL },
-					       { "local", 0, FLAG, NO_EFFECT, NULL, NULL },
-					       { "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
-					       { "iterate", 'i', VALUE, REFUSED, NULL, NULL },
-					       { "json", 0, FLAG, REFUSED, NULL, NULL },
-					       { "list-reasons", 'R', FLAG, REFUSED, NULL, NULL },
-					       { "reservation", 'T', FLAG, REFUSED, NULL, NULL },
-					       { 0 } };
+static const struct slurm_option options[] = {
+	{ "clusters", 'M', VALUE, MAPPED, NULL, NULL },
+	{ "Format", 'O', VALUE, MAPPED, NULL, NULL },
+	{ "format", 'o', VALUE, MAPPED, "SINFO_FORMAT", NULL },
+	{ "long", 'l', FLAG, MAPPED, NULL, NULL },
+	{ "Node", 'N', FLAG, MAPPED, NULL, NULL },
+	{ "nodes", 'n', VALUE, MAPPED, NULL, NULL },
+	{ "noheader", 'h', FLAG, MAPPED, NULL, NULL },
+	{ "partition", 'p', LIST, MAPPED, "SINFO_PARTITION", NULL },
+	{ "states", 't', LIST, MAPPED, NULL, NULL },
+	{ "summarize", 's', FLAG, MAPPED, NULL, NULL },
+	{ "all", 'a', FLAG, NO_EFFECT, NULL, NULL },
+	{ "exact", 'e', FLAG, NO_EFFECT, NULL, NULL },
+	{ "local", 0, FLAG, NO_EFFECT, NULL, NULL },
+	{ "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
+	{ "iterate", 'i', VALUE, REFUSED, NULL, NULL },
+	{ "json", 0, FLAG, REFUSED, NULL, NULL },
+	{ "list-reasons", 'R', FLAG, REFUSED, NULL, NULL },
+	{ "reservation", 'T', FLAG, REFUSED, NULL, NULL },
+	{ 0 },
+};
 
 static const char *default_format(void)
 {
