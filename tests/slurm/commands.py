@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """Slurm's commands on a real scheduler and agent. Run it with pytest."""
+import calendar
 import os
 import pwd
 import re
@@ -82,8 +83,12 @@ def test_times_and_sizes_have_slurms_spellings(idle):
         assert (text, idle.task(f"--mem={text}")["resources"].get("memory", 0)) == (text, mib << 20)
     assert idle.task("-b 2100-01-02T03:04")["not_before"].startswith("2100-01-02T03:04:00")
     assert idle.task("-b '12/31/60'")["not_before"].startswith("2060-12-31T00:00:00")
-    for text in "now+2hours", "tomorrow", "teatime", "'4:30 PM'":
-        assert idle.task(f"-b {text}")["not_before"] > time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - 600))
+    start = time.time()
+    for text, hours in {"now+2hours": 2, "now+3day": 72}.items():
+        instant = calendar.timegm(time.strptime(idle.task(f"-b {text}")["not_before"][:19], "%Y-%m-%dT%H:%M:%S"))
+        assert start - 1 <= instant - hours * 3600 <= time.time()
+    for text, time_of_day in {"tomorrow": "00:00", "'tomorrow 4:30 PM'": "16:30", "2100-01-02-05:06": "05:06"}.items():
+        assert idle.task(f"-b {text}")["not_before"][11:16] == time_of_day
 
 
 def test_options_become_task_fields(idle):
@@ -108,7 +113,8 @@ def test_options_become_task_fields(idle):
 def test_bad_options_submit_nothing(idle, group):
     for options, words in group.items():
         assert words in idle.error(f"sbatch --wrap true {options}")
-    for script, words in {"": "is empty", "echo": "#!", r"#!/bin/sh\n#SBATCH hetjob": "hetjob", r"#!\0": "text"}.items():
+    scripts = {"": "is empty", "echo": "#!", r"#!/bin/sh\n#SBATCH hetjob": "hetjob", r"#!\0": "text"}
+    for script, words in scripts.items():
         assert words in idle.error(f"printf '{script}' | sbatch")
     assert "one task" in idle.error("srun -n 2 true") and "MPI" in idle.error("srun --mpi=pmix true")
     assert idle.scheduler.call("/tasks")["tasks"] == []
@@ -245,8 +251,8 @@ def test_only_a_job_with_requeue_outlasts_its_worker(lab):
 def test_srun_runs_one_task_inside_and_outside_a_job(lab):
     result = lab.shell("echo in | SEED=1 srun -c2 -l sh -c 'cat; echo $SEED $SLURM_CPUS_ON_NODE >&2; exit 4'", status=4)
     assert (result.stdout, result.stderr) == ("0: in\n", "0: 1 2\n")
-    steps = "for i in 0 1; do srun -n1 -o step-%J-%t printenv SLURM_STEP_ID; done; sbatch -Q -o inner --wrap env; srun id"
-    lab.shell(f"sbatch -W -n 2 --wrap '{steps}'", status=1)
+    steps = "for i in 0 1; do srun -n1 -o step-%J-%t printenv SLURM_STEP_ID; done; sbatch -Q -o inner --wrap env"
+    lab.shell(f"sbatch -W -n 2 --wrap '{steps}; srun id'", status=1)
     assert (lab.read("step-2.0-0"), lab.read("step-2.1-0")) == ("0\n", "1\n")
     assert "2 tasks are not supported" in lab.read("slurm-2.out")
     lab.reaches(3, "COMPLETED")
@@ -260,7 +266,8 @@ def test_sinfo_and_scontrol_describe_the_agents(lab):
     lab.shell("sinfo", "PARTITION AVAIL  TIMELIMIT  NODES  STATE NODELIST\n" + "".join(
         f"{name:9}    up   infinite      1 {state:>6} {node}\n"
         for name in ("default*", "gpu") for state, node in (("mix", "w1"), ("idle", "w2"))))
-    lab.shell("sinfo -h -o '%C %c %m %f %G'; scontrol show hostnames 'a[9-10]'", "2/14/0/16 8 8192 fast (null)\na9\na10\n")
+    lab.shell("sinfo -h -o '%C %c %m %f %G'", "2/14/0/16 8 8192 fast (null)\n")
+    lab.shell("scontrol show hostnames 'a[9-10]'", "a9\na10\n")
     assert "NodeName=w1 CPUAlloc=2 CPUTot=8 " in lab.out("scontrol -o show node w1")
     assert "TotalCPUs=16 TotalNodes=2" in lab.out("scontrol show partition gpu")
 
