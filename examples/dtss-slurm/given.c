@@ -60,8 +60,6 @@ static void take(const struct slurm_option *o, const char *value)
 		fail("--%s is not supported: a job runs on one machine, and without MPI", o->name);
 	if (o->effect == REFUSED)
 		fail("--%s is not supported by libdtss; see dtss-slurm(1)", o->name);
-	if (o->effect == NO_EFFECT)
-		return;
 	if (strcmp(o->name, "clusters") == 0 && !list_has("all," CLUSTER_NAME, value))
 		fail("--clusters: the only cluster is \"" CLUSTER_NAME "\", not \"%s\"", value);
 	for (size_t i = 0; i < LENGTH(rivals); i++)

@@ -100,6 +100,20 @@ static struct launch_timer plan_signal(void)
 	return (struct launch_timer){ 0 };
 }
 
+/* The /etc/profile of a login shell may reset PATH, but bash keeps exported functions. */
+static void keep_commands_in_login_shell(const char *script)
+{
+	const char *first_line = text_of("%.*s", (int)strcspn(script, "\n"), script);
+	const char *names = "sbatch,srun,squeue,sacct,scancel,sinfo,scontrol";
+	char directory[PATH_LEN_MAX];
+
+	program_beside("slurm", directory);
+	if ((!strstr(first_line, "bash -l") && !strstr(first_line, "bash --login")) || strchr(directory, '\''))
+		return;
+	for (const char *name; (name = list_next(&names));)
+		set(text_of("BASH_FUNC_%s%%%%", name), text_of("() { '%s/%s' \"$@\"; }", directory, name));
+}
+
 static char *script_file(void)
 {
 	int len = 0;
@@ -108,6 +122,7 @@ static char *script_file(void)
 
 	if (!script)
 		fail("the task has no script; use sbatch");
+	keep_commands_in_login_shell(script);
 	path = memory_file(script, (size_t)len);
 	curl_free(script);
 	(void)unsetenv(SCRIPT_VARIABLE);

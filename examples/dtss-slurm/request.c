@@ -289,7 +289,7 @@ static json_t *job_command(const char *mode, char **words, int count)
 
 		while (strcmp(o->name, name) != 0)
 			o++;
-		if (!list_has(SUBMIT_ONLY, name))
+		if (o->effect == MAPPED && !list_has(SUBMIT_ONLY, name))
 			json_array_append_new(argv, json_sprintf(o->argument == FLAG ? "--%s" : "--%s=%s", name,
 								 json_string_value(value)));
 	}

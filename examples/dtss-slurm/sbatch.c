@@ -76,12 +76,14 @@ static void directives_read(const char *script)
 	}
 }
 
-/* Slurm rejects a job that no node can run. Here it waits for such a worker, so the user is told. */
-static void warn_if_stuck(struct call *call, json_int_t id)
+/* Slurm would send mail, and would reject a job that no node can run. */
+static void warn_of_differences(struct call *call, json_int_t id)
 {
 	static const char stuck[] = "no_workers,no_tag,no_tag_set,not_online,resource";
 	const char *path = text_of("/tasks/%lld/explain", (long long)id);
 
+	if (strcasecmp(given_or("mail-type", "none"), "none") != 0)
+		(void)fputs("sbatch: warning: --mail-type has no effect; no mail is sent\n", stderr);
 	if (call_round(scheduler(), call, "GET", path, CALL_JSON, NULL) == 0 &&
 	    list_has(stuck, task_text(call->json, "why")))
 		output_printf(stderr, "sbatch: warning: %s\n", task_text(call->json, "text"));
@@ -148,6 +150,6 @@ int sbatch_main(int argc, char **argv)
 		printf("Submitted batch job %lld\n", (long long)id);
 	(void)fflush(stdout);
 	if (isatty(STDERR_FILENO)) /* Snakemake takes the last word of both streams for the ID. */
-		warn_if_stuck(&call, id);
+		warn_of_differences(&call, id);
 	return given("wait") ? job_wait(&call, id) : CLI_OK;
 }

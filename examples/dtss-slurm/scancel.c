@@ -65,6 +65,11 @@ static const char *given_ids(int count, char **operands)
 	return ids;
 }
 
+static int has_selection(const struct job_query *q)
+{
+	return q->ids || q->users || q->names || q->partitions || q->accounts || q->qos || q->nodes || given("state");
+}
+
 int scancel_main(int argc, char **argv)
 {
 	const int at = given_read(options, argc, argv, 0);
@@ -85,8 +90,7 @@ int scancel_main(int argc, char **argv)
 	struct jobs jobs;
 	size_t count = 0;
 
-	given_set("clusters", NULL);
-	if (!query.ids && json_object_size(given_all()) == 0)
+	if (!has_selection(&query))
 		fail("No job identification provided");
 	jobs = jobs_find(&query);
 	for (const struct job *job = jobs.at; job && job < jobs.at + jobs.count; job++) {

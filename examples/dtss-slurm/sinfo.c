@@ -8,6 +8,7 @@ static const struct slurm_option options[] = {
 	{ "clusters", 'M', VALUE, MAPPED, NULL, NULL },
 	{ "Format", 'O', VALUE, MAPPED, NULL, NULL },
 	{ "format", 'o', VALUE, MAPPED, "SINFO_FORMAT", NULL },
+	{ "list-reasons", 'R', FLAG, MAPPED, NULL, NULL },
 	{ "long", 'l', FLAG, MAPPED, NULL, NULL },
 	{ "Node", 'N', FLAG, MAPPED, NULL, NULL },
 	{ "nodes", 'n', VALUE, MAPPED, NULL, NULL },
@@ -21,13 +22,14 @@ static const struct slurm_option options[] = {
 	{ "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
 	{ "iterate", 'i', VALUE, REFUSED, NULL, NULL },
 	{ "json", 0, FLAG, REFUSED, NULL, NULL },
-	{ "list-reasons", 'R', FLAG, REFUSED, NULL, NULL },
 	{ "reservation", 'T', FLAG, REFUSED, NULL, NULL },
 	{ 0 },
 };
 
 static const char *default_format(void)
 {
+	if (given("list-reasons"))
+		return "%20E %N";
 	if (given("Node"))
 		return given("long") ? "%9N %.6D %.9P %.11T %4c %.6m %.8f %20E" : "%9N %.6D %.9P %6t";
 	if (given("summarize"))
@@ -57,7 +59,8 @@ int sinfo_main(int argc, char **argv)
 	layout = given("Format") ? layout_of_list(node_columns, given("Format")) :
 				   layout_of_format(node_columns, given_or("format", default_format()));
 	rows = nodes_find(layout, given("Node") != NULL, given("partition"),
-			  given("nodes") ? hosts_expand(given("nodes")) : NULL, given("states"));
+			  given("nodes") ? hosts_expand(given("nodes")) : NULL,
+			  given_or("states", given("list-reasons") ? "down,drain" : NULL));
 	if (!given("Format") && !given("format"))
 		widen(layout, rows);
 	if (given("long") && !given("noheader"))

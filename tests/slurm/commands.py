@@ -140,6 +140,22 @@ grep -ac '100%41' "$0" >&2; command -v squeue >&2; umask >&2; echo "${DTSS_SLURM
     assert "a b;" in lab.scheduler.dtss("ls")
 
 
+def test_a_login_shell_finds_the_commands(lab):
+    lab.write(".bash_profile", "PATH=/usr/bin:/bin")
+    lab.write("job.sh", "#!/bin/bash -l\nsrun echo 'a  b'")
+    lab.shell("sbatch -W job.sh")
+    assert lab.read("slurm-1.out").endswith("a  b\n")
+
+
+def test_warnings_go_only_to_a_terminal(idle):
+    assert idle.shell("sbatch --mail-type=END --wrap true").stderr == ""
+    reader, terminal = os.openpty()
+    idle.spawn("sbatch", "--mail-type=END", "--wrap", "true", stderr=terminal).finish()
+    os.close(terminal)
+    with open(reader, "rb") as lines:
+        assert b"no mail" in lines.readline() and b"worker" in lines.readline()
+
+
 def test_export_selects_the_variables(lab):
     for export, expected in {"NONE": "||", "ALL,C=3": "1|2|3", """A,C='"x,y"'""": "1||x,y"}.items():
         lab.shell(f"A=1 B=2 sbatch -W -o out --export={export} --wrap 'echo \"$A|$B|$C\"; srun true'")
@@ -190,7 +206,7 @@ def test_scancel_takes_only_what_it_names(idle):
     idle.shell("scancel 1_0 99; scancel -u ''; scancel -n ''; scancel -u nobody; squeue -h -o %i | xargs", "1 2 3\n")
     idle.shell("scancel --me -n b; squeue -h -o %i; scontrol hold 1; squeue -h -o %r", "1\nJobHeldUser\n")
     assert idle.scheduler.call(f"/tasks/{other}")["state"] == "ready"
-    assert "No job" in idle.error("scancel") and "not supported" in idle.error("scancel -s USR1 1")
+    assert "No job" in idle.error("scancel -v -M all") and "not supported" in idle.error("scancel -s USR1 1")
     assert "Invalid job id" in idle.error("sbatch -d afterok:1_0 --wrap true")
 
 
@@ -269,6 +285,8 @@ def test_sinfo_and_scontrol_describe_the_agents(lab):
     lab.shell("sinfo -h -o '%C %c %m %f %G'", "2/14/0/16 8 8192 fast (null)\n")
     lab.shell("scontrol show hostnames 'a[9-10]'", "a9\na10\n")
     assert "NodeName=w1 CPUAlloc=2 CPUTot=8 " in lab.out("scontrol -o show node w1")
+    lab.scheduler.call("/workers/w2/drain", {"reason": "new disk"})
+    lab.shell("sinfo -hR", "new disk             w2\n")
     assert "TotalCPUs=16 TotalNodes=2" in lab.out("scontrol show partition gpu")
 
 
