@@ -33,7 +33,7 @@
 #: Build
 #: make lib           build only the library (needs only a C compiler and make)
 #: make python        build the Python package in build/python
-#: make amalgamation  combine the library into two files, build/dtss.c and build/dtss.h
+#: make amalgamation  combine the library into build/dtss.[ch], and the engines alone into build/dtss-core.[ch]
 #: make build/core.o  build the scheduling logic as one object file, which needs only libc's string functions
 #:
 #: Install

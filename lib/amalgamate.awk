@@ -2,7 +2,8 @@
 # awk -v version=V -f lib/amalgamate.awk FILE... [full=1 FILE...]: to stdout, FILEs with our own headers in place of their
 # #includes, each once; those after full=1 for programs that define DTSS_FULL alone. With a first FILE other than the umbrella
 # header, public headers are left to an #include "dtss.h", and private functions become static where they are declared first.
-# A FILE that follows part=NAME is left out by programs that define DTSS_OMIT_NAME.
+# A FILE that follows part=NAME is left out by programs that define DTSS_OMIT_NAME. With -v core=1, lib/dtss-core.h is the
+# umbrella header, and the public headers that it lacks go into the source file.
 
 function resolve(line, from,	name) {
 	name = line
@@ -24,9 +25,9 @@ function emit(path,	line, header) {
 	seen[path] = 1
 	while ((getline line < path) > 0) {
 		header = line ~ /^#[ \t]*include/ ? resolve(line, path) : ""
-		if (header == "" && line !~ /SPDX-License-Identifier/)
+		if (header == "" && !silent && line !~ /SPDX-License-Identifier/)
 			print (path ~ /^lib.*[.]h$/ && line ~ /^[a-z][a-z0-9_ *]*[ *][a-z0-9_]+[(]/ && line !~ /^(static|typedef) /) ? "DTSS_PRIVATE " line : line
-		else if (header ~ /^lib/ || (header != "" && umbrella))
+		else if (header ~ /^lib/ || (header != "" && (umbrella || core)))
 			emit(header)
 	}
 	close(path)
@@ -50,6 +51,18 @@ function begin() {
 	print "/* libdtss " version " in one file, made from many: do not edit. */"
 	if (umbrella)
 		return
+	if (core) {
+		silent = 1
+		emit("lib/dtss-core.h")
+		silent = 0
+		print "#include \"dtss-core.h\""
+	} else
+		begin_library()
+	print "/* Some functions are declared but not defined, because they belong to a part that is left out. */"
+	print "#ifdef __GNUC__\n#pragma GCC diagnostic ignored \"-Wunused-function\"\n#endif\n#define DTSS_PRIVATE static"
+}
+
+function begin_library() {
 	print "\n/*"
 	print " * Compile it with your program. By itself it is the engines, the node and the store in memory, and needs the C library"
 	print " * alone. With -DDTSS_FULL it has all of libdtss, libdtss-sqlite and libdtss-app for POSIX systems, including the"
@@ -59,12 +72,10 @@ function begin() {
 	print "#if defined(DTSS_FULL) && !defined(_GNU_SOURCE)\n#define _GNU_SOURCE\n#endif"
 	print "#ifndef DTSS_FULL\n#define DTSS_PORTABLE\n#endif"
 	print "#include \"dtss.h\"\n"
-	print "/* Some functions are declared but not defined, because they belong to a part that is left out. */"
-	print "#ifdef __GNUC__\n#pragma GCC diagnostic ignored \"-Wunused-function\"\n#endif\n#define DTSS_PRIVATE static"
 }
 
 BEGIN {
-	umbrella = ARGV[1] == "include/dtss.h"
+	umbrella = ARGV[1] ~ /[.]h$/
 	begin()
 	for (i = 1; i < ARGC; i++) {
 		if (ARGV[i] == "full=1") {

@@ -112,13 +112,25 @@ full_sources := $(posix_sources) $(call under,lib/store/sqlite lib/runtime,*.c) 
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
 with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
-amalgamation: $(BUILD)/dtss.c
+amalgamation: $(BUILD)/dtss.c $(BUILD)/dtss-core.c $(BUILD)/dtss-core.h
 $(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(portable_sources) $(full_sources) $(call under,lib,*.h)
 	$(call say,ONE $@)
 	$(amalgamate) $(call with_parts,$(portable_sources)) full=1 $(call with_parts,$(full_sources)) >$@
 $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 	$(call say,ONE $@)
 	$(amalgamate) include/dtss.h >$@
+
+# The core: the two engines, and those parts of the codec that they and their drivers call.
+engine_codec := array_labels batch_* block classify container cut heartbeat_check image indices message_* order parts pass \
+	query_wire record_* scope wire body/queue_policy legacy/* task/graph task/spec_* task/warning_set
+engine_sources := $(filter-out lib/base/keep.c lib/cron/% lib/codec/% lib/schedule/%,$(core_sources)) \
+	$(sort $(wildcard $(engine_codec:%=lib/codec/%.c)))
+$(BUILD)/dtss-core.c: lib/amalgamate.awk lib/dtss-core.c.in lib/base/os/mem.c $(engine_sources) $(call under,include lib,*.h)
+	$(call say,ONE $@)
+	$(amalgamate) -v core=1 lib/dtss-core.c.in part=MALLOC lib/base/os/mem.c $(engine_sources) >$@
+$(BUILD)/dtss-core.h: $(BUILD)/dtss-core.c lib/prune.awk examples/embed/engine.c
+	$(call say,ONE $@)
+	$(amalgamate) lib/dtss-core.h | awk -v example=examples/embed/engine.c -f lib/prune.awk $< - >$@
 
 # ---- libdtss-NAME for each optional backend -----------------------------------------------------------------------
 

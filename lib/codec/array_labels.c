@@ -1,6 +1,17 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/array_labels.h"
+#include "codec/schedule_record.h"
+
+const char *slot_label(const struct dtss_task_spec *spec, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, name) == 0)
+			return spec->labels[i].value;
+	return NULL;
+}
 
 /* Returns 0 for a text that is no id. */
 static uint64_t label_id(const char *text)

@@ -2,7 +2,7 @@
 #ifndef DTSS_CODEC_FIELDS_H
 #define DTSS_CODEC_FIELDS_H
 
-#include <dtss/node.h>
+#include <dtss/store.h>
 #include "codec/parts.h"
 #include "codec/pass.h"
 #include "codec/query_fields.h"

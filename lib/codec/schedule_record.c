@@ -37,16 +37,6 @@ int plan_needs_file(const struct dtss_schedule *def)
 	return 0;
 }
 
-const char *slot_label(const struct dtss_task_spec *spec, const char *name)
-{
-	size_t i;
-
-	for (i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return spec->labels[i].value;
-	return NULL;
-}
-
 /* Reads the header of a value of that kind, which has no flags. */
 static int value_enter(struct wire_in *in, const void *data, size_t len, uint32_t kind)
 {

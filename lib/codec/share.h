@@ -2,7 +2,7 @@
 #ifndef DTSS_CODEC_SHARE_H
 #define DTSS_CODEC_SHARE_H
 
-#include <dtss/node.h>
+#include <dtss/share.h>
 #include "codec/pass.h"
 
 /* The parts of body/share.c that other files use. */

@@ -5,7 +5,6 @@
 #include "base/sentence.h"
 #include "codec/legacy/legacy.h"
 #include "codec/outcome.h"
-#include "codec/record.h"
 
 /*
  * The messages of the warnings that are stored with an attempt or derived from a task. Each follows the name of the task.
@@ -63,11 +62,6 @@ static const struct warning_wording {
 
 #define WARNING_DAEMON_TEXT                                                                                            \
 	"exited before @ of its processes, which were killed; start a service with systemctl or systemd-run, so that it outlives the task, or use --allow killed_processes"
-
-uint64_t dtss_warning_bit(uint32_t reason)
-{
-	return reason - DTSS_WARNING_FIRST < 64 ? DTSS_WARNING_BIT(reason) & WARNINGS_KNOWN : 0;
-}
 
 static struct warning_wording warning_wording(uint32_t reason)
 {
@@ -128,33 +122,6 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 			sentence_add(&out, *at == '@' ? argument : *at == '~' ? fate : one);
 	}
 	return w;
-}
-
-uint64_t warnings_of_flow(uint32_t state, const struct dtss_task_spec *spec, const struct record_links *links)
-{
-	const int gave_up = spec->max_failed != 0 &&
-			    links->array.failed >= spec->max_failed; /* That cancels indices too. */
-	uint64_t set = links->flow & FLOW_AFTER_FAILURE ? DTSS_WARNING_BIT(DTSS_WARNING_GROUP_FAILED) : 0;
-
-	if (links->flow / FLOW_VERDICT == VERDICT_NO_RESULT)
-		set |= DTSS_WARNING_BIT(DTSS_WARNING_NO_RESULT);
-	if (state == DTSS_TASK_FAILED && spec->allow_failure && links->array.cancelled > 0 && !gave_up)
-		set |= DTSS_WARNING_BIT(DTSS_WARNING_CANCELLED_INDEX);
-	return set & ~spec->allow;
-}
-
-uint64_t warnings_of_task(const struct dtss_task_view *task, const struct record_links *links)
-{
-	char text[OUTCOME_TEXT_SIZE];
-	struct dtss_typed_outcome o;
-	uint64_t set = links->array.warnings;
-
-	for (size_t i = 0; i < task->attempt_count; i++) {
-		(void)outcome_unpack(&task->attempts[i].outcome, &o, text);
-		for (size_t k = 0; k < o.warning_count; k++)
-			set |= DTSS_WARNING_BIT(o.warnings[k].reason);
-	}
-	return set | warnings_of_flow(task->state, task->spec, links);
 }
 
 size_t dtss_task_warnings(const struct dtss_task_view *task, const struct dtss_task_links *links,
