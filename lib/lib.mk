@@ -14,6 +14,7 @@ sources_TRACE := lib/node/trace/%
 sources_LINK := lib/link/% lib/node/client/% lib/node/server/% lib/runtime/app/%
 omitted := $(foreach flag,$(filter -DDTSS_OMIT_%,$(CFLAGS)),$(firstword $(subst =, ,$(flag:-DDTSS_OMIT_%=%))))
 omitted += $(if $(filter ACCESS LINK,$(omitted)),CELLS)
+$(if $(filter MESSAGES MALLOC ASSERT_HANDLER,$(omitted)),$(error DTSS_OMIT_MESSAGES, _MALLOC and _ASSERT_HANDLER apply only to dtss-core.c))
 $(foreach part,$(filter-out $(optional_parts),$(omitted)),$(error DTSS_OMIT_$(part) is unknown; the optional parts are $(optional_parts)))
 lib_sources := $(filter-out $(foreach part,$(omitted),$(sources_$(part))),$(all_lib_sources))
 posix_sources := $(filter $(call under,lib,posix*.c),$(all_lib_sources))

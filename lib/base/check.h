@@ -10,6 +10,8 @@
  */
 #ifdef DTSS_NO_ASSERT
 #define DTSS_ASSERT(condition) ((void)sizeof((condition) ? 1 : 0))
+#elif defined(DTSS_OMIT_MESSAGES)
+#define DTSS_ASSERT(condition) ((condition) ? (void)0 : dtss_assert_failed("", __LINE__, ""))
 #else
 #define DTSS_ASSERT(condition) ((condition) ? (void)0 : dtss_assert_failed(__FILE__, __LINE__, #condition))
 #endif

@@ -6,6 +6,7 @@
 #include <dtss/task.h>
 #include <dtss/version.h>
 #include <dtss/worker.h>
+#include "base/sentence.h"
 
 /* Every name that numbers have, each from the one list in its header. */
 #define NAMES_CASE(name, value, text)                                                                                  \
@@ -14,6 +15,7 @@
 #define NAMES_SYMBOL(name, value, text)                                                                                \
 	case value:                                                                                                    \
 		return #name;
+#define NAMES_MESSAGE(name, value, text) NAMES_CASE(name, value, MESSAGE_OR(text, #name))
 #define NAMES_PARSE(enumerator, value, text)                                                                           \
 	if (strcmp(name, text) == 0)                                                                                   \
 		return value;
@@ -34,7 +36,7 @@ const char *dtss_errname(int error)
 const char *dtss_strerror(int error)
 {
 	switch (error) {
-		DTSS_ERROR_MAP(NAMES_CASE)
+		DTSS_ERROR_MAP(NAMES_MESSAGE)
 	}
 	return "unknown error";
 }
@@ -53,9 +55,11 @@ int dtss_cause_parse(const char *name)
 	return -1;
 }
 
-#define NAMES_REASON(name, value, code, text) { value, code, text },
+/* The scheduler stores the text of DTSS_REASON_STRICT with an attempt, so every build has it. */
+#define NAMES_REASON(name, value, code, text)                                                                          \
+	{ value, code, MESSAGE_OR(text, name == DTSS_REASON_STRICT ? text : code) },
 #define NAMES_GENERAL(name, value, text)                                                                               \
-	{ DTSS_REASON_OF_ERROR(value), &#name[(value) < 0 ? 7 : 5], text }, /* no prefix */
+	{ DTSS_REASON_OF_ERROR(value), &#name[(value) < 0 ? 7 : 5], MESSAGE_OR(text, #name) }, /* no prefix */
 static const struct names_reason {
 	uint32_t value;
 	const char *code, *text;

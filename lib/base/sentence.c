@@ -3,7 +3,7 @@
 #include "base/check.h"
 #include "base/sentence.h"
 
-void sentence_add(struct sentence *out, const char *text)
+void sentence_add_data(struct sentence *out, const char *text)
 {
 	size_t len = strlen(text);
 
@@ -17,7 +17,7 @@ void sentence_add(struct sentence *out, const char *text)
 	DTSS_ASSERT(*out->at == 0);
 }
 
-void sentence_number(struct sentence *out, uint64_t n)
+void sentence_number_data(struct sentence *out, uint64_t n)
 {
 	char digits[21], *p = digits + sizeof digits - 1;
 
@@ -25,7 +25,17 @@ void sentence_number(struct sentence *out, uint64_t n)
 	do
 		*--p = (char)('0' + n % 10);
 	while (n /= 10);
-	sentence_add(out, p);
+	sentence_add_data(out, p);
+}
+
+void sentence_add(struct sentence *out, const char *text)
+{
+	sentence_add_data(out, MESSAGE_OR(text, ""));
+}
+
+void sentence_number(struct sentence *out, uint64_t n)
+{
+	MESSAGE_OR(sentence_number_data(out, n), sentence_add(out, ""));
 }
 
 /* As people count time, and no finer than they need it. */

@@ -3,6 +3,7 @@
 #define DTSS_CODEC_PROBLEM_H
 
 #include <dtss/message.h>
+#include "base/sentence.h"
 
 /* Says what a check has found, unless ret is NULL, and gives back its error. */
 static inline int problem_say(struct dtss_problem *ret, int error, const char *field, const char *expected,
@@ -10,7 +11,7 @@ static inline int problem_say(struct dtss_problem *ret, int error, const char *f
 {
 	if (ret != NULL) {
 		ret->field = field;
-		ret->expected = expected;
+		ret->expected = MESSAGE_OR(expected, "");
 		ret->index = index;
 	}
 	return error;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/mem.h"
+#include "base/sentence.h"
 #include "core/config.h"
 #include "core/engine.h"
 
@@ -36,6 +37,7 @@ void *sched_view_room(struct dtss_sched *s, size_t size)
 int sched_problem(struct dtss_sched *s, int error, const char *field, const char *expected, size_t index)
 {
 	DTSS_ASSERT(error < 0);
+	expected = MESSAGE_OR(expected, "");
 	DTSS_ASSERT(field != NULL && expected != NULL);
 	s->problem.field = field;
 	s->problem.expected = expected;
@@ -46,7 +48,7 @@ int sched_problem(struct dtss_sched *s, int error, const char *field, const char
 int sched_refuse(struct dtss_sched *s, int error, uint32_t reason, const char *field, const char *expected)
 {
 	s->reason = reason;
-	s->reason_of = expected;
+	s->reason_of = MESSAGE_OR(expected, "");
 	return sched_problem(s, error, field, expected, 0);
 }
 

@@ -2,6 +2,7 @@
 #include "core/flow/flow.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/prefetch.h"
+#include "base/sentence.h"
 
 /* Every invariant of the engine, by the identifier it has in dtss_failure_model(7). since: 0.1 */
 struct verify {
@@ -15,7 +16,7 @@ static void verify(struct verify *v, int holds, const char *id, const char *text
 		return;
 	if (v->count < v->cap) {
 		v->at[v->count].id = id;
-		v->at[v->count].text = text;
+		v->at[v->count].text = MESSAGE_OR(text, "");
 		v->at[v->count].task = task;
 		v->at[v->count].worker = worker;
 	}

@@ -13,6 +13,7 @@ lint-all: lint
 lint-abi lint-names: stage
 lint-amalgamation: amalgamation
 lint-core: $(BUILD)/core.o
+lint-engine: amalgamation $(BUILD)/libdtss.a
 lint-glibc lint-go: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
 lint-html: html
 lint-install: all $(workflow_schema)

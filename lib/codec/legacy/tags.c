@@ -19,8 +19,8 @@ static void legacy_pack_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], const char *pref
 {
 	struct sentence out = { ret_tag, DTSS_TAG_LEN_MAX };
 
-	sentence_add(&out, prefix);
-	sentence_number(&out, number);
+	sentence_add_data(&out, prefix);
+	sentence_number_data(&out, number);
 }
 
 /* Reads the digits at the start of text, but stops once the number exceeds max. Returns the rest of the text. */

@@ -66,7 +66,7 @@ static size_t graph_edges(const struct dtss_task_spec *spec)
 static int graph_refuse(struct dtss_graph_problem *ret, uint32_t rule, size_t task, size_t dependency)
 {
 	*ret = (struct dtss_graph_problem){ rule, task, dependency, rule ? "after" : "",
-					    graph_wordings[rule].expected };
+					    MESSAGE_OR(graph_wordings[rule].expected, "") };
 	return DTSS_E_INVALID;
 }
 

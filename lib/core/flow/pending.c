@@ -44,8 +44,8 @@ const char *pending_name(char name[PENDING_NAME_MAX], uint64_t id)
 	struct sentence out = { name, PENDING_NAME_MAX - 1 };
 
 	DTSS_ASSERT(id > 0 && id <= DTSS_TASK_ID_MAX);
-	sentence_add(&out, PENDING_KIND);
-	sentence_number(&out, id);
+	sentence_add_data(&out, PENDING_KIND);
+	sentence_number_data(&out, id);
 	return name;
 }
 

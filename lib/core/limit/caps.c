@@ -42,10 +42,10 @@ static int64_t caps_value(const struct dtss_task_spec *spec, int rule)
 /* Writes an element of QUEUE_DEFAULTS_LABEL, after a comma. */
 static void caps_note(struct sentence *out, int rule, int64_t value)
 {
-	sentence_add(out, ",");
-	sentence_add(out, caps_name(rule));
-	sentence_add(out, value < 0 ? "=-" : "=");
-	sentence_number(out, (uint64_t)(value < 0 ? -value : value));
+	sentence_add_data(out, ",");
+	sentence_add_data(out, caps_name(rule));
+	sentence_add_data(out, value < 0 ? "=-" : "=");
+	sentence_number_data(out, (uint64_t)(value < 0 ? -value : value));
 }
 
 /* Returns 0 if the task does not request the quantity. An earlier default is not a request. */

@@ -27,15 +27,15 @@ void limit_value_name(const struct limit *l, enum limit_record record, char name
 	uint64_t hash;
 	char digits[LIMIT_HASH_DIGITS + 2] = "\t";
 
-	sentence_add(&out, limit_prefixes[record]);
-	sentence_add(&out, l->type == LIMIT_QUEUE ? "q/" : "k/");
-	sentence_add(&out, l->type == LIMIT_QUEUE ? l->queue->name->text : l->name);
+	sentence_add_data(&out, limit_prefixes[record]);
+	sentence_add_data(&out, l->type == LIMIT_QUEUE ? "q/" : "k/");
+	sentence_add_data(&out, l->type == LIMIT_QUEUE ? l->queue->name->text : l->name);
 	if (!l->owner[0])
 		return;
 	hash = hash_bytes(0, 0, l->owner, strlen(l->owner));
 	for (int i = 0; i < LIMIT_HASH_DIGITS; i++)
 		digits[i + 1] = "0123456789abcdef"[hash >> 4 * i & 15];
-	sentence_add(&out, digits);
+	sentence_add_data(&out, digits);
 }
 
 void limit_record_begin(struct wire_out *out, const struct limit *l, uint8_t *data, size_t cap)

@@ -56,7 +56,7 @@ const char *worker_reason_name(char buf[WORKER_REASON_BYTES], const char *worker
 {
 	struct sentence out = { buf, WORKER_REASON_BYTES - 1 };
 
-	sentence_add(&out, WORKER_REASON);
-	sentence_add(&out, worker);
+	sentence_add_data(&out, WORKER_REASON);
+	sentence_add_data(&out, worker);
 	return buf;
 }
