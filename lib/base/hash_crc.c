@@ -111,6 +111,22 @@ static uint32_t hash_crc_halves(uint32_t crc, const uint8_t *p, size_t len)
 	return hash_crc_shift(halves[0], len / 2) ^ halves[1];
 }
 
+/* A build for size takes one byte at a time, so that it needs 1 KB of tables instead of 8. */
+#ifdef __OPTIMIZE_SIZE__
+#define HASH_BYTEWISE 1
+#else
+#define HASH_BYTEWISE 0
+#endif
+
+static uint32_t hash_crc_bytewise(uint32_t crc, const uint8_t *p, size_t len)
+{
+	static const uint32_t table[256] = { HASH_256(HASH_T0) };
+
+	for (crc = ~crc; len > 0; len--)
+		crc = crc >> 8 ^ table[(crc ^ *p++) & 0xff];
+	return ~crc;
+}
+
 uint32_t hash_crc32c(uint32_t crc, const void *data, size_t len)
 {
 	const uint8_t *p = data;
@@ -121,6 +137,8 @@ uint32_t hash_crc32c(uint32_t crc, const void *data, size_t len)
 	if (crc_has_instruction())
 		return crc_by_instruction(crc, p, len);
 #endif
+	if (HASH_BYTEWISE)
+		return hash_crc_bytewise(crc, p, len);
 	if (len >= HASH_HALVES_MIN)
 		return hash_crc_halves(crc, data, len);
 	for (crc = ~crc; len >= 8; len -= 8, p += 8)
@@ -134,7 +152,7 @@ uint32_t hash_crc32c(uint32_t crc, const void *data, size_t len)
 
 void hash_crc32c_two(const void *a, size_t a_len, const void *b, size_t b_len, uint32_t ret_crc[2])
 {
-	size_t i, both = (a_len < b_len ? a_len : b_len) / 8 * 8;
+	size_t i, both = HASH_BYTEWISE ? 0 : (a_len < b_len ? a_len : b_len) / 8 * 8;
 	const uint8_t *p = a, *q = b;
 	uint32_t x = ~(uint32_t)0, y = ~(uint32_t)0;
 

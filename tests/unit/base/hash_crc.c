@@ -25,6 +25,7 @@ START_TEST(both_ways_make_the_same_sums)
 		const uint8_t *p = data + len % 7;
 
 		ck_assert_uint_eq(plain_crc32c((uint32_t)len, p, len), hash_crc32c((uint32_t)len, p, len));
+		ck_assert_uint_eq(hash_crc_bytewise((uint32_t)len, p, len), hash_crc32c((uint32_t)len, p, len));
 		plain_crc32c_two(p, len, data, len / 3, two);
 		ck_assert_uint_eq(two[0], hash_crc32c(0, p, len));
 		ck_assert_uint_eq(two[1], hash_crc32c(0, data, len / 3));
