@@ -18,7 +18,7 @@ static void pass_spec_at(struct pass *p, const void *data, size_t len, struct dt
 	struct wire_in in;
 
 	if (p->in.failed || len < WIRE_HEADER || spec_enter(&in, data, len, spec) < 0)
-		p->in.failed = 1;
+		p->in.failed = 1; /* NOLINT(bugprone-branch-clone) */
 	else if (p->b.start == NULL)
 		spec_measure(&p->b, spec);
 	else if (spec_get(&in, &p->b, spec) < 0 || (sound && !spec_canonical(&in, len, spec)))
@@ -72,7 +72,7 @@ const struct dtss_heartbeat *pass_heartbeat(struct pass *p)
 	const uint8_t *data = pass_inner(p, &len);
 
 	if (data == NULL || message_enter(&in, data, len, to) < 0 || to->type != DTSS_MESSAGE_HEARTBEAT)
-		p->in.failed = 1;
+		p->in.failed = 1; /* NOLINT(bugprone-branch-clone) */
 	else if (message == NULL)
 		message_measure(&p->b, to);
 	else if (message_get_arrays(&in, &p->b, to) < 0)
