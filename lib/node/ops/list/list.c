@@ -253,6 +253,11 @@ static int node_list_filter(const struct dtss_task_query *q, struct dtss_task_fi
 	ret_filter->name = q->name;
 	ret_filter->label_name = q->label_name;
 	ret_filter->label_value = q->label_value;
+	if (q->states != 0 && q->states < 1U << DTSS_TASK_SUCCEEDED) {
+		ret_filter->after =
+			DTSS_TASK_ID_MAX; /* The history has no unfinished task, so an empty page is right. */
+		return 1;
+	}
 	if (q->group != NULL && q->label_name != NULL)
 		return 0;
 	if (q->group != NULL) {

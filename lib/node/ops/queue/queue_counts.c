@@ -150,8 +150,11 @@ static void queues_resume(struct dtss_node *n, struct dtss_time now, struct node
 	struct dtss_store_op op = { .type = DTSS_STORE_SUMS };
 	const int rc = done != NULL ? done->result : node_store_try(n, r, &op, queues_resume);
 
-	if (rc < 0)
-		node_answer(n, r, rc == DTSS_E_INVALID ? DTSS_E_UNSUPPORTED : rc, 0);
+	if (rc == DTSS_E_INVALID)
+		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "store",
+				  "DTSS_STORE_SUMS, which counts the finished tasks");
+	else if (rc < 0)
+		node_answer(n, r, rc, 0);
 	else if (done != NULL)
 		node_answer(n, r, queues_merge(n, now, r, done->u.sums.sums, done->u.sums.count), 0);
 }

@@ -216,7 +216,8 @@ static int host_prepare(struct host *host, const struct dtss_app_options *option
 	if ((rc = host_probe_store(host->store, DTSS_STORE_FIND, "FIND, so dtss_app_list() will fail")) < 0 ||
 	    (rc = host_probe_store(host->store, DTSS_STORE_ENDED, "ENDED, so retention removes no jobs")) < 0)
 		return rc;
-	sums_flags = host_probe_store(host->store, DTSS_STORE_SUMS, "SUMS, so retention removes no jobs");
+	sums_flags = host_probe_store(host->store, DTSS_STORE_SUMS,
+				      "SUMS, so retention removes no jobs and dtss_app_counts() will fail");
 	if (sums_flags < 0)
 		return sums_flags;
 	if ((rc = host_open_node(host, options)) < 0 || (rc = host_await_node(host, &cluster)) < 0)
