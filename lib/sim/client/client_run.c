@@ -8,7 +8,9 @@
  */
 int client_runs(const struct sim *s)
 {
-	return client_uses(s, USE_VIEWS) && client_uses(s, USE_PLACES) && client_uses(s, USE_CANCEL);
+	const int has_archive = !(s->disk.lacks & 1U << DTSS_STORE_SCAN); /* Without it, runs have no records. */
+
+	return has_archive && client_uses(s, USE_VIEWS) && client_uses(s, USE_PLACES) && client_uses(s, USE_CANCEL);
 }
 
 int client_retains(const struct sim *s)

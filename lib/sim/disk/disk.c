@@ -54,8 +54,13 @@ struct sim_disk_op *disk_op_new(struct sim *s, const struct dtss_store_op *op, u
 	}
 	at = (uint8_t *)(o + 1);
 	if (asked) {
-		o->op.type = op->type == DTSS_STORE_LIST ? DTSS_STORE_FIND : op->type;
-		o->op.u.find = query_copy(at, &query);
+		const struct dtss_task_query *q = query_copy(at, &query);
+
+		if (op->type == DTSS_STORE_LIST)
+			o->op.u.list = (struct dtss_task_filter){ q->states, q->limit,      q->after,      q->queue,
+								  q->name,   q->label_name, q->label_value };
+		else
+			o->op.u.find = q;
 	}
 	if (op->type == DTSS_STORE_SCAN)
 		o->op.u.scan = scan_copy(at, op->u.scan);
@@ -207,6 +212,8 @@ static int disk_op_submit(struct dtss_store *store, const struct dtss_store_op *
 	struct sim *s = h->sim;
 	struct sim_disk_op *o, *ahead = h->tail && !h->tail->carried_out ? h->tail : NULL;
 
+	if (s->disk.lacks & 1U << op->type)
+		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_SCAN && scan_check(&op->u.scan) < 0)
 		return scan_check(&op->u.scan);
 	if (s->schedulers[h->index].crash_now)

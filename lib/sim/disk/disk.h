@@ -57,6 +57,7 @@ struct sim_disk {
 	uint8_t identity[DTSS_IDENTITY_LEN];
 	char holder[SIM_HOLDER_MAX];
 	uint32_t features; /* of inner; enum dtss_store_feature */
+	uint32_t lacks;    /* the optional operations that inner rejects, as a set of 1 << type */
 	uint32_t leader;   /* the scheduler of that holder */
 	int led;
 	int leader_died; /* since it was given the lead */

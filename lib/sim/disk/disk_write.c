@@ -271,6 +271,20 @@ static uint32_t disk_inner_features(struct dtss_store *inner)
 	return rc == DTSS_E_TOO_BIG ? DTSS_STORE_HAS_ARCHIVE : 0;
 }
 
+/* A node chooses its fallback when submit rejects an operation, which is long before a read reaches the inner store. */
+static void disk_inner_probe(struct sim *s)
+{
+	static const struct dtss_task_query query = { .size = sizeof query, .limit = 1 };
+	struct dtss_store_op op = { .size = sizeof op, .u.find = &query };
+	struct dtss_store_done done;
+
+	for (op.type = DTSS_STORE_FIND; op.type <= DTSS_STORE_SUMS; op.type++)
+		if (disk_inner(s, &op, &done) == DTSS_E_INVALID)
+			s->disk.lacks |= 1U << op.type;
+	if (!(s->disk.features & DTSS_STORE_HAS_ARCHIVE))
+		s->disk.lacks |= 1U << DTSS_STORE_SCAN;
+}
+
 void disk_inner_open(struct sim *s, int fresh)
 {
 	struct dtss_store *inner = NULL;
@@ -285,6 +299,8 @@ void disk_inner_open(struct sim *s, int fresh)
 		sim_violate(s, "P10", "the store does not open", (uint64_t)-error, (uint64_t)fresh);
 	else
 		s->disk.features = disk_inner_features(inner);
+	if (!error && fresh && s->cfg.store_open)
+		disk_inner_probe(s);
 	if (!s->shared.on && !s->cfg.sched && s->sched_cfg.seed % 3 == 1)
 		s->disk.features |= STORE_CHAINS_RESULTS;
 }
