@@ -102,6 +102,7 @@ void conform_expect_bytes(struct conform *c, struct dtss_log_chunk chunk); /* th
 
 /* ---- store_model.c: batches, and the records that the store must return ---- */
 
+char *conform_name(struct conform *c, size_t len, char last); /* Names of one length differ only in their last byte. */
 void conform_put(struct conform *c, const struct dtss_record_body *body);
 void conform_put_task(struct conform *c, uint64_t id, uint32_t state, uint32_t flags);
 void conform_put_spec(struct conform *c, uint64_t id, const struct dtss_task_spec *spec);

@@ -74,6 +74,10 @@ static void case_range(struct conform *c)
 		op.u.scan = invalid[i];
 		conform_result(c, conform_submit(c, &op), DTSS_E_INVALID);
 	}
+	put(c, conform_name(c, DTSS_VALUE_NAME_LEN_MAX, 'a'), "g", 0);
+	put(c, conform_name(c, DTSS_VALUE_NAME_LEN_MAX, 'b'), "h", 0);
+	conform_commit(c);
+	expect(c, (struct dtss_scan){ "k", "l", 9, DTSS_ORDER_OLDEST }, "gh");
 }
 
 static void case_change(struct conform *c)

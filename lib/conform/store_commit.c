@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include <dtss/node.h>
+#include "codec/record.h"
 #include "conform/conform.h"
 
 /* Cases for the execution model, leadership and the live records. */
@@ -282,6 +283,36 @@ static void case_long(struct conform *c)
 	conform_expect_task(c, 1);
 }
 
+/* Adds a record of each named kind. Its key is as long as possible, and ends with the byte last. */
+static void put_longest(struct conform *c, char last, uint32_t flags)
+{
+	const char *name = conform_name(c, DTSS_NAME_LEN_MAX, last), *queue = conform_name(c, DTSS_NAME_LEN_MAX, 'q');
+	char *owned = conform_name(c, RECORD_OWNED_KEY_LEN_MAX, last);
+	struct dtss_record_body bodies[] = {
+		{ .kind = DTSS_RECORD_KEY, .u.key = { queue, owned, c->seq + 1, 0, 0 } },
+		{ .kind = DTSS_RECORD_WORKER, .u.worker.view = { .name = name, .number = c->seq + 1 } },
+		{ .kind = DTSS_RECORD_ONCE, .u.once = { .key = name, .client = "", .seq = c->seq } },
+		{ .kind = DTSS_RECORD_VALUE,
+		  .u.value = { conform_name(c, DTSS_VALUE_NAME_LEN_MAX, last), &c->seq, sizeof c->seq } }
+	};
+
+	owned[DTSS_OWNER_LEN_MAX] = '\x1f';
+	for (size_t i = 0; i < CONFORM_COUNT(bodies); i++) {
+		bodies[i].flags = flags;
+		conform_put(c, &bodies[i]);
+	}
+}
+
+static void case_keys(struct conform *c)
+{
+	for (uint32_t round = 0; round < 3; round++) { /* They write, replace and delete. */
+		put_longest(c, 'a', round == 2 ? DTSS_RECORD_DELETE : 0);
+		put_longest(c, 'A', 0);
+		conform_commit(c);
+		expect_live_after_reopening(c);
+	}
+}
+
 /* The IDs of the tasks, and so the fencing tokens of their attempts, differ only above bit 31. */
 static void case_wide(struct conform *c)
 {
@@ -312,6 +343,7 @@ const struct conform_case conform_commit_cases[] = {
 	{ "commit/delete", case_delete, "DTSS_RECORD_DELETE deletes a record, and succeeds if there is none." },
 	{ "commit/large", case_large, "A batch with thousands of records is stored and loaded whole." },
 	{ "commit/long", case_long, "The longest specification and the longest value are stored whole." },
+	{ "commit/keys", case_keys, "Every byte of a key counts, and the longest key has 767 bytes." },
 	{ "commit/wide", case_wide, "Task IDs and the tokens of operations keep all their bits." },
 	{ "commit/reopen", case_reopen, "A durable store keeps its ID, epoch, head and records when it is reopened." },
 	{ NULL, NULL, NULL }

@@ -177,21 +177,28 @@ static void case_capacity(struct conform *c)
 	conform_expect_bytes(c, output(end, bytes, (size_t)(STREAM_BYTES_MAX - end)));
 }
 
-static void case_remove(struct conform *c)
+static void expect_removal(struct conform *c, uint64_t fence)
 {
 	int commits = 0;
 
-	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
-	conform_put_task(c, 2, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DELETE | DTSS_RECORD_DONE);
+	conform_put_task(c, fence / 10, DTSS_TASK_SUCCEEDED, DTSS_RECORD_DELETE | DTSS_RECORD_DONE);
 	conform_commit(c);
 	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_STEPS; stream++) {
-		while (conform_read(c, (struct dtss_log_chunk){ .fence = 22, .stream = stream, .len = 1 }) > 0) {
+		while (conform_read(c, (struct dtss_log_chunk){ .fence = fence, .stream = stream, .len = 1 }) > 0) {
 			conform_check(c, commits++ < REMOVAL_COMMITS_MAX,
 				      "a removed task's stream is still there after 20 commits");
 			conform_commit(c);
 		}
-		conform_expect_bytes(c, content(c, 11, stream));
 	}
+}
+
+static void case_remove(struct conform *c)
+{
+	commit_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STEPS);
+	expect_removal(c, 22);
+	for (uint32_t stream = DTSS_LOG_STDOUT; stream <= DTSS_LOG_STEPS; stream++)
+		conform_expect_bytes(c, content(c, 11, stream));
+	expect_removal(c, 11); /* This attempt is not the last of its task. */
 }
 
 const struct conform_case conform_log_cases[] = {

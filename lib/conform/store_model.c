@@ -6,6 +6,14 @@
 
 /* Writes batches, and remembers their records so that every read can be compared with them byte for byte. */
 
+char *conform_name(struct conform *c, size_t len, char last)
+{
+	char *name = memset(conform_alloc(c, len + 1), 'k', len);
+
+	name[len - 1] = last;
+	return name;
+}
+
 void conform_put(struct conform *c, const struct dtss_record_body *body)
 {
 	size_t len = dtss_record_encode(body, NULL, 0);

@@ -183,13 +183,36 @@ static void conform_store_begin(struct conform *c)
 	conform_open(c, 1);
 }
 
+static void conform_case_lock(struct conform *c)
+{
+	struct dtss_store *second = NULL;
+	int rc;
+
+	conform_require(c, c->info.durability != DTSS_DURABILITY_D0 && !c->info.lead_expires,
+			"the store needs no lock");
+	c->step = "store_open";
+	rc = c->cfg->store_open(c->cfg->ctx, 0, &second);
+	if (rc == DTSS_OK && second != c->store)
+		second->ops->close(second);
+	conform_check(c, rc < 0, "the store opened a second time");
+	conform_commit(c);
+}
+
 int dtss_store_conform(const struct dtss_conform_config *cfg)
 {
 	static const struct conform_case *const tables[] = { conform_commit_cases,  conform_event_cases,
 							     conform_history_cases, conform_log_cases,
 							     conform_archive_cases, NULL };
+	/* This case runs only on request, because a store_open that was written for release 0.5 does not expect it. */
+	static const struct conform_case lock_cases[] = {
+		{ "lock/second", conform_case_lock, "A store whose leadership does not expire can be open only once." },
+		{ NULL, NULL, NULL }
+	};
+	static const struct conform_case *const lock_tables[] = { lock_cases, NULL };
 
 	if (cfg == NULL || cfg->size < sizeof *cfg || cfg->store_open == NULL)
 		return DTSS_E_INVALID;
+	if (cfg->only != NULL && strncmp(cfg->only, "lock/", strlen("lock/")) == 0)
+		return conform_run(cfg, lock_tables, conform_store_begin);
 	return conform_run(cfg, tables, conform_store_begin);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* Leadership and commits of every store, and of some behind a shim. */
 #include <check.h>
+#include <dtss/conform.h>
 #include "support/store/store_kit.h"
 
 Suite *suite_conform_store(void);
@@ -18,6 +19,30 @@ END_TEST
 START_TEST(the_archive_cases_pass)
 {
 	kit_conform((enum store_kind)_i, "archive/");
+}
+END_TEST
+
+static int open_sqlite(void *ctx, int fresh, struct dtss_store **ret_store)
+{
+	(void)ctx, (void)fresh;
+	return dtss_sqlite_open(ret_store, k.path, NULL, 0);
+}
+
+static void expect_pass(void *ctx, const struct dtss_conform_report *r)
+{
+	(void)ctx;
+	ck_assert_msg(r->outcome == DTSS_CONFORM_PASSED, "%s: %s", r->name, r->detail);
+}
+
+START_TEST(sqlite_passes_the_lock_case)
+{
+	const struct dtss_conform_config cfg = {
+		.size = sizeof cfg, .store_open = open_sqlite, .report = expect_pass, .only = "lock/"
+	};
+
+	kit_init(&k, STORE_SQLITE);
+	ck_assert_int_eq(dtss_store_conform(&cfg), 0);
+	kit_close(&k);
 }
 END_TEST
 
@@ -61,6 +86,7 @@ Suite *suite_conform_store(void)
 
 	kit_add_test(tc, the_basic_lead_and_commit_cases_pass, STORE_MEMORY);
 	kit_add_test(tc, the_archive_cases_pass, STORE_MEMORY);
+	tcase_add_test(tc, sqlite_passes_the_lock_case);
 	kit_add_test(tc, the_durability_class_is_the_documented_one, STORE_MEMORY);
 	tcase_add_loop_test(tc, too_many_operations_are_not_begun, STORE_MEMORY, STORE_SQLITE + 1);
 	kit_add_test(tc, too_many_operations_are_not_begun, STORE_SHARED);

@@ -28,6 +28,8 @@ enum bug {
 	TRUNCATES_COMMITS,
 	TRUNCATES_LOADS,
 	TRUNCATES_RECORDS,
+	TRUNCATES_KEYS,
+	FORGETS_FIRST_ATTEMPTS,
 	TRUNCATES_EVENTS,
 	OVERWRITES_ACTORS,
 	NARROW_IDS,
@@ -61,6 +63,9 @@ static const struct {
 	{ TRUNCATES_COMMITS, "commit/large", "load: a committed record is missing" },
 	{ TRUNCATES_LOADS, "commit/large", "load: a committed record is missing" },
 	{ TRUNCATES_RECORDS, "commit/long", "load: a record is corrupt" },
+	{ TRUNCATES_KEYS, "commit/keys", "load: a committed record is missing" },
+	{ FORGETS_FIRST_ATTEMPTS, "log/remove", "LOG_READ: a removed task's stream is still there after 20 commits" },
+	{ NONE, "lock/second", "store_open: the store opened a second time" },
 	{ TRUNCATES_EVENTS, "event/large", "EVENTS: the number of events in a batch is 999, expected 4200" },
 	{ OVERWRITES_ACTORS, "event/actors", "FOLLOW: an actor differs from the one that was committed" },
 	{ NARROW_IDS, "commit/wide", "GET: the task was not returned" },
@@ -110,6 +115,7 @@ static int faulty_commit(struct dtss_store_op op, uint64_t token)
 		const struct dtss_record *r = &op.u.commit->records[i];
 
 		if (!(bug == DROPS_ATTEMPTS && r->kind == DTSS_RECORD_ATTEMPT && r->sub > 1) &&
+		    !(bug == FORGETS_FIRST_ATTEMPTS && r->sub == 1) &&
 		    !(bug == DROPS_VALUES && r->kind == DTSS_RECORD_VALUE) &&
 		    !(bug == IGNORES_DELETES && r->flags == DTSS_RECORD_DELETE))
 			kept[batch.record_count++] = *r;
@@ -118,6 +124,8 @@ static int faulty_commit(struct dtss_store_op op, uint64_t token)
 		batch.record_count = 4096;
 	for (size_t i = 0; bug == TRUNCATES_RECORDS && i < batch.record_count; i++)
 		kept[i].len = kept[i].len < 65535 ? kept[i].len : 65535;
+	for (size_t i = 0; bug == TRUNCATES_KEYS && i < batch.record_count; i++)
+		kept[i].key_len = kept[i].key_len < 766 ? kept[i].key_len : 766;
 	if (bug == TRUNCATES_EVENTS && batch.event_count > 999)
 		batch.event_count = 999;
 	if (bug == OVERWRITES_ACTORS)
@@ -268,7 +276,7 @@ START_TEST(the_run_continues_after_a_failure)
 
 	ck_assert_int_eq(dtss_store_conform(&cfg), 3); /* log/results, log/reopen and log/remove */
 	ck_assert_int_eq(counts[DTSS_CONFORM_FAILED], 3);
-	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 33);
+	ck_assert_int_eq(counts[DTSS_CONFORM_PASSED], 34);
 	ck_assert_int_eq(cleaned, opened);
 }
 END_TEST
