@@ -83,6 +83,7 @@
 #: make check-disruptions  run a mixed workload without retries during outages of the scheduler, the database, the file
 #:                    storage and the workers; takes SEED=N and ROUNDS=N
 #: make check-alerts  cause the fault of each Prometheus alert, and check which alerts fire; ALERT_TESTS=WORD selects tests
+#: make check-lmdb    test the LMDB example, with ROUNDS=N seeds of the simulator; needs liblmdb-dev (make deps-proof)
 #: make check-omit    build the library without its optional parts, and run a program on it
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all C suites, or those in SUITES, under AddressSanitizer and UBSan

@@ -17,6 +17,7 @@ PACKAGES_deps-typescript := jq ruby $(if $(shell command -v npm),,npm)
 PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
+PACKAGES_deps-proof += liblmdb-dev # for examples/embed/lmdb.c
 PACKAGES_deps-grpcurl := openssl
 PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery

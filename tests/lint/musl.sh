@@ -12,7 +12,7 @@ tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 # Only the headers of the kernel and of our dependencies are made visible, so that glibc cannot supply a missing one.
 for name in linux asm asm-generic curl jansson.h jansson_config.h microhttpd.h nghttp2 protobuf-c sqlite3.h yaml.h \
 	archive.h archive_entry.h zconf.h zlib.h raft raft.h uv uv.h zstd.h zstd_errors.h gnutls expat.h \
-	expat_config.h expat_external.h; do
+	expat_config.h expat_external.h lmdb.h; do
 	for dir in "/usr/include/$(${CC:-cc} -print-multiarch)" /usr/include; do
 		[ -e "$dir/$name" ] && ln -s "$dir/$name" "$tmp/" && break
 	done
