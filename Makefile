@@ -85,6 +85,7 @@
 #: make check-alerts  cause the fault of each Prometheus alert, and check which alerts fire; ALERT_TESTS=WORD selects tests
 #: make check-lmdb    test the LMDB example, with ROUNDS=N seeds of the simulator; needs liblmdb-dev (make deps-proof)
 #: make check-omit    build the library without its optional parts, and run a program on it
+#: make check-udp     test the example transport, examples/embed/udp.c; takes SEED=N
 #: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
 #: make asan          run all C suites, or those in SUITES, under AddressSanitizer and UBSan
 #: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
