@@ -58,6 +58,13 @@ cc() { command cc -std=c99 -pedantic -Wall -Wextra -Werror "$@"; }
 c++() { command c++ -std=c++11 -pedantic -Wall -Wextra -Werror "$@"; }
 """
 
+ENGINE = [Step("cc -o check", then="grep -q DTSS_STORE_SUMS notes")]
+SOURCE_DIRECTORY = """
+ln -s "$DTSS_SOURCE/examples" .
+make() { MAKEFLAGS= command make -C "$DTSS_SOURCE" BUILD="$PWD/build" "$@"; }
+cc() { command cc -Wall -Wextra -Werror "$@"; }
+"""
+
 JOBS = [Step("cat shipping.log", when="test -s shipping.log")]
 PACKAGES = """
 python3 -c "import pytest" || python3() { /usr/bin/python3 "$@"; }  # make deps equips only the system's Python.
@@ -124,6 +131,16 @@ def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: st
         terminal.expect(after)
 
 
+def engine() -> None:
+    has_lmdb = available(subprocess.run(["pkg-config", "--exists", "lmdb"]).returncode == 0, "LMDB")
+    # The worker's own port is on 127.0.0.1, so it cannot collide with this one.
+    local = {"7700": "127.0.0.2:" + free_ports(7700)["7700"]}
+    with Terminal() as terminal:
+        terminal.expect(SOURCE_DIRECTORY)
+        Reader({"": terminal}, ENGINE if has_lmdb else [], local, UPDATE).follow(
+            "engine", omit=() if has_lmdb else ("Your own store",))
+
+
 def isolate(hosts: str) -> bool:
     """A cluster's scheduler listens on all addresses, so restart in namespaces without a network and with other users."""
     unshare = ["unshare", "--net", "--mount", "--uts"]
@@ -183,6 +200,7 @@ CHAPTERS = {
     "cron": lambda: on_one_machine("cron", CRON),
     "workflows": lambda: on_one_machine("workflows", WORKFLOWS),
     "embedding": lambda: on_one_machine("embedding", EMBEDDING, STRICT_COMPILERS),
+    "engine": engine,
     "jobs": lambda: available(shutil.which("go"), "go") and on_one_machine("jobs", JOBS, PACKAGES, "go build"),
     "cluster": cluster,
     "production": production,

@@ -7,11 +7,6 @@ from guide import Shell, write
 from harness import blocks, require, session, source
 
 
-def any_violation(text):
-    """The seed and the guarantee that expose a bug change whenever the simulator does."""
-    return re.sub(r"seed \d+ violates [A-Z]\d+", "seed N violates X", text)
-
-
 def main():
     programs, commands = [], []
     for block in blocks(source("dtss_embedding.7")):
@@ -20,7 +15,7 @@ def main():
             write(listing[1], block)
             programs += re.findall(r"(\w+)\.c", listing[1])
         commands += session(block)
-    require(len(programs) == 5, f"expected five programs, found {programs}")
+    require(len(programs) == 4, f"expected four programs, found {programs}")
     for program in programs:
         require(any(command.startswith("./" + program) for command, _ in commands), f"the page never runs {program}")
 
@@ -28,8 +23,7 @@ def main():
         shell.expect('cc() { command cc -std=c99 -pedantic -Wall -Wextra -Werror "$@"; }')
         for command, shown in commands:
             result = shell.expect(command)
-            require(any_violation(result.out) == any_violation(shown) and not result.err,
-                    f"{command}\nthe page shows {shown!r}, got {result}")
+            require(result.out == shown and not result.err, f"{command}\nthe page shows {shown!r}, got {result}")
 
 
 main()

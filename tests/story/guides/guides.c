@@ -16,7 +16,7 @@ static void run_script(const char *script, const char *argument)
 	outside_ok(command, "");
 }
 
-static const char *const chapters[] = { "first-steps", "cron",    "workflows",  "embedding",
+static const char *const chapters[] = { "first-steps", "cron",    "workflows",  "embedding",   "engine",
 					"jobs",        "cluster", "production", "how-it-works" };
 
 START_TEST(a_chapter_works_from_top_to_bottom)
