@@ -93,9 +93,10 @@ void spec_redact(struct dtss_task_spec *spec, enum spec_access level, struct dts
 	static const char *const hidden[] = { "(hidden)" };
 	const struct dtss_pair *const variables = spec->env;
 	const size_t env_count = spec->env_count, argc = spec->argc;
+	const int granted = (int)level; /* Where an enum is one byte, gcc warns that level is never below 0. */
 
 #define X(member, kind, count, bit, release, key, worker, access, ...)                                                 \
-	if ((int)level < SPEC_ACCESS_##access && offsetof(struct dtss_task_spec, member) < spec->size)                 \
+	if (granted < SPEC_ACCESS_##access && offsetof(struct dtss_task_spec, member) < spec->size)                    \
 		SPEC_AS_##kind(SPEC_CLEAR(member, kind, count),                                                        \
 			       spec->member = spec_has_text(spec->member) ? hidden[0] : spec->member,                  \
 			       SPEC_CLEAR(member, kind, count), SPEC_CLEAR(member, kind, count));

@@ -402,8 +402,8 @@ static int array_crowded(const struct dtss_sched *s, const struct array *a)
 static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *a)
 {
 	struct record_array *far = array_far(a);
-	const struct dtss_task_spec *spec;
-	uint64_t index;
+	const struct dtss_task_spec *spec = NULL;
+	uint64_t index = 0;
 	int error = array_crowded(s, a) ? DTSS_E_FULL : array_sample(s, a, far->next, &spec, &index);
 
 	DTSS_ASSERT(far->begun < far->count);

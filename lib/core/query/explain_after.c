@@ -7,7 +7,7 @@
 #define EXPLAIN_TASKS_MAX 8 /* the others are counted */
 #define EXPLAIN_MIXED UINT32_MAX
 
-static const char *const awaited[] = {
+static const char *const explain_endings[] = {
 	[DTSS_AFTER_OK] = " to succeed",    [DTSS_AFTER_ANY] = " to end",
 	[DTSS_AFTER_NOTOK] = " to fail",    [DTSS_AFTER_EXCEPT] = " to fail because of its worker",
 	[DTSS_AFTER_STARTED] = " to start", [AFTER_SINGLE] = " with the same name to end",
@@ -21,7 +21,7 @@ static const char *explain_awaited(const struct task *t, uint32_t when)
 
 	if (when == AFTER_SINGLE && turn_read(task_spec(t), t->spec_len, &turn))
 		return " of an earlier run to end";
-	return awaited[when];
+	return explain_endings[when];
 }
 
 /* The same of all of them, or EXPLAIN_MIXED. */

@@ -2,6 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#ifdef __wasi__
+#include <sys/random.h>
+#endif
 #include "codec/record.h"
 #include "base/check.h"
 #include "base/hash.h"
@@ -258,7 +261,12 @@ static void memory_identity(struct memory_store *m)
 		(void)fclose(f);
 	}
 	seed[0] = (uint64_t)time(NULL);
+#ifdef __wasi__ /* It has neither clock() nor /dev/urandom. */
+	if (getentropy(&seed[1], sizeof seed[1]) != 0)
+		seed[1] = 0;
+#else
 	seed[1] = (uint64_t)clock();
+#endif
 	seed[2] = (uint64_t)(uintptr_t)m;
 	for (i = 0; i < 2; i++)
 		words[i] ^= hash_bytes(i, words[i], seed, sizeof seed);
