@@ -19,4 +19,4 @@ FNR == 1 {
 }
 
 $1 == ".Sh" { in_name = $2 == "NAME" }
-in_name && $1 == ".Nm" { install($2) }
+in_name && $1 == ".Nm" && $2 != "struct" { install($2) }

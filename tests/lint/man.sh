@@ -11,6 +11,8 @@ complain() { echo "man: $*"; code=1; }
 generated='Xr dtss_(tutorial|admin|migrating) 7'
 (cd man && mandoc -T lint -W style ./*.[1-8]) | grep -vE "manual not found: $generated" | sed 's/^mandoc: /man: /' | grep . && code=1
 
+awk -f pkgconfig/manual.awk man/*.3 | grep -iv '/man3/dtss' | sed 's/.*:/man: make install would install /' | grep . && code=1
+
 section() { awk -v name="$1" '/^\.Sh /{ on = substr($0, 5) == name; next } on' "$2"; }
 
 for page in man/*.3; do section NAME "$page" | sed -n 's/^\.Nm \(dtss_[a-z0-9_]*\).*/\1/p'; done | LC_ALL=C sort >"$tmp/named"
