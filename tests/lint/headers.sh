@@ -15,6 +15,15 @@ for h in include/dtss.h include/dtss/*.h; do
 		grep . && code=1
 done
 
+# Binding generators, such as cffi and bindgen, need plain numbers. These two must still have 64 bits and no sign.
+for constant in 'DTSS_NEVER UINT64_MAX' 'DTSS_TASK_SIBLING UINT64_C(1)<<62'; do
+	name=${constant% *} value=${constant#* }
+	grep -qE "^(#define $name|static const uint64_t $name =) [0-9]+U" include/dtss/*.h ||
+		{ echo "headers: $name is not a plain number"; code=1; }
+	printf '#include <dtss.h>\nextern char is_right[%s == (%s) && %s * 0 - 1 == UINT64_MAX ? 1 : -1];\n' "$name" "$value" "$name" |
+		${CC:-cc} -std=c99 -pedantic -Werror -Iinclude -fsyntax-only -x c - || code=1
+done
+
 printf '#include <dtss.hpp>\n#include <dtss.hpp>\n' >"$tmp/h.cc"
 for o in -std=c++11 -std=c++20 -fno-exceptions; do
 	${CXX:-c++} $o -pedantic -Wall -Wextra -Werror -Iinclude -fsyntax-only "$tmp/h.cc" || code=1
