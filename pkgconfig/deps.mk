@@ -10,7 +10,7 @@ PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev l
 	$(if $(shell command -v go),,golang-go)
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
-	clang-tidy-14 shellcheck patch musl-tools openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
+	clang-tidy-14 shellcheck patch musl-tools tcc openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only linters and tests. One that is already installed is used, wherever it came from.
 PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
 PACKAGES_deps-typescript := jq ruby $(if $(shell command -v npm),,npm)
@@ -18,6 +18,9 @@ PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
 PACKAGES_deps-proof += liblmdb-dev # for examples/embed/lmdb.c
+PACKAGES_deps-portability := gcc-arm-none-eabi libnewlib-arm-none-eabi clang-14 tcc gcc-mingw-w64-x86-64-win32 \
+	gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu libc6-dev-s390x-cross lld-14 wasi-libc libclang-rt-14-dev-wasm32 \
+	qemu-user qemu-system-arm wine wine64 python3-cffi bindgen $(if $(shell command -v node),,nodejs)
 PACKAGES_deps-grpcurl := openssl
 PACKAGES_deps-bench := wrk nghttp2-client
 PACKAGES_deps-peers := python3-rq python3-celery
