@@ -98,7 +98,6 @@
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
 #: make deps-slurm-real  like deps, plus Slurm and MariaDB, unpacked, for make proof PART=slurm-compare and bench-slurm
-#: make deps-portability  like deps, plus Zig from conda-forge (needs micromamba), for make proof PART=portability
 #: make deps-portability  like deps, plus the compilers and emulators for make proof PART=portability; Zig needs micromamba
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README
 #: make screenshot    regenerate examples/demo/screenshot.png, the web UI in the README
