@@ -5,7 +5,9 @@
 #include <stdint.h>
 #include <dtss/version.h>
 
-#define DTSS_NEVER 18446744073709551615U /* no deadline; UINT64_MAX as a literal, for binding generators */
+/* No deadline. The constant is for binding generators, which skip the macro; bindgen would read a plain literal as -1. */
+static const uint64_t DTSS_NEVER = 18446744073709551615U;
+#define DTSS_NEVER UINT64_C(18446744073709551615)
 
 /*
  * The time, twice: it goes into every verb, and the library never asks for it. mono_ns (from any origin, never
