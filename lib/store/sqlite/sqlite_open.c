@@ -336,7 +336,7 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 	error = sqlite_error(db, rc);
 	(void)sqlite_say(message, error,
 			 error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot open the store: %s",
-			 sqlite3_errmsg(db));
+			 error == DTSS_E_NOSPC ? dtss_strerror(error) : sqlite3_errmsg(db));
 	sqlite_disconnect(s);
 	return error;
 }

@@ -225,6 +225,12 @@ START_TEST(no_space_for_a_new_store_leaves_nothing)
 	ck_assert_int_eq(access(k.path, F_OK), -1);
 	limit_files(RLIM_INFINITY);
 	kit_reopen(&k);
+	k.store->ops->close(k.store);
+	limit_files(8192); /* The index of the WAL cannot be created, which SQLite calls an I/O error. */
+	ck_assert_int_eq(dtss_sqlite_open(&k.store, k.path, message, sizeof message), DTSS_E_NOSPC);
+	ck_assert_ptr_nonnull(strstr(message, "no space"));
+	limit_files(RLIM_INFINITY);
+	ck_assert_int_eq(dtss_sqlite_open(&k.store, k.path, message, sizeof message), DTSS_OK);
 	kit_close(&k);
 }
 END_TEST
