@@ -31,6 +31,13 @@ START_TEST(the_first_chapters_work_as_one_story)
 }
 END_TEST
 
+/* The pages run every program, including dtss-sim. */
+START_TEST(the_examples_of_every_command_page_work)
+{
+	run_script("command_pages.py", "");
+}
+END_TEST
+
 START_TEST(the_embedding_programs_print_the_documented_output)
 {
 	run_script("embedding.py", "");
@@ -91,6 +98,7 @@ Suite *suite_story_guides(void)
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_loop_test(t, a_chapter_works_from_top_to_bottom, 0, sizeof chapters / sizeof *chapters);
 	tcase_add_test(t, the_first_chapters_work_as_one_story);
+	tcase_add_test(t, the_examples_of_every_command_page_work);
 	tcase_add_test(t, the_embedding_programs_print_the_documented_output);
 	tcase_add_loop_test(t, the_everyday_commands_work, 0, sizeof situations / sizeof *situations);
 	tcase_add_test(t, the_cron_equivalents_work);
