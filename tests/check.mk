@@ -62,10 +62,11 @@ link_always := %/support.a %/libdtss.a %/libdtss-app.a %/libdtss-replicated.a $(
 link_programs := $(filter-out %-sim.a,$(archives))
 link_simulator := %-sim.a
 
-.PHONY: check-programs for-programs for-simulator for-strained for-stage for-amalgamation for-python for-wrappers
+.PHONY: check-programs for-programs for-simulator for-slurm for-strained for-stage for-amalgamation for-python for-wrappers
 check-programs: all for-programs for-strained for-stage for-amalgamation for-python for-wrappers
 for-programs: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)) probe) python-launcher
 for-simulator: $(BUILD)/dtss-sim
+for-slurm: slurm
 for-strained: $(BUILD)/dtss-sim-strained
 for-stage: stage
 for-amalgamation: amalgamation

@@ -31,7 +31,7 @@ START_TEST(the_first_chapters_work_as_one_story)
 }
 END_TEST
 
-/* The pages run every program, including dtss-sim. */
+/* The pages run every program, including dtss-sim and dtss-slurm. */
 START_TEST(the_examples_of_every_command_page_work)
 {
 	run_script("command_pages.py", "");

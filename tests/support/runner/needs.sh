@@ -17,6 +17,7 @@ while read -r word pattern; do
 done <<'END'
 programs suite_(story|release)_|DTSS_BUILD|app_suite|#include "(common|dtss[a-z-]*|conform/transport|support/(fixture/)?(bundle|cli|cluster|described|dtssd|ha|http|outside|raw|script|shared|tls|tokens))[./]
 simulator dtss[-_]sim|#include (<dtss/(sim|conform)[.]h|"(sim|conform|support/memory)/)|suite_(conform|sim)_|dtss_(faulty|[a-z]+_conform)
+slurm dtss-slurm
 strained -strained
 stage DTSS_STAGE|pkg-config|dtss_embed|MAKE|suite_release_
 amalgamation /dtss[.]c\b

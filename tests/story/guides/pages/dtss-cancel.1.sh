@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: MIT
+#: step 'dtss cancel --queue test --dry-run' then='dtss ls --state delayed --columns id,priority' prints='2\t10\n'
+! dtss run -- false && dtss submit --queue test --in 1h -- true

@@ -1,0 +1,3 @@
+# SPDX-License-Identifier: MIT
+dtss run --name build --label project=web -- true
+! dtss run --name backup --label project=web -- sh -c 'echo disk full >&2; exit 1'

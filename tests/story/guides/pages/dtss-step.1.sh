@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: MIT
+#: step 'dtss run' then='cat fetches' prints='fetched\n'
+printf '#!/bin/sh\necho fetched >>fetches\n' >fetch
+printf '#!/bin/sh\ntest $DTSS_ATTEMPT = 2\n' >convert
+chmod +x fetch convert

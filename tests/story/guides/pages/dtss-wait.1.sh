@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+dtss submit -- true && dtss submit --queue mail -- true

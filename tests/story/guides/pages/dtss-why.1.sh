@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+dtss submit --tag gpu -- true 2>/dev/null && dtss submit --after 1 -- true
