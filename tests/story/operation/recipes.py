@@ -16,10 +16,12 @@ BLOCKS = {
     "dtss_versions.7": {"dtss drain": "upgrade_agent", "systemctl stop": "downgrade"},
     "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask 077; head": "remote_access",
                 "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
-                "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system"},
+                "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system",
+                "$ echo 'keep": "command_pages.py"},
     "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
                      "$ dtss run --gpus": "story/agent_gpu_tasks", "[Service]": "not run: it needs systemd",
-                     "install dtss-agent": "not run: it needs systemd", "dtss token rotate": "tls_setup.py"},
+                     "install dtss-agent": "not run: it needs systemd", "dtss token rotate": "tls_setup.py",
+                     "$ dtss-agent --name": "command_pages.py", "$ dtss drain": "command_pages.py"},
     "dtssd.conf.5": {"# ": "settings"},
 }
 

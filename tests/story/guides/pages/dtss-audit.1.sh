@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: MIT
+(umask 077; dtss token create ann --role submitter >ann.token)
+dtss submit --token-file ann.token --hold -- true
+dtss cancel --token-file ann.token 1

@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: MIT
+#: no-up
+#: step 'dtss up --install' then='test -e ~/.config/systemd/user/dtss-up-agent.service'
+#: step 'dtss up --uninstall' then='test ! -e ~/.config/systemd/user/dtss-up-agent.service'

@@ -1,0 +1,2 @@
+# SPDX-License-Identifier: MIT
+#: replace node7 laptop
