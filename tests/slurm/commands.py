@@ -230,8 +230,8 @@ def test_the_signal_goes_to_the_script_or_to_its_steps(lab):
         #!/bin/sh
         trap 'echo $0 caught; exit' USR1; sleep 600 & wait
         """)
-    lab.shell("chmod +x catch; sbatch -t 1 --signal=B:USR1@56 catch")
-    lab.sbatch("-t 1 --signal=SIGUSR1@56 --wrap 'srun ./catch; echo survived'")
+    lab.shell("chmod +x catch; sbatch -t 1 --signal=B:USR1@52 catch")
+    lab.sbatch("-t 1 --signal=SIGUSR1@52 --wrap 'srun ./catch; echo survived'")
     until(lambda: "caught" in lab.read("slurm-1.out"), "the script gets the signal")
     until(lambda: lab.read("slurm-2.out") == "./catch caught\nsurvived\n", "only the step gets the signal")
 
