@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: MIT
+# shellcheck shell=bash
 #: no-up
 #: step 'dtss run' when='dtss workers | grep -q ^big.online'
 #: step 'kill' then='wait $!'

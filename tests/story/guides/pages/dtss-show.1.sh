@@ -1,2 +1,3 @@
 # SPDX-License-Identifier: MIT
+# shellcheck shell=bash
 ! dtss run -- false

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: MIT
+# shellcheck shell=bash
 #: no-up
 # The list of rare situations has the word "warning".
 #: step 'dtss-sim run --seeds' warns

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: MIT
+# shellcheck shell=bash
 #: whole-page
 #: up --tags ssd --container-engine none
 #: replace /opt/extract /bin/true
