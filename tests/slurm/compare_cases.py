@@ -63,7 +63,7 @@ IDLE_CLUSTER = [
     ]),
     differs("sinfo -h", RANGES, "default*     up   infinite      2   idle n1,n2\n"),
     differs("sinfo -h -l -n n1", COLUMNS, "default*     up   infinite      1        idle n1\n"),
-    differs("sinfo -R", "The option is refused. The field %E has the reason.", status=1),
+    differs("sinfo -R", COLUMNS, "REASON               NODELIST\n"),
 ]
 
 # Slurm's shortest limit is a minute, so this job runs beside the other cases.
