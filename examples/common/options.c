@@ -320,6 +320,22 @@ static int apply(const struct options *o, int found, const char *word)
 	return refusal ? -1 - refuse_value(o, def, refusal) : 0;
 }
 
+static int has_option(const struct options *o, const char *name)
+{
+	for (size_t i = 0; i < o->count; i++)
+		if (strcmp(o->defs[i].name, name) == 0)
+			return 1;
+	return 0;
+}
+
+/* Release 0.5 had no --no-requeue, so "--no-" abbreviated --no-env unless the command also had --no-input. */
+static char *released_spelling(const struct options *o, char *word)
+{
+	const int means_no_env = strcmp(word, "--no-") == 0 && has_option(o, "no-env") && !has_option(o, "no-input");
+
+	return means_no_env ? (char *)"--no-env" : word;
+}
+
 int options_parse(const struct options *o, int argc, char **argv)
 {
 	struct option table[OPTIONS_MAX + 3] = { { 0 } };
@@ -343,6 +359,8 @@ int options_parse(const struct options *o, int argc, char **argv)
 
 		if (o->negative_operands && at < argc && argv[at][0] == '-' && strspn(argv[at] + 1, "0123456789") > 0)
 			return at;
+		if (at < argc)
+			argv[at] = released_spelling(o, argv[at]);
 		found = getopt_long(argc, argv, letters, table, NULL);
 		if (found == -1)
 			return optind;
