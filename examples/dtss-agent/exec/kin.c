@@ -329,6 +329,7 @@ static int proc_is_daemon(const struct proc_table *t, const struct kin *kin, con
 static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_number, struct kin_left *left)
 {
 	struct proc_table t = { 0 };
+	const struct proc *first;
 	int living = 0, has_work = 0;
 
 	if (proc_table_fill(&t) < 0) {
@@ -336,6 +337,10 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 		return -1;
 	}
 	kin_mark(&t, kin, scope);
+	/* The command must get the signal before it sees a child die of it. Once PIDs wrap, the table lists it later. */
+	first = proc_find(&t, kin->pid);
+	if (signal_number && first && first->member && !first->dead)
+		kin_send(first, signal_number);
 	for (size_t i = 0; i < t.count; i++) {
 		if (!t.rows[i].member || t.rows[i].dead)
 			continue;
@@ -344,7 +349,7 @@ static int kin_search(const struct kin *kin, enum kin_scope scope, int signal_nu
 		has_work |= t.rows[i].session == kin->pid && !t.rows[i].is_sleep;
 		if (proc_is_daemon(&t, kin, &t.rows[i]) && left->daemons++ == 0)
 			memcpy(left->daemon, t.rows[i].name, sizeof left->daemon);
-		if (signal_number)
+		if (signal_number && &t.rows[i] != first)
 			kin_send(&t.rows[i], signal_number);
 	}
 	left->in_session = has_work ? left->in_session : 0;
