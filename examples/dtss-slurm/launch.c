@@ -182,8 +182,11 @@ int launch_run(struct launch *launch)
 		const struct timespec pause = timers_run(launch, launch->is_step ? -child : child);
 		siginfo_t info = { 0 };
 		const int number = sigtimedwait(&signals, &info, &pause);
-		/* The agent signals every process itself, so a step would get its signal twice. */
-		const int is_from_agent = number == SIGTERM && getsid(info.si_pid) > 0 &&
+		/*
+		 * The agent signals every process itself, so a step would get its signal twice. Its session is 0 if it
+		 * began outside our PID namespace.
+		 */
+		const int is_from_agent = number == SIGTERM && getsid(info.si_pid) >= 0 &&
 					  getsid(info.si_pid) != getsid(0);
 
 		if (number == REQUEUE_SIGNAL && info.si_code == SI_QUEUE && !launch->is_step)

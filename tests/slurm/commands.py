@@ -25,8 +25,8 @@ class Lab(Site):
         self.scheduler = Scheduler("memory", "", *["--open-loopback"] * (not token), site=self, token=token)
         self.env["DTSS_URL"] = self.scheduler.url
 
-    def add_agent(self, name="w1", *options, **how):
-        agent = self.scheduler.agent(name, "--slots", 8, "--grace", 1, "--tags", "fast", "--resource", "cpu=8000",
+    def add_agent(self, name="w1", *options, grace=30, **how):
+        agent = self.scheduler.agent(name, "--slots", 8, "--grace", grace, "--tags", "fast", "--resource", "cpu=8000",
                                      "--resource", "memory=8G", *options, **how)
         until(lambda: name in [w["name"] for w in self.scheduler.call("/workers")["workers"]], "the agent is there")
         return agent
@@ -60,7 +60,7 @@ def idle(tmp_path):
 
 @pytest.fixture
 def lab(idle):
-    idle.agent = idle.add_agent()
+    idle.add_agent()
     return idle
 
 
@@ -253,15 +253,25 @@ def test_a_step_appends_if_its_job_does(lab):
     assert (lab.read("kept"), lab.read("replaced")) == ("old\nnew\n", "new\n")
 
 
-def test_only_a_job_with_requeue_outlasts_its_worker(lab):
+def test_only_a_job_with_requeue_outlasts_its_worker(idle):
+    agent = idle.add_agent(grace=1)
     for options in "", "--requeue":
-        lab.sbatch(f"{options} --open-mode=append --wrap 'echo run; {GATE}'")
-    until(lambda: lab.read("slurm-1.out") and lab.read("slurm-2.out"), "both run")
-    lab.agent.stop()
-    lab.shell("touch go")
-    lab.add_agent("w2")
-    lab.reaches("1,2", "NODE_FAIL|1:0", "COMPLETED|0:0", fields="state,exitcode")
-    assert [lab.read(f"slurm-{job}.out").count("run\n") for job in (1, 2)] == [1, 2]
+        idle.sbatch(f"{options} --open-mode=append --wrap 'echo run; {GATE}'")
+    until(lambda: idle.read("slurm-1.out") and idle.read("slurm-2.out"), "both run")
+    agent.stop()
+    idle.shell("touch go")
+    idle.add_agent("w2")
+    idle.reaches("1,2", "NODE_FAIL|1:0", "COMPLETED|0:0", fields="state,exitcode")
+    assert [idle.read(f"slurm-{job}.out").count("run\n") for job in (1, 2)] == [1, 2]
+
+
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can create a PID namespace")
+def test_an_agent_whose_session_began_outside_its_namespace_is_recognized(idle):
+    idle.add_agent(prefix=["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"])
+    idle.sbatch(f"--wrap 'echo run; {GATE}'")
+    until(lambda: idle.read("slurm-1.out"), "the job runs")
+    idle.shell("scancel 1")
+    until(lambda: "job 1 was stopped" in idle.read("slurm-1.out"), "the output says why it ends")
 
 
 def test_srun_runs_one_task_inside_and_outside_a_job(lab):
