@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Backfill: runs the scheduled times of a past period that have no run.
-// The rules are those of `dtss schedule backfill`.
+// Unlike `dtss schedule backfill`, it does not skip a day that has all its runs at other times; see dtss_caveats(7).
 import { ApiError, get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { element, h, patch } from "../core/dom.js";
