@@ -174,8 +174,57 @@ static int check_items(const json_t *task)
 	return -is_refused;
 }
 
-/* Finds a placeholder in SQL, which has a space unlike most file names, and in python -c after a program such as uv. */
-static int has_item_in_other_code(const json_t *argv)
+/* Returns the quote that is open after this character of code, or 0. */
+static int quote_after(int quote, int c)
+{
+	return c == quote ? 0 : !quote && (c == '\'' || c == '"') ? c : quote;
+}
+
+/* Returns 1 if this line of the items ends the string around it or, outside a string, leaves one open or adds a statement. */
+static int breaks_out(const char *item, int around, int is_sql, int drops_extension)
+{
+	int quote = around, is_escaped = 0;
+
+	for (const char *at = item; *at != '\n'; at++) {
+		at += *at == '\\'; /* This backslash belongs to the format of the items. */
+		if (is_sql && quote && at[0] == quote && at[1] == quote)
+			at++;
+		else if (!is_escaped)
+			quote = quote_after(quote, *at);
+		is_escaped = !is_sql && !is_escaped && *at == '\\';
+		if (is_escaped && drops_extension && at[1] == '.')
+			return 1;
+		if (!quote && (around || (*at == ';' && at[1] != '\n')))
+			return 1;
+	}
+	return quote != around || is_escaped;
+}
+
+static int check_code(const char *code, int is_sql)
+{
+	int quote = 0;
+
+	for (const char *at = code; *at; at++) {
+		const int is_placeholder = strncmp(at, "{}", 2) == 0 || strncmp(at, "{.}", 3) == 0;
+		const char *item = items.text;
+
+		for (size_t i = 1; is_placeholder && i <= items.count; i++, item = strchr(item, '\n') + 1)
+			if (breaks_out(item, quote, is_sql, at[1] == '.')) {
+				say("--each: item %zu would end its string or statement and run as code; "
+				    "pass it outside the code, or read $DTSS_ITEM",
+				    i);
+				return -1;
+			}
+		if (!is_sql && at[0] == '\\' && at[1])
+			at++;
+		else
+			quote = quote_after(quote, *at);
+	}
+	return 0;
+}
+
+/* Checks code that the scheduler does not know: SQL, which has a space unlike most file names, and python -c after uv or the like. */
+static int check_other_code(const json_t *argv)
 {
 	int in_sql = 0, in_python = 0, follows_c = 0;
 	json_t *value;
@@ -184,29 +233,13 @@ static int has_item_in_other_code(const json_t *argv)
 	json_array_foreach (argv, i, value) {
 		const char *word = json_string_value(value), *name = basename(word);
 
-		if (has_placeholder(word) && (follows_c || (in_sql && strchr(word, ' '))))
-			return 1;
+		if ((follows_c || (in_sql && strchr(word, ' '))) && check_code(word, !follows_c) != 0)
+			return -1;
 		follows_c = in_python && word[0] == '-' && word[1] != '-' && word[strlen(word) - 1] == 'c';
 		in_python = strncmp(name, "python", strlen("python")) == 0 || (in_python && word[0] == '-');
 		in_sql |= strcmp(name, "sqlite3") == 0 || strcmp(name, "duckdb") == 0;
 	}
 	return 0;
-}
-
-/* The scheduler does not know these programs. Items with spaces have always worked in their strings, so only an escape is refused. */
-static int check_other_code(const json_t *task)
-{
-	const char *list = json_string_value(json_object_get(task, "items")), *escape = strpbrk(list, "'\"\\;");
-	size_t number = 1;
-
-	if (!escape || !has_item_in_other_code(json_object_get(task, "argv")))
-		return 0;
-	for (; list < escape; list++)
-		number += *list == '\n';
-	say("--each: item %zu: expected no quote, backslash or semicolon in an item that runs as code; "
-	    "pass it outside the code, or read $DTSS_ITEM",
-	    number);
-	return -1;
 }
 
 int each_complete(json_t *task)
@@ -230,5 +263,5 @@ int each_complete(json_t *task)
 	if (!uses_item && ((ends_with_script(task) && json_array_append_new(argv, json_string("sh")) != 0) ||
 			   json_array_append_new(argv, json_string("{}")) != 0))
 		return out_of_memory();
-	return check_items(task) != 0 ? -1 : check_other_code(task);
+	return check_items(task) != 0 ? -1 : check_other_code(argv);
 }

@@ -4,6 +4,7 @@
 import json
 import os
 import re
+import shlex
 import signal
 from pathlib import Path
 
@@ -122,9 +123,15 @@ def a_refused_rename_names_its_key():
 def items_and_paths_do_not_become_code():
     connect()
     each = "dtss submit --dry-run --each"
-    for command in ("""uv run python -uc 'open("{}")'""", """sqlite3 db "select '{}'" """, "duckdb -c 'from {}'"):
-        has(err(f"""{each} a "it's" -- {command}""", 1), "item 2", "as code")
-        same(err(f"{each} a.csv 'b c (1).csv' -- {command}"), "")
+    for command, harmless, harmful in [
+            ("""uv run python -uc 'open("{}")'""", ["it's", "a;b", r"a\b", r'a\"b'], ['a"b', "a\\", r'a\\"b', 'a""b']),
+            ("""uv run python -c 'open("{.}")'""", [r"a\b.txt"], [r"a\.txt"]),
+            ("""sqlite3 db "select '{}'" """, ["a;b", '5" disk', "a\\", "it''s"], ["it's", "a'||'b", r"a\'b"]),
+            ("""sqlite3 db "select '\\"', '{.}'" """, ['a"b'], ["it's"]),
+            ("duckdb -c 'from {}'", ["'a;b.csv'", "t;"], ["it's", "t; select 1"])]:
+        for item in harmful:
+            has(err(f"{each} a {shlex.quote(item)} -- {command}", 1), "item 2", "as code")
+        same(err(f"{each} a.csv 'b c (1).csv' {shlex.join(harmless)} -- {command}"), "")
     for command in ("uv run python -c 'import sys' {}", "uv run python x.py -c {}", "sqlite3 {} 'select 1'"):
         same(err(f"""{each} "it's" -- {command}"""), "")
     cleanup.shell(r"printf 'a\rb\r' | dtss run --each - -- printf '[%s]'", "[a][b]")
