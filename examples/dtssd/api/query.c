@@ -70,23 +70,32 @@ void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange 
 
 /* ---- a body that the route does not read ---- */
 
-static int names_option(const struct exchange *x, const char *name)
+static int has_field(const struct json_shape *shape, const char *name)
 {
-	const struct json_shape *const shapes[] = { x->route->query, &api_many_ended_query, &json_task, &api_rerun };
-
-	for (size_t i = 0; i < sizeof shapes / sizeof shapes[0]; i++)
-		for (size_t k = 0; shapes[i] && k < shapes[i]->count; k++)
-			if (strcmp(shapes[i]->fields[k].name, name) == 0)
-				return 1;
+	for (size_t i = 0; shape && i < shape->count; i++)
+		if (strcmp(shape->fields[i].name, name) == 0)
+			return 1;
 	return 0;
 }
 
+/* Returns 1 if ignoring this member would give a wrong result. A body with the ID of the path only repeats the task. */
+static int names_option(const struct exchange *x, const char *name, int repeats_task)
+{
+	const int selects_or_creates = x->route->handle == api_tasks_verb || x->route->handle == api_schedule_fire ||
+				       (x->route->handle == api_task_retry && !repeats_task);
+
+	if (has_field(x->route->query, name) || (strcmp(name, "dry_run") == 0 && strcmp(x->route->method, "POST") == 0))
+		return 1;
+	return selects_or_creates &&
+	       (has_field(&api_many_ended_query, name) || has_field(&json_task, name) || has_field(&api_rerun, name));
+}
+
 /* A value that the URL has too is not lost. Returns 1 after it has replied. */
-static int refuses_member(struct exchange *x, const char *name, const char *value)
+static int refuses_member(struct exchange *x, const char *name, const char *value, int repeats_task)
 {
 	const char *in_url = exchange_parameter(x, name) ? exchange_parameter(x, name) : x->segment;
 
-	if (!names_option(x, name) || (value && in_url && strcmp(value, in_url) == 0))
+	if (!names_option(x, name, repeats_task) || (value && in_url && strcmp(value, in_url) == 0))
 		return 0;
 	reply_field(x, DTSS_E_INVALID, name,
 		    x->route->query ? "no such field in the body, because this route reads only query parameters" :
@@ -106,10 +115,14 @@ int exchange_refuses_body(struct exchange *x)
 	body = json_read_text(&r, x->body, x->body_len);
 	json_object_foreach (body, name, value) {
 		const char *text = json_is_true(value) ? "yes" : json_text_of(value);
+		const int is_absent = json_is_null(value) || json_is_false(value) || (text && !text[0]) ||
+				      (json_is_array(value) && json_array_size(value) == 0);
+		const json_int_t id = json_integer_value(json_object_get(body, "id"));
 
 		if (json_is_integer(value) && snprintf(number, sizeof number, "%lld", json_integer_value(value)) > 0)
 			text = number;
-		if (!json_is_null(value) && !json_is_false(value) && refuses_member(x, name, text))
+		if (!is_absent &&
+		    refuses_member(x, name, text, id > 0 && x->segment && id == strtoll(x->segment, NULL, 10)))
 			break;
 	}
 	/* Otherwise it may be a form, as from curl -d dry_run=yes. The body must stay intact for an idempotency key. */
@@ -118,7 +131,7 @@ int exchange_refuses_body(struct exchange *x)
 		memcpy(rest, x->body, x->body_len);
 	while (!x->status && (pair = strsep(&rest, "&"))) {
 		name = strsep(&pair, "=");
-		(void)refuses_member(x, name, pair);
+		(void)refuses_member(x, name, pair, 0);
 	}
 	json_reader_fini(&r);
 	json_decref(body);

@@ -40,6 +40,10 @@ def other_bodies_are_accepted():
     server.submit(labels={"group": "g"})
     server.call("/groups/g/close", {"group": "g"})
     server.call("/signals/s", {"dry_run": True})
+    same(server.call("/tasks/cancel?queue=none", {"label": [], "key": ""})["found"], 0)
+    server.call("/groups/g/close", {"state": "closed"})
+    server.call("/tasks/1/cancel", {"queue": "mail", "name": "welcome"})
+    server.call("/tasks/1/retry", server.call("/tasks/1"))
 
 
 def a_listed_origin_passes_the_preflight():
