@@ -509,7 +509,7 @@ class Task(Generic[P, R]):
         keyed = call.options.key is not None and not call.options.unique
         job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
         job._debounced = bool(call.options.debounce)
-        return _unique.runnable(self, call, _keys.same_patch(self, call, job)) if call.options.unique else job
+        return _unique.runnable(self, call, job) if call.options.unique else job
 
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""

@@ -11,13 +11,11 @@ from __future__ import annotations
 
 import enum
 import functools
-import json
 import re
 import time
 from collections import Counter
 from contextlib import contextmanager, suppress
 from datetime import timedelta
-from decimal import Decimal
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
@@ -25,14 +23,15 @@ from . import _foreign, _json, _legacy, _order
 from ._annotations import is_model
 from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
-from ._convert import Origin, Returned, encode, is_class, untyped
+from ._convert import Origin, Returned, encode, untyped
 from ._info import info_of
 from ._interrupt import deadline
 from ._legacy import Form, form_of
-from ._models import pairs
+from ._models import pairs, sets_a_default
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
-from ._spec import AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id
+from ._spec import (AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id,
+                    unique_key)
 from ._stall import watching
 
 if TYPE_CHECKING:
@@ -42,7 +41,6 @@ TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
-INTEGERS = re.compile(r"[-0-9\[\], ]+")  # the JSON of an integer or of lists of them
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
 
@@ -108,6 +106,9 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         if stamps := {stamp for name in converted for stamp in _stamps(shape, name)}:
             headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
         if any(shape.names_a_class(name, is_model) for name in converted):
+            derives_key = options.unique and options.key is None and not after
+            if derives_key and sets_a_default([args, kwargs], encode([args, kwargs])):
+                options = options._replace(key=unique_key(shape, payload, _legacy.key_marks(payload)))
             payload, headers[UNSET_HEADER] = _legacy.detach(payload)
         options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
@@ -301,24 +302,11 @@ def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], 
     return returned, Conversion.STRICT if _is_converted(result) and not equals_json else Conversion.LENIENT
 
 
-def _is_int_for_decimal(shape: Shape, name: str, payload: bytes) -> bool:
-    """
-    Whether release 0.4 may have submitted this argument, as an int for a Decimal, which must arrive unchanged.
-
-    Only the exact form of the payload tells its jobs from those of other programs.
-    """
-    if {kind for kind, _ in shape.typed[name] if is_class(kind)} != {Decimal}:
-        return False
-    values = json.loads(payload)
-    is_compact = payload == json.dumps(values, separators=(",", ":")).encode()
-    return is_compact and bool(INTEGERS.fullmatch(json.dumps(values[name])))
-
-
 def _conversion(shape: Shape, name: str, payload: bytes, headers: Dict[str, str]) -> Conversion:
     """Return the conversion that an argument needs, apart from the results inside it."""
     if CONVERTED_HEADER in headers:  # A Python submitter has listed the arguments that it has converted.
         return Conversion.STRICT if name in _listed(headers) else Conversion.NONE
-    if name in shape.typed and (NIL_HEADER in headers or not _is_int_for_decimal(shape, name, payload)):
+    if name in shape.typed:
         return Conversion.LENIENT
     return Conversion.LENIENT if name in shape.names and shape.may_spell_floats(name, payload) else Conversion.NONE
 

@@ -1,15 +1,16 @@
 # SPDX-License-Identifier: MIT
 """
-Keys compare payloads, but releases have written the same call differently. Release 0.5 added white space if a model's
-field was set to its default. Release 0.4 did not sort the sets in a model, and included a skipped enum default.
+Keys compare payloads, but releases have written the same call differently. If a model's field is set to its default,
+release 0.5 added white space to the payload, and the unique key of release 0.4 lacked the marks that tell partial
+updates apart. Release 0.4 also did not sort the sets in a model, and included a skipped enum default.
 """
 import ctypes
 import json
 import time
 from contextlib import suppress
-from typing import Any, Dict, List, Optional, Set, Tuple, TypeVar, cast
+from typing import Any, Dict, List, Optional, cast
 
-from . import _convert, _json, _legacy
+from . import _convert
 from . import _declared as c
 from ._access import is_remote
 from ._annotations import is_model
@@ -17,16 +18,14 @@ from ._call import Shape
 from ._info import STATES, JobInfo, info_of
 from ._interrupt import deadline
 from ._native import Error, strings, tag_prefix
-from ._spec import (CONVERTED_HEADER, UNSET_HEADER, Packed, key_of_call, payload_of, spec_from, texts_of,
-                    unique_key)
+from ._spec import CONVERTED_HEADER, UNSET_HEADER, Packed, payload_of, spec_from, texts_of, unique_key
 
-J = TypeVar("J")
 UNFINISHED = sum(1 << state for state in STATES.values() if state < c.DTSS_TASK_SUCCEEDED)
 SEARCH_S = 1.0
 
 
 def _current_key(shape: Shape, job: JobInfo) -> str:
-    """Return the unique key that this release gives to the arguments of a stored job."""
+    """Return the unique key that this release gives to the arguments of a stored job, without marks."""
     with suppress(Exception):  # The job may be raw, or belong to another version of the code.
         values = json.loads(job.payload)
         for name in job.headers.get(CONVERTED_HEADER, "").split(","):
@@ -57,7 +56,7 @@ def resubmit(task: Any, made: Any, conflicting: int) -> Optional[List[int]]:
 
 
 def _search(task: Any, queue: str) -> Dict[str, JobInfo]:
-    """Return the unfinished jobs that an earlier release has given another unique key, by their current key."""
+    """Return the unfinished jobs that release 0.4 may have given another unique key, by _current_key()."""
     found: Dict[str, JobInfo] = {}
     query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), UNFINISHED, c.DTSS_LIST_MAX,
                               name=task.name.encode(), queue=queue.encode())
@@ -67,48 +66,23 @@ def _search(task: Any, queue: str) -> Dict[str, JobInfo]:
         with deadline(until := time.monotonic() + SEARCH_S):
             while time.monotonic() < until:
                 for job in hub.find(query, -1, None, info_of):
-                    is_earlier = UNSET_HEADER not in job.headers or _legacy.marks_defaults(job.payload)
-                    if is_earlier and (job.key or "").startswith(task.name[:50] + ":") \
-                            and (key := _current_key(task.shape, job)) != job.key:
-                        found[key] = job._replace(payload=b"")
+                    if UNSET_HEADER not in job.headers and (job.key or "").startswith(task.name[:50] + ":"):
+                        found[_current_key(task.shape, job)] = job._replace(payload=b"")
                 if not query.after:
                     break
     return found
 
 
 def with_earlier_key(task: Any, call: Packed) -> Packed:
-    """Give a unique call the key of its unfinished job from an earlier release. Each process searches only once."""
+    """Give a unique call the key of its unfinished job from release 0.4. Each process searches only once."""
     if UNSET_HEADER not in call.options.headers or task.queue.path is None:  # Only the keys of models differ.
         return call
     place, known = (task.name, call.options.queue or task.queue.name), task.queue._earlier_keys
     if place not in known:
         known[place] = _search(task, place[1])
-    if job := known[place].pop(call.options.key, None):
+    if known[place] and (job := known[place].pop(key := unique_key(task.shape, call.payload), None)):
         with suppress(Error, TimeoutError), deadline(time.monotonic() + SEARCH_S):
             if not task.queue._hub.task(job.id).ended:
-                known[place][call.options.key] = job
+                known[place][key] = job
                 return call._replace(options=call.options._replace(key=job.key))
     return call
-
-
-def _cleared(data: Any, path: Tuple[Any, ...] = ()) -> Set[Tuple[Any, ...]]:
-    """Return the paths of the values that have been set to None."""
-    items: Any = data.items() if isinstance(data, dict) else enumerate(data) if isinstance(data, list) else ()
-    return {path} if data is None else {found for key, item in items if type(key) is not _json.Unset
-                                        for found in _cleared(item, (*path, key))}
-
-
-def same_patch(task: Any, call: Packed, job: J) -> J:
-    """Patch(name=None) and Patch(mail=None) have the same JSON and key. Return a job that clears the call's fields."""
-    marks = call.options.headers.get(UNSET_HEADER)
-    if marks is None or call.options.key != unique_key(task.shape, call.payload) \
-            or not (mine := _cleared(_legacy.loads(call.payload, marks))):
-        return job
-    theirs = mine
-    with suppress(Error, TimeoutError), task.queue._submit_deadline():  # The submission itself has succeeded.
-        info = cast(Any, job).info()
-        theirs = _cleared(_legacy.loads(info.payload, info.headers.get(UNSET_HEADER)))
-    if mine <= theirs:
-        return job
-    key = key_of_call(task.name, f"{call.options.key}{sorted(map(repr, mine))}".encode())
-    return cast(J, task._submit_call(call._replace(options=call.options._replace(key=key)), None))

@@ -75,9 +75,9 @@ def loads(text: bytes, header: Optional[str] = None) -> Any:
     return _with_unset(data, iter(found[1].decode())) if found else data
 
 
-def marks_defaults(payload: bytes) -> bool:
-    """Whether release 0.5 marked a model's field as set to its default; it then computed the job's key differently."""
-    return payload.endswith(b"\n")
+def key_marks(payload: bytes) -> bytes:
+    """Return the white space that makes a unique key depend on the unset fields. The payload has its trailer."""
+    return payload[len(payload.rstrip()):] + b"\n"
 
 
 def mark_text(text: bytes, value: Any, data: Any) -> bytes:

@@ -147,6 +147,17 @@ def encode(model: Any) -> Any:
     return whole
 
 
+def sets_a_default(whole: Any, data: Any) -> bool:
+    """Whether a model in this value has a field that was set to its default, which the JSON alone does not show."""
+    for model in (value for value, _ in pairs(whole, data) if is_model(type(value))):
+        for name, field in (type(model).model_fields if _is_v2(type(model)) else model.__fields__).items():
+            if name in _set_fields(model) and not getattr(field, "required", False):
+                defaults: Any = ([], {}, set()) if field.default_factory else (field.default,)
+                if Opaque(getattr(model, name)) in map(Opaque, defaults):
+                    return True
+    return False
+
+
 def _rewrites_input(kind: Any) -> bool:
     validators = kind.__pydantic_decorators__.model_validators.values() if _is_v2(kind) else ()
     return any(each.info.mode != "after" for each in validators) or bool(getattr(kind, "__pre_root_validators__", ()))

@@ -38,9 +38,9 @@ def key_of_call(name: str, payload: bytes) -> str:
     return f"{name[:50]}:{hashlib.sha256(payload).hexdigest()[:32]}"
 
 
-def unique_key(shape: Shape, payload: bytes) -> str:
+def unique_key(shape: Shape, payload: bytes, marks: bytes = b"") -> str:
     """Return the key that stands for a task and the arguments in this payload."""
-    return key_of_call(shape.name, shape.name.encode() + shape.canonical(payload))
+    return key_of_call(shape.name, shape.name.encode() + shape.canonical(payload) + marks)
 
 
 def with_unique_key(shape: Shape, call: Packed) -> Packed:

@@ -67,12 +67,10 @@ def test_an_untyped_result_warns(memory, caplog):
 
 
 @pytest.mark.parametrize("how", ["submit", "many", "tx"])
-@pytest.mark.parametrize("options", [{"key": "k"}, {"unique": True}])
-def test_a_field_that_is_set_to_its_default_keeps_the_key(on_file, Order, options, how):
-    echo = echo_of(on_file, Order, **options)
+def test_a_field_that_is_set_to_its_default_keeps_the_key(on_file, Order, how):
+    echo = echo_of(on_file, Order, key="k")
     first = submit(how, echo, Order(id=1, currency="EUR"))
     assert first.info().payload == b'{"value":{"id":1,"currency":"EUR","note":null}}'
-    assert first.info().key in ("k", key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}'))
     assert [submit(how, echo, order).id for order in (Order(id=1), Order(id=1, currency="EUR"))] == [first.id] * 2
 
 
@@ -93,11 +91,31 @@ def test_a_call_matches_the_job_of_0_5(on_file, Order, how, unique):
             submit(how, echo, Order(id=1, currency="USD"))
 
 
-def test_a_unique_call_that_sets_none_matches_the_job_of_0_4(on_file, Order):
+@pytest.mark.parametrize("how", ["submit", "many", "tx"])
+def test_partial_updates_are_different_jobs_as_in_0_5(on_file, Order, how):
+    echo = echo_of(on_file, Order, unique=True)
+    orders = [Order(id=1, note=None), Order(id=1), Order(id=1, currency="EUR")]
+    ids = [submit(how, echo, order).id for order in orders]
+    assert len(set(ids)) == len(orders)
+    assert [echo.submit(order).id for order in orders] == ids
+    assert on_file.job(ids[0]).info().key == key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}\r  \t\r\n')
+
+
+def test_a_partial_update_does_not_match_another_of_0_5(on_file, Order):
+    marks = b"\r   \t\r\n"
+    old = foreign(on_file, "echo0(value)", b'{"value":{"id":1,"currency":"EUR","note":null}}' + marks, "dtss:typed",
+                  key=key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}' + marks), unique=True,
+                  headers={"dtss-converted": "value", "dtss-unset": ""})
+    assert submit("tx", echo_of(on_file, Order, unique=True), Order(id=1, note=None)).id != old.id
+
+
+@pytest.mark.parametrize("how", ["submit", "many", "tx"])
+def test_a_unique_call_that_sets_a_default_matches_the_job_of_0_4(on_file, Order, how):
     key = key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}')
     old = foreign(on_file, "echo0(value)", b'{"value":{"id":1,"currency":"EUR","note":null}}', "dtss:typed", key=key,
                   unique=True, headers={"dtss-converted": "value"})
-    assert echo_of(on_file, Order, unique=True).submit(Order(id=1, note=None)).id == old.id
+    echo, orders = echo_of(on_file, Order, unique=True), [Order(id=1, note=None), Order(id=1, currency="EUR")]
+    assert [submit(how, echo, order).id for order in orders] == [old.id] * 2
 
 
 @pytest.mark.parametrize("unique", [False, True])
@@ -151,7 +169,7 @@ Row = TypedDict("Row", {"price": Decimal})
 
 
 @pytest.mark.parametrize("annotation, value", [
-    (datetime, "2027-01-05"), (Decimal, 100), (Optional[Decimal], 100), (List[Decimal], [1, 2]), (Decimal, "cheap"),
+    (datetime, "2027-01-05"), (Decimal, "cheap"),
     (timedelta, 900), (List[timedelta], [900]), (Status, "other"), (Row, {"price": "1", "more": 1}), (Refund, 7)])
 def test_a_queued_json_value_arrives_unchanged(memory, annotation, value):
     seen, job = {}, memory.task(name="echo0", remote=True)(lambda value: 0).submit(value)  # This sets no header.
@@ -160,8 +178,9 @@ def test_a_queued_json_value_arrives_unchanged(memory, annotation, value):
     assert exact(seen[job.id]) == exact(value)
 
 
-@pytest.mark.parametrize("payload, headers", [(b'{"value": 100}', {}), (b'{"value":100}', {"dtss-nil": "empty"})])
-def test_an_integer_of_sql_or_go_becomes_a_decimal_as_in_0_5(on_file, payload, headers):
+@pytest.mark.parametrize("payload, headers", [(b'{"value": 100}', {}), (b'{"value":100}', {"dtss-nil": "empty"}),
+                                              (b'{"value":100}', {})])
+def test_an_integer_of_another_program_becomes_a_decimal_as_in_0_5(on_file, payload, headers):
     echo_of(on_file, Decimal)
     assert exact(finish(foreign(on_file, "echo0(value)", payload, headers=headers))) == exact(Decimal(100))
 
