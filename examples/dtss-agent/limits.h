@@ -152,6 +152,7 @@
 
 #define DOUBT_SIGNAL_MS 2000  /* after SIGTERM has killed a task, for a shutdown to reach the agent too */
 #define DOUBT_HANDLER_MS 300  /* likewise after any failure of a task that handles SIGTERM, which is usually real */
+#define DOUBT_LONG_TASK_S 10  /* A task that has run this long rarely ends by chance with the agent's signal. */
 #define GRACE_LOOK_MS_MAX 250 /* between two searches for processes that are using their grace period */
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/attempt/attempt.h"
 
+#include <unistd.h>
 #include "dtss-agent/limits.h"
 
 /*
@@ -9,7 +10,8 @@
  * come already, the attempt is released. Otherwise the failure stands, so a task that kills itself does not run again.
  *
  * A handler can also save a checkpoint and exit with status 0. The kernel keeps no record of delivered signals, so such an
- * attempt is released only if the guard process shows that everything was signalled. In a container, dtss-init sees the signal.
+ * attempt is released if the guard process shows that everything was signalled, or if a long task exits together with the
+ * agent's signal. Short tasks often do that by chance. In a container, dtss-init sees the signal.
  */
 
 #define EXIT_SIGNAL 128 /* A shell adds this to the signal that killed its command. */
@@ -31,9 +33,14 @@ static int has_exited_zero(const struct attempt *a)
 	return a->outcome.cause == DTSS_CAUSE_EXIT && a->outcome.exit_code == 0;
 }
 
+static int has_run_long(const struct attempt *a)
+{
+	return kin_tick() - a->kin.start >= DOUBT_LONG_TASK_S * (uint64_t)sysconf(_SC_CLK_TCK);
+}
+
 /*
- * Returns until when a success stays in doubt, or 0. A success that precedes every sign of a shutdown is final. A service manager
- * signals the agent first, and may reach the task before the guard.
+ * Returns until when a success stays in doubt, or 0. A short task's success that precedes every sign of a shutdown is final.
+ * A service manager signals the agent first, and may reach the task before the guard.
  */
 static uint64_t success_doubt_ns(const struct attempts *all, const struct attempt *a, uint64_t now_ns)
 {
@@ -41,7 +48,15 @@ static uint64_t success_doubt_ns(const struct attempts *all, const struct attemp
 		return 0;
 	if (guard_was_signalled(all->guard))
 		return now_ns + DOUBT_SIGNAL_MS * NS_PER_MS;
-	return all->shutdown_ns ? all->shutdown_ns + DOUBT_HANDLER_MS * NS_PER_MS : 0;
+	if (all->shutdown_ns)
+		return all->shutdown_ns + DOUBT_HANDLER_MS * NS_PER_MS;
+	return has_run_long(a) ? now_ns + DOUBT_HANDLER_MS * NS_PER_MS : 0;
+}
+
+static int seems_signalled(const struct attempts *all, const struct attempt *a)
+{
+	return guard_was_signalled(all->guard) ||
+	       (has_run_long(a) && a->clearing_ns < all->shutdown_ns + DOUBT_HANDLER_MS * NS_PER_MS);
 }
 
 void attempt_doubt_outcome(const struct attempts *all, struct attempt *a, uint64_t now_ns)
@@ -67,12 +82,14 @@ int attempt_doubts_success(const struct attempt *a)
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns)
 {
 	if (a->doubt_ns && all->shutdown_ns && a->outcome.cause != DTSS_CAUSE_OOM &&
-	    (!has_exited_zero(a) || guard_was_signalled(all->guard))) {
+	    (!has_exited_zero(a) || seems_signalled(all, a))) {
 		if (has_exited_zero(a))
 			attempt_remark(a, "exited with status 0, but handles SIGTERM and may not have finished");
 		a->outcome.cause = DTSS_CAUSE_RELEASED;
 		a->interrupted = 1;
 	}
+	if (attempt_doubts_success(a) && now_ns >= a->doubt_ns && guard_was_signalled(all->guard))
+		a->doubt_ns = a->clearing_ns + DOUBT_SIGNAL_MS * NS_PER_MS; /* The agent's signal is on its way. */
 	if ((all->shutdown_ns && !has_exited_zero(a)) || now_ns >= a->doubt_ns)
 		a->doubt_ns = 0;
 	else if (a->doubt_ns < *ret_again_ns)

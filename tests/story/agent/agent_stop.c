@@ -360,6 +360,30 @@ START_TEST(a_success_without_a_signal_is_not_repeated)
 }
 END_TEST
 
+/* The script first runs for DOUBT_LONG_TASK_S. The frozen agent meets its own signal and the task's exit in one round. */
+START_TEST(a_long_task_that_is_signalled_without_the_guard_is_no_success)
+{
+	pid_t agent, pid;
+	json_t *task;
+
+	cluster_open(&c, NULL);
+	agent = cluster_agent(&c, CLUSTER_SAME, "one", "--grace", "60", NULL);
+	(void)submit_script("trap 'exit 0' TERM; sleep 10.1; " FIRST_ATTEMPT("0") "sleep 1000 & wait", 0);
+	pid = pid_in("0");
+	ck_assert_int_eq(kill(agent, SIGSTOP), 0);
+	ck_assert_int_eq(kill(agent, SIGTERM), 0);
+	ck_assert_int_eq(kill(pid, SIGTERM), 0);
+	while (!is_zombie(pid))
+		usleep(1000);
+	ck_assert_int_eq(kill(agent, SIGCONT), 0);
+	ck_assert_int_eq(cluster_wait(&c, agent), 0);
+	task = cluster_call(&c, "GET", "/api/v2/tasks/1", NULL, NULL);
+	ck_assert_str_ne(cluster_text(task, "state"), "succeeded");
+	ck_assert_str_eq(cluster_text(json_array_get(json_object_get(task, "attempts"), 0), "cause"), "released");
+	json_decref(task);
+}
+END_TEST
+
 /* The failure waits for a shutdown that does not come. The timeout does not run meanwhile. */
 START_TEST(a_task_that_terminates_itself_fails)
 {
@@ -445,6 +469,7 @@ Suite *suite_story_agent_stop(void)
 	tcase_add_loop_test(tcase, a_shutdown_that_signals_everything_fails_no_task, 0, 2);
 	tcase_add_loop_test(tcase, a_handler_that_exits_with_zero_at_a_shutdown_is_no_success, 0, 2 * SHUTDOWN_ORDERS);
 	tcase_add_loop_test(tcase, a_success_without_a_signal_is_not_repeated, 0, UNSIGNALLED_EXITS);
+	tcase_add_test(tcase, a_long_task_that_is_signalled_without_the_guard_is_no_success);
 	tcase_add_test(tcase, a_task_that_terminates_itself_fails);
 	tcase_add_loop_test(tcase, the_grace_period_covers_all_processes, CLUSTER_SAME, CLUSTER_RIGHTS);
 	tcase_add_loop_test(tcase, a_child_that_ignores_sigterm_is_killed_after_the_grace_period, CLUSTER_SAME,
