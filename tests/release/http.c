@@ -26,6 +26,7 @@ Suite *suite_release_http(void);
 
 static struct dtssd_run run;
 static struct http_reply reply;
+static char lease[128]; /* the last one that was granted, which replaces $LEASE in a path */
 
 static int is_part(const json_t *line, const char *part)
 {
@@ -76,12 +77,16 @@ static int sends_lines(const json_t *line)
 static void send_request(const json_t *line)
 {
 	const char *path = recorded_text(line, "path"), *key = recorded_text(line, "key"), *prefix = "/api/v2/tasks/";
+	const char *mark = strstr(path, "$LEASE"), *granted;
 	char target[256], header[256], *rest = NULL, *body;
 	long long id = strncmp(path, prefix, strlen(prefix)) == 0 ? strtoll(path + strlen(prefix), &rest, 10) : 0;
 	size_t len;
 
 	if (id > 0)
 		(void)snprintf(target, sizeof target, "%s%lld%s", prefix, (long long)recorded_number("id", id), rest);
+	else if (mark)
+		(void)snprintf(target, sizeof target, "%.*s%s%s", (int)(mark - path), path, lease,
+			       mark + strlen("$LEASE"));
 	else
 		(void)snprintf(target, sizeof target, "%s", path);
 	if (key[0])
@@ -92,6 +97,8 @@ static void send_request(const json_t *line)
 	body = request_body(line, &len);
 	http_call(&reply, &run, recorded_text(line, "method"), target, header, body, len);
 	free(body);
+	if (json_unpack(reply.json, "{s:[{s:s}]}", "leases", "lease", &granted) == 0)
+		(void)snprintf(lease, sizeof lease, "%s", granted);
 }
 
 /* Returns 1 if each pattern matches a line of the text. */

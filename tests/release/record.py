@@ -28,8 +28,10 @@ from harness import Scheduler, Site, request, start_agent, until
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text", "message", "reason_text"}
 VOLATILE = {"identity", "lease_ms", "skew_ms", "watched", "version", "release", "here", "here_boot", "here_env",
-            "now", "created_ms", "started_ms", "finished_ms",
+            "lease", "expires_in_ms", "now", "created_ms", "started_ms", "finished_ms",
             "wall_ms", "cpu_reserved_ms", "cpu_used_ms", "memory_gib_ms", "gpu_ms"}
+# These may be absent: here_host on a machine without /etc/machine-id, and the others after a restart.
+OPTIONAL = {"here_host", "oldest_ready_ms", "recent_attempts", "recent_failures"}
 AHEAD = datetime.timedelta(days=60 * 365)
 
 
@@ -83,8 +85,8 @@ def pinned(value, stored):
         stored = stored and all(attempt["state"] == "ended" for attempt in value["attempts"])
     has_head = value.keys() & {"live", "members", "holder"}
     loose = PROSE | VOLATILE | ({"count"} if value.get("why") == "delayed" else {"seq"} if has_head else set())
-    # here_host exists only on a machine that has /etc/machine-id.
-    return {name: ANY if name in loose else pinned(item, stored) for name, item in value.items() if name != "here_host"}
+    return {name: ANY if name in loose else pinned(item, stored)
+            for name, item in value.items() if name not in OPTIONAL}
 
 
 def routes(openapi):
@@ -143,9 +145,13 @@ def without_races(line):
 
 
 def play(url, part, requests):
-    lines = []
-    for step in requests:
-        line = reach(url, *step[1:]) if step[0] == "UNTIL" else without_races(ask(url, *step))
+    lines, lease = [], ""
+    for method, path, *rest in requests:
+        target = path.replace("$LEASE", lease)
+        line = reach(url, target, *rest) if method == "UNTIL" else without_races(ask(url, method, target, *rest))
+        line["path"] = path
+        if path == "/api/v2/leases":
+            lease = line["answer"]["leases"][0]["lease"]
         if line["path"].startswith("/api/v1/") and line["status"] >= 400:
             # The messages of /api/v1 are stable, except for the part that comes from the JSON parser.
             line["answer"]["error"] = re.sub(r"line \d+, column .*", ANY, line["answer"]["error"])
@@ -179,7 +185,7 @@ def record_http(build, to):
         [trace] = pathlib.Path("store.db.trace").iterdir()
         shutil.copyfile(trace, to / "scheduler.trace")
     with scheduler(build, to, to / "store.db") as dtssd:
-        lines += play(dtssd.url, "resume", scenario.RESUME)
+        lines += play(dtssd.url, "resume", scenario.RESUME + scenario.ADDED_IN_0_6)
     check_routes(lines)
     write_lines(to / "http.jsonl", lines)
     return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]

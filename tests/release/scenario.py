@@ -2,7 +2,7 @@
 """The requests and commands that record.py runs against a release. Extend them when a release adds a feature.
 
 A request is (METHOD, PATH, BODY) or (METHOD, PATH, BODY, IDEMPOTENCY_KEY). ("UNTIL", PATH, STATE) repeats a GET until
-the task is in that state.
+the task is in that state. $LEASE in a path stands for the last lease that a response has granted.
 """
 import hashlib
 
@@ -264,6 +264,21 @@ RESUME = [
     ("UNTIL", f"{TASKS}/{NEXT + 1}", "ready"), post("schedules/nightly/fire?slot=2026-01-01T02:30:00Z"),
     post("schedules/nightly/resume"), *get("groups"),
 ]
+JOB = NEXT + 2
+TAKE = post("leases", {"worker": "h", "handlers": ["email"], "tags": ["h"], "wait_ms": 15000})
+# Promotions and leases. These follow RESUME, so that the IDs in the recorded store stay as they are.
+ADDED_IN_0_6 = [
+    post("tasks", {"handler": "email", "args": {"to": "ann"}, "queue": "jobs", "not_before": "2100-01-01T00:00:00Z",
+                   "tags": ["h"], "retry": {"attempts_max": 2}}),
+    post("tasks/promote?queue=jobs&dry_run=yes"), post("tasks/priority?queue=jobs&priority=1"),
+    post(f"tasks/{JOB}/promote"), post("tasks/3/promote"),
+    TAKE, post("leases/$LEASE/extend", {"progress": {"done": 1, "total": 2}}),
+    post("leases/$LEASE/release", {"delay_ms": 600000}), post("tasks/promote?queue=jobs"),
+    TAKE, post("leases/$LEASE/fail", {"error": "down", "retry_after_ms": 600000}), post("leases/$LEASE/complete", {}),
+    post("tasks/promote?queue=jobs"),
+    TAKE, *[post("leases/$LEASE/complete", {"result": "sent"})] * 2, *get(f"tasks/{JOB}/result"),
+    post("leases/none/extend", {}),
+]
 
 AFTER_COUNT = r"(?<=\d ).+"
 # Shell commands, run in order against the recorded store and a real agent named w. Their exit status and stdout are
@@ -324,4 +339,5 @@ COMMANDS = [
     "dtss ls --warnings --name careless --columns state,reason_code,warnings",
     "dtss schedule edit flow --expect 26h --max-active-runs 2",
     "dtss schedule edit nightly --notify-on skipped --notify-run true",
+    "dtss submit --queue later --tag nobody --in 24h -- true >&2 && dtss promote --json --queue later",
 ]
