@@ -4,8 +4,12 @@ import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { inspect } from "node:util";
-import { type Call, DtssError, type Transport, WAIT_MS, decode, encode, parse } from "./transport.js";
+import { type Call, DtssError, type Transport, decode, encode, parse } from "./transport.js";
 
+/** A lease call waits briefly, so that a shutdown can let it end. Aborting it could lose the jobs in its response. */
+const LEASE_WAIT_MS = 1_000;
+/** A lease call that is still open this long after the start of a shutdown is aborted. */
+const LAST_LEASE_MS = 5_000;
 /** After the grace period, aborted handlers have this long to end and to be reported. */
 const LAST_REPORTS_MS = 4_000;
 /** A cancellation arrives with an extension, so this bounds its delay. */
@@ -99,11 +103,13 @@ export class Worker {
   private readonly pending = new Set<Promise<void>>();
   private readonly completions: Completion[] = [];
   private readonly leasing = new AbortController();
+  private readonly waiting = new AbortController();
   private readonly reporting = new AbortController();
   /** The slots that are neither running a job nor offered in a lease call. */
   private free: number;
   private isScheduled = false;
   private isWaiting = false;
+  private isGraceOver = false;
   private outageReportedAt = -Infinity;
   private refusal?: Error;
 
@@ -126,9 +132,12 @@ export class Worker {
     await new Promise((resolve) => this.leasing.signal.addEventListener("abort", resolve));
     signal?.removeEventListener("abort", stop);
 
+    const lastLease = setTimeout(() => this.waiting.abort(), Math.min(LAST_LEASE_MS, graceMs + LAST_REPORTS_MS / 2));
     await this.settle(graceMs);
+    this.isGraceOver = true;
     for (const controller of this.running) controller.abort(new Stopped("shutdown"));
     await this.settle(LAST_REPORTS_MS);
+    clearTimeout(lastLease);
     if (this.pending.size) this.warn("the shutdown left jobs unfinished or unreported; they run again when their leases expire");
     this.reporting.abort();
     if (this.refusal) throw this.refusal;
@@ -174,9 +183,9 @@ export class Worker {
     });
   }
 
-  /** A call with completions does not wait, so a shutdown can abort the one call that does. */
+  /** A call with completions does not wait for jobs, so at most one call does. */
   private async lease(max: number, completions: Completion[]): Promise<void> {
-    const waits = !completions.length, call = waits ? { waitMs: WAIT_MS, signal: this.leasing.signal } : {};
+    const waits = !completions.length, call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : {};
     const body = { ...this.identity, max, wait_ms: call.waitMs ?? 0, complete: completions.map((each) => each.body) };
     let reply: { leases: Lease[]; completed: { error?: string }[] } = { leases: [], completed: [] };
     this.free -= max;
@@ -191,7 +200,7 @@ export class Worker {
     this.free += max - reply.leases.length;
     completions.forEach(({ settle }, i) => settle(i in reply.completed && !reply.completed[i].error));
     for (const lease of reply.leases)
-      this.track(this.leasing.signal.aborted ? this.report(lease, "release", {}) : this.attempt(lease));
+      this.track(this.isGraceOver ? this.report(lease, "release", {}) : this.attempt(lease));
     this.schedule();
   }
 

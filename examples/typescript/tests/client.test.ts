@@ -176,6 +176,17 @@ scenario("a shutdown lets jobs finish, and releases those that outlast the grace
   assert.deepEqual([patient.errors, hasty.errors], [[], []]);
 });
 
+scenario("a job that is on its way at a shutdown still runs", async (t) => {
+  const { server, client } = await setUp(t);
+  const id = await client.submit("add", { a: 1, b: 2 });
+  let stop = (): unknown => undefined;
+  const url = await proxy(t, server.url, () => (stop(), false));
+  const worker = work(t, new Client<Jobs>({ url }), { add }, { graceMs: 60_000 });
+  await new Promise((resolve) => (stop = () => resolve(worker.stop())));
+  assert.equal(await client.result(id, { timeoutMs: 0 }), 3);
+  assert.deepEqual([(await server.task(id)).attempts.length, worker.errors], [1, []]);
+});
+
 scenario("a job and a submission outlast a crash of the scheduler", async (t) => {
   const { server, client } = await setUp(t);
   const gates: ((value: string) => void)[] = [];
