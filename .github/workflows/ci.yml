@@ -1,4 +1,4 @@
-# .ci/run also needs micromamba and a container engine of its own. This workflow runs the parts that Debian's packages cover.
+# .ci/run installs all other packages, and runs every check.
 name: ci
 on: [push, pull_request]
 permissions:
@@ -9,15 +9,14 @@ jobs:
     container:
       image: debian:12
       options: --privileged --init # Some tests create namespaces and control groups.
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends git make ca-certificates systemd
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # make lint and make check-released read the files of the last release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make -j"$(nproc)" deps deps-proof deps-web deps-raft check
-      - run: make -j"$(nproc)" check-rest
-      - run: make -j"$(nproc)" -k lint
-      - run: make check-redis check-raft check-web check-released
-      - run: make -j"$(nproc)" check-asan
+      - run: .ci/run
