@@ -42,6 +42,8 @@
 #: make deb           build the Debian packages dtss, libdtss0, libdtss-postgres0, libdtss-redis0, libdtss-tls0 and
 #:                    libdtss-dev in build/deb, and libdtss-raft0 if libraft is installed
 #: make dist          build a relocatable archive for other Linux systems in build/dist
+#: make wheel         build the manylinux wheel and the source distribution of the Python package in build/wheel
+#: make deps-wheel    like deps, plus auditwheel and twine from conda-forge (needs micromamba)
 #:
 #: Test
 #: make check SUITES=all  run all suites that are written in C; JOBS=N sets the number of processes (default: three per

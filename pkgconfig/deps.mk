@@ -32,7 +32,7 @@ PACKAGES_deps-containers := conmon runc catatonit tini iptables
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
 	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
-	deps-slurm deps-slurm-tools,$(MAKECMDGOALS))
+	deps-slurm deps-slurm-tools deps-wheel,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -187,6 +187,15 @@ zig:
 	command -v micromamba >/dev/null || { echo 'deps: Zig comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 	echo 'deps: installing Zig from conda-forge in $(TOOLS)/zig'; \
 	micromamba create -qy -p $(abspath $(TOOLS))/zig --override-channels -c conda-forge zig=0.15 >/dev/null
+# Debian 12 has no auditwheel.
+.PHONY: auditwheel
+deps-wheel: auditwheel
+auditwheel:
+	@[ ! -x $(TOOLS)/auditwheel/bin/twine ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: auditwheel comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing auditwheel from conda-forge in $(TOOLS)/auditwheel'; \
+	micromamba create -qy -p $(abspath $(TOOLS))/auditwheel --override-channels -c conda-forge \
+		python=3.12 auditwheel=6.6 patchelf twine >/dev/null
 # Debian 12 has no huey. It is pure Python, so the system's interpreter can use conda-forge's copy.
 huey:
 	@[ ! -d $(TOOLS)/python-peers/huey ] && command -v micromamba >/dev/null || exit 0; \

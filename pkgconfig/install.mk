@@ -2,7 +2,7 @@
 # Installation and packaging. One manifest of SOURCE:DESTINATION pairs drives install, uninstall and the stage, which is
 # an installation of the libraries in $(BUILD)/stage for tests.
 
-.PHONY: stage install uninstall all-packages deb dist
+.PHONY: stage install uninstall all-packages deb dist wheel
 
 in = $(foreach f,$(2),$(f):$(1)/$(notdir $(f)))
 manifest_of = $(call in,lib,$(addprefix $(BUILD)/$(1).,a so so.$(soversion) so.$(version))) \
@@ -98,3 +98,6 @@ movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent dtss-slurm)
 $(movable): RPATH := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
 dist: all-packages slurm $(movable) $(guide_pages)
 	@BUILD=$(BUILD) GUIDE_PAGES='$(guide_pages)' sh pkgconfig/dist/make.sh $(movable)
+
+wheel: all-packages python $(web_notice)
+	@BUILD=$(BUILD) PATH="$$PATH:$(TOOLS)/auditwheel/bin" sh pkgconfig/dist/wheel.sh $(PACKAGE)

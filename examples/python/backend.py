@@ -1,19 +1,29 @@
 # SPDX-License-Identifier: MIT
-"""What pip calls to build the package: `make python` does the work, and this packs it."""
+"""The build backend that pip calls (PEP 517). `make python` builds the package, and this file packs it."""
 import base64
 import hashlib
+import io
 import re
 import subprocess
 import sysconfig
+import tarfile
 import zipfile
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+# The source distribution has the layout of the repository, and only the parts that `make python` reads.
+SOURCES = ["LICENSE", "Makefile", "include", "lib", "pkgconfig", "examples/programs.mk", "examples/common",
+           "examples/dtss", "examples/dtss-agent", "examples/dtss-slurm", "examples/dtssd", "examples/python"]
+NEEDED = ("on Debian or Ubuntu, building dtss needs these packages: gcc libc6-dev make pkg-config libsqlite3-dev "
+          "libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev libgnutls28-dev")
 METADATA = """Metadata-Version: 2.1
 Name: dtss
 Version: {version}
 Summary: Task queue for Python functions, with retries, dependencies and cron schedules
 License: MIT
+Classifier: Operating System :: POSIX :: Linux
+Classifier: Programming Language :: Python :: 3
+Classifier: Typing :: Typed
 Requires-Python: >=3.8
 Description-Content-Type: text/markdown
 
@@ -31,22 +41,25 @@ dtss = dtss.testing
 """
 
 
-def make() -> Path:
+def find_version() -> str:
     if not (ROOT / "Makefile").exists():
         raise SystemExit("dtss must be built inside the libdtss repository; "
                          "use: pip install 'git+URL#subdirectory=examples/python'")
-    try:
-        subprocess.run(["make", "-s", "-j2", "python"], cwd=ROOT, check=True)
-    except FileNotFoundError:
-        raise SystemExit("building dtss requires make and a C compiler") from None
-    except subprocess.CalledProcessError:
-        raise SystemExit("building libdtss failed; see the output above") from None
-    return ROOT / "build/python"
+    return re.findall(r'#define DTSS_VERSION "(.*)"', (ROOT / "include/dtss/version.h").read_text())[0]
 
 
-def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
-    built = make()
-    version = re.search(r'#define DTSS_VERSION "(.*)"', (ROOT / "include/dtss/version.h").read_text()).group(1)
+def metadata() -> bytes:
+    readme = Path(__file__).with_name("README.md").read_text(encoding="utf-8")
+    return METADATA.format(version=find_version(), readme=readme).encode()
+
+
+def files_in(path: Path) -> "list[Path]":
+    return [file for file in [path, *sorted(path.glob("**/*"))] if file.is_file() and file.suffix != ".pyc"]
+
+
+def pack_wheel(built: Path, wheel_directory: str) -> str:
+    """Pack the directory built/dtss as a wheel for this machine, and return the name of the wheel."""
+    version = find_version()
     tag = "py3-none-" + re.sub(r"[-.]", "_", sysconfig.get_platform())
     info, record = f"dtss-{version}.dist-info", []
     name = f"dtss-{version}-{tag}.whl"
@@ -58,11 +71,9 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
             digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).rstrip(b"=").decode()
             record.append(f"{path},sha256={digest},{len(data)}\n")
 
-        for file in sorted(built.glob("dtss/**/*")):
-            if file.is_file() and file.suffix != ".pyc":
-                add(file.relative_to(built).as_posix(), file.read_bytes(), file.stat().st_mode & 0o777)
-        readme = Path(__file__).with_name("README.md").read_text(encoding="utf-8")
-        add(f"{info}/METADATA", METADATA.format(version=version, readme=readme).encode())
+        for file in files_in(built / "dtss"):
+            add(file.relative_to(built).as_posix(), file.read_bytes(), file.stat().st_mode & 0o777)
+        add(f"{info}/METADATA", metadata())
         add(f"{info}/WHEEL", WHEEL.format(tag=tag).encode())
         add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
         add(f"{info}/LICENSE", (ROOT / "LICENSE").read_bytes())
@@ -70,5 +81,31 @@ def build_wheel(wheel_directory, config_settings=None, metadata_directory=None):
     return name
 
 
-def build_sdist(sdist_directory, config_settings=None):
-    raise SystemExit("dtss has no source distribution; install it from the repository")
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    find_version()
+    try:
+        # The variable CI would turn warnings into errors, and a user's CI may have a newer compiler.
+        subprocess.run(["make", "-s", "-j2", "python", "WERROR="], cwd=ROOT, check=True)
+    except FileNotFoundError:
+        raise SystemExit(f"make was not found; {NEEDED}") from None
+    except subprocess.CalledProcessError:
+        raise SystemExit(f"the build failed, see the output above; {NEEDED}") from None
+    return pack_wheel(ROOT / "build/python", wheel_directory)
+
+
+def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
+    name = f"dtss-{find_version()}"
+    project = Path(__file__).with_name("pyproject.toml").read_bytes().replace(b'["."]', b'["examples/python"]')
+    with tarfile.open(Path(sdist_directory) / f"{name}.tar.gz", "w:gz") as archive:
+        def add(path: str, data: bytes, source: Path) -> None:
+            entry = tarfile.TarInfo(f"{name}/{path}")
+            entry.size, entry.mtime = len(data), int(source.stat().st_mtime)
+            entry.mode = 0o755 if source.stat().st_mode & 0o100 else 0o644
+            archive.addfile(entry, io.BytesIO(data))
+
+        add("PKG-INFO", metadata(), Path(__file__))
+        add("pyproject.toml", project, Path(__file__))
+        for source in SOURCES:
+            for file in files_in(ROOT / source):
+                add(file.relative_to(ROOT).as_posix(), file.read_bytes(), file)
+    return f"{name}.tar.gz"

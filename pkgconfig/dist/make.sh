@@ -13,7 +13,7 @@ rm -rf "$to"
 mkdir -p "$to/bin" "$to/lib/dtss" "$to/share/doc/dtss" "$to/share/bash-completion/completions"
 
 cp "$@" "$to/lib/dtss/"
-ldd "$@" | awk '$3 ~ /^\// && $1 !~ /^lib(c|m|mvec|resolv|pthread|dl|rt|util|anl)\.so/ { print $3 }' | sort -u >"$to.libraries"
+sh "$here/libraries.sh" "$@" >"$to.libraries"
 [ ! -s "$to.libraries" ] || cp -L $(cat "$to.libraries") "$to/lib/dtss/"
 strip "$to"/lib/dtss/*
 chmod 755 "$to"/lib/dtss/*
@@ -39,10 +39,7 @@ cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
 mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"
 cp examples/dtssd/grafana.json examples/dtssd/alerts.yml "$to/share/dtss/"
 mkdir -p "$to/include" && cp -R examples/dtssd/proto/dtss "$to/include/" && cp examples/dtssd/proto/titan.proto "$to/include/dtss/"
-cp LICENSE "$BUILD/web-licences.txt" "$here/../libc-notice.txt" "$to/share/doc/dtss/"
-for package in $(command -v dpkg >/dev/null && sed 's|.*/|*/|' "$to.libraries" | xargs dpkg -S 2>/dev/null | sed 's/[:,].*//' | sort -u); do
-	cp "/usr/share/doc/$package/copyright" "$to/share/doc/dtss/LICENSE.$package"
-done
+sh "$here/licences.sh" "$to/share/doc/dtss" <"$to.libraries"
 rm "$to.libraries"
 
 when=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s)}

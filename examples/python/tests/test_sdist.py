@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: MIT
+"""The source distribution is complete. make proof PART=wheel also builds and installs it."""
+import email
+import os
+import runpy
+import subprocess
+from pathlib import Path
+
+BACKEND = Path(__file__).resolve().parents[1] / "backend.py"
+
+
+def test_the_source_distribution_has_all_that_make_needs(tmp_path):
+    name = runpy.run_path(str(BACKEND))["build_sdist"](str(tmp_path))
+    env = {"PATH": os.environ["PATH"]}  # The variables of the make that runs this test must not reach the next one.
+    subprocess.run(["tar", "xf", name], cwd=tmp_path, env=env, check=True)
+    root = tmp_path / name[:-len(".tar.gz")]
+    metadata = email.message_from_bytes((root / "PKG-INFO").read_bytes())
+    assert root.name == f"{metadata['Name']}-{metadata['Version']}"
+    assert 'backend-path = ["examples/python"]' in (root / "pyproject.toml").read_text()
+    plan = subprocess.run(["make", "-n", "python"], cwd=root, env=env,
+                          stdout=subprocess.PIPE, text=True, check=True).stdout
+    assert "-o build/python/dtss/libhub.so" in plan and "-o build/dtssd" in plan
