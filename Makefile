@@ -44,6 +44,7 @@
 #: make dist          build a relocatable archive for other Linux systems in build/dist
 #: make wheel         build the manylinux wheel and the source distribution of the Python package in build/wheel
 #: make deps-wheel    like deps, plus auditwheel and twine from conda-forge (needs micromamba)
+#: docker build -f pkgconfig/container/Containerfile -t dtss .  build a container image; compose.yaml there runs it
 #:
 #: Test
 #: make check SUITES=all  run all suites that are written in C; JOBS=N sets the number of processes (default: three per
@@ -99,6 +100,7 @@
 #:                    PLANTED=NAME selects one, SAMPLE=10 SEED=N a sample, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
+#: make deps-image    like deps-containers, plus debootstrap and Compose (needs micromamba), for make proof PART=image
 #: make deps-slurm-real  like deps, plus Slurm and MariaDB, unpacked, for make proof PART=slurm-compare and bench-slurm
 #: make deps-portability  like deps, plus the compilers and emulators for make proof PART=portability; Zig needs micromamba
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README

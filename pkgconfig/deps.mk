@@ -29,10 +29,11 @@ PACKAGES_deps-slurm-tools := r-cran-batchtools $(addprefix python3-,appdirs conf
 	docutils git humanfriendly jinja2 jsonschema nbformat pkg-resources psutil pulp ratelimiter requests retry stopit tabulate \
 	throttler toposort wrapt yaml)
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
+PACKAGES_deps-image := $(PACKAGES_deps-containers) debootstrap
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
 	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
-	deps-slurm deps-slurm-tools deps-wheel,$(MAKECMDGOALS))
+	deps-slurm deps-slurm-tools deps-wheel deps-image,$(MAKECMDGOALS))
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
@@ -46,6 +47,7 @@ UNPACKED_deps-peers := beanstalkd:usr/bin/beanstalkd gearman-job-server:usr/sbin
 UNPACKED_deps-containers := podman:usr/bin/podman netavark:usr/lib/podman/netavark docker-registry:usr/bin/docker-registry \
 	docker.io:usr/bin/docker docker.io:usr/sbin/dockerd docker.io:usr/sbin/docker-proxy containerd:usr/bin/containerd \
 	containerd:usr/bin/containerd-shim-runc-v2 busybox-static:bin/busybox:busybox-static
+UNPACKED_deps-image := $(UNPACKED_deps-containers)
 unpacked := $(foreach w,deps $(filter-out deps,$(wanted)),$(UNPACKED_$(w)))
 
 # install PACKAGES,OTHERWISE: shell commands that install the missing packages, or run OTHERWISE if there are none.
@@ -122,6 +124,16 @@ grpcurl:
 	echo 'deps: installing grpcurl from conda-forge in $(TOOLS)'; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge grpcurl >/dev/null && cp $$tmp/env/bin/grpcurl $(TOOLS)/
+# Debian 12 has only Compose 1. The release is pinned, because it must support the API of Debian's Docker.
+.PHONY: docker-compose
+deps-image: docker-compose
+docker-compose:
+	@[ ! -x $(TOOLS)/docker-compose ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Compose comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Compose from conda-forge in $(TOOLS)'; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
+	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge docker-compose=5.5 >/dev/null && \
+	cp $$tmp/env/bin/docker-compose $(TOOLS)/
 # Debian has no SeaweedFS. Its options change between releases, so the release is pinned.
 seaweedfs:
 	@! command -v weed >/dev/null && [ ! -x $(TOOLS)/weed ] || exit 0; \
