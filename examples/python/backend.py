@@ -35,6 +35,8 @@ Tag: {tag}
 """
 ENTRY_POINTS = """[console_scripts]
 dtss = dtss.__main__:command
+dtssd = dtss.__main__:scheduler
+dtss-agent = dtss.__main__:agent
 
 [pytest11]
 dtss = dtss.testing

@@ -39,6 +39,8 @@ python3 -m venv "$1" && cd "$1" && PATH=$PWD/bin:$PATH
 pip install --no-index /opt/dtss-*."$1"
 [ "$(python /opt/main.py)" = '6 words' ]
 dtss ls --path jobs.db | grep tasks.report
+dtssd --version | grep ^dtssd
+dtss-agent --version | grep ^dtss-agent
 dtss up && [ "$(dtss run -- echo hello)" = hello ] && dtss down || exit 1
 python -c 'import ctypes, dtss; ctypes.CDLL(dtss.__path__[0] + "/libhubtls.so")'
 END

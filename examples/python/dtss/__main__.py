@@ -52,9 +52,9 @@ def run_declare(given: argparse.Namespace) -> None:
         print(f"{name}\tremoved")
 
 
-def run_dtss(arguments: List[str]) -> NoReturn:
-    """Replace this process with the dtss command in the package."""
-    program = Path(__file__).with_name("dtss")
+def run_dtss(arguments: List[str], name: str = "dtss") -> NoReturn:
+    """Replace this process with a program in the package."""
+    program = Path(__file__).with_name(name)
     for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores these, and the command would inherit that.
         signal.signal(number, signal.SIG_DFL)
     try:
@@ -66,6 +66,14 @@ def run_dtss(arguments: List[str]) -> NoReturn:
 
 def command() -> NoReturn:
     run_dtss(sys.argv[1:])
+
+
+def scheduler() -> NoReturn:
+    run_dtss(sys.argv[1:], "dtssd")
+
+
+def agent() -> NoReturn:
+    run_dtss(sys.argv[1:], "dtss-agent")
 
 
 def only_store() -> str:

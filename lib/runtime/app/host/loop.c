@@ -81,7 +81,7 @@ static int host_has_failed(struct host *host, struct dtss_time now)
 			      dtss_strerror(info.error));
 		host->failure = info.error;
 	} else if (info.error == DTSS_E_NOSPC && now.mono_ns >= host->warn_ns) {
-		(void)fprintf(stderr, "dtss: jobs wait until the store can be written again: %s\n",
+		(void)fprintf(stderr, "dtss: the store refuses new data, so jobs may have to wait: %s\n",
 			      dtss_strerror(info.error));
 		host->warn_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;
 	}
