@@ -3,11 +3,43 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#define SLOT_POLL_MS 50
+
+/*
+ * With --exclusive or --exact, a step waits until enough of the job's CPUs are free. Byte 0 of the steps file is the
+ * turn to look, and byte N is CPU N. The locks end with this process.
+ */
+static void wait_for_cpus(void)
+{
+	const char *all = env_value("SLURM_CPUS_ON_NODE"), *each = env_value("SLURM_CPUS_PER_TASK");
+	const int64_t cpus = given_count("cpus-per-task", each ? strtol(each, NULL, 10) : 1);
+	const int64_t slots = all && cpus > 0 ? strtol(all, NULL, 10) / cpus : 0;
+	const int wants_own_cpus = (given("exclusive") || given("exact")) && !given("overlap");
+	struct flock turn = { .l_type = F_WRLCK, .l_len = 1 }, slot = { .l_type = F_WRLCK, .l_len = cpus };
+	int fd;
+
+	if (!wants_own_cpus || slots <= 0 || env_value("SLURM_STEP_ID"))
+		return;
+	fd = open(env_value(STEPS_VARIABLE), O_WRONLY | O_CLOEXEC);
+	if (fd < 0 || fcntl(fd, F_OFD_SETLKW, &turn) != 0)
+		fail("cannot wait for the job's CPUs: %s", strerror(errno));
+	for (int64_t i = 0;; i = (i + 1) % slots) {
+		slot.l_start = 1 + i * cpus;
+		if (fcntl(fd, F_OFD_SETLK, &slot) == 0)
+			break;
+		if (i == slots - 1)
+			(void)poll(NULL, 0, SLOT_POLL_MS);
+	}
+	turn.l_type = F_UNLCK;
+	(void)fcntl(fd, F_OFD_SETLK, &turn);
+}
 
 /* Steps may start at the same time, and an append gives each its own number. */
 static void number_step(void)
@@ -107,5 +139,7 @@ int srun_main(int argc, char **argv)
 	if (request_tasks() > 1)
 		fail("%lld tasks are not supported: srun runs one task, and without MPI; use srun -n 1",
 		     (long long)request_tasks());
+	if (is_in_job)
+		wait_for_cpus();
 	return is_in_job ? srun_step(argv + at) : srun_job(argv + at, argc - at);
 }

@@ -285,6 +285,19 @@ def test_srun_runs_one_task_inside_and_outside_a_job(lab):
     assert "SLURM_JOB_ID=3\n" in lab.read("inner") and "SLURM_NTASKS" not in lab.read("inner")
 
 
+def test_exclusive_steps_wait_for_the_cpus_of_their_job(lab):
+    lab.write("step", """\
+        #!/bin/sh
+        mkdir -p running; touch running/$$; ls running | wc -l >>counts
+        until [ $(wc -l <counts) -ge $1 ]; do sleep 0.05; done; rm running/$$
+        """)
+    steps = "for i in 1 2 3 4 5 6; do srun -n1 {} sh step {} & done; wait"
+    for options, at_once in ("--exclusive", 2), ("--exact -c1", 4), ("--exact --overlap", 6), ("", 6):
+        lab.shell(f"rm -f counts; sbatch -W -n 2 -c 2 --wrap '{steps.format(options, at_once)}'")
+        counts = [int(count) for count in lab.read("counts").split()]
+        assert len(counts) == 6 and max(counts) == at_once
+
+
 def test_sinfo_and_scontrol_describe_the_agents(lab):
     lab.add_agent("w2", "--queues", "default,gpu")
     lab.sbatch(f"-c 2 -w w1 --wrap '{GATE}'")
