@@ -401,6 +401,9 @@ void call_tell(const struct cli *cli, const struct call *call)
 		return;
 	if (unserved && members_lack_leader())
 		say("cannot reach a leader through %s; check the schedulers with `dtss cluster status`", cli->url);
+	else if (call->status == 0 && !cli->named && members_have_tls()) /* The address is from dtss cluster init. */
+		say("no scheduler is running at %s; start its service, or repeat `dtss cluster init` there with --start",
+		    cli->url);
 	else if (call->status == 0 && !cli->named)
 		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
 	else if (call->status == 0)

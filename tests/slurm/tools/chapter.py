@@ -13,7 +13,8 @@ INVITE = "dtss cluster invite | cut -d \\' -f 2"
 SETUP = """export XDG_STATE_HOME=$PWD/../local/state LC_ALL=C
     dtss-agent() { command dtss-agent --allow-root --slots 4 --resource cpu=4000 "$@" >../local/agent.log 2>&1 & }"""
 LOCAL = {"'https://...'": '"$(cat $(hostname).invitation)"', "/usr/local/lib/dtss/slurm": f"{BUILD}/slurm",
-         "/data/lab": os.getcwd(), "--jobs 3": "--jobs 3 --max-status-checks-per-second 1"}
+         "/data/lab": os.getcwd(), "~/.config": "$XDG_CONFIG_HOME",
+         "--jobs 3": "--jobs 3 --max-status-checks-per-second 1"}
 STEPS = [
     Step("dtss cluster invite", then=f"for name in ws1 ws2 ws3; do {INVITE} >$name.invitation; done"),
     Step("export PATH", when="[ $(dtss workers | grep -c online) = 3 ]"),
@@ -36,3 +37,4 @@ with Terminal() as ws1, machine("ws2") as ws2, machine("ws3") as ws3:
     Reader(terminals, STEPS, LOCAL, bool(os.environ.get("DTSS_UPDATE_GUIDE"))).follow(
         "slurm", omit=() if is_all else ("Run a Snakemake pipeline",))
     ws1.expect_no_stored_warning()
+    ws1.expect("dtss down >/dev/null; squeue 2>&1 | grep -q 'repeat `dtss cluster init` there with --start'")
