@@ -327,7 +327,8 @@ static void daemon_check_name(const struct agent_daemon *d, const struct dtss_me
 			log_line(
 				LOG_WARNING,
 				"name conflict: this agent replaces another agent named %s, which may still be running; "
-				"that agent's tasks are reassigned when their leases expire; to run both, use a different --name",
+				"that agent's tasks are reassigned when their leases expire; to run both, use a different --name; "
+				"after a power failure, this needs no action",
 				d->settings->name);
 }
 
