@@ -199,7 +199,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Most attempts are failing in queue {{ $labels.queue }}
-          description: "Run `dtss ls --state delayed,failed --queue {{ $labels.queue }}`, then `dtss logs --stderr ID` to see the error."
+          description: "Run `dtss ls --state delayed,failed --queue {{ $labels.queue }}`, then `dtss show ID` and `dtss logs --stderr ID` for the error."
       - alert: DtssWorkersVanish
         expr: increase(dtss_attempts_total{outcome="lost"}[15m]) > 0
         labels: { severity: warning }

@@ -199,7 +199,7 @@ tests:
           - exp_labels: { severity: warning, job: dtss, queue: mail }
             exp_annotations:
               summary: "Most attempts are failing in queue mail"
-              description: "Run `dtss ls --state delayed,failed --queue mail`, then `dtss logs --stderr ID` to see the error."
+              description: "Run `dtss ls --state delayed,failed --queue mail`, then `dtss show ID` and `dtss logs --stderr ID` for the error."
       - eval_time: 28m
         alertname: DtssQueueFails
         exp_alerts: []
