@@ -49,7 +49,7 @@ func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 		}
 		if skipped != nil {
 			warn.Do(func() {
-				a.Logger().Printf("dtss: warning: payload: %v; set Task.Strict to decline such tasks", skipped)
+				a.Logger().Printf("dtss: warning: payload: %v; submit with Task.Strict to decline such tasks", skipped)
 			})
 		}
 		out, err := f(ctx, in)
