@@ -11,12 +11,15 @@ groups:
           count_over_time(dtss_tasks_finished_total[15m])
           < on (job, instance) group_left max by (job, instance) (count_over_time(dtss_build_info[15m]))
           or increase(dtss_tasks_finished_total[15m])
+      # The second part finds a cluster that has been gone for up to a week, while another one responds.
       - alert: DtssGone
-        expr: absent(dtss_build_info)
+        expr: >
+          absent(dtss_build_info) or max by (job) (up) == 0
+          and on (job) max_over_time(dtss_build_info[7d]) and on () dtss_build_info
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: Prometheus cannot scrape any dtssd scheduler
+          summary: "Prometheus cannot scrape any dtssd scheduler{{ with $labels.job }} of job {{ . }}{{ end }}"
           description: Check that dtssd is running and that the scrape job sends the scheduler's bearer token.
       - alert: DtssNotLeading
         expr: max by (job) (dtss_leader) == 0

@@ -14,6 +14,22 @@ tests:
             exp_annotations:
               summary: "Prometheus cannot scrape any dtssd scheduler"
               description: "Check that dtssd is running and that the scrape job sends the scheduler's bearer token."
+  - name: one of two clusters is gone, and so is another service
+    interval: 1m
+    input_series:
+      - { series: 'up{job="a",instance="a:8080"}', values: 1x200 }
+      - { series: 'dtss_build_info{job="a",instance="a:8080"}', values: 1x200 }
+      - { series: 'up{job="b",instance="b:8080"}', values: 1x10 0x190 }
+      - { series: 'dtss_build_info{job="b",instance="b:8080"}', values: 1x10 stale }
+      - { series: 'up{job="node",instance="c:9100"}', values: 0x200 }
+    alert_rule_test:
+      - eval_time: 190m
+        alertname: DtssGone
+        exp_alerts:
+          - exp_labels: { severity: critical, job: b }
+            exp_annotations:
+              summary: "Prometheus cannot scrape any dtssd scheduler of job b"
+              description: "Check that dtssd is running and that the scrape job sends the scheduler's bearer token."
   - name: no scheduler leads
     interval: 1m
     input_series:
