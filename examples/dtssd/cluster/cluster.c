@@ -129,8 +129,9 @@ static void update_fork(struct membership *m, const struct dtss_cluster *cluster
 	if (cluster->lost && (cluster->lost != m->lost || cluster->fork_epoch != m->fork_epoch))
 		log_line(LOG_ERROR,
 			 "data loss: the store has failed over or was restored, and lacks at least %" PRIu64
-			 " %s after event %" PRIu64 ", so acknowledged tasks may be missing; see dtss_cluster(7)",
-			 cluster->lost, cluster->lost == 1 ? "event" : "events", cluster->fork_seq);
+			 " %s after event %" PRIu64 ", so acknowledged tasks may be missing; see dtss_cluster(7)%s",
+			 cluster->lost, cluster->lost == 1 ? "event" : "events", cluster->fork_seq,
+			 m->joined ? "" : "; this happened before this scheduler joined, and may be long ago");
 	/* The proven size of one loss can grow. A loss from before this process started is not new. */
 	m->losses += m->joined && cluster->lost && (!m->lost || cluster->fork_epoch != m->fork_epoch);
 	m->fork_epoch = cluster->fork_epoch;
