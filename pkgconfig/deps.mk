@@ -18,6 +18,7 @@ PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
 PACKAGES_deps-proof += liblmdb-dev # for examples/embed/lmdb.c
+PACKAGES_deps-proof += manpages-dev # lint-man checks the references to these pages.
 PACKAGES_deps-portability := gcc-arm-none-eabi libnewlib-arm-none-eabi clang-14 tcc gcc-mingw-w64-x86-64-win32 \
 	gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu libc6-dev-s390x-cross lld-14 wasi-libc libclang-rt-14-dev-wasm32 \
 	qemu-user qemu-system-arm wine wine64 python3-cffi bindgen $(if $(shell command -v node),,nodejs)
