@@ -9,7 +9,7 @@ complain() { echo "man: $*"; code=1; }
 
 # make install generates these pages from the guide.
 generated='Xr dtss_(tutorial|admin|migrating) 7'
-(cd man && mandoc -T lint -W style ./*.[1-8]) | grep -vE "manual not found: $generated" | sed 's/^mandoc: /man: /' | grep . && code=1
+(cd man && mandoc -T lint -W style ./*.[1-8] 2>&1) | grep -vE "manual not found: $generated|outdated mandoc.db" | sed 's/^mandoc: /man: /' | grep . && code=1
 
 awk -f pkgconfig/manual.awk man/*.3 | grep -iv '/man3/dtss' | sed 's/.*:/man: make install would install /' | grep . && code=1
 
