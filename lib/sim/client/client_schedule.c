@@ -175,8 +175,11 @@ void client_schedule_turn(struct sim *s)
 		verb = c->schedule_turns <= SIM_SCHEDULES ? DTSS_SCHEDULE_PUT :
 							    verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
 	if (verb == DTSS_SCHEDULE_REMOVE && which == SIM_WORKFLOW_SCHEDULE && client_awaits_runs(s)) {
+		/* A job needs room in the task table. A pause stops new runs, but holds the queued ones, so it must end. */
+		const uint32_t make_room = c->schedule_turns / 12 % 2 ? DTSS_SCHEDULE_RESUME : DTSS_SCHEDULE_PAUSE;
+
 		c->removes_workflow = !s->faults_on && !schedule_is_needed(s);
-		verb = c->removes_workflow ? verb : s->faults_on ? DTSS_SCHEDULE_GET : DTSS_SCHEDULE_PAUSE;
+		verb = c->removes_workflow ? verb : s->faults_on ? DTSS_SCHEDULE_GET : make_room;
 	}
 	client_ask(s, 0, ASK_SCHEDULE, which, 0, verb,
 		   verb == DTSS_SCHEDULE_PUT ? (uint32_t)sim_choose(s, 24) : c->schedule_turns % 3);
