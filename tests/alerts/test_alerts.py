@@ -13,7 +13,7 @@ import types
 
 import pytest
 
-from harness import Postgres, Proxy, Scheduler, Site, redis, until
+from harness import Postgres, Proxy, Scheduler, Site, fake_clock, redis, until
 from monitor import ALERTS, Monitor, metric, wait_for
 
 ONCE = {"attempts_max": 1}
@@ -64,8 +64,7 @@ def work(scheduler, count=1, script="true", **task):
 
 def shift_clock(scheduler, offset):
     """This takes effect at its next start."""
-    preload = scheduler.site.shell("faketime -m -f +0 printenv LD_PRELOAD").stdout.strip()
-    scheduler.env = {"LD_PRELOAD": preload, "FAKETIME": offset, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    scheduler.env = fake_clock(offset)
 
 
 def store_block(scheduler, size):

@@ -23,7 +23,7 @@ import tempfile
 import time
 
 import scenario
-from harness import Scheduler, Site, request, start_agent, until
+from harness import Scheduler, Site, fake_clock, request, start_agent, until
 
 ANY = "<*>"  # Stands for a value that is not pinned. See recorded.h.
 PROSE = {"error", "expected", "text", "message", "reason_text"}
@@ -49,8 +49,7 @@ def scheduler(build, to, store=None, env=None):
 
 
 def future_clock():
-    preload = subprocess.check_output(["faketime", "-m", "-f", "+0", "printenv", "LD_PRELOAD"], text=True).strip()
-    return {**os.environ, "LD_PRELOAD": preload, "FAKETIME": f"+{AHEAD.days}d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    return {**os.environ, **fake_clock(f"+{AHEAD.days}d")}
 
 
 def step_encoder(build):

@@ -12,11 +12,10 @@ import resource
 import shlex
 import statistics
 import subprocess
-import sys
 import time
 from pathlib import Path
 
-from harness import Scheduler, set_wait_limit
+from harness import Scheduler, fake_clock, set_wait_limit
 from real import new_site, start_dtss
 
 BATCH = 1000
@@ -33,11 +32,8 @@ def submit_copies(scheduler, count, name, task):
 
 
 def write_history(site, count):
-    library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-    if not library:
-        sys.exit("libfaketime is missing; run make deps-proof")
     scheduler = Scheduler(site=site, start=False)
-    scheduler.env = {"LD_PRELOAD": str(library), "FAKETIME": f"-{LATE_SECONDS}", "DONT_FAKE_MONOTONIC": "1"}
+    scheduler.env = fake_clock(f"-{LATE_SECONDS}")
     task = {"argv": ["true"], "labels": {"slurm:user": USER}, "start_deadline_ms": 1}
     submit_copies(scheduler.start(), count, "old", task)
     scheduler.wait_state(count, "expired")
