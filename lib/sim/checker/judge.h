@@ -240,6 +240,7 @@ struct judge_task {
 	uint32_t after_count;
 	uint64_t after[JUDGE_AFTER_MAX];
 	uint8_t when[JUDGE_AFTER_MAX]; /* enum dtss_after_when */
+	uint8_t had[JUDGE_AFTER_MAX];  /* The dependency was removed, but a try before a rerun had started. */
 	uint8_t ran;                   /* it had begun when it ended */
 	uint8_t singleton;
 	uint64_t turn_below; /* A singleton waits only for the tasks with lower IDs; 0: for all older ones. */

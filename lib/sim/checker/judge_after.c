@@ -63,6 +63,26 @@ static uint32_t after_answer(const struct judge_task *p, uint32_t when)
 	return after_ends[when] >> p->state & 1 ? HOLDS : NEVER;
 }
 
+void judge_after_begins(struct sim *s, struct judge_task *t)
+{
+	const struct judge_task *old = t->retry_of ? judge_task(s, t->retry_of) : NULL;
+
+	for (uint32_t i = 0; old != NULL && i < t->after_count; i++) {
+		const struct judge_task *parent = judge_task(s, t->after[i]);
+
+		if (t->is_rerun)
+			t->had[i] = parent->removed && parent->home != t->run && old->started_wall != 0;
+		else
+			t->had[i] = old->had[i] && old->after[i] == t->after[i];
+	}
+}
+
+/* A rerun may have read a removed dependency just before its removal, so the true outcome remains a right answer. */
+static uint32_t after_answer_at(struct sim *s, const struct judge_task *t, uint32_t i)
+{
+	return after_answer(judge_task(s, t->after[i]), t->when[i]) | (t->had[i] ? HOLDS : 0);
+}
+
 /* 1: an older one of its name is not over. Only the tasks of one schedule or job share a name. */
 static uint32_t after_single(const struct sim_judge *j, const struct judge_task *t)
 {
@@ -85,8 +105,7 @@ uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 		int needs_end = t->when[i] == DTSS_AFTER_ANY || t->when[i] == DTSS_AFTER_NOTOK ||
 				t->when[i] == DTSS_AFTER_ELSE;
 
-		missing += !(after_answer(parent, t->when[i]) & HOLDS) ||
-			   (needs_end && judge_stopping(&s->judge, parent));
+		missing += !(after_answer_at(s, t, i) & HOLDS) || (needs_end && judge_stopping(&s->judge, parent));
 	}
 	return missing;
 }
@@ -114,7 +133,7 @@ int judge_doomed(struct sim *s, const struct judge_task *t)
 	uint32_t i;
 
 	for (i = 0; i < t->after_count; i++)
-		if (after_answer(judge_task(s, t->after[i]), t->when[i]) == NEVER)
+		if (after_answer_at(s, t, i) == NEVER)
 			return 1;
 	return 0;
 }
@@ -124,7 +143,7 @@ int judge_unsure(struct sim *s, const struct judge_task *t)
 	uint32_t i;
 
 	for (i = 0; i < t->after_count; i++) {
-		uint32_t answer = after_answer(judge_task(s, t->after[i]), t->when[i]);
+		uint32_t answer = after_answer_at(s, t, i);
 
 		if (answer & (answer - 1))
 			return 1;

@@ -133,6 +133,8 @@ void judge_removed_event(struct sim *s, const struct dtss_event *e);
 void judge_task_record(struct sim *s, const struct dtss_task_record *r, uint32_t flags);
 
 /* --- judge_after.c: what it waits for in others --- */
+/* Records the removed dependencies that may count as met. Call it when the task begins, after judge_rerun_begins(). */
+void judge_after_begins(struct sim *s, struct judge_task *t);
 uint32_t judge_missing(struct sim *s, const struct judge_task *t); /* how much of it has not come */
 int judge_doomed(struct sim *s, const struct judge_task *t);       /* 1: some never will */
 int judge_unsure(struct sim *s, const struct judge_task *t);       /* 1: of some nobody can tell */

@@ -74,6 +74,7 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	if ((e->task != j->last_id + 1 && (!t->array_of || t->retry_of)) || !t->spec_seen)
 		sim_violate(s, "S3", "a new task has an unexpected ID or no specification", e->task, j->last_id);
 	judge_rerun_begins(s, e->task);
+	judge_after_begins(s, t);
 	if (!t->array_of || t->retry_of)
 		j->last_id += 1 + judge_array_span(s, e->task);
 	if (t->array_of)
