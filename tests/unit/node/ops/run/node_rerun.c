@@ -67,6 +67,30 @@ START_TEST(a_failure_condition_outside_the_run_uses_the_retry_that_failed)
 }
 END_TEST
 
+/* In the second case, load is marked as succeeded before it starts. */
+START_TEST(a_removed_dependency_outside_the_run_is_met_only_for_a_task_that_has_started)
+{
+	const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "rest" };
+	const struct dtss_pair group = { DTSS_LABEL_GROUP, "rest" };
+	const struct dtss_after outside = { .task = { 1 } };
+	struct dtss_task_spec spec = etl_tasks[ETL_LOAD];
+
+	spec.after = &outside;
+	spec.labels = &group;
+	spec.label_count = 1;
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { etl_tasks, 1 } }, NULL, 0);
+	etl_request(
+		(struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { &spec, 1 }, .workflow = &workflow },
+		NULL, 0);
+	if (_i)
+		etl_retry(2, "", 0);
+	ck_assert_str_eq(etl_work(""), _i ? "extract" : "extract rest: load");
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 1 } }, NULL, 0);
+	etl_rerun("rest", 0, NULL, _i ? DTSS_E_STATE : 0);
+	ck_assert_str_eq(etl_work(""), _i ? "" : "rest: load");
+}
+END_TEST
+
 START_TEST(a_part_runs_with_everything_downstream)
 {
 	const struct dtss_run *run;
@@ -553,6 +577,7 @@ Suite *suite_unit_node_rerun(void)
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, a_whole_rerun_evaluates_every_condition_again);
 	tcase_add_test(tcase, a_failure_condition_outside_the_run_uses_the_retry_that_failed);
+	tcase_add_loop_test(tcase, a_removed_dependency_outside_the_run_is_met_only_for_a_task_that_has_started, 0, 2);
 	tcase_add_loop_test(tcase, a_part_runs_with_everything_downstream, 0, 2);
 	tcase_add_test(tcase, a_task_that_would_not_run_is_refused);
 	tcase_add_test(tcase, a_name_that_two_tasks_share_selects_both);
