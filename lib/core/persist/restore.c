@@ -212,7 +212,10 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	deps = wire_get32(in);
 	flags = wire_get8(in);
 	r->wall_offset = s->wall_offset;
-	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID | SNAPSHOT_TASK_BACK);
+	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID | SNAPSHOT_TASK_BACK |
+					 SNAPSHOT_TASK_UNKEPT);
+	if (news & SNAPSHOT_TASK_UNKEPT)
+		array_unkeep(t);
 	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
 	if (news & SNAPSHOT_TASK_BACK && restore_comeback(t, in) != 0)

@@ -215,6 +215,12 @@ static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, 
 	return snapshot_end(s, &out, ret_piece, ret_len);
 }
 
+/* Loading gives an unsuccessful index to its array, which may have released it already, for example while it stops. */
+static int snapshot_is_unkept(const struct task *t)
+{
+	return dtss_task_state_terminal(t->state) && t->kin && !t->kin->keeper && !array_own(t);
+}
+
 static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
 {
 	const struct task *t = ids_next(&s->tasks, c->at);
@@ -246,7 +252,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 				(task_kin(t)->links.follows && !task_kin(t)->waits ? SNAPSHOT_FOLLOWED : 0));
 	news = (t->tries && r->wall_offset != s->wall_offset ? SNAPSHOT_TASK_WALL : 0) |
 	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0) | (r->avoid_ns ? SNAPSHOT_TASK_AVOID : 0) |
-	       (t->ready.came_back ? SNAPSHOT_TASK_BACK : 0);
+	       (t->ready.came_back ? SNAPSHOT_TASK_BACK : 0) | (snapshot_is_unkept(t) ? SNAPSHOT_TASK_UNKEPT : 0);
 	wire_put_news(&out, news);
 	if (news & SNAPSHOT_TASK_WALL)
 		wire_put64(&out, r->wall_offset);

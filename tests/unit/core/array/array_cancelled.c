@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include "core/engine.h"
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_array_cancelled(void);
@@ -36,6 +37,26 @@ START_TEST(an_index_of_what_was_cancelled_is_retried_by_itself)
 }
 END_TEST
 
+/* S62: keeping the index again would cost the array a step, and so change the order of later events. */
+START_TEST(a_snapshot_does_not_give_a_stopping_index_back_to_its_array)
+{
+	struct dtss_task_spec spec = engine_spec("each");
+	dtss_task_id id;
+
+	spec.array = "0-1";
+	id = engine_submit(&e, &spec);
+	engine_join(&e, "w", 8, NULL);
+	engine_pass(&e, 100);
+	ck_assert_int_eq(dtss_sched_cancel(e.s, e.now, id, NULL), 0);
+	engine_pass(&e, 100);
+	ck_assert_uint_eq(array_find(e.s, id.v)->stopping, 2);
+	ck_assert_uint_eq(array_find(e.s, id.v)->kept_count, 0);
+	engine_restore(&e);
+	ck_assert_uint_eq(array_find(e.s, id.v)->stopping, 2);
+	ck_assert_uint_eq(array_find(e.s, id.v)->kept_count, 0);
+}
+END_TEST
+
 Suite *suite_unit_array_cancelled(void)
 {
 	Suite *s = suite_create("unit/array_cancelled");
@@ -43,6 +64,7 @@ Suite *suite_unit_array_cancelled(void)
 
 	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, an_index_of_what_was_cancelled_is_retried_by_itself);
+	tcase_add_test(t, a_snapshot_does_not_give_a_stopping_index_back_to_its_array);
 	suite_add_tcase(s, t);
 	return s;
 }
