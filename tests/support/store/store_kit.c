@@ -266,6 +266,7 @@ int kit_lead(struct store_kit *k)
 
 	op.u.lead.holder = "kit";
 	op.u.lead.ttl_ms = 60000;
+	op.u.lead.event_bytes = k->event_bytes;
 	kit_do(k, &op, &done);
 	if (done.result == DTSS_OK) {
 		ck_assert_uint_gt(done.u.epoch, k->epoch);

@@ -49,6 +49,7 @@ struct store_kit {
 	uint64_t seq;
 	uint64_t hash; /* of the head that it found; its own batches repeat it */
 	uint64_t token;
+	uint64_t event_bytes; /* the limit of the event log that kit_lead() sets; 0: the default */
 	/* the batch being made */
 	struct dtss_record records[STORE_KIT_RECORDS];
 	size_t count;

@@ -123,9 +123,10 @@ START_TEST(an_idle_store_returns_space_in_steps)
 }
 END_TEST
 
-/* A replica only commits. */
+/* A replica only commits. Steps are paced by time, so without a limit the events of fast commits would fill the file. */
 START_TEST(commits_return_space_too)
 {
+	k.event_bytes = DTSS_EVENT_BYTES_MIN;
 	fill();
 	remove_most();
 	for (uint64_t n = 1; file_size("") > 2 * (TASKS / KEPT_EVERY) * PAYLOAD + SLACK; n++) {
