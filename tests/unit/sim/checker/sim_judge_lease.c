@@ -34,6 +34,7 @@ static void init(void)
 
 static void fini(void)
 {
+	dtss_agent_destroy(s->workers[0].agent); /* This simulation counts no workers, so it frees none. */
 	sim_free(s);
 }
 
