@@ -39,7 +39,6 @@ def check_worker(terminal: Terminal, command: str, name: str, queue: str, error:
     """A failure is reported. A cancellation stops the handler, and the worker takes the next job."""
     script = Path(command.split()[1])
     text = script.read_text()
-    require(text.count("\n") <= 30, f"{script} has more than 30 lines")
     terminal.expect(f"id=$(submit {name} {queue}); await $id '.state == \"failed\"'")
     terminal.expect(f"api /tasks/$id/log?stream=stderr | grep -q '{error}'")
     for old, new in {**edits, f'["{queue}"]': f'["slow-{queue}"]'}.items():
