@@ -30,12 +30,17 @@ static int is_damage(int error)
 	return error == DTSS_E_CORRUPT || error == DTSS_E_NOT_OURS || error == DTSS_E_REPLACED;
 }
 
-int replica_fail(struct replica *r, int error)
+static int fail_because(struct replica *r, int error, const char *cause)
 {
 	r->damaged |= is_damage(error) || error == DTSS_E_IO;
-	(void)snprintf(r->problem, sizeof r->problem, "cannot use the replica %.160s: %s", r->path,
-		       error == DTSS_E_UNKNOWN ? "it is locked, or memory is short" : dtss_strerror(error));
+	(void)snprintf(r->problem, sizeof r->problem, "cannot use the replica %.160s: %.70s", r->path, cause);
 	return error;
+}
+
+int replica_fail(struct replica *r, int error)
+{
+	return fail_because(r, error,
+			    error == DTSS_E_UNKNOWN ? "it is locked, or memory is short" : dtss_strerror(error));
 }
 
 static int fail_errno(struct replica *r, const char *action, const char *path)
@@ -62,7 +67,7 @@ static int run(struct replica *r, uint64_t *ret_number, const char *format, va_l
 		rc = sqlite3_finalize(st);
 	}
 	sqlite3_free(sql);
-	return rc == SQLITE_ERROR ? SQLITE_CORRUPT : rc; /* The statements are valid, so a table is missing. */
+	return rc;
 }
 
 int replica_exec(struct replica *r, const char *format, ...)
@@ -136,7 +141,7 @@ int replica_head_read(sqlite3 *db, struct replica_head *ret_head)
 	}
 	if (rc == SQLITE_OK)
 		rc = sqlite3_finalize(st);
-	return rc == SQLITE_OK ? result : rc == SQLITE_ERROR ? DTSS_E_CORRUPT : sqlite_error(db, rc);
+	return rc == SQLITE_OK ? result : sqlite_error(db, rc);
 }
 
 static int head_write(struct replica *r)
@@ -186,8 +191,13 @@ int replica_begin(struct replica *r)
 
 int replica_rollback(struct replica *r, int rc)
 {
+	char text[SQLITE_TEXT_MAX];
+	int error;
+
+	(void)snprintf(text, sizeof text, "%s", sqlite3_errmsg(r->db->writer)); /* The rollback clears it. */
 	r->head = r->committed;
-	return replica_fail(r, sqlite_group_fail(r->db, rc));
+	error = sqlite_group_fail(r->db, rc);
+	return rc == SQLITE_ERROR ? fail_because(r, error, text) : replica_fail(r, error);
 }
 
 int replica_commit(struct replica *r)

@@ -62,15 +62,10 @@ static int check_records(const struct sqlite_snapshot *file)
 	return rc == SQLITE_OK ? DTSS_OK : sqlite_snapshot_fail(file, rc);
 }
 
-static int check_pages(const struct sqlite_snapshot *file, struct repl_store *s)
+static int check_pages(struct sqlite_snapshot *file, struct repl_store *s)
 {
-	uint64_t is_intact;
-	int error;
-
 	sqlite3_progress_handler(file->db, CHECK_STEPS, is_closing, s);
-	error = sqlite_snapshot_number(file, "SELECT quick_check = 'ok' FROM pragma_quick_check(1)", &is_intact);
-	return error < 0 || is_intact ? error :
-					sqlite_say(file->message, DTSS_E_CORRUPT, "%s", dtss_strerror(DTSS_E_CORRUPT));
+	return sqlite_verify_pages(file, "main");
 }
 
 static int check_file(struct sqlite_snapshot *file, void *ctx)
@@ -145,7 +140,8 @@ static int copy_file(struct sqlite_snapshot *from, void *ctx)
 	sqlite3_free(sql);
 	return rc == SQLITE_OK ? DTSS_OK :
 				 sqlite_say(from->message, sqlite_error(from->db, rc),
-					    "cannot copy the replica for a snapshot: %s", sqlite3_errstr(rc));
+					    "cannot copy the replica for a snapshot: %s",
+					    rc == SQLITE_NOMEM ? sqlite3_errstr(rc) : sqlite3_errmsg(from->db));
 }
 
 /*

@@ -324,6 +324,15 @@ int sqlite_ask(struct sqlite_store *s, int statement, uint64_t key);
 int sqlite_open_writer(struct sqlite_store *s);
 int sqlite_prepare(struct sqlite_store *s, sqlite3 **ret_db);
 
+/* ---- sqlite_diagnose.c: the cause of a failed statement ---- */
+
+#define SQLITE_TEXT_MAX 160
+/*
+ * Like sqlite_error(), and copies SQLite's message into ret_text. SQLITE_ERROR becomes DTSS_E_CORRUPT only if the database
+ * that is attached as schema lacks a table or a column of this format. Pass 0 if the format is not known.
+ */
+int sqlite_diagnose(sqlite3 *db, const char *schema, int format, int rc, char ret_text[SQLITE_TEXT_MAX]);
+
 /* ---- sqlite_upgrade.c: stores that an older release wrote ---- */
 
 /* The format of the tables, after it was raised if that needs no copy. */

@@ -241,7 +241,7 @@ int sqlite_prepare(struct sqlite_store *s, sqlite3 **ret_db)
 		rc = sqlite3_prepare_v3(*ret_db, sqlite_statements[i].text, -1, SQLITE_PREPARE_PERSISTENT,
 					&s->statements[i], NULL);
 	}
-	return rc == SQLITE_ERROR ? SQLITE_CORRUPT : rc; /* a table is missing */
+	return rc;
 }
 
 static int sqlite_logged_load(struct sqlite_store *s)
@@ -309,6 +309,7 @@ static int sqlite_refuse(struct sqlite_store *s, const struct sqlite_message *me
 
 int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 {
+	char text[SQLITE_TEXT_MAX];
 	int rc, error, format = 0;
 	sqlite3 *db;
 
@@ -333,10 +334,10 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 		sqlite_moved_watch(s);
 		return DTSS_OK;
 	}
-	error = sqlite_error(db, rc);
+	error = sqlite_diagnose(db, "main", SQLITE_FILE_VERSION, rc, text);
 	(void)sqlite_say(message, error,
 			 error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot open the store: %s",
-			 error == DTSS_E_NOSPC ? dtss_strerror(error) : sqlite3_errmsg(db));
+			 error == DTSS_E_NOSPC ? dtss_strerror(error) : text);
 	sqlite_disconnect(s);
 	return error;
 }

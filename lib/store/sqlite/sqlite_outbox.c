@@ -114,7 +114,7 @@ static int outbox_list_print(const struct sqlite_snapshot *copy, int fd)
 /* ---- the ledger ---- */
 
 /* Returns 1 if the store has a ledger with tables. Without a WAL, it is read as immutable if its directory is read-only. */
-static int outbox_ledger_attach(const struct sqlite_snapshot *copy, const char *store)
+static int outbox_ledger_attach(struct sqlite_snapshot *copy, const char *store)
 {
 	char path[SQLITE_NAME_MAX], uri[SQLITE_URI_MAX];
 	uint64_t count = 0;
@@ -128,10 +128,7 @@ static int outbox_ledger_attach(const struct sqlite_snapshot *copy, const char *
 	sqlite_snapshot_uri(path, immutable ? "?immutable=1" : "", uri);
 	error = outbox_run(copy, sqlite3_mprintf("ATTACH %Q AS ledger", uri));
 	if (error == DTSS_OK)
-		error = sqlite_snapshot_number(
-			copy, "SELECT count(*) FROM pragma_quick_check(1, 'ledger') WHERE quick_check <> 'ok'", &count);
-	if (error == DTSS_OK && count > 0)
-		error = sqlite_say(copy->message, DTSS_E_CORRUPT, "the file is corrupt");
+		error = sqlite_verify_pages(copy, "ledger");
 	if (error == DTSS_OK)
 		error = sqlite_snapshot_number(copy, "SELECT count(*) FROM ledger.sqlite_master", &count);
 	return error < 0 ? error : count > 0;

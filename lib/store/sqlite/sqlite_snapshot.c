@@ -7,12 +7,11 @@
 
 int sqlite_snapshot_fail(const struct sqlite_snapshot *s, int rc)
 {
-	/* Our statements are valid, so SQLITE_ERROR means that a table or a column is missing. */
-	int error = rc == SQLITE_ERROR ? DTSS_E_CORRUPT : sqlite_error(s->db, rc);
+	char text[SQLITE_TEXT_MAX];
+	int error = sqlite_diagnose(s->db, "main", s->format, rc, text);
 
 	return sqlite_say(s->message, error,
-			  error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot access the file: %s",
-			  sqlite3_errcode(s->db) != SQLITE_OK ? sqlite3_errmsg(s->db) : sqlite3_errstr(rc));
+			  error == DTSS_E_CORRUPT ? "the store is corrupt: %s" : "cannot access the file: %s", text);
 }
 
 int sqlite_snapshot_number(const struct sqlite_snapshot *s, const char *sql, uint64_t *ret_number)

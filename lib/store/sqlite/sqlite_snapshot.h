@@ -35,6 +35,8 @@ int sqlite_snapshot_summary(const struct sqlite_snapshot *s, struct dtss_sqlite_
 /* ---- sqlite_verify.c ---- */
 
 int sqlite_verify(struct sqlite_snapshot *s);
+/* Checks the structure of the database that is attached as schema. DTSS_E_CORRUPT comes with SQLite's first finding. */
+int sqlite_verify_pages(struct sqlite_snapshot *s, const char *schema);
 /* The part of sqlite_verify() that compares the table log with its checksums. Its message needs unpacked(). */
 int sqlite_verify_chunks(struct sqlite_snapshot *s);
 /* Stores a checksum of all rows, which sqlite_verify() compares until a scheduler uses the file. */

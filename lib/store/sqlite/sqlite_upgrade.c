@@ -53,10 +53,12 @@ int sqlite_format_raise(sqlite3 *db, int *ret_format)
 
 static int sqlite_upgrade_say(const struct sqlite_message *message, sqlite3 *db, int rc)
 {
-	/* a table is missing, or a record in it is none */
-	int error = rc == SQLITE_ERROR ? DTSS_E_CORRUPT : sqlite_error(db, rc);
+	const int is_copying = db != NULL && sqlite3_db_filename(db, "old") != NULL;
+	char text[SQLITE_TEXT_MAX];
+	int error = is_copying ? sqlite_diagnose(db, "old", SQLITE_OLDEST_FORMAT, rc, text) :
+				 sqlite_diagnose(db, "main", 0, rc, text);
 
-	return sqlite_say(message, error, "cannot upgrade the store: %s", sqlite3_errmsg(db));
+	return sqlite_say(message, error, "cannot upgrade the store: %s", text);
 }
 
 /* Puts what stands in its WAL into the old file, so that this is all of it. Returns its format. */

@@ -38,6 +38,15 @@ static int verify_defect(struct sqlite_snapshot *s, sqlite3_stmt *st, void *ctx)
 	return sqlite_say(s->message, DTSS_E_CORRUPT, "the store is corrupt: %s", line != NULL ? line + 1 : text);
 }
 
+int sqlite_verify_pages(struct sqlite_snapshot *s, const char *schema)
+{
+	char sql[64];
+
+	/* The function pragma_quick_check() will not do: newer versions of SQLite take its argument for a table's name. */
+	(void)snprintf(sql, sizeof sql, "PRAGMA %s.quick_check(1)", schema);
+	return verify_rows(s, sql, verify_defect, NULL);
+}
+
 static int verify_body(struct sqlite_snapshot *s, const struct dtss_record_body *body)
 {
 	if (body->kind == DTSS_RECORD_TASK) {

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "store/sqlite/sqlite_snapshot.h"
 #include "support/files.h"
 #include "support/store/store_kit.h"
 
@@ -252,6 +253,69 @@ START_TEST(a_store_without_a_table_is_damaged)
 }
 END_TEST
 
+static int run_query(struct sqlite_snapshot *file, void *sql)
+{
+	uint64_t number;
+
+	return sqlite_snapshot_number(file, sql, &number);
+}
+
+static int query(const char *sql)
+{
+	const struct sqlite_message say = { message, sizeof message, k.path };
+
+	return sqlite_snapshot_read(&say, run_query, (void *)sql);
+}
+
+START_TEST(a_statement_that_sqlite_rejects_is_no_evidence_of_damage)
+{
+	make_store();
+	ck_assert_int_eq(query("SELECT * FROM pragma_of_another_version"), DTSS_E_IO);
+	ck_assert_ptr_nonnull(strstr(message, "no such table: pragma_of_another_version"));
+	ck_assert_ptr_null(strstr(message, "corrupt"));
+}
+END_TEST
+
+static void rename_column(sqlite3 *db, const char *table, const char *from, const char *to)
+{
+	char *sql = sqlite3_mprintf("ALTER TABLE %Q RENAME %Q TO %Q", table, from, to);
+
+	ck_assert_int_eq(sqlite3_exec(db, sql, NULL, NULL, NULL), SQLITE_OK);
+	sqlite3_free(sql);
+}
+
+START_TEST(the_lack_of_any_column_is_evidence_of_damage)
+{
+	sqlite3 *db, *schema;
+	sqlite3_stmt *st;
+	int columns = 0;
+
+	make_store();
+	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, "PRAGMA synchronous=OFF", NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_open(":memory:", &schema), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(schema, SQLITE_STORE_SCHEMA, NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_prepare_v2(schema,
+					    "SELECT t.name, c.name FROM sqlite_master t, pragma_table_info(t.name) c",
+					    -1, &st, NULL),
+			 SQLITE_OK);
+	for (; sqlite3_step(st) == SQLITE_ROW; columns++) {
+		const char *table = (const char *)sqlite3_column_text(st, 0),
+			   *column = (const char *)sqlite3_column_text(st, 1);
+		char sql[128];
+
+		(void)snprintf(sql, sizeof sql, "SELECT %s FROM %s", column, table);
+		rename_column(db, table, column, "damaged");
+		ck_assert_msg(query(sql) == DTSS_E_CORRUPT, "%s: %s", sql, message);
+		rename_column(db, table, "damaged", column);
+	}
+	ck_assert_int_gt(columns, 40);
+	ck_assert_int_eq(sqlite3_finalize(st), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(schema), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
+}
+END_TEST
+
 /* A process that holds the store until it is killed. */
 static pid_t holder(void)
 {
@@ -378,6 +442,8 @@ Suite *suite_unit_sqlite_file(void)
 	tcase_add_test(tc, damaged_pages_are_found);
 	tcase_add_test(tc, a_flipped_bit_in_a_record_is_found);
 	tcase_add_test(tc, a_store_without_a_table_is_damaged);
+	tcase_add_test(tc, a_statement_that_sqlite_rejects_is_no_evidence_of_damage);
+	tcase_add_test(tc, the_lack_of_any_column_is_evidence_of_damage);
 	tcase_add_test(tc, one_process_at_a_time);
 	tcase_add_test(tc, a_lock_that_is_a_link_is_refused);
 	tcase_add_test(tc, a_backup_of_a_running_store_is_a_store);
