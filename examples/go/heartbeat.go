@@ -80,8 +80,8 @@ func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, co
 	if n := w.j.prefetchLimit(); n > 0 && len(tags) < tagsMax {
 		tags, w.offered = append(tags, packPrefetch(n)), true
 	}
-	if len(tags) < tagsMax { // Few tasks need this tag, so it comes last.
-		tags = append(tags, "dtss:"+strconv.Itoa(release))
+	for r := 6; r <= release && len(tags) < tagsMax; r++ { // Few tasks need these tags, so they come last.
+		tags = append(tags, "dtss:"+strconv.Itoa(r))
 	}
 	slots, flags := w.slots, uint8(0)
 	if w.orphans > 0 {

@@ -222,6 +222,8 @@ int hub_grace_ms(struct hub *h)
 
 /* ---- what the worker offers ---- */
 
+#define WORK_SPARE_TAGS 5 /* libdtss 0.6, if it is the one that is loaded, appends its release tags to the array. */
+
 int hub_queues(struct hub *h, const char *const *queues, size_t count)
 {
 	int rc;
@@ -243,7 +245,7 @@ static const char *work_tag(const struct hub *h, const char *const *tags, size_t
 static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 {
 	const size_t count = h->queues.count + own_count;
-	size_t size = (count + DTSS_RELEASE - 1) * sizeof *tags, i;
+	size_t size = (count + WORK_SPARE_TAGS) * sizeof *tags, i;
 	const char **copy;
 	char *text;
 
@@ -254,7 +256,7 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 	copy = malloc(size);
 	if (copy == NULL)
 		return DTSS_E_NOMEM;
-	text = (char *)(copy + count + DTSS_RELEASE - 1);
+	text = (char *)(copy + count + WORK_SPARE_TAGS);
 	for (i = 0; i < count; i++)
 		copy[i] = work_append(&text, work_tag(h, tags, i));
 	dtss_private_retag(h->node, dtss_now(), copy, count);

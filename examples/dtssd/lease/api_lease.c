@@ -11,6 +11,7 @@
 /* Every route is a call that acts on some leases; only POST /leases also waits for new ones. */
 #define WAIT_MS_MAX 60000
 #define HANDLERS_MAX 200
+#define PROFILE_TAGS_MAX 248 /* tags, signatures and queues together */
 #define ERROR_LEN_MAX 1000000
 
 /* The members of all bodies. */
@@ -536,12 +537,19 @@ static int handlers_take(struct parsed *in, const char **tags, size_t *count, st
 	return 0;
 }
 
+/* Adds one tag for each release, oldest first, as far as there is room. */
+static void release_tags_add(struct text *tags, size_t room)
+{
+	char tag[DTSS_TAG_LEN_MAX + 1];
+
+	for (int release = 2; release <= DTSS_RELEASE && room > 0; release++, room--)
+		text_add(tags, tag, (size_t)snprintf(tag, sizeof tag, DTSS_TAG_RELEASE "%d", release) + 1);
+}
+
 /* Lists the tags of the worker's heartbeats, which include its queues and those of its token. */
 static int profile_take(struct exchange *x, struct parsed *in, struct text *tags, struct text *handlers)
 {
-	static const char *const own[] = {
-		LEASE_TAG, DTSS_TAG_TAKES_PAYLOADS, "dtss:inputs", "dtss:2", "dtss:3", "dtss:4", "dtss:5", "dtss:6"
-	};
+	static const char *const own[] = { LEASE_TAG, DTSS_TAG_TAKES_PAYLOADS, "dtss:inputs" };
 	const struct body *b = &in->body;
 	struct dtss_message message = { .size = sizeof message, .type = DTSS_MESSAGE_HEARTBEAT };
 	struct dtss_heartbeat *hb = &message.u.heartbeat.heartbeat;
@@ -567,12 +575,13 @@ static int profile_take(struct exchange *x, struct parsed *in, struct text *tags
 		all[hb->tag_count++] = i < queues.count ? queues.tags[i] : own[i - queues.count];
 	if ((rc = handlers_take(in, all, &hb->tag_count, handlers)) != 0)
 		return rc;
-	if (hb->tag_count > DTSS_WORKER_TAGS_MAX)
+	if (hb->tag_count > PROFILE_TAGS_MAX + sizeof own / sizeof *own)
 		return refuse(in, "tags", "at most 248 tags, signatures and queues together");
 	if ((rc = dtss_node_authorize_heartbeat(x->server->node, x->principal, &message, &room, &found)) != 0)
 		return problem_of(&in->reader.problem, rc, &found, -1);
 	for (size_t i = 0; i < hb->tag_count; i++)
 		text_add(tags, hb->tags[i], strlen(hb->tags[i]) + 1);
+	release_tags_add(tags, DTSS_WORKER_TAGS_MAX - hb->tag_count);
 	return 0;
 }
 

@@ -74,6 +74,8 @@ struct node_local {
 	uint32_t news;             /* 1: something came that the program has to look at */
 	uint64_t progress_due_ns;  /* when progress is sent next; 0: no attempt has any */
 	uint64_t progress_gate_ns; /* the earliest time at which it may be sent again */
+	/* After dtss_private_retag(), the agent borrows these: the program's tags, and then the release tags. */
+	const char *advertised[DTSS_WORKER_TAGS_MAX];
 };
 
 void node_local_attach(struct dtss_node *n); /* installs n->worker */

@@ -4,20 +4,24 @@
 #include "codec/spec.h"
 #include "node/worker/local.h"
 
-#define TUNE_STUCK_ROOM                                                                                                \
-	5 /* DTSS_TAG_STUCK and the tags of releases 2 to 5. Later ones are left out if they do not fit. */
+/* DTSS_TAG_STUCK and the tags of releases 2 to 5. Later ones are left out if they do not fit. */
+#define TUNE_STUCK_ROOM 5
 
-void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count)
+void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char *const *tags, size_t count)
 {
-	size_t all = count;
+	const char **advertised = n->local->advertised;
+	size_t all;
 
-	for (uint32_t release = 2; release <= n->cfg.release; release++)
-		tags[all++] = spec_worker_tag(release);
+	DTSS_ASSERT(count <= DTSS_WORKER_TAGS_MAX);
+	for (all = 0; all < count; all++)
+		advertised[all] = tags[all];
+	for (uint32_t release = 2; release <= n->cfg.release && all < DTSS_WORKER_TAGS_MAX; release++)
+		advertised[all++] = spec_worker_tag(release);
 	n->cfg.tags = tags;
 	n->cfg.tag_count = count;
 	n->dirty = 1;
 	if (n->agent != NULL)
-		agent_retag(n->agent, now, tags, all < DTSS_WORKER_TAGS_MAX ? all : DTSS_WORKER_TAGS_MAX);
+		agent_retag(n->agent, now, advertised, all);
 }
 
 int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck)
@@ -30,7 +34,7 @@ int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck)
 	if (count + TUNE_STUCK_ROOM > DTSS_WORKER_TAGS_MAX)
 		return DTSS_E_FULL;
 	node_enter(node);
-	if (tags == NULL && (tags = keep_array(&node->keep, count + DTSS_RELEASE, sizeof *tags)) == NULL)
+	if (tags == NULL && (tags = keep_array(&node->keep, count + 1, sizeof *tags)) == NULL)
 		return DTSS_E_NOMEM;
 	for (size_t i = 0; node->local->stuck_tags == NULL && i <= count; i++)
 		tags[i] = i > 0 ? node->cfg.tags[i - 1] : DTSS_TAG_STUCK;

@@ -5,15 +5,13 @@
 #include <dtss/node.h>
 
 /*
- * Settings of the in-process worker that only lib/runtime needs. libdtss exports them for libdtss-app of the same version.
- * They are not part of the API.
+ * Settings of the in-process worker that only lib/runtime needs. They are not part of the API, but libdtss exports them,
+ * and libdtss-app may be of an earlier release. So keep their meaning, and never write to an array whose size the caller has
+ * not passed.
  */
 
-/*
- * Replaces the worker's tags. The array needs room for DTSS_RELEASE - 1 more, the release tags. It is borrowed
- * until the next call or until the node is closed.
- */
-DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char **tags, size_t count);
+/* Replaces the worker's tags; the release tags are added. The array is borrowed until the next call or until the node is closed. */
+DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char *const *tags, size_t count);
 /* Saves the scheduler a commit for each brief attempt of a client: see agent_delay_starts(). Call it before the first take. */
 DTSS_API void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms);
 /*

@@ -8,7 +8,10 @@
 
 struct node_request;
 
-/* The data that the size limit has removed since the engine was loaded, apart from succeeded tasks. */
+/*
+ * The data that the size limit has removed since the engine was loaded, apart from succeeded tasks. libdtss-app of any release
+ * copies this struct, so its layout must not change.
+ */
 struct prune_losses {
 	uint64_t tasks, last_task, keys;
 	uint64_t keys_seq; /* the event of the last key that was forgotten early */
@@ -49,7 +52,7 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 /* Returns 1 if a bounded store must still keep a task that finished at this time, so that its waiters can read it. */
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
-/* Returns the losses, which the node owns. It is exported only for libdtss-app of the same version. */
+/* Returns the losses, which the node owns. It is exported only for libdtss-app. */
 DTSS_API const struct prune_losses *dtss_private_losses(const struct dtss_node *n);
 void node_prune(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the completion was that of this module. */

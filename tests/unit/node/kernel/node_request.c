@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "node/worker/tune.h"
 #include "support/fixture/node.h"
 
 Suite *suite_unit_node_request(void);
@@ -273,6 +274,23 @@ START_TEST(the_stuck_tag_is_added_and_removed)
 }
 END_TEST
 
+/* libdtss-app of another release has sized the array, so the node must not append its release tags there. */
+START_TEST(new_tags_are_only_read)
+{
+	const char *tags[] = { "gpu", "not passed" };
+	struct dtss_request request = rig_request(DTSS_REQUEST_WORKERS);
+	struct dtss_answer answer;
+	struct dtss_work work;
+
+	ck_assert_int_eq(rig_take(&r, &work), 0); /* It starts the worker. */
+	dtss_private_retag(r.node, rig_now(&r), tags, 1);
+	ck_assert_str_eq(tags[1], "not passed");
+	rig_pass(&r, 100);
+	ck_assert_int_eq(rig_ask(&r, &request, &answer), 0);
+	ck_assert_uint_eq(answer.u.workers.workers->tag_count, 1 + DTSS_RELEASE - 1);
+}
+END_TEST
+
 Suite *suite_unit_node_request(void)
 {
 	Suite *s = suite_create("unit_node_request");
@@ -290,6 +308,7 @@ Suite *suite_unit_node_request(void)
 	tcase_add_test(t, a_bypassing_task_has_its_own_dependencies_and_dependents);
 	tcase_add_test(t, a_check_takes_one_valid_task_and_creates_nothing);
 	tcase_add_test(t, the_stuck_tag_is_added_and_removed);
+	tcase_add_test(t, new_tags_are_only_read);
 	suite_add_tcase(s, t);
 	return s;
 }
