@@ -43,7 +43,7 @@ kind[n] == "" ? !/^(\/| )[*]/ : kind[n] == "DTSS_API" ? /;/ : /^[a-z}].*;/ { n++
 END {
 	for (i = n; i >= 0; i--)
 		if (keep[i] = is_needed(i))
-			read_words(text[i], used)
+			read_words(text[i] "", used) # text[n] may be unset, and gawk 5.2.1 crashes on such an argument.
 	for (i = 0; i <= n; i++)
 		if (keep[i] && (text[i] != "\n" || last != "\n"))
 			printf "%s", last = text[i]

@@ -12,6 +12,7 @@ lint-all: lint
 # A check that reads the build lists what it reads here.
 lint-abi lint-names: stage
 lint-amalgamation: amalgamation
+lint-awk: $(BUILD)/private/libdtss.a $(BUILD)/core.o
 lint-core: $(BUILD)/core.o
 lint-engine: amalgamation $(BUILD)/libdtss.a
 lint-glibc lint-go: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
