@@ -4,6 +4,7 @@
 # header, public headers are left to an #include "dtss.h", and private functions become static where they are declared first.
 # A FILE that follows part=NAME is left out by programs that define DTSS_OMIT_NAME. With -v core=1, lib/dtss-core.h is the
 # umbrella header, and the public headers that it lacks go into the source file.
+# sqlite=1 may follow full=1; DTSS_OMIT_SQLITE leaves out the files after it, and the headers that only they include.
 
 function resolve(line, from,	name) {
 	name = line
@@ -67,7 +68,7 @@ function begin_library() {
 	print " * Compile it with your program. By itself it is the engines, the node and the store in memory, and needs the C library"
 	print " * alone. With -DDTSS_FULL it has all of libdtss, libdtss-sqlite and libdtss-app for POSIX systems, including the"
 	print " * clock and trace files, and needs -lsqlite3 -ldl -pthread. DTSS_OMIT_CELLS, _ACCESS, _FORECAST, _TRACE and _LINK leave"
-	print " * out optional parts; see dtss(7)."
+	print " * out optional parts, and DTSS_OMIT_SQLITE leaves out libdtss-sqlite and libdtss-app; see dtss(7)."
 	print " */"
 	print "#if defined(DTSS_FULL) && !defined(_GNU_SOURCE)\n#define _GNU_SOURCE\n#endif"
 	print "#ifndef DTSS_FULL\n#define DTSS_PORTABLE\n#endif"
@@ -81,6 +82,10 @@ BEGIN {
 		if (ARGV[i] == "full=1") {
 			full = 1
 			print "\n#ifdef DTSS_FULL"
+			continue
+		}
+		if (ARGV[i] == "sqlite=1") {
+			print "\n#endif\n\n#if defined(DTSS_FULL) && !defined(DTSS_OMIT_SQLITE)"
 			continue
 		}
 		if (ARGV[i] ~ /^part=/) {

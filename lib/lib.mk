@@ -86,6 +86,8 @@ $(BUILD)/%.so.$(soversion): $(BUILD)/%.so.$(version)
 $(BUILD)/%.so: $(BUILD)/%.so.$(soversion)
 	@ln -sf $(<F) $@
 
+# The application API refers to these functions only weakly, so a static link includes them only on request.
+$(foreach l,postgres tls,$(eval $(BUILD)/libdtss-$(l).pc: PC_LIBS := -Wl,-u,$(if $(macos),_)dtss_$(l)_open))
 write_version = $(quiet)mkdir -p $(@D) && sed 's|@VERSION@|$(version)|; s|@LIBS@|$(PC_LIBS)|' $< >$@
 $(BUILD)/%.pc: pkgconfig/%.pc.in include/dtss/version.h
 	$(write_version)
@@ -109,14 +111,15 @@ $(BUILD)/core.o: $(core_objects) tests/lint/core.sh
 # ---- amalgamation: the library in two files ------------------------------------------------------------------------
 
 portable_sources := $(filter-out $(posix_sources),$(all_lib_sources))
-full_sources := $(posix_sources) $(call under,lib/store/sqlite lib/runtime,*.c) # compiled only with -DDTSS_FULL
+sqlite_sources := $(call under,lib/store/sqlite lib/runtime,*.c) # like posix_sources, compiled only with -DDTSS_FULL
 amalgamate = $(quiet)mkdir -p $(@D) && awk -v version=$(version) -f lib/amalgamate.awk
 with_parts = $(foreach file,$(1),$(foreach part,$(optional_parts),$(if $(filter $(sources_$(part)),$(file)),part=$(part))) $(file))
 
 amalgamation: $(BUILD)/dtss.c $(BUILD)/dtss-core.c $(BUILD)/dtss-core.h
-$(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(portable_sources) $(full_sources) $(call under,lib,*.h)
+$(BUILD)/dtss.c: $(BUILD)/dtss.h lib/amalgamate.awk $(all_lib_sources) $(sqlite_sources) $(call under,lib,*.h)
 	$(call say,ONE $@)
-	$(amalgamate) $(call with_parts,$(portable_sources)) full=1 $(call with_parts,$(full_sources)) >$@
+	$(amalgamate) $(call with_parts,$(portable_sources)) full=1 $(call with_parts,$(posix_sources)) \
+		sqlite=1 $(call with_parts,$(sqlite_sources)) >$@
 $(BUILD)/dtss.h: lib/amalgamate.awk include/dtss.h $(wildcard include/dtss/*.h)
 	$(call say,ONE $@)
 	$(amalgamate) include/dtss.h >$@

@@ -20,7 +20,7 @@ manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) $(slurm_m
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
 	$(call in,share/dtss,$(workflow_schema) $(if $(filter dtssd,$(built)),$(web_notice) examples/dtssd/grafana.json examples/dtssd/alerts.yml)) \
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
-	$(call in,share/gocode/src/dtss,examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
+	$(call in,share/gocode/src/dtss,LICENSE examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach d,dtsstest internal/offline,$(call in,share/gocode/src/dtss/$(d),$(filter-out %_test.go,$(wildcard examples/go/$(d)/*.go)))) \
 	$(manual)
 
@@ -81,7 +81,8 @@ install: all $(workflow_schema) $(guide_pages)
 		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
 	@for m in $(installed); do set -- "$$@" "$${m#*:}"; done; rm -f "$$@"
-	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
+	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" \
+		$(foreach d,dtsstest internal/offline internal,"$(DESTDIR)$(DATADIR)/gocode/src/dtss/$(d)") "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
 		"$(DESTDIR)$(DATADIR)/dtss" "$(DESTDIR)$(PREFIX)/lib/dtss/slurm" "$(DESTDIR)$(PREFIX)/lib/dtss" 2>/dev/null || :
 
 # ---- binary packages ----------------------------------------------------------------------------------------------

@@ -108,7 +108,7 @@ struct dtss_agent_stats {
 };
 
 #ifdef __cplusplus
-extern "C" {
+DTSS_CXX_BEGIN
 #endif
 
 /* The first heartbeat is due at once. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
@@ -191,6 +191,6 @@ DTSS_API uint32_t dtss_agent_scheduler_release(const struct dtss_agent *a);
 DTSS_API void dtss_agent_stats(const struct dtss_agent *a, struct dtss_agent_stats *ret_stats);
 
 #ifdef __cplusplus
-}
+DTSS_CXX_END
 #endif
 #endif

@@ -429,7 +429,7 @@ struct dtss_node_info {
 };
 
 #ifdef __cplusplus
-extern "C" {
+DTSS_CXX_BEGIN
 #endif
 
 /* cfg NULL: in memory. Loads the store and leads, if nobody else does. The errors of the store's load; DTSS_E_NOMEM;
@@ -594,6 +594,6 @@ DTSS_API int dtss_node_fd(const struct dtss_node *node);
 DTSS_API uint64_t dtss_node_fd_serial(const struct dtss_node *node);
 
 #ifdef __cplusplus
-}
+DTSS_CXX_END
 #endif
 #endif

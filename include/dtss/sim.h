@@ -145,7 +145,7 @@ struct dtss_sim_result {
 };
 
 #ifdef __cplusplus
-extern "C" {
+DTSS_CXX_BEGIN
 #endif
 
 /* mem NULL: dtss_mem_libc(). DTSS_E_INVALID, DTSS_E_NOMEM. */
@@ -177,6 +177,6 @@ DTSS_API int dtss_sim_advance(struct dtss_sim *sim, size_t depth);
 DTSS_API void dtss_sim_setup(const struct dtss_sim *sim, struct dtss_sim_config *ret_config);
 
 #ifdef __cplusplus
-}
+DTSS_CXX_END
 #endif
 #endif

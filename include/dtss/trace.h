@@ -52,7 +52,7 @@ struct dtss_replay_info {
 };
 
 #ifdef __cplusplus
-extern "C" {
+DTSS_CXX_BEGIN
 #endif
 
 /*
@@ -85,6 +85,6 @@ DTSS_API int dtss_replay_path(struct dtss_replay *replay, const char *path, uint
 			      size_t message_cap);
 
 #ifdef __cplusplus
-}
+DTSS_CXX_END
 #endif
 #endif

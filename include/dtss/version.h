@@ -36,5 +36,16 @@ DTSS_API const char *dtss_version(void);
 
 #ifdef __cplusplus
 }
+
+/* Like extern "C" { and }, for a header in which a function has the name of a struct. g++ reports that under -Wshadow. */
+#if defined(__GNUC__) && __GNUC__ >= 5
+/* clang-format off */
+#define DTSS_CXX_BEGIN _Pragma("GCC diagnostic push") _Pragma("GCC diagnostic ignored \"-Wshadow\"") extern "C" {
+#define DTSS_CXX_END } _Pragma("GCC diagnostic pop")
+/* clang-format on */
+#else
+#define DTSS_CXX_BEGIN extern "C" {
+#define DTSS_CXX_END }
+#endif
 #endif
 #endif

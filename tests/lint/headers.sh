@@ -9,8 +9,8 @@ for h in include/dtss.h include/dtss/*.h; do
 	name=${h#include/}
 	printf '#include <%s>\n#include <%s>\nextern int only_so_that_it_is_not_empty;\n' "$name" "$name" >"$tmp/h.c"
 	cp "$tmp/h.c" "$tmp/h.cc"
-	${CC:-cc} -std=c99 -pedantic -Wall -Wextra -Werror -Wstrict-prototypes -Iinclude -fsyntax-only "$tmp/h.c" || code=1
-	${CXX:-c++} -std=c++98 -pedantic -Wall -Wextra -Werror -Iinclude -fsyntax-only "$tmp/h.cc" || code=1
+	${CC:-cc} -std=c99 -pedantic -Wall -Wextra -Wshadow -Werror -Wstrict-prototypes -Iinclude -fsyntax-only "$tmp/h.c" || code=1
+	${CXX:-c++} -std=c++98 -pedantic -Wall -Wextra -Wshadow -Werror -Iinclude -fsyntax-only "$tmp/h.cc" || code=1
 	sed -n "s|^#[ \t]*define[ \t]*\([A-Za-z0-9_]*\).*|\1|p" "$h" | grep -v '^DTSS_' | sed "s|.*|headers: $h: macro & does not start with DTSS_|" |
 		grep . && code=1
 done
@@ -26,6 +26,6 @@ done
 
 printf '#include <dtss.hpp>\n#include <dtss.hpp>\n' >"$tmp/h.cc"
 for o in -std=c++11 -std=c++20 -fno-exceptions; do
-	${CXX:-c++} $o -pedantic -Wall -Wextra -Werror -Iinclude -fsyntax-only "$tmp/h.cc" || code=1
+	${CXX:-c++} $o -pedantic -Wall -Wextra -Wshadow -Werror -Iinclude -fsyntax-only "$tmp/h.cc" || code=1
 done
 exit $code

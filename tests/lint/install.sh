@@ -46,6 +46,12 @@ served() { # DIRECTORY: what pkg-config finds there
 
 quietly install DESTDIR="$tmp/root" PREFIX=/usr
 served "$tmp/root/usr/lib"
+# The linker finds the archives first, and the loader finds no library of ours.
+mkdir "$tmp/archives" && cp "$tmp"/root/usr/lib/*.a "$tmp/archives/"
+${CC:-cc} tests/lint/locations.c -L"$tmp/archives" $(pkg-config --static --cflags --libs libdtss-app libdtss-tls libdtss-postgres) \
+	-o "$tmp/a.out" && LD_LIBRARY_PATH='' "$tmp/a.out" dtsss:// postgres:malformed ||
+	complain 'a program that links the archives cannot use TLS or PostgreSQL'
+cmp -s LICENSE "$tmp/root/usr/share/gocode/src/dtss/LICENSE" || complain 'the Go package has no licence'
 [ ! -e "$tmp/root/usr/bin/dtssd" ] || [ -s "$tmp/root/usr/share/dtss/alerts.yml" ] || complain 'alerts.yml is missing'
 if command -v lowdown >/dev/null || [ -n "${CI:-}" ]; then
 	for page in dtss_tutorial dtss_admin dtss_migrating; do
@@ -54,6 +60,7 @@ if command -v lowdown >/dev/null || [ -n "${CI:-}" ]; then
 fi
 quietly uninstall DESTDIR="$tmp/root" PREFIX=/usr
 gone "$tmp/root" /usr
+[ ! -e "$tmp/root/usr/share/gocode/src/dtss" ] || complain 'left behind: share/gocode/src/dtss'
 
 # A loader that knows one directory, and writes down when its cache is made anew.
 mkdir "$tmp/bin"

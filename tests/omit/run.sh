@@ -25,7 +25,7 @@ run 'all optional parts' $all -I"$source/include" "$build/smallest/libdtss-sqlit
 run cells -DDTSS_OMIT_CELLS -DDTSS_FULL -I"$build" "$build/dtss.c"
 
 # A private function is static there, so a call into an omitted part is an error without linking.
-for flags in $all "$all"; do
+for flags in $all "$all" -DDTSS_OMIT_SQLITE; do
 	# shellcheck disable=SC2086
 	$CC -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only -DDTSS_FULL $flags "$build/dtss.c"
 done

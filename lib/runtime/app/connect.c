@@ -127,6 +127,15 @@ static int connect_check_options(int kind, const struct dtss_app_options *option
 	return options->worker != NULL ? app_check_name(options->worker, "options.worker") : 0;
 }
 
+/* A static program exports nothing to dlsym(), so it needs weak references. Each is NULL unless its library is linked. */
+#if defined(__GNUC__) && defined(__ELF__)
+static __typeof__(dtss_tls_open) connect_linked_tls __attribute__((weakref("dtss_tls_open")));
+static __typeof__(dtss_postgres_open) connect_linked_postgres __attribute__((weakref("dtss_postgres_open")));
+#else
+#define connect_linked_tls NULL
+#define connect_linked_postgres NULL
+#endif
+
 /*
  * Finds a function of an optional library: in the program, beside this library, or on the loader's path. A program that uses
  * only a file then needs neither libpq nor libcurl. The library is never unloaded.
@@ -159,13 +168,14 @@ static int connect_load(const char *library, const char *name, void *ret_functio
 static int connect_client(struct dtss_wire **ret_wire, const char *location, const char *token)
 {
 	int (*tls_open)(struct dtss_wire **, const char *, const char *, const struct dtss_tls_config *,
-			const struct dtss_mem *) = NULL;
-	int rc = connect_is_secure(location) ? connect_load("libdtss-tls", "dtss_tls_open", &tls_open) : 0;
+			const struct dtss_mem *) = connect_linked_tls;
+	int secure = connect_is_secure(location);
+	int rc = secure && tls_open == NULL ? connect_load("libdtss-tls", "dtss_tls_open", &tls_open) : 0;
 
 	if (rc < 0)
 		return rc;
-	rc = tls_open != NULL ? tls_open(ret_wire, location, token, NULL, NULL) :
-				dtss_wire_open(ret_wire, location, token, NULL);
+	rc = secure && tls_open != NULL ? tls_open(ret_wire, location, token, NULL, NULL) :
+					  dtss_wire_open(ret_wire, location, token, NULL);
 	if (rc == DTSS_E_INVALID)
 		return app_fail(rc,
 				"%s: the location is incomplete or too long, or options.token is not one line of "
@@ -176,14 +186,16 @@ static int connect_client(struct dtss_wire **ret_wire, const char *location, con
 
 static int connect_open_store(int kind, const char *location, struct dtss_app_options *options)
 {
-	int (*postgres_open)(struct dtss_store **, const struct dtss_postgres_config *, char *, size_t) = NULL;
+	int (*postgres_open)(struct dtss_store **, const struct dtss_postgres_config *, char *, size_t) =
+		connect_linked_postgres;
 	struct dtss_postgres_config config = { .size = sizeof config, .conninfo = location, .schema = options->schema };
 	char message[DTSS_APP_ERROR_MAX] = "";
 	int rc = 0;
 
 	if (kind == CONNECT_POSTGRES) {
-		if ((rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open)) < 0 ||
-		    postgres_open == NULL)
+		if (postgres_open == NULL)
+			rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open);
+		if (postgres_open == NULL)
 			return rc;
 		if (connect_starts(location, "postgres:") && !connect_starts(location, "postgres://"))
 			config.conninfo += strlen("postgres:");
