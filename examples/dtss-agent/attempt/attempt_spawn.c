@@ -256,8 +256,8 @@ static int attempt_fork(struct attempts *all, struct attempt *a)
 	a->exec_fd = s.exec_fd;
 	a->state = ATTEMPT_STARTING;
 	err = -journal_pid(all->journal, a->kin.fence, a->kin.pid, a->kin.start);
-	if (!err && write(s.go_fd, "", 1) != 1)
-		err = errno;
+	if (!err)
+		err = spawn_release(&s);
 	close(s.go_fd); /* without the byte it ends by itself */
 	if (err)
 		attempt_fail(a, err, "");

@@ -71,6 +71,11 @@ void spawn_close_pipes(struct spawn *spawn);
 void spawn_fini(struct spawn *spawn);
 /* 0 or a positive errno. What spawn points to must stay until the process runs the task, or is about to end. */
 int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned);
+/*
+ * Lets the process run the task. Returns 0 or an errno. A process that has already failed and exited is no error, because exec_fd
+ * has the cause. SIGPIPE must be ignored.
+ */
+int spawn_release(const struct spawned *s);
 /* One sentence. */
 void spawn_explain(const struct spawn_failure *failure, const struct spawn *spawn,
 		   char detail[DTSS_DETAIL_LEN_MAX + 1]);

@@ -140,3 +140,8 @@ int spawn_fork(const struct spawn *spawn, struct spawned *ret_spawned)
 	fork_close(s.go_fd);
 	return err;
 }
+
+int spawn_release(const struct spawned *s)
+{
+	return write(s->go_fd, "", 1) == 1 || errno == EPIPE ? 0 : errno;
+}

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/kcmp.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -20,6 +21,7 @@ static void setup(void)
 	strcpy(dir, "/tmp/dtss-check-XXXXXX");
 	ck_assert_ptr_nonnull(mkdtemp(dir));
 	ck_assert_int_eq(chdir(dir), 0);
+	ck_assert(signal(SIGPIPE, SIG_IGN) != SIG_ERR); /* as in the agent */
 }
 
 static void teardown(void)
@@ -60,7 +62,7 @@ static ssize_t let_go(const struct spawned *child, siginfo_t *ret_ended, struct 
 {
 	ssize_t n;
 
-	ck_assert_int_eq(write(child->go_fd, "", 1), 1);
+	ck_assert_int_eq(spawn_release(child), 0);
 	ck_assert_int_eq(waitid(P_PIDFD, (id_t)child->pidfd, ret_ended, WEXITED), 0);
 	ck_assert_int_eq(ret_ended->si_pid, child->pid);
 	ck_assert_int_eq(ret_ended->si_code, CLD_EXITED);
@@ -111,6 +113,24 @@ START_TEST(what_fails_in_a_child_is_told_and_is_no_error_of_the_agent)
 }
 END_TEST
 
+START_TEST(a_child_that_exits_before_its_release_reports_its_own_error)
+{
+	char *argv[] = { "true", NULL }, *paths[] = { "/bin/true", NULL };
+	const struct account same = { 0 };
+	struct spawn spawn = spawn_of(argv, paths, &same, -1);
+	struct spawn_failure failure;
+	struct spawned child;
+	siginfo_t ended = { 0 };
+
+	spawn.cwd = "/nowhere";
+	ck_assert_int_eq(spawn_fork(&spawn, &child), 0);
+	ck_assert_int_eq(waitid(P_PIDFD, (id_t)child.pidfd, &ended, WEXITED | WNOWAIT), 0);
+	ck_assert_int_eq(let_go(&child, &ended, &failure), sizeof failure);
+	ck_assert_int_eq(failure.step, SPAWN_CWD);
+	ck_assert_int_eq(failure.err, ENOENT);
+}
+END_TEST
+
 /* The second round finds idle threads, but too few. */
 START_TEST(a_child_that_has_not_reached_exec_delays_no_other)
 {
@@ -157,6 +177,7 @@ Suite *suite_unit_agent_spawn(void)
 	suite_add_tcase(s, tc);
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, a_process_enters_its_group);
+	tcase_add_test(tc, a_child_that_exits_before_its_release_reports_its_own_error);
 	tcase_add_test(tc, what_fails_in_a_child_is_told_and_is_no_error_of_the_agent);
 	tcase_add_test(tc, a_child_that_has_not_reached_exec_delays_no_other);
 	tcase_add_test(tc, a_child_that_gives_up_rights_has_memory_of_its_own);
