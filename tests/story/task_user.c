@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -54,19 +55,20 @@ END_TEST
 static const struct {
 	const char *users, *sentence;
 } wrong[] = {
-	{ "bin,7:x", "--users 7:x: no such user" },
-	{ "bin,,daemon", "--users : no such user" },
+	{ "7:x", "--users 7:x: no such user" },
+	{ ",daemon", "--users : no such user" },
 };
 
 START_TEST(users_that_cannot_be_are_refused_by_name)
 {
-	char name[16];
+	const char *valid = getuid() == 0 ? "bin" : getpwuid(getuid())->pw_name;
+	char name[16], users[128];
 
 	cluster_open(&c, NULL);
 	for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
 		snprintf(name, sizeof name, "bad%zu", i);
-		ck_assert_int_eq(
-			cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, name, "--users", wrong[i].users, NULL)), 2);
+		snprintf(users, sizeof users, "%s,%s", valid, wrong[i].users);
+		ck_assert_int_eq(cluster_wait(&c, cluster_agent(&c, CLUSTER_SAME, name, "--users", users, NULL)), 2);
 		ck_assert_msg(cluster_log_count(&c, name, wrong[i].sentence) == 1, "%s", wrong[i].users);
 	}
 	if (getuid() == 0) {

@@ -83,13 +83,14 @@ START_TEST(who_leaves_before_an_answer_is_told_what_may_be)
 END_TEST
 
 /* From then on they are read, and do not end it by themselves. */
+/* The C library may block all signals for a moment in a new process. dtss blocks SIGINT, but not SIGUSR1. */
 static void until_it_blocks_signals(pid_t pid)
 {
 	unsigned long long blocked = 0;
 	char path[64], line[256];
 
 	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-	while (!(blocked & 1 << (SIGINT - 1))) {
+	while (!(blocked & 1 << (SIGINT - 1)) || blocked & 1 << (SIGUSR1 - 1)) {
 		FILE *f = fopen(path, "re");
 
 		ck_assert_ptr_nonnull(f);

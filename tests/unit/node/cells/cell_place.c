@@ -421,8 +421,8 @@ END_TEST
 
 START_TEST(a_generated_key_or_group_keeps_an_outbox_row_in_its_cell)
 {
-	char key[32], group[32];
-	const struct dtss_once receipt = { sizeof receipt, .key = key, .client = "outbox", .part = UINT64_MAX };
+	static char key[32], group[32];
+	static const struct dtss_once receipt = { sizeof receipt, .key = key, .client = "outbox", .part = UINT64_MAX };
 
 	request.once = &receipt;
 	for (unsigned i = 0; i < 12; i++) {
