@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
 # gRPC in dtssd, which is optional. The .proto files become C code, and a descriptor set for server reflection.
 
-PROTOC_C ?= protoc-c
+# protobuf-c 1.5 deprecates protoc-c in favour of protoc with a plugin. Another protoc in PATH may not match the plugin.
+protoc_plugin := $(shell command -v protoc-gen-c)
+PROTOC_C ?= $(or $(and $(protoc_plugin),$(wildcard $(dir $(protoc_plugin))protoc)),protoc-c)
 # Only timestamp.proto is needed from libprotobuf-dev.
 proto_system := $(shell $(PKG_CONFIG) --variable=includedir protobuf 2>/dev/null)
 missing_grpc := $(strip $(if $(call missing,libnghttp2),libnghttp2-dev) $(if $(call missing,libprotobuf-c),libprotobuf-c-dev) \
