@@ -19,7 +19,7 @@ links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a
 built := $(foreach p,$(programs),$(if $(missing_$(p)),,$(p)))
 examples_cflags := $(call package_cflags,$(sort $(foreach p,$(programs),$(needs_$(p))))) $(if $(gnutls),-DWITH_GNUTLS)
 
-.PHONY: programs demo demo-ha cluster picture
+.PHONY: programs all-in-parallel demo demo-ha cluster picture
 programs: $(foreach l,$(extra_libraries),$(addprefix $(BUILD)/$(l),.a .so .pc)) $(addprefix $(BUILD)/,$(built))
 	@$(foreach n,$(backends) tls $(programs),$(if $(missing_$(n)),\
 		echo 'skipped: $(if $(filter $(n),$(backends) tls),libdtss-)$(n) needs $(missing_$(n)); run make $(or $(deps_of_$(n)),deps)';)):
@@ -80,7 +80,10 @@ $(BUILD)/dtss-sim-strained: $(BUILD)/examples/dtss-sim/main.o $(strained) $(BUIL
 		$(BUILD)/private/libdtss-sim.a $(BUILD)/private/libdtss.a
 	$(call link,-pie $^)
 
-demo demo-ha cluster: all
+# A first build takes minutes, so it uses all CPUs even without -j.
+all-in-parallel:
+	@+$(if $(is_parallel),:,$(submake) $(on_all_cpus) all)
+demo demo-ha cluster: all-in-parallel all
 	@bash examples/demo/$@.sh $(BUILD)
 picture: all
 	@bash examples/demo/picture.sh $(BUILD) >$(BUILD)/session.svg && cp $(BUILD)/session.svg examples/demo/

@@ -74,6 +74,10 @@ objects = $(patsubst %.c,$(BUILD)/%.o,$(1))
 quiet := $(if $(V),,@)
 say = $(if $(V)$(findstring s,$(firstword -$(MAKEFLAGS))),,@echo '  $(1)')
 
+submake = $(MAKE) --no-print-directory
+is_parallel = $(filter -j%,$(MAKEFLAGS))
+on_all_cpus = $(if $(is_parallel),,-j$(shell nproc))
+
 # require WHAT,MISSING: a recipe that fails if packages are missing.
 require = @$(if $(strip $(2)),echo '$(1) needs $(strip $(2)); run make deps' >&2; exit 1,:)
 

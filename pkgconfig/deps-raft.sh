@@ -10,7 +10,7 @@ fi
 command -v apt-get >/dev/null || { echo 'deps: apt-get not found; build libraft from the tag v0.22.1 of cowsql/raft' >&2 && exit 1; }
 sudo=
 [ "$(id -u)" = 0 ] || sudo=sudo
-install() { $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null; }
+install() { $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends --no-remove "$@" >/dev/null; }
 
 $sudo apt-get update -qq
 version=$(apt-cache show --no-all-versions libraft-dev 2>/dev/null | sed -n 's/^Version: //p')

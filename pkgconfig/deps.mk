@@ -2,12 +2,14 @@
 # make deps: install missing Debian packages.
 # The other makefiles probe for packages while they are read, so a second make builds the remaining targets.
 
-PACKAGES_deps += gcc libc6-dev g++ pkg-config libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libcurl3-gnutls libyaml-dev check \
-	libgnutls28-dev mandoc lowdown python3 python3-pytest python3-flask gunicorn tzdata dpkg-dev iproute2 curl spin git sqlite3 \
-	python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic python3-hypothesis \
-	libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler libprotobuf-dev \
-	libarchive-dev libexpat1-dev zlib1g-dev libuv1-dev python3-grpcio python3-grpc-tools python3-protobuf python3-hpack \
-	$(if $(shell command -v go),,golang-go)
+# The demo cannot run without these packages. Any other is skipped if it cannot be installed. "|" joins equivalents.
+PACKAGES_required += gcc libc6-dev pkg-config|pkgconf libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev|libcurl4-dev libyaml-dev
+# A full build needs these too.
+PACKAGES_build += libgnutls28-dev libjs-chart.js libjs-ansi-up libnghttp2-dev libprotobuf-c-dev protobuf-c-compiler \
+	protobuf-compiler libprotobuf-dev libarchive-dev libexpat1-dev zlib1g-dev tzdata
+PACKAGES_deps += g++ libcurl3-gnutls check mandoc lowdown dpkg-dev iproute2 curl spin git sqlite3 libuv1-dev \
+	python3 python3-venv python3-pytest python3-flask gunicorn python3-psycopg python3-sqlalchemy python3-gevent python3-pydantic \
+	python3-hypothesis python3-grpcio python3-grpc-tools python3-protobuf python3-hpack $(if $(shell command -v go),,golang-go)
 PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu \
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools tcc openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
@@ -18,6 +20,7 @@ PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
 PACKAGES_deps-proof += liblmdb-dev # for examples/embed/lmdb.c
+PACKAGES_deps-proof += gawk mawk # lint-awk compares them with BusyBox.
 PACKAGES_deps-proof += manpages-dev # lint-man checks the references to these pages.
 PACKAGES_deps-portability := gcc-arm-none-eabi libnewlib-arm-none-eabi clang-14 tcc gcc-mingw-w64-x86-64-win32 \
 	gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu libc6-dev-s390x-cross lld-14 wasi-libc libclang-rt-14-dev-wasm32 \
@@ -34,14 +37,17 @@ PACKAGES_deps-image := $(PACKAGES_deps-containers) debootstrap
 
 wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
 	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
-	deps-slurm deps-slurm-tools deps-wheel deps-image,$(MAKECMDGOALS))
+	deps-slurm deps-slurm-tools deps-wheel deps-image deps-sqlite,$(MAKECMDGOALS))
+has_apt := $(shell command -v apt-get)
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
-packages := $(foreach w,deps $(filter-out deps,$(wanted)),$(PACKAGES_$(w)))
+# "make deps demo" installs only what the build needs.
+groups := $(if $(filter-out deps demo,$(MAKECMDGOALS))$(if $(others),,alone),deps $(filter-out deps,$(wanted)))
+packages := $(PACKAGES_build) $(foreach g,$(groups),$(PACKAGES_$(g)))
 # Installing these packages would start a service. Only the listed programs are unpacked into $(TOOLS), and only their
 # libraries are installed. An entry is PACKAGE:PATH, or PACKAGE:PATH:NAME to rename the program.
 # Debian's redis-server is a link to redis-check-rdb, which chooses its role by its name.
 UNPACKED_deps += redis-tools:usr/bin/redis-check-rdb:redis-server redis-tools:usr/bin/redis-cli
-UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx
+UNPACKED_deps-proof := prometheus:usr/bin/promtool nginx:usr/sbin/nginx busybox-static:bin/busybox:busybox-static
 UNPACKED_deps-web := nginx:usr/sbin/nginx
 UNPACKED_deps-peers := beanstalkd:usr/bin/beanstalkd gearman-job-server:usr/sbin/gearmand
 # busybox-static starts no service, but installing it would remove the package busybox.
@@ -49,23 +55,21 @@ UNPACKED_deps-containers := podman:usr/bin/podman netavark:usr/lib/podman/netava
 	docker.io:usr/bin/docker docker.io:usr/sbin/dockerd docker.io:usr/sbin/docker-proxy containerd:usr/bin/containerd \
 	containerd:usr/bin/containerd-shim-runc-v2 busybox-static:bin/busybox:busybox-static
 UNPACKED_deps-image := $(UNPACKED_deps-containers)
-unpacked := $(foreach w,deps $(filter-out deps,$(wanted)),$(UNPACKED_$(w)))
+unpacked := $(foreach g,$(groups),$(UNPACKED_$(g)))
 
-# install PACKAGES,OTHERWISE: shell commands that install the missing packages, or run OTHERWISE if there are none.
-install = missing=; for p in $(1); do \
-		dpkg-query -W -f='$${db:Status-Status}\n' $$p 2>/dev/null | grep -qx installed || missing="$$missing $$p"; \
-	done; \
-	[ -n "$$missing" ] || { $(2) exit 0; }; \
-	command -v apt-get >/dev/null || { echo "deps: apt-get not found; install the equivalents of:$$missing" >&2; exit 1; }; \
-	sudo=; [ "$$(id -u)" = 0 ] || sudo=sudo; \
-	[ -z "$$sudo" ] || command -v sudo >/dev/null || { echo "deps: sudo not found; run as root to install:$$missing" >&2; exit 1; }; \
-	echo "deps: installing$$missing"; \
-	$$sudo apt-get update -qq && \
-	$$sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $$missing >/dev/null
+# install REQUIRED,OPTIONAL: a command that installs the missing packages.
+install = sh $(CURDIR)/pkgconfig/deps-apt.sh "$(1)" "$(2)"
+# download PACKAGES: a command that unpacks them into the directory "root". It fetches apt's lists if they are missing or stale.
+download = { apt-get download -qq $(1) 2>/dev/null || \
+	{ $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq && apt-get download -qq $(1); }; } && \
+	for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done
+# offered PACKAGES,WHAT: a condition that fails, and names the packages, if apt has its lists but lacks one of them.
+offered = { [ -z "$$(apt-get indextargets)" ] || apt-get download --print-uris $(1) >/dev/null 2>&1 || \
+	! echo "deps: skipped $(2): this system does not offer $(1)"; }
 
-.PHONY: $(wanted) packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 \
+.PHONY: $(wanted) without-apt packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 \
 	slurm-python slurm-tools others $(others)
-$(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web deps-typescript,$(wanted)),web-tools) \
+$(wanted): $(if $(has_apt),unpack-dagre,without-apt) $(if $(filter deps-web deps-typescript,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
@@ -73,45 +77,49 @@ $(wanted): unpack unpack-postgresql unpack-dagre $(if $(filter deps-web deps-typ
 		$(if $(filter deps-values,$(wanted)),pythons) $(if $(filter deps-typescript,$(wanted)),node-18) \
 		$(if $(filter deps-slurm deps-slurm-tools,$(wanted)),slurm-python) $(if $(filter deps-slurm-tools,$(wanted)),slurm-tools)
 	@:
+# Package names differ between distributions, so this names the libraries as pkg-config does.
+without-apt:
+	@missing=; for program in $(firstword $(CC)) pkg-config; do command -v $$program >/dev/null || missing="$$missing $$program"; done; \
+	for library in sqlite3 libmicrohttpd jansson libcurl yaml-0.1; do \
+		pkg-config --exists $$library 2>/dev/null || missing="$$missing $$library"; \
+	done; \
+	[ -z "$$missing" ] || { echo "deps: apt-get not found; install these, with the libraries' headers:$$missing" >&2; exit 1; }; \
+	echo 'deps: apt-get not found; the required libraries are installed, and make names the optional ones that are missing'
+packages: # One target installs all packages, because apt-get cannot run twice in parallel.
+	@$(call install,$(PACKAGES_required),$(packages))
 unpack: packages
 	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && for u in $(unpacked); do \
 		package=$${u%%:*} path=$${u#*:} program=$${u##*[/:]}; \
-		! command -v $$program >/dev/null && [ ! -x $(TOOLS)/$$program ] || continue; \
+		! command -v $$program >/dev/null && [ ! -x $(TOOLS)/$$program ] && $(call offered,$$package,$$program) || continue; \
 		echo "deps: unpacking $$program from $$package"; \
-		[ -d $$tmp/$$package ] || (mkdir -p $(TOOLS) $$tmp/$$package && cd $$tmp/$$package && \
-			{ apt-get download -qq $$package 2>/dev/null || { apt-get update -qq && apt-get download -qq $$package; }; } && \
-			dpkg-deb -x *.deb root || exit 1; \
-			libraries=$$(dpkg-deb -f *.deb Depends | tr , '\n' | sed -n '/libjs-/d; s/^ *\(z\{0,1\}lib[^ ]*\).*/\1/p'); \
+		[ -d $$tmp/$$package ] || (mkdir -p $(TOOLS) $$tmp/$$package && cd $$tmp/$$package && $(call download,$$package) && \
+			libraries=$$(dpkg-deb -f *.deb Depends | tr , '\n' | sed -n '/libjs-/d; s/^ *\(z\{0,1\}lib[^ ]*\).*/\1/p') && \
 			$(call install,$$libraries)) || exit 1; \
-		mv $$tmp/$$package/root/$${path%:*} $(TOOLS)/$$program || exit 1; \
+		mv $$tmp/$$package/root/$${path%:*} $(TOOLS)/$$program || echo "deps: skipped $$program: $$package lacks it"; \
 	done
-packages: # One target installs all packages, because apt-get cannot run twice in parallel.
-	@$(call install,$(packages),echo 'deps: all packages are installed';)
 # Installing PostgreSQL would create a cluster and start it, and PgBouncer is a service too. They are unpacked whole, and
 # only their libraries are installed. LLVM is left out, because only the JIT compiler needs it.
 unpack-postgresql: unpack
 	@! PATH="$$PATH:$(TOOLS)" bash examples/demo/postgres.sh check 2>/dev/null || exit 0; \
+	$(call offered,postgresql pgbouncer,PostgreSQL) || exit 0; \
 	apt-cache show postgresql >/dev/null 2>&1 || $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq || exit 1; \
 	server=$$(apt-cache depends postgresql | sed -n 's/^ *Depends: \(postgresql-[0-9]*\)$$/\1/p'); \
 	debs="$$server postgresql-client-$${server#postgresql-} pgbouncer"; \
 	libraries=$$(apt-cache depends $$debs | sed -n '/libllvm/d; s/^ *Depends: \(z\{0,1\}lib.*\)/\1/p' | sort -u); \
-	($(call install,$$libraries)) || exit 1; \
+	$(call install,$$libraries) || exit 1; \
 	echo "deps: unpacking $$debs"; \
-	mkdir -p $(TOOLS) && tmp=$$(mktemp -d) && \
-	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
-		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && \
+	mkdir -p $(TOOLS) && tmp=$$(mktemp -d) && (cd $$tmp && $(call download,$$debs)) && \
 	rm -rf $(TOOLS)/postgresql $$tmp/root/usr/share/locale $$tmp/root/usr/lib/postgresql/*/lib/bitcode && \
 	mv $$tmp/root $(TOOLS)/postgresql && rm -r $$tmp
 # Installing dagre would install Node.js. Only its browser build is unpacked, with the licences of the code in it.
 dagre := usr/share/nodejs/dagre/dist/dagre.min.js
-unpack-dagre: unpack-postgresql
+unpack-dagre: $(if $(groups),unpack-postgresql,packages)
 	@[ ! -f /$(dagre) ] && [ ! -f $(TOOLS)/web/$(dagre) ] || exit 0; \
 	debs='node-dagre-layout node-graphlibrary node-lodash'; \
+	$(call offered,$$debs,dagre) || exit 0; \
 	echo "deps: unpacking dagre from $$debs"; \
 	mkdir -p $(TOOLS)/web && tmp=$$(mktemp -d) && \
-	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
-		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done && \
-		cd root && cp --parents usr/share/doc/*/copyright $(dagre) $(TOOLS)/web) && rm -r $$tmp
+	(cd $$tmp && $(call download,$$debs) && cd root && cp --parents usr/share/doc/*/copyright $(dagre) $(TOOLS)/web) && rm -r $$tmp
 # The lock file pins the npm tools. Debian lacks most of them, and its ESLint cannot parse current JavaScript.
 web-tools: packages
 	@! cmp -s tests/web/package-lock.json $(TOOLS)/node/installed.json || exit 0; \
@@ -135,6 +143,17 @@ docker-compose:
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
 	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge docker-compose=5.5 >/dev/null && \
 	cp $$tmp/env/bin/docker-compose $(TOOLS)/
+# The version is not pinned, so that CI meets each new one before the distributions ship it. Only the library is kept.
+.PHONY: newest-sqlite
+deps-sqlite: newest-sqlite
+newest-sqlite:
+	@[ ! -e $(TOOLS)/sqlite/version ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: the newest SQLite comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing SQLite from conda-forge in $(TOOLS)/sqlite'; \
+	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS)/sqlite && \
+	micromamba create -qy -p $$tmp/env --override-channels -c conda-forge --no-deps libsqlite >/dev/null && \
+	cp -L $$tmp/env/lib/libsqlite3.so.0 $(TOOLS)/sqlite/ && \
+	sed -n 's/^#define SQLITE_VERSION  *"\(.*\)"/\1/p' $$tmp/env/include/sqlite3.h >$(TOOLS)/sqlite/version
 # Debian has no SeaweedFS. Its options change between releases, so the release is pinned.
 seaweedfs:
 	@! command -v weed >/dev/null && [ ! -x $(TOOLS)/weed ] || exit 0; \
@@ -187,8 +206,7 @@ slurm-tools: unpack-dagre slurm-python
 	debs='snakemake python3-smart-open'; \
 	echo "deps: unpacking $$debs"; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
-	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
-		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/snakemake
+	(cd $$tmp && $(call download,$$debs)) && mv $$tmp/root $(TOOLS)/snakemake
 	@[ ! -x $(TOOLS)/slurm-tools/bin/toil ] || exit 0; \
 	command -v micromamba >/dev/null || { echo 'deps: Parsl and Toil come from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 	echo 'deps: installing Parsl and Toil from conda-forge in $(TOOLS)/slurm-tools'; \
@@ -221,11 +239,10 @@ unpack_whole = [ ! -d $(TOOLS)/$(2) ] || exit 0; \
 	debs='$(1)'; \
 	apt-cache show slurmd >/dev/null 2>&1 || $$([ "$$(id -u)" = 0 ] || echo sudo) apt-get update -qq || exit 1; \
 	libraries=$$(apt-cache depends $$debs | sed -n 's/^ *Depends: \(z\{0,1\}lib.*\)/\1/p' | sort -u); \
-	($(call install,$$libraries)) || exit 1; \
+	$(call install,$$libraries) || exit 1; \
 	echo "deps: unpacking $$debs"; \
 	tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && \
-	(cd $$tmp && { apt-get download -qq $$debs 2>/dev/null || { apt-get update -qq && apt-get download -qq $$debs; }; } && \
-		for deb in *.deb; do dpkg-deb -x $$deb root || exit 1; done) && mv $$tmp/root $(TOOLS)/$(2)
+	(cd $$tmp && $(call download,$$debs)) && mv $$tmp/root $(TOOLS)/$(2)
 # Installing Slurm, MUNGE, MariaDB or GNU parallel would start services.
 slurm_debs := slurmctld slurmd slurm-client slurm-wlm-basic-plugins
 launchers: unpack-dagre

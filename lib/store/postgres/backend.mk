@@ -4,4 +4,4 @@
 backends += postgres
 threaded_postgres := yes
 needs_postgres := libpq
-PACKAGES_deps += libpq-dev
+PACKAGES_build += libpq-dev

@@ -5,7 +5,7 @@ backends += redis
 replicated_redis := yes
 redis_tls := $(shell $(or $(PKG_CONFIG),pkg-config) --exists hiredis_ssl openssl 2>/dev/null && echo hiredis_ssl openssl)
 needs_redis := $(redis_tls) hiredis libzstd sqlite3
-PACKAGES_deps += libhiredis-dev libzstd-dev
+PACKAGES_build += libhiredis-dev libzstd-dev
 
 $(BUILD)/libdtss-redis.pc: PC_LIBS := $(if $(redis_tls),-lhiredis_ssl -lssl -lcrypto )-lhiredis
 

@@ -5,4 +5,4 @@
 
 backends += sqlite
 needs_sqlite := sqlite3
-PACKAGES_deps += libsqlite3-dev
+PACKAGES_required += libsqlite3-dev
