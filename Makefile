@@ -9,7 +9,8 @@
 
 #> Build and install
 #> make            build everything that the installed packages allow
-#> make deps       install the Debian packages for building and testing
+#> make deps       install the Debian packages for building and testing;
+#>                 make deps demo installs only those for building
 #> make install    install under PREFIX (default: /usr/local)
 #> make html       build the guide and the manual in build/html
 #> make clean      remove build/
@@ -57,6 +58,8 @@
 #: make check-released  run the last release's Python and Go tests on today's packages; RELEASED="0.4.0 0.5.0" selects
 #:                    releases, and RELEASED_TESTS="test_steps|^go" files and suites
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
+#: make check-sqlite  run the store, backup and outbox suites with the newest SQLite
+#: make deps-sqlite   like deps, plus that library from conda-forge (needs micromamba)
 #: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
 #: make deps-html     like deps, plus MkDocs and its Material theme, for make html
 #: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI

@@ -2,9 +2,6 @@
 # make check and make check-all, which divide the tests between them.
 
 .PHONY: check check-all check-rest quick-in-parallel
-submake = $(MAKE) --no-print-directory
-is_parallel = $(filter -j%,$(MAKEFLAGS))
-on_all_cpus = $(if $(is_parallel),,-j$(shell nproc))
 
 # ---- make check: six minutes on two CPUs, including the compilation of its tests ---------------------------------------
 
@@ -74,7 +71,7 @@ endif
 check-all: check
 	$(eval skipped := $(skipped_checks))
 	@$(if $(and $(CI),$(skipped)),{ $(call report_skipped,check-all: cannot run) } >&2; exit 1,:)
-	@+$(submake) $(on_all_cpus) runner-rest runner-cluster runner-asan check-programs asan-programs
+	@+$(submake) $(on_all_cpus) runner-rest runner-cluster runner-sqlite runner-asan check-programs asan-programs
 	@+status=0; $(submake) check-rest || status=1; \
 	$(submake) -k -j3 -Orecurse $(addprefix start-check-,$(filter-out $(skipped),$(other_checks))) || status=1; \
 	$(call report_skipped,skipped:) exit $$status
