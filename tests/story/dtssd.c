@@ -13,6 +13,7 @@
 #include <dtss/version.h>
 #include "support/files.h"
 #include "support/fixture/http.h"
+#include "support/root.h"
 
 /* How the daemon starts, refuses to start, stops, and what becomes of its store. */
 
@@ -327,8 +328,8 @@ START_TEST(a_full_disk)
 	int accepted = 0;
 
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
-	if (!small_disk(run.dir))
-		return; /* this machine does not let us */
+	if (!privilege_available(small_disk(run.dir), __func__, "a mount namespace"))
+		return;
 	dtssd_again(&run, NULL);
 	memset(end, 'x', sizeof body - 8 - (size_t)(end - body));
 	strcpy(body + sizeof body - 8, "\"]}");

@@ -70,8 +70,8 @@ static int make_group(void)
 
 START_TEST(as_a_service_it_serves_the_members_of_its_group)
 {
-	if (!root_available(__func__) || !make_group())
-		return; /* this machine does not let us */
+	if (!root_available(__func__) || !privilege_available(make_group(), __func__, "a mount namespace"))
+		return;
 	ck_assert_int_eq(setegid(GROUP), 0);
 	dtssd_start(&run, NULL);
 	ck_assert_int_eq(setegid(0), 0);

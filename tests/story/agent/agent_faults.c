@@ -122,7 +122,8 @@ START_TEST(the_children_of_an_inherited_service_are_not_killed)
 {
 	char script[1024];
 
-	if (!root_available(__func__) || system("unshare -m true") != 0)
+	if (!root_available(__func__) ||
+	    !privilege_available(system("unshare -m true 2>/dev/null") == 0, __func__, "a mount namespace"))
 		return;
 	snprintf(script, sizeof script,
 		 "(until [ -e begun ]; do sleep 0.02; done; sh -c 'touch go; until [ -e ended ]; do sleep 0.02; done'; "

@@ -14,6 +14,7 @@
 #include "dtss/up/home.h"
 #include "dtss/up/up.h"
 #include "support/cli.h"
+#include "support/root.h"
 
 Suite *suite_story_cli_up(void);
 
@@ -161,11 +162,8 @@ END_TEST
 /* After a crash, the scheduler can start on a full disk, because its store has space in reserve. */
 START_TEST(a_start_on_a_full_disk_does_not_block_the_next_one)
 {
-	if (system("unshare -rm true 2>/dev/null") != 0) {
-		ck_assert_msg(getenv("CI") == NULL, "cannot create a mount namespace");
-		printf("skipped: a full disk needs a mount namespace\n");
+	if (!privilege_available(system("unshare -rm true 2>/dev/null") == 0, __func__, "a mount namespace"))
 		return;
-	}
 	shell("mkdir state && exec unshare -rm sh -c 'mount -t tmpfs -o size=12m none state || exit; "
 	      "trap \"dtss down\" EXIT; " UP " && dtss submit --in 1h -- true || exit; "
 	      "for p in /proc/[0-9]*; do [ $p/fd/1 -ef state/dtss/dtssd.run ] && kill -9 ${p#/proc/} && "

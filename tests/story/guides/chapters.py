@@ -108,6 +108,7 @@ def free_ports(*shown: int) -> dict[str, str]:
 def available(present: object, what: str) -> bool:
     if not present:
         require(not os.environ.get("CI"), f"this test needs {what}")
+        print(f"skipped: {' '.join(sys.argv)} needs {what}")
     return bool(present)
 
 

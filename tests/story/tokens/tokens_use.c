@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "support/fixture/script.h"
+#include "support/root.h"
 #include "support/tls.h"
 #include "support/tokens.h"
 
@@ -236,7 +237,7 @@ END_TEST
 START_TEST(stored_tokens_allow_a_public_address)
 {
 	cli_shell(&c, &run, "unshare -rn true");
-	if (run.status != 0)
+	if (!privilege_available(run.status == 0, __func__, "a network namespace"))
 		return;
 #define LISTEN "unshare -rn dtssd --listen 0.0.0.0:0 --store sqlite:"
 	yields(LISTEN "new.db; echo $?; ls new.db* 2>/dev/null | wc -l", "2\n0\n");

@@ -44,7 +44,7 @@ START_TEST(slots_and_memory_follow_the_lowest_limit)
 	uint32_t unlimited;
 
 	if (!enter_stand_in()) {
-		fputs("skipped: cannot mount a stand-in for control groups\n", stderr);
+		printf("skipped: %s needs a mount namespace and control groups of version 2\n", __func__);
 		return;
 	}
 	unlimited = machine_slots();

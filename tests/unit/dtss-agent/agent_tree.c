@@ -99,13 +99,8 @@ END_TEST
 /* A task may leave a bind mount, or a FUSE mount of its user's data. */
 START_TEST(a_mounted_file_system_keeps_its_files)
 {
-	if (!root_available(__func__))
+	if (!privilege_available(mounts_made_private(), __func__, "a mount namespace"))
 		return;
-	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) {
-		ck_assert_msg(getenv("CI") == NULL, "cannot create a mount namespace");
-		printf("skipped: a mounted file system needs a mount namespace\n");
-		return;
-	}
 	ck_assert_int_eq(mkdir("keep", 0700), 0);
 	touch("keep/file");
 	ck_assert_int_eq(mkdir("tree", 0700), 0);

@@ -5,6 +5,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include "support/app/app_kit.h"
+#include "support/root.h"
 
 Suite *suite_unit_app_limit(void);
 
@@ -252,11 +253,9 @@ START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
 	int count = 0, rc;
 
 	ck_assert_int_eq(mkdir("disk", 0700), 0);
-	if (unshare(CLONE_NEWNS) < 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("tmpfs", "disk", "tmpfs", 0, "size=2m") < 0) {
-		printf("skipped: a full disk needs the privilege to mount\n");
+	if (!privilege_available(mounts_made_private() && mount("tmpfs", "disk", "tmpfs", 0, "size=2m") == 0, __func__,
+				 "a mount namespace"))
 		return;
-	}
 	app_reopen("disk/jobs.db", APP_OPTIONS(.store_bytes_max = _i == 0 ? 0 : 64 * LIMIT));
 	first = app_add("job", "", NULL);
 	SUCCEEDS(dtss_app_cancel(app, first));

@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "support/root.h"
 #include "support/store/store_kit.h"
 
 Suite *suite_unit_sqlite_durable(void);
@@ -177,10 +178,8 @@ START_TEST(a_full_file_system_is_refused_until_there_is_space)
 	uint64_t count;
 
 	kit_init(&k, STORE_SQLITE);
-	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    mount("tmpfs", k.dir, "tmpfs", 0, DISK) < 0) {
-		ck_assert(errno == EPERM || errno == EINVAL); /* not allowed here; the next test needs no right */
-	} else {
+	if (privilege_available(mounts_made_private(), __func__, "a mount namespace")) {
+		ck_assert_int_eq(mount("tmpfs", k.dir, "tmpfs", 0, DISK), 0);
 		ballast(1);
 		kit_reopen(&k);
 		ck_assert_int_eq(kit_lead(&k), DTSS_OK);
