@@ -8,6 +8,7 @@
  *      process 1   torture_sim ─────────────► unit_map ─► unit_ids ─► ...        what they count stands in memory
  *      process 2   torture_trace ──► unit_key ─► unit_lead ───────► ...          that they share
  */
+#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -134,16 +135,59 @@ static double tests_cpu_s(void)
 	       (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
 }
 
+/*
+ * Tests cause failures on purpose, and the code under test reports them on stderr. So a suite's stderr goes to a file, which is
+ * printed only if the suite fails. CHECK_STDERR turns that off; the makefile sets it when a sanitizer may report there.
+ */
+struct capture {
+	FILE *file; /* NULL: stderr is not captured */
+	int original;
+};
+
+static struct capture capture_begin(void)
+{
+	struct capture c = { NULL, -1 };
+
+	if (getenv("CHECK_STDERR") == NULL)
+		c.file = tmpfile();
+	if (c.file == NULL)
+		return c;
+	c.original = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0);
+	if (c.original < 0 || fcntl(fileno(c.file), F_SETFD, FD_CLOEXEC) < 0 ||
+	    fcntl(fileno(c.file), F_SETFL, O_APPEND) < 0 || dup2(fileno(c.file), STDERR_FILENO) < 0) {
+		perror("check: cannot capture stderr");
+		exit(2);
+	}
+	return c;
+}
+
+static void capture_end(struct capture *c, int has_failed)
+{
+	char line[1024];
+
+	if (c->file == NULL)
+		return;
+	(void)dup2(c->original, STDERR_FILENO);
+	(void)close(c->original);
+	(void)fseek(c->file, 0, SEEK_SET);
+	while (fgets(line, sizeof line, c->file))
+		if (has_failed || strncmp(line, "skipped", strlen("skipped")) == 0)
+			(void)fputs(line, stderr);
+	(void)fclose(c->file);
+}
+
 static void run_one(const struct suite *suite, struct shared *shared)
 {
 	SRunner *runner = srunner_create(suite->make());
 	const time_t start = time(NULL);
 	const double start_cpu_s = tests_cpu_s();
+	struct capture capture = capture_begin();
 	int i, failed, errors = 0;
 	TestResult **results;
 
 	srunner_run_all(runner, CK_SILENT);
 	failed = srunner_ntests_failed(runner);
+	capture_end(&capture, failed > 0);
 	results = srunner_failures(runner);
 	for (i = 0; i < failed; i++) {
 		errors += tr_rtype(results[i]) == CK_ERROR;
