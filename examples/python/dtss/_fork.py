@@ -49,7 +49,7 @@ def _release_connections() -> List[Any]:
     _kept.extend(_instances("sqlalchemy.engine", "Connection"))
     unused: List[Any] = []
     if "django.core.cache" in sys.modules and sys.modules["django.conf"].settings.configured:
-        sys.modules["django.core.cache"].caches.close_all()
+        sys.modules["django.core.cache"].close_caches()  # caches.close_all() needs Django 4.1.
     for wrapper in _instances("django.db.backends.base.base", "BaseDatabaseWrapper"):  # Each thread has its own.
         unused.append(wrapper.connection)
         if wrapper.vendor != "postgresql" and not wrapper.in_atomic_block:  # Its socket cannot be identified.
