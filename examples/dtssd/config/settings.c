@@ -489,9 +489,11 @@ static int refuse_for_store(const struct settings *s, const char *key, const cha
 			   s->config ? ": " : "", key, stores);
 }
 
-static int check_store(struct settings *s, struct problem *p)
+static int check_store(struct settings *s, int has_advertise_option, struct problem *p)
 {
 	const enum store_type type = store_type_of(s->store);
+	/* dtss cluster init writes advertise and tls-cert to the file before a store has been chosen. */
+	const int advertises = has_advertise_option || (s->advertise && !s->tls.cert);
 
 	if (s->file && type != STORE_TYPE_LOCAL)
 		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be %s",
@@ -504,8 +506,8 @@ static int check_store(struct settings *s, struct problem *p)
 		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
 	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))
 		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
-	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
-		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
+	if ((advertises || s->lead_ms) && type == STORE_TYPE_LOCAL)
+		return refuse_for_store(s, advertises ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
 	if (s->join && type != STORE_TYPE_RAFT)
 		return refuse_for_store(s, "join", "Raft", p);
 	if (s->join_token_file && !s->join)
@@ -547,7 +549,7 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 		.groups = groups,
 		.examples = examples,
 	};
-	int rc;
+	int rc, has_advertise_option;
 
 	while (keys[options.count].help)
 		options.count++;
@@ -564,8 +566,9 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 			       rc);
 	if (rc < argc)
 		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
-	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0 ||
-	    check_tls(s, p) != 0)
+	has_advertise_option = s->advertise != NULL;
+	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) ||
+	    check_store(s, has_advertise_option, p) != 0 || check_tls(s, p) != 0)
 		return -1 - OPTIONS_EXIT_USAGE;
 	if (!s->listen)
 		s->listen = strdup(DEFAULT_LISTEN);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "support/ha.h"
 #include "support/outside.h"
+#include "support/postgres.h"
 #include "support/tls.h"
 
 Suite *suite_story_tls_operation(void);
@@ -27,6 +28,7 @@ static const char *const scripts[] = {
 	"tls_server.py mistakes",
 	"tls_setup.py init_and_renew",
 	"tls_setup.py second_scheduler",
+	"tls_setup.py advertise",
 	"tls_setup.py mistakes",
 	"tls_setup.py invite",
 	"tls_setup.py rotate_joined",
@@ -102,6 +104,16 @@ START_TEST(a_standby_redirects_to_the_https_url_of_the_leader)
 }
 END_TEST
 
+START_TEST(clients_follow_a_redirect_after_cluster_init)
+{
+	struct postgres pg;
+
+	postgres_database(&pg);
+	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
+	outside_ok("python3 -B \"$DTSS_SOURCE\"/tests/story/operation/tls_setup.py redirect", "");
+}
+END_TEST
+
 Suite *suite_story_tls_operation(void)
 {
 	Suite *suite = suite_create("story/tls_operation");
@@ -112,7 +124,9 @@ Suite *suite_story_tls_operation(void)
 	if (!tls_available())
 		return suite;
 	tcase_add_loop_test(tcase, the_script_passes, 0, sizeof scripts / sizeof scripts[0]);
-	if (postgres_available())
+	if (postgres_available()) {
 		tcase_add_test(tcase, a_standby_redirects_to_the_https_url_of_the_leader);
+		tcase_add_test(tcase, clients_follow_a_redirect_after_cluster_init);
+	}
 	return suite;
 }

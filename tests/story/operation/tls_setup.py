@@ -64,6 +64,35 @@ def second_scheduler(site: Installation) -> None:
     require("expected one line" in site.run("dtss ls", "", 2).stderr, "the second line was ignored")
 
 
+def advertise(site: Installation) -> None:
+    config = Path(PROFILE, "dtssd.conf")
+    for hosts, line in [("--host a.example --host b.example", "advertise = https://a.example:8443"),
+                        ("--host ::1 --port 9", "advertise = https://[::1]:9")]:
+        site.run(f"rm -rf {PROFILE}; dtss cluster init {hosts}")
+        require(line in config.read_text().splitlines(), config.read_text())
+        require(site.run(f"dtss cluster init {hosts}").stderr == "", "a needless warning")
+    before = config.read_text()
+    copied = site.run(f"rm {PROFILE}/server.*; dtss cluster init --host b.example")
+    require("advertises ::1, which the certificate lacks" in copied.stderr and config.read_text() == before, copied)
+    refused = site.run(f"dtssd --config {config} --store memory --advertise https://b.example", "", 2)
+    require("advertise applies only to" in refused.stderr, refused)
+    if not socket.gethostname().startswith("localhost"):
+        site.run(f"rm -r {PROFILE}; dtss cluster init --host balancer.example --host {socket.gethostname()}")
+        require("\nadvertise" not in config.read_text(), "schedulers with copies of this file would share a URL")
+
+
+def redirect(site: Installation) -> None:
+    """Two schedulers on the store $URL need no other setting for a client to follow a redirect."""
+    for name in "first", "second":
+        port = site.reserve_port()
+        site.run(f"XDG_CONFIG_HOME=$PWD/{name} dtss cluster init --host localhost --port {port}")
+        site.run("mkdir -p second/dtss; cp -p first/dtss/ca.* first/dtss/admin.token second/dtss")
+        Scheduler(os.environ["URL"], Path(name, "dtss/dtssd.conf"), site=site, name=name, port=port)
+        require("is not valid for" not in read(f"{name}.log"), read(f"{name}.log"))
+        site.until(f"curl -fs --location-trusted --cacert first/dtss/ca.pem https://localhost:{port}/api/v2/tasks "
+                   '-H "Authorization: Bearer $(cat first/dtss/admin.token)" >/dev/null')
+
+
 def mistakes(site: Installation) -> None:
     for host in "''", "a:8443", "https://a", "0.0.0.0", "::", "'[::1]'", "1.2.3", "a..b", "'*.a'", "a" * 64:
         require("expected a DNS name" in site.run(f"dtss cluster init --host {host}", "", 2).stderr, host)
