@@ -11,7 +11,7 @@ needs_dtss := libcurl jansson yaml-0.1 $(backend_needs) $(gnutls)
 $(foreach p,$(programs),$(eval missing_$(p) := $(strip $(call missing,$(needs_$(p))))))
 
 common_plain := $(call objects,$(addprefix examples/common/,options.c nearest.c output.c utf8.c)) # these need no package
-links_dtssd := $(BUILD)/common.a $(backend_archives)
+links_dtssd := $(BUILD)/common.a $(if $(s3),$(BUILD)/private/libdtss-tls.a) $(backend_archives)
 links_dtss-agent := $(BUILD)/common.a $(BUILD)/private/libdtss-tls.a
 links_dtss := $(BUILD)/common.a $(BUILD)/private/libdtss-tls.a $(backend_archives)
 links_dtss-sim := $(common_plain) $(BUILD)/private/libdtss-sim.a

@@ -98,7 +98,7 @@ func (f *tlsFiles) config(host string) (*tls.Config, error) {
 			return nil, err
 		}
 		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fileError(badCA)
+			return nil, fileError(f.ca + ": " + badCA)
 		}
 	}
 	cert, err := f.certificate()

@@ -46,6 +46,9 @@ extern "C" {
 DTSS_API int dtss_wire_open_layer(struct dtss_wire **ret_wire, const char *path, const char *token,
 				  struct dtss_layer *layer, const struct dtss_mem *mem);
 
+/* Returns the first readable CA file among the usual paths of Linux distributions, as a static string, or NULL. */
+DTSS_API const char *dtss_system_ca_file(void);
+
 /* In libdtss-tls: like dtss_wire_open(), with support for dtsss:// and https://. cfg may be NULL, and is copied. */
 DTSS_API int dtss_tls_open(struct dtss_wire **ret_wire, const char *path, const char *token,
 			   const struct dtss_tls_config *cfg, const struct dtss_mem *mem);
@@ -58,6 +61,10 @@ DTSS_API int dtss_tls_resolve(struct dtss_tls_config *cfg, char *message, size_t
 DTSS_API int dtss_tls_curl(void *easy, const struct dtss_tls_config *cfg);
 /* Explains a CURLcode and its error buffer. Returns NULL unless it is a TLS failure that repeating cannot fix. */
 DTSS_API const char *dtss_tls_cause(int curl_code, const char *curl_error);
+/* Writes that explanation to message, which may be curl_error, and names the CA file if it is at fault. Returns 1, or 0
+ * and leaves message alone if dtss_tls_cause() returns NULL. cfg is the one that dtss_tls_curl() was given. */
+DTSS_API int dtss_tls_explain(const struct dtss_tls_config *cfg, int curl_code, const char *curl_error, char *message,
+			      size_t message_cap);
 
 #ifdef __cplusplus
 }

@@ -59,10 +59,33 @@ int dtss_tls_resolve(struct dtss_tls_config *cfg, char *message, size_t message_
 	return tls_config_check(cfg, message, message_cap);
 }
 
-/* The curl program reads these variables, but libcurl does not. */
-static CURLcode tls_trust_system(CURL *easy)
+/* Returns NULL if libcurl has no default file, or is too old to report it. */
+static const char *tls_built_in_file(CURL *easy)
+{
+	char *file = NULL;
+
+#if LIBCURL_VERSION_NUM >= 0x075400 /* 7.84 */
+	(void)curl_easy_getinfo(easy, CURLINFO_CAINFO, &file);
+#endif
+	(void)easy;
+	return file;
+}
+
+/*
+ * Returns the file that replaces libcurl's default, or NULL. The curl program reads these variables, but libcurl does not.
+ * The default of a bundled libcurl is the path of the distribution that built it, which this machine may lack.
+ */
+static const char *tls_system_file(CURL *easy)
 {
 	const char *file = tls_file(tls_file(NULL, "CURL_CA_BUNDLE"), "SSL_CERT_FILE");
+	const char *built_in = tls_built_in_file(easy);
+
+	return file == NULL && built_in != NULL && access(built_in, R_OK) != 0 ? dtss_system_ca_file() : file;
+}
+
+static CURLcode tls_trust_system(CURL *easy)
+{
+	const char *file = tls_system_file(easy);
 	const char *dir = tls_file(NULL, "SSL_CERT_DIR");
 	CURLcode rc = file != NULL ? curl_easy_setopt(easy, CURLOPT_CAINFO, file) : CURLE_OK;
 
@@ -146,4 +169,19 @@ int dtss_tls_curl(void *easy, const struct dtss_tls_config *cfg)
 	if (rc == CURLE_OK && cfg->cert != NULL) /* OpenSSL would prompt for the password of an encrypted key. */
 		rc = curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");
 	return rc == CURLE_OK ? 0 : rc == CURLE_OUT_OF_MEMORY ? DTSS_E_NOMEM : DTSS_E_UNSUPPORTED;
+}
+
+int dtss_tls_explain(const struct dtss_tls_config *cfg, int curl_code, const char *curl_error, char *message,
+		     size_t message_cap)
+{
+	const char *cause = dtss_tls_cause(curl_code, curl_error), *file = NULL;
+	CURL *easy = curl_code == CURLE_SSL_CACERT_BADFILE ? curl_easy_init() : NULL;
+
+	if (easy != NULL && (file = cfg->ca) == NULL && (file = tls_system_file(easy)) == NULL)
+		file = tls_built_in_file(easy);
+	if (cause != NULL && tls_check_file("CA", file, message, message_cap) == 0)
+		(void)snprintf(message, message_cap, "%s%s%s", file != NULL ? file : "", file != NULL ? ": " : "",
+			       cause);
+	curl_easy_cleanup(easy);
+	return cause != NULL;
 }

@@ -81,14 +81,12 @@ static void tls_leave(int blocked, const sigset_t *set)
 
 static int tls_fail(struct tls_layer *t, CURLcode code)
 {
-	const char *cause = dtss_tls_cause((int)code, t->error);
+	const int is_known = dtss_tls_explain(&t->cfg, (int)code, t->error, t->why, sizeof t->why);
 
-	if (cause != NULL)
-		(void)snprintf(t->why, sizeof t->why, "%s", cause);
-	else
+	if (!is_known)
 		(void)snprintf(t->why, sizeof t->why, "the TLS connection failed: %s",
 			       t->error[0] != '\0' ? t->error : curl_easy_strerror(code));
-	return cause != NULL || code == CURLE_UNSUPPORTED_PROTOCOL ? DTSS_E_IO : DTSS_E_CLOSED;
+	return is_known || code == CURLE_UNSUPPORTED_PROTOCOL ? DTSS_E_IO : DTSS_E_CLOSED;
 }
 
 /* ---- the handshake ---- */
@@ -143,20 +141,20 @@ static int tls_handshake(struct dtss_layer *base, int fd, const char *address)
 {
 	struct tls_layer *t = (struct tls_layer *)base;
 	const CURLMsg *done;
-	int count, blocked, begun;
+	int count, blocked, rc;
 	sigset_t set;
 
 	if (t->multi == NULL && tls_config_check(&t->cfg, t->why, sizeof t->why) < 0)
 		return DTSS_E_IO;
 	blocked = tls_enter(&set);
-	begun = (t->multi != NULL || tls_begin(t, fd, address)) && curl_multi_perform(t->multi, &count) == CURLM_OK;
+	if ((t->multi == NULL && !tls_begin(t, fd, address)) || curl_multi_perform(t->multi, &count) != CURLM_OK)
+		rc = tls_fail(t, CURLE_FAILED_INIT);
+	else if ((done = curl_multi_info_read(t->multi, &count)) == NULL)
+		rc = DTSS_E_AGAIN;
+	else
+		rc = done->data.result == CURLE_OK ? 0 : tls_fail(t, done->data.result);
 	tls_leave(blocked, &set);
-	if (!begun)
-		return tls_fail(t, CURLE_FAILED_INIT);
-	done = curl_multi_info_read(t->multi, &count);
-	if (done == NULL)
-		return DTSS_E_AGAIN;
-	return done->data.result == CURLE_OK ? 0 : tls_fail(t, done->data.result);
+	return rc;
 }
 
 /* ---- bytes ---- */

@@ -325,9 +325,8 @@ int post_step(struct post_client *client)
 			(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &post->status);
 		else if (!post->error[0])
 			snprintf(post->error, sizeof post->error, "%s", curl_easy_strerror(result));
-		post->tls_cause = dtss_tls_cause((int)result, post->error);
-		if (post->tls_cause)
-			snprintf(post->error, sizeof post->error, "%s", post->tls_cause);
+		if (dtss_tls_explain(&client->tls, (int)result, post->error, post->error, sizeof post->error))
+			post->tls_cause = post->error;
 		if (post->status && post->leader[0]) {
 			post->status = 503; /* A redirect is never followed, because the token would go along. */
 			client->clustered = 1;

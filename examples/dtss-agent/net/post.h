@@ -36,7 +36,7 @@ struct post {
 	struct post *next, **link; /* in the client's busy list; link is NULL otherwise */
 	int connect_only;
 	long status;           /* of HTTP; 0: there was no answer, then error says why */
-	const char *tls_cause; /* from dtss_tls_cause(); error has the same text */
+	const char *tls_cause; /* error, if dtss_tls_explain() has written it; otherwise NULL */
 	int refused;           /* every address of the server refused the connection */
 	uint64_t begun_ns;
 	char address[128];                    /* where the connection came in, as the server says */

@@ -46,7 +46,7 @@ static enum away again_of(const struct call *call)
 	static const char *const passing[] = { "NOT_LEADER", "AGAIN", "BUSY", "UNKNOWN", "CLOSED" };
 	const char *code = task_text(call->json, "code");
 
-	if (call->tls_cause)
+	if (call->tls_failed)
 		return AWAY_UNTOUCHED;
 	if (call->status == 0)
 		return members_can_fail_over() && !call->sent ? AWAY_UNTOUCHED : AWAY_MAYBE;

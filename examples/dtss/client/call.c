@@ -119,6 +119,7 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 		call->text[0] = '\0';
 	if (call_prepare(cli, &call->easy, method, path) != 0)
 		return -1;
+	call->tls = &cli->tls;
 	/* These cannot fail. */
 	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS,
 			       call->timeout_ms ? call->timeout_ms : (long)CALL_TIMEOUT_MS);
@@ -183,10 +184,9 @@ void call_end(struct call *call, CURLcode result)
 	call->is_open = 0;
 	call->result = result;
 	call->retry_after_ms = call_retry_after(call->easy);
-	call->tls_cause = dtss_tls_cause((int)result, call->error);
-	members_set_tls_cause(call->tls_cause);
-	if (call->tls_cause) {
-		snprintf(call->error, sizeof call->error, "%s", call->tls_cause);
+	call->tls_failed = dtss_tls_explain(call->tls, (int)result, call->error, call->error, sizeof call->error);
+	members_set_tls_cause(call->tls_failed ? call->error : "");
+	if (call->tls_failed) {
 		call->sent = 0;
 		return;
 	}

@@ -11,9 +11,10 @@ struct call {
 	CURLM *multi; /* of call_perform(); it keeps the connection between requests */
 	long status;  /* of HTTP; 0: there was no answer, and error says why */
 	CURLcode result;
-	const char *tls_cause; /* from dtss_tls_cause(): the request was not delivered */
-	int reached;           /* by any of its questions: so what was asked may have been done */
-	int sent;              /* 1: the last request was sent, at least in part */
+	const struct dtss_tls_config *tls;
+	int tls_failed; /* 1: the request was not delivered, and error is from dtss_tls_explain() */
+	int reached;    /* by any of its questions: so what was asked may have been done */
+	int sent;       /* 1: the last request was sent, at least in part */
 	int once; /* set by who asks: to be done twice would be wrong, and a scheduler that knows no Idempotency-Key would */
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */

@@ -14,9 +14,9 @@
 
 struct member {
 	char url[URL_MEMBER_MAX];
-	const char *tls_cause; /* of its last request; NULL: none */
-	int tried;             /* in this round */
-	int rejected;          /* the user has been told that it rejects the token */
+	char tls_cause[CURL_ERROR_SIZE]; /* of its last request; "": none */
+	int tried;                       /* in this round */
+	int rejected;                    /* the user has been told that it rejects the token */
 };
 
 static struct {
@@ -130,7 +130,7 @@ int members_have_tls(void)
 
 void members_set_tls_cause(const char *cause)
 {
-	members.all[members.current].tls_cause = cause;
+	snprintf(members.all[members.current].tls_cause, CURL_ERROR_SIZE, "%s", cause);
 }
 
 int members_tell_tls_causes(void)
@@ -138,7 +138,7 @@ int members_tell_tls_causes(void)
 	int count = 0;
 
 	for (size_t i = 0; i < members.count; i++) {
-		if (members.all[i].tls_cause) {
+		if (members.all[i].tls_cause[0]) {
 			say("cannot connect to the scheduler at %s: %s", members.all[i].url, members.all[i].tls_cause);
 			count++;
 		}

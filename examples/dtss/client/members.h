@@ -17,7 +17,7 @@ int members_set_link(const char *list, const char *source);
 const char *members_listed(size_t index);
 /* Returns 1 if one of the addresses uses TLS. */
 int members_have_tls(void);
-/* Records that the current scheduler has failed with a cause from dtss_tls_cause(), or has not (NULL). */
+/* Records that the current scheduler has failed with a cause from dtss_tls_explain(), or has not (""). */
 void members_set_tls_cause(const char *cause);
 /* Prints the recorded causes. Returns 0 if there are none. */
 int members_tell_tls_causes(void);

@@ -18,6 +18,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <dtss/tls.h>
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/log.h"
@@ -307,7 +308,8 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, r);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, r->response);
-	if (env_value("AWS_CA_BUNDLE"))
+	(void)dtss_tls_curl(easy, &(struct dtss_tls_config){ .size = sizeof(struct dtss_tls_config) });
+	if (env_value("AWS_CA_BUNDLE")) /* Unlike DTSS_CA, it leaves the system's directory of CAs in use. */
 		curl_easy_setopt(easy, CURLOPT_CAINFO, env_value("AWS_CA_BUNDLE"));
 	if (r->body) {
 		curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)r->body->len);
@@ -321,8 +323,10 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 
 static int request_once(struct storage *s, struct request *r)
 {
+	const struct dtss_tls_config tls = { .size = sizeof tls, .ca = env_value("AWS_CA_BUNDLE") };
 	struct s3_credentials keys;
 	CURLcode result;
+	char bad_ca[PROBLEM_SENTENCE_MAX] = "";
 	long status = 0, modified = -1;
 
 	if (s3_credentials_get(s, &keys) != 0)
@@ -331,10 +335,12 @@ static int request_once(struct storage *s, struct request *r)
 		return problem_set(&s->problem, DTSS_E_AGAIN, "the cleanup was interrupted; try again");
 	s->connection = s->connection ? s->connection : curl_easy_init();
 	result = s->connection ? perform(s, r, &keys) : CURLE_OUT_OF_MEMORY;
+	if (result == CURLE_SSL_CACERT_BADFILE) /* The advice for the other causes is about schedulers. */
+		(void)dtss_tls_explain(&tls, (int)result, "", bad_ca, sizeof bad_ca);
 	if (result != CURLE_OK)
 		return problem_set(&s->problem, DTSS_E_AGAIN, "cannot reach the file storage%s: %s%s",
 				   strncmp(r->url, "https:", strlen("https:")) == 0 ? " over HTTPS" : "",
-				   curl_easy_strerror(result),
+				   bad_ca[0] ? bad_ca : curl_easy_strerror(result),
 				   result == CURLE_SSL_CONNECT_ERROR && lacks_scheme ?
 					   "; if it has no TLS, start the endpoint (AWS_ENDPOINT_URL) with http://" :
 					   "");

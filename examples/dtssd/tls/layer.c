@@ -39,8 +39,12 @@ static int load_trust(gnutls_certificate_credentials_t *ret, const char *ca)
 {
 	if (gnutls_certificate_allocate_credentials(ret) != 0)
 		return -1;
-	if (!ca[0])
-		return gnutls_certificate_set_x509_system_trust(*ret) >= 0 ? 0 : -1;
+	if (!ca[0]) {
+		const int count = gnutls_certificate_set_x509_system_trust(*ret);
+
+		if (count > 0 || !(ca = dtss_system_ca_file())) /* A bundled GnuTLS has another distribution's path. */
+			return count >= 0 ? 0 : -1;
+	}
 	return gnutls_certificate_set_x509_trust_file(*ret, ca, GNUTLS_X509_FMT_PEM) > 0 ? 0 : -1;
 }
 

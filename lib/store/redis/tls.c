@@ -7,7 +7,10 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
+#include <dtss/tls.h>
 
 /* OpenSSL is set up here, because the context that hiredis offers does not check the host name in the certificate. */
 
@@ -25,13 +28,24 @@ static int reject_file(const char *parameter, const char *path, char *problem)
 	return DTSS_E_INVALID;
 }
 
+/* The default paths of a bundled OpenSSL are those of the distribution that built it, which this machine may lack. */
+static int trust_system(SSL_CTX *context)
+{
+	const char *usual = dtss_system_ca_file();
+
+	if (usual != NULL && getenv(X509_get_default_cert_file_env()) == NULL &&
+	    access(X509_get_default_cert_file(), R_OK) != 0)
+		(void)SSL_CTX_load_verify_locations(context, usual, NULL); /* The default directory may suffice. */
+	return SSL_CTX_set_default_verify_paths(context);
+}
+
 int rd_tls_open(struct rd_log *log, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	const struct rd_url *url = &log->url;
 	SSL_CTX *context = log->tls = SSL_CTX_new(TLS_client_method());
 
 	if (context == NULL || !SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) ||
-	    (url->ca_file == NULL && !SSL_CTX_set_default_verify_paths(context))) {
+	    (url->ca_file == NULL && !trust_system(context))) {
 		(void)snprintf(problem, DTSS_STORE_PROBLEM_MAX, "cannot initialize OpenSSL");
 		return DTSS_E_NOMEM;
 	}

@@ -73,6 +73,33 @@ START_TEST(scenario_passes)
 }
 END_TEST
 
+#define SYSTEM_CA "python3 -B \"$DTSS_SOURCE\"/tests/story/clients/system_ca.py "
+
+START_TEST(errors_name_the_ca_file)
+{
+	outside_ok(SYSTEM_CA "errors_name_the_file", "");
+}
+END_TEST
+
+START_TEST(s3_uses_the_ca_variables)
+{
+	outside_ok(SYSTEM_CA "s3_uses_the_variables", "");
+}
+END_TEST
+
+START_TEST(the_ca_files_of_other_distributions_are_found)
+{
+	const char *ci = getenv("CI");
+
+	if (system("unshare -rm true 2>/dev/null") != 0) {
+		ck_assert_msg(!ci || !ci[0], "this test needs a mount namespace");
+		fputs("skipped: the_ca_files_of_other_distributions_are_found needs a mount namespace\n", stderr);
+		return;
+	}
+	outside_ok(SYSTEM_CA "other_distributions", "");
+}
+END_TEST
+
 START_TEST(every_client_follows_the_leader_over_tls)
 {
 	struct postgres pg;
@@ -105,6 +132,9 @@ Suite *suite_story_clients(void)
 	if (tls_available()) {
 		tcase_add_loop_test(tcase, scenario_passes, 0, sizeof scenarios / sizeof scenarios[0]);
 		tcase_add_test(tcase, the_example_of_the_page_needs_the_library);
+		tcase_add_test(tcase, errors_name_the_ca_file);
+		tcase_add_test(tcase, s3_uses_the_ca_variables);
+		tcase_add_test(tcase, the_ca_files_of_other_distributions_are_found);
 		if (postgres_available())
 			tcase_add_test(tcase, every_client_follows_the_leader_over_tls);
 	}

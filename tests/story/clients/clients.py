@@ -37,10 +37,10 @@ class Process(harness.Process):
 
 class Server(harness.Scheduler):
     def __init__(self, certificate: Optional[str], store: str = "memory", config: str = "", *options: str,
-                 port: Optional[int] = None) -> None:
+                 port: Optional[int] = None, start: bool = True) -> None:
         tls = ["--tls-cert", pem(certificate)[0], "--tls-key", pem(certificate)[1]] if certificate else []
         super().__init__(store, config, "--token-file", cleanup.secret_file("admin.token", ADMIN), *tls, *options,
-                         port=port)
+                         port=port, start=start)
 
     def create_token(self, name: str, role: str, *options: str) -> str:
         return self.dtss("token", "create", name, "--role", role, *options).strip()

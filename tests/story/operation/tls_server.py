@@ -144,7 +144,8 @@ def key_purpose(site: Installation) -> None:
     flavours = ["libcurl.so.4", "libcurl-gnutls.so.4"]
     for flavour in flavours:
         subprocess.run(["cc", f"-I{SOURCE}/lib", f"-I{SOURCE}/include", "get.c", SOURCE / "lib/tls/config.c",
-                        SOURCE / "lib/tls/cause.c", f"-l:{flavour}", "-o", f"with-{flavour}"], check=True)
+                        SOURCE / "lib/tls/cause.c", SOURCE / "lib/base/os/posix_ca.c", f"-l:{flavour}", "-o",
+                        f"with-{flavour}"], check=True)
     for name, expected in ("good", "connected"), ("wrong-use", "not a server certificate"):
         process = serve(site, name)
         for flavour in flavours:

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* rediss://, with a hiredis that has TLS and with one that lacks it. */
 #include <check.h>
+#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
+#include <unistd.h>
 #include "support/store/redis_kit.h"
 #include "support/tls.h"
 
@@ -106,6 +109,29 @@ START_TEST(a_bad_file_is_named)
 }
 END_TEST
 
+START_TEST(the_ca_file_of_another_distribution_is_found)
+{
+	const char *ci = getenv("CI");
+
+	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) {
+		ck_assert_msg(!ci || !ci[0], "this test needs a mount namespace");
+		fputs("skipped: the_ca_file_of_another_distribution_is_found needs a mount namespace\n", stderr);
+		return;
+	}
+	tls_files_make(&files);
+	ck_assert_int_eq(unsetenv("SSL_CERT_FILE"), 0);
+	ck_assert_int_eq(mount("none", "/etc/ssl", "tmpfs", 0, NULL), 0);
+	ck_assert_int_eq(symlink(files.ca.cert, "/etc/ssl/ca-bundle.pem"), 0);
+	redis_prepare(&server);
+	redis_start(&server, tls_settings(&server, &files.good));
+	rdkit_expect(&k,
+		     rdkit_try(&k, "rediss://localhost:%d?cert_file=%s&key_file=%s", server.port, files.client.cert,
+			       files.client.key),
+		     DTSS_OK, "");
+	close_all();
+}
+END_TEST
+
 Suite *suite_unit_redis_tls(void)
 {
 	Suite *suite = suite_create("unit/redis_tls");
@@ -119,6 +145,7 @@ Suite *suite_unit_redis_tls(void)
 		tcase_add_test(tcase, a_server_and_a_sentinel_work_with_tls);
 		tcase_add_loop_test(tcase, a_bad_certificate_is_rejected, 0, 4);
 		tcase_add_test(tcase, a_bad_file_is_named);
+		tcase_add_test(tcase, the_ca_file_of_another_distribution_is_found);
 	}
 	return suite;
 }
