@@ -5,6 +5,7 @@
 #include "suites.h"
 #include "support/outside.h"
 #include "support/postgres.h"
+#include "support/root.h"
 #include "support/tls.h"
 
 Suite *suite_story_clients(void);
@@ -89,13 +90,8 @@ END_TEST
 
 START_TEST(the_ca_files_of_other_distributions_are_found)
 {
-	const char *ci = getenv("CI");
-
-	if (system("unshare -rm true 2>/dev/null") != 0) {
-		ck_assert_msg(!ci || !ci[0], "this test needs a mount namespace");
-		fputs("skipped: the_ca_files_of_other_distributions_are_found needs a mount namespace\n", stderr);
+	if (!privilege_available(system("unshare -rm true 2>/dev/null") == 0, __func__, "a mount namespace"))
 		return;
-	}
 	outside_ok(SYSTEM_CA "other_distributions", "");
 }
 END_TEST

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 /* rediss://, with a hiredis that has TLS and with one that lacks it. */
 #include <check.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
+#include "support/root.h"
 #include "support/store/redis_kit.h"
 #include "support/tls.h"
 
@@ -111,13 +111,8 @@ END_TEST
 
 START_TEST(the_ca_file_of_another_distribution_is_found)
 {
-	const char *ci = getenv("CI");
-
-	if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) {
-		ck_assert_msg(!ci || !ci[0], "this test needs a mount namespace");
-		fputs("skipped: the_ca_file_of_another_distribution_is_found needs a mount namespace\n", stderr);
+	if (!privilege_available(mounts_made_private(), __func__, "a mount namespace"))
 		return;
-	}
 	tls_files_make(&files);
 	ck_assert_int_eq(unsetenv("SSL_CERT_FILE"), 0);
 	ck_assert_int_eq(mount("none", "/etc/ssl", "tmpfs", 0, NULL), 0);
