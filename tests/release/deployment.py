@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import shutil
 import subprocess
 import tempfile
 
@@ -20,7 +21,10 @@ def release_of(build):
 
 
 class Deployment(Site):
-    """A cell map and a Raft log contain addresses, so the addresses are fixed, and runs on one machine take turns."""
+    """A cell map and a Raft log contain addresses, so the addresses are fixed, and runs on one machine take turns.
+
+    The directory self.fixed is for files whose absolute paths are in a store.
+    """
 
     def __init__(self, kind, config):
         super().__init__(env={"PATH": os.environ["PATH"], "DTSS_TOKEN": ADMIN, "TZ": "UTC"})
@@ -31,6 +35,10 @@ class Deployment(Site):
         lock = os.open(f"/tmp/dtss-release-{self.kind}.lock", os.O_RDONLY | os.O_CREAT, 0o644)
         self.callback(os.close, lock)
         fcntl.flock(lock, fcntl.LOCK_EX)
+        self.fixed = pathlib.Path(f"/tmp/dtss-release-{self.kind}")
+        shutil.rmtree(self.fixed, ignore_errors=True)  # A killed run may have left it.
+        self.fixed.mkdir(0o700)
+        self.callback(shutil.rmtree, self.fixed)
         self.dir = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
         os.chdir(self.dir)
         self.callback(os.chdir, "/")

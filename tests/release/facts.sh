@@ -58,6 +58,13 @@ commands() { # PROGRAM: its commands, such as "ls" and "schedule add", with thei
 	done
 }
 
+slurm_options() { # the options that Slurm's commands accept, with or without effect
+	for command in sbatch srun squeue sacct scancel sinfo scontrol; do
+		"$build/slurm/$command" --help | sed '/^Refused:/,$d' | grep -oE -e '(-./)?--[A-Za-z_-]+' |
+			awk -F/ -v command=$command '{ print command, $NF } NF == 2 { print command, $1, "is", $2 }'
+	done
+}
+
 settings() { # the lines of settings.txt with which dtssd starts
 	echo 0123456789abcdef0123456789abcdef >"$tmp/token" && chmod 600 "$tmp/token"
 	grep '^[a-z]' "$here/settings.txt" | while read -r setting; do
@@ -73,4 +80,5 @@ functions
 for program in dtssd dtss-agent dtss dtss-sim; do options $program; done
 commands dtss
 commands dtss-sim
+slurm_options # of dtss-slurm
 settings

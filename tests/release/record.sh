@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: MIT
 # record.sh SOURCE: pins a release, so that `make check-all` verifies from then on that its programs and data keep working.
 # SOURCE is a git checkout of the release in which `make all stage python` has run. The results go to tests/release/VERSION
-# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis, libraft and SeaweedFS.
+# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis with redis-cli, libraft and SeaweedFS.
 #
 # Before you run it:
-#   1. Add the release's new routes and commands to scenario.py and stores.py, and its new settings to settings.txt.
+#   1. Add the release's new routes and commands to scenario.py and stores*.py, and its new settings to settings.txt.
 #   2. Create tests/release/VERSION. Copy dtssd.conf, program.sql and workflow.yaml from the previous release, and extend them.
 #   3. Write program.c, program.cpp, program.go, program.py, program_grpc.py, program_app.c, program_app.cpp,
 #      queued.py and queued.go there for the new APIs. All but the last two are optional.

@@ -9,6 +9,7 @@ import pathlib
 import sys
 
 import stores
+import stores_0_6
 from deployment import ADMIN, KINDS, Deployment, release_of
 from harness import Client, has, until
 from upgrade import Cluster
@@ -108,10 +109,15 @@ def pause_survives(old: pathlib.Path, new: pathlib.Path) -> None:
             site.run(old, "dtss cluster resume && dtss wait 1")
 
 
-def features_of_0_5_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
+def leader_of(cluster: Cluster) -> str:
+    clients = [Client(cluster.urls[number], cluster.site, ADMIN) for number in cluster.members]
+    return until(lambda: [client.url for client in clients if client.leads()], "a member leads")[0]
+
+
+def features_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
     """The new release leads and writes. In a cluster, an old standby keeps the gate closed, and then takes over."""
     with Deployment(kind, "/dev/null") as site, site.server(), contextlib.closing(Cluster(site)) as cluster:
-        pathlib.Path("dtssd.conf").write_text(f"keep = forever\nfiles = {site.dir}/files\n")
+        pathlib.Path("dtssd.conf").write_text(f"keep = forever\nfiles = {site.dir}/files\nlease_ms = 600000\n")
         pathlib.Path("files").mkdir()
         site.config, site.env["CWD"] = site.dir / "dtssd.conf", "--cwd /"
         stores.create_in_2020(site, old, *cluster.options(0))
@@ -127,11 +133,16 @@ def features_of_0_5_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> 
             assert site.get(cluster.urls[2], "cluster")["leader_url"] in cluster.urls[:2], "the old member leads"
         with site.agent(new, site.env["DTSS_URL"]):
             stores.create_0_5(site, new)
+            if release_of(old) >= 6:
+                stores_0_6.create(site, new, leader_of(cluster))
         for number in sorted(cluster.members.keys() - {2}):
             cluster.restart(number, old)
         with site.agent(old, site.env["DTSS_URL"]):
             site.run(old, stores.READ_0_5)
             site.run(old, stores.RESUME_0_5)
+            if release_of(old) >= 6:
+                stores_0_6.resume_leases(site, leader_of(cluster))
+                stores_0_6.resume(site, old)
 
 
 if __name__ == "__main__":
@@ -143,7 +154,7 @@ if __name__ == "__main__":
     if release >= 5:
         pause_survives(*builds)
         for kind in KINDS:
-            features_of_0_5_survive(*builds, kind)
+            features_survive(*builds, kind)
     else:
         for check in paused_store_is_refused, changed_priority_is_refused, old_member_of_a_paused_cluster_is_reported:
             check(*builds)

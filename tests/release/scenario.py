@@ -340,4 +340,6 @@ COMMANDS = [
     "dtss schedule edit flow --expect 26h --max-active-runs 2",
     "dtss schedule edit nightly --notify-on skipped --notify-run true",
     "dtss submit --queue later --tag nobody --in 24h -- true >&2 && dtss promote --json --queue later",
+    ("dtss priority --queue later 3", AFTER_COUNT), "dtss ls --queue later --columns state,priority",
+    "A=b dtss run --tag x --shared --no-requeue -- printenv A",
 ]

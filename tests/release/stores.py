@@ -4,6 +4,7 @@
 From 0.4 on, the stores also have workflow runs, control flow, usage totals and queue policies. From 0.5 on, they
 have warnings, skipped times, a changed priority, a paused run, a stale task, a file storage with its owner, and the
 jobs of the release's queued.py and queued.go. Those programs use the packages in DTSS_PYTHON and DTSS_GO.
+stores_0_6.py describes the additions of 0.6.
 
     stores.py record BUILD RELEASE_DIR KIND     write the store with the programs of that release; record.sh calls it
     stores.py check BUILD RELEASE_DIR KIND      open the recorded store with the current programs, and continue its work
@@ -22,6 +23,7 @@ import sys
 import tarfile
 
 import record
+import stores_0_6
 from deployment import Deployment
 from harness import SOURCE, until
 
@@ -57,8 +59,8 @@ RESUME = """
     dtss queue resume mail && dtss wait --name mail && test "$(dtss logs --name mail)" = mailed
     dtss release --name far && dtss wait --name far && test "$(dtss logs --name far)" = far
     run=$(dtss schedule fire nightly) && dtss wait --group "$run" && test "$(dtss logs --group "$run" --name load)" = 42
-    test "$(dtss ls --state succeeded --columns queue,name | grep -vE '^(lab|care|jobs)' | cut -f2 | sort | xargs)" \
-        = "done extract extract far load load mail$MORE"
+    test "$(dtss ls --state succeeded --columns queue,name | grep -vE '^(lab|care|jobs|hpc|web)' | cut -f2 | sort | \
+        xargs)" = "done extract extract far load load mail$MORE"
 """
 
 USAGE = "usage?by=day,owner,queue&until=2200-01-01"
@@ -230,15 +232,22 @@ def record_store(site, build, release):
                 site.run(build, CREATE)
                 site.run(build, CREATE_0_4)
                 create_0_5(site, build)
+                stores_0_6.create(site, build, url)
+            if site.kind == "sqlite":
+                stores_0_6.create_outbox(site, build, url)
+            elif site.kind != "postgres":  # The jobs below are only in the log.
+                stores_0_6.force_snapshots(site, url)
             for name in "queued.go", "queued.py":
                 run_queued(site, release, name, "submit")
             # Otherwise a restored store would wait for the workers of these programs.
-            site.run(build, "dtss workers forget $(dtss workers | cut -f1 | grep -v ^agent)")
+            site.run(build, "dtss workers forget $(dtss workers | cut -f1 | grep -vE '^(agent|web)')")
     assert any(pathlib.Path(files).glob("*/owner")), "the file storage has no owner"
     with site.server():
         with both_cells(site, build, clock) as (url, _):
-            responses = record.pinned(looks(site, url, LOOKS + LOOKS_0_4 + LOOKS_0_5), True)
+            responses = record.pinned(looks(site, url, LOOKS + LOOKS_0_4 + LOOKS_0_5 + stores_0_6.LOOKS), True)
             responses[USAGE] = site.get(url, USAGE)  # These amounts come from the store.
+        if site.kind == "sqlite":
+            stores_0_6.leave_row_waiting(site, build)
         if site.kind == "postgres":  # No scheduler is running, so the row is still waiting in the dump.
             site.psql("-c", """SELECT dtss.submit('{"name": "sql", "queue": "sql", "argv": ["true"]}')""")
             dump = site.postgres.control("dump", "--no-owner", "--schema", "dtss")
@@ -247,8 +256,11 @@ def record_store(site, build, release):
     lines = (f"{json.dumps(path)}:{json.dumps(value, separators=',:')}" for path, value in responses.items())
     (release / f"{site.kind}.json").write_text("{" + ",\n".join(lines) + "}\n")
     with tarfile.open(release / f"{site.kind}.tar.xz", "w:xz") as archive:
-        for name in ("cell1.db", "ci.old", "ci.token", "gone.token", files, *site.files()):
+        for name in ("cell1.db", "ci.old", "ci.token", "gone.token", files, *site.files(), *stores_0_6.FILES):
             archive.add(name, filter=without_owner)
+        if site.kind == "sqlite":
+            for path in *map(pathlib.Path, stores_0_6.OUTBOX_FILES), site.fixed / "app.db":
+                archive.add(path, path.name, filter=without_owner)
     if site.kind == "postgres":
         with site.server(), both_cells(site, build, clock):
             (release / "program.sql.txt").write_text(site.psql("-f", release / "program.sql"))
@@ -281,39 +293,78 @@ def check_0_5(site, build, release):
         assert output == (release / f"{name}.txt").read_text(), f"{name} printed {output}"
 
 
-def check_store(site, build, release):
+def check_responses(site, url, recorded):
+    current = looks(site, url, recorded)
+    for listed in current[LOOKS[0]]["tasks"], current["queues"]["queues"]:
+        listed[:] = [item for item in listed if item["name"] != "sql"]
+    for responses in recorded, current:  # PostgreSQL loads groups in no particular order.
+        responses["groups"]["groups"].sort(key=lambda group: group["name"])
+        usage = responses.get(USAGE, {"rows": []})
+        for row in [row for row in usage["rows"] if row["queue"] == "web"]:  # An outstanding lease's usage still grows.
+            usage["rows"].remove(row)
+            usage["total"]["wall_ms"] -= row["wall_ms"]
+    same(recorded, current, site.kind)
+
+
+def unpack(site, release):
     with tarfile.open(release / f"{site.kind}.tar.xz") as archive:
         archive.extractall()
+
+
+def check_raft_snapshot(site, build, release, recorded):
+    """A member reads its snapshot only if it has no replica. Redis's replica is not in the archive."""
+    assert stores_0_6.raft_snapshots(), "the recorded log has no snapshot"
+    shutil.rmtree("raft0/replica")
+    with both_cells(site, build) as (url, _):
+        site.run(build, ACCEPT_CELLS)
+        check_responses(site, url, recorded)
+    site.run(build, "rm -r raft0 files cell1.db*")
+    unpack(site, release)
+
+
+def check_store(site, build, release):
+    unpack(site, release)
     recorded = json.loads((release / f"{site.kind}.json").read_text())
-    is_0_3, has_0_5 = USAGE not in recorded, LOOKS_0_5[0] in recorded
+    is_0_3, has_0_5, has_0_6 = USAGE not in recorded, LOOKS_0_5[0] in recorded, stores_0_6.LOOKS[0] in recorded
+    has_outbox = has_0_6 and site.kind == "sqlite"
     site.env["CWD"] = "" if is_0_3 else "--cwd /"
-    site.env["MORE"] = " sql" if site.kind == "postgres" else ""
+    site.env["MORE"] = " sql" if site.kind == "postgres" or has_outbox else ""
+    if has_outbox:
+        shutil.move("app.db", site.fixed)
+        site.run(build, "dtss store backup --path store.db current-backup.db")
     with site.server():
         if site.kind == "postgres":
             site.psql("-f", "postgres.sql" if has_0_5 else release / "postgres.sql")
+        if site.kind == "raft" and has_0_6:
+            check_raft_snapshot(site, build, release, recorded)
         with both_cells(site, build) as (url, far):
             if has_0_5:
                 site.run(build, ACCEPT_CELLS)
-            if site.kind == "postgres":
+            if site.env["MORE"]:
                 until(lambda: (site.get(url, "tasks?name=sql") or {}).get("tasks"), "the waiting row is accepted")
-            current = looks(site, url, recorded)
-            for listed in current[LOOKS[0]]["tasks"], current["queues"]["queues"]:
-                listed[:] = [item for item in listed if item["name"] != "sql"]
-            for responses in recorded, current:  # PostgreSQL loads groups in no particular order.
-                responses["groups"]["groups"].sort(key=lambda group: group["name"])
-            same(recorded, current, site.kind)
+            check_responses(site, url, recorded)
             if is_0_3:
                 check_runs(site, far, recorded)
+            if has_outbox:
+                stores_0_6.check_outbox(site, url)
             with site.agent(build, url), site.agent(build, far):
+                if has_0_6:  # A restored store starts no task until the worker with the lease has reported.
+                    stores_0_6.resume_leases(site, url)
+                if has_outbox:
+                    site.run(build, "dtss wait --name sql")
                 site.run(build, RESUME)
                 if not is_0_3:
                     site.run(build, RESUME_0_4)
                 if has_0_5:
                     check_0_5(site, build, release)
+                if has_0_6:
+                    stores_0_6.resume(site, build)
             states = [run["state"] for run in site.get(url, "runs")["runs"] if run["workflow"] in ("nightly", "flow")]
             assert states == ["succeeded"] * (2 if is_0_3 else 5), states
             if site.kind == "postgres":
                 check_sql(site, release)
+        if has_outbox:
+            stores_0_6.check_restores(site, build, "backup.db", "current-backup.db")
 
 
 def main(command, build, release, kind):

@@ -36,6 +36,15 @@ FEATURES_0_5 = """
         dtss schedule pause wf{step} && dtss cancel --group "$run" && dtss queue resume later
     dtss signal wake{step} && test "$(dtss runs --skipped | wc -l)" = {step}
 """
+# Likewise for the gate of 0.6.
+FEATURES_0_6 = """
+    [ {step} != 1 ] || dtss token create team --role submitter --queue shop
+    dtss token create ann{step} --role submitter --owner team >ann.token
+    STEP={step} dtss submit --token-file ann.token --queue shop --name shared{step} --shared --no-requeue --in 24h \
+        -- printenv STEP
+    dtss promote --name shared{step} && dtss wait --name shared{step}
+    test "$(dtss logs --owner team --name shared{step})" = {step}
+"""
 FLOW = """name: flow
 queue: lab
 tasks:
@@ -85,7 +94,7 @@ class Cluster:
 
 
 def upgrade(site, cluster, old, new):
-    cluster.features = [FEATURES_0_4, FEATURES_0_5][:release_of(old) - 3]
+    cluster.features = [FEATURES_0_4, FEATURES_0_5, FEATURES_0_6][:release_of(old) - 3]
     pathlib.Path("later.yaml").write_text("queue: later\ntasks: {a: {run: 'true'}}\n")
     pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
