@@ -9,7 +9,7 @@ $(BUILD)/tests/commands/clock.o: suite_cflags := -fPIC
 $(fixed_clock): $(BUILD)/tests/commands/clock.o
 	$(call link,-shared $<)
 
-check-commands: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise) $(fixed_clock)
+check-commands: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise) slurm $(fixed_clock)
 	@$(test_environment) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short tests/commands && \
 		$(supervise) python3 -B tests/commands/run.py check
 

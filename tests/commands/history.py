@@ -54,7 +54,7 @@ class Worker:
         self.attempts: Dict[int, Dict[str, int]] = {}
         self.specs: Dict[int, Dict[str, Any]] = {}
         self.beat = {"name": name, "incarnation": 1, "number": 0, "max_tasks": slots, **members,
-                     "tags": [*tags, "dtss:2", "dtss:3", "dtss:4", "dtss:5", "dtss:files"]}
+                     "tags": [*tags, "dtss:2", "dtss:3", "dtss:4", "dtss:5", "dtss:6", "dtss:files"]}
         self.poll()
 
     def heartbeat(self) -> Dict[str, Any]:
@@ -116,6 +116,7 @@ class History:
             dtss token create bob --role operator >bob.token
             dtss token create viewer --role reader --queue mail --queue web --expires 7d >viewer.token
             dtss token create former --role submitter --queue batch --user nobody >/dev/null && dtss token revoke former
+            dtss token create carol --role submitter --owner alice --queue web >carol.token
             dtss queue set mail --concurrency 5 --rate 100/m --max-waiting 50 --weight 3
             dtss queue set batch --fair-by owner --default-timeout 12h --max-priority 40 --max-mem 8G
             dtss queue set frozen --weight 2 && dtss queue pause frozen
@@ -239,7 +240,24 @@ class History:
         self.stage.set_time("2025-03-05T15:29:00")
         self.do(f"dtss release {encode}")
         west.start(encode, stdout="frame 1\n")
+        self.leases()
         self.stage.set_time(NOW)
+
+    def leases(self) -> None:
+        """Let a worker of the HTTP API complete one job, and hold another."""
+        dtssd, token = self.stage.dtssd, self.stage.site.read("carol.token").strip()
+        take = {"worker": "shop", "handlers": ["welcome"], "queues": ["web"], "tags": ["http"]}
+        for is_completed in True, False:
+            self.stage.advance(3)
+            self.ids["welcome"] = dtssd.call("/tasks", {"handler": "welcome", "args": {"to": "ann"}, "queue": "web",
+                                                        "tags": ["http"]}, token=token)["id"]
+            (lease,) = dtssd.call("/leases", {**take, "wait_ms": 1000})["leases"]
+            dtssd.call(f"/leases/{lease['lease']}/extend", {})
+            self.stage.settle()
+            self.stage.advance(1.25)
+            if is_completed:
+                dtssd.call(f"/leases/{lease['lease']}/complete", {"result": "sent"})
+            self.stage.settle()
 
     def write(self) -> List[Dict[str, Any]]:
         """Return the steps that restore what a scheduler keeps only in memory: heartbeats and progress."""

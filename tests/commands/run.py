@@ -91,7 +91,7 @@ def write_store(stage: Stage, to: Path) -> None:
     with contextlib.closing(sqlite3.connect(path / "store.db")) as db:
         db.execute("VACUUM INTO ?", [str(path / "pinned.db")])
     with tarfile.open(to / "store.tar.xz", "w:xz") as archive:
-        for name in ("pinned.db", "files", "alice.token", "bob.token", "viewer.token", *history.FILES):
+        for name in ("pinned.db", "files", "alice.token", "bob.token", "carol.token", "viewer.token", *history.FILES):
             archive.add(path / name, name, filter=without_origin)
 
 

@@ -5,8 +5,8 @@ from typing import Any, Dict, List
 
 # Commands that change something. Each must be recorded once. Every other command counts as reading, and must be
 # recorded with each of its options, unless NOT_RECORDED lists it.
-WRITING = """run, submit, step, progress, cancel, retry, mark, hold, release, priority, rm, workers forget, drain,
-    cordon, uncordon, queue pause, queue resume, queue set, limit set, token create, token rotate, token revoke,
+WRITING = """run, submit, step, progress, cancel, retry, mark, hold, release, promote, priority, rm, workers forget,
+    drain, cordon, uncordon, queue pause, queue resume, queue set, limit set, token create, token rotate, token revoke,
     schedule add, schedule edit, schedule pause, schedule resume, schedule fire, schedule rm, schedule backfill,
     schedule import, apply, signal, rerun, group close, outbox, store backup, store copy, store gc"""
 NOT_RECORDED = {
@@ -31,7 +31,7 @@ PER_CELL = """workers, stats, top --interval 100ms, queue ls, limit ls, schedule
     audit --action token"""
 STATES = "blocked held delayed ready leased running succeeded failed cancelled skipped expired quarantined".split()
 TASKS = """report invoice archive crash slow poison boxed unwanted late manual sensor shards encode merge parked
-    tomorrow homeless cold listener summary flaky""".split()
+    tomorrow homeless cold listener summary flaky welcome""".split()
 
 # Each of these is recorded twice: as it is, and with --json.
 READS_WITH_JSON = """
@@ -114,6 +114,7 @@ READS = """
     dtss ls --no-such-option
     dtss no-such-command
     dtss ls --token-file viewer.token --columns id,queue
+    dtss ls --token-file carol.token --mine --columns id,owner
     dtss token ls --token-file viewer.token
     dtss show
     dtss logs --stderr {report}
@@ -167,6 +168,13 @@ WRITES = """
     dtss hold --json --queue lines
     dtss priority {homeless} {parked} 9
     dtss priority --json {parked} -1
+    dtss priority --dry-run --queue lines 4
+    dtss priority --json --queue lines 4
+    dtss promote --dry-run --state delayed
+    dtss promote {flaky}
+    dtss promote --json --queue mail
+    dtss promote {report}
+    dtss submit --tag nobody --shared --no-requeue --name shared -- true
     dtss release {homeless}
     dtss release --queue lines
     dtss release {report}
@@ -201,6 +209,7 @@ WRITES = """
     dtss token create ci --role submitter --queue mail >ci.old && dtss ls --token-file ci.old --columns id
     dtss token rotate ci >ci.new && dtss ls --token-file ci.new --columns id
     dtss token revoke ci
+    dtss token create dan --role reader --owner alice >dan.token && dtss ls --token-file dan.token --columns id
     dtss schedule add weekly --cron @weekly --tz UTC --cwd / --tag nobody -- tidy
     dtss schedule add --json hourly --every 1h --cwd / --tag nobody -- ping
     dtss schedule edit weekly --retries 1
@@ -226,6 +235,8 @@ WRITES = """
     dtss workers
     dtss schedule ls
     dtss token ls
+    sinfo
+    sinfo -N -o '%N %P %T %c %m'
 """
 # These need a real agent.
 RUNS = """
@@ -238,6 +249,24 @@ RUNS = """
     dtss submit --cwd / --tag real --wait -- false
     dtss submit --key s --set word=bye -f steps.yaml
     dtss wait --group steps-s && dtss logs --group steps-s --name second
+    A=b dtss run --tag real --shared --no-requeue -- printenv A
+"""
+# Slurm's commands. The name of the user who runs the test is replaced, or its column is left out.
+SLURM = """
+    sbatch --wait -C real -J done -o done.out --wrap 'srun printenv SLURM_JOB_NAME' && cat done.out
+    sbatch --wait --parsable -C real -J broken -o /dev/null --wrap 'exit 3'
+    sbatch --parsable --hold -p batch -J sweep -a 1-5:2%2 -c 2 --mem 1G -t 1:30:00 --wrap true >sweep && cat sweep
+    sbatch -J merge -d afterok:$(cat sweep) --wrap true
+    sbatch --no-such-option --wrap true
+    squeue | sed "s/ *$(id -un | cut -c1-8) / USER /"
+    squeue -r -o '%i %F %K %j %P %T %r %l %C %m %E'
+    squeue -h -n merge -O JobID,Name,State
+    sacct
+    sacct -P -o JobID,JobName,Partition,State,ExitCode,Submit,Timelimit,ReqMem
+    scontrol show job $(cat sweep) | grep -oE '(JobName|JobState|Reason|TimeLimit|Partition|ArrayTaskId)=[^ ]*'
+    scontrol show hostnames 'n[01-03]'
+    scancel -n merge && sacct -nPX --name merge -o JobName,ExitCode
+    srun -C real sh -c 'echo $SLURM_PROCID; exit 7'
 """
 
 
@@ -253,6 +282,7 @@ def form_of(command: str) -> str:
     """Return the rule of compare.py for the output of a command."""
     for form, pattern in (("schema", "dtss workflow schema"), ("json", "--json"),
                           ("exact", r"--columns|dtss (logs|result|run) |--to got"),
+                          ("exact", "^s(batch|queue|acct|info|control|run)"),
                           ("listing", r"dtss (show|stats|schedule show|runs \$)")):
         if re.search(pattern, command):
             return form
@@ -275,4 +305,5 @@ def steps(ids: Dict[str, int], columns: List[str]) -> List[Dict[str, Any]]:
 
     # The file storage does not know the unpacked store as its owner, and warns about that.
     first = of(["dtss store gc --take-over >&2"], True)
-    return [*first, *of(reads, False), *of(lines(WRITES), True), {"agent": "real"}, *of(lines(RUNS), True)]
+    return [*first, *of(reads, False), *of(lines(WRITES), True), {"agent": "real"},
+            *of(lines(RUNS) + lines(SLURM), True)]

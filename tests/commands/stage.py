@@ -61,7 +61,8 @@ class Stage:
 
     def shell(self, command: str, build: Optional[Path] = None) -> "subprocess.CompletedProcess[str]":
         """Run a shell command. build replaces the directory in which it finds dtss."""
-        env = {**self.site.env, **self.fixed, "PATH": f"{build or self.site.build}:/usr/bin:/bin",
+        build = build or self.site.build
+        env = {**self.site.env, **self.fixed, "PATH": f"{build}:{build}/slurm:/usr/bin:/bin",
                "DTSS_URL": self.dtssd.url, "DTSS_TOKEN": TOKEN}
         return subprocess.run(["/bin/sh", "-c", command], cwd=self.site.path, env=env, stdin=subprocess.DEVNULL,
                               capture_output=True, encoding="utf-8", timeout=WAIT_S)
