@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""run.py [--only PATTERN] RELEASE...: run the Python and Go tests of releases, unchanged, on today's packages.
+"""run.py [--only PATTERN] RELEASE...: run the Python, Go and TypeScript tests of releases on today's packages.
 
-The tests that fail must be exactly those in accepted.txt. See make check-released in dtss_testing(7).
+The tests are unchanged. Exactly those in accepted.txt must fail. See make check-released in dtss_testing(7).
 """
 from __future__ import annotations
 
@@ -26,6 +26,8 @@ GO_PRODUCT = "*.go", "dtsstest/*.go", "internal/*/*.go"  # The other directories
 # The name of each suite, its directory, its build tags, and a pattern for its tests.
 GO_SUITES = [("go", ".", "", "Test|Example"), ("go/dtsstest", "dtsstest", "", "Test|Example"),
              ("go/shop", "shop", "", "Test"), ("go/embed", ".", "dtss_embed", "TestInMemory")]
+TYPESCRIPT = "examples/typescript"
+TAP_RESULT = re.compile(r"^(not )?ok \d+ - (.*?)( # (?:SKIP|TODO).*)?\n((?: .*\n)*)", re.M)
 TIMEOUT_S = 900
 
 
@@ -55,12 +57,13 @@ def extract(release: str) -> Path:
     shutil.rmtree(tree, ignore_errors=True)
     tree.mkdir(parents=True)
     archive = subprocess.run(["git", "archive", commit, "--", ".", ":!lib", ":!include", ":!examples/python/dtss",
-                              ":!tests/fuzz"], cwd=SOURCE, stdout=subprocess.PIPE)
+                              f":!{TYPESCRIPT}/src", ":!tests/fuzz"], cwd=SOURCE, stdout=subprocess.PIPE)
     if archive.returncode != 0:
         raise Broken(f"commit {commit} of release {release} is not in this repository; run git fetch --unshallow")
     subprocess.run(["tar", "x"], cwd=tree, input=archive.stdout, check=True)
-    for directory in "include", "lib":
-        (tree / directory).symlink_to(SOURCE / directory)
+    for name in "include", "lib", "examples/python/backend.py", "examples/python/pyproject.toml":
+        (tree / name).unlink(missing_ok=True)
+        (tree / name).symlink_to(SOURCE / name)
     for file in go_product(tree):
         file.unlink()
     for file in go_product(SOURCE):
@@ -130,7 +133,29 @@ def run_go(suite: str, name: str, program: Path, directory: Path) -> list[Outcom
     return [Outcome(f"{suite}::{name}", state, output)]
 
 
+def run_typescript(package: Path) -> list[Outcome]:
+    """The compiler checks the tests against today's types, and writes its output even if they fail."""
+    tools = Path(os.environ["DTSS_TOOLS"])
+    modules, node = tools / "node/node_modules", tools / "node-18/bin/node"
+    shutil.copytree(SOURCE / TYPESCRIPT / "src", package / "src")
+    (package / "tests/tsconfig.json").write_text('{"extends": "../tsconfig.json", "include": ["."]}')
+    status, output = run(node, modules / "typescript/bin/tsc", "-p", "tests", "--typeRoots", modules / "@types",
+                         cwd=package)
+    outcomes = [Outcome("typescript::types", "failed" if status != 0 else "passed", output)]
+    for file in (package / "tests").glob("*.test.ts"):
+        with tempfile.TemporaryDirectory(prefix="dtss-", dir="/tmp") as work:
+            status, output = run(node, "--test-reporter=tap", package / f"dist/tests/{file.stem}.js", cwd=Path(work))
+        results = TAP_RESULT.findall(output)
+        if not results or f"\n1..{len(results)}\n" not in output or status != any(result[0] for result in results):
+            raise Broken(f"{file}: node exited with status {status}\n{output}")
+        outcomes += [Outcome(f"typescript::{name}", "failed" if failed else "skipped" if skipped else "passed", details)
+                     for failed, name, skipped, details in results]
+    return outcomes
+
+
 def jobs_of(tree: Path, only: str) -> Iterator[Callable[[], list[Outcome]]]:
+    if (tree / TYPESCRIPT).exists() and re.search(only, "typescript"):  # The package appeared in 0.6.
+        yield partial(run_typescript, tree / TYPESCRIPT)
     files = sorted((tree / "examples/python/tests").glob("test_*.py"))
     if not files:
         raise Broken(f"{tree}: the Python suite has no tests")
@@ -178,7 +203,7 @@ def check(release: str, only: str) -> int:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", default="", help="select Python files and Go suites by a regular expression")
+    parser.add_argument("--only", default="", help="select Python files and other suites by a regular expression")
     parser.add_argument("releases", nargs="+")
     arguments = parser.parse_args()
     # With CI set, a test that lacks a module or a program fails instead of being skipped.

@@ -47,7 +47,7 @@ lacks_files-asan = $(or $(call unless,command -v weed,run make deps-files deps-r
 lacks_redis = $(call unless,command -v "$${DTSS_TEST_REDIS:-redis-server}",run make deps)
 lacks_roundtrip = $(if $(missing_grpc),run make deps,$(lacks_servers))
 lacks_alerts = $(or $(call unless,command -v promtool && command -v faketime,run make deps-proof),$(lacks_raft),$(lacks_servers))
-lacks_released = $(or $(call unless,command -v go && command -v mypy,run make deps-proof),\
+lacks_released = $(or $(call unless,command -v go && command -v mypy,run make deps-proof),$(lacks_typescript),\
 	$(call unless,git cat-file -e $$(cat tests/release/$(firstword $(RELEASED))/commit),it needs the git history))
 lacks_disruptions = $(or $(lacks_servers),$(call unless,command -v node && ls $(TOOLS)/node/node_modules/@types/node,run make deps-typescript))
 lacks_typescript = $(call unless,command -v npm && command -v jq && command -v ruby && \
