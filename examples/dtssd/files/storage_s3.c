@@ -54,6 +54,7 @@ struct request {
 	struct page *page; /* of a listing; else NULL */
 	char region[64];   /* of the bucket, if the response names it */
 	char code[64], message[400];
+	int has_default_cas; /* 1: libcurl's own CAs verify the server, whatever the environment says. */
 };
 
 /* ---- listings ---- */
@@ -308,7 +309,8 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, r);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, receive);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, r->response);
-	(void)dtss_tls_curl(easy, &(struct dtss_tls_config){ .size = sizeof(struct dtss_tls_config) });
+	if (!r->has_default_cas)
+		(void)dtss_tls_curl(easy, &(struct dtss_tls_config){ .size = sizeof(struct dtss_tls_config) });
 	if (env_value("AWS_CA_BUNDLE")) /* Unlike DTSS_CA, it leaves the system's directory of CAs in use. */
 		curl_easy_setopt(easy, CURLOPT_CAINFO, env_value("AWS_CA_BUNDLE"));
 	if (r->body) {
@@ -319,6 +321,26 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 	curl_slist_free_all(headers);
 	free(url);
 	return result;
+}
+
+static int is_trust_failure(CURLcode result)
+{
+	return result == CURLE_SSL_CACERT_BADFILE || result == CURLE_PEER_FAILED_VERIFICATION;
+}
+
+/* The variables may be meant for another service, so a server that libcurl's own CAs verify is accepted too. */
+static CURLcode perform_with_any_ca(struct storage *s, struct request *r, const struct s3_credentials *keys)
+{
+	const int has_variable = env_value("SSL_CERT_FILE") || env_value("SSL_CERT_DIR") || env_value("CURL_CA_BUNDLE");
+	const CURLcode first = perform(s, r, keys);
+	CURLcode second;
+
+	if (!has_variable || r->has_default_cas || !is_trust_failure(first))
+		return first;
+	r->has_default_cas = 1;
+	second = perform(s, r, keys);
+	r->has_default_cas = !is_trust_failure(second);
+	return r->has_default_cas ? second : first;
 }
 
 static int request_once(struct storage *s, struct request *r)
@@ -334,7 +356,7 @@ static int request_once(struct storage *s, struct request *r)
 	if (s->valid_ms && *s->valid_ms < clock_ms() && strcmp(r->method, "DELETE") == 0) /* after a long wait */
 		return problem_set(&s->problem, DTSS_E_AGAIN, "the cleanup was interrupted; try again");
 	s->connection = s->connection ? s->connection : curl_easy_init();
-	result = s->connection ? perform(s, r, &keys) : CURLE_OUT_OF_MEMORY;
+	result = s->connection ? perform_with_any_ca(s, r, &keys) : CURLE_OUT_OF_MEMORY;
 	if (result == CURLE_SSL_CACERT_BADFILE) /* The advice for the other causes is about schedulers. */
 		(void)dtss_tls_explain(&tls, (int)result, "", bad_ca, sizeof bad_ca);
 	if (result != CURLE_OK)

@@ -96,6 +96,9 @@ def other_distributions() -> None:
         connect("cli", server.url, {"SSL_CERT_FILE": FOREIGN_CA}).fails("unknown CA")
         with installed(FOREIGN_CA, DEBIAN):  # libcurl's own file takes precedence.
             connect("cli", server.url, {}).fails("unknown CA")
+    with installed(CA, DEBIAN):  # A variable that is meant for another service does not disturb S3.
+        for path in FOREIGN_CA, "/nowhere":
+            same(store_on_s3({"SSL_CERT_FILE": path}), "")
     for path in OTHERS:
         with installed(CA, path):
             server.dtss("workers")
