@@ -312,14 +312,29 @@ static int open_server(struct dtssd *d)
 	return -1;
 }
 
+/* A default that the certificate covers beats a bare host, because the file may be a copy from another scheduler. */
+static int choose_url(const struct dtssd *d, struct advertise *ret, struct problem *p)
+{
+	const struct settings *s = &d->settings;
+	int rc;
+
+	if (s->advertise) {
+		(void)advertise_parse(ret, s->advertise); /* It has been checked, as has advertise_host. */
+		return 0;
+	}
+	rc = advertise_default(ret, d->where, p);
+	if (!s->advertise_host[0] || (rc == 0 && tls_covers(d->server.tls, ret->host)))
+		return rc;
+	(void)advertise_at_host(ret, d->where, s->advertise_host);
+	return 0;
+}
+
 /* Returns 0, or the exit status. */
 static int open_membership(struct dtssd *d)
 {
 	struct problem p;
 
-	if (d->settings.advertise)
-		(void)advertise_parse(&d->membership.advertise, d->settings.advertise); /* It has been checked. */
-	else if (advertise_default(&d->membership.advertise, d->where, &p) != 0)
+	if (choose_url(d, &d->membership.advertise, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
 	if (d->server.tls && !tls_covers(d->server.tls, d->membership.advertise.host))
 		log_line(LOG_WARNING,

@@ -42,8 +42,7 @@ static struct {
 struct plan {
 	struct profile profile;
 	int exists[PROFILE_FILES];
-	char *texts[PROFILE_FILES];   /* of the files to create, and of the certificates that were read */
-	char advertised[URL_LEN_MAX]; /* the host of advertise in an existing configuration file, or "" */
+	char *texts[PROFILE_FILES]; /* of the files to create */
 };
 
 /* ---- options ---- */
@@ -116,14 +115,15 @@ static int check_pairs(const struct plan *plan)
 	return 0;
 }
 
-static int check_server(struct plan *plan)
+static int check_server(const struct plan *plan)
 {
-	const char *pem = plan->texts[PROFILE_SERVER] = read_text(plan, PROFILE_SERVER);
+	char *pem = read_text(plan, PROFILE_SERVER);
 	const char *missing = NULL;
 	int rc = pem ? 0 : -1, covers = 1;
 
 	for (size_t i = 0; pem && i < given.host_count && !missing; i++)
 		missing = (covers = certificate_covers(pem, given.hosts[i])) > 0 ? NULL : given.hosts[i];
+	free(pem);
 	if (missing)
 		say("the certificate %s exists, but %s%s; to create a new one, remove it and its key %s, and "
 		    "run this command again",
@@ -132,8 +132,8 @@ static int check_server(struct plan *plan)
 	return missing ? -1 : rc;
 }
 
-/* Also takes the port and the advertised host from the file. */
-static int check_config(struct plan *plan)
+/* Also takes the port from the file. */
+static int check_config(const struct plan *plan)
 {
 	const char *path = plan->profile.paths[PROFILE_CONFIG];
 	char *text = read_text(plan, PROFILE_CONFIG), *rest = text, *one;
@@ -149,13 +149,6 @@ static int check_config(struct plan *plan)
 		tls |= conf_key_is(line.key, "tls-cert");
 		if (conf_key_is(line.key, "listen") && strrchr(line.value, ':'))
 			(void)option_number(strrchr(line.value, ':') + 1, 1, UINT16_MAX, &port);
-		if (conf_key_is(line.key, "advertise") && !plan->advertised[0] && strstr(line.value, "://")) {
-			const char *host = strstr(line.value, "://") + strlen("://");
-			const int brackets = host[0] == '[';
-
-			snprintf(plan->advertised, sizeof plan->advertised, "%.*s",
-				 (int)strcspn(host + brackets, brackets ? "]" : ":/"), host + brackets);
-		}
 	}
 	free(text);
 	if (!tls) {
@@ -200,23 +193,11 @@ static int make_certificates(struct plan *plan)
 	return server.key ? 0 : -1;
 }
 
-/*
- * By default, dtssd advertises the machine's host name, unless that is localhost. If the certificate has that name, the
- * default is the better choice: the first host may be a load balancer, or another machine that gets a copy of these files.
- */
-static int needs_advertise(const struct plan *plan)
-{
-	char name[HOST_LEN_MAX + 1] = "";
-
-	return gethostname(name, sizeof name - 1) != 0 || strncmp(name, "localhost", strlen("localhost")) == 0 ||
-	       certificate_covers(plan->texts[PROFILE_SERVER], name) <= 0;
-}
-
 static int make_texts(struct plan *plan)
 {
 	const struct profile *profile = &plan->profile;
 	const char *host = given.hosts[0];
-	char token[TOKEN_SECRET_CAP], url[URL_LEN_MAX];
+	char token[TOKEN_SECRET_CAP], url_host[HOST_LEN_MAX + sizeof "[]"], url[URL_LEN_MAX];
 	int port = given.port ? (int)given.port : PORT_DEFAULT, ipv6 = 0;
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
 	struct problem p;
@@ -227,20 +208,20 @@ static int make_texts(struct plan *plan)
 	}
 	for (size_t i = 0; i < given.host_count; i++)
 		ipv6 |= is_ipv6(given.hosts[i]);
-	snprintf(url, sizeof url, is_ipv6(host) ? "https://[%s]:%d" : "https://%s:%d", host, port);
+	snprintf(url_host, sizeof url_host, is_ipv6(host) ? "[%s]" : "%s", host);
+	snprintf(url, sizeof url, "https://%s:%d", url_host, port);
 	if (asprintf(&plan->texts[PROFILE_TOKEN], "%s\n", token) >= 0 &&
 	    asprintf(&plan->texts[PROFILE_URL], "%s\n", url) >= 0 &&
 	    asprintf(&plan->texts[PROFILE_CONFIG],
 		     "# Created by dtss cluster init; see dtssd.conf(5).\n"
 		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n%s\n"
 		     "# For several schedulers, see dtss_cluster(7) and set:\n"
-		     "# store = postgres:CONNINFO\n\n"
-		     "# With such a store, clients are redirected to this URL. Each scheduler needs its own.\n"
-		     "%sadvertise = %s\n",
+		     "# store = postgres:CONNINFO\n"
+		     "# Clients are then redirected to this host. To choose the port too, set a URL instead.\n"
+		     "advertise = %s\n# advertise = %s\n",
 		     ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER],
 		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN],
-		     plan->exists[PROFILE_TOKEN] ? "" : NEW_CLUSTER_SETTINGS, needs_advertise(plan) ? "" : "# ",
-		     url) >= 0)
+		     plan->exists[PROFILE_TOKEN] ? "" : NEW_CLUSTER_SETTINGS, url_host, url) >= 0)
 		return 0;
 	return out_of_memory();
 }
@@ -320,17 +301,14 @@ static int carry_out(struct cli *cli, struct plan *plan)
 	for (int i = 0; i < PROFILE_FILES; i++)
 		plan->exists[i] = access(plan->profile.paths[i], F_OK) == 0;
 	if (check_pairs(plan) != 0 || (plan->exists[PROFILE_CONFIG] && check_config(plan) != 0) ||
-	    (plan->exists[PROFILE_SERVER] ? check_server(plan) : make_certificates(plan)) != 0 ||
-	    make_texts(plan) != 0 || create_all(plan) != 0)
+	    make_texts(plan) != 0 ||
+	    (plan->exists[PROFILE_SERVER] ? check_server(plan) : make_certificates(plan)) != 0 || create_all(plan) != 0)
 		return -1;
 	for (int i = 0; i < PROFILE_FILES; i++)
 		if (plan->exists[i] || is_new(plan, i))
 			output_printf(stdout, "%-7s %s\n", plan->exists[i] ? "kept" : "created",
 				      plan->profile.paths[i]);
 	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
-	if (plan->advertised[0] && !certificate_covers(plan->texts[PROFILE_SERVER], plan->advertised))
-		say("warning: %s advertises %s, which the certificate lacks; set advertise to this scheduler's URL",
-		    config, plan->advertised);
 	if (given.start && up_start_cluster(cli, &plan->profile) != 0)
 		return -1;
 	if (!given.start && plan->exists[PROFILE_CONFIG] && !plan->exists[PROFILE_SERVER])

@@ -63,16 +63,31 @@ const char *advertise_parse(struct advertise *ret, const char *text)
 	return check_rest(host + len);
 }
 
+int advertise_is_host(const char *text)
+{
+	struct advertise parsed;
+
+	return !advertise_at_host(&parsed, "https://host:65535", text) && strcmp(parsed.host, text) == 0;
+}
+
+const char *advertise_at_host(struct advertise *ret, const char *listening, const char *host)
+{
+	const int scheme_len = (int)(strstr(listening, "//") + 2 - listening);
+	char url[2 * DTSS_MEMBER_URL_MAX];
+
+	snprintf(url, sizeof url, "%.*s%s%s", scheme_len, listening, host, strrchr(listening, ':'));
+	return advertise_parse(ret, url);
+}
+
 int advertise_default(struct advertise *ret, const char *listening, struct problem *p)
 {
 	const char *port = strrchr(listening, ':'), *start = strstr(listening, "//") + 2;
-	char host[DTSS_MEMBER_URL_MAX + 1] = "", url[2 * DTSS_MEMBER_URL_MAX];
+	char host[DTSS_MEMBER_URL_MAX + 1] = "";
 
 	snprintf(host, sizeof host, "%.*s", (int)(port - start), start);
 	if (is_wildcard(host) && (gethostname(host, sizeof host - 1) != 0 || strncmp(host, "localhost", 9) == 0))
 		host[0] = '\0';
-	snprintf(url, sizeof url, "%.*s%s%s", (int)(start - listening), listening, host, port);
-	if (!advertise_parse(ret, url))
+	if (!advertise_at_host(ret, listening, host))
 		return 0;
 	return problem_set(p, DTSS_E_INVALID,
 			   "cannot tell at which URL clients reach this scheduler; specify it with --advertise URL");

@@ -125,6 +125,17 @@ static const char *set_url(const struct option_arg *arg)
 	return refusal ? refusal : store_text(arg, parsed.url);
 }
 
+/* In the file, the value may also be a bare host. A URL on another line, or as an option, takes precedence. */
+static const char *set_advertise(const struct option_arg *arg)
+{
+	struct settings *s = arg->ctx;
+
+	if (!s->in_file || !advertise_is_host(arg->value))
+		return set_url(arg);
+	snprintf(s->advertise_host, sizeof s->advertise_host, "%s", arg->value);
+	return NULL;
+}
+
 static const char *set_trace(const struct option_arg *arg)
 {
 	return store_text(arg, strcasecmp(arg->value, "off") == 0 ? "off" : arg->value);
@@ -214,7 +225,7 @@ static const struct option_def keys[] = {
 	  TEXT(state_dir, set_text, KEY_PATH), .expected = "expected a directory" },
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)",
-	  TEXT(advertise, set_url, 0) },
+	  TEXT(advertise, set_advertise, 0) },
 	{ "join", "URL",
 	  "if the Raft directory is empty, join the cluster of the member at URL (default: start a new cluster)",
 	  TEXT(join, set_url, KEY_START) },
@@ -489,11 +500,9 @@ static int refuse_for_store(const struct settings *s, const char *key, const cha
 			   s->config ? ": " : "", key, stores);
 }
 
-static int check_store(struct settings *s, int has_advertise_option, struct problem *p)
+static int check_store(struct settings *s, struct problem *p)
 {
 	const enum store_type type = store_type_of(s->store);
-	/* dtss cluster init writes advertise and tls-cert to the file before a store has been chosen. */
-	const int advertises = has_advertise_option || (s->advertise && !s->tls.cert);
 
 	if (s->file && type != STORE_TYPE_LOCAL)
 		return problem_set(p, DTSS_E_INVALID, "--for serves a SQLite file, so the store cannot be %s",
@@ -506,8 +515,11 @@ static int check_store(struct settings *s, int has_advertise_option, struct prob
 		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
 	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))
 		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
-	if ((advertises || s->lead_ms) && type == STORE_TYPE_LOCAL)
-		return refuse_for_store(s, advertises ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
+	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
+		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
+	if (s->advertise_host[0] && !s->tls.cert)
+		return problem_set(p, DTSS_E_INVALID, "%s: advertise = %s: without tls-cert, expected http://HOST:PORT",
+				   s->config, s->advertise_host);
 	if (s->join && type != STORE_TYPE_RAFT)
 		return refuse_for_store(s, "join", "Raft", p);
 	if (s->join_token_file && !s->join)
@@ -549,7 +561,7 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 		.groups = groups,
 		.examples = examples,
 	};
-	int rc, has_advertise_option;
+	int rc;
 
 	while (keys[options.count].help)
 		options.count++;
@@ -566,9 +578,8 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 			       rc);
 	if (rc < argc)
 		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
-	has_advertise_option = s->advertise != NULL;
-	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) ||
-	    check_store(s, has_advertise_option, p) != 0 || check_tls(s, p) != 0)
+	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0 ||
+	    check_tls(s, p) != 0)
 		return -1 - OPTIONS_EXIT_USAGE;
 	if (!s->listen)
 		s->listen = strdup(DEFAULT_LISTEN);

@@ -20,7 +20,8 @@ struct settings {
 	char *state_dir;          /* of a replica; NULL: the default */
 	uint64_t store_bytes_max; /* The store reads it from the cluster settings. */
 	char *advertise;
-	char *join; /* the URL of a Raft member */
+	char advertise_host[DTSS_MEMBER_URL_MAX + 1]; /* replaces a default host that the certificate lacks; "": none */
+	char *join;                                   /* the URL of a Raft member */
 	char *join_token_file;
 	char *tls_ca;     /* verifies other cells and Raft members */
 	uint64_t lead_ms; /* 0: the default */

@@ -110,7 +110,8 @@ START_TEST(clients_follow_a_redirect_after_cluster_init)
 
 	postgres_database(&pg);
 	ck_assert_int_eq(setenv("URL", pg.url, 1), 0);
-	outside_ok("python3 -B \"$DTSS_SOURCE\"/tests/story/operation/tls_setup.py redirect", "");
+	ck_assert_int_eq(setenv("SCENARIO", _i == 0 ? "redirect" : "other_urls", 1), 0);
+	outside_ok("python3 -B \"$DTSS_SOURCE\"/tests/story/operation/tls_setup.py $SCENARIO", "");
 }
 END_TEST
 
@@ -126,7 +127,7 @@ Suite *suite_story_tls_operation(void)
 	tcase_add_loop_test(tcase, the_script_passes, 0, sizeof scripts / sizeof scripts[0]);
 	if (postgres_available()) {
 		tcase_add_test(tcase, a_standby_redirects_to_the_https_url_of_the_leader);
-		tcase_add_test(tcase, clients_follow_a_redirect_after_cluster_init);
+		tcase_add_loop_test(tcase, clients_follow_a_redirect_after_cluster_init, 0, 2);
 	}
 	return suite;
 }

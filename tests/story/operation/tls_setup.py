@@ -66,19 +66,26 @@ def second_scheduler(site: Installation) -> None:
 
 def advertise(site: Installation) -> None:
     config = Path(PROFILE, "dtssd.conf")
-    for hosts, line in [("--host a.example --host b.example", "advertise = https://a.example:8443"),
-                        ("--host ::1 --port 9", "advertise = https://[::1]:9")]:
+    for hosts, host in ("--host a.example --host b.example", "a.example"), ("--host ::1 --port 9", "[::1]"):
         site.run(f"rm -rf {PROFILE}; dtss cluster init {hosts}")
-        require(line in config.read_text().splitlines(), config.read_text())
-        require(site.run(f"dtss cluster init {hosts}").stderr == "", "a needless warning")
-    before = config.read_text()
-    copied = site.run(f"rm {PROFILE}/server.*; dtss cluster init --host b.example")
-    require("advertises ::1, which the certificate lacks" in copied.stderr and config.read_text() == before, copied)
+        require(f"advertise = {host}" in config.read_text().splitlines(), config.read_text())
     refused = site.run(f"dtssd --config {config} --store memory --advertise https://b.example", "", 2)
     require("advertise applies only to" in refused.stderr, refused)
-    if not socket.gethostname().startswith("localhost"):
-        site.run(f"rm -r {PROFILE}; dtss cluster init --host balancer.example --host {socket.gethostname()}")
-        require("\nadvertise" not in config.read_text(), "schedulers with copies of this file would share a URL")
+    for value, message in ("a.example", "without tls-cert"), ("a.example:80", "expected http://HOST:PORT"):
+        refused = site.run(f"echo advertise = {value} >plain.conf; dtssd --config plain.conf --store memory", "", 2)
+        require(message in refused.stderr, refused)
+
+
+def other_urls(site: Installation) -> None:
+    """The host that cluster init writes gives way to an appended URL, and to a default that the certificate has."""
+    site.run("dtss cluster init --host first.example --host 127.0.0.1")
+    generated = Path(PROFILE, "dtssd.conf").read_text()
+    for name, line, host in ("copy", "", "127.0.0.1"), ("extended", "advertise = https://localhost:{}", "localhost"):
+        port = site.reserve_port()
+        Path(f"{name}.conf").write_text(generated + line.format(port))
+        Scheduler(os.environ["URL"], Path(f"{name}.conf"), site=site, name=name, port=port)
+        site.until(f"dtss --url https://127.0.0.1:{port} --ca {PROFILE}/ca.pem --token-file {PROFILE}/admin.token "
+                   f"cluster status | grep -F https://{host}:{port}")
 
 
 def redirect(site: Installation) -> None:
