@@ -55,8 +55,8 @@
 #: make check-repairs  edit and repair random workflow runs, and compare them with clean runs; takes SEED=N and ROUNDS=N
 #: make check-commands  compare the output of dtss with that of earlier releases; make record-commands RELEASE=DIR
 #:                    records the release that was built in DIR
-#: make check-released  run the last release's Python and Go tests on today's packages; RELEASED="0.4.0 0.5.0" selects
-#:                    releases, and RELEASED_TESTS="test_steps|^go" files and suites
+#: make check-released  run the last release's Python, Go and TypeScript tests on today's packages;
+#:                    RELEASED="0.4.0 0.5.0" selects releases, and RELEASED_TESTS="test_steps|^go" files and suites
 #: make check-redis   run the cluster suites on Redis instead of PostgreSQL
 #: make check-sqlite  run the store, backup and outbox suites with the newest SQLite
 #: make deps-sqlite   like deps, plus that library from conda-forge (needs micromamba)

@@ -43,6 +43,7 @@ AGE_FIELD = 6  # in the default columns of dtss ls
 def opened(recording: Path, build: Path, now: str) -> Iterator[Stage]:
     with new_stage(build, now) as stage:
         with tarfile.open(recording / "store.tar.xz") as archive:
+            archive.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # Python 3.12 warns without one.
             archive.extractall(stage.site.path)
         shutil.copy(stage.site.path / "pinned.db", stage.site.path / "store.db")
         stage.start()

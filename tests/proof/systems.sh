@@ -3,6 +3,7 @@
 # systems.sh: runs the README's commands on the last commit, in fresh systems from debootstrap. It needs root and Debian's
 # packages, and takes an hour and a half on two CPUs. SYSTEMS="debian13-user container" selects systems. One that has passed
 # on this commit is not run again. One that has failed stays in build/proof/systems, where systems/enter.sh can enter it.
+# With KEEP=1, all of them stay.
 set -u
 BUILD=${BUILD:-build}
 TOOLS=${TOOLS:-$BUILD/tools}
@@ -86,7 +87,8 @@ for system in ${SYSTEMS:-debian13-user debian13-root testing container}; do
 	elif eval "$steps"; then
 		echo "$system: $(sh "$here/enter.sh" "$root" $account 'sh libdtss/tests/proof/systems/versions.sh')"
 		grep -h 'skipped' "$log" | sort -u | sed "s/^/$system: /"
-		echo "$commit" >"$root.passed" && rm -rf --one-file-system "$root"
+		echo "$commit" >"$root.passed"
+		[ -n "${KEEP:-}" ] || rm -rf --one-file-system "$root"
 	else
 		echo "$system: see $log"
 		failures=$((failures + 1))

@@ -93,6 +93,7 @@ def record_files(site: Deployment, build: pathlib.Path, archive: pathlib.Path, b
 
 def check_files(site: Deployment, build: pathlib.Path, archive: pathlib.Path, bucket: Optional[Any]) -> None:
     with tarfile.open(archive) as tar:
+        tar.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # Python 3.12 warns without one.
         tar.extractall()
     for path in pathlib.Path("files").rglob("*") if bucket else ():
         if path.is_file():

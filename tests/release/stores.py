@@ -308,6 +308,7 @@ def check_responses(site, url, recorded):
 
 def unpack(site, release):
     with tarfile.open(release / f"{site.kind}.tar.xz") as archive:
+        archive.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # Python 3.12 warns without one.
         archive.extractall()
 
 

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: MIT
 # enter.sh ROOT ACCOUNT SCRIPT: runs a shell script in the system ROOT, in the account's home directory. The system has its own
 # processes and mounts. ACCOUNT is root, user, or container: root with the default capabilities of Docker, and a read-only /sys.
+# Of the caller's environment, it gets only CFLAGS.
 set -eu
 root=$(cd "$1" && pwd) script=$3
 home=/root path=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin sys=rw become=''
@@ -26,4 +27,5 @@ exec unshare --mount --pid --ipc --fork --kill-child sh -ec '
 	umount -l mnt
 	shift 2
 	"$@" # This shell stays as the first process, and collects orphans.
-	exit' sh "$root" $sys setpriv $become env -i HOME=$home PATH=$path LANG=C.UTF-8 TERM=dumb sh -c "cd && $script" </dev/null
+	exit' sh "$root" $sys setpriv $become env -i HOME=$home PATH=$path LANG=C.UTF-8 TERM=dumb \
+	${CFLAGS:+"CFLAGS=$CFLAGS"} sh -c "cd && $script" </dev/null
