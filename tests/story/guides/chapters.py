@@ -108,7 +108,7 @@ def free_ports(*shown: int) -> dict[str, str]:
 def available(present: object, what: str) -> bool:
     if not present:
         require(not os.environ.get("CI"), f"this test needs {what}")
-        print(f"skipped: {' '.join(sys.argv)} needs {what}")
+        print(f"skipped: a part of {' '.join(sys.argv).rpartition('/')[2]} needs {what}", flush=True)
     return bool(present)
 
 
@@ -168,7 +168,9 @@ def cluster() -> None:
         node1.expect('sudo() { "$@" >node1.log 2>&1 & }')
         ann.expect("export XDG_CONFIG_HOME=$HOME/ann")
         # tests/containers runs the section on containers.
-        omit = ("Container jobs",) + (() if available(shutil.which("grpcurl"), "grpcurl") else ("Submit over gRPC",))
+        omit = ("Container jobs",)
+        if not available(shutil.which("grpcurl"), "grpcurl"):
+            omit += ("Submit over gRPC", "Report usage")  # The report counts the task from gRPC.
         try:
             Reader({"sched": sched, "node1": node1, "ann": ann}, CLUSTER, JOIN, UPDATE).follow("cluster", omit)
             node1.expect("kill $! && wait")

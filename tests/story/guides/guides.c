@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <string.h>
 #include "suites.h"
 #include "support/outside.h"
 
@@ -8,12 +9,15 @@ Suite *suite_story_guides(void);
 /* Each script in this directory extracts the examples from one page and runs them in an empty directory. */
 static void run_script(const char *script, const char *argument)
 {
-	char command[256];
+	char command[256], output[4096], *rest = output;
 	int len = snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE/tests/story/guides/%s\" %s", script,
 			   argument);
 
 	ck_assert(len > 0 && (size_t)len < sizeof command);
-	outside_ok(command, "");
+	ck_assert_msg(outside_run(output, command) == 0, "%s: %s", command, output);
+	while (strncmp(rest, "skipped: ", strlen("skipped: ")) == 0 && strchr(rest, '\n'))
+		puts(strsep(&rest, "\n"));
+	ck_assert_str_eq(rest, "");
 }
 
 static const char *const chapters[] = { "first-steps", "cron",    "workflows",  "embedding",   "engine",
