@@ -313,12 +313,31 @@ START_TEST(a_store_that_is_newer_or_damaged)
 }
 END_TEST
 
+static int write_setting(const char *path, const char *text)
+{
+	FILE *file = fopen(path, "we");
+
+	if (!file)
+		return 0;
+	(void)fputs(text, file); /* fclose() writes it, and reports an error. */
+	return fclose(file) == 0;
+}
+
+/* Without its IDs in the maps, a process can create no file in a file system of the namespace. */
+static int enter_user_namespace(void)
+{
+	char users[32], groups[32];
+
+	snprintf(users, sizeof users, "%u %u 1", geteuid(), geteuid());
+	snprintf(groups, sizeof groups, "%u %u 1", getegid(), getegid());
+	return unshare(CLONE_NEWUSER) == 0 && write_setting("/proc/self/setgroups", "deny") &&
+	       write_setting("/proc/self/uid_map", users) && write_setting("/proc/self/gid_map", groups);
+}
+
 /* A file system of its own that is soon full; needs the right to mount one. */
 static int small_disk(const char *dir)
 {
-	int flags = geteuid() == 0 ? CLONE_NEWNS : CLONE_NEWNS | CLONE_NEWUSER;
-
-	return unshare(flags) == 0 && mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
+	return (geteuid() == 0 || enter_user_namespace()) && mounts_made_private() &&
 	       mount("tmpfs", dir, "tmpfs", 0, "size=1m") == 0;
 }
 

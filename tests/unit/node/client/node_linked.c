@@ -208,7 +208,7 @@ START_TEST(it_hears_what_happens)
 	struct dtss_event event;
 	struct dtss_work work;
 	dtss_task_id id;
-	int i, ends = 0, count = 0;
+	int i, ends = 0;
 	uint64_t last = 0;
 
 	bridge_open(&b);
@@ -221,7 +221,7 @@ START_TEST(it_hears_what_happens)
 	b.cut_at = b.bytes + 1; /* it breaks meanwhile */
 	for (i = 0; i < 200 && ends == 0; i++) {
 		dtss_node_step(p.node, bridge_now(&b));
-		for (; dtss_node_event(p.node, &event) == 1; count++) {
+		while (dtss_node_event(p.node, &event) == 1) {
 			ck_assert_msg(last == 0 || event.seq == last + 1, "%d after %d", (int)event.seq, (int)last);
 			last = event.seq;
 			ends += event.type == DTSS_EVENT_TASK && event.task == id.v && event.to == DTSS_TASK_SUCCEEDED;
