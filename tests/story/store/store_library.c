@@ -22,7 +22,7 @@ static void mapped_sqlite(pid_t pid, char ret_path[512])
 		ck_assert_msg(fgets(line, sizeof line, maps), "process %d has not loaded SQLite", (int)pid);
 	while (!strstr(line, "/libsqlite3."));
 	snprintf(ret_path, 512, "%s", strchr(line, '/'));
-	fclose(maps);
+	(void)fclose(maps);
 }
 
 START_TEST(the_tests_and_the_daemon_use_the_selected_sqlite)

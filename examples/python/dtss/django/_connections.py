@@ -94,7 +94,8 @@ def _close_all() -> List[str]:
 
 async def around_coroutine(coroutine: Coroutine[Any, Any, Any]) -> Any:
     """Each async job runs its queries in a thread of its own. That thread ends with the job."""
-    async with ThreadSensitiveContext():
+    context: Any = ThreadSensitiveContext  # Its constructor has no annotations in some versions of asgiref.
+    async with context():
         try:
             value = await coroutine
         finally:
