@@ -191,7 +191,7 @@ size_t ha_settled(struct ha *h)
 	}
 }
 
-void ha_await_registration(struct ha *h, size_t i)
+static void await_one_registration(struct ha *h, size_t i)
 {
 	const size_t leader = ha_leader(h);
 
@@ -208,6 +208,13 @@ void ha_await_registration(struct ha *h, size_t i)
 		if (is_fresh)
 			return;
 	}
+}
+
+/* The leader updates the agents' list a moment after it has seen the first registration, and so before it sees the second. */
+void ha_await_registration(struct ha *h, size_t i)
+{
+	await_one_registration(h, i);
+	await_one_registration(h, i);
 }
 
 int ha_available(void)
