@@ -43,7 +43,7 @@
 #define JUDGE_WORKERS_MAX 24     /* by name: agents, and placement workers */
 #define JUDGE_RETURNS_MAX 256    /* workers that are forgotten and register again in one batch */
 #define JUDGE_TEAMS_MAX 128      /* numbers of jobs */
-#define JUDGE_TAGS_MAX 24
+#define JUDGE_TAGS_MAX 32        /* the bits of a set of tags; each release adds one tag */
 #define JUDGE_RESOURCES_MAX 4
 #define JUDGE_AFTER_MAX 8
 #define JUDGE_RULES_MAX 4
