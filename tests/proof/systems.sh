@@ -86,7 +86,7 @@ for system in ${SYSTEMS:-debian13-user debian13-root testing container}; do
 		continue
 	elif eval "$steps"; then
 		echo "$system: $(sh "$here/enter.sh" "$root" $account 'sh libdtss/tests/proof/systems/versions.sh')"
-		grep -h 'skipped' "$log" | sort -u | sed "s/^/$system: /"
+		grep -E '^(deps: )?skipped' "$log" | sort -u | sed "s/^/$system: /"
 		echo "$commit" >"$root.passed"
 		[ -n "${KEEP:-}" ] || rm -rf --one-file-system "$root"
 	else
