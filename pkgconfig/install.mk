@@ -60,9 +60,13 @@ $(BUILD)/man/dtss_migrating.7: man/guide/migrating.md
 $(BUILD)/man/dtss_%.7: pkgconfig/guide.sh
 	@mkdir -p $(@D) && sh $< dtss_$* '$(summary_$*)' $(filter %.md,$^) >$@.new && mv $@.new $@
 
+# make would split such a path, and then replace or remove the file that its first word names.
+refuse_spaces = $(foreach v,DESTDIR PREFIX BINDIR LIBDIR INCLUDEDIR DATADIR MANDIR,\
+	$(if $(word 2,<$($(v))>),$(error $(v) is "$($(v))", but must not contain a space; use a symbolic link to that directory)))
+
 # Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
 install: all $(workflow_schema) $(guide_pages)
-	@for m in $(installed); do \
+	@$(refuse_spaces) for m in $(installed); do \
 		from=$${m%%:*} to=$${m#*:}; [ -d "$${to%/*}" ] || mkdir -p "$${to%/*}" || exit 1; \
 		rm -f "$$to" || exit 1; \
 		case $$to in \
@@ -80,7 +84,7 @@ install: all $(workflow_schema) $(guide_pages)
 		done; \
 		echo 'install: the dynamic loader does not search $(LIBDIR); link with -Wl,-rpath,$(LIBDIR), or set LD_LIBRARY_PATH'; }
 uninstall:
-	@for m in $(installed); do set -- "$$@" "$${m#*:}"; done; rm -f "$$@"
+	@$(refuse_spaces) for m in $(installed); do set -- "$$@" "$${m#*:}"; done; rm -f "$$@"
 	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" \
 		$(foreach d,dtsstest internal/offline internal,"$(DESTDIR)$(DATADIR)/gocode/src/dtss/$(d)") "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
 		"$(DESTDIR)$(DATADIR)/dtss" "$(DESTDIR)$(PREFIX)/lib/dtss/slurm" "$(DESTDIR)$(PREFIX)/lib/dtss" 2>/dev/null || :

@@ -67,6 +67,11 @@ mkdir "$tmp/bin"
 printf '#!/bin/sh\n[ "$*" = -vNX ] && echo "%s: (from here)" || echo "anew $*" >>%s\n' "$tmp/known/lib/some-abi" "$tmp/made" >"$tmp/bin/ldconfig"
 chmod +x "$tmp/bin/ldconfig"
 PATH="$tmp/bin:$PATH"
+echo precious >"$tmp/notes"
+for target in install uninstall; do
+	${MAKE:-make} -s $target PREFIX="$tmp/notes 2" 2>&1 | grep -q 'must not contain a space' &&
+		[ "$(cat "$tmp/notes")" = precious ] || complain "make $target does not refuse a PREFIX with a space"
+done
 quietly install PREFIX="$tmp/other"
 grep -q "rpath,$tmp/other/lib" "$tmp/log" || complain "nobody says that the loader does not look in LIBDIR"
 LD_LIBRARY_PATH=
