@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # systems.sh: runs the README's commands on the last commit, in fresh systems from debootstrap. It needs root and Debian's
-# packages, and takes an hour and a half on two CPUs. SYSTEMS="debian13-user container" selects systems. One that has passed
+# packages, and takes over an hour on two CPUs. SYSTEMS="debian13-user container" selects systems. One that has passed
 # on this commit is not run again. One that has failed stays in build/proof/systems, where systems/enter.sh can enter it.
 # With KEEP=1, all of them stay.
 set -u
