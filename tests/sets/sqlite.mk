@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 # make check-sqlite: the store, backup and outbox suites once more, with the newest SQLite loaded into the same programs.
+# Of the pinned stores, it opens only those of the last release.
 
 .PHONY: check-sqlite
 sqlite_suites := $(call suite_files,unit/store/sqlite unit/store/replicated conform/store conform/store_log story/store/store \
@@ -12,4 +13,4 @@ check-sqlite: $(call runner_of,sqlite)
 	@$(if $(lacks_sqlite),echo 'make check-sqlite needs the newest SQLite; $(strip $(lacks_sqlite))' >&2; exit 1,:)
 	@echo "check-sqlite: SQLite $$(cat $(newest_sqlite)/version)"
 	@$(test_environment) LD_LIBRARY_PATH=$(newest_sqlite) DTSS_TEST_SQLITE=$$(cat $(newest_sqlite)/version) \
-		$(call run_suites,sqlite)
+		DTSS_TEST_RELEASE=$(lastword $(sort $(notdir $(wildcard tests/release/[0-9]*)))) $(call run_suites,sqlite)
