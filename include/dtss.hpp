@@ -418,6 +418,125 @@ template <class F> std::string replace_references(const std::string &payload, F 
 	return replaced.append(payload, copied, std::string::npos);
 }
 
+/* Checks the grammar of JSON, with no limit on depth or numbers. It does not check that strings are UTF-8. */
+class json_scanner
+{
+      public:
+	static bool is_json(const std::string &text)
+	{
+		json_scanner s(text);
+
+		return s.value() && s.token("") && s.at_ == text.size();
+	}
+
+      private:
+	explicit json_scanner(const std::string &text) : text_(text)
+	{
+	}
+
+	/* Each function consumes what it names, and returns false if the text continues with something else. */
+	bool one_of(const char *set)
+	{
+		const bool found = text_[at_] != '\0' && std::strchr(set, text_[at_]) != nullptr;
+
+		at_ += found ? 1 : 0;
+		return found;
+	}
+	bool many_of(const char *set)
+	{
+		const std::size_t count = std::strspn(text_.c_str() + at_, set);
+
+		at_ += count;
+		return count > 0;
+	}
+	bool token(const char *word)
+	{
+		(void)many_of(" \t\r\n");
+		const bool found = text_.compare(at_, std::strlen(word), word) == 0;
+
+		at_ += found ? std::strlen(word) : 0;
+		return found;
+	}
+	bool escape()
+	{
+		const char *const hex = "0123456789abcdefABCDEF";
+
+		return one_of("u") ? one_of(hex) && one_of(hex) && one_of(hex) && one_of(hex) : one_of("\"\\/bfnrt");
+	}
+	bool rest_of_string()
+	{
+		while (static_cast<unsigned char>(text_[at_]) >= ' ' && text_[at_] != '"')
+			if (text_[at_++] == '\\' && !escape())
+				return false;
+		return one_of("\"");
+	}
+	bool scalar()
+	{
+		const char *const digits = "0123456789";
+
+		if (token("\""))
+			return rest_of_string();
+		if (token("true") || token("false") || token("null"))
+			return true;
+		(void)one_of("-");
+		if ((!one_of("0") && !many_of(digits)) || (one_of(".") && !many_of(digits)))
+			return false;
+		if (!one_of("eE"))
+			return true;
+		(void)one_of("+-");
+		return many_of(digits);
+	}
+	bool value()
+	{
+		std::string closers; /* of the open arrays and objects */
+
+		for (;;) {
+			const bool is_member = !closers.empty() && closers.back() == '}';
+
+			if (is_member && !(token("\"") && rest_of_string() && token(":")))
+				return false;
+			const char *const closer = token("[") ? "]" : token("{") ? "}" : nullptr;
+
+			if (closer != nullptr && !token(closer)) {
+				closers += closer;
+				continue;
+			}
+			if (closer == nullptr && !scalar())
+				return false;
+			while (!closers.empty() && token(closers.back() == '}' ? "}" : "]"))
+				closers.pop_back();
+			if (closers.empty() || !token(","))
+				return closers.empty();
+		}
+	}
+
+	const std::string &text_;
+	std::size_t at_ = 0;
+};
+
+/*
+ * Returns the bytes that replace a reference. In a JSON payload, a result fills exactly one value, so that it cannot change
+ * the other arguments; see dtss_results(7).
+ */
+inline std::string replacement(const std::string &result, bool is_whole_payload, bool is_json_payload)
+{
+	const char *const hex = "0123456789abcdef";
+	std::string quoted = "\"";
+
+	if (is_whole_payload)
+		return result;
+	if (result.empty())
+		return "null";
+	if (!is_json_payload || json_scanner::is_json(result))
+		return result;
+	for (const char c : result)
+		if (static_cast<unsigned char>(c) < ' ' || c == '"' || c == '\\')
+			quoted += std::string("\\u00") + hex[c >> 4] + hex[c & 15];
+		else
+			quoted += c;
+	return quoted + '"';
+}
+
 inline bool is_traceparent(const std::string &value)
 {
 	for (std::size_t i = 0; i < value.size(); i++)
@@ -2727,6 +2846,7 @@ class node
 		const std::size_t size_max = 64 << 20;
 		std::size_t size = a.payload_.size();
 		const bool is_down = why && why.code != DTSS_E_DENIED; /* open() reports that as DTSS_E_NOT_FOUND. */
+		const bool is_json = detail::json_scanner::is_json(a.payload_);
 
 		a.payload_ = detail::replace_references(a.payload_, [&](std::uint64_t id, bool whole) {
 			if (size > size_max)
@@ -2735,11 +2855,13 @@ class node
 			const task_info input = why ? task_info() : reader->input_of(a.spec(), id, why);
 
 			a.inputs_.push_back(why ? std::string() : reader->result_of(input, why));
-			size += a.inputs_.back().size();
+			std::string text = detail::replacement(a.inputs_.back(), whole, is_json);
+
+			size += text.size();
 			if (why && a.failure_.empty())
 				a.failure_ = "cannot read the result of task " + std::to_string(id) +
 					     ", which is an input: " + why.text;
-			return a.inputs_.back().empty() && !whole ? "null" : a.inputs_.back();
+			return text;
 		});
 		if (size > size_max)
 			a.fatal("the results that are inputs of this task exceed " + std::to_string(size_max) +

@@ -13,7 +13,7 @@ void text_fini(struct text *text)
 	*text = (struct text){ 0 };
 }
 
-static void text_fail(struct text *text)
+void text_fail(struct text *text)
 {
 	text_fini(text);
 	text->failed = 1;

@@ -25,6 +25,8 @@ struct text {
 };
 
 void text_fini(struct text *text);
+/* Discards the text and sets failed, as a lack of memory does. */
+void text_fail(struct text *text);
 /* A new value begins, which has nothing to do with what is there. Gives where. */
 size_t text_begin(struct text *text);
 /* Bytes as they are. */

@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strconv"
 	"sync"
+	"unicode/utf8"
 )
 
 const (
@@ -171,8 +172,29 @@ func (a *Attempt) readInputs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	size, whole := len(a.Payload), len(reference.Find(a.Payload)) == len(a.Payload)
-	a.Payload = reference.ReplaceAllFunc(a.Payload, func(found []byte) []byte {
+	a.Payload, err = splice(a.Payload, results, a.strict)
+	return err
+}
+
+// splice returns the payload with the results in place of the references. In a JSON payload, each result fills exactly
+// one value, so that it cannot change the other arguments; see dtss_results(7).
+func splice(payload []byte, results map[uint64][]byte, strict bool) ([]byte, error) {
+	size, whole := len(payload), len(reference.Find(payload)) == len(payload)
+	if !whole && json.Valid(payload) {
+		for id, result := range results {
+			if len(result) == 0 || json.Valid(result) {
+				continue
+			}
+			if !utf8.Valid(result) { // encoding/json would replace these bytes.
+				changed := fmt.Errorf("the result of task %d is neither JSON nor UTF-8 text", id)
+				if err := tolerate(changed, strict, "decoding", reflect.TypeOf("")); err != nil {
+					return nil, Fatal(err)
+				}
+			}
+			results[id] = quote(result)
+		}
+	}
+	payload = reference.ReplaceAllFunc(payload, func(found []byte) []byte {
 		id, _ := strconv.ParseUint(string(found[len(`{"$job":`):len(found)-1]), 10, 64)
 		result := results[id]
 		if len(result) == 0 && !whole {
@@ -184,9 +206,22 @@ func (a *Attempt) readInputs(ctx context.Context) error {
 		return result
 	})
 	if size > inputsMax {
-		return errInputsTooBig
+		return nil, errInputsTooBig
 	}
-	return nil
+	return payload, nil
+}
+
+// quote returns a JSON string. Unlike json.Marshal, it keeps bytes that are not UTF-8.
+func quote(text []byte) []byte {
+	quoted := []byte{'"'}
+	for _, c := range text {
+		if c < ' ' || c == '"' || c == '\\' {
+			quoted = append(quoted, fmt.Sprintf(`\u%04x`, c)...)
+		} else {
+			quoted = append(quoted, c)
+		}
+	}
+	return append(quoted, '"')
 }
 
 var errInputsTooBig = Fatal(errors.New("the arguments and the results in them exceed the limit of 64 MiB"))

@@ -353,6 +353,7 @@ inline int run(const std::string &path, const std::string &name)
 		{ "progress", progress },
 		{ "middleware", middleware },
 		{ "composition", composition },
+		{ "splicing", splicing },
 		{ "listing", listing },
 		{ "managing", managing },
 		{ "event_loop", event_loop },

@@ -4,8 +4,10 @@
 #define TESTS_WRAPPER_HANDLERS_HPP
 
 #include <dtss.hpp>
+#include <fstream>
 #include <future>
 #include <iostream>
+#include <sstream>
 
 namespace checks
 {
@@ -142,6 +144,40 @@ inline void composition(dtss::node &jobs, const std::string &)
 	stray.payload = stray.input(data) + "{\"$job\":2}";
 	jobs.submit(stray, why);
 	std::cout << dtss_errname(why.code) << "\n";
+}
+
+inline std::string percent_decoded(const std::string &field)
+{
+	std::string bytes;
+
+	for (std::size_t i = 0; field != "%" && i < field.size(); i += field[i] == '%' ? 3 : 1)
+		bytes += field[i] == '%' ? static_cast<char>(std::stoi(field.substr(i + 1, 2), nullptr, 16)) : field[i];
+	return bytes;
+}
+
+inline void splicing(dtss::node &jobs, const std::string &)
+{
+	const char *const source = std::getenv("DTSS_SOURCE");
+	std::ifstream file(std::string(source != nullptr ? source : ".") + "/examples/go/testdata/splice.txt");
+	const std::string deep = std::string(20000, '[') + std::string(20000, ']');
+	const auto check = [&jobs](const std::string &payload, const std::string &result, const std::string &expected) {
+		const std::uint64_t id = jobs.submit({ "echo", result });
+		dtss::task reader("echo");
+
+		reader.payload = dtss::detail::replace_references(payload, [&](std::uint64_t, bool) {
+			return reader.input(id);
+		});
+		if (jobs.result(jobs.submit(reader)) != expected)
+			std::cout << "expected " << expected << "\n";
+	};
+
+	jobs.work(1, [](dtss::attempt &a) { return a.payload(); });
+	for (std::string line, payload, result, expected; std::getline(file, line);)
+		if (line[0] != '#' && std::istringstream(line) >> payload >> result >> expected)
+			check(percent_decoded(payload), percent_decoded(result), percent_decoded(expected));
+	check("[{\"$job\":1}]", deep, "[" + deep + "]");
+	check("[{\"$job\":1}]", deep + ",1", "[\"" + deep + ",1\"]");
+	std::cout << (file.eof() ? "checked\n" : "cannot read the vectors\n");
 }
 
 inline void managing(dtss::node &jobs, const std::string &)

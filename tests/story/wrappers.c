@@ -198,6 +198,7 @@ static const struct {
 	{ "composition", "task 4: skipped: its dependency task 2 (flaky) failed: broken\n"
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\n"
 			 "{\"$job\":x} [{\"$job\":1},2,null,2] 2\nDTSS_E_INVALID\n" },
+	{ "splicing", "checked\n" },
 	{ "managing", "leap 0 0 29 2 * UTC tick\nDTSS_E_CONFLICT\nb a 7\n2 0\n" },
 	{ "event_loop", "1 of 2, copying\nDTSS_OK DTSS_E_STATE\ndone 0\ncancelled\n" },
 	{ "prefetch", "stopped early\n100 in order\n" },

@@ -7,6 +7,7 @@
 #include "dtssd/api/job.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/http/relay.h"
+#include "dtssd/lease/splice.h"
 
 #define RESPONSE_MAX 67108864
 #define REFERENCE "{\"$job\":" /* In the payload of a task with the tag dtss:inputs, an ID and a brace follow. */
@@ -286,11 +287,14 @@ static void args_resolve(const struct delivery *d, const struct dtss_task_spec *
 {
 	const char *from = spec->payload, *at = from, *found, *defaults = header_of(spec, "dtss-defaults");
 	uint64_t id;
+	int is_json;
 
 	if (spec->payload_len == 0) {
 		text_add(args, "null", strlen("null"));
 		return;
 	}
+	if ((is_json = d->input_count > 0 ? splice_is_json(from, spec->payload_len) : 0) < 0)
+		text_fail(args);
 	if (defaults && strlen(defaults) > 2 && spec->payload_len > 1 && *from == '{') {
 		text_add(args, defaults, strlen(defaults) - 1);
 		at = ++from;
@@ -298,9 +302,15 @@ static void args_resolve(const struct delivery *d, const struct dtss_task_spec *
 	}
 	for (; args->len <= RESPONSE_MAX && (found = reference_next(spec, &at, &id)); from = at) {
 		const struct text *result = &input_find(d, id, d->input_count)->result.text;
+		const int is_whole_payload = (size_t)(at - found) == spec->payload_len;
 
 		text_add(args, from, (size_t)(found - from));
-		text_add(args, result->len > 1 ? result->bytes : "null", result->len > 1 ? result->len - 1 : 4);
+		if (result->len <= 1)
+			text_add(args, "null", strlen("null"));
+		else if (is_json && !is_whole_payload)
+			splice_value(args, result->bytes, result->len - 1);
+		else
+			text_add(args, result->bytes, result->len - 1);
 	}
 	text_add(args, from, spec->payload_len - (size_t)(from - (const char *)spec->payload));
 }

@@ -19,7 +19,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
 
 from . import _declared as c
-from . import _foreign, _json, _legacy, _order
+from . import _foreign, _json, _legacy, _order, _splice
 from ._annotations import is_model
 from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
 from ._control import Fatal
@@ -32,6 +32,7 @@ from ._native import Error, Outage, Refused, Work
 from ._options import Options
 from ._spec import (AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id,
                     unique_key)
+from ._splice import REFERENCE
 from ._stall import watching
 
 if TYPE_CHECKING:
@@ -40,7 +41,6 @@ if TYPE_CHECKING:
 TAG = "dtss:inputs"
 TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
-REFERENCE = re.compile(rb'\{"\$job":([1-9][0-9]{0,18})\}')
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
 
@@ -232,9 +232,20 @@ def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
                 continue
             results[id] = _result(queue, work.task, int(id), until)
         size += uses * len(results[id] or b"")
-        if size > BYTES_MAX:
-            raise Fatal(f"the results that are arguments of this job exceed {BYTES_MAX} bytes in total")
+        _check_size(size)
     return results
+
+
+def _check_size(size: int) -> None:
+    if size > BYTES_MAX:
+        raise Fatal(f"the results that are arguments of this job exceed {BYTES_MAX} bytes in total")
+
+
+def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
+    """Return the payload with the results in place of the references. Quoting can make a result longer."""
+    texts = _splice.replacements(payload, results)
+    _check_size(len(payload) + sum(len(texts[found[1]]) - len(found[0]) for found in REFERENCE.finditer(payload)))
+    return REFERENCE.sub(lambda found: texts[found[1]], payload)
 
 
 def _producer(queue: Queue, work: Work, id: bytes) -> str:
@@ -295,6 +306,7 @@ def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], 
     """
     if isinstance(result, Error) or not result:
         return result or None, Conversion.NONE
+    result = _splice.for_loads(result)
     if not _is_converted(result) and (not has_types or producer() in task.queue.tasks):
         return Returned(from_json(result), Origin.EXACT), Conversion.NONE
     returned = _as_returned(task, name, producer(), result)
@@ -345,9 +357,7 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
     arguments_are_json = not (listed or has_nil or shape.typed.keys() - {"return"})
     results_are_json = not (has_remote_types or any(isinstance(r, Error) or _is_converted(r) for r in results.values()))
     if task._raw or (arguments_are_json and results_are_json):
-        missing = b"" if REFERENCE.fullmatch(work.payload) else b"null"
-        payload = REFERENCE.sub(lambda found: results[found[1]] or missing, work.payload) if results else work.payload
-        return shape.unpack(payload, work.tag)
+        return shape.unpack(_spliced(work.payload, results) if results else work.payload, work.tag)
     values = _legacy.loads(work.payload, headers.get(UNSET_HEADER))
     needed = {name: _conversion(shape, name, work.payload, headers) for name in values}
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))

@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: MIT
 """Jobs as arguments of other jobs."""
+import math
 import sqlite3
+from datetime import date
+from pathlib import Path
+from urllib.parse import unquote_to_bytes
 
 import pytest
 
 import dtss
+from dtss import _inputs
 from dtss.testing import dtss_inline  # noqa: F401
 
 
@@ -66,6 +71,37 @@ def test_a_raw_task_gets_the_bytes_of_the_result(any_store):
         echo.submit(jobs[0])
     any_store.work(until_idle=True)
     assert [job.result() for job in jobs] == [b"\xff A", b'["A"]', b""]
+
+
+def test_the_shared_vectors_of_results_in_payloads():
+    lines = (Path(__file__).parents[2] / "go/testdata/splice.txt").read_text().splitlines()
+    for line in (line for line in lines if not line.startswith("#")):
+        payload, result, expected = (b"" if field == "%" else unquote_to_bytes(field) for field in line.split())
+        assert _inputs._spliced(payload, {b"1": result}) == expected, line
+
+
+@pytest.mark.parametrize("typed", [False, True])
+def test_a_result_cannot_change_other_arguments(memory, typed):
+    source = memory.task(name="source", raw=True)(lambda data: data)
+
+    def plain(to, n):
+        return [to, repr(n)]
+
+    def annotated(to, n, day: date = date.min):
+        return [to, repr(n)]
+
+    send = memory.task(name="send")(annotated if typed else plain)
+    results = {b'1,"to":"b"': '1,"to":"b"', b"hello \t": "hello \t", b"42\n": 42, b"[NaN]": [math.nan], b"": None}
+    jobs = [send.submit("a", memory.job(source.submit(result).id)) for result in results]
+    binary = send.submit("a", memory.job(source.submit(b"\xff").id))
+    memory.work(until_idle=True)
+    assert [job.result(0) for job in jobs] == [["a", repr(value)] for value in results.values()]
+    assert binary.state == "failed"
+
+
+def test_the_size_limit_counts_a_result_with_its_escapes():
+    with pytest.raises(dtss.Fatal, match="exceed"):
+        _inputs._spliced(b"[%s]" % b",".join([b'{"$job":1}'] * 2000), {b"1": bytes(10000)})
 
 
 def test_jobs_that_cannot_be_arguments(on_file, memory):

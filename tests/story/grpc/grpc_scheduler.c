@@ -79,6 +79,7 @@ static const char *const lease_scenarios[] = {
 	"unknown_handlers_are_declined",
 	"python_calls_reach_a_signature",
 	"a_lease_has_the_results_of_its_dependencies",
+	"a_result_fills_exactly_one_value",
 	"a_lease_belongs_to_its_token",
 	"bad_requests_change_nothing",
 	"sizes_and_workers_are_limited",

@@ -5,6 +5,7 @@ import base64
 import json
 import os
 import sys
+from urllib.parse import unquote_to_bytes
 
 from harness import Client, cleanup, has, main, receive, same, until
 from stubs import Server, fails
@@ -333,6 +334,27 @@ def a_lease_has_the_results_of_its_dependencies():
     act(server, one(server), "complete", result=5)
     submit(server, after=[retry], args=[{"$job": 4}], tags=["dtss:inputs"])
     same(one(server)["args"], [5])
+
+
+def a_result_fills_exactly_one_value():
+    with open(os.path.join(os.path.dirname(__file__), "../../../examples/go/testdata/splice.txt")) as file:
+        vectors = [[b"" if field == "%" else unquote_to_bytes(field) for field in line.split()]
+                   for line in file if not line.startswith("#")]
+    deep = b"[" * 5000 + b"]" * 5000
+    vectors += [(b'[{"$job":1}]', deep, b"[%s]" % deep), (b'[{"$job":1}]', deep + b",1", b'["%s,1"]' % deep),
+                (b'[%s,{"$job":1}]' % deep, b"1,2", b'[%s,"1,2"]' % deep), (b'[{"$job":1}]', b"NaN", b'["NaN"]')]
+    server = Server()
+    for payload, result, expected in vectors:
+        source = submit(server)
+        act(server, one(server), "complete", result_base64=base64.b64encode(result).decode())
+        payload = payload.replace(b'"$job":1', b'"$job":%d' % source)
+        submit(server, args_base64=base64.b64encode(payload).decode(), after=[source], tags=["dtss:inputs"])
+        lease = one(server)
+        if "args" in lease:
+            same(lease["args"], json.loads(expected))
+        else:
+            same(base64.b64decode(lease["args_base64"]), expected)
+        act(server, lease, "complete")
 
 
 def a_lease_belongs_to_its_token():
