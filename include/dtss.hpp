@@ -1731,6 +1731,15 @@ class attempt : public detail::declinable<attempt>
 			throw error(why);
 	}
 #endif
+	/* Like dtss_job_warn(). Returns false if the reason is no warning, or if the attempt already has four others. */
+	bool warn(std::uint32_t reason, const std::string &detail = std::string())
+	{
+		std::lock_guard<std::mutex> lock(steps_mutex_);
+
+		if (dtss_warning_bit(reason) != 0 && warnings_.size() < DTSS_OUTCOME_WARNINGS_MAX)
+			warnings_.emplace(reason, detail);
+		return warnings_.count(reason) != 0;
+	}
 	/* As options.token of another node, it acts for the task's owner until this attempt ends; "": no tokens are in use. */
 	std::string token() const
 	{
@@ -1965,9 +1974,7 @@ class attempt : public detail::declinable<attempt>
 			why.text = text;
 		} else if (uses == 1) {
 			log("dtss: warning: " + text + "\n");
-			std::lock_guard<std::mutex> lock(steps_mutex_);
-
-			repeated_ = name;
+			(void)warn(DTSS_WARNING_REPEATED_STEP, name);
 		}
 		return static_cast<bool>(why);
 	}
@@ -2024,8 +2031,8 @@ class attempt : public detail::declinable<attempt>
 				      dtss_node_progress(node, dtss_now(), fence_, &none) == DTSS_E_VERSION;
 		outcome.size = sizeof outcome;
 		(void)dtss_attempt_classify(&facts, &outcome);
-		outcome.warnings[0] = { DTSS_WARNING_REPEATED_STEP, repeated_.c_str() };
-		outcome.warning_count = repeated_.empty() ? 0 : 1;
+		for (const auto &warning : warnings_)
+			outcome.warnings[outcome.warning_count++] = { warning.first, warning.second.c_str() };
 		(void)dtss_outcome_pack(&outcome, &packed_, detail_);
 	}
 
@@ -2048,7 +2055,7 @@ class attempt : public detail::declinable<attempt>
 	std::atomic<bool> stalled_{ false };  /* An outage has delayed a step or an input. */
 	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
 	std::mutex steps_mutex_;              /* protects the next three */
-	std::string repeated_;                /* a step name that was used twice */
+	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
 	std::map<std::string, unsigned> uses_;
 	std::uint64_t logged_ = 0;
 	/* The core uses the rest under its lock, after the handler has returned. */

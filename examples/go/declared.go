@@ -217,6 +217,8 @@ var warningCodes = map[uint32]string{
 	347: "overdue",
 	348: "stale",
 	349: "unfinished_work",
+	350: "unknown_field",
+	351: "value_changed",
 }
 
 var subjectNames = map[uint32]string{
@@ -294,6 +296,8 @@ const (
 	kindHeartbeat     = 33                    // WIRE_MESSAGE + DTSS_MESSAGE_HEARTBEAT
 	kindAcknowledged  = 34                    // WIRE_MESSAGE + DTSS_MESSAGE_ANSWER
 	kindAssignment    = 35                    // WIRE_MESSAGE + DTSS_MESSAGE_ASSIGN
+	assignToken       = 1                     // ASSIGN_NEWS_TOKEN
+	assignAlternative = 2                     // ASSIGN_NEWS_ALTERNATIVE
 	kindStop          = 36                    // WIRE_MESSAGE + DTSS_MESSAGE_STOP
 	kindRenewed       = 40                    // WIRE_ASSIGN
 	kindRequest       = 80                    // WIRE_REQUEST

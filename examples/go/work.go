@@ -79,6 +79,8 @@ type Attempt struct {
 
 	stalled int32 // 1: An outage has delayed a step or an input.
 
+	hasAlternative bool // If this worker declines the task, another one gets it.
+
 	interrupted bool // The handler used its context, which was cancelled before it returned.
 }
 

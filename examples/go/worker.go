@@ -418,8 +418,11 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	a.Number = int(r.u32())
 	r.u32() // the length of what follows
 	queue := a.specified(r.inner())
-	if len(r.b) > 0 && r.u32()&1 != 0 {
-		a.link.token = r.text()
+	if len(r.b) > 0 {
+		news := r.u32()
+		if a.hasAlternative = news&assignAlternative != 0; news&assignToken != 0 {
+			a.link.token = r.text()
+		}
 	}
 	if r.bad || w.handle == nil || w.err != nil || w.orphans > 0 || incarnation != w.incarnation || epoch < w.epoch ||
 		a.Fence <= w.fence || !time.Now().Before(w.term(a)) {

@@ -79,6 +79,8 @@ struct dtss_message_assign {
 	uint64_t heartbeat; /* the newest of that worker when lease_ms was left: the agent counts from when it sent that
 	                       one, however long this was under way. 0: from receipt */
 	const char *token;  /* since 0.3: lets the attempt act for its task's owner until it ends; NULL: none */
+	/* Since 0.7, only for a worker of that release. 1: if the worker declines the task, another one gets it. */
+	uint64_t has_alternative;
 };
 
 struct dtss_message_stop {

@@ -69,11 +69,12 @@ struct agent_attempt {
 	uint8_t stop_given; /* the driver was told to stop it */
 	uint8_t started;
 	uint8_t started_acked;
-	uint8_t has_image; /* detail starts with the digest of its image */
-	uint8_t has_usage; /* peak_kib and cpu_ms are set */
-	uint8_t covered;   /* the member list is recent enough to extend this attempt's lease: members.c */
-	uint8_t orphan;    /* of a store or an incarnation that is over: nobody wants its end */
-	void *spec;        /* until it has started */
+	uint8_t has_image;       /* detail starts with the digest of its image */
+	uint8_t has_usage;       /* peak_kib and cpu_ms are set */
+	uint8_t covered;         /* the member list is recent enough to extend this attempt's lease: members.c */
+	uint8_t orphan;          /* of a store or an incarnation that is over: nobody wants its end */
+	uint8_t has_alternative; /* as in its assignment; the saved state does not include it */
+	void *spec;              /* until it has started */
 	size_t spec_len;
 	size_t token_size; /* The token follows the specification in its block. 0: there is none. */
 	uint64_t timeout_ms;

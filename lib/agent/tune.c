@@ -40,3 +40,10 @@ void dtss_private_amend(struct dtss_agent *a, struct dtss_time now, uint64_t fen
 	t->ended_told_ns = 0;
 	agent_changed(a);
 }
+
+int agent_has_alternative(const struct dtss_agent *a, uint64_t fence)
+{
+	const struct agent_attempt *t = agent_attempt_find(a, fence);
+
+	return t != NULL && t->has_alternative;
+}

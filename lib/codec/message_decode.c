@@ -129,6 +129,8 @@ static void message_get_acks(struct wire_in *in, struct block *b, struct dtss_me
 
 static void message_get_assign(struct wire_in *in, struct dtss_message_assign *assign)
 {
+	uint32_t news;
+
 	assign->task.v = wire_get64(in);
 	assign->fence = wire_get64(in);
 	assign->epoch = wire_get64(in);
@@ -137,7 +139,9 @@ static void message_get_assign(struct wire_in *in, struct dtss_message_assign *a
 	assign->attempt = wire_get32(in);
 	assign->spec_len = wire_get_count(in, DTSS_SPEC_BYTES_MAX, 1);
 	assign->spec = wire_take(in, assign->spec_len);
-	if (wire_get_news(in, ASSIGN_NEWS_TOKEN) & ASSIGN_NEWS_TOKEN) {
+	news = wire_get_news(in, ASSIGN_NEWS_TOKEN | ASSIGN_NEWS_ALTERNATIVE);
+	assign->has_alternative = (news & ASSIGN_NEWS_ALTERNATIVE) != 0;
+	if (news & ASSIGN_NEWS_TOKEN) {
 		assign->token = wire_get_string(in, DTSS_ATTEMPT_TOKEN_LEN_MAX);
 		in->failed |= assign->token == NULL || assign->token[0] == '\0';
 	}

@@ -94,6 +94,8 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 
 static void message_put_assign(struct wire_out *out, const struct dtss_message_assign *assign)
 {
+	const int has_token = assign->token != NULL && assign->token[0] != '\0';
+
 	DTSS_ASSERT(assign->spec_len <= DTSS_SPEC_BYTES_MAX);
 	if (assign->heartbeat > 0)
 		wire_put64(out, assign->heartbeat);
@@ -105,10 +107,11 @@ static void message_put_assign(struct wire_out *out, const struct dtss_message_a
 	wire_put32(out, assign->attempt);
 	wire_put32(out, (uint32_t)assign->spec_len);
 	wire_put_bytes(out, assign->spec, assign->spec_len);
-	if (assign->token == NULL || assign->token[0] == '\0')
+	wire_put_news(out, (has_token ? ASSIGN_NEWS_TOKEN : 0) |
+				   (assign->has_alternative == 1 ? ASSIGN_NEWS_ALTERNATIVE : 0));
+	if (!has_token)
 		return;
 	DTSS_ASSERT(strlen(assign->token) <= DTSS_ATTEMPT_TOKEN_LEN_MAX);
-	wire_put_news(out, ASSIGN_NEWS_TOKEN);
 	wire_put_string(out, assign->token);
 }
 

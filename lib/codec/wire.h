@@ -84,7 +84,7 @@ enum answer_news {
 	ANSWER_NEWS_KNOWN = 31
 };
 enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
-enum assign_news { ASSIGN_NEWS_TOKEN = 1 };
+enum assign_news { ASSIGN_NEWS_TOKEN = 1, ASSIGN_NEWS_ALTERNATIVE = 2 /* a flag without a field */ };
 enum token_news { TOKEN_NEWS_OWNER = 1 };
 enum request_news {
 	REQUEST_NEWS_OWNER = 1,   /* of the query in a FIND or MANY */

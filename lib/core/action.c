@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 
@@ -76,6 +77,7 @@ static void action_fill_assign(struct dtss_sched *s, const struct task *t, const
 	m->attempt = t->attempt_count;
 	m->spec = task_spec(t);
 	m->spec_len = t->spec_len;
+	m->has_alternative = (uint64_t)decline_has_alternative(s, t);
 }
 
 /* 0: it has been overtaken, nobody needs to be told any more. */

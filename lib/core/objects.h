@@ -386,6 +386,7 @@ struct worker {
 	char said[WORKER_SAID]; /* as in its shape; empty: too long for here */
 	struct prefetch prefetch;
 	struct spare spare;
+	uint8_t has_release_7; /* 1: it has that release's tag, and so can read has_alternative in an assignment */
 	struct health health;
 	struct worker_shape shape;
 	struct worker *lower, *higher, *prev, *next; /* in the roster */

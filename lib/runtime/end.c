@@ -50,11 +50,15 @@ static void end_without_result(struct hub *h, struct hub_end *end, struct dtss_t
 
 static void end_append(struct hub *h, struct hub_end *end, struct dtss_time now)
 {
+	/* A provisional success cannot carry warnings. */
+	const int is_plain_success = end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT &&
+				     end->outcome.detail == NULL;
+
 	end->append.request.type = DTSS_REQUEST_LOG_APPEND;
 	end->append.result = hub_begin(h, &end->append);
 	end->append.done = end->append.result < 0;
 	end->state = HUB_END_RESULT;
-	if (!end->append.done && !end->retires && end->append.request.u.log_append.chunk.stream == DTSS_LOG_RESULT)
+	if (!end->append.done && !end->retires && is_plain_success)
 		dtss_private_succeed(h->node, now, end->fence);
 }
 
@@ -162,6 +166,8 @@ static int end_add(struct hub *h, struct hub_end *end)
 	if (end == NULL)
 		return DTSS_E_NOMEM;
 	if (!end->is_log) {
+		if (h->attempt_warnings != NULL)
+			hub_attempt_warnings_attach(h, end);
 		may_wait &= dtss_private_work_done(h->node, end->fence, dtss_now().mono_ns);
 		end->retires = end->fence == h->retiring_fence;
 		h->resume.held--;

@@ -254,6 +254,7 @@ struct timespec hub_until(int ms)
 void hub_destroy(struct hub *h)
 {
 	dtss_node_close(h->node);
+	hub_attempt_warnings_free(h->attempt_warnings);
 	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
 		next = end->next;
 		free(end);

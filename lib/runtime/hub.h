@@ -32,6 +32,9 @@ struct hub_work {
 	uint32_t attempt;
 	uint32_t state; /* set by hub_list() */
 	uint64_t timeout_ms;
+	uint64_t allow; /* the warnings that the task allows, as a set of DTSS_WARNING_BIT() */
+	uint32_t is_strict;
+	uint32_t has_alternative; /* see dtss_node_work_has_alternative() */
 	size_t len;
 	/* One block has the payload, name, queue, schedule, scheduled, owner and token, each with a NUL, then tags and headers. */
 	const void *payload;
@@ -267,6 +270,11 @@ int hub_is_outage(int error); /* dtss_error_is_outage() for Python, which sees o
  */
 int hub_classify(struct hub *hub, uint64_t fence, struct dtss_attempt_facts *facts,
 		 struct dtss_typed_outcome *ret_outcome);
+/*
+ * Adds a warning to the outcome that is reported for the attempt, unless it has one with that reason. argument may be NULL.
+ * DTSS_E_INVALID: the reason is no warning. DTSS_E_FULL: the attempt has DTSS_OUTCOME_WARNINGS_MAX others.
+ */
+int hub_warn(struct hub *hub, uint64_t fence, uint32_t reason, const char *argument);
 /* Both functions store the outcome in the background. text is the result, or NULL. */
 int hub_finish(struct hub *hub, uint64_t task, uint64_t fence, const char *text, size_t len);
 /* hub_finish() and hub_take() of a prefetched attempt. Returns NULL, having finished nothing, if it would have to wait. */

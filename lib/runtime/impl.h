@@ -79,6 +79,18 @@ struct hub_end {
 	char result[];
 };
 
+/* A warning of hub_warn() about an attempt that has no outcome yet. */
+struct hub_attempt_warning {
+	struct hub_attempt_warning *next;
+	uint64_t fence;
+	uint32_t reason;
+	char argument[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1];
+};
+
+/* attempt_warning.c: moves the attempt's warnings into end->outcome. Call it with the lock. */
+void hub_attempt_warnings_attach(struct hub *hub, struct hub_end *end);
+void hub_attempt_warnings_free(struct hub_attempt_warning *list);
+
 /* See resume.c. */
 struct hub_resume {
 	struct dtss_wire *wire; /* NULL: DTSS_E_REPLACED is final */
@@ -117,6 +129,7 @@ struct hub {
 	struct hub_end *ends;
 	struct hub_end **ends_last;
 	int end_count;
+	struct hub_attempt_warning *attempt_warnings;
 	struct hub_waiter *waiters[HUB_WAITERS];
 	struct hub_waiter *told; /* of hub_watch(), ended */
 	int waiting;

@@ -65,6 +65,8 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 		return NULL;
 	at = (char *)work + head; /* A C handler may use the payload as a struct or as a string. */
 	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at };
+	work->allow = spec->allow;
+	work->is_strict = spec->strict != 0;
 	if (work->len > 0)
 		memcpy(at, spec->payload, work->len);
 	at += work->len;
@@ -124,6 +126,7 @@ void hub_turn_takes(struct hub *h, struct dtss_time now)
 		work->task = taken.task.v;
 		work->fence = taken.fence;
 		work->attempt = taken.attempt;
+		work->has_alternative = (uint32_t)dtss_node_work_has_alternative(h->node, taken.fence);
 		*h->work_last = work;
 		h->work_last = &work->next;
 		h->takes++;
@@ -222,8 +225,6 @@ int hub_grace_ms(struct hub *h)
 
 /* ---- what the worker offers ---- */
 
-#define WORK_SPARE_TAGS 5 /* libdtss 0.6, if it is the one that is loaded, appends its release tags to the array. */
-
 int hub_queues(struct hub *h, const char *const *queues, size_t count)
 {
 	int rc;
@@ -245,7 +246,7 @@ static const char *work_tag(const struct hub *h, const char *const *tags, size_t
 static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 {
 	const size_t count = h->queues.count + own_count;
-	size_t size = (count + WORK_SPARE_TAGS) * sizeof *tags, i;
+	size_t size = (count + 1) * sizeof *tags, i;
 	const char **copy;
 	char *text;
 
@@ -256,7 +257,7 @@ static int work_retag(struct hub *h, const char *const *tags, size_t own_count)
 	copy = malloc(size);
 	if (copy == NULL)
 		return DTSS_E_NOMEM;
-	text = (char *)(copy + count + WORK_SPARE_TAGS);
+	text = (char *)(copy + count + 1);
 	for (i = 0; i < count; i++)
 		copy[i] = work_append(&text, work_tag(h, tags, i));
 	dtss_private_retag(h->node, dtss_now(), copy, count);

@@ -56,6 +56,8 @@ void avoid_expire(struct dtss_sched *s, struct task *t);
 void avoid_end(struct dtss_sched *s, struct task *t);
 int avoid_divert(struct dtss_sched *s, struct task *t); /* DTSS_E_NOMEM */
 void avoid_unqueue(struct dtss_sched *s, struct task *t);
+/* Returns the first diverted task that other workers have declined and that this one could run, or NULL. */
+struct task *avoid_first_declined(const struct dtss_sched *s, const struct worker *w);
 void avoid_review(struct dtss_sched *s);
 
 /* query/explain_workers.c: returns 1 if the task waits for a better worker, and explains that. */

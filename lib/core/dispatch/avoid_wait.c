@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/decline.h"
 #include "core/dispatch/isolate.h"
+#include "core/worker/health.h"
 
 /*
  * L4: a retry that waits for a better worker must not block the tasks behind it, so it is diverted from its lane. The tasks of
@@ -13,18 +15,25 @@ struct avoiders {
 	struct ready ready; /* never empty */
 };
 
+/* Returns how long the task's failures let it wait for another worker, or 0 if it has none. */
+static uint64_t retry_wait_ms(const struct task *t)
+{
+	for (uint32_t i = t->attempt_count; i-- > 0;)
+		if (avoid_is_failure(&t->tries->at[i]))
+			return t->lane->requirement->pool.sort == TAKES_COMMAND ? AVOID_COMMAND_MS : AVOID_HANDLER_MS;
+	return 0;
+}
+
 void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
-	const uint64_t wait_ms = t->lane->requirement->pool.sort == TAKES_COMMAND ? AVOID_COMMAND_MS : AVOID_HANDLER_MS;
-	const uint64_t alone_ms = isolate_ms(s, t);
-	uint32_t left = t->attempt_count;
+	const uint64_t alone_ms = isolate_ms(s, t), retry_ms = retry_wait_ms(t),
+		       decline_ms = decline_wait_ms(s, now, t);
+	const uint64_t wait_ms = alone_ms ? alone_ms : retry_ms > decline_ms ? retry_ms : decline_ms;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY && !avoid_waits(t));
-	while (left > 0 && !avoid_is_failure(&t->tries->at[left - 1]))
-		left--;
-	if ((left == 0 && !alone_ms) || !sched_since(s, RULES_0_4))
+	if (wait_ms == 0 || !sched_since(s, RULES_0_4))
 		return;
-	t->tries->avoid_ns = now.mono_ns + (alone_ms ? alone_ms : wait_ms) * NS_PER_MS;
+	t->tries->avoid_ns = now.mono_ns + wait_ms * NS_PER_MS;
 	s->avoiding++;
 }
 
@@ -60,6 +69,9 @@ static int avoiders_equal(const void *item, const void *key)
 	    avoid_has_expired(a) != avoid_has_expired(b) || a->lost_count != b->lost_count ||
 	    (a->lost_count && a->policy != b->policy))
 		return 0;
+	if (decline_by_same_workers(a,
+				    b)) /* Otherwise each order of a large fleet's declines would have its own group. */
+		return 1;
 	for (uint32_t i = 0; i < a->attempt_count; i++)
 		if (a->tries->at[i].worker_name != b->tries->at[i].worker_name ||
 		    avoid_rank_of(&a->tries->at[i]) != avoid_rank_of(&b->tries->at[i]))
@@ -69,7 +81,7 @@ static int avoiders_equal(const void *item, const void *key)
 
 int avoid_divert(struct dtss_sched *s, struct task *t)
 {
-	uint64_t hash = (uintptr_t)t->lane;
+	uint64_t hash = hash_word((uintptr_t)t->lane);
 	struct avoiders *a;
 
 	if (!avoid_waits(t)) { /* It is a manual retry. */
@@ -80,7 +92,7 @@ int avoid_divert(struct dtss_sched *s, struct task *t)
 		s->avoiding++;
 	}
 	for (uint32_t i = 0; i < t->attempt_count; i++)
-		hash = hash_word(hash ^ t->tries->at[i].worker_name->hash);
+		hash += hash_word(t->tries->at[i].worker_name->hash);
 	a = map_find(&s->avoiders, hash, avoiders_equal, t);
 	if (!a) {
 		a = map_reserve(&s->avoiders, &s->mem, 1) == 0 ? sched_alloc(s, sizeof *a) : NULL;
@@ -111,6 +123,21 @@ void avoid_unqueue(struct dtss_sched *s, struct task *t)
 		a->next->link = a->link;
 	map_remove(&s->avoiders, a->hash, a);
 	sched_free(s, a, sizeof *a);
+}
+
+struct task *avoid_first_declined(const struct dtss_sched *s, const struct worker *w)
+{
+	struct task *first = NULL;
+
+	for (const struct avoiders *a = s->first_avoiders; a && sched_since(s, RULES_0_7); a = a->next) {
+		struct task *t = (struct task *)ready_head(&a->ready);
+		const int waits_for_worker = decline_any(t) && health_could_run(w, t) &&
+					     avoid_worker_rank(t, w) < AVOID_UNABLE;
+
+		if (waits_for_worker && (!first || ready_before(&t->ready, &first->ready)))
+			first = t;
+	}
+	return first;
 }
 
 void avoid_review(struct dtss_sched *s)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/comeback.h"
+#include "core/dispatch/decline.h"
 #include "core/flow/flow.h"
 #include "core/task/snooze.h"
 
@@ -21,7 +22,7 @@ static int has_just_passed_condition(const struct task *t)
 	return flow_of(t) & FLOW_PASSED && t->kin->links.snoozes == 1 && t->tries->due_wait_ns <= NS_PER_MS;
 }
 
-static int has_come_back(const struct dtss_sched *s, const struct task *t)
+static int has_come_back(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
 	uint32_t cause;
 
@@ -29,15 +30,17 @@ static int has_come_back(const struct dtss_sched *s, const struct task *t)
 		return 0;
 	if (snooze_was_last(t))
 		return !has_just_passed_condition(t);
+	if (decline_was_last(t))
+		return decline_goes_to_back(s, now, t);
 	cause = t->tries->at[t->attempt_count - 1].cause;
 	return cause != DTSS_CAUSE_LOST && cause != DTSS_CAUSE_RELEASED && cause != DTSS_CAUSE_REJECTED &&
 	       cause != DTSS_CAUSE_CANCEL;
 }
 
-void comeback_begin(const struct dtss_sched *s, struct task *t)
+void comeback_begin(const struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	DTSS_ASSERT(!t->ready.queued);
-	if (!has_come_back(s, t))
+	if (!has_come_back(s, now, t))
 		return;
 	t->ready.came_back = 1;
 	t->tries->back_after = s->meta.next_task - 1;
@@ -81,12 +84,12 @@ static uint64_t first_id_since(const struct dtss_sched *s, uint64_t low, int64_t
 	return first;
 }
 
-void comeback_lead(const struct dtss_sched *s, struct task *t)
+void comeback_lead(const struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	int64_t due_ns;
 
 	DTSS_ASSERT(!t->ready.queued);
-	if (!has_come_back(s, t))
+	if (!has_come_back(s, now, t))
 		return;
 	due_ns = (int64_t)((uint64_t)t->tries->due_since_ns + t->tries->due_wait_ns);
 	t->ready.came_back = 1;

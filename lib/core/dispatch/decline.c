@@ -1,12 +1,20 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
 #include "base/hash.h"
+#include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
+#include "core/worker/health.h"
 
 /*
- * A worker that declines tasks is usually idle, so the placement policy would choose it again and again. A declined task
- * therefore goes to a worker that has not declined it, or else to the one that declined it longest ago. That also holds
- * after a snooze or a retry.
+ * S21, L4: a worker that declines tasks is usually idle, so the placement policy would choose it again and again. A declined
+ * task therefore has one of two states:
+ *
+ *   - It has an alternative: an online worker could run it and has not declined it, and the limits in decline.h have not been
+ *     reached. The task keeps its place in line, and waits for such a worker even if that one is busy.
+ *   - It has none. The task goes to the back of the line, so that a backlog of such tasks cannot starve the others. It is then
+ *     offered to the worker that declined it longest ago.
+ *
+ * An assignment tells its worker which of the two would follow, so a worker that could run the task with a warning can choose.
  */
 static int is_declined(const struct attempt *a)
 {
@@ -17,6 +25,84 @@ static int is_declined(const struct attempt *a)
 int decline_was_last(const struct task *t)
 {
 	return t->attempt_count > 0 && is_declined(&t->tries->at[t->attempt_count - 1]);
+}
+
+int decline_any(const struct task *t)
+{
+	for (uint32_t i = 0; i < t->attempt_count; i++)
+		if (is_declined(&t->tries->at[i]))
+			return 1;
+	return 0;
+}
+
+static uint32_t last_declined_by(const struct task *t, const struct intern *worker)
+{
+	uint32_t number = t->attempt_count;
+
+	while (number > 0 &&
+	       !(t->tries->at[number - 1].worker_name == worker && is_declined(&t->tries->at[number - 1])))
+		number--;
+	return number;
+}
+
+/* Returns 1 if every attempt of t was declined, by a worker that has declined the other task too. */
+static int has_only_declines_of(const struct task *t, const struct task *other)
+{
+	for (uint32_t i = 0; i < t->attempt_count; i++)
+		if (!is_declined(&t->tries->at[i]) || !last_declined_by(other, t->tries->at[i].worker_name))
+			return 0;
+	return 1;
+}
+
+int decline_by_same_workers(const struct task *a, const struct task *b)
+{
+	return has_only_declines_of(a, b) && has_only_declines_of(b, a);
+}
+
+/* Returns the rest of the wait at that time, judging by the declines in a row that end with attempt number last. */
+static uint64_t wait_left_ms(const struct task *t, uint32_t last, int64_t wall_ns)
+{
+	const struct attempt *at = t->tries->at;
+	uint32_t first = last;
+	uint64_t waited_ms = 0;
+
+	while (first > 0 && is_declined(&at[first - 1]))
+		first--;
+	if (first < last && wall_ns > at[first].ended_ns)
+		waited_ms = ((uint64_t)wall_ns - (uint64_t)at[first].ended_ns) / NS_PER_MS;
+	return last - first < DECLINE_WAIT_COUNT && waited_ms < DECLINE_WAIT_MS ? DECLINE_WAIT_MS - waited_ms : 0;
+}
+
+/* Returns 1 if the task could wait for a worker other than that one, which may be NULL. */
+static int has_other_worker(const struct dtss_sched *s, const struct task *t, const struct worker *except)
+{
+	for (const struct worker *w = s->first_worker; w; w = w->next)
+		if (w != except && w->status == DTSS_WORKER_ONLINE && health_could_run(w, t) &&
+		    avoid_worker_rank(t, w) < AVOID_UNABLE)
+			return 1;
+	return 0;
+}
+
+uint64_t decline_wait_ms(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
+{
+	return sched_since(s, RULES_0_7) && decline_any(t) ? wait_left_ms(t, t->attempt_count, now.wall_ns) : 0;
+}
+
+int decline_goes_to_back(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
+{
+	if (!sched_since(s, RULES_0_7) || !decline_was_last(t))
+		return 0;
+	return decline_wait_ms(s, now, t) == 0 || !has_other_worker(s, t, NULL);
+}
+
+/* Only a handler can make use of the flag, so a command does not pay for the search. */
+int decline_has_alternative(const struct dtss_sched *s, const struct task *t)
+{
+	const struct attempt *a = task_live(t);
+
+	if (!sched_since(s, RULES_0_7) || !a->worker->has_release_7 || t->lane->requirement->pool.sort == TAKES_COMMAND)
+		return 0;
+	return wait_left_ms(t, t->attempt_count - 1, a->granted_ns) > 0 && has_other_worker(s, t, a->worker);
 }
 
 /*
@@ -33,12 +119,7 @@ uint64_t decline_backoff_ns(const struct task *t)
 
 uint32_t decline_last_by(const struct task *t, const struct worker *w)
 {
-	uint32_t number = t->attempt_count;
-
-	while (number > 0 &&
-	       !(t->tries->at[number - 1].worker_name == w->name && is_declined(&t->tries->at[number - 1])))
-		number--;
-	return number;
+	return last_declined_by(t, w->name);
 }
 
 struct worker *decline_choose(const struct dtss_sched *s, const struct task *t, struct worker *best)

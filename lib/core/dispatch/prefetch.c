@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/prefetch.h"
+#include "core/dispatch/avoid.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/prefer.h"
 #include "core/driver.h"
@@ -126,7 +127,8 @@ static int prefetch_next(const struct dtss_sched *s, const struct worker *w, str
 	size_t count = 0;
 
 	DTSS_ASSERT(s->heap_count == 0);
-	*ret_task = NULL;
+	*ret_task =
+		avoid_first_declined(s, w); /* It needs a free slot, which further prefetched tasks would prevent. */
 	for (const struct requirement *n = s->parked; n; n = n->next_parked) {
 		struct task *t = dispatch_head(s, n);
 

@@ -282,7 +282,7 @@ static void lead_start_task(struct dtss_sched *s, struct task *t, struct dtss_ti
 	if (r) {
 		wall_lead(s, now, t);
 		r->due_ns = r->due_wait_ns ? now.mono_ns + lead_left(r->due_since_ns, r->due_wait_ns, now.wall_ns) : 0;
-		comeback_lead(s, t);
+		comeback_lead(s, now, t);
 	}
 	task_enter(s, t, now.mono_ns);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))

@@ -3,6 +3,7 @@
 #include "core/engine.h"
 #include "core/query/explain_owner.h"
 #include "core/dispatch/avoid.h"
+#include "core/dispatch/decline.h"
 #include "core/dispatch/isolate.h"
 #include "core/worker/health.h"
 
@@ -288,6 +289,7 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 		sentence_quoted(out, "the retry avoids paused workers, such as ", paused->name->text, ", and waits");
 	} else {
 		sentence_add(out, isolate_waits(s, t) ? "the task must run alone after repeated crashes" :
+				  decline_any(t)      ? "the task avoids the workers that have declined it" :
 							"the retry avoids the workers on which the task failed");
 		sentence_add(out, ", and waits up to ");
 		sentence_span(out,
@@ -295,10 +297,11 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 	}
 	sentence_quoted(out, isolate_waits(s, t) ? " for an idle worker, such as " : " for another worker, such as ",
 			e->subject, "");
-	if (last && last->cause == DTSS_CAUSE_REJECTED && last->detail) {
+	if (last && (last->cause == DTSS_CAUSE_REJECTED || decline_was_last(t)) && last->detail) {
 		const char *message = dtss_outcome_image(&(struct dtss_outcome){ .detail = last->detail }, NULL);
 
-		sentence_add(out, "; the last attempt was rejected: ");
+		sentence_add(out, decline_was_last(t) ? "; the last attempt was declined: " :
+							"; the last attempt was rejected: ");
 		sentence_add(out, message ? message : "its worker gave no cause");
 	}
 	return 1;

@@ -127,7 +127,7 @@ void task_move(struct dtss_sched *s, struct dtss_time now, struct task *t, uint3
 		array_moved(s, t, from);
 	if (to == DTSS_TASK_READY) {
 		if (a) {
-			comeback_begin(s, t);
+			comeback_begin(s, now, t);
 			avoid_begin(s, now, t);
 		}
 		fair_count_ready(s, t, 1);

@@ -63,6 +63,9 @@ static void worker_adopt(const struct dtss_sched *s, struct worker *w, const str
 	w->prefetch.max =
 		legacy_prefetch(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
 	w->spare.is_offered = (uint8_t)legacy_has_spare_slot(shape->tags, shape->tag_count);
+	w->has_release_7 = 0;
+	for (uint32_t i = 0; i < shape->tag_count; i++)
+		w->has_release_7 |= strcmp(shape->tags[i], DTSS_TAG_RELEASE "7") == 0;
 	w->entry.queues = shape->queues;
 	w->entry.tags = shape->tag_numbers;
 	w->entry.tag_count = (uint16_t)shape->tag_count;

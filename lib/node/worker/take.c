@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "agent/tune.h"
 #include "node/worker/local.h"
 #include "node/worker/tune.h"
 
@@ -114,6 +115,11 @@ const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence)
 	const struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
 	return taken != NULL ? taken->token : NULL;
+}
+
+int dtss_node_work_has_alternative(const struct dtss_node *node, uint64_t fence)
+{
+	return node_is_own(node) && !node->forked && node->agent != NULL && agent_has_alternative(node->agent, fence);
 }
 
 int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots)

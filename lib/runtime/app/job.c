@@ -117,6 +117,22 @@ int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const
 	return app_refused(job->app, rc == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : rc, job->work->task, "");
 }
 
+int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *detail)
+{
+	int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	rc = hub_warn(job->app->hub, job->work->fence, reason, detail);
+	if (rc == DTSS_E_INVALID)
+		return app_fail(rc, "reason is %u; expected a warning, such as DTSS_WARNING_VALUE_CHANGED",
+				(unsigned)reason);
+	if (rc == DTSS_E_FULL)
+		return app_fail(rc, "the attempt already has %d warnings, which is the limit",
+				DTSS_OUTCOME_WARNINGS_MAX);
+	return app_refused(job->app, rc, job->work->task, "");
+}
+
 /* Returns 1, which is a handler's status for a failure. The last decision counts. */
 static int job_decide(struct dtss_job *job, uint32_t control, uint64_t delay_ms, const char *message)
 {
