@@ -39,6 +39,19 @@ def test_sign_in_and_out(page, new_cluster):
     assert cookies(page) == [] and "private" not in page.text()
 
 
+def test_opening_the_form_logs_nothing_but_a_wrong_credential_does(page, new_cluster):
+    cluster = new_cluster(agents=(), tokens=True)
+    page.allow("401")
+    page.open(cluster, "#/tasks")
+    page.find("form.signin")
+    assert "warning" not in cluster.scheduler.log()
+    fill_in(page, "not-the-token-of-this-scheduler")
+    page.find(".notice", "wrong")
+    assert request("GET", f"{cluster.url}/api/v2/session", token="wrong").status == 401
+    assert request("GET", f"{cluster.url}/api/v2/tasks").status == 401
+    until(lambda: cluster.scheduler.log().count("warning") == 3, "three denied requests in the log")
+
+
 def test_revocation_signs_an_open_page_out(page, new_cluster):
     cluster = new_cluster(agents=(), tokens=True)
     page.allow("401|ERR_INCOMPLETE_CHUNKED_ENCODING")

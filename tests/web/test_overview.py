@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: MIT
 """The overview, the queues, and the rules that hold for every view of the cluster."""
+import subprocess
 from urllib.parse import quote
 
 import pytest
+
+from harness import until
 
 HOSTILE = "<img src=x onerror=alert(1)>"
 WORKER = "<img>"  # A worker's name cannot have spaces.
@@ -31,6 +34,22 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     page.find(".problem", "Worker b is offline")
     page.click(".problem a", "2 times")
     page.wait(lambda: len(page.all("tbody .task-link", "load")) == 2, "the two failures")
+
+
+def test_workers_that_a_deploy_has_stopped_need_no_attention(page, new_cluster):
+    cluster = new_cluster(settings="heartbeat_ms = 200\nsuspicious_ms = 1500\nlease_ms = 3000\noffline_ms = 3000\n")
+
+    def statuses():
+        return {worker["name"]: worker["status"] for worker in cluster.api("GET", "workers")["workers"]}
+
+    cluster.api("POST", "leases", {"worker": "old-release", "handlers": ["h"]})
+    program = cluster.spawn("wrapper-cpp", cluster.url.replace("http:", "dtss:"), "work", "1", stdin=subprocess.PIPE)
+    until(lambda: len(statuses()) == 3, "the program has connected")
+    program.kill()
+    cluster.agents["a"].kill()
+    until(lambda: set(statuses().values()) == {"offline"}, "all workers are offline")
+    page.open(cluster)
+    page.find(".problem", "Worker a is offline")
 
 
 def test_failures_without_a_name_are_grouped_by_command(page, new_cluster):

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/token_secret.h"
+#include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/cells/headers.h"
 #include "dtssd/auth/session.h"
@@ -202,6 +203,12 @@ void auth_request_end(struct exchange *x)
 	x->principal = NULL;
 }
 
+/* The web UI asks for its session before it shows the sign-in form. Without a credential, that is no attempt to get in. */
+static int is_visitor(const struct exchange *x)
+{
+	return x->route && x->route->handle == api_session_get && !auth_bearer(x) && !session_is_claimed(x);
+}
+
 void auth_reply_unauthorized(struct exchange *x, uint32_t reason, const char *text, const char *detail)
 {
 	struct problem p;
@@ -210,7 +217,7 @@ void auth_reply_unauthorized(struct exchange *x, uint32_t reason, const char *te
 	p.reason = reason;
 	reply_status(x, MHD_HTTP_UNAUTHORIZED, &p);
 	MHD_add_response_header(x->response, MHD_HTTP_HEADER_WWW_AUTHENTICATE, "Bearer");
-	if (x->connection)
+	if (x->connection && !is_visitor(x))
 		incidents_denied(x, detail);
 }
 

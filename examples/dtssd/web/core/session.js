@@ -7,9 +7,10 @@ export let principal = {};
 /** False if the scheduler admits the reader without a session. */
 export let signedIn = false;
 
+/** Asks for the session first, because that is the one request that the scheduler does not log for a mere visitor. */
 export async function identify() {
-  const [identity, session] = await Promise.all([get("/whoami"), optional(get("/session"))]);
-  principal = identity;
+  const session = await optional(get("/session"));
+  principal = await get("/whoami");
   signedIn = Boolean(session && session.signed_in);
 }
 

@@ -27,6 +27,7 @@ const READY_READ = 50;
 const EXPLAINED_MAX = 5;
 const SCHEDULES_FRESH_MS = 15 * 1000;
 const LONG_WAIT_MS = 15 * 60 * 1000;
+const HTTP_WORKER_TAG = "dtss:leases";
 /** The reasons that do not go away unless somebody acts. */
 export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource", "paused"];
 
@@ -179,13 +180,22 @@ function stuckItem({ why, tasks, more }) {
 }
 
 /**
+ * Whether the worker has left as programs do at every deploy. An HTTP worker just stops asking for jobs, and a program
+ * that has closed its link is listed without slots.
+ * @param {Worker} worker
+ */
+function hasExited({ status, leased, max_tasks: slots, tags = [] }) {
+  return status !== "online" && leased === 0 && (slots === 0 || tags.includes(HTTP_WORKER_TAG));
+}
+
+/**
  * A worker that an operator took out of service is expected to go offline.
  * @param {Worker[]} workers @param {string} status
  */
 function workerItem(workers, status) {
   const lost = workers
     .filter((worker) => (worker.pauses && worker.status === "online" ? "paused" : worker.status) === status)
-    .filter((worker) => !worker.draining && !worker.cordoned)
+    .filter((worker) => !worker.draining && !worker.cordoned && !hasExited(worker))
     .sort((a, b) => millis(b.last_seen_at || 0) - millis(a.last_seen_at || 0));
   if (lost.length === 0) return null;
   const names = lost
