@@ -24,6 +24,9 @@ const query = { label: ["a=1", "b=2"] };
 const { data: page } = await api.GET("/api/v2/tasks", { params: { query: { ...query, state: ["ready", "held"] } } });
 assert.deepEqual(page?.tasks.map((task) => task.id), [id, many.tasks[0].id]);
 
+const { data: same } = await api.GET("/api/v2/tasks", { params: { query: { label: "b=2", state: "ready,held" } } });
+assert.deepEqual(same?.tasks.map((task) => task.id), [id, many.tasks[0].id]);
+
 // @ts-expect-error: no task has this state
 const { error } = await api.GET("/api/v2/tasks", { params: { query: { state: ["done"] } } });
 assert.equal(error?.field, "state");

@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 #include "common/saved.h"
 #include "dtss/tasks/view.h"
@@ -10,6 +11,14 @@
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define EACH_BYTES_MAX 250000 /* This leaves 11 KiB of an array's specification for the command and the options. */
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+/* The first words of commands in sqlite3 and duckdb. A space follows each. */
+#define FILE_COMMANDS ".backup .import .once .open .output .read .restore .save "
+#define SQL_STATEMENTS                                                                                                 \
+	"abort alter analyse analyze attach begin call checkpoint comment commit copy create deallocate delete desc "  \
+	"describe detach drop end execute explain export force from import insert install load merge pivot pragma "    \
+	"prepare reindex release replace reset rollback savepoint select set show start summarize table truncate "     \
+	"unpivot update use vacuum values with "
 
 static struct {
 	const char *last_end; /* of the latest item on the command line; NULL: there is no --each */
@@ -200,6 +209,31 @@ static int breaks_out(const char *item, int around, int is_sql, int drops_extens
 	return quote != around || is_escaped;
 }
 
+static int starts_with_one_of(const char *text, const char *words)
+{
+	const size_t len = strspn(text, "." LETTERS);
+
+	for (const char *word = words; *word; word += strcspn(word, " ") + 1)
+		if (strncasecmp(word, text, len) == 0 && word[len] == ' ')
+			return 1;
+	return 0;
+}
+
+/*
+ * Returns 1 if the item at this placeholder stays one operand of a dot command that takes files. Such a command knows quotes
+ * only at the start of an operand, but it runs an operand that starts with a bar, and old shells put a table's name into SQL.
+ */
+static int stays_file_name(const char *item, const char *code, const char *placeholder)
+{
+	const char *rest = placeholder + strcspn(placeholder, " \t"), *next = rest + strspn(rest, " \t");
+	const int may_name_table = starts_with_one_of(code, ".import ") && (!*next || *next == '-');
+	const size_t len = strcspn(item, "\n");
+
+	if (!starts_with_one_of(code, FILE_COMMANDS) || strpbrk(code, "|\\") || strchr("'\"", item[0]))
+		return 0;
+	return strcspn(item, " \t\v\f\r\n|\\") == len && (!may_name_table || strcspn(item, ";\"\n") == len);
+}
+
 static int check_code(const char *code, int is_sql)
 {
 	int quote = 0;
@@ -209,7 +243,8 @@ static int check_code(const char *code, int is_sql)
 		const char *item = items.text;
 
 		for (size_t i = 1; is_placeholder && i <= items.count; i++, item = strchr(item, '\n') + 1)
-			if (breaks_out(item, quote, is_sql, at[1] == '.')) {
+			if (breaks_out(item, quote, is_sql, at[1] == '.') &&
+			    !(is_sql && !quote && stays_file_name(item, code, at))) {
 				say("--each: item %zu would end its string or statement and run as code; "
 				    "pass it outside the code, or read $DTSS_ITEM",
 				    i);
@@ -223,21 +258,33 @@ static int check_code(const char *code, int is_sql)
 	return 0;
 }
 
+/* Returns 1 if the argument starts with a word that no SQL statement starts with, and that no item can complete. */
+static int is_prose(const char *text)
+{
+	const size_t len = strspn(text, LETTERS);
+
+	return len > 0 && strchr(" :,", text[len]) && !starts_with_one_of(text, SQL_STATEMENTS);
+}
+
 /* Checks code that the scheduler does not know: SQL, which has a space unlike most file names, and python -c after uv or the like. */
 static int check_other_code(const json_t *argv)
 {
-	int in_sql = 0, in_python = 0, follows_c = 0;
+	int in_sql = 0, may_be_in_sql = 0, in_python = 0, follows_c = 0, follows_option = 0;
 	json_t *value;
 	size_t i;
 
 	json_array_foreach (argv, i, value) {
 		const char *word = json_string_value(value), *name = basename(word);
+		const int is_sql = strchr(word, ' ') && (in_sql || (may_be_in_sql && !is_prose(word)));
+		const int names_sql_shell = strcmp(name, "sqlite3") == 0 || strcmp(name, "duckdb") == 0;
 
-		if ((follows_c || (in_sql && strchr(word, ' '))) && check_code(word, !follows_c) != 0)
+		if ((follows_c || is_sql) && check_code(word, !follows_c) != 0)
 			return -1;
 		follows_c = in_python && word[0] == '-' && word[1] != '-' && word[strlen(word) - 1] == 'c';
 		in_python = strncmp(name, "python", strlen("python")) == 0 || (in_python && word[0] == '-');
-		in_sql |= strcmp(name, "sqlite3") == 0 || strcmp(name, "duckdb") == 0;
+		in_sql |= names_sql_shell && !follows_option;
+		may_be_in_sql |= names_sql_shell; /* Compare env -i sqlite3 with report --engine duckdb. */
+		follows_option = word[0] == '-' && strcmp(word, "--") != 0;
 	}
 	return 0;
 }

@@ -134,12 +134,13 @@ static void add_request_headers(json_t *array, const struct route *route)
 					  "dtss(1) sends it when it repeats a submit that may have been executed"));
 }
 
+/* A parameter that may repeat is an array. It may also be one string, as in the clients that were generated for release 0.5. */
 static json_t *query_parameter(const struct json_field *field, json_t *schema)
 {
 	if (listing_repeats(field))
-		schema = json_pack("{s:s, s:O*, s:{s:s, s:O*}}", "type", "array", "description",
-				   json_object_get(schema, "description"), "items", "type", "string", "enum",
-				   json_object_get(schema, "enum"));
+		schema = json_pack("{s:O*, s:[{s:s, s:{s:s, s:O*}}, {s:s}]}", "description",
+				   json_object_get(schema, "description"), "oneOf", "type", "array", "items", "type",
+				   "string", "enum", json_object_get(schema, "enum"), "type", "string");
 	else
 		json_incref(schema);
 	return json_pack("{s:s, s:s, s:b, s:o}", "name", field->name, "in", "query", "required",

@@ -86,6 +86,8 @@ static int names_option(const struct exchange *x, const char *name, int repeats_
 
 	if (has_field(x->route->query, name) || (strcmp(name, "dry_run") == 0 && strcmp(x->route->method, "POST") == 0))
 		return 1;
+	if (x->route->handle == api_task_retry && strcmp(name, "user") == 0) /* Clients send it to say who asks. */
+		return 0;
 	return selects_or_creates &&
 	       (has_field(&api_many_ended_query, name) || has_field(&json_task, name) || has_field(&api_rerun, name));
 }

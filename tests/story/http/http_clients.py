@@ -15,6 +15,7 @@ def a_body_that_would_be_ignored_is_rejected():
     task = server.submit(queue="mail")
     for path, body, field in [("/tasks/cancel?queue=mail", {"key": "r1", "dry_run": True}, "key"),
                               ("/tasks/cancel?queue=mail", {"queue": "other"}, "queue"),
+                              ("/tasks/cancel?queue=mail", {"user": "a"}, "user"),
                               ("/tasks/cancel?queue=mail", "x=1&dry_run=yes", "dry_run"),
                               ("/tasks/1/retry", {"priority": 5}, "priority"), ("/files/gc", "dry_run", "dry_run")]:
         status, error = server.probe(path, body)
@@ -43,7 +44,9 @@ def other_bodies_are_accepted():
     same(server.call("/tasks/cancel?queue=none", {"label": [], "key": ""})["found"], 0)
     server.call("/groups/g/close", {"state": "closed"})
     server.call("/tasks/1/cancel", {"queue": "mail", "name": "welcome"})
-    server.call("/tasks/1/retry", server.call("/tasks/1"))
+    retry = server.call("/tasks/1/retry", server.call("/tasks/1"))["id"]
+    server.call(f"/tasks/{retry}/cancel", {})
+    same(server.call(f"/tasks/{retry}/retry", {"reason": "x", "user": "a"}).get("user"), None)
 
 
 def a_listed_origin_passes_the_preflight():

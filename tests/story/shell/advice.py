@@ -128,6 +128,15 @@ def items_and_paths_do_not_become_code():
             ("""uv run python -c 'open("{.}")'""", [r"a\b.txt"], [r"a\.txt"]),
             ("""sqlite3 db "select '{}'" """, ["a;b", '5" disk', "a\\", "it''s"], ["it's", "a'||'b", r"a\'b"]),
             ("""sqlite3 db "select '\\"', '{.}'" """, ['a"b'], ["it's"]),
+            ("sqlite3 db '.import {} t'", ["it's.csv", "a;b", '5".csv'], ["'|id", "|a;b", "x '|id", r"\174a;b"]),
+            ("sqlite3 db '.import {} {.}'", ["it's.csv"], ["t(a);b.csv", 't"']),
+            ("""sqlite3 db ".import '{}' t" """, ["a;b"], ["it's"]),
+            ("sqlite3 db '.import |cat<{} t'", [], ["a;b"]),
+            ("sqlite3 db '.shell cat {}'", [], ["a;b", "it's"]),
+            ("env -i sqlite3 db 'Select {}'", [], ["1;b"]),
+            ("env -i sqlite3 db 'sel{} 1'", [], ["ect 1;b"]),
+            ("env -i sqlite3 db '/**/ select {}'", [], ["1;b"]),
+            ("echo --engine duckdb 'Report: {}'", ["it's.csv", "a;b"], []),
             ("duckdb -c 'from {}'", ["'a;b.csv'", "t;"], ["it's", "t; select 1"])]:
         for item in harmful:
             has(err(f"{each} a {shlex.quote(item)} -- {command}", 1), "item 2", "as code")
