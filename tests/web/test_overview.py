@@ -45,7 +45,8 @@ def test_workers_that_a_deploy_has_stopped_need_no_attention(page, new_cluster):
     cluster.api("POST", "leases", {"worker": "old-release", "handlers": ["h"]})
     program = cluster.spawn("wrapper-cpp", cluster.url.replace("http:", "dtss:"), "work", "1", stdin=subprocess.PIPE)
     until(lambda: len(statuses()) == 3, "the program has connected")
-    program.kill()
+    program.stdin.close()
+    assert program.wait() == 0
     cluster.agents["a"].kill()
     until(lambda: set(statuses().values()) == {"offline"}, "all workers are offline")
     page.open(cluster)
