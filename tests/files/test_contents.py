@@ -108,6 +108,18 @@ def test_a_kept_link_causes_a_warning_but_fails_no_strict_task(api, site):
     assert "is a link" not in api.output(task, "stderr")
 
 
+def test_only_a_dangling_link_gets_a_stored_warning(api, site):
+    def run(script, **fields):
+        view = api.wait(api.submit(f"mkdir d; ln -s /bin/sh d/a; {script}", artifacts=["d"], **fields), "succeeded")
+        return [(w["code"], w["message"]) for w in view.get("warnings", [])], api.output(view["id"], "stderr")
+
+    for target in "none", site.path / "none":
+        [(code, message)], stderr = run(f"ln -s {target} d/b")
+        assert code == "literal_value" and "link d/b" in message and '"d/b" is a link whose target does not' in stderr
+    assert run("ln -s none d/b", allow=["literal_value"]) == ([], "")
+    assert run("ln -s a d/b")[0] == run("ln -s none d/b", strict=True)[0] == []
+
+
 def test_a_checkpoint_keeps_its_links(api, site):
     task = api.run(f"""{BUILD}/dtss artifacts --previous --to .
         [ $DTSS_ATTEMPT = 2 ] || {{ mkdir state; ln -s {site.path} state/shared; false; }}

@@ -44,6 +44,7 @@ struct courier {
 	int write_err;          /* the errno with which a received file could not be written */
 	char code[24];          /* of the last failed request, such as "FENCED"; "": the response had none */
 	char loose_link[128];   /* the first link in the last bundle that was sent without its target; "": none */
+	int link_dangles;       /* 1: its target does not exist. Such a link comes before any other. */
 	struct courier_state *state;
 };
 
@@ -57,9 +58,10 @@ void courier_fini(struct courier *c);
 int courier_get(struct courier *c, const char *path, char **ret_body, size_t *ret_len);
 
 enum bundle_flag {
-	BUNDLE_FOLLOW = 1,  /* Follow the links that a pattern leads through, as for uploads. */
-	BUNDLE_PARTIAL = 2, /* Leave out what is missing or unreadable, as for a failed attempt. */
-	BUNDLE_FORCE = 4    /* Replace different files. */
+	BUNDLE_FOLLOW = 1,   /* Follow the links that a pattern leads through, as for uploads. */
+	BUNDLE_PARTIAL = 2,  /* Leave out what is missing or unreadable, as for a failed attempt. */
+	BUNDLE_FORCE = 4,    /* Replace different files. */
+	BUNDLE_CONTAINER = 8 /* The tree comes from a container, where paths outside the tree mean other files. */
 };
 
 struct bundle_source {

@@ -333,6 +333,15 @@ static int is_loose(struct walk *w, const struct scanned *e)
 			 sizeof *e, compare));
 }
 
+static int is_dangling(struct walk *w, const struct scanned *e)
+{
+	const int err = resolve_path(&w->roots, e->source, w->path);
+
+	if (err == EXDEV && !(w->flags & BUNDLE_CONTAINER))
+		return access(e->source, F_OK) != 0 && errno == ENOENT;
+	return err == ENOENT;
+}
+
 static int scan_all(struct tree_scan *scan, struct courier *c, const struct bundle_source *source, int copies_targets)
 {
 	char cwd[PATH_LEN_MAX];
@@ -345,9 +354,14 @@ static int scan_all(struct tree_scan *scan, struct courier *c, const struct bund
 	rc = rc != 0 ? rc : deduplicate(&w);
 	rc = rc != 0 || !copies_targets ? rc : settle_links(&w);
 	c->loose_link[0] = '\0';
-	for (size_t i = 0; rc == 0 && !c->loose_link[0] && i < scan->count; i++)
-		if (is_loose(&w, &scan->entries[i]))
+	c->link_dangles = 0;
+	for (size_t i = 0; rc == 0 && !c->link_dangles && i < scan->count; i++) {
+		if (!is_loose(&w, &scan->entries[i]))
+			continue;
+		c->link_dangles = is_dangling(&w, &scan->entries[i]);
+		if (c->link_dangles || !c->loose_link[0])
 			snprintf(c->loose_link, sizeof c->loose_link, "%s", scan->entries[i].record.name);
+	}
 	return rc;
 }
 

@@ -43,6 +43,19 @@ void attempt_note_loose_link(const struct attempts *all, struct attempt *a, cons
 	attempt_note(all, a, text);
 }
 
+void attempt_warn_of_dangling_link(const struct attempts *all, struct attempt *a, const char *link)
+{
+	char name[HERE_SHOWN_MAX], what[HERE_SHOWN_MAX + 32], text[LOG_LINE_MAX];
+
+	(void)utf8_cut(name, sizeof name, masked_path(a, link));
+	snprintf(what, sizeof what, "the dangling link %s", name);
+	snprintf(
+		text, sizeof text,
+		"warning: the artifact \"%s\" is a link whose target does not exist; check where the command writes its output",
+		name);
+	attempt_warn_of_literal(all, a, what, text);
+}
+
 /* Lists as many whole names as fit into the argument of a warning, and counts the other files. */
 static void list_leftovers(const struct attempt *a, const struct leftovers *found, size_t count,
 			   char text[LOG_LINE_MAX])

@@ -375,7 +375,9 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 	if (has_ended && !may_restart(a, report.verdict)) {
 		if (report.other_item[0])
 			warnings_add(&a->warnings, NULL, DTSS_WARNING_ITEM_MISMATCH, report.other_item);
-		if (report.loose_link[0])
+		if (report.link_dangles)
+			attempt_warn_of_dangling_link(all, a, report.loose_link);
+		else if (report.loose_link[0])
 			attempt_note_loose_link(all, a, report.loose_link);
 		attempt_report_leftovers(all, a, &report.leftovers);
 		finish(all, a, report.verdict, report.why);

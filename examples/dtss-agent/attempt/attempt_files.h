@@ -51,6 +51,8 @@ void attempt_files_fini(struct attempt *a);
 void attempt_note(const struct attempts *all, struct attempt *a, const char *text);
 /* Warns in the task's stderr that this artifact is a link whose target is not stored. */
 void attempt_note_loose_link(const struct attempts *all, struct attempt *a, const char *link);
+/* Warns of an artifact that is a link to nothing. */
+void attempt_warn_of_dangling_link(const struct attempts *all, struct attempt *a, const char *link);
 /* Turns what leftover_find() has found into warnings, or into a note in the task's stderr. */
 void attempt_report_leftovers(const struct attempts *all, struct attempt *a, const struct leftovers *found);
 /* Returns 1 if the attempt has failed for lack of a program or script that --upload could provide. */

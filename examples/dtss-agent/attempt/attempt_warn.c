@@ -77,8 +77,22 @@ static void warn_of_incomplete_array(const struct attempts *all, struct attempt 
 		attempt_note(all, a, text);
 }
 
+/* A stored warning would fail a strict task that earlier releases ran, so such a task gets only the line in its stderr. */
+void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line)
+{
+	if (a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LITERAL_VALUE))
+		return;
+	attempt_note(all, a, line);
+	if (!a->warnings.is_strict)
+		warnings_add(&a->warnings, NULL, DTSS_WARNING_LITERAL_VALUE, what);
+}
+
 void attempt_warn_of_results(const struct attempts *all, struct attempt *a)
 {
+	if (a->has_null_item)
+		attempt_warn_of_literal(all, a, "the item null",
+					"warning: the source of for_each wrote null, which counts as an item; "
+					"for no items, write [] or an empty result");
 	if (a->heritage.incomplete)
 		warn_of_incomplete_array(all, a);
 	for (char **at = a->spawn.argv; a->heritage.links > 0 && *at; at++)

@@ -247,6 +247,7 @@ static void send_all(const char *list)
 	char id[BUNDLE_ID_CAP];
 	int rc = 0;
 
+	source.flags |= child.job->has_container ? BUNDLE_CONTAINER : 0;
 	for (; *list && source.count < DTSS_ARTIFACTS_MAX; list += strlen(list) + 1)
 		patterns[source.count++] = list;
 	as_user(NULL, 1);
@@ -264,6 +265,7 @@ static void send_all(const char *list)
 	if (rc != 0)
 		finish(classify(rc), child.courier.problem.sentence);
 	snprintf(child.report.loose_link, sizeof child.report.loose_link, "%s", child.courier.loose_link);
+	child.report.link_dangles = child.courier.link_dangles;
 }
 
 void child_main(void)

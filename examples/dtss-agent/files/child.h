@@ -50,6 +50,7 @@ struct child_report {
 	char other_item[24];            /* the value of OTHER_ITEM_HEADER; "": no response had it */
 	struct leftovers leftovers;
 	char loose_link[128]; /* the first artifact that is a link without its target; "": none */
+	int link_dangles;     /* 1: that target does not exist. */
 };
 
 /* Returns 1 if transfers can work, and logs the reason otherwise. Call it before any thread is started. */

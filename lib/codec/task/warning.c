@@ -46,6 +46,9 @@ static const struct warning_wording {
 	{ DTSS_WARNING_DOUBTFUL_DEPENDENCY, DTSS_SUBJECT_ATTEMPT,
 	  "may lack results or artifacts of array @, which has removed indices or more than 10000 indices; submit it again, split it, or let its indices write files",
 	  "ID" },
+	{ DTSS_WARNING_LITERAL_VALUE, DTSS_SUBJECT_ATTEMPT,
+	  "took @ literally; its standard error has the fix, or use --allow literal_value if you meant it",
+	  "a null item or a dangling link" },
 
 	{ DTSS_WARNING_NO_RESULT, DTSS_SUBJECT_TASK,
 	  "had no items, because its source wrote no result; write the items to \"$DTSS_RESULT\"", "" },

@@ -225,11 +225,19 @@ def tasks_warn_about_their_control_flow():
                "allowed": {"run": "false", "allow_failure": True}}
     loops = {f"of_{name}": {"run": "true", "for_each": name} for name in sources}
     tasks = run(server, {"tasks": {**sources, **loops, "strict": {**loops["of_none"], "strict": True},
-                                   "silent": {**loops["of_none"], "allow": ["no_result"]}}}, status=1)
+                                   "silent": {**loops["of_none"], "allow": ["no_result"]},
+                                   "strict_null": {**loops["of_null"], "strict": True},
+                                   "silent_null": {**loops["of_null"], "allow": ["literal_value"]}}}, status=1)
     nothing, invalid = ("succeeded", "no_items", []), ("failed", "invalid_items", [])
     same([outcome(tasks[name]) for name in [*loops, "strict", "silent"]],
-         [("succeeded", "no_items", ["no_result"]), nothing, ("succeeded", "succeeded", []), invalid, nothing,
-          ("failed", "strict", ["no_result"]), nothing])
+         [("succeeded", "no_items", ["no_result"]), nothing, ("succeeded", "succeeded", ["literal_value"]), invalid,
+          nothing, ("failed", "strict", ["no_result"]), nothing])
+    for name, stored, printed in ("of_null", True, True), ("strict_null", False, True), ("silent_null", False, False):
+        same(outcome(tasks[name]), ("succeeded", "succeeded", ["literal_value"] * stored))
+        index, = server.call(f"/tasks?array={tasks[name]['id']}")["tasks"]
+        same("wrote null" in server.request(f"/tasks/{index['id']}/log?stream=stderr").text, printed)
+    listed = server.submit(array="0-0", items="null\n")
+    same(codes(server.wait_state(listed, "succeeded")), [])
     held = server.submit(hold=True)
     loop = server.submit(after=[f"items:{held}"])
     server.dtss("mark", held, "succeeded")
