@@ -150,6 +150,7 @@
 	X(SIM_PROBE_WORKER_RESERVED, "a worker with room was kept for a starved task")                                 \
 	X(SIM_PROBE_GRANT_AGED, "an aged task was assigned before a higher priority")                                  \
 	X(SIM_PROBE_BACK_OVERTAKES, "a task that had come back was assigned before another ready task")                \
+	X(SIM_PROBE_DECLINE_PASSED_ON, "a declined task went to another worker")                                       \
 	X(SIM_PROBE_BACK_BEHIND, "a task came back behind a newer ready task")                                         \
 	X(SIM_PROBE_BACK_OVER_LEADERS, "a new leader placed a task that had come back behind a newer one")             \
 	X(SIM_PROBE_GRANT_BY_WEIGHT, "a task was assigned before an older task of another share")                      \

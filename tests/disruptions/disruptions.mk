@@ -2,7 +2,8 @@
 # A mixed workload without retries, during outages. SEED chooses their order and lengths, and ROUNDS their number.
 
 .PHONY: check-disruptions disruption-programs
-disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go typescript/package.json) python
+disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go deploy-go \
+	typescript/package.json) python
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \
@@ -14,3 +15,6 @@ $(BUILD)/disruptions-c: $(BUILD)/tests/disruptions/jobs.o $(app_libraries)
 
 $(BUILD)/disruptions-go: tests/disruptions/jobs.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call link_go,go/disruptions)
+
+$(BUILD)/deploy-go: tests/disruptions/deploy.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
+	$(call link_go,go/deploy)

@@ -47,6 +47,7 @@ struct engine_sent {
 	uint64_t task, fence, incarnation;
 	uint64_t lease_ms;  /* ASSIGN */
 	uint64_t heartbeat; /* likewise */
+	uint64_t has_alternative;
 };
 
 /* What the events told about a task. */

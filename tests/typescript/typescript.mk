@@ -6,7 +6,7 @@ node_modules := $(abspath $(TOOLS))/node/node_modules
 typescript_build := $(abspath $(BUILD))/typescript
 
 # The output mirrors the source tree. Its package.json makes Node.js read it as CommonJS, wherever it is.
-$(BUILD)/typescript/package.json: tests/disruptions/jobs.ts tests/typescript/tsconfig.json \
+$(BUILD)/typescript/package.json: $(wildcard tests/disruptions/*.ts) tests/typescript/tsconfig.json \
 		$(wildcard examples/typescript/*.json examples/typescript/*/*.ts)
 	@[ -d $(node_modules)/typescript ] || { echo 'the TypeScript package needs tsc; run make deps-typescript' >&2; exit 1; }
 	$(call say,TSC examples/typescript)

@@ -93,11 +93,12 @@ struct judge_fair_task {
 struct judge_comeback {
 	uint8_t is_due; /* Its last attempt has failed or snoozed, so it goes to the back when it becomes ready. */
 	uint8_t has_snoozed;
-	uint8_t is_back;         /* It is ready, and has done so. */
-	uint8_t is_loaded;       /* A later leader has derived its place from the records. */
-	uint64_t low, high;      /* bounds of the last ID that is ahead of it */
-	uint64_t seq;            /* the event that made it ready */
-	int64_t due_wall;        /* the stored end of its backoff */
+	uint8_t is_unsure;  /* It was declined, and keeps its place if it has an alternative, which no event tells. */
+	uint8_t is_back;    /* It is ready, and has done so. */
+	uint8_t is_loaded;  /* A later leader has derived its place from the records. */
+	uint64_t low, high; /* bounds of the last ID that is ahead of it */
+	uint64_t seq;       /* the event that made it ready */
+	int64_t due_wall;   /* the stored end of its backoff */
 	uint32_t overtakes_left; /* how many more tasks that came back may be assigned before it */
 };
 
@@ -203,6 +204,7 @@ struct judge_task {
 	uint32_t failed_on, unable_on; /* bit sets of the workers on which it failed, and that could not start it */
 	uint32_t declined_on;          /* bit set of the workers that have declined it */
 	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */
+	uint32_t declines_in_row;      /* that end with that attempt */
 	uint32_t live;                 /* enum dtss_attempt_state of the last attempt; 0: none is live */
 	uint64_t fence;                /* of the last attempt */
 	uint32_t worker;               /* index + 1 */

@@ -258,9 +258,8 @@ static void check_reservation(struct sim *s, uint64_t id, const struct judge_wor
 
 		if (!waits_for_room(j, large, w) || judge_gated(j, large))
 			continue;
-		if (large->failed_on || large->loss.may_wait || judge_limited(j, large) ||
-		    !has_waited(s, large, j->cfg.reserve_ms) || !judge_fair_ahead(s, j->ready[i], id) ||
-		    may_wait_elsewhere(j, large, w))
+		if (judge_may_choose(large) || judge_limited(j, large) || !has_waited(s, large, j->cfg.reserve_ms) ||
+		    !judge_fair_ahead(s, j->ready[i], id) || may_wait_elsewhere(j, large, w))
 			return;
 		starved = j->ready[i];
 	}

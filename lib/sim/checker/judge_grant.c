@@ -37,7 +37,7 @@ static int grant_could_start(const struct sim *s, const struct judge_task *u, co
 {
 	const struct sim_judge *j = &s->judge;
 
-	return (u->requirement == t->requirement && !may_be_spare && !u->failed_on && !u->loss.may_wait &&
+	return (u->requirement == t->requirement && !may_be_spare && !judge_may_choose(u) &&
 		!judge_may_refuse(j, u, w) && !judge_may_be_reserved(s, w, u, j->event_ns) &&
 		(w->changes == 0 || !judge_any_may_reserve(s))) ||
 	       grant_somebody_fits(s, u);
@@ -55,7 +55,8 @@ static void grant_order(struct sim *s, uint64_t id, const struct judge_task *t, 
 
 		if (j->ready[i] == id || judge_gated(j, u) || judge_limited(j, u))
 			continue;
-		if (t->comeback.is_back && judge_fair_peers(s, u, t) && grant_could_start(s, u, t, w, may_be_spare))
+		if (t->comeback.is_back && !t->comeback.is_unsure && judge_fair_peers(s, u, t) &&
+		    grant_could_start(s, u, t, w, may_be_spare))
 			judge_comeback_overtakes(s, id, j->ready[i]);
 		if (!judge_fair_ahead(s, j->ready[i], id))
 			continue;
@@ -93,7 +94,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !grant_could_take(s, v, t) || judge_may_avoid(&s->judge, t, v))
 			continue;
 		fit++;
-		if (!t->failed_on && judge_may_avoid(&s->judge, t, w) &&
+		if (!t->failed_on && !t->declined_on && judge_may_avoid(&s->judge, t, w) &&
 		    (t->attempts || t->snoozed || t->voided || !judge_is_failing(s, w)))
 			continue; /* The leader may have forgotten the failure that a manual retry would avoid. */
 		if (judge_may_avoid(&s->judge, t, w))
@@ -279,6 +280,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	judge_fair_grant(s, id, w, grant_asked_for(s, id, w));
 	judge_limit_grant(s, t, e);
 	judge_health_grant(s, id, w);
+	judge_decline_grant(s, id, w);
 	judge_loss_grant(s, id, w, grant_asked_for(s, id, w) || judge_may_reserve(s, t, s->judge.event_ns));
 	grant_probe(s, t, w);
 	s->judge.grants++;

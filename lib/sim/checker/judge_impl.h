@@ -58,6 +58,12 @@ int judge_matches(const struct judge_worker *w, const struct judge_requirement *
 /* By the worker's record, and what it runs: has it all tags, a free slot, and enough of each resource? */
 int judge_serves(const struct judge_worker *w, const struct judge_requirement *n);
 /* judge_health.c */
+/* Returns 1 if the task's attempts may let it wait for some workers while others have room. */
+int judge_may_choose(const struct judge_task *t);
+/* Returns 1 if the task was just declined, and may have another worker to wait for. */
+int judge_may_have_alternative(const struct sim_judge *j, const struct judge_task *t);
+/* Checks that a task which w has declined was right not to wait for another worker. */
+void judge_decline_grant(struct sim *s, uint64_t id, const struct judge_worker *w);
 int judge_is_manual_retry(const struct sim_judge *j, const struct judge_task *t);
 int judge_is_failing(const struct sim *s, const struct judge_worker *w); /* 1: the leader surely remembers a failure. */
 int judge_may_be_paused(const struct judge_worker *w);

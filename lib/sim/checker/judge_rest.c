@@ -201,7 +201,7 @@ static void rest_ready(struct sim *s, uint64_t now)
 		rest_deadline(s, j->ready[i], now);
 		if (asked & bit || judge_gated(j, t) || judge_limited(j, t))
 			continue;
-		asked |= t->failed_on || t->loss.may_wait ? 0 : bit;
+		asked |= judge_may_choose(t) ? 0 : bit;
 		for (n = 0; n < j->worker_count; n++) {
 			if (!judge_fits(&j->workers[n], &j->requirements[t->requirement]) ||
 			    !judge_open(s, &j->workers[n], now, s->true_ns) ||

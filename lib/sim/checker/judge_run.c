@@ -285,10 +285,12 @@ void judge_run_settle(struct sim *s)
 		if ((t->marked || t->dropped) && t->state != (t->marked ? DTSS_TASK_SUCCEEDED : DTSS_TASK_SKIPPED))
 			sim_violate(s, "S44", "a marked or dropped task did not finish at once", judge_id_at(j, at),
 				    t->state);
-		if (t->run)
+		if (t->run) {
 			run_add_task(s, t);
-		else if (t->home && t->retry_of && t->removed)
-			j->runs[JUDGE_AT(t->home)].lost_index = 1;
+		} else if (t->home && t->retry_of) { /* The retry of an index holds its run, like any other retry. */
+			j->runs[JUDGE_AT(t->home)].is_held |= !t->retired;
+			j->runs[JUDGE_AT(t->home)].lost_index |= t->removed;
+		}
 	}
 	for (struct judge_run *run = j->runs; run <= &j->runs[JUDGE_AT(j->last_id)]; run++) {
 		if (!run->name[0])

@@ -359,6 +359,51 @@ START_TEST(a_handler_reports_progress_and_learns_of_a_cancellation)
 }
 END_TEST
 
+/* The payload selects the outcome. */
+static int warn_about_values(struct dtss_job *job, void *ctx)
+{
+	const char *outcome = dtss_job_payload(job, NULL);
+
+	(void)ctx;
+	RETURNS(dtss_job_warn(job, DTSS_REASON_EXIT, NULL), DTSS_E_INVALID, "expected a warning");
+	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_UNKNOWN_FIELD, "dry_run"));
+	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_UNKNOWN_FIELD, "ignored"));
+	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_VALUE_CHANGED, NULL));
+	if (strcmp(outcome, "result") == 0)
+		return dtss_job_set_result(job, "done", 4);
+	return strcmp(outcome, "failure") == 0 ? dtss_job_fail(job, "out of stock") : 0;
+}
+
+static void check_warnings(dtss_task_id id)
+{
+	const struct dtss_job_info *info = app_info(id);
+
+	ck_assert_ptr_nonnull(dtss_job_info_warning(info, 1));
+	ck_assert_ptr_nonnull(strstr(dtss_job_info_warning(info, 0)->message, "ran without dry_run,"));
+	ck_assert_uint_eq(dtss_job_info_warning(info, 1)->reason, DTSS_WARNING_VALUE_CHANGED);
+	ck_assert_ptr_null(dtss_job_info_warning(info, 2));
+}
+
+START_TEST(a_handler_stores_warnings_with_any_outcome)
+{
+	const uint64_t both = DTSS_WARNING_BIT(DTSS_WARNING_UNKNOWN_FIELD) |
+			      DTSS_WARNING_BIT(DTSS_WARNING_VALUE_CHANGED);
+	dtss_task_id id = run(warn_about_values, 1, "result", NULL);
+
+	app_result_is(id, "done");
+	check_warnings(id);
+	SUCCEEDS(dtss_app_wait(app, id = app_add("job", "", NULL), APP_WAIT_MS));
+	check_warnings(id);
+	check_failed(id = app_add("job", "failure", NULL), 1, "out of stock");
+	check_warnings(id);
+	check_failed(app_add("job", "result", JOB_OPTIONS(.strict = 1)), 1, "strict");
+	app_result_is(id = app_add("job", "result", JOB_OPTIONS(.strict = 1, .allow = both)), "done");
+	ck_assert_ptr_null(dtss_job_info_warning(app_info(id), 0));
+	app_result_is(id = app_add("echo", "next", NULL), "next");
+	ck_assert_ptr_null(dtss_job_info_warning(app_info(id), 0));
+}
+END_TEST
+
 /* On a busy machine, an attempt can time out before its handler starts. */
 START_TEST(a_handler_learns_of_its_timeout)
 {

@@ -18,6 +18,8 @@ int judge_goes_to_back(struct judge_task *t, const struct dtss_outcome *o, int w
 		t->comeback.has_snoozed = 1;
 		return !was_condition && !looks_like_condition;
 	}
+	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED)
+		return 1;
 	return o->cause != DTSS_CAUSE_LOST && o->cause != DTSS_CAUSE_RELEASED && o->cause != DTSS_CAUSE_REJECTED &&
 	       o->cause != DTSS_CAUSE_CANCEL;
 }
@@ -46,6 +48,9 @@ void judge_comeback_moves(struct sim *s, struct judge_task *t, const struct dtss
 	c->is_back = c->is_due && e->to == DTSS_TASK_READY;
 	c->is_loaded = 0;
 	c->low = c->high = c->is_back ? s->judge.last_id : e->task;
+	c->is_unsure = c->is_back && judge_may_have_alternative(&s->judge, t);
+	if (c->is_unsure)
+		c->low = e->task;
 	c->seq = e->seq;
 	if (e->to == DTSS_TASK_READY)
 		c->overtakes_left = count_back(&s->judge);
@@ -85,11 +90,15 @@ void judge_comeback_lead(struct sim *s)
 	const uint32_t back = count_back(j);
 
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++) {
-		struct judge_comeback *c = &j->tasks[JUDGE_AT(j->ready[i])].comeback;
+		struct judge_task *t = &j->tasks[JUDGE_AT(j->ready[i])];
+		struct judge_comeback *c = &t->comeback;
 
 		c->overtakes_left = back;
 		if (c->is_back)
 			derive_place(j, j->ready[i], c);
+		c->is_unsure = c->is_back && judge_may_have_alternative(j, t);
+		if (c->is_unsure)
+			c->low = j->ready[i];
 	}
 	for (uint32_t i = 0; i < j->list_count[JUDGE_READY]; i++)
 		if (has_newer_ahead(j, j->ready[i]))
@@ -102,6 +111,8 @@ int judge_is_earlier(const struct judge_task *u, const struct judge_task *t)
 
 	if (a->high != b->low)
 		return a->high < b->low;
+	if (b->is_unsure)
+		return 0;
 	if (!a->is_back || !b->is_back)
 		return b->is_back;
 	if (a->is_loaded && b->is_loaded)

@@ -9,6 +9,8 @@
 #define JUDGE_STRIKES 5
 #define JUDGE_AVOID_MS 30000 /* the shorter of the two waits */
 #define JUDGE_AVOID_COMMAND_MS 300000
+#define JUDGE_DECLINE_MS 60000
+#define JUDGE_DECLINES 10
 
 int judge_may_be_paused(const struct judge_worker *w)
 {
@@ -28,9 +30,14 @@ int judge_is_failing(const struct sim *s, const struct judge_worker *w)
 	       !w->uncordon_asked && !w->was_paused;
 }
 
+int judge_may_choose(const struct judge_task *t)
+{
+	return t->failed_on || t->declined_on || t->loss.may_wait;
+}
+
 static int was_tried_in_vain(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
 {
-	return (t->failed_on || t->loss.may_wait) && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
+	return judge_may_choose(t) && ((t->failed_on | t->unable_on) >> (w - j->workers) & 1);
 }
 
 /* Returns 1 if a worker outside the bit set may be able to run the task once it is idle. */
@@ -47,6 +54,14 @@ static int may_have_other_worker(const struct sim_judge *j, const struct judge_t
 			return 1;
 	}
 	return 0;
+}
+
+int judge_may_have_alternative(const struct sim_judge *j, const struct judge_task *t)
+{
+	const int was_just_declined = t->declined && t->declined == t->attempts && !t->snoozed;
+
+	return was_just_declined && t->declines_in_row < JUDGE_DECLINES &&
+	       may_have_other_worker(j, t, t->unable_on & ~t->failed_on);
 }
 
 int judge_may_avoid(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w)
@@ -74,10 +89,12 @@ int judge_wait_is_over(const struct sim_judge *j, const struct judge_task *t, ui
 int judge_may_await_worker(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w,
 			   uint64_t now_ns)
 {
+	const uint64_t handler_ms = t->declined_on ? JUDGE_DECLINE_MS : JUDGE_AVOID_MS;
+
 	if (!judge_may_refuse(j, t, w) || !may_have_other_worker(j, t, 1U << (w - j->workers)))
 		return 0;
 	return t->lost || t->loss.may_wait || j->ever_paused ||
-	       !judge_wait_is_over(j, t, t->loss.is_command ? JUDGE_AVOID_COMMAND_MS : JUDGE_AVOID_MS, now_ns);
+	       !judge_wait_is_over(j, t, t->loss.is_command ? JUDGE_AVOID_COMMAND_MS : handler_ms, now_ns);
 }
 
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
@@ -169,5 +186,23 @@ void judge_health_grant(struct sim *s, uint64_t id, const struct judge_worker *w
 	if (j->event_ns < t->fair.ready_ns + JUDGE_AVOID_MS * NS_PER_MS &&
 	    has_other_worker(s, t, t->failed_on | t->unable_on, j->event_true))
 		sim_violate(s, "S21", "a retry did not wait for a worker on which it had not failed", id,
+			    w->now.number);
+}
+
+/* The engine counts the wait on the wall clock, so only the first half of a first decline's wait, on a steady clock, is certain. */
+void judge_decline_grant(struct sim *s, uint64_t id, const struct judge_worker *w)
+{
+	const struct sim_judge *j = &s->judge;
+	const struct judge_task *t = judge_task(s, id);
+	const int is_timed = t->fair.ready_reign == j->reign.count && t->fair.ready_ns && j->event_ns && !s->wild &&
+			     j->clocks[j->reign.scheduler].count <= 1;
+
+	if (!t->comeback.is_unsure || t->declines_in_row > 1 || t->loss.may_wait || !is_timed || t->after_lead)
+		return;
+	if (w != &j->workers[t->worker - 1])
+		SOMETIMES(s, SIM_PROBE_DECLINE_PASSED_ON);
+	else if (j->event_ns < t->fair.ready_ns + JUDGE_DECLINE_MS / 2 * NS_PER_MS &&
+		 has_other_worker(s, t, t->unable_on, j->event_true))
+		sim_violate(s, "S21", "a declined task did not wait for a worker that had not declined it", id,
 			    w->now.number);
 }

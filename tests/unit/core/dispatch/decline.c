@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <string.h>
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_decline(void);
 
+static const struct dtss_outcome declined = { .cause = DTSS_CAUSE_RELEASED, .err = 65537 };
+
 /* Returns the next worker that gets the task. */
 static struct engine_agent *decline(dtss_task_id id)
 {
-	const struct dtss_outcome declined = { .cause = DTSS_CAUSE_RELEASED, .err = 65537 };
-
 	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
 	ck_assert_uint_eq(engine_state(&e, id), DTSS_TASK_DELAYED);
 	engine_wait(&e, id, DTSS_TASK_LEASED, 1000);
@@ -52,6 +53,144 @@ START_TEST(a_later_attempt_avoids_the_worker_that_declined)
 }
 END_TEST
 
+static struct engine_agent *join(const char *name)
+{
+	return engine_join(&e, name, 1, "dtss:7");
+}
+
+static uint64_t has_alternative(void)
+{
+	return engine_last(&e, DTSS_MESSAGE_ASSIGN)->has_alternative;
+}
+
+/* The worker "new" runs *ret_load, and the returned task is on the worker "old". */
+static dtss_task_id start_beside_a_busy_worker(dtss_task_id *ret_load)
+{
+	dtss_task_id id;
+
+	(void)join("new");
+	*ret_load = engine_task(&e, "load");
+	engine_pump(&e);
+	ck_assert_int_eq(engine_started(&e, *ret_load), 0);
+	(void)join("old");
+	id = engine_task(&e, "declined");
+	settles_in(id, DTSS_TASK_LEASED);
+	return id;
+}
+
+START_TEST(a_declined_task_waits_for_a_busy_worker_and_keeps_its_place)
+{
+	dtss_task_id load, id = start_beside_a_busy_worker(&load), second, third;
+
+	ck_assert_uint_eq(has_alternative(), 1);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_pass(&e, 20000);
+	settles_in(id, DTSS_TASK_READY);
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "avoids the workers that have declined it"));
+	ck_assert_ptr_nonnull(strstr(engine_text(&e, id), "such as \"new\""));
+	second = engine_task(&e, "second");
+	third = engine_task(&e, "third");
+	settles_in(second, DTSS_TASK_LEASED);
+	if (_i == 1)
+		engine_restore(&e);
+	ck_assert_int_eq(engine_exit(&e, load, 0), 0);
+	ck_assert_str_eq(engine_holder(&e, id)->name, "new");
+	ck_assert_uint_eq(has_alternative(), 0);
+	settles_in(third, DTSS_TASK_READY);
+}
+END_TEST
+
+START_TEST(the_wait_ends_a_minute_after_the_first_decline)
+{
+	dtss_task_id load, id = start_beside_a_busy_worker(&load);
+
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_pass(&e, 40000);
+	(void)join("another old one");
+	ck_assert_str_eq(engine_holder(&e, id)->name, "another old one");
+	ck_assert_uint_eq(has_alternative(), 1);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_pass(&e, 19000);
+	settles_in(id, DTSS_TASK_READY);
+	engine_pass(&e, 1100);
+	ck_assert_str_eq(engine_holder(&e, id)->name, "old");
+	ck_assert_uint_eq(has_alternative(), 0);
+}
+END_TEST
+
+START_TEST(the_wait_ends_after_ten_declines)
+{
+	static const char *const names[] = { "a", "b", "c", "d", "e", "f", "g", "h" };
+	dtss_task_id load, id = start_beside_a_busy_worker(&load);
+	struct engine_agent *busy = &e.agents[0];
+
+	for (size_t i = 0; i < 8; i++)
+		(void)join(names[i]);
+	for (int i = 0; i < 8; i++) {
+		(void)decline(id);
+		ck_assert_uint_eq(has_alternative(), 1);
+	}
+	/* The fixture has no room for another worker, so one must decline twice. */
+	busy->flags = DTSS_HEARTBEAT_STOPPING;
+	ck_assert_int_eq(engine_beat(&e, busy), 0);
+	(void)decline(id);
+	ck_assert_uint_eq(has_alternative(), 0);
+	busy->flags = 0;
+	ck_assert_int_eq(engine_beat(&e, busy), 0);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_wait(&e, id, DTSS_TASK_LEASED, 1100);
+	ck_assert_ptr_ne(engine_holder(&e, id), busy);
+	ck_assert_uint_eq(has_alternative(), 0);
+}
+END_TEST
+
+START_TEST(only_an_online_worker_that_could_run_the_task_is_an_alternative)
+{
+	struct dtss_task_spec spec = engine_spec("declined");
+	struct engine_agent *silent = join("silent");
+
+	spec.tags = (const char *const[]){ "dtss:7" };
+	spec.tag_count = 1;
+	silent->silent = 1;
+	(void)engine_join(&e, "without the tag", 1, NULL);
+	(void)join("old");
+	engine_pass(&e, 60000);
+	settles_in(engine_submit(&e, &spec), DTSS_TASK_LEASED);
+	ck_assert_uint_eq(has_alternative(), 0);
+}
+END_TEST
+
+START_TEST(a_worker_of_an_earlier_release_is_not_sent_the_flag)
+{
+	(void)engine_join(&e, "a", 1, "dtss:6");
+	(void)engine_join(&e, "b", 1, "dtss:6");
+	settles_in(engine_task(&e, "job"), DTSS_TASK_LEASED);
+	ck_assert_uint_eq(has_alternative(), 0);
+}
+END_TEST
+
+/* Each decline takes as long as the backoffs of several others, so a declined task is always ready. */
+START_TEST(a_backlog_without_a_handler_does_not_starve_later_tasks)
+{
+	struct engine_agent *worker = join("old");
+	dtss_task_id known;
+	int declines = 0;
+
+	for (int i = 0; i < 200; i++)
+		(void)engine_task(&e, "unknown");
+	known = engine_task(&e, "known");
+	engine_pump(&e);
+	for (; engine_state(&e, known) == DTSS_TASK_READY && declines <= 200; declines++) {
+		if (_i == 1 && declines == 100)
+			engine_takeover(&e);
+		engine_pass(&e, 20);
+		ck_assert_int_eq(engine_beat(&e, worker), 0);
+		ck_assert_int_eq(engine_ended(&e, worker->held[0].task, &declined), 0);
+	}
+	ck_assert_int_eq(declines, 200);
+}
+END_TEST
+
 Suite *suite_unit_decline(void)
 {
 	Suite *s = suite_create("unit_decline");
@@ -60,6 +199,12 @@ Suite *suite_unit_decline(void)
 	tcase_add_checked_fixture(t, engine_setup, engine_teardown);
 	tcase_add_test(t, a_declined_task_visits_every_worker_before_it_returns);
 	tcase_add_test(t, a_later_attempt_avoids_the_worker_that_declined);
+	tcase_add_loop_test(t, a_declined_task_waits_for_a_busy_worker_and_keeps_its_place, 0, 2);
+	tcase_add_test(t, the_wait_ends_a_minute_after_the_first_decline);
+	tcase_add_test(t, the_wait_ends_after_ten_declines);
+	tcase_add_test(t, only_an_online_worker_that_could_run_the_task_is_an_alternative);
+	tcase_add_test(t, a_worker_of_an_earlier_release_is_not_sent_the_flag);
+	tcase_add_loop_test(t, a_backlog_without_a_handler_does_not_starve_later_tasks, 0, 2);
 	suite_add_tcase(s, t);
 	return s;
 }

@@ -341,6 +341,28 @@ START_TEST(a_task_at_its_limit_does_not_stop_prefetching)
 }
 END_TEST
 
+START_TEST(nothing_is_prefetched_ahead_of_a_declined_task_that_waits_for_the_worker)
+{
+	struct dtss_task_spec only_here = engine_spec("t");
+	dtss_task_id declined, later;
+
+	only_here.tags = (const char *const[]){ DTSS_TAG_PREFETCH "2" };
+	only_here.tag_count = 1;
+	(void)engine_join(&e, "old", 1, NULL);
+	declined = plain();
+	ck_assert_str_eq(engine_holder(&e, declined)->name, "old");
+	ck_assert_int_eq(
+		engine_ended(&e, declined, &(struct dtss_outcome){ .cause = DTSS_CAUSE_RELEASED, .err = 65537 }), 0);
+	engine_wait(&e, declined, DTSS_TASK_READY, 100);
+	later = submit(only_here);
+	settles_in(later, DTSS_TASK_READY);
+	ck_assert_int_eq(engine_exit(&e, running, 0), 0);
+	ck_assert_ptr_eq(engine_holder(&e, declined), agent);
+	ck_assert_int_eq(engine_beat(&e, agent), 0);
+	settles_in(later, DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_prefetch(void)
 {
 	Suite *suite = suite_create("unit/prefetch");
@@ -348,6 +370,7 @@ Suite *suite_unit_prefetch(void)
 
 	tcase_add_checked_fixture(tcase, set_up, engine_teardown);
 	tcase_add_test(tcase, a_full_worker_holds_as_many_as_it_offers);
+	tcase_add_test(tcase, nothing_is_prefetched_ahead_of_a_declined_task_that_waits_for_the_worker);
 	tcase_add_test(tcase, long_tasks_are_not_prefetched);
 	tcase_add_loop_test(tcase, an_unsuitable_task_is_neither_prefetched_nor_overtaken, 0, 8);
 	tcase_add_loop_test(tcase, an_idle_worker_takes_over_the_first_attempt, 0, 2);
