@@ -111,6 +111,16 @@ inline void warnings(dtss::node &, const std::string &path)
 	}
 }
 
+inline void own_warning(dtss::node &jobs, const std::string &)
+{
+	jobs.work(1, [](dtss::attempt &a) {
+		return a.warn(DTSS_WARNING_UNKNOWN_FIELD, "dry_run") && !a.warn(DTSS_REASON_EXIT) ? "stored" : "wrong";
+	});
+	const std::uint64_t id = jobs.submit(dtss::task());
+
+	std::cout << jobs.result(id) << ": " << std::string(jobs.wait(id).warnings.at(0).message, 26) << "\n";
+}
+
 inline void different_handlers(dtss::node &jobs, const std::string &path)
 {
 	dtss::node other = dtss::open(path);
@@ -339,6 +349,7 @@ inline int run(const std::string &path, const std::string &name)
 		{ "steps_of_0_2", steps_of_0_2 },
 		{ "repeated_step", repeated_step },
 		{ "warnings", warnings },
+		{ "own_warning", own_warning },
 		{ "different_handlers", different_handlers },
 		{ "retried_task", retried_task },
 		{ "key_with_delay", key_with_delay },

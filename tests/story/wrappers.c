@@ -178,6 +178,7 @@ static const struct {
 	{ "steps_of_0_2", "paid by 0.2, paid bank\n" },
 	{ "repeated_step", "paid a\n1\nfailed\n" },
 	{ "warnings", "lower_limit\nrefused: lower_limit\nsucceeded repeated_step\nstrict repeated_step\n" },
+	{ "own_warning", "stored: task 1 ran without dry_run\n" },
 	{ "different_handlers", "40\n" },
 	{ "retried_task", "first second\nfailed\n" },
 	{ "key_with_delay", "1 1 delayed\ntask 1, which differs in delay_ms\ntask 1, which differs in payload\n" },

@@ -129,6 +129,21 @@ START_TEST(an_assignment_names_a_heartbeat)
 }
 END_TEST
 
+START_TEST(an_assignment_has_an_alternative_with_or_without_a_token)
+{
+	uint8_t spec[CODEC_SAMPLE_BYTES];
+	struct dtss_message sample = sample_assign(spec, sizeof spec);
+	struct dtss_message *message;
+
+	sample.u.assign.has_alternative = _i & 1;
+	sample.u.assign.token = _i & 2 ? "42.91.c2FtcGxl" : NULL;
+	message = through_bytes(&sample);
+	ck_assert_uint_eq(message->u.assign.has_alternative, _i & 1);
+	ck_assert_pstr_eq(message->u.assign.token, sample.u.assign.token);
+	discard(message);
+}
+END_TEST
+
 START_TEST(a_stop_comes_back)
 {
 	struct dtss_message *message = through_bytes(&sample_stop);
@@ -159,6 +174,7 @@ Suite *suite_unit_codec_message(void)
 	tcase_add_test(tc, an_answer_comes_back);
 	tcase_add_test(tc, an_assignment_comes_back);
 	tcase_add_test(tc, an_assignment_names_a_heartbeat);
+	tcase_add_loop_test(tc, an_assignment_has_an_alternative_with_or_without_a_token, 0, 4);
 	tcase_add_test(tc, a_stop_comes_back);
 	tcase_add_test(tc, free_of_nothing_is_fine);
 	suite_add_tcase(suite, tc);

@@ -696,6 +696,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, an_invalid_delay_fails_the_attempt, 0, 2);
 	tcase_add_test(tcase, a_snooze_needs_no_retry);
 	tcase_add_test(tcase, a_handler_reports_progress_and_learns_of_a_cancellation);
+	tcase_add_test(tcase, a_handler_stores_warnings_with_any_outcome);
 	tcase_add_test(tcase, a_handler_learns_of_its_timeout);
 	tcase_add_test(tcase, a_snooze_does_not_hide_a_timeout);
 	tcase_add_test(tcase, a_hung_handler_takes_only_its_own_thread);
