@@ -122,7 +122,7 @@ struct lease_view {
 	const struct input *dependencies;
 	const struct dtss_pair *env;
 	size_t dependency_count, env_count;
-	uint64_t expires_in_ms, timeout_ms;
+	uint64_t fence, expires_in_ms, timeout_ms;
 };
 
 static void index_write(struct text *t, const struct json_field *field, const void *base)
@@ -151,6 +151,8 @@ static const struct json_field lease_fields[] = {
 	{ VIEW(lease), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN, .about = "Opaque name of the lease" },
 	{ VIEW(id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
 	{ VIEW(attempt), .kind = &kind_number, .max = DTSS_ATTEMPTS_MAX, .flags = JSON_THERE },
+	{ VIEW(fence), .kind = &kind_number, .max = INT64_MAX, .since = "0.7",
+	  .about = "Fencing token of the attempt" },
 	{ VIEW(handler), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(queue), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(args), .kind = &kind_args, .write = value_write, .about = "The payload; null if it is empty" },
@@ -322,6 +324,7 @@ static void lease_write(struct delivery *d, const struct grant *g)
 	const size_t before = d->leases.len;
 
 	lease_format(d->x, g->task, g->fence, view.lease);
+	view.fence = g->fence;
 	view.expires_in_ms = leases_period_ms(d->x->server);
 	view.dependencies = d->inputs;
 	view.dependency_count = spec->after_count;

@@ -74,7 +74,7 @@ def a_job_is_leased_and_completed():
     lease, = receive(connection).value["leases"]
     same(lease, {"lease": lease["lease"], "id": task, "attempt": 1, "handler": "h", "queue": "default",
                  "args": {"to": "ü", "n": 1 << 70}, "expires_in_ms": 30000, "dependencies": [], "env": {"A": "b"},
-                 "traceparent": PARENT})
+                 "traceparent": PARENT, "fence": view(server, task)["attempts"][0]["fence"]})
     server.wait_state(task, "running")
     same([worker(server)[key] for key in ("status", "used", "max_tasks")], ["online", 1, 4])
     progress = {"done": 1, "total": 2, "message": "rows"}
@@ -440,6 +440,7 @@ def grpc_has_the_same_methods():
     first = submit(server, args={"a": 'x "y"\n', "n": 0.1})
     lease, = future.result().leases
     same((lease.id, lease.handler, json.loads(lease.args)), (first, "h", {"a": 'x "y"\n', "n": 0.1}))
+    same(lease.fence, view(server, first)["attempts"][0]["fence"])
     same(api.ExtendLease(lease=lease.lease, progress={"done": 1}).expires_in_ms, 30000)
     second = submit(server, after=[first], args_base64="/w==", retry={"attempts_max": 5})
     page = api.Lease(worker="w", handlers=["h"], complete=[{"lease": lease.lease, "result": "[1, 2]"}], wait_ms=LONG_MS)
