@@ -19,5 +19,6 @@ check-programs: $(if $(wildcard $(node_modules)/@types/node),$(BUILD)/typescript
 check-typescript: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise typescript/package.json) python python-launcher
 	@[ -z '$(lacks_typescript)' ] || { echo 'make check-typescript needs its tools; run make deps-typescript' >&2; exit 1; }
 	@$(test_environment) export DTSS_NODE_MODULES=$(node_modules); tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
-	cd $$tmp && $(supervise) $(abspath $(TOOLS))/node-18/bin/node $(typescript_build)/examples/typescript/tests/client.test.js && \
+	cd $$tmp && $(supervise) $(abspath $(TOOLS))/node-18/bin/node --test --test-concurrency=4 \
+		$(typescript_build)/examples/typescript/tests/*.test.js && \
 	$(supervise) python3 -B $(CURDIR)/tests/story/guides/http_chapter.py

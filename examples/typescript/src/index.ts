@@ -1,10 +1,17 @@
 // SPDX-License-Identifier: MIT
 import { randomUUID } from "node:crypto";
-import { type Connection, DtssError, Transport, WAIT_MS, encode, parse } from "./transport.js";
-import { type AnyHandler, type Job, type WorkOptions, Worker } from "./worker.js";
+import type { AnyHandler } from "./attempt.js";
+import type { Job, Progress } from "./job.js";
+import { type Call, type Connection, DtssError, Transport, WAIT_MS } from "./transport.js";
+import { encode, parse, round } from "./values.js";
+import { type WorkOptions, Worker } from "./worker.js";
 
+export { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
 export { type Connection, DtssError } from "./transport.js";
-export { Fatal, type Job, RetryAfter, Stopped, type WorkOptions } from "./worker.js";
+export type { WorkOptions } from "./worker.js";
+
+/** How long a request is repeated during an outage, by default. */
+const OUTAGE_MS = 60_000;
 
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
@@ -34,6 +41,20 @@ export interface Wait {
   signal?: AbortSignal;
 }
 
+/** A job as GET /tasks/{id} returns it; dtss_http(7) describes all fields. */
+export interface JobInfo {
+  id: number;
+  state: "blocked" | "held" | "delayed" | "ready" | "leased" | "running" |
+    "succeeded" | "failed" | "cancelled" | "skipped" | "expired" | "quarantined";
+  /** The stable code of the reason for the state, and its wording; see dtss_reasons(7). */
+  reason: string;
+  reason_text: string;
+  /** Present while the running attempt reports progress. */
+  progress?: Progress;
+  attempts?: { attempt: number; state: string; fence: number; worker: string; detail?: string; [field: string]: unknown }[];
+  [field: string]: unknown;
+}
+
 /** The job has finished, but did not succeed. */
 export class JobFailed extends Error {
   override name = "JobFailed";
@@ -45,16 +66,28 @@ export class JobFailed extends Error {
 /** Jobs maps each handler's name to its type, as in `interface Jobs { email(args: { to: string }): string }`. */
 export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly transport: Transport;
+  /** The token of a job, in a client that forJob has returned. */
+  private jobToken?: string;
 
   constructor(connection: Connection = {}) {
     this.transport = new Transport(connection);
+  }
+
+  /**
+   * Return a client that acts for the job's owner until the attempt ends, so that a handler can submit jobs although its
+   * worker's token cannot. It shares this client's connections, and uses this client's token if the job has no owner.
+   */
+  forJob(job: Job): Client<Jobs> {
+    const client = Object.create(this) as Client<Jobs>;
+    client.jobToken = job.token;
+    return client;
   }
 
   /** Store a job. During an outage, repeat the request for `timeoutMs` (default: 60,000); it takes effect only once. */
   async submit<Name extends keyof Jobs & string>(
     handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
   ): Promise<JobId<ResultOf<Jobs[Name]>>> {
-    return (await this.store<{ id: number }>({ ...options, handler, ...encode("args", args) }, wait)).id;
+    return (await this.store<{ id: number }>("/tasks", { ...options, handler, ...encode("args", args) }, wait)).id;
   }
 
   /** Like submit, but store up to 10,000 jobs atomically. */
@@ -62,12 +95,33 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     handler: Name, list: ArgsOf<Jobs[Name]>[], options?: TaskOptions, wait?: Wait,
   ): Promise<JobId<ResultOf<Jobs[Name]>>[]> {
     const tasks = list.map((args) => ({ ...options, handler, ...encode("args", args) }));
-    return tasks.length ? (await this.store<{ tasks: { id: number }[] }>(tasks, wait)).tasks.map((task) => task.id) : [];
+    if (!tasks.length) return [];
+    return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait)).tasks.map((task) => task.id);
   }
 
-  private async store<T>(body: object, { timeoutMs = 60_000, signal }: Wait = {}): Promise<T> {
+  /** Return a job's state, progress and attempts. During an outage, repeat the request like submit. */
+  async info(id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
+    return JSON.parse(`${await this.send(`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
+  }
+
+  /** Cancel a job, and abort its signal if it is running. Returns false if the job had already finished. */
+  async cancel(id: JobId, wait?: Wait): Promise<boolean> {
+    try {
+      await this.store(`/tasks/${id}/cancel`, {}, wait);
+      return true;
+    } catch (error) {
+      if (error instanceof DtssError && error.reason === "task_finished") return false;
+      throw error;
+    }
+  }
+
+  private async store<T>(path: string, body: object, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<T> {
     const headers = { "idempotency-key": randomUUID() };
-    return parse<T>(await this.transport.call("/tasks", { body, headers, signal, deadline: performance.now() + timeoutMs }));
+    return parse<T>(await this.send(path, { body, headers, signal, deadline: performance.now() + timeoutMs }));
+  }
+
+  private send(path: string, call: Call): Promise<Buffer> {
+    return this.transport.call(path, { ...call, token: this.jobToken });
   }
 
   /** Wait for a job. Throws JobFailed, or after `timeoutMs` (default: 600,000) a DtssError with the code AGAIN. */
@@ -76,14 +130,14 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
-        const data = await this.transport.call(`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline });
-        return valueOf(data) as Result;
+        const value = valueOf(await this.send(`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline }));
+        const warn = (message: string) => process.emitWarning(`the result of job ${id}: ${message}`, "DtssWarning");
+        return (this.transport.bigint ? value : round(value, warn)) as Result;
       } catch (error) {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;
         if (code !== "STATE" && code !== "NOT_FOUND") throw error;
-        type View = { state: string; reason: string; reason_text: string; attempts?: { detail?: string }[] };
-        const task = parse<View>(await this.transport.call(`/tasks/${id}`, { signal, deadline }));
+        const task = await this.info(id, { signal, timeoutMs: deadline - performance.now() });
         if (code === "NOT_FOUND") return undefined as Result; // The task exists, so it has succeeded without a result.
         throw new JobFailed(id, task.state, task.reason, task.attempts?.at(-1)?.detail || task.reason_text);
       }
@@ -98,7 +152,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
 
 function valueOf(data: Buffer): unknown {
   try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(data));
+    return parse(new TextDecoder("utf-8", { fatal: true }).decode(data));
   } catch {
     return data.length ? data : undefined;
   }

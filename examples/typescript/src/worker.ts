@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: MIT
-// The worker loop. The scheduler decides every outcome; this file only runs handlers and reports what they did.
+// The worker loop. The scheduler decides every outcome; this file only takes jobs, starts them and reports their outcomes.
 import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import { inspect } from "node:util";
-import { type Call, DtssError, type Transport, decode, encode, parse } from "./transport.js";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { type AnyHandler, Attempt, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
+import { type Call, DtssError, type Transport } from "./transport.js";
+import { parse } from "./values.js";
 
 /** A lease call waits briefly, so that a shutdown can let it end. Aborting it could lose the jobs in its response. */
 const LEASE_WAIT_MS = 1_000;
@@ -12,46 +14,13 @@ const LEASE_WAIT_MS = 1_000;
 const LAST_LEASE_MS = 5_000;
 /** After the grace period, aborted handlers have this long to end and to be reported. */
 const LAST_REPORTS_MS = 4_000;
-/** A cancellation arrives with an extension, so this bounds its delay. */
-const EXTEND_MS_MAX = 5_000;
-const EXTEND_MS_MIN = 100;
+const TICK_MS = 100;
+/** After starting handlers for this long, the worker lets the event loop serve its requests, for at most CATCH_UP_MS. */
+const SLICE_MS = 500;
+const CATCH_UP_MS = 1_000;
 const OUTAGE_REPORT_MS = 60_000;
-const ERROR_BYTES_MAX = 65_536;
-
-/** Throw this to fail a job without further attempts. */
-export class Fatal extends Error {
-  override name = "Fatal";
-}
-
-/** Throw this to fail the attempt, and to choose the delay before the next one. */
-export class RetryAfter extends Error {
-  override name = "RetryAfter";
-  constructor(readonly ms: number, message?: string, options?: { cause?: unknown }) {
-    super(message, options);
-  }
-}
-
-/** The reason of a job's signal. */
-export class Stopped extends Error {
-  override name = "Stopped";
-  constructor(readonly reason: "cancel" | "timeout" | "lost" | "shutdown") {
-    super(`the job was stopped: ${reason}`);
-  }
-}
-
-export interface Job {
-  readonly id: number;
-  /** The first attempt has the number 1. */
-  readonly attempt: number;
-  readonly queue: string;
-  readonly traceparent?: string;
-  /** The results of the jobs in `after`, in that order. */
-  readonly dependencies: { id: number; result: unknown }[];
-  /** Aborted, with a Stopped as its reason, when the handler should stop. */
-  readonly signal: AbortSignal;
-  /** Set this to report progress. It is sent with the next extension. */
-  progress?: { done?: number; total?: number; message?: string };
-}
+/** A proxy may reject one outcome every time, for example because of its content. These pages take about six minutes. */
+const OUTCOME_PAGES_MAX = 500;
 
 export interface WorkOptions {
   /** The number of jobs that run at a time, from 1 to 1,000 (default: 1). */
@@ -65,20 +34,8 @@ export interface WorkOptions {
   signal?: AbortSignal;
   /** How long running jobs may continue at a shutdown, up to a day (default: 25,000). */
   graceMs?: number;
-  /** Receives outages, and outcomes that were not recorded (default: print them). It must not throw. */
+  /** Receives outages, unrecorded outcomes, stuck handlers and rounded integers (default: print them). It must not throw. */
   onError?: (error: Error) => void;
-}
-
-export type AnyHandler = (args: unknown, job: Job) => unknown;
-
-interface Lease extends Pick<Job, "id" | "attempt" | "queue" | "traceparent"> {
-  lease: string;
-  handler: string;
-  args?: unknown;
-  args_base64?: string;
-  expires_in_ms: number;
-  timeout_ms?: number;
-  dependencies: { id: number; result?: unknown; result_base64?: string }[];
 }
 
 /** A success that waits for the next lease call. */
@@ -87,20 +44,14 @@ interface Completion {
   settle: (isRecorded: boolean) => void;
 }
 
-const isStop = (reason: string) => reason === "cancel" || reason === "timeout";
-
-/** Return the body of a `fail` request. */
-function failure(error: unknown): object {
-  const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
-  if (error instanceof RetryAfter) return { error: text, retry_after_ms: Math.max(0, Math.ceil(error.ms)) };
-  return { error: text, retry: !(error instanceof Fatal) };
-}
-
-export class Worker {
+export class Worker implements Host {
+  readonly bigint: boolean;
   private readonly handlers = new Map<string, AnyHandler>();
   private readonly identity: object;
-  private readonly running = new Set<AbortController>();
+  private readonly running = new Set<Attempt>();
   private readonly pending = new Set<Promise<void>>();
+  /** The open requests, except the one that waits for jobs. */
+  private readonly requests = new Set<Promise<unknown>>();
   private readonly completions: Completion[] = [];
   private readonly leasing = new AbortController();
   private readonly waiting = new AbortController();
@@ -110,6 +61,8 @@ export class Worker {
   private isScheduled = false;
   private isWaiting = false;
   private isGraceOver = false;
+  private sliceEndsAt = 0;
+  private catchingUp?: Promise<void>;
   private outageReportedAt = -Infinity;
   private refusal?: Error;
 
@@ -121,6 +74,7 @@ export class Worker {
     for (const [signature, handler] of Object.entries(handlers)) this.handlers.set(signature.split("(")[0], handler);
     this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: Object.keys(handlers), queues, tags };
     this.free = concurrency;
+    this.bigint = transport.bigint;
     setMaxListeners(0, this.reporting.signal);
   }
 
@@ -128,6 +82,8 @@ export class Worker {
     const { signal, graceMs = 25_000 } = this.options, stop = () => this.leasing.abort();
     if (signal?.aborted) return;
     signal?.addEventListener("abort", stop);
+    // This timer also keeps the process alive while all handlers wait for something that cannot happen.
+    const ticker = setInterval(() => this.tick(), TICK_MS);
     this.schedule();
     await new Promise((resolve) => this.leasing.signal.addEventListener("abort", resolve));
     signal?.removeEventListener("abort", stop);
@@ -135,8 +91,9 @@ export class Worker {
     const lastLease = setTimeout(() => this.waiting.abort(), Math.min(LAST_LEASE_MS, graceMs + LAST_REPORTS_MS / 2));
     await this.settle(graceMs);
     this.isGraceOver = true;
-    for (const controller of this.running) controller.abort(new Stopped("shutdown"));
+    for (const attempt of this.running) attempt.stop("shutdown");
     await this.settle(LAST_REPORTS_MS);
+    clearInterval(ticker);
     clearTimeout(lastLease);
     if (this.pending.size) this.warn("the shutdown left jobs unfinished or unreported; they run again when their leases expire");
     this.reporting.abort();
@@ -151,25 +108,32 @@ export class Worker {
     clearTimeout(timer);
   }
 
+  private tick(): void {
+    const now = performance.now();
+    for (const attempt of this.running) attempt.tick(now);
+  }
+
   private track(promise: Promise<void>): void {
     this.pending.add(promise);
     void promise.finally(() => this.pending.delete(promise));
   }
 
-  private warn(message: string, cause?: unknown): void {
+  warn(message: string, cause?: unknown): void {
     const error = new Error(cause instanceof Error ? `${message}: ${cause.message}` : message, { cause });
     if (this.reporting.signal.aborted) return;
     if (this.options.onError) this.options.onError(error);
     else console.error(`dtss: ${error.message}`);
   }
 
-  private async post<T>(path: string, body: object, call?: Call): Promise<T> {
+  async post<T>(path: string, body: object, call?: Call): Promise<T> {
     const onOutage = (error: DtssError) => {
       if (performance.now() < this.outageReportedAt + OUTAGE_REPORT_MS) return;
       this.outageReportedAt = performance.now();
       this.warn("waiting for the scheduler", error);
     };
-    return parse<T>(await this.transport.call(path, { body, onOutage, signal: this.reporting.signal, ...call }));
+    const request = this.transport.call(path, { body, onOutage, signal: this.reporting.signal, ...call });
+    if (!call?.waitMs) this.requests.add(request);
+    return parse<T>(await request.finally(() => this.requests.delete(request)));
   }
 
   /** Make a lease call after this turn of the event loop, so that the jobs that end in it share the call. */
@@ -185,7 +149,8 @@ export class Worker {
 
   /** A call with completions does not wait for jobs, so at most one call does. */
   private async lease(max: number, completions: Completion[]): Promise<void> {
-    const waits = !completions.length, call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : {};
+    const waits = !completions.length;
+    const call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = { ...this.identity, max, wait_ms: call.waitMs ?? 0, complete: completions.map((each) => each.body) };
     let reply: { leases: Lease[]; completed: { error?: string }[] } = { leases: [], completed: [] };
     this.free -= max;
@@ -199,71 +164,54 @@ export class Worker {
     if (waits) this.isWaiting = false;
     this.free += max - reply.leases.length;
     completions.forEach(({ settle }, i) => settle(i in reply.completed && !reply.completed[i].error));
+    if (!this.catchingUp) this.sliceEndsAt = performance.now() + SLICE_MS;
     for (const lease of reply.leases)
-      this.track(this.isGraceOver ? this.report(lease, "release", {}) : this.attempt(lease));
+      this.track(this.isGraceOver ? this.report(lease, { verb: "release", body: {} }) : this.attempt(lease));
     this.schedule();
+  }
+
+  /** Handlers that block would add up to more than a lease if nothing could run between them. */
+  private async awaitTurn(): Promise<void> {
+    await nextTurn();
+    while (performance.now() > this.sliceEndsAt) {
+      await (this.catchingUp ??= this.catchUp());
+      await nextTurn();
+    }
+  }
+
+  /** Let the due extensions and the outcomes reach the scheduler. A request needs several turns of the event loop. */
+  private async catchUp(): Promise<void> {
+    await nextTurn();
+    this.tick();
+    await Promise.race([Promise.allSettled(this.requests), sleep(CATCH_UP_MS, undefined, { ref: false })]);
+    this.sliceEndsAt = performance.now() + SLICE_MS;
+    this.catchingUp = undefined;
   }
 
   private async attempt(lease: Lease): Promise<void> {
-    const { id, attempt, queue, traceparent } = lease, controller = new AbortController();
-    const dependencies = lease.dependencies.map((each) => ({ id: each.id, result: decode(each.result, each.result_base64) }));
-    const job: Job = { id, attempt, queue, traceparent, dependencies, get signal() { return controller.signal; } };
-    const stopExtending = this.keepExtending(lease, job, controller);
-    let verb = "complete", body: object;
-    this.running.add(controller);
-    try {
-      body = encode("result", await this.handlers.get(lease.handler)!(decode(lease.args, lease.args_base64), job));
-    } catch (error) {
-      const isShutdown = (controller.signal.reason as Stopped | undefined)?.reason === "shutdown";
-      [verb, body] = isShutdown ? ["release", {}] : ["fail", failure(error)];
-    }
-    this.running.delete(controller);
-    stopExtending();
-    if (verb !== "complete") await this.report(lease, verb, body);
+    const attempt = new Attempt(lease, this);
+    this.running.add(attempt);
+    await this.awaitTurn();
+    const outcome = await attempt.run(this.handlers.get(lease.handler)!);
+    this.running.delete(attempt);
+    if (outcome && outcome.verb !== "complete") await this.report(lease, outcome);
     this.free++;
     this.schedule();
-    if (verb !== "complete") return;
-    const isRecorded = await new Promise((settle) => this.completions.push({ body: { lease: lease.lease, ...body }, settle }));
-    if (!isRecorded) await this.report(lease, verb, body);
+    if (outcome?.verb !== "complete") return;
+    const body = { lease: lease.lease, ...outcome.body };
+    const isRecorded = await new Promise((settle) => this.completions.push({ body, settle }));
+    if (!isRecorded) await this.report(lease, outcome);
   }
 
   /** An outcome that the scheduler or JSON cannot take fails the job, because a retry would produce it again. */
-  private async report(lease: Lease, verb: string, body: object): Promise<void> {
-    const send = (action: string, content: object) => this.post(`/leases/${lease.lease}/${action}`, content);
+  private async report(lease: Lease, { verb, body }: Outcome): Promise<void> {
+    const send = (action: string, content: object) =>
+      this.post(`/leases/${lease.lease}/${action}`, content, { pagesMax: OUTCOME_PAGES_MAX });
     await send(verb, body).catch((error: Error) => {
       if (error instanceof DtssError && error.status !== 400 && error.status !== 413) throw error;
       return send("fail", { error: `cannot report the outcome: ${error.message}`, retry: false });
     }).catch((error: DtssError) => {
       if (!isStop(error.reason)) this.warn(`job ${lease.id}: the outcome was not recorded`, error);
     });
-  }
-
-  /** Return the function that stops the extensions. An outage stops no handler, because leases survive a failover. */
-  private keepExtending(lease: Lease, job: Job, controller: AbortController): () => void {
-    const timeoutAt = performance.now() + (lease.timeout_ms || Infinity);
-    let timer: NodeJS.Timeout;
-    const plan = (expiresInMs: number) => {
-      // Node.js creates a signal at its first use, which costs more than the rest of a short job.
-      const timeoutMs = !lease.timeout_ms || controller.signal.aborted ? Infinity : timeoutAt - performance.now();
-      timer = setTimeout(() => void extend(), Math.max(EXTEND_MS_MIN, Math.min(expiresInMs / 3, EXTEND_MS_MAX, timeoutMs)));
-    };
-    const extend = async () => {
-      type Reply = { stop: boolean; reason: "cancel" | "timeout"; expires_in_ms: number };
-      const isRunning = () => this.running.has(controller) && !this.reporting.signal.aborted, { progress } = job;
-      try {
-        const reply = await this.post<Reply>(`/leases/${lease.lease}/extend`, { progress });
-        if (isRunning() && reply.stop) controller.abort(new Stopped(reply.reason));
-        if (isRunning()) plan(reply.expires_in_ms);
-      } catch (error) {
-        const { status, reason } = error as DtssError;
-        if (!isRunning()) return;
-        if (status === 409 || !progress) return controller.abort(new Stopped(isStop(reason) ? reason : "lost"));
-        this.warn(`job ${job.id}: the progress was not recorded`, error);
-        job.progress = undefined;
-        plan(0);
-      }
-    };
-    plan(lease.expires_in_ms);
-    return () => clearTimeout(timer);
   }
 }

@@ -1,39 +1,10 @@
 // SPDX-License-Identifier: MIT
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
-import { type TestContext, test } from "node:test";
-import { Client, Fatal, type Handlers, type Job, RetryAfter, type Stopped, type WorkOptions } from "../src/index.js";
+import { Client, Fatal, type Job, RetryAfter } from "../src/index.js";
+import { type Jobs, SHORT_LEASES, add, scenario, setUp, stopped, work } from "./scenario.js";
 import { directory, mock, proxy, scheduler, until } from "./scheduler.js";
-
-interface Jobs {
-  add(args: { a: number; b: number }): number;
-  any(args: unknown): unknown;
-}
-
-const SHORT_LEASES = "lease_ms = 3000\nheartbeat_ms = 500\n";
-const add = ({ a, b }: { a: number; b: number }) => a + b;
-const stopped = async ({ signal }: Job) => (await once(signal, "abort"), (signal.reason as Stopped).reason);
-
-/** Each test has its own scheduler, and fails instead of hanging. */
-function scenario(name: string, body: (t: TestContext) => Promise<void>) {
-  test(name, { timeout: 120_000 }, body);
-}
-
-function work(t: TestContext, client: Client<Jobs>, handlers: Handlers<Jobs>, options: WorkOptions = {}) {
-  const shutdown = new AbortController(), errors: string[] = [];
-  const onError = (error: Error) => errors.push(error.message);
-  const done = client.work(handlers, { graceMs: 0, signal: shutdown.signal, onError, ...options });
-  const stop = () => (shutdown.abort(), done);
-  t.after(stop);
-  return { errors, stop };
-}
-
-async function setUp(t: TestContext, config = "") {
-  const server = await scheduler(t, config);
-  return { server, client: new Client<Jobs>({ url: server.url }) };
-}
 
 /** The compiler runs this test. */
 export async function wrongTypes(client: Client<Jobs>): Promise<string> {

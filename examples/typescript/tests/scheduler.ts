@@ -39,7 +39,10 @@ export async function scheduler(t: TestContext, config = "", ...options: string[
     return { child, url: String(line).trim().split(" ")[2] };
   };
   const { child, url } = await start("127.0.0.1:0");
-  const api = async <T>(path: string, method = "GET") => (await (await fetch(`${url}/api/v2${path}`, { method })).json()) as T;
+  const api = async <T>(path: string, method = "GET", body?: string, token?: string) => {
+    const headers = token ? { authorization: `Bearer ${token}` } : undefined;
+    return (await (await fetch(`${url}/api/v2${path}`, { method, body, headers })).json()) as T;
+  };
   return {
     url,
     api,
@@ -72,4 +75,32 @@ export function proxy(t: TestContext, target: string, drops: (body: string) => b
     onward.on("error", () => response.destroy());
     response.on("close", () => onward.destroy());
   });
+}
+
+/** An error page with this status, which replaces the request or, if `isLate`, the scheduler's response. */
+export interface Page {
+  status: number;
+  isLate?: boolean;
+  json?: object;
+}
+
+/** Return the address of a reverse proxy that serves the scheduler under /jobs, and sends the pages that `choose` returns. */
+export async function gateway(t: TestContext, target: string, choose: (path: string, body: string) => Page | undefined) {
+  const url = await mock(t, (request, response) => {
+    const chunks: Buffer[] = [], path = /^\/jobs(\/.*)/.exec(request.url ?? "")?.[1];
+    const send = ({ status, json }: Page) => response
+      .writeHead(status, { "content-type": json ? "application/json" : "text/html" })
+      .end(json ? JSON.stringify(json) : `<html><h1>${status}</h1></html>`);
+    request.on("data", (chunk: Buffer) => chunks.push(chunk)).on("end", () => {
+      const body = Buffer.concat(chunks), page = path ? choose(path, body.toString()) : { status: 404 };
+      if (page && !page.isLate) return send(page);
+      const onward = http.request(target + path, { method: request.method, headers: request.headers }, (reply) => {
+        if (page) reply.resume().on("end", () => send(page));
+        else reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers));
+      });
+      onward.on("error", () => response.destroy()).end(body);
+      response.on("close", () => onward.destroy());
+    });
+  });
+  return `${url}/jobs`;
 }

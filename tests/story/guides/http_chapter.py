@@ -63,6 +63,7 @@ def main() -> None:
         terminal.expect("export TZ=UTC LC_ALL=C XDG_STATE_HOME=$HOME/.local/state TMPDIR=$HOME")
         terminal.expect(mock_systemd.install())
         terminal.expect(INSTALL)
+        terminal.expect('cmp "$DTSS_SOURCE/LICENSE" node_modules/dtss/LICENSE')
         terminal.expect(HELPERS)
         steps = [Step("dtss result --wait", then=PYTHON)]
         Reader({"": terminal}, steps, local).follow("http", omit=("A generated client",))

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: MIT
+// One leased job: its handler, the extensions of its lease, and its progress.
+import { inspect } from "node:util";
+import { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
+import { type Call, DtssError } from "./transport.js";
+import { decode, encode, round } from "./values.js";
+
+/** A cancellation arrives with an extension, so this bounds its delay. */
+const EXTEND_MS_MAX = 5_000;
+/** A change of progress is sent at most this often. */
+const PROGRESS_MS = 400;
+/** A handler that runs this long after its signal was aborted counts as ignoring it. */
+const STOP_MS = 1_000;
+const ERROR_BYTES_MAX = 65_536;
+const MESSAGE_BYTES_MAX = 255;
+
+export type AnyHandler = (args: unknown, job: Job) => unknown;
+
+export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | "queue" | "traceparent"> {
+  lease: string;
+  handler: string;
+  args?: unknown;
+  args_base64?: string;
+  expires_in_ms: number;
+  timeout_ms?: number;
+  dependencies: { id: number; result?: unknown; result_base64?: string }[];
+}
+
+/** The request that ends a lease. */
+export interface Outcome {
+  verb: "complete" | "fail" | "release";
+  body: object;
+}
+
+/** The services of the worker. */
+export interface Host {
+  readonly bigint: boolean;
+  post<T>(path: string, body: object, call?: Call): Promise<T>;
+  warn(message: string, cause?: unknown): void;
+}
+
+interface Extension {
+  stop: boolean;
+  reason: "cancel" | "timeout";
+  expires_in_ms: number;
+}
+
+/** Return true if this reason of an attempt means that the scheduler has stopped it on purpose. */
+export const isStop = (reason?: string) => reason === "cancel" || reason === "timeout";
+
+const wholeMs = (ms: number) => Math.max(0, Math.ceil(ms));
+
+function failure(error: unknown): Outcome {
+  const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
+  const next = error instanceof RetryAfter ? { retry_after_ms: wholeMs(error.ms) } : { retry: !(error instanceof Fatal) };
+  return { verb: "fail", body: { error: text, ...next } };
+}
+
+/** Return the integers and the short message that the scheduler stores, by the same rules as in Python. */
+function storable(progress: Progress): Progress {
+  if (typeof progress !== "object") return progress; // The scheduler rejects it.
+  let done = progress.done ?? 0, total = progress.total ?? 0;
+  if (total > 0 && total < 100 && (done % 1 || total % 1)) [done, total] = [Math.round((100 * done) / total), 100];
+  if (total > 0) total = Math.max(done, total);
+  const message = progress.message ?? "", { read } = new TextEncoder().encodeInto(message, new Uint8Array(MESSAGE_BYTES_MAX));
+  return { ...progress, done: Math.floor(done), total: Math.floor(total), message: message.slice(0, read) };
+}
+
+export class Attempt {
+  private readonly controller = new AbortController();
+  private readonly job: Job;
+  private readonly args: unknown;
+  private stopReason?: Stopped["reason"];
+  private sentProgress: Progress = {};
+  private hasReportedProgressError = false;
+  private state: "leased" | "extending" | "ended" = "leased";
+  private isSettled = false;
+  private abandon?: () => void;
+  private expiresInMs: number;
+  // These are values of performance.now().
+  private extendedAt = performance.now();
+  private readonly timeoutAt: number;
+  private warnAt = Infinity;
+  private abandonAt = Infinity;
+
+  constructor(private readonly lease: Lease, private readonly host: Host) {
+    const { id, attempt, fence, token, queue, traceparent } = lease, { controller } = this;
+    const dependencies = lease.dependencies.map((each) => ({ id: each.id, result: decode(each.result, each.result_base64) }));
+    const values = { args: decode(lease.args, lease.args_base64), dependencies };
+    if (!host.bigint) round(values, (message) => host.warn(`job ${id}: ${message}`));
+    this.args = values.args;
+    // Node.js creates a signal at its first use, which costs more than the rest of a short job.
+    this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return controller.signal; } };
+    if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
+    this.expiresInMs = lease.expires_in_ms;
+    this.timeoutAt = this.extendedAt + (lease.timeout_ms || Infinity);
+  }
+
+  /** Run the handler. Returns undefined if the scheduler has ended the attempt and the handler does not return. */
+  async run(handler: AnyHandler): Promise<Outcome | undefined> {
+    const outcome = await new Promise<Outcome | undefined>((resolve) => {
+      this.abandon = () => resolve(undefined);
+      void this.call(handler).then(resolve);
+    });
+    this.isSettled = true;
+    return outcome;
+  }
+
+  private async call(handler: AnyHandler): Promise<Outcome> {
+    try {
+      if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
+      return { verb: "complete", body: encode("result", await handler(this.args, this.job)) };
+    } catch (error) {
+      if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
+      return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error);
+    }
+  }
+
+  /** Abort the job's signal. Only the first reason counts. */
+  stop(reason: Stopped["reason"]): void {
+    if (this.stopReason || this.isSettled) return;
+    this.stopReason = reason;
+    if (isStop(reason)) this.warnAt = performance.now() + STOP_MS;
+    this.controller.abort(new Stopped(reason));
+  }
+
+  /** Do what is due. The worker calls this regularly until run() returns. */
+  tick(now: number): void {
+    if (now >= this.warnAt) {
+      this.warnAt = Infinity;
+      this.host.warn(`job ${this.job.id}: the handler still runs after a ${this.stopReason}; make it observe job.signal`);
+    }
+    if (now >= this.abandonAt && this.abandon) {
+      this.abandonAt = Infinity;
+      this.host.warn(`job ${this.job.id}: the attempt has ended, but the handler has not returned; its slot is free again`);
+      this.abandon();
+    }
+    if (this.state === "leased" && this.needsExtension(now)) void this.extend();
+  }
+
+  private needsExtension(now: number): boolean {
+    const sinceMs = now - this.extendedAt, { done, total, message } = this.job.progress ?? {}, sent = this.sentProgress;
+    const hasNewProgress = done !== sent.done || total !== sent.total || message !== sent.message;
+    const awaitsTimeout = now >= this.timeoutAt && !this.stopReason;
+    return awaitsTimeout || sinceMs >= Math.min(this.expiresInMs / 3, hasNewProgress ? PROGRESS_MS : EXTEND_MS_MAX);
+  }
+
+  /** An outage stops no handler, because leases survive a failover. */
+  private async extend(): Promise<void> {
+    const path = `/leases/${this.lease.lease}/extend`, { progress } = this.job;
+    this.state = "extending";
+    this.extendedAt = performance.now();
+    this.sentProgress = { ...progress };
+    try {
+      const reply = (progress && (await this.sendProgress(path, progress))) || (await this.host.post<Extension>(path, {}));
+      this.state = "leased";
+      this.expiresInMs = reply.expires_in_ms;
+      if (reply.stop) this.stop(reply.reason);
+      // The scheduler enforces no timeout after a cancellation, so only the expiry of the lease can end this attempt.
+      if (reply.reason === "cancel" && this.extendedAt >= this.timeoutAt) this.endAt(performance.now() + this.expiresInMs);
+    } catch (error) {
+      const { reason } = error as DtssError;
+      this.stop(isStop(reason) ? reason : "lost");
+      // The result of a lost lease can still be recorded, so its handler keeps the slot until the timeout.
+      const wasStopped = isStop(reason) || isStop(this.stopReason);
+      this.endAt(Math.max(performance.now(), wasStopped ? 0 : this.timeoutAt));
+    }
+  }
+
+  /** Stop extending the lease, and give up on the handler shortly after this time. */
+  private endAt(time: number): void {
+    this.state = "ended";
+    this.abandonAt = time + STOP_MS;
+  }
+
+  /** Returns undefined after any error, because progress that the scheduler or a proxy rejects must not cost the lease. */
+  private async sendProgress(path: string, progress: Progress): Promise<Extension | undefined> {
+    try {
+      return await this.host.post<Extension>(path, { progress: storable(progress) }, { pagesMax: 0 });
+    } catch (error) {
+      const isInvalid = !(error instanceof DtssError) || error.code === "INVALID";
+      if (isInvalid && !this.hasReportedProgressError) this.host.warn(`job ${this.job.id}: the progress was not recorded`, error);
+      this.hasReportedProgressError ||= isInvalid;
+      return undefined;
+    }
+  }
+}
