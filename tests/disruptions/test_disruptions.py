@@ -6,6 +6,7 @@ and the file cleanup run all the time, so succeeded tasks disappear within secon
 writes what it has received to a ledger, and unsuccessful tasks are kept.
 
 Each part of the workload has a task that waits for the round's gate, a file. A disruption thus cannot miss it.
+The TypeScript programs reach the scheduler through a proxy that returns its own error pages.
 """
 import contextlib
 import datetime
@@ -20,6 +21,7 @@ import time
 
 import pytest
 
+from error_pages import ErrorPages
 from harness import BUILD, Postgres, until
 from installation import Client, Installation
 from s3_mock import S3Mock
@@ -99,6 +101,7 @@ class Production:
         self.scheduler = site.scheduler(storage, CONFIG)
         self.scheduler.store = database.start()
         self.api = Client(self.scheduler.start())
+        self.proxy = ErrorPages(self.scheduler, site, SEED)
         self.agents, self.workers = {}, {}
         self.start_workers()
         self.cleanups, self.may_clean, self.is_over = 0, threading.Lock(), threading.Event()
@@ -113,7 +116,7 @@ class Production:
 
     def spawn(self, language, *arguments):
         env = {**os.environ, "PYTHONPATH": os.environ["DTSS_PYTHON"], "LEDGER": str(self.ledger),
-               "LOCATION": self.scheduler.link}
+               "LOCATION": self.proxy.new_url() if language == "typescript" else self.scheduler.link}
         return self.site.spawn(*PROGRAMS[language], *arguments, env=env, log=language, merge=True)
 
     def clean(self):
@@ -359,6 +362,7 @@ def test_the_scheduler_and_its_database_crash_together(production):
 @pytest.mark.parametrize("production", ["s3"], indirect=True)
 def test_disruptions(production):
     plan = []
+    production.proxy.leases_to_lose = 1
     while len(plan) < (ROUNDS or 1):
         plan += production.random.sample(Production.DISRUPTIONS, len(Production.DISRUPTIONS))
     for disruption in plan[:ROUNDS or None]:
@@ -367,4 +371,5 @@ def test_disruptions(production):
         disruption(production)
         production.open_gate()
         production.verify_round()
+    assert production.proxy.pages["before"] and production.proxy.pages["after"] and not production.proxy.leases_to_lose
     print("disruptions:", production.verify_end(), "violations=0")
