@@ -234,6 +234,21 @@ static int stays_file_name(const char *item, const char *code, const char *place
 	return strcspn(item, " \t\v\f\r\n|\\") == len && (!may_name_table || strcspn(item, ";\"\n") == len);
 }
 
+/* Returns 1 if the item at this placeholder starts a file name with a bar, which a dot command runs as a shell command. */
+static int starts_pipe(const char *item, const char *code, const char *placeholder)
+{
+	return item[0] == '|' && starts_with_one_of(code, FILE_COMMANDS) && strchr(" \t'\"", placeholder[-1]);
+}
+
+static int becomes_code(const char *item, const char *code, const char *placeholder, int quote, int is_sql)
+{
+	if (is_sql && starts_pipe(item, code, placeholder))
+		return 1;
+	if (is_sql && !quote && stays_file_name(item, code, placeholder))
+		return 0;
+	return breaks_out(item, quote, is_sql, placeholder[1] == '.');
+}
+
 static int check_code(const char *code, int is_sql)
 {
 	int quote = 0;
@@ -243,8 +258,7 @@ static int check_code(const char *code, int is_sql)
 		const char *item = items.text;
 
 		for (size_t i = 1; is_placeholder && i <= items.count; i++, item = strchr(item, '\n') + 1)
-			if (breaks_out(item, quote, is_sql, at[1] == '.') &&
-			    !(is_sql && !quote && stays_file_name(item, code, at))) {
+			if (becomes_code(item, code, at, quote, is_sql)) {
 				say("--each: item %zu would end its string or statement and run as code; "
 				    "pass it outside the code, or read $DTSS_ITEM",
 				    i);
