@@ -24,12 +24,12 @@ type newRefund struct{ Number, Cents int }
 
 // A service has the handlers of one version, and a function for each that makes the task with a number.
 type service struct {
-	handlers dtss.Names
+	handlers []dtss.NamedHandler
 	tasks    map[string]func(int) (dtss.Task, error)
 }
 
 // define adds a handler that appends its effect to the ledger.
-func define[In any](s service, t dtss.Task, argument func(int) In, effect func(In) string) {
+func define[In any](s *service, t dtss.Task, argument func(int) In, effect func(In) string) {
 	kind := dtss.Define(t, func(_ context.Context, in In) (bool, error) {
 		line := effect(in)
 		ledger, err := os.OpenFile(os.Getenv("LEDGER"), os.O_APPEND|os.O_WRONLY, 0)
@@ -40,7 +40,7 @@ func define[In any](s service, t dtss.Task, argument func(int) In, effect func(I
 		_, err = fmt.Fprintln(ledger, t.Name, line)
 		return true, err
 	})
-	s.handlers[t.Name] = kind.Handle
+	s.handlers = append(s.handlers, kind)
 	s.tasks[t.Name] = func(number int) (dtss.Task, error) { return kind.Task(argument(number)) }
 }
 
@@ -55,8 +55,8 @@ func passGate(number int) string {
 	}
 }
 
-func version(name string) service {
-	s := service{dtss.Names{}, map[string]func(int) (dtss.Task, error){}}
+func version(name string) *service {
+	s := &service{tasks: map[string]func(int) (dtss.Task, error){}}
 	define(s, dtss.Task{Name: "ping"}, same, strconv.Itoa)
 	if name == "old" {
 		define(s, dtss.Task{Name: "charge"}, func(n int) oldCharge { return oldCharge{n} },
@@ -75,14 +75,14 @@ func version(name string) service {
 	return s
 }
 
-func run(ctx context.Context, s service) error {
+func run(ctx context.Context, s *service) error {
 	jobs, err := dtss.Open(ctx, os.Getenv("LOCATION"))
 	if err != nil {
 		return err
 	}
 	defer jobs.Close()
 	if os.Args[2] == "work" {
-		return jobs.Work(ctx, 8, s.handlers.Handle)
+		return jobs.Work(ctx, 8, dtss.Handlers(s.handlers...))
 	}
 	first, _ := strconv.Atoi(os.Args[3])
 	count, _ := strconv.Atoi(os.Args[4])

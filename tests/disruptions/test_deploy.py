@@ -5,6 +5,7 @@ The new version adds the handler sms. In Python and Go it also adds a field to c
 handler appends its values to a ledger. sms waits for a gate, which keeps the new worker busy and its backlog in place.
 """
 import collections
+import os
 import pathlib
 import sys
 
@@ -25,8 +26,8 @@ class Deploy:
         self.ledger.touch()
 
     def spawn(self, *arguments):
-        location = self.scheduler.link
-        return self.site.spawn(*self.program, *arguments, env={"LEDGER": str(self.ledger), "LOCATION": location})
+        env = {"LEDGER": str(self.ledger), "LOCATION": self.scheduler.link, "PYTHONPATH": os.environ["DTSS_PYTHON"]}
+        return self.site.spawn(*self.program, *arguments, env=env)
 
     def start_workers(self, *versions):
         def count():
