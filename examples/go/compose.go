@@ -50,7 +50,7 @@ func (job Job[T]) Result(ctx context.Context, j *Jobs) (out T, err error) {
 	if err != nil || result == nil {
 		return out, err
 	}
-	if _, err := decode(result, &out, strict); err != nil {
+	if err := decodeResult(ctx, result, &out, strict || j.options.Strict); err != nil {
 		return out, fail(ErrCorrupt.Code, "result of task %d: %v", job.ID, err)
 	}
 	return out, nil
@@ -172,13 +172,13 @@ func (a *Attempt) readInputs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	a.Payload, err = splice(a.Payload, results, a.strict)
+	a.Payload, err = a.splice(a.Payload, results)
 	return err
 }
 
 // splice returns the payload with the results in place of the references. In a JSON payload, each result fills exactly
 // one value, so that it cannot change the other arguments; see dtss_results(7).
-func splice(payload []byte, results map[uint64][]byte, strict bool) ([]byte, error) {
+func (a *Attempt) splice(payload []byte, results map[uint64][]byte) ([]byte, error) {
 	size, whole := len(payload), len(reference.Find(payload)) == len(payload)
 	if !whole && json.Valid(payload) {
 		for id, result := range results {
@@ -187,7 +187,7 @@ func splice(payload []byte, results map[uint64][]byte, strict bool) ([]byte, err
 			}
 			if !utf8.Valid(result) { // encoding/json would replace these bytes.
 				changed := fmt.Errorf("the result of task %d is neither JSON nor UTF-8 text", id)
-				if err := tolerate(changed, strict, "decoding", reflect.TypeOf("")); err != nil {
+				if err := a.admit([]finding{{changedValue, "value", changed, "decoding", reflect.TypeOf("")}}); err != nil {
 					return nil, Fatal(err)
 				}
 			}

@@ -48,6 +48,10 @@ type Options struct {
 	// handler has returned. The default is 5 seconds.
 	StopWait time.Duration
 
+	// Strict sets Task.Strict for every task that this client submits or schedules. It also makes Call and Job.Result fail
+	// if a result changes, whoever has submitted its task. It has no effect on other clients' tasks that Work runs.
+	Strict bool
+
 	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
 	// first call's result, and the attempt gets the warning repeated_step.
 	StrictSteps bool

@@ -42,12 +42,11 @@ func (o *outcome) pack(release int) (err int, detail string) {
 		}
 	}
 	message := o.message
-	if o.repeated != "" && release >= 5 {
-		name := notInArgument.ReplaceAllString(fmt.Sprintf("%.20s", o.repeated), "?") // at most 80 bytes
+	if len(o.warnings) > 0 && release >= 5 {
 		if message != "" {
 			message = "; " + message
 		}
-		message = cut("warn=repeated_step(" + name + ")" + message)
+		message = cut(packWarnings(o.warnings) + message)
 	}
 	if o.took == 0 || release < 4 {
 		return err, message
@@ -59,6 +58,23 @@ func (o *outcome) pack(release int) (err int, detail string) {
 		return err, message // The end of a long message matters more than the duration.
 	}
 	return err, detail
+}
+
+// packWarnings omits the arguments for which there is no room. It writes the older codes first, because a scheduler stops
+// at a code that it does not know.
+func packWarnings(warnings map[string]string) string {
+	parts, room := codesOf(warningBits(names(warnings)...)), packedWarningsMax
+	for _, code := range parts {
+		room -= len("warn=; ") + len(code)
+	}
+	for i, code := range parts {
+		parts[i] = "warn=" + code
+		argument := "(" + notInArgument.ReplaceAllString(warnings[code], "?") + ")"
+		if argument != "()" && len(argument) <= room {
+			parts[i], room = parts[i]+argument, room-len(argument)
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 var notInArgument = regexp.MustCompile(`[;[:cntrl:]]`)

@@ -248,6 +248,10 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 			warnOnce("a second schedule of the task %q replaces the first; to keep both, give each a Name", s.Name)
 		}
 	}
+	s.Task.Strict = s.Task.Strict || (j != nil && j.options.Strict)
+	if err := j.checkPayload(&s.Task); err != nil {
+		return err
+	}
 	if err := s.Task.labelGroup(); err != nil {
 		return err
 	}

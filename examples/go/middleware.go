@@ -47,6 +47,7 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 		return err
 	}
 	j.inheritTrace(ctx, t)
+	t.Strict = t.Strict || (j != nil && j.options.Strict)
 	if j != nil && len(j.options.OnSubmit) > 0 {
 		t.Headers, t.Labels = clone(t.Headers), clone(t.Labels)
 		for _, hook := range j.options.OnSubmit {
@@ -54,6 +55,9 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 				return err
 			}
 		}
+	}
+	if err := j.checkPayload(t); err != nil {
+		return err
 	}
 	if err := t.labelGroup(); err != nil {
 		return err

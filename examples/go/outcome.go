@@ -13,5 +13,5 @@ type outcome struct {
 	hasStored    bool          // likewise: the attempt has stored output or steps
 	took         time.Duration // how long its handler ran; 0: it has not returned
 	message      string
-	repeated     string // a step name that the attempt has used twice
+	warnings     map[string]string // the argument of each code
 }

@@ -22,7 +22,7 @@ func TestSpliceVectors(t *testing.T) {
 		for i, field := range fields {
 			fields[i], _ = url.PathUnescape(field) // A lone % gives an empty string.
 		}
-		got, err := splice([]byte(fields[0]), map[uint64][]byte{1: []byte(fields[1])}, false)
+		got, err := (&Attempt{}).splice([]byte(fields[0]), map[uint64][]byte{1: []byte(fields[1])})
 		if err != nil || string(got) != fields[2] {
 			t.Errorf("%s: got %q, %v", line, got, err)
 		}
@@ -30,11 +30,11 @@ func TestSpliceVectors(t *testing.T) {
 }
 
 func TestSpliceLimits(t *testing.T) {
-	if _, err := splice([]byte(`[{"$job":1}]`), map[uint64][]byte{1: {0xff}}, true); err == nil {
+	if _, err := (&Attempt{strict: true}).splice([]byte(`[{"$job":1}]`), map[uint64][]byte{1: {0xff}}); err == nil {
 		t.Error("a strict task accepted a result that decoding would change")
 	}
 	many := "[" + strings.Repeat(`{"$job":1},`, 2000) + "0]"
-	if _, err := splice([]byte(many), map[uint64][]byte{1: make([]byte, 10000)}, false); err != errInputsTooBig {
+	if _, err := (&Attempt{}).splice([]byte(many), map[uint64][]byte{1: make([]byte, 10000)}); err != errInputsTooBig {
 		t.Errorf("the limit ignores escapes: %v", err)
 	}
 }

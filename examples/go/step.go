@@ -57,14 +57,16 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	} else if uses == 2 {
 		a.log(ctx, fmt.Sprintf("dtss: warning: "+repeatedStep+"\n", full))
 		if a.jobs != nil {
-			a.jobs.mu.Lock()
-			a.repeated = full
-			a.jobs.mu.Unlock()
+			_ = a.Warn("repeated_step", fmt.Sprintf("%.20s", full))
 		}
 	}
 	done, err := a.resume(ctx, full, name)
 	if err == nil && done != nil {
-		if _, err := decode(done, &value, a.strict); err != nil {
+		found, err := decodePart(done, &value)
+		if err == nil {
+			err = a.admit(found)
+		}
+		if err != nil {
 			return value, declineIf(err, fail(-13, "step %q: %v", full, err))
 		}
 		return value, nil
@@ -81,7 +83,7 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 		a.scope.use(full, -1)
 		return value, err
 	}
-	text, err := encodeResult(value, a.strict)
+	text, err := a.encodeResult(value)
 	if err != nil && a.strict { // A retry would repeat the side effects of f.
 		return value, Fatal(fail(-2, "step %q: %v", full, err))
 	} else if err != nil {

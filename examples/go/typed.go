@@ -34,29 +34,29 @@ func (e noHandler) Is(target error) bool { return target == ErrNoHandler }
 func (e noHandler) Unwrap() error        { return e.error }
 
 // Func returns a Handler that decodes the task's payload from JSON, calls f, and encodes f's result as JSON.
-// A value that changes causes a warning, or an error if the task is strict; see "Values" in dtss_go(7).
+// A value that changes causes a stored warning, a decline or an error; see "Values" in dtss_go(7).
 func Func[In, Out any](f func(context.Context, In) (Out, error)) Handler {
 	var warn sync.Once
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
 		var in In
-		skipped, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in, a.strict)
-		if err == nil && skipped != nil && a.strict {
-			err = noHandler{skipped}
+		found, err := decode(addDefaults(a.Payload, a.Headers["dtss-defaults"]), &in)
+		if err == nil {
+			err = a.admit(found)
 		}
 		if err != nil {
 			warnOnce("this worker cannot read the payload of a task named %q; see dtss show", a.Name)
 			return nil, declineIf(err, fail(-2, "payload: %v", err))
 		}
-		if skipped != nil {
+		if n := len(found); n > 0 && found[n-1].kind.isSkipped() {
 			warn.Do(func() {
-				a.Logger().Printf("dtss: warning: payload: %v; submit with Task.Strict to decline such tasks", skipped)
+				a.Logger().Printf("dtss: warning: payload: %v; submit with Task.Strict to decline such tasks", found[n-1].err)
 			})
 		}
 		out, err := f(ctx, in)
 		if err != nil {
 			return nil, err
 		}
-		result, err := encodeResult(out, a.strict)
+		result, err := a.encodeResult(out)
 		if err != nil { // A retry would only repeat the side effects of f.
 			return nil, Fatal(fmt.Errorf("cannot encode the result: %w", err))
 		}
@@ -74,11 +74,12 @@ func Call[Out any](ctx context.Context, j *Jobs, t Task, in any) (out Out, err e
 	if err != nil {
 		return out, err
 	}
-	result, err := j.Result(ctx, ids[0])
+	result, isStrict, err := j.result(ctx, ids[0], false)
 	if err != nil {
 		return out, err
 	}
-	if _, err := decode(result, &out, t.Strict); err != nil {
+	madeStrict := isStrict && !allows(t.Allow, codeValueChanged) // by a hook, which has changed only a copy of t
+	if err := decodeResult(ctx, result, &out, t.Strict || madeStrict || j.options.Strict); err != nil {
 		return out, fail(-13, "result of task %d: %v", ids[0], err)
 	}
 	return out, nil
@@ -126,8 +127,12 @@ func (k Kind[In, Out]) Task(in In) (t Task, err error) {
 	for _, configure := range k.configure {
 		configure(in, &t)
 	}
-	if err = checkLoss(in, t.Strict); err != nil {
-		return t, fail(ErrInvalid.Code, "payload: %v", err)
+	if found := findLoss(in); len(found) > 0 {
+		if err = tolerate(found, t.Strict); err != nil {
+			return t, fail(ErrInvalid.Code, "payload: %v", err)
+		}
+		t.Headers = clone(t.Headers)
+		t.Headers[changedHeader] = cut(found[0].field)
 	}
 	if k.isPython {
 		err = t.tagCall()

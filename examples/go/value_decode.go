@@ -20,17 +20,43 @@ type decoding struct {
 	text    []byte
 	checked bool            // The text has been searched for invalid Unicode.
 	texts   map[string]bool // See isText.
-	skipped error           // data for which the type has no place; programs may read only a part of a value
-	changed error           // It is ErrNoHandler if the value was written for another version of its type.
+	field   string          // the innermost field that is being compared
+	isPart  bool            // The value is another task's result; see decodePart.
+	found   [findingKinds]finding
 }
 
-// decode is like json.Unmarshal, but keeps large integers in interfaces, and reports a value that changes; see tolerate.
-func decode(text []byte, into any, strict bool) (skipped, err error) {
-	d := decoding{text: text}
+// decode is like json.Unmarshal, but keeps large integers in interfaces. It returns at most one finding of each kind, in the
+// order of the kinds.
+func decode(text []byte, into any) (found []finding, err error) {
+	root := reflect.TypeOf(into).Elem()
+	d := decoding{text: text, field: rootName(root)}
 	if err := d.unmarshal(into); err != nil {
 		return nil, err
 	}
-	return d.skipped, tolerate(d.changed, strict, "decoding", reflect.TypeOf(into).Elem())
+	for _, f := range d.found {
+		if f.err != nil {
+			f.action, f.root = "decoding", root
+			found = append(found, f)
+		}
+	}
+	return found, nil
+}
+
+// decodePart is decode for results and steps, of which even a strict task may read only a part.
+func decodePart(text []byte, into any) (found []finding, err error) {
+	all, err := decode(text, into)
+	for _, f := range all {
+		if !f.kind.isSkipped() {
+			found = append(found, f)
+		}
+	}
+	return found, err
+}
+
+func (d *decoding) note(kind findingKind, field, format string, args ...any) {
+	if !d.isPart || !kind.isSkipped() {
+		d.found[kind] = finding{kind: kind, field: field, err: fmt.Errorf(format, args...)}
+	}
 }
 
 func (d *decoding) unmarshal(into any) error {
@@ -58,9 +84,10 @@ func declineIf(cause, err error) error {
 func (d *decoding) value(v reflect.Value, data any, path string) {
 	switch own := methods(v).(type) {
 	case valueHolder:
-		if result, skipped := own.value(), d.skipped; result.IsValid() && data != nil {
+		if result, wasPart := own.value(), d.isPart; result.IsValid() && data != nil {
+			d.isPart = true
 			d.value(result, data, path)
-			d.skipped = skipped // Even a strict task may read only a part of another task's result.
+			d.isPart = wasPart
 		}
 		return
 	case json.Unmarshaler, encoding.TextUnmarshaler:
@@ -71,9 +98,9 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 	switch kind := v.Kind(); {
 	case data == nil:
 		if kind <= reflect.Array {
-			d.changed = fmt.Errorf("%s is null, which its type cannot hold; use a pointer or omitempty", path)
+			d.note(changedValue, d.field, "%s is null, which its type cannot hold; use a pointer or omitempty", path)
 		} else if kind == reflect.String || (kind == reflect.Struct && v.NumField() > 0) {
-			d.skipped = fmt.Errorf("%s is null, which its type cannot hold", path)
+			d.note(skippedNull, d.field, "%s is null, which its type cannot hold", path)
 		}
 	case kind == reflect.String:
 		d.checkText(v.String(), path)
@@ -95,11 +122,11 @@ func (d *decoding) value(v reflect.Value, data any, path string) {
 		}
 	case kind == reflect.Slice && !isList:
 		if text, _ := data.(string); d.isText(text) {
-			d.changed = fmt.Errorf("%s is text, not Base64; use a string, or pydantic.Base64Bytes in Python", path)
+			d.note(changedValue, d.field, "%s is text, not Base64; use a string, or pydantic.Base64Bytes in Python", path)
 		}
 	case isList && (kind == reflect.Slice || kind == reflect.Array):
 		if len(list) != v.Len() {
-			d.changed = fmt.Errorf("%s has %d elements, but its type has %d", path, len(list), v.Len())
+			d.note(changedValue, d.field, "%s has %d elements, but its type has %d", path, len(list), v.Len())
 		}
 		for i := 0; i < len(list) && i < v.Len(); i++ {
 			d.value(v.Index(i), list[i], path+"["+strconv.Itoa(i)+"]")
@@ -122,7 +149,8 @@ func mapKey(t reflect.Type, name string) reflect.Value {
 
 // fields takes an unknown member together with a missing field for a renamed field.
 func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
-	fields, unknown := fieldsOf(v.Type()), ""
+	fields, outer := fieldsOf(v.Type()), d.field
+	unknown, hasUnknown := "", false
 	given := make([]bool, len(fields))
 	for _, name := range names(object) {
 		at := -1
@@ -133,22 +161,24 @@ func (d *decoding) fields(v reflect.Value, object map[string]any, path string) {
 		}
 		if at < 0 {
 			if object[name] != nil {
-				unknown = fmt.Sprintf("%s has the unknown field %q", path, name)
-				d.skipped = errors.New(unknown)
+				unknown, hasUnknown = name, true
+				d.note(addedField, name, "%s has the unknown field %q", path, name)
 			}
 		} else if part, err := v.FieldByIndexErr(fields[at].Index); err == nil {
 			if given[at] = true; object[name] != nil || !fields[at].isOptional() {
+				d.field = name
 				d.value(part, object[name], path+"."+name)
+				d.field = outer
 			}
 		}
 	}
 	for i, f := range fields {
 		switch {
-		case unknown == "" || f.omitted != "" || given[i]:
+		case !hasUnknown || f.omitted != "" || given[i]:
 		case f.isOptional():
 			warnOnce("a value for %v lacks the optional field %q and has an unknown one; check for a renamed field", v.Type(), f.member)
 		default:
-			d.changed = noHandler{fmt.Errorf("%s, and lacks the field %q", unknown, f.member)}
+			d.note(renamedField, unknown, "%s has the unknown field %q, and lacks the field %q", path, unknown, f.member)
 		}
 	}
 }
@@ -195,6 +225,6 @@ func (d *decoding) checkText(decoded, path string) {
 		valid = valid && len(escape) != len(`\ud800`)
 	}
 	if d.checked = true; !valid {
-		d.changed = fmt.Errorf("%s is not valid Unicode", path)
+		d.note(changedValue, d.field, "%s is not valid Unicode", path)
 	}
 }

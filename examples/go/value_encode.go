@@ -14,35 +14,29 @@ import (
 	"unicode/utf8"
 )
 
-// encodeResult is json.Marshal without the six-byte escapes for <, > and &, followed by checkLoss. Payloads keep the
+// encodeResult is json.Marshal without the six-byte escapes for <, > and &, followed by admit. Payloads keep the
 // escapes, because idempotency keys compare payloads.
-func encodeResult(value any, strict bool) ([]byte, error) {
+func (a *Attempt) encodeResult(value any) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
 	if err := encoder.Encode(value); err != nil {
 		return nil, err
 	}
-	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), checkLoss(value, strict)
+	return bytes.TrimSuffix(text.Bytes(), []byte("\n")), a.admit(findLoss(value))
 }
 
-// checkLoss reports the part of a value that JSON loses; see tolerate. The value must have been encoded, which rules out cycles.
-func checkLoss(value any, strict bool) error {
-	if t, lost := reflect.TypeOf(value), loss(reflect.ValueOf(value)); lost != "" {
-		return tolerate(fmt.Errorf("%s%s", rootName(t), lost), strict, "encoding", t)
+// findLoss returns the first part of a value that JSON loses, if any. The value must have been encoded, which rules out cycles.
+func findLoss(value any) []finding {
+	lost, field := loss(reflect.ValueOf(value))
+	if lost == "" {
+		return nil
 	}
-	return nil
-}
-
-// tolerate returns the change for a strict task. Otherwise it logs the first change for each action and type, and returns nil.
-func tolerate(change error, strict bool, action string, t reflect.Type) error {
-	if change == nil || strict {
-		return change
+	t := reflect.TypeOf(value)
+	if field == "" {
+		field = rootName(t)
 	}
-	if _, known := warned.LoadOrStore([2]any{action, t}, true); !known {
-		log.Printf("dtss: warning: %s %v: %v; Task.Strict makes this an error", action, t, change)
-	}
-	return nil
+	return []finding{{changedValue, field, fmt.Errorf("%s%s", rootName(t), lost), "encoding", t}}
 }
 
 func rootName(t reflect.Type) string {
@@ -63,51 +57,66 @@ func methods(v reflect.Value) any {
 	return v.Interface()
 }
 
-// loss returns the path and the problem of the first part of v that JSON does not keep, or "".
-func loss(v reflect.Value) string {
+// loss returns the path and the problem of the first part of v that JSON does not keep, or "". field is the innermost field
+// on that path, if there is one.
+func loss(v reflect.Value) (lost, field string) {
 	switch own := methods(v).(type) {
 	case valueHolder:
-		return loss(own.value()) + promotionLoss(v)
+		if lost, field = loss(own.value()); lost != "" {
+			return lost, field
+		}
+		return promotionLoss(v)
 	case json.Marshaler, encoding.TextMarshaler:
 		return promotionLoss(v)
 	}
 	switch v.Kind() {
 	case reflect.String:
 		if !utf8.ValidString(v.String()) {
-			return " is not valid UTF-8; use []byte for binary data"
+			return " is not valid UTF-8; use []byte for binary data", ""
 		}
 	case reflect.Pointer, reflect.Interface:
 		return loss(v.Elem())
 	case reflect.Slice, reflect.Array:
 		for i := 0; i < v.Len() && v.Type().Elem().Kind() > reflect.Float64; i++ {
-			if lost := loss(v.Index(i)); lost != "" {
-				return fmt.Sprintf("[%d]%s", i, lost)
+			if lost, field = loss(v.Index(i)); lost != "" {
+				return fmt.Sprintf("[%d]%s", i, lost), field
 			}
 		}
 	case reflect.Map:
 		for entry := v.MapRange(); entry.Next(); {
-			if lost := loss(entry.Key()) + loss(entry.Value()); lost != "" {
-				return fmt.Sprintf("[%#v]%s", entry.Key(), lost)
+			if lost, field = loss(entry.Key()); lost == "" {
+				lost, field = loss(entry.Value())
+			}
+			if lost != "" {
+				return fmt.Sprintf("[%#v]%s", entry.Key(), lost), field
 			}
 		}
 	case reflect.Struct:
-		for _, f := range fieldsOf(v.Type()) {
-			part, err := v.FieldByIndexErr(f.Index)
-			if err != nil { // An embedded pointer is nil.
-				continue
+		return structLoss(v)
+	}
+	return "", ""
+}
+
+func structLoss(v reflect.Value) (lost, field string) {
+	for _, f := range fieldsOf(v.Type()) {
+		part, err := v.FieldByIndexErr(f.Index)
+		if err != nil { // An embedded pointer is nil.
+			continue
+		}
+		if f.omitted == "" {
+			if lost, field = loss(part); field == "" {
+				field = f.Name
 			}
-			if f.omitted == "" {
-				if lost := loss(part); lost != "" {
-					return "." + f.Name + lost
-				}
-			} else if !part.IsZero() && hasMembers(v.Type()) { // The field may well be a cache, or hidden on purpose.
-				warnOnce(`%v.%s is not stored, because %s; if that is intended, tag it json:"-"`, v.Type(), f.Name, f.omitted)
-			} else if !part.IsZero() {
-				return fmt.Sprintf(`.%s would be lost, because %s; if that is intended, tag it json:"-"`, f.Name, f.omitted)
+			if lost != "" {
+				return "." + f.Name + lost, field
 			}
+		} else if !part.IsZero() && hasMembers(v.Type()) { // The field may well be a cache, or hidden on purpose.
+			warnOnce(`%v.%s is not stored, because %s; if that is intended, tag it json:"-"`, v.Type(), f.Name, f.omitted)
+		} else if !part.IsZero() {
+			return fmt.Sprintf(`.%s would be lost, because %s; if that is intended, tag it json:"-"`, f.Name, f.omitted), f.Name
 		}
 	}
-	return ""
+	return "", ""
 }
 
 func hasMembers(t reflect.Type) bool {
@@ -129,7 +138,7 @@ func warnOnce(format string, args ...any) {
 }
 
 // promotionLoss finds the fields that a struct loses by inheriting the encoding of an embedded type, such as time.Time.
-func promotionLoss(v reflect.Value) string {
+func promotionLoss(v reflect.Value) (lost, field string) {
 	for i := 0; v.Kind() == reflect.Struct && i < v.NumField(); i++ {
 		embedded := v.Type().Field(i)
 		if !embedded.Anonymous {
@@ -143,11 +152,11 @@ func promotionLoss(v reflect.Value) string {
 		back := restored(v.Type(), whole) // The struct's own decoder may restore a field, such as Valid.
 		for _, f := range fieldsOf(v.Type()) {
 			if at := f.Index[0]; at != i && !v.Field(at).IsZero() && back.Field(at).IsZero() {
-				return fmt.Sprintf(".%s would be lost, because only the embedded %s is encoded", f.Name, embedded.Name)
+				return fmt.Sprintf(".%s would be lost, because only the embedded %s is encoded", f.Name, embedded.Name), f.Name
 			}
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // restored decodes as much as it can. A decoder that is inherited through a nil pointer panics.

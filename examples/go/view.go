@@ -17,8 +17,9 @@ const (
 // A view is a task as the scheduler reports it.
 type view struct {
 	Info
-	retryOf uint64
-	culprit uint64 // for a skipped task, the failed dependency
+	retryOf  uint64
+	culprit  uint64 // for a skipped task, the failed dependency
+	declines int    // attempts that were declined
 }
 
 func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {
@@ -53,7 +54,10 @@ func decodeView(r *reader) (v view) {
 		r.text() // worker
 		r.u8()   // cause
 		v.ExitCode = r.i32()
-		r.take(4 + 4)
+		r.u32() // signal
+		if circumstance(r.i32()) == circumstanceDeclined {
+			v.declines++
+		}
 		v.ImageDigest, v.Detail = splitDetail(r.text())
 	}
 	v.ReasonCode = inferReason(v.Outcome, cause)

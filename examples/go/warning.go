@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -31,6 +32,55 @@ func warningBits(codes ...string) (bits uint64) {
 		}
 	}
 	return bits
+}
+
+// allows reports whether a task's Allow has the code.
+func allows(allow []string, code string) bool {
+	for _, allowed := range allow {
+		if allowed == code {
+			return true
+		}
+	}
+	return false
+}
+
+// Warn stores a warning with the attempt's outcome, for a handler that decodes its own payload. The code is one of
+// dtss_warnings(7), such as "unknown_field" or "value_changed". The detail names the field, and is cut to 80 bytes.
+//
+// An attempt keeps the first detail of each code, and no code that its task allows. Like any warning, this one fails a strict
+// task when the handler has returned, so return an error instead if the work must not happen.
+//
+// Warn returns ErrInvalid for an unknown code, ErrFull for a fifth code, and ErrState after the attempt has ended. On a nil
+// Attempt, or on one that you have built yourself, it only checks the code.
+func (a *Attempt) Warn(code, detail string) error {
+	if warningBits(code) == 0 {
+		return fail(ErrInvalid.Code, "Warn: %q is not the code of a warning", code)
+	}
+	if a == nil || allows(a.allow, code) {
+		return nil
+	}
+	if a.offline != nil {
+		a.offline.Warn(code)
+	}
+	if a.jobs == nil {
+		return nil
+	}
+	a.jobs.mu.Lock()
+	defer a.jobs.mu.Unlock()
+	switch _, known := a.warnings[code]; {
+	case a.state == ended:
+		return fail(ErrState.Code, "Warn: the attempt of task %d has ended", a.Task)
+	case known:
+		return nil
+	case len(a.warnings) == warningsMax:
+		return fail(ErrFull.Code, "Warn: an attempt can have at most %d codes", warningsMax)
+	}
+	if detail = strings.ToValidUTF8(detail, "?"); len(detail) > warningArgumentMax {
+		detail = strings.ToValidUTF8(detail[:warningArgumentMax], "")
+	}
+	a.warnings = clone(a.warnings)
+	a.warnings[code] = detail
+	return nil
 }
 
 func codesOf(bits uint64) (codes []string) {

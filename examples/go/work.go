@@ -49,6 +49,7 @@ type Attempt struct {
 	after     []uint64
 	hasInputs bool
 	strict    bool
+	allow     []string
 	uniqueKey string
 	link      ownerLink
 	book      book
@@ -77,7 +78,8 @@ type Attempt struct {
 	progressSent  time.Time
 	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
 
-	stalled int32 // 1: An outage has delayed a step or an input.
+	stalled  int32 // 1: An outage has delayed a step or an input.
+	passedOn int32 // 1: A value has declined an ordinary task, even if the handler does not wrap that error.
 
 	hasAlternative bool // If this worker declines the task, another one gets it.
 
@@ -162,13 +164,29 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 // withExpiry enforces the expiry time of a Python job. The scheduler's deadline is too late if an outbox has delayed the job.
 func withExpiry(handle Handler) Handler {
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {
-		if text := a.Headers["dtss-expires"]; text != "" && a.Number == 1 {
-			if expires, err := time.Parse(time.RFC3339, text); err == nil && !time.Now().Before(expires) {
+		if text := a.Headers["dtss-expires"]; text != "" {
+			if expires, err := time.Parse(time.RFC3339, text); err == nil && !time.Now().Before(expires) && a.isFirstRun() {
 				return nil, Fatal(fmt.Errorf("the job expired at %s, before it started", text))
 			}
 		}
 		return handle(ctx, a)
 	}
+}
+
+// isFirstRun reports whether all earlier attempts were declined. It returns false if the scheduler does not respond within
+// StopWait. The handler's context is not used, because that would count as noticing a cancellation.
+func (a *Attempt) isFirstRun() bool {
+	if a.Number == 1 {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.WithValue(context.Background(), attemptKey{}, a), a.jobs.options.StopWait)
+	defer cancel()
+	j, err := a.jobs.acting(ctx)
+	if err != nil {
+		return false
+	}
+	v, err := j.view(ctx, a.Task)
+	return err == nil && v.declines == a.Number-1 && v.Snoozes == 0
 }
 
 // withInputs fills in the results that a payload refers to, before any middleware sees it.
@@ -281,6 +299,7 @@ func (a *Attempt) call(ctx context.Context, handle Handler, finish func([]byte, 
 		}
 		finish(result, f)
 	}()
+	a.warnOfChangedPayload()
 	if result, err = handle(ctx, a); err == nil && len(result) > resultMax {
 		err = Fatal(fail(ErrTooBig.Code, "the result is %d bytes, but the limit is %d", len(result), resultMax))
 	}
@@ -406,6 +425,7 @@ func (w *worker) leaveResult(a *Attempt, result []byte) error {
 func (w *worker) facts(a *Attempt, failed *failure) (f facts) {
 	if failed != nil {
 		f = failed.facts
+		f.declined = f.declined || atomic.LoadInt32(&a.passedOn) != 0
 	}
 	hasControl := w.j.greeting.release >= 3
 	if f.control != 0 && !hasControl {

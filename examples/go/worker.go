@@ -473,7 +473,7 @@ func (a *Attempt) specified(r *reader) string {
 	t, owner, mask := decodeOwnedTask(r)
 	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
-	a.strict = t.Strict
+	a.strict, a.allow = t.Strict, t.Allow
 	if t.Unique {
 		a.uniqueKey = t.Key
 	}

@@ -21,7 +21,7 @@ from xml.etree import ElementTree
 SOURCE = Path(__file__).resolve().parents[2]
 BUILD, STAGE = Path(os.environ["DTSS_BUILD"]), Path(os.environ["DTSS_STAGE"])
 ACCEPTED = Path(__file__).with_name("accepted.txt")
-ENTRY = re.compile(r"([0-9.,]+) +(?:wording|private|corrected) +(\S.*?) +# \S.*")
+ENTRY = re.compile(r"([0-9.,]+) +(?:wording|private|corrected|conflict) +(\S.*?) +# \S.*")
 GO_PRODUCT = "*.go", "dtsstest/*.go", "internal/*/*.go"  # The other directories hold programs of the release.
 # The name of each suite, its directory, its build tags, and a pattern for its tests.
 GO_SUITES = [("go", ".", "", "Test|Example"), ("go/dtsstest", "dtsstest", "", "Test|Example"),
@@ -175,7 +175,8 @@ def accepted(release: str, only: str) -> set[str]:
     for number, line in enumerate(ACCEPTED.read_text().splitlines(), 1):
         entry = ENTRY.fullmatch(line)
         if not entry and line and not line.startswith("#"):
-            raise Broken(f"{ACCEPTED}:{number}: expected RELEASES wording|private|corrected TEST # EXPLANATION")
+            raise Broken(f"{ACCEPTED}:{number}: expected RELEASES wording|private|corrected|conflict "
+                         "TEST # EXPLANATION")
         if entry and release in entry[1].split(",") and re.search(only, entry[2].split("::")[0]):
             tests.add(entry[2])
     return tests

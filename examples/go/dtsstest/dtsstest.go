@@ -48,7 +48,8 @@ type Result struct {
 	Steps     []string      // the steps that this attempt completed; skipped ones are not listed
 	Progress  []dtss.Progress
 	Submitted []dtss.Task
-	Stderr    string // warnings, and the stack trace of a panic
+	Stderr    string   // warnings, and the stack trace of a panic
+	Warnings  []string // the codes of Attempt.Warn and of changed values, each once
 }
 
 // New returns a job that has not run yet. To include middleware, wrap the handler with dtss.Chain.
@@ -74,7 +75,7 @@ func Call[In, Out any](ctx context.Context, kind dtss.Kind[In, Out], in In) (out
 	if last.Err != nil {
 		return out, last.Err
 	}
-	_, err = offline.Decode(last.Value, &out, task.Strict)
+	err = offline.Decode(ctx, last.Value, &out, task.Strict)
 	return out, err
 }
 
@@ -135,6 +136,10 @@ func (j *Job) decide(r *Result, stopped error) {
 	} else if r.Err == nil {
 		r.Value, r.Err = nil, stopped
 	}
+	if r.Err == nil && j.task.Strict && len(r.Warnings) > 0 {
+		r.Value, r.Err = nil, errors.New("dtsstest: the task is strict, and has the warning "+r.Warnings[0])
+		decision.Kind = dtss.DecideFatal
+	}
 	r.Snoozed, r.Delay, r.State = decision.Kind == dtss.DecideSnooze, decision.Delay, dtss.Delayed
 	if r.Err == nil {
 		r.State = dtss.Succeeded
@@ -155,6 +160,19 @@ type store struct {
 }
 
 func (s *store) Strict() bool { return s.job.task.Strict }
+
+func (s *store) Allow() []string { return s.job.task.Allow }
+
+func (s *store) Warn(code string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, known := range s.result.Warnings {
+		if known == code {
+			return
+		}
+	}
+	s.result.Warnings = append(s.result.Warnings, code)
+}
 
 func (s *store) Steps() []byte { return append([]byte{}, s.job.steps...) }
 

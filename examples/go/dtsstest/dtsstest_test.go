@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -148,5 +149,25 @@ func TestAStepWithARenamedFieldDeclinesAStrictTask(t *testing.T) {
 	job.CrashAfter("s")
 	if last := job.Run(ctx); !errors.Is(last.Err, dtss.ErrNoHandler) {
 		t.Errorf("%+v", last)
+	}
+}
+
+func TestAResultListsItsWarnings(t *testing.T) {
+	handler := dtss.Func(func(ctx context.Context, _ struct{ Amount int }) (any, error) {
+		return nil, dtss.Current(ctx).Warn("value_changed", "note")
+	})
+	for _, c := range []struct {
+		task     dtss.Task
+		state    dtss.State
+		warnings []string
+	}{
+		{dtss.Task{Payload: []byte(`{"cents":5}`)}, dtss.Succeeded, []string{"unknown_field", "value_changed"}},
+		{dtss.Task{Payload: []byte(`{"cents":5}`), Allow: []string{"unknown_field"}}, dtss.Succeeded, []string{"value_changed"}},
+		{dtss.Task{Payload: []byte(`{"amount":null}`)}, dtss.Succeeded, []string{"value_changed"}},
+		{dtss.Task{Payload: []byte(`{}`), Strict: true, Attempts: 2}, dtss.Failed, []string{"value_changed"}},
+	} {
+		if r := dtsstest.New(handler, c.task).Attempt(ctx); r.State != c.state || !reflect.DeepEqual(r.Warnings, c.warnings) {
+			t.Errorf("%s: %+v", c.task.Payload, r)
+		}
 	}
 }
