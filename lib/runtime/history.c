@@ -20,6 +20,14 @@ static int history_failed(const struct dtss_attempt_view *attempt)
 	return outcome->cause != DTSS_CAUSE_EXIT || outcome->exit_code != 0;
 }
 
+static int history_declined(const struct dtss_attempt_view *attempt)
+{
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
+
+	dtss_outcome_unpack(&attempt->outcome, &outcome, NULL);
+	return attempt->state == DTSS_ATTEMPT_ENDED && outcome.circumstance == DTSS_CIRCUMSTANCE_DECLINED;
+}
+
 static void history_keep_attempts(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const struct dtss_task_view *view = answer->u.task;
@@ -33,6 +41,7 @@ static void history_keep_attempts(struct hub_ask *ask, const struct dtss_answer 
 		to->number = from->attempt;
 		to->cause = from->state == DTSS_ATTEMPT_ENDED ? from->outcome.cause : DTSS_CAUSE_NONE;
 		to->failed = (uint32_t)history_failed(from);
+		to->declined = (uint32_t)history_declined(from);
 		to->started_ns = from->started_ns != 0 ? from->started_ns : from->granted_ns;
 		snprintf(to->worker, sizeof to->worker, "%s", from->worker != NULL ? from->worker : "");
 		snprintf(to->detail, sizeof to->detail, "%s", detail != NULL ? detail : "");

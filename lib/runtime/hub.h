@@ -239,8 +239,9 @@ int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_r
 
 struct hub_attempt {
 	uint32_t number;
-	uint32_t cause;  /* enum dtss_cause; DTSS_CAUSE_NONE until the attempt has ended */
-	uint32_t failed; /* 1: it has ended with an error */
+	uint32_t cause;    /* enum dtss_cause; DTSS_CAUSE_NONE until the attempt has ended */
+	uint32_t failed;   /* 1: it has ended with an error */
+	uint32_t declined; /* 1: its worker has left the task to another */
 	int64_t started_ns;
 	char worker[256];
 	char detail[256];

@@ -89,6 +89,14 @@ def test_enqueue_gives_up_when_no_scheduler_runs(project):
     """)
 
 
+def test_the_setting_strict_covers_enqueue(project):
+    project.configure("DTSS['strict'] = True")
+    project.run("""
+        echo.enqueue()
+        assert q._hub.describe(1, lambda job: job.spec[0].strict)
+    """)
+
+
 def test_errors(project):
     project.run("""
         results = [fail.enqueue(how) for how in ("own", "builtin", "exit")] + [echo.enqueue()]

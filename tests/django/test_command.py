@@ -87,6 +87,16 @@ def test_reload(project):
     assert worker.wait(60) == 0
 
 
+def test_the_setting_strict_makes_jobs_strict(project):
+    project.configure("DTSS['strict'] = True")
+    project.write("shop/tasks.py", COUNT)
+    project.run("""
+        job = q.task(name="mean")(lambda: float("nan")).submit()
+        q.work(until_idle=True)
+        assert "would change" in job.info().error
+    """)
+
+
 def test_a_worker_for_a_queue_in_memory_is_rejected(project):
     project.configure("DTSS['path'] = None")
     assert "no other process can submit" in project.python("manage.py", "dtss_work", status=1)

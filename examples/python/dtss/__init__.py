@@ -35,13 +35,14 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
                     cast, overload)
 
 from . import _declared as c
-from . import _async_tx, _container, _convert, _info, _inputs, _keys, _limits, _loop, _options, _schedule, _steps
-from . import _unique
+from . import _async_tx, _container, _findings, _info, _inputs, _keys, _limits, _loop, _options, _results, _schedule
+from . import _stale, _steps, _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, progress, running, waiter
-from ._call import RawShape, Shape, from_json, is_interactive, name_of, unchecked
+from ._call import RawShape, Shape, from_json, is_interactive, name_of
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
+from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
 from ._interrupt import aside, deadline, holding, time_left
 from ._legacy import Form, form_of
@@ -61,7 +62,7 @@ from ._spec import (DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, as_json, base_spec
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._typing import (T1, T2, T3, T4, T5, Duration, Given, Keyed, LongCall, Takes0, Takes1, Takes2, Takes3, Takes4,
                       Takes5)
-from ._warnings import BITS, DtssWarning, relayed, warn
+from ._warnings import BITS, DtssWarning, codes_in, relayed, warn
 
 if TYPE_CHECKING:
     from ._access import File
@@ -137,15 +138,16 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_policy")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
                  keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False,
-                 unique: bool = False) -> None:
+                 unique: bool = False, policy: Optional[Policy] = None) -> None:
         """Use Task.submit() or Queue.job() instead. With tx=, `id` is a function that polls for the job's ID."""
         self.queue, self._id, self._raw, self._keyed, self._shape = queue, id, raw, keyed, shape
         self._ref = id.ref if isinstance(id, Row) else None
         self._debounced, self._unique = debounced, unique
+        self._policy = policy  # of the call that has submitted the job, for reading its result
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
 
     def __repr__(self) -> str:
@@ -233,7 +235,7 @@ class Job(Generic[R]):
             advice = "; promote() ends its delay or backoff" if view.state == "delayed" else ""
             raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
                           f"{self} is {view.state}; only a finished job can be retried{advice}")
-        return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape)
+        return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape, policy=self._policy)
 
     def promote(self) -> None:
         """End the job's delay or backoff, like `dtss promote`. Raises Refused if the job is not delayed."""
@@ -261,16 +263,22 @@ class Job(Generic[R]):
 
     def result_as(self, kind: Type[T], timeout: Optional[Duration] = None) -> T:
         """Like result(), but convert the JSON to this type. Use it for a job that another language has run."""
-        data = unchecked(self._stored(self._warn(self._finished(_options.seconds(timeout)))) or b"null")
-        warn_of = functools.partial(log.warning, "dtss: the result of %s: %s", self)
-        try:
-            return cast(T, _convert.restore(data, kind, warn_of))
-        except Exception as error:
-            with suppress(Exception):  # This takes a union's first match, and leaves durations and bytes to Pydantic.
-                value: T = _convert.restore(data.value, kind)
-                warn_of(f"{error}; it is read as the first type that accepts it")
-                return value
-            raise Error(f"the result of {self} does not match {kind}: {error}") from None
+        view = self._warn(self._finished(_options.seconds(timeout)))
+        found: Findings = []
+        value: T = _results.convert(self._stored(view) or b"null", kind, f"the result of {self}", found)
+        self._settle(view, found)
+        return value
+
+    def _settle(self, view: View, found: Findings) -> None:
+        """Refuse a changed result if its job or the reader is strict. An ordinary job that reads it gets a warning."""
+        if not found:
+            return
+        policy = self._policy or self.queue._hub.describe(view.id, lambda job: Policy(
+            self.queue.strict or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
+        if problem := _findings.refusal(found, policy):
+            raise Error(problem)
+        if attempt := current():
+            attempt._settle_read(found)
 
     def _warn(self, view: View) -> View:
         """Issue the stored warnings of a finished job."""
@@ -396,8 +404,15 @@ class Job(Generic[R]):
             return cast(R, result if self._raw else from_json(result))
         name, tasks = self._shape.name if self._shape else self.info().name, self.queue.tasks
         self._shape = self._shape or (tasks[name].shape if name in tasks else self.queue._remote.get(name))
-        value: R = self._shape.unpack_result(result, name not in tasks) if self._shape else from_json(result)
-        if self._shape and name in tasks and form_of(result) is Form.INEXACT:
+        if self._shape is None:
+            return cast(R, from_json(result))
+        found: Findings = []
+        value: R = self._shape.unpack_result(result, name not in tasks, found)
+        is_inexact = form_of(result) is Form.INEXACT
+        if is_inexact and view.has_warnings and _inputs.has_changed_value(self.info()):
+            found.append(Finding(VALUE_CHANGED, "result", f"the result of {name} has lost a part of its value"))
+        self._settle(view, found)
+        if is_inexact and name in tasks:
             self._shape.warn("return", "becomes an equivalent value, or loses a part, because the return annotation "
                                        "does not restore it; the worker's log names the part and its type")
         return value
@@ -480,6 +495,9 @@ class Task(Generic[P, R]):
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
         self._limits_checked = False
+        self._decorator = options  # The copies that options() makes keep these options.
+        self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header
+        self._policy = Policy(options.strict, options.allow)
         self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
@@ -502,12 +520,13 @@ class Task(Generic[P, R]):
 
     def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
         tx = self.queue._transaction(tx)
+        policy = self._policy if call.options is self._options else Policy(call.options.strict, call.options.allow)
         if tx is not None:
             return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce),
-                       call.options.unique and not call.options.after)
+                       call.options.unique and not call.options.after, policy)
         self._warn_if_repeated(call)
         keyed = call.options.key is not None and not call.options.unique
-        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape)
+        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape, policy=policy)
         job._debounced = bool(call.options.debounce)
         return _unique.runnable(self, call, job) if call.options.unique else job
 
@@ -530,6 +549,8 @@ class Task(Generic[P, R]):
             self._check_keys(options, self.shape.arguments(args, kwargs))
         if hooks:
             args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
+        if hooks and self._per_call:  # Calls that share their options also share the work of converting them.
+            options = self._announced if options is self._options else _stale.with_header(options, self._per_call)
         if self.name in self.queue._remote and not self._raw and (defaults := self.shape.omitted(args, kwargs)):
             options = options._replace(headers={**options.headers, DEFAULTS_HEADER: defaults},
                                        inherited=options.inherited or not options.headers)
@@ -586,7 +607,7 @@ class Task(Generic[P, R]):
         if attempt and attempt.number > 1 and call.options.key is None and not _steps.is_inside(attempt):
             text = (f"attempt {attempt.number} submits {self.name} without a key; if an earlier attempt submitted it "
                     "too, it runs twice; use options(key=...) or submit it in a step")
-            if text not in attempt._warnings:
+            if text not in attempt._warnings and not attempt._is_first_run():
                 attempt._warnings.add(text)
                 log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
 
@@ -632,7 +653,9 @@ class Task(Generic[P, R]):
             self._warn_if_repeated(batch[0])
             ids += self._submit(self._specs(batch, group))
         grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
-        return Jobs((Job(self.queue, id, self._raw, shape=self.shape) for id in ids), group if grouped else None)
+        policy = None if self._options.computed.keys() & {"strict", "allow"} else self._policy
+        return Jobs((Job(self.queue, id, self._raw, shape=self.shape, policy=policy) for id in ids),
+                    group if grouped else None)
 
     def _pack_one_of_many(self, call: Any) -> Packed:
         if not isinstance(call, (tuple, list)):
@@ -710,7 +733,7 @@ class Task(Generic[P, R]):
             rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
             debounce      seconds in which an equal call replaces this one; or {KEY: SECONDS}; see also debounce_max
             fair_key      the tenant, for fair sharing within the queue
-            strict        True: a warning refuses or fails the job; see the man page dtss_warnings(7)
+            strict        True: a warning or a changed value refuses or fails the job; see dtss_warnings(7)
             allow         codes of the warnings to omit
 
         Except for retries, backoff, timeout, after and tx, an option can be a function of the task's arguments:
@@ -725,7 +748,11 @@ class Task(Generic[P, R]):
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")
         options = self._options.overridden(changes, self.shape.names)
-        return Task(self.queue, self.function, self.shape, options, self._retry_on)
+        copy = Task(self.queue, self.function, self.shape, options, self._retry_on)
+        copy._decorator = self._decorator
+        if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, options)):
+            copy._per_call, copy._announced = per_call, _stale.with_header(options, per_call)
+        return copy
 
 
 if TYPE_CHECKING:
@@ -750,7 +777,8 @@ class Queue:
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
-                 submit_timeout: Duration = PATIENCE_S) -> None:
+                 submit_timeout: Duration = PATIENCE_S, strict: bool = False) -> None:
+        self.strict: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
@@ -946,7 +974,8 @@ class Queue:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
         if self._hooks.awaited:
             require_async(shape.name, function)
-        task = Task(self, function, shape, Options().changed(options, shape.names), _options.exception_types(retry_on))
+        chosen = Options(strict=self.strict).changed(options, shape.names)
+        task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
         if remote:
             self._remote[task.name] = shape
         elif self.tasks.setdefault(task.name, task) is not task:
@@ -1079,7 +1108,7 @@ class Queue:
         pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
         of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
         """
-        chosen = Options().changed({**options, "tags": tags}).resolved({})
+        chosen = Options(strict=self.strict).changed({**options, "tags": tags}).resolved({})
         if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
             raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
         chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]
@@ -1203,7 +1232,7 @@ os.register_at_fork(after_in_child=_forked)
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
          queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
-         client_key: File = None, submit_timeout: Duration = PATIENCE_S) -> Queue:
+         client_key: File = None, submit_timeout: Duration = PATIENCE_S, strict: bool = False) -> Queue:
     """
     Open a job queue.
 
@@ -1217,6 +1246,7 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
            files of a client certificate (default: $DTSS_CLIENT_CERT and $DTSS_CLIENT_KEY)
     submit_timeout
            seconds or timedelta after which submit() stops waiting for the scheduler and raises Unavailable
+    strict the default of the option strict for all jobs; it also refuses results that would be read changed
     """
     return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key,
-                 submit_timeout)
+                 submit_timeout, strict)

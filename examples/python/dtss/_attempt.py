@@ -15,16 +15,20 @@ import traceback
 from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
 from types import CoroutineType
-from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple
+from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, Optional, Protocol, Set, Tuple, Type
 
 from . import _declared as c
-from . import _inputs, _loop, _schedule
+from . import _findings, _inputs, _loop, _options, _schedule
 from ._control import Fatal, Retry, Snooze
+from ._findings import Action, Finding, Findings, Policy
+from ._history import attempts_of
 from ._interrupt import deadline, holding
 from ._middleware import Call
 from ._models import UnknownField
 from ._native import DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
-from ._spec import CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER
+from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
+                    PER_CALL_HEADER, UNSET_HEADER)
+from ._warnings import codes_in
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -148,15 +152,18 @@ class Attempt:
         self.owner, self.queue = work.owner or None, work.queue
         self.headers: Dict[str, str] = dict(work.headers)
         self._encoding = {name: self.headers.pop(name)
-                          for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER, ORDER_HEADER)
+                          for name in (CONVERTED_HEADER, UNSET_HEADER, NIL_HEADER, ORDER_HEADER, CHANGED_HEADER)
                           if name in self.headers} if self.headers else {}
         self.headers.pop(DEFAULTS_HEADER, "")
+        self.headers.pop(PER_CALL_HEADER, "")
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._thread, self._was_async = threading.get_ident(), False
         self._steps: Optional[Steps] = None
         self._warnings: Set[str] = set()
+        self._stored_warnings: Dict[str, Finding] = {}  # the first one of each code
+        self._only_declined: Optional[bool] = None  # whether all earlier attempts were declined, once that is known
         self._link: Optional[Hub] = None  # the connection with the attempt's token
         self._linking, self._ended = threading.Lock(), False
         self._uses_other_store = False  # An outage of another store is an ordinary failure of the job.
@@ -193,6 +200,49 @@ class Attempt:
             self._warnings.add(problem)
             log.warning("dtss: job %d (%s): %s", self.job, self._task.name, problem)
 
+    def warn(self, code: str, detail: str = "") -> None:
+        """
+        Store a warning with this attempt, for a function that decodes its own payload.
+
+        `code` is "unknown_field" or "value_changed". `detail` names the field, and is cut off after 80 bytes. A strict
+        job fails once its function has returned, unless it allows the code.
+        """
+        if code not in (_findings.UNKNOWN_FIELD, _findings.VALUE_CHANGED):
+            raise ValueError(f"warn({code!r}): expected 'unknown_field' or 'value_changed'")
+        warning = Finding(code, _options.text("detail", detail), "")
+        if code not in codes_in(self._work.allow):
+            self._stored_warnings.setdefault(code, warning)
+
+    def _policy(self) -> Policy:
+        return Policy(self._work.is_strict, codes_in(self._work.allow), self._work.has_alternative)
+
+    def _settle(self, found: Findings, failure: Type[Error]) -> None:
+        """Decline the job, raise `failure`, or store the warnings with which it runs."""
+        decided = _findings.decide_all(found, self._policy()) if found else []
+        for action, finding in decided:
+            if action is Action.DECLINE:
+                raise _Declined(finding.problem)
+            if action is Action.FAIL:
+                raise failure(finding.problem)
+        for action, finding in decided:
+            if action is Action.WARN:
+                self._stored_warnings.setdefault(finding.code, finding)
+
+    def _settle_read(self, found: Findings) -> None:
+        """Like _settle(), for a result that the function has asked for. It is too late to pass the job on."""
+        if problem := _findings.refusal(found, self._policy()):
+            raise Error(problem)
+        self._settle([finding._replace(is_enforced=False) for finding in found], Error)
+
+    def _is_first_run(self) -> bool:
+        """Whether no earlier attempt has run. If the number does not tell, the first call costs a request."""
+        if self.number > 1 and self._only_declined is None:
+            self._only_declined = False
+            with suppress(Error, TimeoutError), deadline(time.monotonic() + 1):
+                earlier = attempts_of(self._host.connection(), self.job)[:self.number - 1]
+                self._only_declined = bool(earlier) and all(each.declined for each in earlier)
+        return self.number == 1 or bool(self._only_declined)
+
     def _acts_on(self, queue: Queue) -> bool:
         """Whether calls on this queue use the attempt's token. A queue with other credentials keeps its own."""
         own = self._task.queue
@@ -223,25 +273,46 @@ class Attempt:
             with lifecycle.around_job():
                 value = self._call(lambda coroutine: drive(lifecycle.around_coroutine(coroutine), self.job,
                                                            lambda: self.stopping))
-            return SUCCEEDED if value is None else Outcome(result=task.shape.pack_result(value))
+            return self._with_warnings(SUCCEEDED if value is None else Outcome(result=self._pack(value)))
         except BaseException as error:
-            return self._failure(error)
+            return self._with_warnings(self._failure(error))
         finally:
             running.discard(self)
             _attempt.reset(token)
             if self._work.token:
                 self._unlink()
 
+    def _pack(self, value: Any) -> bytes:
+        found: Findings = []
+        result = self._task.shape.pack_result(value, found, self._work.is_strict)
+        if found:
+            self._settle(found, Unstorable)
+        return result
+
+    def _with_warnings(self, outcome: Outcome) -> Outcome:
+        """A changed value may also explain a failure. After a snooze or an outage, the next attempt finds it again."""
+        if not self._stored_warnings:
+            return outcome
+        if outcome.cause != c.DTSS_CAUSE_EXIT or outcome.outage or outcome.control == c.DTSS_CONTROL_SNOOZE:
+            return outcome
+        stored = list(self._stored_warnings.values())
+        lines = "".join(f"warning: {each.problem}\n" for each in stored if each.problem)
+        warnings = tuple((each.code, each.subject) for each in stored)
+        return outcome._replace(warnings=warnings, trace=lines + outcome.trace)
+
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
         task, work, hooks = self._task, self._work, self._task.queue._hooks
-        if self._expires and self.number == 1 and datetime.fromisoformat(self._expires).timestamp() <= time.time():
+        if self._expires and datetime.fromisoformat(self._expires).timestamp() <= time.time() and self._is_first_run():
             raise Fatal(f"the job expired at {self._expires}, before it started")
         if self._encoding or work.tags or task.shape.typed:
+            found: Findings = []
             try:
-                args, kwargs = _inputs.unpack(task, work, self._encoding)
+                args, kwargs = _inputs.unpack(task, work, self._encoding, found)
             except UnknownField as error:
                 raise _Declined(error) from None
+            if found:
+                self._settle(found, Error)
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
         if NIL_HEADER in self._encoding and not task._limits_checked:

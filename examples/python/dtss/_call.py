@@ -12,10 +12,11 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _json, _legacy, _numbers
+from . import _convert, _json, _legacy, _loss, _numbers, _order
 from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
+from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
 from ._legacy import Form, form_of
 from ._models import UnknownField
 from ._native import Error, Unstorable, tag_prefix
@@ -134,6 +135,11 @@ def _describe(name: str) -> str:
     return "the result" if name == "return" else f"argument {name}"
 
 
+def code_of(error: Exception) -> str:
+    """Return the code of the finding for an error that decoding has tolerated."""
+    return UNKNOWN_FIELD if isinstance(error, UnknownField) else VALUE_CHANGED
+
+
 def _has_attributes(kind: Any) -> bool:
     return dataclasses.is_dataclass(kind) or is_model(kind)
 
@@ -150,8 +156,8 @@ class Shape:
         def resize(path, width, sharp=True)   usually gets   resize(path,width) and resize(path,width,sharp)
     """
 
-    def __init__(self, name: str, function: Callable[..., Any]) -> None:
-        self.name, self._function = name, function
+    def __init__(self, name: str, function: Callable[..., Any], result_subject: str = "result") -> None:
+        self.name, self._function, self.result_subject = name, function, result_subject
         self._annotations: Dict[str, Any] = {}
         self._kinds_by_name: Dict[str, List[Any]] = {}
         self._warned: Set[Tuple[str, str]] = set()
@@ -238,12 +244,13 @@ class Shape:
         return self._annotations[name]
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, str]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None, found: Optional[Findings] = None) -> Tuple[str, bytes]:
         """
         Return the tag and the payload of a call. Raise TypeError if Python would reject the call.
 
         `converted` gets "encoded" for each argument that JSON lacks, "restored" for one that equals its JSON, and ""
         for a JSON value that a worker must not convert. Without `converted`, raise Error if the call has any of these.
+        `found` gets the arguments that lose a part.
         """
         values = self._bind(arguments, named)
         complete = not values or self.names[len(values) - 1] == next(reversed(values))
@@ -260,7 +267,7 @@ class Shape:
             try:
                 text = to_json(value, f"{self.name}: argument {name}")
             except Error as refusal:
-                values[name] = self.convert(name, value, refusal)
+                values[name] = self.convert(name, value, refusal, [] if found is None else found)
                 converted[name] = "encoded" if self.is_annotated(name) else ""
                 continue
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
@@ -272,7 +279,7 @@ class Shape:
         if _json.is_plain(value):
             return False
         with suppress(Exception):
-            copy = self.decode(name, _convert.encode(value))
+            copy = self.decode(name, _convert.encode(value), [])
             if not _json.is_plain(copy) and copy == value:
                 self.warn(name, _convert.check(value, copy, self._kinds(name)))
                 return True
@@ -291,48 +298,95 @@ class Shape:
             self._warned.add((name, topic))
             logging.getLogger("dtss").warning("dtss: %s", text)
 
-    def convert(self, name: str, value: Any, refusal: Error) -> Any:
+    def finding(self, name: str, problem: str, code: str = VALUE_CHANGED, field: str = "") -> Finding:
+        """Return a finding about a parameter or, for "return", the result."""
+        subject = self.result_subject if name == "return" else name
+        return Finding(code, f"{subject}.{field}" if field else subject, problem)
+
+    def convert(self, name: str, value: Any, refusal: Error, found: Findings) -> Any:
         """Return the JSON form of an argument or of a step's result, or raise the refusal with the reason."""
         data = None
         try:
             _encode(data := _convert.encode(value))
-            self.warn(name, _convert.check(value, _convert.restore(data, self._annotation(name)), self._kinds(name)))
-            return data
+            change = _convert.check(value, copy := _convert.restore(data, self._annotation(name)), self._kinds(name))
+            self.warn(name, change)
         except Exception as error:
             annotation, problem = self._given(name), str(error)
             if data is not None:
                 problem = ("the parameter has no type annotation" if annotation is self.signature.empty else
                            f"it does not match the annotation {inspect.formatannotation(annotation)}: {error}")
             raise type(refusal)(f"{refusal}; it cannot be converted: {problem}") from None
+        if change:
+            try:
+                _loss.check_argument(value, copy, self._kinds(name))
+            except Exception as error:
+                found.append(self.finding(name, f"{refusal}; it cannot be converted: {error}"))
+        return data
 
-    def decode(self, name: str, data: Any) -> Any:
-        """Convert an argument or, for "return", a result back."""
+    def decode(self, name: str, data: Any, found: Findings, is_stored: bool = False) -> Any:
+        """
+        Convert an argument or, for "return", a result back, and add any change to `found`.
+
+        `is_stored`: the data may be older than the code, so a field beside all known ones may be a removed one.
+        """
+        mismatch, reading = f"{self.name}: {_describe(name)} does not match its type annotation", _convert.Reading()
         try:
-            return _convert.restore(data, self._annotation(name), lambda text: self.log_once(
-                name, "skipped", f"{self.name}: {_describe(name)}: {text}"))
+            value = _convert.restore(data, self._annotation(name), reading)
         except Exception as error:
-            kind = type(error) if isinstance(error, UnknownField) else Error
-            raise kind(f"{self.name}: {_describe(name)} does not match its type annotation: {error}") from None
+            raise (type(error) if isinstance(error, UnknownField) else Error)(f"{mismatch}: {error}") from None
+        if skipped := reading.skipped:
+            self.log_once(name, "skipped", f"{self.name}: {_describe(name)}: {skipped}; the field is skipped")
+        if skipped and reading.field:
+            finding = self.finding(name, f"{mismatch}: {skipped}", code_of(skipped), reading.field)
+            was_removed = is_stored and not self._mismatch(name, Returned(data, Origin.CONVERTED))
+            found.append(finding._replace(is_enforced=not was_removed))
+        if reading.doubt:
+            found.append(self.finding(name, f"{mismatch}: {reading.doubt}"))
+        return value
 
-    def adopt(self, name: str, data: Any) -> Any:
+    def _mismatch(self, name: str, data: Any) -> Optional[Exception]:
+        try:
+            _convert.decode(data, self._annotation(name))
+        except Exception as error:
+            return error
+        return None
+
+    def is_wider(self, data: Any) -> bool:
+        """Whether a result has fields that a model in the return annotation skips, as a subclass has."""
+        return self.names_a_class("return", is_model) and isinstance(self._mismatch("return", _convert.untyped(data)),
+                                                                     UnknownField)
+
+    def adopt(self, name: str, data: Any, found: Findings) -> Any:
         """Like decode(), for JSON of another program. If it does not match, warn and return it unconverted."""
         try:
-            return self.decode(name, data)
+            return self.decode(name, data, found)
         except Error as error:
             if isinstance(error, UnknownField) and name != "return" and self.names_a_class(name, _has_attributes):
                 raise  # A worker with newer code may have the field.
             self.log_once(name, "mismatch", f"{error}; it is passed as plain JSON")
+            if self.names_a_class(name, _convert.needs_conversion):
+                found.append(self.finding(name, str(error), code_of(error)))
             return _convert.untyped(data)
 
-    def unpack_result(self, result: bytes, remote: bool = False) -> Any:
+    def stamps(self, name: str) -> Dict[int, str]:
+        return _order.stamps_of(kind for kind, _ in self.typed.get(name, ()))
+
+    def check_order(self, name: str, text: bytes, found: Findings) -> None:
+        """Add a finding if a stored result has a NamedTuple whose fields are in another order in this annotation."""
+        if (written := _legacy.stamps_in(text)) and (problem := _order.problem(self.stamps(name), written)):
+            found.append(self.finding(name, f"{self.name}: {_describe(name)}: {problem}", UNKNOWN_FIELD))
+
+    def unpack_result(self, result: bytes, remote: bool, found: Findings) -> Any:
         if remote and "return" not in self.typed and self.may_spell_floats("return", result):
-            return self.adopt("return", unchecked(result))
-        if (form := form_of(result)) is Form.PLAIN:
-            return self.adopt("return", unchecked(result)) if remote and "return" in self.typed else from_json(result)
+            return self.adopt("return", unchecked(result), found)
         if remote and "return" not in self.typed:  # The declaration asks for JSON.
             return from_json(result)
-        data = _legacy.loads(result)
-        return self.decode("return", Returned(data, Origin.INEXACT) if form is Form.INEXACT else data)
+        if (form := form_of(result)) is Form.PLAIN:
+            return self.adopt("return", unchecked(result), found) if remote else from_json(result)
+        self.check_order("return", result, found)
+        if form is Form.INEXACT:
+            return self.decode("return", Returned(_legacy.loads(result), Origin.INEXACT), found)
+        return self.decode("return", _legacy.loads(result), found, is_stored=True)
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
@@ -365,14 +419,14 @@ class Shape:
         values = _decode(payload.decode())
         for name in list(values) if b'NaN"' in payload or b'Infinity"' in payload else ():
             if name in self.names and name not in self.typed and self.may_spell_floats(name, payload):
-                values[name] = self.adopt(name, values[name])
+                values[name] = self.adopt(name, values[name], [])
         return self.call_of(values, tag)
 
     def _warn_of_mismatch(self, name: str, values: Dict[str, Any], tag: str) -> None:
         """Report an argument that a deploy may have retyped or renamed. Released programs pass such arguments."""
         if self.is_annotated(name) and name not in self.typed and _json.is_plain(values[name]) \
                 and '"$job"' not in json.dumps(values[name]):
-            self.adopt(name, values[name])
+            self.adopt(name, values[name], [])
         elif name not in self.names and "**" in self._stars.values() and not self._stars_of(name, list(values), tag):
             for missing in (each for each in self.names if each not in values and not self._stars[each]):
                 self.log_once(name, "unknown", f"{self.name}: a job has the unknown argument {name} and lacks "
@@ -418,7 +472,8 @@ class Shape:
             return f"{self._tags[-1]} does not accept the call: {error}"
         return None
 
-    def pack_result(self, value: Any) -> bytes:
+    def pack_result(self, value: Any, found: Findings, with_stamps: bool) -> bytes:
+        """Return the bytes to store, and add a loss to `found`. Raise Unstorable if the value has no JSON form."""
         what, raw = f"the result of {self.name}", isinstance(self, RawShape)
         value = _numbers.scalars(value)
         try:
@@ -431,24 +486,40 @@ class Shape:
         try:
             data = _convert.encode(value)
             text = _encode(data).encode()
-            mark = _legacy.suffix_for(data, self._form(value, _legacy.loads(text + _legacy.suffix_for(data))))
+            form = self._form(value, _legacy.loads(text + _legacy.suffix_for(data)), found)
+            mark = _legacy.suffix_for(data, form, self.stamps("return") if with_stamps else ())
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
         text = _legacy.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
-    def _form(self, value: Any, data: Any) -> Form:
-        """The function has done its work, so a result that changes causes a warning and does not fail the job."""
+    def _form(self, value: Any, data: Any, found: Findings) -> Form:
+        """The function has done its work, so a result that changes is stored, unless the caller rejects `found`."""
         try:
             copy = _convert.restore(data, self._annotation("return"))
             change = _convert.check(value, copy, self._kinds("return"), is_result=True)
         except Exception as error:
             self.log_once("return", "inexact", f"the result of {self.name} is stored as plain JSON, and the function "
                                                f"has no return annotation that restores it: {error}")
+            self._check_result(value, data, found)
             return Form.INEXACT
         if change:
             self.log_once("return", "change", f"the result of {self.name} {change}")
+            self._check_result(value, data, found)
         return Form.INEXACT if change and _json.is_plain(copy) else Form.CONVERTED  # A reader can type plain JSON.
+
+    def _check_result(self, value: Any, data: Any, found: Findings) -> None:
+        annotation = Any
+        with suppress(Exception):  # Reading reports an annotation that cannot be evaluated.
+            annotation = self._annotation("return")
+        try:
+            _loss.check_result(value, data, annotation)
+        except Exception as error:
+            found.append(self.finding("return", f"the result of {self.name} is not a JSON value and cannot be "
+                                                f"converted: {error}"))
+        if self.is_wider(data):  # The stored JSON has all fields, so only a reader that skips them can fail.
+            problem = f"the result of {self.name} has fields that its return annotation lacks"
+            found.append(self.finding("return", problem)._replace(is_enforced=False))
 
 
 class RawShape(Shape):
@@ -466,7 +537,7 @@ class RawShape(Shape):
         return payload
 
     def pack(self, arguments: Tuple[Any, ...], named: Dict[str, Any],
-             converted: Optional[Dict[str, str]] = None) -> Tuple[str, bytes]:
+             converted: Optional[Dict[str, str]] = None, found: Optional[Findings] = None) -> Tuple[str, bytes]:
         payload = next(iter(self._bind(arguments, named).values()), self.parameters[0].default)
         return "", _raw(payload, f"the payload of {self.name}")
 

@@ -27,6 +27,7 @@ T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),
                                         type(None): ()}
 MICROSECOND = timedelta(microseconds=1)
+AMBIGUOUS = "several members of the union match, and no return annotation identifies the right one"
 
 
 class Origin(Enum):
@@ -47,6 +48,14 @@ class Returned:
     @property
     def exact(self) -> bool:
         return self.origin is Origin.EXACT
+
+
+class Reading:
+    """What one call of restore() has tolerated."""
+
+    skipped: Optional[Exception] = None  # why the data does not match; once this is set, models skip unknown fields
+    field = ""  # the name of a field that a model has dropped
+    doubt = ""  # another reason why the value may not be the original
 
 
 class Codec(NamedTuple):
@@ -147,20 +156,20 @@ def _dumps(data: Any) -> str:
     return json.dumps(data, default=encode)
 
 
-def restore(data: Any, annotation: Any, warn: Callable[[str], None] = lambda text: None) -> Any:
-    """Like decode(), but if a model lacks a field of the data, skip that field as Pydantic does, and call warn()."""
+def restore(data: Any, annotation: Any, reading: Optional[Reading] = None) -> Any:
+    """Like decode(), but if a model lacks a field of the data, skip that field as Pydantic does."""
+    reading = reading or Reading()
     try:
-        return decode(data, annotation)
+        return decode(data, annotation, reading)
     except Exception as error:
+        reading.skipped, reading.doubt = error, ""
         try:
-            value = decode(data, annotation, lenient=True)
+            return decode(data, annotation, reading)
         except Exception:
             raise error from None
-        warn(f"{error}; the field is skipped")
-        return value
 
 
-def decode(data: Any, annotation: Any, lenient: bool = False) -> Any:
+def decode(data: Any, annotation: Any, reading: Optional[Reading] = None) -> Any:
     """Raise an exception if the data does not match the annotation. None matches all annotations."""
     if data is None or isinstance(data, (Reference, Error)):
         return data
@@ -169,8 +178,9 @@ def decode(data: Any, annotation: Any, lenient: bool = False) -> Any:
     kind, arguments = split(annotation)
     if kind is Any:
         return untyped(data)
+    reading = reading or Reading()
     if kind in UNIONS:
-        return _decode_union(data, arguments, lenient)
+        return _decode_union(data, arguments, reading)
     if kind is Literal:
         return _member(data, arguments, annotation)
     if not isinstance(kind, type):
@@ -188,12 +198,12 @@ def decode(data: Any, annotation: Any, lenient: bool = False) -> Any:
         data = _parts(data)
     try:
         data = untyped(data) if type(data) in (Number, Unset) else data
-        return _decode_class(data, kind, arguments, origin, lenient)
+        return _decode_class(data, kind, arguments, origin, reading)
     except UnknownField as error:  # With these two origins, the cause is not a deploy.
         raise (ValueError(error) if origin in (Origin.EXACT, Origin.INEXACT) else error) from None
 
 
-def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, lenient: bool) -> Any:
+def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, reading: Reading) -> Any:
     if kind in SCALARS:
         return float(data) if kind is float and data in _numbers.SPECIAL else _expect(data, *SCALARS[kind] or (kind,))
     if _codec_of(kind) is PATH:
@@ -205,15 +215,19 @@ def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Ori
     if issubclass(kind, Enum):
         return kind(data) if issubclass(kind, Flag) else _member(data, kind, kind)
     if is_model(kind):
-        return _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, lenient)
+        model, dropped = _models.decode(encode(data), kind, origin is not Origin.ARGUMENT, reading.skipped is not None)
+        reading.field = reading.field or dropped
+        if dropped and origin is Origin.INEXACT:  # The result was a subclass.
+            reading.doubt = f"{kind.__name__} has no field {dropped}"
+        return model
     if kind in LISTS or kind in SETS or (kind is tuple and (not arguments or arguments[-1] is ...)):
-        items = [decode(item, arguments[0] if arguments else Any, lenient) for item in _expect(data, list, tuple)]
+        items = [decode(item, arguments[0] if arguments else Any, reading) for item in _expect(data, list, tuple)]
         return items if kind in LISTS else SETS.get(kind, tuple)(items)
     if kind in DICTS:
         keys, values = arguments or (Any, Any)
-        return {_decode_key(key, keys): decode(item, values, lenient) for key, item in _expect(data, dict).items()}
+        return {_decode_key(key, keys): decode(item, values, reading) for key, item in _expect(data, dict).items()}
     # Python 3.8 has the arguments ((),) for Tuple[()].
-    return _decode_record(data, kind, () if arguments == ((),) else arguments, lenient)
+    return _decode_record(data, kind, () if arguments == ((),) else arguments, reading)
 
 
 def _is_record(kind: type) -> bool:
@@ -223,6 +237,11 @@ def _is_record(kind: type) -> bool:
 def is_class(kind: Any) -> bool:
     """Whether this is a supported class that no JSON value can stand in for."""
     return isinstance(kind, type) and bool(_is_record(kind) or _codec_of(kind))
+
+
+def needs_conversion(kind: Any) -> bool:
+    """Like is_class(), but a string can stand in for a path."""
+    return is_class(kind) and _codec_of(kind) is not PATH
 
 
 def is_json_type(kind: Any, arguments: Tuple[Any, ...]) -> bool:
@@ -265,12 +284,12 @@ def _rank(member: Any) -> int:
     return 2 if kind is float or (isinstance(kind, type) and _codec_of(kind) is PATH) else int(member in SCALARS)
 
 
-def _decode_union(data: Any, members: Tuple[Any, ...], lenient: bool) -> Any:
+def _decode_union(data: Any, members: Tuple[Any, ...], reading: Reading) -> Any:
     problems = []
     matches: List[Any] = []
     for member in sorted(members, key=_rank):
         try:
-            value = decode(data, member, lenient)
+            value = decode(data, member, reading)
         except Exception as error:
             problems.append(error)
             continue
@@ -281,11 +300,13 @@ def _decode_union(data: Any, members: Tuple[Any, ...], lenient: bool) -> Any:
             matches.append(value)
         elif not data.exact and encode(value) not in map(encode, matches):  # No Decimal has the JSON form "007".
             return value
+        elif data.origin is Origin.CONVERTED and _essence(value) not in map(_essence, matches):
+            reading.doubt = AMBIGUOUS
     for value in matches:
         if data.exact and _essence(value) == _essence(data.value):
             return value
     if len(set(map(_essence, matches))) > 1:
-        raise ValueError("several members of the union match, and no return annotation identifies the right one")
+        raise ValueError(AMBIGUOUS)
     if matches:
         return matches[0]
     kind = UnknownField if any(isinstance(problem, UnknownField) for problem in problems) else ValueError
@@ -309,20 +330,20 @@ def _decode_key(key: Any, annotation: Any) -> Any:
         return decode(json.loads(text) if isinstance(text, str) else _text(encode(key)), annotation)
 
 
-def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...], lenient: bool) -> Any:
+def _decode_record(data: Any, kind: Any, arguments: Tuple[Any, ...], reading: Reading) -> Any:
     """Decode a tuple of fixed length, a NamedTuple, a TypedDict or a dataclass."""
     hints = fields_of(kind, arguments)
     if issubclass(kind, tuple):
         arguments = tuple(hints.get(name, Any) for name in getattr(kind, "_fields", ())) or arguments
         if len(_expect(data, list, tuple)) != len(arguments):
             raise ValueError(f"expected {len(arguments)} items, not {len(data)}")
-        return getattr(kind, "_make", tuple)([decode(item, hint, lenient) for item, hint in zip(data, arguments)])
+        return getattr(kind, "_make", tuple)([decode(item, hint, reading) for item, hint in zip(data, arguments)])
     if not (dataclasses.is_dataclass(kind) or hasattr(kind, "__total__")):
         raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
     data = {str(encode(name)): item for name, item in _expect(data, dict).items()}
     for name in data.keys() - hints.keys():
         raise UnknownField(f"{kind.__name__} has no field {name}")
-    values = {name: decode(item, hints[name], lenient) for name, item in data.items()}
+    values = {name: decode(item, hints[name], reading) for name, item in data.items()}
     if issubclass(kind, dict):
         return values
     later = {field.name: values.pop(field.name) for field in dataclasses.fields(kind)

@@ -16,6 +16,7 @@ class PastAttempt(NamedTuple):
     cause: str
     detail: str
     failed: bool
+    declined: bool
 
 
 def attempts_of(hub: Hub, job: int) -> List[PastAttempt]:
@@ -25,7 +26,8 @@ def attempts_of(hub: Hub, job: int) -> List[PastAttempt]:
         found = (c.hub_attempt * room)()
         _ok(hub._ask(_lib.hub_attempts, job, found, ctypes.byref(count)))
     return [PastAttempt(each.number, each.worker.decode(errors="replace"), each.started_ns / 1e9, c.CAUSES[each.cause],
-                        each.detail.decode(errors="replace"), bool(each.failed)) for each in found[:count.value]]
+                        each.detail.decode(errors="replace"), bool(each.failed), bool(each.declined))
+            for each in found[:count.value]]
 
 
 def stderr_of(hub: Hub, job: int, attempt: int) -> str:

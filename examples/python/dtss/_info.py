@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, NamedTuple
 from . import _declared as c
 from . import _options
 from ._native import Hub, Refused, T, lacks_cell, view_of
-from ._spec import pairs_of, texts_of
+from ._spec import CHANGED_HEADER, PER_CALL_HEADER, pairs_of, texts_of
 from ._warnings import DtssWarning, listed
 
 if TYPE_CHECKING:
@@ -87,12 +87,13 @@ def info_of(entry: Any) -> JobInfo:
     progress = JobProgress(task.done, task.total or None, _text(task.progress)) if task.has_progress else None
     not_before, started, finished = (_time(ns) if ns else None
                                      for ns in (task.not_before_ns, task.started_ns, task.finished_ns))
+    headers = {name: value for name, value in pairs_of(spec.headers, spec.header_count).items()
+               if name not in (CHANGED_HEADER, PER_CALL_HEADER)}
     return JobInfo(view.id, _text(spec.name), _text(spec.queue), view.state, spec.priority, view.attempts, task.snoozes,
                    view.detail or None, progress, _time(view.created_ns), not_before, started, finished,
                    ctypes.string_at(spec.payload, spec.payload_len), _text(spec.key) or None,
                    texts_of(spec.tags, spec.tag_count), pairs_of(spec.labels, spec.label_count),
-                   pairs_of(spec.headers, spec.header_count), view.owner or None, view.retried_by or None,
-                   view.reason, tuple(listed(entry.warnings)))
+                   headers, view.owner or None, view.retried_by or None, view.reason, tuple(listed(entry.warnings)))
 
 
 def eta_of(eta: Any, text: bytes) -> Eta:

@@ -16,22 +16,23 @@ import time
 from collections import Counter
 from contextlib import contextmanager, suppress
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, Optional, Tuple
+from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from . import _declared as c
-from . import _foreign, _json, _legacy, _order, _splice
+from . import _findings, _foreign, _json, _legacy, _order, _splice
 from ._annotations import is_model
-from ._call import RawShape, Shape, from_json, is_json, to_json, unchecked
+from ._call import RawShape, Shape, code_of, from_json, is_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, untyped
-from ._info import info_of
+from ._findings import VALUE_CHANGED, Finding, Findings, Policy
+from ._info import JobInfo, info_of
 from ._interrupt import deadline
 from ._legacy import Form, form_of
-from ._models import pairs, sets_a_default
+from ._models import UnknownField, pairs, sets_a_default
 from ._native import Error, Outage, Refused, Work
 from ._options import Options
-from ._spec import (AFTER_WHEN, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed, dependency_id,
-                    unique_key)
+from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed,
+                    dependency_id, has_room, unique_key)
 from ._splice import REFERENCE
 from ._stall import watching
 
@@ -52,6 +53,13 @@ class Conversion(enum.IntEnum):
     STRICT = 2  # Python has converted the value to JSON. If it does not match, the attempt fails.
 
 
+class Producer(NamedTuple):
+    """The job that has returned an argument."""
+
+    name: str  # of its task, or "" if only the job's retry still exists
+    has_changed_value: bool  # It has that stored warning.
+
+
 ORIGINS = {Conversion.NONE: Origin.EXACT, Conversion.LENIENT: Origin.ARGUMENT, Conversion.STRICT: None}
 
 
@@ -65,10 +73,6 @@ def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
         if isinstance(value, Jobs) or any(a is not b for a, b in zip(old, new)):
             return dict(zip(value, new)) if isinstance(value, dict) else new if isinstance(value, list) else tuple(new)
     return value
-
-
-def _stamps(shape: Shape, name: str) -> Dict[int, str]:
-    return _order.stamps_of(kind for kind, _ in shape.typed.get(name, ()))
 
 
 def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
@@ -91,7 +95,10 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
     with suppress(RecursionError):  # Shape.pack() names the argument.
         args, kwargs = _replace(args, refer), _replace(kwargs, refer)
     typed: Dict[str, str] = {}
-    tag, payload = shape.pack(args, kwargs, typed)
+    found: Findings = []
+    tag, payload = shape.pack(args, kwargs, typed, found)
+    if found and (problem := _findings.refusal(found, Policy(options.strict, options.allow))):
+        raise Error(problem)
     converted = [name for name in typed if typed[name]]
     if uses and (len(ROW.findall(payload)) != uses or REFERENCE.search(payload)):
         raise Error(f'{shape.name}: a call that has jobs as arguments cannot also contain data like {{"$job": 1}} or '
@@ -103,13 +110,15 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         payload = _legacy.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
-        if stamps := {stamp for name in converted for stamp in _stamps(shape, name)}:
+        if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
             headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
         if any(shape.names_a_class(name, is_model) for name in converted):
             derives_key = options.unique and options.key is None and not after
             if derives_key and sets_a_default([args, kwargs], encode([args, kwargs])):
                 options = options._replace(key=unique_key(shape, payload, _legacy.key_marks(payload)))
             payload, headers[UNSET_HEADER] = _legacy.detach(payload)
+        if found and VALUE_CHANGED not in options.allow and has_room(headers):
+            headers[CHANGED_HEADER] = found[0].subject
         options = options._replace(headers=headers, inherited=False)
     return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
 
@@ -248,13 +257,26 @@ def _spliced(payload: bytes, results: Dict[bytes, Any]) -> bytes:
     return REFERENCE.sub(lambda found: texts[found[1]], payload)
 
 
-def _producer(queue: Queue, work: Work, id: bytes) -> str:
-    """Return the name of a job's task, or "" if only the job's retry still exists."""
+def _producer(queue: Queue, work: Work, id: bytes) -> Producer:
     with _reading(work, int(id)):
-        return str(_describe(queue, int(id), lambda entry: info_of(entry).name) or "")
+        info: Optional[JobInfo] = _describe(queue, int(id), info_of)
+    return Producer(info.name, has_changed_value(info)) if info else Producer("", False)
 
 
-def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) -> Returned:
+def has_changed_value(job: JobInfo) -> bool:
+    return any(warning.code == VALUE_CHANGED for warning in job.warnings)
+
+
+def _is_damaged(shape: Optional[Shape], producer: Producer, result: bytes, to_model: bool) -> bool:
+    """Whether an ordinary job has stored a result that no reader can restore, such as one with a masked secret."""
+    if not producer.has_changed_value or form_of(result) is not Form.INEXACT:
+        return False
+    if shape is not None and shape.names_a_class("return"):
+        return not shape.is_wider(_legacy.loads(result))
+    return to_model
+
+
+def _as_returned(task: Task[Any, Any], name: str, producer: Producer, result: bytes, found: Findings) -> Returned:
     """
     Restore a result by the return annotation of its producer, for parameter `name`. The first matching row applies.
 
@@ -267,32 +289,47 @@ def _as_returned(task: Task[Any, Any], name: str, producer: str, result: bytes) 
 
     A result is in doubt if it is remote or inexact, and the parameter has an annotation, which may fit it better.
     """
-    remote, annotated = producer not in task.queue.tasks, task.shape.is_annotated(name)
-    shape = task.queue._remote.get(producer) if remote else task.queue.tasks[producer].shape
+    def add(problem: str, code: str = VALUE_CHANGED) -> None:
+        found.append(Finding(code, name, f"{task.name}: argument {name}{problem}"))
+
+    remote, annotated = producer.name not in task.queue.tasks, task.shape.is_annotated(name)
+    shape = task.queue._remote.get(producer.name) if remote else task.queue.tasks[producer.name].shape
     has_class, form = task.shape.names_a_class(name), form_of(result)
     loses_types = form is Form.INEXACT or (form is Form.CONVERTED and shape is None)
     if loses_types and not annotated:
         task.shape.log_once(name, "untyped", f"{task.name}: argument {name} is a result that no annotation restores, "
                                              "so it may arrive as plain JSON; annotate the parameter")
+        if shape is None or not shape.names_a_class("return"):
+            add(" is a converted result, so its parameter needs a type annotation")
+    if _is_damaged(shape, producer, result, task.shape.names_a_class(name, is_model)):
+        add(f" is a result of {producer.name} that has lost a part of its value")
     in_doubt = annotated and (remote or form is Form.INEXACT)
     if shape is None or (in_doubt and "return" not in shape.typed):  # rows 1 and 2
+        task.shape.check_order(name, result, found)
         return unchecked(result)
     if in_doubt and not remote and has_class:  # row 3
+        task.shape.check_order(name, result, found)
         return Returned(_legacy.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
+    of_result: Findings = []
     try:
-        return Returned(shape.unpack_result(result, remote), Origin.EXACT)
+        value = shape.unpack_result(result, remote, of_result)
     except Error as error:
         if in_doubt and (has_class or not shape.names_a_class("return")):  # row 5
+            if isinstance(error, UnknownField) or not has_class:
+                add(f": {error}", code_of(error))
             return unchecked(result)
         raise type(error)(f"{task.name}: argument {name}: {error}") from None
+    found += [each._replace(subject=name + each.subject[len(shape.result_subject):],
+                            problem=f"{task.name}: argument {name}: {each.problem}") for each in of_result]
+    return Returned(value, Origin.EXACT)
 
 
 def _is_converted(result: Any) -> bool:
     return isinstance(result, bytes) and form_of(result) is not Form.PLAIN
 
 
-def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], str],
-           has_types: bool) -> Tuple[Any, Conversion]:
+def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], Producer], has_types: bool,
+           found: Findings) -> Tuple[Any, Conversion]:
     """
     Return the value that replaces a reference in parameter `name`, and the conversion that it needs.
 
@@ -307,9 +344,9 @@ def _input(task: Task[Any, Any], name: str, result: Any, producer: Callable[[], 
     if isinstance(result, Error) or not result:
         return result or None, Conversion.NONE
     result = _splice.for_loads(result)
-    if not _is_converted(result) and (not has_types or producer() in task.queue.tasks):
+    if not _is_converted(result) and (not has_types or producer().name in task.queue.tasks):
         return Returned(from_json(result), Origin.EXACT), Conversion.NONE
-    returned = _as_returned(task, name, producer(), result)
+    returned = _as_returned(task, name, producer(), result, found)
     equals_json = returned.exact and not _json.is_plain(returned.value) and is_json(returned.value)
     return returned, Conversion.STRICT if _is_converted(result) and not equals_json else Conversion.LENIENT
 
@@ -327,13 +364,14 @@ def _listed(headers: Dict[str, str]) -> List[str]:
     return names.split(",") if (names := headers.get(CONVERTED_HEADER)) else []
 
 
-def _adopt(shape: Shape, name: str, data: Any, given: Any) -> Any:
+def _adopt(shape: Shape, name: str, data: Any, given: Any, found: Findings) -> Any:
     """Convert an argument of a program that may count durations in seconds."""
-    value = shape.adopt(name, data)
+    value = shape.adopt(name, data, found)
     for part, form in pairs(value, given):
         if type(part) is timedelta and type(form) is int and 0 < abs(form) < _foreign.AMBIGUOUS_NS:
-            shape.log_once(name, "duration", f"{shape.name}: argument {name}: {form} could be seconds or nanoseconds; "
-                                             "it is passed as plain JSON")
+            problem = f"{shape.name}: argument {name}: {form} could be seconds or nanoseconds"
+            shape.log_once(name, "duration", f"{problem}; it is passed as plain JSON")
+            found.append(shape.finding(name, problem))
             return untyped(data)
     return value
 
@@ -349,8 +387,15 @@ def _fill(data: Any, origin: Optional[Origin], results: Dict[bytes, Any], get: C
     return Returned(untyped(data) if origin is Origin.EXACT else data, origin) if origin else data
 
 
-def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
-    """Rebuild a call, with the result of each job in place of its reference. Conversion explains the annotations."""
+def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str],
+           found: Findings) -> Tuple[Tuple[Any, ...], Dict[str, Any]]:
+    """
+    Rebuild a call, with the result of each job in place of its reference. Conversion explains the annotations.
+
+    `found` gets the arguments that do not arrive as they were sent.
+    """
+    if changed := headers.get(CHANGED_HEADER):
+        found.append(Finding(VALUE_CHANGED, changed, f"{task.name}: argument {changed} has changed at its submission"))
     shape, results = task.shape, _read(task.queue, work) if TAG in work.tags else {}
     listed, has_nil = _listed(headers), NIL_HEADER in headers
     has_remote_types = bool(results) and any("return" in other.typed for other in task.queue._remote.values())
@@ -364,13 +409,14 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
 
     def get(name: str, id: bytes) -> Any:
         value, conversion = _input(task, name, results[id], lambda: producer(id),
-                                   has_remote_types or name in shape.typed)
+                                   has_remote_types or name in shape.typed, found)
         needed[name] = max(needed[name], conversion)
         return value
 
     for name in listed:
-        if written := list(map(int, headers.get(ORDER_HEADER, "").split())):
-            _order.check(_stamps(shape, name), written, f"{task.name}: argument {name}")
+        written = list(map(int, headers.get(ORDER_HEADER, "").split()))
+        if written and (reordered := _order.problem(shape.stamps(name), written)):
+            raise UnknownField(f"{task.name}: argument {name}: {reordered}")
     for name in values:
         if name in listed and not shape.is_annotated(name):
             problem = (f"{task.name}: argument {name} was converted to JSON, so it needs a parameter of that name "
@@ -378,6 +424,7 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
             if TYPED_TAG in work.tags:
                 raise Error(problem)
             shape.log_once(name, "untyped", problem)  # The value may equal its JSON, as a StrEnum does.
+            found.append(shape.finding(name, problem))
         if has_nil:
             with suppress(Exception):  # Decoding reports an annotation that cannot be evaluated.
                 values[name] = _foreign.adapt(values[name], shape._annotation(name))
@@ -386,7 +433,9 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str]) -> Tuple[T
         if needed[name] is Conversion.NONE or name not in shape.names:
             values[name] = untyped(data)
         elif needed[name] is Conversion.STRICT:
-            values[name] = shape.decode(name, data)
+            is_of_release_0_4 = name in listed and UNSET_HEADER not in headers and data is given
+            values[name] = shape.decode(name, data, found, is_stored=is_of_release_0_4)
         else:
-            values[name] = _adopt(shape, name, data, given if origin is Origin.ARGUMENT and not has_nil else None)
+            may_count_seconds = origin is Origin.ARGUMENT and not has_nil
+            values[name] = _adopt(shape, name, data, given if may_count_seconds else None, found)
     return shape.call_of(values, work.tag)

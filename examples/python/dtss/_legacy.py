@@ -3,12 +3,13 @@ r"""
 Packs and unpacks the values that released formats carry in white space, which other readers of JSON ignore, or in tags.
 
     payload      JSON [TRAILER]
-    result       JSON [[TRAILER] MARK]
-    step value   ["\t"] ["\n" [TRAILER]] JSON [DIGEST DIGEST]
+    result       JSON [[TRAILER] [STAMP...] MARK]
+    step value   ["\t"] ["\n" [TRAILER] [STAMP...]] JSON [DIGEST DIGEST]
 
 A TRAILER lists the unset fields of models. Between two "\r", it has one character for each object member in document
 order: a tab if the member is unset, and otherwise a space. Idempotency keys compare payloads, so the trailer of a
 payload moves to a header if it fits. A MARK is a value of Form. StepValue explains the parts of a step value.
+A STAMP is "\n", a space or tab for each of the 48 bits of a stamp of _order.py, and "\r".
 """
 from __future__ import annotations
 
@@ -25,6 +26,7 @@ from ._models import pairs
 
 HEADER_MAX = 512
 _TRAILER = re.compile(rb"\r([ \t]+)\r")
+_STAMP, _SWAP_BITS = re.compile(rb"\n([ \t]{48})\r"), bytes.maketrans(b"01 \t", b" \t01")
 _BASE64 = re.compile(rb'(?<!\\)"((?:[A-Za-z0-9+/=]{4})+)"')
 _BLANKS, _DIGEST_LEN = b" \t\r\n", 16  # Each blank of a digest holds two bits.
 
@@ -49,10 +51,16 @@ def _flags(data: Any) -> bytes:
     return b"".join(map(_flags, data)) if isinstance(data, (list, tuple)) else b""
 
 
-def suffix_for(data: Any, form: Form = Form.PLAIN) -> bytes:
-    """Return the white space that must follow the data's JSON: its trailer, and the mark of a result."""
+def suffix_for(data: Any, form: Form = Form.PLAIN, stamps: Iterable[int] = ()) -> bytes:
+    """Return the white space that must follow the data's JSON: its trailer, and the stamps and mark of a result."""
     flags = _flags(data).rstrip(b" ")
-    return (flags and b"\r" + flags + b"\r") + form.value
+    blanks = b"".join(f"\n{stamp:048b}\r".encode().translate(_SWAP_BITS) for stamp in stamps)
+    return (flags and b"\r" + flags + b"\r") + blanks + form.value
+
+
+def stamps_in(text: bytes) -> List[int]:
+    """Return the stamps of a result, or of the text of a StepValue."""
+    return [int(bits.translate(_SWAP_BITS), 2) for bits in _STAMP.findall(text, len(text.rstrip()))]
 
 
 def detach(payload: bytes) -> Tuple[bytes, str]:
@@ -102,9 +110,9 @@ def unpack_step(value: bytes) -> StepValue:
     return StepValue(text, value.startswith(b"\t"), is_typed, digests[:_DIGEST_LEN], digests[_DIGEST_LEN:])
 
 
-def typed_step_prefix(data: Any = None) -> bytes:
+def typed_step_prefix(data: Any = None, stamps: Iterable[int] = ()) -> bytes:
     """Return the white space that must precede the JSON of a result that the return annotation restores."""
-    return b"\n" + suffix_for(data)
+    return b"\n" + suffix_for(data, stamps=stamps)
 
 
 def transactional_step(value: bytes) -> bytes:

@@ -198,8 +198,12 @@ def _is_other_version(problem: Dict[str, Any], kind: Any, data: Any) -> bool:
     return isinstance(data, dict) and any(problem["loc"][-1] in keys and data.keys() - keys for keys in known)
 
 
-def decode(whole: Any, kind: Any, partial: bool, lenient: bool) -> Any:
-    """Raise UnknownField for data that Pydantic drops, unless `lenient`, or `partial` and all fields are filled."""
+def decode(whole: Any, kind: Any, partial: bool, lenient: bool) -> Tuple[Any, str]:
+    """
+    Return the model, and a key that Pydantic has dropped without being asked to, or "". Raise UnknownField instead,
+    unless `lenient`, or all fields are filled and the key is unset or `partial` is true.
+    """
+    dropped = ""
     try:
         model = _validate(kind, whole)
     except ValueError as error:
@@ -212,10 +216,15 @@ def decode(whole: Any, kind: Any, partial: bool, lenient: bool) -> Any:
         names = names_of(type(value))
         used = _set_fields(value) if is_model(type(value)) else {names[key] for key in data if key in names}
         complete = used >= set(names.values())
-        # An unset field may have been renamed, with another default.
-        ignored = [key for key in data if names.get(key, key) not in used and (type(key) is not Unset or not complete)]
+        unknown = [key for key in data if names.get(key, key) not in used]
         migrated = _rewrites_input(type(value)) and (complete or len(used) >= len(data))
-        if ignored and not (lenient or migrated or (partial and complete) or _ignores_extra(type(value))):
-            raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
+        if unknown and not (migrated or _ignores_extra(type(value))):
+            # An unset field may have been renamed, with another default.
+            ignored = [key for key in unknown if type(key) is not Unset or not complete]
+            if ignored and not (lenient or (partial and complete)):
+                raise UnknownField(f"{type(value).__name__} has no field {ignored[0]}")
+            # An unset field loses nothing if the model has written it under an alias that it does not read.
+            lost = [key for key in ignored + unknown if type(key) is not Unset or key not in names]
+            dropped = dropped or next(iter(lost), "")
         used -= {names.get(key) for key in data if type(key) is Unset}
-    return model
+    return model, dropped

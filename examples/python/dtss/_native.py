@@ -15,7 +15,7 @@ from . import _declared as c
 from ._access import Files, uses_tls
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
 from ._stall import watching
-from ._warnings import listed, warn
+from ._warnings import NUMBERS, listed, warn
 
 _here = Path(__file__).parent
 if "DTSSD" not in os.environ and (_here / "dtssd").exists():
@@ -161,6 +161,9 @@ class Work(NamedTuple):
     tag: str = ""  # the tag that names the function and its arguments
     timeout_ms: int = 0
     state: int = 0  # only in lists
+    allow: int = 0  # the bits of the warnings that the job allows
+    is_strict: bool = False
+    has_alternative: bool = False  # If this worker declines the job, another one gets it.
     schedule: str = ""
     scheduled: str = ""
     owner: str = ""
@@ -178,6 +181,7 @@ class Outcome(NamedTuple):
     trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
     detail: str = ""
     is_signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
+    warnings: Tuple[Tuple[str, str], ...] = ()  # the code and the detail of each warning to store
     # The rest are the fields of struct dtss_attempt_facts with the same names.
     cause: int = c.DTSS_CAUSE_EXIT
     exit_code: int = 0
@@ -268,7 +272,8 @@ def _work(pointer: Any) -> Work:
     start, size, headers_len = got.payload, got.len, got.headers_len
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
-    work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, *rest)
+    work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
+                got.is_strict != 0, got.has_alternative != 0, *rest)
     _brief.hub_free(pointer)
     return work
 
@@ -626,6 +631,8 @@ class Hub:
         return _ok(_lib.hub_queues(self._hub, strings(queues), len(queues)))
 
     def end(self, work: Work, outcome: Outcome) -> None:
+        for code, subject in outcome.warnings:
+            _ok(_lib.hub_warn(self._hub, work.fence, NUMBERS[code], cut(subject, c.DTSS_DETAIL_LEN_MAX)))
         if outcome is SUCCEEDED or outcome.succeeded:
             _ok(_lib.hub_finish(self._hub, work.task, work.fence, outcome.result, len(outcome.result or b"")))
             return
@@ -640,7 +647,7 @@ class Hub:
     def end_and_take(self, work: Work, outcome: Outcome) -> Optional[Work]:
         """Like end() and take(0), but faster with prefetched jobs."""
         result = outcome.result
-        if (outcome is SUCCEEDED or outcome.succeeded) and (
+        if (outcome is SUCCEEDED or (outcome.succeeded and not outcome.warnings)) and (
                 following := _brief.hub_finish_and_take(self._hub, work.task, work.fence, result, len(result or b""))):
             return _work(following)
         self.end(work, outcome)

@@ -13,7 +13,7 @@ from ._container import json_members
 from ._native import strings
 from ._options import WHEN, Options, Rate
 from ._postgres import Uncommitted
-from ._warnings import BITS
+from ._warnings import BITS, codes_in
 
 SUBMIT_MANY_MAX = c.DTSS_SUBMIT_MANY_MAX
 AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
@@ -24,6 +24,8 @@ UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _legacy.py.
 DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
 ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
+CHANGED_HEADER = "dtss-changed"  # It names an argument that has lost a part, so that the worker stores a warning.
+PER_CALL_HEADER = "dtss-per-call"  # It lists the options of the decorator that options() has replaced; see _stale.py.
 
 
 class Packed(NamedTuple):
@@ -32,6 +34,11 @@ class Packed(NamedTuple):
     tag: str
     payload: bytes
     options: Options
+
+
+def has_room(headers: Mapping[str, str]) -> bool:
+    """Whether a header that only serves a warning fits. One place stays free for EXPIRES_HEADER."""
+    return len(headers) + 1 < c.DTSS_HEADERS_MAX
 
 
 def key_of_call(name: str, payload: bytes) -> str:
@@ -129,7 +136,7 @@ def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
                 "debounce": spec.debounce and spec.debounce.decode(), "debounce_ms": spec.debounce_ms,
                 "debounce_max_ms": spec.debounce_max_ms, "fair_key": spec.fair_key and spec.fair_key.decode(),
                 "strict": bool(spec.strict),
-                "allow": spec.allow and [code for code, bit in BITS.items() if spec.allow & bit]}
+                "allow": spec.allow and codes_in(spec.allow)}
     task.update((name, value) for name, value in optional.items() if value)
     if spec.image:
         task.update(json_members(spec))

@@ -32,6 +32,7 @@ from . import _declared as c
 from . import _legacy, _numbers, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
+from ._findings import Findings
 from ._interrupt import aside
 from ._legacy import unpack_step
 from ._models import UnknownField
@@ -283,9 +284,9 @@ class Step:
         self.identity, self.named = _identity(function, name), name is not None
         self.name = function.__name__ if name is None else name.rpartition(".")[2]
         try:
-            self.shape = Shape(f"step {self.name}", function)
+            self.shape = Shape(f"step {self.name}", function, self.name)
         except ValueError:  # Some built-in functions have none.
-            self.shape = Shape(f"step {self.name}", lambda *args, **kwargs: None)
+            self.shape = Shape(f"step {self.name}", lambda *args, **kwargs: None, self.name)
         self.signature = self.shape.signature
         if not (key is None or isinstance(key, bool) or callable(key)
                 or (isinstance(key, str) and key in self.signature.parameters)):
@@ -392,16 +393,20 @@ class Step:
             raise Error(text)
         _report(attempt, text)
 
-    def unpack(self, value: bytes) -> Any:
+    def unpack(self, attempt: Attempt, value: bytes) -> Any:
         stored = unpack_step(value)
         if not stored.is_typed:
             return from_json(stored.text)
+        found: Findings = []
+        self.shape.check_order("return", stored.text, found)
         try:
-            return self.shape.decode("return", _legacy.loads(stored.text))
+            result = self.shape.decode("return", _legacy.loads(stored.text), found, is_stored=True)
         except UnknownField as error:
             raise _Declined(error) from None
+        attempt._settle(found, Error)
+        return result
 
-    def pack(self, call: Call, result: Any) -> Tuple[str, bytes]:
+    def pack(self, attempt: Attempt, call: Call, result: Any) -> Tuple[str, bytes]:
         """A value that leaves no room for the digests needs the full name."""
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
@@ -410,8 +415,10 @@ class Step:
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
                 raise
-            data = self.shape.convert("return", result, refusal)
-            mark = _legacy.typed_step_prefix(data)
+            found: Findings = []
+            data = self.shape.convert("return", result, refusal, found)
+            attempt._settle(found, Unstorable)
+            mark = _legacy.typed_step_prefix(data, self.shape.stamps("return") if attempt._work.is_strict else ())
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))
@@ -470,7 +477,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         if call.stored is not None:
             if unpack_step(call.stored).is_transactional:
                 steps.watch_unrecorded(call, {})
-            return step.unpack(call.stored)
+            return step.unpack(attempt, call.stored)
         before = _step_django.marks()
         try:
             with _inside(attempt, call):
@@ -478,7 +485,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         except Exception:
             steps.watch_unrecorded(call, before)
             raise
-        return step.unpack(steps.complete(call, before, *step.pack(call, result)))
+        return step.unpack(attempt, steps.complete(call, before, *step.pack(attempt, call, result)))
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -489,7 +496,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         if call.stored is not None:
             if unpack_step(call.stored).is_transactional:
                 await _in_django(steps.watch_unrecorded, call, {})
-            return step.unpack(call.stored)
+            return step.unpack(attempt, call.stored)
         before = await _in_django(_step_django.marks) or {}
         try:
             with _inside(attempt, call):
@@ -497,8 +504,9 @@ def decorate(step: Step) -> Callable[..., Any]:
         except Exception:
             await _in_django(steps.watch_unrecorded, call, before)
             raise
+        packed = step.pack(attempt, call, result)
         if _step_django.has_django():
-            return step.unpack(await _in_django(steps.complete, call, before, *step.pack(call, result)))
-        return step.unpack(await aside(steps.record, *step.pack(call, result)))
+            return step.unpack(attempt, await _in_django(steps.complete, call, before, *packed))
+        return step.unpack(attempt, await aside(steps.record, *packed))
 
     return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)

@@ -10,7 +10,8 @@ from typing import Any, Awaitable, Iterable, List, Optional, Tuple, TypeVar
 from . import _declared as c
 
 T = TypeVar("T")
-BITS = {code: 1 << value - c.DTSS_WARNING_FIRST for value, code in c.WARNINGS.items()}
+NUMBERS = {code: value for value, code in c.WARNINGS.items()}
+BITS = {code: 1 << value - c.DTSS_WARNING_FIRST for code, value in NUMBERS.items()}
 LIBRARIES = ("dtss", "django", "asgiref", "contextlib")  # A warning points at the first frame outside these.
 
 
@@ -23,6 +24,11 @@ class DtssWarning(UserWarning):
 
 
 _deferred: contextvars.ContextVar[Optional[List[DtssWarning]]] = contextvars.ContextVar("deferred", default=None)
+
+
+def codes_in(bits: int) -> List[str]:
+    """Return the codes in the field `allow` of a task."""
+    return [code for code, bit in BITS.items() if bits & bit]
 
 
 def listed(pointer: Any) -> List[DtssWarning]:

@@ -20,6 +20,7 @@ from ._loop import POLL_S
 from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
 from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
+from ._stale import StaleOptions
 
 if TYPE_CHECKING:
     from . import Queue
@@ -99,6 +100,7 @@ class Worker:
         self._recalled: Set[int] = set()  # The fencing tokens of the attempts that have been told so.
         self.error: Optional[BaseException] = None
         self._routes = Routes(queue, hub, hub.restrict(queues), tags, threaded=runner is ThreadRunner)
+        self._stale = StaleOptions(queue, hub)
         self._make_runner = runner
         self._changed = threading.Condition(threading.Lock())  # protects slots and everything below
         self._runners: Set[Runner] = set()
@@ -234,6 +236,7 @@ class Worker:
             while work := work or self._wait_for_job(runner, inbox, closed):
                 outcome = RELEASED
                 self._routes.check_schedule(work)
+                self._stale.check(work)
                 try:
                     outcome = runner.run(work)
                 except BaseException as error:  # The job has not run, for example because fork() failed.

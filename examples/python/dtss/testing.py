@@ -42,6 +42,7 @@ from ._native import Error, Hub, Refused, View, Work, cut
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
 from ._row_check import check_row
 from ._spec import AFTER_WHEN, Packed, pairs_of, payload_of, spec_from, texts_of
+from ._warnings import NUMBERS
 
 SNOOZES_MAX = 10_000
 REASONS = {code: number for number, code in c.REASONS.items()}
@@ -66,6 +67,7 @@ class Run:
         self.steps: Dict[str, bytes] = {}
         self.done: Set[str] = set()  # steps whose first kill is over
         self.killed = False
+        self.warnings: Tuple[Tuple[str, str], ...] = ()  # as in an Outcome
 
     def entry(self) -> Any:
         """Return the job as a struct hub_entry."""
@@ -74,7 +76,11 @@ class Run:
                           created_ns=self.created_ns, reason=REASONS[self.view.reason or "running"])
         if self.progress and not self.view.ended:
             task.has_progress, (task.done, task.total, task.progress) = 1, self.progress[-1]
-        return c.hub_entry(task, ctypes.pointer(self.spec))
+        stored = c.hub_warnings(len(self.warnings))
+        for entry, (code, detail) in zip(stored.all, self.warnings):
+            entry.reason, entry.subject = NUMBERS[code], c.DTSS_SUBJECT_ATTEMPT
+            entry.message = cut(f"job {self.id}: {code}: {detail}", c.DTSS_WARNING_LEN_MAX)
+        return c.hub_entry(task, ctypes.pointer(self.spec), warnings=ctypes.pointer(stored))
 
     def matches(self, query: Any) -> bool:
         return bool((not query.states or query.states >> STATES[self.view.state] & 1)
@@ -144,7 +150,8 @@ class Inline:
     def _work(self, run: Run, task: Task[Any, Any], spec: Any) -> None:
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
-                    headers=tuple(pairs_of(spec.headers, spec.header_count).items()))
+                    headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
+                    is_strict=bool(spec.strict))
         failed, attempt = 0, 1
         while True:
             run.killed, self._fence = False, self._fence + 1
@@ -163,7 +170,10 @@ class Inline:
             if outcome.succeeded or (final and not run.killed):
                 run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail,
                                 reason="succeeded" if outcome.succeeded else "exit", control=outcome.control)
-                run.result = outcome.result
+                if outcome.succeeded and outcome.warnings and spec.strict:
+                    run.view = View("failed", True, "exit", attempt, "", reason="strict")
+                run.view = run.view._replace(has_warnings=bool(outcome.warnings))
+                run.result, run.warnings = outcome.result, outcome.warnings
                 return
             run.view = View("running", False, "none", attempt, "")
             attempt += 1
@@ -232,6 +242,10 @@ class Inline:
         raise Error("dtss_inline has no queue settings or limits; use an in-memory queue, dtss.open(), in this test")
 
     limit_list = queue_set = limit_set = queue_list
+
+    def _ask(self, *arguments: Any) -> int:
+        """There is no history of attempts, so callers behave as if the scheduler did not respond."""
+        return int(c.DTSS_E_UNSUPPORTED)
 
     def group(self, name: str) -> List[int]:
         states = [run.view.state for run in self.runs if run.labels.get("group") == name]

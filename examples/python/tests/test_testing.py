@@ -78,3 +78,25 @@ def test_a_job_with_a_transaction_runs_only_after_its_commit(dtss_inline):
         job = parts.submit(1, tx=db)
     q.work()
     assert seen == [0, "!"] and job.result() == {"total": [0]} and seen == [0, "!"]
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+def test_changed_values_warn_or_fail_as_in_production(dtss_inline):
+    other = dtss.open("never.db")
+    ratio = other.task(name="ratio")(lambda: float("nan"))
+    raw = other.task(name="raw", raw=True)(lambda payload: dtss.current().warn("unknown_field", "dry_run"))
+    with pytest.warns(dtss.DtssWarning, match="value_changed"):
+        assert ratio.submit().result() == "NaN"
+    assert not ratio.options(strict=True, allow=["value_changed"]).submit().info().warnings
+    assert "would change" in ratio.options(strict=True).submit().info().error
+    assert [warning.code for warning in raw.submit(b"").info().warnings] == ["unknown_field"]
+    assert raw.options(strict=True).submit(b"").info().reason == "strict"
+
+
+def test_a_retry_can_submit_a_job(dtss_inline):
+    @dtss.open("never.db").task(name="parent", retries=1)
+    def parent():
+        assert dtss.current().number == 2
+        return parts.submit(1).result()
+
+    assert parent.submit().result() == {"total": [0]}

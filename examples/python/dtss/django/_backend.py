@@ -90,7 +90,7 @@ def _register(task: Any, options: Mapping[str, Any]) -> None:
     runner = _runner(task)
     _results.tasks[name] = task
     queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner),
-                                 Options(timeout=options.get("timeout"), queue=task.queue_name))
+                                 Options(timeout=options.get("timeout"), queue=task.queue_name, strict=queue.strict))
     queue.tasks[name].shape.typed = {}  # Django passes JSON, whatever the annotations say.
 
 

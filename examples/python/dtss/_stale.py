@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: MIT
+"""
+Reports queued jobs whose options are older than their function's decorator, because options are fixed at submission.
+
+Only the options that the decorator sets are compared. If options() has replaced one of them, a header says so.
+"""
+from __future__ import annotations
+
+import json
+import time
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Dict, List, Tuple
+
+from ._attempt import log
+from ._interrupt import deadline
+from ._native import Error, Hub, Work
+from ._options import Options
+from ._spec import NIL_HEADER, PER_CALL_HEADER, as_json, base_spec, has_room
+
+if TYPE_CHECKING:
+    from . import Queue
+
+COMPARED = ("retries", "backoff", "timeout", "concurrency", "rate")
+REQUEST_S = 1.0
+
+
+def _set_by(decorator: Options) -> List[str]:
+    return [name for name in COMPARED
+            if getattr(decorator, name) != Options._field_defaults[name] and name not in decorator.computed]
+
+
+def replaced(decorator: Options, call: Options) -> str:
+    """Return the value of PER_CALL_HEADER for a call, or ""."""
+    return ",".join(name for name in _set_by(decorator)
+                    if getattr(call, name) != getattr(decorator, name) or name in call.computed)
+
+
+def with_header(options: Options, value: str) -> Options:
+    if not has_room(options.headers):
+        return options
+    return options._replace(headers={**options.headers, PER_CALL_HEADER: value},
+                            inherited=options.inherited or not options.headers)
+
+
+def _listed(value: str) -> Tuple[str, ...]:
+    return tuple(name for name in COMPARED if name in value.split(","))
+
+
+def _values(spec: Any) -> Dict[str, Any]:
+    task = json.loads(as_json(spec))
+    return {"retries": task["retry"]["attempts_max"], "backoff": task["retry"]["backoff_ms_min"],
+            "timeout": task["timeout_ms"], "concurrency": task.get("concurrency"), "rate": task.get("rate")}
+
+
+class StaleOptions:
+    """A comparison needs a request, so it covers only a function's first job with each set of per-call options."""
+
+    def __init__(self, queue: Queue, hub: Hub) -> None:
+        self._queue, self._hub = queue, hub
+        # The values are fencing tokens. With setdefault(), only one thread wins, and no lock is needed.
+        self._checked: Dict[Tuple[str, Tuple[str, ...]], int] = {}
+        self._reported: Dict[str, int] = {}
+
+    def check(self, work: Work) -> None:
+        headers = dict(work.headers)
+        per_call = _listed(headers[PER_CALL_HEADER]) if PER_CALL_HEADER in headers else ()
+        if (work.name, per_call) in self._checked or work.name in self._reported:
+            return
+        is_from_decorator = work.tag and not work.schedule and NIL_HEADER not in headers  # Go cannot see a decorator.
+        if is_from_decorator and self._checked.setdefault((work.name, per_call), work.fence) == work.fence:
+            with suppress(Error, TimeoutError), deadline(time.monotonic() + REQUEST_S):
+                self._compare(work, per_call)
+
+    def _compare(self, work: Work, per_call: Tuple[str, ...]) -> None:
+        decorator = self._queue.tasks[work.name]._options
+        names = [name for name in _set_by(decorator) if name not in per_call]
+        if not names or "lost_options" in decorator.allow:
+            return
+        own = _values(base_spec(work.name, "", Options(**{name: getattr(decorator, name) for name in names}), None))
+        queued = self._hub.describe(work.task, lambda job: _values(job.spec[0]))
+        stale = [name for name in names if queued[name] != own[name]]
+        if stale and self._reported.setdefault(work.name, work.fence) == work.fence:
+            log.warning("dtss: job %d (%s) was submitted with other options than its decorator has now: %s; options "
+                        "are fixed at submission, so queued jobs keep theirs", work.task, work.name, ", ".join(stale))

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: MIT
+"""A worker reports queued jobs whose options are older than their function's decorator."""
+from contextlib import closing
+
+import dtss
+import pytest
+from dtss import _native
+
+
+def reports(caplog):
+    return [message for message in caplog.messages if "fixed at submission" in message]
+
+
+@pytest.fixture
+def requests(monkeypatch):
+    jobs, describe = [], _native.Hub.describe
+    monkeypatch.setattr(_native.Hub, "describe", lambda hub, job, read: jobs.append(job) or describe(hub, job, read))
+    return jobs
+
+
+@pytest.mark.parametrize("old, new, names", [
+    ({}, {"rate": "1000/s", "retries": 3}, "retries, rate"), ({"concurrency": 4}, {"concurrency": 2}, "concurrency"),
+    ({"retries": 1}, {"retries": 1, "backoff": 5}, "backoff")])
+def test_each_function_is_reported_once(on_file, caplog, requests, old, new, names):
+    with closing(dtss.open(on_file.path)) as earlier:
+        for name in "a", "b":
+            earlier.task(name=name, **old)(lambda: None).submit_many([()] * 20)
+            on_file.task(name=name, **new)(lambda: None)
+    on_file.work(4, until_idle=True)
+    assert len(reports(caplog)) == len(requests) == 2 and all(f"now: {names};" in each for each in reports(caplog))
+
+
+def test_current_and_per_call_options_are_not_reported(on_file, caplog, requests):
+    seen = []
+    task = on_file.task(name="f", retries=2, backoff=0.5, rate="1000/s:10", concurrency=3)(
+        lambda user="": seen.append(dtss.current().headers))
+    for options in {"retries": 0}, {"rate": None, "priority": 1}, {"concurrency": lambda user: 3}, {}:
+        task.options(**options).options(labels={"a": "b"}).submit_many([()] * 5)
+    on_file.task(name="bare")(lambda: None).options(retries=5).submit()
+    on_file.task(name="computed", rate=lambda: "5/s")(lambda: None).submit()
+    on_file.work(until_idle=True)
+    assert not reports(caplog) and seen == [{}] * 20 and len(requests) == 4
+
+
+def test_a_per_call_option_does_not_hide_a_stale_job(on_file, caplog):
+    with closing(dtss.open(on_file.path)) as earlier:
+        task = earlier.task(name="f", retries=1)(lambda: None)
+        task.options(retries=9).submit()
+        job = task.submit()
+    on_file.task(name="f", retries=2)(lambda: None)
+    on_file.work(until_idle=True)
+    assert len(reports(caplog)) == 1 and f"job {job.id} (f)" in reports(caplog)[0]
