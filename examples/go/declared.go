@@ -217,7 +217,7 @@ var warningCodes = map[uint32]string{
 	347: "overdue",
 	348: "stale",
 	349: "unfinished_work",
-	350: "unknown_field",
+	350: "ignored_field",
 	351: "value_changed",
 }
 

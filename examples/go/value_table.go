@@ -6,7 +6,7 @@ package dtss
 // testdata/values.txt keep it equal to the one in Python.
 
 const (
-	codeUnknownField = "unknown_field"
+	codeUnknownField = "ignored_field"
 	codeValueChanged = "value_changed"
 )
 

@@ -147,20 +147,20 @@ func TestAnOrdinaryTaskStoresAWarningWhereverAValueChanges(t *testing.T) {
 		warning string
 	}{
 		{"charge", charge{1}, ""},
-		{"charge", json.RawMessage(renamed), "unknown_field cents"},
-		{"charge", json.RawMessage(added), "unknown_field dry_run"},
+		{"charge", json.RawMessage(renamed), "ignored_field cents"},
+		{"charge", json.RawMessage(added), "ignored_field dry_run"},
 		{"charge", json.RawMessage(null), "value_changed amount"},
 		{"map", json.RawMessage(`{"sums":{"secret":null}}`), "value_changed sums"},
 		{"raw", cutMemo, "value_changed Texts"},
 		{"result", nil, "value_changed Texts"},
 		{"write", nil, "value_changed Texts"},
-		{"input", Job[any]{ID: source(renamed)}, "unknown_field cents"},
+		{"input", Job[any]{ID: source(renamed)}, "ignored_field cents"},
 		{"input", Job[any]{ID: source(null)}, "value_changed amount"},
 		{"input", Job[any]{ID: source(added)}, ""},
 		{"reader", source(renamed), "value_changed cents"},
 		{"reader", source(null), "value_changed amount"},
 		{"reader", source(added), ""},
-		{"resume", json.RawMessage(renamed), "unknown_field cents"},
+		{"resume", json.RawMessage(renamed), "ignored_field cents"},
 		{"resume", json.RawMessage(null), "value_changed amount"},
 		{"resume", json.RawMessage(added), ""},
 	} {
@@ -233,7 +233,7 @@ func TestARenamedFieldGoesToTheWorkerThatKnowsIt(t *testing.T) {
 func TestARenamedFieldThatNoWorkerKnowsRunsWithAWarning(t *testing.T) {
 	ctx, j := deploy(t, Func(identity[charge]), Func(identity[charge]))
 	id := submit(ctx, t, j, Task{Name: "charge", Payload: []byte(`{"cents":500}`)})
-	if info := expectStored(ctx, t, j, id, Succeeded, "unknown_field cents"); info.Attempts != 2 {
+	if info := expectStored(ctx, t, j, id, Succeeded, "ignored_field cents"); info.Attempts != 2 {
 		t.Errorf("%+v", info)
 	}
 }
@@ -337,8 +337,8 @@ func TestAHandlerStoresItsOwnWarning(t *testing.T) {
 		a.Warn(codeUnknownField, "dry_run;\xff"+strings.Repeat("é", 100))
 		return []byte("done"), a.Warn(codeUnknownField, "secret")
 	})
-	expectStored(ctx, t, j, submit(ctx, t, j, Task{}), Succeeded, "unknown_field dry_run??é")
-	expectStored(ctx, t, j, submit(ctx, t, j, Task{Strict: true}), Failed, "unknown_field dry_run")
+	expectStored(ctx, t, j, submit(ctx, t, j, Task{}), Succeeded, "ignored_field dry_run??é")
+	expectStored(ctx, t, j, submit(ctx, t, j, Task{Strict: true}), Failed, "ignored_field dry_run")
 	expectStored(ctx, t, j, submit(ctx, t, j, Task{Strict: true, Allow: []string{codeUnknownField}}), Succeeded)
 	if err := (<-attempts).Warn(codeValueChanged, ""); !errors.Is(err, ErrState) {
 		t.Error(err)
@@ -356,7 +356,7 @@ func TestWarningsFitIntoTheDetail(t *testing.T) {
 	must(t, a.Warn(codeUnknownField, long))
 	must(t, a.Warn("repeated_step", ""))
 	a.message = "failed"
-	if _, detail := a.pack(release); detail != "warn=repeated_step; warn=unknown_field; warn=value_changed(amount); failed" {
+	if _, detail := a.pack(release); detail != "warn=repeated_step; warn=ignored_field; warn=value_changed(amount); failed" {
 		t.Error(detail)
 	}
 	if _, detail := a.pack(4); detail != "failed" {

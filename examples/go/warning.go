@@ -45,7 +45,7 @@ func allows(allow []string, code string) bool {
 }
 
 // Warn stores a warning with the attempt's outcome, for a handler that decodes its own payload. The code is one of
-// dtss_warnings(7), such as "unknown_field" or "value_changed". The detail names the field, and is cut to 80 bytes.
+// dtss_warnings(7), such as "ignored_field" or "value_changed". The detail names the field, and is cut to 80 bytes.
 //
 // An attempt keeps the first detail of each code, and no code that its task allows. Like any warning, this one fails a strict
 // task when the handler has returned, so return an error instead if the work must not happen.

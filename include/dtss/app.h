@@ -396,7 +396,7 @@ DTSS_API int dtss_job_set_result(struct dtss_job *job, const void *result, size_
 DTSS_API int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const char *message);
 
 /*
- * Since 0.7. Stores a warning with the attempt's outcome, such as DTSS_WARNING_UNKNOWN_FIELD; see dtss_warnings(7). detail names
+ * Since 0.7. Stores a warning with the attempt's outcome, such as DTSS_WARNING_IGNORED_FIELD; see dtss_warnings(7). detail names
  * the field or parameter, and may be NULL. The first detail of a reason counts. DTSS_E_FULL: the attempt has four other warnings.
  */
 DTSS_API int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *detail);

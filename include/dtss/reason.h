@@ -134,7 +134,7 @@
 	X(DTSS_WARNING_OVERDUE, 347, "overdue", "the schedule has had no success for too long")                        \
 	X(DTSS_WARNING_STALE, 348, "stale", "some of its tasks were computed from outdated inputs")                    \
 	X(DTSS_WARNING_UNFINISHED_WORK, 349, "unfinished_work", "a condition may leave out work that was begun")       \
-	X(DTSS_WARNING_UNKNOWN_FIELD, 350, "unknown_field", "ran without a field that its worker does not know")       \
+	X(DTSS_WARNING_IGNORED_FIELD, 350, "ignored_field", "ran without a field that its worker does not know")       \
 	X(DTSS_WARNING_VALUE_CHANGED, 351, "value_changed", "a value was changed or not converted")
 
 /* An error without a specific reason has a general one. For DTSS_E_BUSY, the code is "BUSY" and the wording dtss_strerror(). */

@@ -114,7 +114,7 @@ inline void warnings(dtss::node &, const std::string &path)
 inline void own_warning(dtss::node &jobs, const std::string &)
 {
 	jobs.work(1, [](dtss::attempt &a) {
-		return a.warn(DTSS_WARNING_UNKNOWN_FIELD, "dry_run") && !a.warn(DTSS_REASON_EXIT) ? "stored" : "wrong";
+		return a.warn(DTSS_WARNING_IGNORED_FIELD, "dry_run") && !a.warn(DTSS_REASON_EXIT) ? "stored" : "wrong";
 	});
 	const std::uint64_t id = jobs.submit(dtss::task());
 

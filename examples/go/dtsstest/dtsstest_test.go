@@ -161,8 +161,8 @@ func TestAResultListsItsWarnings(t *testing.T) {
 		state    dtss.State
 		warnings []string
 	}{
-		{dtss.Task{Payload: []byte(`{"cents":5}`)}, dtss.Succeeded, []string{"unknown_field", "value_changed"}},
-		{dtss.Task{Payload: []byte(`{"cents":5}`), Allow: []string{"unknown_field"}}, dtss.Succeeded, []string{"value_changed"}},
+		{dtss.Task{Payload: []byte(`{"cents":5}`)}, dtss.Succeeded, []string{"ignored_field", "value_changed"}},
+		{dtss.Task{Payload: []byte(`{"cents":5}`), Allow: []string{"ignored_field"}}, dtss.Succeeded, []string{"value_changed"}},
 		{dtss.Task{Payload: []byte(`{"amount":null}`)}, dtss.Succeeded, []string{"value_changed"}},
 		{dtss.Task{Payload: []byte(`{}`), Strict: true, Attempts: 2}, dtss.Failed, []string{"value_changed"}},
 	} {

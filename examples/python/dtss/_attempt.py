@@ -204,11 +204,11 @@ class Attempt:
         """
         Store a warning with this attempt, for a function that decodes its own payload.
 
-        `code` is "unknown_field" or "value_changed". `detail` names the field, and is cut off after 80 bytes. A strict
+        `code` is "ignored_field" or "value_changed". `detail` names the field, and is cut off after 80 bytes. A strict
         job fails once its function has returned, unless it allows the code.
         """
         if code not in (_findings.UNKNOWN_FIELD, _findings.VALUE_CHANGED):
-            raise ValueError(f"warn({code!r}): expected 'unknown_field' or 'value_changed'")
+            raise ValueError(f"warn({code!r}): expected 'ignored_field' or 'value_changed'")
         warning = Finding(code, _options.text("detail", detail), "")
         if code not in codes_in(self._work.allow):
             self._stored_warnings.setdefault(code, warning)

@@ -8,7 +8,7 @@ from __future__ import annotations
 import enum
 from typing import Iterable, List, NamedTuple, Sequence, Tuple
 
-UNKNOWN_FIELD, VALUE_CHANGED = "unknown_field", "value_changed"  # the codes of the warnings
+UNKNOWN_FIELD, VALUE_CHANGED = "ignored_field", "value_changed"  # the codes of the warnings
 
 
 class Finding(NamedTuple):

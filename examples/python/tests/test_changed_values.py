@@ -29,7 +29,7 @@ from test_values import Status, finish, foreign, returning
 pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::dtss.DtssWarning")
 VECTORS = [line.split(None, 6 if line.startswith("decide") else 4)
            for line in (Path(__file__).parents[2] / "go/testdata/values.txt").read_text().splitlines() if line]
-CODES = {"none": "value_changed", "unknown": "unknown_field", "changed": "value_changed"}
+CODES = {"none": "value_changed", "unknown": "ignored_field", "changed": "value_changed"}
 ONE = Decimal(1)
 Row = TypedDict("Row", {"price": Decimal})
 OldSeat, NewSeat = collections.namedtuple("Seat", "row number"), collections.namedtuple("Seat", "number row")
@@ -145,8 +145,8 @@ def test_an_old_worker_alone_runs_an_ordinary_job_and_declines_a_strict_one(plac
     place.until(lambda: "has no field dry_run" in place.dtss("show", str(strict.id)))
     old.terminate()
     old.communicate(timeout=30)
-    assert finish(strict) == "new" and [codes(job) for job in (ordinary, unset, strict)] == [["unknown_field"], [], []]
-    assert "order.dry_run" in str(ordinary.info().warnings[0]) and "unknown_field" in place.dtss("ls", "--warnings")
+    assert finish(strict) == "new" and [codes(job) for job in (ordinary, unset, strict)] == [["ignored_field"], [], []]
+    assert "order.dry_run" in str(ordinary.info().warnings[0]) and "ignored_field" in place.dtss("ls", "--warnings")
     assert "Order has no field dry_run" in place.dtss("logs", "--stderr", str(ordinary.id))
 
 
@@ -198,7 +198,7 @@ def test_a_renamed_field(memory, pydantic, old, new, fields):
     redefine(memory, echo.name, New)
     for argument in Old(**fields), ordinary:
         jobs = calls(echo, argument)
-        assert follows_the_table(lambda **options: memory.job(jobs(**options).id), problem, "unknown_field") == New()
+        assert follows_the_table(lambda **options: memory.job(jobs(**options).id), problem, "ignored_field") == New()
     assert ordinary.result_as(New) == memory.job(ordinary.id).result() == New()
     for read in lambda: strict.result_as(New), memory.job(strict.id).result:
         with pytest.raises(dtss.Error, match=problem):
@@ -210,7 +210,7 @@ def test_a_result_with_a_removed_field_never_stops_a_job(memory, pydantic):
     finish(first := echo_of(memory, Old, strict=True).submit(Old(b=2)))
     redefine(memory, "echo0", New := pydantic.create_model("New", a=(int, 0)))
     jobs = [calls(taking(memory, New), first)(strict=strict) for strict in (False, True)]
-    assert [finish(job) for job in jobs] == ["New(a=0)"] * 2 and list(map(codes, jobs)) == [["unknown_field"], []]
+    assert [finish(job) for job in jobs] == ["New(a=0)"] * 2 and list(map(codes, jobs)) == [["ignored_field"], []]
     assert memory.job(first.id).result() == first.result_as(New) == New()
 
 
@@ -229,7 +229,7 @@ def replaying(q, old, value, new):
 
 def test_a_step_with_a_renamed_field(memory, pydantic):
     Old, New = pydantic.create_model("Old", cents=(int, 0)), pydantic.create_model("New", amount=(int, 0))
-    follows_the_table(calls(replaying(memory, Old, Old(cents=5), New)), "New has no field cents", "unknown_field")
+    follows_the_table(calls(replaying(memory, Old, Old(cents=5), New)), "New has no field cents", "ignored_field")
 
 
 def test_a_strict_job_records_the_order_of_a_named_tuple(memory):
@@ -240,9 +240,9 @@ def test_a_strict_job_records_the_order_of_a_named_tuple(memory):
         first.result_as(NewSeat)
     redefine(memory, "produce0", NewSeat)
     book = calls(taking(memory, NewSeat), first)
-    follows_the_table(book, "Seat have been reordered", "unknown_field")
+    follows_the_table(book, "Seat have been reordered", "ignored_field")
     del memory.tasks["produce0"]
-    follows_the_table(book, "Seat have been reordered", "unknown_field")
+    follows_the_table(book, "Seat have been reordered", "ignored_field")
     with pytest.raises(dtss.Failed, match="Seat have been reordered"):
         finish(calls(replaying(memory, OldSeat, OldSeat(3, 17), NewSeat))(strict=True))
 
@@ -250,7 +250,7 @@ def test_a_strict_job_records_the_order_of_a_named_tuple(memory):
 def test_a_typed_dict_with_an_unknown_key(memory):
     take = taking(memory, Row)
     submitter = memory.task(name=take.name, remote=True)(lambda value: 0)
-    follows_the_table(calls(submitter, {"price": "1", "more": 1}), "Row has no field more", "unknown_field")
+    follows_the_table(calls(submitter, {"price": "1", "more": 1}), "Row has no field more", "ignored_field")
 
 
 # ---- a changed argument ----
@@ -476,12 +476,12 @@ def test_a_handler_stores_a_warning(place, on_file, mode):
             return b"done"
     """)
     raw = on_file.task(name="raw", raw=True, remote=True)(lambda payload: b"")
-    job, allowed, wrong = (raw.submit(b"unknown_field"), raw.options(allow=["unknown_field"]).submit(b"unknown_field"),
+    job, allowed, wrong = (raw.submit(b"ignored_field"), raw.options(allow=["ignored_field"]).submit(b"ignored_field"),
                            raw.submit(b"typo"))
     place.begin("-m", "dtss", "work", "raw:q", mode, "1")
     with pytest.warns(dtss.DtssWarning, match="dry_run\xe9"):
         assert job.result(30) == allowed.result(30) == b"done"
-    assert [codes(job), codes(allowed)] == [["unknown_field"], []]
+    assert [codes(job), codes(allowed)] == [["ignored_field"], []]
     with pytest.raises(dtss.Failed, match="ValueError: warn.'typo'.: expected"):
         wrong.result(30)
 

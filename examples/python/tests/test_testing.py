@@ -84,12 +84,12 @@ def test_a_job_with_a_transaction_runs_only_after_its_commit(dtss_inline):
 def test_changed_values_warn_or_fail_as_in_production(dtss_inline):
     other = dtss.open("never.db")
     ratio = other.task(name="ratio")(lambda: float("nan"))
-    raw = other.task(name="raw", raw=True)(lambda payload: dtss.current().warn("unknown_field", "dry_run"))
+    raw = other.task(name="raw", raw=True)(lambda payload: dtss.current().warn("ignored_field", "dry_run"))
     with pytest.warns(dtss.DtssWarning, match="value_changed"):
         assert ratio.submit().result() == "NaN"
     assert not ratio.options(strict=True, allow=["value_changed"]).submit().info().warnings
     assert "would change" in ratio.options(strict=True).submit().info().error
-    assert [warning.code for warning in raw.submit(b"").info().warnings] == ["unknown_field"]
+    assert [warning.code for warning in raw.submit(b"").info().warnings] == ["ignored_field"]
     assert raw.options(strict=True).submit(b"").info().reason == "strict"
 
 

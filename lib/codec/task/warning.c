@@ -61,7 +61,7 @@ static const struct warning_wording {
 
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
-	{ DTSS_WARNING_UNKNOWN_FIELD, DTSS_SUBJECT_ATTEMPT,
+	{ DTSS_WARNING_IGNORED_FIELD, DTSS_SUBJECT_ATTEMPT,
 	  "ran without @, which its worker's code does not know; deploy workers before producers, or make the job strict so that it waits for them",
 	  "a field" },
 	{ DTSS_WARNING_VALUE_CHANGED, DTSS_SUBJECT_ATTEMPT,

@@ -366,8 +366,8 @@ static int warn_about_values(struct dtss_job *job, void *ctx)
 
 	(void)ctx;
 	RETURNS(dtss_job_warn(job, DTSS_REASON_EXIT, NULL), DTSS_E_INVALID, "expected a warning");
-	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_UNKNOWN_FIELD, "dry_run"));
-	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_UNKNOWN_FIELD, "ignored"));
+	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_IGNORED_FIELD, "dry_run"));
+	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_IGNORED_FIELD, "ignored"));
 	SUCCEEDS(dtss_job_warn(job, DTSS_WARNING_VALUE_CHANGED, NULL));
 	if (strcmp(outcome, "result") == 0)
 		return dtss_job_set_result(job, "done", 4);
@@ -386,7 +386,7 @@ static void check_warnings(dtss_task_id id)
 
 START_TEST(a_handler_stores_warnings_with_any_outcome)
 {
-	const uint64_t both = DTSS_WARNING_BIT(DTSS_WARNING_UNKNOWN_FIELD) |
+	const uint64_t both = DTSS_WARNING_BIT(DTSS_WARNING_IGNORED_FIELD) |
 			      DTSS_WARNING_BIT(DTSS_WARNING_VALUE_CHANGED);
 	dtss_task_id id = run(warn_about_values, 1, "result", NULL);
 
