@@ -35,6 +35,14 @@ int decline_any(const struct task *t)
 	return 0;
 }
 
+int decline_only(const struct task *t)
+{
+	for (uint32_t i = 0; i < t->attempt_count; i++)
+		if (!is_declined(&t->tries->at[i]))
+			return 0;
+	return t->attempt_count > 0;
+}
+
 static uint32_t last_declined_by(const struct task *t, const struct intern *worker)
 {
 	uint32_t number = t->attempt_count;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "core/dispatch/decline.h"
 #include "codec/spec_files.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/isolate.h"
@@ -143,6 +144,12 @@ static int task_attempt_over(const struct dtss_sched *s, const struct attempt *a
 	return a->rejected || worker_outlived(s, a->worker, a->incarnation);
 }
 
+/* A worker reports the start of an attempt before it declines it, but the task has not run then. */
+static uint64_t task_start_deadline_ns(const struct dtss_sched *s, const struct task *t)
+{
+	return !t->started_ns || (sched_since(s, RULES_0_7) && decline_only(t)) ? t->deadline_ns : DTSS_NEVER;
+}
+
 void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	uint64_t due = DTSS_NEVER;
@@ -157,7 +164,7 @@ void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (task_live(t))
 		due = task_attempt_over(s, task_live(t)) ? 0 : task_attempt_due(s, t);
 	else if (task_waits(t->state))
-		due = t->started_ns ? DTSS_NEVER : t->deadline_ns;
+		due = task_start_deadline_ns(s, t);
 	if (t->state == DTSS_TASK_DELAYED) {
 		const int64_t start_ns = delay_start_time(s, t);
 		uint64_t until = task_tries(t)->due_ns;
@@ -269,7 +276,7 @@ void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t)
 		avoid_expire(s, t);
 	if (t->state == DTSS_TASK_READY && starve_watched(s))
 		starve_due(s, now, t);
-	if (task_waits(t->state) && !t->started_ns && now.mono_ns >= t->deadline_ns)
+	if (task_waits(t->state) && now.mono_ns >= task_start_deadline_ns(s, t))
 		task_move(s, now, t, DTSS_TASK_EXPIRED, DTSS_CAUSE_DEADLINE);
 	else if (t->state == DTSS_TASK_DELAYED && task_tries(t)->due_ns <= now.mono_ns &&
 		 delay_start_time(s, t) <= now.wall_ns)

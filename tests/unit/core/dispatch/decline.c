@@ -169,6 +169,23 @@ START_TEST(a_worker_of_an_earlier_release_is_not_sent_the_flag)
 }
 END_TEST
 
+START_TEST(a_decline_does_not_meet_the_start_deadline)
+{
+	struct dtss_task_spec spec = engine_spec("declined");
+	dtss_task_id id;
+
+	(void)join("new");
+	(void)engine_task(&e, "load");
+	engine_pump(&e);
+	(void)join("old");
+	spec.start_deadline_ms = 5000;
+	settles_in(id = engine_submit(&e, &spec), DTSS_TASK_LEASED);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_wait(&e, id, DTSS_TASK_EXPIRED, 5100);
+}
+END_TEST
+
 /* Each decline takes as long as the backoffs of several others, so a declined task is always ready. */
 START_TEST(a_backlog_without_a_handler_does_not_starve_later_tasks)
 {
@@ -205,6 +222,7 @@ Suite *suite_unit_decline(void)
 	tcase_add_test(t, only_an_online_worker_that_could_run_the_task_is_an_alternative);
 	tcase_add_test(t, a_worker_of_an_earlier_release_is_not_sent_the_flag);
 	tcase_add_loop_test(t, a_backlog_without_a_handler_does_not_starve_later_tasks, 0, 2);
+	tcase_add_test(t, a_decline_does_not_meet_the_start_deadline);
 	suite_add_tcase(s, t);
 	return s;
 }
