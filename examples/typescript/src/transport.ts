@@ -70,9 +70,9 @@ function errorOf(address: string, status: number, data: Buffer): DtssError {
   return new DtssError(`${address} returned HTTP ${status}`, "UNAVAILABLE", undefined, status);
 }
 
-/** A maintenance page or a sign-in page can have the status 200. */
+/** A maintenance page or a sign-in page can have the status 200, and may lack a content type. */
 function isWebPage(response: http.IncomingMessage, data: Buffer): boolean {
-  return /^text\/html/i.test(response.headers["content-type"] ?? "") && data.toString().trimStart().startsWith("<");
+  return /^text\/html/i.test(response.headers["content-type"] ?? "text/html") && data.toString().trimStart().startsWith("<");
 }
 
 /**

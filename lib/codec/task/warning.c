@@ -62,7 +62,7 @@ static const struct warning_wording {
 	{ DTSS_WARNING_REPEATED_STEP, DTSS_SUBJECT_ATTEMPT,
 	  "called step \"@\" again and got the first call's result; give each call its own name", "NAME" },
 	{ DTSS_WARNING_IGNORED_FIELD, DTSS_SUBJECT_ATTEMPT,
-	  "ran without @, which its worker's code does not know; deploy workers before producers, or make the job strict so that it waits for them",
+	  "ran without @, which its worker's code does not know; deploy workers before producers, and keep a renamed field until its jobs have run; a strict job would wait",
 	  "a field" },
 	{ DTSS_WARNING_VALUE_CHANGED, DTSS_SUBJECT_ATTEMPT,
 	  "ran although @ was changed or not converted; see its log, and correct the value or its type, or make the job strict so that it fails",
