@@ -52,7 +52,7 @@ enum agent_input {
 };
 
 struct agent_attempt {
-	uint32_t patient; /* it ran when the agent last asked whether such may go on */
+	uint32_t has_stall_grace; /* 1: it was running at the agent's last stall; see standstill.c */
 	struct agent_attempt *agenda_prev;
 	struct agent_attempt *agenda_next;
 	dtss_task_id task;
@@ -117,9 +117,9 @@ struct agent_cluster {
  * A new field here or in an attempt also needs a line in save.c.
  */
 struct dtss_agent {
-	uint64_t patience_ns;       /* until then no lease is over: it has asked */
-	uint64_t leave_until_ns;    /* so long nobody gives away what it has ... */
-	uint64_t leave_epoch;       /* ... from this scheduler, or one before it: it said so when it went */
+	uint64_t stall_until_ns;    /* the end of the stall grace */
+	uint64_t shutdown_until_ns; /* the end of the shutdown grace, ... */
+	uint64_t shutdown_epoch;    /* ... which covers the attempts of this epoch and of earlier ones */
 	uint64_t orphan_ms;         /* by the last answer */
 	uint32_t refused;           /* 1: connections are, since that */
 	uint64_t stood_ns;          /* in all */
@@ -224,10 +224,21 @@ void agent_end(struct dtss_agent *a, struct agent_attempt *t, uint32_t input); /
 void agent_acked(struct dtss_agent *a, struct agent_attempt *t);               /* likewise */
 void agent_disown(struct dtss_agent *a); /* every attempt: stopped, and its end is nobody's business */
 
+/* lease.c */
+struct agent_deadline {
+	uint64_t term_ns; /* The attempt is asked to stop ... */
+	uint64_t kill_ns; /* ... and then killed. */
+};
+
+/* Returns the deadline of a grant with this start and length. */
+struct agent_deadline agent_window(const struct dtss_agent *a, uint64_t start_ns, uint64_t length_ms);
+/* Returns until when the attempt may run if the agent hears nothing more from a scheduler. */
+struct agent_deadline agent_lease_deadline(const struct dtss_agent *a, const struct agent_attempt *t);
+/* Renews the attempt's lease from a time at which no scheduler was leading, unless it has already expired. */
+void agent_lease_renew_leaderless(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns);
+
 /* deadline.c */
 uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms); /* saturates below DTSS_NEVER */
-uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint64_t lease_ms); /* SIGTERM */
-uint64_t agent_lease_kill_ns(uint64_t from_ns, uint64_t lease_ms);                             /* SIGKILL */
 uint64_t agent_attempt_deadline(const struct dtss_agent *a, const struct agent_attempt *t);
 void agent_deadlines(struct dtss_agent *a);
 uint64_t agent_deadline_next(const struct dtss_agent *a);
@@ -240,11 +251,8 @@ void agent_heartbeat_make(struct dtss_agent *a);
 uint32_t agent_used(const struct dtss_agent *a);
 
 /* absence.c */
-uint64_t agent_lease_from_ns(const struct dtss_agent *a, const struct agent_attempt *t);
-uint64_t agent_lease_ms(const struct dtss_agent *a, const struct agent_attempt *t);
 void agent_follow(struct dtss_agent *a, uint64_t epoch); /* a message of it has come */
-void agent_leave(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns);
-void agent_renew_alone(const struct dtss_agent *a, struct agent_attempt *t, uint64_t from_ns);
+void agent_grant_shutdown(struct dtss_agent *a, uint64_t away_ms, uint64_t sent_ns);
 
 /* members.c */
 int agent_members_alloc(struct dtss_agent *a);                                        /* DTSS_E_NOMEM */

@@ -28,12 +28,12 @@ static void agent_answer_reset(struct dtss_agent *a, const uint8_t *identity)
 	DTSS_ASSERT(memcmp(a->identity, identity, DTSS_IDENTITY_LEN) != 0);
 	DTSS_ASSERT(a->reset_number <= a->number);
 	memcpy(a->identity, identity, DTSS_IDENTITY_LEN);
-	a->epoch = a->leave_epoch = 0;
+	a->epoch = a->shutdown_epoch = 0;
 	a->fence_seen = 0;
 	a->reset_number = a->number;
 	a->answered = a->number;
 	a->closed = 1;
-	a->leave_until_ns = a->orphan_ms = 0;
+	a->shutdown_until_ns = a->orphan_ms = 0;
 	a->refused = 0;
 	agent_members_void(a);
 	a->cluster.count = 0;
@@ -72,7 +72,7 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 	if (a->number - number >= DTSS_AGENT_SENT_MAX)
 		return;
 	sent_ns = a->sent[number % DTSS_AGENT_SENT_MAX];
-	agent_leave(a, m->away_ms, sent_ns);
+	agent_grant_shutdown(a, m->away_ms, sent_ns);
 	agent_members_learn(a, m, sent_ns);
 	if (a->answered_ns < (int64_t)sent_ns) {
 		a->answered_ns = (int64_t)sent_ns;

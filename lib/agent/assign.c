@@ -223,7 +223,7 @@ static int agent_assign_late(const struct dtss_agent *a, const struct dtss_messa
 {
 	if (m->heartbeat > a->number || (m->heartbeat > 0 && a->number - m->heartbeat >= DTSS_AGENT_SENT_MAX))
 		return 1;
-	return a->now.mono_ns >= agent_lease_term_ns(a, agent_assign_from_ns(a, m), agent_assign_lease_ms(a, m));
+	return a->now.mono_ns >= agent_window(a, agent_assign_from_ns(a, m), agent_assign_lease_ms(a, m)).term_ns;
 }
 
 /* An assignment that the network brought late, or twice, or that is none of this agent's. */

@@ -3,14 +3,8 @@
 #include "base/check.h"
 #include "base/units.h"
 
-/*
- * An attempt must be dead before the scheduler may give its task to another: when the lease ends, counted from when the
- * last acknowledged heartbeat was sent, with a tenth kept back for what clocks and kernels lose.
- *
- *      lease_from ────────────────────────── SIGTERM ── grace ── SIGKILL ────── lease ends
- *                                               │                   │ 9/10
- *                                               └ 9/10 - grace, but not before half of the lease
- */
+/* Stops attempts at their deadlines: the end of the lease (lease.c), the time limit, or the end of a drain. */
+
 uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms)
 {
 	uint64_t room = DTSS_NEVER - 1 - (from_ns < DTSS_NEVER ? from_ns : DTSS_NEVER - 1);
@@ -18,45 +12,10 @@ uint64_t agent_ns_after(uint64_t from_ns, uint64_t ms)
 	return ms > room / NS_PER_MS ? DTSS_NEVER - 1 : from_ns + ms * NS_PER_MS;
 }
 
-static uint64_t agent_lease_most(uint64_t lease_ms)
-{
-	return lease_ms / 10 * 9 + lease_ms % 10 * 9 / 10;
-}
-
-/* After a standstill the agent waits for an answer with what ran by then; what begins later has its lease. */
-static uint64_t agent_lease_end(const struct dtss_agent *a, const struct agent_attempt *t, uint64_t ns)
-{
-	if (t->orphan && !a->stale) /* The scheduler waits for the leases of a replaced agent, but no longer. */
-		return DTSS_NEVER;
-	return t->patient && ns < a->patience_ns ? a->patience_ns : ns;
-}
-
-uint64_t agent_lease_kill_ns(uint64_t from_ns, uint64_t lease_ms)
-{
-	return agent_ns_after(from_ns, agent_lease_most(lease_ms));
-}
-
-static uint64_t agent_lease_kill(const struct dtss_agent *a, const struct agent_attempt *t)
-{
-	return agent_lease_end(a, t, agent_lease_kill_ns(agent_lease_from_ns(a, t), agent_lease_ms(a, t)));
-}
-
-uint64_t agent_lease_term_ns(const struct dtss_agent *a, uint64_t from_ns, uint64_t lease_ms)
-{
-	uint64_t most = agent_lease_most(lease_ms), half = lease_ms / 2;
-
-	return agent_ns_after(from_ns, most > a->kill_grace_ms + half ? most - a->kill_grace_ms : half);
-}
-
-static uint64_t agent_lease_term(const struct dtss_agent *a, const struct agent_attempt *t)
-{
-	return agent_lease_end(a, t, agent_lease_term_ns(a, agent_lease_from_ns(a, t), agent_lease_ms(a, t)));
-}
-
 /* When it is to be stopped and why, whichever comes first. */
 static uint64_t agent_term_ns(const struct dtss_agent *a, const struct agent_attempt *t, uint32_t *ret_cause)
 {
-	uint64_t ns = agent_lease_term(a, t);
+	uint64_t ns = agent_lease_deadline(a, t).term_ns;
 
 	DTSS_ASSERT(agent_attempt_alive(t));
 	*ret_cause = DTSS_CAUSE_LOST;
@@ -77,7 +36,7 @@ static uint64_t agent_term_ns(const struct dtss_agent *a, const struct agent_att
 
 static uint64_t agent_kill_ns(const struct dtss_agent *a, const struct agent_attempt *t)
 {
-	uint64_t lease_ns = agent_lease_kill(a, t);
+	uint64_t lease_ns = agent_lease_deadline(a, t).kill_ns;
 
 	return t->kill_ns < lease_ns ? t->kill_ns : lease_ns;
 }
@@ -102,7 +61,7 @@ uint64_t agent_attempt_deadline(const struct dtss_agent *a, const struct agent_a
 static void agent_attempt_overdue(struct dtss_agent *a, struct agent_attempt *t)
 {
 	uint32_t cause = DTSS_CAUSE_LOST;
-	int force = a->now.mono_ns >= agent_lease_kill(a, t);
+	int force = a->now.mono_ns >= agent_lease_deadline(a, t).kill_ns;
 
 	DTSS_ASSERT(a->orphans <= a->count);
 	DTSS_ASSERT(agent_attempt_alive(t));

@@ -42,7 +42,7 @@ uint64_t agent_heartbeat_due(const struct dtss_agent *a)
 		return DTSS_NEVER;
 	if (a->number == 0)
 		return 0;
-	if (a->long_poll && a->accepted && a->answered == a->number && a->leave_until_ns <= a->now.mono_ns)
+	if (a->long_poll && a->accepted && a->answered == a->number && a->shutdown_until_ns <= a->now.mono_ns)
 		return a->sent_ns;
 	regular_ns = agent_ns_after(a->sent_ns, a->heartbeat_ms);
 	if (!a->changed)

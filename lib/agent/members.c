@@ -66,7 +66,7 @@ void agent_members_void(struct dtss_agent *a)
 /* The leader does not wait for the acknowledgement of an idle agent that has been silent for a lease period. */
 int agent_members_cover(const struct dtss_agent *a)
 {
-	return a->cluster.version != 0 && a->now.mono_ns < agent_lease_kill_ns(a->cluster.sent_ns, a->lease_ms);
+	return a->cluster.version != 0 && a->now.mono_ns < agent_window(a, a->cluster.sent_ns, a->lease_ms).kill_ns;
 }
 
 uint64_t agent_members_until_ns(const struct dtss_agent *a)
@@ -117,7 +117,7 @@ void dtss_agent_not_leader(struct dtss_agent *a, struct dtss_time now, const cha
 		from_ns = agent_members_until_ns(a);
 	for (i = 0; i < a->count; i++)
 		if (a->attempts[i]->covered)
-			agent_renew_alone(a, a->attempts[i], from_ns);
+			agent_lease_renew_leaderless(a, a->attempts[i], from_ns);
 }
 
 /*

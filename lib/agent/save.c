@@ -12,9 +12,9 @@
  *      name, incarnation, identity | AGENT_MAP | sending times | members | attempts by fence | the agenda's fences
  */
 #define AGENT_MAP(X)                                                                                                   \
-	X(uint64_t, patience_ns)                                                                                       \
-	X(uint64_t, leave_until_ns)                                                                                    \
-	X(uint64_t, leave_epoch)                                                                                       \
+	X(uint64_t, stall_until_ns)                                                                                    \
+	X(uint64_t, shutdown_until_ns)                                                                                 \
+	X(uint64_t, shutdown_epoch)                                                                                    \
 	X(uint64_t, orphan_ms)                                                                                         \
 	X(uint32_t, refused)                                                                                           \
 	X(uint64_t, stood_ns)                                                                                          \
@@ -54,7 +54,7 @@
 	X(uint64_t, fenced_total)
 
 #define ATTEMPT_MAP(X)                                                                                                 \
-	X(uint32_t, patient)                                                                                           \
+	X(uint32_t, has_stall_grace)                                                                                   \
 	X(uint64_t, task.v)                                                                                            \
 	X(uint64_t, fence)                                                                                             \
 	X(uint64_t, epoch)                                                                                             \

@@ -20,9 +20,9 @@ static void agent_ask(struct dtss_agent *a)
 	if (a->asked)
 		return;
 	for (i = 0; i < a->count; i++)
-		a->attempts[i]->patient = a->attempts[i]->state != AGENT_QUEUED;
+		a->attempts[i]->has_stall_grace = a->attempts[i]->state != AGENT_QUEUED;
 	a->asked = a->number + 1;
-	a->patience_ns = agent_ns_after(a->now.mono_ns, DTSS_AGENT_ASK_MS);
+	a->stall_until_ns = agent_ns_after(a->now.mono_ns, DTSS_AGENT_ASK_MS);
 	agent_changed(a);
 	DTSS_ASSERT(a->asked > a->number);
 }

@@ -65,8 +65,6 @@ void task_enter(struct dtss_sched *s, struct task *t, uint64_t now_ns); /* was l
 void task_free(struct dtss_sched *s, struct task *t);
 void task_put_parts(struct dtss_sched *s, struct lane *l, struct policy *p, struct queue *q); /* or NULL */
 void task_arm(struct dtss_sched *s, struct dtss_time now, struct task *t);
-/* So long the silence of its worker about its live attempt is borne; mono. */
-uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t);
 void task_due(struct dtss_sched *s, struct dtss_time now, struct task *t); /* its timer fired */
 void task_ready_or_delayed(struct dtss_sched *s, struct dtss_time now, struct task *t, uint32_t cause);
 const uint8_t *task_spec(const struct task *t);
@@ -463,12 +461,6 @@ size_t encode_absence(const struct dtss_sched *s, void *buf, size_t cap);
 #define RECORD_SMALL_MAX 1024 /* every record but SPEC and WORKER fits */
 
 #include "core/deps/depend.h"
-
-/* Returns the monotonic end of the downtime that the worker has accepted, or 0 if its leases decide. */
-static inline uint64_t absence_until_ns(const struct dtss_sched *s, const struct worker *w)
-{
-	return w->away ? s->away_until_ns : 0;
-}
 
 /* The result is all 0 for a task without attempts. */
 static inline const struct tries *task_tries(const struct task *t)

@@ -12,6 +12,7 @@
 #include "base/sentence.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
+#include "core/worker/lease.h"
 
 /* Why does it not run? One sentence. */
 
@@ -360,7 +361,7 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 static void explain_silence(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
 			    struct sentence *out)
 {
-	uint64_t until_ns = task_silence_ns(s, t);
+	uint64_t until_ns = lease_end_ns(s, t);
 
 	if (task_live(t)->worker->status == DTSS_WORKER_ONLINE)
 		return;

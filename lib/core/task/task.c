@@ -8,6 +8,7 @@
 #include "core/task/delay.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
+#include "core/worker/lease.h"
 
 const uint8_t *task_spec(const struct task *t)
 {
@@ -87,14 +88,6 @@ void task_free(struct dtss_sched *s, struct task *t)
 	sched_free(s, t, t->record ? (size_t)(t->record - (uint8_t *)t) + t->record_len : sizeof *t);
 }
 
-uint64_t task_silence_ns(const struct dtss_sched *s, const struct task *t)
-{
-	uint64_t lease_ns = t->tries->renewed_ns + s->cfg.lease_ms * NS_PER_MS;
-	uint64_t away_ns = absence_until_ns(s, task_live(t)->worker);
-
-	return lease_ns > away_ns ? lease_ns : away_ns;
-}
-
 /* A container starts only after its image has been pulled. The lease still detects a dead agent meanwhile. */
 static uint64_t task_start_ms(const struct dtss_sched *s, const struct task *t)
 {
@@ -121,7 +114,7 @@ static int task_may_transfer(const struct task *t, const struct attempt *a)
 static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *t)
 {
 	const struct attempt *a = task_live(t);
-	uint64_t away_ns = absence_until_ns(s, a->worker), due = task_silence_ns(s, t), other = DTSS_NEVER;
+	uint64_t away_ns = lease_downtime_ns(s, t), due = lease_end_ns(s, t), other = DTSS_NEVER;
 
 	DTSS_ASSERT(!t->done);
 	if (!a->sent)
@@ -239,7 +232,7 @@ static void task_attempt_fired(struct dtss_sched *s, struct dtss_time now, struc
 	int stop = 0;
 
 	DTSS_ASSERT(a == task_live(t));
-	if (worker_outlived(s, w, a->incarnation) || (a->sent && now.mono_ns >= task_silence_ns(s, t))) {
+	if (worker_outlived(s, w, a->incarnation) || (a->sent && now.mono_ns >= lease_end_ns(s, t))) {
 		o.cause = DTSS_CAUSE_LOST;
 		worker_lease_lost(s, now, w);
 	} else if (a->rejected) {

@@ -3,16 +3,16 @@
 #include "core/persist/snapshot.h"
 
 /*
- * Running work outlives its scheduler. One that goes in good order grants leave: whoever leads next gives no attempt away for
- * so long, counted from when it begins, before its worker has heard from it:
+ * The wait for the grace periods that earlier leaders have granted; lease.c applies it to each attempt.
+ *
+ * Shutdown grace: a leader that shuts down stores how long the next one must wait for each busy worker, counted from its start:
  *
  *      leader 1   ... answers: away 600 s ── gone
  *      worker     ─────────── works on ─────────────────────────── beat, epoch 1 ─► beat, epoch 2 ─► leases as always
  *      leader 2                                 begins: waits up to 600 s ──────── answers ──┘
  *
- * The worker tells by the epoch in its heartbeat that an answer has arrived. Before that it may still count on the leave, and
- * a leader that began to count a lease then would give away what runs. Workers end their work with the last lease after the
- * leave; a tenth more is for clocks that differ.
+ * A heartbeat with the new epoch shows that the worker has received a response, and so no longer relies on the grace. Workers
+ * have one more lease after the grace to stop their attempts, and a tenth more is for clocks that differ.
  *
  * A worker that never received the grace period cannot rely on it. The leader lists those workers in its very last change:
  *
@@ -20,9 +20,8 @@
  *
  * Any later event voids the list, so a leader of an earlier release, which ignores it, cannot leave a wrong one behind.
  *
- * One that is killed grants nothing. Its port refuses then, which proves to an agent that nobody leads, and whoever does
- * later begins with whole leases: so each refusal renews them. That holds while the next leader is found at the same door. At
- * another one he is as good as away for those who still knock at the old, and waits as long as the one before him promised.
+ * Crash grace: the port of a crashed leader refuses connections, and each refusal renews an agent's leases. That is safe if the
+ * next leader has the same address (cfg.door), because it starts every lease in full. At another address it waits for orphan_ms.
  */
 static void absence_event(struct dtss_sched *s, struct dtss_time now, uint32_t from, uint32_t to)
 {
