@@ -30,6 +30,8 @@ struct dtss_message_heartbeat {
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* the store that the agent belongs to; zeros: not yet any */
 	const struct dtss_report *reports;   /* applied before the list of attempts */
 	size_t report_count;
+	/* Since 0.7, only to a scheduler of that release. The worker stops its attempts within this time; 0: it has no deadline. */
+	uint64_t stop_ms;
 };
 
 /* Acknowledges a report, which the agent need not send again. Since 0.4, an entry with task 0 and the result DTSS_E_STALE
@@ -39,6 +41,13 @@ struct dtss_ack {
 	uint64_t fence;
 	uint32_t kind;  /* enum dtss_report_kind that was reported */
 	int32_t result; /* DTSS_OK, or DTSS_E_FENCED: refused as stale */
+};
+
+/* Since 0.7. The stored terms of a running attempt that differ from those of its assignment. */
+struct dtss_terms {
+	uint64_t fence;
+	uint64_t lease_ms;   /* its extended lease, counted from the sending of the heartbeat; 0: it has none */
+	uint64_t timeout_ms; /* its changed time limit, counted from its start; 0: unchanged */
 };
 
 struct dtss_message_answer {
@@ -64,6 +73,9 @@ struct dtss_message_answer {
 	const char *members;      /* the URLs of the cluster's schedulers, separated by commas; NULL: no list */
 	uint64_t members_version; /* from 1; within one epoch, it grows whenever the list or grace_ms changes */
 	uint64_t grace_ms;        /* how long attempts may continue while none of these members leads */
+	const struct dtss_terms
+		*terms; /* since 0.7, only to a worker of that release: for attempts that the heartbeat lists */
+	size_t term_count;
 };
 
 struct dtss_message_assign {

@@ -488,6 +488,12 @@ DTSS_API int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_
 			   const struct dtss_outcome *outcome);
 /* Another number than cfg.slots, from now on; 0: it is given nothing. What was taken is not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots);
+/*
+ * Since 0.7. Tells the scheduler that this worker stops its attempts within stop_ms, so that no leader waits for them for more
+ * than another lease. The worker enforces that: from then on, only heartbeats renew its leases. A later call can only shorten
+ * the time. Returns 0, DTSS_E_FORKED, or DTSS_E_TOO_BIG for more than a year.
+ */
+DTSS_API int dtss_node_stop_by(struct dtss_node *node, struct dtss_time now, uint64_t stop_ms);
 /* Since 0.5. A worker has this tag while all its handlers wait for other tasks, so that workers can detect a deadlock. */
 #define DTSS_TAG_STUCK "dtss:app:stuck"
 /* Since 0.5. Adds that tag to the worker in this process, or removes it. DTSS_E_FULL: it has too many tags; DTSS_E_NOMEM. */
@@ -541,6 +547,12 @@ DTSS_API uint64_t dtss_node_stood_ns(const struct dtss_node *node);
  * whoever leads next leaves it what it has for away_ms. 1: some agent that has work was not told yet; step and call it again,
  * for as long as there is time. 0: all know; close it. DTSS_E_TOO_BIG, DTSS_E_NOMEM: nothing has changed. */
 DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint64_t away_ms);
+/*
+ * Since 0.7. From now on, this node grants extended leases while it leads, so that an attempt outlives a silence of away_ms.
+ * An attempt gets one once it has run for long_job_ms, unless that is 0, and at its start if its task has no_requeue.
+ * With away_ms 0, which is the default, it grants none. Earlier grants stay. Returns 0, or DTSS_E_TOO_BIG for more than a year.
+ */
+DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_ms, uint64_t away_ms);
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);

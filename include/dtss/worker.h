@@ -85,7 +85,11 @@ struct dtss_held {
 		state; /* enum dtss_attempt_state: LEASED, RUNNING or STOPPING; ENDED: the report is not yet acknowledged */
 };
 
-enum dtss_heartbeat_flag { DTSS_HEARTBEAT_STOPPING = 1 /* the agent takes no more work */ };
+enum dtss_heartbeat_flag {
+	DTSS_HEARTBEAT_STOPPING = 1, /* the agent takes no more work */
+	DTSS_HEARTBEAT_NO_EXTENSION =
+		2 /* since 0.7: the worker would not use an extended lease, so it is granted none */
+};
 /* Since 0.3, the upper 24 bits of the flags acknowledge a member list: they repeat dtss_message_answer.members_version. */
 #define DTSS_HEARTBEAT_MEMBERS_SHIFT 8
 #define DTSS_MEMBERS_VERSION_MAX 16777215

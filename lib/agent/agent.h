@@ -83,7 +83,9 @@ struct agent_attempt {
 	uint64_t
 		lease_from_ns; /* sending of the last acknowledged heartbeat that listed it, or of that in its ASSIGN */
 	uint64_t lease_ms;
-	uint64_t started_told_ns; /* when a heartbeat carried the report last; 0: none did */
+	uint64_t extended_from_ns; /* sending of the last heartbeat whose response had an extended lease for it */
+	uint64_t extended_ms;      /* the length of that lease; 0: there is none */
+	uint64_t started_told_ns;  /* when a heartbeat carried the report last; 0: none did */
 	uint64_t ended_told_ns;
 	uint64_t listed_from; /* number of the first heartbeat that listed it; 0: none did */
 	uint64_t assigned_ns; /* 0: unknown, because the saved state does not include it */
@@ -157,6 +159,7 @@ struct dtss_agent {
 	/* draining */
 	uint8_t draining;
 	uint64_t drain_ns; /* what runs is stopped then */
+	uint64_t stop_ns;  /* the stop deadline that heartbeats announce; 0: none. A saved state has it as drain_ns. */
 
 	/* heartbeats */
 	uint8_t changed;         /* The scheduler should hear of a change ... */

@@ -61,6 +61,18 @@ static void agent_answer_ack(struct dtss_agent *a, const struct dtss_ack *ack)
 	}
 }
 
+static void agent_answer_terms(struct dtss_agent *a, const struct dtss_terms *terms, uint64_t sent_ns)
+{
+	struct agent_attempt *t = agent_attempt_find(a, terms->fence);
+
+	if (t == NULL || t->orphan)
+		return;
+	if (terms->lease_ms != 0 && sent_ns >= t->extended_from_ns) {
+		t->extended_from_ns = sent_ns;
+		t->extended_ms = terms->lease_ms;
+	}
+}
+
 /* Leases run from when the heartbeat that listed the attempt was sent: the scheduler cannot have counted from earlier. */
 static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_answer *m)
 {
@@ -74,6 +86,8 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 	sent_ns = a->sent[number % DTSS_AGENT_SENT_MAX];
 	agent_grant_shutdown(a, m->away_ms, sent_ns);
 	agent_members_learn(a, m, sent_ns);
+	for (i = 0; i < m->term_count; i++)
+		agent_answer_terms(a, &m->terms[i], sent_ns);
 	if (a->answered_ns < (int64_t)sent_ns) {
 		a->answered_ns = (int64_t)sent_ns;
 		a->orphan_ms = m->orphan_ms;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/agent.h"
+#include "agent/tune.h"
 #include "base/check.h"
 
 static void agent_drain_queued(struct dtss_agent *a)
@@ -11,12 +12,24 @@ static void agent_drain_queued(struct dtss_agent *a)
 			agent_stop(a, a->attempts[i], DTSS_CAUSE_RELEASED, 0);
 }
 
+void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms)
+{
+	uint64_t stop_ns;
+
+	agent_enter(a, now);
+	stop_ns = agent_ns_after(a->now.mono_ns, stop_ms);
+	if (a->stop_ns != 0 && a->stop_ns <= stop_ns)
+		return;
+	a->stop_ns = stop_ns;
+	agent_changed(a);
+}
+
 int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms)
 {
 	uint64_t drain_ns;
 
 	DTSS_ASSERT(a->orphans <= a->count);
-	agent_enter(a, now);
+	agent_stop_by(a, now, grace_ms);
 	drain_ns = agent_ns_after(a->now.mono_ns, grace_ms);
 	if (!a->draining || drain_ns < a->drain_ns)
 		a->drain_ns = drain_ns; /* a second call may be more urgent, never less */

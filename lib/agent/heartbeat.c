@@ -2,6 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "base/check.h"
+#include "base/units.h"
 
 /* Asks for a heartbeat at this time or earlier. All changes before it is sent share that heartbeat. */
 void agent_changed_by(struct dtss_agent *a, uint64_t due_ns)
@@ -174,6 +175,14 @@ static void agent_heartbeat_self(const struct dtss_agent *a, struct dtss_heartbe
 	hb->resource_count = a->resource_count;
 }
 
+/* An older scheduler rejects the field, and one may have taken over while heartbeats go unanswered. */
+static uint64_t agent_heartbeat_stop_ms(const struct dtss_agent *a)
+{
+	if (a->stop_ns == 0 || a->scheduler_release < 7 || a->number - a->answered > DTSS_AGENT_UNANSWERED_MAX)
+		return 0;
+	return a->stop_ns > a->now.mono_ns ? (a->stop_ns - a->now.mono_ns) / NS_PER_MS + 1 : 1;
+}
+
 void agent_heartbeat_make(struct dtss_agent *a)
 {
 	struct dtss_message_heartbeat *m = &a->message.u.heartbeat;
@@ -192,6 +201,7 @@ void agent_heartbeat_make(struct dtss_agent *a)
 	m->heartbeat.held_count = agent_heartbeat_held(a);
 	m->heartbeat.sent_wall_ns = a->now.wall_ns;
 	memcpy(m->identity, a->identity, DTSS_IDENTITY_LEN);
+	m->stop_ms = agent_heartbeat_stop_ms(a);
 	m->reports = a->reports;
 	m->report_count = agent_heartbeat_reports(a);
 	agent_prefetch_poll(a);

@@ -32,6 +32,12 @@ static struct agent_deadline deadline_later(struct agent_deadline x, struct agen
 					x.kill_ns > y.kill_ns ? x.kill_ns : y.kill_ns };
 }
 
+static struct agent_deadline deadline_earlier(struct agent_deadline x, struct agent_deadline y)
+{
+	return (struct agent_deadline){ x.term_ns < y.term_ns ? x.term_ns : y.term_ns,
+					x.kill_ns < y.kill_ns ? x.kill_ns : y.kill_ns };
+}
+
 /* The lease starts with the last acknowledged heartbeat, or with the last proof that no scheduler was leading. */
 static struct agent_deadline grant_lease(const struct dtss_agent *a, const struct agent_attempt *t)
 {
@@ -49,6 +55,20 @@ static struct agent_deadline grant_shutdown(const struct dtss_agent *a, const st
 	return agent_window(a, a->shutdown_until_ns, a->lease_ms > t->lease_ms ? a->lease_ms : t->lease_ms);
 }
 
+/* Only a response renews an extended lease. A leader at another address would not add it to the crash grace. */
+static struct agent_deadline grant_extended(const struct dtss_agent *a, const struct agent_attempt *t)
+{
+	return agent_window(a, t->extended_from_ns, t->extended_ms);
+}
+
+/* After a stop deadline, the scheduler waits for one lease from that time or from the last heartbeat, whatever it has granted. */
+static struct agent_deadline limit_by_stop(const struct dtss_agent *a)
+{
+	const uint64_t answered_ns = a->answered_ns > 0 ? (uint64_t)a->answered_ns : 0;
+
+	return agent_window(a, answered_ns > a->stop_ns ? answered_ns : a->stop_ns, a->lease_ms);
+}
+
 /* Returns the deadline that the scheduler is sure to wait for. */
 static struct agent_deadline granted_deadline(const struct dtss_agent *a, const struct agent_attempt *t)
 {
@@ -56,7 +76,9 @@ static struct agent_deadline granted_deadline(const struct dtss_agent *a, const 
 
 	if (has_shutdown_grace(a, t))
 		d = deadline_later(d, grant_shutdown(a, t));
-	return d;
+	if (t->extended_ms != 0)
+		d = deadline_later(d, grant_extended(a, t));
+	return a->stop_ns != 0 ? deadline_earlier(d, limit_by_stop(a)) : d;
 }
 
 struct agent_deadline agent_lease_deadline(const struct dtss_agent *a, const struct agent_attempt *t)

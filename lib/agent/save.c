@@ -125,13 +125,27 @@ static void save_agent(struct wire_out *out, const struct dtss_agent *from)
 	wire_put64(out, 0);
 }
 
+/* Release 0.6 rejects this extension field, so a state without extended leases leaves it out. */
+static void save_extended_leases(struct wire_out *out, const struct dtss_agent *from)
+{
+	uint32_t count = 0;
+
+	for (size_t i = 0; i < from->count; i++)
+		count += from->attempts[i]->extended_ms != 0;
+	wire_put_news(out, count > 0 ? AGENT_NEWS_EXTENDED : WIRE_NEWS_KIND);
+	for (size_t i = 0; count > 0 && i < from->count; i++) {
+		wire_put64(out, from->attempts[i]->extended_from_ns);
+		wire_put64(out, from->attempts[i]->extended_ms);
+	}
+}
+
 size_t dtss_agent_save(const struct dtss_agent *a, void *buf, size_t cap)
 {
 	struct wire_out out;
 
 	wire_begin(&out, buf, cap, WIRE_AGENT, 0);
 	save_agent(&out, a);
-	wire_put_news(&out, WIRE_NEWS_KIND);
+	save_extended_leases(&out, a);
 	return wire_end(&out);
 }
 
@@ -227,6 +241,7 @@ static int restore_numbers(struct wire_in *in, struct dtss_agent *to)
 	size_t i;
 
 	AGENT_MAP(SAVE_GET)
+	to->stop_ns = to->draining ? to->drain_ns : 0;
 	for (i = 0; i < DTSS_AGENT_SENT_MAX; i++)
 		to->sent[i] = wire_get64(in);
 	if (to->tag_count + container_tags(to->containers, tags) > DTSS_WORKER_TAGS_MAX)
@@ -254,7 +269,12 @@ static int restore_agent(struct wire_in *in, struct dtss_agent *a)
 		result = restore_attempts(in, a);
 	if (result < 0)
 		return result;
-	(void)wire_get_news(in, WIRE_NEWS_KIND);
+	if (wire_get_news(in, AGENT_NEWS_EXTENDED) & AGENT_NEWS_EXTENDED) {
+		for (size_t i = 0; i < a->count; i++) {
+			a->attempts[i]->extended_from_ns = wire_get64(in);
+			a->attempts[i]->extended_ms = wire_get64(in);
+		}
+	}
 	return wire_close(in);
 }
 

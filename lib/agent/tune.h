@@ -22,6 +22,8 @@ int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, stru
  * the work was so brief that its report may wait for others, and 0 if it should be sent at once.
  */
 int agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
+/* Sets or shortens the stop deadline; see dtss_node_stop_by(). */
+void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms);
 /* Returns has_alternative of the attempt's assignment, or 0 if the agent does not hold the attempt. */
 int agent_has_alternative(const struct dtss_agent *a, uint64_t fence);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */

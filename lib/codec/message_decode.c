@@ -7,6 +7,7 @@
 #define MESSAGE_HELD_BYTES 21
 #define MESSAGE_REPORT_BYTES 38
 #define MESSAGE_ACK_BYTES 21
+#define MESSAGE_TERMS_BYTES 24
 
 static void message_get_identity(struct wire_in *in, uint8_t *identity)
 {
@@ -52,7 +53,7 @@ static void message_get_heartbeat(struct wire_in *in, struct dtss_message_heartb
 	hb->fence_seen = wire_get64(in);
 	hb->sent_wall_ns = (int64_t)wire_get64(in);
 	hb->kind = wire_in_range(in, wire_get8(in), DTSS_WORKER_AGENT, DTSS_WORKER_PLACEMENT);
-	hb->flags = wire_in_range(in, wire_get8(in), 0, DTSS_HEARTBEAT_STOPPING);
+	hb->flags = wire_in_range(in, wire_get8(in), 0, DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_NO_EXTENSION);
 	hb->max_tasks = wire_in_range(in, wire_get32(in), 0, DTSS_WORKER_TASKS_MAX);
 	hb->used = wire_get32(in);
 	hb->tag_count = wire_get_count(in, DTSS_WORKER_TAGS_MAX, PARTS_STRING_MIN);
@@ -70,6 +71,7 @@ static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, st
 	struct dtss_resource *resources = block_take(b, hb->resource_count, sizeof *resources);
 	struct dtss_held *held = block_take(b, hb->held_count, sizeof *held);
 	struct dtss_report *reports = block_take(b, message->report_count, sizeof *reports);
+	uint32_t news;
 	size_t i;
 
 	parts_get_strings(in, tags, hb->tag_count, DTSS_TAG_LEN_MAX);
@@ -78,8 +80,13 @@ static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, st
 		message_get_held(in, &held[i]);
 	for (i = 0; i < message->report_count; i++)
 		message_get_report(in, &reports[i]);
-	if (wire_get_news(in, HEARTBEAT_NEWS_MEMBERS) & HEARTBEAT_NEWS_MEMBERS)
+	news = wire_get_news(in, HEARTBEAT_NEWS_MEMBERS | HEARTBEAT_NEWS_STOP);
+	if (news & HEARTBEAT_NEWS_MEMBERS)
 		hb->flags |= message_get_version(in) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
+	if (news & HEARTBEAT_NEWS_STOP) {
+		message->stop_ms = wire_get64(in);
+		in->failed |= message->stop_ms == 0;
+	}
 	hb->tags = tags;
 	hb->resources = resources;
 	hb->held = held;
@@ -96,6 +103,23 @@ static void message_get_answer(struct wire_in *in, struct dtss_message_answer *a
 	answer->lease_ms = wire_get64(in);
 	answer->heartbeat_ms = wire_get64(in);
 	answer->ack_count = wire_get_count(in, DTSS_MESSAGE_BYTES_MAX, MESSAGE_ACK_BYTES);
+	/* The terms are an extension field, whose count comes later. Until then, this is how many there is room for. */
+	if (!in->failed && in->format >= WIRE_FORMAT_NEWS)
+		answer->term_count = (in->left - answer->ack_count * MESSAGE_ACK_BYTES) / MESSAGE_TERMS_BYTES;
+}
+
+static void message_get_terms(struct wire_in *in, struct block *b, struct dtss_message_answer *answer)
+{
+	struct dtss_terms *terms = block_take(b, answer->term_count, sizeof *terms);
+
+	answer->term_count = wire_get_count(in, answer->term_count, MESSAGE_TERMS_BYTES);
+	in->failed |= answer->term_count == 0;
+	for (size_t i = 0; i < answer->term_count; i++) {
+		terms[i].fence = wire_get64(in);
+		terms[i].lease_ms = wire_get64(in);
+		terms[i].timeout_ms = wire_get64(in);
+	}
+	answer->terms = terms;
 }
 
 static void message_get_acks(struct wire_in *in, struct block *b, struct dtss_message_answer *answer)
@@ -125,6 +149,10 @@ static void message_get_acks(struct wire_in *in, struct block *b, struct dtss_me
 		answer->grace_ms = wire_get64(in);
 		answer->members = wire_get_string(in, MEMBERS_TEXT_MAX);
 	}
+	if (news & ANSWER_NEWS_TERMS)
+		message_get_terms(in, b, answer);
+	else
+		answer->term_count = 0;
 }
 
 static void message_get_assign(struct wire_in *in, struct dtss_message_assign *assign)
@@ -209,6 +237,7 @@ void message_measure(struct block *b, const struct dtss_message *m)
 		block_add(b, m->u.heartbeat.report_count, sizeof m->u.heartbeat.reports[0]);
 	} else if (m->type == DTSS_MESSAGE_ANSWER) {
 		block_add(b, m->u.answer.ack_count, sizeof m->u.answer.acks[0]);
+		block_add(b, m->u.answer.term_count, sizeof m->u.answer.terms[0]);
 	}
 }
 

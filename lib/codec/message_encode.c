@@ -50,9 +50,22 @@ static void message_put_heartbeat(struct wire_out *out, const struct dtss_messag
 		message_put_held(out, &hb->held[i]);
 	for (i = 0; i < message->report_count; i++)
 		message_put_report(out, &message->reports[i]);
-	wire_put_news(out, members_version ? HEARTBEAT_NEWS_MEMBERS : 0);
+	wire_put_news(out,
+		      (members_version ? HEARTBEAT_NEWS_MEMBERS : 0) | (message->stop_ms ? HEARTBEAT_NEWS_STOP : 0));
 	if (members_version)
 		wire_put32(out, members_version);
+	if (message->stop_ms)
+		wire_put64(out, message->stop_ms);
+}
+
+static void message_put_terms(struct wire_out *out, const struct dtss_message_answer *answer)
+{
+	wire_put32(out, (uint32_t)answer->term_count);
+	for (size_t i = 0; i < answer->term_count; i++) {
+		wire_put64(out, answer->terms[i].fence);
+		wire_put64(out, answer->terms[i].lease_ms);
+		wire_put64(out, answer->terms[i].timeout_ms);
+	}
 }
 
 static void message_put_answer(struct wire_out *out, const struct dtss_message_answer *answer)
@@ -76,7 +89,8 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 	wire_put_news(out, (answer->release ? ANSWER_NEWS_RELEASE : 0) | (answer->away_ms ? ANSWER_NEWS_AWAY : 0) |
 				   (answer->orphan_ms ? ANSWER_NEWS_ORPHAN : 0) |
 				   (answer->watched ? ANSWER_NEWS_WATCHED : 0) |
-				   (answer->members ? ANSWER_NEWS_MEMBERS : 0));
+				   (answer->members ? ANSWER_NEWS_MEMBERS : 0) |
+				   (answer->term_count ? ANSWER_NEWS_TERMS : 0));
 	if (answer->release)
 		wire_put32(out, answer->release);
 	if (answer->away_ms)
@@ -90,6 +104,8 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 		wire_put64(out, answer->grace_ms);
 		wire_put_string(out, answer->members);
 	}
+	if (answer->term_count)
+		message_put_terms(out, answer);
 }
 
 static void message_put_assign(struct wire_out *out, const struct dtss_message_assign *assign)

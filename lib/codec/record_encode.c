@@ -79,6 +79,10 @@ static void record_put_attempt(struct wire_out *out, const struct dtss_attempt_r
 	record_put_attempt_numbers(out, record);
 	wire_put_string(out, record->view.worker);
 	parts_put_outcome(out, &record->view.outcome);
+	if (record->lease_ms == 0)
+		return;
+	wire_put_news(out, ATTEMPT_NEWS_LEASE);
+	wire_put64(out, record->lease_ms);
 }
 
 /* As one string of bytes with a NUL between the two: so a store can compare keys without a look inside. */

@@ -81,9 +81,15 @@ enum answer_news {
 	ANSWER_NEWS_ORPHAN = 4,
 	ANSWER_NEWS_WATCHED = 8,
 	ANSWER_NEWS_MEMBERS = 16, /* the version, grace_ms and the list */
-	ANSWER_NEWS_KNOWN = 31
+	ANSWER_NEWS_TERMS = 32,   /* a count, and three numbers for each */
+	ANSWER_NEWS_KNOWN = 63
 };
-enum heartbeat_news { HEARTBEAT_NEWS_MEMBERS = 1 }; /* the acknowledged version of the member list */
+enum heartbeat_news {
+	HEARTBEAT_NEWS_MEMBERS = 1, /* the acknowledged version of the member list */
+	HEARTBEAT_NEWS_STOP = 2
+};
+enum agent_news { AGENT_NEWS_EXTENDED = 1 };  /* two numbers for each attempt */
+enum attempt_news { ATTEMPT_NEWS_LEASE = 1 }; /* Release 0.6 rejects it, and so cannot reassign the task too early. */
 enum assign_news { ASSIGN_NEWS_TOKEN = 1, ASSIGN_NEWS_ALTERNATIVE = 2 /* a flag without a field */ };
 enum token_news { TOKEN_NEWS_OWNER = 1 };
 enum request_news {

@@ -54,7 +54,8 @@ void conform_put_attempt(struct conform *c, uint64_t id, uint32_t attempt)
 
 	view.worker = attempt == 1 ? "w1" : "w2";
 	view.granted_ns = (int64_t)c->seq; /* A record that is written again differs from the one before. */
-	conform_put(c, &(struct dtss_record_body){ .kind = DTSS_RECORD_ATTEMPT, .u.attempt = { id, view, 0 } });
+	conform_put(c,
+		    &(struct dtss_record_body){ .kind = DTSS_RECORD_ATTEMPT, .u.attempt = { .id = id, .view = view } });
 }
 
 void conform_put_whole(struct conform *c, uint64_t id, uint32_t state)

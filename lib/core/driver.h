@@ -212,6 +212,24 @@ int worker_conflicts(const struct dtss_sched *s, const struct dtss_heartbeat *hb
 /* Ends the attempts of a worker as lost, and removes it. An online worker stays, and loses only the attempts of its earlier
  * incarnations. DTSS_E_NOT_FOUND, DTSS_E_NOMEM; DTSS_E_STATE: it is online and has no such attempts. */
 int worker_declare_dead(struct dtss_sched *s, struct dtss_time now, const char *name);
+/* worker/lease.c: what the driver needs to decide the terms of an attempt. */
+struct lease_view {
+	struct dtss_terms terms;
+	uint64_t terms_seq; /* The terms are durable once this event is. */
+	uint64_t age_ms;    /* since its start */
+	int is_running;     /* 1: it has started, and was not cancelled. */
+	int has_no_requeue;
+};
+
+/* Returns 1 and fills in the view if this is a live attempt of the worker process that sent the heartbeat, and otherwise 0. */
+int lease_get(const struct dtss_sched *s, struct dtss_time now, const struct dtss_heartbeat *hb,
+	      const struct dtss_held *held, struct lease_view *ret_view);
+/* Gives a running attempt an extended lease, unless it has a longer one. DTSS_E_STATE, DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
+int lease_extend(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t lease_ms);
+/* Ends the grace periods of a live attempt after wait_ms. DTSS_E_STATE: they already end about then, or earlier. */
+int lease_stop_by(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t wait_ms);
+/* Writes the task ID, the fencing token and the remaining wait_ms of each such attempt, up to the size limit of a value. */
+void lease_put_stops(const struct dtss_sched *s, struct dtss_time now, struct wire_out *out);
 /* After dtss_sched_leave(): returns 1 if no heartbeat of the worker has been accepted since. */
 int absence_is_unreached(const struct dtss_sched *s, const char *name);
 /* Encodes the busy workers that cannot rely on a grace period. Store the result as ABSENCE_UNREACHED, as the very last change

@@ -139,7 +139,8 @@ struct attempt {
 	struct intern *worker_name;
 	struct worker *worker; /* while live */
 	int64_t granted_ns, started_ns, ended_ns;
-	uint8_t state; /* enum dtss_attempt_state */
+	uint64_t lease_ms; /* its extended lease while it is live, or 0; see worker/lease.c */
+	uint8_t state;     /* enum dtss_attempt_state */
 	uint8_t cause;
 	uint8_t signal;
 	uint8_t rejected;   /* a heartbeat had seen it and does not list it: ends with the next tick */
@@ -169,6 +170,7 @@ struct tries {
 	struct task *next_live, **link_live; /* in its worker's list */
 	uint64_t renewed_ns;                 /* mono: of the live attempt's lease */
 	uint64_t phase_ns;                   /* mono: since when it is leased or running */
+	uint64_t stop_ns;                    /* mono: the live attempt's stop deadline plus a lease, or 0 */
 	uint64_t report_ns;                  /* mono: see contact_awaits_report(); no snapshot has it */
 	uint64_t due_ns;                     /* mono: end of the backoff */
 	int64_t due_since_ns;
@@ -451,6 +453,7 @@ struct dtss_sched {
 	struct dtss_meta_record meta;
 	struct dtss_absence_record absence;
 	uint64_t away_until_ns; /* mono: for workers that are away */
+	uint64_t terms_seq;     /* the event of the last change of an attempt's terms; only the driver reads it */
 	uint32_t away_count;    /* how many are */
 	int leaving;            /* 1: it goes, and gives nothing away any more ... */
 	uint64_t left_ns;       /* ... since then */

@@ -245,3 +245,13 @@ void draw_all(struct sim *s)
 		clock_draw(s, SIM_PLACE_WORKERS + i);
 	clock_draw(s, SIM_PLACE_STORE);
 }
+
+int draw_extends_leases(const struct sim *s)
+{
+	return !s->cfg.sched && !s->shared.gentle && s->sched_cfg.seed % 13 < 5;
+}
+
+uint64_t draw_long_job_ms(const struct sim *s)
+{
+	return s->sched_cfg.seed % 13 < 4 ? SIM_LONG_JOB_MS : 0;
+}

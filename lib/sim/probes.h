@@ -130,6 +130,10 @@
 	X(SIM_PROBE_WORKER_DECLARED_DEAD, "an operator declared a worker dead")                                        \
 	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
 	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \
+	X(SIM_PROBE_LEASE_EXTENDED, "an attempt got an extended lease")                                                \
+	X(SIM_PROBE_EXTENDED_LEASE_USED, "an attempt outlived a silence through its extended lease")                   \
+	X(SIM_PROBE_EXTENDED_LEASE_EXPIRED, "an extended lease ran out")                                               \
+	X(SIM_PROBE_STOP_DEADLINE_USED, "a stop deadline cut an extended lease short")                                 \
 	X(SIM_PROBE_NO_REQUEUE_LOST, "a task with no_requeue failed, because it was lost")                             \
 	X(SIM_PROBE_NO_REQUEUE_RELEASED, "a task with no_requeue failed, because it was released or rejected")         \
 	X(SIM_PROBE_LOST_WHILE_STOPPING, "a worker was lost after it had announced its stop")                          \

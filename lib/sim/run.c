@@ -197,6 +197,8 @@ static int run_stalled(const struct sim *s)
 		return 0;
 	if (s->shared.on) /* A new leader may have to wait out the agents' grace period. */
 		since += run_leader_ns(s) + run_by_clocks(s, s->sched_cfg.orphan_ms / 10 * 11 * SIM_MS, 0);
+	if (draw_extends_leases(s)) /* A restore and a dead worker can each cost an extended lease. */
+		since += run_by_clocks(s, 2 * SIM_AWAY_MS / 9 * 10 * SIM_MS, 0);
 	if (draw_is_bounded(s))
 		since += run_by_clocks(s, RUN_THROTTLED_NS, 0);
 	return s->true_ns > since + run_by_clocks(s, RUN_STALLED_NS, RUN_STALLED_TERMS) + s->longest_job_ns;

@@ -179,6 +179,9 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	error = dtss_node_open(&sc->node, &cfg, clock_now(s, SIM_PLACE_SCHEDULERS + index));
 	if (!error && s->shared.on && s->sched_cfg.seed % 11 < 6)
 		sc->node->cluster->slice = (size_t)1 << s->sched_cfg.seed % 11;
+	if (!error && draw_extends_leases(s)) /* One scheduler has a lower setting, which must shorten no grant. */
+		error = dtss_node_extend_leases(sc->node, draw_long_job_ms(s),
+						index == 1 ? SIM_AWAY_MS / 2 : SIM_AWAY_MS);
 	if (!error && client_access(s))
 		error = dtss_node_audit(sc->node, NULL);
 	if (!error)

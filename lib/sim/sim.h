@@ -260,8 +260,9 @@ void scheduler_fini(struct sim *s, uint32_t index);
 
 #define WORKER_KILL_GRACE_MS 2000
 /* Schedulers are down for up to 30 s: some for longer than this. */
-#define SIM_AWAY_MS 20000   /* what those that go in good order grant */
-#define SIM_ORPHAN_MS 12000 /* so long work may go on while they refuse */
+#define SIM_LONG_JOB_MS 1500 /* long_job_ms of the runs that set it */
+#define SIM_AWAY_MS 20000    /* what those that go in good order grant */
+#define SIM_ORPHAN_MS 12000  /* so long work may go on while they refuse */
 
 #define SIM_IMAGE_DIGEST "sha256:0123456789abcdef0123456789abcdef"
 
@@ -433,7 +434,9 @@ int draw_is_fair(const struct sim *s);
 int draw_is_brief(const struct sim *s);
 int draw_has_outage(const struct sim *s); /* 1: jobs that keep failing or snoozing compete with fresh ones */
 int draw_is_bounded(const struct sim *s); /* 1: the store reports a size limit, and is often near it */
-int draw_is_chained(const struct sim *s); /* 1: workflows wait for runs of s0, which an operator makes stale */
+int draw_extends_leases(const struct sim *s);
+uint64_t draw_long_job_ms(const struct sim *s); /* 0: only no_requeue extends a lease */
+int draw_is_chained(const struct sim *s);       /* 1: workflows wait for runs of s0, which an operator makes stale */
 void draw_all(struct sim *s);
 void draw_rates(struct sim *s, uint32_t first, uint32_t end); /* of these classes of faults */
 uint32_t draw_up_to(struct sim *s, uint32_t cap, uint32_t n); /* 1 to n, and at most cap unless that is 0 */

@@ -236,6 +236,12 @@ static const struct json_field heartbeat_fields[] = {
 	  .max = INT64_MAX,
 	  .flags = JSON_ALWAYS,
 	  .about = "The agent's wall clock when it sent the heartbeat, in nanoseconds since 1970" },
+	{ .name = "stop_ms",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_message_heartbeat, stop_ms),
+	  .max = INT64_MAX,
+	  .since = "0.7",
+	  .about = "Set while the agent shuts down: it stops its attempts within this time" },
 	{ .name = "reports",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_message_heartbeat, reports, report_count),
@@ -270,6 +276,15 @@ static const struct json_field ack_fields[] = {
 	{ ACK(result), .kind = &kind_result, .about = "OK, or FENCED if the report arrived too late" },
 };
 static const struct json_shape ack = { JSON_SHAPE("Ack", ack_fields, struct dtss_ack), .tolerant = 1 };
+
+static const struct json_field terms_fields[] = {
+	{ JSON_MEMBER(struct dtss_terms, fence), .kind = &kind_number, .max = INT64_MAX },
+	{ JSON_MEMBER(struct dtss_terms, lease_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
+	  .about = "Extended lease of the attempt, counted from the sending of the heartbeat" },
+	{ JSON_MEMBER(struct dtss_terms, timeout_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
+	  .about = "Changed time limit of the attempt, counted from its start" },
+};
+static const struct json_shape terms = { JSON_SHAPE("Terms", terms_fields, struct dtss_terms), .tolerant = 1 };
 
 static const struct json_field answer_fields[] = {
 	{ ANSWER(number), .kind = &kind_number, .max = INT64_MAX,
@@ -320,6 +335,12 @@ static const struct json_field answer_fields[] = {
 	  .max = DTSS_DURATION_MS_MAX,
 	  .since = "0.3",
 	  .about = "How long tasks may keep running while none of the members leads" },
+	{ .name = "terms",
+	  .kind = &kind_objects,
+	  JSON_MANY(struct dtss_message_answer, terms, term_count),
+	  .of = &terms,
+	  .since = "0.7",
+	  .about = "Terms of the listed attempts that differ from those of their assignments" },
 	{ .name = "acks",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_message_answer, acks, ack_count),

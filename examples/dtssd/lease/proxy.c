@@ -478,6 +478,7 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	hb->epoch = all->node.epoch;
 	hb->fence_seen = p->unheard;
 	hb->flags = (p->members_version = all->members_version) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
+	hb->flags |= DTSS_HEARTBEAT_NO_EXTENSION;
 	for (size_t at = 0; at < p->tags.len; at += strlen(p->tags.bytes + at) + 1)
 		all->tags[hb->tag_count++] = p->tags.bytes + at;
 	heartbeat_list(p, &all->message.u.heartbeat);

@@ -121,6 +121,7 @@ uint64_t dtss_sched_digest_all(const struct dtss_sched *s)
 		    (t->attempt_count || r->avoid_ns ||
 		     !sched_since(s, RULES_0_5))) /* S62: no snapshot has empty tries. */
 			sum += hash_word(t->ready.id ^ r->wall_offset);
+		sum += r->stop_ns ? hash_word(~t->ready.id ^ r->stop_ns) : 0;
 		if (t->ready.came_back)
 			sum += hash_word(hash_word(t->ready.id ^ r->back_turn) + r->back_after);
 		sum += task_kin(t)->waits ? hash_word(t->ready.id) : 0;

@@ -91,6 +91,7 @@ size_t encode_attempt(const struct task *t, uint32_t index, void *buf, size_t ca
 	b.kind = DTSS_RECORD_ATTEMPT;
 	b.u.attempt.id = t->ready.id;
 	b.u.attempt.worker_number = t->tries->at[index].worker_number;
+	b.u.attempt.lease_ms = t->tries->at[index].lease_ms;
 	attempt_view(t, index, &b.u.attempt.view);
 	return record_encode(&b, buf, cap);
 }

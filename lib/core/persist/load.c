@@ -65,6 +65,7 @@ static int load_attempt(struct dtss_sched *s, const struct dtss_attempt_record *
 	a->worker_name = name;
 	find_add_worker(s, r->id, name);
 	a->worker_number = r->worker_number;
+	a->lease_ms = r->lease_ms;
 	a->incarnation = v->incarnation;
 	a->fence = v->fence;
 	a->state = (uint8_t)v->state;

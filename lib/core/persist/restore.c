@@ -213,11 +213,13 @@ static int restore_task(struct dtss_sched *s, struct wire_in *in)
 	flags = wire_get8(in);
 	r->wall_offset = s->wall_offset;
 	news = wire_get_news(in, SNAPSHOT_TASK_WALL | SNAPSHOT_TASK_FAIR | SNAPSHOT_TASK_AVOID | SNAPSHOT_TASK_BACK |
-					 SNAPSHOT_TASK_UNKEPT);
+					 SNAPSHOT_TASK_UNKEPT | SNAPSHOT_TASK_STOP);
 	if (news & SNAPSHOT_TASK_UNKEPT)
 		array_unkeep(t);
 	if (news & SNAPSHOT_TASK_WALL)
 		r->wall_offset = wire_get64(in);
+	if (news & SNAPSHOT_TASK_STOP)
+		r->stop_ns = wire_get64(in);
 	if (news & SNAPSHOT_TASK_BACK && restore_comeback(t, in) != 0)
 		return DTSS_E_CORRUPT;
 	if (none.renewed_ns | none.phase_ns | none.due_ns | none.listed)

@@ -235,7 +235,7 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 		return 0;
 	}
 	DTSS_ASSERT(!t->done && !t->marks);
-	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 105 + FAIR_SNAPSHOT_BYTES) != 0)
+	if (snapshot_begin(s, &out, SNAPSHOT_TASK, 113 + FAIR_SNAPSHOT_BYTES) != 0)
 		return DTSS_E_NOMEM;
 	a = task_live(t);
 	r = task_tries(t);
@@ -252,10 +252,13 @@ static int snapshot_task_state(struct dtss_sched *s, struct dtss_snapshot *c, co
 				(task_kin(t)->links.follows && !task_kin(t)->waits ? SNAPSHOT_FOLLOWED : 0));
 	news = (t->tries && r->wall_offset != s->wall_offset ? SNAPSHOT_TASK_WALL : 0) |
 	       (fair_snapshot_needed(s, t) ? SNAPSHOT_TASK_FAIR : 0) | (r->avoid_ns ? SNAPSHOT_TASK_AVOID : 0) |
-	       (t->ready.came_back ? SNAPSHOT_TASK_BACK : 0) | (snapshot_is_unkept(t) ? SNAPSHOT_TASK_UNKEPT : 0);
+	       (t->ready.came_back ? SNAPSHOT_TASK_BACK : 0) | (snapshot_is_unkept(t) ? SNAPSHOT_TASK_UNKEPT : 0) |
+	       (r->stop_ns ? SNAPSHOT_TASK_STOP : 0);
 	wire_put_news(&out, news);
 	if (news & SNAPSHOT_TASK_WALL)
 		wire_put64(&out, r->wall_offset);
+	if (news & SNAPSHOT_TASK_STOP)
+		wire_put64(&out, r->stop_ns);
 	if (news & SNAPSHOT_TASK_BACK) {
 		wire_put64(&out, r->back_after);
 		wire_put64(&out, r->back_turn);

@@ -58,11 +58,12 @@ enum snapshot_phase {
 
 /* What came after the first release, in each section: bits of wire_put_news(). */
 enum snapshot_task_news {
-	SNAPSHOT_TASK_WALL = 1,   /* its instants belong to another setting of the wall clock */
-	SNAPSHOT_TASK_FAIR = 2,   /* see dispatch/fair_snapshot.c */
-	SNAPSHOT_TASK_AVOID = 4,  /* until when it waits for a better worker */
-	SNAPSHOT_TASK_BACK = 8,   /* its place after it came back; see dispatch/comeback.h */
-	SNAPSHOT_TASK_UNKEPT = 16 /* It has finished, and no array keeps it. */
+	SNAPSHOT_TASK_WALL = 1,    /* its instants belong to another setting of the wall clock */
+	SNAPSHOT_TASK_FAIR = 2,    /* see dispatch/fair_snapshot.c */
+	SNAPSHOT_TASK_AVOID = 4,   /* until when it waits for a better worker */
+	SNAPSHOT_TASK_BACK = 8,    /* its place after it came back; see dispatch/comeback.h */
+	SNAPSHOT_TASK_UNKEPT = 16, /* It has finished, and no array keeps it. */
+	SNAPSHOT_TASK_STOP = 32    /* the stop deadline of its attempt */
 };
 enum snapshot_engine_news {
 	SNAPSHOT_ENGINE_AWAY = 1,  /* until when workers may be away */

@@ -367,6 +367,10 @@ static void explain_silence(const struct dtss_sched *s, const struct task *t, st
 		return;
 	sentence_add(out, ", which is not responding; the scheduler gives up on it in ");
 	sentence_span(out, until_ns > now.mono_ns ? (until_ns - now.mono_ns) / NS_PER_MS : 0);
+	if (until_ns <= t->tries->renewed_ns + s->cfg.lease_ms * NS_PER_MS)
+		return;
+	sentence_add(out, "; if the worker is dead, run: dtss workers forget ");
+	sentence_add(out, task_live(t)->worker_name->text);
 }
 
 static void explain_attempt(const struct dtss_sched *s, const struct task *t, struct dtss_time now,

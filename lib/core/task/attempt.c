@@ -367,6 +367,7 @@ static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struc
 	const int is_unstarted = prefetch_unstarted(a), is_marked = o->circumstance == DTSS_CIRCUMSTANCE_PREFETCHED;
 
 	a->state = DTSS_ATTEMPT_ENDED;
+	a->lease_ms = t->tries->stop_ns = 0;
 	a->ended_ns = now.wall_ns;
 	a->cause = (uint8_t)o->cause;
 	a->exit_code = o->exit_code;

@@ -125,6 +125,8 @@ static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *
 		other = t->tries->phase_ns + (t->u.timeout_ms + s->cfg.kill_grace_ms + s->cfg.lease_ms) * NS_PER_MS;
 	if (other < due && task_may_transfer(t, a))
 		other += (uint64_t)DTSS_PULL_MS_MAX * NS_PER_MS;
+	if (a->lease_ms && t->tries->renewed_ns < other) /* A silent worker may have finished the task in time. */
+		other = DTSS_NEVER;
 	if (other < away_ns)
 		other = away_ns;
 	return due < other ? due : other;

@@ -5,6 +5,7 @@
 #include "core/dispatch/prefetch.h"
 #include "core/dispatch/isolate.h"
 #include "core/task/loss.h"
+#include "core/worker/lease.h"
 
 /*
  * A worker announces itself and lists the attempts that it has.
@@ -193,7 +194,7 @@ static uint32_t heartbeat_listed(struct dtss_sched *s, struct dtss_time now, str
 		struct attempt *a = t ? task_live(t) : NULL;
 
 		if (a && a->fence == h->fence && a->worker == w && a->incarnation == w->incarnation) { /* S5 */
-			t->tries->renewed_ns = now.mono_ns;
+			lease_renew(s, now, t);
 			t->tries->listed = w->listing;
 			/* A worker delivers an attempt's output first, so the report may come only with its next heartbeat. */
 			if (t->tries->report_ns == DTSS_NEVER ||

@@ -109,6 +109,29 @@ int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id
 	return rc;
 }
 
+static int engine_task_and_number(struct dtss_node *n, uint32_t kind, struct dtss_time now, int result, dtss_task_id id,
+				  uint64_t number)
+{
+	struct wire_out out;
+
+	if (result < 0 || !node_trace_call(n, &out, kind, 0, now, result, 8 + 8))
+		return result;
+	wire_put64(&out, id.v);
+	wire_put64(&out, number);
+	node_trace_done(n, &out);
+	return result;
+}
+
+int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms)
+{
+	return engine_task_and_number(n, TRACE_EXTEND, now, lease_extend(n->sched, now, id, lease_ms), id, lease_ms);
+}
+
+int node_engine_stop_by(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t wait_ms)
+{
+	return engine_task_and_number(n, TRACE_STOP_BY, now, lease_stop_by(n->sched, now, id, wait_ms), id, wait_ms);
+}
+
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited)
 {
 	(void)engine_number(n, TRACE_YIELD, now, isolate_yield(n->sched, now, waiter), waiter.v);

@@ -156,6 +156,8 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 		reply->seq = dtss_sched_seq(n->sched);
 	if (answer->away_ms > 0 && reply->seq < n->leave_seq)
 		reply->seq = n->leave_seq;
+	if (answer->result == 0)
+		node_terms_heartbeat(n, now, m, reply);
 }
 
 void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message, const char *peer,
@@ -203,5 +205,7 @@ int node_messages(struct dtss_node *n, struct dtss_time now)
 {
 	int more = node_messages_of(n, now, 1);
 
-	return node_messages_of(n, now, 0) || more;
+	more |= node_messages_of(n, now, 0);
+	node_terms_flush(n, now);
+	return more;
 }

@@ -13,6 +13,7 @@
 #include "node/kernel/hooks.h"
 #include "node/kernel/once.h"
 #include "node/kernel/pause.h"
+#include "node/kernel/terms.h"
 #include "node/kernel/principal.h"
 
 /*
@@ -65,6 +66,8 @@ struct node_reply {
 	uint64_t seq;
 	uint32_t local; /* 1: for the worker in this process */
 	const char *peer;
+	struct dtss_terms *terms; /* in the same block */
+	size_t term_cap;
 	struct dtss_message message;
 	struct dtss_ack acks[];
 };
@@ -105,6 +108,7 @@ struct dtss_node {
 	struct node_trace trace;
 	struct node_actors actors;
 	struct node_pause pause;
+	struct node_terms terms;
 	const uint64_t *watched_files; /* a hash of the file triggers, for agents */
 
 	const struct node_hooks *hooks;
@@ -219,6 +223,8 @@ int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *na
 /* A live attempt waits for another task, so the isolation of suspects must not keep that task from starting. */
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited);
 int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority);
+int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms);
+int node_engine_stop_by(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t wait_ms);
 int node_engine_hold(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_recall(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_release(struct dtss_node *n, struct dtss_time now, dtss_task_id id);

@@ -10,7 +10,7 @@
  * limits. The leader therefore assigns nothing until all of the following are true:
  *
  *      a heartbeat interval and PAUSE_RECONNECT_MS have passed     Agents that the backup lacks have called by then.
- *      every agent in the store has acknowledged this leader       This takes at most lease_ms.
+ *      every agent in the store has acknowledged this leader       This takes at most the longest lease.
  *      no agent runs an unknown attempt                            This takes at most DTSS_RESTORE_WAIT_MS_MAX.
  *
  * Every kind of restore makes the fencing tokens skip ahead, and a proven loss changes the identity. The value PAUSE_LINEAGE
@@ -56,7 +56,7 @@ static uint32_t pause_read(const struct dtss_sched *s)
 /* An agent that never receives the response goes on calling, but it stops its attempts after a lease, as a silent one does. */
 void node_pause_stranger(struct dtss_node *n, struct dtss_time now)
 {
-	if ((now.mono_ns - n->pause.since_ns) / NS_PER_MS < config_lease_ms(&n->sched_cfg))
+	if ((now.mono_ns - n->pause.since_ns) / NS_PER_MS < node_terms_longest_lease_ms(n))
 		n->pause.listen_ns = node_ns_after(now, config_heartbeat_ms(&n->sched_cfg) + PAUSE_RECONNECT_MS);
 }
 
@@ -108,13 +108,14 @@ int node_pause_lead(struct dtss_node *n, struct dtss_time now)
 static int pause_wait_is_over(const struct dtss_node *n, struct dtss_time now)
 {
 	const struct node_pause *p = &n->pause;
-	const uint64_t waited_ms = (now.mono_ns - p->since_ns) / NS_PER_MS;
+	const uint64_t waited_ms = (now.mono_ns - p->since_ns) / NS_PER_MS, lease_ms = node_terms_longest_lease_ms(n);
+	const int may_be_extended = lease_ms > config_lease_ms(&n->sched_cfg) && waited_ms < lease_ms;
 
-	if (waited_ms >= DTSS_RESTORE_WAIT_MS_MAX)
+	if (waited_ms >= DTSS_RESTORE_WAIT_MS_MAX && !may_be_extended)
 		return 1;
 	if (now.mono_ns < p->listen_ns || contact_has_strangers(n->sched))
 		return 0;
-	return waited_ms >= config_lease_ms(&n->sched_cfg) || !contact_is_missing(n->sched, p->since_ns);
+	return waited_ms >= lease_ms || !contact_is_missing(n->sched, p->since_ns);
 }
 
 void node_pause_round(struct dtss_node *n, struct dtss_time now)

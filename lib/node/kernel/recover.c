@@ -99,6 +99,8 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 		rc = node_grace_lead(n, now);
 	if (rc == 0)
 		rc = node_lease_change(n, now);
+	if (rc == 0)
+		rc = node_terms_lead(n, now);
 	if (rc < 0) {
 		node_engine_destroy(n);
 		return rc;

@@ -62,7 +62,8 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 	struct dtss_message_answer answer;
 	uint64_t seq = node_reply_fill(n, &m->heartbeat, &answer);
 	size_t members_size = answer.members != NULL ? strlen(answer.members) + 1 : 0;
-	size_t size = sizeof(struct node_reply) + acks_size + peer_size + members_size;
+	const size_t term_cap = node_terms_room(&m->heartbeat), terms_size = term_cap * sizeof(struct dtss_terms);
+	size_t size = sizeof(struct node_reply) + acks_size + terms_size + peer_size + members_size;
 	struct node_reply *reply;
 	char *name;
 
@@ -74,7 +75,9 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 	memset(reply, 0, size);
 	reply->size = size;
 	reply->seq = seq;
-	name = (char *)reply + sizeof *reply + acks_size;
+	answer.terms = reply->terms = (struct dtss_terms *)(void *)(reply->acks + count + 1);
+	reply->term_cap = term_cap;
+	name = (char *)(reply->terms + term_cap);
 	memcpy(name, peer, peer_size);
 	reply->peer = name;
 	if (answer.members != NULL)

@@ -229,11 +229,12 @@ static int replay_barrier(struct dtss_replay *r, struct wire_in *in)
 	return replay_whole(in) ? barrier_set(r->sched, r->info.now, filter, len, below) : 0;
 }
 
-/* A call with a single argument names the engine's function. Any other call has a function that decodes its frame. */
+/* A call with simple arguments names the engine's function. Any other call has a function that decodes its frame. */
 static const struct replay_method {
 	int (*by_name)(struct dtss_sched *s, struct dtss_time now, const char *name);
 	int (*by_number)(struct dtss_sched *s, struct dtss_time now, uint64_t number);
 	int (*by_task)(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
+	int (*by_task_and_number)(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t number);
 	int (*decode)(struct dtss_replay *r, struct wire_in *in);
 } replay_methods[TRACE_KINDS] = {
 	[TRACE_DRAIN] = { .by_name = dtss_sched_drain },
@@ -253,6 +254,8 @@ static const struct replay_method {
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },
 	[TRACE_RECALL] = { .by_task = prefetch_recall },
+	[TRACE_EXTEND] = { .by_task_and_number = lease_extend },
+	[TRACE_STOP_BY] = { .by_task_and_number = lease_stop_by },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_PRIORITY] = { .decode = replay_priority },
 	[TRACE_BARRIER] = { .decode = replay_barrier },
@@ -294,6 +297,12 @@ int replay_verb(struct dtss_replay *r, uint32_t kind, struct wire_in *in, uint32
 		const uint64_t number = wire_get64(in);
 
 		return replay_whole(in) ? call->by_number(r->sched, r->info.now, number) : 0;
+	}
+	if (call->by_task_and_number != NULL) {
+		const dtss_task_id id = { wire_get64(in) };
+		const uint64_t number = wire_get64(in);
+
+		return replay_whole(in) ? call->by_task_and_number(r->sched, r->info.now, id, number) : 0;
 	}
 	if (call->by_task != NULL) {
 		const dtss_task_id id = { wire_get64(in) };

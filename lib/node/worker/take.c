@@ -122,6 +122,19 @@ int dtss_node_work_has_alternative(const struct dtss_node *node, uint64_t fence)
 	return node_is_own(node) && !node->forked && node->agent != NULL && agent_has_alternative(node->agent, fence);
 }
 
+int dtss_node_stop_by(struct dtss_node *node, struct dtss_time now, uint64_t stop_ms)
+{
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	if (stop_ms > DTSS_DURATION_MS_MAX)
+		return DTSS_E_TOO_BIG;
+	node_enter(node);
+	node->dirty = 1;
+	if (node->agent != NULL)
+		agent_stop_by(node->agent, now, stop_ms);
+	return 0;
+}
+
 int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots)
 {
 	if (!node_is_own(node))

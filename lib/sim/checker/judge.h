@@ -292,10 +292,15 @@ struct judge_fence {
 	uint64_t renewed_true_ns; /* that heartbeat on the true clock; 0: none yet */
 	uint64_t renewed_max_ns;  /* the same, but of all that it may have taken */
 	uint64_t term_ns;         /* true: when its agent is to end it by its assignment; 0: it got none */
-	uint64_t doubt_ns;        /* on the clock of the leader: see judge_note_doubt(); 0: no end is known */
-	uint64_t listed_first;    /* number of the first heartbeat that listed it */
-	uint64_t listed_last;     /* and of the last one; all between them did too */
-	uint64_t acked_true_ns;   /* sending of the last heartbeat that listed it and was answered */
+	uint64_t extended_ms;     /* its stored extended lease, or 0 */
+	uint64_t extended_true_ns, extended_told_ms; /* as its agent has last heard: from when, and for how long */
+	uint64_t stop_true_ns;                       /* the earliest stop deadline that its agent has announced, or 0 */
+	uint64_t stop_wait_ns; /* on the clock of the leader: when its grace periods are surely over, or 0 */
+	uint64_t stop_reign;
+	uint64_t doubt_ns;      /* on the clock of the leader: see judge_note_doubt(); 0: no end is known */
+	uint64_t listed_first;  /* number of the first heartbeat that listed it */
+	uint64_t listed_last;   /* and of the last one; all between them did too */
+	uint64_t acked_true_ns; /* sending of the last heartbeat that listed it and was answered */
 	uint64_t told_ns; /* on the clock of the leader: its assignment was sent, or the leader began; 0: not yet */
 	uint64_t task;
 	uint32_t attempt, worker;

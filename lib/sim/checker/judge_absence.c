@@ -199,7 +199,9 @@ uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct jud
 static uint64_t absence_over_ns(const struct sim *s, uint32_t worker, const struct judge_fence *f)
 {
 	uint64_t over_ns = judge_lease_from(s, worker, f) + s->sched_cfg.lease_ms * NS_PER_MS / 10 * 9;
+	const uint64_t extended_ns = f->extended_true_ns + f->extended_told_ms * NS_PER_MS / 10 * 9;
 
+	over_ns = over_ns > extended_ns ? over_ns : extended_ns;
 	return over_ns > f->term_ns ? over_ns : f->term_ns;
 }
 

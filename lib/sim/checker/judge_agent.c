@@ -169,6 +169,12 @@ static void agent_lease_over(struct sim *s, uint32_t worker, const struct sim_pr
 	term_ns = from_ns ? from_ns + most : 0;
 	if (from_ns > s->workers[worker].absent.answered_ns)
 		off += (from_ns - s->workers[worker].absent.answered_ns) / 50;
+	if (term_ns < judge_terms_term_ns(f)) {
+		if (!f->stop_cause && s->true_ns > term_ns + off)
+			SOMETIMES(s, SIM_PROBE_EXTENDED_LEASE_USED);
+		term_ns = judge_terms_term_ns(f);
+		off += f->extended_told_ms * NS_PER_MS / 50;
+	}
 	if (!f->stop_cause && s->true_ns > s->workers[worker].absent.answered_ns + s->sched_cfg.lease_ms * NS_PER_MS)
 		SOMETIMES(s, SIM_PROBE_LEAVE_USED);
 	if (f->stop_cause == DTSS_CAUSE_LOST && !f->superseded && s->true_ns + off < term_ns)

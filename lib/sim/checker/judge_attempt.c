@@ -26,6 +26,7 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 	if (f->record_state == DTSS_ATTEMPT_ENDED && f->record.cause != v->outcome.cause &&
 	    f->record.cause != DTSS_CAUSE_LOST)
 		sim_violate(s, "S10", "the outcome of an attempt changed", r->id, v->fence);
+	judge_terms_record(s, f, r);
 	if (f->has_digest && !has_digest)
 		sim_violate(s, "S10", "an attempt lost the digest of its image", r->id, v->fence);
 	if (v->state == DTSS_ATTEMPT_RUNNING && judge_task(s, r->id)->container != has_digest)
@@ -100,7 +101,8 @@ static void attempt_lost(struct sim *s, const struct judge_task *t, const struct
 	if (w->now.incarnation > f->incarnation)
 		SOMETIMES(s, SIM_PROBE_TWIN_WAITED_FOR);
 	judge_restarted(s, (uint32_t)(w->name[1] - '0'), f->task);
-	if (now && now < away_ns)
+	judge_terms_lost(s, f);
+	if (now && now < away_ns && !judge_terms_may_have_stopped(s, f))
 		sim_violate(s, "S29", "an attempt was taken from its worker during a grace period", f->fence,
 			    (away_ns - now) / NS_PER_MS);
 	SOMETIMES(s, t->live == DTSS_ATTEMPT_LEASED ? SIM_PROBE_LOST_LEASED : SIM_PROBE_LOST_RUNNING);

@@ -243,6 +243,24 @@ uint64_t judge_term_ns(uint64_t lease_ms); /* so long after a lease began its pr
 
 void judge_superseded(struct sim *s, uint64_t fence);
 
+/* --- worker/judge_terms.c --- */
+void judge_terms_record(struct sim *s, struct judge_fence *f, const struct dtss_attempt_record *r);
+void judge_terms_sent(struct sim *s, const struct dtss_message_heartbeat *m);
+/* The leader has accepted this heartbeat, which lists the attempt. */
+void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message_heartbeat *m,
+		       const struct dtss_held *held);
+void judge_terms_told(struct sim *s, const struct dtss_message_answer *a);
+/* An agent has received the response to a heartbeat that it sent at sent_ns. */
+void judge_terms_answered(struct sim *s, const struct dtss_message_answer *a, uint64_t sent_ns);
+/* Returns 1 if the attempt's stop deadline may have ended its grace periods by now. */
+int judge_terms_may_have_stopped(const struct sim *s, const struct judge_fence *f);
+/* Checks that the leader has waited for the extended lease of an attempt that it has declared lost. */
+void judge_terms_lost(struct sim *s, const struct judge_fence *f);
+/* Returns the true time at which its agent ends the attempt by its extended lease, or 0. */
+uint64_t judge_terms_term_ns(const struct judge_fence *f);
+/* Returns the latest time on the leader's clock until which the lease of the attempt may last. */
+uint64_t judge_terms_end_ns(const struct sim *s, const struct judge_fence *f);
+
 /* --- judge_absence.c --- */
 void judge_absence_record(struct sim *s, const struct dtss_absence_record *r, uint32_t flags);
 void judge_absence_prepare(struct sim *s, const struct dtss_batch *b);

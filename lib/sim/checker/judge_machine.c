@@ -37,8 +37,9 @@ static void heard_report(struct sim *s, const struct dtss_report *r)
 }
 
 static void heard_leases(struct sim *s, uint32_t scheduler, const struct judge_worker *w,
-			 const struct dtss_heartbeat *hb, int taken)
+			 const struct dtss_message_heartbeat *m, int taken)
 {
+	const struct dtss_heartbeat *hb = &m->heartbeat;
 	uint64_t now = judge_now(s, scheduler).mono_ns;
 	size_t i;
 
@@ -47,12 +48,16 @@ static void heard_leases(struct sim *s, uint32_t scheduler, const struct judge_w
 
 		if (!f || !f->live || &s->judge.workers[f->worker] != w)
 			continue;
+		/* The engine restarts the clock of a timeout after a silence that an extended lease has bridged. */
+		if (draw_extends_leases(s) && now > f->renewed_ns + s->judge.cfg.lease_ms * NS_PER_MS)
+			judge_task(s, f->task)->phase_max_ns = now;
 		f->renewed_max_ns = now;
 		f->listed_ended |= hb->held[i].state == DTSS_ATTEMPT_ENDED;
 		if (!taken || f->incarnation != hb->incarnation)
 			continue;
 		f->renewed_ns = now;
 		f->renewed_true_ns = s->true_ns;
+		judge_terms_heard(s, f, m, &hb->held[i]);
 		if (f->doubt_ns || s->judge.fork.on)
 			continue;
 		judge_note_doubt(s, judge_task(s, f->task));
@@ -155,7 +160,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		h->epoch_number = hb->number;
 		h->epoch_incarnation = hb->incarnation;
 	}
-	heard_leases(s, scheduler, w, hb, taken);
+	heard_leases(s, scheduler, w, &m->u.heartbeat, taken);
 	heard_unlisted(s, w, hb, taken && scheduler == s->judge.reign.scheduler);
 	h->fuzzy = 1;
 	SOMETIMES(s, taken ? SIM_PROBE_HEARTBEAT_TAKEN : SIM_PROBE_HEARTBEAT_OLD);
@@ -275,6 +280,7 @@ static void told_answer(struct sim *s, uint32_t scheduler, const char *worker, c
 	    a->number >= h->epoch_number)
 		sim_violate(s, "S7", "a deposed leader accepted a heartbeat with a newer epoch", a->epoch, h->epoch);
 	told_acks(s, scheduler, a);
+	judge_terms_told(s, a);
 }
 
 void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message *m)
@@ -319,6 +325,7 @@ void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m)
 		sent_lists(sent, judge_fence(s, hb->held[i].fence));
 	for (i = 0; i < m->u.heartbeat.report_count; i++)
 		judge_reported(s, &m->u.heartbeat.reports[i]);
+	judge_terms_sent(s, &m->u.heartbeat);
 }
 
 void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m)
@@ -351,6 +358,7 @@ void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m
 			f->acked_true_ns = sent->true_ns;
 	}
 	judge_answered_leave(s, worker, a, sent->true_ns);
+	judge_terms_answered(s, a, sent->true_ns);
 }
 
 /* X6 is about attempts that were lost; one that is not told to have started, or hangs, is only told to stop. Until its worker

@@ -142,15 +142,17 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 		sim_violate(s, "L2", "an attempt is still active although its worker dropped it", id, f->fence);
 	if (worker->incarnation == f->incarnation + 1 || worker->replaces == f->incarnation)
 		sim_violate(s, "L2", "an attempt of a replaced worker process is still active", id, f->fence);
-	if (f->told_ns && f->renewed_max_ns && now > f->renewed_max_ns + c->lease_ms * NS_PER_MS)
+	if (f->told_ns && f->renewed_max_ns && now > judge_terms_end_ns(s, f))
 		sim_violate(s, "L2", "a lease was not reclaimed in time", id,
 			    (now - f->renewed_max_ns) / NS_PER_MS - c->lease_ms);
 	if (rest_may_transfer(s, t) && worker->tags & judge_tag_bit(s, "dtss:files"))
 		now -= now < DTSS_PULL_MS_MAX * NS_PER_MS ? now : DTSS_PULL_MS_MAX * NS_PER_MS;
 	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
+	/* With an extended lease, only a heartbeat after that time shows that the worker has failed to stop the attempt. */
 	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns &&
-	    now > (t->phase_ns > t->phase_max_ns ? t->phase_ns : t->phase_max_ns) + most * NS_PER_MS)
+	    (f->extended_ms && f->renewed_ns < now ? f->renewed_ns : now) >
+		    (t->phase_ns > t->phase_max_ns ? t->phase_ns : t->phase_max_ns) + most * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);
 }
 
