@@ -39,7 +39,7 @@ uint32_t worker_release(const struct sim *s, uint32_t index)
 {
 	if (s->shared.on && index % 4 == 1)
 		return 2;
-	return index % 2 ? 1 : DTSS_SPEC_RELEASE;
+	return index % 2 ? 1 : index == 6 ? DTSS_SPEC_RELEASE : DTSS_RELEASE;
 }
 
 int worker_has_spare_slot(const struct sim *s, uint32_t index)
