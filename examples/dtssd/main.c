@@ -98,6 +98,23 @@ static const struct settings *policy(const struct dtssd *d)
 	return d->server.membership ? &d->cluster_settings.current : &d->settings;
 }
 
+/* How long agents may keep their tasks without a scheduler. */
+static uint64_t away_ms(const struct dtssd *d)
+{
+	return in_memory(d) ? 0 : policy(d)->away_ms;
+}
+
+/* A member of a cluster grants nothing until it knows the cluster's settings. */
+static void apply_extended_leases(const struct dtssd *d)
+{
+	if (d->server.membership && !d->cluster_settings.loaded)
+		return;
+	if (policy(d)->long_job_ms != 0 && away_ms(d) == 0)
+		log_line(LOG_WARNING, "long_job_ms has no effect, because %s",
+			 in_memory(d) ? "the store is in memory" : "away_ms is 0");
+	(void)dtss_node_extend_leases(d->server.node, policy(d)->long_job_ms, away_ms(d)); /* Both have been checked. */
+}
+
 static void apply_retention(struct dtssd *d)
 {
 	d->mark = keeper_mark(d->keeper, dtss_now());
@@ -217,9 +234,11 @@ static int open_node(struct dtssd *d)
 		rc = cell_wires_open(&d->wires, d->server.node, d->settings.tls_ca);
 	if (rc == 0)
 		rc = dtss_node_notify_default(d->server.node, d->settings.notify_run);
-	if (rc == 0)
-		apply_retention(d);
-	return rc;
+	if (rc != 0)
+		return rc;
+	apply_retention(d);
+	apply_extended_leases(d);
+	return 0;
 }
 
 /* Programs that open the store's file are served, too. */
@@ -462,6 +481,7 @@ static void reload(struct dtssd *d)
 	d->membership.token_check_ns = 0;
 	d->membership.expected = 0;
 	apply_retention(d);
+	apply_extended_leases(d);
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;
 	log_open("dtssd", d->settings.log_format, LOG_INFO);
@@ -524,6 +544,7 @@ static void apply_cluster_settings(struct dtssd *d)
 	if (rc <= 0)
 		return;
 	apply_retention(d);
+	apply_extended_leases(d);
 	keeper_event_bytes(d->keeper, policy(d)->event_bytes_max);
 	membership_check_timing(&d->membership, &policy(d)->sched, d->settings.lead_ms);
 	rc = dtss_node_reconfigure(s->node, s->now, &policy(d)->sched);
@@ -626,7 +647,7 @@ static void serve(struct dtssd *d)
 	if (failure(d))
 		return;
 	log_line(LOG_INFO, "stopping");
-	leave_begin(s, in_memory(d) ? 0 : policy(d)->away_ms);
+	leave_begin(s, away_ms(d));
 	while (leave_goes_on(s) && !(again = wait_for_news(d)))
 		one_round(d);
 	s->stopping = 1;

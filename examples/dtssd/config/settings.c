@@ -289,6 +289,7 @@ static const struct option_def keys[] = {
 	{ "ageing_ms", NUMBER(sched.ageing_ms, 0, DTSS_AGEING_MS_MAX), .flags = KEY_CLUSTER },
 	{ "reserve_ms", NUMBER(sched.reserve_ms, 0, DTSS_AGEING_MS_MAX), .flags = KEY_CLUSTER },
 	{ "away_ms", NUMBER(away_ms, 0, DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
+	{ "long_job_ms", NUMBER(long_job_ms, 0, DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
 	{ "orphan_ms", NUMBER(sched.orphan_ms, 0, DTSS_DURATION_MS_MAX), .flags = KEY_CLUSTER },
 	{ "local_id_max", NUMBER(sched.local_id_max, 0, JSON_INTEGER_MAX) },
 	{ "lead_ms", NUMBER(lead_ms, DTSS_LEAD_MS_MIN, LEAD_MS_MAX) },

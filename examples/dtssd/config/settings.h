@@ -44,6 +44,7 @@ struct settings {
 	char *origins;            /* likewise */
 	char *notify_run;         /* for schedules without a notification command; NULL: none */
 	uint64_t away_ms;         /* how long agents are left their work when it goes in good order */
+	uint64_t long_job_ms;     /* the age at which an attempt gets an extended lease; 0: never */
 	char *keep;               /* retention.h; NULL: the default */
 	uint64_t run_age_ms;      /* 0: the default */
 	uint64_t run_count_max;   /* 0: the default */
