@@ -38,14 +38,31 @@ func (w *worker) beat(now time.Time) {
 	for _, a := range held {
 		count += w.report(&reports, a, now, count)
 	}
-	o, format := &writer{b: make([]byte, headerLen, 256+24*len(held)+len(reports.b))}, uint8(1)
+	o := &writer{b: make([]byte, headerLen, 256+24*len(held)+len(reports.b))}
 	w.encode(o, held, used, reports.b, count)
-	if w.members.mustEcho && w.members.version != 0 {
-		format = 2
-		o.u32(1) // the extension mask
-		o.u32(w.members.version)
-	}
+	format := w.encodeExtensions(o, now)
 	w.j.send(o.seal(kindHeartbeat, format))
+}
+
+// encodeExtensions appends the extension fields that the scheduler understands, and returns the heartbeat's format.
+func (w *worker) encodeExtensions(o *writer, now time.Time) uint8 {
+	var fields writer
+	mask := uint32(0)
+	if w.members.mustEcho && w.members.version != 0 {
+		mask |= 1
+		fields.u32(w.members.version)
+	}
+	// An older scheduler rejects a stop deadline. One that takes over needs a new connection, which brings its greeting.
+	if !w.stopBy.IsZero() && w.j.greeting.release >= 7 {
+		mask |= 2
+		fields.u64(uint64(latest(w.stopBy, now).Sub(now)/time.Millisecond) + 1)
+	}
+	if mask == 0 {
+		return 1
+	}
+	o.u32(mask)
+	o.b = append(o.b, fields.b...)
+	return 2
 }
 
 // lastWord reports every start and allows no other, since after a bye the scheduler takes back uncounted what was not started.

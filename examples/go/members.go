@@ -55,15 +55,8 @@ func (w *worker) leaderless(since time.Time) {
 	}
 	for _, a := range w.held {
 		if a.covered {
-			a.renewAlone(since)
+			w.renewLeaderless(a, since)
 		}
-	}
-}
-
-// renewAlone leaves a lease alone that has expired, because another worker may have the task.
-func (a *Attempt) renewAlone(since time.Time) {
-	if since.After(a.from) && time.Now().Before(a.from.Add(a.lease*9/10)) {
-		a.from = since
 	}
 }
 

@@ -74,6 +74,9 @@ type Attempt struct {
 	lease   time.Duration
 	covered bool // The member list is recent enough to extend the lease.
 
+	extendedFrom time.Time     // when the last heartbeat was sent whose response listed the extended lease
+	extended     time.Duration // the length of the extended lease; 0: it has none
+
 	progress      Progress
 	progressSent  time.Time
 	progressEvery time.Duration // from progressSent until it is sent again; 0: there is no progress
@@ -122,6 +125,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	}
 	storing, giveUp := context.WithCancel(context.Background())
 	w.handle, w.slots, w.leaving, w.storing, w.working = withExpiry(withInputs(handle)), n, false, storing, ctx
+	w.stopBy = time.Time{}
 	w.change()
 	j.mu.Unlock()
 

@@ -30,6 +30,7 @@ type worker struct {
 	leaving bool      // it takes nothing new
 	left    uint64    // the first heartbeat that said so; 0: none did
 	leaveBy time.Time // it need not be answered after that
+	stopBy  time.Time // the stop deadline, when Work cancels the remaining handlers; zero until it shuts down
 	err     error     // it can be given nothing any more
 	wait    sync.WaitGroup
 	changed chan struct{}
@@ -164,6 +165,9 @@ func (w *worker) leave(interrupt bool) {
 	w.j.mu.Lock()
 	defer w.j.mu.Unlock()
 	w.leaving, w.left, w.leaveBy = true, 0, time.Now().Add(w.j.options.StopWait)
+	if w.stopBy.IsZero() {
+		w.stopBy = time.Now().Add(w.j.options.SoftStop)
+	}
 	w.recall()
 	for _, a := range w.held {
 		if interrupt || a.cancel == nil {
@@ -207,7 +211,7 @@ func (w *worker) alone(since time.Time) {
 		since = until
 	}
 	for _, a := range w.held {
-		a.renewAlone(since)
+		w.renewLeaderless(a, since)
 	}
 }
 
@@ -216,14 +220,6 @@ func (w *worker) alone(since time.Time) {
 func (w *worker) parted(now time.Time) bool {
 	confirmed := len(w.held) == 0 && w.left != 0 && w.heard >= w.left
 	return w.leaving && w.handling == 0 && (confirmed || !now.Before(w.leaveBy))
-}
-
-// term is when an attempt is told to stop unless its lease is renewed.
-func (w *worker) term(a *Attempt) time.Time {
-	if w.grace >= a.lease*9/10-a.lease/2 {
-		return a.from.Add(a.lease / 2)
-	}
-	return a.from.Add(a.lease*9/10 - w.grace)
 }
 
 // round does what is due: how long there is nothing to do then, and whether Work is over.
@@ -398,6 +394,9 @@ func (w *worker) renew(r *reader, number uint64) {
 	}
 	if news&16 != 0 && w.members.learn(r, sent) {
 		w.change()
+	}
+	if news&32 != 0 {
+		w.learnTerms(r, sent)
 	}
 	from := sent.Add(time.Duration(away) * time.Millisecond)
 	for _, a := range w.held {
