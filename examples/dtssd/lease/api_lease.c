@@ -20,7 +20,7 @@ struct body {
 	const char **handlers, **queues, **tags;
 	struct body *complete;
 	size_t handler_count, queue_count, tag_count, complete_count;
-	uint32_t max, retry;
+	uint32_t max, retry, extended_leases;
 	uint64_t wait_ms, retry_after_ms, delay_ms;
 	struct dtss_progress progress;
 	struct job_bytes result; /* Its data is NULL if there is none. */
@@ -33,6 +33,7 @@ struct action {
 	char *lease;
 	uint32_t wanted; /* the reason that the attempt has afterwards; DTSS_REASON_RUNNING for an extension */
 	uint32_t stop, reason;
+	uint64_t extended_lease_ms;
 	int is_extended, code;
 };
 
@@ -70,6 +71,8 @@ static const struct json_field request_fields[] = {
 	{ BODY(wait_ms), .kind = &kind_number, .max = WAIT_MS_MAX, .about = "How long to wait for a job (default: 0)" },
 	{ LIST(complete, complete_count), .kind = &kind_objects, .of = &completion,
 	  .about = "Leases to complete first" },
+	{ BODY(extended_leases), .kind = &kind_truth, .since = "0.7",
+	  .about = "Ask for extended leases, with which long jobs outlast an outage" },
 };
 const struct json_shape api_lease_request = { JSON_SHAPE("LeaseRequest", request_fields, struct body) };
 
@@ -101,7 +104,7 @@ struct shown {
 	const struct problem *problem;
 	dtss_task_id id;
 	uint32_t attempt, stop;
-	uint64_t expires_in_ms;
+	uint64_t expires_in_ms, extended_lease_ms;
 };
 #define SHOWN(member) JSON_MEMBER(struct shown, member)
 
@@ -115,6 +118,8 @@ static const struct json_field status_fields[] = {
 	{ SHOWN(stop), .kind = &kind_truth, .flags = JSON_THERE, .about = "Stop the handler, and then fail the lease" },
 	{ SHOWN(reason), .kind = &kind_text, .about = "Why to stop: cancel or timeout" },
 	{ SHOWN(expires_in_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .flags = JSON_THERE },
+	{ SHOWN(extended_lease_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .since = "0.7",
+	  .about = "How long the scheduler waits for the job, from the sending of this request" },
 };
 const struct json_shape api_lease_status = { JSON_SHAPE("LeaseStatus", status_fields, struct shown), .tolerant = 1 };
 
@@ -220,7 +225,7 @@ static void call_advance(struct exchange *x, int error)
 	else
 		reply_object(x, MHD_HTTP_OK, x->route->gives,
 			     &(struct shown){ NULL, dtss_reason_code(a->stop), NULL, a->report.task, a->report.attempt,
-					      a->stop != 0, leases_period_ms(x->server) });
+					      a->stop != 0, leases_period_ms(x->server), a->extended_lease_ms });
 }
 
 /* At a shutdown this is called early. The proxy then ends the wait, and reports may still be committed. */
@@ -277,6 +282,9 @@ static void action_judge(struct action *a, const struct dtss_task_view *task)
 		    !dtss_principal_may_worker(a->ask.exchange->principal, DTSS_RIGHT_WORK, &worker))
 			continue;
 		a->report.attempt = attempt->attempt;
+		if (a->stop != DTSS_CAUSE_TIMEOUT) /* After a timeout, the engine may end the attempt at any renewal. */
+			a->extended_lease_ms =
+				leases_extended_ms(a->ask.exchange->server, attempt->worker, attempt->fence);
 		if (attempt->state == DTSS_ATTEMPT_ENDED)
 			action_end(a, 0, reason_of(attempt->outcome.cause, attempt->outcome.exit_code));
 		else
@@ -324,12 +332,16 @@ static struct dtss_request append_of(const struct action *a, uint32_t stream, co
 							{ a->report.fence, stream, 0, 0, data, len } } };
 }
 
+/* The release of an expired lease shows that the job has not killed its worker, so the engine stops counting the loss. */
+static const struct dtss_attempt_facts survived = { .cause = DTSS_CAUSE_LOST,
+						    .message = "the worker returned after its lease had expired" };
+
 /* output is a result, a progress or an error message. facts is NULL for an extension. */
 static void action_begin(struct action *a, struct job_bytes output, const struct dtss_attempt_facts *facts)
 {
 	struct exchange *x = a->ask.exchange;
 	const int rc = a->lease ? lease_parse(x, a->lease, &a->report.task, &a->report.fence) : DTSS_E_NOMEM;
-	const int succeeds = a->wanted == DTSS_REASON_SUCCEEDED;
+	const int succeeds = a->wanted == DTSS_REASON_SUCCEEDED, releases = a->wanted == DTSS_REASON_RELEASED;
 	struct dtss_request append = append_of(a,
 					       succeeds ? DTSS_LOG_RESULT :
 					       facts    ? DTSS_LOG_STDERR :
@@ -348,7 +360,8 @@ static void action_begin(struct action *a, struct job_bytes output, const struct
 		action_end(a, rc, DTSS_REASON_LOST);
 		return;
 	}
-	if (!proxy_find(x, a->report.task, a->report.fence, &h) || !(h.is_live || succeeds)) {
+	if (!proxy_find(x, a->report.task, a->report.fence, &h) ||
+	    !(h.is_live || (succeeds && h.is_last) || releases)) {
 		action_look_up(a);
 		return;
 	}
@@ -362,7 +375,7 @@ static void action_begin(struct action *a, struct job_bytes output, const struct
 		action_look_up(a);
 		return;
 	}
-	all = *facts;
+	all = releases && !h.is_live ? survived : *facts;
 	all.size = sizeof all;
 	all.stop = h.stop;
 	a->report.done = action_reported;
@@ -612,8 +625,10 @@ static int take_step(struct exchange *x, struct parsed *in)
 		rc = problem_set(&in->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
 	if (rc == 0 && b->max > 0)
 		rc = profile_take(x, in, &tags, &handlers);
-	if (rc == 0 && (c = call_begin(x, b->complete_count, b->wait_ms)) && (c->demand.room = b->max) > 0)
+	if (rc == 0 && (c = call_begin(x, b->complete_count, b->wait_ms)) && (c->demand.room = b->max) > 0) {
+		c->demand.wants_extended_leases = b->extended_leases != 0;
 		rc = proxy_wait(&c->demand, b->worker, &tags, &handlers, &in->reader.problem);
+	}
 	text_fini(&tags);
 	text_fini(&handlers);
 	for (size_t i = 0; rc == 0 && c && !x->status && i < c->count; i++) {

@@ -11,20 +11,25 @@
 #define SWEEP_NS (HTTP_WAIT_GRID_MS * NS_PER_MS)
 #define START_NS (20 * NS_PER_MS)     /* A shorter job needs no commit for its start, which its end implies. */
 #define DECLINE_NS (1000 * NS_PER_MS) /* So long after its deadline, a call looks behind the jobs that it declines. */
+#define EXTENDED_TAG                                                                                                   \
+	"dtss:extended" /* The engine stores a worker's tags, so the next leader knows what it has asked for. */
 
 struct lease {
 	struct lease *next;
 	struct dtss_held held;
-	uint64_t start_ns;   /* when to report the start; 0: that is done */
-	uint64_t expires_ns; /* a little before the engine frees its slot, which no call may be waiting for */
+	uint64_t start_ns; /* when to report the start; 0: that is done */
 	uint64_t timeout_ns;
-	int is_extended, is_ending;
+	uint64_t listed_ns, listed_number; /* of the last heartbeat that listed it; 0: none did */
+	uint64_t extended_ms;              /* the length of its extended lease; 0: it has none */
+	uint64_t promised_ns;              /* The engine has confirmed that it waits until then. */
+	int is_claimed;                    /* This leader has assigned it, or has heard from its client. */
+	int is_renewed, is_ending;
 };
 
 struct proxy {
 	struct leases *all;
 	struct proxy *next, *next_touched, *next_beat;
-	int is_touched, is_beating, error;
+	int is_touched, is_beating, wants_extended_leases, error;
 	struct text tags, handlers;
 	struct demand *demands;
 	struct lease *leases;
@@ -58,6 +63,7 @@ struct load {
 	uint32_t in_flight; /* assignments that wait for their commit */
 	uint32_t wanted;    /* by open demands */
 	uint32_t slots, unoffered;
+	int is_online;
 };
 
 const struct dtss_attempt_facts grant_undelivered = { .size = sizeof grant_undelivered,
@@ -115,8 +121,12 @@ static struct proxy *proxy_get(struct leases *all, const char *name, const struc
 	*p = (struct proxy){ .all = all, .incarnation = known ? known->incarnation : 1 };
 	memcpy(p->name, name, strlen(name) + 1);
 	p->slots = known ? known->max_tasks : 1;
-	for (size_t i = 0; known && i < known->tag_count; i++)
-		text_add(&p->tags, known->tags[i], strlen(known->tags[i]) + 1);
+	for (size_t i = 0; known && i < known->tag_count; i++) {
+		if (strcmp(known->tags[i], EXTENDED_TAG) == 0)
+			p->wants_extended_leases = 1;
+		else
+			text_add(&p->tags, known->tags[i], strlen(known->tags[i]) + 1);
+	}
 	if (p->tags.failed) {
 		free(p);
 		return NULL;
@@ -142,42 +152,68 @@ static struct lease *lease_add(struct proxy *p, struct dtss_held held, uint64_t 
 
 	if (!l)
 		return NULL;
-	*l = (struct lease){ p->leases, held, now_ns + START_NS, DTSS_NEVER, DTSS_NEVER, 0, 0 };
+	*l = (struct lease){ .next = p->leases, .held = held, .start_ns = now_ns + START_NS, .timeout_ns = DTSS_NEVER };
 	if (timeout_ms)
 		l->timeout_ns = now_ns + timeout_ms * NS_PER_MS;
 	proxy_touch(p);
 	return p->leases = l;
 }
 
+/* Returns a time shortly before a lease of this length ends. */
+static uint64_t lease_end_ns(const struct lease *l, uint64_t length_ms)
+{
+	return l->listed_ns ? l->listed_ns + length_ms * NS_PER_MS - 2 * SWEEP_NS : DTSS_NEVER;
+}
+
+/* Returns a time shortly before the engine frees the attempt's slot, which no call may be waiting for. */
+static uint64_t lease_expires_ns(const struct server *s, const struct lease *l)
+{
+	return lease_end_ns(l, l->extended_ms > leases_period_ms(s) ? l->extended_ms : leases_period_ms(s));
+}
+
+/* As in the engine, a silence that only an extended lease has bridged does not count: the job may have finished in time. */
+static uint64_t lease_timeout_ns(const struct server *s, const struct lease *l)
+{
+	const uint64_t silence_ns = s->now.mono_ns - l->listed_ns;
+	const int is_bridged = l->extended_ms && silence_ns > leases_period_ms(s) * NS_PER_MS;
+
+	return is_bridged && l->timeout_ns != DTSS_NEVER ? l->timeout_ns + silence_ns : l->timeout_ns;
+}
+
+/* A fence of 0 selects the task's last attempt. */
 static int holding_find(struct leases *all, const struct dtss_principal *principal, dtss_task_id id, uint64_t fence,
 			struct holding *ret)
 {
 	struct dtss_sched *sched = dtss_node_sched(all->server->node);
 	char name[DTSS_NAME_LEN_MAX + 1];
 	struct dtss_worker_view worker;
-	struct dtss_attempt_view last;
+	struct dtss_attempt_view attempt;
 	struct dtss_task_view task;
 	uint64_t timeout_ms;
 	struct lease *l;
+	size_t at;
 
 	if (!sched || dtss_sched_task_get(sched, id, &task) != 0 || task.attempt_count == 0)
 		return 0;
-	last = task.attempts[task.attempt_count - 1];
+	for (at = task.attempt_count - 1; fence && at > 0 && task.attempts[at].fence != fence;)
+		at--;
+	attempt = task.attempts[at];
 	timeout_ms = task.spec->timeout_ms;
-	snprintf(name, sizeof name, "%s", last.worker);
-	*ret = (struct holding){ .attempt = last.attempt, .is_live = last.state != DTSS_ATTEMPT_ENDED };
-	if ((fence && last.fence != fence) || (!ret->is_live && last.outcome.cause != DTSS_CAUSE_LOST) ||
+	snprintf(name, sizeof name, "%s", attempt.worker);
+	*ret = (struct holding){ .attempt = attempt.attempt, .is_live = attempt.state != DTSS_ATTEMPT_ENDED };
+	ret->is_last = at == task.attempt_count - 1;
+	if ((fence && attempt.fence != fence) || (!ret->is_live && attempt.outcome.cause != DTSS_CAUSE_LOST) ||
 	    dtss_sched_worker_get(sched, name, &worker) != 0 || !worker_is_proxy(&worker) ||
 	    !dtss_principal_may_worker(principal, DTSS_RIGHT_WORK, &worker) ||
 	    !(ret->proxy = proxy_get(all, name, &worker)))
 		return 0;
 	if (!ret->is_live)
 		return 1;
-	if (!(l = lease_find(ret->proxy, last.fence)))
-		l = lease_add(ret->proxy, (struct dtss_held){ id, last.fence, last.attempt, 0 }, timeout_ms);
-	if (last.state == DTSS_ATTEMPT_STOPPING)
+	if (!(l = lease_find(ret->proxy, attempt.fence)))
+		l = lease_add(ret->proxy, (struct dtss_held){ id, attempt.fence, attempt.attempt, 0 }, timeout_ms);
+	if (attempt.state == DTSS_ATTEMPT_STOPPING)
 		ret->stop = DTSS_CAUSE_CANCEL;
-	else if (l && l->timeout_ns <= all->server->now.mono_ns)
+	else if (l && lease_timeout_ns(all->server, l) <= all->server->now.mono_ns)
 		ret->stop = DTSS_CAUSE_TIMEOUT;
 	return l != NULL;
 }
@@ -189,8 +225,18 @@ int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, stru
 
 void proxy_extend(struct proxy *p, uint64_t fence)
 {
-	lease_find(p, fence)->is_extended = 1;
+	struct lease *l = lease_find(p, fence);
+
+	l->is_renewed = l->is_claimed = 1;
 	proxy_touch(p);
+}
+
+uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence)
+{
+	const struct proxy *p = *proxy_link(s->leases, worker);
+	const struct lease *l = p ? lease_find(p, fence) : NULL;
+
+	return l && l->promised_ns > s->now.mono_ns ? (l->promised_ns - s->now.mono_ns) / NS_PER_MS : 0;
 }
 
 /* ---- reports ---- */
@@ -339,6 +385,7 @@ int proxy_wait(struct demand *d, const char *name, struct text *tags, struct tex
 				"another name, because a request with other handlers, queues or tags uses it");
 	text_swap(tags, &p->tags);
 	text_swap(handlers, &p->handlers);
+	p->wants_extended_leases = d->wants_extended_leases;
 	*link = d;
 	d->proxy = p;
 	all->demand_count++;
@@ -403,6 +450,7 @@ static int proxy_has_late_success(const struct proxy *p)
 /* It also forgets the leases that have ended. The slots grow at once, and shrink only while the worker is idle. */
 static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 {
+	const struct server *s = p->all->server;
 	struct dtss_worker_view view = { 0 };
 	struct load load = { 0 };
 	uint32_t known = 0, needed = 0;
@@ -414,10 +462,11 @@ static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 			continue;
 		}
 		known++;
-		needed += !l->is_ending && (l->is_extended || l->expires_ns > p->all->server->now.mono_ns);
+		needed += !l->is_ending && (l->is_renewed || lease_expires_ns(s, l) > s->now.mono_ns);
 		link = &l->next;
 	}
 	(void)dtss_sched_worker_get(sched, p->name, &view);
+	load.is_online = view.status == DTSS_WORKER_ONLINE;
 	load.in_flight = view.leased > known ? view.leased - known : 0;
 	for (const struct demand *d = proxy_has_late_success(p) ? NULL : p->demands; d; d = d->next)
 		load.wanted += d->closed_seq ? 0 : d->room;
@@ -448,7 +497,7 @@ static void heartbeat_list(struct proxy *p, struct dtss_message_heartbeat *m)
 	for (struct lease *l = p->leases; l && m->heartbeat.held_count < LEASES_MAX; l = l->next) {
 		const struct dtss_held *h = &l->held;
 
-		if (l->is_ending || !(l->start_ns || l->is_extended || h->fence <= p->unheard))
+		if (l->is_ending || !(l->start_ns || l->is_renewed || h->fence <= p->unheard))
 			continue;
 		if (l->start_ns && l->start_ns <= now_ns && m->report_count < DTSS_HEARTBEAT_REPORTS_MAX) {
 			all->reports[m->report_count++] =
@@ -456,9 +505,13 @@ static void heartbeat_list(struct proxy *p, struct dtss_message_heartbeat *m)
 						      DTSS_REPORT_STARTED,        { 0 } };
 			l->start_ns = 0;
 		}
+		if (!l->is_claimed) /* Its worker may have died with the previous leader, when the job was still short. */
+			m->heartbeat.flags |= DTSS_HEARTBEAT_NO_EXTENSION;
 		l->held.state = DTSS_ATTEMPT_RUNNING;
-		l->is_extended = 0;
-		l->expires_ns = now_ns + leases_period_ms(all->server) * NS_PER_MS - 2 * SWEEP_NS;
+		l->is_renewed = 0;
+		l->timeout_ns = lease_timeout_ns(all->server, l);
+		l->listed_ns = now_ns;
+		l->listed_number = m->heartbeat.number;
 		all->held[m->heartbeat.held_count++] = *h;
 	}
 }
@@ -478,9 +531,12 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	hb->epoch = all->node.epoch;
 	hb->fence_seen = p->unheard;
 	hb->flags = (p->members_version = all->members_version) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
-	hb->flags |= DTSS_HEARTBEAT_NO_EXTENSION;
 	for (size_t at = 0; at < p->tags.len; at += strlen(p->tags.bytes + at) + 1)
 		all->tags[hb->tag_count++] = p->tags.bytes + at;
+	if (p->wants_extended_leases && hb->tag_count < DTSS_WORKER_TAGS_MAX)
+		all->tags[hb->tag_count++] = EXTENDED_TAG;
+	else
+		hb->flags |= DTSS_HEARTBEAT_NO_EXTENSION;
 	heartbeat_list(p, &all->message.u.heartbeat);
 	hb->max_tasks = p->slots = load.slots;
 	hb->used = (p->unoffered = load.unoffered) + (uint32_t)hb->held_count;
@@ -492,11 +548,16 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	proxy_touch(p);
 }
 
-/* Sets the proxy's next deadline, and returns 1 if it has anything to tell the engine. */
+/*
+ * Sets the proxy's next deadline, and returns 1 if it has anything to tell the engine. An extended lease does not keep a
+ * silent worker online, and its end does not revive the worker, so that an operator can forget it.
+ */
 static int proxy_has_news(struct proxy *p, struct load load)
 {
-	const uint64_t now_ns = p->all->server->now.mono_ns;
-	int has_news = load.slots != p->slots || load.unoffered != p->unoffered || p->unheard;
+	const struct server *s = p->all->server;
+	const uint64_t now_ns = s->now.mono_ns;
+	const int has_new_load = load.slots != p->slots || load.unoffered != p->unoffered;
+	int has_news = (has_new_load && load.is_online) || p->unheard;
 	int is_alive = p->demands != NULL;
 
 	p->due_ns = (proxy_is_silent(p) ? now_ns : p->beat_ns) + p->all->heartbeat_ns;
@@ -507,11 +568,11 @@ static int proxy_has_news(struct proxy *p, struct load load)
 		p->due_ns = earlier(p->due_ns, d->until_ns);
 	}
 	for (const struct lease *l = p->leases; l; l = l->next) {
-		has_news |= !l->is_ending && (l->is_extended || (l->start_ns && l->start_ns <= now_ns));
-		is_alive |= l->expires_ns > now_ns;
-		p->due_ns = earlier(p->due_ns, l->start_ns ? l->start_ns : l->expires_ns);
+		has_news |= !l->is_ending && (l->is_renewed || (l->start_ns && l->start_ns <= now_ns));
+		is_alive |= lease_end_ns(l, leases_period_ms(s)) > now_ns;
+		p->due_ns = earlier(p->due_ns, l->start_ns ? l->start_ns : lease_expires_ns(s, l));
 	}
-	has_news |= p->leases && p->all->server->leaving && !p->knows_leave;
+	has_news |= p->leases && s->leaving && !p->knows_leave;
 	return has_news || (is_alive && (proxy_is_silent(p) || p->members_version != p->all->members_version));
 }
 
@@ -552,6 +613,18 @@ static void proxy_look(struct proxy *p, struct dtss_sched *sched)
 
 /* ---- the transport ---- */
 
+/* The node lists only durable terms. They count from the heartbeat that it responds to. */
+static void take_terms(struct proxy *p, const struct dtss_terms *terms, uint64_t number)
+{
+	struct lease *l = lease_find(p, terms->fence);
+
+	if (!l || !terms->lease_ms)
+		return;
+	l->extended_ms = terms->lease_ms;
+	if (l->listed_number == number)
+		l->promised_ns = l->listed_ns + terms->lease_ms * NS_PER_MS;
+}
+
 static void take_answer(struct proxy *p, const struct dtss_message_answer *answer)
 {
 	if (answer->result != 0)
@@ -560,6 +633,8 @@ static void take_answer(struct proxy *p, const struct dtss_message_answer *answe
 		p->all->heartbeat_ns = answer->heartbeat_ms * NS_PER_MS;
 	if (answer->members_version > p->all->members_version)
 		p->all->members_version = (uint32_t)answer->members_version;
+	for (size_t i = 0; i < answer->term_count; i++)
+		take_terms(p, &answer->terms[i], answer->number);
 	for (struct report *r = p->reports; r; r = r->next) {
 		if (r->number != answer->number)
 			continue;
@@ -616,11 +691,14 @@ static void take_assignment(struct proxy *p, const struct dtss_message_assign *m
 		return;
 	*g = (struct grant){ .task = m->task, .fence = m->fence, .attempt = m->attempt };
 	memcpy(g->token, token, strlen(token) + 1);
-	if (dtss_spec_decode_copy(m->spec, m->spec_len, dtss_mem_libc(), &g->spec) == 0 &&
-	    lease_add(p, (struct dtss_held){ m->task, m->fence, m->attempt, 0 }, g->spec->timeout_ms))
-		grant_place(p, g);
-	else
+	if (dtss_spec_decode_copy(m->spec, m->spec_len, dtss_mem_libc(), &g->spec) == 0)
+		l = lease_add(p, (struct dtss_held){ m->task, m->fence, m->attempt, 0 }, g->spec->timeout_ms);
+	if (!l) {
 		grant_end(p->all->server, g, NULL);
+		return;
+	}
+	l->is_claimed = 1;
+	grant_place(p, g);
 }
 
 static int leases_send(struct dtss_transport *transport, const char *peer, const struct dtss_message *m)

@@ -31,13 +31,14 @@ struct grant {
 	char token[];
 };
 
-/* A call that waits for work. Its owner sets the first five members, and takes the grants. */
+/* A call that waits for work. Its owner sets the first six members, and takes the grants. */
 struct demand {
 	struct exchange *x;
 	void (*done)(struct exchange *x, int error);
 	uint64_t until_ns;
 	uint32_t room;   /* for further grants */
 	size_t blockers; /* It does not time out while the call's own reports may still free slots. */
+	int wants_extended_leases;
 	struct grant *grants;
 	struct demand *next;
 	struct proxy *proxy; /* NULL: it does not wait */
@@ -65,7 +66,8 @@ struct holding {
 	struct proxy *proxy;
 	uint32_t attempt;
 	uint32_t stop; /* DTSS_CAUSE_CANCEL, DTSS_CAUSE_TIMEOUT or 0 */
-	int is_live;   /* 0: the lease has expired, but the task has no newer attempt. */
+	int is_live;   /* 0: the lease has expired. */
+	int is_last;   /* The task has no newer attempt. */
 };
 
 /* Puts the proxies in front of *transport, which then owns them, and sets s->leases. Returns 0 or DTSS_E_NOMEM. */
@@ -84,9 +86,11 @@ int worker_is_proxy(const struct dtss_worker_view *worker);
 /* Lets the demand wait as that worker. tags and handlers are lists of NUL-terminated strings, which it may exchange for others.
  * Returns 0, or the code of the problem. */
 int proxy_wait(struct demand *demand, const char *name, struct text *tags, struct text *handlers, struct problem *p);
-/* Returns 1 if this is the last attempt of its task, is live or lost, and belongs to a proxy that x's caller may act as. */
+/* Returns 1 if the attempt is live or lost, and belongs to a proxy that x's caller may act as. */
 int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, struct holding *ret_holding);
 void proxy_extend(struct proxy *proxy, uint64_t fence);
+/* Returns how long from now the engine is sure to wait for that worker's attempt under a durable extended lease, or 0. */
+uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence);
 /* Classifies the facts, which must be valid, and sends the report. */
 void proxy_report(struct proxy *proxy, struct report *report, const struct dtss_attempt_facts *facts);
 /* Frees a grant. Unless facts is NULL, it first ends the attempt, which no client will run. */

@@ -43,6 +43,7 @@ interface Extension {
   stop: boolean;
   reason: "cancel" | "timeout";
   expires_in_ms: number;
+  extended_lease_ms?: number;
 }
 
 /** Return true if this reason of an attempt means that the scheduler has stopped it on purpose. */
@@ -75,10 +76,13 @@ export class Attempt {
   private hasReportedProgressError = false;
   private state: "leased" | "extending" | "ended" = "leased";
   private isSettled = false;
+  /** A job that has blocked the event loop may have caused its own loss, and would do so again. */
+  private mayExcuseLoss = true;
   private abandon?: () => void;
   private expiresInMs: number;
   // These are values of performance.now().
   private extendedAt = performance.now();
+  private turnedAt = this.extendedAt;
   private readonly timeoutAt: number;
   private warnAt = Infinity;
   private abandonAt = Infinity;
@@ -103,6 +107,7 @@ export class Attempt {
       void this.call(handler).then(resolve);
     });
     this.isSettled = true;
+    this.noteTurn(performance.now());
     return outcome;
   }
 
@@ -126,6 +131,7 @@ export class Attempt {
 
   /** Do what is due. The worker calls this regularly until run() returns. */
   tick(now: number): void {
+    this.noteTurn(now);
     if (now >= this.warnAt) {
       this.warnAt = Infinity;
       this.host.warn(`job ${this.job.id}: the handler still runs after a ${this.stopReason}; make it observe job.signal`);
@@ -138,6 +144,18 @@ export class Attempt {
     if (this.state === "leased" && this.needsExtension(now)) void this.extend();
   }
 
+  private noteTurn(now: number): void {
+    if (now - this.turnedAt > this.expiresInMs / 2) this.mayExcuseLoss = false;
+    this.turnedAt = now;
+  }
+
+  /** If this error says that the lease has expired, release it, so that the loss does not count against `lost_max`. */
+  async excuseLoss({ reason }: DtssError): Promise<void> {
+    if (reason !== "lost" || !this.mayExcuseLoss) return;
+    this.mayExcuseLoss = false;
+    await this.host.post(`/leases/${this.lease.lease}/release`, {}).catch(() => undefined); // The status is 409 again.
+  }
+
   private needsExtension(now: number): boolean {
     const sinceMs = now - this.extendedAt, { done, total, message } = this.job.progress ?? {}, sent = this.sentProgress;
     const hasNewProgress = done !== sent.done || total !== sent.total || message !== sent.message;
@@ -145,7 +163,7 @@ export class Attempt {
     return awaitsTimeout || sinceMs >= Math.min(this.expiresInMs / 3, hasNewProgress ? PROGRESS_MS : EXTEND_MS_MAX);
   }
 
-  /** An outage stops no handler, because leases survive a failover. */
+  /** An outage stops no handler, because leases survive a failover, and an extended lease also a partition. */
   private async extend(): Promise<void> {
     const path = `/leases/${this.lease.lease}/extend`, { progress } = this.job;
     this.state = "extending";
@@ -157,13 +175,15 @@ export class Attempt {
       this.expiresInMs = reply.expires_in_ms;
       if (reply.stop) this.stop(reply.reason);
       // The scheduler enforces no timeout after a cancellation, so only the expiry of the lease can end this attempt.
-      if (reply.reason === "cancel" && this.extendedAt >= this.timeoutAt) this.endAt(performance.now() + this.expiresInMs);
+      if (reply.reason === "cancel" && this.extendedAt >= this.timeoutAt)
+        this.endAt(performance.now() + Math.max(this.expiresInMs, reply.extended_lease_ms ?? 0));
     } catch (error) {
       const { reason } = error as DtssError;
       this.stop(isStop(reason) ? reason : "lost");
       // The result of a lost lease can still be recorded, so its handler keeps the slot until the timeout.
       const wasStopped = isStop(reason) || isStop(this.stopReason);
       this.endAt(Math.max(performance.now(), wasStopped ? 0 : this.timeoutAt));
+      await this.excuseLoss(error as DtssError);
     }
   }
 

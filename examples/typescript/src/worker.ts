@@ -19,6 +19,8 @@ const TICK_MS = 100;
 const SLICE_MS = 500;
 const CATCH_UP_MS = 1_000;
 const OUTAGE_REPORT_MS = 60_000;
+/** A scheduler of release 0.6 rejects a request for extended leases. It may have been upgraded after this time. */
+const ASK_AGAIN_MS = 60_000;
 /** A proxy may reject one outcome every time, for example because of its content. These pages take about six minutes. */
 const OUTCOME_PAGES_MAX = 500;
 
@@ -64,6 +66,7 @@ export class Worker implements Host {
   private sliceEndsAt = 0;
   private catchingUp?: Promise<void>;
   private outageReportedAt = -Infinity;
+  private extendedLeasesRefusedAt = -Infinity;
   private refusal?: Error;
 
   constructor(private transport: Transport, handlers: Record<string, AnyHandler>, private options: WorkOptions) {
@@ -152,14 +155,17 @@ export class Worker implements Host {
     const waits = !completions.length;
     const call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = { ...this.identity, max, wait_ms: call.waitMs ?? 0, complete: completions.map((each) => each.body) };
+    const asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
     let reply: { leases: Lease[]; completed: { error?: string }[] } = { leases: [], completed: [] };
     this.free -= max;
     this.isWaiting ||= waits;
     try {
-      reply = await this.post("/leases", body, call);
+      reply = await this.post("/leases", asks ? { ...body, extended_leases: true } : body, call);
     } catch (error) {
+      const isOldScheduler = asks && (error as DtssError).reason === "unknown_field";
+      if (isOldScheduler) this.extendedLeasesRefusedAt = performance.now();
       // A rejected batch may be the fault of one result, so its jobs report separately instead.
-      if (waits && !this.leasing.signal.aborted) this.leasing.abort((this.refusal = error as Error));
+      if (waits && !isOldScheduler && !this.leasing.signal.aborted) this.leasing.abort((this.refusal = error as Error));
     }
     if (waits) this.isWaiting = false;
     this.free += max - reply.leases.length;
@@ -194,17 +200,17 @@ export class Worker implements Host {
     await this.awaitTurn();
     const outcome = await attempt.run(this.handlers.get(lease.handler)!);
     this.running.delete(attempt);
-    if (outcome && outcome.verb !== "complete") await this.report(lease, outcome);
+    if (outcome && outcome.verb !== "complete") await this.report(lease, outcome, attempt);
     this.free++;
     this.schedule();
     if (outcome?.verb !== "complete") return;
     const body = { lease: lease.lease, ...outcome.body };
     const isRecorded = await new Promise((settle) => this.completions.push({ body, settle }));
-    if (!isRecorded) await this.report(lease, outcome);
+    if (!isRecorded) await this.report(lease, outcome, attempt);
   }
 
   /** An outcome that the scheduler or JSON cannot take fails the job, because a retry would produce it again. */
-  private async report(lease: Lease, { verb, body }: Outcome): Promise<void> {
+  private async report(lease: Lease, { verb, body }: Outcome, attempt?: Attempt): Promise<void> {
     const send = (action: string, content: object) =>
       this.post(`/leases/${lease.lease}/${action}`, content, { pagesMax: OUTCOME_PAGES_MAX });
     await send(verb, body).catch((error: Error) => {
@@ -212,6 +218,7 @@ export class Worker implements Host {
       return send("fail", { error: `cannot report the outcome: ${error.message}`, retry: false });
     }).catch((error: DtssError) => {
       if (!isStop(error.reason)) this.warn(`job ${lease.id}: the outcome was not recorded`, error);
+      return attempt?.excuseLoss(error);
     });
   }
 }

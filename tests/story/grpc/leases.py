@@ -5,6 +5,7 @@ import base64
 import json
 import os
 import sys
+import time
 from urllib.parse import unquote_to_bytes
 
 from harness import Client, cleanup, has, main, receive, same, until
@@ -12,6 +13,7 @@ from stubs import Server, fails
 
 LONG_MS = 30000  # A request with this wait must be answered by an event.
 SHORT_LEASE = "lease_ms = 1500\n"
+LONG_JOBS = SHORT_LEASE + "long_job_ms = 1\nheartbeat_ms = 100\nsuspicious_ms = 300\noffline_ms = 600\n"
 PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 
@@ -253,6 +255,73 @@ def leases_survive_a_failover():
     lease = one(standby)
     page = standby.call("/leases", asking(complete=[{"lease": lease["lease"], "result": 1}]))
     same(([each["id"] for each in page["leases"]], page["completed"]), (tasks[1:], [{"lease": lease["lease"]}]))
+
+
+def extended(server, lease):
+    """Renews the lease until it is an extended one, and returns the time until which the scheduler will wait."""
+    def promise():
+        sent, length_ms = time.monotonic(), act(server, lease, "extend").get("extended_lease_ms")
+        return length_ms and sent + length_ms / 1000
+
+    return until(promise, "the lease is extended")
+
+
+def an_extended_lease_bridges_a_silence():
+    server = Server(config=LONG_JOBS)
+    submit(server, timeout_ms=3000)
+    lease, timeout = one(server, extended_leases=True), time.monotonic() + 3
+    assert extended(server, lease) > time.monotonic() + 600
+    other, plain = submit(server), one(server, worker="plain")
+    for _ in range(10):
+        same(act(server, plain, "extend"), {"stop": False, "expires_in_ms": 1500})
+    until(lambda: causes(server, other) == ["lost"] and time.monotonic() > timeout)
+    same(worker(server)["status"], "offline")
+    same(one(server, extended_leases=True)["id"], other)  # The silent job's slot is not offered instead.
+    same(act(server, lease, "extend")["stop"], False)
+    same(act(server, lease, "complete"), ended(lease))
+
+
+def an_extended_lease_ends_after_its_promise():
+    server = Server(config=LONG_JOBS + "away_ms = 900\n")
+    api, task = server.stub(), submit(server)
+    lease, = api.Lease(worker="w", handlers=["h"], wait_ms=LONG_MS, extended_leases=True).leases
+    assert until(lambda: api.ExtendLease(lease=lease.lease).extended_lease_ms) <= 2500
+    promised = extended(server, {"lease": lease.lease})
+    until(lambda: causes(server, task) == ["lost"])
+    assert time.monotonic() >= promised
+    submit(server, queue="q", timeout_ms=1000)
+    lease = one(server, queues=["q"], extended_leases=True)
+    until(lambda: act(server, lease, "extend") == {"stop": True, "reason": "timeout", "expires_in_ms": 1500})
+
+
+def a_new_leader_extends_the_leases_of_live_workers():
+    server = Server(config="lease_ms = 3000\n")
+    tasks = [submit(server) for _ in range(2)]
+    live, _ = take(server, max=2, extended_leases=True)
+    until(lambda: view(server, tasks[1])["state"] == "running")
+    server.kill()
+    server.config.write_text(LONG_JOBS.replace(SHORT_LEASE, "lease_ms = 3000\n"))
+    server.start()
+    extended(server, live)
+    until(lambda: causes(server, tasks[1]) == ["lost"] and worker(server)["status"] == "offline")
+    same(causes(server, tasks[0]), [None])
+    server.call("/workers/w/forget", "")
+    until(lambda: causes(server, tasks[0]) == ["lost"])
+    same((act(server, live, "extend"), worker(server)), ((409, "lost"), {}))
+
+
+def releasing_an_expired_lease_excuses_its_loss():
+    server = Server(config=SHORT_LEASE)
+    tasks = [submit(server, retry={"lost_max": most, "backoff_ms_min": 1}) for most in (3, 3, 1)]
+    leases = take(server, max=3)
+    until(lambda: all(causes(server, task) == ["lost"] for task in tasks))
+    same([act(server, leases[1], verb) for verb in ("extend", "fail")], [(409, "lost")] * 2)
+    until(lambda: view(server, tasks[0])["state"] == "ready")
+    fresh = one(server, worker="other")
+    same(fresh["id"], tasks[0])
+    same([act(server, leases[i], "release") for i in (0, 0, 2)], [(409, "lost")] * 3)
+    same([view(server, task).get("lost_count", 0) for task in tasks], [0, 1, 1])
+    same((act(server, fresh, "complete"), view(server, tasks[2])["state"]), (ended(fresh), "quarantined"))
 
 
 def cancels_and_timeouts_stop_a_job():
