@@ -60,6 +60,7 @@ static void story_write_send(struct agent_story *s, const struct dtss_message_he
 		    (unsigned)hb->used, (unsigned)hb->max_tasks);
 	if (hb->epoch != 0)
 		story_write(s, " epoch %u", (unsigned)hb->epoch);
+	s->stop_ms = m->stop_ms;
 	if (hb->flags & DTSS_HEARTBEAT_STOPPING)
 		story_write(s, " stopping");
 	if (hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT)
@@ -97,6 +98,8 @@ static void story_make_answer(struct agent_story *s, struct dtss_message *messag
 	m->release = s->release;
 	m->members_version = s->members_version;
 	m->grace_ms = s->grace_ms;
+	m->terms = &s->terms;
+	m->term_count = s->terms.fence != 0;
 }
 
 /* All that the heartbeat reported is acknowledged, in its order. The heartbeat dies with the next call, so copy first. */

@@ -32,12 +32,14 @@ struct agent_story {
 	const char *members;
 	uint64_t members_version;
 	uint64_t grace_ms;
-	uint64_t heard; /* the heartbeat that assignments name; 0: none */
+	struct dtss_terms terms; /* Its responses have them unless the fence is 0. */
+	uint64_t heard;          /* the heartbeat that assignments name; 0: none */
 	uint32_t release;
 	uint8_t identity; /* every byte of it */
 	int answers;      /* 1: every heartbeat is answered at once, with all acknowledgements */
 	int quiet;        /* 1: nothing is written, for stories of thousands */
 	uint64_t sent;    /* the last heartbeat's number */
+	uint64_t stop_ms; /* as in the last heartbeat */
 	char trace[16384];
 	size_t len;
 };

@@ -519,6 +519,36 @@ static size_t encode_heartbeat_members(void *buf, size_t cap)
 	return dtss_message_encode(&message, buf, cap);
 }
 
+static size_t encode_answer_terms(void *buf, size_t cap)
+{
+	static const struct dtss_terms terms[] = { { .fence = 91, .lease_ms = 696666 },
+						   { .fence = 92, .timeout_ms = 7200000 } };
+	struct dtss_message message = sample_answer;
+
+	message.u.answer.release = 7;
+	message.u.answer.terms = terms;
+	message.u.answer.term_count = 2;
+	return dtss_message_encode(&message, buf, cap);
+}
+
+static size_t encode_heartbeat_stop(void *buf, size_t cap)
+{
+	struct dtss_message message = sample_heartbeat;
+
+	message.u.heartbeat.heartbeat.flags |= DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_NO_EXTENSION;
+	message.u.heartbeat.stop_ms = 25000;
+	return dtss_message_encode(&message, buf, cap);
+}
+
+static size_t encode_attempt_lease(void *buf, size_t cap)
+{
+	struct dtss_record_body body = sample_attempt;
+
+	body.u.attempt.view.state = DTSS_ATTEMPT_RUNNING;
+	body.u.attempt.lease_ms = 696666;
+	return dtss_record_encode(&body, buf, cap);
+}
+
 static size_t encode_spec_record(void *buf, size_t cap)
 {
 	uint8_t spec[CODEC_SAMPLE_BYTES];
@@ -688,6 +718,9 @@ const struct codec_sample codec_samples[] = {
 	{ "message_answer_watched", encode_answer_watched, again_message },
 	{ "message_answer_members", encode_answer_members, again_message },
 	{ "message_heartbeat_members", encode_heartbeat_members, again_message },
+	{ "message_answer_terms", encode_answer_terms, again_message },
+	{ "message_heartbeat_stop", encode_heartbeat_stop, again_message },
+	{ "record_attempt_lease", encode_attempt_lease, again_record },
 	{ "record_absence", encode_absence, again_record },
 	{ "batch_leave", encode_batch_leave, again_batch },
 	{ "record_value", encode_value, again_record },
