@@ -307,6 +307,7 @@ def a_new_leader_extends_the_leases_of_live_workers():
     same(causes(server, tasks[0]), [None])
     server.call("/workers/w/forget", "")
     until(lambda: causes(server, tasks[0]) == ["lost"])
+    take(server, worker="other", queues=["empty"], wait_ms=500)  # This spans several heartbeat intervals.
     same((act(server, live, "extend"), worker(server)), ((409, "lost"), {}))
 
 

@@ -295,123 +295,131 @@ static const struct step {
 };
 
 /* What is described but cannot occur here. */
-static const char *const but[] = { "GET /readyz 503",
-				   "GET /api/v2/link 101",                   /* no HTTP any more */
-				   "POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
-				   "POST /api/v2/workers/{name}/result 204", /* see story/results */
-				   "SkippedTimes.signal",                    /* see story/cli_skipped */
-				   "SkippedTimes.partial",                   /* see unit/node_schedule_each */
-				   "GET /api/v2/cluster/peer 101",           /* these thirteen: see tests/raft */
-				   "POST /api/v2/cluster/members 200",
-				   "POST /api/v2/cluster/members/{name}/remove 200",
-				   "Cluster.raft_members",
-				   "RaftJoin.id",
-				   "RaftJoin.url",
-				   "RaftTicket.ticket",
-				   "RaftMember.id",
-				   "RaftMember.url",
-				   "RaftMember.role",
-				   "RaftMember.online",
-				   "RaftMember.behind",
-				   "RaftMember.problem",
-				   "POST /api/v2/cells 200", /* these need a second cell; see story/cell_admin */
-				   "POST /api/v2/cells/{name}/remove 200",
-				   "POST /api/v2/queues/{name}/cells 200",
-				   "Error.cell",
-				   "NewCell.url",
-				   "NewCell.token",
-				   "NewCell.own_url",
-				   "NewCell.force",
-				   "CellRemoval.force",
-				   "QueuePlacement.cells",
-				   "Cell.url",
-				   "Cell.problem",
-				   "Cell.version",
-				   "Readiness.error",
-				   "Readiness.code",
-				   "Readiness.reason",
-				   "TaskPage.cursor", /* these five need a cell map; see story/cell_lists */
-				   "AuditPage.cursor",
-				   "AuditEntry.cell",
-				   "Worker.cell",
-				   "Series.cell",
-				   "Worker.pauses", /* these three need a paused worker; see story/agent_failing */
-				   "Worker.failed_task",
-				   "Worker.trial_at",
-				   "QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
-				   "LimitPage.warnings",
-				   "ManyDone.warnings", /* see story/repair_rule */
-				   "AuditEntry.task",   /* these three: see story/audit */
-				   "AuditGap.log",
-				   "AuditGap.until",
-				   "WaitVerdict.conflict", /* see story/cli_deadlock */
-				   "Step.name",            /* these ten: see story/http_summary */
-				   "Step.bytes",
-				   "Failure.indices",
-				   "GraphNode.after",
-				   "GraphNode.after_when",
-				   "GraphNode.after_group",
-				   "GraphNode.on_failure",
-				   "GraphNode.retry_of",
-				   "GraphNode.indices",
-				   "GraphNode.started_ms",
-				   "GraphNode.allow_failure", /* these five: see web/test_flow.py */
-				   "WorkflowRun.allowed",
-				   "GraphNode.check_every_ms",
-				   "GraphNode.after_run",
-				   "GraphNode.for_each",
-				   "GraphNode.warning_codes", /* these two: see story/cell_warnings */
-				   "WorkflowRun.warnings",
-				   "GraphNode.dropped", /* these three: see story/http_runs */
-				   "Usage.owner",       /* see story/cli_usage */
-				   "WorkflowRun.owner",
-				   "WorkflowRun.removed",
-				   "WorkflowRun.incomplete", /* needs a store of release 0.3 */
-				   "Attempt.image_digest",   /* see story/image_fields */
-				   "Limit.next_ms",          /* see story/cli_limits */
-				   "Attempt.peak_memory",    /* these two: see story/agent_enforce */
-				   "Attempt.cpu_ms",
-				   "Answer.away_ms",
-				   "Assignment.spec_bytes",
-				   "Assignment.token", /* these two need stored tokens */
-				   "Lease.token",
-				   "Answer.watched",
-				   "Answer.members", /* these four: see story/cluster_member */
-				   "Answer.members_version",
-				   "Answer.grace_ms",
-				   "Heartbeat.members_version",
-				   "POST /api/v2/outboxes 200", /* see story/outbox */
-				   "GET /api/v2/outboxes 200",
-				   "POST /api/v2/outboxes/remove 200",
-				   "GET /api/v2/outboxes/rows/{name} 200",
-				   "Outbox.sql",
-				   "Outbox.read_only_sql",
-				   "Outbox.prune_sql",
-				   "Outbox.after_refs",
-				   "OutboxList.outboxes",
-				   "OutboxStatus.path",
-				   "OutboxStatus.problem",
-				   "OutboxStatus.processed_ref",
-				   "OutboxRow.task_id",
-				   "OutboxRow.rejected",
-				   "OutboxRow.pending", /* these two need PostgreSQL; see story/sql_wrappers */
-				   "OutboxRow.missing",
-				   "POST /api/v2/join 201", /* these four need a bearer token; see story/tokens */
-				   "JoinRequest.name",
-				   "Principal.actor",
-				   "Principal.queues",
-				   "Principal.run_as",
-				   "Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
-				   "SessionCode.code", /* these two need a bearer token; see story/session */
-				   "SignInRequest.code",
-				   "Task.payload", /* needs a link; see test_calls.py */
-				   "Spec.handler", /* these four are in story/grpc_scheduler */
-				   "Spec.args",
-				   "Spec.args_base64",
-				   "Spec.python",
-				   "Spec.array_of",       /* of an index, which begins at a worker */
-				   "PlannedTask.indices", /* likewise; see story/repair_rule */
-				   NULL };
+static const char *const but[] = {
+	"GET /readyz 503",
+	"GET /api/v2/link 101",                   /* no HTTP any more */
+	"POST /api/v2/workers/{name}/input 204",  /* see story/cli_input */
+	"POST /api/v2/workers/{name}/result 204", /* see story/results */
+	"SkippedTimes.signal",                    /* see story/cli_skipped */
+	"SkippedTimes.partial",                   /* see unit/node_schedule_each */
+	"GET /api/v2/cluster/peer 101",           /* these thirteen: see tests/raft */
+	"POST /api/v2/cluster/members 200",
+	"POST /api/v2/cluster/members/{name}/remove 200",
+	"Cluster.raft_members",
+	"RaftJoin.id",
+	"RaftJoin.url",
+	"RaftTicket.ticket",
+	"RaftMember.id",
+	"RaftMember.url",
+	"RaftMember.role",
+	"RaftMember.online",
+	"RaftMember.behind",
+	"RaftMember.problem",
+	"POST /api/v2/cells 200", /* these need a second cell; see story/cell_admin */
+	"POST /api/v2/cells/{name}/remove 200",
+	"POST /api/v2/queues/{name}/cells 200",
+	"Error.cell",
+	"NewCell.url",
+	"NewCell.token",
+	"NewCell.own_url",
+	"NewCell.force",
+	"CellRemoval.force",
+	"QueuePlacement.cells",
+	"Cell.url",
+	"Cell.problem",
+	"Cell.version",
+	"Readiness.error",
+	"Readiness.code",
+	"Readiness.reason",
+	"TaskPage.cursor", /* these five need a cell map; see story/cell_lists */
+	"AuditPage.cursor",
+	"AuditEntry.cell",
+	"Worker.cell",
+	"Series.cell",
+	"Worker.pauses", /* these three need a paused worker; see story/agent_failing */
+	"Worker.failed_task",
+	"Worker.trial_at",
+	"QueuePage.warnings", /* these two need differing cells; see story/cell_admin */
+	"LimitPage.warnings",
+	"ManyDone.warnings", /* see story/repair_rule */
+	"AuditEntry.task",   /* these three: see story/audit */
+	"AuditGap.log",
+	"AuditGap.until",
+	"WaitVerdict.conflict", /* see story/cli_deadlock */
+	"Step.name",            /* these ten: see story/http_summary */
+	"Step.bytes",
+	"Failure.indices",
+	"GraphNode.after",
+	"GraphNode.after_when",
+	"GraphNode.after_group",
+	"GraphNode.on_failure",
+	"GraphNode.retry_of",
+	"GraphNode.indices",
+	"GraphNode.started_ms",
+	"GraphNode.allow_failure", /* these five: see web/test_flow.py */
+	"WorkflowRun.allowed",
+	"GraphNode.check_every_ms",
+	"GraphNode.after_run",
+	"GraphNode.for_each",
+	"GraphNode.warning_codes", /* these two: see story/cell_warnings */
+	"WorkflowRun.warnings",
+	"GraphNode.dropped", /* these three: see story/http_runs */
+	"Usage.owner",       /* see story/cli_usage */
+	"WorkflowRun.owner",
+	"WorkflowRun.removed",
+	"WorkflowRun.incomplete", /* needs a store of release 0.3 */
+	"Attempt.image_digest",   /* see story/image_fields */
+	"Limit.next_ms",          /* see story/cli_limits */
+	"Attempt.peak_memory",    /* these two: see story/agent_enforce */
+	"Attempt.cpu_ms",
+	"Answer.away_ms",
+	"Assignment.spec_bytes",
+	"Assignment.token", /* these two need stored tokens */
+	"Lease.token",
+	"LeaseStatus.extended_lease_ms", /* see story/grpc_scheduler */
+	"Heartbeat.stop_ms",             /* these five need an extended lease, a stop or a changed timeout */
+	"Answer.terms",
+	"Terms.fence",
+	"Terms.lease_ms",
+	"Terms.timeout_ms",
+	"Answer.watched",
+	"Answer.members", /* these four: see story/cluster_member */
+	"Answer.members_version",
+	"Answer.grace_ms",
+	"Heartbeat.members_version",
+	"POST /api/v2/outboxes 200", /* see story/outbox */
+	"GET /api/v2/outboxes 200",
+	"POST /api/v2/outboxes/remove 200",
+	"GET /api/v2/outboxes/rows/{name} 200",
+	"Outbox.sql",
+	"Outbox.read_only_sql",
+	"Outbox.prune_sql",
+	"Outbox.after_refs",
+	"OutboxList.outboxes",
+	"OutboxStatus.path",
+	"OutboxStatus.problem",
+	"OutboxStatus.processed_ref",
+	"OutboxRow.task_id",
+	"OutboxRow.rejected",
+	"OutboxRow.pending", /* these two need PostgreSQL; see story/sql_wrappers */
+	"OutboxRow.missing",
+	"POST /api/v2/join 201", /* these four need a bearer token; see story/tokens */
+	"JoinRequest.name",
+	"Principal.actor",
+	"Principal.queues",
+	"Principal.run_as",
+	"Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
+	"SessionCode.code", /* these two need a bearer token; see story/session */
+	"SignInRequest.code",
+	"Task.payload", /* needs a link; see test_calls.py */
+	"Spec.handler", /* these four are in story/grpc_scheduler */
+	"Spec.args",
+	"Spec.args_base64",
+	"Spec.python",
+	"Spec.array_of",       /* of an index, which begins at a worker */
+	"PlannedTask.indices", /* likewise; see story/repair_rule */
+	NULL
+};
 
 static void submit_control_flow(struct described *d, struct http_reply *reply, struct dtssd_run *run)
 {
@@ -585,7 +593,7 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 		snprintf(after, sizeof after, ",\"after\":[%d]", (int)http_int(reply, "id"));
 		described_call(d, reply, run, "POST", LEASES,
 			       "{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"tags\":[],\"max\":1,"
-			       "\"wait_ms\":9000,\"complete\":[{\"lease\":\"a\",\"result\":1},"
+			       "\"wait_ms\":9000,\"extended_leases\":true,\"complete\":[{\"lease\":\"a\",\"result\":1},"
 			       "{\"lease\":\"b\",\"result_base64\":\"\"}]}");
 		snprintf(text, sizeof text, LEASES "/%s/%s", http_text(reply, "leases.0.lease"), calls[i][1]);
 		if (strcmp(calls[i][1], "extend") == 0)
