@@ -260,9 +260,9 @@ void scheduler_fini(struct sim *s, uint32_t index);
 
 #define WORKER_KILL_GRACE_MS 2000
 /* Schedulers are down for up to 30 s: some for longer than this. */
-#define SIM_LONG_JOB_MS 1    /* long_job_ms of the runs that set it */
-#define SIM_AWAY_MS 20000    /* what those that go in good order grant */
-#define SIM_ORPHAN_MS 12000  /* so long work may go on while they refuse */
+#define SIM_LONG_JOB_MS 1   /* long_job_ms of the runs that set it */
+#define SIM_AWAY_MS 20000   /* what those that go in good order grant */
+#define SIM_ORPHAN_MS 12000 /* so long work may go on while they refuse */
 
 #define SIM_IMAGE_DIGEST "sha256:0123456789abcdef0123456789abcdef"
 
