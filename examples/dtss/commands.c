@@ -154,7 +154,7 @@ const struct command commands[] = {
 	{ "workers", "", "List the workers and their status.", 0, 0, .run = command_workers },
 	{ "workers forget", "WORKER...",
 	  "Declare workers dead, free their tasks and remove them from the list.\n"
-	  "Their attempts count as lost. Make sure that their processes have exited, or a task may run twice at the same time. A worker that is online cannot be forgotten.",
+	  "Their attempts count as lost. Make sure that their processes have exited, or a task may run twice at the same time: a worker that is only cut off keeps running its long jobs. A worker that is online cannot be forgotten.",
 	  1, INT_MAX, .run = command_worker_verb, .operation = "forget" },
 	{ "drain", "WORKER...", "Stop assigning tasks to workers and let their running tasks finish.", 1, INT_MAX,
 	  .run = command_drain, .operation = "drain" },

@@ -208,7 +208,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Task attempts were lost with their worker
-          description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."
+          description: "The scheduler runs the affected tasks again, unless they have no_requeue. Run `dtss workers` to see which workers are offline."
       # Times that were missed during downtime are counted before the first scrape. Only the gauge survives a restart.
       - alert: DtssScheduleSkips
         expr: >

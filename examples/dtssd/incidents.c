@@ -12,6 +12,8 @@
 
 #define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))
 #define PAUSE_CHECK_NS UINT64_C(1000000000)
+#define LONG_ATTEMPT_NS (60 * INT64_C(1000000000))
+#define SUGGESTION_PAUSE_NS (3600 * UINT64_C(1000000000))
 
 static const char *const kind_names[INCIDENT_KINDS] = {
 	[INCIDENT_OFFLINE] = "workers that went offline", [INCIDENT_EXITED] = "workers that exited",
@@ -147,15 +149,45 @@ static void worker_changed(struct server *s, const struct dtss_event *e)
 	}
 }
 
+/* Returns the event's attempt, or NULL if its task is gone. The results are valid until the next call on the engine. */
+static const struct dtss_attempt_view *attempt_of(const struct server *s, const struct dtss_event *e,
+						  struct dtss_task_view *ret_task)
+{
+	struct dtss_sched *sched = dtss_node_sched(s->node);
+
+	if (!sched || dtss_sched_task_get(sched, (dtss_task_id){ e->task }, ret_task) != 0)
+		return NULL;
+	for (size_t i = 0; i < ret_task->attempt_count; i++)
+		if (ret_task->attempts[i].attempt == e->attempt)
+			return &ret_task->attempts[i];
+	return NULL;
+}
+
+/* The attempt still has the name of a worker that was forgotten. A task with no_requeue does not need long_job_ms. */
+static void log_loss(struct server *s, const struct dtss_event *e)
+{
+	struct dtss_task_view task;
+	const struct dtss_attempt_view *a = attempt_of(s, e, &task);
+	const char *name = a ? a->worker : worker_of(s, e->worker).name;
+	const int was_long = a && a->started_ns != 0 && e->wall_ns - a->started_ns > LONG_ATTEMPT_NS;
+
+	log_about(LOG_WARNING, e->task, name, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost", e->task,
+		  e->attempt, name);
+	if (!was_long || task.spec->no_requeue || s->now.mono_ns < s->incidents.suggestion_ns ||
+	    !s->incidents.suggests_long_job_ms)
+		return;
+	s->incidents.suggestion_ns = s->now.mono_ns + SUGGESTION_PAUSE_NS;
+	log_about(LOG_WARNING, e->task, NULL,
+		  "task %" PRIu64 ": that attempt was over a minute old; to let such attempts outlive a network "
+		  "outage, set long_job_ms = 60000; see dtssd.conf(5)",
+		  e->task);
+}
+
 static void task_changed(struct server *s, const struct dtss_event *e)
 {
 	has_retry_changed |= e->attempt > 1;
-	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST)) {
-		const char *name = worker_of(s, e->worker).name;
-
-		log_about(LOG_WARNING, e->task, name, "task %" PRIu64 ": attempt %" PRIu32 " on worker %s was lost",
-			  e->task, e->attempt, name);
-	}
+	if ((e->cause == DTSS_CAUSE_LOST || e->cause == DTSS_CAUSE_LOST_MAX) && within_limit(s, INCIDENT_LOST))
+		log_loss(s, e);
 	if (e->to == DTSS_TASK_QUARANTINED && within_limit(s, INCIDENT_QUARANTINE))
 		log_about(LOG_WARNING, e->task, NULL,
 			  "task %" PRIu64 " is quarantined, because %s; see dtss why %" PRIu64, e->task,

@@ -27,6 +27,8 @@ struct incidents {
 		uint64_t count; /* including the suppressed ones */
 	} windows[INCIDENT_KINDS];
 	uint64_t totals[INCIDENT_KINDS]; /* since the start, for metrics */
+	int suggests_long_job_ms;        /* The setting is unset, and would have an effect. */
+	uint64_t suggestion_ns;          /* It is not suggested again before this time. */
 };
 
 struct exchange;

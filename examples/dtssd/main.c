@@ -105,13 +105,14 @@ static uint64_t away_ms(const struct dtssd *d)
 }
 
 /* A member of a cluster grants nothing until it knows the cluster's settings. */
-static void apply_extended_leases(const struct dtssd *d)
+static void apply_extended_leases(struct dtssd *d)
 {
 	if (d->server.membership && !d->cluster_settings.loaded)
 		return;
 	if (policy(d)->long_job_ms != 0 && away_ms(d) == 0)
 		log_line(LOG_WARNING, "long_job_ms has no effect, because %s",
 			 in_memory(d) ? "the store is in memory" : "away_ms is 0");
+	d->server.incidents.suggests_long_job_ms = policy(d)->long_job_ms == 0 && away_ms(d) != 0;
 	(void)dtss_node_extend_leases(d->server.node, policy(d)->long_job_ms, away_ms(d)); /* Both have been checked. */
 }
 

@@ -29,6 +29,8 @@ services:
     build:
       context: ../..
       dockerfile: pkgconfig/container/Containerfile
+    # This file of the image sets long_job_ms = 60000, so that long tasks outlive a network outage; see dtssd.conf(5).
+    command: [dtssd, --config, /etc/dtss/package.conf]
     hostname: scheduler
     ports: ["127.0.0.1:${DTSS_PORT:-8080}:8080"]
     volumes: ["scheduler:/var/lib/dtss"]

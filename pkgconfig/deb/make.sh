@@ -61,7 +61,8 @@ unit() { # NAME SED-EXPRESSION...
 		"$here/../../examples/$name/$name.service" >"debian/dtss/usr/lib/systemd/system/$name.service"
 }
 unit dtss-agent
-unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|'
+unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|' \
+	-e 's|/usr/bin/dtssd |&--config /etc/dtss/package.conf |'
 
 find debian/libdtss*0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/dtss/usr -type f \( -path '*/bin/*' -o -name dtss-slurm \) -exec strip -R .comment -R .note --strip-unneeded {} +

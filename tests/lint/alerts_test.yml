@@ -296,7 +296,7 @@ tests:
           - exp_labels: { severity: warning, job: dtss, outcome: lost, instance: "a:8080" }
             exp_annotations:
               summary: "Task attempts were lost with their worker"
-              description: "The scheduler runs the affected tasks again. Run `dtss workers` to see which workers are offline."
+              description: "The scheduler runs the affected tasks again, unless they have no_requeue. Run `dtss workers` to see which workers are offline."
   - name: members are missing
     interval: 1m
     input_series:

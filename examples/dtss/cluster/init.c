@@ -30,7 +30,8 @@
 #define SERVICE_USER "dtss" /* of the systemd unit */
 /* A scheduler that has the token already joins an existing cluster, whose shared settings it must not change. */
 #define NEW_CLUSTER_SETTINGS                                                                                           \
-	"\n# Small tasks may overtake a large one for this long; see dtss_fairness(7).\nreserve_ms = 60000\n"
+	"\n# Small tasks may overtake a large one for this long; see dtss_fairness(7).\nreserve_ms = 60000\n"          \
+	"# An attempt that has run for this long outlives a network outage of up to away_ms.\nlong_job_ms = 60000\n"
 
 static struct {
 	const char *hosts[HOSTS_MAX];

@@ -70,11 +70,18 @@ static void log_overrides(const struct dtss_cluster *cluster, const struct setti
 	}
 }
 
+/* dtss cluster init writes these lines only for the first scheduler, so the files of the others are right to lack them. */
+static int is_from_cluster_init(const struct dtss_setting *setting)
+{
+	return (strcmp(setting->name, "reserve_ms") == 0 || strcmp(setting->name, "long_job_ms") == 0) &&
+	       setting->value && strcmp(setting->value, "60000") == 0;
+}
+
 /* A line that was removed from the file while the scheduler was stopped leaves its value in the store. */
 static void log_leftovers(const struct settings *merged, const struct settings *own)
 {
 	for (size_t i = 0; own->config && i < merged->given_count; i++)
-		if (!settings_given(own, merged->given[i].name))
+		if (!settings_given(own, merged->given[i].name) && !is_from_cluster_init(&merged->given[i]))
 			log_line(LOG_WARNING,
 				 "%s does not set %s, but the cluster keeps the value %s; to reset it, set it to %s",
 				 own->config, merged->given[i].name, merged->given[i].value, SETTING_DEFAULT);

@@ -6,8 +6,10 @@
 
 #define PAUSE_OPERATOR_TEXT                                                                                            \
 	"the scheduler is paused (dtssd --paused): it starts no tasks, runs no schedules and removes nothing; run dtss cluster resume"
-#define PAUSE_RESTORE_TEXT                                                                                             \
-	"the store was restored: no task starts until the workers have reported and have stopped their earlier tasks"
+#define PAUSE_RESTORE_TEXT                                                                                              \
+	"the store was restored: no task starts until the workers have reported and have stopped their earlier tasks; " \
+	"a missing worker is waited for until its lease ends, which for an extended lease takes longer than away_ms; "  \
+	"if a worker is dead, run: dtss workers forget WORKER"
 
 /* Logs each change of dtss_node_paused(). *logged is the value that was logged last, and starts at 0. */
 void pause_log(const struct server *s, uint32_t *logged);

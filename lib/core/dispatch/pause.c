@@ -16,9 +16,10 @@ int explain_pause(const struct dtss_sched *s, struct dtss_explanation *e, struct
 	if (!reasons)
 		return 0;
 	e->why = DTSS_WHY_PAUSED;
-	sentence_add(out, reasons & PAUSE_OPERATOR ?
-				  "the scheduler was started with --paused (dtss cluster resume continues it)" :
-				  "the store was restored, so the scheduler waits until its workers have reported and "
-				  "have stopped their earlier tasks");
+	sentence_add(out,
+		     reasons & PAUSE_OPERATOR ?
+			     "the scheduler was started with --paused (dtss cluster resume continues it)" :
+			     "the store was restored, so the scheduler waits until its workers have reported and "
+			     "have stopped their earlier tasks; if a worker is dead, run: dtss workers forget WORKER");
 	return 1;
 }

@@ -361,11 +361,14 @@ static void explain_delayed(const struct dtss_sched *s, const struct task *t, st
 static void explain_silence(const struct dtss_sched *s, const struct task *t, struct dtss_time now,
 			    struct sentence *out)
 {
+	const int is_replaced = task_live(t)->incarnation < task_live(t)->worker->incarnation;
 	uint64_t until_ns = lease_end_ns(s, t);
 
-	if (task_live(t)->worker->status == DTSS_WORKER_ONLINE)
+	if (task_live(t)->worker->status == DTSS_WORKER_ONLINE && !is_replaced)
 		return;
-	sentence_add(out, ", which is not responding; the scheduler gives up on it in ");
+	sentence_add(out,
+		     is_replaced ? ", which another worker of that name has replaced" : ", which is not responding");
+	sentence_add(out, "; the scheduler gives up on it in ");
 	sentence_span(out, until_ns > now.mono_ns ? (until_ns - now.mono_ns) / NS_PER_MS : 0);
 	if (until_ns <= t->tries->renewed_ns + s->cfg.lease_ms * NS_PER_MS)
 		return;

@@ -63,6 +63,7 @@ same 'web UI' 200 "$(status $url/)"
 for name in libjs-chart.js libjs-ansi-up node-dagre-layout 'GNU C Library'; do
 	inside scheduler grep -q "$name" /usr/share/doc/dtss/copyright || fail "the image lacks the licence of $name"
 done
+inside scheduler grep -qx 'long_job_ms = 60000' /etc/dtss/package.conf || fail 'the image does not set long_job_ms'
 
 # Tasks
 for worker in worker1 worker2; do

@@ -67,6 +67,8 @@ case $before in
 0.[12].*) expect 'an older agent keeps running' '/usr/bin/dtss-agent (deleted)' "$(agent_program)" ;;
 *) eventually agent_is_new || wrong 'the agent does not re-execute itself' ;;
 esac
+case $before in 0.[1-6].*) lines=0 ;; *) lines=1 ;; esac
+expect 'lines that set long_job_ms' $lines "$(grep -c '^long_job_ms = 60000$' /etc/dtss/package.conf)"
 units
 ended
 
@@ -81,6 +83,7 @@ packages purge dtss libdtss0
 [ -s /var/lib/dtssd/dtssd.db ] || wrong 'the purge has taken the store'
 expect 'links after the purge' '' "$(find /etc/systemd -name 'dtss*')"
 packages install /debs/dtss_"$version"_*.deb
+expect 'long_job_ms for the store from before the purge' '' "$(grep '^long_job_ms' /etc/dtss/package.conf)"
 systemctl start dtssd
 eventually dtss stats
 expect 'what was there before the purge' 'before after' "$(echo $(dtss logs "$runs"))"

@@ -13,7 +13,7 @@ INVITE = "dtss cluster invite | cut -d \\' -f 2"
 SETUP = """export XDG_STATE_HOME=$PWD/../local/state LC_ALL=C
     dtss-agent() { command dtss-agent --allow-root --slots 4 --resource cpu=4000 "$@" >../local/agent.log 2>&1 & }"""
 LOCAL = {"'https://...'": '"$(cat $(hostname).invitation)"', "/usr/local/lib/dtss/slurm": f"{BUILD}/slurm",
-         "/data/lab": os.getcwd(), "~/.config": "$XDG_CONFIG_HOME",
+         "/data/lab": os.getcwd(),
          "--jobs 3": "--jobs 3 --max-status-checks-per-second 1"}
 STEPS = [
     Step("dtss cluster invite", then=f"for name in ws1 ws2 ws3; do {INVITE} >$name.invitation; done"),
