@@ -87,7 +87,7 @@
 #:                    and BOTH=1 repeats all of them on S3
 #: make deps-files    like deps, plus the S3 server SeaweedFS from conda-forge (needs micromamba)
 #: make check-disruptions  run a mixed workload without retries during outages of the scheduler, the database, the file
-#:                    storage and the workers; takes SEED=N and ROUNDS=N
+#:                    storage and the workers; takes SEED=N, ROUNDS=N and DISRUPTION_TESTS=test_outage.py
 #: make check-alerts  cause the fault of each Prometheus alert, and check which alerts fire; ALERT_TESTS=WORD selects tests
 #: make check-lmdb    test the LMDB example, with ROUNDS=N seeds of the simulator; needs liblmdb-dev (make deps-proof)
 #: make check-omit    build the library without its optional parts, and run a program on it

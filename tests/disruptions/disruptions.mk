@@ -3,12 +3,13 @@
 
 .PHONY: check-disruptions disruption-programs
 disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go deploy-go \
-	typescript/package.json) python
+	typescript/package.json) python slurm
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \
-	TMPDIR=$$tmp PYTHONPATH=../raft:../files:$(harness) SEED=$(SEED) ROUNDS=$(ROUNDS) \
-	$(supervise) $(test_python) -B -m pytest -q -rP --show-capture=$(if $(V),all,no) -p no:cacheprovider --tb=short
+	TMPDIR=$$tmp PYTHONPATH=../raft:../files:$(harness) SEED=$(SEED) ROUNDS=$(ROUNDS) OUTAGE_SCALE=$(OUTAGE_SCALE) \
+	$(supervise) $(test_python) -B -m pytest -q -rP --show-capture=$(if $(V),all,no) -p no:cacheprovider --tb=short \
+		$(DISRUPTION_TESTS)
 
 $(BUILD)/disruptions-c: $(BUILD)/tests/disruptions/jobs.o $(app_libraries)
 	$(call link,-pie $^ $(app_link))

@@ -17,7 +17,7 @@ def square(number):
     return number * number
 
 
-@q.task
+@q.task(name="wait_for_gate")
 def wait_for_gate(round_, value):
     (LEDGER / f"{round_}.python.started").touch()
     while not (LEDGER / f"{round_}.gate").exists():

@@ -134,6 +134,8 @@ for release in tests/release/${RELEASE:-[0-9]*}; do
 	upgrade "$old"
 	what="rollback to $version"
 	case $version in 0.[12].*) ;; *) python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
+	what="extended leases beside $version"
+	case $version in 0.6.*) python3 -B tests/release/extended_leases.py "$old" "$today" || wrong 'it fails' ;; esac
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"
