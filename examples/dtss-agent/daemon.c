@@ -370,7 +370,10 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			d->watched = message->u.answer.watched;
 			containers_set_store(&d->containers, message->u.answer.identity);
 			watches_identity(&d->watches, message->u.answer.identity);
+			attempts_note_terms(&d->attempts, &message->u.answer, now.mono_ns);
 		}
+		if (message->type == DTSS_MESSAGE_STOP && message->u.stop.cause == DTSS_CAUSE_LOST)
+			attempts_refuse_transfers(&d->attempts, message->u.stop.fence);
 		if (rc < 0)
 			log_line(LOG_WARNING, "dropped a message from the scheduler: %s", dtss_strerror(rc));
 	}
@@ -416,10 +419,12 @@ static void daemon_action(struct agent_daemon *d, struct dtss_time now, const st
 		break;
 	case DTSS_AGENT_STALE:
 		daemon_stale(d, now);
+		attempts_refuse_transfers(&d->attempts, 0);
 		break;
 	case DTSS_AGENT_RESET:
 		log_line(LOG_WARNING,
 			 "the scheduler is using a different store; stopping all tasks and registering again");
+		attempts_refuse_transfers(&d->attempts, 0);
 		break;
 	default:
 		break;
@@ -467,8 +472,9 @@ static void daemon_tell_alone(struct agent_daemon *d, struct dtss_time now, uint
 	dtss_agent_stats(d->engine, &stats);
 	if (stats.running == 0 || (d->alone_ns && until_ns < d->alone_ns + ALONE_LATER_MS * NS_PER_MS))
 		return;
-	log_line(LOG_INFO, "%s can keep running without a scheduler until about %s", daemon_tasks(stats.running, tasks),
-		 clock_text(now, until_ns, until));
+	log_line(LOG_INFO, "%s can keep running without a scheduler until about %s%s",
+		 daemon_tasks(stats.running, tasks), clock_text(now, until_ns, until),
+		 attempts_have_extended_lease(&d->attempts) ? "; an extended lease may last longer" : "");
 	d->alone_ns = until_ns;
 }
 
@@ -477,6 +483,8 @@ static void daemon_alone(struct agent_daemon *d, struct dtss_time now)
 {
 	uint64_t until_ns = dtss_agent_alone(d->engine, now, agent_transport_refused(d->transport));
 
+	if (d->link != AGENT_LINK_UP)
+		attempts_keep_output(&d->attempts, now.mono_ns);
 	if (until_ns <= now.mono_ns) {
 		d->alone_ns = 0;
 		return;

@@ -569,8 +569,7 @@ int main(int argc, char **argv)
 		.groups = groups,
 		.examples = examples,
 	};
-	const int checks = argc > 1 &&
-			   (strcmp(argv[1], REEXEC_CHECK_OPTION) == 0 || strcmp(argv[1], REEXEC_CHECK_ARTIFACTS) == 0);
+	const int checks = argc > 1 && reexec_is_check_option(argv[1]);
 	int rc;
 
 	if (argc == 2 && strcmp(argv[1], CHILD_OPTION) == 0)

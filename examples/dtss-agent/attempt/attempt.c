@@ -15,7 +15,7 @@
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 
-static struct attempt *attempt_find(const struct attempts *all, uint64_t fence)
+struct attempt *attempt_find(const struct attempts *all, uint64_t fence)
 {
 	struct attempt *a = all->first;
 

@@ -86,6 +86,7 @@ struct attempt {
 	uint64_t clearing_ns;   /* since when */
 	uint64_t grace_look_ms; /* the current pause between searches for processes in their grace period */
 	uint64_t doubt_ns;      /* until then, a shutdown of the agent releases the attempt; 0: the outcome is final */
+	uint64_t extended_ns;   /* roughly when the scheduler's side of its extended lease ends; 0: it never had one */
 	int is_settling;        /* 1: its command has succeeded, and other processes get a moment to exit. */
 	int has_stalled;        /* 1: an outage had delayed one of its steps when it was told to stop. */
 	int handles_sigterm;    /* the kin_handling flags that the first process was seen to have */
@@ -135,6 +136,8 @@ struct attempts {
 
 /* Adds an attempt in the state ATTEMPT_INTENDED. Returns NULL if memory is short. */
 struct attempt *attempt_new(struct attempts *all, const struct kin *kin);
+/* Returns the attempt with this fencing token, or NULL. */
+struct attempt *attempt_find(const struct attempts *all, uint64_t fence);
 /* Everything that can be found wrong before the intent is written. 0, or a positive errno with detail; the cause is set
  * when it is the task's fault. */
 int attempt_prepare(struct attempt *a, const struct attempts *all, const struct dtss_agent_start *start);
@@ -164,6 +167,12 @@ int attempt_doubts_success(const struct attempt *a);
 void attempt_doubt_step(const struct attempts *all, struct attempt *a, uint64_t now_ns, uint64_t *ret_again_ns);
 /* Records that the agent has been told to shut down. */
 void attempts_shut_down(struct attempts *all, uint64_t now_ns);
+/* attempt_lease.c: notes the extended leases that a response lists. */
+void attempts_note_terms(struct attempts *all, const struct dtss_message_answer *answer, uint64_t now_ns);
+/* Returns 1 if the engine may hold an extended lease, even an expired one. */
+int attempts_have_extended_lease(const struct attempts *all);
+/* Call it while the scheduler is unreachable. Undelivered output then lasts as long as its attempt's extended lease. */
+void attempts_keep_output(struct attempts *all, uint64_t now_ns);
 /* Returns 1 if the command has exited with status 0 and was not interrupted. */
 int attempt_has_succeeded(const struct attempt *a);
 /* Returns 1 if the command runs in a temporary directory or in a container. */

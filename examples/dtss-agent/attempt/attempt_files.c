@@ -122,7 +122,7 @@ int attempt_files_send(struct attempts *all, struct attempt *a)
 {
 	struct attempt_files *f = &a->files;
 
-	if (!has_output(a) || f->stop_cause == DTSS_CAUSE_LOST)
+	if (!has_output(a) || f->is_refused)
 		return 0;
 	f->previous = a->steps.previous;
 	if (f->patterns.len > 0 && f->previous >= PREVIOUS_UNFINISHED) {
@@ -420,6 +420,14 @@ void attempts_release_receiving(struct attempts *all, uint64_t now_ns)
 	}
 }
 
+static void stop_transfer(struct attempts *all, struct attempt *a)
+{
+	if (a->files.phase != FILES_RECEIVING && a->files.phase != FILES_SENDING)
+		return;
+	finish(all, a, CHILD_STOPPED, "the file transfer was stopped");
+	all->at_once = 1;
+}
+
 /* A second request only ends the command's grace period, which does not limit the transfer that follows the command. */
 void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause)
 {
@@ -427,11 +435,21 @@ void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause)
 		if (a->kin.fence != fence || a->files.stop_cause)
 			continue;
 		a->files.stop_cause = cause;
-		/* A released task runs again, and may continue from the artifacts of this attempt. */
-		if (a->files.phase == FILES_RECEIVING ||
-		    (a->files.phase == FILES_SENDING && cause != DTSS_CAUSE_RELEASED)) {
-			finish(all, a, CHILD_STOPPED, "the file transfer was stopped");
-			all->at_once = 1;
-		}
+		/*
+		 * A released task runs again, and may continue from the artifacts of this attempt. An expired lease forbids only
+		 * running the command: the scheduler checks the fencing token when it stores the artifacts.
+		 */
+		if (a->files.phase != FILES_SENDING || (cause != DTSS_CAUSE_RELEASED && cause != DTSS_CAUSE_LOST))
+			stop_transfer(all, a);
+	}
+}
+
+void attempts_refuse_transfers(struct attempts *all, uint64_t fence)
+{
+	for (struct attempt *a = all->first; a; a = a->next) {
+		if (fence != 0 && a->kin.fence != fence)
+			continue;
+		a->files.is_refused = 1;
+		stop_transfer(all, a);
 	}
 }

@@ -16,6 +16,7 @@ struct attempt_files {
 	struct text patterns; /* of the artifacts that are still to be stored; each ends with a NUL */
 	int err;              /* why the command cannot start */
 	int is_waiting;       /* 1: capacity_count_waiting() has counted it. The next program counts it anew. */
+	int is_refused;       /* 1: the scheduler no longer accepts the attempt's fencing token. */
 	uint8_t previous;     /* the enum previous with which the command has ended */
 	uint32_t stop_cause;
 	struct tool child;
@@ -39,6 +40,8 @@ void attempt_files_step(struct attempts *all, struct attempt *a, uint64_t now_ns
 /* Lets another task use the attempt's slot once storing its artifacts has to wait. attempt_deliver() takes the slot back. */
 void attempt_files_lend_slot(struct attempts *all, struct attempt *a, struct dtss_time now);
 void attempt_files_stop(struct attempts *all, uint64_t fence, uint32_t cause);
+/* The scheduler has ended the attempt with this fencing token, or every attempt if it is 0, so it transfers no more files. */
+void attempts_refuse_transfers(struct attempts *all, uint64_t fence);
 /* The agent exits at end_ns at the latest. Ends all transfers early enough to report their attempts. */
 void attempts_limit_transfers(struct attempts *all, uint64_t end_ns);
 /* Returns the attempts that are receiving files to the scheduler. The cache keeps what has arrived. */

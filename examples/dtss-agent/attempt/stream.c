@@ -247,8 +247,10 @@ static void stream_answered(struct stream *s, uint64_t now_ns)
 		next = s->sent + s->sending;
 	if ((s->post.status == 409 || (s->post.status >= 200 && s->post.status < 300)) &&
 	    next <= s->size + s->tail_len) {
-		if (next > s->sent)
+		if (next > s->sent) {
 			s->moved_ns = now_ns;
+			s->pass_ns = 0;
+		}
 		s->failures = next > s->sent ? 0 : s->failures + 1;
 		s->sent = next;
 		if (s->failures > 3)
@@ -298,15 +300,15 @@ static void pass_send(struct stream *s, struct post_client *client, const char *
 		stream_failed(s, now_ns);
 }
 
-/* After what is kept of the beginning, and before the end. 1: there is something to pass on. */
+/* Returns 1 if bytes can be passed on, which follow the spool. The process waits for a slow upload of that, but not for an outage. */
 static int pass_due(struct stream *s, uint64_t now_ns)
 {
-	if (!s->pass_len || s->sent != s->size)
+	if (!s->pass_len || (s->sent != s->size && s->failures == 0))
 		return 0;
 	s->pass_ns = s->pass_ns ? s->pass_ns : now_ns;
 	if (now_ns - s->pass_ns > STREAM_PASS_MS * NS_PER_MS)
 		pass_end(s);
-	return s->pass_len > 0;
+	return s->pass_len > 0 && s->sent == s->size;
 }
 
 /* Sends the new bytes of the ring. After a failed request, the periodic repetition makes up for the loss. */

@@ -55,12 +55,36 @@ static void reexec_abandon(struct agent_daemon *d, struct dtss_time now, const c
 
 /* ---- checking the new program ---- */
 
-static int artifacts_are_due(const struct agent_daemon *d)
+#define CHECK_OPTION "--can-resume=" STATE_FORMAT
+
+/* A release that cannot meet a need rejects its option as unknown. */
+static const struct {
+	const char *option, *refusal;
+} checks[] = {
+	[REEXEC_NEEDS_TASKS] = { CHECK_OPTION,
+				 "it cannot take over running tasks from this release; restart the agent instead" },
+	[REEXEC_NEEDS_ARTIFACTS] = { CHECK_OPTION "+artifacts",
+				     "it cannot store the artifacts of running tasks; drain the worker first" },
+	[REEXEC_NEEDS_EXTENDED_LEASES] = { CHECK_OPTION "+leases",
+					   "it cannot take over tasks with extended leases; drain the worker first" },
+};
+
+int reexec_is_check_option(const char *argument)
 {
-	for (const struct attempt *a = d->attempts.first; a; a = a->next)
-		if (a->state != ATTEMPT_ENDED && a->files.patterns.len > 0)
+	for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++)
+		if (strcmp(argument, checks[i].option) == 0)
 			return 1;
 	return 0;
+}
+
+static enum reexec_need current_need(const struct agent_daemon *d)
+{
+	if (attempts_have_extended_lease(&d->attempts))
+		return REEXEC_NEEDS_EXTENDED_LEASES;
+	for (const struct attempt *a = d->attempts.first; a; a = a->next)
+		if (a->state != ATTEMPT_ENDED && a->files.patterns.len > 0)
+			return REEXEC_NEEDS_ARTIFACTS;
+	return REEXEC_NEEDS_TASKS;
 }
 
 static void check_begin(struct agent_daemon *d, struct dtss_time now)
@@ -69,10 +93,10 @@ static void check_begin(struct agent_daemon *d, struct dtss_time now)
 	const char **argv = calloc((size_t)line->argc + 2, sizeof *argv);
 	int err = !argv ? ENOMEM : stat(reexec_program(d), &d->reexec.checked) < 0 ? errno : 0;
 
-	d->reexec.checked_artifacts = artifacts_are_due(d);
+	d->reexec.checked_need = current_need(d);
 	if (argv && !err) {
 		argv[0] = reexec_program(d);
-		argv[1] = d->reexec.checked_artifacts ? REEXEC_CHECK_ARTIFACTS : REEXEC_CHECK_OPTION;
+		argv[1] = checks[d->reexec.checked_need].option;
 		memcpy(argv + 2, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
 		err = tool_start(&d->reexec.check, argv, "", REEXEC_CHECK_MS);
 	}
@@ -98,11 +122,7 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 	} else if (!r->check.err[0]) {
 		reexec_abandon(d, now, "it ended without a message and may be damaged; install it again");
 	} else if (legacy_lacks_check_option(r->check.err)) {
-		reexec_abandon(
-			d, now,
-			r->checked_artifacts ?
-				"it cannot store the artifacts of running tasks; drain the worker first" :
-				"it cannot take over running tasks from this release; restart the agent instead");
+		reexec_abandon(d, now, checks[r->checked_need].refusal);
 	} else {
 		reexec_abandon(d, now, r->check.err);
 	}
@@ -167,7 +187,7 @@ static void wait_step(struct agent_daemon *d, struct dtss_time now)
 	const uint64_t waited_ms = (now.mono_ns - d->reexec.since_ns) / NS_PER_MS;
 	const size_t unsettled = attempts_unsettled(&d->attempts) + (size_t)d->attempts.detects_gpus;
 
-	if (unsettled == 0 && check_is_current(d) && (d->reexec.checked_artifacts || !artifacts_are_due(d))) {
+	if (unsettled == 0 && check_is_current(d) && current_need(d) <= d->reexec.checked_need) {
 		reexec_now(d, now);
 	} else if (unsettled == 0) {
 		check_begin(d, now);

@@ -19,8 +19,6 @@
  *
  * After any failure before exec, the agent logs the reason and continues with the old program.
  */
-#define REEXEC_CHECK_OPTION "--can-resume=" STATE_FORMAT        /* as the first argument; release 0.2 rejects it */
-#define REEXEC_CHECK_ARTIFACTS REEXEC_CHECK_OPTION "+artifacts" /* instead, if any are due; release 0.3 rejects it */
 #define REEXEC_CHECK_PASSED "ready\n"
 
 /* The command line with which the agent was started. */
@@ -28,6 +26,13 @@ struct command_line {
 	char path[PATH_LEN_MAX]; /* absolute, with symbolic links unresolved, because an upgrade may redirect one */
 	char **argv;             /* a copy, because parsing changes the original */
 	int argc;
+};
+
+/* What the new program must be able to take over. A program that can do one of these can also do the earlier ones. */
+enum reexec_need {
+	REEXEC_NEEDS_TASKS,          /* since 0.3 */
+	REEXEC_NEEDS_ARTIFACTS,      /* since 0.4 */
+	REEXEC_NEEDS_EXTENDED_LEASES /* since 0.7 */
 };
 
 enum reexec_phase { REEXEC_IDLE, REEXEC_CHECKING, REEXEC_WAITING };
@@ -42,7 +47,7 @@ struct reexec {
 	enum reexec_phase phase;
 	struct tool check;
 	struct stat checked; /* the program's file */
-	int checked_artifacts;
+	enum reexec_need checked_need;
 	uint64_t since_ns; /* of the phase REEXEC_WAITING */
 };
 
@@ -51,6 +56,8 @@ struct agent_daemon;
 int command_line_copy(struct command_line *line, int argc, char **argv); /* 0, or -1: no memory */
 void command_line_free(struct command_line *line);
 
+/* Returns 1 if this is a first argument with which a running agent checks its next program. */
+int reexec_is_check_option(const char *argument);
 void reexec_request(struct agent_daemon *d, struct dtss_time now, enum reexec_reason reason);
 /* Call it when the engine has no more actions. It may not return. Lowers *ret_again_ns to the time of its next step. */
 void reexec_step(struct agent_daemon *d, struct dtss_time now, uint64_t *ret_again_ns);

@@ -144,6 +144,7 @@ static void files_transfer(struct attempt_files *f, struct state s)
 	STATE_NUMBER(s, "is_condition", f->is_condition);
 	STATE_NUMBER(s, "previous", f->previous);
 	STATE_NUMBER(s, "stop_cause", f->stop_cause);
+	STATE_NUMBER(s, "is_refused", f->is_refused);
 	STATE_NUMBER(s, "began_ns", f->began_ns);
 	state_bytes(s, "patterns", &f->patterns.bytes, &f->patterns.len, 0);
 }
@@ -303,6 +304,7 @@ static void attempt_transfer(struct attempt *a, const struct attempts *all, stru
 	STATE_NUMBER(s, "doubt_ns", a->doubt_ns);
 	STATE_NUMBER(s, "is_settling", a->is_settling);
 	STATE_NUMBER(s, "has_stalled", a->has_stalled);
+	STATE_NUMBER(s, "extended_ns", a->extended_ns);
 	STATE_NUMBER(s, "handles_sigterm", a->handles_sigterm);
 	STATE_NUMBER(s, "oom_kills", a->oom_kills);
 	STATE_NUMBER(s, "memory_limit", a->limits[CGROUP_MEMORY]);

@@ -16,6 +16,8 @@ static const char *const scenarios[] = {
 	"a_transfer_follows_the_leader_the_token_and_an_upgrade",
 	"success_needs_stored_artifacts_when_the_agent_ends",
 	"unsent_artifacts_outlast_the_agent_for_a_week",
+	"artifacts_are_stored_after_the_lease_has_expired_on_the_worker",
+	"a_transfer_ends_when_the_scheduler_has_ended_its_attempt",
 	"a_worker_that_cannot_receive_rejects_the_task",
 	"missing_and_deleted_files_are_explained",
 };

@@ -193,6 +193,25 @@ START_TEST(a_program_that_would_lose_artifacts_is_not_executed)
 }
 END_TEST
 
+/* The script responds as release 0.6 does. The later tasks take heartbeats, whose responses bring the extended lease. */
+START_TEST(a_program_that_cannot_read_extended_leases_is_not_executed)
+{
+	cluster_open_with_agent(&c);
+	yields("dtss submit --no-requeue -- sh -c \"cd $PWD; touch held; " AWAIT("go") "\"", "1\n");
+	cluster_file_appears(&c, "held");
+	yields("dtss run -- true; dtss run -- true", "");
+	reexec();
+	yields("mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\n"
+	       "case \\$1 in --can-resume=1 | --can-resume=1+artifacts) echo ready; exit;; esac\n"
+	       "echo unknown option \\$1 >&2; exit 2\nEND\n",
+	       "");
+	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
+	cluster_log_has(&c, "one", "cannot take over tasks with extended leases");
+	yields("touch go", "");
+	expect_one_attempt(1, "succeeded");
+}
+END_TEST
+
 START_TEST(the_new_guard_kills_the_tasks_of_a_killed_agent)
 {
 	const enum cluster_rights rights = _i ? CLUSTER_NOBODY : CLUSTER_SAME;
@@ -250,6 +269,7 @@ Suite *suite_story_agent_reexec(void)
 	tcase_add_test(tcase, it_works_while_the_scheduler_is_down);
 	tcase_add_test(tcase, a_busy_agent_runs_every_task_once);
 	tcase_add_test(tcase, an_unsuitable_program_is_not_executed);
+	tcase_add_test(tcase, a_program_that_cannot_read_extended_leases_is_not_executed);
 	tcase_add_test(tcase, a_program_that_would_lose_artifacts_is_not_executed);
 	tcase_add_loop_test(tcase, the_new_guard_kills_the_tasks_of_a_killed_agent, 0, 2);
 	tcase_add_test(tcase, an_agent_that_cannot_restore_its_state_starts_afresh);

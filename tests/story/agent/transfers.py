@@ -10,7 +10,7 @@ import time
 from contextlib import suppress
 from pathlib import Path
 
-from harness import Client, Proxy, Scheduler, cleanup, has, main, same, until
+from harness import BUILD, Client, Proxy, Scheduler, cleanup, has, main, same, until
 
 FETCH, SEND = b"&block=", b"POST /api/v2/files/"
 ADVICE = "use --upload"
@@ -36,8 +36,8 @@ class Gate(Proxy):
 
 
 class Site(Scheduler):
-    def __init__(self, *options, gates=1):
-        super().__init__()
+    def __init__(self, *options, gates=1, config=""):
+        super().__init__(config=config)
         os.chmod(".", 0o755)
         self.gates = [Gate(self) for _ in range(gates)]
         self.gate = self.gates[0]
@@ -238,6 +238,36 @@ def unsent_artifacts_outlast_the_agent_for_a_week():
     s.gate.held = None
     until(lambda: set(unsent()) == {first, second, "unsent-task-8-attempt-1-1"})
     same([(unsent()[name] / "out").read_text() for name in (first, second)], ["1\n", "2\n"])
+
+
+def artifacts_are_stored_after_the_lease_has_expired_on_the_worker():
+    """A scheduler that was suspended does not count that time against the leases."""
+    s = Site(config="lease_ms = 3000\nheartbeat_ms = 200\n")
+    wait = f"touch {Path.cwd()}/$DTSS_TASK; until [ -e {Path.cwd()}/$DTSS_TASK.go ]; do sleep 0.02; done"
+    done = s.sh(f"{wait}; echo 1 >out", artifacts=["out"])
+    stopped = s.sh(f"[ $DTSS_ATTEMPT = 1 ] || exec {BUILD}/dtss artifacts --previous --to .; "
+                   f"trap 'echo 2 >out; exit 143' TERM; {wait}", artifacts=["out"])
+    for task in done, stopped:
+        s.wait_state(task, "running")
+        until(Path(str(task)).exists)
+    s.freeze()
+    Path(f"{done}.go").touch()
+    s.worker.prints("stopping 2 tasks")
+    until(lambda: len(s.children()) == 2)
+    s.thaw()
+    same((s.ends(done), s.kept(done)), (s.first(done), ["out"]))
+    s.ends(stopped)
+    same((s.first(stopped)["cause"], s.request(f"/tasks/{stopped}/files?path=out").text), ("lost", "2\n"))
+
+
+def a_transfer_ends_when_the_scheduler_has_ended_its_attempt():
+    s = Site(config="lease_ms = 3000\nheartbeat_ms = 200\n")
+    task = s.hold(SEND)
+    s.dtss("queue", "pause", "default")
+    s.worker.send_signal(signal.SIGSTOP)
+    same(s.first(task)["cause"], "lost")
+    s.worker.send_signal(signal.SIGCONT)
+    until(lambda: list(Path("w").glob("unsent-*")) and not s.children())
 
 
 def files_belong_to_the_tasks_user():

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "dtss-agent/attempt/stream.h"
+#include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/exec/tree.h"
 #include "support/nobody.h"
 
@@ -171,6 +171,51 @@ START_TEST(it_gives_up_after_a_while)
 }
 END_TEST
 
+/* Makes one request, which fails. Returns like stream_step(). */
+static int step_at(struct stream *stream, uint64_t seconds)
+{
+	uint64_t again_ns = DTSS_NEVER;
+	const int is_done = stream_step(stream, &client, "/log?task=1&fence=1", seconds * 1000000000, &again_ns);
+
+	while (stream->post.state == POST_BUSY) {
+		ck_assert_int_eq(curl_multi_poll(client.multi, NULL, 0, 1000, NULL), CURLM_OK);
+		(void)post_step(&client);
+	}
+	return is_done;
+}
+
+START_TEST(an_outage_blocks_the_process_only_briefly)
+{
+	s.news = 1;
+	stream_limit(&s, 64);
+	for (int line = 0; stream_wanted(&s); line++)
+		put_lines(line, line + 1);
+	for (uint64_t seconds = 1; seconds < 15; seconds++)
+		(void)step_at(&s, seconds);
+	ck_assert(stream_wanted(&s));
+}
+END_TEST
+
+START_TEST(output_lasts_as_long_as_an_extended_lease)
+{
+	const struct dtss_terms terms = { .fence = 7, .lease_ms = 700000 };
+	struct attempt a = { .kin.fence = 7 };
+	struct attempts all = { .first = &a };
+	uint64_t seconds = 0;
+
+	stream_init(&a.streams[0], "stdout");
+	stream_put(&a.streams[0], dir, "x", 1);
+	stream_end(&a.streams[0], 1);
+	attempts_note_terms(&all, &(struct dtss_message_answer){ .terms = &terms, .term_count = 1 }, 1);
+	do {
+		seconds += 10;
+		attempts_keep_output(&all, seconds * 1000000000);
+	} while (!step_at(&a.streams[0], seconds));
+	ck_assert_uint_eq(seconds, 700 + 90);
+	stream_fini(&a.streams[0], &client);
+}
+END_TEST
+
 static void put(const char *text, size_t len)
 {
 	ck_assert_int_eq(write(writer, text, len), (ssize_t)len);
@@ -227,6 +272,8 @@ Suite *suite_unit_agent_stream(void)
 	tcase_add_test(tcase, a_little_too_much_is_whole_and_without_notice);
 	tcase_add_test(tcase, without_a_disk_the_end_is_kept);
 	tcase_add_test(tcase, it_gives_up_after_a_while);
+	tcase_add_test(tcase, an_outage_blocks_the_process_only_briefly);
+	tcase_add_test(tcase, output_lasts_as_long_as_an_extended_lease);
 	tcase_add_test(tcase, its_last_line_says_something);
 	tcase_add_test(tcase, its_last_line_may_come_after_what_is_left_out);
 	tcase_add_test(tcase, without_output_there_is_no_last_line);
