@@ -96,6 +96,7 @@
 #define BLOCKS_KEPT_BYTES 2097152     /* of all that are kept: what a thousand tasks need together */
 #define STOP_MS 7000                  /* begun requests may finish after SIGTERM; 10 s is promised */
 #define LEAVE_TELL_MS 2000            /* before that, agents with work are told that the scheduler goes */
+#define LEAVE_LISTEN_MS 1000          /* of that time at least, for workers that are stopped together with it */
 #define AWAY_MS_DEFAULT 600000        /* an upgrade, or a reboot */
 #define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 

@@ -73,6 +73,8 @@ void leave_begin(struct server *s, uint64_t away_ms)
 	mail_recall(s->mail);
 	if (s->membership && s->membership->successors > 0)
 		return;
+	/* A worker may get its own signal a moment later. Without its stop deadline, the next scheduler waits for all of away_ms. */
+	s->listen_ns = s->now.mono_ns + LEAVE_LISTEN_MS * NS_PER_MS;
 	log_line(LOG_INFO, "%llu %s keep running without a scheduler until about %s at the latest", tasks,
 		 tasks == 1 ? "task can" : "tasks can",
 		 clock_text(s->now, s->now.mono_ns + away_ms * NS_PER_MS, until));
@@ -81,7 +83,7 @@ void leave_begin(struct server *s, uint64_t away_ms)
 int leave_goes_on(const struct server *s)
 {
 	if (s->now.mono_ns >= s->leave_ns || dtss_node_leave(s->node, s->now, s->away_ms) <= 0)
-		return 0;
+		return s->now.mono_ns < s->listen_ns;
 	if (s->membership) /* The node decides on the grace period later, when agents may be waiting again. */
 		mail_recall(s->mail);
 	return 1;

@@ -14,7 +14,8 @@ void leave_tell_address(struct exchange *x);
 unsigned long long leave_running(const struct server *s); /* tasks that workers have */
 /* It goes in good order: agents that have work are told that they may keep it for so long. */
 void leave_begin(struct server *s, uint64_t away_ms);
-int leave_goes_on(const struct server *s); /* 1: not all of them know yet, and there is still time */
+/* Returns 1 while there is still time, and some of them do not know yet or may announce a stop deadline. */
+int leave_goes_on(const struct server *s);
 /* Says what goes on though its scheduler was away. */
 void leave_over(const struct server *s);
 

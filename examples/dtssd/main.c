@@ -444,6 +444,8 @@ static int idle_ms(const struct dtssd *d)
 		next = host_next_ns(&d->server);
 	if (grpc_next_ns(&d->server) < next)
 		next = grpc_next_ns(&d->server);
+	if (d->server.listen_ns > d->server.now.mono_ns && d->server.listen_ns < next)
+		next = d->server.listen_ns;
 	if (d->stop_ns && d->stop_ns < next)
 		next = d->stop_ns;
 	if (next <= d->server.now.mono_ns || d->server.resumed)

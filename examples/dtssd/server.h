@@ -84,6 +84,7 @@ struct server {
 	size_t bodies;                               /* bytes that their bodies take */
 	uint64_t away_ms;                            /* so long it leaves them their work */
 	uint64_t leave_ns;                           /* so long agents may still be told that it goes */
+	uint64_t listen_ns;                          /* until then, it waits for the stop deadlines of workers */
 	int leaving;                                 /* a signal has asked it to shut down */
 	int stopping;
 	int resumed;                /* libmicrohttpd has work of its own, whatever its descriptors say */
