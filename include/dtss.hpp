@@ -45,6 +45,12 @@
 #define DTSS_EXCEPTIONS 1
 #endif
 
+/* These are not part of the API. Neither counts as telling a handler to stop, so its success can survive a lost lease. */
+extern "C" {
+DTSS_API int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
+DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
+}
+
 namespace dtss
 {
 
@@ -1208,6 +1214,13 @@ class core
 		return dtss_node_stopping(node_, fence) != 0;
 	}
 
+	bool timed_out(std::uint64_t fence)
+	{
+		std::lock_guard<std::mutex> lock(mutex_);
+
+		return dtss_private_timed_out(node_, fence) != 0;
+	}
+
       private:
 	typedef std::chrono::steady_clock clock;
 	typedef std::map<std::uint64_t, std::uint64_t> wait_map;
@@ -1881,8 +1894,9 @@ class attempt : public detail::declinable<attempt>
 	{
 	      public:
 		explicit stall_watch(attempt &a)
-		    : a_(a),
-		      stall_ns_(a.spec_->timeout_ms == 0 || a.stopping() ? DTSS_NEVER : dtss_now().mono_ns + 1000000000)
+		    : a_(a), stall_ns_(a.spec_->timeout_ms == 0 || a.core_.is_parents() || a.core_.timed_out(a.fence_) ?
+					       DTSS_NEVER :
+					       dtss_now().mono_ns + 1000000000)
 		{
 		}
 		~stall_watch()
@@ -2008,6 +2022,7 @@ class attempt : public detail::declinable<attempt>
 	void conclude(dtss_node *node, dtss_cause cause)
 	{
 		const dtss_progress none = { 0, 0, "" };
+		const bool has_succeeded = cause == DTSS_CAUSE_EXIT && exit_code_ == 0 && !declined_ && !stalled_;
 		dtss_attempt_facts facts = dtss_attempt_facts();
 		dtss_typed_outcome outcome = dtss_typed_outcome();
 
@@ -2020,7 +2035,8 @@ class attempt : public detail::declinable<attempt>
 		facts.message = detail::text(failure_);
 		facts.delay_ms = delay_ms_;
 		facts.control = control_;
-		if (dtss_node_stopping(node, fence_) != 0) /* Only the node knows the real cause, and substitutes it. */
+		/* Only the node knows the real cause of a stop, and substitutes it. It also decides whether a success stands. */
+		if (!has_succeeded && dtss_node_stopping(node, fence_) != 0)
 			facts.stop = outage_ || stalled_ ? DTSS_CAUSE_TIMEOUT : DTSS_CAUSE_CANCEL;
 		facts.outage = outage_ ? DTSS_CIRCUMSTANCE_TRANSIENT : DTSS_CIRCUMSTANCE_NONE;
 		facts.has_stalled = stalled_;
@@ -2096,11 +2112,11 @@ inline void core::note_outage()
 /* With the lock. Takes ownership of the attempt, and stores its outcome in the background, so that its thread can go on. */
 inline void core::finish(attempt *a)
 {
-	dtss_node_work_done(node_, a->fence_);
+	(void)dtss_private_work_done(node_, a->fence_, 0);
 	give_up_at_ = clock::now() + stop_wait_;
 	a->append_until_ns_ = dtss_now().mono_ns + UINT64_C(1000000) * DTSS_OUTAGE_MS_MAX;
 	a->interrupted_ = a->interrupted_ && stopped_ && a->exit_code_ != 0; /* A handler that succeeds has finished. */
-	a->stalled_ = a->stalled_ && dtss_node_stopping(node_, a->fence_) != 0;
+	a->stalled_ = a->stalled_ && dtss_private_timed_out(node_, a->fence_) != 0;
 	if (!a->has_result_ || a->exit_code_ != 0 || a->declined_ || a->stalled_)
 		a->conclude(node_, DTSS_CAUSE_EXIT);
 	if (!store_end(a))

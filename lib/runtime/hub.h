@@ -290,6 +290,10 @@ int hub_log(struct hub *hub, uint64_t task, uint64_t fence, uint32_t stream, uin
 int hub_progress(struct hub *hub, uint64_t fence, uint64_t done, uint64_t total, const char *text);
 int hub_grace_ms(struct hub *hub);                 /* how long an attempt may take to stop */
 int hub_stopping(struct hub *hub, uint64_t fence); /* as dtss_node_stopping(), but 2 after a timeout */
+/* Like hub_stopping(), for a caller that does not tell the handler. A success then still survives a lost lease. */
+int hub_must_stop(struct hub *hub, uint64_t fence);
+/* As dtss_node_stop_by(), and sends the heartbeat at once. */
+int hub_stop_by(struct hub *hub, uint64_t stop_ms);
 /* Restricts the worker and its lists to these queues, from the next change of its tags. Returns the tags that this takes. */
 int hub_queues(struct hub *hub, const char *const *queues, size_t count);
 /* Before the worker has had slots: returns 1 if the scheduler accepts it, 0 if that is not known yet, or an error. */

@@ -212,6 +212,17 @@ int hub_stopping(struct hub *h, uint64_t fence)
 	return rc;
 }
 
+int hub_must_stop(struct hub *h, uint64_t fence)
+{
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = dtss_private_timed_out(h->node, fence) ? 2 : dtss_private_must_stop(h->node, fence);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
+}
+
 int hub_grace_ms(struct hub *h)
 {
 	uint64_t grace_ms;
@@ -221,6 +232,18 @@ int hub_grace_ms(struct hub *h)
 	grace_ms = dtss_private_grace_ms(h->node);
 	pthread_mutex_unlock(&h->lock);
 	return grace_ms < INT32_MAX ? (int)grace_ms : INT32_MAX;
+}
+
+int hub_stop_by(struct hub *h, uint64_t stop_ms)
+{
+	int rc;
+
+	if (hub_enter(h) < 0)
+		return DTSS_E_CLOSED;
+	rc = dtss_node_stop_by(h->node, dtss_now(), stop_ms);
+	hub_turn(h);
+	pthread_mutex_unlock(&h->lock);
+	return rc;
 }
 
 /* ---- what the worker offers ---- */

@@ -1,11 +1,30 @@
 /* SPDX-License-Identifier: MIT */
-/* The C worker of outcomes.py. Usage: app-outcomes ADDRESS */
+/* The C worker of outcomes.py and silence.py. Usage: [STOP_MS=N] app-outcomes ADDRESS */
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <dtss/app.h>
 
 #define HOUR_MS 3600000
+
+/* It never asks whether it should stop. */
+static int deaf(struct dtss_job *job, void *ctx)
+{
+	const char *payload = dtss_job_payload(job, NULL);
+	FILE *begun = fopen(payload, "w");
+
+	(void)ctx;
+	if (begun == NULL || fclose(begun) != 0)
+		return 2;
+	while (access("gate", F_OK) != 0)
+		(void)poll(NULL, 0, 10);
+	if (strstr(payload, "step") != NULL && dtss_job_record(job, "step", "", 0) < 0)
+		return dtss_job_fail(job, dtss_app_error());
+	(void)remove(payload);
+	return dtss_job_set_result(job, "done", 4);
+}
 
 static int end(struct dtss_job *job, void *ctx)
 {
@@ -17,6 +36,8 @@ static int end(struct dtss_job *job, void *ctx)
 		return 2;
 	while (strstr(payload, "now") == NULL && dtss_job_stopping(job) == 0)
 		(void)poll(NULL, 0, 1);
+	if (strstr(payload, "lost") != NULL)
+		(void)remove(payload);
 	if (strstr(payload, "fatal") != NULL)
 		return dtss_job_fatal(job, "no luck");
 	if (strstr(payload, "retry") != NULL)
@@ -28,14 +49,15 @@ static int end(struct dtss_job *job, void *ctx)
 
 int main(int argc, char **argv)
 {
+	const char *stop_ms = getenv("STOP_MS");
 	struct dtss_app *app;
 
 	if (argc < 2 || dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_handle(app, "end", end, NULL) < 0 ||
-	    dtss_app_start(app, 16) < 0) {
+	    dtss_app_handle(app, "deaf", deaf, NULL) < 0 || dtss_app_start(app, 16) < 0) {
 		(void)fprintf(stderr, "%s\n", dtss_app_error());
 		return 1;
 	}
 	while (getchar() != EOF)
 		;
-	return dtss_app_close(app, 30000) < 0;
+	return dtss_app_close(app, stop_ms != NULL ? (int)strtol(stop_ms, NULL, 10) : 30000) < 0;
 }

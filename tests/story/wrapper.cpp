@@ -3,7 +3,7 @@
  *      PATH work N                      works on N tasks at a time until its standard input ends
  *      PATH do NAME COUNT ATTEMPTS      submits so many, with the payloads 0, 1, ..., and says what they leave
  *      PATH cancel                      one that goes on until it is told to stop
- *      PATH outcomes                    is the worker of tests/app/outcomes.py
+ *      PATH outcomes                    is the worker of tests/app/outcomes.py and silence.py
  *      PATH check NAME                  runs one of the C++ scenarios of wrapper_checks.hpp */
 #include <dtss.hpp>
 #include <chrono>
@@ -135,6 +135,18 @@ static bool query(dtss::node &jobs, const std::string &what, char **arguments)
 	return true;
 }
 
+/* It never asks whether it should stop. */
+static void deaf(dtss::attempt &a)
+{
+	note(a.payload().c_str(), "");
+	while (!std::ifstream("gate"))
+		nap();
+	if (a.payload() == "deaf-step")
+		a.step("step", [] { return ""; });
+	std::remove(a.payload().c_str());
+	a.result("done");
+}
+
 static void end(dtss::node &jobs, dtss::attempt &a)
 {
 	auto has = [&a](const char *word) { return a.payload().find(word) != std::string::npos; };
@@ -145,6 +157,8 @@ static void end(dtss::node &jobs, dtss::attempt &a)
 		(void)jobs.wait(1, closed);
 	while (!has("now") && !has("shutdown") && !a.stopping())
 		nap();
+	if (has("lost"))
+		std::remove(a.payload().c_str());
 	if (has("fail"))
 		a.fail("no luck");
 	if (has("fatal"))
@@ -176,7 +190,7 @@ int main(int, char **argv)
 		while (std::getline(std::cin, line))
 			;
 	} else if (what == "outcomes") {
-		jobs.work(16, [&jobs](dtss::attempt &a) { end(jobs, a); });
+		jobs.work(16, [&jobs](dtss::attempt &a) { a.name() == "deaf" ? deaf(a) : end(jobs, a); });
 		while (std::getline(std::cin, line))
 			;
 	} else if (what == "eta") {

@@ -92,14 +92,35 @@ def end(payload):
     with suppress(dtss.Stopped):  # Only a child process gets this exception.
         note(payload.decode())
         until(lambda: when == "now" or (sys.argv[3] == "threads" and dtss.current().stopping))
+    if when == "lost":
+        os.remove(payload)
     if how != "succeed":
         raise {"fail": ValueError("no luck"), "fatal": dtss.Fatal("no luck"), "retry": dtss.Retry(after=3600),
                "snooze": dtss.Snooze(3600)}[how]
 
 
-def outcomes(runner):
+def deaf(payload):
+    """It never asks whether it should stop."""
+    with suppress(dtss.Stopped):
+        note(payload.decode())
+        until(Path("gate").exists)
+    if payload == b"deaf-step":
+        q.step(name="step")(lambda: None)()
+        with suppress(TimeoutError):
+            q.job(1).result(0.01)
+    os.remove(payload)
+    return b"done"
+
+
+async def blocking(payload):
+    return deaf(payload)
+
+
+def outcomes(runner, *_):
     q.task(name="end", raw=True)(end)
-    serve(stop_timeout=0.01, **{runner: 16})
+    q.task(name="deaf", raw=True)(blocking if "async" in sys.argv else deaf)
+    stop_ms = int(os.environ.get("STOP_MS", 10))
+    serve(stop_timeout=None if stop_ms < 0 else stop_ms / 1000, **{runner: 16})
 
 
 def work(threads):

@@ -317,6 +317,18 @@ START_TEST(all_workers_reach_the_same_outcomes_from_the_same_facts)
 }
 END_TEST
 
+static const char *const silences[] = { "results_survive_a_cut", "results_survive_a_pause_of_the_scheduler",
+					"the_scheduler_stops_first", "the_workers_stop_first" };
+
+START_TEST(workers_lose_no_time_through_a_silence)
+{
+	char command[256];
+
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/app/silence.py %s", silences[_i]);
+	outside_ok(command, "");
+}
+END_TEST
+
 Suite *suite_story_wrappers(void)
 {
 	Suite *s = suite_create("story_wrappers");
@@ -339,6 +351,7 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, cpp_scenarios_have_their_results, 0, sizeof cpp_checks / sizeof cpp_checks[0]);
 	tcase_add_loop_test(t, all_workers_reach_the_same_outcomes_from_the_same_facts, 0,
 			    sizeof worker_kinds / sizeof worker_kinds[0]);
+	tcase_add_loop_test(t, workers_lose_no_time_through_a_silence, 0, sizeof silences / sizeof silences[0]);
 	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;

@@ -303,7 +303,7 @@ class Job(Generic[R]):
         id, attempt = view.id, current()
         # A job in a child process is stopped by a signal. A job that was stopping already may be cleaning up.
         in_thread = threading.current_thread() is not threading.main_thread()
-        watched = attempt if attempt in running and in_thread and not attempt.stopping else None
+        watched = attempt if attempt in running and in_thread and not attempt._must_stop() else None
         with _loop.blocking(attempt.job if attempt else 0) as loop:
             if loop is not None and id in loop.blocked:
                 raise Error(f"result() would deadlock: {self} is blocking this event loop too; use `await job`")

@@ -119,6 +119,9 @@ class Host(Protocol):
 
     def stopping(self, work: Work) -> bool: ...
 
+    def must_stop(self, work: Work) -> bool:
+        """Like stopping(), for a caller that does not tell the job."""
+
     def note(self, fence: int, text: str) -> None:
         """Add a line to the attempt's stderr."""
 
@@ -212,6 +215,9 @@ class Attempt:
         warning = Finding(code, _options.text("detail", detail), "")
         if code not in codes_in(self._work.allow):
             self._stored_warnings.setdefault(code, warning)
+
+    def _must_stop(self) -> bool:
+        return self._host.must_stop(self._work)
 
     def _policy(self) -> Policy:
         return Policy(self._work.is_strict, codes_in(self._work.allow), self._work.has_alternative)

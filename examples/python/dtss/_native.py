@@ -663,8 +663,17 @@ class Hub:
     def stopping(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) != 0
 
+    def must_stop(self, work: Work) -> bool:
+        """Like stopping(), for a caller that does not tell the job. Its result then still survives a lost lease."""
+        return int(_lib.hub_must_stop(self._hub, work.fence)) != 0
+
     def timed_out(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) == 2
+
+    def stop_by(self, seconds: float) -> None:
+        """Announce a stop deadline. The scheduler accepts at most a year, so a later one counts as none."""
+        if seconds * 1000 <= c.DTSS_DURATION_MS_MAX:
+            _ok(_lib.hub_stop_by(self._hub, round(max(0, seconds) * 1000)))
 
     def grace_ms(self) -> int:
         return _ok(_lib.hub_grace_ms(self._hub))

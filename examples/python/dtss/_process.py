@@ -158,6 +158,8 @@ class Child:
     def stopping(self, work: Work) -> bool:
         return bool(self.stop[0]) or work.fence != self.fence
 
+    must_stop = stopping
+
     def note(self, fence: int, text: str) -> None:
         self._call("note", fence, text)
 

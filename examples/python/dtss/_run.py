@@ -205,6 +205,8 @@ def _work(worker: Worker, until_idle: bool, runs_hooks: bool, stop_timeout: Opti
 def _await_jobs(worker: Worker, heard: List[int], stop_timeout: Optional[float]) -> bool:
     """Wait for the running jobs, and for a limited time for the scheduler. Return False if a job is still running."""
     running = worker.slots.started
+    if stop_timeout is not None and worker.queue.path is not None:  # The hub of an in-memory queue may work again.
+        worker.hub.stop_by(stop_timeout)
     if running and heard:
         # A deploy is no reason to warn, but Python prints only warnings if logging is not configured.
         tell = log.info if signal.SIGINT not in heard and log.hasHandlers() else log.warning

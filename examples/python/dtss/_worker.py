@@ -154,6 +154,9 @@ class Worker:
             self._recalled.add(work.fence)
         return self.recalling
 
+    def must_stop(self, work: Work) -> bool:
+        return self.recalling or self.hub.must_stop(work)
+
     def note(self, fence: int, text: str) -> None:
         with self._changed:
             if fence in self.slots.started and len(self._notes.setdefault(fence, [])) < NOTES_MAX:

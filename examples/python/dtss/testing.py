@@ -271,6 +271,8 @@ class Inline:
     def stopping(self, work: Work) -> bool:
         return False
 
+    must_stop = stopping
+
     def note(self, fence: int, text: str) -> None:
         self._notes.append(text)
 

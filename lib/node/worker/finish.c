@@ -34,15 +34,19 @@ int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono
 {
 	struct node_taken *taken = node_is_own(node) && !node->forked ? node_taken_find(node, fence) : NULL;
 
-	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
+	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop_polled)
 		return 0;
 	taken->returned = 1;
-	return agent_work_done_at(node->agent, fence, mono_ns);
+	return agent_work_done_at(node->agent, fence, mono_ns) && taken->stop == NODE_STOP_NONE;
 }
 
+/* A program that has received a stop request from dtss_node_take() may have ended the work early. */
 void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
 {
-	(void)dtss_private_work_done(node, fence, 0);
+	const struct node_taken *taken = node_is_own(node) ? node_taken_find(node, fence) : NULL;
+
+	if (taken != NULL && taken->stop != NODE_STOP_TOLD)
+		(void)dtss_private_work_done(node, fence, 0);
 }
 
 /* Before any tick: what comes late is not too late while nobody else has the task. */

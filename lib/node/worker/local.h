@@ -44,7 +44,7 @@ struct node_taken {
 	int cancelled;   /* 1: the scheduler has cancelled its task, and waits for its end. */
 	int overdue;     /* 1: the grace period of its stop is over. */
 	int stop_polled; /* 1: dtss_node_stopping() has told the program to stop. */
-	int returned;    /* 1: the work was done before any stop; see dtss_node_work_done(). */
+	int returned;    /* 1: the work was done without seeing a stop; see dtss_node_work_done(). */
 	int provisional; /* 1: its report waits for dtss_node_end(); see dtss_private_succeed(). */
 	int32_t result;
 	uint32_t cause; /* as it was reported */

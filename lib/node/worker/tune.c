@@ -99,6 +99,13 @@ uint64_t dtss_private_grace_ms(const struct dtss_node *n)
 	return grace_ms > 0 ? grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
 }
 
+int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence)
+{
+	const struct node_taken *taken = node_taken_find(n, fence);
+
+	return taken == NULL || taken->stop != NODE_STOP_NONE;
+}
+
 int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence)
 {
 	const struct node_taken *taken = node_taken_find(n, fence);
@@ -112,7 +119,7 @@ uint32_t dtss_private_abandon(struct dtss_node *n, struct dtss_time now)
 	uint32_t count = 0;
 
 	for (const struct node_taken *taken = n->local->first; taken != NULL; taken = taken->next) {
-		if (!taken->given_up && !(taken->cancelled && taken->overdue))
+		if (taken->returned || (!taken->given_up && !(taken->cancelled && taken->overdue)))
 			continue;
 		if (dtss_agent_ended(n->agent, now, taken->fence, &lost) == 0) /* Only the first call succeeds. */
 			n->dirty = 1;

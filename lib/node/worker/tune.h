@@ -5,9 +5,9 @@
 #include <dtss/node.h>
 
 /*
- * Settings of the in-process worker that only lib/runtime needs. They are not part of the API, but libdtss exports them,
- * and libdtss-app may be of an earlier release. So keep their meaning, and never write to an array whose size the caller has
- * not passed.
+ * Settings of the in-process worker that only lib/runtime and <dtss.hpp> need. They are not part of the API, but libdtss
+ * exports them, and their callers may be of an earlier release. So keep their meaning, and never write to an array whose size
+ * the caller has not passed.
  */
 
 /* Replaces the worker's tags; the release tags are added. The array is borrowed until the next call or until the node is closed. */
@@ -19,7 +19,10 @@ DTSS_API void dtss_private_delay_starts(struct dtss_node *n, uint32_t ms);
  * the success too. Once the append has its response, call dtss_node_end() as usual, with an outcome of DTSS_CAUSE_EXIT.
  */
 DTSS_API void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fence);
-/* Like dtss_node_work_done(), and ends the measured duration at this time. Returns 1 if the report may wait for others. */
+/*
+ * Like dtss_node_work_done(), for a handler that learns of a stop request only from dtss_node_stopping(). Unless it has, its
+ * success survives a lost lease. The measured duration ends at mono_ns, if that is not 0. Returns 1 if the report may wait.
+ */
 DTSS_API int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
 DTSS_API uint32_t dtss_private_prefetched(const struct dtss_node *n); /* the attempts that wait for a slot */
 /* The program has a free slot, so the next take may return one of them before the last end has been reported. */
@@ -34,6 +37,8 @@ DTSS_API const char *dtss_private_link_problem(const struct dtss_node *n);
 DTSS_API void dtss_private_withdraw(struct dtss_node *n, uint64_t token);
 /* Returns how long an attempt may keep running after the scheduler has asked it to stop. */
 DTSS_API uint64_t dtss_private_grace_ms(const struct dtss_node *n);
+/* Returns 1 if the attempt has to stop. Unlike dtss_node_stopping(), this does not count as telling its handler. */
+DTSS_API int dtss_private_must_stop(const struct dtss_node *n, uint64_t fence);
 /* Returns 1 if the attempt has to stop because its task has timed out. */
 DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
 /* Ends the attempts that the scheduler has given up on, and the cancelled ones whose grace period is over, so that their

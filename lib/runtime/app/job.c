@@ -12,7 +12,7 @@
 
 uint64_t app_job_stall_ns(const struct dtss_job *job)
 {
-	if (job->work->timeout_ms == 0 || hub_stopping(job->app->hub, job->work->fence) != 0)
+	if (job->work->timeout_ms == 0 || hub_must_stop(job->app->hub, job->work->fence) != 0)
 		return DTSS_NEVER;
 	return dtss_now().mono_ns + JOB_STALL_MS * NS_PER_MS;
 }

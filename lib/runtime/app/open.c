@@ -224,6 +224,8 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 	if (app->is_alone) /* Its wire is the first member of its host. */
 		host_mark_closing((struct host *)app->wire, 1);
 	(void)app_offer(app); /* Giving up slots cannot fail. */
+	if (deadline_ns != DTSS_NEVER)
+		(void)hub_stop_by(app->hub, (uint64_t)app_remaining_ms(deadline_ns));
 
 	pthread_mutex_lock(&app->lock);
 	/* An idle thread exits at once, so the deadline applies only while a handler runs. */

@@ -184,6 +184,7 @@ static void app_wait_for_room(struct dtss_job *job)
 static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int status)
 {
 	const int has_failed = status != 0 || job->failed;
+	const int has_stalled = job->stalled && hub_must_stop(job->app->hub, job->work->fence) == 2;
 
 	return (struct dtss_attempt_facts){ .size = sizeof(struct dtss_attempt_facts),
 					    .cause = DTSS_CAUSE_EXIT,
@@ -192,7 +193,7 @@ static struct dtss_attempt_facts app_facts(const struct dtss_job *job, int statu
 					    .delay_ms = job->delay_ms,
 					    .control = job->control,
 					    .outage = job->saw_outage ? DTSS_CIRCUMSTANCE_TRANSIENT : 0,
-					    .has_stalled = job->stalled != 0,
+					    .has_stalled = has_stalled != 0,
 					    .is_interrupted = has_failed && job->interrupted };
 }
 
