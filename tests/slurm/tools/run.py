@@ -5,7 +5,8 @@ run.py [--all] [TOOL[:CASE]]...
 
 Each tool runs the same pipeline: gc.sh for two samples, and then a merge. In all cases but "whole", sample b stops
 with a partial output, and then fails, is cancelled or loses its worker. By default, only the tools of make deps-slurm
-run, and a killed worker boots again at once. With --all, every tool runs, and the worker stays down.
+run, and a killed worker boots again at once. With --all, every tool runs, and the worker stays down and
+is forgotten.
 """
 import random
 import shutil
@@ -73,6 +74,9 @@ def interrupt(lab, driver, case, reboots):
     lab.shell("flock alive true")  # The step has ended.
     if case == "kill" and reboots:
         lab.boot(host)
+    elif case == "kill":  # The job has an extended lease. The command fails while the worker still counts as online.
+        as_admin = dict.fromkeys(("DTSS_URL", "DTSS_CA", "DTSS_TOKEN"))
+        until(lambda: lab.spawn("dtss", "workers", "forget", host, env=as_admin).wait() == 0, "the worker is forgotten")
 
 
 def pipeline(lab, tool, case, reboots):
