@@ -215,6 +215,8 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 		tags[count++] = d->prefetch_tag;
 	if (count < DTSS_WORKER_TAGS_MAX - 7)
 		tags[count++] = DTSS_TAG_SPARE_SLOT;
+	if (count < DTSS_WORKER_TAGS_MAX - 9) /* The six release tags and the three container tags matter more. */
+		tags[count++] = DTSS_TAG_TIMEOUTS;
 	return count;
 }
 

@@ -235,6 +235,7 @@ int command_runs(struct cli *cli);
 int command_rerun(struct cli *cli);
 int command_mark(struct cli *cli);
 int command_priority(struct cli *cli);
+int command_timeout(struct cli *cli);
 int command_graph(struct cli *cli);
 int graph_is_file(const char *operand);
 int command_rehearse(struct cli *cli);

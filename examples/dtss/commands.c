@@ -137,6 +137,10 @@ const struct command commands[] = {
 	  "A higher N runs first, and N may be negative. For an array, all unfinished indices change. "
 	  "Select tasks by ID, with filters or with --all.",
 	  1, INT_MAX, .run = command_priority, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	{ "timeout", "ID DURATION",
+	  "Change the time limit of a waiting or running task.\n"
+	  "DURATION, such as 90m or 3d, counts from the start of each attempt. For an array, all unfinished indices change.",
+	  2, 2, .run = command_timeout, .flags = COMMAND_NEEDS_ID },
 	{ "rm", "[ID]...",
 	  "Remove finished tasks and their output.\n"
 	  "Select tasks by ID, with filters or with --all.",

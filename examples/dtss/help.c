@@ -41,7 +41,7 @@ static const struct {
 } topics[] = {
 	{ "Run", "run submit wait step progress outbox" },
 	{ "Inspect", "ls show logs result artifacts why eta events top ui states" },
-	{ "Control", "cancel retry mark hold release promote priority rm" },
+	{ "Control", "cancel retry mark hold release promote priority timeout rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule apply cron signal" },
 	{ "Workflows", "runs rerun graph rehearse group workflow" },

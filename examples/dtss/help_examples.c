@@ -84,6 +84,7 @@ static const struct {
 	{ "priority",
 	  { { "Run task 42 before the tasks with the default priority", "dtss priority 42 10" },
 	    { "Run the waiting tasks of a queue first", "dtss priority --queue reports 10" } } },
+	{ "timeout", { { "Let task 42 run for three days in all", "dtss timeout 42 3d" } } },
 	{ "promote",
 	  { { "After an outage, retry a queue's tasks without waiting for their backoff",
 	      "dtss promote --queue mail --cause exit,timeout,released" } } },

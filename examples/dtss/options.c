@@ -395,7 +395,7 @@ static const struct option_def options[] = {
 		  "submit ls show wait why cancel retry hold release promote rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
-		  "runs rerun mark priority schedule.backfill store.gc usage" },
+		  "runs rerun mark priority timeout schedule.backfill store.gc usage" },
 	{ "url", "URL",
 	  "connect to the scheduler at URL, or to the leader among URL,URL,... (default: $DTSS_URL, then your own "
 	  "scheduler from 'dtss up' or 'dtss cluster init', then http://127.0.0.1:8080)",

@@ -164,6 +164,7 @@ var errorReasons = map[uint32]string{
 	218: "cell_unavailable",
 	219: "cell_outdated",
 	220: "cell_secret_replaced",
+	221: "timeout_fixed",
 }
 
 var warningCodes = map[uint32]string{

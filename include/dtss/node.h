@@ -165,7 +165,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_USAGE = 39,    /* u.usage; since 0.4, not over a link */
 	DTSS_REQUEST_CHECK = 40,    /* u.submit: validates one task without creating it; since 0.5 */
 	DTSS_REQUEST_PRIORITY = 41, /* u.priority; since 0.5 */
-	DTSS_REQUEST_PROMOTE = 42   /* u.task: ends its delay or backoff; since 0.6 */
+	DTSS_REQUEST_PROMOTE = 42,  /* u.task: ends its delay or backoff; since 0.6 */
+	DTSS_REQUEST_TIMEOUT = 43   /* u.timeout; since 0.7 */
 };
 
 enum dtss_many_flag {
@@ -263,6 +264,10 @@ struct dtss_request {
 			dtss_task_id task; /* a waiting task, or an unfinished array */
 			int32_t value;
 		} priority;
+		struct {
+			dtss_task_id task; /* an unfinished task or array */
+			uint64_t ms;       /* the new time limit of each attempt: 1 to DTSS_DURATION_MS_MAX */
+		} timeout;
 		struct {
 			const void *data;
 			size_t len;

@@ -78,7 +78,8 @@
 	X(DTSS_REASON_QUEUE_MOVED, 217, "queue_moved", "the task's queue has moved to another cell")                   \
 	X(DTSS_REASON_CELL_UNAVAILABLE, 218, "cell_unavailable", "a cell is unavailable")                              \
 	X(DTSS_REASON_CELL_OUTDATED, 219, "cell_outdated", "a cell runs an older release")                             \
-	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")
+	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")               \
+	X(DTSS_REASON_TIMEOUT_FIXED, 221, "timeout_fixed", "the task or its worker cannot follow a new time limit")
 
 /* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
 #define DTSS_WARNING_MAP(X)                                                                                            \

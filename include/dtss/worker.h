@@ -46,6 +46,9 @@ enum dtss_worker_kind {
 #define DTSS_TAG_SPARE_SLOT "dtss:spare-slot"       /* since 0.5: it starts one notification beyond its slots */
 #define DTSS_TAG_LOCAL "dtss:local"                 /* since 0.6: see local_id_max in struct dtss_config */
 
+/* Since 0.7. Only the agent enforces this worker's time limits, so the limit of an assigned task can be changed. */
+#define DTSS_TAG_TIMEOUTS "dtss:7:timeouts" /* Older schedulers hide it too, because it starts like a release tag. */
+
 /* Since 0.4. The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
 #define DTSS_TAG_REPLACES "dtss:replaces:"
 

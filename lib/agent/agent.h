@@ -217,6 +217,9 @@ void agent_attempt_free(struct dtss_agent *a, struct agent_attempt *t);
 void agent_spec_release(struct dtss_agent *a, struct agent_attempt *t);
 void agent_block_free(struct dtss_agent *a);
 
+/* started.c: gives a running attempt a new time limit, counted from its start. Any other attempt is left alone. */
+void agent_timeout_change(const struct dtss_agent *a, struct agent_attempt *t, uint64_t timeout_ms);
+
 /* agenda.c */
 void agent_agenda_add(struct dtss_agent *a, struct agent_attempt *t);
 void agent_agenda_remove(struct dtss_agent *a, struct agent_attempt *t);

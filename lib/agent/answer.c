@@ -61,7 +61,7 @@ static void agent_answer_ack(struct dtss_agent *a, const struct dtss_ack *ack)
 	}
 }
 
-static void agent_answer_terms(struct dtss_agent *a, const struct dtss_terms *terms, uint64_t sent_ns)
+static void agent_answer_terms(struct dtss_agent *a, const struct dtss_terms *terms, uint64_t sent_ns, int is_newest)
 {
 	struct agent_attempt *t = agent_attempt_find(a, terms->fence);
 
@@ -71,6 +71,8 @@ static void agent_answer_terms(struct dtss_agent *a, const struct dtss_terms *te
 		t->extended_from_ns = sent_ns;
 		t->extended_ms = terms->lease_ms;
 	}
+	if (terms->timeout_ms != 0 && is_newest) /* An overtaken response may have an earlier limit. */
+		agent_timeout_change(a, t, terms->timeout_ms);
 }
 
 /* Leases run from when the heartbeat that listed the attempt was sent: the scheduler cannot have counted from earlier. */
@@ -87,7 +89,7 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 	agent_grant_shutdown(a, m->away_ms, sent_ns);
 	agent_members_learn(a, m, sent_ns);
 	for (i = 0; i < m->term_count; i++)
-		agent_answer_terms(a, &m->terms[i], sent_ns);
+		agent_answer_terms(a, &m->terms[i], sent_ns, number == a->answered);
 	if (a->answered_ns < (int64_t)sent_ns) {
 		a->answered_ns = (int64_t)sent_ns;
 		a->orphan_ms = m->orphan_ms;

@@ -118,6 +118,7 @@ static void message_get_terms(struct wire_in *in, struct block *b, struct dtss_m
 		terms[i].fence = wire_get64(in);
 		terms[i].lease_ms = wire_get64(in);
 		terms[i].timeout_ms = wire_get64(in);
+		in->failed |= terms[i].timeout_ms > DTSS_DURATION_MS_MAX;
 	}
 	answer->terms = terms;
 }

@@ -61,6 +61,13 @@ struct record_array {
 	uint64_t warnings; /* the set of those that its finished indices have had */
 };
 
+/* A changed time limit; see core/task/timeout.c. The last two are 0 unless it was changed during the live attempt. */
+struct record_timeout {
+	uint64_t ms;         /* It overrides the specification's. 0: unchanged. */
+	uint64_t granted_ms; /* the value of ms when that attempt was granted */
+	uint64_t longest_ms; /* the longest limit that the attempt has had; DTSS_NEVER: it once had none */
+};
+
 /* What a TASK record says beyond struct dtss_task_record, which cannot grow: how retries and skips link tasks, and whether it has
  * heard its signal. 0: nothing. */
 struct record_links {
@@ -83,6 +90,7 @@ struct record_links {
 	uint64_t pending_ns;  /* wall clock: since when it has waited for nothing but its run or its items */
 	uint64_t last_fence;  /* Of a succeeded retry: the newest fencing token of any task when it succeeded, or 0. */
 	uint64_t priority;    /* A priority that overrides the specification's, plus RECORD_PRIORITY_BIAS. */
+	struct record_timeout timeout;
 };
 
 #define RECORD_PRIORITY_BIAS (INT64_C(1) - INT32_MIN) /* The lowest priority is stored as 1. */
@@ -91,6 +99,12 @@ struct record_links {
 static inline int32_t record_priority(const struct record_links *links, int32_t submitted)
 {
 	return links->priority ? (int32_t)((int64_t)links->priority - RECORD_PRIORITY_BIAS) : submitted;
+}
+
+/* Returns the current time limit of a task, given the one in its specification. */
+static inline uint64_t record_timeout_ms(const struct record_links *links, uint64_t submitted_ms)
+{
+	return links->timeout.ms ? links->timeout.ms : submitted_ms;
 }
 
 /* The state of a task's control flow; see core/flow/flow.h. */
@@ -137,7 +151,8 @@ static inline int record_may_warn(const struct record_links *links)
 #define RECORD_SNOOZES (RECORD_REPLACED + 1)
 #define RECORD_FLOW (RECORD_SNOOZES + 1)
 #define RECORD_PRIORITY (RECORD_FLOW + 2)
-#define RECORD_NUMBERS (RECORD_PRIORITY + 1)
+#define RECORD_TIMEOUT (RECORD_PRIORITY + 1)
+#define RECORD_NUMBERS (RECORD_TIMEOUT + 3)
 #define RECORD_TASK_VALUE 59 /* bytes of a TASK's value, behind its id; then come the links */
 
 /*
@@ -179,6 +194,9 @@ static inline struct record_links record_links_of(const uint64_t *values, uint32
 	links.array.warnings = !links.pending_ns && links.array.count ? values[RECORD_FLOW + 1] : 0;
 	links.last_fence = !links.pending_ns && !links.array.count ? values[RECORD_FLOW + 1] : 0;
 	links.priority = values[RECORD_PRIORITY];
+	links.timeout.ms = values[RECORD_TIMEOUT];
+	links.timeout.granted_ms = values[RECORD_TIMEOUT + 1];
+	links.timeout.longest_ms = values[RECORD_TIMEOUT + 2];
 	links.hold = news & (TASK_NEWS_HELD | TASK_NEWS_RELEASED);
 	links.unmet = (news & TASK_NEWS_UNMET) != 0;
 	return links;
@@ -213,6 +231,8 @@ static inline struct record_links record_links(const void *data, size_t len)
 		values[i] = wire_next64(&p);
 	if (news & TASK_NEWS_PRIORITY && end - p >= 8)
 		values[RECORD_PRIORITY] = wire_next64(&p);
+	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_NUMBERS && end - p >= 8; i++)
+		values[i] = wire_next64(&p);
 	return record_links_of(values, news);
 }
 

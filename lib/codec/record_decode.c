@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/time.h>
 #include "codec/block.h"
 #include "codec/parts.h"
 #include "codec/record.h"
@@ -113,6 +114,13 @@ static int record_array_sound(const struct record_array *a)
 	       a->succeeded + a->failed + a->cancelled + a->skipped <= a->begun;
 }
 
+static int record_timeout_sound(const struct record_timeout *t)
+{
+	if (t->ms == 0 || t->ms > DTSS_DURATION_MS_MAX || t->granted_ms > DTSS_DURATION_MS_MAX)
+		return 0;
+	return t->longest_ms <= DTSS_DURATION_MS_MAX || t->longest_ms == DTSS_NEVER;
+}
+
 /* What took its place is younger than the task, and what it takes the place of is older. */
 static void record_get_links(struct wire_in *in, uint64_t id, struct record_links *links)
 {
@@ -120,7 +128,7 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		wire_get_news(in, ((1u << RECORD_LINKS) - 1) | TASK_NEWS_FOLLOWS | TASK_NEWS_HEARD | TASK_NEWS_HELD |
 					  TASK_NEWS_RELEASED | TASK_NEWS_ARRAY | TASK_NEWS_TOLERATED | TASK_NEWS_UNMET |
 					  TASK_NEWS_BYPASSED | TASK_NEWS_DEBOUNCE | TASK_NEWS_REPLACED |
-					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY);
+					  TASK_NEWS_SNOOZES | TASK_NEWS_FLOW | TASK_NEWS_PRIORITY | TASK_NEWS_TIMEOUT);
 	uint64_t values[RECORD_NUMBERS] = { 0 };
 	uint32_t i;
 
@@ -142,6 +150,8 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 		values[i] = wire_get64(in);
 	if (news & TASK_NEWS_PRIORITY)
 		values[RECORD_PRIORITY] = wire_get64(in);
+	for (i = RECORD_TIMEOUT; news & TASK_NEWS_TIMEOUT && i < RECORD_NUMBERS; i++)
+		values[i] = wire_get64(in);
 	*links = record_links_of(values, news);
 	if (links->debounce_at > links->debounce_by || links->debounce_by > INT64_MAX ||
 	    (links->replaced_by && links->replaced_by <= id))
@@ -150,6 +160,8 @@ static void record_get_links(struct wire_in *in, uint64_t id, struct record_link
 	    links->hold == (TASK_NEWS_HELD | TASK_NEWS_RELEASED) || links->priority > INT32_MAX + RECORD_PRIORITY_BIAS)
 		in->failed = 1;
 	if (news & TASK_NEWS_ARRAY && !record_array_sound(&links->array))
+		in->failed = 1;
+	if (news & TASK_NEWS_TIMEOUT && !record_timeout_sound(&links->timeout))
 		in->failed = 1;
 	if ((links->successor && links->successor <= id) || links->successor > DTSS_TASK_ID_MAX ||
 	    links->culprit == id || links->culprit > DTSS_TASK_ID_MAX || links->first >= id || links->bypassed >= id)

@@ -204,7 +204,8 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 			(links->tolerated ? TASK_NEWS_TOLERATED : 0) | (links->unmet ? TASK_NEWS_UNMET : 0) |
 			(links->bypassed ? TASK_NEWS_BYPASSED : 0) | (links->debounce_by ? TASK_NEWS_DEBOUNCE : 0) |
 			(links->replaced_by ? TASK_NEWS_REPLACED : 0) | (links->snoozes ? TASK_NEWS_SNOOZES : 0) |
-			(links->flow || after_flow ? TASK_NEWS_FLOW : 0) | (links->priority ? TASK_NEWS_PRIORITY : 0);
+			(links->flow || after_flow ? TASK_NEWS_FLOW : 0) | (links->priority ? TASK_NEWS_PRIORITY : 0) |
+			(links->timeout.ms ? TASK_NEWS_TIMEOUT : 0);
 	uint32_t i;
 
 	for (i = 0; i < RECORD_LINKS; i++)
@@ -233,6 +234,11 @@ static void record_put_links(struct wire_out *out, const struct record_links *li
 	}
 	if (links->priority)
 		wire_put64(out, links->priority);
+	if (links->timeout.ms) {
+		wire_put64(out, links->timeout.ms);
+		wire_put64(out, links->timeout.granted_ms);
+		wire_put64(out, links->timeout.longest_ms);
+	}
 }
 
 size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, const struct record_links *links,

@@ -45,6 +45,9 @@
 	X(PRIORITY, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(priority, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.priority", CONTROL, PRIORITY), \
 	  ROUTE(route_task), node_op_priority) \
+	X(TIMEOUT, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(timeout, any, none), \
+	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.timeout", CONTROL, TIMEOUT), \
+	  ROUTE(route_task), node_op_timeout) \
 	X(REMOVE, REQUEST_ACTION | REQUEST_DEFERS, ENCODING(task, any, none), \
 	  ACCESS(SUBMITTERS, "to change tasks", TASK, ALL), AUDIT("task.remove", CONTROL, TASK), \
 	  ROUTE(route_task), node_op_remove) \

@@ -106,6 +106,7 @@ static int view_build(const struct dtss_record *records, size_t attempts, const 
 	if (error < 0)
 		return error;
 	spec->priority = record_priority(&links, spec->priority);
+	spec->timeout_ms = record_timeout_ms(&links, spec->timeout_ms);
 	block_init(&b);
 	block_add(&b, 1, sizeof *view);
 	block_add(&b, attempts, sizeof *array);

@@ -117,12 +117,13 @@ enum task_news {
 	TASK_NEWS_ARRAY = 65536,      /* it is one: how far, behind all other numbers */
 	TASK_NEWS_TOLERATED = 131072, /* one number, after those of the array */
 	TASK_NEWS_UNMET = 262144,
-	TASK_NEWS_BYPASSED = 524288,  /* one number, after tolerated */
-	TASK_NEWS_DEBOUNCE = 1048576, /* two numbers, after bypassed */
-	TASK_NEWS_REPLACED = 2097152, /* one number, after those */
-	TASK_NEWS_SNOOZES = 4194304,  /* one number, after replaced */
-	TASK_NEWS_FLOW = 8388608,     /* two numbers, after snoozes */
-	TASK_NEWS_PRIORITY = 16777216 /* one number, after those */
+	TASK_NEWS_BYPASSED = 524288,   /* one number, after tolerated */
+	TASK_NEWS_DEBOUNCE = 1048576,  /* two numbers, after bypassed */
+	TASK_NEWS_REPLACED = 2097152,  /* one number, after those */
+	TASK_NEWS_SNOOZES = 4194304,   /* one number, after replaced */
+	TASK_NEWS_FLOW = 8388608,      /* two numbers, after snoozes */
+	TASK_NEWS_PRIORITY = 16777216, /* one number, after those */
+	TASK_NEWS_TIMEOUT = 33554432   /* three numbers, after priority */
 };
 enum group_news {
 	GROUP_NEWS_UNMET = 1,  /* one number */

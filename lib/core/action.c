@@ -2,6 +2,7 @@
 #include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
+#include "core/task/timeout.h"
 
 /*
  * A ring of what is to be told. Those at the head are durable and may be handed out; the others wait for their batch.
@@ -80,6 +81,11 @@ static void action_fill_assign(struct dtss_sched *s, const struct task *t, const
 	m->has_alternative = (uint64_t)decline_has_alternative(s, t);
 }
 
+static int action_rewrites_spec(const struct task *t)
+{
+	return flow_of(t) & (FLOW_CONDITION | FLOW_PASSED | FLOW_SENSOR) || timeout_granted_ms(t) != 0;
+}
+
 /* 0: it has been overtaken, nobody needs to be told any more. */
 static int action_fill_message(struct dtss_sched *s, const struct pending *p)
 {
@@ -95,8 +101,7 @@ static int action_fill_message(struct dtss_sched *s, const struct pending *p)
 		if (!a || a->fence != p->u.message.fence || a->state != DTSS_ATTEMPT_LEASED || !p->u.message.lease_ms)
 			return 0;
 		action_fill_assign(s, t, a, p);
-		if (!(flow_of(t) & (FLOW_CONDITION | FLOW_PASSED | FLOW_SENSOR)) ||
-		    check_assign(s, t, &s->message.u.assign) == 0)
+		if (!action_rewrites_spec(t) || check_assign(s, t, &s->message.u.assign) == 0)
 			return 1;
 		s->broken_ticks++; /* Without memory the assignment is lost, and the next heartbeat repeats it. */
 		return 0;

@@ -151,6 +151,11 @@ int caps_check(struct dtss_sched *s, const struct dtss_task_spec *spec, size_t i
  * DTSS_E_NOT_LEADER, DTSS_E_NOT_FOUND, DTSS_E_STATE, DTSS_E_INVALID (above the queue's cap) or DTSS_E_NOMEM.
  */
 int priority_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, int32_t priority);
+/*
+ * Sets the time limit of an unfinished task, or of an array and its unfinished indices. An error changes nothing:
+ * DTSS_E_NOT_LEADER, DTSS_E_NOT_FOUND, DTSS_E_STATE (the task or a worker cannot follow), DTSS_E_INVALID or DTSS_E_NOMEM.
+ */
+int timeout_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms);
 int caps_in_use(const struct dtss_sched *s); /* 0: no queue has a cap or a default. */
 
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */

@@ -67,6 +67,7 @@ static void proc_runs(struct sim *s, uint32_t worker, struct sim_proc *p)
 
 	judge_requeue_runs(s, p);
 	p->started_ns = 0;
+	p->began_ns = now.mono_ns;
 	if (p->timeout_ms)
 		p->timeout_ns = now.mono_ns + p->timeout_ms * SIM_MS;
 	if (p->container)
@@ -189,7 +190,7 @@ void proc_stop(struct sim *s, uint32_t worker, const struct dtss_agent_action *s
 	struct sim_proc *p = proc_find(&s->workers[worker], stop->u.stop.fence);
 
 	s->counts.stops++;
-	judge_stopped(s, p, stop);
+	judge_stopped(s, worker, p, stop);
 	if (!p)
 		return;
 	judge_outlived(s, worker, p);

@@ -68,7 +68,7 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 	static const char *const preferences[] = { "dtss:prefers:5", "dtss:prefers:12", "dtss:prefers:30" };
 	struct sim_worker *w = &s->workers[index];
 	struct dtss_resource gpus = { "gpu", w->gpus };
-	const char *tags[sizeof w->tags / sizeof w->tags[0] + 5];
+	const char *tags[sizeof w->tags / sizeof w->tags[0] + 6];
 	struct dtss_agent_config cfg;
 
 	memset(&cfg, 0, sizeof cfg);
@@ -96,6 +96,8 @@ static void worker_create(struct sim *s, uint32_t index, const void *saved, size
 		tags[cfg.tag_count++] = DTSS_TAG_SPARE_SLOT;
 	if (s->sched_cfg.local_id_max != 0 && index == 0)
 		tags[cfg.tag_count++] = DTSS_TAG_LOCAL;
+	if (client_changes_timeouts(s) && worker_release(s, index) >= 7)
+		tags[cfg.tag_count++] = DTSS_TAG_TIMEOUTS;
 	cfg.max_tasks = w->slots;
 	cfg.resources = &gpus;
 	cfg.resource_count = w->gpus ? 1 : 0;
@@ -321,6 +323,7 @@ static void worker_deliver(struct sim *s, uint32_t index, struct sim_item *item)
 		return;
 	}
 	judge_answered(s, index, m);
+	judge_timeout_answered(s, index, m);
 	judge_delivered(s, index, m);
 	if (m->type == DTSS_MESSAGE_ANSWER)
 		w->unanswered = 0;

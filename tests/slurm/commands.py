@@ -236,6 +236,17 @@ def test_the_signal_goes_to_the_script_or_to_its_steps(lab):
     until(lambda: lab.read("slurm-2.out") == "./catch caught\nsurvived\n", "only the step gets the signal")
 
 
+def test_a_time_limit_can_be_changed_unless_a_signal_depends_on_it(lab):
+    job = lab.sbatch("-t 1 --wrap 'sleep 600'")
+    lab.reaches(job, "RUNNING")
+    lab.shell(f"{BUILD}/dtss timeout {job} 2h")
+    assert lab.out(f"squeue -h -j {job} -o %l") == "2:00:00\n"
+    lab.reaches(job, "RUNNING|02:00:00", fields="state,timelimit")
+    job = lab.sbatch("-H -t 1 --signal=USR1 --wrap true")
+    assert "--signal" in lab.shell(f"{BUILD}/dtss timeout {job} 2h", "", status=1).stderr
+    lab.reaches(job, "PENDING|00:01:00", fields="state,timelimit")
+
+
 def test_a_job_requeues_itself_under_its_id(lab):
     again = 'echo run ${SLURM_RESTART_COUNT-0}; [ -n "$SLURM_RESTART_COUNT" ] || scontrol requeue $SLURM_JOB_ID'
     lab.shell(f"sbatch -W --open-mode=append --wrap '{again}'")

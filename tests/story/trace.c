@@ -86,6 +86,8 @@ START_TEST(a_killed_scheduler_leaves_a_trace_that_explains)
 	http_beat(&reply, &run, "cpu", 1, 0, "[]", "[]");
 	http_post(&reply, &run, "/api/v2/tasks/1/priority", "{\"priority\":-2}");
 	ck_assert_int_eq(reply.status, 200);
+	http_post(&reply, &run, "/api/v2/tasks/1/timeout", "{\"timeout_ms\":9000}");
+	ck_assert_int_eq(reply.status, 200);
 	http_post(&reply, &run, "/api/v2/tasks/1/hold", "");
 	ck_assert_int_eq(reply.status, 200);
 	second = seq_of(&run);

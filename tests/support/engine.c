@@ -2,6 +2,7 @@
 #include <check.h>
 #include <stdio.h>
 #include <string.h>
+#include "codec/spec.h"
 #include "engine.h"
 
 #define MS UINT64_C(1000000)
@@ -160,6 +161,8 @@ static void engine_send(struct engine *e, const char *worker, const struct dtss_
 	snprintf(m->worker, sizeof m->worker, "%s", worker);
 	if (message->type == DTSS_MESSAGE_ASSIGN) {
 		const struct dtss_message_assign *assign = &message->u.assign;
+		struct dtss_task_spec spec;
+		struct wire_in in;
 
 		m->task = assign->task.v;
 		m->fence = assign->fence;
@@ -167,6 +170,8 @@ static void engine_send(struct engine *e, const char *worker, const struct dtss_
 		m->attempt = assign->attempt;
 		m->lease_ms = assign->lease_ms;
 		m->heartbeat = assign->heartbeat;
+		MUST(spec_enter(&in, assign->spec, assign->spec_len, &spec) == 0);
+		m->timeout_ms = spec.timeout_ms;
 		m->has_alternative = assign->has_alternative;
 		MUST(assign->epoch == e->epoch);
 		MUST(assign->spec_len > 0);

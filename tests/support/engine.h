@@ -48,6 +48,7 @@ struct engine_sent {
 	uint64_t lease_ms;  /* ASSIGN */
 	uint64_t heartbeat; /* likewise */
 	uint64_t has_alternative;
+	uint64_t timeout_ms; /* of the specification in an ASSIGN */
 };
 
 /* What the events told about a task. */

@@ -28,6 +28,8 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 		snprintf(p.sentence, sizeof p.sentence, "%s has already finished", what);
 	else if (p.reason == DTSS_REASON_TASK_SUCCEEDED)
 		snprintf(p.sentence, sizeof p.sentence, "%s or its latest retry has already succeeded", what);
+	else if (p.reason == DTSS_REASON_TIMEOUT_FIXED)
+		snprintf(p.sentence, sizeof p.sentence, "%s keeps its time limit: expected %s", what, p.expected);
 	else if (strcmp(p.field, "state") == 0)
 		snprintf(p.sentence, sizeof p.sentence, "%s is not %s", what, p.expected);
 	else if (p.expected[0] && strcmp(p.field, DTSS_CELL_FIELD) != 0)
@@ -161,17 +163,34 @@ static const struct json_field priority_fields[] = {
 };
 const struct json_shape api_priority = { JSON_SHAPE("Priority", priority_fields, struct dtss_request) };
 
-static void priority_send(struct exchange *x, void *base)
+/* The task's ID is the first member of the request's body. */
+static void change_send(struct exchange *x, void *base)
 {
 	struct dtss_request *request = base;
 
-	if (exchange_task(x, &request->u.priority.task) == 0)
+	if (exchange_task(x, &request->u.task) == 0)
 		exchange_ask(x, request, verb_answered);
 }
 
 void api_task_priority(struct exchange *x)
 {
-	exchange_body(x, &(struct dtss_request){ .type = DTSS_REQUEST_PRIORITY }, priority_send);
+	exchange_body(x, &(struct dtss_request){ .type = DTSS_REQUEST_PRIORITY }, change_send);
+}
+
+static const struct json_field timeout_fields[] = {
+	{ .name = "timeout_ms",
+	  .kind = &kind_number,
+	  JSON_AT(struct dtss_request, u.timeout.ms),
+	  .min = 1,
+	  .max = DTSS_DURATION_MS_MAX,
+	  .flags = JSON_REQUIRED,
+	  .about = "The new time limit of each attempt, counted from its start; at most the queue's max_timeout_ms" },
+};
+const struct json_shape api_timeout = { JSON_SHAPE("Timeout", timeout_fields, struct dtss_request) };
+
+void api_task_timeout(struct exchange *x)
+{
+	exchange_body(x, &(struct dtss_request){ .type = DTSS_REQUEST_TIMEOUT }, change_send);
 }
 
 static void retried_answered(struct exchange *x, const struct dtss_answer *answer)

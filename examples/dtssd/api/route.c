@@ -92,6 +92,8 @@ const struct route routes[] = {
 	      "End the delay or backoff of a task", NULL, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/priority", NODE, api_task_priority, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Change the priority of a waiting task or an unfinished array", &api_priority, &json_task_view),
+	ROUTE("POST", V2 "/tasks/{id}/timeout", NODE, api_task_timeout, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Change the time limit of an unfinished task or array", &api_timeout, &json_task_view),
 	ROUTE("POST", V2 "/leases", WORKERS, api_leases_take, 0, NULL,
 	      "Take jobs for handlers, optionally after completing others", &api_lease_request, &api_lease_page),
 	ROUTE("POST", V2 "/leases/{lease}/extend", WORKERS, api_lease_extend, ROUTE_COMMIT, NULL,

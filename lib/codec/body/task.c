@@ -148,3 +148,15 @@ void request_get_priority(struct pass *p, struct dtss_request *r)
 	r->u.priority.task.v = wire_get64(&p->in);
 	r->u.priority.value = (int32_t)wire_get32(&p->in);
 }
+
+void request_put_timeout(struct wire_out *out, const struct dtss_request *r)
+{
+	wire_put64(out, r->u.timeout.task.v);
+	wire_put64(out, r->u.timeout.ms);
+}
+
+void request_get_timeout(struct pass *p, struct dtss_request *r)
+{
+	r->u.timeout.task.v = wire_get64(&p->in);
+	r->u.timeout.ms = wire_get64(&p->in);
+}

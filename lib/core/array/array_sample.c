@@ -228,6 +228,7 @@ int array_sample(struct dtss_sched *s, struct array *a, uint64_t from, const str
 		(void)follow_may(s, a, *ret_index, a->sample->after, a->sample->when);
 	}
 	a->sample->spec.priority = array_index_priority(s, a);
+	a->sample->spec.timeout_ms = record_timeout_ms(&a->task->kin->links, a->sample->whole->timeout_ms);
 	*ret_spec = &a->sample->spec;
 	return 0;
 }

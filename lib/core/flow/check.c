@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/flow/flow.h"
+#include "core/task/timeout.h"
 
 /*
  * A condition and the checks of a sensor are ordinary attempts, whose exit status the engine interprets. One after which the task
@@ -37,6 +38,8 @@ int check_assign(struct dtss_sched *s, const struct task *t, struct dtss_message
 	DTSS_ASSERT(assign->task.v == t->ready.id);
 	if (error)
 		return error;
+	if (timeout_granted_ms(t))
+		spec->timeout_ms = timeout_granted_ms(t);
 	check_rewrite(spec, flow_of(t), argv);
 	error = sched_grow(s, (void **)&s->assigned, &s->assigned_cap, spec_encode(spec, NULL, 0), 1);
 	if (!error) {

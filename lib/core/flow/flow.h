@@ -64,7 +64,7 @@ struct item_cursor {
 const char *pending_item(const struct dtss_sched *s, const struct task *t, struct item_cursor *cursor, uint64_t index);
 
 /* --- check.c --- */
-/* Replaces the specification by that of the task's current stage. DTSS_E_NOMEM. */
+/* Replaces the specification by that of the task's current stage, with its changed time limit. DTSS_E_NOMEM. */
 int check_assign(struct dtss_sched *s, const struct task *t, struct dtss_message_assign *assign);
 uint64_t check_left_ms(struct dtss_time now, const struct task *t); /* until a sensor gives up */
 /* Turns an outcome into a snooze if the task goes on. Returns 1 if that is because its condition lets it run. */

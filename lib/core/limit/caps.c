@@ -166,6 +166,13 @@ int caps_check_priority(struct dtss_sched *s, const struct queue *q, int32_t pri
 	return expected ? sched_problem(s, DTSS_E_INVALID, "priority", expected, 0) : 0;
 }
 
+int caps_check_timeout(struct dtss_sched *s, const struct queue *q, uint64_t timeout_ms)
+{
+	const char *expected = caps_problem(s, &q->policy, DTSS_QUEUE_DEFAULT_TIMEOUT, (int64_t)timeout_ms);
+
+	return expected ? sched_problem(s, DTSS_E_INVALID, "timeout_ms", expected, 0) : 0;
+}
+
 /* A value of 0 removes the quantity. */
 static void caps_set(struct dtss_task_spec *spec, int rule, int64_t value, struct dtss_resource *room)
 {

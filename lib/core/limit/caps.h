@@ -10,6 +10,8 @@
 int caps_merge(struct dtss_sched *s, struct dtss_queue_policy *policy, const struct dtss_queue_policy *change);
 /* Returns 0, or DTSS_E_INVALID if the priority exceeds the queue's cap. Here 0 is a value, and selects no default. */
 int caps_check_priority(struct dtss_sched *s, const struct queue *q, int32_t priority);
+/* Likewise for a time limit, which must be from 1 to DTSS_DURATION_MS_MAX. */
+int caps_check_timeout(struct dtss_sched *s, const struct queue *q, uint64_t timeout_ms);
 
 #define CAPS_NOTE_MAX 36 /* bytes of one ",NAME=VALUE" */
 

@@ -31,6 +31,7 @@ static int get_view(struct dtss_sched *s, const struct task *t, struct dtss_task
 	if (dtss_spec_decode(task_spec(t), t->spec_len, &s->mem, &s->view_spec) != 0)
 		return DTSS_E_NOMEM; /* our own bytes are sound */
 	s->view_spec->priority = record_priority(&task_kin(t)->links, s->view_spec->priority);
+	s->view_spec->timeout_ms = record_timeout_ms(&task_kin(t)->links, s->view_spec->timeout_ms);
 	memset(&v, 0, sizeof v);
 	v.id.v = t->ready.id;
 	v.retry_of.v = task_kin(t)->retry_of;

@@ -9,6 +9,7 @@
 #include "core/task/loss.h"
 #include "core/task/outage.h"
 #include "core/task/snooze.h"
+#include "core/task/timeout.h"
 #include "core/dispatch/avoid.h"
 #include "core/worker/health.h"
 #include "core/dispatch/prefetch.h"
@@ -368,6 +369,7 @@ static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struc
 
 	a->state = DTSS_ATTEMPT_ENDED;
 	a->lease_ms = t->tries->stop_ns = 0;
+	timeout_attempt_ended(t);
 	a->ended_ns = now.wall_ns;
 	a->cause = (uint8_t)o->cause;
 	a->exit_code = o->exit_code;

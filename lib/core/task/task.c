@@ -6,6 +6,7 @@
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/task/delay.h"
+#include "core/task/timeout.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/prefetch.h"
 #include "core/worker/lease.h"
@@ -121,8 +122,9 @@ static uint64_t task_attempt_due(const struct dtss_sched *s, const struct task *
 		return DTSS_NEVER;
 	if (a->state == DTSS_ATTEMPT_LEASED)
 		other = t->tries->phase_ns + task_start_ms(s, t) * NS_PER_MS;
-	else if (a->state == DTSS_ATTEMPT_RUNNING && t->u.timeout_ms)
-		other = t->tries->phase_ns + (t->u.timeout_ms + s->cfg.kill_grace_ms + s->cfg.lease_ms) * NS_PER_MS;
+	else if (a->state == DTSS_ATTEMPT_RUNNING && timeout_longest_ms(t))
+		other = t->tries->phase_ns +
+			(timeout_longest_ms(t) + s->cfg.kill_grace_ms + s->cfg.lease_ms) * NS_PER_MS;
 	if (other < due && task_may_transfer(t, a))
 		other += (uint64_t)DTSS_PULL_MS_MAX * NS_PER_MS;
 	if (a->lease_ms && t->tries->renewed_ns < other) /* A silent worker may have finished the task in time. */

@@ -2,6 +2,7 @@
 #include "core/worker/lease.h"
 #include "core/driver.h"
 #include "core/task/loss.h"
+#include "core/task/timeout.h"
 
 /*
  * Until when may an attempt run? This file is the scheduler's side of that rule, and lib/agent/lease.c is the worker's.
@@ -70,6 +71,7 @@ int lease_get(const struct dtss_sched *s, struct dtss_time now, const struct dts
 		return 0;
 	*ret_view = (struct lease_view){ .terms = { .fence = a->fence, .lease_ms = a->lease_ms },
 					 .terms_seq = s->terms_seq };
+	ret_view->terms.timeout_ms = timeout_terms_ms(t);
 	ret_view->is_running = a->state == DTSS_ATTEMPT_RUNNING;
 	ret_view->has_no_requeue = loss_is_fatal(t);
 	if (ret_view->is_running && now.wall_ns > a->started_ns)

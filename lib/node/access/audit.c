@@ -15,6 +15,7 @@ enum audit_subject {
 	AUDIT_OF_SUBMIT,
 	AUDIT_OF_RETRY,
 	AUDIT_OF_PRIORITY,
+	AUDIT_OF_TIMEOUT,
 	AUDIT_OF_BULK,
 	AUDIT_OF_GROUP,
 	AUDIT_OF_SCHEDULE,
@@ -157,7 +158,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 {
 	struct dtss_token_request tokens;
 	struct dtss_many many;
-	char priority[sizeof "bulk, to -2147483648"];
+	char detail[sizeof "to 18446744073709551615 ms"];
 
 	AUDIT_NAME(entry, request_actions, request->type);
 	switch (audit_subjects[request->type]) {
@@ -174,9 +175,9 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		if (request->u.many == NULL || size_import(&many, sizeof many, request->u.many) != 0)
 			break;
 		AUDIT_NAME(entry, request_actions, many.verb);
-		(void)snprintf(priority, sizeof priority, "bulk, to %d", (int)many.priority);
+		(void)snprintf(detail, sizeof detail, "bulk, to %d", (int)many.priority);
 		if (many.verb == DTSS_REQUEST_PRIORITY)
-			entry->detail = keep_string(&r->keep, priority);
+			entry->detail = keep_string(&r->keep, detail);
 		break;
 	case AUDIT_OF_SCHEDULE:
 		audit_describe_schedule(n, r, entry, request->u.schedule);
@@ -188,8 +189,12 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		entry->action = request->mark != NULL ? "task.mark" : entry->action;
 		break;
 	case AUDIT_OF_PRIORITY:
-		(void)snprintf(priority, sizeof priority, "to %d", (int)request->u.priority.value);
-		entry->detail = keep_string(&r->keep, priority);
+		(void)snprintf(detail, sizeof detail, "to %d", (int)request->u.priority.value);
+		entry->detail = keep_string(&r->keep, detail);
+		break;
+	case AUDIT_OF_TIMEOUT:
+		(void)snprintf(detail, sizeof detail, "to %llu ms", (unsigned long long)request->u.timeout.ms);
+		entry->detail = keep_string(&r->keep, detail);
 		break;
 	case AUDIT_OF_SHARE:
 		audit_describe_share(r, entry, request);
@@ -301,6 +306,7 @@ static int audit_done(struct dtss_node *n, const struct node_request *r, struct 
 		entry.detail = r->whole == NULL ? detail : entry.detail;
 		return OP_RETRY(r).known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_PRIORITY:
+	case AUDIT_OF_TIMEOUT:
 	case AUDIT_OF_TASK:
 		return audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_TOKEN:

@@ -147,29 +147,40 @@ static void call_part_answered(struct dtss_node *n, struct node_request *part)
 	node_queue_push(&n->calls->answered, part);
 }
 
-/* An older cell cannot decode a request about runs, priorities or promotions. Clients handle that as they handle an unfinished upgrade. */
+/* Returns the first release that can decode the request, and names the feature. Returns 0 if every cell can. */
+static int call_first_release(const struct node_request *whole, const char **ret_feature)
+{
+	static const struct {
+		uint32_t type;
+		int release;
+		const char *feature;
+	} types[] = { { DTSS_REQUEST_PRIORITY, 5, "priority" },
+		      { DTSS_REQUEST_PROMOTE, 6, "promote" },
+		      { DTSS_REQUEST_TIMEOUT, 7, "timeout" } };
+
+	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+		if (types[i].type == whole->answer.type) {
+			*ret_feature = types[i].feature;
+			return types[i].release;
+		}
+	}
+	*ret_feature = whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY ? "reason" : "runs";
+	return whole->answer.type == DTSS_REQUEST_RUNS || whole->workflow != NULL || whole->mark != NULL ? 4 : 0;
+}
+
+/* An older cell cannot decode a newer request. Clients handle that as they handle an unfinished upgrade. */
 static void call_explain_version(struct node_request *part)
 {
-	const struct node_request *whole = part->cell.part->whole;
-	const int is_priority = whole->answer.type == DTSS_REQUEST_PRIORITY;
-	const int is_promotion = whole->answer.type == DTSS_REQUEST_PROMOTE;
+	const char *feature;
+	const int release = call_first_release(part->cell.part->whole, &feature);
 
-	if (part->answer.result != DTSS_E_VERSION ||
-	    (!is_priority && !is_promotion && whole->answer.type != DTSS_REQUEST_RUNS && whole->workflow == NULL &&
-	     whole->mark == NULL))
+	if (part->answer.result != DTSS_E_VERSION || release == 0)
 		return;
-	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u",
-		       is_promotion ? 6 :
-		       is_priority  ? 5 :
-				      4,
+	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u", release,
 		       (unsigned)part->cell.part->cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
 	part->reason = DTSS_REASON_CELL_OUTDATED;
-	part->answer.problem = (struct dtss_problem){ is_priority ? "priority" : "runs", part->expected, 0 };
-	if (is_promotion)
-		part->answer.problem.field = "promote";
-	if (whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY)
-		part->answer.problem.field = "reason";
+	part->answer.problem = (struct dtss_problem){ feature, part->expected, 0 };
 }
 
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)

@@ -122,6 +122,12 @@ static int engine_task_and_number(struct dtss_node *n, uint32_t kind, struct dts
 	return result;
 }
 
+int node_engine_timeout(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms)
+{
+	return engine_task_and_number(n, TRACE_TIMEOUT, now, timeout_set(n->sched, now, id, timeout_ms), id,
+				      timeout_ms);
+}
+
 int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms)
 {
 	return engine_task_and_number(n, TRACE_EXTEND, now, lease_extend(n->sched, now, id, lease_ms), id, lease_ms);

@@ -84,6 +84,7 @@ union request_op {
 		uint8_t exceeds;            /* RETRY_EXCEEDS, or 0 */
 	} retry;
 	struct {
+		uint64_t timeout_ms;
 		int32_t priority;
 		uint32_t spared_states; /* A part of a bulk request leaves a task in one of these states alone. */
 	} control;
@@ -125,7 +126,7 @@ union request_op {
 #define OP_STATE(r, member, types) (*(DTSS_ASSERT((types) >> (r)->answer.type & 1), &(r)->op.member))
 #define OP_SUBMIT(r) OP_STATE(r, submit, OP_TYPE(SUBMIT))
 #define OP_RETRY(r) OP_STATE(r, retry, OP_TYPE(RETRY))
-#define OP_CONTROL(r) OP_STATE(r, control, OP_TYPE(CANCEL) | OP_TYPE(HOLD) | OP_TYPE(PRIORITY))
+#define OP_CONTROL(r) OP_STATE(r, control, OP_TYPE(CANCEL) | OP_TYPE(HOLD) | OP_TYPE(PRIORITY) | OP_TYPE(TIMEOUT))
 #define OP_REMOVE(r) OP_STATE(r, remove, OP_TYPE(REMOVE))
 #define OP_LIST(r) OP_STATE(r, list, OP_TYPE(LIST) | OP_TYPE(FIND))
 #define OP_EVENTS(r) OP_STATE(r, events, OP_TYPE(EVENTS))

@@ -256,6 +256,7 @@ static const struct replay_method {
 	[TRACE_RECALL] = { .by_task = prefetch_recall },
 	[TRACE_EXTEND] = { .by_task_and_number = lease_extend },
 	[TRACE_STOP_BY] = { .by_task_and_number = lease_stop_by },
+	[TRACE_TIMEOUT] = { .by_task_and_number = timeout_set },
 	[TRACE_CANCEL] = { .decode = replay_cancel },
 	[TRACE_PRIORITY] = { .decode = replay_priority },
 	[TRACE_BARRIER] = { .decode = replay_barrier },

@@ -4,6 +4,7 @@
 
 #include <dtss.h>
 #include <dtss/sim.h>
+#include "codec/record.h"
 #include "sim/client/client.h"
 #include "sim/checker/judge_limit.h"
 #include "sim/checker/judge_run.h"
@@ -238,6 +239,7 @@ struct judge_task {
 	struct judge_loss_task loss;
 	struct judge_warnings warnings;
 	uint64_t timeout_ms, deadline_ms;
+	struct record_timeout changed_timeout; /* as in its newest record */
 	int64_t not_before_ns;
 	uint32_t after_count;
 	uint64_t after[JUDGE_AFTER_MAX];
@@ -313,14 +315,15 @@ struct judge_fence {
 	uint8_t charged;            /* Its loss counts against lost_max. */
 	uint8_t forgotten;          /* the leader heard that its worker has it no more */
 	/* the reign in which the leader heard that a worker has it, though ...; 0: none */
-	uint64_t stranger;    /* ... it is not live */
-	uint64_t stop_owed;   /* ... it is to be stopped, and the worker does not know yet */
-	uint64_t assign_owed; /* the reign in which it heard that the worker never got it; 0: none */
-	uint8_t stood;        /* its scheduler stood still meanwhile */
-	uint8_t superseded;   /* its worker was told to stop it */
-	uint64_t epoch;       /* of who gave it out, as its worker heard */
-	uint8_t given_up;     /* for its silence about a start, or long after its timeout: it may still be there */
-	int32_t exit_code;    /* of its process, when it ran to its end */
+	uint64_t stranger;        /* ... it is not live */
+	uint64_t stop_owed;       /* ... it is to be stopped, and the worker does not know yet */
+	uint64_t assign_owed;     /* the reign in which it heard that the worker never got it; 0: none */
+	uint8_t stood;            /* its scheduler stood still meanwhile */
+	uint8_t superseded;       /* its worker was told to stop it */
+	uint64_t epoch;           /* of who gave it out, as its worker heard */
+	uint64_t timeout_told_ms; /* the longest time limit that its worker was sent; DTSS_NEVER: none */
+	uint8_t given_up;         /* for its silence about a start, or long after its timeout: it may still be there */
+	int32_t exit_code;        /* of its process, when it ran to its end */
 	uint32_t signal;
 	uint32_t end_cause;  /* likewise */
 	uint32_t stop_cause; /* for which its agent first told it to end; NONE: it did not */
@@ -355,6 +358,7 @@ struct judge_key {
 struct judge_absent {
 	uint64_t epoch;                 /* the highest that it was told of */
 	uint64_t leave_ns, leave_epoch; /* so long it was given leave, and by whom */
+	uint64_t number;                /* the highest heartbeat that any response has named */
 	uint64_t answered_ns;           /* the last heartbeat that was answered */
 	uint64_t orphan_ns;             /* so long a refusal means that nobody leads; 0: it means nothing */
 	uint64_t grace_ns;              /* Denials by the members of a cluster renew leases until then. */
@@ -668,13 +672,15 @@ int judge_starved(struct sim *s, uint32_t scheduler);
 void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message *m);
 void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m);
 void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m);
+void judge_timeout_answered(struct sim *s, uint32_t worker, const struct dtss_message *m); /* after judge_answered() */
 void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start *start);
 void judge_ended(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o);
 /* --- judge_agent.c: one agent and its processes --- */
 void judge_delivered(struct sim *s, uint32_t worker, const struct dtss_message *m);
 void judge_assigned(struct sim *s, uint32_t worker, const struct dtss_message_assign *m); /* and not dropped */
 void judge_beside(struct sim *s, uint32_t worker, const struct dtss_agent_start *start);
-void judge_stopped(struct sim *s, const struct sim_proc *p, const struct dtss_agent_action *stop); /* p may be NULL */
+/* p may be NULL. */
+void judge_stopped(struct sim *s, uint32_t worker, const struct sim_proc *p, const struct dtss_agent_action *stop);
 void judge_exited(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o);
 void judge_reported(struct sim *s, const struct dtss_report *r);
 /* An answer to a heartbeat that was sent then, and may grant leave. */

@@ -83,12 +83,14 @@ void judge_beside(struct sim *s, uint32_t worker, const struct dtss_agent_start 
 }
 
 /* The first reason stands: a kill after the grace is for the same one. */
-void judge_stopped(struct sim *s, const struct sim_proc *p, const struct dtss_agent_action *stop)
+void judge_stopped(struct sim *s, uint32_t worker, const struct sim_proc *p, const struct dtss_agent_action *stop)
 {
 	struct judge_fence *f = judge_fence(s, stop->u.stop.fence);
 
-	if (stop->u.stop.cause == DTSS_CAUSE_TIMEOUT && p)
+	if (stop->u.stop.cause == DTSS_CAUSE_TIMEOUT && p) {
 		SOMETIMES(s, p->term_ns && stop->u.stop.force ? SIM_PROBE_TIMEOUT_IGNORED : SIM_PROBE_TIMEOUT_PASSED);
+		judge_timeout_stopped(s, worker, p);
+	}
 	if (f && !f->stop_cause)
 		f->stop_cause = stop->u.stop.cause;
 }

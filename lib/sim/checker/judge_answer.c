@@ -399,6 +399,10 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		judge_priority_replied(s, asked_task(s, call), a->result);
 		return;
 	}
+	if (a->type == DTSS_REQUEST_TIMEOUT) {
+		judge_timeout_replied(s, asked_task(s, call), a->result);
+		return;
+	}
 	if (judge_bulk_replied(s, scheduler, call, a, asked_task(s, call)))
 		return;
 	if (call->ask <= ASK_INVALID && a->result == 0)

@@ -154,6 +154,10 @@ static int attempt_concluded(struct sim *s, const struct judge_task *t, struct j
 	if (cause == DTSS_CAUSE_TIMEOUT || (cause == DTSS_CAUSE_RELEASED && t->flow.every_ms && !f->is_condition)) {
 		f->given_up = 1;
 		SOMETIMES(s, SIM_PROBE_TIMEOUT_BACKSTOP);
+		if (t->changed_timeout.ms) {
+			judge_timeout_backstop(s, t, f);
+			return t->live == DTSS_ATTEMPT_RUNNING;
+		}
 		return t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms &&
 		       (!now || !t->phase_ns || now >= t->phase_ns + most * NS_PER_MS);
 	}

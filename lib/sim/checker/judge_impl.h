@@ -243,6 +243,18 @@ uint64_t judge_term_ns(uint64_t lease_ms); /* so long after a lease began its pr
 
 void judge_superseded(struct sim *s, uint64_t fence);
 
+/* --- worker/judge_timeout.c: changed time limits --- */
+uint64_t judge_timeout_longest_ms(const struct judge_task *t); /* of its live attempt, as stored; 0: none */
+void judge_timeout_record(struct sim *s, uint64_t id, const struct record_timeout *changed);
+void judge_timeout_spec(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
+void judge_timeout_replied(struct sim *s, uint64_t id, int32_t result);
+void judge_timeout_assigned(struct sim *s, struct judge_fence *f, const struct dtss_message_assign *a);
+void judge_timeout_told(struct sim *s, const struct dtss_message_answer *a);
+/* Checks that the backstop, which has ended the attempt, has waited for every limit that its worker was sent. */
+void judge_timeout_backstop(struct sim *s, const struct judge_task *t, const struct judge_fence *f);
+/* Checks that the agent, which stops the process for its time limit, does not do so too early. */
+void judge_timeout_stopped(struct sim *s, uint32_t worker, const struct sim_proc *p);
+
 /* --- worker/judge_terms.c --- */
 void judge_terms_record(struct sim *s, struct judge_fence *f, const struct dtss_attempt_record *r);
 void judge_terms_sent(struct sim *s, const struct dtss_message_heartbeat *m);

@@ -233,6 +233,7 @@ static void told_assign(struct sim *s, uint32_t scheduler, const struct dtss_mes
 	if (!f)
 		return;
 	SOMETIMES(s, f->told_ns ? SIM_PROBE_ASSIGNED_AGAIN : SIM_PROBE_ASSIGNED);
+	judge_timeout_assigned(s, f, a);
 	f->told_assumed = 0;
 	told_first(s, scheduler, f);
 }
@@ -281,6 +282,7 @@ static void told_answer(struct sim *s, uint32_t scheduler, const char *worker, c
 		sim_violate(s, "S7", "a deposed leader accepted a heartbeat with a newer epoch", a->epoch, h->epoch);
 	told_acks(s, scheduler, a);
 	judge_terms_told(s, a);
+	judge_timeout_told(s, a);
 }
 
 void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message *m)

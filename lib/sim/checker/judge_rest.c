@@ -122,7 +122,7 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	const struct judge_fence *f = judge_fence(s, t->fence);
 	const struct judge_shape *worker = &s->judge.workers[t->worker - 1].now;
 	const struct dtss_config *c = &s->judge.cfg;
-	uint64_t most = t->timeout_ms + c->kill_grace_ms + c->lease_ms;
+	uint64_t most = judge_timeout_longest_ms(t) + c->kill_grace_ms + c->lease_ms;
 
 	if (!f || now <= judge_absence_ns(s, &s->judge.workers[t->worker - 1]))
 		return;
@@ -150,7 +150,7 @@ static void rest_live(struct sim *s, uint64_t id, uint64_t now)
 	if (t->live == DTSS_ATTEMPT_LEASED && f->told_ns && now > f->told_ns + judge_start_ms(s, t) * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt whose start was never confirmed is still active", id, f->fence);
 	/* With an extended lease, only a heartbeat after that time shows that the worker has failed to stop the attempt. */
-	if (t->live == DTSS_ATTEMPT_RUNNING && t->timeout_ms && t->phase_ns &&
+	if (t->live == DTSS_ATTEMPT_RUNNING && judge_timeout_longest_ms(t) && t->phase_ns &&
 	    (f->extended_ms && f->renewed_ns < now ? f->renewed_ns : now) >
 		    (t->phase_ns > t->phase_max_ns ? t->phase_ns : t->phase_max_ns) + most * NS_PER_MS)
 		sim_violate(s, "L2", "an attempt is still running long after its timeout", id, f->fence);

@@ -34,6 +34,7 @@ void judge_retry_prepare(struct sim *s, const struct dtss_batch *b)
 		if (t->said_priority && !links.priority)
 			sim_violate(s, "S20", "a record has lost its changed priority", r->id, 0);
 		t->said_priority = record_priority(&links, 0);
+		judge_timeout_record(s, r->id, &links.timeout);
 		t->warnings.of_indices = links.array.warnings;
 		t->unmet = (uint8_t)links.unmet;
 		t->warnings.is_after_failure = (links.flow & FLOW_AFTER_FAILURE) != 0;

@@ -138,7 +138,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	t->held_asked = (spec->flags & DTSS_SPEC_HELD) != 0;
 	t->unique = (spec->flags & DTSS_SPEC_UNIQUE) != 0;
 	t->no_requeue = spec->no_requeue != 0;
-	t->timeout_ms = spec->timeout_ms;
+	judge_timeout_spec(s, id, spec);
 	t->deadline_ms = spec->start_deadline_ms;
 	t->not_before_ns = spec->not_before_ns;
 	t->deadline_ns = DTSS_NEVER;

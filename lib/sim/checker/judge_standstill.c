@@ -86,7 +86,10 @@ void judge_woken(struct sim *s, uint32_t worker)
 		return;
 	SOMETIMES(s, SIM_PROBE_AGENT_STOOD_STILL);
 	w->patience_ns = s->true_ns + DTSS_AGENT_ASK_MS * NS_PER_MS;
-	for (i = 0; i < SIM_PROCS_MAX; i++)
+	for (i = 0; i < SIM_PROCS_MAX; i++) {
 		if (w->procs[i].end_ns && w->procs[i].timeout_ns)
 			w->procs[i].timeout_ns += ns;
+		if (w->procs[i].end_ns && w->procs[i].began_ns)
+			w->procs[i].began_ns += ns;
+	}
 }

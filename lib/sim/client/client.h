@@ -301,6 +301,10 @@ int client_stops_in_bulk(const struct sim *s,
 /* Sends the cancel or hold in r as a bulk request. */
 int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *r);
 
+/* --- client_timeout.c --- */
+int client_changes_timeouts(const struct sim *s); /* 1: in this run, ASK_EXPLAIN changes the job's time limit. */
+void client_timeout_swap(const struct sim_call *call, struct dtss_request *r); /* r is a query about r->u.task. */
+
 /* --- client_priority.c --- */
 int32_t client_priority_of(uint64_t id); /* Returns the only priority to which that task is changed. */
 /* In some runs, turns a query about r->u.task into a change of its priority. */

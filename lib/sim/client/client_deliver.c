@@ -139,6 +139,8 @@ static int deliver_task(struct sim *s, uint32_t scheduler, const struct sim_call
 		return client_bulk_deliver(s, scheduler, r);
 	if (client_promotes(s, call))
 		r->type = DTSS_REQUEST_PROMOTE;
+	else if (call->ask == ASK_EXPLAIN && client_changes_timeouts(s))
+		client_timeout_swap(call, r);
 	else if (call->ask == ASK_EXPLAIN)
 		client_priority_swap(s, r);
 	return deliver(s, scheduler, r);

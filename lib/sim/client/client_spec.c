@@ -243,6 +243,8 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 	}
 	if (inherits)
 		asked.priority = job->priority;
+	if (retry && client_changes_timeouts(s)) /* See judge_timeout_spec(). */
+		asked.timeout_ms = job->timeout_ms;
 	asked.owner = NULL;
 	asked.labels = labels;
 	asked.label_count = 0;

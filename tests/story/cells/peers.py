@@ -25,6 +25,7 @@ def a_task_is_reached_through_another_cell():
     same((response.text, response.headers["Dtss-Missing-Cells"]), (b.request(f"/tasks/{task}").text, None))
     same(a.call(f"/tasks/{task}/hold", {})["state"], "held")
     same(a.call(f"/tasks/{task}/priority", {"priority": -4})["priority"], -4)
+    same(a.call(f"/tasks/{task}/timeout", {"timeout_ms": 90000})["timeout_ms"], 90000)
     b.kill()
     unreachable(a.request(f"/tasks/{task}"), "NOT_LEADER")
     unreachable(a.request(f"/tasks/{task}/cancel", {}), "NOT_LEADER")

@@ -32,6 +32,33 @@ START_TEST(priority_reports_a_scheduler_that_is_too_old)
 }
 END_TEST
 
+START_TEST(timeout_changes_the_limit_of_a_waiting_task)
+{
+	expect("dtss queue set mail --max-timeout 2h >&2; dtss submit --queue mail --hold --key k --timeout 1m -- true; "
+	       "dtss timeout 1 90m; dtss submit --queue mail --hold --key k --timeout 1m -- true",
+	       "1\ntask 1 now has a time limit of 90m\n1\n");
+	exits("dtss timeout 1 3h", 1, "at most 2h (the queue's cap), not 3h");
+	exits("dtss timeout 1 0s", 2, "invalid duration");
+	exits("dtss timeout 1 90", 2, "with a unit");
+	exits("dtss timeout 1", 2, "missing argument");
+	exits("python3 $DTSS_SOURCE/tests/story/runs/without_runs.py old 'dtss timeout 1 5m'", 1,
+	      "upgrade it to release 0.7");
+	expect("dtss audit | grep -c 'task.timeout.*to 5400000 ms'; dtss cancel 1 >&2; dtss retry 1; "
+	       "for id in 1 2; do dtss show --json $id | grep -o '\"timeout_ms\":[0-9]*'; done",
+	       "1\n2\n\"timeout_ms\":5400000\n\"timeout_ms\":5400000\n");
+	exits("dtss timeout 1 1h", 1, "already finished");
+}
+END_TEST
+
+START_TEST(timeout_reaches_a_running_command)
+{
+	expect("dtss submit --timeout 1h -- sleep 600; until dtss ls --state running | grep -q .; do sleep 0.05; done; "
+	       "dtss timeout --json 1 1ms >&2; dtss wait 1; dtss ls --columns state,reason_code",
+	       "1\nfailed\ttimeout\n");
+	expect("dtss workers | grep -c dtss: || true", "0\n");
+}
+END_TEST
+
 START_TEST(promote_ends_a_backoff_or_a_delay)
 {
 	expect("curl -sf $DTSS_URL/api/v2/tasks -H 'Content-Type: application/json' -d '{\"argv\":[\"test\",\"-e\",\"'$PWD'/up\"],"
@@ -154,6 +181,8 @@ Suite *suite_story_cli_control(void)
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
 	tcase_add_test(tcase, priority_reports_a_scheduler_that_is_too_old);
+	tcase_add_test(tcase, timeout_changes_the_limit_of_a_waiting_task);
+	tcase_add_test(tcase, timeout_reaches_a_running_command);
 	tcase_add_test(tcase, promote_ends_a_backoff_or_a_delay);
 	tcase_add_test(tcase, priority_takes_filters);
 	tcase_add_test(tcase, a_bulk_operation_reports_the_tasks_that_had_started);

@@ -102,6 +102,7 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/retry", V2 "/tasks/$X/retry", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/mark", V2 "/tasks/$X/mark", "{\"state\":\"succeeded\"}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/priority", V2 "/tasks/$T/priority", "{\"priority\":1}", CONTROL },
+	{ "POST", V2 "/tasks/{id}/timeout", V2 "/tasks/$T/timeout", "{\"timeout_ms\":60000}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/promote", V2 "/tasks/$L/promote", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/hold", V2 "/tasks/$T/hold", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/release", V2 "/tasks/$H/release", "", CONTROL },

@@ -119,6 +119,8 @@ static const struct step {
 	{ "POST", TASKS "/8/release", "", 200 },
 	{ "GET", TASKS "/8/explain", NULL, 200 },
 	{ "POST", TASKS "/8/priority", "{\"priority\":-3}", 200 },
+	{ "POST", TASKS "/8/timeout", "{\"timeout_ms\":60000}", 200 },
+	{ "POST", TASKS "/8/timeout", "{\"timeout_ms\":0}", 400 },
 	{ "POST", TASKS "/8/hold", "", 200 },
 	/* many tasks at once */
 	{ "POST", TASKS "/hold?state=ready" MANY, "", 200 },

@@ -12,7 +12,7 @@ import subprocess
 import sys
 import threading
 
-ROUTES = re.compile(r"/api/v2/runs|.*/(workflow|rerun|mark|priority|backfill/cancel)$")
+ROUTES = re.compile(r"/api/v2/runs|.*/(workflow|rerun|mark|priority|timeout|backfill/cancel)$")
 OLD = sys.argv[1] == "old"
 SCHEDULER = os.environ["DTSS_URL"].split("//")[1]
 

@@ -406,6 +406,16 @@ static size_t encode_task_snoozed(void *buf, size_t cap)
 	return len;
 }
 
+static size_t encode_task_timeout(void *buf, size_t cap)
+{
+	static const struct record_links links = { .priority = RECORD_PRIORITY_BIAS, .timeout = { 5000, 9000, 70000 } };
+	size_t len = record_encode_task(&sample_task.u.task, sample_task.flags, &links, buf, cap);
+
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
 static size_t encode_task_priority(void *buf, size_t cap)
 {
 	static const struct record_links links = { .flow = FLOW_ALLOWED, .priority = RECORD_PRIORITY_BIAS - 5 };
@@ -739,6 +749,7 @@ const struct codec_sample codec_samples[] = {
 	{ "spec_index", encode_spec_index, again_spec },
 	{ "record_task_array", encode_task_array, again_task_links },
 	{ "record_task_priority", encode_task_priority, again_task_links },
+	{ "record_task_timeout", encode_task_timeout, again_task_links },
 	{ "record_task_snoozed", encode_task_snoozed, again_task_links },
 	{ "record_task_held", encode_task_held, again_task_links },
 	{ "record_task_debounced", encode_task_debounced, again_task_links },

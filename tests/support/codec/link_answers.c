@@ -209,6 +209,7 @@ static const struct answer_held answers[LINK_TYPES_END] = {
 	ANSWER(DTSS_REQUEST_CHECK, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_PRIORITY, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_PROMOTE, .u.retry = { 0 }),
+	ANSWER(DTSS_REQUEST_TIMEOUT, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_HOLD, .u.retry = { 0 }),
 	ANSWER(DTSS_REQUEST_RELEASE, .u.retry = { 0 }),
 	LINKED(DTSS_REQUEST_GET, 1, .u.task = &task),

@@ -105,6 +105,7 @@ static const struct dtss_request requests[LINK_TYPES_END] = {
 	REQUEST(DTSS_REQUEST_RETRY, .u.task = { 43 }),
 	REQUEST(DTSS_REQUEST_PRIORITY, .u.priority = { { 44 }, -5 }),
 	REQUEST(DTSS_REQUEST_PROMOTE, .u.task = { 44 }),
+	REQUEST(DTSS_REQUEST_TIMEOUT, .u.timeout = { { 44 }, 90000 }),
 	REQUEST(DTSS_REQUEST_HOLD, .u.task = { 44 }),
 	REQUEST(DTSS_REQUEST_RELEASE, .u.task = { 45 }),
 	REQUEST(DTSS_REQUEST_GET, .u.task = { 46 }),
@@ -145,6 +146,7 @@ int link_type_known(uint32_t type)
 	case DTSS_REQUEST_RETRY:
 	case DTSS_REQUEST_PRIORITY:
 	case DTSS_REQUEST_PROMOTE:
+	case DTSS_REQUEST_TIMEOUT:
 	case DTSS_REQUEST_HOLD:
 	case DTSS_REQUEST_RELEASE:
 	case DTSS_REQUEST_GET:

@@ -161,6 +161,8 @@ static int verb_task(const struct memory_case *c)
 		return dtss_sched_cancel(e.s, e.now, id_of(1), NULL);
 	case DTSS_REQUEST_RETRY:
 		return dtss_sched_retry(e.s, e.now, id_of(6), &spec, &id);
+	case DTSS_REQUEST_TIMEOUT:
+		return timeout_set(e.s, e.now, id_of(5), 3000);
 	case DTSS_REQUEST_PRIORITY:
 		return priority_set(e.s, e.now, id_of(5), 3);
 	case DTSS_REQUEST_HOLD:
@@ -317,6 +319,7 @@ const struct memory_case memory_core[] = {
 	FRESH("cancel, just loaded", verb_task, DTSS_REQUEST_CANCEL),
 	FRESH("retry, just loaded", verb_task, DTSS_REQUEST_RETRY),
 	FRESH("priority, just loaded", verb_task, DTSS_REQUEST_PRIORITY),
+	FRESH("timeout, just loaded", verb_task, DTSS_REQUEST_TIMEOUT),
 	FRESH("hold, just loaded", verb_task, DTSS_REQUEST_HOLD),
 	FRESH("release, just loaded", verb_task, DTSS_REQUEST_RELEASE),
 	FRESH("remove, just loaded", verb_task, DTSS_REQUEST_REMOVE),

@@ -27,6 +27,8 @@ static void control_apply(struct dtss_node *n, struct dtss_time now, struct node
 		rc = node_engine_cancel(n, now, r->task, &stopping);
 	else if (r->answer.type == DTSS_REQUEST_HOLD)
 		rc = node_engine_hold(n, now, r->task);
+	else if (r->answer.type == DTSS_REQUEST_TIMEOUT)
+		rc = node_engine_timeout(n, now, r->task, OP_CONTROL(r).timeout_ms);
 	else
 		rc = node_engine_priority(n, now, r->task, OP_CONTROL(r).priority);
 	if (stopping)
@@ -40,7 +42,7 @@ void node_op_stop(struct dtss_node *n, struct dtss_time now, struct node_request
 	node_recall_then(n, now, r, control_apply);
 }
 
-/* To make a task run sooner, the caller needs the rights to submit it now. Returns 1 if it has answered the request. */
+/* To make a task run sooner or longer, the caller needs the rights to submit it now. Returns 1 if it has answered the request. */
 static int control_refuse(struct dtss_node *n, struct node_request *r)
 {
 	struct dtss_task_view view = { 0 };
@@ -71,6 +73,18 @@ void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_req
 		return;
 	r->task = request->u.priority.task;
 	OP_CONTROL(r).priority = request->u.priority.value;
+	if (!control_refuse(n, r))
+		node_recall_then(n, now, r, control_apply);
+}
+
+/* A prefetched task is recalled, so that its next assignment has the new limit, whichever worker holds it. */
+void node_op_timeout(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_request *request)
+{
+	if (node_gate_refuse(n, r, 7, "timeout"))
+		return;
+	r->task = request->u.timeout.task;
+	OP_CONTROL(r).timeout_ms = request->u.timeout.ms;
 	if (!control_refuse(n, r))
 		node_recall_then(n, now, r, control_apply);
 }

@@ -550,6 +550,7 @@ END_TEST
  */
 static const uint32_t harmless[][2] = {
 	{ R(PRIORITY) },
+	{ R(TIMEOUT) },
 	{ R(PROMOTE) },
 	{ R(HOLD) },
 	{ R(RELEASE) },

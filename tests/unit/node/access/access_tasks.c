@@ -98,6 +98,7 @@ START_TEST(a_release_needs_the_current_rights)
 	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_RELEASE, id), DTSS_E_DENIED, "user", "allows none");
 	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_PRIORITY, id), DTSS_E_DENIED, "user", "allows none");
 	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_PROMOTE, id), DTSS_E_DENIED, "user", "allows none");
+	assert_problem(ask_task_as(&reduced, DTSS_REQUEST_TIMEOUT, id), DTSS_E_DENIED, "user", "allows none");
 	ck_assert_int_eq(ask_task_as(&as_operator, DTSS_REQUEST_RELEASE, id), 0);
 }
 END_TEST

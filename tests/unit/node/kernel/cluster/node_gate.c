@@ -53,6 +53,7 @@ static const char *refusal(struct peer *peer)
 START_TEST(each_release_has_its_own_gate)
 {
 	const struct dtss_request priority = { .size = sizeof priority, .type = DTSS_REQUEST_PRIORITY };
+	const struct dtss_request timeout = { .size = sizeof timeout, .type = DTSS_REQUEST_TIMEOUT };
 	struct dtss_answer answer = { .size = sizeof answer };
 
 	ck_assert_uint_eq(node_gate_release(a->node), 3);
@@ -64,7 +65,10 @@ START_TEST(each_release_has_its_own_gate)
 	ck_assert_ptr_null(refusal_of(a, 4));
 	ck_assert_ptr_nonnull(strstr(refusal_of(a, 5), "release 0.5 on every scheduler"));
 	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &priority), 0);
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &timeout), 0);
 	peers_pass(&p, 100);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	ck_assert_int_eq(answer.result, DTSS_E_UNSUPPORTED);
 	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
 	ck_assert_int_eq(answer.result, DTSS_E_UNSUPPORTED);
 	peers_close(b);
