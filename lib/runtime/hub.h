@@ -196,8 +196,11 @@ int hub_schedules(struct hub *hub, const char *after, struct hub_work **ret_list
 
 /* ---- steps and output: steps.c ---- */
 
-/* Returns the names and values of the task's completed steps, in the order in which they were recorded. */
-int hub_steps(struct hub *hub, uint64_t task, struct hub_work **ret_list);
+/*
+ * Returns the names and values of the task's completed steps, in the order in which they were recorded. It waits for an
+ * unreachable scheduler as hub_record() does.
+ */
+int hub_steps(struct hub *hub, uint64_t task, uint64_t fence, struct hub_work **ret_list);
 /*
  * Appends steps to the attempt's record at *offset, and advances *offset once they are durable. The first call of an
  * attempt must include the steps that hub_steps() returned. Unlike dtss_node_record(), this does not hold the lock.

@@ -6,7 +6,7 @@
 
 /* These are plain log requests, so any process that knows the attempt's fencing token can make them. */
 
-#define STEPS_AGAIN_MS 250 /* between two attempts to store a step during an outage */
+#define STEPS_AGAIN_MS 250 /* between two attempts to read or store steps during an outage */
 
 static void keep_steps(struct hub_ask *ask, const struct dtss_answer *answer)
 {
@@ -28,17 +28,6 @@ static void keep_steps(struct hub_ask *ask, const struct dtss_answer *answer)
 	}
 }
 
-int hub_steps(struct hub *h, uint64_t task, struct hub_work **ret_list)
-{
-	struct hub_found found = { 0 };
-	struct hub_ask ask = { .keep = keep_steps, .out = &found };
-
-	ask.request.u.log_read.task.v = task;
-	ask.request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
-	ask.request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
-	return hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_LOG_READ), ret_list);
-}
-
 /* A hub that has never had slots belongs to a worker's child process, which is stopped by a signal instead. */
 static int steps_are_wanted(struct hub *h, uint64_t fence)
 {
@@ -49,6 +38,28 @@ static int steps_are_wanted(struct hub *h, uint64_t fence)
 	is_wanted = !h->works || (h->slots > 0 && dtss_node_stopping(h->node, fence) == 0);
 	pthread_mutex_unlock(&h->lock);
 	return is_wanted;
+}
+
+/* A job may reach its first step after hours of work, so the read waits for the scheduler as long as the attempt may run. */
+int hub_steps(struct hub *h, uint64_t task, uint64_t fence, struct hub_work **ret_list)
+{
+	const uint64_t give_up_ns = dtss_now().mono_ns + DTSS_OUTAGE_MS_MAX * NS_PER_MS;
+
+	for (;;) {
+		struct hub_found found = { 0 };
+		struct hub_ask ask = { .keep = keep_steps, .out = &found };
+		int rc;
+
+		ask.request.u.log_read.task.v = task;
+		ask.request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
+		ask.request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
+		rc = hub_found_give(&found, hub_ask(h, &ask, DTSS_REQUEST_LOG_READ), ret_list);
+		if (rc != DTSS_E_NOT_LEADER && rc != DTSS_E_UNKNOWN)
+			return rc;
+		if (dtss_now().mono_ns >= give_up_ns || !steps_are_wanted(h, fence))
+			return rc;
+		(void)poll(NULL, 0, STEPS_AGAIN_MS);
+	}
 }
 
 /* The step's work is done, so its record waits for an outage to end. Appending the same bytes again is harmless. */

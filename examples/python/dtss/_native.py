@@ -683,7 +683,7 @@ class Hub:
         _ok(_lib.hub_slots(self._hub, slots, names, len(tags or ()), retiring))
 
     def steps(self, work: Work) -> List[Tuple[str, bytes]]:
-        return [(step.name, step.payload) for step in self._list(_lib.hub_steps, work.task)]
+        return [(step.name, step.payload) for step in self._list(_lib.hub_steps, work.task, work.fence)]
 
     def record(self, work: Work, steps: List[Tuple[str, bytes]], offset: int) -> int:
         """Return the offset for the next call."""

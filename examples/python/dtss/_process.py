@@ -33,6 +33,7 @@ from ._worker import GRACE_S, Worker
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
+CONNECT_AGAIN_S = 0.25
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
@@ -153,7 +154,15 @@ class Child:
         return interruptibly(exchange)  # Stopped must not be raised between a request and its response.
 
     def connection(self) -> Hub:
-        return self.queue._join()  # Steps are recorded as the worker, not as the job's owner.
+        """The job may first need it during an outage. The supervisor stops the job when its lease expires."""
+        until = time.monotonic() + c.DTSS_OUTAGE_MS_MAX / 1000
+        while True:
+            try:
+                return self.queue._join()  # Steps are recorded as the worker, not as the job's owner.
+            except Refused as error:
+                if not error._is_down or self.stop[0] or time.monotonic() >= until:
+                    raise
+            time.sleep(CONNECT_AGAIN_S)
 
     def stopping(self, work: Work) -> bool:
         return bool(self.stop[0]) or work.fence != self.fence

@@ -86,6 +86,29 @@ def test_a_timeout_after_a_stalled_step_uses_no_retry(place, server, where):
     assert place.run(f"print(q.job({job}).result(50))") == "7\n"
 
 
+LATE_STEP = """
+    import dtss
+    q = dtss.open("jobs.db")
+
+    @q.task
+    def order():
+        def time_out():  # as after a minute without a scheduler
+            del q._join
+            error = dtss.Refused(dtss._declared.DTSS_E_CLOSED)
+            error._is_down = True
+            raise error
+
+        q._join = time_out
+        q.step(name="charge")(lambda: None)()
+        return dtss.current().number
+"""
+
+
+def test_the_first_step_of_a_child_process_waits_for_its_connection(place):
+    place.write("app.py", LATE_STEP)
+    assert place.run("job = order.submit(); q.work(processes=1, until_idle=True); print(job.result())") == "1\n"
+
+
 SLEEPER = """
     import subprocess
     import dtss, dtss._worker

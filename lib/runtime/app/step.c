@@ -10,7 +10,7 @@ static int app_step_find(struct dtss_job *job, const char *name, struct hub_work
 {
 	struct hub_work **link = &job->steps;
 	const uint64_t stall_ns = job->steps_read ? DTSS_NEVER : app_job_stall_ns(job);
-	const int rc = job->steps_read ? 0 : hub_steps(job->app->hub, job->work->task, link);
+	const int rc = job->steps_read ? 0 : hub_steps(job->app->hub, job->work->task, job->work->fence, link);
 
 	job->stalled |= dtss_now().mono_ns >= stall_ns;
 	job->steps_read = rc == 0;
