@@ -40,7 +40,7 @@ int decline_only(const struct task *t)
 	for (uint32_t i = 0; i < t->attempt_count; i++)
 		if (!is_declined(&t->tries->at[i]))
 			return 0;
-	return t->attempt_count > 0;
+	return t->attempt_count > 0 && task_kin(t)->links.snoozes == 0; /* The next attempt may overwrite a snooze. */
 }
 
 static uint32_t last_declined_by(const struct task *t, const struct intern *worker)

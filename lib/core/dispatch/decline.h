@@ -10,7 +10,7 @@
 
 /* Returns 1 if any attempt of the task was declined. */
 int decline_any(const struct task *t);
-/* Returns 1 if the task has attempts, and all of them were declined. */
+/* Returns 1 if the task has attempts, all of them were declined, and it has never snoozed. */
 int decline_only(const struct task *t);
 /* Returns 1 if both tasks have had only declines, and from the same workers in any order. */
 int decline_by_same_workers(const struct task *a, const struct task *b);

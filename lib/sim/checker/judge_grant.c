@@ -83,6 +83,7 @@ static int grant_prefers(const struct sim *s, const struct judge_worker *a, cons
 static void grant_placement(struct sim *s, const struct judge_task *t, const struct judge_worker *w)
 {
 	const struct judge_requirement *n = &s->judge.requirements[t->requirement];
+	const int has_declined = t->declined_on >> (w - s->judge.workers) & 1;
 	uint32_t i, fit = 0, old = 0;
 
 	if (!grant_open(s, w) || t->loss.may_wait)
@@ -94,7 +95,7 @@ static void grant_placement(struct sim *s, const struct judge_task *t, const str
 		if (v == w || !grant_could_take(s, v, t) || judge_may_avoid(&s->judge, t, v))
 			continue;
 		fit++;
-		if (!t->failed_on && !t->declined_on && judge_may_avoid(&s->judge, t, w) &&
+		if (!t->failed_on && !has_declined && judge_may_avoid(&s->judge, t, w) &&
 		    (t->attempts || t->snoozed || t->voided || !judge_is_failing(s, w)))
 			continue; /* The leader may have forgotten the failure that a manual retry would avoid. */
 		if (judge_may_avoid(&s->judge, t, w))

@@ -131,6 +131,8 @@ const char *judge_label(const struct dtss_task_spec *spec, const char *name); /*
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);
 
 /* --- judge_task.c --- */
+/* S18: returns 1 if an attempt of the task has started, and was not merely declined. */
+int judge_has_met_deadline(const struct judge_task *t);
 int judge_may_cancel(const struct sim *s, const struct judge_task *t);
 void judge_task_event(struct sim *s, const struct dtss_event *e);
 void judge_attempt_event(struct sim *s, const struct dtss_event *e);

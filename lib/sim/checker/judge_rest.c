@@ -160,7 +160,7 @@ static void rest_deadline(struct sim *s, uint64_t id, uint64_t now)
 {
 	const struct judge_task *t = judge_task(s, id);
 
-	if (t->deadline_ns && !t->started_wall && now > t->deadline_ns)
+	if (t->deadline_ns && !judge_has_met_deadline(t) && now > t->deadline_ns)
 		sim_violate(s, "S18", "a task did not expire at its start deadline", id,
 			    (now - t->deadline_ns) / NS_PER_MS);
 }

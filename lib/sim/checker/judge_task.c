@@ -116,9 +116,16 @@ static void task_begins(struct sim *s, struct judge_task *t, const struct dtss_e
 	judge_key_begin(s, e->task);
 }
 
+int judge_has_met_deadline(const struct judge_task *t)
+{
+	const int was_only_declined = t->attempts && t->declines_in_row == t->attempts && !t->comeback.has_snoozed;
+
+	return t->started_wall && !was_only_declined;
+}
+
 static void task_expires(struct sim *s, const struct judge_task *t, const struct dtss_event *e)
 {
-	if (!t->deadline_ms || t->started_wall || e->cause != DTSS_CAUSE_DEADLINE)
+	if (!t->deadline_ms || judge_has_met_deadline(t) || e->cause != DTSS_CAUSE_DEADLINE)
 		sim_violate(s, "S18", "a task expired without an active start deadline", e->task, e->cause);
 	else if (s->judge.event_ns && t->deadline_ns && s->judge.event_ns < t->deadline_ns)
 		sim_violate(s, "S18", "a task expired before its deadline", e->task,

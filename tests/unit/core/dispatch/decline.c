@@ -186,6 +186,23 @@ START_TEST(a_decline_does_not_meet_the_start_deadline)
 }
 END_TEST
 
+START_TEST(a_snooze_before_a_decline_has_met_the_start_deadline)
+{
+	struct dtss_task_spec spec = engine_spec("snoozed");
+	struct dtss_outcome snooze = { 0 };
+	dtss_task_id id;
+
+	(void)join("only");
+	spec.start_deadline_ms = 5000;
+	settles_in(id = engine_submit(&e, &spec), DTSS_TASK_LEASED);
+	ck_assert_int_eq(engine_started(&e, id), 0);
+	ck_assert_int_eq(dtss_outcome_set_control(&snooze, DTSS_CONTROL_SNOOZE, 6000), 0);
+	ck_assert_int_eq(engine_ended(&e, id, &snooze), 0);
+	engine_wait(&e, id, DTSS_TASK_LEASED, 6000 + ENGINE_BEAT_MS);
+	(void)decline(id);
+}
+END_TEST
+
 /* Each decline takes as long as the backoffs of several others, so a declined task is always ready. */
 START_TEST(a_backlog_without_a_handler_does_not_starve_later_tasks)
 {
@@ -223,6 +240,7 @@ Suite *suite_unit_decline(void)
 	tcase_add_test(t, a_worker_of_an_earlier_release_is_not_sent_the_flag);
 	tcase_add_loop_test(t, a_backlog_without_a_handler_does_not_starve_later_tasks, 0, 2);
 	tcase_add_test(t, a_decline_does_not_meet_the_start_deadline);
+	tcase_add_test(t, a_snooze_before_a_decline_has_met_the_start_deadline);
 	suite_add_tcase(s, t);
 	return s;
 }
