@@ -395,7 +395,7 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	attempt_files_lend_slot(all, a, now);
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
 		return again;
-	input_step(&a->input, all->client, a->input_path, now.mono_ns, &again);
+	input_pump(&a->input, all->client, a->input_path, now.mono_ns, &again);
 	a->steps.progress.unsupported = release > 0 && release < 3;
 	if (a->files.patterns.len > 0)
 		a->steps.over =

@@ -63,7 +63,7 @@ static void input_ask(struct input *in, struct post_client *client, const char *
 		input_failed(in, now_ns);
 }
 
-void input_step(struct input *in, struct post_client *client, const char *path, uint64_t now_ns, uint64_t *ret_again_ns)
+void input_pump(struct input *in, struct post_client *client, const char *path, uint64_t now_ns, uint64_t *ret_again_ns)
 {
 	long status = in->post.status;
 

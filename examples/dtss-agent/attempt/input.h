@@ -27,7 +27,7 @@ struct input {
 void input_init(struct input *in);
 void input_fini(struct input *in, struct post_client *client);
 /* Passes on what came to path's task, and asks for more; *ret_again_ns is when to call it again without other news. */
-void input_step(struct input *in, struct post_client *client, const char *path, uint64_t now_ns,
+void input_pump(struct input *in, struct post_client *client, const char *path, uint64_t now_ns,
 		uint64_t *ret_again_ns);
 
 #endif
