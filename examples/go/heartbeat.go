@@ -3,6 +3,7 @@
 package dtss
 
 import (
+	"math"
 	"sort"
 	"strconv"
 	"time"
@@ -53,9 +54,10 @@ func (w *worker) encodeExtensions(o *writer, now time.Time) uint8 {
 		fields.u32(w.members.version)
 	}
 	// An older scheduler rejects a stop deadline. One that takes over needs a new connection, which brings its greeting.
-	if !w.stopBy.IsZero() && w.j.greeting.release >= 7 {
+	stopMs := latest(w.stopBy, now).Sub(now).Milliseconds() + 1
+	if !w.stopBy.IsZero() && stopMs <= math.MaxUint32 && w.j.greeting.release >= 7 {
 		mask |= 2
-		fields.u64(uint64(latest(w.stopBy, now).Sub(now)/time.Millisecond) + 1)
+		fields.u32(uint32(stopMs))
 	}
 	if mask == 0 {
 		return 1

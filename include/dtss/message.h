@@ -30,8 +30,6 @@ struct dtss_message_heartbeat {
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* the store that the agent belongs to; zeros: not yet any */
 	const struct dtss_report *reports;   /* applied before the list of attempts */
 	size_t report_count;
-	/* Since 0.7, only to a scheduler of that release. The worker stops its attempts within this time; 0: it has no deadline. */
-	uint64_t stop_ms;
 };
 
 /* Acknowledges a report, which the agent need not send again. Since 0.4, an entry with task 0 and the result DTSS_E_STALE
@@ -106,8 +104,8 @@ struct dtss_message_stop {
 
 struct dtss_message {
 	size_t size;
-	uint32_t type; /* enum dtss_message_type */
-	uint32_t reserved;
+	uint32_t type;     /* enum dtss_message_type */
+	uint32_t reserved; /* 0, except for DTSS_MESSAGE_STOP_MS() */
 	union {
 		struct dtss_message_heartbeat heartbeat;
 		struct dtss_message_answer answer;
@@ -115,6 +113,12 @@ struct dtss_message {
 		struct dtss_message_stop stop;
 	} u;
 };
+
+/*
+ * Since 0.7, of a heartbeat to a scheduler of that release. The worker stops its attempts within this time; 0: it has no deadline.
+ * The value is here because neither this structure nor the heartbeat can grow.
+ */
+#define DTSS_MESSAGE_STOP_MS(message) ((message)->reserved)
 
 #ifdef __cplusplus
 extern "C" {

@@ -80,7 +80,7 @@ enum dtss_pause {
 	DTSS_PAUSE_RESTORE = 2   /* The store was restored, and the leader waits for its agents. */
 };
 
-#define DTSS_RESTORE_WAIT_MS_MAX 600000 /* the longest duration of DTSS_PAUSE_RESTORE under one leader */
+#define DTSS_RESTORE_WAIT_MS_MAX 600000 /* of DTSS_PAUSE_RESTORE under one leader, or the longest extended lease */
 
 /* An attempt taken: work on spec, then finish it. Valid until the next call on the node; keep task and fence. */
 struct dtss_work {

@@ -103,7 +103,6 @@ struct dtss_attempt_record {
 	uint64_t id;
 	struct dtss_attempt_view view;
 	uint64_t worker_number;
-	uint64_t lease_ms; /* since 0.7: the extended lease of an attempt that has not ended, or 0 */
 };
 
 struct dtss_key_record {

@@ -21,7 +21,8 @@ void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms)
 	if (a->stop_ns != 0 && a->stop_ns <= stop_ns)
 		return;
 	a->stop_ns = stop_ns;
-	agent_changed(a);
+	if (a->scheduler_release >= 7)
+		agent_changed(a);
 }
 
 int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms)

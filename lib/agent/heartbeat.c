@@ -176,11 +176,13 @@ static void agent_heartbeat_self(const struct dtss_agent *a, struct dtss_heartbe
 }
 
 /* An older scheduler rejects the field, and one may have taken over while heartbeats go unanswered. */
-static uint64_t agent_heartbeat_stop_ms(const struct dtss_agent *a)
+static uint32_t agent_heartbeat_stop_ms(const struct dtss_agent *a)
 {
+	const uint64_t stop_ms = a->stop_ns > a->now.mono_ns ? (a->stop_ns - a->now.mono_ns) / NS_PER_MS + 1 : 1;
+
 	if (a->stop_ns == 0 || a->scheduler_release < 7 || a->number - a->answered > DTSS_AGENT_UNANSWERED_MAX)
 		return 0;
-	return a->stop_ns > a->now.mono_ns ? (a->stop_ns - a->now.mono_ns) / NS_PER_MS + 1 : 1;
+	return stop_ms <= UINT32_MAX ? (uint32_t)stop_ms : 0; /* A later heartbeat announces a distant deadline. */
 }
 
 void agent_heartbeat_make(struct dtss_agent *a)
@@ -201,7 +203,7 @@ void agent_heartbeat_make(struct dtss_agent *a)
 	m->heartbeat.held_count = agent_heartbeat_held(a);
 	m->heartbeat.sent_wall_ns = a->now.wall_ns;
 	memcpy(m->identity, a->identity, DTSS_IDENTITY_LEN);
-	m->stop_ms = agent_heartbeat_stop_ms(a);
+	DTSS_MESSAGE_STOP_MS(&a->message) = agent_heartbeat_stop_ms(a);
 	m->reports = a->reports;
 	m->report_count = agent_heartbeat_reports(a);
 	agent_prefetch_poll(a);

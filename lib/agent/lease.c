@@ -62,7 +62,7 @@ static struct agent_deadline grant_extended(const struct dtss_agent *a, const st
 }
 
 /* After a stop deadline, the scheduler waits for one lease from that time or from the last heartbeat, whatever it has granted. */
-static struct agent_deadline limit_by_stop(const struct dtss_agent *a)
+static struct agent_deadline stop_window(const struct dtss_agent *a)
 {
 	const uint64_t answered_ns = a->answered_ns > 0 ? (uint64_t)a->answered_ns : 0;
 
@@ -78,7 +78,7 @@ static struct agent_deadline granted_deadline(const struct dtss_agent *a, const 
 		d = deadline_later(d, grant_shutdown(a, t));
 	if (t->extended_ms != 0)
 		d = deadline_later(d, grant_extended(a, t));
-	return a->stop_ns != 0 ? deadline_earlier(d, limit_by_stop(a)) : d;
+	return a->stop_ns != 0 ? deadline_earlier(d, stop_window(a)) : d;
 }
 
 struct agent_deadline agent_lease_deadline(const struct dtss_agent *a, const struct agent_attempt *t)

@@ -64,8 +64,9 @@ static void message_get_heartbeat(struct wire_in *in, struct dtss_message_heartb
 	hb->address = wire_get_optional(in, DTSS_ADDRESS_LEN_MAX);
 }
 
-static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, struct dtss_message_heartbeat *message)
+static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, struct dtss_message *whole)
 {
+	struct dtss_message_heartbeat *message = &whole->u.heartbeat;
 	struct dtss_heartbeat *hb = &message->heartbeat;
 	const char **tags = block_take(b, hb->tag_count, sizeof *tags);
 	struct dtss_resource *resources = block_take(b, hb->resource_count, sizeof *resources);
@@ -84,8 +85,8 @@ static void message_get_heartbeat_arrays(struct wire_in *in, struct block *b, st
 	if (news & HEARTBEAT_NEWS_MEMBERS)
 		hb->flags |= message_get_version(in) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
 	if (news & HEARTBEAT_NEWS_STOP) {
-		message->stop_ms = wire_get64(in);
-		in->failed |= message->stop_ms == 0;
+		DTSS_MESSAGE_STOP_MS(whole) = wire_get32(in);
+		in->failed |= DTSS_MESSAGE_STOP_MS(whole) == 0;
 	}
 	hb->tags = tags;
 	hb->resources = resources;
@@ -245,7 +246,7 @@ void message_measure(struct block *b, const struct dtss_message *m)
 int message_get_arrays(struct wire_in *in, struct block *b, struct dtss_message *m)
 {
 	if (m->type == DTSS_MESSAGE_HEARTBEAT)
-		message_get_heartbeat_arrays(in, b, &m->u.heartbeat);
+		message_get_heartbeat_arrays(in, b, m);
 	else if (m->type == DTSS_MESSAGE_ANSWER)
 		message_get_acks(in, b, &m->u.answer);
 	return wire_close(in);

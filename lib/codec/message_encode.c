@@ -21,7 +21,7 @@ static void message_put_report(struct wire_out *out, const struct dtss_report *r
 	parts_put_outcome(out, &report->outcome);
 }
 
-static void message_put_heartbeat(struct wire_out *out, const struct dtss_message_heartbeat *message)
+static void message_put_heartbeat(struct wire_out *out, const struct dtss_message_heartbeat *message, uint32_t stop_ms)
 {
 	const struct dtss_heartbeat *hb = &message->heartbeat;
 	uint32_t members_version = hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT;
@@ -50,12 +50,11 @@ static void message_put_heartbeat(struct wire_out *out, const struct dtss_messag
 		message_put_held(out, &hb->held[i]);
 	for (i = 0; i < message->report_count; i++)
 		message_put_report(out, &message->reports[i]);
-	wire_put_news(out,
-		      (members_version ? HEARTBEAT_NEWS_MEMBERS : 0) | (message->stop_ms ? HEARTBEAT_NEWS_STOP : 0));
+	wire_put_news(out, (members_version ? HEARTBEAT_NEWS_MEMBERS : 0) | (stop_ms ? HEARTBEAT_NEWS_STOP : 0));
 	if (members_version)
 		wire_put32(out, members_version);
-	if (message->stop_ms)
-		wire_put64(out, message->stop_ms);
+	if (stop_ms)
+		wire_put32(out, stop_ms);
 }
 
 static void message_put_terms(struct wire_out *out, const struct dtss_message_answer *answer)
@@ -157,7 +156,7 @@ size_t dtss_message_encode(const struct dtss_message *message, void *buf, size_t
 	wire_begin(&out, buf, cap, message_kind(&m), 0);
 	switch (m.type) {
 	case DTSS_MESSAGE_HEARTBEAT:
-		message_put_heartbeat(&out, &m.u.heartbeat);
+		message_put_heartbeat(&out, &m.u.heartbeat, DTSS_MESSAGE_STOP_MS(&m));
 		break;
 	case DTSS_MESSAGE_ANSWER:
 		message_put_answer(&out, &m.u.answer);

@@ -287,11 +287,21 @@ static inline int record_end(const void *data, size_t len, struct record_end *re
 	return !in.failed;
 }
 
+/* Returns the extended lease of an ATTEMPT record that is known to be sound, or 0. It is the only extension field. */
+static inline uint64_t record_attempt_lease_ms(const void *data, size_t len)
+{
+	const uint8_t *bytes = data;
+
+	return bytes[4] == WIRE_FORMAT_NEWS ? wire_load64(bytes + len - sizeof(uint64_t)) : 0;
+}
+
 /* As dtss_record_encode(), but for the sum: wire_seal(). */
 size_t record_encode(const struct dtss_record_body *body, void *buf, size_t cap);
 /* Likewise, a TASK with its links; NULL: it has none. */
 size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, const struct record_links *links,
 			  void *buf, size_t cap);
+/* Likewise, an ATTEMPT with its extended lease, for which the public structure has no room; 0: it has none. */
+size_t record_encode_attempt(const struct dtss_attempt_record *attempt, uint64_t lease_ms, void *buf, size_t cap);
 /* The links of a whole TASK record. DTSS_E_CORRUPT, DTSS_E_VERSION. */
 int record_task_links(const void *data, size_t len, struct record_links *ret_links);
 /* The key in front of the value, and where the value begins. DTSS_E_CORRUPT, DTSS_E_VERSION. */

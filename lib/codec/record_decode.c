@@ -223,10 +223,10 @@ int record_get_attempt(struct wire_in *in, const struct dtss_record *record, str
 	view->ended_ns = (int64_t)wire_get64(in);
 	view->worker = wire_get_string(in, DTSS_NAME_LEN_MAX);
 	parts_get_outcome(in, &view->outcome);
-	ret->lease_ms = 0;
 	if (wire_get_news(in, ATTEMPT_NEWS_LEASE) & ATTEMPT_NEWS_LEASE) {
-		ret->lease_ms = wire_get64(in);
-		in->failed |= ret->lease_ms == 0 || ret->lease_ms > DTSS_DURATION_MS_MAX;
+		const uint64_t lease_ms = wire_get64(in);
+
+		in->failed |= lease_ms == 0 || lease_ms > DTSS_DURATION_MS_MAX;
 	}
 	return wire_close(in);
 }

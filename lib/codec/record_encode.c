@@ -79,10 +79,6 @@ static void record_put_attempt(struct wire_out *out, const struct dtss_attempt_r
 	record_put_attempt_numbers(out, record);
 	wire_put_string(out, record->view.worker);
 	parts_put_outcome(out, &record->view.outcome);
-	if (record->lease_ms == 0)
-		return;
-	wire_put_news(out, ATTEMPT_NEWS_LEASE);
-	wire_put64(out, record->lease_ms);
 }
 
 /* As one string of bytes with a NUL between the two: so a store can compare keys without a look inside. */
@@ -250,6 +246,19 @@ size_t record_encode_task(const struct dtss_task_record *task, uint32_t flags, c
 	record_put_task(&out, task);
 	if (links)
 		record_put_links(&out, links);
+	return wire_finish(&out);
+}
+
+size_t record_encode_attempt(const struct dtss_attempt_record *attempt, uint64_t lease_ms, void *buf, size_t cap)
+{
+	struct wire_out out;
+
+	wire_begin(&out, buf, cap, DTSS_RECORD_ATTEMPT, 0);
+	record_put_attempt(&out, attempt);
+	if (lease_ms != 0) {
+		wire_put_news(&out, ATTEMPT_NEWS_LEASE);
+		wire_put64(&out, lease_ms);
+	}
 	return wire_finish(&out);
 }
 

@@ -60,7 +60,6 @@ static void story_write_send(struct agent_story *s, const struct dtss_message_he
 		    (unsigned)hb->used, (unsigned)hb->max_tasks);
 	if (hb->epoch != 0)
 		story_write(s, " epoch %u", (unsigned)hb->epoch);
-	s->stop_ms = m->stop_ms;
 	if (hb->flags & DTSS_HEARTBEAT_STOPPING)
 		story_write(s, " stopping");
 	if (hb->flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT)
@@ -132,6 +131,7 @@ static void story_send(struct agent_story *s, const struct dtss_message *message
 	ck_assert_uint_eq(m->heartbeat.incarnation, 5);
 	ck_assert_str_eq(m->heartbeat.name, "w1");
 	s->sent = m->heartbeat.number;
+	s->stop_ms = DTSS_MESSAGE_STOP_MS(message);
 	story_write_send(s, m);
 	if (s->answers)
 		story_answer_all(s, m);

@@ -232,7 +232,7 @@ struct json_explained {
  * json_poll.c: between agents and scheduler. A poll's body is a heartbeat; its answer is {"answer":{…},"assign":[…],
  * "stop":[…]}, in which each may be missing.
  */
-extern const struct json_shape json_heartbeat; /* struct dtss_message_heartbeat */
+extern const struct json_shape json_heartbeat; /* struct dtss_message */
 extern const struct json_shape json_answer;    /* struct dtss_message_answer */
 extern const struct json_shape json_stop;      /* struct dtss_message_stop */
 extern const struct json_shape json_poll;

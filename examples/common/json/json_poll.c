@@ -5,9 +5,9 @@
 
 /* What agents and the scheduler say to each other. */
 
-#define BEAT(member) JSON_AT(struct dtss_message_heartbeat, heartbeat.member)
+#define BEAT(member) JSON_AT(struct dtss_message, u.heartbeat.heartbeat.member)
 #define BEAT_MANY(member, length)                                                                                      \
-	JSON_MANY(struct dtss_message_heartbeat, heartbeat.member, heartbeat.length), .flags = JSON_ALWAYS
+	JSON_MANY(struct dtss_message, u.heartbeat.heartbeat.member, u.heartbeat.heartbeat.length), .flags = JSON_ALWAYS
 #define HELD(member) .name = #member, .kind = &kind_number, JSON_AT(struct dtss_held, member), .flags = JSON_ALWAYS
 #define REPORT(member) JSON_AT(struct dtss_report, member)
 #define ACK(member) .name = #member, JSON_AT(struct dtss_ack, member), .flags = JSON_ALWAYS
@@ -141,7 +141,7 @@ static const struct json_shape report = { JSON_SHAPE("Report", report_fields, st
 /* The acknowledged version of the member list is in the upper bits of the flags. */
 static int version_read(struct json_reader *r, const json_t *value, const struct json_field *field, void *base)
 {
-	uint32_t *flags = &((struct dtss_message_heartbeat *)base)->heartbeat.flags, others = *flags;
+	uint32_t *flags = &((struct dtss_message *)base)->u.heartbeat.heartbeat.flags, others = *flags;
 	int rc = kind_number.read(r, value, field, base);
 
 	*flags = rc == 0 ? *flags << DTSS_HEARTBEAT_MEMBERS_SHIFT | others : others;
@@ -150,7 +150,7 @@ static int version_read(struct json_reader *r, const json_t *value, const struct
 
 static void version_write(struct text *t, const struct json_field *field, const void *base)
 {
-	uint32_t flags = ((const struct dtss_message_heartbeat *)base)->heartbeat.flags;
+	uint32_t flags = ((const struct dtss_message *)base)->u.heartbeat.heartbeat.flags;
 
 	if (flags >> DTSS_HEARTBEAT_MEMBERS_SHIFT == 0)
 		return;
@@ -188,7 +188,7 @@ static const struct json_field heartbeat_fields[] = {
 	  .about = "Highest fencing token that the agent has seen" },
 	{ .name = "identity",
 	  .kind = &kind_identity,
-	  JSON_AT(struct dtss_message_heartbeat, identity),
+	  JSON_AT(struct dtss_message, u.heartbeat.identity),
 	  .about = "Identity of the store that the agent is registered with; all zeros before registration" },
 	{ .name = "stopping",
 	  .kind = &kind_truth,
@@ -238,18 +238,18 @@ static const struct json_field heartbeat_fields[] = {
 	  .about = "The agent's wall clock when it sent the heartbeat, in nanoseconds since 1970" },
 	{ .name = "stop_ms",
 	  .kind = &kind_number,
-	  JSON_AT(struct dtss_message_heartbeat, stop_ms),
-	  .max = INT64_MAX,
+	  JSON_AT(struct dtss_message, reserved), /* DTSS_MESSAGE_STOP_MS() */
+	  .max = UINT32_MAX,
 	  .since = "0.7",
 	  .about = "Set while the agent shuts down: it stops its attempts within this time" },
 	{ .name = "reports",
 	  .kind = &kind_objects,
-	  JSON_MANY(struct dtss_message_heartbeat, reports, report_count),
+	  JSON_MANY(struct dtss_message, u.heartbeat.reports, u.heartbeat.report_count),
 	  .flags = JSON_ALWAYS,
 	  .of = &report,
 	  .about = "Reports about attempts; the agent repeats each report until it is acknowledged" },
 };
-const struct json_shape json_heartbeat = { JSON_SHAPE("Heartbeat", heartbeat_fields, struct dtss_message_heartbeat) };
+const struct json_shape json_heartbeat = { JSON_SHAPE("Heartbeat", heartbeat_fields, struct dtss_message) };
 
 int json_read_heartbeat(struct json_reader *r, const json_t *value, struct dtss_message *ret_message)
 {
@@ -259,7 +259,7 @@ int json_read_heartbeat(struct json_reader *r, const json_t *value, struct dtss_
 
 	beat->heartbeat.size = sizeof beat->heartbeat;
 	beat->heartbeat.kind = DTSS_WORKER_AGENT;
-	rc = json_read(r, value, &json_heartbeat, beat);
+	rc = json_read(r, value, &json_heartbeat, &message);
 	for (size_t i = 0; rc == 0 && i < beat->report_count; i++)
 		((struct dtss_report *)(uintptr_t)beat->reports)[i].size = sizeof beat->reports[i];
 	if (rc == 0)

@@ -103,7 +103,7 @@ static int long_poll_send(struct dtss_transport *transport, const char *peer, co
 	(void)peer;
 	if (message->type != DTSS_MESSAGE_HEARTBEAT)
 		return DTSS_E_INVALID;
-	json_write(&text, &json_heartbeat, &message->u.heartbeat);
+	json_write(&text, &json_heartbeat, message);
 	text_add(&text, "", 1);
 	if (text.failed)
 		return DTSS_E_NOMEM;

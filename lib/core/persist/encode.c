@@ -84,16 +84,12 @@ void attempt_view(const struct task *t, uint32_t index, struct dtss_attempt_view
 
 size_t encode_attempt(const struct task *t, uint32_t index, void *buf, size_t cap)
 {
-	struct dtss_record_body b;
+	struct dtss_attempt_record r = { .id = t->ready.id };
 
 	DTSS_ASSERT(index < t->attempt_count);
-	memset(&b, 0, sizeof b);
-	b.kind = DTSS_RECORD_ATTEMPT;
-	b.u.attempt.id = t->ready.id;
-	b.u.attempt.worker_number = t->tries->at[index].worker_number;
-	b.u.attempt.lease_ms = t->tries->at[index].lease_ms;
-	attempt_view(t, index, &b.u.attempt.view);
-	return record_encode(&b, buf, cap);
+	r.worker_number = t->tries->at[index].worker_number;
+	attempt_view(t, index, &r.view);
+	return record_encode_attempt(&r, t->tries->at[index].lease_ms, buf, cap);
 }
 
 size_t encode_key(const struct key *k, void *buf, size_t cap)

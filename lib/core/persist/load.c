@@ -38,7 +38,7 @@ static int load_detail(struct dtss_sched *s, struct attempt *a, const char *deta
 	return 0;
 }
 
-static int load_attempt(struct dtss_sched *s, const struct dtss_attempt_record *r)
+static int load_attempt(struct dtss_sched *s, const struct dtss_attempt_record *r, uint64_t lease_ms)
 {
 	const struct dtss_attempt_view *v = &r->view;
 	struct intern *name;
@@ -65,7 +65,7 @@ static int load_attempt(struct dtss_sched *s, const struct dtss_attempt_record *
 	a->worker_name = name;
 	find_add_worker(s, r->id, name);
 	a->worker_number = r->worker_number;
-	a->lease_ms = r->lease_ms;
+	a->lease_ms = lease_ms;
 	a->incarnation = v->incarnation;
 	a->fence = v->fence;
 	a->state = (uint8_t)v->state;
@@ -264,7 +264,7 @@ static int load_record_attempt(struct dtss_sched *s, struct wire_in *in, const s
 
 	memset(&attempt, 0, sizeof attempt);
 	error = record_get_attempt(in, r, &attempt);
-	return error ? error : load_attempt(s, &attempt);
+	return error ? error : load_attempt(s, &attempt, record_attempt_lease_ms(r->data, r->len));
 }
 
 /* The other kinds are few, and decoded first. */

@@ -124,9 +124,10 @@ int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity)
  * While the disk is full, what the worker reports is left with it, and what its heartbeat changes waits like everything
  * else; but its leases are renewed at once, which no disk has to know.
  */
-static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
+static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message,
 				   struct node_reply *reply)
 {
+	const struct dtss_message_heartbeat *m = &message->u.heartbeat;
 	struct dtss_message_answer *answer = &reply->message.u.answer;
 	int renew_only = n->state == DTSS_NODE_RECOVERING, conflict;
 
@@ -157,7 +158,7 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 	if (answer->away_ms > 0 && reply->seq < n->leave_seq)
 		reply->seq = n->leave_seq;
 	if (answer->result == 0)
-		node_terms_heartbeat(n, now, m, reply);
+		node_terms_heartbeat(n, now, message, reply);
 }
 
 void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message, const char *peer,
@@ -179,7 +180,7 @@ void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_m
 		return; /* lost; the next one repairs it */
 	}
 	reply->local = local != 0;
-	node_message_heartbeat(n, now, m, reply);
+	node_message_heartbeat(n, now, message, reply);
 	node_reply_give(n, reply);
 }
 

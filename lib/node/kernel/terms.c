@@ -105,12 +105,13 @@ static void terms_add(const struct dtss_node *n, struct node_reply *reply, const
  * A tenth is for clocks. A worker that has not acknowledged this leader may count with the longer lease of an earlier one, so
  * its deadline counts only from its next heartbeat.
  */
-static void terms_note_stop(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
-			    dtss_task_id id)
+static void terms_note_stop(struct dtss_node *n, struct dtss_time now, const struct dtss_message *m, dtss_task_id id)
 {
-	if (m->stop_ms == 0 || m->stop_ms > DTSS_DURATION_MS_MAX || m->heartbeat.epoch != n->epoch)
+	const uint64_t stop_ms = DTSS_MESSAGE_STOP_MS(m);
+
+	if (stop_ms == 0 || m->u.heartbeat.heartbeat.epoch != n->epoch)
 		return;
-	if (node_engine_stop_by(n, now, id, m->stop_ms + m->stop_ms / 10 + config_lease_ms(&n->sched_cfg)) == 0)
+	if (node_engine_stop_by(n, now, id, stop_ms + stop_ms / 10 + config_lease_ms(&n->sched_cfg)) == 0)
 		n->terms.has_new_stops = 1;
 }
 
@@ -156,10 +157,10 @@ int node_terms_lead(struct dtss_node *n, struct dtss_time now)
 
 /* ---- a heartbeat ---- */
 
-void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
+void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message *m,
 			  struct node_reply *reply)
 {
-	const struct dtss_heartbeat *hb = &m->heartbeat;
+	const struct dtss_heartbeat *hb = &m->u.heartbeat.heartbeat;
 	const int takes_extension = !(hb->flags & DTSS_HEARTBEAT_NO_EXTENSION);
 	struct lease_view view;
 

@@ -17,7 +17,7 @@ struct node_terms {
 /* Returns how many attempts of the heartbeat can have terms. That is 0 for a worker before release 0.7. */
 size_t node_terms_room(const struct dtss_heartbeat *hb);
 /* Call this after the engine has accepted a heartbeat. Adds the terms to the response, and makes it wait until they are durable. */
-void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
+void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message *m,
 			  struct node_reply *reply);
 /* Stores the stop deadlines if they have changed. After a failure, the next call tries again. */
 void node_terms_flush(struct dtss_node *n, struct dtss_time now);

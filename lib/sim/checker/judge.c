@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/record.h"
 #include "sim/checker/judge_impl.h"
 #include "sim/checker/judge_recovery.h"
 
@@ -236,6 +237,8 @@ static void judge_record(struct sim *s, const struct dtss_record *r, int first)
 		DTSS_RECORD_MAP(JUDGE_RECORD)
 #undef JUDGE_RECORD
 	}
+	if (body->kind == DTSS_RECORD_ATTEMPT)
+		judge_terms_record(s, &body->u.attempt, record_attempt_lease_ms(r->data, r->len));
 	dtss_record_free(body, &s->arena.mem);
 }
 

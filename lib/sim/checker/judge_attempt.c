@@ -26,7 +26,6 @@ void judge_attempt_record(struct sim *s, const struct dtss_attempt_record *r, ui
 	if (f->record_state == DTSS_ATTEMPT_ENDED && f->record.cause != v->outcome.cause &&
 	    f->record.cause != DTSS_CAUSE_LOST)
 		sim_violate(s, "S10", "the outcome of an attempt changed", r->id, v->fence);
-	judge_terms_record(s, f, r);
 	if (f->has_digest && !has_digest)
 		sim_violate(s, "S10", "an attempt lost the digest of its image", r->id, v->fence);
 	if (v->state == DTSS_ATTEMPT_RUNNING && judge_task(s, r->id)->container != has_digest)

@@ -258,10 +258,11 @@ void judge_timeout_backstop(struct sim *s, const struct judge_task *t, const str
 void judge_timeout_stopped(struct sim *s, uint32_t worker, const struct sim_proc *p);
 
 /* --- worker/judge_terms.c --- */
-void judge_terms_record(struct sim *s, struct judge_fence *f, const struct dtss_attempt_record *r);
-void judge_terms_sent(struct sim *s, const struct dtss_message_heartbeat *m);
+void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r,
+			uint64_t lease_ms); /* after judge_attempt_record() */
+void judge_terms_sent(struct sim *s, const struct dtss_message *m);
 /* The leader has accepted this heartbeat, which lists the attempt. */
-void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message_heartbeat *m,
+void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message *m,
 		       const struct dtss_held *held);
 void judge_terms_told(struct sim *s, const struct dtss_message_answer *a);
 /* An agent has received the response to a heartbeat that it sent at sent_ns. */

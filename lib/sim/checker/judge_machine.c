@@ -36,10 +36,10 @@ static void heard_report(struct sim *s, const struct dtss_report *r)
 	}
 }
 
-static void heard_leases(struct sim *s, uint32_t scheduler, const struct judge_worker *w,
-			 const struct dtss_message_heartbeat *m, int taken)
+static void heard_leases(struct sim *s, uint32_t scheduler, const struct judge_worker *w, const struct dtss_message *m,
+			 int taken)
 {
-	const struct dtss_heartbeat *hb = &m->heartbeat;
+	const struct dtss_heartbeat *hb = &m->u.heartbeat.heartbeat;
 	uint64_t now = judge_now(s, scheduler).mono_ns;
 	size_t i;
 
@@ -160,7 +160,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		h->epoch_number = hb->number;
 		h->epoch_incarnation = hb->incarnation;
 	}
-	heard_leases(s, scheduler, w, &m->u.heartbeat, taken);
+	heard_leases(s, scheduler, w, m, taken);
 	heard_unlisted(s, w, hb, taken && scheduler == s->judge.reign.scheduler);
 	h->fuzzy = 1;
 	SOMETIMES(s, taken ? SIM_PROBE_HEARTBEAT_TAKEN : SIM_PROBE_HEARTBEAT_OLD);
@@ -327,7 +327,7 @@ void judge_sent(struct sim *s, uint32_t worker, const struct dtss_message *m)
 		sent_lists(sent, judge_fence(s, hb->held[i].fence));
 	for (i = 0; i < m->u.heartbeat.report_count; i++)
 		judge_reported(s, &m->u.heartbeat.reports[i]);
-	judge_terms_sent(s, &m->u.heartbeat);
+	judge_terms_sent(s, m);
 }
 
 void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m)

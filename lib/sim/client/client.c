@@ -101,7 +101,8 @@ static uint32_t client_next_ask(struct sim *s, const struct sim_job *job)
 		return ASK_RELEASE;
 	if (client_planned(job, ask) && (ask != ASK_LOG_APPEND || job->fence))
 		return ask;
-	if (!job->ended && client_changes_timeouts(s) && (ask == ASK_EXPLAIN || ask == ASK_INVALID))
+	/* A calm run always draws the first of them, which must therefore lead to ASK_GET. */
+	if (!job->ended && client_changes_timeouts(s) && (ask == ASK_CONFLICT || ask == ASK_INVALID))
 		return ASK_EXPLAIN;
 	if (job->ended && client_planned(job, ASK_RETRY))
 		return ASK_RETRY;

@@ -164,7 +164,7 @@ static void send_poll(struct drone *d, const struct dtss_message *m)
 	char path[96], head[256];
 	struct text body = { 0 };
 
-	json_write(&body, &json_heartbeat, &m->u.heartbeat);
+	json_write(&body, &json_heartbeat, m);
 	(void)snprintf(path, sizeof path, "/api/v2/workers/%s/poll?wait_ms=%d", m->u.heartbeat.heartbeat.name, wait_ms);
 	text_add(&d->http.out, head, web_head(head, sizeof head, "POST", path, body.len));
 	d->asking = 1;

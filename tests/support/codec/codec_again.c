@@ -546,17 +546,33 @@ static size_t encode_heartbeat_stop(void *buf, size_t cap)
 	struct dtss_message message = sample_heartbeat;
 
 	message.u.heartbeat.heartbeat.flags |= DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_NO_EXTENSION;
-	message.u.heartbeat.stop_ms = 25000;
+	DTSS_MESSAGE_STOP_MS(&message) = 25000;
 	return dtss_message_encode(&message, buf, cap);
 }
 
 static size_t encode_attempt_lease(void *buf, size_t cap)
 {
-	struct dtss_record_body body = sample_attempt;
+	struct dtss_attempt_record attempt = sample_attempt.u.attempt;
+	size_t len;
 
-	body.u.attempt.view.state = DTSS_ATTEMPT_RUNNING;
-	body.u.attempt.lease_ms = 696666;
-	return dtss_record_encode(&body, buf, cap);
+	attempt.view.state = DTSS_ATTEMPT_RUNNING;
+	len = record_encode_attempt(&attempt, 696666, buf, cap);
+	if (len <= cap)
+		wire_seal(buf, len);
+	return len;
+}
+
+static int again_attempt_lease(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len)
+{
+	struct dtss_record_body *body;
+	int error = dtss_record_decode(data, len, mem, &body);
+
+	if (error < 0)
+		return error;
+	*ret_len = record_encode_attempt(&body->u.attempt, record_attempt_lease_ms(data, len), buf, CODEC_SAMPLE_BYTES);
+	wire_seal(buf, *ret_len);
+	dtss_record_free(body, mem);
+	return 0;
 }
 
 static size_t encode_spec_record(void *buf, size_t cap)
@@ -730,7 +746,7 @@ const struct codec_sample codec_samples[] = {
 	{ "message_heartbeat_members", encode_heartbeat_members, again_message },
 	{ "message_answer_terms", encode_answer_terms, again_message },
 	{ "message_heartbeat_stop", encode_heartbeat_stop, again_message },
-	{ "record_attempt_lease", encode_attempt_lease, again_record },
+	{ "record_attempt_lease", encode_attempt_lease, again_attempt_lease },
 	{ "record_absence", encode_absence, again_record },
 	{ "batch_leave", encode_batch_leave, again_batch },
 	{ "record_value", encode_value, again_record },

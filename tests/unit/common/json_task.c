@@ -205,7 +205,7 @@ START_TEST(a_heartbeat_comes_back_as_it_was)
 	ck_assert_int_eq(message.u.heartbeat.heartbeat.sent_wall_ns, INT64_C(1765000000123456789));
 	ck_assert_uint_eq(message.u.heartbeat.reports[0].outcome.cause, DTSS_CAUSE_START_FAILED);
 	ck_assert_uint_eq(message.u.heartbeat.identity[15], 0xff);
-	json_write(&written, &json_heartbeat, &message.u.heartbeat);
+	json_write(&written, &json_heartbeat, &message);
 	back = take(&written);
 	ck_assert_msg(json_equal(sent, back), "%s", json_dumps(back, 0));
 	json_reader_fini(&r);

@@ -48,7 +48,7 @@ START_TEST(a_poll_carries_the_acknowledged_version_beside_the_flags)
 	struct text text = { 0 };
 	json_t *value;
 
-	json_write(&text, &json_heartbeat, &sent);
+	json_write(&text, &json_heartbeat, &(struct dtss_message){ .u.heartbeat = sent });
 	value = json_read_text(&reader, text.bytes, text.len);
 	ck_assert_int_eq(json_integer_value(json_object_get(value, "members_version")), DTSS_MEMBERS_VERSION_MAX);
 	ck_assert_int_eq(json_read_heartbeat(&reader, value, &got), 0);

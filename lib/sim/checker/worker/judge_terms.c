@@ -3,38 +3,43 @@
 
 /* S72: extended leases, and the stop deadlines that cut them short. */
 
-void judge_terms_record(struct sim *s, struct judge_fence *f, const struct dtss_attempt_record *r)
+void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r, uint64_t lease_ms)
 {
+	struct judge_fence *f = judge_fence(s, r->view.fence);
 	const int is_live = r->view.state != DTSS_ATTEMPT_ENDED;
 	const int is_deserved = draw_extends_leases(s) && (draw_long_job_ms(s) || judge_task(s, r->id)->no_requeue);
 
-	if (is_live && r->lease_ms < f->extended_ms)
+	if (!f)
+		return;
+	if (is_live && lease_ms < f->extended_ms)
 		sim_violate(s, "S72", "an extended lease was shortened", r->id, f->fence);
-	if (r->lease_ms && (!is_live || !is_deserved || r->view.state == DTSS_ATTEMPT_LEASED))
+	if (lease_ms && (!is_live || !is_deserved || r->view.state == DTSS_ATTEMPT_LEASED))
 		sim_violate(s, "S72", "an attempt has an extended lease without a reason", r->id, f->fence);
-	if (r->lease_ms <= f->extended_ms)
+	if (lease_ms <= f->extended_ms)
 		return;
 	SOMETIMES(s, SIM_PROBE_LEASE_EXTENDED);
-	f->extended_ms = r->lease_ms;
+	f->extended_ms = lease_ms;
 }
 
-void judge_terms_sent(struct sim *s, const struct dtss_message_heartbeat *m)
+void judge_terms_sent(struct sim *s, const struct dtss_message *m)
 {
-	for (size_t i = 0; m->stop_ms && i < m->heartbeat.held_count; i++) {
-		struct judge_fence *f = judge_fence(s, m->heartbeat.held[i].fence);
+	const uint64_t stop_ms = DTSS_MESSAGE_STOP_MS(m);
+
+	for (size_t i = 0; stop_ms && i < m->u.heartbeat.heartbeat.held_count; i++) {
+		struct judge_fence *f = judge_fence(s, m->u.heartbeat.heartbeat.held[i].fence);
 
 		if (f && !f->stop_true_ns)
-			f->stop_true_ns = s->true_ns + m->stop_ms * NS_PER_MS;
+			f->stop_true_ns = s->true_ns + stop_ms * NS_PER_MS;
 	}
 }
 
-void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message_heartbeat *m,
-		       const struct dtss_held *held)
+void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message *m, const struct dtss_held *held)
 {
 	const struct judge_reign *r = &s->judge.reign;
-	const uint64_t wait_ms = m->stop_ms + m->stop_ms / 10 + s->judge.cfg.lease_ms;
+	const uint64_t stop_ms = DTSS_MESSAGE_STOP_MS(m);
+	const uint64_t wait_ms = stop_ms + stop_ms / 10 + s->judge.cfg.lease_ms;
 
-	if (!m->stop_ms || m->heartbeat.epoch != r->epoch || held->state != DTSS_ATTEMPT_RUNNING ||
+	if (!stop_ms || m->u.heartbeat.heartbeat.epoch != r->epoch || held->state != DTSS_ATTEMPT_RUNNING ||
 	    f->stop_reign == r->count)
 		return;
 	f->stop_reign = r->count;

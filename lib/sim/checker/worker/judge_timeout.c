@@ -108,7 +108,7 @@ void judge_timeout_answered(struct sim *s, uint32_t worker, const struct dtss_me
 	w->absent.number = a->number;
 	sent = &judge_worker_named(s, w->name)->sent[a->number % JUDGE_SENT_MAX];
 	for (size_t i = 0; sent->number == a->number && i < a->term_count; i++)
-		for (struct sim_proc *p = w->procs; a->terms[i].timeout_ms && p < w->procs + SIM_PROCS_MAX; p++)
+		for (struct sim_proc *p = w->procs; a->terms[i].timeout_ms && p < w->procs + (size_t)SIM_PROCS_MAX; p++)
 			if (p->end_ns && p->fence == a->terms[i].fence)
 				timeout_heard(s, p, a->terms[i].timeout_ms,
 					      clock_now(s, SIM_PLACE_WORKERS + worker).mono_ns);

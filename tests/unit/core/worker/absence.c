@@ -81,7 +81,7 @@ START_TEST(it_says_so)
 	engine_pass(&e, 30000);
 	ck_assert_str_eq(engine_text(&e, id),
 			 "running on worker \"w\", which is not responding; the scheduler gives up on "
-			 "it in 11 minutes");
+			 "it in 11 minutes; if the worker is dead, run: dtss workers forget w");
 }
 END_TEST
 

@@ -15,7 +15,8 @@ Suite *suite_unit_node_terms(void);
 static char dir[256], path[300], backup[300];
 static uint64_t long_job_ms, away_ms;
 static dtss_task_id id;
-static struct dtss_message_heartbeat beat; /* The test may change its tags, flags and stop_ms. */
+static struct dtss_message_heartbeat beat; /* The test may change its tags and flags. */
+static uint32_t stop_ms;
 static struct dtss_held held;
 static struct dtss_terms terms; /* of the last response */
 
@@ -50,6 +51,7 @@ static void set_up(void)
 	r = (struct rig){ 0 };
 	long_job_ms = LONG_JOB_MS;
 	away_ms = AWAY_MS;
+	stop_ms = 0;
 	beat = (struct dtss_message_heartbeat){ .heartbeat = { .size = sizeof beat.heartbeat,
 							       .name = "w",
 							       .incarnation = 7,
@@ -79,6 +81,7 @@ static void heartbeat(void)
 	ck_assert_int_eq(r.far->ops->send(r.far, NULL,
 					  &(struct dtss_message){ .size = sizeof *m,
 								  .type = DTSS_MESSAGE_HEARTBEAT,
+								  .reserved = stop_ms,
 								  .u.heartbeat = beat }),
 			 0);
 	beat.report_count = 0;
@@ -230,7 +233,7 @@ START_TEST(a_stop_deadline_ends_the_wait)
 	if (_i == 2)
 		ck_assert_int_eq(dtss_node_leave(r.node, rig_now(&r), AWAY_MS), 1);
 	beat.heartbeat.flags = DTSS_HEARTBEAT_STOPPING;
-	beat.stop_ms = 10000;
+	stop_ms = 10000;
 	heartbeat();
 	if (_i > 0)
 		restart();
@@ -250,7 +253,7 @@ END_TEST
 START_TEST(a_stop_deadline_does_not_outlive_a_change_of_the_lease)
 {
 	run_long_job();
-	beat.stop_ms = 10000;
+	stop_ms = 10000;
 	heartbeat();
 	r.sched.lease_ms = 300000;
 	restart();
