@@ -141,6 +141,8 @@ int scontrol_main(int argc, char **argv)
 	const char *verb = at < argc ? argv[at] : "";
 	char *what = text_of("%s", at + 1 < argc ? argv[at + 1] : "");
 
+	if (strcmp(verb, "update") == 0)
+		fail("update is not supported; to change a time limit, run: dtss timeout JOB DURATION");
 	if (!list_has("show,hold,uhold,release,requeue", verb) || at + 1 >= argc)
 		fail("expected show WHAT [NAME], hold JOB..., release JOB... or requeue JOB...");
 	if (strcmp(verb, "show") == 0) {
