@@ -147,6 +147,14 @@ static int job_status(int status)
 	return CLI_SIGNAL + WTERMSIG(status);
 }
 
+/* A job that stops much later has had its limit changed by dtss timeout, and only the scheduler knows the reason. */
+static int is_at_time_limit(uint64_t elapsed_ms)
+{
+	const int64_t overdue_s = (int64_t)elapsed_ms / 1000 - given_limit("time");
+
+	return given_limit("time") && overdue_s >= -2 && overdue_s <= DTSS_KILL_GRACE_MS_DEFAULT / 1000 + 2;
+}
+
 int job_main(int argc, char **argv)
 {
 	const uint64_t start_ms = clock_ms();
@@ -164,7 +172,7 @@ int job_main(int argc, char **argv)
 	launch.timers[0] = plan_signal();
 	launch_redirect(given_or("output", launch_default_output(given("array") != NULL)));
 	status = launch_run(&launch);
-	is_late = given_limit("time") && (int64_t)(clock_ms() - start_ms) / 1000 + 2 >= given_limit("time");
+	is_late = is_at_time_limit(clock_ms() - start_ms);
 	if (launch.was_stopped)
 		complain("job %s was stopped %s", getenv("DTSS_TASK"),
 			 is_late ? "at its time limit" : "by a cancellation or by its worker");
