@@ -123,7 +123,7 @@ START_TEST(an_attempt_that_had_no_limit_has_no_backstop)
 
 	change(id, 1000);
 	engine_change(&e, _i);
-	engine_pass(&e, 10 * BACKSTOP_MS);
+	engine_pass(&e, UINT64_C(10) * BACKSTOP_MS);
 	settles_in(id, DTSS_TASK_RUNNING);
 }
 END_TEST
@@ -140,7 +140,7 @@ START_TEST(an_assignment_keeps_the_limit_of_its_grant)
 	change(id, 60000);
 	engine_change(&e, _i);
 	w->deaf = 0;
-	engine_pass(&e, 2 * ENGINE_BEAT_MS);
+	engine_pass(&e, UINT64_C(2) * ENGINE_BEAT_MS);
 	ck_assert_uint_ge(engine_count(&e, DTSS_MESSAGE_ASSIGN, "w"), 2);
 	ck_assert_uint_eq(assigned_ms(), 8000);
 	ck_assert_int_eq(engine_started(&e, id), 0);
