@@ -17,6 +17,7 @@ static void stood_heard(struct judge_heard *h, uint64_t ns, uint64_t now_ns)
 
 	stood_later(&h->last_ns, ns, now_ns);
 	stood_later(&h->any_ns, ns, now_ns);
+	stood_later(&h->epoch_ns, ns, now_ns);
 	for (i = 0; i < JUDGE_HEARD_MAX; i++)
 		stood_later(&h->ring[i], ns, now_ns);
 }
