@@ -49,7 +49,7 @@ type Options struct {
 	StopWait time.Duration
 
 	// Strict sets Task.Strict for every task that this client submits or schedules. It also makes Call and Job.Result fail
-	// if a result changes, whoever has submitted its task. It has no effect on other clients' tasks that Work runs.
+	// if a result changes, even for a task of another client. It does not affect how Work runs such tasks.
 	Strict bool
 
 	// StrictSteps makes Step return an error when an attempt uses a step name a second time. By default, Step returns the
