@@ -49,6 +49,7 @@
 #include <dtss/classify.h>
 #include <dtss/cron.h>
 #include <dtss/error.h>
+#include <dtss/failure.h>
 #include <dtss/graph.h>
 #include <dtss/limits.h>
 #include <dtss/mem.h>

@@ -45,6 +45,15 @@ static inline void legacy_replaces_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], unsig
 	snprintf(ret_tag, DTSS_TAG_LEN_MAX + 1, DTSS_TAG_REPLACES "%llu", incarnation);
 }
 
+/* Returns 1 if a Python job marks fields of its models as unset: in a header, or in white space after its JSON. */
+static inline int legacy_has_unset_marks(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->header_count; i++)
+		if (strcmp(spec->headers[i].name, "dtss-unset") == 0 && spec->headers[i].value[0] != '\0')
+			return 1;
+	return spec->payload_len > 0 && ((const char *)spec->payload)[spec->payload_len - 1] == '\r';
+}
+
 /* The names in a list of several files may take this many bytes, so that a count of the others still fits. */
 #define LEGACY_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
 

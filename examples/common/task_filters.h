@@ -31,6 +31,12 @@
 	  OPTION("search", "TEXT", "select tasks whose name, or else command, contains TEXT, ignoring case")) \
 	X(key, TEXT(query.key), "0.3", "Only tasks with this key", \
 	  OPTION("key", "KEY", "select tasks that were submitted with this idempotency key")) \
+	X(error, TEXT(query.error), "0.7", "Only tasks whose error message contains this text, in any ASCII case", \
+	  OPTION("error", "TEXT", "select tasks whose error contains TEXT, ignoring case")) \
+	X(fingerprint, TEXT(fingerprint), "0.7", "Only tasks whose error has this fingerprint", \
+	  OPTION("fingerprint", "HEX", "select the tasks of one group that dtss errors has listed")) \
+	X(arg, TEXT(query.arg), "0.7", "Only tasks that have this argument, as NAME=VALUE or VALUE", \
+	  OPTION("arg", "[NAME=]VALUE", "select tasks whose argument NAME, or any argument, has this value")) \
 	X(ids, TEXT(id_list), "0.3", "Comma-separated list of at most 500 task IDs", NO_OPTION) \
 	X(depends_on, NUMBER(query.depends_on.v, 1, DTSS_TASK_ID_MAX), "0.3", \
 	  "Only tasks that have this task as a dependency", NO_OPTION) \

@@ -360,6 +360,11 @@ struct attempt_name { /* of api_attempt_query */
 	  .flags = JSON_REQUIRED, .about = "Fencing token of the attempt" }
 /* clang-format on */
 
+/* api_task.c: asks the node about the task in the path, replies with that task or the refusal, or with the refusal alone. */
+void ask_task(struct exchange *x, uint32_t type, answered_fn *answered);
+void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer);
+void refuse_task(struct exchange *x, const struct dtss_answer *answer);
+
 /* The handlers. */
 void api_v1_heartbeat(struct exchange *x);
 void api_v1_schedule(struct exchange *x);
@@ -374,7 +379,6 @@ void api_task_result(struct exchange *x);
 void api_task_explain(struct exchange *x);
 void api_task_cancel(struct exchange *x);
 void api_task_remove(struct exchange *x);
-void api_task_retry(struct exchange *x);
 void api_task_hold(struct exchange *x);
 void api_task_release(struct exchange *x);
 void api_task_promote(struct exchange *x);

@@ -165,6 +165,8 @@ var errorReasons = map[uint32]string{
 	219: "cell_outdated",
 	220: "cell_secret_replaced",
 	221: "timeout_fixed",
+	222: "task_retried",
+	223: "task_has_steps",
 }
 
 var warningCodes = map[uint32]string{

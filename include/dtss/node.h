@@ -211,6 +211,22 @@ struct dtss_queue_counts {
 	const struct dtss_queue_view *view; /* its settings and its load; never NULL */
 };
 
+/* Whether a retry skips the steps that its task has completed. By default it does, unless the task has succeeded. */
+enum dtss_steps_choice { DTSS_STEPS_DEFAULT = 0, DTSS_STEPS_KEEP = 1, DTSS_STEPS_REPEAT = 2 };
+
+/* Since 0.7. How a retry differs from its task. A member that is 0 or NULL keeps the task's value. */
+struct dtss_retry_change {
+	size_t size;
+	const void *payload; /* Only the task's owner or an admin may replace it. A unique key is then dropped. */
+	size_t payload_len;
+	const char *changed_names;             /* of the arguments that differ, for the audit log; at most 255 bytes */
+	const struct dtss_resource *resources; /* They replace those of the same name. */
+	size_t resource_count;
+	uint64_t timeout_ms;
+	uint32_t attempts_max;
+	uint32_t steps; /* enum dtss_steps_choice */
+};
+
 /* Borrowed for the call. */
 struct dtss_request {
 	size_t size;
@@ -299,6 +315,8 @@ struct dtss_request {
 	/* Since 0.4, for RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs.
 	 * For DRAIN and CORDON: the reason to show with the worker; "" removes it, and NULL keeps it. */
 	const char *mark;
+	/* Since 0.7, for RETRY, and not over a link. It fails if the task has been retried before. NULL: nothing changes. */
+	const struct dtss_retry_change *change;
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */

@@ -79,7 +79,9 @@
 	X(DTSS_REASON_CELL_UNAVAILABLE, 218, "cell_unavailable", "a cell is unavailable")                              \
 	X(DTSS_REASON_CELL_OUTDATED, 219, "cell_outdated", "a cell runs an older release")                             \
 	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")               \
-	X(DTSS_REASON_TIMEOUT_FIXED, 221, "timeout_fixed", "the task or its worker cannot follow a new time limit")
+	X(DTSS_REASON_TIMEOUT_FIXED, 221, "timeout_fixed", "the task or its worker cannot follow a new time limit")    \
+	X(DTSS_REASON_TASK_RETRIED, 222, "task_retried", "the task has already been retried")                          \
+	X(DTSS_REASON_TASK_HAS_STEPS, 223, "task_has_steps", "the task has completed steps")
 
 /* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
 #define DTSS_WARNING_MAP(X)                                                                                            \

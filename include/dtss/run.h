@@ -23,6 +23,8 @@
 #define DTSS_LABEL_MARKED "dtss:marked" /* The task did not run: it was marked as succeeded. The value is the reason. */
 #define DTSS_LABEL_DROPPED "dtss:dropped" /* The task did not run: the latest definition of its workflow lacks it. */
 #define DTSS_LABEL_TRY "dtss:try"         /* The try of the run in which a rerun created the task or its predecessor. */
+/* Since 0.7. The retry of the task with this ID does not inherit its completed steps. */
+#define DTSS_LABEL_REPEATS_STEPS "dtss:repeats_steps"
 /* Since 0.5. A task of a schedule may have this label, with its former names separated by commas. */
 #define DTSS_LABEL_RENAMED_FROM "dtss:renamed_from"
 /*

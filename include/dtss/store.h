@@ -258,6 +258,10 @@ struct dtss_task_query {
 	/* Since 0.4: further labels that the task must have; a NULL value matches any. A store is asked with none. */
 	const struct dtss_pair *labels;
 	size_t label_count; /* at most DTSS_LABELS_MAX */
+	/* Since 0.7; see dtss_task_failure(3). A store is asked without these three. */
+	const char *error;    /* the task's error message contains this text; ASCII case is ignored */
+	const char *arg;      /* VALUE or NAME=VALUE: the task has this argument */
+	uint64_t fingerprint; /* that of the task's error */
 };
 
 /* A finished task, in few words. */

@@ -7,8 +7,8 @@
 #include "codec/record.h"
 
 /*
- * The filters that only the node decides exactly: owner, further labels and flags. A store with STORE_TAKES_HINTS gets them too,
- * and leaves out the tasks that cannot match, without decoding them. Each function returns 0 only if it is certain.
+ * The filters that only the node decides exactly: owner, further labels, argument and flags. A store with STORE_TAKES_HINTS gets
+ * them too, and leaves out the tasks that cannot match, without decoding them. Each function returns 0 only if it is certain.
  */
 #define HINTS_LINK_FLAGS (DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_UNMET | DTSS_FIND_WARNINGS)
 
@@ -29,14 +29,26 @@ static inline int hints_contain_string(const void *data, size_t len, const char 
 	return text == NULL || text[0] == '\0' || hints_contain(data, len, text, strlen(text) + 1);
 }
 
-/* May the task with this specification, or SPEC record, have the owner and the labels? */
+/* A payload has the bytes of a value, unless JSON has escaped some of them. */
+static inline int hints_may_have_argument(const void *spec, size_t len, const char *arg)
+{
+	const char *value = strchr(arg, '=') != NULL ? strchr(arg, '=') + 1 : arg;
+
+	for (const char *at = value; *at != '\0'; at++)
+		if (strchr("\"\\/\b\f\n\r\t", *at) != NULL && hints_contain(spec, len, "\\", 1))
+			return 1;
+	return value[0] == '\0' || hints_contain(spec, len, value, strlen(value)) || hints_contain(spec, len, "\\u", 2);
+}
+
+/* May the task with this specification, or SPEC record, have the owner, the labels and the argument? */
 static inline int hints_spec_passes(const struct dtss_task_query *q, const void *spec, size_t len)
 {
 	for (size_t i = 0; i < q->label_count; i++)
 		if (!hints_contain_string(spec, len, q->labels[i].value) ||
 		    !hints_contain_string(spec, len, q->labels[i].name))
 			return 0;
-	return hints_contain_string(spec, len, q->owner);
+	return hints_contain_string(spec, len, q->owner) &&
+	       (q->arg == NULL || hints_may_have_argument(spec, len, q->arg));
 }
 
 /* May this ATTEMPT record have a warning? */

@@ -296,7 +296,7 @@ static inline int query_import(struct dtss_task_query *dst, const struct dtss_st
 	}
 	if (!(dst->flags & QUERY_HINTED)) {
 		dst->owner = NULL;
-		if (dst->flags != 0 || dst->label_count != 0)
+		if (dst->flags != 0 || dst->label_count != 0 || dst->arg != NULL)
 			return DTSS_E_INVALID;
 	}
 	if (query_has(dst, QUERY_BY_NODE))

@@ -37,7 +37,10 @@
 	X(TEXT, key, WIRE_TEXT_MAX, REQUEST_NEWS_FORWARD, BOTH, filter_is(q->key, spec->key)) \
 	X(U64, depends_on.v, 0, REQUEST_NEWS_FORWARD, BOTH, filter_dependency(q->depends_on.v, spec)) \
 	X(IDS, id_count, DTSS_QUERY_IDS_MAX, REQUEST_NEWS_FORWARD, NODE, query_has_id(q, view->id.v)) \
-	X(LABELS, label_count, DTSS_LABELS_MAX, REQUEST_NEWS_LABELS, HINT, filter_labels(q, spec))
+	X(LABELS, label_count, DTSS_LABELS_MAX, REQUEST_NEWS_LABELS, HINT, filter_labels(q, spec)) \
+	X(TEXT, error, WIRE_TEXT_MAX, QUERY_NEWS(0), NODE, filter_error(q->error, view)) \
+	X(TEXT, arg, WIRE_TEXT_MAX, QUERY_NEWS(0), HINT, arguments_include(spec, q->arg)) \
+	X(U64, fingerprint, 0, QUERY_NEWS(0), NODE, filter_fingerprint(q->fingerprint, view))
 /* clang-format on */
 
 #define QUERY_BODY (UINT64_C(1) << 32) /* It is in every request, so it is none of the 32 extension bits. */

@@ -33,7 +33,7 @@ size_t request_encode_forwarded(const struct dtss_request *request, const struct
 int request_check_forwarded(const struct dtss_request *request, struct dtss_problem *ret_problem);
 /* What has no encoding, and what a node would say of it: 0, DTSS_E_INVALID, DTSS_E_TOO_BIG; then ret_problem has static strings. */
 int request_check(const struct dtss_request *request, struct dtss_problem *ret_problem);
-/* The part of that check which concerns workflow and mark. If there is a workflow, it is copied to *ret_workflow. */
+/* The part of that check which concerns workflow, mark and change. If there is a workflow, it is copied to *ret_workflow. */
 int request_check_extensions(const struct dtss_request *r, struct dtss_workflow *ret_workflow,
 			     struct dtss_problem *ret_problem);
 /*

@@ -26,7 +26,9 @@ int request_check_extensions(const struct dtss_request *r, struct dtss_workflow 
 	if (r->mark != NULL && strlen(r->mark) > DTSS_LABEL_VALUE_LEN_MAX)
 		return problem_say(ret_problem, DTSS_E_INVALID, "reason", "at most 255 bytes", 0);
 	if (r->workflow == NULL)
-		return DTSS_OK;
+		return r->change != NULL ? request_check_change(r, ret_problem) : DTSS_OK;
+	if (r->change != NULL)
+		return problem_say(ret_problem, DTSS_E_INVALID, "change", "none with a workflow", 0);
 	if (r->type != DTSS_REQUEST_SUBMIT && r->type != DTSS_REQUEST_SCHEDULE && r->type != DTSS_REQUEST_RUNS)
 		return problem_say(ret_problem, DTSS_E_INVALID, "workflow", "none for this type of request", 0);
 	return workflow_import(ret_workflow, r->workflow, ret_problem);
@@ -49,6 +51,8 @@ static int request_check_all(const struct dtss_request *request, int forwarded, 
 				   0);
 	if (r.once != NULL && size_import(&once, sizeof once, r.once) < 0)
 		return problem_say(ret_problem, DTSS_E_INVALID, "once", BODY_KNOWN_SIZE, 0);
+	if (r.change != NULL && !forwarded)
+		return problem_say(ret_problem, DTSS_E_INVALID, "change", "none over a link; use the HTTP API", 0);
 	rc = request_check_extensions(&r, &workflow, ret_problem);
 	if (rc == DTSS_OK)
 		rc = request_encoding(r.type)->check(&r, ret_problem);

@@ -47,6 +47,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 				(r->type == DTSS_REQUEST_RUNS ? REQUEST_NEWS_ALLOW : 0) |
 				(r->type == DTSS_REQUEST_SUBMIT ? REQUEST_NEWS_FOLLOW_UP : 0) |
 				(r->type == DTSS_REQUEST_MANY ? REQUEST_NEWS_PRIORITY : 0) |
+				(r->type == DTSS_REQUEST_RETRY ? REQUEST_NEWS_CHANGE : 0) |
 				(has_query ? REQUEST_FILTER_NEWS : 0));
 	struct dtss_task_query first = { 0 }, *query = &first;
 
@@ -62,7 +63,7 @@ static void request_get_news(struct pass *p, struct request_held *held)
 	if (news & REQUEST_NEWS_FORWARD)
 		forward_get_origin(p, r, has_query ? query : NULL, &held->origin);
 	else
-		p->in.failed |= !request_is(r->type, REQUEST_LINK);
+		p->in.failed |= !request_is(r->type, REQUEST_LINK) || news & REQUEST_NEWS_CHANGE;
 	query_get(p, query, news & REQUEST_NEWS_LABELS);
 	if (news & REQUEST_NEWS_WORKFLOW)
 		r->workflow = pass_workflow_description(p);
@@ -85,6 +86,8 @@ static void request_get_news(struct pass *p, struct request_held *held)
 			((struct dtss_many *)(uintptr_t)r->u.many)->priority = priority;
 	}
 	request_get_acting(p, r, news);
+	if (news & REQUEST_NEWS_CHANGE)
+		r->change = request_get_change(p);
 	query_get(p, query, news & QUERY_NEWS_ALL);
 	p->in.failed |= (query_parts(query) & REQUEST_FILTER_NEWS) != (news & REQUEST_FILTER_NEWS);
 }

@@ -39,7 +39,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 				   (r->workflow != NULL ? REQUEST_NEWS_WORKFLOW : 0) |
 				   (r->mark != NULL ? REQUEST_NEWS_MARK : 0) | (has_allow ? REQUEST_NEWS_ALLOW : 0) |
 				   (follows ? REQUEST_NEWS_FOLLOW_UP : 0) | (has_priority ? REQUEST_NEWS_PRIORITY : 0) |
-				   (actor != NULL ? REQUEST_NEWS_ACTOR : 0) | (owner != NULL ? REQUEST_NEWS_TOKEN : 0));
+				   (actor != NULL ? REQUEST_NEWS_ACTOR : 0) | (owner != NULL ? REQUEST_NEWS_TOKEN : 0) |
+				   (r->change != NULL ? REQUEST_NEWS_CHANGE : 0));
 	query_put(out, &query, filters & REQUEST_NEWS_OWNER);
 	if (request_has_cells(r)) {
 		wire_put8(out, r->cell_flags);
@@ -61,6 +62,8 @@ static void request_put_news(struct wire_out *out, const struct dtss_request *r,
 		wire_put_string(out, actor);
 	if (owner != NULL)
 		wire_put_string(out, owner);
+	if (r->change != NULL)
+		request_put_change(out, r->change);
 	query_put(out, &query, filters & QUERY_NEWS_ALL);
 }
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include <dtss/failure.h>
 #include "codec/query.h"
+#include "codec/task/arguments.h"
 #include "base/size.h"
 
 /* The conditions of query_fields.h. Each returns 1 if the task passes a filter that is set. */
@@ -62,6 +64,21 @@ static int filter_search(const struct dtss_task_query *q, const struct dtss_task
 	for (size_t i = 0; i < spec->argc; i++)
 		query_command_add(&command, spec->argv[i], strlen(spec->argv[i]));
 	return query_in_command(q->search, &command);
+}
+
+static int filter_error(const char *text, const struct dtss_task_view *view)
+{
+	const struct dtss_task_query q = { .search = text };
+	struct dtss_failure failure = { .size = sizeof failure };
+
+	return dtss_task_failure(view, &failure) == 1 && query_in_name(&q, failure.message, strlen(failure.message));
+}
+
+static int filter_fingerprint(uint64_t fingerprint, const struct dtss_task_view *view)
+{
+	struct dtss_failure failure = { .size = sizeof failure };
+
+	return dtss_task_failure(view, &failure) == 1 && failure.fingerprint == fingerprint;
 }
 
 static int filter_match(const struct dtss_task_query *q, const struct dtss_task_view *view)

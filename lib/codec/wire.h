@@ -103,7 +103,8 @@ enum request_news {
 	REQUEST_NEWS_FOLLOW_UP = 128,  /* of a SUBMIT; it has no data */
 	REQUEST_NEWS_PRIORITY = 65536, /* of a MANY */
 	REQUEST_NEWS_ACTOR = 131072,   /* of the principal in the origin */
-	REQUEST_NEWS_TOKEN = 262144    /* the owner of the token in a TOKEN */
+	REQUEST_NEWS_TOKEN = 262144,   /* the owner of the token in a TOKEN */
+	REQUEST_NEWS_CHANGE = 524288   /* of a RETRY, between cells */
 };
 enum task_news {
 	TASK_NEWS_SUCCESSOR = 1,

@@ -356,6 +356,21 @@ static const struct json_field task_view_fields[] = {
 	  .write = json_payload_write,
 	  .since = "0.3",
 	  .about = "First 4 KiB of the payload if it is text, such as the arguments of a Python job; not in lists" },
+	{ .name = "args_preview",
+	  .kind = &kind_text,
+	  .write = json_args_preview_write,
+	  .since = "0.7",
+	  .about = "First 200 bytes of a text payload, for people; also in lists" },
+	{ .name = "error_message",
+	  .kind = &kind_text,
+	  .write = json_task_error_write,
+	  .since = "0.7",
+	  .about = "Why the task or its last attempt has failed, such as a function's exception" },
+	{ .name = "fingerprint",
+	  .kind = &kind_text,
+	  .write = json_task_fingerprint_write,
+	  .since = "0.7",
+	  .about = "Identifies the group of that error; see GET /errors" },
 };
 const struct json_shape json_task_view = { JSON_SHAPE("Task", task_view_fields, struct json_shown), .tolerant = 1 };
 

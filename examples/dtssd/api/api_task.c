@@ -11,7 +11,7 @@
 
 /* ---- one task ---- */
 
-static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
+void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct problem p = { 0 };
 	char what[64];
@@ -28,6 +28,9 @@ static void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 		snprintf(p.sentence, sizeof p.sentence, "%s has already finished", what);
 	else if (p.reason == DTSS_REASON_TASK_SUCCEEDED)
 		snprintf(p.sentence, sizeof p.sentence, "%s or its latest retry has already succeeded", what);
+	else if (p.reason == DTSS_REASON_TASK_RETRIED)
+		snprintf(p.sentence, sizeof p.sentence, "%s was already retried; you can only change %s", what,
+			 p.expected);
 	else if (p.reason == DTSS_REASON_TIMEOUT_FIXED)
 		snprintf(p.sentence, sizeof p.sentence, "%s keeps its time limit: expected %s", what, p.expected);
 	else if (strcmp(p.field, "state") == 0)
@@ -46,7 +49,7 @@ struct json_shown shown_task(const struct exchange *x, const struct dtss_task_vi
 	return shown;
 }
 
-static void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer)
+void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer)
 {
 	struct json_shown shown = shown_task(x, answer->result == 0 ? answer->u.task : NULL, 0);
 
@@ -63,8 +66,7 @@ static void get_answered(struct exchange *x, const struct dtss_answer *answer)
 	reply_task(x, MHD_HTTP_OK, answer);
 }
 
-/* Asks something about the task in the path. */
-static void ask_task(struct exchange *x, uint32_t type, answered_fn *answered)
+void ask_task(struct exchange *x, uint32_t type, answered_fn *answered)
 {
 	struct dtss_request request = { .type = type };
 
@@ -191,58 +193,6 @@ const struct json_shape api_timeout = { JSON_SHAPE("Timeout", timeout_fields, st
 void api_task_timeout(struct exchange *x)
 {
 	exchange_body(x, &(struct dtss_request){ .type = DTSS_REQUEST_TIMEOUT }, change_send);
-}
-
-static void retried_answered(struct exchange *x, const struct dtss_answer *answer)
-{
-	reply_task(x, MHD_HTTP_CREATED, answer);
-}
-
-/* 200 when it was retried before, as for a key that is known. */
-static void retry_answered(struct exchange *x, const struct dtss_answer *answer)
-{
-	struct dtss_request request = { .type = DTSS_REQUEST_GET, .u.task = answer->u.retry };
-	int known = shown_task(x, NULL, 0).links.known != 0;
-
-	if (answer->result == DTSS_E_NOT_FOUND && strcmp(answer->problem.field, "after") == 0)
-		reply_error(x, DTSS_E_NOT_FOUND,
-			    "cannot retry task %s: one of its dependencies was removed; submit it as a new task",
-			    x->segment);
-	else if (answer->result != 0)
-		refuse_task(x, answer);
-	else
-		exchange_ask(x, &request, known ? get_answered : retried_answered);
-}
-
-void api_task_retry(struct exchange *x)
-{
-	ask_task(x, DTSS_REQUEST_RETRY, retry_answered);
-}
-
-struct mark {
-	uint32_t state;
-	const char *reason;
-};
-static const char *const mark_names[] = { "succeeded" };
-static const struct json_words mark_states = { mark_names, 0, 1 };
-static const struct json_field mark_fields[] = {
-	{ JSON_MEMBER(struct mark, state), .kind = &kind_word, .words = &mark_states, .flags = JSON_REQUIRED },
-	{ JSON_MEMBER(struct mark, reason), .kind = &kind_text,
-	  .about = "Why the task counts as succeeded, in at most 255 bytes; it is shown with the task" },
-};
-const struct json_shape api_mark = { JSON_SHAPE("Mark", mark_fields, struct mark) };
-
-static void mark_send(struct exchange *x, void *base)
-{
-	struct dtss_request request = { .type = DTSS_REQUEST_RETRY, .mark = ((const struct mark *)base)->reason };
-
-	if (exchange_task(x, &request.u.task) == 0)
-		exchange_ask(x, &request, retry_answered);
-}
-
-void api_task_mark(struct exchange *x)
-{
-	exchange_body(x, &(struct mark){ .reason = "" }, mark_send);
 }
 
 static const struct json_field removed_fields[] = {

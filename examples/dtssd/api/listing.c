@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/json/json_payload.h"
 #include "common/nearest.h"
 #include "common/rfc3339.h"
 #include "common/saved.h"
@@ -172,6 +173,17 @@ static int read_ids(struct exchange *x, const char *at, struct listing *l)
 	return 0;
 }
 
+static int read_fingerprint(struct exchange *x, struct listing *l)
+{
+	if (!l->fingerprint)
+		return 0;
+	if (strlen(l->fingerprint) == FINGERPRINT_LEN && strspn(l->fingerprint, "0123456789abcdef") == FINGERPRINT_LEN)
+		l->query.fingerprint = strtoull(l->fingerprint, NULL, 16);
+	if (l->query.fingerprint == 0)
+		return reply_field(x, DTSS_E_INVALID, "fingerprint", "the 12 hexadecimal digits of a group of errors");
+	return 0;
+}
+
 int listing_read_time(struct exchange *x, const char *field, const char *text, int64_t *ret_ns)
 {
 	int64_t ms;
@@ -191,7 +203,8 @@ int listing_read(struct exchange *x, struct listing *l)
 
 	if (listing_read_set(x, &states, l->state, &state_set) != 0 ||
 	    listing_read_set(x, &causes, l->cause, &l->query.causes) != 0 || read_labels(x, l) != 0 ||
-	    read_ids(x, l->id_list, l) != 0 || listing_read_time(x, "since", l->since, &l->query.since_ns) != 0 ||
+	    read_ids(x, l->id_list, l) != 0 || read_fingerprint(x, l) != 0 ||
+	    listing_read_time(x, "since", l->since, &l->query.since_ns) != 0 ||
 	    listing_read_time(x, "until", l->until, &l->query.until_ns) != 0)
 		return DTSS_E_INVALID;
 	l->query.size = sizeof l->query;

@@ -6,6 +6,7 @@
 #include "common/bundle/manifest.h"
 #include "common/json/json_warning.h"
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_retry.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/api/listing.h"
@@ -185,6 +186,7 @@ static const struct raw_route {
 	{ api_worker_files, NULL, BYTES, "There are no files" },
 	{ api_task_files, NULL, BYTES, "There are no files" },
 	{ api_task_result, NULL, BYTES, NULL },
+	{ api_task_args, NULL, BYTES, NULL },
 	{ api_worker_steps, NULL, BYTES, NULL },
 	{ api_worker_input, NULL, BYTES, "The input has ended" },
 	{ api_worker_result, NULL, BYTES, "The dependency has no result" },
@@ -301,8 +303,8 @@ static void add_headers(json_t *responses, const struct route *route)
 static json_t *responses_of(const struct route *route)
 {
 	int creates = route->handle == api_tasks_submit || route->handle == api_runs_submit ||
-		      route->handle == api_task_retry || route->handle == api_task_mark ||
-		      (route->takes && route->gives == &json_token);
+		      route->handle == api_task_retry || route->handle == api_task_retry_with ||
+		      route->handle == api_task_mark || (route->takes && route->gives == &json_token);
 	const char *success = upgrades(route) ? "101" : creates ? "201" : "200";
 	json_t *all = json_pack("{s:{s:s, s:o*}, s:{s:s, s:{s:{s:o}}}}", success, "description", "Success", "content",
 				answer_of(route), "default", "description",

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtssd/api/api_retry.h"
 #include "dtssd/runs/api_run.h"
 
 /* A number as a number, everything else as a text: the field says what it has to be. */
@@ -78,6 +79,11 @@ static int has_field(const struct json_shape *shape, const char *name)
 	return 0;
 }
 
+static int is_error_filter(const char *name)
+{
+	return strcmp(name, "error") == 0 || strcmp(name, "arg") == 0 || strcmp(name, "fingerprint") == 0;
+}
+
 /* Returns 1 if ignoring this member would give a wrong result. A body with the ID of the path only repeats the task. */
 static int names_option(const struct exchange *x, const char *name, int repeats_task)
 {
@@ -87,6 +93,8 @@ static int names_option(const struct exchange *x, const char *name, int repeats_
 	if (has_field(x->route->query, name) || (strcmp(name, "dry_run") == 0 && strcmp(x->route->method, "POST") == 0))
 		return 1;
 	if (x->route->handle == api_task_retry && strcmp(name, "user") == 0) /* Clients send it to say who asks. */
+		return 0;
+	if (x->route->handle != api_tasks_verb && is_error_filter(name)) /* Release 0.6 has accepted these. */
 		return 0;
 	return selects_or_creates &&
 	       (has_field(&api_many_ended_query, name) || has_field(&json_task, name) || has_field(&api_rerun, name));

@@ -9,6 +9,7 @@
 #include "dtssd/api/api_cells.h"
 #include "dtssd/api/api_forecast.h"
 #include "dtssd/api/api_outbox.h"
+#include "dtssd/api/api_retry.h"
 #include "dtssd/api/api_schedule_times.h"
 #include "dtssd/api/api_share.h"
 #include "dtssd/api/api_tail.h"
@@ -66,6 +67,8 @@ const struct route routes[] = {
 	      "Get the last bytes and the size of the output of an attempt", NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/result", NODE, api_task_result, 0, &api_result_query, "Get the result of a task",
 	      NULL, NULL),
+	ROUTE("GET", V2 "/tasks/{id}/args", WRITER, api_task_args, 0, NULL, "Get the whole payload of a function job",
+	      NULL, NULL),
 	ROUTE("GET", V2 "/tasks/{id}/steps", NODE, api_task_steps, 0, NULL, "List the completed steps of a task", NULL,
 	      &api_step_list),
 	ROUTE("POST", V2 "/tasks/{id}/input", NODE, api_task_input, ROUTE_COMMIT, &api_input_query,
@@ -82,6 +85,8 @@ const struct route routes[] = {
 	      "Remove a finished task and its output", NULL, &api_task_removed),
 	ROUTE("POST", V2 "/tasks/{id}/retry", NODE, api_task_retry, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Retry a finished task", NULL, &json_task_view),
+	ROUTE("POST", V2 "/tasks/{id}/retry-with", WRITER, api_task_retry_with, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	      "Retry a finished task with other arguments or limits", &api_retry_change, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/mark", NODE, api_task_mark, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Mark an unsuccessful or waiting task as succeeded, without running it", &api_mark, &json_task_view),
 	ROUTE("POST", V2 "/tasks/{id}/hold", NODE, api_task_hold, ROUTE_COMMIT | ROUTE_ONCE, NULL,
@@ -267,6 +272,8 @@ const struct route routes[] = {
 	      &json_what_if_result),
 	ROUTE("GET", V2 "/failures", NODE, api_failures_list, 0, &api_failures_query,
 	      "List recent failures, grouped by task name and cause", NULL, &api_failures),
+	ROUTE("GET", V2 "/errors", NODE, api_errors_list, 0, &api_errors_query,
+	      "Group the failed tasks and those in backoff by their errors", NULL, &api_errors),
 	ROUTE("GET", V2 "/cluster", ANY, api_cluster_get, ROUTE_STANDBY, NULL,
 	      "List the schedulers that share the store", NULL, &api_cluster),
 	ROUTE("POST", V2 "/cluster/resume", ADMIN, api_cluster_resume, 0, NULL,

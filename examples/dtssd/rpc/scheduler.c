@@ -5,6 +5,7 @@
 #include <string.h>
 #include <dtss/v1/scheduler.pb-c.h>
 #include "dtssd/api/api_forecast.h"
+#include "dtssd/api/api_retry.h"
 #include "dtssd/lease/api_lease.h"
 #include "dtssd/rpc/cell_map.h"
 #include "dtssd/relay/members.h"

@@ -26,7 +26,6 @@ void api_run_reply_page(struct exchange *x, const struct dtss_run_page *page);
 
 /* api_submit.c and api_task.c */
 void api_runs_submit(struct exchange *x);
-void api_task_mark(struct exchange *x);
-extern const struct json_shape api_run_submission, api_mark;
+extern const struct json_shape api_run_submission;
 
 #endif

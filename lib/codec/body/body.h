@@ -40,6 +40,11 @@ struct request_encoding {
 
 const struct request_encoding *request_encoding(uint32_t type); /* NULL: the type is unknown. */
 
+/* change.c: the extension field that changes a retry. The check requires that r->change is not NULL. */
+int request_check_change(const struct dtss_request *r, struct dtss_problem *ret);
+void request_put_change(struct wire_out *out, const struct dtss_retry_change *change);
+const struct dtss_retry_change *request_get_change(struct pass *p);
+
 /* The output of an answer_writer is always the first member of this structure. Only a list that may be cut needs the rest. */
 struct answer_out {
 	struct wire_out wire;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include "codec/body/body.h"
 #include "core/driver.h"
 #include "node/access/audit_log.h"
 #include "node/access/access.h"
@@ -152,6 +153,26 @@ static void audit_describe_runs(struct node_request *r, struct dtss_audit_entry 
 		entry->action = request.op == DTSS_RUNS_RERUN ? "run.rerun" : "backfill.cancel";
 }
 
+/* Names what a retry changes. The values of arguments are private, so no value is recorded. */
+static const char *audit_change_detail(struct node_request *r, const struct dtss_request *request)
+{
+	char text[2 * DTSS_NAME_LEN_MAX] = "";
+	struct dtss_retry_change c;
+	struct dtss_problem problem;
+
+	if (request->change == NULL || request_check_change(request, &problem) != DTSS_OK)
+		return NULL;
+	(void)size_import(&c, sizeof c, request->change);
+	audit_append_names(text, sizeof text, "; new ", &(const char *){ "args" }, c.payload != NULL);
+	audit_append_names(text, sizeof text, " ", &c.changed_names, c.payload != NULL && c.changed_names != NULL);
+	audit_append_names(text, sizeof text, "; new ", &(const char *){ "timeout" }, c.timeout_ms != 0);
+	audit_append_names(text, sizeof text, "; new ", &(const char *){ "retries" }, c.attempts_max != 0);
+	for (size_t i = 0; i < c.resource_count; i++)
+		audit_append_names(text, sizeof text, "; new ", &c.resources[i].name, 1);
+	audit_append_names(text, sizeof text, "; ", &(const char *){ "repeats steps" }, c.steps == DTSS_STEPS_REPEAT);
+	return keep_string(&r->keep, text);
+}
+
 /* Leaves the action NULL if the request is not recorded. The request has not been validated yet. */
 static void audit_describe(struct dtss_node *n, struct node_request *r, struct dtss_audit_entry *entry,
 			   const struct dtss_request *request)
@@ -187,6 +208,7 @@ static void audit_describe(struct dtss_node *n, struct node_request *r, struct d
 		break;
 	case AUDIT_OF_RETRY:
 		entry->action = request->mark != NULL ? "task.mark" : entry->action;
+		entry->detail = audit_change_detail(r, request);
 		break;
 	case AUDIT_OF_PRIORITY:
 		(void)snprintf(detail, sizeof detail, "to %d", (int)request->u.priority.value);
@@ -302,7 +324,8 @@ static int audit_done(struct dtss_node *n, const struct node_request *r, struct 
 		return audit_submitted(n, &entry, &r->answer);
 	case AUDIT_OF_RETRY:
 		(void)snprintf(detail, sizeof detail, "as task %llu%s%s", (unsigned long long)r->answer.u.retry.v,
-			       r->mark != NULL && r->mark[0] != '\0' ? ": " : "", r->mark != NULL ? r->mark : "");
+			       r->mark != NULL && r->mark[0] != '\0' ? ": " : "",
+			       r->mark != NULL ? r->mark : entry.detail);
 		entry.detail = r->whole == NULL ? detail : entry.detail;
 		return OP_RETRY(r).known ? 0 : audit_add_tasks(n, &entry, r->task.v, r->task.v);
 	case AUDIT_OF_PRIORITY:

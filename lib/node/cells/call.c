@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "codec/fields.h"
 #include "codec/request.h"
 #include "core/driver.h"
 #include "node/cells/map_store.h"
@@ -148,8 +149,9 @@ static void call_part_answered(struct dtss_node *n, struct node_request *part)
 }
 
 /* Returns the first release that can decode the request, and names the feature. Returns 0 if every cell can. */
-static int call_first_release(const struct node_request *whole, const char **ret_feature)
+static int call_first_release(const struct node_request *part, const char **ret_feature)
 {
+	const struct node_request *whole = part->cell.part->whole;
 	static const struct {
 		uint32_t type;
 		int release;
@@ -164,6 +166,10 @@ static int call_first_release(const struct node_request *whole, const char **ret
 			return types[i].release;
 		}
 	}
+	if (whole->change != NULL || part->cell.part->has_error_filter) {
+		*ret_feature = whole->change != NULL ? "change" : "filter";
+		return 7;
+	}
 	*ret_feature = whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY ? "reason" : "runs";
 	return whole->answer.type == DTSS_REQUEST_RUNS || whole->workflow != NULL || whole->mark != NULL ? 4 : 0;
 }
@@ -172,7 +178,7 @@ static int call_first_release(const struct node_request *whole, const char **ret
 static void call_explain_version(struct node_request *part)
 {
 	const char *feature;
-	const int release = call_first_release(part->cell.part->whole, &feature);
+	const int release = call_first_release(part, &feature);
 
 	if (part->answer.result != DTSS_E_VERSION || release == 0)
 		return;
@@ -356,6 +362,7 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 		       const struct request_origin *origin)
 {
 	uint8_t bytes[CALL_FRAME_MIN];
+	struct dtss_task_query query;
 	struct dtss_problem problem;
 	int rc = origin != NULL ? request_check_forwarded(request, &problem) : request_check(request, &problem);
 
@@ -363,6 +370,7 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 		node_answer_problem(n, r, rc, &problem);
 		return 1;
 	}
+	r->cell.part->has_error_filter = request_task_query(request, &query) && query_parts(&query) & QUERY_NEWS(0);
 	rc = node_linked_encode(r, request, origin, bytes, sizeof bytes);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);

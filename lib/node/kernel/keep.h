@@ -2,8 +2,7 @@
 #ifndef DTSS_NODE_KEEP_H
 #define DTSS_NODE_KEEP_H
 
-#include <dtss/sched.h>
-#include <dtss/run.h>
+#include <dtss/node.h>
 #include "base/keep.h"
 #include "codec/record.h"
 
@@ -20,6 +19,7 @@ const struct dtss_task_view *keep_linked(struct keep *k, const struct dtss_task_
 const struct record_links *keep_links(const struct dtss_task_view *copy);
 const struct dtss_parameter *keep_parameters(struct keep *k, const struct dtss_parameter *from, size_t count);
 const struct dtss_workflow *keep_workflow(struct keep *k, const struct dtss_workflow *workflow);
+const struct dtss_retry_change *keep_change(struct keep *k, const struct dtss_retry_change *change);
 void keep_worker(struct keep *k, struct dtss_worker_view *ret_copy, const struct dtss_worker_view *view);
 void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct dtss_task_query *query);
 const struct dtss_explanation *keep_explanation(struct keep *k, const struct dtss_explanation *explanation);

@@ -3,6 +3,7 @@
 #include "codec/query_fields.h"
 #include "codec/spec.h"
 #include "base/check.h"
+#include "base/size.h"
 #include "node/kernel/keep.h"
 
 /* Copies of what an engine or a decoder lends only until its next call. */
@@ -131,6 +132,19 @@ void keep_worker(struct keep *k, struct dtss_worker_view *ret_copy, const struct
 	ret_copy->address = keep_string(k, view->address);
 	ret_copy->tags = keep_strings(k, view->tags, view->tag_count);
 	ret_copy->resources = keep_resources(k, view->resources, view->resource_count);
+}
+
+const struct dtss_retry_change *keep_change(struct keep *k, const struct dtss_retry_change *change)
+{
+	struct dtss_retry_change *copy = keep_take(k, sizeof *copy);
+
+	if (copy == NULL)
+		return NULL;
+	(void)size_import(copy, sizeof *copy, change);
+	copy->payload = keep_bytes(k, copy->payload, copy->payload_len);
+	copy->changed_names = keep_string(k, copy->changed_names);
+	copy->resources = keep_resources(k, copy->resources, copy->resource_count);
+	return copy;
 }
 
 void keep_query(struct keep *k, struct dtss_task_query *ret_copy, const struct dtss_task_query *query)

@@ -67,6 +67,7 @@ static int request_keep_extensions(struct dtss_node *n, struct node_request *r, 
 	}
 	r->workflow = request->workflow != NULL ? keep_workflow(&r->keep, &workflow) : NULL;
 	r->mark = keep_string(&r->keep, request->mark);
+	r->change = request->change != NULL ? keep_change(&r->keep, request->change) : NULL;
 	if (!r->keep.failed)
 		return 0;
 	node_answer(n, r, DTSS_E_NOMEM, 0);
@@ -85,7 +86,8 @@ void node_request_begin(struct dtss_node *n, struct dtss_time now, struct node_r
 		n->client->ask(n, now, r, request);
 		return;
 	}
-	if ((request->workflow != NULL || request->mark != NULL) && request_keep_extensions(n, r, request))
+	if ((request->workflow != NULL || request->mark != NULL || request->change != NULL) &&
+	    request_keep_extensions(n, r, request))
 		return;
 	if (n->hooks->route(n, now, r, request)) /* A full disk in this cell does not stop the requests for others. */
 		return;

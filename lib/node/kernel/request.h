@@ -155,6 +155,7 @@ struct node_request {
 	const char *actor;                      /* of one that goes on later */
 	const struct dtss_workflow *workflow;   /* a copy of the one in struct dtss_request */
 	const char *mark;                       /* likewise */
+	const struct dtss_retry_change *change; /* likewise */
 	const struct dtss_principal *principal; /* NULL: no restriction */
 	struct node_admission *admission;       /* while its tasks are looked up: access/admit.c */
 	const struct dtss_audit_entry *audit;   /* to record if the request changes something; NULL: nothing */

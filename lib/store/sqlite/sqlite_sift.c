@@ -129,8 +129,7 @@ int sqlite_sift_range(struct sqlite_find *f, uint64_t first, size_t count, uint8
 			if (may[i] == HINTS_NEEDS_WARNING)
 				may[i] = rc == 0 ? HINTS_PASSES : HINTS_FAILS;
 	}
-	if (rc >= 0 && (sift_needs_spec(q) || q->owner != NULL || q->label_count > 0) &&
-	    memchr(may, HINTS_PASSES, count) != NULL)
+	if (rc >= 0 && (sift_needs_spec(q) || query_has(q, QUERY_BY_HINT)) && memchr(may, HINTS_PASSES, count) != NULL)
 		rc = sift_rows(f, STATEMENT_SPECS_OF, first, count, may);
 	return rc < 0 ? rc : DTSS_OK;
 }

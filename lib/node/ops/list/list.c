@@ -2,6 +2,7 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "codec/prefetch.h"
+#include "codec/task/arguments.h"
 #include "codec/task/warning.h"
 #include "core/driver.h"
 #include "node/ops/ops.h"
@@ -32,6 +33,10 @@
 #define NODE_LIST_EMPTY_SLICES 480
 #define NODE_LIST_SEARCH_SLICES 48 /* A search reads every row, so its client sees progress sooner. */
 #define NODE_LIST_SLICE 256        /* tasks: the largest slice, and that of a list which the node filters */
+/* The states in which a task can have an error. A filter by error need not read the many tasks that succeeded. */
+#define NODE_LIST_ERROR_STATES                                                                                         \
+	(1U << DTSS_TASK_HELD | 1U << DTSS_TASK_DELAYED | 1U << DTSS_TASK_READY | 1U << DTSS_TASK_FAILED |             \
+	 1U << DTSS_TASK_CANCELLED | 1U << DTSS_TASK_EXPIRED | 1U << DTSS_TASK_QUARANTINED)
 
 struct node_list {
 	struct dtss_task_query query; /* after: where this slice begins */
@@ -47,6 +52,7 @@ struct node_list {
 	uint32_t old;       /* 1: the store knows LIST alone */
 	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
 	uint32_t states;    /* as requested; if these include ready, the query also finds prefetched tasks */
+	const char *arg;    /* the argument filter, if the engine and the store must not get it */
 	uint64_t block_end; /* of the last array: the id of its last index */
 };
 
@@ -79,6 +85,8 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 	if (q->states != OP_LIST(r).scan->states && view->state == DTSS_TASK_LEASED && !prefetch_never_started(view))
 		return 0;
 	if (query_has(q, QUERY_BY_BOTH | QUERY_BY_HINT | QUERY_BY_NODE) && !dtss_task_query_match(q, view))
+		return 0;
+	if (OP_LIST(r).scan->arg != NULL && !arguments_include(view->spec, OP_LIST(r).scan->arg))
 		return 0;
 	return node_list_shows(r, q->flags, view, links);
 }
@@ -184,6 +192,8 @@ static int node_list_check(struct dtss_node *n, struct node_request *r, const st
 	else if ((q->flags & ~(uint32_t)(DTSS_FIND_RETRIED | DTSS_FIND_NOT_RETRIED | DTSS_FIND_NO_INDICES |
 					 DTSS_FIND_UNMET | DTSS_FIND_WARNINGS)) != 0)
 		node_answer_invalid(n, r, "flags", "only known flags");
+	else if (q->arg != NULL && r->principal != NULL && r->principal->role == DTSS_ROLE_READER)
+		(void)node_deny_role(n, r, "admin, operator or submitter to filter by argument");
 	else
 		return node_list_ids_check(n, r, q);
 	return 0;
@@ -205,6 +215,10 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 		q->after = q->depends_on.v; /* A dependent has a higher ID than its dependency. */
 	if (q->states & 1U << DTSS_TASK_READY)
 		q->states |= 1U << DTSS_TASK_LEASED;
+	if ((q->error != NULL || q->fingerprint != 0) && (q->states == 0 || q->states & NODE_LIST_ERROR_STATES))
+		q->states = (q->states != 0 ? q->states : UINT32_MAX) & NODE_LIST_ERROR_STATES;
+	if (!access_manages(p)) /* The cursor would show where the tasks of other owners have that argument. */
+		q->arg = NULL;
 }
 
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
@@ -228,6 +242,7 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 	if (l != NULL) {
 		l->states = q.states;
 		l->limit = q.limit;
+		l->arg = access_manages(r->principal) ? NULL : keep_string(&r->keep, q.arg);
 		node_list_widen(r, &q);
 		keep_query(&r->keep, &l->query, &q);
 		l->spots = keep_array(&r->keep, q.limit + 1, sizeof *l->spots);
@@ -440,7 +455,7 @@ static int node_list_end(const struct node_list *l, struct node_page *page, cons
 static int node_list_goes_on(const struct node_request *r)
 {
 	const struct node_list *l = OP_LIST(r).scan;
-	const int is_search = l->query.search != NULL || l->query.key != NULL;
+	const int is_search = l->query.search != NULL || l->query.key != NULL || l->query.arg != NULL || l->arg != NULL;
 
 	if (l->count == 0)
 		return l->slices < (is_search ? NODE_LIST_SEARCH_SLICES : NODE_LIST_EMPTY_SLICES);

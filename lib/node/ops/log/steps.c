@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include <string.h>
 #include "node/ops/ops.h"
 
@@ -49,6 +50,14 @@ static void steps_look(struct dtss_node *n, struct node_request *r)
 		node_steps_task(n, r, &view, r->seq);
 }
 
+/* A later retry copies the label, but then has another predecessor, whose steps it does inherit. */
+static int steps_are_repeated(const struct dtss_task_view *view)
+{
+	const char *label = slot_label(view->spec, DTSS_LABEL_REPEATS_STEPS);
+
+	return label != NULL && strtoull(label, NULL, 10) == view->retry_of.v;
+}
+
 void node_steps_task(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view, uint64_t seq)
 {
 	struct node_steps *steps = OP_LOG(r).steps != NULL ? OP_LOG(r).steps : keep_take(&r->keep, sizeof *steps);
@@ -72,7 +81,7 @@ void node_steps_task(struct dtss_node *n, struct node_request *r, const struct d
 	for (i = 0; i < view->attempt_count; i++)
 		steps->fences[i] = view->attempts[i].fence;
 	steps->left = view->attempt_count;
-	steps->before = view->retry_of;
+	steps->before.v = steps_are_repeated(view) ? 0 : view->retry_of.v;
 	OP_LOG(r).steps = steps;
 	steps_look(n, r);
 }

@@ -551,9 +551,11 @@ static int many_part_done(struct dtss_node *n, struct dtss_time now, struct node
 	return 1;
 }
 
+/* An array has no error of its own, so a filter by error means its indices. */
 static int many_names_indices(const struct dtss_task_query *query)
 {
-	return query->id_count > 0 || (query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0);
+	return query->id_count > 0 || query->error != NULL || query->fingerprint != 0 ||
+	       (query->label_name != NULL && strcmp(query->label_name, DTSS_LABEL_ARRAY) == 0);
 }
 
 /* 0: what is wrong was answered. */

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/api/arguments.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/legacy.h"
+#include "common/utf8.h"
+
+#define BLANKS " \t\r\n"
+#define SIGNATURE_KEPT 48 /* job_tag_fit() keeps at least this many bytes of a signature. */
+
+__attribute__((format(printf, 3, 4))) static int refuse(struct json_reader *r, const char *member, const char *format,
+							...)
+{
+	char sentence[sizeof r->problem.sentence];
+	va_list values;
+
+	va_start(values, format);
+	vsnprintf(sentence, sizeof sentence, format, values);
+	va_end(values);
+	(void)problem_set(&r->problem, DTSS_E_INVALID, "%s", sentence);
+	snprintf(r->problem.field, sizeof r->problem.field, "%s", member);
+	return DTSS_E_INVALID;
+}
+
+/* The tag "name(a,b)" routes a Python job to the workers that accept the names of its arguments. */
+static int is_python_job(const struct dtss_task_spec *spec)
+{
+	char start[SIGNATURE_KEPT + 1];
+
+	snprintf(start, sizeof start, "%s(", spec->name ? spec->name : "");
+	for (size_t i = 0; i < spec->tag_count; i++)
+		if (strncmp(spec->tags[i], start, strlen(start)) == 0)
+			return 1;
+	return 0;
+}
+
+/* Parses the stored arguments, and copies their text. *ret_old is NULL if the job has none. */
+static int read_old(struct json_reader *r, const struct dtss_task_spec *spec, const char *member, json_t **ret_old,
+		    char **ret_text)
+{
+	struct json_reader probe = { 0 };
+
+	if (spec->argc > 0 || spec->image)
+		return refuse(r, member, "the task is a command; only the arguments of a function job can be changed");
+	*ret_text = json_reader_alloc(r, spec->payload_len + 1, 1);
+	if (!*ret_text || spec->payload_len == 0)
+		return *ret_text ? 0 : DTSS_E_NOMEM;
+	memcpy(*ret_text, spec->payload, spec->payload_len);
+	*ret_old = json_read_text(&probe, *ret_text, spec->payload_len);
+	json_reader_fini(&probe);
+	if (!*ret_old)
+		return refuse(r, member,
+			      "the job's payload is binary or is not standard JSON; submit a new job instead");
+	if (is_python_job(spec) && legacy_has_unset_marks(spec))
+		return refuse(r, member,
+			      "an argument is a model with unset fields, which JSON cannot express; "
+			      "submit a new job from Python instead");
+	return 0;
+}
+
+static void add_name(char names[DTSS_NAME_LEN_MAX + 1], const char *name)
+{
+	char longer[2 * DTSS_NAME_LEN_MAX];
+
+	snprintf(longer, sizeof longer, "%s%s%.250s", names, names[0] ? "," : "", name);
+	(void)utf8_cut(names, DTSS_NAME_LEN_MAX + 1, longer);
+}
+
+static int refuse_names(struct json_reader *r, json_t *old, const char *member, const char *what, const char *name)
+{
+	char names[DTSS_NAME_LEN_MAX + 1] = "";
+	const char *key;
+	json_t *value;
+
+	json_object_foreach (old, key, value)
+		add_name(names, key);
+	return refuse(r, member, "%s%.64s; the job's arguments are: %s", what, name, names[0] ? names : "(none)");
+}
+
+static int add_value(struct json_reader *r, struct text *out, const json_t *old, const struct dtss_pair *set)
+{
+	struct json_reader probe = { 0 };
+	struct job_bytes compact = { 0 };
+	json_t *value;
+	int rc;
+
+	if (json_is_string(old)) {
+		(void)text_begin(out);
+		text_string(out, set->value);
+		return 0;
+	}
+	value = json_read_text(&probe, set->value, strlen(set->value));
+	rc = value ? job_compact(r, set->value, &compact) :
+		     refuse(r, "set",
+			    "argument %.64s is not a string, so its new value must be JSON, "
+			    "such as 5, true, null, [1,2] or \"text\" with its quotes",
+			    set->name);
+	if (rc == 0)
+		text_add(out, compact.data, compact.len);
+	json_decref(value);
+	json_reader_fini(&probe);
+	return rc;
+}
+
+/* jansson keeps the members in the order of the text. */
+static int splice_members(struct json_reader *r, struct text *out, json_t *old, const char *text,
+			  const struct dtss_pair *set, size_t count)
+{
+	const char *end = strchr(text, '{'), *name;
+	json_t *value;
+	int rc = 0;
+
+	json_object_foreach (old, name, value) {
+		const char *start = job_value_end(end + 1) + 1;
+		size_t i = 0;
+
+		start += strspn(start, BLANKS);
+		end = job_value_end(start);
+		while (i < count && strcmp(set[i].name, name) != 0)
+			i++;
+		if (i == count || rc != 0)
+			continue;
+		text_add(out, text, (size_t)(start - text));
+		rc = add_value(r, out, value, &set[i]);
+		for (text = end; strchr(BLANKS, text[-1]);)
+			text--;
+	}
+	text_add(out, text, strlen(text));
+	return rc;
+}
+
+int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, const struct dtss_pair *set, size_t count,
+		  struct arguments_edit *ret_edit)
+{
+	struct text out = { 0 };
+	json_t *old = NULL;
+	char *text, *payload;
+	int rc = read_old(r, spec, "set", &old, &text);
+
+	if (rc == 0 && !json_is_object(old))
+		rc = refuse(r, "set", "the job's arguments have no names, so they can only be replaced as a whole");
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		add_name(ret_edit->names, set[i].name);
+		if (!json_object_get(old, set[i].name))
+			rc = refuse_names(r, old, "set", "there is no argument ", set[i].name);
+	}
+	if (rc == 0)
+		rc = splice_members(r, &out, old, text, set, count);
+	payload = rc == 0 && !out.failed ? json_reader_alloc(r, out.len, 1) : NULL;
+	if (payload)
+		ret_edit->payload = (struct job_bytes){ memcpy(payload, out.bytes, out.len), out.len };
+	else if (rc == 0)
+		rc = problem_set(&r->problem, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
+	text_fini(&out);
+	json_decref(old);
+	return rc;
+}
+
+int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, json_t *args, const char *text,
+		      struct arguments_edit *ret_edit)
+{
+	json_t *old = NULL, *value;
+	const char *name;
+	char *old_text;
+	int rc = read_old(r, spec, "args", &old, &old_text);
+	int has_same_names = json_is_object(args) && json_object_size(args) == json_object_size(old);
+
+	json_object_foreach (args, name, value) {
+		has_same_names &= json_object_get(old, name) != NULL;
+		if (!json_equal(value, json_object_get(old, name)))
+			add_name(ret_edit->names, name);
+	}
+	json_object_foreach (old, name, value)
+		if (!json_object_get(args, name))
+			add_name(ret_edit->names, name);
+	if (rc == 0 && is_python_job(spec) && !has_same_names)
+		rc = refuse_names(r, old, "args", "a Python job must keep the names of its arguments", "");
+	json_decref(old);
+	return rc == 0 ? job_compact(r, text, &ret_edit->payload) : rc;
+}
+
+int arguments_equal(const struct dtss_task_spec *spec, const json_t *args)
+{
+	const size_t flags = JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL;
+	char *text = json_dumps(args, JSON_ENCODE_ANY);
+	json_t *given = text ? json_loads(text, flags, NULL) : NULL;
+	json_t *stored = spec->payload_len ? json_loadb(spec->payload, spec->payload_len, flags, NULL) : NULL;
+	const int is_equal = json_equal(given, stored);
+
+	free(text);
+	json_decref(given);
+	json_decref(stored);
+	return is_equal;
+}
