@@ -134,6 +134,7 @@
 	X(SIM_PROBE_EXTENDED_LEASE_USED, "an attempt outlived a silence through its extended lease")                   \
 	X(SIM_PROBE_EXTENDED_LEASE_EXPIRED, "an extended lease ran out")                                               \
 	X(SIM_PROBE_STOP_DEADLINE_USED, "a stop deadline cut an extended lease short")                                 \
+	X(SIM_PROBE_RETRY_CHANGED, "a retry got another payload")                                                      \
 	X(SIM_PROBE_TIMEOUT_FOLLOWED, "a running attempt got a new time limit")                                        \
 	X(SIM_PROBE_TIMEOUT_AFTER_FAILOVER, "a later leader sent the changed time limit of an attempt")                \
 	X(SIM_PROBE_NO_REQUEUE_LOST, "a task with no_requeue failed, because it was lost")                             \

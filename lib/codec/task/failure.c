@@ -109,9 +109,9 @@ static struct failure_token failure_next(const char **at)
 		token.len = failure_ids_len(*at);
 	if (token.len == 0) {
 		token.is_value = 0;
-		while (failure_is_word(token.text[token.len]) ||
-		       (token.len > 0 && token.text[token.len] == '\'')) /* An apostrophe opens no quotation. */
+		while (failure_is_word(token.text[token.len]))
 			token.len++;
+		token.len += token.text[token.len] == '\''; /* An apostrophe opens no quotation. */
 		token.len += token.len == 0 && **at != '\0';
 	}
 	*at += token.len;

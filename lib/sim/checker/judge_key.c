@@ -41,9 +41,11 @@ static void key_taken_again(struct sim *s, uint64_t id)
 {
 	const struct judge_task *t = judge_task(s, id), *old = judge_task(s, t->retry_of);
 
-	if (t->unique)
+	if (t->unique && t->is_changed)
+		sim_violate(s, "S2", "a retry with another payload has kept its unique key", t->retry_of, id);
+	else if (t->unique)
 		SOMETIMES(s, SIM_PROBE_UNIQUE_RETRIED);
-	else if (!key_find(s, old->queue, old->key, 0))
+	else if (!t->is_changed && !key_find(s, old->queue, old->key, 0))
 		sim_violate(s, "S2", "the retry of a unique task did not take its free key", t->retry_of, id);
 }
 

@@ -147,6 +147,8 @@ void judge_retry_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S44", "a dropped task was retried", id, t->retry_of);
 	if (judge_is_left_out(old) && !t->is_rerun && !old->last && (old->name[0] != 'a' || old->array))
 		sim_violate(s, "S46", "a task that was left out was retried", id, t->retry_of);
+	if (t->is_changed != old->is_changed && (old->is_changed ? !t->is_rerun : !old->retry_asked))
+		sim_violate(s, "S3", "the payload of a retry has changed without a request", id, t->retry_of);
 	judge_check_retried(s, judge_task(s, id), old);
 	if (old->successor)
 		sim_violate(s, "S2", "a task was retried twice", t->retry_of, id);
@@ -258,6 +260,7 @@ uint32_t judge_left_behind(const struct sim *s)
 void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a, uint64_t last_id, int once)
 {
 	const struct sim_judge *j = &s->judge;
+	struct dtss_retry_change change;
 	uint64_t next = id, newer;
 
 	while (next && next != a->u.retry.v)
@@ -267,6 +270,11 @@ void judge_retry_replied(struct sim *s, uint64_t id, const struct dtss_answer *a
 		sim_violate(s, "S1", "a retry was acknowledged before it was stored", id, a->u.retry.v);
 	else if (newer && newer <= last_id && !once)
 		sim_violate(s, "S2", "a retry request returned a task that was already retried", a->u.retry.v, newer);
+	if (next && client_changes_retries(s) && client_change(client_job(s, judge_task(s, id)->job), &change)) {
+		SOMETIMES(s, SIM_PROBE_RETRY_CHANGED);
+		if (!judge_task(s, next)->is_changed || judge_task(s, next)->retry_of != id)
+			sim_violate(s, "S3", "a change was acknowledged, but the retry lacks it", id, next);
+	}
 	if (next && next <= last_id)
 		SOMETIMES(s, SIM_PROBE_RETRY_KNOWN);
 	if (next && j->tasks[JUDGE_AT(next)].retry_of != id)

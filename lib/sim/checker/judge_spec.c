@@ -137,6 +137,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 	judge_limit_spec(t, spec);
 	t->held_asked = (spec->flags & DTSS_SPEC_HELD) != 0;
 	t->unique = (spec->flags & DTSS_SPEC_UNIQUE) != 0;
+	t->is_changed = (uint8_t)client_is_changed(spec);
 	t->no_requeue = spec->no_requeue != 0;
 	judge_timeout_spec(s, id, spec);
 	t->deadline_ms = spec->start_deadline_ms;

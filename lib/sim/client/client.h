@@ -305,6 +305,12 @@ int client_bulk_deliver(struct sim *s, uint32_t scheduler, struct dtss_request *
 int client_changes_timeouts(const struct sim *s); /* 1: in this run, ASK_EXPLAIN changes the job's time limit. */
 void client_timeout_swap(const struct sim_call *call, struct dtss_request *r); /* r is a query about r->u.task. */
 
+/* --- client_change.c --- */
+int client_changes_retries(const struct sim *s);          /* 1: in this run, ASK_RETRY changes the job's payload. */
+int client_is_changed(const struct dtss_task_spec *spec); /* 1: it is a job's task, and has that payload. */
+/* Returns the change for a retry of the job, in room, or NULL if this job's retries stay as they are. */
+const struct dtss_retry_change *client_change(const struct sim_job *job, struct dtss_retry_change *room);
+
 /* --- client_priority.c --- */
 int32_t client_priority_of(uint64_t id); /* Returns the only priority to which that task is changed. */
 /* In some runs, turns a query about r->u.task into a change of its priority. */

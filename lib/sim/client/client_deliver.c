@@ -130,11 +130,14 @@ static int deliver_task(struct sim *s, uint32_t scheduler, const struct sim_call
 		[ASK_RETRY] = DTSS_REQUEST_RETRY,  [ASK_EXPLAIN] = DTSS_REQUEST_EXPLAIN,
 		[ASK_REMOVE] = DTSS_REQUEST_REMOVE
 	};
+	struct dtss_retry_change change;
 
 	if (call->ask == ASK_REMOVE && client_removes_all(job))
 		return deliver_remove_all(s, scheduler, job, r);
 	r->type = types[call->ask];
 	r->u.task.v = call->ask == ASK_RETRY && call->arg ? call->arg : job->id;
+	if (call->ask == ASK_RETRY && client_changes_retries(s))
+		r->change = client_change(job, &change);
 	if (client_stops_in_bulk(s, call))
 		return client_bulk_deliver(s, scheduler, r);
 	if (client_promotes(s, call))

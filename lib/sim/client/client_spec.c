@@ -245,6 +245,8 @@ uint64_t client_spec_asked(struct sim *s, const struct dtss_task_spec *spec, int
 		asked.priority = job->priority;
 	if (retry && client_changes_timeouts(s)) /* See judge_timeout_spec(). */
 		asked.timeout_ms = job->timeout_ms;
+	if (retry && client_is_changed(spec)) /* See judge_retry_begins(). */
+		asked.payload = made.spec.payload;
 	asked.owner = NULL;
 	asked.labels = labels;
 	asked.label_count = 0;

@@ -100,6 +100,8 @@ static const struct access_case {
 	{ "POST", V2 "/tasks/{id}/cancel", V2 "/tasks/$T/cancel", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/remove", V2 "/tasks/$X/remove", "", CONTROL },
 	{ "POST", V2 "/tasks/{id}/retry", V2 "/tasks/$X/retry", "", CONTROL },
+	{ "POST", V2 "/tasks/{id}/retry-with", V2 "/tasks/$X/retry-with", "{\"timeout_ms\":1000}", CONTROL },
+	{ "GET", V2 "/tasks/{id}/args", V2 "/tasks/$R/args", NULL, "YY YY YN NN DD YN" },
 	{ "POST", V2 "/tasks/{id}/mark", V2 "/tasks/$X/mark", "{\"state\":\"succeeded\"}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/priority", V2 "/tasks/$T/priority", "{\"priority\":1}", CONTROL },
 	{ "POST", V2 "/tasks/{id}/timeout", V2 "/tasks/$T/timeout", "{\"timeout_ms\":60000}", CONTROL },
@@ -210,6 +212,8 @@ static const struct access_case {
 	{ "GET", V2 "/limits", V2 "/limits?owner=$Q-owner", NULL, "YY YY YD DD DD DD" },
 	{ "POST", V2 "/limits/{name}/set", V2 "/limits/$Q/set", "{\"concurrency\":5}", MANAGERS },
 	{ "POST", V2 "/what-if", NULL, "{}", MANAGERS },
+	{ "GET", V2 "/errors", NULL, NULL, "YY YY YY YY YY DD" },
+	{ "GET", V2 "/errors", V2 "/errors?arg=a", NULL, "YY YY YY YY DD DD" },
 	{ "GET", V2 "/failures", NULL, NULL, "YY YY YY YY YY DD" }, /* See also story/http_summary. */
 	{ "GET", V2 "/cluster", NULL, NULL, EVERYBODY },
 	{ "POST", V2 "/cluster/resume", NULL, "", "YY DD DD DD DD DD" },

@@ -21,7 +21,7 @@
 #define GROUPS "/api/v2/groups"
 #define MANY                                                                                                                     \
 	"&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k&depends_on=1&after=1.0.2&all=no&dry_run=yes" \
-	"&warnings=yes"
+	"&warnings=yes&error=e&arg=a&fingerprint=0123456789ab"
 
 static const struct step {
 	const char *method;
@@ -78,6 +78,13 @@ static const struct step {
 	{ "GET", TASKS "/2", NULL, 200 },
 	{ "GET", TASKS "/4", NULL, 200 },
 	{ "GET", "/api/v2/failures?since=1h", NULL, 200 },
+	{ "GET", "/api/v2/errors?since=1h&limit=9", NULL, 200 },
+	{ "GET",
+	  "/api/v2/errors?state=failed&cause=rule&queue=q&name=n&label=l&worker=w&owner=o&group=g&search=s&key=k", NULL,
+	  200 },
+	{ "GET", "/api/v2/errors?depends_on=1&warnings=yes&error=e&arg=a&fingerprint=0123456789ab&until=1h", NULL,
+	  200 },
+	{ "GET", "/api/v2/errors?ids=1&array=1&retried=no&indices=no", NULL, 200 },
 	{ "POST", "/api/v2/what-if",
 	  "{\"since\":\"1h\",\"until\":\"2099-01-02T03:04:05Z\",\"add_workers\":1,\"like\":\"w\",\"without\":[\"w\"],"
 	  "\"weights\":{\"default\":2},\"policy\":\"pack\"}",
@@ -113,7 +120,8 @@ static const struct step {
 	{ "GET", TASKS "/12/explain", NULL, 200 },
 	{ "GET", TASKS "?state=delayed&queue=q&name=n&label=l&group=g&after=1&limit=9", NULL, 200 },
 	{ "GET", TASKS "?cause=exit&worker=w&owner=o&since=2h&until=1h&order=newest", NULL, 200 },
-	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9&warnings=yes", NULL, 200 },
+	{ "GET", TASKS "?search=s&key=k&depends_on=7&ids=8,9&warnings=yes&error=e&arg=a&fingerprint=0123456789ab", NULL,
+	  200 },
 	{ "GET", TASKS "/9/explain", NULL, 200 },
 	{ "GET", TASKS "/9/explain?at=99999", NULL, 400 },
 	{ "POST", TASKS "/8/release", "", 200 },
@@ -413,8 +421,8 @@ static const char *const but[] = {
 	"Queue.failing",    /* needs 20 failed attempts; see story/cell_lists */
 	"SessionCode.code", /* these two need a bearer token; see story/session */
 	"SignInRequest.code",
-	"Task.payload", /* needs a link; see test_calls.py */
-	"Spec.handler", /* these four are in story/grpc_scheduler */
+	"ErrorGroup.allow_failure", /* see unit/failure */
+	"Spec.handler",             /* these four are in story/grpc_scheduler */
 	"Spec.args",
 	"Spec.args_base64",
 	"Spec.python",
@@ -605,6 +613,23 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 	}
 }
 
+static void call_change_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char *const changes[] = { "{\"args\":{\"a\":2},\"steps\":\"repeat\",\"attempts_max\":2}",
+					       "{\"set\":{\"a\":\"3\"},\"timeout_ms\":5,\"resources\":{\"cpu\":1}}" };
+	char path[64];
+
+	http_post(reply, run, TASKS, JOB ",\"args\":{\"a\":1}}");
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+		snprintf(path, sizeof path, TASKS "/%d/retry-with", (int)http_int(reply, "id"));
+		http_post(reply, run, TASKS "/cancel?queue=l", "");
+		described_call(d, reply, run, "POST", path, changes[i]);
+		ck_assert_msg(reply->status == 201, "%s", reply->body);
+	}
+	snprintf(path, sizeof path, TASKS "/%d/args", (int)http_int(reply, "id"));
+	described_call(d, reply, run, "GET", path, NULL);
+}
+
 /* These come last, because the first token gives all later tasks an owner. */
 static void call_token_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -694,6 +719,7 @@ START_TEST(what_is_described_is_what_comes)
 	call_stale_routes(&d, &reply, &run);
 	submit_control_flow(&d, &reply, &run);
 	call_lease_routes(&d, &reply, &run);
+	call_change_routes(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS these routes are described, but cannot succeed. */
 		call_file_routes(&d, &reply, &run);
 		call_token_routes(&d, &reply, &run);

@@ -68,6 +68,19 @@ static void walk_acting(void)
 	page_walk(&page, bytes, request_encode_forwarded(&request, &origin, bytes, sizeof bytes));
 }
 
+static void walk_changes(void)
+{
+	static const struct dtss_resource cpu = { "cpu", 1 };
+	static const struct dtss_retry_change change = { sizeof change, "1", 1, "a", &cpu, 1, 2, 3, DTSS_STEPS_KEEP };
+	static const struct dtss_task_query query = { sizeof query, .error = "e", .arg = "a", .fingerprint = 1 };
+	static const struct request_origin origin = { .hops = 1 };
+	const struct dtss_request retry = { sizeof retry, .type = DTSS_REQUEST_RETRY, .change = &change };
+	const struct dtss_request find = { sizeof find, .type = DTSS_REQUEST_FIND, .u.find = &query };
+
+	page_walk(&page, bytes, request_encode_forwarded(&retry, &origin, bytes, sizeof bytes));
+	page_walk(&page, bytes, request_encode(&find, bytes, sizeof bytes));
+}
+
 /* Every sample, of what was encoded ever, and a refusal. */
 static void walk_samples(void)
 {
@@ -118,6 +131,7 @@ START_TEST(the_tables_lead_through_everything_that_is_sent)
 	walk_warnings();
 	walk_repairs();
 	walk_acting();
+	walk_changes();
 	for (i = 0; i < page.count; i++)
 		ck_assert_msg(page.rows[i].seen, "%s of %s is never sent", page.rows[i].cells[0], page.rows[i].table);
 	page_tables_close(&page);
