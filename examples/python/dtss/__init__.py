@@ -138,7 +138,8 @@ class Job(Generic[R]):
     If the job did not succeed and `dtss retry` has replaced it, the handle follows the new job; `id` stays the same.
     """
 
-    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_policy")
+    __slots__ = ("queue", "_id", "_raw", "_keyed", "_seen", "_shape", "_ref", "_debounced", "_unique", "_policy",
+                 "_has_retried")
 
     def __init__(self, queue: Queue, id: Union[int, Callable[[], Optional[int]]], raw: bool = False,
                  keyed: bool = False, shape: Optional[Shape] = None, debounced: bool = False,
@@ -149,6 +150,7 @@ class Job(Generic[R]):
         self._debounced, self._unique = debounced, unique
         self._policy = policy  # of the call that has submitted the job, for reading its result
         self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
+        self._has_retried = False
 
     def __repr__(self) -> str:
         return "job in an outbox" if callable(self._id) else f"job {self._id}"
@@ -229,13 +231,23 @@ class Job(Generic[R]):
         await _aside(self.cancel)
 
     def retry(self) -> Job[R]:
-        """Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too."""
+        """
+        Submit a finished job again, like `dtss retry`, and return the new job. Skipped dependents run again too.
+
+        If an earlier retry has replaced the job, this repeats that retry, even if it has succeeded.
+        """
         view = self._view()
         if not view.ended:
             advice = "; promote() ends its delay or backoff" if view.state == "delayed" else ""
             raise Refused(because(c.DTSS_E_STATE, "task_unfinished"),
                           f"{self} is {view.state}; only a finished job can be retried{advice}")
-        return Job(self.queue, self.queue._hub.retry(view.id), self._raw, shape=self._shape, policy=self._policy)
+        id = self.queue._hub.retry(view.id)
+        repeats_repair = view.id != self.id and view.state == "succeeded" and not view.retried_by
+        if repeats_repair and not self._has_retried:
+            log.warning("dtss: %s had already been retried and has succeeded as job %d, which retry() repeats as job "
+                        "%d; to skip such jobs, list them with jobs(retried=False)", self, view.id, id)
+        self._has_retried = True
+        return Job(self.queue, id, self._raw, shape=self._shape, policy=self._policy)
 
     def promote(self) -> None:
         """End the job's delay or backoff, like `dtss promote`. Raises Refused if the job is not delayed."""
@@ -1145,21 +1157,23 @@ class Queue:
 
     def jobs(self, *, state: Union[str, Sequence[str], None] = None, queue: Optional[str] = None,
              task: Union[str, Task[Any, Any], None] = None, labels: Optional[Mapping[str, str]] = None,
-             before: Optional[int] = None, limit: int = 100, cell: Optional[int] = None) -> List[JobInfo]:
+             before: Optional[int] = None, limit: int = 100, cell: Optional[int] = None,
+             retried: Optional[bool] = None) -> List[JobInfo]:
         """
         Return the newest jobs that match all given filters, newest first.
 
-        state   a state such as "failed", or a list of states
-        queue   name of a queue (default: all queues)
-        task    a task or its name
-        labels  labels that the job must have
-        before  only jobs that are older than the job with this ID; pass the last ID of one page to get the next page
-        cell    only jobs of this cell; see the man page dtss_cells(7)
+        state    a state such as "failed", or a list of states
+        queue    name of a queue (default: all queues)
+        task     a task or its name
+        labels   labels that the job must have
+        before   only jobs that are older than the job with this ID; pass the last ID of one page to get the next page
+        cell     only jobs of this cell; see the man page dtss_cells(7)
+        retried  False for the jobs that no manual retry has replaced, True for the others (default: both)
 
         If a cell is unreachable, this raises Incomplete, which has the jobs of the other cells.
         """
         name = task.name if isinstance(task, Task) else task
-        return _info.find(self._hub, state, queue, name, labels, before, limit, cell)
+        return _info.find(self._hub, state, queue, name, labels, before, limit, cell, retried)
 
     def queues(self) -> List[QueueInfo]:
         """Return the settings and job counts of all queues, sorted by name."""

@@ -11,7 +11,6 @@ import subprocess
 import sys
 import threading
 import time
-import traceback
 from contextlib import asynccontextmanager, contextmanager, suppress
 from datetime import datetime
 from types import CoroutineType
@@ -20,6 +19,7 @@ from typing import TYPE_CHECKING, Any, AsyncIterator, Callable, Dict, Iterator, 
 from . import _declared as c
 from . import _findings, _inputs, _loop, _options, _schedule
 from ._control import Fatal, Retry, Snooze
+from ._errors import message_of, trace_of
 from ._findings import Action, Finding, Findings, Policy
 from ._history import attempts_of
 from ._interrupt import deadline, holding
@@ -342,7 +342,7 @@ class Attempt:
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             self._was_async = isinstance(error, asyncio.CancelledError)
-            return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=traceback.format_exc())
+            return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
         if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
             self._task.shape.log_once("", "declined", f"job {self.job} waits for a worker with other code: {error} "
                                                       "(logged once for each task; dtss why explains the other jobs)")
@@ -357,14 +357,14 @@ class Attempt:
                            delay_ms=round(error.seconds * 1000), keeps_record=bool(self._steps and self._steps.offset))
         if isinstance(error, Retry):
             log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
-            return Outcome(exit_code=1, detail=str(error), trace=traceback.format_exc(),
+            return Outcome(exit_code=1, detail=str(error), trace=trace_of(error),
                            control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
                            delay_ms=round((error.after or 0) * 1000), is_signalled=_is_signalled(error))
         log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
-        detail = "".join(traceback.format_exception_only(type(error), error)).strip()
+        detail = message_of(error)
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"
-        return Outcome(exit_code=1, detail=detail, trace=traceback.format_exc(), is_signalled=_is_signalled(error),
+        return Outcome(exit_code=1, detail=detail, trace=trace_of(error), is_signalled=_is_signalled(error),
                        control=c.DTSS_CONTROL_FATAL if isinstance(error, Fatal) else 0,
                        is_permanent=isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
 

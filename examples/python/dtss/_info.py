@@ -134,7 +134,7 @@ def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:
 
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
          labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
-         cell: Optional[int]) -> List[JobInfo]:
+         cell: Optional[int], retried: Optional[bool]) -> List[JobInfo]:
     """The scheduler filters by one label, and this function by the others."""
     query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), order=c.DTSS_ORDER_NEWEST)
     for each in [] if state is None else [state] if isinstance(state, str) else list(state) or [""]:
@@ -150,6 +150,10 @@ def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str],
         raise ValueError(f"before={before!r}: expected the ID of a job")
     if cell is not None and (type(cell) is not int or not 0 <= cell <= 255):
         raise ValueError(f"cell={cell!r}: expected a cell number from 0 to 255")
+    if retried is not None:
+        if not isinstance(retried, bool):
+            raise ValueError(f"retried={retried!r}: expected True, False or None")
+        query.flags = c.DTSS_FIND_RETRIED if retried else c.DTSS_FIND_NOT_RETRIED
     _options.number(int, 1)("limit", limit)
 
     def read(missing: Any) -> List[JobInfo]:

@@ -85,6 +85,7 @@ class Run:
     def matches(self, query: Any) -> bool:
         return bool((not query.states or query.states >> STATES[self.view.state] & 1)
                     and query.queue in (None, self.spec.queue) and query.name in (None, self.spec.name)
+                    and not query.flags & (c.DTSS_FIND_NOT_RETRIED if self.view.retried_by else c.DTSS_FIND_RETRIED)
                     and (not query.after or self.id < query.after))
 
 

@@ -100,3 +100,8 @@ def test_a_retry_can_submit_a_job(dtss_inline):
         return parts.submit(1).result()
 
     assert parent.submit().result() == {"total": [0]}
+
+
+def test_jobs_are_selected_by_whether_they_were_retried(dtss_inline):
+    parts.submit(1, fail=2).retry()
+    assert [[job.id for job in q.jobs(retried=each)] for each in (None, True, False)] == [[2, 1], [1], [2]]
