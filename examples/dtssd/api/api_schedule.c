@@ -7,6 +7,7 @@
 #include "common/json/json_schedule.h"
 #include "common/saved.h"
 #include "common/zoneinfo.h"
+#include "dtssd/api/job.h"
 #include "dtssd/api/merged.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/runs/parameters.h"
@@ -206,6 +207,7 @@ struct put {
 	uint32_t verb;
 	json_t *description; /* the members of the body that are read into workflow */
 	struct dtss_workflow workflow;
+	const struct job *jobs; /* one for each task; NULL only if the body has no valid "task" or "tasks" */
 };
 
 static const struct json_field definition_fields[] = {
@@ -255,6 +257,22 @@ static int read_description(struct put *put)
 	}
 	put->workflow.size = sizeof put->workflow;
 	return json_read(&put->reader, put->description, &shape, put);
+}
+
+/* Takes the handlers and their arguments out of the body, which was parsed from text. Returns 0, or -1 with a problem. */
+static int read_jobs(struct put *put, const char *text)
+{
+	const int is_workflow = !json_object_get(put->body, "task");
+	const char *name = is_workflow ? "tasks" : "task";
+	json_t *tasks = json_object_get(put->body, name);
+	size_t mark;
+
+	if (is_workflow ? !json_is_array(tasks) : !json_is_object(tasks))
+		return 0; /* json_read_schedule() reports it. */
+	mark = json_path_push(&put->reader, name, -1);
+	put->jobs = job_take_tasks(&put->reader, job_member_text(put->body, text, name), tasks, NULL);
+	json_path_pop(&put->reader, mark);
+	return put->jobs ? 0 : -1;
 }
 
 static void put_free(void *state)
@@ -320,10 +338,12 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 		schedule.expect_ms = stored->expect_ms;
 	if (stored && !json_object_get(put->body, "max_active_runs"))
 		schedule.max_active_runs = stored->max_active_runs;
-	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0)
+	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0) {
 		reply_problem(x, &put->reader.problem);
-	else
-		exchange_ask(x, &request, put_answered);
+		return;
+	}
+	job_give_payloads(put->jobs, (struct dtss_task_spec *)schedule.task, json_schedule_task_count(put->body));
+	exchange_ask(x, &request, put_answered);
 }
 
 static void stored_answered(struct exchange *x, const struct dtss_answer *answer)
@@ -358,7 +378,7 @@ void api_schedules_put(struct exchange *x)
 		return;
 	put->verb = query.dry_run ? DTSS_SCHEDULE_CHECK : query.is_new ? DTSS_SCHEDULE_ADD : DTSS_SCHEDULE_PUT;
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
-	if (!put->body || read_description(put) != 0)
+	if (!put->body || read_description(put) != 0 || read_jobs(put, x->body) != 0)
 		reply_problem(x, &put->reader.problem);
 	else if (!query.is_new && (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms") ||
 				   !json_object_get(put->body, "max_active_runs")))

@@ -92,7 +92,7 @@ const struct json_kind kind_args = { args_skip, NULL, args_describe, NULL };
 
 static const struct json_field job_fields[] = {
 	{ JSON_MEMBER(struct job, handler), .kind = &kind_text, .min = 1, .since = "0.6",
-	  .about = "Name of the handler to call instead of a command; not in schedules" },
+	  .about = "Name of the handler to call instead of a command" },
 	{ .name = "args", .kind = &kind_args, .since = "0.6", .about = "The handler's payload: any JSON value" },
 	{ .name = "args_base64",
 	  .kind = &kind_text,
@@ -266,15 +266,13 @@ static int is_traceparent(const char *text)
 	       strspn(text + 36, "0") < 16;
 }
 
-int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t *tasks, const char *traceparent,
-		   struct dtss_task_spec *specs)
+struct job *job_take_tasks(struct json_reader *r, const char *text, json_t *tasks, const char *traceparent)
 {
 	const int is_array = json_is_array(tasks), is_traced = is_traceparent(traceparent);
 	const size_t count = is_array ? json_array_size(tasks) : 1;
 	struct job *jobs = json_reader_alloc(r, count, sizeof *jobs);
 	int rc = jobs ? 0 : DTSS_E_NOMEM;
 
-	text = tasks == body ? text : job_member_text(body, text, "tasks");
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		json_t *task = is_array ? json_array_get(tasks, i) : tasks;
 		const size_t mark = is_array ? json_path_push(r, "", (long)i) : 0;
@@ -284,11 +282,15 @@ int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t
 		rc = job_rewrite(r, task, text, &jobs[i]);
 		if (rc == 0 && is_traced && json_is_object(task) && add_header(task, TRACE_HEADER, traceparent) != 0)
 			rc = job_nomem(r);
-		json_path_pop(r, mark);
+		if (is_array)
+			json_path_pop(r, mark);
 	}
-	if (rc == 0)
-		rc = is_array ? json_read_tasks(r, tasks, specs) : json_read_task(r, tasks, specs);
-	for (size_t i = 0; rc == 0 && i < count; i++) {
+	return rc == 0 ? jobs : NULL;
+}
+
+void job_give_payloads(const struct job *jobs, struct dtss_task_spec *specs, size_t count)
+{
+	for (size_t i = 0; i < count; i++) {
 		if (!jobs[i].handler)
 			continue;
 		specs[i].argv = NULL;
@@ -296,5 +298,19 @@ int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t
 		specs[i].payload = jobs[i].payload.len ? jobs[i].payload.data : NULL;
 		specs[i].payload_len = jobs[i].payload.len;
 	}
+}
+
+int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t *tasks, const char *traceparent,
+		   struct dtss_task_spec *specs)
+{
+	const char *tasks_text = tasks == body ? text : job_member_text(body, text, "tasks");
+	const struct job *jobs = job_take_tasks(r, tasks_text, tasks, traceparent);
+	int rc;
+
+	if (!jobs)
+		return r->problem.code;
+	rc = json_is_array(tasks) ? json_read_tasks(r, tasks, specs) : json_read_task(r, tasks, specs);
+	if (rc == 0)
+		job_give_payloads(jobs, specs, json_is_array(tasks) ? json_array_size(tasks) : 1);
 	return rc;
 }

@@ -34,4 +34,12 @@ extern const struct json_shape api_submitted_task;
 int job_read_tasks(struct json_reader *r, const char *text, json_t *body, json_t *tasks, const char *traceparent,
 		   struct dtss_task_spec *specs);
 
+/*
+ * The first and last steps of job_read_tasks(), for a caller that reads the tasks itself. job_take_tasks() rewrites each job among
+ * the tasks, which were parsed from text, as a command. It returns the payloads in r's memory, or NULL after setting r->problem.
+ * job_give_payloads() turns the specifications that were read from those tasks back into jobs.
+ */
+struct job *job_take_tasks(struct json_reader *r, const char *text, json_t *tasks, const char *traceparent);
+void job_give_payloads(const struct job *jobs, struct dtss_task_spec *specs, size_t count);
+
 #endif

@@ -46,6 +46,7 @@ static const char *const job_scenarios[] = {
 	"go_handlers_are_called",
 	"c_handlers_get_the_exact_payload",
 	"every_form_of_submission_takes_jobs",
+	"a_schedule_takes_jobs_and_keeps_their_arguments",
 	"an_agent_takes_no_job",
 	"conflicts_name_the_field",
 	"a_traceparent_is_copied_but_not_compared",

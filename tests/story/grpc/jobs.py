@@ -87,6 +87,10 @@ def python_handlers_are_called():
     same(call("pair", args={"a": {"$job": 1}, "b": 1 << 70}, after=[1], tags=["dtss:inputs"]), [[1, 2], 1 << 70])
     same([call("nothing"), call(LONG, args={"a": 3}), call("typed", args={"a": 1.5})], [0, 3, [1.5, "ü"]])
     same(json.loads(grpc_result(server, handler="pair", python=True, args='{"a": 5}')), [5, 2])
+    server.call("/schedules", {"name": "s", "cron": "@yearly",
+                               "task": {"handler": "pair", "python": True, "args": {"a": 6}}})
+    fired = server.call("/schedules/s/fire", b"")["last_task"]
+    same(json.loads(server.request(f"/tasks/{fired}/result?wait_ms=20000").data), [6, 2])
 
 
 def go_handlers_are_called():
@@ -137,8 +141,41 @@ def every_form_of_submission_takes_jobs():
     keyed = server.call("/tasks", '{"handler":"a","key":"k","args":[1,2]}')["id"]
     same(server.call("/tasks", {"handler": "a", "key": "k", "args": [1, 2]})["id"], keyed)
     has(server.request("/tasks", {"handler": "a", "key": "k", "args": [1]}).text, "payload differs")
-    for field, part in ("task.handler", {"task": tasks[0]}), ("tasks[0].handler", {"tasks": tasks}):
-        same(server.probe("/schedules", {"name": "s", "cron": "@daily", **part})[1]["field"], field)
+
+
+def a_schedule_takes_jobs_and_keeps_their_arguments():
+    server = Server("memory")
+    yearly = {"cron": "@yearly", "overlap": "allow"}
+
+    def fire(name, count=1):
+        server.call(f"/schedules/{name}/fire", b"")
+        tasks = sorted(server.call("/tasks")["tasks"], key=lambda task: task["id"])[-count:]
+        return [(task["name"], task.get("argv"), server.request(f"/tasks/{task['id']}/args").data or None)
+                for task in tasks]
+
+    def check(name, expected):
+        same(fire(name, len(expected)), expected)
+        view = server.call(f"/schedules/{name}")
+        server.call("/schedules", {key: view[key] for key in ("name", "task", "tasks", *yearly) if key in view})
+        same(fire(name, len(expected)), expected)
+        server.dtss("schedule", "edit", name, "--splay", "1ms")
+        same(fire(name, len(expected)), expected)
+
+    server.call("/schedules", f'{{"tasks":null,"name":"s","cron":"@yearly","task":{{"args":{NUMBERS},"handler":"h"}}}}')
+    server.dtss("schedule", "edit", "s", "--overlap", "allow", "--retries", "2")
+    check("s", [("h", None, NUMBERS.encode())])
+    for task, payload in ({"args_base64": "AP8="}, b"\0\xff"), ({}, None), ({"python": True}, b"{}"):
+        server.call("/schedules", {"name": "s", **yearly, "task": {"handler": "h", **task}})
+        check("s", [("h", None, payload)])
+    server.call("/schedules?new=1", {"name": "w", **yearly, "tasks": [
+        {"handler": "a", "args": [{}, "]"]}, {"handler": "b", "args": 7, "after": ["a"]}]})
+    check("w", [("a", None, b'[{},"]"]'), ("b", None, b"7")])
+    for field, part in [("task.handler", {"task": {"args": 1}}), ("task.cwd", {"task": {"handler": "h", "cwd": 1}}),
+                        ("tasks[1].name", {"tasks": [{"handler": "a"}, {"handler": "b", "name": "c"}]}),
+                        ("task", {"task": [{"handler": "h"}]}), ("tasks", {"tasks": {"handler": "h"}}),
+                        ("tasks", {"tasks": []}), ("task", {})]:
+        status, error = server.probe("/schedules", {"name": "s", **yearly, **part})
+        same((status, error["field"]), (400, field))
 
 
 def an_agent_takes_no_job():
