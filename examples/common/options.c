@@ -336,6 +336,29 @@ static char *released_spelling(const struct options *o, char *word)
 	return means_no_env ? (char *)"--no-env" : word;
 }
 
+/* Releases up to 0.6 count as one, because their options did not record a release. */
+static long release_rank(const struct option_def *def)
+{
+	const long minor = def->release ? strtol(def->release + strlen("0."), NULL, 10) : 0;
+
+	return minor > 6 ? minor : 0;
+}
+
+/* Returns 1 if the word abbreviates an option that is older than def, and does not spell out def. */
+static int abbreviates_older(const struct options *o, const struct option_def *def, const char *word)
+{
+	const char *name = word + strspn(word, "-");
+	const size_t len = strcspn(name, "=");
+
+	for (size_t i = 0; len < strlen(def->name) && release_rank(def) > 0 && i < o->count + BUILTINS; i++) {
+		const struct option_def *other = i < o->count ? &o->defs[i] : &builtins[i - o->count];
+
+		if (release_rank(other) < release_rank(def) && strncmp(other->name, name, len) == 0)
+			return 1;
+	}
+	return 0;
+}
+
 int options_parse(const struct options *o, int argc, char **argv)
 {
 	struct option table[OPTIONS_MAX + 3] = { { 0 } };
@@ -361,6 +384,9 @@ int options_parse(const struct options *o, int argc, char **argv)
 			return at;
 		if (at < argc)
 			argv[at] = released_spelling(o, argv[at]);
+		for (size_t i = 0; at < argc && i < o->count;
+		     i++) /* An empty name hides an option from getopt_long(). */
+			table[i].name = abbreviates_older(o, &o->defs[i], argv[at]) ? "" : o->defs[i].name;
 		found = getopt_long(argc, argv, letters, table, NULL);
 		if (found == -1)
 			return optind;

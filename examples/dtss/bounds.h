@@ -35,9 +35,15 @@
 #define WAIT_LOOK_MS 60000 /* all are looked at again after so long, whatever events say */
 #define WAIT_CELL_MS 60000 /* A cell that becomes unreachable is waited for this long: a failover or a restart. */
 #define WAIT_NEXT_MS 60000 /* so long what was skipped may take to be retried behind another: what never can be stays */
-#define FOLLOWERS_WAIT_MS 10000 /* so long retry --group waits to count the skipped tasks that follow */
-#define FOLLOWERS_LOOK_MS 50    /* between two looks at them */
-#define SELECTION_MAX 1000000   /* tasks that show, logs and why take by filters: each is a request */
+#define FOLLOWERS_WAIT_MS 10000    /* so long retry --group waits to count the skipped tasks that follow */
+#define FOLLOWERS_LOOK_MS 50       /* between two looks at them */
+#define SELECTION_MAX 1000000      /* tasks that show, logs and why take by filters: each is a request */
+#define RETRY_CHANGES_MAX 100000   /* tasks that a retry with changes takes by filters: each is a commit */
+#define RETRY_REFUSALS_MAX 20      /* Such a retry stops after this many errors. */
+#define DEPENDENTS_PARENTS_MAX 200 /* retried tasks whose finished dependents are looked up */
+#define DEPENDENTS_MS_MAX 2000     /* for all of those lookups */
+#define DEPENDENTS_NAMED_MAX 10
+#define SHOW_ELEMENTS_MAX 20 /* dependencies that dtss show lists on a terminal */
 #define MERGE_TASKS_MAX 200  /* that are followed together: each takes a process, and a descriptor of the usual 1,024 */
 #define MERGE_ASK_MS 100     /* between two looks for further tasks to follow */
 #define MERGE_LINE_MAX 65536 /* longer ones are cut in two */
@@ -54,6 +60,7 @@
 #define TABLE_CELL_MAX 512         /* bytes of a cell, with all that is escaped */
 #define TABLE_WIDTH_MIN 8          /* a column that has to give way keeps so many cells */
 #define TABLE_WIDTH_MAX 40         /* columns of a cell on a terminal */
+#define TABLE_WIDE_MIN 20          /* columns that a wide cell needs to be of use */
 #define JOBS_BYTES_MAX 268435456   /* of a file with tasks: a million long lines */
 #define STAGE_FDS_MAX 4096         /* of all attempts of a rehearsal that run at a time */
 #define STAGE_CLIENTS_MAX 16       /* steps of one attempt at a time, in a rehearsal */

@@ -80,6 +80,7 @@ struct cli {
 	const char *at;     /* of why: the position of an event; NULL: now */
 	const char *source; /* of schedule import: the name of the crontab; NULL: its path */
 	int json;
+	int args;      /* of show */
 	int take_over; /* of store gc */
 	int json_lines;
 	int retried; /* of ls: what was retried, too */
@@ -134,7 +135,10 @@ struct cli {
 	struct {
 		uint32_t port; /* 0: not given */
 		int start;
-	} init;                  /* of cluster init */
+	} init; /* of cluster init */
+	struct {
+		const char *args, *steps; /* The other changes are in task and set. */
+	} retry;
 	struct task_set *waited; /* of submit --wait: what was submitted; or NULL */
 	/* operands */
 	char **operands;
@@ -194,6 +198,7 @@ const char *option_set_once(const struct option_arg *arg);
 int command_run(struct cli *cli);
 int command_submit(struct cli *cli);
 int command_ls(struct cli *cli);
+int command_errors(struct cli *cli);
 int command_show(struct cli *cli);
 int command_logs(struct cli *cli);
 int command_result(struct cli *cli);

@@ -14,11 +14,11 @@
 
 static const char *retry_advice(const char *option)
 {
-	static const char *const fixed[] = { "--mem", "--cpus", "--gpus", "--resource", "--timeout", "--priority" };
+	static const char *const fixed[] = { "--gpus", "--resource", "--priority" };
 
 	for (size_t i = 0; i < LENGTH(fixed); i++)
 		if (strcmp(option, fixed[i]) == 0)
-			return "a retry keeps the task's options; to change them, submit the task again";
+			return "a retry keeps this option of the task; to change it, submit the task again";
 	return NULL;
 }
 
@@ -39,6 +39,14 @@ static const struct option_help schedule_add_helps[] = {
 
 static const struct option_help schedule_edit_helps[] = {
 	{ "name", "not supported here, because a schedule cannot be renamed" },
+	{ NULL, NULL },
+};
+
+static const struct option_help retry_helps[] = {
+	{ "timeout", "change the time limit per attempt, e.g. to 90s or 2h" },
+	{ "retries", "change the number of automatic retries after a failure" },
+	{ "cpus", "change the reserved CPUs, e.g. to 2 or 0.5" },
+	{ "mem", "change the reserved memory, e.g. to 8G" },
 	{ NULL, NULL },
 };
 
@@ -67,6 +75,10 @@ const struct command commands[] = {
 	  "List tasks, newest last.\n"
 	  "An array is listed as one task unless you give --indices.",
 	  0, 0, .run = command_ls, .flags = COMMAND_SELECTS },
+	{ "errors", "",
+	  "Count the failed tasks by name and error.\n"
+	  "Tasks in backoff count too, and retried tasks do not. Values that differ within a group are masked. Other commands select a group with --fingerprint.",
+	  0, 0, .run = command_errors, .flags = COMMAND_SELECTS },
 	{ "show", "[ID]...",
 	  "Show the details and attempts of tasks.\nSelect tasks by ID or with filters. In place "
 	  "of an ID, a schedule's name selects its latest task.",
@@ -111,7 +123,7 @@ const struct command commands[] = {
 	  "Retry finished tasks as new tasks.\n"
 	  "If a task's failure caused its dependents to be skipped, they are resubmitted too. Filters and --all select failed, expired and "
 	  "quarantined tasks, unless you give --state. If you select tasks by ID, the IDs of the new tasks are printed. Otherwise dtss prints only how many tasks it retried.",
-	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS,
+	  0, INT_MAX, .run = command_task_verb, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS, .helps = retry_helps,
 	  .advise = retry_advice, .task_operation = &operation_retry },
 	{ "mark", "ID succeeded",
 	  "Mark a task as succeeded without running it.\n"

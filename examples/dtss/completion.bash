@@ -8,7 +8,7 @@ _dtss_options() {
 	dtss help ${1:---all} 2>/dev/null | sed -n 's/^  \(-[a-z], \)\{0,1\}\(--[a-z-]*\).*/\2/p'
 }
 
-_dtss_commands='run submit ls show logs result artifacts step progress wait why eta events top cancel retry mark hold release promote priority timeout rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
+_dtss_commands='run submit ls errors show logs result artifacts step progress wait why eta events top cancel retry mark hold release promote priority timeout rm workers drain cordon uncordon queue limit stats what-if cluster cell token usage audit states runs rerun graph rehearse workflow group cron schedule apply signal outbox ui up down store'
 # The second words of commands that have two.
 _dtss_seconds() {
 	case $1 in
@@ -33,7 +33,7 @@ _dtss_causes='exit signal timeout start_failed out_of_memory rejected released l
 
 _dtss_columns='id state name queue worker tries age runtime end waits created started finished reason command labels tags key
 	priority cause retry_of retried_by indices index owner image progress snoozes peak_memory cpu_time item
-	reason_code warnings'
+	reason_code warnings args error'
 
 # What an operand of a command may be, asked from the scheduler; silence when it does not answer.
 _dtss_operands() {
@@ -89,6 +89,8 @@ _dtss() {
 	--cause) COMPREPLY=($(compgen -W "$_dtss_causes" -- "$word")) && return ;;
 	--to) [[ $command == artifacts ]] && COMPREPLY=($(compgen -d -- "$word")); return ;;
 	--pull) COMPREPLY=($(compgen -W "missing always never" -- "$word")) && return ;;
+	--steps) COMPREPLY=($(compgen -W "keep repeat" -- "$word")) && return ;;
+	--fingerprint) COMPREPLY=($(compgen -W "$(dtss errors 2>/dev/null | cut -f6)" -- "$word")) && return ;;
 	--network) COMPREPLY=($(compgen -W "none bridge host" -- "$word")) && return ;;
 	--worker) COMPREPLY=($(compgen -W "$(dtss workers 2>/dev/null | cut -f1)" -- "$word")) && return ;;
 	--group | --after-group) COMPREPLY=($(compgen -W "$(dtss group ls 2>/dev/null | cut -f1)" -- "$word")) && return ;;

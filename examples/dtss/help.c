@@ -17,7 +17,7 @@ const char help_brief[] = "usage: dtss [OPTION]... COMMAND\n"
 			  "  submit         Queue a command or a workflow (--each: one task per item)\n"
 			  "  schedule       Run a command regularly (schedule add, ls, edit, rm)\n"
 			  "\n"
-			  "  ls             List tasks\n"
+			  "  ls, errors     List tasks, or count the failed ones by error\n"
 			  "  logs           Print a task's output\n"
 			  "  show           Show a task's details\n"
 			  "  why            Explain why a task is waiting, or why it failed\n"
@@ -40,7 +40,7 @@ static const struct {
 	const char *commands; /* in display order; "schedule" stands for all of its subcommands */
 } topics[] = {
 	{ "Run", "run submit wait step progress outbox" },
-	{ "Inspect", "ls show logs result artifacts why eta events top ui states" },
+	{ "Inspect", "ls errors show logs result artifacts why eta events top ui states" },
 	{ "Control", "cancel retry mark hold release promote priority timeout rm" },
 	{ "Limits", "queue limit" },
 	{ "Schedules", "schedule apply cron signal" },
@@ -137,8 +137,9 @@ static const struct option_group filter_groups[] = {
 	  "search key queue label group owner mine worker array cause warnings until" TASK_FILTERS(FILTER)
 		  TASK_FILTERS_FINISHED(FILTER) },
 	{ "Selection", "retried indices cell" },
+	{ "Changes (default: as in the original task)", "set set-args steps timeout retries cpus mem" },
 	{ "Confirmation", "dry-run yes" },
-	{ "Output", "new attempt at sort columns json jsonl" },
+	{ "Output", "new attempt at args sort columns json jsonl" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },
 };
@@ -226,6 +227,10 @@ int help_unknown(const char *word)
 		if (space && strcmp(space + 1, word) == 0)
 			near = (struct nearest){ word, commands[i].name, 0 };
 	}
+	if (strcmp(word, "pause") == 0 || strcmp(word, "resume") == 0)
+		return options_refuse("dtss",
+				      "unknown command %s (did you mean %s?); for a queue, use dtss queue %s QUEUE",
+				      word, near.best, word);
 	return refuse("", word, &near);
 }
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#define EXAMPLES_MAX 2
+#define EXAMPLES_MAX 3
 
 static const struct {
 	const char *command; /* "" for dtss itself */
@@ -28,6 +28,9 @@ static const struct {
 	  { { "List the tasks that failed in the last 12 hours", "dtss ls --state failed --since 12h" },
 	    { "List the five tasks with the longest run time",
 	      "dtss ls --sort -runtime --limit 5 --columns id,name,runtime" } } },
+	{ "errors",
+	  { { "Count the errors of the last day", "dtss errors --since 1d" },
+	    { "Count the errors in one queue", "dtss errors --queue nightly" } } },
 	{ "show",
 	  { { "Show task 42 and its attempts", "dtss show 42" },
 	    { "Print each failed task of a queue as JSON", "dtss show --json --queue nightly --state failed" } } },
@@ -77,6 +80,7 @@ static const struct {
 	    { "Count the tasks that would be cancelled in a queue", "dtss cancel --dry-run --queue nightly" } } },
 	{ "retry",
 	  { { "Retry task 42 and wait for the new task", "dtss wait \"$(dtss retry 42)\"" },
+	    { "Correct an argument of job 42, and give it more time", "dtss retry 42 --set doc=d-7 --timeout 5m" },
 	    { "Retry the tasks of a queue that failed in the last 12 hours",
 	      "dtss retry --queue nightly --state failed --since 12h" } } },
 	{ "mark",

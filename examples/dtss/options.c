@@ -14,6 +14,7 @@
 #include "dtss/run/each.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/filter.h"
+#include "dtss/tasks/retry_change.h"
 #include "dtss/up/up.h"
 
 /* ---- setters ---- */
@@ -124,9 +125,12 @@ static const char *set_dst_fold(const struct option_arg *arg)
 #define FLAG(member) OPTION_FLAG(struct cli, member)
 #define TEXT(member) OPTION_TEXT(struct cli, member)
 #define COUNT(member, max) OPTION_UINT(struct cli, member, 1, max), .expected = "expected a positive integer"
-#define FILTER(parameter, reader, release, about, option) FILTER_##option
-#define FILTER_OPTION(name, value, help) { name, value, help, .set = set_filter, .flags = COMMAND_SELECTS },
-#define FILTER_NO_OPTION
+/* clang-format off */
+#define FILTER(parameter, reader, first, about, option) FILTER_##option(first)
+#define FILTER_OPTION(name, value, help) { name, value, help, .set = set_filter, .flags = COMMAND_SELECTS, FILTER_END
+#define FILTER_END(first) .release = (first) },
+#define FILTER_NO_OPTION(first)
+/* clang-format on */
 
 /*
  * A command takes a row if it is named in .commands, with a dot for the space, or if it has one of the .flags.
@@ -188,19 +192,29 @@ static const struct option_def options[] = {
 	{ "interval", "DURATION", "measure the rates and update the screen every DURATION (default: 2s)",
 	  .set = set_filter, .commands = "top" },
 	{ "retried", NULL,
-	  "include tasks that you have already retried with 'dtss retry' (default: omit them if you filter by state)",
+	  "include tasks that you have already retried with 'dtss retry' (default: omit them if you filter by state or error)",
 	  FLAG(retried), .commands = "ls rm" },
 	{ "indices", NULL, "also list each index of an array as a separate task", FLAG(indices), .commands = "ls" },
 	{ "all", NULL, "select all tasks that the command applies to", FLAG(all), .flags = COMMAND_CHANGES_TASKS },
 	{ "dry-run", NULL, "report what would be affected, but change nothing", FLAG(dry_run),
 	  .flags = COMMAND_CHANGES_TASKS },
 	{ "yes", NULL, "do not ask for confirmation on a terminal (-y)", FLAG(yes), .commands = "cancel rm" },
+	{ "set", "NAME=VALUE",
+	  "change an argument of a function job; VALUE is JSON unless the old value is a string (repeatable)",
+	  .set = set_parameter, .commands = "retry", .release = "0.7" },
+	{ "set-args", "JSON", "replace all arguments of a function job", .set = retry_set_args,
+	  OPTION_AT(struct cli, retry.args), .commands = "retry", .release = "0.7" },
+	{ "steps", "keep|repeat",
+	  "keep or repeat the completed steps; required if a job with such steps gets new arguments",
+	  .set = retry_set_steps, OPTION_AT(struct cli, retry.steps), .commands = "retry", .release = "0.7" },
 	{ "limit", "NUMBER", "list at most NUMBER tasks (default: 100 on a terminal, otherwise all)",
 	  COUNT(limit, DTSS_TASKS_MAX_DEFAULT), .commands = "ls" },
 	{ "sort", "COLUMN,COLUMN", "sort by these columns; write -COLUMN for descending order", .set = set_sort,
 	  .commands = "ls" },
 	{ "columns", "COLUMN,COLUMN", "show these columns, such as id,state,name,runtime", .set = set_columns,
 	  .commands = "ls" },
+	{ "args", NULL, "print only the arguments of a function job, in full", FLAG(args), .commands = "show",
+	  .release = "0.7" },
 	{ "jsonl", NULL, "print each task as one line of JSON", .set = set_jsonl, .commands = "ls" },
 	{ "file", "FILE",
 	  "read a workflow (see dtss_workflow(5)) or JSON tasks from FILE: one object, an array, or one object per "
@@ -392,7 +406,7 @@ static const struct option_def options[] = {
 	{ "defaults", NULL, "discard the options saved by earlier calls of dtss up", FLAG(defaults), .commands = "up" },
 	{ "json", NULL, "print the API response as JSON", FLAG(json),
 	  .commands =
-		  "submit ls show wait why cancel retry hold release promote rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
+		  "submit ls errors show wait why cancel retry hold release promote rm workers workers.forget drain cordon uncordon stats cluster.status schedule.add schedule.edit schedule.ls "
 		  "schedule.show schedule.pause schedule.resume schedule.fire schedule.rm signal group.ls group.close token.create token.ls token.rotate token.revoke audit "
 		  "queue.ls queue.pause queue.resume queue.set limit.ls limit.set eta what-if cell.add cell.ls cell.rm "
 		  "runs rerun mark priority timeout schedule.backfill store.gc usage" },
@@ -436,26 +450,29 @@ static const struct described {
 	const struct json_shape *shape;
 	size_t object; /* in struct cli */
 	const char *without;
-	const char *only; /* NULL: all other options */
+	const char *only;    /* NULL: all other options */
+	const char *release; /* see struct option_def */
 } described[] = {
-	{ "run", &json_task, offsetof(struct cli, task), "array", NULL },
-	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
-	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
-	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },
-	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
-	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL },
-	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
-	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
-	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
-	{ "apply rerun schedule.backfill", &json_task, offsetof(struct cli, task), "", "strict allow" },
-	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
-	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow" },
-	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
-	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
-	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },
-	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key unique not-before after hold on-failure",
+	{ "run", &json_task, offsetof(struct cli, task), "array", NULL, NULL },
+	{ "submit", &json_task, offsetof(struct cli, task), "", NULL, NULL },
+	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL, NULL },
+	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL, NULL },
+	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL, NULL },
+	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL, NULL },
+	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL, NULL },
+	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL, NULL },
+	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL, NULL },
+	{ "apply rerun schedule.backfill", &json_task, offsetof(struct cli, task), "", "strict allow", NULL },
+	{ "retry", &json_task, offsetof(struct cli, task), "", "timeout retries", "0.7" },
+	{ "retry", &json_task_asked, offsetof(struct cli, task), "", "cpus mem", "0.7" },
+	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env", NULL },
+	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow", NULL },
+	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL, NULL },
+	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL, NULL },
+	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL, NULL },
+	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key unique not-before after hold on-failure", NULL,
 	  NULL }, /* of one alone */
-	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL },
+	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL, NULL },
 };
 
 /* The option of such an object after that of last, or the first; NULL: there is none. */
@@ -492,8 +509,9 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 	size_t count = 0;
 
 	while ((field = field_option(command, field, &where)))
-		defs[count++] = (struct option_def){ field->option.name, field->option.value, field->option.help,
-						     .set = set_field, .commands = where->commands };
+		defs[count++] = (struct option_def){ field->option.name,          field->option.value,
+						     field->option.help,          .set = set_field,
+						     .commands = where->commands, .release = where->release };
 	for (const struct option_def *def = options; def < options + LENGTH(options); def++)
 		if (option_is_global(def) || (command && (def->flags & command->flags ||
 							  (def->commands && words_have(def->commands, command->name)))))

@@ -31,7 +31,9 @@ static int refused(struct cli *cli, const struct call *call, char *cursor)
 	return -1;
 }
 
-int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, json_t *task), void *ctx)
+/* until_ms is 0, or the deadline of a hint. */
+static int read_pages(struct cli *cli, enum pages_order order, uint64_t until_ms, int (*take)(void *ctx, json_t *task),
+		      void *ctx)
 {
 	size_t size = order == PAGES_NEWEST && cli->limit && cli->limit < LIST_PAGE ? cli->limit : LIST_PAGE;
 	char path[CALL_PATH_MAX + CURSOR_LEN_MAX + 128], query[CALL_PATH_MAX], cursor[CURSOR_LEN_MAX + 1];
@@ -52,7 +54,7 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 			 order == PAGES_NEWEST ? "&order=newest" : "", query, cursor[0] ? "&cursor=" : "", cursor);
 		rc = (cli->new_tasks ? call_persist : call_ask)(cli, &call, "GET", path, NULL);
 		if (rc != 0) {
-			rc = refused(cli, &call, cursor);
+			rc = until_ms ? -1 : refused(cli, &call, cursor);
 			continue;
 		}
 		json_array_foreach (json_object_get(call.json, "tasks"), i, task)
@@ -61,10 +63,21 @@ int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, j
 		next = json_object_get(call.json, "next");
 		after = json_integer_value(next);
 		(void)snprintf(cursor, sizeof cursor, "%s", task_text(call.json, "cursor"));
-		over |= !json_is_integer(next) && !cursor[0];
+		over |= (!json_is_integer(next) && !cursor[0]) || (until_ms && clock_ms() >= until_ms);
 	}
 	call_fini(&call);
 	return rc;
+}
+
+int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, json_t *task), void *ctx)
+{
+	return read_pages(cli, order, 0, take, ctx);
+}
+
+void pages_each_for_hint(struct cli *cli, uint64_t until_ms, int (*take)(void *ctx, json_t *task), void *ctx)
+{
+	cli->advisory = 1;
+	(void)read_pages(cli, PAGES_OLDEST, until_ms, take, ctx);
 }
 
 static int take_id(void *ctx, json_t *task)

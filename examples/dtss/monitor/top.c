@@ -154,8 +154,8 @@ static void queue_row(struct table *table, const json_t *queue)
 
 	for (size_t i = 0; i < sizeof states / sizeof states[0]; i++)
 		snprintf(cells[i], NUMBER_MAX, "%lld", (long long)sum(json_object_get(queue, "tasks"), states[i]));
-	table_add(table,
-		  (const char *[]){ task_text(queue, "name"), cells[0], cells[1], cells[2], cells[3], cells[4] });
+	table_add(table, (const char *[]){ task_text(queue, "name"), cells[0], cells[1], cells[2], cells[3], cells[4],
+					   json_is_true(json_object_get(queue, "paused")) ? "paused" : "" });
 }
 
 static json_int_t worker_weight(const json_t *worker)
@@ -210,10 +210,13 @@ static void print_report(const struct top *t)
 	size_t rows, queue_rows;
 	struct cli aligned = *t->cli;
 	struct table queue_table = { &aligned,
-				     { "QUEUE", "READY", "RUNNING", "WAITING", "SUCCEEDED", "FAILED" },
+				     { "QUEUE", "READY", "RUNNING", "WAITING", "SUCCEEDED", "FAILED", "STATUS" },
 				     .columns = 6 };
 	struct table worker_table = { &aligned, { "WORKER", "STATUS", "TASKS", "SLOTS" }, .columns = 4 };
 
+	for (size_t i = 0; i < json_array_size(queues); i++)
+		if (json_is_true(json_object_get(json_array_get(queues, i), "paused")))
+			queue_table.columns = 7;
 	aligned.terminal = 1; /* The report is for people wherever it goes. */
 	print_summary(t);
 	rows = rows_available(t->cli, print_failing(queues));

@@ -10,23 +10,51 @@
 #include "common/memory.h"
 #include "common/utf8.h"
 
-/* The widest columns give way until a line fits into the terminal, or nothing could be read any more. */
-static void shrink(const struct table *t, size_t *widths)
+static int is_uncut(const struct table *t, size_t column)
+{
+	return column < t->whole || t->uncut >> column & 1;
+}
+
+/* Returns SIZE_MAX if the width is unknown. */
+static size_t terminal_width(void)
 {
 	struct winsize size = { 0 };
-	size_t line = 0, widest;
 
-	if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0)
-		return;
+	return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 ? SIZE_MAX : size.ws_col;
+}
+
+/* Returns the number of columns to print. */
+static size_t columns_shown(const struct table *t, const size_t *widths)
+{
+	size_t line = 0;
+	int has_text = 0;
+
+	if (!t->last_is_optional)
+		return t->columns;
+	for (size_t i = t->columns - 1; i < t->count; i += t->columns)
+		has_text |= strcmp(t->cells[i], "-") != 0;
 	for (size_t i = 0; i < t->columns; i++)
+		line += (t->wide >> i & 1 && widths[i] > TABLE_WIDE_MIN ? TABLE_WIDE_MIN : widths[i]) + (i > 0 ? 2 : 0);
+	return has_text && line <= terminal_width() ? t->columns : t->columns - 1;
+}
+
+/* The widest columns give way until a line fits into the terminal, or nothing could be read any more. */
+static void shrink(const struct table *t, size_t shown, size_t *widths)
+{
+	const size_t room = terminal_width();
+	size_t line = 0;
+
+	for (size_t i = 0; i < shown; i++)
 		line += widths[i] + (i > 0 ? 2 : 0);
-	for (; line > size.ws_col; line--) {
-		widest = t->whole;
-		for (size_t i = widest + 1; i < t->columns; i++)
-			widest = widths[i] > widths[widest] ? i : widest;
-		if (widths[widest] <= TABLE_WIDTH_MIN)
+	for (; line > room; line--) {
+		size_t *widest = NULL;
+
+		for (size_t i = 0; i < shown; i++)
+			if (!is_uncut(t, i) && widths[i] > (widest ? *widest : TABLE_WIDTH_MIN))
+				widest = &widths[i];
+		if (!widest)
 			return;
-		widths[widest]--;
+		--*widest;
 	}
 }
 
@@ -77,7 +105,7 @@ static void print_cell(const char *text, size_t width, int last, int colour)
 
 void table_print(struct table *t)
 {
-	size_t widths[COLUMNS_MAX] = { 0 }, w;
+	size_t widths[COLUMNS_MAX] = { 0 }, w, shown;
 	const char *cut;
 
 	if (!t->cli->terminal)
@@ -85,14 +113,19 @@ void table_print(struct table *t)
 	for (size_t i = 0; i < t->columns; i++)
 		widths[i] = strlen(t->heads[i]);
 	for (size_t i = 0; i < t->count; i++) {
-		w = utf8_width(t->cells[i], i % t->columns < t->whole ? TABLE_CELL_MAX : TABLE_WIDTH_MAX, &cut);
-		widths[i % t->columns] = w > widths[i % t->columns] ? w : widths[i % t->columns];
+		const size_t column = i % t->columns;
+
+		w = utf8_width(t->cells[i],
+			       is_uncut(t, column) || t->wide >> column & 1 ? TABLE_CELL_MAX : TABLE_WIDTH_MAX, &cut);
+		widths[column] = w > widths[column] ? w : widths[column];
 	}
-	shrink(t, widths);
-	for (size_t i = 0; i < t->columns; i++)
-		print_cell(t->heads[i], widths[i], i + 1 == t->columns, 0);
+	shown = columns_shown(t, widths);
+	shrink(t, shown, widths);
+	for (size_t i = 0; i < shown; i++)
+		print_cell(t->heads[i], widths[i], i + 1 == shown, 0);
 	for (size_t i = 0; i < t->count; i++) {
-		print_cell(t->cells[i], widths[i % t->columns], (i + 1) % t->columns == 0, t->cli->colour);
+		if (i % t->columns < shown)
+			print_cell(t->cells[i], widths[i % t->columns], i % t->columns + 1 == shown, t->cli->colour);
 		free(t->cells[i]);
 	}
 	free(t->cells);

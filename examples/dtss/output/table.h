@@ -9,8 +9,11 @@ struct table {
 	const struct cli *cli;
 	const char *heads[COLUMNS_MAX];
 	size_t columns;
-	size_t whole; /* the number of leading columns that are never cut, because other commands need their text */
-	char **cells; /* row by row, for a terminal */
+	size_t whole;   /* the number of leading columns that are never cut, because other commands need their text */
+	unsigned uncut; /* further such columns, as bits */
+	unsigned wide;  /* columns that may fill the terminal instead of ending at TABLE_WIDTH_MAX, as bits */
+	int last_is_optional; /* 1: a terminal omits the last column if it is empty or does not fit */
+	char **cells;         /* row by row, for a terminal */
 	size_t count;
 	size_t cap;
 };

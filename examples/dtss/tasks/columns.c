@@ -350,7 +350,7 @@ static const struct column columns[] = {
 	{ "created", "CREATED", show_time, key_text, .member = "created_at" },
 	{ "started", "STARTED", show_time, key_text, .member = "started_at" },
 	{ "finished", "FINISHED", show_time, key_text, .member = "finished_at" },
-	{ "reason", "REASON", show_reason, .text = reason_text },
+	{ "reason", "REASON", show_reason, .text = reason_text, .is_wide = 1 },
 	/* up to here for programs, which count them: new ones go behind these */
 	{ "command", "COMMAND", show_command, .member = "argv" },
 	{ "labels", "LABELS", show_many, .member = "labels" },
@@ -371,6 +371,8 @@ static const struct column columns[] = {
 	{ "item", "ITEM", show_plain, .text = item_text },
 	{ "reason_code", "REASON CODE", show_plain, .text = reason_code_text },
 	{ "warnings", "WARNINGS", show_plain, .text = warnings_codes },
+	{ "args", "ARGS", show_text, .member = "args_preview", .is_wide = 1 },
+	{ "error", "ERROR", show_text, .member = "error_message", .is_wide = 1 },
 };
 
 #define PLAIN "id,state,name,queue,worker,tries,age,runtime,end,waits,created,started,finished,reason"
@@ -440,6 +442,8 @@ void columns_choose(struct columns *chosen, const struct cli *cli)
 
 	if (!cli->terminal)
 		text = cli->indices || filter_value(cli, "array") ? PLAIN ",index" : PLAIN;
+	else if (filter_is_by_error(cli) || filter_value(cli, "arg"))
+		text = "id,state,name,finished,error";
 	else if (filter_states(cli, " leased running "))
 		text = "id,state,name,queue,worker,started,runtime";
 	else if (filter_states(cli, " blocked held delayed ready "))
@@ -452,8 +456,11 @@ void columns_choose(struct columns *chosen, const struct cli *cli)
 	for (size_t i = 0; i < chosen->count; i++) { /* what a filter says of all of them needs no column */
 		const char *value = filter_value(cli, chosen->all[i]->name);
 
-		if (!cli->terminal || !value || strcmp(chosen->all[i]->name, "name") == 0 || strchr(value, ','))
+		if (!cli->terminal || !value || strchr(value, ',') || strcmp(chosen->all[i]->name, "name") == 0 ||
+		    strcmp(chosen->all[i]->name, "error") == 0)
 			chosen->all[kept++] = chosen->all[i];
 	}
+	if (cli->terminal)
+		chosen->all[kept++] = column_find("args", strlen("args"));
 	chosen->count = kept;
 }

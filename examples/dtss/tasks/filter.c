@@ -50,10 +50,25 @@ int filter_states(const struct cli *cli, const char *among)
 	return states != NULL;
 }
 
+int filter_is_by_error(const struct cli *cli)
+{
+	return filter_value(cli, "error") || filter_value(cli, "fingerprint");
+}
+
 void filter_retried(struct cli *cli)
 {
-	if (!cli->retried && filter_states(cli, " failed cancelled skipped expired quarantined "))
+	if (!cli->retried &&
+	    (filter_is_by_error(cli) || filter_states(cli, " failed cancelled skipped expired quarantined ")))
 		(void)filter_set(cli, "retried", "no");
+}
+
+struct cli filter_for_retry(const struct cli *cli)
+{
+	struct cli chosen = *cli;
+
+	(void)filter_set(&chosen, "state", FILTER_RETRY_STATES); /* This fails if the user has named states. */
+	(void)filter_set(&chosen, "retried", "no");
+	return chosen;
 }
 
 int filter_drop(struct cli *cli, const char *name)

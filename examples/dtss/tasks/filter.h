@@ -16,8 +16,12 @@ const char *filter_set(struct cli *cli, const char *name, const char *value);
 const char *filter_value(const struct cli *cli, const char *name);
 /* 1: there is one for states, and it names none but these: " failed quarantined ". */
 int filter_states(const struct cli *cli, const char *among);
+/* Returns 1 if a filter selects tasks by their error. */
+int filter_is_by_error(const struct cli *cli);
 /* What ended badly and was retried is dealt with: without --retried, who looks for such tasks does not mean it. */
 void filter_retried(struct cli *cli);
+/* Returns a copy of cli whose filters list the tasks that a bulk retry selects. */
+struct cli filter_for_retry(const struct cli *cli);
 /* It was given by nobody, or counts no more. 1: it was there. */
 int filter_drop(struct cli *cli, const char *name);
 /* Turns --mine into a filter for the caller's own name. Returns CLI_OK, or an exit status after printing an error. */

@@ -53,12 +53,9 @@ static int add_follower(void *ctx, json_t *task)
 int followers_find(const struct cli *cli, json_t *ids)
 {
 	struct search s = { json_object(), ids };
-	struct cli chosen = *cli;
-	int rc;
+	struct cli chosen = filter_for_retry(cli);
+	int rc = pages_each(&chosen, PAGES_OLDEST, add_id, s.chosen);
 
-	(void)filter_set(&chosen, "state", FILTER_RETRY_STATES);
-	(void)filter_set(&chosen, "retried", "no");
-	rc = pages_each(&chosen, PAGES_OLDEST, add_id, s.chosen);
 	if (rc == 0)
 		rc = each_skipped(cli, add_follower, &s);
 	json_decref(s.chosen);

@@ -2,8 +2,10 @@
 #include "dtss/cli.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/json/json_payload.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
@@ -224,7 +226,8 @@ static void print_attempts(const struct cli *cli, const json_t *attempts)
 {
 	struct table t = { cli,
 			   { "ATTEMPT", "STATE", "WORKER", "END", "WAITED", "RUNTIME", "CPU", "PEAK", "DETAIL" },
-			   .columns = cli->terminal ? 9 : 7 };
+			   .columns = cli->terminal ? 9 : 7,
+			   .wide = 1U << 8 };
 	char number[24], end[64], waited[32], span[32], peak[32], cpu[32];
 	const json_t *a;
 	size_t i;
@@ -345,6 +348,99 @@ static void print_download(const json_t *task)
 		printf("%-18sdtss artifacts %lld --to DIR\n", "download", (long long)task_number(task, "id"));
 }
 
+static void shorten_list(json_t *task, const char *name)
+{
+	json_t *list = json_object_get(task, name);
+	const size_t count = json_array_size(list);
+
+	while (json_array_size(list) > SHOW_ELEMENTS_MAX)
+		(void)json_array_remove(list, json_array_size(list) - 1);
+	if (count > SHOW_ELEMENTS_MAX)
+		(void)json_array_append_new(list, json_sprintf("... (%zu in all; see --json)", count));
+}
+
+/* Removes an exception from the attempts, and with it the exit status, which is 1 for every exception. */
+static void omit_exception(json_t *task)
+{
+	json_t *attempts = json_object_get(task, "attempts"), *attempt;
+	const json_t *last = json_array_get(attempts, json_array_size(attempts) - 1);
+	size_t i;
+
+	json_array_foreach (attempts, i, attempt) {
+		if (task_reason(attempt) != DTSS_REASON_EXIT)
+			continue;
+		(void)json_object_set_new(attempt, "cause", json_string("error"));
+		if (strcmp(task_text(attempt, "detail"), task_text(last, "detail")) == 0)
+			(void)json_object_del(attempt, "detail");
+	}
+	(void)json_object_del(task, "exit_code");
+	if (task_reason(task) == DTSS_REASON_EXIT)
+		(void)json_object_del(task, "cause");
+}
+
+/* On a terminal, the error and the arguments come first. This prints them, and removes what would repeat them. */
+static void print_heading(json_t *task)
+{
+	const char *payload = task_text(task, "payload");
+	char args[COMMAND_TEXT_MAX / 2];
+
+	if (task_text(task, "error_message")[0])
+		output_printf(stdout, "%-18s%s\n", "error", task_text(task, "error_message"));
+	if (payload[0] && json_payload_readable(args, sizeof args, payload, strlen(payload)))
+		output_printf(stdout, "%-18s%s\n", "args", args);
+	if (strlen(payload) > sizeof args - 8) /* json_payload_readable() needs that room. */
+		printf("%-18sdtss show --args %lld\n", "all args", (long long)task_number(task, "id"));
+	if (task_exception(task)[0])
+		omit_exception(task);
+	(void)json_object_del(task, "error_message");
+	(void)json_object_del(task, "payload");
+	shorten_list(task, "after");
+	shorten_list(task, "after_when");
+}
+
+static void print_task(const struct cli *cli, json_t *task)
+{
+	const uint32_t reason = task_reason(task);
+	const int is_exception = reason == DTSS_REASON_EXIT && task_exception(task)[0];
+
+	if (cli->terminal) {
+		label_lost_count(task);
+		print_heading(task);
+	}
+	(void)json_object_del(task, "args_preview");
+	label_items(task);
+	print_members(task);
+	if (cli->terminal && !is_exception) /* Programs count on the released lines, and get the reason with --json. */
+		printf("%-18s%s (%s)\n", "reason", dtss_reason_code(reason), dtss_reason_text(reason));
+	print_substitute(task);
+	print_flow(cli, task);
+	print_download(task);
+	print_digests(json_object_get(task, "attempts"));
+	print_usage(json_object_get(task, "attempts"));
+	print_attempts(cli, json_object_get(task, "attempts"));
+}
+
+/* A pipe gets the payload unchanged. Returns 0, or -1 after printing an error. */
+static int print_args(const struct cli *cli, struct call *call, json_int_t id)
+{
+	char path[64], *text;
+
+	snprintf(path, sizeof path, "/tasks/%lld/args", (long long)id);
+	if (call_fetch(cli, call, path) != 0)
+		return -1;
+	text = cli->terminal ? malloc(call->len + 8) : NULL;
+	if (text && json_payload_readable(text, call->len + 8, call->text, call->len))
+		output_printf(stdout, "%s", text);
+	else if (cli->terminal)
+		printf("(%zu bytes of binary data; redirect them to a file)", call->len);
+	else if (call->len > 0)
+		(void)fwrite(call->text, 1, call->len, stdout);
+	if (cli->terminal || cli->operand_count > 1)
+		putchar('\n');
+	free(text);
+	return 0;
+}
+
 static int show_each(struct cli *cli)
 {
 	struct call call = { 0 };
@@ -353,25 +449,15 @@ static int show_each(struct cli *cli)
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
-		if (id == 0 || call_ask_task(cli, &call, id) != 0) {
+		if (id != 0 && cli->args) {
+			status = print_args(cli, &call, id) == 0 ? status : CLI_FAILED;
+		} else if (id == 0 || call_ask_task(cli, &call, id) != 0) {
 			status = CLI_FAILED;
 		} else if (cli->json) {
 			print_json(call.json);
 		} else {
 			fputs(i ? "\n" : "", stdout);
-			if (cli->terminal)
-				label_lost_count(call.json);
-			label_items(call.json);
-			print_members(call.json);
-			if (cli->terminal) /* Programs count on the released lines, and get the reason with --json. */
-				printf("%-18s%s (%s)\n", "reason", dtss_reason_code(task_reason(call.json)),
-				       dtss_reason_text(task_reason(call.json)));
-			print_substitute(call.json);
-			print_flow(cli, call.json);
-			print_download(call.json);
-			print_digests(json_object_get(call.json, "attempts"));
-			print_usage(json_object_get(call.json, "attempts"));
-			print_attempts(cli, json_object_get(call.json, "attempts"));
+			print_task(cli, call.json);
 		}
 	}
 	call_fini(&call);
@@ -380,6 +466,8 @@ static int show_each(struct cli *cli)
 
 int command_show(struct cli *cli)
 {
+	if (cli->args && cli->json)
+		return options_refuse(cli->program, "--args cannot be combined with --json");
 	return filter_select(cli, show_each);
 }
 

@@ -128,20 +128,29 @@ static void tell_other_failures(struct cli *cli)
 		say("expired or quarantined tasks are not listed; use --state failed,expired,quarantined");
 }
 
+static int lists_indices(const struct cli *cli)
+{
+	return cli->indices || filter_value(cli, "array") || filter_value(cli, "label") ||
+	       filter_value(cli, "worker") || filter_is_by_error(cli);
+}
+
 int command_ls(struct cli *cli)
 {
 	struct list list = { .cli = cli, .table.cli = cli };
 	int sorted = cli->sort.count > 0, rc;
 
 	filter_retried(cli);
-	if (!cli->indices && !filter_value(cli, "array") && !filter_value(cli, "label") && !filter_value(cli, "worker"))
+	if (!lists_indices(cli))
 		(void)filter_set(cli, "indices", "no");
 	if (cli->columns.count > 0)
 		list.columns = cli->columns;
 	else
 		columns_choose(&list.columns, cli);
-	for (size_t i = 0; i < list.columns.count; i++)
+	for (size_t i = 0; i < list.columns.count; i++) {
 		list.table.heads[i] = list.columns.all[i]->head;
+		list.table.wide |= (unsigned)list.columns.all[i]->is_wide << i;
+	}
+	list.table.last_is_optional = cli->columns.count == 0;
 	list.table.columns = list.columns.count;
 	list.rows.cells = cli->json ? 1 : list.columns.count;
 	list.rows.sort = sorted ? &cli->sort : NULL;

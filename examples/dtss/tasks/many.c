@@ -5,12 +5,15 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/pages.h"
 #include "dtss/schedule/retry_hint.h"
+#include "dtss/tasks/dependents.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/followers.h"
 #include "dtss/workflow/group.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/output/live.h"
+#include "dtss/tasks/retry_change.h"
 #include "dtss/tasks/view.h"
 #include "dtss/workflow/rerun_hint.h"
 
@@ -80,11 +83,47 @@ static int ask_pass(const struct cli *cli, struct many *m, int dry_run)
 	return rc;
 }
 
+/* The failed indices of an array are selected by themselves. */
+static int select_for_change(void *ids, json_t *task)
+{
+	if (!json_object_get(task, "indices") || !json_object_get(task, "started_at"))
+		(void)json_array_append(ids, json_object_get(task, "id"));
+	return json_array_size(ids) > RETRY_CHANGES_MAX;
+}
+
+/* No bulk route takes changes, so this selects the tasks first, and retries them one by one. Returns 0, or -1: told. */
+static int retry_each_with_change(const struct cli *cli, struct many *m, int dry_run)
+{
+	struct cli chosen = filter_for_retry(cli);
+	struct call call = { .once = 1 };
+	json_t *ids = json_array();
+	int rc = pages_each(&chosen, PAGES_OLDEST, select_for_change, ids), refusals = 0;
+
+	m->found = (json_int_t)json_array_size(ids);
+	if (m->found > RETRY_CHANGES_MAX) {
+		say("a retry with changes takes at most %d tasks; use narrower filters", RETRY_CHANGES_MAX);
+		rc = -1;
+	}
+	for (size_t i = 0; rc == 0 && !dry_run && i < json_array_size(ids); i++) {
+		if (retry_with_change(cli, &call, json_integer_value(json_array_get(ids, i))) == 0) {
+			m->done++;
+		} else if (++refusals == RETRY_REFUSALS_MAX || retry_cannot_continue(&call)) {
+			say("stopped; %lld of %lld tasks were retried", (long long)m->done, (long long)m->found);
+			rc = -1;
+		}
+		show(m);
+	}
+	live_show("");
+	call_fini(&call);
+	json_decref(ids);
+	return refusals > 0 ? -1 : rc;
+}
+
 /* A task cannot be removed before its dependents, which may come in a later page, so removal repeats while it gets on. */
 static int ask(const struct cli *cli, struct many *m, int dry_run)
 {
 	json_int_t done = m->done;
-	int rc = ask_pass(cli, m, dry_run);
+	int rc = (retry_has_change(cli) ? retry_each_with_change : ask_pass)(cli, m, dry_run);
 
 	while (rc == 0 && m->verb->removes && m->left > 0 && m->done > done) {
 		json_int_t left = m->left;
@@ -204,6 +243,7 @@ int many_indices(struct cli *cli, json_int_t array)
 static int run(struct cli *cli, struct many m)
 {
 	struct many before = m;
+	json_t *parents;
 	int rc;
 
 	if (m.verb->live && (filter_value(cli, "since") || filter_value(cli, "until"))) {
@@ -219,6 +259,7 @@ static int run(struct cli *cli, struct many m)
 			return CLI_FAILED;
 		m.meant = before.found;
 	}
+	parents = m.verb->retries && !cli->dry_run ? dependents_find_parents(cli) : NULL;
 	rc = filter_value(cli, "group") ? ask_group(cli, &m) : ask(cli, &m, cli->dry_run);
 	if (rc == 0 && m.found == 0 && filter_value(cli, "array"))
 		rc = indices_check(cli);
@@ -228,6 +269,9 @@ static int run(struct cli *cli, struct many m)
 		retry_hint(cli);
 	if (rc == 0 && m.done > 0 && m.verb->retries && filter_value(cli, "group"))
 		rerun_hint_group(cli, filter_value(cli, "group"));
+	if (parents && m.done > 0)
+		dependents_report(cli, parents);
+	json_decref(parents);
 	if (m.started > 0)
 		say("%lld %s had already started", (long long)m.started, tasks(m.started));
 	if (m.left > 0 && m.verb->removes)

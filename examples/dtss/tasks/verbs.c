@@ -6,9 +6,11 @@
 #include <string.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/tasks/dependents.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/many.h"
 #include "dtss/tasks/order.h"
+#include "dtss/tasks/retry_change.h"
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
 #include "dtss/workflow/rerun_hint.h"
@@ -64,22 +66,31 @@ static void advise_unfinished(const struct cli *cli, json_int_t id)
 	call_fini(&call);
 }
 
+/* Returns 0, or -1 after printing an error. */
+static int apply_to(const struct cli *cli, const struct task_operation *op, struct call *call, json_int_t id)
+{
+	char path[96];
+
+	if (retry_has_change(cli))
+		return retry_with_change(cli, call, id);
+	snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)id, op->route);
+	return call_ask(cli, call, "POST", path, NULL);
+}
+
 /* Retries or removes the operands in the order of their dependencies, and prints the results in the order given. */
 static int each_in_order(struct cli *cli, const struct task_operation *op)
 {
 	const int retry = op->retries;
 	struct ordered_task *tasks = order_operands(cli, retry ? ORDER_DEPENDENCIES_FIRST : ORDER_DEPENDENTS_FIRST);
 	struct call call = { .once = 1 };
-	json_t *results = json_array(), *result;
+	json_t *results = json_array(), *parents = json_object(), *result;
 	int status = CLI_OK, created = 0;
-	char path[96];
 	size_t at;
 
 	for (int i = 0; i < cli->operand_count; i++)
 		json_array_append_new(results, json_null());
 	for (int i = 0; i < cli->operand_count; i++) {
-		snprintf(path, sizeof path, "/tasks/%lld/%s", (long long)tasks[i].id, op->route);
-		if (tasks[i].id == 0 || call_ask(cli, &call, "POST", path, NULL) != 0) {
+		if (tasks[i].id == 0 || apply_to(cli, op, &call, tasks[i].id) != 0) {
 			if (retry && tasks[i].id != 0 && call_reason(&call) == DTSS_REASON_TASK_UNFINISHED)
 				advise_unfinished(cli, tasks[i].id);
 			status = CLI_FAILED;
@@ -93,6 +104,8 @@ static int each_in_order(struct cli *cli, const struct task_operation *op)
 		}
 		json_array_set(results, (size_t)tasks[i].operand, call.json);
 		created |= retry && call.status != 200;
+		if (retry && call.status != 200)
+			(void)dependents_add_parent(parents, tasks[i].id, call.json);
 		if (created && reopened_array(&call) > 0)
 			status = many_indices(cli, reopened_array(&call)) == 0 ? status : CLI_FAILED;
 		else if (retry && call.status == 200 && !cli->json)
@@ -106,6 +119,8 @@ static int each_in_order(struct cli *cli, const struct task_operation *op)
 	}
 	if (created)
 		rerun_hint_tasks(cli, results);
+	dependents_report(cli, parents);
+	json_decref(parents);
 	json_decref(results);
 	call_fini(&call);
 	free(tasks);
@@ -170,6 +185,8 @@ int command_task_verb(struct cli *cli)
 
 	if (status != CLI_OK)
 		return status;
+	if (cli->retry.args && json_object_size(cli->set) > 0)
+		return options_refuse(cli->program, "--set cannot be combined with --set-args");
 	if (cli->operand_count == 0)
 		return many_run(cli);
 	if (cli->dry_run)

@@ -57,6 +57,14 @@ const char *task_substitute(const json_t *task)
 	return reason == DTSS_REASON_MARKED || reason == DTSS_REASON_DROPPED ? short_name(reason) : "";
 }
 
+const char *task_exception(const json_t *task)
+{
+	const int is_function = json_array_size(json_object_get(task, "argv")) == 0 && !json_task_has_image(task);
+
+	return is_function && task_reason(last_attempt(task)) == DTSS_REASON_EXIT ? task_text(task, "error_message") :
+										    "";
+}
+
 void task_end(const json_t *object, char *buf, size_t cap)
 {
 	const char *cause = task_text(object, "cause"), *name = short_name(task_reason(object));

@@ -17,6 +17,8 @@ int task_status(const json_t *task, char *sentence, size_t cap);
 uint32_t task_reason(const json_t *object);
 /* Returns "marked" or "dropped" if the scheduler finished the task that way without running it, and otherwise "". */
 const char *task_substitute(const json_t *task);
+/* Returns the error of a function job whose last attempt raised an exception, and otherwise "". */
+const char *task_exception(const json_t *task);
 /* "exit 7", "signal 9", "lost", or "" for what has not ended. object is a task or an attempt. */
 void task_end(const json_t *object, char *buf, size_t cap);
 /* The cause of a task, an attempt or an event, as it is shown to people. */

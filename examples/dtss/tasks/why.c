@@ -113,12 +113,16 @@ static json_t *print_attempt(const struct cli *cli, const json_t *answer, const 
 		task_remark(call.json, remark, sizeof remark);
 		if (is_active) /* An agent that waits for the file storage reports the cause as its progress. */
 			print_note("; progress: ", task_text(json_object_get(call.json, "progress"), "message"));
+		else if (state == DTSS_TASK_FAILED && cli->terminal && task_exception(task)[0])
+			print_note(": ", task_exception(task)); /* Scripts keep the released "exit 1". */
 		else if (state == DTSS_TASK_FAILED)
 			print_failure(cli, &call);
 		else if (state == DTSS_TASK_SUCCEEDED || state == DTSS_TASK_QUARANTINED)
 			print_note("; ", remark);
 		else if (task_is_sensing(call.json) && task_words(call.json)[0])
 			print_words(cli, &call);
+		else if (state == DTSS_TASK_DELAYED)
+			print_note("; last error: ", task_text(task, "error_message"));
 	}
 	call_fini(&call);
 	return task;
@@ -175,6 +179,8 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	task = print_attempt(cli, answer, clean);
 	print_links(cli, answer);
 	putchar('\n');
+	if (cli->terminal && task_text(task, "error_message")[0] && task_text(task, "args_preview")[0])
+		output_printf(stdout, "  args %s\n", task_text(task, "args_preview"));
 	warnings_show(task, "  warning ");
 	warnings_check_notice(cli, task);
 	if (cli->operand_count == 1 && isatty(STDOUT_FILENO))

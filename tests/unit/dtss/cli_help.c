@@ -172,6 +172,8 @@ START_TEST(an_unknown_word_gets_a_suggestion)
 		{ "crontab", "unknown command crontab (did you mean schedule?)" },
 		{ "backfill", "unknown command backfill (did you mean schedule backfill?)" },
 		{ "pause", "unknown command pause (did you mean hold?)" },
+		{ "pause mail", "for a queue, use dtss queue pause QUEUE" },
+		{ "resume mail", "(did you mean release?); for a queue, use dtss queue resume QUEUE" },
 		{ "uncor", "unknown command uncor (did you mean uncordon?)" },
 		{ "sched", "unknown command sched (did you mean schedule?)" },
 		{ "sub", "unknown command sub (did you mean submit?)" },
