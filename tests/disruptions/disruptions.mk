@@ -3,7 +3,7 @@
 
 .PHONY: check-disruptions disruption-programs
 disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go deploy-go \
-	typescript/package.json) python slurm
+	on-call-go typescript/package.json) python slurm
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \
@@ -19,3 +19,6 @@ $(BUILD)/disruptions-go: tests/disruptions/jobs.go $(wildcard examples/go/*.go e
 
 $(BUILD)/deploy-go: tests/disruptions/deploy.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call link_go,go/deploy)
+
+$(BUILD)/on-call-go: tests/disruptions/on_call.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
+	$(call link_go,go/on-call)
