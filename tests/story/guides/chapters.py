@@ -65,7 +65,11 @@ make() { MAKEFLAGS= command make -C "$DTSS_SOURCE" BUILD="$PWD/build" "$@"; }
 cc() { command cc -Wall -Wextra -Werror "$@"; }
 """
 
-JOBS = [Step("cat shipping.log", when="test -s shipping.log")]
+JOBS = [
+    Step("dtss errors", when="[ $(dtss ls --name tasks.refund --state succeeded,failed | wc -l) = 3 ]"),
+    Step("dtss retry", then="dtss wait 7 >&2 && dtss result 7", prints="4.2"),
+    Step("cat shipping.log", when="test -s shipping.log"),
+]
 PACKAGES = """
 python3 -c "import pytest" || python3() { /usr/bin/python3 "$@"; }  # make deps equips only the system's Python.
 export PYTHONPATH=$DTSS_PYTHON PYTEST_PLUGINS=dtss.testing PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 PYTHONDONTWRITEBYTECODE=1
