@@ -123,6 +123,7 @@
 #: make bench-launch  compare 3,000 empty commands with xargs, GNU parallel and Slurm; NAME=dtss selects one
 #: make bench-slurm   compare 1,000 sbatch jobs with Slurm, as root; NAME="dtss --rounds 3" selects one side
 #: make bench-squeue  time squeue and sacct with 10,000 waiting and 1,000,000 finished jobs; takes NAME="--finished N"
+#: make bench-errors  time dtss errors and the list filters with 1,000,000 finished jobs; NAME="--keep DIR" reuses the store
 #: make bench-cost    count instructions, system calls, commits and bytes per task, beside the last release;
 #:                    NAME=engine selects one path, and BASELINE=DIR compares with a tree that was built with the same CFLAGS
 #: make bench-repeats  count the jobs that run twice when a Python worker is killed, beside the last release or BASELINE=DIR

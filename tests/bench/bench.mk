@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
-.PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-repeats bench-plot
+.PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-repeats bench-errors bench-plot
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -86,6 +86,9 @@ bench-python: python
 bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 	@$(if $(filter parallel slurm,$(or $(NAME),slurm)),$(MAKE) --no-print-directory deps-launch)
 	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/launch.py --build $(BUILD) --tools $(TOOLS) $(NAME)
+
+bench-errors: $(addprefix $(BUILD)/,dtss dtssd)
+	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness) python3 -B tests/bench/programs/errors.py $(NAME)
 
 # The last release is built from its pinned commit, unless BASELINE names a built source tree.
 last_release := $(lastword $(sort $(wildcard tests/release/*/commit)))
