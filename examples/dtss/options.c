@@ -239,7 +239,7 @@ static const struct option_def options[] = {
 	{ "keep", NULL, "record the command's stdout (at most 4 KiB) and print it again when the step is skipped",
 	  FLAG(keep), .commands = "step" },
 	{ "each", "ITEM...",
-	  "run the command for each ITEM, which replaces {} ({.}: without its extension); use - for the lines of stdin",
+	  "run the command for each ITEM, which replaces {} ({.}: without its extension; {/}: without its directory; {/.}: without both); use - for the lines of stdin",
 	  .set = each_set, .commands = "run submit" },
 	{ "on-each", "TAG", "submit one task for each online worker that has this tag", TEXT(on),
 	  .commands = "submit" },

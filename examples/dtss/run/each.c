@@ -142,14 +142,31 @@ int each_read(struct cli *cli)
 
 /* ---- the command ---- */
 
-/* Finds those of GNU parallel. A number in braces is also common in ${1}, HEAD@{1}, [a-z]{2} and "{0} {1}". */
+/* Returns the length of a {/} or {/.} at this position of the word, or 0. */
+static size_t base_placeholder_len(const char *word, const char *at)
+{
+	if (at > word && at[-1] == '$')
+		return 0; /* It has always been plain text there. */
+	return strncmp(at, "{/}", 3) == 0 ? 3 : strncmp(at, "{/.}", 4) == 0 ? 4 : 0;
+}
+
+static int has_base_placeholder(const char *word)
+{
+	for (const char *at = word; *at; at++)
+		if (base_placeholder_len(word, at))
+			return 1;
+	return 0;
+}
+
+/* Finds the others of GNU parallel. A number in braces is also common in ${1}, HEAD@{1}, [a-z]{2} and "{0} {1}". */
 static int has_foreign_placeholder(const char *word)
 {
 	for (const char *at = word; (at = strchr(at, '{')); at++) {
 		const size_t digits = strspn(at + 1, "123456789"), marks = strspn(at + 1 + digits, "./#%");
 		const int before = at > word ? at[-1] : '/';
 
-		if (at[1 + digits + marks] != '}' || before == '$' || strncmp(at, "{.}", 3) == 0)
+		if (at[1 + digits + marks] != '}' || before == '$' || strncmp(at, "{.}", 3) == 0 ||
+		    base_placeholder_len(word, at))
 			continue;
 		if (marks > 0 || (digits == 1 && !strstr(word, "{0}") && !strchr(word, '\\') &&
 				  (at[1] == '1' ? !strchr("@])", before) : before == '/')))
@@ -253,6 +270,10 @@ static int check_code(const char *code, int is_sql)
 {
 	int quote = 0;
 
+	if (has_base_placeholder(code)) {
+		say("--each: {/} and {/.} cannot be a part of code; pass them as arguments");
+		return -1;
+	}
 	for (const char *at = code; *at; at++) {
 		const int is_placeholder = strncmp(at, "{}", 2) == 0 || strncmp(at, "{.}", 3) == 0;
 		const char *item = items.text;
@@ -303,10 +324,68 @@ static int check_other_code(const json_t *argv)
 	return 0;
 }
 
+/* Writes a word for a shell whose $1 is the item, and whose $2 is the item without its extension. */
+static void write_shell_word(FILE *out, const char *word)
+{
+	const char *quote = word[0] && !word[strspn(word, LETTERS "0123456789_+=:,./-")] ? "" : "\"";
+
+	fprintf(out, " %s", quote);
+	for (const char *at = word; *at; at++) {
+		const int is_base = base_placeholder_len(word, at) > 0;
+
+		if (is_base || strncmp(at, "{}", 2) == 0 || strncmp(at, "{.}", 3) == 0) {
+			at = strchr(at, '}');
+			fprintf(out, "${%c%s}", at[-1] == '.' ? '2' : '1', is_base ? "##*/" : "");
+		} else {
+			fprintf(out, "%s%c", strchr("\"$`\\", *at) ? "\\" : "", *at);
+		}
+	}
+	fputs(quote, out);
+}
+
+/*
+ * The scheduler knows only {} and {.}, and an array that it has accepted may contain a literal {/}. So a shell removes the
+ * directory, which works with every release. The item reaches that shell as an argument, never as code.
+ */
+static int wrap_in_shell(json_t *task, const json_t *argv)
+{
+	char *script = NULL;
+	size_t len;
+	FILE *out = open_memstream(&script, &len);
+	int rc = -1;
+
+	for (size_t i = 0; out && i < json_array_size(argv); i++)
+		write_shell_word(out, json_string_value(json_array_get(argv, i)));
+	if (out && fclose(out) == 0)
+		rc = json_object_set_new(task, "argv",
+					 json_pack("[sss+sss]", "/bin/sh", "-c", "exec", script, "sh", "{}", "{.}"));
+	free(script);
+	return rc == 0 ? 0 : out_of_memory();
+}
+
+/* The scheduler's rules for items in code apply to {/} as they do to {}, so they are checked with a {} behind it. */
+static int complete_base_names(json_t *task)
+{
+	json_t *argv = json_object_get(task, "argv"), *probe = json_deep_copy(task), *value;
+	size_t i;
+	int rc;
+
+	json_array_foreach (argv, i, value)
+		if (has_base_placeholder(json_string_value(value)))
+			(void)json_array_set_new(json_object_get(probe, "argv"), i,
+						 json_sprintf("%s{}", json_string_value(value)));
+	rc = check_items(probe);
+	json_decref(probe);
+	if (rc == 0 && json_object_get(task, "image"))
+		say("--each: {/} and {/.} need a shell, so they cannot be combined with --image");
+	return rc != 0 || json_object_get(task, "image") || check_other_code(argv) != 0 ? -1 :
+											  wrap_in_shell(task, argv);
+}
+
 int each_complete(json_t *task)
 {
 	json_t *argv = json_object_get(task, "argv"), *value;
-	int uses_item = 0;
+	int uses_item = 0, uses_base = 0;
 	size_t i;
 
 	if (!items.last_end)
@@ -315,11 +394,15 @@ int each_complete(json_t *task)
 		const char *word = json_string_value(value);
 
 		uses_item |= has_placeholder(word) || strstr(word, "DTSS_ITEM");
+		uses_base |= has_base_placeholder(word);
 		if (has_foreign_placeholder(word)) {
-			say("--each has only the placeholders {} and {.}, so it cannot complete \"%.64s\"", word);
+			say("--each has only the placeholders {}, {.}, {/} and {/.}, so it cannot complete \"%.64s\"",
+			    word);
 			return -1;
 		}
 	}
+	if (uses_base)
+		return complete_base_names(task);
 	/* The first argument after a script is $0, but the item is to be $1. */
 	if (!uses_item && ((ends_with_script(task) && json_array_append_new(argv, json_string("sh")) != 0) ||
 			   json_array_append_new(argv, json_string("{}")) != 0))

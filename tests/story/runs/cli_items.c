@@ -16,6 +16,9 @@ START_TEST(an_item_stays_one_argument)
 	       "a.tar:a.tar.gz d.x/f:d.x/f .rc:.rc d/.rc:d/.rc.1 ..:.. ");
 	prints("printf '\\357\\273\\277a\\r\\n\\r\\n \\n-n\\nx\\ry\\n b ' | dtss run --each - -- printf '<%s>'",
 	       "<a><-n><x\ry>< b >");
+	prints("dtss run --each in/a.tar.gz 'd.x/$(f) *' d/.rc b -- printf '<%s>' out/{/.}:{/} '\"`$x\\' ''",
+	       "<out/a.tar:a.tar.gz><\"`$x\\><><out/$(f) *:$(f) *><\"`$x\\><><out/.rc:.rc><\"`$x\\><><out/b:b><\"`$x\\><>");
+	prints("dtss run --each d/a.x -- sh -c 'echo \"$@\"' sh {} {.} {/} '${/}'", "d/a.x d/a a.x ${/}\n");
 	prints("dtss run --each 'a;b' -- sh -c 'echo \"$1\"'", "a;b\n");
 	prints("dtss run --each a -- sh -c 'echo $# $DTSS_ITEM'", "0 a\n");
 	prints("dtss run --each a.x -- sh -c 'echo $2' sh {} {.}.y", "a.y\n");
@@ -56,7 +59,11 @@ START_TEST(mistakes_submit_nothing)
 		{ "curl -s $DTSS_URL/api/v2/tasks -H 'Content-Type: application/json' "
 		  "-d '{\"argv\":[\"sh\",\"-c\",\"echo {}\"],\"items\":\"a\",\"array\":\"0\"}' >&2; false",
 		  "as code" },
-		{ "dtss submit --each a -- echo {/}", "only the placeholders" },
+		{ "dtss submit --each a -- sh -c 'echo {/}'", "as code" },
+		{ "dtss submit --each 'a b' -- ssh host gzip {/.}", "as code" },
+		{ "dtss submit --each a -- sqlite3 db 'select {/}'", "part of code" },
+		{ "dtss submit --image i --each a -- echo {/}", "--image" },
+		{ "dtss submit --each a -- echo {//}", "only the placeholders" },
 		{ "dtss submit --each a --name {} -- echo", "not in --name" },
 		{ "dtss submit --each a --array 1 -- echo", "cannot be combined" },
 		{ "dtss submit --each a --env DTSS_ITEM=b -- echo", "reserved" },
