@@ -214,7 +214,8 @@ static void print_report(const struct top *t)
 				     .columns = 6 };
 	struct table worker_table = { &aligned, { "WORKER", "STATUS", "TASKS", "SLOTS" }, .columns = 4 };
 
-	for (size_t i = 0; i < json_array_size(queues); i++)
+	for (size_t i = 0; t->cli->terminal && i < json_array_size(queues);
+	     i++) /* A pipe keeps the released columns. */
 		if (json_is_true(json_object_get(json_array_get(queues, i), "paused")))
 			queue_table.columns = 7;
 	aligned.terminal = 1; /* The report is for people wherever it goes. */

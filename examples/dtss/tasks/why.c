@@ -122,7 +122,8 @@ static json_t *print_attempt(const struct cli *cli, const json_t *answer, const 
 		else if (task_is_sensing(call.json) && task_words(call.json)[0])
 			print_words(cli, &call);
 		else if (state == DTSS_TASK_DELAYED)
-			print_note("; last error: ", task_text(task, "error_message"));
+			print_note("; last error: ",
+				   cli->terminal ? task_text(task, "error_message") : task_exception(task));
 	}
 	call_fini(&call);
 	return task;

@@ -303,8 +303,6 @@ def dtss_top_shows_queues_and_workers():
     assert re.search(r"^x\\x1b\[31m +3 +0 +0 +0 +0\ndone +0 +0 +0 +1 +0$", text, re.M), text
     assert re.search(r"^w +online +0 +\d+$", text, re.M), text
     server.dtss("queue", "pause", "done")
-    text = server.dtss("top", "--interval", "100ms")
-    assert re.search(r"^done +0 +0 +0 +1 +0 +paused$", text, re.M), text
     assert "--interval" in server.dtss("top", "--interval", "1ms", status=2)
     screen, terminal = pty.openpty()
     server.spawn("top", "--interval", "100ms", stdout=terminal)
@@ -313,6 +311,7 @@ def dtss_top_shows_queues_and_workers():
         server.submit_many(10, tags=["absent"])
         output += os.read(screen, 65536)
     assert output.count(b"\x1b[H") >= 2 and b"x\x1b[31m" not in output, output
+    assert re.search(rb"done +0 +0 +0 +1 +0 +paused", output), output
 
 
 main(globals())

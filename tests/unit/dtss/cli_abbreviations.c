@@ -14,12 +14,11 @@ Suite *suite_unit_cli_abbreviations(void);
 
 static struct {
 	char command[32], option[32];
-	int takes_value;
 } recorded[RECORDED_MAX];
 static size_t recorded_count;
 static const char *parsed;
 
-/* The lines have the form "dtss schedule add --cron VALUE". */
+/* The lines have the form "dtss schedule add --cron VALUE". Those of short options are skipped. */
 static void read_facts(const char *path)
 {
 	FILE *file = fopen(path, "r");
@@ -29,13 +28,13 @@ static void read_facts(const char *path)
 	for (recorded_count = 0; fgets(line, sizeof line, file);) {
 		const char *dashes = strstr(line, " --"), *command = line + strlen("dtss ");
 
-		if (strncmp(line, "dtss ", strlen("dtss ")) != 0 || !dashes)
+		if (strncmp(line, "dtss ", strlen("dtss ")) != 0 || !dashes || strstr(line, " is --"))
 			continue;
 		ck_assert_uint_lt(recorded_count, RECORDED_MAX);
 		snprintf(recorded[recorded_count].command, sizeof recorded[0].command, "%.*s",
 			 dashes > command ? (int)(dashes - command) : 0, command);
 		ck_assert_int_eq(sscanf(dashes, " --%31s", recorded[recorded_count].option), 1);
-		recorded[recorded_count++].takes_value = strstr(dashes, " VALUE") != NULL;
+		recorded_count++;
 	}
 	ck_assert_int_eq(fclose(file), 0);
 }
@@ -57,7 +56,7 @@ static const char *note_option(const struct option_arg *arg)
 }
 
 /* Returns the name of the option that the word selects today, or "". */
-static const char *meaning(const char *command, const char *word, int takes_value)
+static const char *meaning(const char *command, const char *word)
 {
 	static struct cli cli;
 	struct option_def defs[COMMAND_OPTIONS_MAX];
@@ -65,10 +64,10 @@ static const char *meaning(const char *command, const char *word, int takes_valu
 		"dtss",      "",         "", defs, command_options(command_find(command), defs), .set = note_option,
 		.ctx = &cli, .brief = ""
 	};
-	char *argv[] = { (char *)"dtss", (char *)word, takes_value ? (char *)"x" : NULL, NULL };
+	char *argv[] = { (char *)"dtss", (char *)word, (char *)"x", NULL }; /* x is a value or an operand. */
 
 	parsed = "";
-	return options_parse(&o, 2 + takes_value, argv) == -1 ? "help" : parsed;
+	return options_parse(&o, 3, argv) == -1 ? "help" : parsed;
 }
 
 static size_t check_release(const char *path)
@@ -86,7 +85,7 @@ static size_t check_release(const char *path)
 			if (!was_accepted(i, len))
 				continue;
 			snprintf(word, sizeof word, "--%.*s", (int)len, option);
-			ck_assert_msg(strcmp(meaning(command, word, recorded[i].takes_value), option) == 0,
+			ck_assert_msg(strcmp(meaning(command, word), option) == 0,
 				      "%s: dtss %s %s meant --%s; set .release in the row of the new option", path,
 				      command, word, option);
 			count++;
@@ -114,13 +113,13 @@ END_TEST
 
 START_TEST(a_new_option_has_the_abbreviations_that_are_left)
 {
-	ck_assert_str_eq(meaning("ls", "--ar=1", 0), "array");
-	ck_assert_str_eq(meaning("ls", "--arg=1", 0), "arg");
-	ck_assert_str_eq(meaning("ls", "--e", 1), "error");
-	ck_assert_str_eq(meaning("retry", "--m", 0), "mine");
-	ck_assert_str_eq(meaning("retry", "--me", 1), "mem");
-	ck_assert_str_eq(meaning("retry", "--set", 1), "set");
-	ck_assert_str_eq(meaning("retry", "--set-", 1), "set-args");
+	ck_assert_str_eq(meaning("ls", "--ar=1"), "array");
+	ck_assert_str_eq(meaning("ls", "--arg=1"), "arg");
+	ck_assert_str_eq(meaning("ls", "--e"), "error");
+	ck_assert_str_eq(meaning("retry", "--m"), "mine");
+	ck_assert_str_eq(meaning("retry", "--me"), "mem");
+	ck_assert_str_eq(meaning("retry", "--set"), "set");
+	ck_assert_str_eq(meaning("retry", "--set-"), "set-args");
 }
 END_TEST
 
