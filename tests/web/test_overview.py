@@ -20,7 +20,7 @@ def test_problems_come_first_and_leave_when_solved(page, new_cluster):
     cluster.wait_state(cluster.submit("exit 9", name="poison", retry={"rules": [rule]}), "quarantined")
     stuck = cluster.submit(name="train", tags=["gpu"])
     page.open(cluster)
-    assert "Exited with status 3: no such table" in page.find(".problem", "load failed 2 times").text
+    assert "exit status 3: no such table" in page.find(".problem", "load failed 2 times").text
     page.find(".problem", "poison was quarantined")
     assert "gpu" in page.find(".problem", "train cannot start").text
     assert page.all("h2")[0].text == "Needs attention"
@@ -53,14 +53,14 @@ def test_workers_that_a_deploy_has_stopped_need_no_attention(page, new_cluster):
     page.find(".problem", "Worker a is offline")
 
 
-def test_failures_without_a_name_are_grouped_by_command(page, new_cluster):
+def test_failures_without_a_name_are_grouped_by_program_and_status(page, new_cluster):
     cluster = new_cluster()
     cluster.shell("for n in 3 4 3; do ! dtss submit --wait -- sh -c \"exit $n\"; done; "
                   "! dtss submit --wait --each a.log -- false")
     page.open(cluster)
     page.find(".problem", "exit 4 failed")
-    page.find(".problem", "exit 3 failed 2 times")
-    page.find(".problem", "(a.log)")
+    page.find(".problem", "sh failed 2 times\nexit status 3")
+    page.find(".problem", "a.log")
     page.click(".problem a", "2 times")
     page.wait(lambda: len(page.all("tbody .task-link", "exit")) == 2, "the two failures")
 

@@ -38,7 +38,7 @@ def test_a_newcomer_finds_why_the_nightly_run_failed_and_runs_it_again(page, clu
         cluster.wait_state(cluster.submit("exit 1", name=f"noise-{i}"), "failed")
     page.open(cluster)
     page.find(".problem", "no such table")
-    page.click(".problem a", "Open workflow")
+    page.click(".problem a", group)
     page.find(".failures h2", "load failed: exited with status 3")
     page.find(".failures pre", "connecting\nno such table")
     page.find(".graph-node[title=report]", "Skipped")
@@ -206,12 +206,13 @@ def test_a_failed_array_names_its_indices_even_after_one_was_retried(page, clust
     submit(cluster, "g", [("extract", script, {"array": "1-3"})])
     cluster.wait_state(1, "failed")
     page.open(cluster)
-    page.find(".problem", "Indices 1, 2, 3 failed. Index 1: exited with status 4: no file 1")
+    page.find(".problem", "extract failed 3 times, last in g\nexit status 4")
     (cluster.dir / "fixed").touch()
     cluster.dtss("retry", "1[1]")
     continuation = cluster.api("GET", "tasks/1")["retried_by"]
     cluster.wait_state(continuation, "failed")
-    for route, selector in ("", ".problem"), ("workflows/g", ".failures"), (f"tasks/{continuation}", ".why"):
+    page.find(".problem", "extract failed 2 times")
+    for route, selector in ("workflows/g", ".failures"), (f"tasks/{continuation}", ".why"):
         page.open(cluster, f"#/{route}")
         text = page.find(selector, "Indices 2, 3 failed").text
         assert "xited with status 4" in text and "no file 2" in text, text

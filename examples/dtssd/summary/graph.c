@@ -6,6 +6,7 @@
 #include "dtssd/cells/headers.h"
 
 /* GET /groups/{name}/graph */
+#define GRAPH_TRIES_MAX ((size_t)4 * SCAN_TASKS_MAX) /* tasks, including those that were retried */
 
 /* A number is shorter than a text, and a chart needs no parser for it. */
 static void unix_ms_write(struct text *t, const struct json_field *field, const void *base)
@@ -123,6 +124,8 @@ static void reply_graph(struct exchange *x, struct scan *scan)
 			inherit_edges(&scan->tasks[latest - scan->tasks], task);
 			continue;
 		}
+		if (task->retried_by && !scan->complete) /* Its outcome is outdated, and its retry was not read. */
+			continue;
 		for (size_t i = 0; i < task->after_count; i++) {
 			const struct brief *dependency = scan_latest(scan, task->after[i]);
 
@@ -134,6 +137,13 @@ static void reply_graph(struct exchange *x, struct scan *scan)
 	reply_object(x, MHD_HTTP_OK, &api_graph, &graph);
 }
 
+/* A retry takes the place of its original, so only the latest tries count toward the size of the graph. */
+static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
+{
+	(void)shown;
+	return scan->latest_count < SCAN_TASKS_MAX ? SCAN_KEEP : SCAN_STOP;
+}
+
 void api_group_graph(struct exchange *x)
 {
 	struct scan *scan = scan_new(x);
@@ -142,9 +152,10 @@ void api_group_graph(struct exchange *x)
 		return;
 	scan->query.group = x->segment;
 	scan->query.flags = DTSS_FIND_NO_INDICES;
-	scan->tasks_max = SCAN_TASKS_MAX;
+	scan->tasks_max = GRAPH_TRIES_MAX;
 	scan->ms_max = SCAN_MS_MAX;
 	scan->edges = 1;
+	scan->judge = judge_task;
 	scan->finish = reply_graph;
 	scan_start(x);
 }

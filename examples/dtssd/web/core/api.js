@@ -6,7 +6,7 @@ const TIMEOUT_MS = 30000;
 /** @typedef {Record<string, string | number | null | undefined>} Query */
 /**
  * @typedef {{query?: Query, body?: unknown, signal?: AbortSignal, headers?: Record<string, string>,
- *   timeoutMs?: number}} Options
+ *   timeoutMs?: number, json?: string}} Options `json` is a body that is already encoded.
  */
 
 /**
@@ -75,7 +75,8 @@ export function missingIn(response) {
  * @param {string} method @param {string} path @param {Options} options @param {(response: Response) => Promise<T>} read
  * @returns {Promise<T>}
  */
-export async function request(method, path, { query, body, signal, headers, timeoutMs = TIMEOUT_MS }, read) {
+export async function request(method, path, options, read) {
+  const { query, body, json = JSON.stringify(body), signal, headers, timeoutMs = TIMEOUT_MS } = options;
   const controller = new AbortController();
   const abort = () => controller.abort();
   const timer = setTimeout(abort, timeoutMs);
@@ -88,10 +89,10 @@ export async function request(method, path, { query, body, signal, headers, time
       redirect: "manual",
       headers: {
         ...(method === "GET" && PARTIAL),
-        ...(body !== undefined && { "Content-Type": "application/json" }),
+        ...(json !== undefined && { "Content-Type": "application/json" }),
         ...headers,
       },
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body: json,
       signal: controller.signal,
     });
     const missing = missingIn(response);

@@ -15,6 +15,7 @@ const TOASTS_MAX = 3;
 let session = 0;
 
 /** @typedef {(values: Record<string, string>) => Promise<Child>} Preview */
+/** @typedef {(values: Record<string, string>) => Promise<void>} Apply */
 
 /** @param {HTMLFormElement} form @returns {Record<string, string>} */
 function valuesOf(form) {
@@ -46,11 +47,30 @@ function keepPreviewed(form, preview) {
 }
 
 /**
+ * Returns the click handler of an action that can be refused. The form then stays open with its values and the error.
+ * @param {HTMLFormElement} form @param {Apply} apply @param {() => void} close
+ */
+function applier(form, apply, close) {
+  const status = element("div");
+  return async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (form.ariaBusy || !form.reportValidity()) return;
+    form.ariaBusy = "true";
+    await apply(valuesOf(form)).then(close, (error) => {
+      patch(status, notice("bad", errorText(error)));
+      form.querySelectorAll(".dialog-body").forEach((body) => body.append(status));
+      status.scrollIntoView({ block: "nearest" });
+    });
+    form.ariaBusy = null;
+  };
+}
+
+/**
  * Asks for confirmation. Resolves to the values of the named inputs in `body`, or to null if the reader declines.
- * @param {{title: string, body?: Child, action: string, danger?: boolean, preview?: Preview}} question
+ * @param {{title: string, body?: Child, action: string, danger?: boolean, preview?: Preview, apply?: Apply}} question
  * @returns {Promise<Record<string, string> | null>}
  */
-export function confirm({ title, body, action, danger = false, preview }) {
+export function confirm({ title, body, action, danger = false, preview, apply }) {
   return new Promise((resolve) => {
     const form = /** @type {HTMLFormElement} */ (
       element(
@@ -62,17 +82,16 @@ export function confirm({ title, body, action, danger = false, preview }) {
           "div.actions",
           null,
           button("Go back", () => dialog.close()),
-          h(
-            "button.button",
-            { class: danger ? "danger solid" : "primary", onclick: () => form.checkValidity() && dialog.close("yes") },
-            action,
-          ),
+          h("button.button", { class: danger ? "danger solid" : "primary" }, action),
         ),
       )
     );
     const dialog = /** @type {HTMLDialogElement} */ (
       element("dialog.dialog", { "aria-labelledby": "dialog-title" }, form)
     );
+    const accept = () => dialog.close("yes");
+    const onclick = apply ? applier(form, apply, accept) : () => form.checkValidity() && accept();
+    form.querySelectorAll("button:not([type])").forEach((node) => node.addEventListener("click", onclick));
     window.addEventListener("popstate", () => dialog.close(), { once: true });
     dialog.addEventListener("close", () => {
       resolve(dialog.returnValue === "yes" ? valuesOf(form) : null);

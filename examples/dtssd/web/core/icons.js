@@ -34,6 +34,7 @@ export const ICONS = {
   filter: "M2 4h12M4.5 8h7M6.5 12h3",
   retry: "M13.25 9A5.4 5.4 0 1 1 12.6 5.25M13.25 2v3.5h-3.5",
   remove: "M2.5 4.25h11M6 4.25v-2h4v2M4 4.25l.5 9.5h7l.5-9.5",
+  edit: "M2.5 13.5l.75-3.25l8-8l2.5 2.5l-8 8zM9.5 4L12 6.5",
   play: "M4.5 2.75v10.5L13 8z",
   pause: "M5.5 3v10M10.5 3v10",
   plus: "M8 3v10M3 8h10",

@@ -24,6 +24,14 @@ export function can(action) {
   return role === "admin" || role === "operator" || (role === "submitter" && action === "submit");
 }
 
+/**
+ * Whether the principal owns the task, or is an admin.
+ * @param {{owner?: string}} task
+ */
+export function actsAsOwner({ owner }) {
+  return (principal.role || "admin") === "admin" || (Boolean(owner) && owner === principal.name);
+}
+
 /** Whether the role may read all queues. */
 export function readsAll() {
   const { role = "admin", queues = [] } = principal;

@@ -46,7 +46,7 @@ function tiles(queues, workers) {
       tone,
       queues.reduce((sum, queue) => sum + total(queue.tasks, states), 0),
       note,
-      href.tasks({ state: states.join() }),
+      href.tasks({ state: states.join(), retried: states === FAILURES ? "any" : "" }),
     );
   const online = workers.filter((worker) => worker.status === "online");
   const busy = online.reduce((sum, worker) => sum + worker.used, 0);
@@ -219,7 +219,6 @@ export default function overview(page) {
     after({ queues, series, groups }) {
       if (queues.length > 0) charts.draw(series);
       times.fill(groups);
-      problems.fill();
     },
   });
 }

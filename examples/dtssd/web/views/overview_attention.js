@@ -2,27 +2,20 @@
 // The overview's list of problems: the cluster's own, overdue schedules, failing queues and tasks, stuck tasks and workers.
 import { optional } from "../core/api.js";
 import { h } from "../core/dom.js";
-import { ago, dated, duration, millis, number, plural } from "../core/format.js";
+import { ago, duration, millis, number, plural } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { href, taskName } from "../core/links.js";
-import { FAILURES, capitalize, outcome } from "../core/states.js";
+import { FAILURES, capitalize } from "../core/states.js";
 import { button, card, tabs } from "../core/widgets.js";
-import { groupBy, listAll, rowDetails } from "./parts.js";
-import { itemOf } from "./task_flow.js";
-import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
-import { detailText, lastAttempt, slotOf } from "./task_model.js";
+import { errorProblem, errorsLoader } from "./overview_errors.js";
+import { groupBy, listAll } from "./parts.js";
 
 /** @typedef {import("../core/page.js").Page} Page */
 /** @typedef {import("../core/dom.js").Child} Child */
 /** @typedef {import("./worker_parts.js").Worker} Worker */
-/**
- * @typedef {{name: string, cause: string, state: string, count: number, task: number, finished_at: string,
- *   command?: string,
- *   group?: string, exit_code?: number, signal?: number, detail?: string, reason?: string, reason_text?: string}} Failure
- */
+/** @typedef {import("./overview_errors.js").Errors} Errors */
 
 const FAILURES_SHOWN = 5;
-const FAILURES_MAX = 200;
 const READY_READ = 50;
 const EXPLAINED_MAX = 5;
 const SCHEDULES_FRESH_MS = 15 * 1000;
@@ -32,10 +25,10 @@ const HTTP_WORKER_TAG = "dtss:leases";
 export const STUCK = ["no_workers", "no_tag", "no_tag_set", "not_online", "resource", "paused"];
 
 /**
- * @param {{key: string, tone: string, icon: string, title: Child, text: Child, code?: string, time?: Child,
- *   link?: [string, string]}} problem
+ * @param {{key: string, tone: string, icon: string, title: Child, text: Child, note?: Child, time?: Child,
+ *   link?: [string, string], actions?: Child}} problem
  */
-function item({ key, tone, icon: iconName, title, text, code, time, link }) {
+function item({ key, tone, icon: iconName, title, text, note, time, link, actions }) {
   return h(
     "li.problem",
     { key, class: `tone-${tone}` },
@@ -44,67 +37,17 @@ function item({ key, tone, icon: iconName, title, text, code, time, link }) {
       "div.problem-text",
       null,
       h("div.problem-title", null, title),
-      h("div.problem-cause", null, text, code && [": ", h("code", null, code)]),
+      h("div.problem-cause", null, text),
+      note && h("div.hint.truncate", null, note),
     ),
-    h("div.problem-side", null, h("span.hint", null, time), link && h("a.button.small", { href: link[1] }, link[0])),
+    h(
+      "div.problem-side",
+      null,
+      h("span.hint", null, time),
+      link && h("a.button.small", { href: link[1] }, link[0]),
+      actions && h("div.row-actions", null, actions),
+    ),
   );
-}
-
-/**
- * Loads the facts that the list of failures lacks: the specification, the scheduled time, and the failed indices.
- * @param {Page} page @param {string} id
- */
-async function loadParticulars(page, id) {
-  const task = await optional(page.get(`/tasks/${id}`));
-  return { task, slot: task ? slotOf(task) : "", indices: await loadFailedIndices(page, task) };
-}
-
-/**
- * An array is explained by its first failed index.
- * @param {Failure} failure @param {import("./task_indices.js").FailedIndices | null} indices
- */
-function causeOf(failure, indices) {
-  if (!indices) return { text: outcome(failure), code: detailText(failure) };
-  const [first] = indices.tasks;
-  const last = lastAttempt(first);
-  const cause = outcome(first).replace(/^./, (letter) => letter.toLowerCase());
-  const which = [indices.count > 1 && `. Index ${first.array}`, itemOf(first) && ` (${itemOf(first)})`];
-  return {
-    text: [failedIndicesText(indices), which, ": ", cause],
-    code: detailText(last),
-  };
-}
-
-/**
- * @param {Failure} failure @param {Awaited<ReturnType<typeof loadParticulars>> | null} particulars
- * @param {boolean} complete @param {string} since
- */
-function failureItem(failure, particulars, complete, since) {
-  const { slot, indices } = particulars || { slot: "", indices: null };
-  const { name, command = "", cause, state, count, task, group } = failure;
-  const [title, search] = [name || command, command.replace(/…$/, "")];
-  const all = href.tasks({ name, search, cause, state: FAILURES.join(), retried: "no", indices: "no", since });
-  const verb = state === "quarantined" ? "was quarantined" : state;
-  const subject = h(
-    "a",
-    { href: href.task(task) },
-    h("bdi", null, title || (count > 1 ? "Unnamed tasks" : `Task ${task}`)),
-  );
-  return item({
-    key: `failure ${cause} ${name} ${command}`,
-    tone: "bad",
-    icon: state,
-    title: [
-      subject,
-      ` ${title || count === 1 ? verb : verb.replace("was", "were")}`,
-      count > 1 && [" ", h("a", { href: all }, `${number(count)}${complete ? "" : "+"} times`)],
-      group && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(group) }, h("bdi", null, group))],
-      slot && [", scheduled for ", dated(slot)],
-    ],
-    ...causeOf({ ...(particulars && particulars.task), ...failure }, indices),
-    time: ago(failure.finished_at),
-    link: group ? ["Open workflow", href.workflow(group)] : ["Open task", href.task(task)],
-  });
 }
 
 /**
@@ -297,14 +240,14 @@ function periodTabs(page, since) {
   ]);
 }
 
-/** @param {number} shown @param {number} found @param {boolean} complete @param {string} since */
-function extent(shown, found, complete, since) {
+/** @param {number} shown @param {Errors} errors */
+function extent(shown, { kinds, complete, since }) {
   const all = href.tasks({ state: FAILURES.join(), retried: "no", indices: "no", since });
   return h(
     "span",
     null,
-    `Showing ${shown} of ${plural(found, "kind")} of failure. `,
-    !complete && "Only the most recent failures were examined. ",
+    `Showing ${shown} of ${plural(kinds, "kind")} of error. `,
+    !complete && "The counts are partial, because not all failures were read. ",
     h("a.underlined", { href: all }, "List the failed tasks"),
   );
 }
@@ -323,50 +266,30 @@ function calmItem(since) {
 /** @param {Page} page @param {() => void} redraw */
 export function attention(page, redraw) {
   let expanded = false;
-  /** @type {Failure[]} */
-  let shown = [];
+  const loadErrors = errorsLoader(page);
   // The list of schedules can be long, so it is not read in every round.
   let schedules = { readAt: -Infinity, items: /** @type {any[]} */ ([]) };
-  const particulars = rowDetails(
-    (id) => loadParticulars(page, id),
-    () => false,
-    redraw,
-  );
   return {
-    fill: () =>
-      particulars.fill(
-        shown
-          .filter(({ group, cause }) => group || cause === "dependency" || cause === "timeout")
-          .map(({ task }) => ({ name: String(task) })),
-      ),
-
     async load() {
       const since = page.query.failures === "7d" ? "7d" : "24h";
-      const [response, stuck] = await Promise.all([page.get("/failures", { since }), loadStuck(page)]);
+      const [errors, stuck] = await Promise.all([loadErrors(since), loadStuck(page)]);
       if (performance.now() - schedules.readAt > SCHEDULES_FRESH_MS)
         schedules = { readAt: performance.now(), items: (await listAll(page, "schedules")).items };
-      return {
-        since,
-        stuck,
-        complete: Boolean(response.complete),
-        failures: /** @type {Failure[]} */ (response.failures),
-      };
+      return { stuck, errors };
     },
 
     /**
-     * @param {{since: string, stuck: Parameters<typeof stuckItem>[0][], complete: boolean, failures: Failure[]}} found
+     * @param {{stuck: Parameters<typeof stuckItem>[0][], errors: Errors}} found
      * @param {Worker[]} workers @param {Parameters<typeof clusterItems>[0]} cluster @param {any[]} queues
      */
-    render({ since, stuck, complete, failures }, workers, cluster, queues) {
-      // A stream of ordinary failures must not push a failed workflow or a quarantined task out of sight.
-      const rank = (/** @type {Failure} */ failure) => (failure.group ? 0 : failure.state === "quarantined" ? 1 : 2);
-      const sorted = [...failures].sort((a, b) => rank(a) - rank(b));
-      shown = sorted.slice(0, expanded ? FAILURES_MAX : FAILURES_SHOWN);
+    render({ stuck, errors }, workers, cluster, queues) {
+      const { since, groups, complete } = errors;
+      const shown = expanded ? groups : groups.slice(0, FAILURES_SHOWN);
       const items = [
         ...clusterItems(cluster),
         ...overdueItems(schedules.items),
         ...queues.filter((queue) => queue.failing).map(failingItem),
-        ...shown.map((failure) => failureItem(failure, particulars.get(String(failure.task)), complete, since)),
+        ...shown.map((group) => item(errorProblem(group, errors))),
         ...stuck.map(stuckItem),
         workerItem(workers, "paused"),
         workerItem(workers, "offline"),
@@ -378,12 +301,12 @@ export function attention(page, redraw) {
         redraw();
       };
       const more =
-        failures.length > FAILURES_SHOWN && button(expanded ? "Show fewer" : "Show more", toggle, { kind: "small" });
+        groups.length > FAILURES_SHOWN && button(expanded ? "Show fewer" : "Show more", toggle, { kind: "small" });
       return card(
         "Needs attention",
         { flush: true, actions: periodTabs(page, since) },
         h("ul.problems", null, items.length > 0 ? items : calmItem(since)),
-        (more || !complete) && h("div.card-footer", null, extent(shown.length, failures.length, complete, since), more),
+        (shown.length > 1 || !complete) && h("div.card-footer", null, extent(shown.length, errors), more),
       );
     },
   };

@@ -12,8 +12,11 @@ import { emptyState, errorText, field, notice, pageHeader } from "../core/widget
 /** @type {Record<string, number>} */
 const UNITS = { ms: 1, s: 1000, m: 60000, h: 3600000, d: 86400000 };
 
-/** @param {string} text */
-function parseDuration(text) {
+/**
+ * Converts a text such as "90s" to milliseconds, or throws an error for the reader.
+ * @param {string} text
+ */
+export function parseDuration(text) {
   const found = /^(\d+(?:\.\d+)?) ?(ms|s|m|h|d)$/.exec(text);
   if (!found) throw new Error(`Expected a number with a unit, such as 90s, 10m or 2h, not “${text}”.`);
   return Math.ceil(Number(found[1]) * UNITS[found[2]]);

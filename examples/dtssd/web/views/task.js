@@ -8,6 +8,7 @@ import { FAILURES, isFinished, isLeftOut, stateBadge, warningText } from "../cor
 import { notice, pageHeader } from "../core/widgets.js";
 import { loadStale, recordLoader, zoneOf } from "./run_model.js";
 import { OPERATIONS, markButton, priorityButton, taskButton } from "./task_actions.js";
+import { argumentsCard, loadArguments } from "./task_arguments.js";
 import { artifactsCard, artifactsLoader } from "./task_artifacts.js";
 import {
   commandCard,
@@ -19,6 +20,7 @@ import {
   stepsCard,
   timelineCard,
 } from "./task_details.js";
+import { editButton } from "./task_edit.js";
 import { estimator, progressCard } from "./task_eta.js";
 import { flowCard, sourceOf } from "./task_flow.js";
 import { lastAttempt, slotOf } from "./task_model.js";
@@ -51,7 +53,11 @@ function header(page, task, inRun) {
     actions: Object.keys(OPERATIONS).map((name) => [
       !(name === "retry" && task.culprit) &&
         taskButton(name, task, page.signal, { kind: name === primary ? "primary" : "" }),
-      name === "retry" && [inRun && downstreamButton(page, task), markButton(task, page.signal)],
+      name === "retry" && [
+        editButton(task, page.signal),
+        inRun && downstreamButton(page, task),
+        markButton(task, page.signal),
+      ],
       name === "release" && priorityButton(task),
     ]),
   });
@@ -75,15 +81,17 @@ async function loadProducts(page, task) {
 }
 
 /**
- * Whether the task belongs to a run, and the time zone of its schedule.
+ * The facts that never change: whether the task belongs to a run, its schedule's time zone, and its arguments.
  * @param {Page} page @param {Task} task
  */
-async function loadOrigin(page, { labels = {} }) {
-  const [run, zone] = await Promise.all([
+async function loadOrigin(page, task) {
+  const { labels = {} } = task;
+  const [run, zone, args] = await Promise.all([
     labels.group && recordLoader(page)(labels.group),
     zoneOf(page, labels.schedule),
+    loadArguments(task, page.signal),
   ]);
-  return { inRun: Boolean(run), zone };
+  return { inRun: Boolean(run), zone, args };
 }
 
 /** @param {Page} page @param {Task} task */
@@ -107,8 +115,7 @@ export default function taskPage(page) {
   const estimate = estimator(page, () => view.redraw());
   /** @type {Task} */
   let latest;
-  /** @type {HTMLElement | null} */
-  let output = null;
+  let output = /** @type {HTMLElement | null} */ (null);
   /** @type {Awaited<ReturnType<typeof loadProducts>> | null} */
   let products = null;
   /** @type {Awaited<ReturnType<typeof loadOrigin>>} */
@@ -147,13 +154,14 @@ export default function taskPage(page) {
           "div.stack",
           null,
           whyPanel(page.signal, diagnosis),
+          argumentsCard(origin.args),
           flowCard(task),
           progressCard(task),
           indicesCard(task),
           resultCard(task, result),
           artifactsCard(task, artifacts),
           output,
-          commandCard(task),
+          !origin.args && commandCard(task),
         ),
         h(
           "div.stack",

@@ -28,7 +28,7 @@ export const OPERATIONS = {
     icon: "retry",
     states: FINISHED,
     effect:
-      "A retry runs the command again as a new task. Its skipped dependents then run too. " +
+      "A retry runs the command or function again as a new task. Its skipped dependents then run too. " +
       "Dependents that have already run do not run again. In a workflow, the final tasks run again.",
   },
   hold: {
@@ -163,9 +163,9 @@ export function priorityButton(task) {
 
 /**
  * Repeats a bulk request until it has covered all tasks.
- * @param {string} name @param {Query} query @param {(found: number) => void} report @param {AbortSignal} [signal]
+ * @param {string} name @param {Query} query @param {(found: number) => void} [report] @param {AbortSignal} [signal]
  */
-async function bulk(name, query, report, signal) {
+export async function bulk(name, query, report = () => {}, signal = undefined) {
   const total = { found: 0, done: 0, started: 0, start: "", missing: /** @type {Set<number>} */ (new Set()) };
   let { after } = query;
   do {
@@ -184,8 +184,11 @@ async function bulk(name, query, report, signal) {
   return total;
 }
 
-/** @param {Set<number>} missing */
-function withoutCells(missing) {
+/**
+ * A sentence, after a space, about the cells that a bulk request has missed; or "".
+ * @param {Set<number>} missing
+ */
+export function withoutCells(missing) {
   return missing.size > 0 ? ` This leaves out the unreachable ${cellNames([...missing])}.` : "";
 }
 

@@ -10,7 +10,7 @@ import { commandText, href, taskLink } from "../core/links.js";
 import { FAILURES, TONES, capitalize, look, outcome, stateBadge } from "../core/states.js";
 import { card, facts } from "../core/widgets.js";
 import { sourceOf } from "./task_flow.js";
-import { hasFailed, originOf, splitDetail } from "./task_model.js";
+import { exceptionOf, hasFailed, hasRaised, lastAttempt, originOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("./task_model.js").Attempt} Attempt */
@@ -77,10 +77,14 @@ function controlText({ control, delay_ms: delay = 0 }) {
   return control && `The handler asked to run again after ${duration(delay)}.`;
 }
 
-/** @param {import("../core/page.js").Page} page @param {Attempt} attempt @param {string} readySince */
-function attemptMoment(page, attempt, readySince) {
+/**
+ * @param {import("../core/page.js").Page} page
+ * @param {Task} task @param {Attempt} attempt @param {string} readySince
+ */
+function attemptMoment(page, task, attempt, readySince) {
   const check = CHECK_REASONS.includes(attempt.reason || "");
-  const { remark, lastLine } = splitDetail(attempt);
+  const isHeadline = exceptionOf(task) && attempt === lastAttempt(task);
+  const { remark, lastLine } = splitDetail(isHeadline ? {} : attempt);
   const ended = attempt.state === "ended";
   const state = check ? "info" : attemptState(attempt);
   const usage = usageText(attempt);
@@ -93,7 +97,7 @@ function attemptMoment(page, attempt, readySince) {
     [
       h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`),
       ": ",
-      ended ? outcome(attempt) : capitalize(attempt.state),
+      hasRaised(task, attempt) ? "Failed" : ended ? outcome(attempt) : capitalize(attempt.state),
     ],
     began,
     h(
@@ -135,7 +139,7 @@ export function timelineCard(page, task) {
       hidden > 0 && moment("hidden", "retry", plural(hidden, "earlier attempt"), undefined),
       attempts.map(
         (attempt, i) =>
-          i >= hidden && attemptMoment(page, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
+          i >= hidden && attemptMoment(page, task, attempt, (i > 0 && attempts[i - 1].ended_at) || task.created_at),
       ),
       task.due_at && task.state === "delayed" && moment("due", "delayed", "Due to start", task.due_at),
       task.finished_at && moment("finished", look(task).icon, look(task).text, task.finished_at),

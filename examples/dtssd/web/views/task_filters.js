@@ -3,6 +3,7 @@
 import { h } from "../core/dom.js";
 import { icon } from "../core/icons.js";
 import { href } from "../core/links.js";
+import { can } from "../core/session.js";
 import { FAILURES, STATES, WAITING, capitalize } from "../core/states.js";
 import { button, field, tabs } from "../core/widgets.js";
 
@@ -23,6 +24,8 @@ const PRESETS = {
  * @type {Record<string, {label: string, options?: Record<string, string>, example?: string}>}
  */
 const FIELDS = {
+  arg: { label: "Argument", example: "customer=c-17" },
+  error: { label: "Error contains", example: "KeyError" },
   state: { label: "State", options: Object.fromEntries(STATES.map((state) => [state, capitalize(state)])) },
   cause: {
     label: "Cause",
@@ -47,7 +50,7 @@ const FIELDS = {
     label: "Finished",
     options: { "1h": "In the last hour", "24h": "In the last 24 hours", "7d": "In the last 7 days" },
   },
-  retried: { label: "Retried", options: { no: "No", yes: "Yes" } },
+  retried: { label: "Retried", options: { no: "No", yes: "Yes", any: "Either" } },
   warnings: { label: "Warnings", options: { yes: "Yes" } },
   indices: { label: "Array indices", options: { yes: "Shown", no: "Hidden" } },
   queue: { label: "Queue" },
@@ -66,8 +69,10 @@ const FIELDS = {
 export function apiFilters(query) {
   const filters = Object.fromEntries(Object.entries(query).filter(([name, value]) => value && name !== "after"));
   // An array stands for its indices, except where the reader asks for the tasks that really run.
-  const { indices = filters.array || filters.worker || filters.ids ? "yes" : "no" } = filters;
-  return { ...filters, indices: indices === "yes" ? "" : indices };
+  const wantsIndices = filters.array || filters.worker || filters.ids || filters.error || filters.fingerprint;
+  // The tab "Failed" lists the failures that still need a repair.
+  const { indices = wantsIndices ? "yes" : "no", retried = filters.state === PRESETS.Failed ? "no" : "any" } = filters;
+  return { ...filters, indices: indices === "yes" ? "" : indices, retried: retried === "any" ? "" : retried };
 }
 
 /** @param {string} value */
@@ -92,7 +97,7 @@ function control(page, name) {
   const onchange = (/** @type {Event} */ event) =>
     page.setQuery({ [name]: /** @type {HTMLInputElement} */ (event.target).value, after: "" });
   if (!options) return field(label, h("input", { name, value, onchange, placeholder: example, autocapitalize: "off" }));
-  const all = { "": name === "indices" ? "Automatic" : "Any", ...options };
+  const all = { "": name === "indices" || name === "retried" ? "Automatic" : "Any", ...options };
   const choices = Object.entries(value in all ? all : { ...all, [value]: presetOf(value) || value });
   return field(
     label,
@@ -197,7 +202,8 @@ export function filterBar(page, redraw) {
       h(
         "div.filters.card",
         null,
-        Object.keys(FIELDS).map((name) => control(page, name)),
+        // A reader may not see arguments.
+        Object.keys(FIELDS).map((name) => (name !== "arg" || can("submit")) && control(page, name)),
       ),
     chips(page),
   ];

@@ -11,6 +11,8 @@ const PAGE_SIZE = 50;
 const SCHEDULES_SUGGESTED = 3;
 /** After a search that took several requests, the next one waits this many times as long as that one took. */
 const REST_FACTOR = 10;
+/** The prefix of a position among the tasks in backoff, which follow the finished ones. */
+const BACKOFF = "backoff:";
 
 /**
  * With several cells, a page starts at a cursor. Otherwise it starts after a task ID.
@@ -26,6 +28,9 @@ export class TaskList {
     this.page = page;
     this.filters = apiFilters(page.query);
     this.after = page.query.after;
+    const { fingerprint, since, state = "" } = this.filters;
+    /** A group of errors includes its tasks in backoff, but a request with a time range finds only finished tasks. */
+    this.withBackoff = Boolean(fingerprint && since) && state.split(",").includes("delayed");
     /** @type {Task[]} */
     this.rows = [];
     /**
@@ -77,6 +82,25 @@ export class TaskList {
   }
 
   /**
+   * Reads the tasks at a position, and returns them with the next position.
+   * @param {string | number | undefined} position @param {number} limit
+   * @returns {Promise<{tasks: Task[], next: string | number | null}>}
+   */
+  async read(position, limit) {
+    const inBackoff = this.withBackoff && String(position).startsWith(BACKOFF);
+    const part = await this.page.get("/tasks", {
+      ...this.filters,
+      ...(inBackoff && { state: "delayed", since: "" }),
+      order: "newest",
+      limit,
+      ...startAt(inBackoff ? String(position).slice(BACKOFF.length) : position),
+    });
+    const next = part.cursor || part.next;
+    if (inBackoff) return { tasks: part.tasks, next: next && BACKOFF + next };
+    return { tasks: part.tasks, next: next || (this.withBackoff ? BACKOFF : null) };
+  }
+
+  /**
    * Sends one request. Resolves to true if the next one should follow at once.
    * @param {() => boolean} pinned Whether the reader is working with the rows, which must then stay in place.
    */
@@ -88,19 +112,14 @@ export class TaskList {
     this.scan = null;
     let part;
     try {
-      part = await this.page.get("/tasks", {
-        ...this.filters,
-        order: "newest",
-        limit: PAGE_SIZE - scan.rows.length,
-        ...startAt(scan.after),
-      });
+      part = await this.read(scan.after, PAGE_SIZE - scan.rows.length);
     } catch (error) {
       if (!(error instanceof ApiError) || ![400, 403, 404].includes(error.status)) throw error;
       this.problem = error.message;
       return false;
     }
     const rows = scan.rows.concat(part.tasks);
-    const next = part.cursor || part.next;
+    const { next } = part;
     const done = !next || rows.length >= PAGE_SIZE;
     if (!this.complete || (done && !pinned()))
       Object.assign(this, { rows, next: done ? next : null, complete: done, problem: "" });

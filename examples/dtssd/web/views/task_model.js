@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT
 // The JSON of a task, and the facts that the task views derive from it.
 import { number } from "../core/format.js";
+import { FAILURES } from "../core/states.js";
 
 /**
  * @typedef {{attempt: number, state: string, worker?: string, cause?: string, exit_code?: number, signal?: number,
@@ -24,12 +25,30 @@ import { number } from "../core/format.js";
  *   run_if?: string, run_unless?: string, allow_failure?: boolean, check_every_ms?: number, give_up_ms?: number,
  *   after_run?: string, after_run_same_time?: boolean, after_run_offset_ms?: number, uploads?: string,
  *   artifacts?: string[], reason?: string, reason_text?: string, strict?: boolean, allow?: string[],
+ *   args_preview?: string, error_message?: string, fingerprint?: string,
  *   no_requeue?: boolean, warnings?: import("../core/states.js").Warning[]}} Task
  */
 
 /** @param {Task} task @returns {Attempt | undefined} */
 export function lastAttempt({ attempts = [] }) {
   return attempts[attempts.length - 1];
+}
+
+/**
+ * Whether a function raised an error in this attempt. Its exit status then means nothing.
+ * @param {Task} task @param {Attempt | undefined} attempt
+ */
+export function hasRaised({ argv = [], image }, attempt) {
+  return argv.length === 0 && !image && attempt !== undefined && attempt.reason === "exit" && Boolean(attempt.detail);
+}
+
+/**
+ * The exception of a function job that has failed or is in backoff, or "".
+ * @param {Task} task
+ */
+export function exceptionOf(task) {
+  const isCurrent = task.state === "delayed" || FAILURES.includes(task.state);
+  return (isCurrent && hasRaised(task, lastAttempt(task)) && task.error_message) || "";
 }
 
 /**

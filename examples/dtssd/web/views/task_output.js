@@ -7,6 +7,7 @@ import { bytes } from "../core/format.js";
 import { icon } from "../core/icons.js";
 import { button, card, errorText, tabs } from "../core/widgets.js";
 import { Log, readTail } from "./task_log.js";
+import { hasRaised } from "./task_model.js";
 import { LogSearch } from "./task_search.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
@@ -102,9 +103,10 @@ export function outputCard(page, current) {
     if (shown && shown.attempt === attempt && shown.stream === (page.query.stream || shown.stream) && shown.final)
       return shown;
     const [out, err] = await Promise.all([sizeOf("stdout"), sizeOf("stderr")]);
-    // Unless the reader has chosen, stay with a stream that has output, and prefer stdout.
+    // Unless the reader has chosen, stay with a stream that has output, and prefer stdout, except to a traceback.
+    const prefersErrors = out.size === 0 || hasRaised(current(), attempts[attempt - 1]);
     const stay = shown && shown.attempt === attempt && shown.log.size > 0 && shown.stream;
-    const stream = page.query.stream || stay || (out.size === 0 && err.size > 0 ? "stderr" : "stdout");
+    const stream = page.query.stream || stay || (prefersErrors && err.size > 0 ? "stderr" : "stdout");
     const log =
       shown && shown.attempt === attempt && shown.stream === stream
         ? shown.log

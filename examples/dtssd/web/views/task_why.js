@@ -15,7 +15,7 @@ import { taskButton } from "./task_actions.js";
 import { Painter, coloursReady } from "./task_ansi.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
 import { fromLineStart, readTail } from "./task_log.js";
-import { endOf, hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
+import { detailText, endOf, exceptionOf, hasFailed, lastAttempt, progress, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -109,6 +109,7 @@ function headline({ task, explanation }) {
   const last = lastAttempt(task);
   const mark = markOf(task);
   if (mark !== undefined) return `${outcome(task)} without running${mark && `: ${mark}`}`;
+  if (exceptionOf(task)) return h("bdi", null, exceptionOf(task));
   if (task.indices && ["succeeded", "indices_failed"].includes(task.reason || ""))
     return capitalize(progress(task.indices));
   if (task.reason === "succeeded") return ["Succeeded in ", elapsed(task.started_at, endOf(task))];
@@ -139,7 +140,8 @@ export function needsExplanation({ state, reason = "", run_if: condition, run_un
 function particulars({ task, explanation }) {
   const last = lastAttempt(task);
   const failed = last && hasFailed(last) ? last : null;
-  const { remark } = splitDetail(last);
+  const exception = exceptionOf(task);
+  const { remark } = splitDetail(exception && last && exception.includes(detailText(last)) ? {} : last);
   const limit = (task.retry && task.retry.attempts_max) || 1;
   const where = failed && failed.worker && [" on ", h("a", { href: href.worker(failed.worker) }, failed.worker)];
   return [
@@ -153,7 +155,8 @@ function particulars({ task, explanation }) {
         ago(failed.ended_at),
         where,
         ". ",
-        task.state !== "failed" && `${outcome(failed)}.`,
+        task.state !== "failed" && `${outcome(exception ? task : failed)}.`,
+        exception && task.state === "delayed" && task.due_at && [" The next attempt starts ", ago(task.due_at), "."],
       ),
   ];
 }
@@ -161,7 +164,7 @@ function particulars({ task, explanation }) {
 /** @param {Finding} finding */
 function lastLines({ task, excerpt }) {
   const { lastLine } = splitDetail(lastAttempt(task));
-  if (!excerpt && (!lastLine || task.check_every_ms)) return null;
+  if (!excerpt && (!lastLine || task.check_every_ms || exceptionOf(task))) return null;
   const label = excerpt ? `Last lines of ${task.one_output ? "the output" : excerpt.stream}` : "Last line of stderr";
   return h(
     "figure.excerpt",
@@ -287,6 +290,7 @@ export function whyPanel(signal, diagnosis) {
   const stuck = STUCK.includes((root || own).explanation.why);
   const failed = own.task.culprit && root && FAILURES.includes(root.task.state) && root.task;
   const tone = stuck || own.task.culprit ? "warn" : look(own.task).tone;
+  const lines = !exceptionOf(own.task) && lastLines(own); // The card with the output has the whole traceback.
   return h(
     `section.why.card.tone-${tone}`,
     { "aria-label": "Explanation" },
@@ -296,6 +300,6 @@ export function whyPanel(signal, diagnosis) {
       icon(stuck ? "warning" : look(own.task).icon),
       h("h2", null, failed ? `Skipped because ${shortName(failed)} failed` : headline(own)),
     ),
-    h("div.why-body", null, particulars(own), lastLines(own), advice(own), rootCause(signal, diagnosis)),
+    h("div.why-body", null, particulars(own), lines, advice(own), rootCause(signal, diagnosis)),
   );
 }

@@ -13,7 +13,7 @@ import { OPERATIONS, allows, applyToMany } from "./task_actions.js";
 import { describeFilter, filterBar } from "./task_filters.js";
 import { checksOf, itemOf } from "./task_flow.js";
 import { TaskList } from "./task_list.js";
-import { endOf, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
+import { endOf, exceptionOf, lastAttempt, progress, progressText, slotOf, splitDetail } from "./task_model.js";
 
 /** @typedef {import("./task_model.js").Task} Task */
 /** @typedef {import("../core/page.js").Page} Page */
@@ -30,6 +30,8 @@ function reason(task) {
   if (markOf(task)) return markOf(task);
   if (task.culprit) return `Skipped because of #${task.culprit}`;
   if (task.indices && task.indices.begun) return progress(task.indices);
+  if (exceptionOf(task))
+    return [task.state === "delayed" && ["Next attempt ", ago(task.due_at), " · "], exceptionOf(task)];
   if (FAILURES.includes(task.state)) return [outcome(task), lastLine || remark].filter(Boolean).join(": ");
   if (task.progress) return progressText(task.progress);
   if (task.reason === "not_yet")
@@ -55,7 +57,8 @@ function blockedReason(task) {
 function taskCell(task) {
   const [item, why] = [itemOf(task), reason(task)];
   const note = item ? [h("bdi", null, item.slice(0, 200)), why && " · ", why] : why;
-  return h("div.task-cell", null, taskLink(task), note && h("span.reason", null, note));
+  const args = task.args_preview && h("code.arguments", { title: task.args_preview }, task.args_preview);
+  return h("div.task-cell", null, taskLink(task), args, note && h("span.reason", { title: task.error_message }, note));
 }
 
 /** @param {Task} task */
@@ -152,7 +155,7 @@ class Selection {
    * The parameters of a bulk request, or null if the operation fits none of the tasks.
    * @param {string} name @param {TaskList} list
    */
-  query(name, { rows, filters }) {
+  query(name, { rows, filters, withBackoff }) {
     const { states } = OPERATIONS[name];
     if (!this.everything) {
       const ids = rows.filter((task) => this.ids.has(task.id) && allows(name, task)).map((task) => task.id);
@@ -165,8 +168,8 @@ class Selection {
     if (filters.state && !state) return null;
     if (isFinished(states[0])) return { ...filters, state, all: "yes" };
     // The operations on unfinished tasks take neither these filters nor `indices`.
-    if (filters.since || filters.until || filters.retried === "yes") return null;
-    return { ...filters, state, all: "yes", retried: "", indices: "" };
+    if ((filters.since && !withBackoff) || filters.until || filters.retried === "yes") return null;
+    return { ...filters, state, all: "yes", since: "", retried: "", indices: "" };
   }
 
   /**
@@ -292,10 +295,11 @@ function footer(page, list, pinned) {
     : pinned
       ? "New tasks are hidden while you work with this list."
       : "";
+  const hidden = list.filters.retried === "no" ? "Retried tasks are hidden. " : "";
   return h(
     "div.list-footer",
     null,
-    h("span.muted", null, `${plural(list.rows.length, "task")}, newest first. ${note}`),
+    h("span.muted", null, `${plural(list.rows.length, "task")}, newest first. ${hidden}${note}`),
     h(
       "div.actions",
       null,

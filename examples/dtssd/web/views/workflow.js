@@ -98,7 +98,7 @@ function loader(page, group) {
   let origin;
   /** @param {RunRecord | null} run @param {GraphNode[]} nodes */
   const loadOrigin = async (run, [node]) => {
-    const first = !run && (await optional(page.get(`/tasks/${node.id}`)));
+    const first = !run && node && (await optional(page.get(`/tasks/${node.id}`)));
     const { schedule = "" } = run || (first && first.labels) || {};
     const slot = run ? schedule && run.scheduled : slotOf(first || {});
     return { schedule, slot, zone: await zoneOf(page, schedule) };
@@ -137,7 +137,7 @@ export default function workflow(page) {
           parent: ["Workflows", "#/workflows"],
           // While a run is running, its tasks tell whether it is failing, held or waiting.
           badge: run && run.state !== "running" ? stateBadge(run) : overallBadge(counts),
-          subtitle: subtitle(run || timesOf(nodes), origin),
+          subtitle: (run || nodes.length > 0) && subtitle(run || timesOf(nodes), origin),
           actions:
             nodes.length > 0
               ? workflowActions(page, run, nodes, counts)

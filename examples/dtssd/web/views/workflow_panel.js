@@ -8,8 +8,9 @@ import { FAILURES, isLeftOut, isStale, outcome, stateBadge } from "../core/state
 import { button } from "../core/widgets.js";
 import { loadStale } from "./run_model.js";
 import { markButton, taskButton } from "./task_actions.js";
+import { editButton } from "./task_edit.js";
 import { flowFacts } from "./task_flow.js";
-import { endOf, lastAttempt } from "./task_model.js";
+import { endOf, exceptionOf, lastAttempt } from "./task_model.js";
 import { outputCard } from "./task_output.js";
 import { diagnoser, whyPanel } from "./task_why.js";
 import { nodeName } from "./workflow_node.js";
@@ -24,7 +25,7 @@ const STAY = AbortSignal.abort();
 function summary(task) {
   if (isLeftOut(task)) return null;
   return [
-    FAILURES.includes(task.state) && lastAttempt(task) && `${outcome(task)}. `,
+    FAILURES.includes(task.state) && lastAttempt(task) && `${exceptionOf(task) || outcome(task)}. `,
     task.started_at && ["Started ", at(task.started_at), task.worker && ` on ${task.worker}`, ", ran "],
     task.started_at && [elapsed(task.started_at, endOf(task)), ". "],
   ];
@@ -108,6 +109,7 @@ export class Panel {
         ["release", "cancel", ...(task.culprit ? [] : ["retry"])].map((name) =>
           taskButton(name, task, STAY, { kind: "small" }),
         ),
+        editButton(task, STAY, "small"),
         this.inRun && downstreamButton(page, task, "small"),
         markButton(task, STAY, "small"),
       ),

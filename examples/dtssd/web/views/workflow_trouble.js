@@ -14,7 +14,7 @@ import { total } from "./parts.js";
 import { hasEnded } from "./run_model.js";
 import { itemOf } from "./task_flow.js";
 import { failedIndicesText, loadFailedIndices } from "./task_indices.js";
-import { detailText } from "./task_model.js";
+import { detailText, exceptionOf } from "./task_model.js";
 import { needsExplanation } from "./task_why.js";
 import { hasFailed, nodeName } from "./workflow_node.js";
 import { rerunButton } from "./workflow_rerun.js";
@@ -199,6 +199,7 @@ export function workflowActions(page, run, nodes, counts) {
 function failureSection({ node, task, indices, why, output }) {
   const last = (task && task.attempts[task.attempts.length - 1]) || {};
   const state = task ? task.state : node.state;
+  const exception = task && exceptionOf(task);
   const detail = detailText(last);
   return h(
     "div.failure",
@@ -212,7 +213,7 @@ function failureSection({ node, task, indices, why, output }) {
         null,
         h("a", { href: href.task(task ? task.id : node.id) }, h("bdi", null, task ? taskName(task) : nodeName(node))),
         state === "quarantined" ? " was quarantined: " : ` ${state}: `,
-        outcome(task || node).replace(/^./, (first) => first.toLowerCase()) || "some of its indices failed",
+        exception || outcome(task || node).replace(/^./, (first) => first.toLowerCase()) || "some of its indices failed",
       ),
       h(
         "span.hint",
@@ -225,7 +226,7 @@ function failureSection({ node, task, indices, why, output }) {
     why && (output || !detail) && h("p", { key: "reason" }, capitalize(why.text), "."),
     task && itemOf(task) && h("p.truncate", { key: "item" }, "Item: ", h("code", null, itemOf(task))),
     indices && indices.count > 1 && h("p", { key: "indices" }, failedIndicesText(indices), "."),
-    detail && !(output && last.last_line) && h("p", null, capitalize(detail)),
+    detail && !exception && !(output && last.last_line) && h("p", null, capitalize(detail)),
     output ? h("pre.failure-output", null, output) : last.started_at && h("p.muted", null, "No output was recorded."),
   );
 }
