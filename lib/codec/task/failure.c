@@ -155,6 +155,8 @@ static uint32_t failure_reason(const struct dtss_task_view *task, uint32_t last)
 	const int has_failed = task->state == DTSS_TASK_FAILED || task->state == DTSS_TASK_EXPIRED ||
 			       task->state == DTSS_TASK_QUARANTINED;
 
+	if (task->cause == DTSS_CAUSE_TIMEOUT && dtss_task_reason(task, NULL) == DTSS_REASON_GAVE_UP)
+		return DTSS_REASON_GAVE_UP; /* The exit status of a sensor's last check is not its error. */
 	if (failure_is_own(last) && task->state != DTSS_TASK_SUCCEEDED && task->state != DTSS_TASK_SKIPPED)
 		return last;
 	return has_failed && task->cause != DTSS_CAUSE_DEPENDENCY ? dtss_task_reason(task, NULL) : DTSS_REASON_NONE;
