@@ -42,6 +42,22 @@ def test_a_task_of_another_cell_shows_its_output_and_can_be_cancelled(page, cell
     page.find(".badge", "ancelled")
 
 
+def test_a_group_of_errors_spans_the_cells(page, cells):
+    backoff = {"attempts_max": 2, "backoff_ms_min": 3600000, "backoff_ms_max": 3600000}
+    for cell in cells:
+        cell.wait_state(cell.submit("test -e ../fixed", name="copy", cwd=str(cell.dir)), "failed")
+        cell.wait_state(cell.submit("test -e ../fixed", name="copy", cwd=str(cell.dir), retry=backoff), "delayed")
+    page.open(cells[0])
+    page.find(".problem", "copy failed 4 times (2 in backoff)")
+    page.click(".problem a", "Show")
+    page.wait(lambda: len(listed(page)) == 4)
+    (cells[0].dir.parent / "fixed").touch()
+    page.driver.back()
+    page.click(".problem button", "Retry all")
+    page.click("dialog button", "Retry 4 tasks")
+    page.find(".tile", "Succeeded\n4")
+
+
 def test_a_run_of_another_cell_is_shown_and_rerun(page, cells):
     cells[0].dtss("schedule", "add", "s", "--cron", "30 2 * * *", "--begin", FUTURE, "-f", "-",
                   input="queue: far\ntasks: {a: test -e fixed, b: {after: a, run: 'true'}}")

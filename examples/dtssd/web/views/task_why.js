@@ -155,8 +155,9 @@ function particulars({ task, explanation }) {
         ago(failed.ended_at),
         where,
         ". ",
-        task.state !== "failed" && `${outcome(exception ? task : failed)}.`,
-        exception && task.state === "delayed" && task.due_at && [" The next attempt starts ", ago(task.due_at), "."],
+        exception && task.due_at && task.state === "delayed"
+          ? ["The next attempt starts ", ago(task.due_at), "."]
+          : task.state !== "failed" && `${outcome(exception ? task : failed)}.`,
       ),
   ];
 }
