@@ -49,7 +49,7 @@ json_t *dependents_find_parents(const struct cli *cli)
 static int take_dependent(void *ctx, json_t *task)
 {
 	const struct search *s = ctx;
-	const json_int_t parent = atoll(s->parent);
+	const json_int_t parent = strtoll(s->parent, NULL, 10);
 	const json_t *dependency;
 	size_t i;
 

@@ -104,7 +104,7 @@ START_TEST(released_abbreviations_keep_their_meaning)
 	snprintf(pattern, sizeof pattern, "%s/tests/release/0.*/facts.txt", source ? source : ".");
 	ck_assert_int_eq(glob(pattern, 0, NULL, &found), 0);
 	for (size_t i = 0; i < found.gl_pathc; i++)
-		if (atoi(found.gl_pathv[i] + strlen(pattern) - strlen("*/facts.txt")) >= RELEASE_FIRST)
+		if (strtol(found.gl_pathv[i] + strlen(pattern) - strlen("*/facts.txt"), NULL, 10) >= RELEASE_FIRST)
 			count += check_release(found.gl_pathv[i]);
 	globfree(&found);
 	ck_assert_uint_gt(count, 5000);
