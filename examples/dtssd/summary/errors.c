@@ -10,6 +10,7 @@
 /* GET /errors. It reads the finished tasks and then the waiting ones, because a time range selects only finished tasks. */
 #define ERRORS_GROUPS_MAX 1000
 #define ERRORS_MS_MAX 5000
+#define ERRORS_PAGE 100 /* A submission can wait for several pages, and each task takes about 12 microseconds. */
 #define STATE(name) (1U << DTSS_TASK_##name)
 #define STATES_DEFAULT (STATE(DELAYED) | STATE(FAILED) | STATE(EXPIRED) | STATE(QUARANTINED))
 #define STATES_UNFINISHED (STATE(SUCCEEDED) - 1)
@@ -182,6 +183,7 @@ void api_errors_list(struct exchange *x)
 	e->listing.query.order = DTSS_ORDER_NEWEST;
 	scan->context = e;
 	scan->ms_max = ERRORS_MS_MAX;
+	scan->page_size = ERRORS_PAGE;
 	scan->judge = count_task;
 	scan->finish = read_unfinished;
 	scan->query = e->listing.query;

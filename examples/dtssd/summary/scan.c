@@ -198,9 +198,11 @@ static void page_answered(struct exchange *x, const struct dtss_answer *answer)
 
 static void ask_page(struct exchange *x)
 {
-	const struct scan *scan = x->state;
+	struct scan *scan = x->state;
 	struct dtss_request request = { .type = DTSS_REQUEST_FIND, .u.find = &scan->query };
 
+	if (scan->page_size)
+		scan->query.limit = scan->page_size;
 	if (scan->in_cell_of) {
 		request.cell_flags = DTSS_CELLS_ONE;
 		request.cell = DTSS_TASK_CELL(scan->in_cell_of);

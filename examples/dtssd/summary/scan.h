@@ -42,7 +42,8 @@ enum scan_verdict { SCAN_KEEP, SCAN_SKIP, SCAN_STOP };
 struct scan {
 	struct dtss_task_query query;
 	size_t tasks_max;
-	uint64_t ms_max; /* No further page is requested after this time. */
+	uint64_t ms_max;    /* No further page is requested after this time. */
+	uint32_t page_size; /* Tasks per page; 0: as many as is efficient. */
 	int edges;
 	uint64_t in_cell_of; /* Only the cell of this task is read; 0: all cells. */
 	enum scan_verdict (*judge)(struct scan *scan, const struct json_shown *shown); /* NULL: keep all. */
