@@ -59,7 +59,7 @@ void judge_attempt_free(struct sim *s, struct judge_task *t)
 		w->taken[i] -= s->judge.requirements[t->requirement].amounts[i];
 }
 
-static int attempt_was_reported(const struct judge_fence *f, const struct dtss_outcome *o)
+static int attempt_report_is_known(const struct judge_fence *f, const struct dtss_outcome *o)
 {
 	uint32_t i;
 
@@ -68,7 +68,13 @@ static int attempt_was_reported(const struct judge_fence *f, const struct dtss_o
 		    (o->cause == DTSS_CAUSE_LOST ||
 		     (f->reported[i].exit_code == o->exit_code && f->reported[i].signal == o->signal)))
 			return 1;
-	return f->reported_count == JUDGE_ENDS_MAX;
+	return 0;
+}
+
+/* A full list may lack the report. */
+static int attempt_was_reported(const struct judge_fence *f, const struct dtss_outcome *o)
+{
+	return attempt_report_is_known(f, o) || f->reported_count == JUDGE_ENDS_MAX;
 }
 
 static const struct sim_proc *attempt_process(const struct sim *s, const struct judge_worker *w, uint64_t fence)
@@ -372,7 +378,7 @@ void judge_attempt_ended(struct sim *s, uint64_t id, const struct dtss_event *e)
 	if (o->cause == DTSS_CAUSE_LOST || o->cause == DTSS_CAUSE_REJECTED)
 		attempt_unheard(s, t);
 	/* What was not reported, or to another scheduler only: heartbeats since it was decided may have listed it in vain. */
-	if (o->cause == DTSS_CAUSE_LOST || !attempt_was_reported(f, o))
+	if (o->cause == DTSS_CAUSE_LOST || !attempt_report_is_known(f, o))
 		s->judge.workers[t->worker - 1].heard[s->judge.reign.scheduler].fuzzy = 1;
 	if (f && !attempt_was_reported(f, o) && !attempt_concluded(s, t, f, o->cause))
 		sim_violate(s, "S5", "an outcome was recorded that no worker reported", id, o->cause);
