@@ -585,6 +585,23 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 #define LEASES "/api/v2/leases"
 #define JOB "{\"handler\":\"h\",\"queue\":\"l\""
 
+static void call_change_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	static const char *const changes[] = { "{\"args\":{\"a\":2},\"steps\":\"repeat\",\"attempts_max\":2}",
+					       "{\"set\":{\"a\":\"3\"},\"timeout_ms\":5,\"resources\":{\"cpu\":1}}" };
+	char path[64];
+
+	http_post(reply, run, TASKS, JOB ",\"args\":{\"a\":1}}");
+	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+		snprintf(path, sizeof path, TASKS "/%d/retry-with", (int)http_int(reply, "id"));
+		http_post(reply, run, TASKS "/cancel?queue=l", "");
+		described_call(d, reply, run, "POST", path, changes[i]);
+		ck_assert_msg(reply->status == 201, "%s", reply->body);
+	}
+	snprintf(path, sizeof path, TASKS "/%d/args", (int)http_int(reply, "id"));
+	described_call(d, reply, run, "GET", path, NULL);
+}
+
 /* Each step submits a job, which depends on the previous one if that has a result, and then takes it and ends it. */
 static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -611,23 +628,7 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 		described_call(d, reply, run, "POST", text, calls[i][2]);
 		ck_assert_msg(reply->status == 200, "%s: %s", text, reply->body);
 	}
-}
-
-static void call_change_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
-{
-	static const char *const changes[] = { "{\"args\":{\"a\":2},\"steps\":\"repeat\",\"attempts_max\":2}",
-					       "{\"set\":{\"a\":\"3\"},\"timeout_ms\":5,\"resources\":{\"cpu\":1}}" };
-	char path[64];
-
-	http_post(reply, run, TASKS, JOB ",\"args\":{\"a\":1}}");
-	for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
-		snprintf(path, sizeof path, TASKS "/%d/retry-with", (int)http_int(reply, "id"));
-		http_post(reply, run, TASKS "/cancel?queue=l", "");
-		described_call(d, reply, run, "POST", path, changes[i]);
-		ck_assert_msg(reply->status == 201, "%s", reply->body);
-	}
-	snprintf(path, sizeof path, TASKS "/%d/args", (int)http_int(reply, "id"));
-	described_call(d, reply, run, "GET", path, NULL);
+	call_change_routes(d, reply, run);
 }
 
 /* These come last, because the first token gives all later tasks an owner. */
@@ -719,7 +720,6 @@ START_TEST(what_is_described_is_what_comes)
 	call_stale_routes(&d, &reply, &run);
 	submit_control_flow(&d, &reply, &run);
 	call_lease_routes(&d, &reply, &run);
-	call_change_routes(&d, &reply, &run);
 	if (tls_available()) { /* Without GnuTLS these routes are described, but cannot succeed. */
 		call_file_routes(&d, &reply, &run);
 		call_token_routes(&d, &reply, &run);

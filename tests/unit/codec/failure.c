@@ -128,6 +128,14 @@ START_TEST(only_a_failure_is_an_error)
 }
 END_TEST
 
+START_TEST(a_sensor_that_gives_up_says_so)
+{
+	spec.check_every_ms = 1000;
+	task.cause = DTSS_CAUSE_TIMEOUT;
+	ck_assert_uint_eq(failure_of(NULL).reason, DTSS_REASON_GAVE_UP);
+}
+END_TEST
+
 static int has_argument(const char *payload, size_t len, const char *arg)
 {
 	const struct dtss_task_query query = { .size = sizeof query, .arg = arg };
@@ -198,6 +206,7 @@ Suite *suite_unit_failure(void)
 	tcase_add_test(t, names_and_allowed_failures_are_grouped_apart);
 	tcase_add_test(t, a_command_is_grouped_by_its_status);
 	tcase_add_test(t, only_a_failure_is_an_error);
+	tcase_add_test(t, a_sensor_that_gives_up_says_so);
 	tcase_add_test(t, an_argument_matches_as_a_whole);
 	tcase_add_test(t, any_bytes_are_safe);
 	suite_add_tcase(s, t);
