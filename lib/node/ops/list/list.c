@@ -33,6 +33,7 @@
 #define NODE_LIST_EMPTY_SLICES 480
 #define NODE_LIST_SEARCH_SLICES 48 /* A search reads every row, so its client sees progress sooner. */
 #define NODE_LIST_SLICE 256        /* tasks: the largest slice, and that of a list which the node filters */
+#define NODE_LIST_ERROR_SLICE 100  /* The store reads every failed task in full, so a slice of them takes longer. */
 /* The states in which a task can have an error. A filter by error need not read the many tasks that succeeded. */
 #define NODE_LIST_ERROR_STATES                                                                                         \
 	(1U << DTSS_TASK_HELD | 1U << DTSS_TASK_DELAYED | 1U << DTSS_TASK_READY | 1U << DTSS_TASK_FAILED |             \
@@ -206,7 +207,7 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 
 	if (q->limit > NODE_LIST_SLICE || query_has(q, QUERY_BY_HINT | QUERY_BY_NODE) ||
 	    q->flags & DTSS_FIND_WARNINGS || !access_reads_all(p))
-		q->limit = NODE_LIST_SLICE;
+		q->limit = q->error != NULL || q->fingerprint != 0 ? NODE_LIST_ERROR_SLICE : NODE_LIST_SLICE;
 	if (p != NULL && (p->role == DTSS_ROLE_SUBMITTER || access_reads_owner(p)) && q->owner == NULL)
 		q->owner = p->name;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
