@@ -12,20 +12,6 @@
 
 /* The command of a job's task. It runs on the worker as the job's user, and turns the task into a Slurm job. */
 
-/* Sets each of the comma-separated variables, unless the value is NULL. */
-static void set(const char *names, const char *value)
-{
-	for (const char *name; value && (name = list_next(&names));)
-		if (setenv(name, value, 1) != 0)
-			fail("out of memory");
-}
-
-static void set_number(const char *names, int64_t value)
-{
-	if (value > 0)
-		set(names, text_of("%lld", (long long)value));
-}
-
 /* Returns a path of a new file in memory. It disappears with this process, however that ends. */
 static char *memory_file(const char *bytes, size_t len)
 {
@@ -60,29 +46,30 @@ static void set_variables(void)
 	if (!env_value("DTSS_TASK") || !env_value("DTSS_ATTEMPT"))
 		fail("only an agent runs this command; use sbatch or srun");
 	for (size_t i = 0; i < LENGTH(from_task); i++)
-		set(from_task[i][1], env_value(from_task[i][0]));
+		launch_set(from_task[i][1], env_value(from_task[i][0]));
 	for (size_t i = 0; i < LENGTH(from_options); i++)
-		set(from_options[i][1], given(from_options[i][0]));
+		launch_set(from_options[i][1], given(from_options[i][0]));
 	(void)gethostname(host, sizeof host - 1);
 	host[strcspn(host, ".")] = '\0';
-	set("SLURMD_NODENAME,SLURM_JOB_NODELIST,SLURM_NODELIST", host);
-	set("SLURM_JOB_NUM_NODES,SLURM_NNODES", "1");
-	set("SLURM_NODEID,SLURM_PROCID,SLURM_LOCALID,SLURM_GTIDS", "0");
-	set("SLURM_CLUSTER_NAME", CLUSTER_NAME);
-	set("SLURM_JOB_PARTITION", given_or("partition", DEFAULT_PARTITION));
-	set("SLURM_JOB_USER", login_name(NULL));
-	set("SLURM_JOB_UID", text_of("%u", (unsigned)getuid()));
-	set("SLURM_NTASKS_PER_NODE", per_node);
-	set("SLURM_NTASKS,SLURM_NPROCS", given_or("ntasks", per_node));
-	set_number("SLURM_TASKS_PER_NODE", request_tasks());
-	set_number("SLURM_MEM_PER_NODE", given_mib("mem"));
-	set_number("SLURM_MEM_PER_CPU", given_mib("mem-per-cpu"));
-	set_number("SLURM_ARRAY_TASK_STEP", step ? strtol(step + 1, NULL, 10) : given("array") != NULL);
-	set_number("SLURM_RESTART_COUNT", strtol(env_value("DTSS_ATTEMPT"), NULL, 10) - 1);
-	set_number("SLURM_JOB_START_TIME", time(NULL));
-	set_number("SLURM_JOB_END_TIME", given_limit("time") ? time(NULL) + given_limit("time") : 0);
-	set(MODE_VARIABLE, given("open-mode"));
-	set(STEPS_VARIABLE, memory_file("", 0));
+	launch_set("SLURMD_NODENAME,SLURM_JOB_NODELIST,SLURM_NODELIST", host);
+	launch_set("SLURM_JOB_NUM_NODES,SLURM_NNODES", "1");
+	launch_set("SLURM_NODEID,SLURM_PROCID,SLURM_LOCALID,SLURM_GTIDS", "0");
+	launch_set("SLURM_CLUSTER_NAME", CLUSTER_NAME);
+	launch_set("SLURM_JOB_PARTITION", given_or("partition", DEFAULT_PARTITION));
+	launch_set("SLURM_JOB_USER", login_name(NULL));
+	launch_set("SLURM_JOB_UID", text_of("%u", (unsigned)getuid()));
+	launch_set("SLURM_NTASKS_PER_NODE", per_node);
+	launch_set("SLURM_NTASKS,SLURM_NPROCS", given_or("ntasks", per_node));
+	launch_set_number("SLURM_TASKS_PER_NODE", request_tasks());
+	launch_set_number("SLURM_MEM_PER_NODE", given_mib("mem"));
+	launch_set_number("SLURM_MEM_PER_CPU", given_mib("mem-per-cpu"));
+	launch_set_number("SLURM_ARRAY_TASK_STEP", step ? strtol(step + 1, NULL, 10) : given("array") != NULL);
+	launch_set_number("SLURM_RESTART_COUNT", strtol(env_value("DTSS_ATTEMPT"), NULL, 10) - 1);
+	launch_set_number("SLURM_JOB_START_TIME", time(NULL));
+	launch_set_number("SLURM_JOB_END_TIME", given_limit("time") ? time(NULL) + given_limit("time") : 0);
+	launch_set_tmpdir();
+	launch_set(MODE_VARIABLE, given("open-mode"));
+	launch_set(STEPS_VARIABLE, memory_file("", 0));
 }
 
 /* Returns the timer of the script, and leaves that of the steps in a variable. */
@@ -96,7 +83,7 @@ static struct launch_timer plan_signal(void)
 
 	if (!timer.signal || s.for_script)
 		return timer;
-	set(SIGNAL_VARIABLE, text_of("%d@%llu", timer.signal, (unsigned long long)timer.at_ms));
+	launch_set(SIGNAL_VARIABLE, text_of("%d@%llu", timer.signal, (unsigned long long)timer.at_ms));
 	return (struct launch_timer){ 0 };
 }
 
@@ -111,7 +98,7 @@ static void keep_commands_in_login_shell(const char *script)
 	if ((!strstr(first_line, "bash -l") && !strstr(first_line, "bash --login")) || strchr(directory, '\''))
 		return;
 	for (const char *name; (name = list_next(&names));)
-		set(text_of("BASH_FUNC_%s%%%%", name), text_of("() { '%s/%s' \"$@\"; }", directory, name));
+		launch_set(text_of("BASH_FUNC_%s%%%%", name), text_of("() { '%s/%s' \"$@\"; }", directory, name));
 }
 
 static char *script_file(void)
@@ -167,7 +154,7 @@ int job_main(int argc, char **argv)
 		fail("the task has no script; use sbatch");
 	set_variables();
 	if (!given("no-requeue"))
-		set_number(PID_VARIABLE, getpid());
+		launch_set_number(PID_VARIABLE, getpid());
 	launch.argv[0] = script_file();
 	launch.timers[0] = plan_signal();
 	launch_redirect(given_or("output", launch_default_output(given("array") != NULL)));

@@ -106,6 +106,30 @@ void launch_redirect(const char *output)
 		(void)dup2(STDOUT_FILENO, STDERR_FILENO);
 }
 
+void launch_set(const char *names, const char *value)
+{
+	for (const char *name; value && (name = list_next(&names));)
+		if (setenv(name, value, 1) != 0)
+			fail("out of memory");
+}
+
+void launch_set_number(const char *names, int64_t value)
+{
+	if (value > 0)
+		launch_set(names, text_of("%lld", (long long)value));
+}
+
+/* Without the variable, "cd $TMPDIR" would enter the home directory. */
+void launch_set_tmpdir(void)
+{
+	const char *wanted = env_value(TMPDIR_VARIABLE) ? env_value(TMPDIR_VARIABLE) : "/tmp";
+
+	if (env_value("TMPDIR"))
+		return;
+	(void)mkdir(wanted, 0700);
+	launch_set("TMPDIR", access(text_of("%s/.", wanted), W_OK | X_OK) == 0 ? wanted : "/tmp");
+}
+
 int launch_requeue(void)
 {
 	const char *pid = env_value(PID_VARIABLE);

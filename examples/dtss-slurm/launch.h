@@ -24,6 +24,12 @@ const char *launch_default_output(int is_array);
 /* Redirects the standard streams of this process as --input, --error and --open-mode say, and stdout unless output is NULL. */
 void launch_redirect(const char *output);
 
+/* Sets each of the comma-separated variables, unless the value is NULL or the number is not positive. */
+void launch_set(const char *names, const char *value);
+void launch_set_number(const char *names, int64_t value);
+/* Sets TMPDIR unless it is set: to the submitter's if that is usable or can be created here, and otherwise to /tmp. */
+void launch_set_tmpdir(void);
+
 struct launch_timer {
 	int signal; /* 0: none */
 	uint64_t at_ms;

@@ -274,6 +274,8 @@ static json_t *job_environment(const char *here)
 	if (!variables)
 		exit(CLI_FAILED);
 	json_object_set_new(variables, "PATH", utf8_string(path));
+	if (env_value("TMPDIR")) /* Like any other variable, it stays behind if it is not UTF-8. */
+		(void)json_object_set_new(variables, TMPDIR_VARIABLE, json_string(env_value("TMPDIR")));
 	json_object_set_new(variables, "SLURM_SUBMIT_DIR", utf8_string(here));
 	json_object_set_new(variables, "SLURM_SUBMIT_HOST", utf8_string(host));
 	return variables;

@@ -10,6 +10,7 @@
 #define REQUEUE_STATUS 213 /* dtss-slurm job exits with it to run again. A retry rule keeps that from counting. */
 /* The script travels in the environment of dtss-slurm job, because that is private and stays out of task lists. */
 #define SCRIPT_VARIABLE RUNNING_PREFIX "SCRIPT"
+#define TMPDIR_VARIABLE RUNNING_PREFIX "TMPDIR" /* the submitter's TMPDIR, which the worker may lack */
 
 extern const struct slurm_option job_options[];
 

@@ -97,6 +97,7 @@ int srun_step(char **command)
 		given_set("open-mode", env_value(MODE_VARIABLE));
 	number_step();
 	request_export();
+	launch_set_tmpdir();
 	launch_redirect(given("output"));
 	for (int stream = STDOUT_FILENO; given("label") && stream <= STDERR_FILENO; stream++)
 		label_lines(stream);

@@ -48,7 +48,7 @@ def connect_machines():
         os.environ.pop(name, None)
     os.environ.update(HOME=os.getcwd(), USER="root", TOIL_HISTORY="False", PYTHONPATH=str(plugins),
                       XDG_STATE_HOME=f"{local}/state", XDG_CONFIG_HOME=f"{local}/config",
-                      TMPDIR=f"{local}/tmp", TMP=f"{local}/tmp",  # A job inherits only the second.
+                      TMPDIR=f"{local}/tmp", TMP=f"{local}/tmp",
                       PATH=f"{BUILD}:{os.environ['PATH']}:/usr/sbin:/sbin")
     Path("../hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {name}\n" for name, ip in MACHINES.items()))
     script = f"""hostname ws1; mount --bind ../hosts /etc/hosts; mount -t tmpfs tmpfs /run; {LOCAL_DISK}
