@@ -23,15 +23,55 @@ static const struct slurm_option options[] = {
 	{ 0 },
 };
 
+/* The IDs for one request. */
+struct batch {
+	const char *ids; /* Each follows a comma. */
+	size_t count;
+	const struct job *last_uncreated; /* NULL: all IDs are those of tasks. */
+	const char *states;
+	int status;
+};
+
+/* The cancel of an index that has no task makes the scheduler create those before it. Returns 1 if that has worked. */
+static int cancel_uncreated(const struct job *job)
+{
+	static struct call call = { .quiet = 1 };
+
+	if (call_ask(scheduler(), &call, "POST", text_of("/tasks/%lld/cancel", (long long)job->raw_id), "") == 0 ||
+	    call_reason(&call) == DTSS_REASON_TASK_FINISHED)
+		return 1;
+	if (call.status != 404 && call.status != 409) {
+		call_tell(scheduler(), &call);
+		exit(CLI_FAILED);
+	}
+	complain("job %lld_%s cannot be cancelled alone yet; try again when its array has come closer, or spare the "
+		 "running jobs with: scancel -t PENDING %lld",
+		 (long long)job->array, job->indices, (long long)job->array);
+	return 0;
+}
+
 /* The scheduler returns after a second, and the tasks that it has cancelled do not match again. */
-static void cancel(const char *ids)
+static void batch_send(struct batch *b)
 {
 	static struct call call;
 
-	do {
-		if (call_ask(scheduler(), &call, "POST", text_of("/tasks/cancel?ids=%s", ids), "") != 0)
+	if (b->last_uncreated && !cancel_uncreated(b->last_uncreated))
+		b->status = CLI_FAILED;
+	while (b->count > 0) {
+		if (call_ask(scheduler(), &call, "POST", text_of("/tasks/cancel?ids=%s%s", b->ids + 1, b->states),
+			     "") != 0)
 			exit(CLI_FAILED);
-	} while (task_number(call.json, "done") > 0 && !json_is_null(json_object_get(call.json, "next")));
+		if (task_number(call.json, "done") <= 0 || json_is_null(json_object_get(call.json, "next")))
+			break;
+	}
+	*b = (struct batch){ .ids = "", .states = b->states, .status = b->status };
+}
+
+static void batch_add(struct batch *b, json_int_t id)
+{
+	b->ids = text_of("%s,%lld", b->ids, (long long)id);
+	if (++b->count == IDS_PER_REQUEST)
+		batch_send(b);
 }
 
 /* Returns the ID of the task to cancel, or 0 if the job is an index that has no task yet. */
@@ -43,7 +83,7 @@ static json_int_t target_of(const struct job *job, const struct job_query *query
 	return is_whole ? job->array : json_object_get(job->task, "indices") ? 0 : job->raw_id;
 }
 
-/* Indices without a task can be cancelled only with their array, which must then have no other unfinished index. */
+/* Returns 1 if the jobs are all unfinished indices of the array, so that the array itself can be cancelled. */
 static int is_rest_of_array(const struct jobs *jobs, const struct job *job)
 {
 	const json_t *counts = json_object_get(job->task, "indices");
@@ -84,11 +124,11 @@ int scancel_main(int argc, char **argv)
 		.states = (STATE_BIT(PENDING) | STATE_BIT(RUNNING)) & job_states_read(given_or("state", "all")),
 		.expands = 1,
 	};
-	json_int_t last_array = 0;
-	const char *ids = "";
-	int status = CLI_OK;
+	/* An index that starts while the others are being cancelled is no longer pending. */
+	const char *states = query.states == STATE_BIT(PENDING) ? "&state=blocked,held,delayed,ready" : "";
+	struct batch tasks = { .ids = "", .states = "" }, uncreated = { .ids = "", .states = states };
+	json_int_t whole_array = 0, partial_array = 0;
 	struct jobs jobs;
-	size_t count = 0;
 
 	if (!has_selection(&query))
 		fail("No job identification provided");
@@ -96,27 +136,22 @@ int scancel_main(int argc, char **argv)
 	for (const struct job *job = jobs.at; job && job < jobs.at + jobs.count; job++) {
 		json_int_t id = target_of(job, &query);
 
-		if (job->array && job->array == last_array)
+		if (job->array && job->array == whole_array)
 			continue;
-		if (id == 0 && is_rest_of_array(&jobs, job))
+		if (id == 0 && job->array != partial_array && is_rest_of_array(&jobs, job))
 			id = job->array;
-		if (id == 0 || id == job->array)
-			last_array = job->array;
-		if (id == 0) {
-			complain(
-				"job %lld_%s and the later indices have no task yet, so they can be cancelled only with "
-				"their array: scancel %lld",
-				(long long)job->array, job->indices, (long long)job->array);
-			status = CLI_FAILED;
+		if (id != 0) {
+			whole_array = id == job->array ? id : whole_array;
+			batch_add(&tasks, id);
 			continue;
 		}
-		ids = text_of("%s,%lld", ids, (long long)id);
-		if (++count % IDS_PER_REQUEST == 0) {
-			cancel(ids + 1);
-			ids = "";
-		}
+		if (job->array != partial_array)
+			batch_send(&uncreated);
+		partial_array = job->array;
+		uncreated.last_uncreated = job;
+		batch_add(&uncreated, job->raw_id);
 	}
-	if (ids[0])
-		cancel(ids + 1);
-	return status;
+	batch_send(&uncreated);
+	batch_send(&tasks);
+	return uncreated.status;
 }

@@ -156,6 +156,13 @@ int priority_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, in
  * DTSS_E_NOT_LEADER, DTSS_E_NOT_FOUND, DTSS_E_STATE (the task or a worker cannot follow), DTSS_E_INVALID or DTSS_E_NOMEM.
  */
 int timeout_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms);
+/* Returns the unfinished array that has reserved this ID for an index which it has not created yet, or 0. */
+dtss_task_id array_of_uncreated(const struct dtss_sched *s, dtss_task_id id);
+/*
+ * Creates one index on the way to that one, so the caller repeats it. An error changes nothing: DTSS_E_NOT_LEADER, DTSS_E_STATE (the
+ * array has not begun, or cannot go on), DTSS_E_FULL or DTSS_E_NOMEM.
+ */
+int array_create_early(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 int caps_in_use(const struct dtss_sched *s); /* 0: no queue has a cap or a default. */
 
 /* limit_rate.c: the debt of a queue's rate is the time until its whole burst is available again. */

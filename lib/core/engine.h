@@ -159,6 +159,9 @@ void array_moved(struct dtss_sched *s, struct task *t, uint32_t from); /* it has
 struct array *array_of(const struct dtss_sched *s, uint64_t id);       /* NULL: it takes no index any more */
 void array_again(struct dtss_sched *s, struct array *a, uint32_t old); /* an index, in place of one that had ended so */
 void array_changed(struct dtss_sched *s, struct array *a);             /* One of its indices has moved or stopped. */
+int array_more(const struct array *a);                                 /* 1: it has indices left to create. */
+/* Creates the next of them. DTSS_E_STATE: it must wait for an array that it follows. DTSS_E_FULL, DTSS_E_NOMEM. */
+int array_create_next(struct dtss_sched *s, struct dtss_time now, struct array *a);
 void array_arm(struct dtss_sched *s, const struct array *a);
 void array_begin(struct dtss_sched *s, struct dtss_time now, struct task *t);
 int array_step(struct dtss_sched *s, struct dtss_time now, struct task *t); /* its timer fired; DTSS_E_NOMEM */

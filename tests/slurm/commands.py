@@ -191,12 +191,36 @@ def test_an_array_is_listed_and_cancelled_by_index(lab):
         f"               1_0   default long nam {USER[:8]:>8}  R       0:00      1 w1\n"
         f"               1_1   default long nam {USER[:8]:>8}  R       0:00      1 w1\n")
     lab.shell("squeue -hr -t pd -o %i | xargs; squeue -h -j 1_4,3 -o %i:%A | xargs", "1_2 1_3 1_4 1_5\n1_4:6 1_1:3\n")
-    assert "scancel 1" in lab.error("scancel 1_5")
     lab.shell("scancel 1_0")
     lab.reaches(1, "1_0|CANCELLED", "1_1|RUNNING", "1_2|RUNNING", "1_[3-5%2]|PENDING", fields="jobid,state")
     until(lambda: "job 2 was stopped" in lab.read("slurm-1_0.out"), "the output says why it ends")
     lab.shell("scancel '1_[1-5]'")
     lab.reaches(1, "1_0|CANCELLED", "1_1|CANCELLED", "1_2|CANCELLED", "1_[3-5]|CANCELLED", fields="jobid,state")
+
+
+def test_waiting_indices_are_cancelled_beside_running_ones(lab):
+    lab.sbatch(f"-a 1-1200%2 --wrap '{GATE}; touch ran-$SLURM_ARRAY_TASK_ID'")
+    follower = lab.sbatch("-a 1-1200%1 -d aftercorr:1 --wrap 'touch followed-$SLURM_ARRAY_TASK_ID'")
+    until(lambda: lab.out("squeue -h -t R -o %i").split() == ["1_1", "1_2"], "two indices run")
+    lab.shell(f"scancel 1_15 {follower}_20")
+    lab.reaches("1_14,1_15,1_16", "1_15|CANCELLED", "1_[14,16%2]|PENDING", fields="jobid,state")
+    lab.reaches(f"{follower}_20", "CANCELLED")
+    lab.shell(f"scancel {follower}; scontrol hold 1; scancel -t PENDING 1; scontrol release 1")
+    lab.shell("squeue -h -j 1 -o %i:%t | xargs; touch go", "1_1:R 1_2:R\n")
+    lab.reaches("1_1,1_2,1_1200", "COMPLETED", "COMPLETED", "CANCELLED")
+    lab.scheduler.wait_state(1, "failed")
+    lab.shell("ls | grep -e ^ran- -e ^followed- | xargs", "ran-1 ran-2\n")
+
+
+def test_a_job_depends_on_an_index_that_has_no_task_yet(lab):
+    lab.sbatch(f"-a 1-6%1 --wrap '{GATE}; mkdir alone && echo $SLURM_ARRAY_TASK_ID >>order && rmdir alone'")
+    last = lab.sbatch("-d afterok:1_5 -o seen --wrap 'head -n 5 order'")
+    held = lab.sbatch("-H -a 1-6 --wrap true")
+    assert "try again" in lab.error(f"sbatch -d afterok:{held}_5 --wrap true")
+    assert f"scancel -t PENDING {held}" in lab.error(f"scancel {held}_5")
+    lab.shell("touch go")
+    lab.reaches(last, "COMPLETED")
+    assert lab.read("seen").split() == list("12345")
 
 
 def test_scancel_takes_only_what_it_names(idle):

@@ -264,8 +264,7 @@ static uint64_t *array_ended(struct record_array *far, uint32_t state)
 	}
 }
 
-/* Are there indices that are still to begin? */
-static int array_more(const struct array *a)
+int array_more(const struct array *a)
 {
 	const struct record_array *far = array_far(a);
 
@@ -399,7 +398,7 @@ static int array_crowded(const struct dtss_sched *s, const struct array *a)
 	       (s->task_count >= s->cfg.tasks_max / 2 || a->task->queue->waiting >= s->cfg.queue_tasks_max / 2);
 }
 
-static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *a)
+int array_create_next(struct dtss_sched *s, struct dtss_time now, struct array *a)
 {
 	struct record_array *far = array_far(a);
 	const struct dtss_task_spec *spec = NULL;
@@ -408,23 +407,30 @@ static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *
 
 	DTSS_ASSERT(far->begun < far->count);
 	if (!error && a->lead_count && !follow_may(s, a, index, NULL, NULL))
-		return 0; /* that is known now, and it is told when it may */
+		return DTSS_E_STATE;
 	if (!error)
 		error = submit_index(s, now, spec, DTSS_ARRAY_TASK(a->task->ready.id, index));
-	if (error == DTSS_E_NOMEM)
-		return error;
-	if (error) {
-		wheel_set(&s->wheel, &a->task->timer, now.mono_ns + ARRAY_RETRY_MS * NS_PER_MS);
-		return 0;
-	}
+	if (error)
+		return error == DTSS_E_NOMEM ? error : DTSS_E_FULL;
 	far->begun++;
 	array_count_in_queue(a, array_uncreated(a));
 	far->next = index + 1;
 	batch_mark_task(s, a->task, MARK_TASK);
-	array_arm(s, a);
+	if (!task_waits(a->task->state))
+		array_arm(s, a);
 	if (a->followers || a->lead_count)
 		follow_tell(s, a);
 	return 0;
+}
+
+/* An array that waits for the one that it follows is told when it may go on. */
+static int array_next(struct dtss_sched *s, struct dtss_time now, struct array *a)
+{
+	const int error = array_create_next(s, now, a);
+
+	if (error == DTSS_E_FULL)
+		wheel_set(&s->wheel, &a->task->timer, now.mono_ns + ARRAY_RETRY_MS * NS_PER_MS);
+	return error == DTSS_E_NOMEM ? error : 0;
 }
 
 /* All have ended, or so many failed that the others are left. */

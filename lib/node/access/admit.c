@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/body/body.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 
 /*
@@ -112,7 +113,8 @@ static int admit_tasks(struct dtss_node *n, struct node_request *r, struct node_
 	dtss_task_id id;
 
 	for (; admit_next(a, &id); a->after_at++) {
-		const int rc = dtss_sched_task_get(n->sched, id, &task);
+		const dtss_task_id array = array_of_uncreated(n->sched, id); /* It stands in for its future index. */
+		const int rc = dtss_sched_task_get(n->sched, array.v != 0 ? array : id, &task);
 
 		if (rc < 0 && rc != DTSS_E_NOT_FOUND) {
 			node_answer(n, r, rc, 0);

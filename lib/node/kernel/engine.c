@@ -154,6 +154,11 @@ int node_engine_promote(struct dtss_node *n, struct dtss_time now, dtss_task_id 
 	return engine_number(n, TRACE_PROMOTE, now, dtss_sched_promote(n->sched, now, id), id.v);
 }
 
+int node_engine_early_index(struct dtss_node *n, struct dtss_time now, dtss_task_id id)
+{
+	return engine_number(n, TRACE_EARLY_INDEX, now, array_create_early(n->sched, now, id), id.v);
+}
+
 int node_engine_barrier(struct dtss_node *n, struct dtss_time now, const void *filter, size_t len, uint64_t below)
 {
 	const int rc = barrier_set(n->sched, now, filter, len, below);

@@ -223,6 +223,7 @@ int node_engine_attach(struct dtss_node *n, struct dtss_time now, const char *na
 /* A live attempt waits for another task, so the isolation of suspects must not keep that task from starting. */
 void node_engine_waits(struct dtss_node *n, struct dtss_time now, dtss_task_id waiter, dtss_task_id awaited);
 int node_engine_priority(struct dtss_node *n, struct dtss_time now, dtss_task_id id, int32_t priority);
+int node_engine_early_index(struct dtss_node *n, struct dtss_time now, dtss_task_id id);
 int node_engine_timeout(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t timeout_ms);
 int node_engine_extend(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t lease_ms);
 int node_engine_stop_by(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint64_t wait_ms);

@@ -108,6 +108,9 @@ int node_engine_remove(struct dtss_node *n, struct dtss_time now, dtss_task_id i
 int node_engine_queue_set(struct dtss_node *n, struct dtss_time now, const struct dtss_queue_settings *settings);
 int node_engine_limit_set(struct dtss_node *n, struct dtss_time now, const struct dtss_limit_settings *settings);
 
+/* deps/array.c: if the ID is an index that its array has not created yet, creates it. Returns 1 if it has refused the request. */
+int node_array_reach(struct dtss_node *n, struct dtss_time now, struct node_request *r, dtss_task_id id);
+
 /* task/submit.c */
 void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_task_spec *specs, size_t count);

@@ -250,6 +250,7 @@ static const struct replay_method {
 	[TRACE_HOLD] = { .by_task = dtss_sched_hold },
 	[TRACE_RELEASE] = { .by_task = dtss_sched_release },
 	[TRACE_PROMOTE] = { .by_task = dtss_sched_promote },
+	[TRACE_EARLY_INDEX] = { .by_task = array_create_early },
 	[TRACE_FOLLOWED] = { .by_task = retry_followed },
 	[TRACE_YIELD] = { .by_task = isolate_yield },
 	[TRACE_WAIVE] = { .by_task = isolate_waive },

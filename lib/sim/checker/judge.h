@@ -556,8 +556,9 @@ struct sim_judge {
 	uint64_t recorded_from; /* The first task ID after the batch that said so first, or 0. */
 	struct judge_array arrays[JUDGE_ARRAYS_MAX];
 	uint32_t array_count;
-	uint64_t heard_below; /* tasks of lower ids may have heard a signal ... */
-	uint64_t told_below;  /* ... and these must, in the end */
+	uint32_t has_early_indices; /* 1: a client has named an index that did not exist yet. */
+	uint64_t heard_below;       /* tasks of lower ids may have heard a signal ... */
+	uint64_t told_below;        /* ... and these must, in the end */
 	struct judge_signals signals;
 	int64_t notices; /* ends that wait to be told */
 	struct judge_deposed deposed[JUDGE_SCHEDULERS_MAX];

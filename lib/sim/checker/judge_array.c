@@ -293,13 +293,16 @@ void judge_array_begins(struct sim *s, uint64_t id)
 		array_again(s, judge_task(s, id));
 		return;
 	}
-	if (judge_task(s, head)->state != DTSS_TASK_RUNNING)
+	/* A request can create indices early. judge_gated() still checks their start. */
+	if (judge_task(s, head)->state != DTSS_TASK_RUNNING && !(s->judge.has_early_indices && a->begun))
 		sim_violate(s, "S35", "an index started while its array was not running", id,
 			    judge_task(s, head)->state);
 	if (bit != array_lowest(a->all & ~a->begun))
 		sim_violate(s, "S35", "an index started twice or out of order, or does not exist", id, a->begun);
-	if (a->max_active && judge_array_active(&s->judge, head) >= a->max_active)
+	if (a->max_active && judge_array_active(&s->judge, head) >= a->max_active && !s->judge.has_early_indices)
 		sim_violate(s, "S35", "an array exceeded max_active", id, a->live);
+	if (a->max_active && a->live > a->max_active && s->judge.has_early_indices)
+		SOMETIMES(s, SIM_PROBE_ARRAY_EARLY);
 	if (a->max_failed && a->failed >= a->max_failed)
 		sim_violate(s, "S35", "an index started after max_failed was reached", id, a->failed);
 	array_stands_behind(s, a, id, bit);

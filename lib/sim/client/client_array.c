@@ -77,6 +77,23 @@ static int client_array_has_source(struct sim_client *c)
 	return c->array_source != 0;
 }
 
+/* In some runs, a query becomes the cancel of one of the array's last indices. Nothing is drawn. Returns 1 if it was sent. */
+static int client_array_cancel_late_index(struct sim *s, uint32_t which)
+{
+	const uint64_t array = s->clients[0].arrays[which];
+	const uint32_t number = s->judge.tasks[JUDGE_AT(array)].array;
+	struct judge_array *a = number ? &s->judge.arrays[number - 1] : NULL;
+	uint32_t index = 0;
+
+	if (s->sched_cfg.seed % 23 >= 6 || !a || a->origin || !(a->all & ~a->begun))
+		return 0;
+	while (a->all >> index >> (1 + s->clients[0].array_turns % 2))
+		index++;
+	s->judge.has_early_indices = 1;
+	client_ask(s, 0, ASK_ARRAY, which, DTSS_ARRAY_TASK(array, index), DTSS_REQUEST_CANCEL, 1);
+	return 1;
+}
+
 void client_array_turn(struct sim *s)
 {
 	static const uint32_t verbs[] = { DTSS_REQUEST_GET,     DTSS_REQUEST_GET,     DTSS_REQUEST_HOLD,
@@ -103,6 +120,8 @@ void client_array_turn(struct sim *s)
 		verb = verbs[sim_choose(s, sizeof verbs / sizeof *verbs)];
 	if (verb == DTSS_REQUEST_RETRY && JUDGE_AT(s->judge.last_id) >= SIM_RETRIED_MAX)
 		verb = DTSS_REQUEST_GET;
+	if (verb == DTSS_REQUEST_GET && client_array_cancel_late_index(s, which))
+		return;
 	if (verb == DTSS_REQUEST_GET && JUDGE_AT(s->judge.last_id) < SIM_RETRIED_MAX)
 		failed = client_array_failed_index(s, c->arrays[which]);
 	if (failed)

@@ -39,7 +39,8 @@ static void control_apply(struct dtss_node *n, struct dtss_time now, struct node
 void node_op_stop(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_request *request)
 {
 	r->task = request->u.task;
-	node_recall_then(n, now, r, control_apply);
+	if (!node_array_reach(n, now, r, r->task))
+		node_recall_then(n, now, r, control_apply);
 }
 
 /* To make a task run sooner or longer, the caller needs the rights to submit it now. Returns 1 if it has answered the request. */

@@ -84,6 +84,26 @@ START_TEST(a_foreign_task_looks_like_a_missing_one)
 }
 END_TEST
 
+START_TEST(only_the_owner_makes_an_array_create_an_index)
+{
+	struct dtss_task_spec spec = spec_in("shared");
+	dtss_task_id array, index;
+
+	callers_open(_i);
+	spec.array = "0-9";
+	spec.max_active = 1;
+	array = submit_as(&as_alice, &spec);
+	index.v = DTSS_ARRAY_TASK(array.v, 5);
+	ck_assert_int_eq(ask_task_as(&as_bob, DTSS_REQUEST_CANCEL, index), DTSS_E_NOT_FOUND);
+	ck_assert_int_eq(ask_task_as(&as_alice, DTSS_REQUEST_GET, index), DTSS_E_NOT_FOUND);
+	ck_assert_int_eq(ask_task_as(&as_alice, DTSS_REQUEST_CANCEL, index), 0);
+	callers_restart();
+	ck_assert_uint_eq(task_unredacted(index)->state, DTSS_TASK_CANCELLED);
+	ck_assert_uint_eq(task_unredacted((dtss_task_id){ index.v - 1 })->state, DTSS_TASK_READY);
+	ck_assert_int_eq(ask_task_as(&as_alice, DTSS_REQUEST_GET, (dtss_task_id){ index.v + 1 }), DTSS_E_NOT_FOUND);
+}
+END_TEST
+
 START_TEST(a_release_needs_the_current_rights)
 {
 	struct dtss_task_spec spec = spec_in("shared");
@@ -599,6 +619,7 @@ Suite *suite_unit_access_tasks(void)
 	tcase_add_test(tcase, a_client_of_an_older_release_gets_no_owner);
 	tcase_add_test(tcase, a_malformed_principal_is_rejected);
 	tcase_add_loop_test(tcase, a_release_needs_the_current_rights, 0, CALLERS_WAYS);
+	tcase_add_loop_test(tcase, only_the_owner_makes_an_array_create_an_index, 0, CALLERS_WAYS);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
