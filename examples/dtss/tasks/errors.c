@@ -9,17 +9,22 @@
 #include "dtss/tasks/view.h"
 
 /* dtss errors. The scheduler groups the tasks; this only prints the groups. */
+#define VARIANTS_MAX 10 /* The scheduler counts no further. */
 enum { ERRORS_COUNT, ERRORS_NAME, ERRORS_ERROR, ERRORS_LAST, ERRORS_EXAMPLE, ERRORS_FINGERPRINT, ERRORS_BACKOFF };
 
 static void add_group(struct table *t, const json_t *group)
 {
 	const int is_noted = t->cli->terminal && json_is_true(json_object_get(group, "allow_failure"));
-	char count[24], example[24], waiting[24], age[32], last[40], error[TABLE_CELL_MAX];
+	const json_int_t variants = task_number(group, "variants");
+	const int has_few_variants = variants > 1 && variants < VARIANTS_MAX && variants < task_number(group, "count");
+	char note[32] = "", count[24], example[24], waiting[24], age[32], last[40], error[TABLE_CELL_MAX];
 
 	snprintf(count, sizeof count, "%lld", (long long)task_number(group, "count"));
 	snprintf(example, sizeof example, "%lld", (long long)task_number(group, "task"));
 	snprintf(waiting, sizeof waiting, "%lld", (long long)task_number(group, "waiting"));
-	snprintf(error, sizeof error, "%s%s", is_noted ? "(allowed) " : "", task_text(group, "message"));
+	if (t->cli->terminal && has_few_variants)
+		snprintf(note, sizeof note, "(%d variants) ", (int)variants);
+	snprintf(error, sizeof error, "%s%s%s", is_noted ? "(allowed) " : "", note, task_text(group, "message"));
 	task_span(group, "last_at", NULL, age, sizeof age);
 	snprintf(last, sizeof last, "%s ago", age);
 	table_add(t, (const char *[]){ count, task_text(group, json_object_get(group, "program") ? "program" : "name"),

@@ -61,7 +61,9 @@ static void advise_unfinished(const struct cli *cli, json_int_t id)
 {
 	struct call call = { .quiet = 1 };
 
-	if (call_ask_task(cli, &call, id) == 0)
+	if (retry_has_change(cli))
+		say("to change it, run dtss cancel %lld first", (long long)id);
+	else if (call_ask_task(cli, &call, id) == 0)
 		why_suggest_promote(call.json);
 	call_fini(&call);
 }

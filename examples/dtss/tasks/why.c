@@ -164,6 +164,14 @@ void why_suggest_promote(const json_t *task)
 		say("to end its delay or backoff, run dtss promote %lld", (long long)task_number(task, "id"));
 }
 
+/* The explanation names only one of its dependencies. */
+static int is_skipped_fan_in(const json_t *task)
+{
+	return strcmp(task_text(task, "reason"), dtss_reason_code(DTSS_REASON_DEPENDENCY)) == 0 &&
+	       json_array_size(json_object_get(task, "after")) > 1 && !json_object_get(task, "after_when") &&
+	       !json_object_get(task, "retried_by");
+}
+
 static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 {
 	const json_t *answer = call->json;
@@ -186,6 +194,8 @@ static int why_answered(struct cli *cli, json_int_t id, const struct call *call)
 	warnings_check_notice(cli, task);
 	if (cli->operand_count == 1 && isatty(STDOUT_FILENO))
 		why_suggest_promote(task);
+	if (cli->operand_count == 1 && cli->terminal && is_skipped_fan_in(task))
+		say("other dependencies may have failed too; it follows once you have retried them all; see dtss errors");
 	json_decref(task);
 	return CLI_OK;
 }

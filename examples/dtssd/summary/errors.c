@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "common/json/json_payload.h"
 #include "common/json/json_reason.h"
 #include "dtssd/api/listing.h"
@@ -9,6 +10,7 @@
 
 /* GET /errors. It reads the finished tasks and then the waiting ones, because a time range selects only finished tasks. */
 #define ERRORS_GROUPS_MAX 1000
+#define ERRORS_VARIANTS_MAX 10
 #define ERRORS_MS_MAX 5000
 #define ERRORS_PAGE 100 /* A submission can wait for several pages, and each task takes about 12 microseconds. */
 #define STATE(name) (1U << DTSS_TASK_##name)
@@ -19,6 +21,7 @@ struct error_group {
 	struct dtss_failure failure;
 	const char *name, *program;
 	uint64_t count, waiting, task;
+	uint64_t variants, variant_hashes[ERRORS_VARIANTS_MAX];
 	int64_t first_ns, last_ns;
 	uint32_t allow_failure;
 };
@@ -45,6 +48,8 @@ static const struct json_field group_fields[] = {
 	{ GROUP("count", count), .kind = &kind_number, .flags = JSON_THERE },
 	{ GROUP("waiting", waiting), .kind = &kind_number, .flags = JSON_THERE,
 	  .about = "How many of the tasks wait for another attempt" },
+	{ GROUP("variants", variants), .kind = &kind_number, .flags = JSON_THERE,
+	  .about = "Number of different messages in the group; 10 stands for more too" },
 	{ GROUP("task", task), .kind = &kind_number, .flags = JSON_THERE, .about = "The task with the latest error" },
 	{ GROUP("first_at", first_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
 	{ GROUP("last_at", last_ns), .kind = &kind_time_ms, .flags = JSON_THERE },
@@ -97,6 +102,18 @@ static struct error_group *group_of(struct scan *scan, const struct dtss_task_sp
 	return e->groups[e->group_count++] = group;
 }
 
+/* A few variants in a large group, such as the keys of a KeyError, are probably separate bugs. */
+static void count_variant(struct error_group *group, const char *message)
+{
+	const uint64_t hash = text_hash(TEXT_HASH, message, strlen(message));
+	size_t i = 0;
+
+	while (i < group->variants && group->variant_hashes[i] != hash)
+		i++;
+	if (i == group->variants && i < ERRORS_VARIANTS_MAX)
+		group->variant_hashes[group->variants++] = hash;
+}
+
 static enum scan_verdict count_task(struct scan *scan, const struct json_shown *shown)
 {
 	struct errors *e = scan->context;
@@ -120,6 +137,7 @@ static enum scan_verdict count_task(struct scan *scan, const struct json_shown *
 		return SCAN_SKIP;
 	}
 	dtss_failure_merge(&group->failure, &failure);
+	count_variant(group, failure.message);
 	e->count++;
 	group->count++;
 	group->waiting += !dtss_task_state_terminal(task->state);

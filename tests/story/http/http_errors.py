@@ -44,6 +44,7 @@ def errors_are_grouped_and_each_group_is_selected_exactly():
     server.call("/tasks", {"handler": "parse", "not_before": "+1h"})
     everything = [(2, 1, "KeyError: 'title'"), (2, 0, "bad row …"), (1, 0, "bad row 3 in 'a'")]
     same((groups(server), groups(server, "since=1h"), groups(server, "until=1h")), (everything, everything, []))
+    same([group["variants"] for group in server.call("/errors")["errors"]], [1, 2, 1])
     same(groups(server, "state=delayed"), [(1, 1, "KeyError: 'title'")])
     same(groups(server, "arg=n=2"), [(1, 0, "bad row 22")])
     same([server.call(f"/errors?limit={limit}")["complete"] for limit in (4, 5)], [False, True])

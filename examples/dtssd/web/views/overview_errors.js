@@ -16,12 +16,15 @@ import { slotOf } from "./task_model.js";
 /**
  * A group of GET /errors. The UI adds `latest`, which is the task with the ID `task`.
  * @typedef {{fingerprint: string, name: string, program?: string, message: string, reason: string, count: number,
- *   waiting: number, task: number, last_at: string, allow_failure?: boolean, latest?: Task}} Group
+ *   waiting: number, variants: number, task: number, last_at: string, allow_failure?: boolean,
+ *   latest?: Task}} Group
  * @typedef {{since: string, groups: Group[], kinds: number, complete: boolean}} Errors `groups` may lack small ones.
  */
 
 const TASKS_READ = 20000;
 const GROUPS_MAX = 200;
+/** The scheduler counts no more different messages than this. */
+const VARIANTS_MAX = 10;
 /** The next count waits this many times as long as the last one took, unless the reader has changed something. */
 const REST_FACTOR = 20;
 
@@ -113,7 +116,7 @@ function example({ name, message, count, latest }) {
  * @param {Group} group @param {Errors} errors
  */
 export function errorProblem(group, { since, complete }) {
-  const { fingerprint, message, reason, count, waiting, latest } = group;
+  const { fingerprint, message, reason, count, waiting, variants, latest } = group;
   const states = waiting > 0 ? [...FAILURES, "delayed"] : FAILURES;
   const all = href.tasks({ fingerprint, since, state: states.join(), retried: "no" });
   const state = count === 1 && latest && FAILURES.includes(latest.state) ? latest.state : "failed";
@@ -127,6 +130,7 @@ export function errorProblem(group, { since, complete }) {
       state === "quarantined" ? " was quarantined" : ` ${state}`,
       (count > 1 || !complete) && [" ", h("a", { href: all }, `${number(count)}${complete ? "" : "+"} times`)],
       waiting > 0 && ` (${number(waiting)} in backoff)`,
+      variants > 1 && variants < Math.min(VARIANTS_MAX, count) && `, with ${variants} different messages`,
       run && [count > 1 ? ", last in " : " in ", h("a", { href: href.workflow(run) }, h("bdi", null, run))],
       slot && [", scheduled for ", dated(slot)],
     ],
