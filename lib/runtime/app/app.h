@@ -162,6 +162,10 @@ uint64_t app_deadline_ns(int timeout_ms);
 /* With the lock: waits for the condition until the deadline at the latest. Returns 0 if the deadline had already passed. */
 int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline_ns);
 
+/* process.c. Makes the app belong to the calling process. Returns 0 or DTSS_E_NOMEM. */
+int app_claim(struct dtss_app *app);
+int app_is_inherited(const struct dtss_app *app); /* Returns 1 in a child that was forked after app_claim(). */
+
 /* connect.c. Takes ownership of the store and the transport. Returns 1 if no other worker can connect to the scheduler. */
 int app_connect(struct dtss_wire **ret_wire, const char *location, struct dtss_app_options *options);
 int app_is_address(const char *location); /* Returns 1 if the location is the address of a scheduler. */

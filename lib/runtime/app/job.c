@@ -21,7 +21,7 @@ int app_job_check(const struct dtss_job *job)
 {
 	if (job == NULL)
 		return app_require(job, "job");
-	return job->app->pid == getpid() ? 0 : app_fail(DTSS_E_FORKED, "the job belongs to the parent process");
+	return app_is_inherited(job->app) ? app_fail(DTSS_E_FORKED, "the job belongs to the parent process") : 0;
 }
 
 /* For a NULL job, the accessors set the error and return zeros and empty strings. */
@@ -66,7 +66,7 @@ static void job_renumber(struct dtss_job *job)
 
 uint32_t dtss_job_attempt(const struct dtss_job *job)
 {
-	if (job != NULL && !job->is_renumbered && job->app->pid == getpid())
+	if (job != NULL && !job->is_renumbered && !app_is_inherited(job->app))
 		job_renumber((struct dtss_job *)job);
 	return job_work(job)->attempt;
 }

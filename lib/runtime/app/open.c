@@ -20,7 +20,7 @@ int app_enter(struct dtss_app *app)
 
 	if (app == NULL)
 		return app_require(app, "app");
-	if (app->pid != getpid())
+	if (app_is_inherited(app))
 		return app_fail(DTSS_E_FORKED, "the app belongs to the parent process; open the app after fork()");
 	pthread_mutex_lock(&app->lock);
 	closed = app->closed;
@@ -162,13 +162,14 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc == 0 && (options->prefetch < -1 || options->prefetch > DTSS_PREFETCH_MAX))
 		rc = app_fail(DTSS_E_INVALID, "options.prefetch is %" PRId64 "; expected -1 (off) to %d",
 			      options->prefetch, DTSS_PREFETCH_MAX);
+	if (rc == 0)
+		rc = app_claim(app);
 	if (rc < 0)
 		return rc;
 	if (options->prefetch >= 0)
 		legacy_pack_prefetch(app->prefetch_tag, (uint32_t)options->prefetch);
 	app->stack_bytes = (size_t)options->stack_bytes;
 	app->failure_user = options->failure_user;
-	app->pid = getpid();
 	app->tag_count = options->tag_count;
 	app->tags = app_copy_tags(options->tags, options->tag_count);
 	if (app->tags == NULL)

@@ -205,7 +205,7 @@ static void app_call_handler(struct dtss_job *job, const struct app_handler *han
 	app_thread_job = job;
 	status = handler->function(job, handler->ctx);
 	app_thread_job = NULL;
-	if (job->app->pid != getpid()) /* The handler has forked, and has returned in the child too. */
+	if (app_is_inherited(job->app)) /* The handler has forked, and has returned in the child too. */
 		_exit(status != 0);
 	/* After a timeout, the handler has only obeyed the request to stop. The cause of the outcome explains that. */
 	if (status != 0 && !job->failed && hub_stopping(job->app->hub, job->work->fence) != 2)

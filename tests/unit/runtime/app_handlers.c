@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 /* The functions that a handler calls, and the outcomes of its attempts. */
 #include <stdalign.h>
+#include <sys/wait.h>
+#include <unistd.h>
 #include "support/app/app_kit.h"
 
 Suite *suite_unit_app_handlers(void);
@@ -679,6 +681,29 @@ START_TEST(a_wait_goes_on_while_another_thread_can_become_free)
 }
 END_TEST
 
+/* The child returns from the handler too. It must exit there, without reporting its failure. */
+static int fork_and_return(struct dtss_job *job, void *ctx)
+{
+	const pid_t child = fork();
+	int status = 0;
+
+	(void)ctx;
+	if (child == 0)
+		return dtss_job_attempt(job) == 1 && dtss_job_set_result(job, "child", 5) == DTSS_E_FORKED;
+	app_increment(&runs);
+	if (waitpid(child, &status, 0) != child || !WIFEXITED(status) || WEXITSTATUS(status) != 1)
+		return 1;
+	return dtss_job_set_result(job, "parent", 6);
+}
+
+START_TEST(a_handler_that_forks_is_reported_only_by_the_parent)
+{
+	app_result_is(run(fork_and_return, 1, "", NULL), "parent");
+	app_result_is(app_add("job", "", NULL), "parent");
+	ck_assert_int_eq(runs, 2);
+}
+END_TEST
+
 static void add_tests(TCase *tcase)
 {
 	tcase_add_test(tcase, a_handler_sees_its_job_and_any_nonzero_value_is_a_failure);
@@ -710,6 +735,7 @@ static void add_tests(TCase *tcase)
 	tcase_add_loop_test(tcase, a_job_cannot_wait_for_itself_or_its_dependent, 0, 2);
 	tcase_add_test(tcase, a_wait_goes_on_while_another_thread_can_become_free);
 	tcase_add_test(tcase, a_retry_cannot_wait_for_its_original);
+	tcase_add_test(tcase, a_handler_that_forks_is_reported_only_by_the_parent);
 }
 
 Suite *suite_unit_app_handlers(void)
