@@ -91,6 +91,7 @@
 #define MEMORY_LONG 1048576               /* Larger blocks are mapped separately; a typical batch is smaller. */
 #define MEMORY_SPARE 4194304              /* freed bytes that are kept for what comes next */
 #define COMMIT_LARGE_RECORDS 128 /* of a batch that a thread commits: a smaller one would lose by the two wake-ups */
+#define COMMIT_FOLLOWERS 2       /* commits after such a batch that the thread makes too, whatever their size */
 #define COMMIT_COPY_BYTES_MAX 4194304 /* of a batch that is copied for that thread: some 5,000 tasks */
 #define BLOCKS_LEN_MAX 1032           /* bytes of a block that is kept: what a request needs is shorter */
 #define BLOCKS_KEPT_BYTES 2097152     /* of all that are kept: what a thousand tasks need together */

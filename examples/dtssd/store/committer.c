@@ -13,7 +13,7 @@
  * The inner store writes a batch at submit and makes it durable at the next poll. The thread makes both calls, or only the
  * second if the batch cannot be copied. Until it has, the store is its alone: any other operation waits for it.
  *
- *      IDLE ── submit, large and first ──► BUSY ── the thread ──► DONE ── poll ──► IDLE
+ *      IDLE ── submit, for the thread ──► BUSY ── the thread ──► DONE ── poll ──► IDLE
  */
 enum committer_state { COMMITTER_IDLE, COMMITTER_BUSY, COMMITTER_DONE, COMMITTER_CLOSED };
 
@@ -21,8 +21,9 @@ struct committer {
 	struct dtss_store store; /* first */
 	struct dtss_store_ops ops;
 	struct dtss_store *inner;
-	size_t owed; /* operations whose completions were not handed out yet */
-	int fd;      /* readable while it is DONE */
+	size_t owed;        /* operations whose completions were not handed out yet */
+	unsigned followers; /* small commits that the thread still makes after a large one */
+	int fd;             /* readable while it is DONE */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
@@ -93,19 +94,33 @@ static int committer_load(struct dtss_store *store, const void **ret_data, size_
 	return inner->ops->load(inner, ret_data, ret_len);
 }
 
+/* The thread also takes the commits that follow a large one: their sync would delay the large one's assignments. */
+static int committer_takes(struct committer *c, const struct dtss_store_op *op)
+{
+	if (c->owed != 0 || op->type != DTSS_STORE_COMMIT)
+		return 0;
+	if (op->u.commit->record_count >= COMMIT_LARGE_RECORDS)
+		c->followers = COMMIT_FOLLOWERS;
+	else if (c->followers > 0)
+		c->followers--;
+	else
+		return 0;
+	return 1;
+}
+
 static int committer_submit(struct dtss_store *store, const struct dtss_store_op *op, uint64_t token)
 {
 	struct committer *c = (struct committer *)store;
 	struct dtss_store *inner = committer_inner(store);
-	int large = c->owed == 0 && op->type == DTSS_STORE_COMMIT && op->u.commit->record_count >= COMMIT_LARGE_RECORDS;
+	const int is_threaded = committer_takes(c, op);
 	int rc;
 
-	c->copied = large && batch_copy(&c->copy, op->u.commit) == 0;
+	c->copied = is_threaded && batch_copy(&c->copy, op->u.commit) == 0;
 	rc = c->copied ? 0 : inner->ops->submit(inner, op, token);
 	if (rc != 0)
 		return rc;
 	c->owed++;
-	if (large) {
+	if (is_threaded) {
 		c->done = (struct dtss_store_done){ .size = sizeof c->done, .token = token, .type = DTSS_STORE_COMMIT };
 		committer_enter(c, COMMITTER_BUSY);
 	}
