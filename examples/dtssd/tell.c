@@ -62,7 +62,10 @@ static void tell_trace(const struct server *s, struct told *told)
 	if (info.trace_error == told->trace_error)
 		return;
 	told->trace_error = info.trace_error;
-	if (info.trace_error)
+	if (info.trace_error == DTSS_E_FULL)
+		log_line(LOG_WARNING,
+			 "trace: paused until there are fewer unfinished tasks; to record more, raise trace_bytes_max");
+	else if (info.trace_error)
 		log_line(LOG_WARNING, "trace: cannot record: %s", dtss_strerror(info.trace_error));
 	else
 		log_line(LOG_INFO, "trace: recording resumed");

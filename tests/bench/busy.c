@@ -21,7 +21,8 @@
  *
  * A submission counts from the time at which it was due, so a long stall counts for all that it has delayed. A list is
  * repeated for LIST_SECONDS. No job matches its filter. The larger cases run without a trace, whose snapshots of the waiting
- * jobs would stall whichever request happened to be measured.
+ * jobs would stall whichever request happened to be measured. The case "trace" shows those stalls: it submits a million jobs
+ * with and without a trace, and reports the slowest batch.
  */
 #define BATCH 1000
 #define FAILED_PERCENT 65
@@ -190,12 +191,14 @@ static void ask(struct dtss_node *node, struct dtss_request request)
 	bench_must(answer.result, "a request");
 }
 
-static void submit(struct busy *b, uint64_t count)
+/* Returns the milliseconds that the slowest batch took. */
+static double submit(struct busy *b, uint64_t count)
 {
 	static const struct dtss_pair label = { "kind", "mail" };
 	static const char payload[100] = "x";
 	struct dtss_task_spec *specs = bench_alloc(BATCH * sizeof *specs);
 	struct dtss_node *node = connect_node(b, 0);
+	uint64_t slowest_ns = 0;
 
 	for (size_t i = 0; i < BATCH; i++)
 		specs[i] = (struct dtss_task_spec){
@@ -208,11 +211,16 @@ static void submit(struct busy *b, uint64_t count)
 			.payload_len = sizeof payload,
 		};
 	for (size_t part; count > 0; count -= part) {
+		uint64_t ns = bench_ns();
+
 		part = count < BATCH ? count : BATCH;
 		ask(node, (struct dtss_request){ .type = DTSS_REQUEST_SUBMIT, .u.submit = { specs, part } });
+		ns = bench_ns() - ns;
+		slowest_ns = ns > slowest_ns ? ns : slowest_ns;
 	}
 	dtss_node_close(node);
 	free(specs);
+	return (double)slowest_ns / 1e6;
 }
 
 /* Runs so many jobs, of which FAILED_PERCENT fail. */
@@ -261,7 +269,7 @@ static void measure_burst(struct busy *b)
 
 	b->idle_bytes = bench_rss_bytes(b->dtssd.pid);
 	measure_memory(b, "idle", 0);
-	submit(b, b->jobs);
+	(void)submit(b, b->jobs);
 	measure_memory(b, "waiting", 0);
 	measure_lists(b, "waiting");
 	measure(b, "count", "POST", TASKS "/cancel?queue=default&dry_run=yes");
@@ -275,6 +283,26 @@ static void measure_burst(struct busy *b)
 	measure(b, "failed-not-retried", "GET", TASKS "?limit=1000&indices=no&state=failed&retried=no");
 	measure(b, "remove", "POST", TASKS "/remove?queue=default");
 	measure_memory(b, "removed", 1);
+}
+
+static void measure_pause(struct busy *b, const char *trace)
+{
+	const double ms = submit(b, b->jobs);
+
+	bench_row(b->run);
+	bench_count(b->run, "jobs", b->jobs);
+	bench_text(b->run, "trace", trace);
+	bench_figure(b->run, "slowest_batch_ms", ms);
+}
+
+static void measure_traced(struct busy *b)
+{
+	measure_pause(b, "default");
+}
+
+static void measure_untraced(struct busy *b)
+{
+	measure_pause(b, "off");
 }
 
 static void measure_backfill(struct busy *b)
@@ -363,8 +391,12 @@ static int busy(struct bench_run *run)
 		rc = busy_one(run, measure_backfill, quick ? 9 : BACKFILL_RUNS * 3, CONF);
 	if (rc == 0 && bench_case(run, "attempts"))
 		rc = busy_one(run, measure_attempts, RETRIED_JOBS, CONF);
+	if (rc == 0 && bench_case(run, "trace")) {
+		rc = busy_one(run, measure_traced, quick ? 100 : many[1], CONF);
+		rc = rc == 0 ? busy_one(run, measure_untraced, quick ? 100 : many[1], CONF "trace = off\n") : rc;
+	}
 	return rc;
 }
 
 const struct bench bench_busy = { "busy", "submissions during slow requests, and memory after a burst",
-				  "10000,100000,1000000,backfill,attempts", busy };
+				  "10000,100000,1000000,backfill,attempts,trace", busy };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <dirent.h>
+#include <glob.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -156,6 +157,75 @@ START_TEST(what_is_older_than_the_ring_was_compacted)
 }
 END_TEST
 
+static long long trace_bytes(const struct dtssd_run *run)
+{
+	char pattern[128];
+	long long bytes = 0;
+	struct stat st;
+	glob_t files;
+
+	snprintf(pattern, sizeof pattern, "%s/s.db.trace/*", run->dir);
+	ck_assert_int_eq(glob(pattern, 0, NULL, &files), 0);
+	for (size_t i = 0; i < files.gl_pathc; i++)
+		bytes += stat(files.gl_pathv[i], &st) == 0 ? st.st_size : 0;
+	globfree(&files);
+	return bytes;
+}
+
+static void await_log(const struct dtssd_run *run, const char *part)
+{
+	for (int is_logged = 0; !is_logged; usleep(1000)) {
+		char *log = file_text(run->err);
+
+		is_logged = strstr(log, part) != NULL;
+		free(log);
+	}
+}
+
+/* Segments end at 3 MiB, and can be stretched to 24 MiB. Each task has 100 KB. */
+START_TEST(a_large_backlog_pauses_the_trace_until_it_shrinks)
+{
+	static char body[100100];
+	struct dtssd_run run;
+	struct http_reply reply = { 0 };
+	char config[128], text[512];
+	long long recorded = 0, unrecorded;
+	int tasks = 0;
+
+	dtssd_start(&run, NULL);
+	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
+	snprintf(config, sizeof config, "%s/conf", run.dir);
+	write_text(config, "trace_bytes_max = 50331648\n");
+	dtssd_again(&run, "--config", config, NULL);
+	snprintf(body, sizeof body, "{\"argv\":[\"true\",\"%0100000d\"]}", 0);
+	while (++tasks <= 400) {
+		http_post(&reply, &run, "/api/v2/tasks", body);
+		ck_assert_int_eq(reply.status, 201);
+		if (tasks == 200)
+			recorded = seq_of(&run);
+	}
+	unrecorded = seq_of(&run);
+	ck_assert_int_eq(ask(&run, 1, recorded, text, sizeof text), 200);
+	ck_assert_int_eq(ask(&run, 1, unrecorded, text, sizeof text), 404);
+	ck_assert_ptr_nonnull(strstr(text, "was not recorded: the trace is paused"));
+	await_log(&run, "trace: paused until there are fewer unfinished tasks");
+	ck_assert_int_le(trace_bytes(&run), 50331648);
+
+	http_post(&reply, &run, "/api/v2/tasks/cancel?queue=default", "");
+	ck_assert_int_eq(reply.status, 200);
+	await_log(&run, "trace: recording resumed");
+	http_post(&reply, &run, "/api/v2/tasks", "{\"argv\":[\"true\"]}");
+	ck_assert_int_eq(ask(&run, tasks, seq_of(&run), text, sizeof text), 200);
+	ck_assert_int_eq(ask(&run, 1, unrecorded, text, sizeof text), 410);
+	ck_assert_ptr_nonnull(strstr(text, "while tracing was off or paused"));
+	ck_assert_int_eq(ask(&run, 1, recorded, text, sizeof text), 200);
+	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
+	ck_assert_int_gt(replayed(&run), unrecorded);
+	http_free(&reply);
+	dtssd_clean(&run);
+}
+END_TEST
+
 START_TEST(a_scheduler_without_a_trace_says_so)
 {
 	struct dtssd_run run;
@@ -196,6 +266,7 @@ Suite *suite_story_trace(void)
 	tcase_set_timeout(t, 60);
 	tcase_add_test(t, a_killed_scheduler_leaves_a_trace_that_explains);
 	tcase_add_test(t, what_is_older_than_the_ring_was_compacted);
+	tcase_add_test(t, a_large_backlog_pauses_the_trace_until_it_shrinks);
 	tcase_add_test(t, a_scheduler_without_a_trace_says_so);
 	tcase_add_test(t, a_file_that_is_no_trace_is_rejected);
 	suite_add_tcase(s, t);

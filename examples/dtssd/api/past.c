@@ -22,6 +22,7 @@ struct past {
 	dtss_task_id task;
 	uint64_t seq;
 	uint64_t cell;
+	int is_paused; /* 1: too many tasks are unfinished for the trace to record */
 	/* what comes out */
 	struct problem problem; /* code 0: none */
 	struct text text;
@@ -54,6 +55,11 @@ static int past_look(struct past *p, struct dtss_replay *replay)
 	char message[PROBLEM_SENTENCE_MAX] = "";
 	int rc = dtss_replay_path(replay, p->trace, p->seq, message, sizeof message);
 
+	if (rc == DTSS_E_NOT_FOUND && p->is_paused)
+		return problem_set(
+			&p->problem, rc,
+			"event %llu was not recorded: the trace is paused until there are fewer unfinished tasks",
+			(unsigned long long)p->seq);
 	if (rc != 0)
 		return past_refuse(p, rc, message);
 	dtss_replay_info(replay, &info);
@@ -103,10 +109,13 @@ static void past_free(struct server *s)
 
 static int past_begin(struct exchange *x, uint64_t id, uint64_t seq)
 {
+	struct dtss_node_info info = { .size = sizeof info };
 	struct past *p = calloc(1, sizeof *p);
 
 	if (!p)
 		return DTSS_E_NOMEM;
+	dtss_node_info(x->server->node, &info);
+	p->is_paused = info.trace_error == DTSS_E_FULL;
 	p->exchange = x;
 	p->trace = x->server->trace;
 	p->task.v = id;

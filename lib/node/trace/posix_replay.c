@@ -136,7 +136,7 @@ static int posix_gap(const struct posix_replay *p, int newest)
 
 	(void)snprintf(text, sizeof text,
 		       newest ? "event %" PRIu64 " has not happened or is not recorded yet" :
-				"event %" PRIu64 " happened while tracing was off",
+				"event %" PRIu64 " happened while tracing was off or paused",
 		       p->until);
 	posix_say(p->message, p->cap, text, NULL);
 	return newest ? DTSS_E_NOT_FOUND : DTSS_E_COMPACTED;

@@ -10,7 +10,7 @@
  *
  *      due ── quiet ──► on ── long enough ──► on, full ── quiet ──► on, with a new segment
  *       ▲                └────────────┬─────────┘
- *       └── in a while ── an error ◄──┘
+ *       └── in a while ── an error ◄──┘ or too many tasks for a snapshot
  */
 struct node_recorder {
 	uint32_t full;     /* 1: a new segment is to begin */
@@ -18,6 +18,7 @@ struct node_recorder {
 	uint64_t again_ms;
 	uint64_t snapshot_bytes; /* of this segment */
 	uint64_t bytes;          /* what came after it */
+	uint64_t target_bytes;   /* the size at which the trace asks for a new segment; 0: not known yet */
 	uint64_t broken;         /* the engine's calls that cannot be repeated */
 	struct dtss_snapshot snapshot;
 	uint8_t *buf;

@@ -8,6 +8,8 @@
 #define NODE_TRACE_AGAIN_MS_MAX 600000
 #define NODE_TRACE_SHARE 2           /* a segment is at least so many times as long as its snapshot, which costs time */
 #define NODE_TRACE_KEPT_BYTES 524288 /* A round gives back the room of a longer frame. */
+#define NODE_TRACE_QUICK_BYTES 16777216 /* of a snapshot that requests barely notice */
+#define NODE_TRACE_STRETCH 8 /* times its target size that a segment may reach, to put off a larger snapshot */
 
 static int trace_room(struct dtss_node *n, size_t size)
 {
@@ -49,6 +51,8 @@ static void trace_write(struct dtss_node *n, const void *frame, size_t len)
 	int rc = n->cfg.trace->ops->write(n->cfg.trace, frame, len);
 
 	t->bytes += len;
+	if (rc > 0 && t->target_bytes == 0)
+		t->target_bytes = t->snapshot_bytes + t->bytes;
 	if (rc < 0)
 		recorder_fail(n, n->trace.now, rc);
 	else if (rc > 0 && t->snapshot_bytes > 0 && t->bytes / NODE_TRACE_SHARE >= t->snapshot_bytes)
@@ -172,26 +176,6 @@ static int recorder_snapshot(struct dtss_node *n, struct dtss_time now, size_t b
 	return 0;
 }
 
-/* Only what settled down is worth a snapshot: while the store has trouble, the engine is made anew again and again. */
-static void recorder_turn(struct dtss_node *n, struct dtss_time now)
-{
-	struct node_recorder *t = n->recorder;
-
-	if (t->cap > NODE_TRACE_KEPT_BYTES) {
-		n->mem.release(n->mem.ctx, t->buf, t->cap);
-		t->buf = NULL;
-		t->cap = 0;
-	}
-	if (n->sched == NULL || (n->trace.on && !t->full))
-		return;
-	if (n->state != DTSS_NODE_LEADING || n->backoff_ms != 0 || now.mono_ns < t->again_ns)
-		return;
-	if (n->commit_serial == 0 && snapshot_quiet(n->sched)) {
-		recorder_begin(n, now);
-		(void)recorder_snapshot(n, now, SIZE_MAX);
-	}
-}
-
 static void recorder_flush(struct dtss_node *n, struct dtss_time now)
 {
 	int rc;
@@ -209,6 +193,48 @@ static void recorder_end(struct dtss_node *n)
 	recorder_flush(n, n->trace.now);
 	n->trace.on = 0;
 	n->recorder->full = 0;
+}
+
+/*
+ * A snapshot blocks the scheduler, so a large one is put off until the segment has been stretched. If it would then fill a
+ * segment by itself, recording pauses until there are fewer tasks. Returns 1 if a new segment may begin now.
+ */
+static int recorder_affords_snapshot(struct dtss_node *n)
+{
+	const struct node_recorder *t = n->recorder;
+	const uint64_t bytes = snapshot_task_bytes(n->sched);
+
+	if (bytes <= NODE_TRACE_QUICK_BYTES || t->target_bytes == 0)
+		return 1;
+	if (n->trace.on && (t->snapshot_bytes + t->bytes) / NODE_TRACE_STRETCH < t->target_bytes)
+		return 0;
+	if (bytes <= t->target_bytes)
+		return 1;
+	if (n->trace.on) {
+		recorder_end(n);
+		n->trace.error = DTSS_E_FULL;
+	}
+	return 0;
+}
+
+/* Only what settled down is worth a snapshot: while the store has trouble, the engine is made anew again and again. */
+static void recorder_turn(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_recorder *t = n->recorder;
+
+	if (t->cap > NODE_TRACE_KEPT_BYTES) {
+		n->mem.release(n->mem.ctx, t->buf, t->cap);
+		t->buf = NULL;
+		t->cap = 0;
+	}
+	if (n->sched == NULL || (n->trace.on && !t->full))
+		return;
+	if (n->state != DTSS_NODE_LEADING || n->backoff_ms != 0 || now.mono_ns < t->again_ns)
+		return;
+	if (n->commit_serial == 0 && snapshot_quiet(n->sched) && recorder_affords_snapshot(n)) {
+		recorder_begin(n, now);
+		(void)recorder_snapshot(n, now, SIZE_MAX);
+	}
 }
 
 void node_trace_attach(struct dtss_node *n)
