@@ -107,7 +107,7 @@ bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 		$(addsuffix /build/python,$(or $(BASELINE),$(BUILD)/cost/release))
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects a system that needs them.
-steady_selects = $(filter $(1),$(or $(filter c go python typescript redis redis-batch postgres huey celery bullmq,$(NAME)),$(1)))
+steady_selects = $(filter $(1),$(or $(filter c c-512 go python typescript redis redis-batch postgres huey celery bullmq,$(NAME)),$(1)))
 bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 	@$(if $(call steady_selects,huey celery),$(MAKE) --no-print-directory deps-peers)
 	@$(if $(and $(call steady_selects,typescript bullmq),$(lacks_typescript)),$(MAKE) --no-print-directory deps-typescript)

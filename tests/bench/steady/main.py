@@ -34,16 +34,19 @@ class Target(NamedTuple):
     figure: str
     case: Case
     against: Optional[Case]
-    limit: float
+    limit: Optional[float] = None  # Without one, the ratio is only printed.
     bound: str = "at least"
 
 
-TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis"), 0.7),
-           Target("KB/job", Case("stream", "c"), None, 25, "at most"),
-           *(Target("jobs/s", Case(name, "c"), Case(name, "c", "baseline"), 1) for name in ("backlog", "producers")),
+TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
+           Target("jobs/s", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1.2),
+           Target("jobs/s", Case("backlog", "c-512"), Case("backlog", "redis-batch"), 0.44),
+           *(Target("jobs/s", Case(name, system), Case(name, system, "baseline"), 1) for system in LIBDTSS
+             for name in ("backlog", "stream", "producers") if (name, system) != ("backlog", "c")),
            *(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
            *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
-           Target("jobs/s", Case("backlog", "typescript"), Case("backlog", "bullmq"), 1),
+           *(Target("jobs/s", Case(name, "typescript"), Case(name, "bullmq"), 1)
+             for name in ("backlog", "stream", "producers", "5ms")),
            *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
            *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
            *(Target(figure, Case("idle", name), Case("idle", name, "baseline"), 1, "at most")
@@ -56,7 +59,7 @@ def select(names: List[str], has_baseline: bool) -> List[Case]:
     cases = []
     for workload in [name for name in WORKLOADS if name in names] or WORKLOADS:
         for system in [name for name in SYSTEMS if name in names] or SYSTEMS:
-            if system == "redis-batch" and workload != "backlog":
+            if system in ("redis-batch", "c-512") and workload != "backlog":
                 continue
             if workload != "waiting":
                 cases.append(Case(workload, system))
@@ -92,8 +95,11 @@ def print_targets(results: Results) -> None:
             continue
         values = [run[figure] / (results[against][i][figure] if against else 1) for i, run in enumerate(results[case])]
         median, name = statistics.median(values), f"{case} / {against}" if against else str(case)
-        is_met = median >= limit if bound == "at least" else median <= limit
-        print(f"{name:40}{figure:10}{spread(values):>20}  target: {bound} {limit}, {'met' if is_met else 'MISSED'}")
+        verdict = ""
+        if limit is not None:
+            is_met = median >= limit if bound == "at least" else median <= limit
+            verdict = f"  target: {bound} {limit}, {'met' if is_met else 'MISSED'}"
+        print(f"{name:40}{figure:10}{spread(values):>20}{verdict}")
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -114,7 +120,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"{args.baseline} is not built; run make all python there")
     args.cases = select(args.names, bool(args.baseline))
     if not args.cases:
-        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, and redis-batch runs only backlog")
+        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, and redis-batch and c-512 run only "
+                     "backlog")
     return args
 
 

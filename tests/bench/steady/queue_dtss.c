@@ -5,6 +5,10 @@
 #include <dtss/app.h>
 #include "bench/steady/queue.h"
 
+#ifndef PREFETCH
+#define PREFETCH 0 /* the default */
+#endif
+
 static void check(int rc)
 {
 	if (rc < 0)
@@ -13,10 +17,11 @@ static void check(int rc)
 
 void *queue_connect(const char *address)
 {
+	static const struct dtss_app_options options = { .size = sizeof options, .prefetch = PREFETCH };
 	static struct dtss_app *app;
 
 	if (app == NULL)
-		check(dtss_app_open(&app, address, NULL));
+		check(dtss_app_open(&app, address, &options));
 	return app;
 }
 

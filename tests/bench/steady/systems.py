@@ -75,13 +75,13 @@ def start_huey(site: Site) -> Store:
     return Store("huey.db", lambda: int(db.execute("SELECT count(*) FROM task").fetchone()[0]))
 
 
-def c_driver(queue: str, package: str, tree: Tree) -> List[str]:
-    program = tree.drivers / queue
+def c_driver(queue: str, package: str, tree: Tree, prefetch: int = 0) -> List[str]:
+    program = tree.drivers / f"{queue}{prefetch or ''}"
     archives = [tree.build / f"private/libdtss{part}.a" for part in ("-app", "-sqlite", "") if queue == "dtss"]
     flags = subprocess.check_output(["pkg-config", "--cflags", "--libs", package], text=True).split()
     subprocess.run([*shlex.split(os.environ.get("CC", "cc")), "-O2", f"-I{tree.source}/include", f"-I{HERE.parents[1]}",
-                    HERE / "driver.c", HERE / f"queue_{queue}.c", *archives, *flags, "-pthread", "-ldl", "-o", program],
-                   check=True)
+                    f"-DPREFETCH={prefetch}", HERE / "driver.c", HERE / f"queue_{queue}.c", *archives, *flags,
+                    "-pthread", "-ldl", "-o", program], check=True)
     return [str(program)]
 
 
@@ -111,6 +111,7 @@ class System(NamedTuple):
 SYSTEMS = {"c": System(functools.partial(c_driver, "dtss", "sqlite3"), start_dtssd, 20000),
            "redis": System(functools.partial(c_driver, "redis", "hiredis"), start_redis, 4000),
            "redis-batch": System(functools.partial(c_driver, "redis_batch", "hiredis"), start_redis_stream, 100000),
+           "c-512": System(functools.partial(c_driver, "dtss", "sqlite3", prefetch=512), start_dtssd, 40000),
            "go": System(go_driver, start_dtssd, 20000),
            "postgres": System(functools.partial(c_driver, "postgres", "libpq"), start_postgres, 3000),
            "huey": System(functools.partial(python_driver, "huey"), start_huey, 1500),
