@@ -212,6 +212,14 @@ slurm-tools: unpack-dagre slurm-python
 	echo 'deps: installing Parsl and Toil from conda-forge in $(TOOLS)/slurm-tools'; \
 	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/slurm-tools --override-channels -c conda-forge \
 		python=3.12 parsl=2026.4.20 toil=9.2.0 'pytest<9' pytest-timeout rsync sqlalchemy pandas nomkl >/dev/null
+# Debian has no Cromwell. It brings its own Java.
+.PHONY: cromwell
+slurm-tools: cromwell
+cromwell: slurm-python
+	@[ ! -x $(TOOLS)/cromwell/bin/cromwell ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: Cromwell comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing Cromwell from conda-forge in $(TOOLS)/cromwell'; \
+	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/cromwell --override-channels -c conda-forge cromwell=89 >/dev/null
 # Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
 zig:
 	@[ ! -x $(TOOLS)/zig/bin/zig ] || exit 0; \

@@ -118,6 +118,10 @@ static void machine_found(struct machine *m, const char *name, long long all, lo
 
 void machine_look(struct machine *m)
 {
+	const struct dtss_resource *cpu = machine_find(m, "cpu");
+
+	if (cpu && cpu->amount < MILLI)
+		log_line(LOG_WARNING, "--resource cpu=%d is less than one CPU, which is cpu=1000", (int)cpu->amount);
 	machine_found(m, "cpu", machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
 	machine_found(m, "memory", (long long)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
 		      cgroup_limit("memory", memory_of_2, memory_of_1));

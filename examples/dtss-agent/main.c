@@ -260,7 +260,7 @@ static const struct option_def defs[] = {
 	{ "prefetch", "NUMBER", "hold up to NUMBER short tasks in advance; 0 disables this (default: 32)",
 	  OPTION_UINT(struct settings, prefetch, 0, DTSS_PREFETCH_MAX) },
 	{ "resource", "NAME=AMOUNT",
-	  "offer a resource, e.g. licence=2; cpu, memory and gpu are detected automatically (repeatable)",
+	  "offer a resource, e.g. licence=2; cpu (1000 per CPU), memory and gpu are detected (repeatable)",
 	  .set = set_resource },
 	{ "enforce", NULL, "limit each task to the memory and CPUs that it requests with --mem and --cpus",
 	  FLAG(enforce) },

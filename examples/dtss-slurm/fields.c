@@ -89,10 +89,20 @@ static const char *time_value(const struct job *job, enum job_field field, const
 	}
 }
 
+/* Returns a size in the unit of --units, or the usual text without that option. */
+static const char *size_text(long long kib, const char *usual)
+{
+	const char *unit = given("units") && kib > 0 ? strcasestr(SIZE_UNITS, given("units")) : NULL;
+	const long long divisor = unit ? 1LL << 10 * (strlen(SIZE_UNITS) - strlen(unit)) : 1;
+
+	return unit ? text_of("%.*f%c", kib % divisor ? 2 : 0, (double)kib / (double)divisor, *unit) : usual;
+}
+
 static const char *resource_value(const struct job *job, enum job_field field)
 {
 	const long long mib = (amount(job, "memory") + MIB - 1) / MIB, gpus = amount(job, "gpu");
-	const char *memory = !mib ? "0" : mib % 1024 ? text_of("%lldM", mib) : text_of("%lldG", mib / 1024);
+	const char *usual = !mib ? "0" : mib % 1024 ? text_of("%lldM", mib) : text_of("%lldG", mib / 1024);
+	const char *memory = size_text(mib * 1024, usual);
 	const long long peak = task_number(job_attempt(job), "peak_memory");
 
 	switch (field) {
@@ -110,7 +120,7 @@ static const char *resource_value(const struct job *job, enum job_field field)
 		return text_of("cpu=%lld%s%s%s,node=1", (long long)cpu_count(job),
 			       gpus ? text_of(",gres/gpu=%lld", gpus) : "", mib ? ",mem=" : "", mib ? memory : "");
 	case JOB_PEAK_MEMORY:
-		return peak > 0 ? text_of("%lldK", peak / 1024) : "";
+		return peak > 0 ? size_text(peak / 1024, text_of("%lldK", peak / 1024)) : "";
 	default:
 		return "1";
 	}
@@ -240,6 +250,8 @@ static const char *value_of(const struct job *job, enum job_field field, const s
 {
 	static const char *const option_names[] = { "account", "qos", "comment", "dependency", "constraint" };
 
+	if ((int)field == BLANK_FIELD)
+		return "";
 	if (field >= JOB_SUBMITTED)
 		return time_value(job, field, d);
 	if (field >= JOB_NODES)

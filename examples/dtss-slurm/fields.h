@@ -7,6 +7,8 @@
 
 /* The values that squeue, sacct and scontrol print about a job. */
 
+#define SIZE_UNITS "KMGTP" /* the values of sacct --units */
+
 /* clang-format off */
 enum job_field {
 	/* the job */

@@ -58,6 +58,8 @@ static void take(const struct slurm_option *o, const char *value)
 
 	if (o->effect == SEVERAL_NODES)
 		fail("--%s is not supported: a job runs on one machine, and without MPI", o->name);
+	if (strcmp(o->name, "pty") == 0)
+		fail("--pty is not supported: " NO_SESSIONS);
 	if (o->effect == REFUSED)
 		fail("--%s is not supported by libdtss; see dtss-slurm(1)", o->name);
 	if (strcmp(o->name, "clusters") == 0 && !list_has("all," CLUSTER_NAME, value))

@@ -7,7 +7,23 @@
 #include "common/utf8.h"
 
 #define WIDTH_MAX 10000
-#define LIST_WIDTH 20 /* of a field in --Format */
+#define TABLE_MAX 200  /* in a table with its blank columns */
+#define BLANK_WIDTH 10 /* in sacct */
+#define LIST_WIDTH 20  /* of a field in --Format */
+
+const struct slurm_column *layout_with_blanks(const struct slurm_column *columns, const char *list)
+{
+	struct slurm_column *const all = lasting((TABLE_MAX + 1) * sizeof *all), *end = all;
+
+	while (columns->name)
+		*end++ = *columns++;
+	for (char *rest; end < all + TABLE_MAX && (rest = list_next(&list));) {
+		const char *name = strsep(&rest, " "), *header = strsep(&rest, " ");
+
+		*end++ = (struct slurm_column){ name, BLANK_FIELD, *(rest ? rest : ""), header, BLANK_WIDTH };
+	}
+	return all;
+}
 
 const struct slurm_column *layout_column(const struct slurm_column *columns, const char *name)
 {

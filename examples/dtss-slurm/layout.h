@@ -14,12 +14,16 @@ struct slurm_column {
 	int width; /* in sacct */
 };
 
+#define BLANK_FIELD (-1) /* of a column that Slurm has, and for which there is no data */
+
 struct layout_cell {
 	const struct slurm_column *column; /* NULL in the last cell, which has only its text */
 	const char *before;                /* the text in front of the value */
 	int width;                         /* 0: that of the value; negative: aligned to the left */
 };
 
+/* Returns a copy of a table, with a blank column for each "NAME [HEADER [LETTER]]" in the list. Only sacct needs no header. */
+const struct slurm_column *layout_with_blanks(const struct slurm_column *columns, const char *list);
 /* Reads a format such as "%.10i %t". %{NAME} stands for a column without a letter. */
 struct layout_cell *layout_of_format(const struct slurm_column *columns, const char *format);
 /* Reads the list of the option --Format, such as "jobid,name:.30". */

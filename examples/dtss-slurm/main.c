@@ -11,9 +11,9 @@ static const struct {
 	const char *name;
 	int (*run)(int argc, char **argv);
 } slurm_commands[] = {
-	{ "sbatch", sbatch_main },     { "srun", srun_main },       { "squeue", squeue_main },
-	{ "sacct", sacct_main },       { "scancel", scancel_main }, { "sinfo", sinfo_main },
-	{ "scontrol", scontrol_main }, { "job", job_main },         { "step", step_main },
+	{ "sbatch", sbatch_main },   { "srun", srun_main },   { "squeue", squeue_main },     { "sacct", sacct_main },
+	{ "scancel", scancel_main }, { "sinfo", sinfo_main }, { "scontrol", scontrol_main }, { "seff", seff_main },
+	{ "job", job_main },         { "step", step_main },
 };
 
 /* With this allocator, no JSON function fails for lack of memory. */
@@ -50,5 +50,7 @@ int main(int argc, char **argv)
 		command_name = name;
 		return finish(slurm_commands[i].run(argc - !is_link, argv + !is_link));
 	}
-	fail("run this program as sbatch, srun, squeue, sacct, scancel, sinfo or scontrol; see dtss-slurm(1)");
+	if (strcmp(name, "salloc") == 0)
+		fail("salloc is not supported: " NO_SESSIONS);
+	fail("run this program as sbatch, srun, squeue, sacct, scancel, sinfo, scontrol or seff; see dtss-slurm(1)");
 }

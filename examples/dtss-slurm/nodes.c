@@ -12,7 +12,7 @@ enum use { ALLOCATED, IDLE, OTHER, TOTAL };
 /* clang-format off */
 enum node_field {
 	NODE_PARTITION, NODE_PARTITION_NAME, NODE_IS_DEFAULT, NODE_UP, NODE_LIMIT, NODE_ONE, NODE_NAME, NODE_STATE,
-	NODE_STATE_LONG, NODE_STATE_UPPER, NODE_CPUS, NODE_MEMORY, NODE_FEATURES, NODE_GRES, NODE_REASON,
+	NODE_STATE_LONG, NODE_STATE_UPPER, NODE_CPUS, NODE_MEMORY, NODE_FEATURES, NODE_GRES, NODE_GRES_USED, NODE_REASON,
 	NODE_NAMES, NODE_COUNT, NODE_USE, NODE_USE_ALL, NODE_CPU_USE, NODE_CPUS_ALLOCATED, NODE_CPUS_TOTAL
 };
 /* clang-format on */
@@ -25,6 +25,7 @@ const struct slurm_column node_columns[] = {
 	{ "Default", NODE_IS_DEFAULT, 0, "DEFAULT", 0 },
 	{ "Features", NODE_FEATURES, 'f', "AVAIL_FEATURES", 0 },
 	{ "Gres", NODE_GRES, 'G', "GRES", 0 },
+	{ "GresUsed", NODE_GRES_USED, 0, "GRES_USED", 0 },
 	{ "Memory", NODE_MEMORY, 'm', "MEMORY", 0 },
 	{ "NodeAI", NODE_USE, 'A', "NODES(A/I)", 0 },
 	{ "NodeAIOT", NODE_USE_ALL, 'F', "NODES(A/I/O/T)", 0 },
@@ -112,6 +113,7 @@ const char *field_for_nodes(const void *node_row, int field)
 		[NODE_MEMORY] = text_of("%lld", capacity(worker, "memory") / MIB),
 		[NODE_FEATURES] = field == NODE_FEATURES ? features_of(worker) : NULL,
 		[NODE_GRES] = capacity(worker, "gpu") ? text_of("gpu:%lld", capacity(worker, "gpu")) : "(null)",
+		[NODE_GRES_USED] = text_of("gpu:%lld", json_integer_value(json_object_get(worker, "gpu_allocated"))),
 		[NODE_REASON] = task_text(worker, "reason")[0] ? task_text(worker, "reason") : "none",
 		[NODE_NAMES] = row->names,
 		[NODE_COUNT] = text_of("%lld", (long long)row->nodes[TOTAL]),
@@ -122,19 +124,21 @@ const char *field_for_nodes(const void *node_row, int field)
 		[NODE_CPUS_TOTAL] = text_of("%lld", (long long)row->cpus[TOTAL]),
 	};
 
-	return values[field];
+	return field == BLANK_FIELD ? "" : values[field];
 }
 
-static int count_cpus(void *by_name, json_t *task)
+static int count_allocated(void *by_name, json_t *task)
 {
 	json_t *worker = json_object_get(by_name, task_text(task, "worker"));
-	const json_int_t before = json_integer_value(json_object_get(worker, "cpu_allocated"));
+	const json_int_t cpus = json_integer_value(json_object_get(worker, "cpu_allocated"));
+	const json_int_t gpus = json_integer_value(json_object_get(worker, "gpu_allocated"));
 
-	(void)json_object_set_new(worker, "cpu_allocated", json_integer(before + capacity(task, "cpu")));
+	(void)json_object_set_new(worker, "cpu_allocated", json_integer(cpus + capacity(task, "cpu")));
+	(void)json_object_set_new(worker, "gpu_allocated", json_integer(gpus + capacity(task, "gpu")));
 	return 0;
 }
 
-/* Returns the agents by name, each with the further member cpu_allocated. */
+/* Returns the agents by name, each with the further members cpu_allocated and gpu_allocated. */
 static json_t *agents_fetch(void)
 {
 	json_t *by_name = lasting_json(json_object()), *worker;
@@ -144,7 +148,7 @@ static json_t *agents_fetch(void)
 		if (capacity(worker, "cpu") > 0)
 			json_object_set(by_name, task_text(worker, "name"), worker);
 	(void)filter_set(scheduler(), "state", "leased,running");
-	if (pages_each(scheduler(), PAGES_OLDEST, count_cpus, by_name) != 0)
+	if (pages_each(scheduler(), PAGES_OLDEST, count_allocated, by_name) != 0)
 		exit(CLI_FAILED);
 	return by_name;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-slurm/request.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,39 +53,104 @@ int64_t request_tasks(void)
 	return given_count("ntasks", given_count("ntasks-per-node", given_count("tasks-per-node", 1)));
 }
 
-/* Adds a resource from "[TYPE:]COUNT" or "TYPE". The type becomes a tag. */
-static void add_resource(json_t *task, const char *name, char *text, int64_t times)
+/* Removes the count from "[TYPE:]COUNT" or "TYPE" and returns it. A GPU's type may start with digits, as in "2080ti". */
+static int64_t count_cut(const char *name, char *text)
 {
 	char *colon = strrchr(text, ':'), *last = colon ? colon + 1 : text;
-	int64_t count = 1;
+	const char *suffix = last + strspn(last, "0123456789");
+	const int is_model = strcmp(name, "gpu") == 0 && isalpha((unsigned char)suffix[0]) && suffix[1];
+	int64_t count;
 
-	if (last[0] >= '0' && last[0] <= '9') {
-		if (option_number(last, 0, INT32_MAX, &count) != 0)
-			fail("expected a number of the resource %s, not \"%s\"", name, last);
-		*(colon ? colon : text) = '\0';
-	}
-	if (count == 0)
-		return;
-	add_tags(task, "tags", "", text);
-	json_object_set_new(member_of(task, "resources", json_object), name, json_integer(count * times));
+	if (suffix == last || is_model)
+		return 1;
+	if (option_number(last, 0, INT32_MAX, &count) != 0)
+		fail("expected a number of the resource %s, not \"%s\"", name, last);
+	*(colon ? colon : text) = '\0';
+	return count;
 }
 
-/* The scheduler cannot give a task a whole worker, so --exclusive asks for all CPUs of the smallest one. */
-static int64_t smallest_worker_cpus(void)
+/* Sets the resources in one option's list. Its items start with a name if common_name is NULL. Types add up, and become tags. */
+static void add_counted(json_t *task, const char *common_name, const char *list, int64_t times)
+{
+	json_t *sums = lasting_json(json_object()), *by_type = lasting_json(json_object());
+
+	for (char *type; (type = list_next(&list));) {
+		const char *name = common_name ? common_name : strsep(&type, ":");
+		const int64_t count = (type ? count_cut(name, type) : 1) * times;
+		const char *key = text_of("%s:%s", name, type ? type : "");
+		const int64_t growth = count - json_integer_value(json_object_get(by_type, key));
+
+		if (count == 0)
+			continue;
+		add_tags(task, "tags", "", type);
+		json_object_set_new(by_type, key, json_integer(count));
+		json_object_set_new(sums, name, json_integer(json_integer_value(json_object_get(sums, name)) + growth));
+	}
+	(void)json_object_update(member_of(task, "resources", json_object), sums);
+}
+
+static int can_run(const json_t *worker, json_t *task, const char *partition)
+{
+	const char *name;
+	json_t *value;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "tags"), i, value) {
+		const char *tag = json_string_value(value);
+		const int is_node = strncmp(tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON)) == 0;
+
+		if (!json_lists(worker, is_node ? "names" : "tags", is_node ? tag + strlen(DTSS_TAG_ON) : tag))
+			return 0;
+	}
+	json_object_foreach (json_object_get(task, "resources"), name, value)
+		if (task_number(json_object_get(worker, "resources"), name) < json_integer_value(value))
+			return 0;
+	return strcmp(task_text(worker, "status"), "offline") != 0 && worker_serves(worker, partition);
+}
+
+/* Returns the least amount of a resource among the partition's online workers that can run the task, or 0. */
+static int64_t smallest_offer(json_t *task, const char *partition, const char *resource)
 {
 	const json_t *worker;
 	int64_t least = 0;
 	size_t i;
 
 	json_array_foreach (json_object_get(scheduler_get("/workers"), "workers"), i, worker) {
-		const int64_t cpus = task_number(json_object_get(worker, "resources"), "cpu") / 1000;
-		const int is_usable = strcmp(task_text(worker, "status"), "offline") != 0 &&
-				      worker_serves(worker, given_or("partition", ""));
+		const int64_t amount = task_number(json_object_get(worker, "resources"), resource);
 
-		if (is_usable && cpus > 0 && (least == 0 || cpus < least))
-			least = cpus;
+		if (amount > 0 && (least == 0 || amount < least) && can_run(worker, task, partition))
+			least = amount;
 	}
 	return least;
+}
+
+/* A task has one queue, so this takes the first partition that can run it. */
+static void add_partition(json_t *task)
+{
+	const char *list = given("partition"), *rest = list, *chosen = list_next(&rest);
+
+	if (list_next(&rest)) {
+		const char *usable = list_next(&list);
+
+		while (usable && !smallest_offer(task, usable, "cpu"))
+			usable = list_next(&list);
+		chosen = usable ? usable : chosen;
+		caution("--partition: a job can wait in only one partition; using \"%s\"", chosen);
+	}
+	given_set("partition", chosen);
+	if (chosen)
+		json_object_set_new(task, "queue", json_string(chosen));
+}
+
+/* The scheduler cannot give a task all that a worker has of a resource, so this asks for all of the smallest worker's. */
+static void add_whole(json_t *task, const char *option, const char *resource, int64_t unit)
+{
+	const int64_t amount = smallest_offer(task, given_or("partition", ""), resource) / unit * unit;
+
+	if (amount > 0)
+		json_object_set_new(json_object_get(task, "resources"), resource, json_integer(amount));
+	else
+		caution("%s has no effect, because no worker that can run the job is online", option);
 }
 
 static int64_t greater(int64_t a, int64_t b)
@@ -101,14 +167,9 @@ static void add_resources(json_t *task)
 	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus, per_gpu;
 	double mib;
 
-	for (char *rest; (rest = list_next(&list));) {
-		const char *name = strsep(&rest, ":");
-
-		add_resource(task, name, rest ? rest : text_of("1"), 1);
-	}
+	add_counted(task, NULL, list, 1);
 	for (size_t i = 0; i < LENGTH(gpu_options); i++)
-		if (given(gpu_options[i]))
-			add_resource(task, "gpu", text_of("%s", given(gpu_options[i])), i == 0 ? tasks : 1);
+		add_counted(task, "gpu", given(gpu_options[i]), i == 0 ? tasks : 1);
 	gpus = json_integer_value(json_object_get(resources, "gpu"));
 	per_gpu = given_count("cpus-per-gpu", given_count("ntasks-per-gpu", 0) * given_count("cpus-per-task", 1));
 	if (gpus > INT32_MAX || cpus > INT32_MAX || per_gpu > INT32_MAX)
@@ -118,11 +179,28 @@ static void add_resources(json_t *task)
 	      (double)given_mib("mem-per-gpu") * (double)gpus;
 	if (mib > INT32_MAX)
 		fail("the job asks for too much memory");
-	if (given("exclusive"))
-		cpus = greater(cpus, smallest_worker_cpus());
 	json_object_set_new(resources, "cpu", json_integer(cpus * 1000));
 	if (mib > 0)
 		json_object_set_new(resources, "memory", json_integer((int64_t)mib * MIB));
+}
+
+/* Adds what decides which workers can run the task. Each part depends on the earlier ones. */
+static void add_placement(json_t *task)
+{
+	add_resources(task);
+	add_features(task, "tags", "constraint");
+	add_features(task, "prefer_tags", "prefer");
+	add_tags(task, "tags", DTSS_TAG_ON, hosts_expand(given("nodelist")));
+	add_tags(task, "avoid_tags", DTSS_TAG_ON, hosts_expand(given("exclude")));
+	add_partition(task);
+	if (given("exclusive"))
+		add_whole(task, "--exclusive", "cpu", 1000);
+	if ((given("mem") || given("mem-per-cpu")) && task_number(json_object_get(task, "resources"), "memory") <= 0)
+		add_whole(task, "--mem=0", "memory", MIB);
+	if (json_object_get(task, "avoid_tags"))
+		caution("--exclude: these nodes are still used if no other is free; --constraint and --nodelist are strict");
+	if (given("licenses"))
+		caution("--licenses has no effect; licenses are not counted");
 }
 
 /* Adds one condition, such as "afterok:12:13_4". */
@@ -176,8 +254,10 @@ static void add_start(json_t *task)
 	json_object_set_new(task, "not_before", json_string(instant));
 }
 
-static void add_array(json_t *task, const char *text)
+static void add_array(json_t *task, const char *option)
 {
+	const char *close = option[0] == '[' ? strchr(option, ']') : NULL; /* as in "[1-9]%2" */
+	const char *text = close ? text_of("%.*s%s", (int)(close - option - 1), option + 1, close + 1) : option;
 	const struct indices indices = indices_read(text);
 	const char *limit = strchr(text, '%');
 	int64_t most = 0;
@@ -189,6 +269,14 @@ static void add_array(json_t *task, const char *text)
 		json_object_set_new(task, "max_active", json_integer(most));
 }
 
+/* Recognizes the comment in "--mem=4G# note". A "#" that no such text follows is part of its word, as in "-J C# -c 2". */
+static int is_attached_comment(const char *text, const char *separators)
+{
+	const size_t gap = text[0] == '#' && strchr(separators, ' ') ? strspn(text + 1, separators) : 0;
+
+	return gap > 0 && !strchr("-#", text[1 + gap]);
+}
+
 json_t *request_words(const char *text, const char *separators)
 {
 	json_t *words = lasting_json(json_array());
@@ -198,6 +286,8 @@ json_t *request_words(const char *text, const char *separators)
 		char *end = word, quote = 0;
 
 		for (; *text && (quote || !strchr(separators, *text)); text++) {
+			if (!quote && is_attached_comment(text, separators))
+				break;
 			if (quote ? *text == quote : *text == '"' || *text == '\'')
 				quote = (char)(quote ? 0 : *text);
 			else
@@ -310,13 +400,11 @@ static const char *job_directory(const char *here)
 
 json_t *request_task(const char *mode, char **words, int count)
 {
-	const char *here = getcwd(lasting(PATH_LEN_MAX), PATH_LEN_MAX), *partition = given_or("partition", "");
+	const char *here = getcwd(lasting(PATH_LEN_MAX), PATH_LEN_MAX);
 	json_t *task = lasting_json(json_pack("{s:{s:o}}", "labels", JOB_LABEL, utf8_string(login_name(NULL))));
 
 	if (!here)
 		fail("cannot determine the current directory: %s", strerror(errno));
-	if (strchr(partition, ','))
-		fail("--partition: a job can have only one partition, not \"%s\"", partition);
 	if (!list_has("append,truncate", given_or("open-mode", "truncate")))
 		fail("--open-mode: expected append or truncate, not \"%s\"", given("open-mode"));
 	(void)given_signal();
@@ -324,10 +412,9 @@ json_t *request_task(const char *mode, char **words, int count)
 		given_set("job-name", basename(words[0]));
 	json_object_set_new(task, "name", json_string(given("job-name")));
 	json_object_set_new(task, "cwd", utf8_string(job_directory(here)));
+	add_placement(task);
 	json_object_set_new(task, "argv", job_command(mode, words, count));
 	json_object_set_new(task, "no_requeue", json_boolean(!given("requeue")));
-	if (partition[0])
-		json_object_set_new(task, "queue", json_string(partition));
 	if (given_limit("time"))
 		json_object_set_new(task, "timeout_ms", json_integer(given_limit("time") * 1000));
 	if (given("signal")) /* Its timer is set from the options in the job's command. */
@@ -335,11 +422,6 @@ json_t *request_task(const char *mode, char **words, int count)
 	if (given("array"))
 		add_array(task, given("array"));
 	add_start(task);
-	add_resources(task);
-	add_features(task, "tags", "constraint");
-	add_features(task, "prefer_tags", "prefer");
-	add_tags(task, "tags", DTSS_TAG_ON, hosts_expand(given("nodelist")));
-	add_tags(task, "avoid_tags", DTSS_TAG_ON, hosts_expand(given("exclude")));
 	(void)scheduler(); /* It needs variables that --export may remove. */
 	json_object_set_new(task, "shared_env", job_environment(here));
 	return task;

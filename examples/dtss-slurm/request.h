@@ -20,7 +20,7 @@ int64_t request_tasks(void);
 json_t *request_task(const char *mode, char **words, int count);
 /* Applies --export to the environment of this process. */
 void request_export(void);
-/* Splits a text at the separators, except within quotes, which are removed. A word that starts with # ends the text. */
+/* Splits a text at the separators, except within quotes, which are removed. A comment ends the text. */
 json_t *request_words(const char *text, const char *separators);
 
 #endif

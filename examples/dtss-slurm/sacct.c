@@ -27,7 +27,7 @@ static const struct slurm_option options[] = {
 	{ "duplicates", 'D', FLAG, NO_EFFECT, NULL, NULL }, { "local", 0, FLAG, NO_EFFECT, NULL, NULL },
 	{ "noconvert", 0, FLAG, NO_EFFECT, NULL, NULL },    { "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
 	{ "json", 0, FLAG, REFUSED, NULL, NULL },           { "truncate", 'T', FLAG, REFUSED, NULL, NULL },
-	{ "units", 0, VALUE, REFUSED, NULL, NULL },         { 0 }
+	{ "units", 0, VALUE, MAPPED, NULL, NULL },          { 0 }
 };
 
 static const struct slurm_column columns[] = {
@@ -70,13 +70,24 @@ static const struct slurm_column columns[] = {
 	{ 0 },
 };
 
+static const char blank_fields[] =
+	"AdminComment,AssocID,AveCPU,AveCPUFreq,AveDiskRead,AveDiskWrite,AvePages,AveRSS,AveVMSize,BlockID,"
+	"ConsumedEnergy,ConsumedEnergyRaw,Container,DBIndex,DerivedExitCode,Eligible,Flags,GID,Group,Layout,"
+	"MaxDiskRead,MaxDiskReadNode,MaxDiskReadTask,MaxDiskWrite,MaxDiskWriteNode,MaxDiskWriteTask,MaxPages,"
+	"MaxPagesNode,MaxPagesTask,MaxRSSNode,MaxRSSTask,MaxVMSize,MaxVMSizeNode,MaxVMSizeTask,McsLabel,MinCPU,"
+	"MinCPUNode,MinCPUTask,QOSRAW,ReqCPUFreq,ReqCPUFreqGov,ReqCPUFreqMax,ReqCPUFreqMin,ReqNodes,Reservation,"
+	"ReservationId,Reserved,ResvCPU,ResvCPURAW,SubmitLine,Suspended,SystemComment,SystemCPU,TRESUsageInAve,"
+	"TRESUsageInMax,TRESUsageInMaxNode,TRESUsageInMaxTask,TRESUsageInMin,TRESUsageInMinNode,TRESUsageInMinTask,"
+	"TRESUsageInTot,TRESUsageOutAve,TRESUsageOutMax,TRESUsageOutMaxNode,TRESUsageOutMaxTask,TRESUsageOutMin,"
+	"TRESUsageOutMinNode,TRESUsageOutMinTask,TRESUsageOutTot,UID,UserCPU,WCKey,WCKeyID";
+
 /* A field can be abbreviated. The table is sorted, so that an exact name comes before the longer ones. */
 static const struct slurm_column *column_of(const char *name)
 {
 	for (const struct slurm_column *column = columns; name[0] && column->name; column++)
 		if (strncasecmp(column->name, name, strlen(name)) == 0)
 			return column;
-	return layout_column(columns, name);
+	return layout_column(layout_with_blanks(columns, blank_fields), name);
 }
 
 static struct layout_cell *given_layout(void)
@@ -167,6 +178,8 @@ int sacct_main(int argc, char **argv)
 		(void)puts(column->name);
 	if (given("helpformat"))
 		return CLI_OK;
+	if (given("units") && (strlen(given("units")) != 1 || !strcasestr(SIZE_UNITS, given("units"))))
+		fail("--units: expected K, M, G, T or P, not \"%s\"", given("units"));
 	layout = given_layout();
 	if (!given("starttime") && !given("jobs"))
 		given_set("starttime", "today");

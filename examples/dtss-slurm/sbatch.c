@@ -83,10 +83,10 @@ static void warn_of_differences(struct call *call, json_int_t id)
 	const char *path = text_of("/tasks/%lld/explain", (long long)id);
 
 	if (strcasecmp(given_or("mail-type", "none"), "none") != 0)
-		(void)fputs("sbatch: warning: --mail-type has no effect; no mail is sent\n", stderr);
+		caution("--mail-type has no effect; no mail is sent");
 	if (call_round(scheduler(), call, "GET", path, CALL_JSON, NULL) == 0 &&
 	    list_has(stuck, task_text(call->json, "why")))
-		output_printf(stderr, "sbatch: warning: %s\n", task_text(call->json, "text"));
+		caution("%s", task_text(call->json, "text"));
 }
 
 /* Returns the highest exit status of the job or its indices, and at least 1 if any did not complete. */

@@ -19,6 +19,7 @@
 #define PARTITION_FORMAT                                                                                               \
 	"PartitionName=%R\nDefault=%{Default}\nDefaultTime=NONE\nMaxNodes=1 MaxTime=UNLIMITED\nNodes=%N\n"             \
 	"State=UP TotalCPUs=%{TotalCPUs} TotalNodes=%D\nTRES=cpu=%{TotalCPUs},node=%D"
+#define UPDATE_USAGE "update takes JobId with TimeLimit or Priority, or NodeName with State and Reason"
 
 static const struct slurm_option options[] = {
 	{ "clusters", 'M', VALUE, MAPPED, NULL, NULL }, { "oneliner", 'o', FLAG, MAPPED, NULL, NULL },
@@ -91,11 +92,11 @@ static void show(const char *what, const char *name)
 }
 
 /* Returns the task that the operation has left, or fails. */
-static const json_t *operate(json_int_t id, const char *operation)
+static const json_t *operate(json_int_t id, const char *operation, const char *body)
 {
 	static struct call call;
 
-	if (call_ask(scheduler(), &call, "POST", text_of("/tasks/%lld/%s", (long long)id, operation), "") != 0)
+	if (call_ask(scheduler(), &call, "POST", text_of("/tasks/%lld/%s", (long long)id, operation), body) != 0)
 		exit(CLI_FAILED);
 	return call.json;
 }
@@ -116,9 +117,9 @@ static void requeue(const char *id)
 		if (is_own || job->state == PENDING)
 			continue;
 		if (job->state == RUNNING)
-			(void)operate(job->raw_id, "cancel");
+			(void)operate(job->raw_id, "cancel", "");
 		(void)fprintf(stderr, "scontrol: job %lld runs again as job %lld\n", (long long)job->raw_id,
-			      (long long)task_number(operate(job->raw_id, "retry"), "id"));
+			      (long long)task_number(operate(job->raw_id, "retry", ""), "id"));
 	}
 }
 
@@ -132,7 +133,75 @@ static void hold(const char *id, int is_hold)
 	if (task_is_final(task))
 		fail("Job has already finished for job %s", id);
 	if (is_array || (job_state_of(task) == PENDING && is_hold != (strcmp(task_text(task, "state"), "held") == 0)))
-		(void)operate(raw_id, is_hold ? "hold" : "release");
+		(void)operate(raw_id, is_hold ? "hold" : "release", "");
+}
+
+/* The text is "TIME", or "+TIME" or "-TIME" to change the current limit. */
+static void update_limit(json_int_t id, const char *text)
+{
+	const int sign = text[0] == '+' ? 1 : text[0] == '-' ? -1 : 0;
+	const int64_t ms = limit_read("TimeLimit", text + (sign != 0)) * 1000;
+	const int64_t old = task_number(scheduler_get(text_of("/tasks/%lld", (long long)id)), "timeout_ms");
+	const long long limit = !sign ? ms : old > 0 ? old + sign * ms : 0;
+
+	if (limit <= 0)
+		fail("TimeLimit: \"%s\" would leave no limit; specify one from a minute to 365 days", text);
+	(void)operate(id, "timeout", text_of("{\"timeout_ms\":%lld}", limit));
+}
+
+static void update_job(const char *id)
+{
+	const char *text = given_or("priority", "0");
+	int64_t priority;
+
+	if (text[0] == '+' || option_number(text, 0, INT32_MAX, &priority) != 0)
+		fail("Priority: expected a number from 0 to %d, not \"%s\"", INT32_MAX, text);
+	if (given("timelimit"))
+		update_limit(job_raw_id(id), given("timelimit"));
+	if (priority > 0)
+		(void)operate(job_raw_id(id), "priority", text_of("{\"priority\":%d}", (int)priority));
+	else if (given("priority")) /* In Slurm, a job with priority 0 is held. */
+		hold(id, 1);
+}
+
+static void update_node(const char *name)
+{
+	static struct call call;
+	const char *reason = given("reason");
+	const json_t *body = lasting_json(json_pack("{s:o*}", "reason", reason ? utf8_string(reason) : NULL));
+	const char *path = text_of("/workers/%s/%s", name, reason ? "drain" : "uncordon");
+
+	if (strcasecmp(given_or("state", ""), reason ? "drain" : "resume") != 0 || strpbrk(name, "/?#%"))
+		fail("expected a node's name with State=DRAIN and a Reason, or with State=RESUME alone");
+	if (call_post(scheduler(), &call, path, body) != 0)
+		exit(CLI_FAILED);
+}
+
+/* A word is KEY=VALUE, KEY+=VALUE or KEY-=VALUE, or a key before its value, as in "job 12". Each becomes an option. */
+static int update(char **words)
+{
+	const char *list;
+	int of_job, of_node;
+
+	for (; *words; words++) {
+		const char *word = text_of("%.*s", (int)strcspn(*words, "+-="), *words);
+		const char *sign = *words + strlen(word), *equals = strchr(sign, '=');
+		const char *keys = "jobid,timelimit,priority,nodename,state,reason", *key = list_next(&keys);
+
+		while (key && !abbreviates(word, key))
+			key = list_next(&keys);
+		if (!key || (!equals && !words[1]))
+			fail("unexpected \"%s\"; " UPDATE_USAGE, *words);
+		given_set(key, equals ? text_of("%.*s%s", (int)(equals - sign), sign, equals + 1) : *++words);
+	}
+	of_job = given("timelimit") || given("priority");
+	of_node = given("nodename") || given("state") || given("reason");
+	list = of_job ? given_or("jobid", "") : hosts_expand(given("nodename"));
+	if (!list[0] || (of_node && (of_job || given("jobid"))))
+		fail(UPDATE_USAGE);
+	for (const char *item; (item = list_next(&list));)
+		(of_job ? update_job : update_node)(item);
+	return CLI_OK;
 }
 
 int scontrol_main(int argc, char **argv)
@@ -142,9 +211,9 @@ int scontrol_main(int argc, char **argv)
 	char *what = text_of("%s", at + 1 < argc ? argv[at + 1] : "");
 
 	if (strcmp(verb, "update") == 0)
-		fail("update is not supported; to change a time limit, run: dtss timeout JOB DURATION");
+		return update(argv + at + 1);
 	if (!list_has("show,hold,uhold,release,requeue", verb) || at + 1 >= argc)
-		fail("expected show WHAT [NAME], hold JOB..., release JOB... or requeue JOB...");
+		fail("expected show WHAT [NAME], update KEY=VALUE..., hold JOB..., release JOB... or requeue JOB...");
 	if (strcmp(verb, "show") == 0) {
 		const char *kind = strsep(&what, "=");
 

@@ -26,6 +26,14 @@ static const struct slurm_option options[] = {
 	{ 0 },
 };
 
+static const char blank_fields[] =
+	"AllocMem ALLOCMEM,AllocNodes ALLOCNODES S,Cluster CLUSTER V,Cores CORES Y,CPUsLoad CPU_LOAD O,"
+	"DefaultTime DEFAULTTIME L,Disk TMP_DISK d,features_act ACTIVE_FEATURES b,FreeMem FREE_MEM e,"
+	"Groups GROUPS g,MaxCPUsPerNode MAX_CPUS_PER_NODE B,NodeAddr NODE_ADDR o,OverSubscribe OVERSUBSCRIBE h,"
+	"PreemptMode PREEMPT_MODE M,PriorityJobFactor PRIO_JOB_FACTOR I,Root ROOT r,Size JOB_SIZE s,"
+	"SocketCoreThread S:C:T z,Sockets SOCKETS X,Threads THREADS Z,TimeStamp TIMESTAMP H,User USER u,"
+	"UserLong USER U,Version VERSION v,Weight WEIGHT w";
+
 static const char *default_format(void)
 {
 	if (given("list-reasons"))
@@ -52,12 +60,13 @@ static void widen(struct layout_cell *cell, struct node_rows rows)
 
 int sinfo_main(int argc, char **argv)
 {
+	const struct slurm_column *columns = layout_with_blanks(node_columns, blank_fields);
 	struct layout_cell *layout;
 	struct node_rows rows;
 
 	given_read_only(options, argc, argv);
-	layout = given("Format") ? layout_of_list(node_columns, given("Format")) :
-				   layout_of_format(node_columns, given_or("format", default_format()));
+	layout = given("Format") ? layout_of_list(columns, given("Format")) :
+				   layout_of_format(columns, given_or("format", default_format()));
 	rows = nodes_find(layout, given("Node") != NULL, given("partition"),
 			  given("nodes") ? hosts_expand(given("nodes")) : NULL,
 			  given_or("states", given("list-reasons") ? "down,drain" : NULL));

@@ -9,12 +9,12 @@
 
 const char *command_name = "dtss-slurm";
 
-static void complain_about(const char *fmt, va_list args)
+static void report(const char *level, const char *fmt, va_list args)
 {
 	char message[LOG_LINE_MAX];
 
 	(void)vsnprintf(message, sizeof message, fmt, args);
-	output_printf(stderr, "%s: error: %s\n", command_name, message);
+	output_printf(stderr, "%s: %s: %s\n", command_name, level, message);
 }
 
 void complain(const char *fmt, ...)
@@ -22,7 +22,17 @@ void complain(const char *fmt, ...)
 	va_list args;
 
 	va_start(args, fmt);
-	complain_about(fmt, args);
+	report("error", fmt, args);
+	va_end(args);
+}
+
+void caution(const char *fmt, ...)
+{
+	va_list args;
+
+	va_start(args, fmt);
+	if (isatty(STDERR_FILENO))
+		report("warning", fmt, args);
 	va_end(args);
 }
 
@@ -31,7 +41,7 @@ void fail(const char *fmt, ...)
 	va_list args;
 
 	va_start(args, fmt);
-	complain_about(fmt, args);
+	report("error", fmt, args);
 	va_end(args);
 	exit(CLI_FAILED);
 }

@@ -17,6 +17,7 @@
 #define JOB_LABEL "slurm:user" /* Its value is the submitter's login name. */
 #define CLUSTER_NAME "dtss"
 #define DEFAULT_PARTITION "default"
+#define NO_SESSIONS "there are no interactive sessions; use sbatch, or srun without a terminal"
 #define MIB INT64_C(1048576)
 
 /* Each returns its exit status. argv[0] is the name of the command. */
@@ -27,6 +28,7 @@ int sacct_main(int argc, char **argv);
 int scancel_main(int argc, char **argv);
 int sinfo_main(int argc, char **argv);
 int scontrol_main(int argc, char **argv);
+int seff_main(int argc, char **argv);
 int job_main(int argc, char **argv);  /* on the worker, for sbatch */
 int step_main(int argc, char **argv); /* on the worker, for srun */
 
@@ -35,6 +37,8 @@ extern const char *command_name; /* such as "sbatch" */
 /* Prints "COMMAND: error: " and the message. fail() then exits with status 1. */
 void complain(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 _Noreturn void fail(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+/* Prints "COMMAND: warning: " and the message, but only on a terminal, because tools parse both streams of sbatch. */
+void caution(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 /* These return zeroed memory and a formatted string, which the caller must not free. */
 void *lasting(size_t size);

@@ -2,7 +2,7 @@
 # Slurm's commands are links to dtss-slurm, which uses the client code of dtss. Debian's slurm-client owns their names, so
 # they are in a directory of their own.
 
-slurm_links := $(addprefix $(BUILD)/slurm/,sbatch srun squeue sacct scancel sinfo scontrol dtss-slurm)
+slurm_links := $(addprefix $(BUILD)/slurm/,sbatch srun squeue sacct scancel sinfo scontrol seff salloc dtss-slurm)
 slurm_manifest = $(if $(filter dtss,$(built)),$(BUILD)/dtss-slurm:prefix/lib/dtss/dtss-slurm \
 	$(call in,prefix/lib/dtss/slurm,$(slurm_links)))
 

@@ -7,6 +7,7 @@
 
 #define FORMAT "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
 #define FORMAT_LONG "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+#define FORMAT_START "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
 
 static const struct slurm_option options[] = {
 	{ "account", 'A', LIST, MAPPED, "SQUEUE_ACCOUNT", NULL },
@@ -23,6 +24,7 @@ static const struct slurm_option options[] = {
 	{ "partition", 'p', LIST, MAPPED, "SQUEUE_PARTITION", NULL },
 	{ "qos", 'q', LIST, MAPPED, "SQUEUE_QOS", NULL },
 	{ "sort", 'S', VALUE, MAPPED, "SQUEUE_SORT", NULL },
+	{ "start", 0, FLAG, MAPPED, NULL, NULL },
 	{ "states", 't', LIST, MAPPED, "SQUEUE_STATES", NULL },
 	{ "user", 'u', LIST, MAPPED, "SQUEUE_USERS", NULL },
 	{ "all", 'a', FLAG, NO_EFFECT, NULL, NULL },
@@ -31,7 +33,6 @@ static const struct slurm_option options[] = {
 	{ "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
 	{ "iterate", 'i', VALUE, REFUSED, NULL, NULL },
 	{ "json", 0, FLAG, REFUSED, NULL, NULL },
-	{ "start", 0, FLAG, REFUSED, NULL, NULL },
 	{ "steps", 's', OPTIONAL_VALUE, REFUSED, NULL, NULL },
 	{ 0 },
 };
@@ -49,6 +50,7 @@ const struct slurm_column queue_columns[] = {
 	{ "EndTime", JOB_END, 'e', "END_TIME", 0 },
 	{ "exit_code", JOB_EXIT_CODE, 0, "EXIT_CODE", 0 },
 	{ "Feature", JOB_FEATURES, 'f', "FEATURES", 0 },
+	{ "Gres", JOB_GRES, 0, "TRES_PER_NODE", 0 },
 	{ "JobArrayID", JOB_ID, 'i', "JOBID", 0 },
 	{ "JobID", JOB_RAW_ID, 'A', "JOBID", 0 },
 	{ "MinCpus", JOB_CPUS_PER_TASK, 'c', "MIN_CPUS", 0 },
@@ -84,6 +86,13 @@ const struct slurm_column queue_columns[] = {
 	{ 0 },
 };
 
+static const char blank_fields[] =
+	"Contiguous CONTIGUOUS O,Cores CORES_PER_SOCKET I,CoreSpec CORE_SPEC X,ExcNodes EXC_NODES x,GroupID GROUP G,"
+	"GroupName GROUP g,Licenses LICENSES W,MinTmpDisk MIN_TMP_DISK d,OverSubscribe OVER_SUBSCRIBE h,"
+	"ReqNodes REQ_NODES n,Reservation RESERVATION v,SchedNodes SCHEDNODES Y,SCT S:C:T z,"
+	"Sockets SOCKETS_PER_NODE H,Threads THREADS_PER_CORE J,UserID UID U,WCKey WCKEY w,"
+	"EligibleTime ELIGIBLE_TIME,PendingTime PENDING_TIME,tres-per-job TRES_PER_JOB,tres-per-task TRES_PER_TASK";
+
 /* Turns a list such as "P,-t" into cells. A cell whose text ends with "-" sorts in descending order. */
 static struct layout_cell *sort_keys(const char *list)
 {
@@ -117,9 +126,12 @@ static int by_keys(const void *left, const void *right, void *keys)
 
 static const struct layout_cell *given_layout(void)
 {
+	const struct slurm_column *columns = layout_with_blanks(queue_columns, blank_fields);
+	const char *usual = given("start") ? FORMAT_START : given("long") ? FORMAT_LONG : FORMAT;
+
 	if (given("Format"))
-		return layout_of_list(queue_columns, given("Format"));
-	return layout_of_format(queue_columns, given_or("format", given("long") ? FORMAT_LONG : FORMAT));
+		return layout_of_list(columns, given("Format"));
+	return layout_of_format(columns, given_or("format", usual));
 }
 
 int squeue_main(int argc, char **argv)
@@ -137,14 +149,15 @@ int squeue_main(int argc, char **argv)
 		.accounts = given("account"),
 		.qos = given("qos"),
 		.nodes = given("nodelist") ? hosts_expand(given("nodelist")) : NULL,
-		.states = given("states") ? job_states_read(given("states")) : ACTIVE_STATES,
+		.states = job_states_read(given_or("states", given("start") ? "PD" : "PD,R,CG")),
 		.since_s = time(NULL) - RECENT_S,
 		.expands = given("array") != NULL,
 	});
 	if (given("jobs") && !strchr(given("jobs"), ',') && !jobs.is_known)
 		fail("Invalid job id specified");
 	if (jobs.count > 1)
-		qsort_r(jobs.at, jobs.count, sizeof *jobs.at, by_keys, sort_keys(given_or("sort", "P,t")));
+		qsort_r(jobs.at, jobs.count, sizeof *jobs.at, by_keys,
+			sort_keys(given_or("sort", given("start") ? "S" : "P,t")));
 	if (given("long") && !given("noheader"))
 		layout_print_date();
 	if (!given("noheader"))

@@ -9,6 +9,7 @@
 
 #define DIGITS_MAX 12 /* so that no product with a unit overflows */
 #define HOSTS_MAX 1000
+#define HOSTS_BYTES_MAX 65536
 #define DAY_S 86400
 
 /* Reads a number and advances *text. Returns -1 if there is none. */
@@ -27,9 +28,9 @@ static int skip(const char **text, char c)
 	return **text == c ? (++*text, 1) : 0;
 }
 
-int64_t given_limit(const char *name)
+int64_t limit_read(const char *label, const char *text)
 {
-	const char *at = given_or(name, "0");
+	const char *at = text;
 	const int has_days = strchr(at, '-') != NULL;
 	int64_t days, seconds = 0, part;
 	int parts = 0;
@@ -43,14 +44,19 @@ int64_t given_limit(const char *name)
 		seconds = seconds * 60 + part;
 	} while (part >= 0 && ++parts < 3 && skip(&at, ':'));
 	if (days < 0 || part < 0 || *at)
-		fail("--%s: expected MINUTES, MM:SS, HH:MM:SS or DAYS-HH[:MM[:SS]], not \"%s\"", name, given(name));
+		fail("%s: expected MINUTES, MM:SS, HH:MM:SS or DAYS-HH[:MM[:SS]], not \"%s\"", label, text);
 	for (; parts < (has_days ? 3 : 2);
 	     parts++) /* After days, the first part is hours; otherwise minutes at least. */
 		seconds *= 60;
 	seconds += days * DAY_S;
 	if (seconds > (int64_t)(DTSS_DURATION_MS_MAX / 1000))
-		fail("--%s: \"%s\" is too long", name, given(name));
+		fail("%s: \"%s\" is too long", label, text);
 	return (seconds + 59) / 60 * 60;
+}
+
+int64_t given_limit(const char *name)
+{
+	return limit_read(text_of("--%s", name), given_or(name, "0"));
 }
 
 int64_t given_mib(const char *name)
@@ -230,13 +236,17 @@ const char *hosts_expand(const char *list)
 		const char *open = strchr(host, '['), *close = open ? strchr(open, ']') : NULL;
 		const struct indices numbers = close ? indices_read(open + 1) : (struct indices){ 0 };
 
-		if (numbers.count > HOSTS_MAX)
-			fail("a host list can name at most %d hosts", HOSTS_MAX);
 		if (!close)
 			all = text_of("%s,%s", all, host);
-		for (size_t i = 0; i < numbers.count; i++)
-			all = text_of("%s,%.*s%0*u%s", all, (int)(open - host), host,
-				      (int)strspn(open + 1, "0123456789"), numbers.at[i], close + 1);
+		for (size_t i = 0; i < numbers.count; i++) {
+			all = text_of("%s,%s", all,
+				      hosts_expand(text_of("%.*s%0*u%s", (int)(open - host), host,
+							   (int)strspn(open + 1, "0123456789"), numbers.at[i],
+							   close + 1)));
+			if (numbers.count > HOSTS_MAX || strlen(all) > HOSTS_BYTES_MAX)
+				fail("a host list can name at most %d hosts in a range, and expand to %d bytes",
+				     HOSTS_MAX, HOSTS_BYTES_MAX);
+		}
 	}
 	return all + (all[0] == ',');
 }

@@ -8,6 +8,8 @@
 
 /* Returns a time limit in seconds, rounded up to minutes; 0 if there is none. */
 int64_t given_limit(const char *name);
+/* Like given_limit(), for a text. The label starts the error message. */
+int64_t limit_read(const char *label, const char *text);
 /* Returns a size in MiB; 0 if there is none. */
 int64_t given_mib(const char *name);
 /* Returns an instant in seconds since 1970. With is_future, a time of day that has passed means tomorrow. */
@@ -30,7 +32,7 @@ struct indices indices_read(const char *text);
 /* Returns the shortest text of at least one index. */
 const char *indices_text(const struct indices *indices);
 
-/* Expands a list such as "ws[01-03],gpu" to a plain comma-separated one. */
+/* Expands a list such as "r[1-2]n[01-03],gpu" to a plain comma-separated one. */
 const char *hosts_expand(const char *list);
 
 #endif

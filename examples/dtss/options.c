@@ -354,7 +354,7 @@ static const struct option_def options[] = {
 	  .commands = "up", .flags = UP_AGENT },
 	{ "tags", "TAG,TAG", "give the agent tags that tasks can require (default: none)", .set = up_set,
 	  .commands = "up", .flags = UP_AGENT },
-	{ "resource", "NAME=AMOUNT", "offer a resource that tasks can request, such as gpu=2 (repeatable)",
+	{ "resource", "NAME=AMOUNT", "offer a resource such as gpu=2, or cpu=4000 for 4 CPUs (repeatable)",
 	  .set = up_set, .commands = "up", .flags = UP_AGENT },
 	{ "users", "NAME,NAME", "let tasks run as these users with --user (requires root)", .set = up_set,
 	  .commands = "up", .flags = UP_AGENT },

@@ -35,6 +35,7 @@ RANGES = "A list of nodes is not compressed into ranges. Slurm accepts both form
 COLUMNS = "Fields that have no counterpart are left out."
 ACCOUNTS = "There is no database of accounts. A job has an account only if it names one."
 CANCELLER = "A task does not record the UID that cancelled it."
+GPU_TYPES = "The type of a GPU is a tag, which need not exist yet and is not shown."
 STATUS = "Every error exits with 1. Slurm exits with 255 for some."
 
 
@@ -248,6 +249,43 @@ RESULTS = [
     error("srun -Q sh -c 'echo dying >&2; kill -9 $$'"),
 ]
 
+BLANK = "A field for which there is no data is blank."
+OPTIONS = [
+    differs("squeue -h -o %m -j $(sbatch --parsable -H -J options --mem=0 --wrap true)",
+            "--mem=0 reserves the memory of the smallest worker, and Slurm shows it as 0.", "4000M\n"),
+    differs("squeue -h -o %b -j $(sbatch --parsable -H -J options --gres=gpu:a:2,gpu:b:1 --wrap true || echo 1)",
+            GPU_TYPES, "gres:gpu:3\n"),
+    differs("sbatch -Q -H -J options --gres=gpu:2080ti --wrap true", GPU_TYPES),
+    differs("sbatch -Q -H -J options --licenses=matlab --wrap true", "Licenses are not counted."),
+    Case("squeue -h -o %P -j $(sbatch --parsable -H -J options -p $P,$P --wrap true) | cut -d , -f 1"),
+    Case("squeue -h -o %K -j $(sbatch --parsable -H -J options '--array=[0-32]%20' --wrap true)"),
+    Case("squeue -h -o %m -j $(script '#SBATCH --mem=2G# note' | sbatch --parsable -H -J options)"),
+    differs("squeue -h -o %j -j $(script '#SBATCH -J a#b' | sbatch --parsable -H)",
+            "A # within a word starts a comment only before a space.", "a#b\n"),
+    node_case("sbatch -Q -W -x n2 --exclusive -o whole --wrap 'echo $SLURMD_NODENAME $SLURM_CPUS_ON_NODE'; cat whole"),
+    Case("scontrol show hostnames 'r[1-2]n[1-2]'"),
+    Case("sbatch -J options -b now+1hour -t 10 --mem=1500M --gres=gpu:1 --wrap true", "UPDATED"),
+    Case("reason $UPDATED BeginTime; squeue --start -j $UPDATED | sed 's/(null)/      /'"),
+    Case("squeue -j $UPDATED -O gres"),
+    Case("recorded $UPDATED PENDING; for u in K M G T; do sacct -nP -j $UPDATED --units=$u -o reqmem; done"),
+    Case("sacct -j $UPDATED -o MaxVMSize,AveRSS"),
+    differs("sacct -P -j $UPDATED -o SubmitLine", BLANK, "SubmitLine\n\n"),
+    differs("squeue -j $UPDATED -o %g", BLANK, "GROUP\n\n"),
+    differs("sinfo -n n1 -o %e", BLANK, "FREE_MEM\n\n"),
+    differs("sinfo -n n1 -O GresUsed:", GPU_TYPES, "GRES_USED\ngpu:0\n"),
+    Case("for t in =20 =+5 +=5 =-3 -=3; do scontrol update JobId=$UPDATED TimeLimit$t; squeue -h -j $UPDATED -o %l; "
+         "done"),
+    Case("scontrol update job $UPDATED Priority=77; squeue -h -j $UPDATED -o %Q"),
+    error("scontrol update JobId=$UPDATED TimeLimit=-500"),
+    error("scontrol update JobId=$UPDATED Bogus=1"),
+    differs("scontrol update JobId=$UPDATED TimeLimit=UNLIMITED", "A time limit cannot be removed.", status=1),
+    error("scontrol update NodeName=n1 State=DRAIN"),
+    Case("scontrol update NodeName=n1 State=DRAIN Reason='new disk'; sinfo -h -n n1 -o '%T %E'"),
+    Case("scontrol update NodeName=n1 State=RESUME; sinfo -h -n n1 -o '%T %E' | tr -d '*'"),
+    differs("salloc -Q true", "There are no interactive sessions.", status=1),
+    Case("scancel -n options"),
+]
+
 ERRORS = [
     *map(error, [
         "sbatch </dev/null", "echo 'echo hi' | sbatch", "sbatch nosuch.sh", "sbatch --wrap true extra",
@@ -275,5 +313,5 @@ ERRORS = [
     Case("scancel -n nosuch"),
 ]
 
-CASES = [*IDLE_CLUSTER, *TIME_LIMIT_BEGINS, *NEXTFLOW, *SNAKEMAKE, *CROMWELL, *QUEUE, *RESULTS, *ERRORS,
-         *TIME_LIMIT_ENDS]
+CASES = [*IDLE_CLUSTER, *TIME_LIMIT_BEGINS, *NEXTFLOW, *SNAKEMAKE, *CROMWELL, *QUEUE, *RESULTS, *OPTIONS,
+         *ERRORS, *TIME_LIMIT_ENDS]

@@ -8,7 +8,7 @@ slurm-programs: programs $(BUILD)/supervise
 check-slurm: slurm-programs
 	@$(test_environment) export DTSS_TOOLS=$(abspath $(TOOLS)); \
 	[ -x $$DTSS_TOOLS/slurm-python/bin/python ] || { echo 'make check-slurm needs submitit; run make deps-slurm' >&2; exit 1; }; \
-	$(if $(SLURM_TESTS),,$(slurm_python) -m pytest -q -p no:cacheprovider --tb=short tests/slurm/commands.py tests/slurm/steps.py &&) \
+	$(if $(SLURM_TESTS),,$(slurm_python) -m pytest -q -p no:cacheprovider --tb=short tests/slurm/commands.py tests/slurm/steps.py tests/slurm/options.py &&) \
 	$(slurm_python) tests/slurm/tools/run.py $(SLURM_TESTS)
 
 # For make proof PART=slurm.

@@ -29,11 +29,14 @@ COMMANDS = {
     "batchtools": "Rscript with_batchtools.R",
     "toil": "python with_toil.py file:store --batchSystem slurm --retryCount 0 --statePollingWait 1 --slurmTime 10:00 "
             "--realTimeLogging false",
+    "cromwell": f"{TOOLS}/cromwell/bin/cromwell -Dconfig.file=cromwell.conf run with_cromwell.wdl",
 }
+# Cromwell waits for a file that the job writes at its end. As with Slurm, it does not notice a job that was stopped.
+OMITTED = ("cromwell:cancel", "cromwell:kill")
 QUICK_TOOLS = ("submitit", "dask", "script")
 FINAL_STATES = {"kill": "NODE_FAIL", "cancel": "CANCELLED", "fail": "FAILED"}
 # These tools catch the error of a function, or cancel a lost job before the scheduler has noticed the loss.
-OWN_STATES = {"fail": ("dask", "parsl", "batchtools"), "kill": ("dask", "parsl")}
+OWN_STATES = {"fail": ("dask", "parsl", "batchtools", "cromwell"), "kill": ("dask", "parsl")}
 SHOW_LOGS = """dtss ls 2>&1 || :
     find . -type f -size +0 -regex '.*\\(log\\|err\\|out\\)' -exec tail -v -n 12 {} + | cut -c 1-300"""
 
@@ -54,6 +57,8 @@ def launch(lab, tool):
         env = snakemake_environment()
     elif tool in ("parsl", "toil"):
         env = {"PATH": f"{TOOLS}/slurm-tools/bin:{lab.env['PATH']}"}
+    elif tool == "cromwell":
+        env = {"PATH": f"{TOOLS}/cromwell/bin:{lab.env['PATH']}", "SHARED": str(Path.cwd())}
     return lab.spawn("env", *COMMANDS[tool].split(), env=env, merge=True)
 
 
@@ -129,7 +134,8 @@ def run_case(name, is_all):
 def run_cases(arguments):
     options = ["--all"] * ("--all" in arguments)
     wanted = set(arguments) - {"--all"} or {"guide", *(COMMANDS if options else QUICK_TOOLS)}
-    pipelines = [f"{tool}:{case}" for case in (*FINAL_STATES, "whole") for tool in COMMANDS]
+    pipelines = [f"{tool}:{case}" for case in (*FINAL_STATES, "whole") for tool in COMMANDS
+                 if f"{tool}:{case}" not in OMITTED]
     names = ["submitit:checkpoint", *pipelines, "guide"]
     unknown = wanted - {*names, *COMMANDS}
     require(not unknown, f"unknown tools or cases: {unknown}")
