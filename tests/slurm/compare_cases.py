@@ -280,8 +280,8 @@ OPTIONS = [
     error("scontrol update JobId=$UPDATED Bogus=1"),
     differs("scontrol update JobId=$UPDATED TimeLimit=UNLIMITED", "A time limit cannot be removed.", status=1),
     error("scontrol update NodeName=n1 State=DRAIN"),
-    Case("scontrol update NodeName=n1 State=DRAIN Reason='new disk'; sinfo -h -n n1 -o '%T %E'"),
-    Case("scontrol update NodeName=n1 State=RESUME; sinfo -h -n n1 -o '%T %E' | tr -d '*'"),
+    Case("scontrol update NodeName=n1 State=DRAIN Reason='new disk'; sinfo -h -t drain -o %E"),
+    Case("scontrol update NodeName=n1 State=RESUME; sinfo -h -n n1 -o %E; sinfo -h -t drain -o %N | grep -c n1 || :"),
     differs("salloc -Q true", "There are no interactive sessions.", status=1),
     Case("scancel -n options"),
 ]
