@@ -199,9 +199,17 @@ slurm-python:
 	echo 'deps: installing dask-jobqueue and submitit from conda-forge in $(TOOLS)/slurm-python'; \
 	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/slurm-python --override-channels -c conda-forge \
 		python=3.12 dask-jobqueue=0.9.0 submitit=1.5.4 pytest pytest-asyncio cryptography >/dev/null
+# Only make proof needs ipyparallel, so it has an environment of its own.
+.PHONY: ipyparallel
+ipyparallel: slurm-python
+	@[ ! -x $(TOOLS)/ipyparallel/bin/ipcluster ] || exit 0; \
+	command -v micromamba >/dev/null || { echo 'deps: ipyparallel comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
+	echo 'deps: installing ipyparallel from conda-forge in $(TOOLS)/ipyparallel'; \
+	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/ipyparallel --override-channels -c conda-forge \
+		python=3.12 ipyparallel=9.2 >/dev/null
 # Installing Snakemake would install the whole Azure SDK for smart_open, which works without it. So these two are unpacked.
 # The packages after Toil are for the tests of Parsl and Toil. Parsl's do not load in pytest 9.
-slurm-tools: unpack-dagre slurm-python
+slurm-tools: unpack-dagre slurm-python ipyparallel
 	@[ ! -d $(TOOLS)/snakemake ] || exit 0; \
 	debs='snakemake python3-smart-open'; \
 	echo "deps: unpacking $$debs"; \

@@ -12,6 +12,10 @@
 
 /* The command of a job's task. It runs on the worker as the job's user, and turns the task into a Slurm job. */
 
+#define LIMIT_TOLERANCE_S 5
+
+static uint64_t start_ms;
+
 /* Returns a path of a new file in memory. It disappears with this process, however that ends. */
 static char *memory_file(const char *bytes, size_t len)
 {
@@ -35,12 +39,20 @@ static void set_variables(void)
 		{ "CUDA_VISIBLE_DEVICES", "SLURM_JOB_GPUS" },
 	};
 	static const char *const from_options[][2] = {
-		{ "job-name", "SLURM_JOB_NAME" }, { "account", "SLURM_JOB_ACCOUNT" },
-		{ "qos", "SLURM_JOB_QOS" },       { "cpus-per-task", "SLURM_CPUS_PER_TASK" },
-		{ "gpus", "SLURM_GPUS" },         { "gpus-per-node", "SLURM_GPUS_PER_NODE" },
+		{ "job-name", "SLURM_JOB_NAME" },
+		{ "account", "SLURM_JOB_ACCOUNT" },
+		{ "qos", "SLURM_JOB_QOS" },
+		{ "cpus-per-task", "SLURM_CPUS_PER_TASK" },
+		{ "gpus", "SLURM_GPUS" },
+		{ "gpus-per-node", "SLURM_GPUS_PER_NODE" },
+		{ "gpus-per-task", "SLURM_GPUS_PER_TASK" },
+		{ "ntasks-per-gpu", "SLURM_NTASKS_PER_GPU" },
+		{ "cpus-per-gpu", "SLURM_CPUS_PER_GPU" },
+		{ "gpu-bind", "SLURM_GPU_BIND" },
 	};
 	const char *per_node = given_or("ntasks-per-node", given("tasks-per-node"));
 	const char *step = strchr(given_or("array", ""), ':');
+	const char *gpus = env_value("CUDA_VISIBLE_DEVICES");
 	char host[HOST_NAME_MAX + 1] = "";
 
 	if (!env_value("DTSS_TASK") || !env_value("DTSS_ATTEMPT"))
@@ -51,18 +63,22 @@ static void set_variables(void)
 		launch_set(from_options[i][1], given(from_options[i][0]));
 	(void)gethostname(host, sizeof host - 1);
 	host[strcspn(host, ".")] = '\0';
-	launch_set("SLURMD_NODENAME,SLURM_JOB_NODELIST,SLURM_NODELIST", host);
+	launch_set("HOSTNAME,SLURMD_NODENAME,SLURM_JOB_NODELIST,SLURM_NODELIST", host);
 	launch_set("SLURM_JOB_NUM_NODES,SLURM_NNODES", "1");
 	launch_set("SLURM_NODEID,SLURM_PROCID,SLURM_LOCALID,SLURM_GTIDS", "0");
 	launch_set("SLURM_CLUSTER_NAME", CLUSTER_NAME);
 	launch_set("SLURM_JOB_PARTITION", given_or("partition", DEFAULT_PARTITION));
 	launch_set("SLURM_JOB_USER", login_name(NULL));
 	launch_set("SLURM_JOB_UID", text_of("%u", (unsigned)getuid()));
+	launch_set("SLURM_JOB_GID", text_of("%u", (unsigned)getgid()));
 	launch_set("SLURM_NTASKS_PER_NODE", per_node);
-	launch_set("SLURM_NTASKS,SLURM_NPROCS", given_or("ntasks", per_node));
+	if (given("ntasks") || given("ntasks-per-gpu") || per_node || request_tasks() > 1)
+		launch_set_number("SLURM_NTASKS,SLURM_NPROCS", request_tasks());
+	launch_set_number("SLURM_GPUS_ON_NODE", (int64_t)json_array_size(request_words(gpus ? gpus : "", ",")));
 	launch_set_number("SLURM_TASKS_PER_NODE", request_tasks());
 	launch_set_number("SLURM_MEM_PER_NODE", given_mib("mem"));
 	launch_set_number("SLURM_MEM_PER_CPU", given_mib("mem-per-cpu"));
+	launch_set_number("SLURM_MEM_PER_GPU", given_mib("mem-per-gpu"));
 	launch_set_number("SLURM_ARRAY_TASK_STEP", step ? strtol(step + 1, NULL, 10) : given("array") != NULL);
 	launch_set_number("SLURM_RESTART_COUNT", strtol(env_value("DTSS_ATTEMPT"), NULL, 10) - 1);
 	launch_set_number("SLURM_JOB_START_TIME", time(NULL));
@@ -134,20 +150,24 @@ static int job_status(int status)
 	return CLI_SIGNAL + WTERMSIG(status);
 }
 
-/* A job that stops much later has had its limit changed by dtss timeout, and only the scheduler knows the reason. */
-static int is_at_time_limit(uint64_t elapsed_ms)
+/* The notice comes with SIGTERM, because the SIGKILL that may follow leaves no time for it. */
+static void report_stop(void)
 {
-	const int64_t overdue_s = (int64_t)elapsed_ms / 1000 - given_limit("time");
+	const int64_t overdue_s = (int64_t)(clock_ms() - start_ms) / 1000 - given_limit("time");
+	/* Only the scheduler knows a limit that was changed. The capitals are what users search their output for. */
+	const int is_at_limit = given_limit("time") && overdue_s >= -LIMIT_TOLERANCE_S &&
+				overdue_s <= LIMIT_TOLERANCE_S;
 
-	return given_limit("time") && overdue_s >= -2 && overdue_s <= DTSS_KILL_GRACE_MS_DEFAULT / 1000 + 2;
+	complain("job %s was stopped %s", getenv("DTSS_TASK"),
+		 is_at_limit ? "at its time limit (CANCELLED DUE TO TIME LIMIT)" :
+			       "by a cancellation, by a changed time limit or by its worker");
 }
 
 int job_main(int argc, char **argv)
 {
-	const uint64_t start_ms = clock_ms();
-	struct launch launch = { 0 };
-	int status, is_late;
+	struct launch launch = { .tasks = 1, .on_stop = report_stop };
 
+	start_ms = clock_ms();
 	command_name = "sbatch";
 	launch.argv = argv + given_read(job_options, argc, argv, 1);
 	if (!launch.argv[0])
@@ -156,14 +176,9 @@ int job_main(int argc, char **argv)
 	if (!given("no-requeue"))
 		launch_set_number(PID_VARIABLE, getpid());
 	launch.argv[0] = script_file();
-	launch.timers[0] = plan_signal();
+	launch.timers[TIMER_WARNING] = plan_signal();
 	launch_redirect(given_or("output", launch_default_output(given("array") != NULL)));
-	status = launch_run(&launch);
-	is_late = is_at_time_limit(clock_ms() - start_ms);
-	if (launch.was_stopped)
-		complain("job %s was stopped %s", getenv("DTSS_TASK"),
-			 is_late ? "at its time limit" : "by a cancellation or by its worker");
-	return job_status(status);
+	return job_status(launch_run(&launch));
 }
 
 int step_main(int argc, char **argv)
@@ -176,5 +191,5 @@ int step_main(int argc, char **argv)
 	(void)plan_signal();
 	given_set("chdir", NULL); /* The task has applied these two. */
 	given_set("time", NULL);
-	return srun_step(command);
+	return srun_step(command, 1);
 }

@@ -13,6 +13,7 @@
 
 #define REQUEUE_SIGNAL SIGUSR1 /* from sigqueue(). Linux delivers it before a SIGCHLD that is pending too. */
 #define REQUEUE_GRACE_S 10
+#define KILL_WAIT_MS 30000 /* between SIGTERM and SIGKILL, after another task has failed */
 #define PAD_MAX 10
 
 const char *launch_default_output(int is_array)
@@ -32,7 +33,7 @@ static const char *pattern_value(char letter, const struct pattern_values *v)
 				       v->node,
 				       "0",
 				       v->step ? v->step : "batch",
-				       "0",
+				       v->task ? v->task : "0",
 				       v->user,
 				       v->name };
 
@@ -70,13 +71,14 @@ static char *running_file_name(const char *pattern)
 		.user = getenv("SLURM_JOB_USER"),
 		.node = getenv("SLURMD_NODENAME"),
 		.step = getenv("SLURM_STEP_ID"),
+		.task = getenv("SLURM_PROCID"),
 	};
 
 	return text_of("%s", strcasecmp(pattern, "none") == 0 ? "/dev/null" : launch_file_name(pattern, &values));
 }
 
 /* Output is always appended after the truncation, so that two streams or jobs can share a file. */
-static void redirect(int stream, const char *pattern)
+static int open_file(int stream, const char *pattern)
 {
 	const int truncate = strcmp(given_or("open-mode", ""), "append") == 0 ? 0 : O_TRUNC;
 	char *path = running_file_name(pattern);
@@ -88,9 +90,33 @@ static void redirect(int stream, const char *pattern)
 		*slash = '/';
 	}
 	fd = open(path, stream == STDIN_FILENO ? O_RDONLY : O_WRONLY | O_CREAT | O_APPEND | truncate, 0666);
-	if (fd < 0 || dup2(fd, stream) < 0)
+	if (fd < 0)
 		fail("cannot open %s: %s", path, strerror(errno));
-	(void)close(fd);
+	return fd;
+}
+
+static void redirect(int stream, const char *pattern)
+{
+	const int fd = open_file(stream, pattern);
+
+	if (fd != stream && dup2(fd, stream) >= 0)
+		(void)close(fd);
+}
+
+void launch_create_files(void)
+{
+	if (given("output"))
+		(void)close(open_file(STDOUT_FILENO, given("output")));
+	if (given("error"))
+		(void)close(open_file(STDERR_FILENO, given("error")));
+}
+
+/* A job that release 0.6 has started has the path in the variable that now holds the rule. */
+const char *launch_steps_file(void)
+{
+	const char *old = env_value(RULE_VARIABLE);
+
+	return old && old[0] == '/' ? old : env_value(STEPS_VARIABLE);
 }
 
 /* stderr comes last, so that the errors of the others reach the task's own log. */
@@ -156,31 +182,48 @@ static _Noreturn void requeue(void)
 	_exit(REQUEUE_STATUS);
 }
 
-static pid_t spawn(const struct launch *launch, const sigset_t *mask)
+pid_t launch_fork(void)
 {
 	const pid_t child = fork();
 
 	if (child < 0)
 		fail("cannot start a process: %s", strerror(errno));
+	return child;
+}
+
+static pid_t spawn(const struct launch *launch, const sigset_t *mask)
+{
+	const pid_t child = launch_fork();
+
 	if (launch->is_step)
 		(void)setpgid(child, child); /* in both processes, whichever runs first */
 	if (child > 0)
 		return child;
+	if (launch->is_step) /* The step's CPUs and GPUs are free again as soon as srun has ended. */
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+	launch_set_number("SLURM_TASK_PID", getpid());
 	(void)sigprocmask(SIG_SETMASK, mask, NULL);
 	(void)execvp(launch->argv[0], launch->argv);
 	complain("cannot run %s: %s", launch->is_step ? launch->argv[0] : "the script's interpreter", strerror(errno));
 	_exit(errno == ENOENT ? CLI_NOT_FOUND : CLI_NOT_STARTED);
 }
 
+/* No task is reaped before all have ended, so these numbers cannot belong to other processes. */
+static void signal_tasks(const struct launch *launch, const pid_t *pids, int number)
+{
+	for (int i = 0; i < launch->tasks; i++)
+		(void)kill(launch->is_step ? -pids[i] : pids[i], number);
+}
+
 /* Sends the signals that are due, and returns the time until the next one. */
-static struct timespec timers_run(struct launch *launch, pid_t target)
+static struct timespec timers_run(struct launch *launch, const pid_t *pids)
 {
 	const uint64_t now_ms = clock_ms();
 	uint64_t wait_ms = INT32_MAX;
 
-	for (struct launch_timer *t = launch->timers; t < launch->timers + LENGTH(launch->timers); t++) {
+	for (struct launch_timer *t = launch->timers; t < launch->timers + TIMERS; t++) {
 		if (t->signal && t->at_ms <= now_ms) {
-			(void)kill(target, t->signal);
+			signal_tasks(launch, pids, t->signal);
 			t->signal = 0;
 		}
 		if (t->signal && t->at_ms - now_ms < wait_ms)
@@ -189,21 +232,82 @@ static struct timespec timers_run(struct launch *launch, pid_t target)
 	return (struct timespec){ (time_t)(wait_ms / 1000), (long)(wait_ms % 1000 * NS_PER_MS) };
 }
 
-int launch_run(struct launch *launch)
+/* Applies --wait and --kill-on-bad-exit. Returns 1 if all tasks have ended. */
+static int tasks_check(struct launch *launch, const pid_t *pids)
+{
+	int ended = 0, failed = 0;
+
+	for (int i = 0; i < launch->tasks; i++) {
+		siginfo_t info = { 0 };
+
+		(void)waitid(P_PID, (id_t)pids[i], &info, WEXITED | WNOHANG | WNOWAIT);
+		ended += info.si_pid != 0;
+		failed += info.si_pid != 0 && info.si_status != 0;
+	}
+	if (ended == launch->tasks)
+		return 1;
+	if (ended && launch->wait_s)
+		launch->timers[TIMER_KILL] =
+			(struct launch_timer){ SIGKILL, clock_ms() + (uint64_t)launch->wait_s * 1000 };
+	launch->wait_s = ended ? 0 : launch->wait_s;
+	if (failed && launch->stops_on_failure) {
+		launch->stops_on_failure = 0;
+		signal_tasks(launch, pids, SIGTERM);
+		launch->timers[TIMER_KILL] = (struct launch_timer){ SIGKILL, clock_ms() + KILL_WAIT_MS };
+	}
+	return 0;
+}
+
+/* Any signal is worse than any exit status. */
+static int severity(int status)
+{
+	return WIFEXITED(status) ? WEXITSTATUS(status) : UINT8_MAX + WTERMSIG(status);
+}
+
+static int tasks_reap(const struct launch *launch, const pid_t *pids)
+{
+	int worst = 0, status = 0;
+
+	if (launch->tasks > 1) /* A background process would keep the step's output open. */
+		signal_tasks(launch, pids, SIGKILL);
+	for (int i = 0; i < launch->tasks; i++) {
+		(void)waitpid(pids[i], &status, 0);
+		if (status != 0 && launch->tasks > 1)
+			complain("task %d %s %d", i, WIFEXITED(status) ? "exited with status" : "was killed by signal",
+				 WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+		worst = severity(status) > severity(worst) ? status : worst;
+	}
+	return worst;
+}
+
+sigset_t launch_block_signals(sigset_t *ret_before)
 {
 	static const int watched[] = { SIGCHLD, SIGTERM, SIGINT, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 };
-	sigset_t signals, before;
-	pid_t child;
-	int status;
+	sigset_t signals;
 
 	(void)sigemptyset(&signals);
 	for (size_t i = 0; i < LENGTH(watched); i++)
 		(void)sigaddset(&signals, watched[i]);
+	(void)sigprocmask(SIG_BLOCK, &signals, ret_before);
+	return signals;
+}
+
+int launch_run(struct launch *launch)
+{
+	pid_t *pids = lasting((size_t)launch->tasks * sizeof *pids);
+	sigset_t before;
+	const sigset_t signals = launch_block_signals(&before);
+
 	(void)signal(SIGCHLD, SIG_DFL);
-	(void)sigprocmask(SIG_BLOCK, &signals, &before);
-	child = spawn(launch, &before);
+	for (int rank = 0; rank < launch->tasks; rank++) {
+		if (launch->before_task)
+			launch->before_task(rank);
+		pids[rank] = spawn(launch, &before);
+		if (launch->after_task)
+			launch->after_task();
+	}
 	for (;;) {
-		const struct timespec pause = timers_run(launch, launch->is_step ? -child : child);
+		const struct timespec pause = timers_run(launch, pids);
 		siginfo_t info = { 0 };
 		const int number = sigtimedwait(&signals, &info, &pause);
 		/*
@@ -215,10 +319,13 @@ int launch_run(struct launch *launch)
 
 		if (number == REQUEUE_SIGNAL && info.si_code == SI_QUEUE && !launch->is_step)
 			requeue();
-		launch->was_stopped |= is_from_agent;
-		if (number == SIGCHLD && waitpid(child, &status, WNOHANG) == child)
-			return status;
+		if (is_from_agent && launch->on_stop)
+			launch->on_stop();
+		if (is_from_agent) /* Every task gets the whole grace period, even if another ends first. */
+			launch->wait_s = launch->stops_on_failure = 0;
+		if (number == SIGCHLD && tasks_check(launch, pids))
+			return tasks_reap(launch, pids);
 		if (number > 0 && number != SIGCHLD && launch->is_step && !is_from_agent)
-			(void)kill(-child, number);
+			signal_tasks(launch, pids, number);
 	}
 }

@@ -12,7 +12,7 @@
 
 #define ONE_NODE "a job runs on one machine, and without MPI"
 #define SYSTEM_PATH "/usr/local/bin:/usr/bin:/bin"
-#define SUBMIT_ONLY "export,parsable,quiet,wait,wrap" /* The command of the task omits these options. */
+#define SUBMIT_ONLY "export,parsable,quiet,wrap" /* The command of the task omits these options. */
 
 /* Returns the member, and first sets it to the empty value if it is missing. */
 static json_t *member_of(json_t *task, const char *name, json_t *(*empty)(void))
@@ -40,6 +40,11 @@ static void add_features(json_t *task, const char *member, const char *option)
 	add_tags(task, member, "", list);
 }
 
+static int64_t greater(int64_t a, int64_t b)
+{
+	return a > b ? a : b;
+}
+
 int64_t request_tasks(void)
 {
 	const char *nodes = given_or("nodes", "1");
@@ -50,7 +55,11 @@ int64_t request_tasks(void)
 		fail("--mpi=%s is not supported: " ONE_NODE, given("mpi"));
 	if (strchr(hosts_expand(given("nodelist")), ','))
 		fail("--nodelist=%s is not supported: " ONE_NODE, given("nodelist"));
-	return given_count("ntasks", given_count("ntasks-per-node", given_count("tasks-per-node", 1)));
+	if (given("ntasks") || given("ntasks-per-node") || given("tasks-per-node"))
+		return given_count("ntasks", given_count("ntasks-per-node", given_count("tasks-per-node", 1)));
+	if (given("gpus") && request_gpus_per_task())
+		return greater(1, request_gpus(1) / request_gpus_per_task());
+	return greater(1, request_gpus(1) * given_count("ntasks-per-gpu", 0));
 }
 
 /* Removes the count from "[TYPE:]COUNT" or "TYPE" and returns it. A GPU's type may start with digits, as in "2080ti". */
@@ -153,24 +162,49 @@ static void add_whole(json_t *task, const char *option, const char *resource, in
 		caution("%s has no effect, because no worker that can run the job is online", option);
 }
 
-static int64_t greater(int64_t a, int64_t b)
-{
-	return a > b ? a : b;
-}
-
-static void add_resources(json_t *task)
+/* Adds the GPUs and the other generic resources. Returns the number of GPUs. */
+static int64_t add_generic(json_t *task, int64_t tasks)
 {
 	static const char *const gpu_options[] = { "gpus-per-task", "gpus-per-node", "gpus" };
-	json_t *resources = member_of(task, "resources", json_object);
 	const char *list = strcasecmp(given_or("gres", ""), "none") == 0 ? NULL : given("gres");
-	const int64_t tasks = request_tasks();
-	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus, per_gpu;
-	double mib;
 
 	add_counted(task, NULL, list, 1);
 	for (size_t i = 0; i < LENGTH(gpu_options); i++)
 		add_counted(task, "gpu", given(gpu_options[i]), i == 0 ? tasks : 1);
-	gpus = json_integer_value(json_object_get(resources, "gpu"));
+	return json_integer_value(json_object_get(json_object_get(task, "resources"), "gpu"));
+}
+
+int64_t request_gpus(int64_t tasks)
+{
+	return add_generic(lasting_json(json_object()), tasks);
+}
+
+int64_t request_gpus_per_task(void)
+{
+	return count_cut("gpu", text_of("%s", given_or("gpus-per-task", "0")));
+}
+
+const char *request_step_rule(void)
+{
+	const char *rule = env_value(RULE_VARIABLE);
+
+	if (rule && rule[0] != '/' && strcmp(rule, "wait") != 0) /* See launch_steps_file() for the path. */
+		fail(RULE_VARIABLE ": expected \"wait\" or no value, not \"%s\"", rule);
+	return rule && rule[0] != '/' ? "wait" : NULL;
+}
+
+static void add_resources(json_t *task)
+{
+	json_t *resources = member_of(task, "resources", json_object);
+	const int64_t tasks = request_tasks();
+	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus, per_gpu;
+	double mib;
+
+	gpus = add_generic(task, tasks);
+	if (!gpus && given("ntasks-per-gpu") && given("ntasks")) {
+		gpus = (tasks - 1) / given_count("ntasks-per-gpu", 1) + 1;
+		json_object_set_new(resources, "gpu", json_integer(gpus));
+	}
 	per_gpu = given_count("cpus-per-gpu", given_count("ntasks-per-gpu", 0) * given_count("cpus-per-task", 1));
 	if (gpus > INT32_MAX || cpus > INT32_MAX || per_gpu > INT32_MAX)
 		fail("the job asks for too many CPUs or GPUs");
@@ -349,7 +383,7 @@ void request_export(void)
 static json_t *job_environment(const char *here)
 {
 	char directory[PATH_LEN_MAX], host[HOST_NAME_MAX + 1] = "";
-	const char *path;
+	const char *path, *rule = request_step_rule();
 	json_t *variables;
 
 	if (getenv("SLURM_JOB_ID")) /* They describe the job that is submitting this one. */
@@ -364,6 +398,8 @@ static json_t *job_environment(const char *here)
 	if (!variables)
 		exit(CLI_FAILED);
 	json_object_set_new(variables, "PATH", utf8_string(path));
+	if (rule)
+		json_object_set_new(variables, RULE_VARIABLE, json_string(rule));
 	if (env_value("TMPDIR")) /* Like any other variable, it stays behind if it is not UTF-8. */
 		(void)json_object_set_new(variables, TMPDIR_VARIABLE, json_string(env_value("TMPDIR")));
 	json_object_set_new(variables, "SLURM_SUBMIT_DIR", utf8_string(here));
@@ -379,9 +415,10 @@ static json_t *job_command(const char *mode, char **words, int count)
 	json_object_foreach (given_all(), name, value) {
 		const struct slurm_option *o = job_options;
 
-		while (strcmp(o->name, name) != 0)
+		while (strcmp(o->name, name) != 0 || (o->only && strcmp(o->only, command_name) != 0))
 			o++;
-		if (o->effect == MAPPED && !list_has(SUBMIT_ONLY, name))
+		if (o->effect == MAPPED &&
+		    !list_has(strcmp(mode, "job") == 0 ? SUBMIT_ONLY ",wait" : SUBMIT_ONLY, name))
 			json_array_append_new(argv, json_sprintf(o->argument == FLAG ? "--%s" : "--%s=%s", name,
 								 json_string_value(value)));
 	}

@@ -1,115 +1,183 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-slurm/launch.h"
+#include "dtss-slurm/claim.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "dtss-slurm/streams.h"
 
-#define SLOT_POLL_MS 50
+#define GPUS_VARIABLE "CUDA_VISIBLE_DEVICES"
 
-/*
- * With --exclusive or --exact, a step waits until enough of the job's CPUs are free. Byte 0 of the steps file is the
- * turn to look, and byte N is CPU N. The locks end with this process.
- */
-static void wait_for_cpus(void)
+static json_t *step_gpus; /* the IDs of the step's GPUs */
+
+static int64_t variable_number(const char *name, int64_t fallback)
 {
-	const char *all = env_value("SLURM_CPUS_ON_NODE"), *each = env_value("SLURM_CPUS_PER_TASK");
-	const int64_t cpus = given_count("cpus-per-task", each ? strtol(each, NULL, 10) : 1);
-	const int64_t slots = all && cpus > 0 ? strtol(all, NULL, 10) / cpus : 0;
-	const int wants_own_cpus = (given("exclusive") || given("exact")) && !given("overlap");
-	struct flock turn = { .l_type = F_WRLCK, .l_len = 1 }, slot = { .l_type = F_WRLCK, .l_len = cpus };
-	int fd;
+	return env_value(name) ? strtoll(env_value(name), NULL, 10) : fallback;
+}
 
-	if (!wants_own_cpus || slots <= 0 || env_value("SLURM_STEP_ID"))
-		return;
-	fd = open(env_value(STEPS_VARIABLE), O_WRONLY | O_CLOEXEC);
-	if (fd < 0 || fcntl(fd, F_OFD_SETLKW, &turn) != 0)
-		fail("cannot wait for the job's CPUs: %s", strerror(errno));
-	for (int64_t i = 0;; i = (i + 1) % slots) {
-		slot.l_start = 1 + i * cpus;
-		if (fcntl(fd, F_OFD_SETLK, &slot) == 0)
-			break;
-		if (i == slots - 1)
-			(void)poll(NULL, 0, SLOT_POLL_MS);
+static void inherit(const char *option, const char *variable)
+{
+	if (!given(option))
+		given_set(option, env_value(variable));
+}
+
+static int names_gpus(void)
+{
+	const char *gres = given_or("gres", "");
+
+	return given("gpus") || given("gpus-per-node") || given("gpus-per-task") || strstr(gres, "gpu") ||
+	       strcasecmp(gres, "none") == 0;
+}
+
+/* Returns the value of --wait or --kill-on-bad-exit, which is 1 if the option has none. */
+static int64_t given_number(const char *name)
+{
+	int64_t number = given(name) != NULL;
+
+	if (number && given(name)[0] && option_number(given(name), 0, INT32_MAX, &number) != 0)
+		fail("--%s: expected a number, not \"%s\"", name, given(name));
+	return number;
+}
+
+/* A step with one task runs on whatever the job has. */
+static int64_t within(int64_t wanted, int64_t total, const char *what, int tasks)
+{
+	const char *text = text_of("the step asks for %lld %s, but only %lld are reserved", (long long)wanted, what,
+				   (long long)total);
+
+	if (wanted > total && tasks > 1)
+		fail("%s", text);
+	if (wanted > total)
+		(void)fprintf(stderr, "srun: warning: %s\n", text);
+	return wanted < total ? wanted : total;
+}
+
+/* Takes CPUs and GPUs from the job or the enclosing step, and sets the variables that describe them. */
+static void claim_resources(int tasks, int is_job)
+{
+	const int64_t parent = variable_number("SLURM_STEP_ID", -1);
+	const char *of_job = env_value("SLURM_JOB_GPUS"), *visible = getenv(GPUS_VARIABLE);
+	/* An enclosing step, or a script that sets the variable for a single task, has chosen among the job's GPUs. */
+	const char *pool = !of_job ? "" : visible && (tasks == 1 || parent >= 0) ? visible : of_job;
+	const json_t *ids = request_words(pool, ",");
+	const int shares_pool = !is_job && of_job && (parent >= 0 || strcmp(pool, of_job) == 0);
+	const int is_exact = given("exclusive") || given("exact"), has_slurms_rule = request_step_rule() != NULL;
+	const int waits = (is_exact || has_slurms_rule) && !given("overlap") && parent < 0 && !is_job;
+	struct claim claims[CLAIM_KINDS] = { { .total = variable_number("SLURM_CPUS_ON_NODE", 1) },
+					     { .total = (int64_t)json_array_size(ids) } };
+	struct claim *cpus = &claims[CLAIM_CPUS], *gpus = &claims[CLAIM_GPUS];
+	int64_t wanted;
+
+	gpus->count = names_gpus() && !is_job ? within(request_gpus(tasks), gpus->total, "GPUs", tasks) : gpus->total;
+	wanted = tasks * given_count("cpus-per-task", 1);
+	if (!given("overcommit") && !is_job)
+		(void)within(wanted, cpus->total, "CPUs", tasks);
+	if (!given("cpus-per-task") && given("cpus-per-gpu") && gpus->count)
+		wanted = gpus->count * given_count("cpus-per-gpu", 1);
+	else if (!given("cpus-per-task"))
+		wanted = is_exact ? tasks * variable_number("SLURM_CPUS_PER_TASK", 1) : cpus->total;
+	cpus->count = wanted > 0 && wanted < cpus->total && !is_job ? wanted : cpus->total;
+	cpus->waits = cpus->is_counted = waits;
+	gpus->is_counted = shares_pool && (names_gpus() || (waits && has_slurms_rule));
+	gpus->waits = waits && gpus->is_counted;
+	launch_set("SLURM_STEP_ID,SLURM_STEPID", text_of("%lld", (long long)claim_units(claims, parent)));
+	launch_set("SLURM_CPUS_PER_TASK", given("cpus-per-task"));
+	launch_set_number("SLURM_CPUS_ON_NODE", cpus->count);
+	step_gpus = lasting_json(json_array());
+	for (int64_t i = 0; i < gpus->total; i++)
+		if (gpus->is_chosen[i])
+			json_array_append(step_gpus, json_array_get(ids, (size_t)i));
+	launch_set_number("SLURM_GPUS_ON_NODE", gpus->count);
+	if (gpus->total && !gpus->count) { /* Without the variable, CUDA would use the GPUs of other jobs. */
+		launch_set(GPUS_VARIABLE, "");
+		(void)unsetenv("SLURM_GPUS_ON_NODE");
 	}
-	turn.l_type = F_UNLCK;
-	(void)fcntl(fd, F_OFD_SETLK, &turn);
 }
 
-/* Steps may start at the same time, and an append gives each its own number. */
-static void number_step(void)
+/* Selects the task's GPUs among those of the step. */
+static void bind_gpus(int rank, size_t tasks)
 {
-	const int fd = open(env_value(STEPS_VARIABLE) ? env_value(STEPS_VARIABLE) : "", O_WRONLY | O_APPEND);
-	const char *step = text_of("%ld", fd >= 0 && write(fd, "", 1) == 1 ? (long)lseek(fd, 0, SEEK_CUR) - 1 : 0);
-	const char *const variables[][2] = {
-		{ "SLURM_STEP_ID", step }, { "SLURM_STEPID", step },        { "SLURM_NTASKS", "1" },
-		{ "SLURM_NPROCS", "1" },   { "SLURM_STEP_NUM_TASKS", "1" }, { "SLURM_STEP_NUM_NODES", "1" },
-	};
+	const size_t total = json_array_size(step_gpus), per_gpu = (size_t)given_count("ntasks-per-gpu", 0);
+	const char *rule = given_or("gpu-bind", ""), *ids = "";
+	const char *value = strchr(rule, ':') ? strchr(rule, ':') + 1 : "";
+	const json_t *map = request_words(value, ",");
+	const size_t number = strtoul(value, NULL, 10);
+	const size_t per_task = !rule[0] ? (size_t)request_gpus_per_task() : strstr(rule, "per_task:") ? number : 0;
+	const size_t sharers = !rule[0]                ? (tasks == total * per_gpu ? per_gpu : 0) :
+			       strstr(rule, "single:") ? number :
+							 0;
+	size_t first = 0, count = total;
 
-	if (fd >= 0)
-		(void)close(fd);
-	for (size_t i = 0; i < LENGTH(variables); i++)
-		if (setenv(variables[i][0], variables[i][1], 1) != 0)
-			fail("out of memory");
+	if (per_task) {
+		first = (size_t)rank * per_task;
+		count = per_task;
+	} else if (sharers) {
+		first = (size_t)rank / sharers;
+		count = 1;
+	} else if (strstr(rule, "map_gpu:") && json_array_size(map) && !strchr(value, '*')) {
+		first = strtoul(json_string_value(json_array_get(map, (size_t)rank % json_array_size(map))), NULL, 0);
+		count = 1;
+	} else if (value[0] && rank == 0) {
+		(void)fprintf(stderr, "srun: warning: --gpu-bind=%s has no effect\n", rule);
+	}
+	for (size_t i = 0; i < count && i < total; i++)
+		ids = text_of("%s,%s", ids, json_string_value(json_array_get(step_gpus, (first + i) % total)));
+	launch_set(GPUS_VARIABLE ",SLURM_STEP_GPUS", ids[0] ? ids + 1 : NULL);
 }
 
-/* Leads a stream through a process that puts the number of the task before each line. */
-static void label_lines(int stream)
+static void enter_task(int rank)
 {
-	char *line = NULL;
-	size_t cap = 0;
-	int ends[2];
-	pid_t child;
-
-	if (pipe(ends) != 0 || (child = fork()) < 0)
-		fail("cannot start a process: %s", strerror(errno));
-	(void)dup2(child > 0 ? ends[1] : ends[0], child > 0 ? stream : STDIN_FILENO);
-	(void)close(ends[0]);
-	(void)close(ends[1]);
-	if (child > 0)
-		return;
-	(void)signal(SIGTERM, SIG_IGN); /* It ends with its input, so that it loses no line. */
-	while (getline(&line, &cap, stdin) > 0)
-		(void)dprintf(stream, "0: %s", line);
-	_exit(0);
+	launch_set("SLURM_PROCID,SLURM_LOCALID", text_of("%d", rank));
+	bind_gpus(rank, (size_t)request_tasks());
+	streams_enter(rank);
 }
 
-int srun_step(char **command)
+static int count_tasks(void)
 {
-	struct launch launch = { .argv = command, .is_step = 1 };
-	const char *warning = env_value(SIGNAL_VARIABLE), *at = warning ? strchr(warning, '@') : NULL;
+	if (request_tasks() > TASKS_MAX)
+		fail("%lld tasks are too many; the limit is %d", (long long)request_tasks(), TASKS_MAX);
+	return (int)request_tasks();
+}
+
+int srun_step(char **command, int is_job)
+{
+	struct launch launch = { .argv = command,
+				 .tasks = count_tasks(),
+				 .is_step = 1,
+				 .stops_on_failure = given_number("kill-on-bad-exit") != 0,
+				 .wait_s = given_number("wait"),
+				 .before_task = enter_task,
+				 .after_task = streams_leave };
+	const char *warning = env_value(SIGNAL_VARIABLE), *at = warning ? strchr(warning, '@') : NULL, *ranks = "0";
 	int status;
 
 	if (!command[0])
 		fail("no command given");
-	if (at && strtoull(at + 1, NULL, 10) > clock_ms())
-		launch.timers[0] = (struct launch_timer){ (int)strtol(warning, NULL, 10), strtoull(at + 1, NULL, 10) };
-	if (given_limit("time"))
-		launch.timers[1] = (struct launch_timer){ SIGTERM, clock_ms() + (uint64_t)given_limit("time") * 1000 };
 	if (given("chdir") && chdir(given("chdir")) != 0)
 		fail("cannot enter %s: %s", given("chdir"), strerror(errno));
-	if (!given("open-mode"))
-		given_set("open-mode", env_value(MODE_VARIABLE));
-	number_step();
+	inherit("open-mode", MODE_VARIABLE);
 	request_export();
+	claim_resources(launch.tasks, is_job);
+	if (at && strtoull(at + 1, NULL, 10) > clock_ms())
+		launch.timers[TIMER_WARNING] =
+			(struct launch_timer){ (int)strtol(warning, NULL, 10), strtoull(at + 1, NULL, 10) };
+	if (given_limit("time"))
+		launch.timers[TIMER_LIMIT] =
+			(struct launch_timer){ SIGTERM, clock_ms() + (uint64_t)given_limit("time") * 1000 };
+	for (int rank = 1; rank < launch.tasks; rank++)
+		ranks = text_of("%s,%d", ranks, rank);
+	launch_set("SLURM_GTIDS", ranks);
+	launch_set_number(
+		"SLURM_NTASKS,SLURM_NPROCS,SLURM_TASKS_PER_NODE,SLURM_STEP_NUM_TASKS,SLURM_STEP_TASKS_PER_NODE",
+		launch.tasks);
+	launch_set("SLURM_STEP_NUM_NODES", "1");
+	launch_set("SLURM_STEP_NODELIST", getenv("SLURM_JOB_NODELIST"));
 	launch_set_tmpdir();
-	launch_redirect(given("output"));
-	for (int stream = STDOUT_FILENO; given("label") && stream <= STDERR_FILENO; stream++)
-		label_lines(stream);
+	streams_open(launch.tasks);
 	status = launch_run(&launch);
-	if (given("label")) {
-		const int null = open("/dev/null", O_WRONLY);
-
-		(void)dup2(null, STDOUT_FILENO);
-		(void)dup2(null, STDERR_FILENO);
-		while (wait(NULL) > 0)
-			continue;
-	}
+	streams_close();
 	return WIFEXITED(status) ? WEXITSTATUS(status) : CLI_SIGNAL + WTERMSIG(status);
 }
 
@@ -129,18 +197,40 @@ static int srun_job(char **command, int count)
 	return command_run(cli);
 }
 
+/* A step has the job's tasks and their share of GPUs, unless its options say otherwise. */
+static void inherit_from_job(void)
+{
+	const int64_t per_gpu = given_count("ntasks-per-gpu", 0), gpus = variable_number("SLURM_GPUS_ON_NODE", 0);
+
+	if (per_gpu && gpus && !names_gpus() && !given("ntasks"))
+		given_set("gpus", text_of("%lld", (long long)gpus));
+	if (!given("ntasks-per-node") && !given("tasks-per-node") && !per_gpu)
+		inherit("ntasks", "SLURM_NTASKS");
+	if (env_value("SLURM_STEP_ID")) /* The enclosing task has only its own GPUs. */
+		return;
+	inherit("cpus-per-task", "SRUN_CPUS_PER_TASK");
+	inherit("gpu-bind", "SLURM_GPU_BIND");
+	inherit("ntasks-per-gpu", "SLURM_NTASKS_PER_GPU");
+	if (!names_gpus())
+		inherit("gpus-per-task", "SLURM_GPUS_PER_TASK");
+	if (names_gpus())
+		inherit("cpus-per-gpu", "SLURM_CPUS_PER_GPU");
+}
+
 int srun_main(int argc, char **argv)
 {
-	const int at = given_read(job_options, argc, argv, 1), is_in_job = env_value(STEPS_VARIABLE) != NULL;
+	const int at = given_read(job_options, argc, argv, 1);
 
 	if (at == argc)
 		fail("no command given");
-	if (is_in_job && !given("ntasks") && !given("ntasks-per-node"))
-		given_set("ntasks", env_value("SLURM_NTASKS"));
-	if (request_tasks() > 1)
-		fail("%lld tasks are not supported: srun runs one task, and without MPI; use srun -n 1",
-		     (long long)request_tasks());
-	if (is_in_job)
-		wait_for_cpus();
-	return is_in_job ? srun_step(argv + at) : srun_job(argv + at, argc - at);
+	inherit("kill-on-bad-exit", "SLURM_KILL_BAD_EXIT");
+	if (launch_steps_file()) {
+		inherit_from_job();
+		return srun_step(argv + at, 0);
+	}
+	(void)given_number("kill-on-bad-exit");
+	/* A worker of release 0.6 would start only one of the tasks. It rejects --wait. */
+	if (count_tasks() > 1 || given_number("wait"))
+		given_set("wait", text_of("%lld", (long long)given_number("wait")));
+	return srun_job(argv + at, argc - at);
 }

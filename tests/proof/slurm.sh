@@ -4,4 +4,4 @@
 # tests of dask-jobqueue, Parsl and Toil run. It needs root and make deps-slurm-tools.
 set -eu
 ${MAKE:-make} -s --no-print-directory BUILD="${BUILD:-build}" slurm-proof
-echo 'slurm workloads=script,snakemake,dask-jobqueue,submitit,parsl,batchtools,toil,cromwell unexplained_failures=0'
+echo 'slurm workloads=script,snakemake,dask-jobqueue,submitit,parsl,batchtools,toil,cromwell,ipyparallel unexplained_failures=0'

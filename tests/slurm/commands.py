@@ -116,7 +116,7 @@ def test_bad_options_submit_nothing(idle, group):
     scripts = {"": "is empty", "echo": "#!", r"#!/bin/sh\n#SBATCH hetjob": "hetjob", r"#!\0": "text"}
     for script, words in scripts.items():
         assert words in idle.error(f"printf '{script}' | sbatch")
-    assert "one task" in idle.error("srun -n 2 true") and "MPI" in idle.error("srun --mpi=pmix true")
+    assert "one machine" in idle.error("srun -N 2 true") and "MPI" in idle.error("srun --mpi=pmix true")
     assert idle.scheduler.call("/tasks")["tasks"] == []
 
 
@@ -313,9 +313,9 @@ def test_srun_runs_one_task_inside_and_outside_a_job(lab):
     result = lab.shell("echo in | SEED=1 srun -c2 -l sh -c 'cat; echo $SEED $SLURM_CPUS_ON_NODE >&2; exit 4'", status=4)
     assert (result.stdout, result.stderr) == ("0: in\n", "0: 1 2\n")
     steps = "for i in 0 1; do srun -n1 -o step-%J-%t printenv SLURM_STEP_ID; done; sbatch -Q -o inner --wrap env"
-    lab.shell(f"sbatch -W -n 2 --wrap '{steps}; srun id'", status=1)
+    lab.shell(f"sbatch -W -n 2 --wrap '{steps}; srun -l id -u'")
     assert (lab.read("step-2.0-0"), lab.read("step-2.1-0")) == ("0\n", "1\n")
-    assert "2 tasks are not supported" in lab.read("slurm-2.out")
+    assert sorted(lab.read("slurm-2.out").splitlines()) == [f"{rank}: {os.getuid()}" for rank in (0, 1)]
     lab.reaches(3, "COMPLETED")
     assert "SLURM_JOB_ID=3\n" in lab.read("inner") and "SLURM_NTASKS" not in lab.read("inner")
 

@@ -8,6 +8,7 @@ compare-slurm bench-slurm bench-squeue: slurm $(addprefix $(BUILD)/,dtss dtssd d
 # For make proof PART=slurm-compare.
 compare-slurm:
 	@$(compare_python) tests/slurm/compare.py --tools $(TOOLS)
+	@$(compare_python) tests/slurm/compare.py --tools $(TOOLS) --group steps
 
 bench-slurm:
 	@$(compare_python) tests/slurm/compare_speed.py --tools $(TOOLS) $(NAME)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-Give the command lines of compare_cases.py to our Slurm commands and to Debian's Slurm, and compare the results.
+Give the command lines of compare_cases.py and compare_steps.py to our Slurm commands and to Debian's Slurm.
 
 The standard output and the exit status must be equal. Error messages are in our own words, so the comparison only asks
 whether there is one. These values are masked: job IDs, the clock, the scratch directory, the partition's name, the node
@@ -13,10 +13,13 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import NamedTuple
 
-from compare_cases import CASES, FUNCTIONS
+import compare_cases
+import compare_steps
+from compare_cases import FUNCTIONS
 from real import NO_DELAYS, PARTITION, isolate, new_site, start_dtss, start_slurm
 
 CPUS = 4
+GROUPS = {"commands": (compare_cases.CASES, 1), "steps": (compare_steps.CASES, compare_steps.GPUS)}  # cases and GPUs
 FIRST_ID = 700000  # No other number in the output looks like such an ID.
 JOB_ID = r"(?<!\d)70\d{4}(?!\d)"
 CASE_SECONDS = 180
@@ -41,11 +44,11 @@ def masked(text, case, site, ids):
     return text if case.names_nodes else re.sub(r"\bn[12]\b", "nX", text)
 
 
-def run_cases(site, partition):
+def run_cases(site, partition, cases):
     """Return the masked results. A case with a name keeps the ID that it prints in the variable of that name."""
     (site.path / "work").mkdir()
     env, ids, results = {**site.env, "P": partition}, {}, []
-    for case in CASES:
+    for case in cases:
         done = subprocess.run(["timeout", str(CASE_SECONDS), "bash", "-c", FUNCTIONS + case.command], env=env,
                               cwd=site.path / "work", stdin=subprocess.DEVNULL, capture_output=True, text=True)
         if case.name and (id := re.search(JOB_ID, done.stdout)):
@@ -54,18 +57,18 @@ def run_cases(site, partition):
     return results
 
 
-def on_slurm(tools):
+def on_slurm(tools, cases, gpus):
     with new_site() as site:
-        start_slurm(site, tools, CPUS, f"{NO_DELAYS}FirstJobId={FIRST_ID}\n")
-        return run_cases(site, PARTITION)
+        start_slurm(site, tools, CPUS, f"{NO_DELAYS}FirstJobId={FIRST_ID}\n", gpus)
+        return run_cases(site, PARTITION, cases)
 
 
-def on_dtss():
+def on_dtss(cases, gpus):
     with new_site() as site:
-        scheduler = start_dtss(site, CPUS)
+        scheduler = start_dtss(site, CPUS, gpus=gpus)
         scheduler.submit(array=str(FIRST_ID), hold=True)  # An array reserves the IDs up to its last index.
         scheduler.dtss("cancel", 1)
-        return run_cases(site, "default")
+        return run_cases(site, "default", cases)
 
 
 def problem(case, ours, slurms):
@@ -80,28 +83,30 @@ def problem(case, ours, slurms):
     return "the listed difference does not exist" if ours.key() == slurms.key() else None
 
 
-def report(all_ours, all_slurms):
+def report(cases, all_ours, all_slurms):
     """Print the differences and a summary. Return the number of failures."""
     failures = 0
-    for case, ours, slurms in zip(CASES, all_ours, all_slurms):
+    for case, ours, slurms in zip(cases, all_ours, all_slurms):
         if text := problem(case, ours, slurms):
             failures += 1
             print(f"FAILED, {text}: {case.command}\n  dtss:  {ours}\n  Slurm: {slurms}")
         elif case.difference:
             print(f"differs: {case.command}\n  {case.difference.reason}")
-    intended = sum(bool(case.difference) for case in CASES)
-    print(f"slurm-compare invocations={len(CASES)} intended_differences={intended} failures={failures}")
+    intended = sum(bool(case.difference) for case in cases)
+    print(f"slurm-compare invocations={len(cases)} intended_differences={intended} failures={failures}")
     return failures
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--tools", required=True, help="the directory that make deps-slurm-real has filled")
+    parser.add_argument("--group", choices=GROUPS, default="commands")
     args = parser.parse_args()
     isolate()
+    cases, gpus = GROUPS[args.group]
     with ThreadPoolExecutor() as pool:
-        ours, slurms = pool.submit(on_dtss), pool.submit(on_slurm, args.tools)
-        sys.exit(1 if report(ours.result(), slurms.result()) else 0)
+        ours, slurms = pool.submit(on_dtss, cases, gpus), pool.submit(on_slurm, args.tools, cases, gpus)
+        sys.exit(1 if report(cases, ours.result(), slurms.result()) else 0)
 
 
 if __name__ == "__main__":

@@ -36,7 +36,7 @@ exit
 SLURM_CONF = """
 ClusterName=dtss
 SlurmctldHost=head
-NodeName=n[1-2] Port=[6821-6822] CPUs={cpus} RealMemory={memory} Gres=gpu:a100:1 Features=a100,fast
+NodeName=n[1-2] Port=[6821-6822] CPUs={cpus} RealMemory={memory} Gres=gpu:a100:{gpus} Features=a100,fast
 PartitionName={partition} Nodes=ALL Default=YES
 GresTypes=gpu
 SlurmdParameters=config_overrides
@@ -91,17 +91,18 @@ def on_host(name):
     return ["unshare", "--uts", "sh", "-c", f'hostname {name} && exec "$@"', "sh"]
 
 
-def start_dtss(site, cpus, nodes=NODES):
+def start_dtss(site, cpus, nodes=NODES, gpus=1):
     """Start a scheduler and agents with that many CPUs each, and put the Slurm commands on the site's PATH."""
     scheduler = Scheduler(site=site)
     site.env.update(PATH=f"{site.build}/slurm:{site.env['PATH']}", DTSS_URL=scheduler.url)
     for node in nodes:
         scheduler.agent(node, "--slots", cpus, "--resource", f"cpu={cpus}000", "--resource", f"memory={MEMORY_MB}M",
-                        "--resource", "gpu=1", "--tags", "a100,fast", log=node, prefix=on_host(node)).prints(CONNECTED)
+                        "--resource", f"gpu={gpus}", "--tags", "a100,fast", log=node,
+                        prefix=on_host(node)).prints(CONNECTED)
     return scheduler
 
 
-def start_slurm(site, tools, cpus, settings=NO_DELAYS):
+def start_slurm(site, tools, cpus, settings=NO_DELAYS, gpus=1):
     """Start it with that many CPUs on each node, and put its commands on the site's PATH. Call isolate() first."""
     assert INSIDE in os.environ
     usr, home = Path(tools).resolve() / "slurm-real/usr", site.path.resolve() / "slurm"
@@ -109,9 +110,12 @@ def start_slurm(site, tools, cpus, settings=NO_DELAYS):
         sys.exit("Slurm is missing; run make deps-slurm-real")
     plugins = next(usr.glob("lib/*/slurm-wlm"))
     (home / "db").mkdir(parents=True)
-    values = {"cpus": cpus, "memory": MEMORY_MB, "partition": PARTITION, "plugins": plugins, "dir": home}
+    values = {"cpus": cpus, "memory": MEMORY_MB, "partition": PARTITION, "plugins": plugins, "dir": home,
+              "gpus": gpus}
     (home / "slurm.conf").write_text(SLURM_CONF.format(**values) + settings)
-    (home / "gres.conf").write_text("Name=gpu Type=a100 File=/dev/null\n")
+    for index in range(gpus):
+        (home / f"gpu{index}").symlink_to("/dev/null")
+    (home / "gres.conf").write_text("".join(f"Name=gpu Type=a100 File={home}/gpu{index}\n" for index in range(gpus)))
     site.secret_file("slurm/slurmdbd.conf", SLURMDBD_CONF.format(**values))
     site.secret_file("slurm/munge.key", os.urandom(64).hex())
     site.env.update(PATH=f"{usr}/bin:{site.env['PATH']}", SLURM_CONF=str(home / "slurm.conf"),

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """The environment of a job, and the tasks, CPUs and GPUs of its steps. Run it with pytest."""
 import pytest
-from commands import Lab
+from commands import GATE, Lab
+from harness import until
 
 
 @pytest.fixture
@@ -33,3 +34,106 @@ def test_tmpdir_is_the_submitters_if_it_is_usable(lab):
         expected = str(lab.path / name) if is_usable else "/tmp"
         assert job(lab, "", script, f"TMPDIR=$PWD/{name}").split() == [expected, expected, "own"]
     lab.shell("TMPDIR=$PWD/old srun printenv TMPDIR", f"{lab.path}/old\n")
+
+
+GPUS = "sh -c 'echo $SLURM_PROCID:$CUDA_VISIBLE_DEVICES'"
+# "sh hold FILE N" notes its GPUs and the number of running steps, and ends once N steps have done so.
+HOLD = """\
+    mkdir -p running; touch running/$$; echo $(ls running | wc -l) $CUDA_VISIBLE_DEVICES >>$1
+    until [ $(wc -l <$1) -ge $2 ]; do sleep 0.05; done; rm running/$$
+    """
+
+
+def held(lab, options, step, count, at_once, variables="", launcher=""):
+    """Run steps in the background. Return the most that ran together, and the GPUs of each."""
+    lab.write("hold", HOLD)
+    lab.write("steps", f"rm -f seen; for i in $(seq {count}); do {step} sh hold seen {at_once} & done; wait")
+    assert job(lab, options, f"{launcher} sh steps", variables) == ""
+    lines = [line.split() for line in lab.read("seen").splitlines()]
+    assert len(lines) == count
+    return max(int(line[0]) for line in lines), ["".join(line[1:]) for line in lines]
+
+
+def test_each_task_has_its_rank_its_label_and_the_input(lab):
+    show = "sh -c 'read word; printf \"$word $SLURM_PROCID $SLURM_LOCALID $SLURM_NTASKS\"'"
+    expected = ["0: in 0 0 2", "1: in 1 1 2"]
+    assert sorted(job(lab, "-n2", f"echo in | srun -l --cpu_bind=none {show}").splitlines()) == expected
+    assert sorted(lab.out(f"echo in | srun -n2 -l {show}").splitlines()) == expected
+    script = "echo in | srun -l -i 1 cat; seq 100000 | srun sh -c '[ $SLURM_PROCID = 1 ] || wc -l'"
+    assert job(lab, "-n2", script) == "1: in\n100000\n"
+
+
+def test_tasks_share_a_file_by_whole_lines_or_have_their_own(lab):
+    lab.write("shared", "old\n")
+    job(lab, "-n4", "srun -o shared seq 20000; srun -o own-%2t printenv SLURM_PROCID; srun sh -c 'sleep 600 &'")
+    assert sorted(map(int, lab.read("shared").split())) == sorted([*range(1, 20001)] * 4)
+    assert [lab.read(f"own-0{rank}") for rank in range(4)] == ["0\n", "1\n", "2\n", "3\n"]
+
+
+def test_a_step_ends_as_its_worst_task(lab):
+    first = "sh -c '[ $SLURM_PROCID = 0 ] && {}; {}'".format
+    steps = {f"{first('exit 3', 'exit 1')}": 3, f"{first('kill $$', 'exit 200')}": 143,
+             f"-K {first('exit 3', 'sleep 600')}": 143, f"--wait=1 {first('exit 0', 'sleep 600')}": 137,
+             f"-K0 {first('touch a && exit 3', 'until [ -e a ]; do sleep 0.05; done; exit 4')}": 4,
+             "-n3 true": 1, "-n3 -O true": 0, "-n1 -c3 true": 0, "--gpus-per-task=1 true": 1, "--wait=x true": 1}
+    out = job(lab, "-n2", "\n".join(f"srun {step} 2>>err; echo $?" for step in steps))
+    assert [int(status) for status in out.split()] == list(steps.values())
+    assert "task 0 exited with status 3" in lab.read("err") and "asks for 3 CPUs, but only 2" in lab.read("err")
+    lab.shell(f"srun -n2 -K {first('exit 3', 'sleep 600')}", status=143)
+    assert "limit is 512" in lab.error("srun -n513 true")
+
+
+def test_a_signal_to_srun_reaches_every_task(lab):
+    lab.write("catch", "trap 'echo caught; exit 0' USR1; touch ready$SLURM_PROCID; sleep 600 & wait")
+    script = "srun sh catch & until [ -e ready0 -a -e ready1 ]; do sleep 0.05; done; kill -USR1 $!; wait $!"
+    assert job(lab, "-n2", script) == "caught\ncaught\n"
+
+
+def test_tasks_are_bound_to_gpus(lab):
+    for options, step, expected in [
+            ("--gpus=2 --ntasks-per-gpu=2", "", "0:0 1:0 2:1 3:1"), ("--gpus=2 --ntasks-per-gpu=2", "-n1", "0:0,1"),
+            ("-n3 --ntasks-per-gpu=1", "", "0:0 1:1 2:2"), ("--gpus=2", "--ntasks-per-gpu=1 -O", "0:0 1:1"),
+            ("-n2 --gpus-per-task=2", "", "0:0,1 1:2,3"), ("--gpus=2 --gpus-per-task=1", "", "0:0 1:1"),
+            ("-n2 --gres=gpu:2", "", "0:0,1 1:0,1"), ("-n2 --gpus=4 --gpu-bind=single:1", "", "0:0 1:1"),
+            ("-n2 --gpus=4", "--gpu-bind=verbose,map_gpu:3,1", "0:3 1:1"), ("--gpus=2", "--gres=none", "0:")]:
+        assert (options, sorted(job(lab, options, f"srun {step} {GPUS}").split())) == (options, expected.split())
+    assert sorted(lab.out(f"srun -n2 --gpus-per-task=1 {GPUS}").split()) == ["0:0", "1:1"]
+
+
+def test_parallel_steps_get_their_own_gpus(lab):
+    most, gpus = held(lab, "-n8 --gpus=4", "srun --exclusive -n1 --gres=gpu:1", 8, 4)
+    assert (most, sorted(gpus[:4])) == (4, list("0123"))
+    for step, launcher in ("srun -n1 -G1", ""), ("srun --exact -n1 -G1", "srun -n1"):
+        most, gpus = held(lab, "--gpus=4", step, 6, 6, launcher=launcher)
+        assert (most, set(gpus)) == (6, set("0123"))
+    assert held(lab, "-n2 --gpus=2", "srun --exclusive -n1", 2, 2) == (2, ["0,1", "0,1"])
+    assert held(lab, "-n2 --gpus=2", "CUDA_VISIBLE_DEVICES=1 srun --exact -n1 -G1", 2, 2) == (2, ["1", "1"])
+
+
+def test_with_slurms_rule_only_nested_and_overlapping_steps_start_at_once(lab):
+    rule = "DTSS_SLURM_STEPS=wait"
+    for step, launcher, at_once in ("-c1", "", 2), ("", "", 1), ("--overlap", "", 6), ("-c1", "srun -n1", 6):
+        assert held(lab, "-n2", f"srun -n1 {step}", 6, at_once, rule, launcher)[0] == at_once
+    assert "expected \"wait\"" in lab.error("DTSS_SLURM_STEPS=yes sbatch --wrap true")
+
+
+def test_a_step_that_waits_ignores_one_that_does_not(lab):
+    server = "srun -G1 sh -c 'touch up; until [ -e go ]; do sleep 0.05; done' &"
+    script = f"{server} until [ -e up ]; do sleep 0.05; done; srun --exact -G1 {GPUS}; srun --exact -G2 touch go; wait"
+    assert job(lab, "--gpus=2", script) == "0:1\n"
+
+
+def test_a_step_describes_its_share(lab):
+    names = "GPUS_ON_NODE CPUS_PER_GPU MEM_PER_GPU STEP_GPUS CPUS_PER_TASK CPUS_ON_NODE".split()
+    show = "sh -c 'echo " + "/".join(f"$SLURM_{name}" for name in names) + "'"
+    script = f"{show}; srun -c2 -G1 {show}; srun -G1 {show}; srun sh -c 'test $SLURM_STEP_NODELIST = $SLURMD_NODENAME'"
+    out = job(lab, "--gpus=2 --cpus-per-gpu=3 --mem-per-gpu=1G", script)
+    assert out.split() == ["2/3/1024///6", "1/3/1024/0/2/2", "1/3/1024/0//3"]
+
+
+def test_the_output_reports_a_stop_before_the_script_ends(lab):
+    lab.sbatch(f"--wrap \"trap '' TERM; echo run; {GATE}\"")
+    until(lambda: lab.read("slurm-1.out"), "the job runs")
+    lab.shell("scancel 1")
+    until(lambda: "job 1 was stopped" in lab.read("slurm-1.out"), "the output has the notice")
+    lab.shell("touch go")

@@ -33,6 +33,10 @@ COMMANDS = {
 }
 # Cromwell waits for a file that the job writes at its end. As with Slurm, it does not notice a job that was stopped.
 OMITTED = ("cromwell:cancel", "cromwell:kill")
+# Each of these cases runs one script of workloads, with the Python of that tool, and expects this result.
+SCRIPTS = {"submitit:checkpoint": ("slurm-python", "with_checkpoint.py", "start 1\nstart 2\n"),
+           "submitit:tasks": ("slurm-python", "with_two_tasks.py", "0 of 2\n1 of 2\n"),
+           "ipyparallel:engines": ("ipyparallel", "with_ipyparallel.py", "0 of 2\n1 of 2\n")}
 QUICK_TOOLS = ("submitit", "dask", "script")
 FINAL_STATES = {"kill": "NODE_FAIL", "cancel": "CANCELLED", "fail": "FAILED"}
 # These tools catch the error of a function, or cancel a lost job before the scheduler has noticed the loss.
@@ -110,9 +114,9 @@ def pipeline(lab, tool, case, reboots):
         same((launch(lab, tool).wait(), lab.read("result")), (0, expected))
 
 
-def checkpoint(lab):
-    status = lab.spawn(TOOLS / "slurm-python/bin/python", "with_checkpoint.py", merge=True).wait()
-    same((status, lab.read("result")), (0, "start 1\nstart 2\n"))
+def run_script(lab, tool, script, expected):
+    status = lab.spawn(TOOLS / tool / "bin/python", script, merge=True).wait()
+    same((status, lab.read("result")), (0, expected))
 
 
 def run_case(name, is_all):
@@ -122,8 +126,8 @@ def run_case(name, is_all):
     with Lab(slots=1) as lab:
         try:
             lab.start()
-            if case == "checkpoint":
-                checkpoint(lab)
+            if name in SCRIPTS:
+                run_script(lab, *SCRIPTS[name])
             else:
                 pipeline(lab, tool, case, reboots=not is_all)
         except BaseException:
@@ -133,10 +137,10 @@ def run_case(name, is_all):
 
 def run_cases(arguments):
     options = ["--all"] * ("--all" in arguments)
-    wanted = set(arguments) - {"--all"} or {"guide", *(COMMANDS if options else QUICK_TOOLS)}
+    wanted = set(arguments) - {"--all"} or {"guide", *([*COMMANDS, *SCRIPTS] if options else QUICK_TOOLS)}
     pipelines = [f"{tool}:{case}" for case in (*FINAL_STATES, "whole") for tool in COMMANDS
                  if f"{tool}:{case}" not in OMITTED]
-    names = ["submitit:checkpoint", *pipelines, "guide"]
+    names = [*SCRIPTS, *pipelines, "guide"]
     unknown = wanted - {*names, *COMMANDS}
     require(not unknown, f"unknown tools or cases: {unknown}")
 
