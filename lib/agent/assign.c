@@ -4,6 +4,7 @@
 #include "codec/container.h"
 #include "codec/legacy/legacy.h"
 #include "codec/spare.h"
+#include "codec/turn.h"
 #include "base/check.h"
 
 /* Why an assignment is not taken; cause NONE: it is. */
@@ -144,6 +145,7 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t, i
 	size_t i;
 
 	DTSS_ASSERT(t->fence > 0 && t->spec != NULL);
+	t->has_long_grace = turn_label(t->spec, t->spec_len, AGENT_LABEL_LONG_GRACE, NULL) != NULL;
 	agent_attempt_apply(t, AGENT_IN_ACCEPT);
 	a->alive++;
 	agent_attempt_insert(a, t);

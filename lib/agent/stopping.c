@@ -58,6 +58,18 @@ static void agent_stop_queued(struct dtss_agent *a, struct agent_attempt *t, uin
 	agent_end(a, t, AGENT_IN_TERM);
 }
 
+/*
+ * The scheduler waits for a lease beyond a time limit, so the long grace is at most that. The end of the lease still cuts it
+ * short; see agent_kill_ns().
+ */
+static uint64_t agent_grace_ms(const struct dtss_agent *a, const struct agent_attempt *t)
+{
+	const uint64_t long_ms = a->lease_ms < AGENT_LONG_GRACE_MS ? a->lease_ms : AGENT_LONG_GRACE_MS;
+	const int is_long = t->has_long_grace && (t->cause == DTSS_CAUSE_CANCEL || t->cause == DTSS_CAUSE_TIMEOUT);
+
+	return is_long && long_ms > a->kill_grace_ms ? long_ms : a->kill_grace_ms;
+}
+
 /* The first reason stands; only force can be added to it. */
 void agent_stop(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause, int force)
 {
@@ -72,7 +84,7 @@ void agent_stop(struct dtss_agent *a, struct agent_attempt *t, uint32_t cause, i
 		return;
 	if (t->cause == DTSS_CAUSE_NONE)
 		t->cause = cause;
-	t->kill_ns = agent_ns_after(a->now.mono_ns, a->kill_grace_ms);
+	t->kill_ns = agent_ns_after(a->now.mono_ns, agent_grace_ms(a, t));
 	agent_attempt_apply(t, force ? AGENT_IN_KILL : AGENT_IN_TERM);
 	agent_agenda_add(a, t);
 	DTSS_ASSERT(t->on_agenda);

@@ -268,6 +268,8 @@ int story_assign(struct agent_story *s, uint64_t task, uint64_t fence, uint64_t 
 	spec.argv = argv;
 	spec.argc = 1;
 	spec.timeout_ms = timeout_ms;
+	spec.labels = s->label;
+	spec.label_count = s->label != NULL;
 	memset(&message, 0, sizeof message);
 	message.type = DTSS_MESSAGE_ASSIGN;
 	message.u.assign.task.v = task;

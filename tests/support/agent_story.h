@@ -32,8 +32,9 @@ struct agent_story {
 	const char *members;
 	uint64_t members_version;
 	uint64_t grace_ms;
-	struct dtss_terms terms; /* Its responses have them unless the fence is 0. */
-	uint64_t heard;          /* the heartbeat that assignments name; 0: none */
+	struct dtss_terms terms;       /* Its responses have them unless the fence is 0. */
+	uint64_t heard;                /* the heartbeat that assignments name; 0: none */
+	const struct dtss_pair *label; /* of the tasks that it assigns; NULL: none */
 	uint32_t release;
 	uint8_t identity; /* every byte of it */
 	int answers;      /* 1: every heartbeat is answered at once, with all acknowledgements */

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <string.h>
 #include "support/fixture/agent.h"
 
 Suite *suite_unit_agent_stop(void);
@@ -163,6 +164,38 @@ START_TEST(stops_of_a_deposed_scheduler_are_dropped)
 }
 END_TEST
 
+START_TEST(a_long_grace_never_delays_the_end_of_a_lease)
+{
+	static const struct dtss_pair label = { "long_grace", "test" };
+	static const struct {
+		uint64_t lease_ms, timeout_ms;
+		uint32_t cause;
+		int answers;
+		const char *kill;
+	} cases[] = {
+		{ 60000, 0, DTSS_CAUSE_CANCEL, 1, "[30000] kill 7@1 cancel\n" },
+		{ 60000, 1000, DTSS_CAUSE_NONE, 1, "[31000] kill 7@1 timeout\n" },
+		{ 20000, 0, DTSS_CAUSE_CANCEL, 1, "[20000] kill 7@1 cancel\n" },
+		{ 20000, 0, DTSS_CAUSE_CANCEL, 0, "[18000] kill 7@1 cancel\n" },
+		{ 20000, 0, DTSS_CAUSE_NONE, 0, "[18000] kill 7@1 lost\n" },
+		{ 20000, 0, DTSS_CAUSE_LOST, 1, "[2000] kill 7@1 lost\n" },
+	};
+
+	story_open(&s, 2);
+	s.label = &label;
+	s.lease_ms = cases[_i].lease_ms;
+	s.answers = 1;
+	story_answer(&s, 1, DTSS_OK);
+	ck_assert_int_eq(story_assign(&s, 7, 1, cases[_i].timeout_ms), 0);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	s.answers = cases[_i].answers;
+	if (cases[_i].cause != DTSS_CAUSE_NONE)
+		ck_assert_int_eq(story_stop(&s, 7, 1, cases[_i].cause), 0);
+	story_until(&s, 40000);
+	ck_assert_msg(strstr(s.trace, cases[_i].kill) != NULL, "%s", s.trace);
+}
+END_TEST
+
 Suite *suite_unit_agent_stop(void)
 {
 	Suite *suite = suite_create("unit_agent_stop");
@@ -179,6 +212,7 @@ Suite *suite_unit_agent_stop(void)
 	tcase_add_test(tc, it_ended_before_the_signal_could_be_sent);
 	tcase_add_test(tc, a_superseded_attempt_says_so);
 	tcase_add_test(tc, stops_of_a_deposed_scheduler_are_dropped);
+	tcase_add_loop_test(tc, a_long_grace_never_delays_the_end_of_a_lease, 0, 6);
 	suite_add_tcase(suite, tc);
 	return suite;
 }
