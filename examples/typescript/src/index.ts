@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: MIT
 import { randomUUID } from "node:crypto";
 import type { AnyHandler } from "./attempt.js";
+import { Batcher, mayShare } from "./batch.js";
 import type { Job, Progress } from "./job.js";
-import { type Call, type Connection, DtssError, Transport, WAIT_MS } from "./transport.js";
+import { type Call, type Connection, DtssError, OUTAGE_MS, Transport, WAIT_MS } from "./transport.js";
 import { encode, parse, round } from "./values.js";
 import { type WorkOptions, Worker } from "./worker.js";
 
 export { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
 export { type Connection, DtssError } from "./transport.js";
 export type { WorkOptions } from "./worker.js";
-
-/** How long a request is repeated during an outage, by default. */
-const OUTAGE_MS = 60_000;
 
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
@@ -66,11 +64,13 @@ export class JobFailed extends Error {
 /** Jobs maps each handler's name to its type, as in `interface Jobs { email(args: { to: string }): string }`. */
 export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly transport: Transport;
+  private readonly batcher: Batcher;
   /** The token of a job, in a client that forJob has returned. */
   private jobToken?: string;
 
   constructor(connection: Connection = {}) {
     this.transport = new Transport(connection);
+    this.batcher = new Batcher(this.transport);
   }
 
   /**
@@ -87,7 +87,9 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   async submit<Name extends keyof Jobs & string>(
     handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
   ): Promise<JobId<ResultOf<Jobs[Name]>>> {
-    return (await this.store<{ id: number }>("/tasks", { ...options, handler, ...encode("args", args) }, wait)).id;
+    const task = { ...options, handler, ...encode("args", args) };
+    if (!wait && mayShare(options)) return this.batcher.submit(task, this.jobToken);
+    return (await this.store<{ id: number }>("/tasks", task, wait)).id;
   }
 
   /** Like submit, but store up to 10,000 jobs atomically. */
@@ -121,6 +123,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   private send(path: string, call: Call): Promise<Buffer> {
+    this.batcher.flush();
     return this.transport.call(path, { ...call, token: this.jobToken });
   }
 

@@ -8,6 +8,8 @@ import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
 import { stringify } from "./values.js";
 
+/** How long a request is repeated during an outage, by default. */
+export const OUTAGE_MS = 60_000;
 /** How long a request asks the scheduler to wait. */
 export const WAIT_MS = 20_000;
 /** An address that takes this much longer than a request may wait counts as unavailable. */
@@ -43,8 +45,8 @@ export interface Connection {
 }
 
 export interface Call {
-  /** Without a body, the method is GET. Every request must be safe to repeat. */
-  body?: object;
+  /** Without a body, the method is GET. A string is JSON already. Every request must be safe to repeat. */
+  body?: object | string;
   headers?: Record<string, string>;
   /** Replaces the connection's token. */
   token?: string;
@@ -55,6 +57,8 @@ export interface Call {
   deadline?: number;
   /** How many of a proxy's error pages to tolerate, apart from those with RETRIED_STATUSES (default: all). */
   pagesMax?: number;
+  /** Throw if the first response has the status 429, because the parts of the request may fit. */
+  isDivisible?: boolean;
   /** Called before a repetition, once every address has failed. */
   onOutage?: (error: DtssError) => void;
 }
@@ -122,7 +126,7 @@ export class Transport {
 
   /** Return the body of a successful response. Throws the scheduler's refusal, or the reason of the signal. */
   async call(path: string, call: Call): Promise<Buffer> {
-    const body = call.body && stringify(call.body, this.bigint), count = this.addresses.length;
+    const body = typeof call.body === "object" ? stringify(call.body, this.bigint) : call.body, count = this.addresses.length;
     for (let failures = 1, untrusted = 0, pages = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;
@@ -132,6 +136,8 @@ export class Transport {
       call.signal?.throwIfAborted();
       untrusted = error.reason === "UNTRUSTED" ? untrusted + 1 : 0;
       if (untrusted >= count) throw error;
+      // After any other failure, the request may have taken effect, so only the same request is safe.
+      if (call.isDivisible && error.status === 429 && failures === 1) throw error;
       if (error.status && !RETRIED_STATUSES.includes(error.status)) {
         // A body that is too large for a proxy stays so.
         const isOutagePage = error.code === "UNAVAILABLE" && error.status !== 413 && this.hasReachedScheduler;
