@@ -33,7 +33,7 @@
 #include "dtssd/machine.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/api/api_audit.h"
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 #include "dtssd/store/outbox.h"
 #include "dtssd/api/past.h"
 #include "dtssd/config/retention.h"

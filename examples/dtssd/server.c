@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/warnings.h"
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/auth/origin.h"
 #include "dtssd/cells/headers.h"

@@ -15,7 +15,7 @@
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
 #include "dtssd/api/job.h"
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/cluster/pause.h"
 #include "dtssd/lease/api_lease.h"

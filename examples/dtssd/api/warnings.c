@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include "common/json/json_warning.h"
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 
 void warnings_collect(struct exchange *x, size_t first)
 {

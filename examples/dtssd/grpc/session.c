@@ -7,7 +7,7 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include "common/log.h"
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 #include "dtssd/grpc/h2.h"
 #include "dtssd/http/listen.h"
 #include "dtssd/tls/stream.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 #include "support/cli.h"
 #include "support/dtssd.h"
 #include "support/files.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/metrics.h"
+#include "dtssd/metrics/metrics.h"
 
 #include <stdio.h>
 #include <stdlib.h>
