@@ -12,6 +12,7 @@
  * and the WAL is restarted at an eighth. The rest is room for one commit, which is written to both files.
  *
  * With or without a limit, new tasks and output leave a reserve on the disk, because opening the store and removing tasks write too.
+ * Results may use a part of that reserve. Otherwise no job of a backlog that has filled the disk could finish, or be removed.
  */
 #define LIMIT_KEY "bytes_max"
 #define LIMIT_PAGE_BYTES 1024        /* Small pages waste less space, and a commit writes fewer bytes. */
@@ -25,6 +26,7 @@
 #define LIMIT_DISK_AMPLE_BYTES 1073741824 /* With more, one measurement per transaction is enough. */
 #define LIMIT_RESERVE_BYTES 262144        /* plus this part of the file, for the progress of accepted tasks: */
 #define LIMIT_RESERVE_PARTS 16
+#define LIMIT_RESULT_DIVISOR 2 /* A result must leave only half of that part, and of LIMIT_DISK_LOW_BYTES. */
 
 static int limit_number(sqlite3 *db, const char *sql, uint64_t *ret_number)
 {
@@ -107,19 +109,20 @@ int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op)
 {
 	const uint64_t file = (uint64_t)s->watch.database.st_size;
 	int adds = op->type == DTSS_STORE_LOG_APPEND;
+	const uint64_t divisor = adds && op->u.log.stream == DTSS_LOG_RESULT ? LIMIT_RESULT_DIVISOR : 1;
+	const uint64_t reserve = LIMIT_RESERVE_BYTES + file / LIMIT_RESERVE_PARTS / divisor;
 	uint64_t room, pages = 0, size;
 
 	for (size_t i = 0; op->type == DTSS_STORE_COMMIT && !adds && i < op->u.commit->record_count; i++)
 		adds = op->u.commit->records[i].kind == DTSS_RECORD_SPEC && op->u.commit->records[i].flags == 0;
-	if (!adds || (room = sqlite_limit_disk_free(s)) > LIMIT_DISK_LOW_BYTES)
+	if (!adds || (room = sqlite_limit_disk_free(s)) > LIMIT_DISK_LOW_BYTES / divisor)
 		return SQLITE_OK;
 	const int rc = limit_number(s->writer, "PRAGMA page_count", &pages);
 
 	size = pages * s->limit.page_bytes;
 	if (rc != SQLITE_OK || size <= file)
 		return rc;
-	return size - file + s->group_bytes + LIMIT_RESERVE_BYTES + file / LIMIT_RESERVE_PARTS > room ? SQLITE_FULL :
-													SQLITE_OK;
+	return size - file + s->group_bytes + reserve > room ? SQLITE_FULL : SQLITE_OK;
 }
 
 int sqlite_limit_checkpoint(struct sqlite_store *s)

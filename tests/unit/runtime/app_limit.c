@@ -247,14 +247,20 @@ START_TEST(a_fan_in_that_cannot_fit_waits_within_the_limit)
 }
 END_TEST
 
+/* Mounts a tmpfs at "disk". Returns 0 if the test lacks the privilege, and must be skipped. */
+static int mount_disk(const char *options, const char *test)
+{
+	ck_assert_int_eq(mkdir("disk", 0700), 0);
+	return privilege_available(mounts_made_private() && mount("tmpfs", "disk", "tmpfs", 0, options) == 0, test,
+				   "a mount namespace");
+}
+
 START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
 {
 	dtss_task_id ids[100], first;
 	int count = 0, rc;
 
-	ck_assert_int_eq(mkdir("disk", 0700), 0);
-	if (!privilege_available(mounts_made_private() && mount("tmpfs", "disk", "tmpfs", 0, "size=2m") == 0, __func__,
-				 "a mount namespace"))
+	if (!mount_disk("size=2m", __func__))
 		return;
 	app_reopen("disk/jobs.db", APP_OPTIONS(.store_bytes_max = _i == 0 ? 0 : 64 * LIMIT));
 	first = app_add("job", "", NULL);
@@ -271,6 +277,32 @@ START_TEST(a_store_that_filled_its_disk_opens_and_removes_jobs)
 	}
 	start(app_echo, NULL);
 	run_jobs(10, 30000);
+	app_close_now();
+	ck_assert_int_eq(umount("disk"), 0);
+}
+END_TEST
+
+static int return_little(struct dtss_job *job, void *ctx)
+{
+	(void)ctx;
+	return dtss_job_set_result(job, bytes, 100);
+}
+
+START_TEST(a_backlog_that_filled_its_disk_stores_small_results)
+{
+	dtss_task_id ids[1000];
+	int count = 0, rc;
+
+	if (!mount_disk("size=32m", __func__))
+		return;
+	app_reopen("disk/jobs.db", NULL);
+	while ((rc = dtss_app_submit(app, "job", bytes, 60000, NULL, &ids[count])) == 0)
+		count++;
+	RETURNS(rc, DTSS_E_NOSPC, "");
+	ck_assert_int_ge(count, 400);
+	start(return_little, NULL);
+	for (int i = 0; i < count; i++)
+		SUCCEEDS(dtss_app_wait(app, ids[i], APP_WAIT_MS));
 	app_close_now();
 	ck_assert_int_eq(umount("disk"), 0);
 }
@@ -348,6 +380,7 @@ static void add_tests(TCase *tcase)
 	if (app_place == APP_FILE) {
 		tcase_add_test(tcase, a_fan_in_that_cannot_fit_waits_within_the_limit);
 		tcase_add_loop_test(tcase, a_store_that_filled_its_disk_opens_and_removes_jobs, 0, 2);
+		tcase_add_test(tcase, a_backlog_that_filled_its_disk_stores_small_results);
 		tcase_add_test(tcase, a_larger_file_shrinks_and_the_limit_can_be_removed);
 		tcase_add_test(tcase, retries_slow_down_before_they_outgrow_the_limit);
 		tcase_add_test(tcase, a_backup_has_the_limit);
