@@ -5,8 +5,7 @@
 #include <string.h>
 #include "common/utf8.h"
 
-/* Prints text up to the byte at end, which is an ASCII character or the terminator. */
-static void print_escaped(FILE *out, const char *text, const char *end)
+void output_escaped(FILE *out, const char *text, const char *end)
 {
 	while (text < end) {
 		uint32_t point = 0;
@@ -51,11 +50,11 @@ void output_vprintf(FILE *out, const char *fmt, va_list args)
 	for (const char *at = strpbrk(fmt, "\t\n"); at; at = strpbrk(at + 1, "\t\n")) {
 		size_t position = formatted_length(format, (size_t)(at - fmt), args);
 
-		print_escaped(buffer, text + done, text + position);
+		output_escaped(buffer, text + done, text + position);
 		fputc(*at, buffer);
 		done = position + 1;
 	}
-	print_escaped(buffer, text + done, text + done + strlen(text + done));
+	output_escaped(buffer, text + done, text + done + strlen(text + done));
 	if (fclose(buffer) != 0)
 		abort();
 	(void)fwrite(clean, 1, clean_len, out);

@@ -13,6 +13,10 @@
 #define WAITING_TASKS "blocked,held,delayed,ready"
 #define RUNNING_TASKS "leased,running"
 #define KEY_LEN 24
+/* The members of a task that this file and squeue's common columns read. Accounts and QOS are in argv. */
+#define BRIEF_MEMBERS                                                                                                  \
+	"id,state,cause,stopping,name,queue,labels,owner,priority,timeout_ms,due_at,finished_at,attempts,retry_of,"    \
+	"array,array_of,indices,max_active"
 
 struct search {
 	const struct job_query *query;
@@ -92,6 +96,7 @@ static void fetch_labelled(struct search *s, const char *states, int64_t since_s
 	filter_add("queue", only_item(q->partitions));
 	filter_add("state", states);
 	filter_add("since", since_s > 0 ? since : NULL);
+	filter_add("fields", q->is_brief && !q->accounts && !q->qos ? BRIEF_MEMBERS : NULL);
 	fetch(s);
 }
 

@@ -56,6 +56,7 @@ struct job_query {
 	unsigned states;
 	int64_t since_s; /* Omit jobs that finished earlier. */
 	int expands;     /* 1: no groups */
+	int is_brief;    /* 1: the caller needs only the BRIEF_MEMBERS of each task; see find.c */
 };
 
 /* Returns the jobs that match, in the order of their IDs. Its cost depends on the finished jobs only since since_s. */

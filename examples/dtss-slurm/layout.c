@@ -92,7 +92,7 @@ void layout_print_value(const char *value, int width, const char *mark)
 	else
 		mark = "";
 	printf("%*s", width > 0 ? (int)(room - used) : 0, "");
-	output_printf(stdout, "%.*s", (int)(end - value), value);
+	output_escaped(stdout, value, end);
 	printf("%s%*s", mark, width < 0 ? (int)(room - used) : 0, "");
 }
 

@@ -8,6 +8,7 @@
 #define FORMAT "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"
 #define FORMAT_LONG "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
 #define FORMAT_START "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
+#define BRIEF_LETTERS "ABDFKLMNPQRSTYeijlprtu" /* These columns need only the BRIEF_MEMBERS of find.c. */
 
 static const struct slurm_option options[] = {
 	{ "account", 'A', LIST, MAPPED, "SQUEUE_ACCOUNT", NULL },
@@ -103,25 +104,54 @@ static struct layout_cell *sort_keys(const char *list)
 	return layout_of_format(queue_columns, format);
 }
 
-static int is_held(const struct job *job)
-{
-	return strcmp(task_text(job->task, "state"), "held") == 0;
-}
+/* A job with the values that it is sorted by, which are too slow to compute in each comparison. */
+struct row {
+	const struct job *job;
+	const char **values; /* one for each key */
+	int is_held;
+};
 
-static int by_keys(const void *left, const void *right, void *keys)
+static int by_keys(const void *left, const void *right, void *cells)
 {
-	const struct job *a = left, *b = right;
+	const struct row *a = left, *b = right;
+	const struct layout_cell *keys = cells;
 
-	for (const struct layout_cell *key = keys; key->column; key++) {
-		const int order =
-			strverscmp(field_for_squeue(a, key->column->field), field_for_squeue(b, key->column->field));
+	for (size_t i = 0; keys[i].column; i++) {
+		const int order = strverscmp(a->values[i], b->values[i]);
 
 		if (order != 0)
-			return strchr(key->before, '-') ? -order : order;
+			return strchr(keys[i].before, '-') ? -order : order;
 	}
-	if (is_held(a) != is_held(b)) /* Slurm sorts by priority, and a held job has none. */
-		return is_held(a) - is_held(b);
-	return (a->raw_id > b->raw_id) - (a->raw_id < b->raw_id);
+	if (a->is_held != b->is_held) /* Slurm sorts by priority, and a held job has none. */
+		return a->is_held - b->is_held;
+	return (a->job->raw_id > b->job->raw_id) - (a->job->raw_id < b->job->raw_id);
+}
+
+/* The keys are checked only if there is something to sort. */
+static const struct row *sorted_rows(struct jobs jobs, const char *order)
+{
+	struct layout_cell *keys = sort_keys(jobs.count > 1 ? order : "");
+	struct row *rows = lasting(jobs.count * sizeof *rows);
+	size_t key_count = 0;
+
+	while (keys[key_count].column)
+		key_count++;
+	for (size_t i = 0; i < jobs.count; i++) {
+		rows[i] = (struct row){ &jobs.at[i], lasting(key_count * sizeof *rows->values),
+					strcmp(task_text(jobs.at[i].task, "state"), "held") == 0 };
+		for (size_t k = 0; k < key_count; k++)
+			rows[i].values[k] = field_for_squeue(&jobs.at[i], keys[k].column->field);
+	}
+	qsort_r(rows, jobs.count, sizeof *rows, by_keys, keys);
+	return rows;
+}
+
+/* Returns 1 if all columns and sort keys have one of BRIEF_LETTERS. */
+static int is_brief(const struct layout_cell *layout, const char *order)
+{
+	while (layout->column && layout->column->letter && strchr(BRIEF_LETTERS, layout->column->letter))
+		layout++;
+	return !layout->column && !order[strspn(order, BRIEF_LETTERS "+-,")];
 }
 
 static const struct layout_cell *given_layout(void)
@@ -137,10 +167,13 @@ static const struct layout_cell *given_layout(void)
 int squeue_main(int argc, char **argv)
 {
 	const struct layout_cell *layout;
+	const struct row *rows;
+	const char *order;
 	struct jobs jobs;
 
 	given_read_only(options, argc, argv);
 	layout = given_layout();
+	order = given_or("sort", given("start") ? "S" : "P,t");
 	jobs = jobs_find(&(struct job_query){
 		.ids = given("jobs"),
 		.users = jobs_given_users(),
@@ -152,17 +185,16 @@ int squeue_main(int argc, char **argv)
 		.states = job_states_read(given_or("states", given("start") ? "PD" : "PD,R,CG")),
 		.since_s = time(NULL) - RECENT_S,
 		.expands = given("array") != NULL,
+		.is_brief = is_brief(layout, order),
 	});
 	if (given("jobs") && !strchr(given("jobs"), ',') && !jobs.is_known)
 		fail("Invalid job id specified");
-	if (jobs.count > 1)
-		qsort_r(jobs.at, jobs.count, sizeof *jobs.at, by_keys,
-			sort_keys(given_or("sort", given("start") ? "S" : "P,t")));
+	rows = sorted_rows(jobs, order);
 	if (given("long") && !given("noheader"))
 		layout_print_date();
 	if (!given("noheader"))
 		layout_print(layout, field_for_squeue, NULL);
 	for (size_t i = 0; i < jobs.count; i++)
-		layout_print(layout, field_for_squeue, &jobs.at[i]);
+		layout_print(layout, field_for_squeue, rows[i].job);
 	return CLI_OK;
 }

@@ -1,16 +1,18 @@
 # SPDX-License-Identifier: MIT
 """Slurm's commands on a real scheduler and agent. Run it with pytest."""
 import calendar
+import contextlib
 import os
 import pwd
 import re
 import shutil
+import socket
 import tempfile
 import time
 from pathlib import Path
 
 import pytest
-from harness import BUILD, SOURCE, Scheduler, Site, until
+from harness import BUILD, SOURCE, Proxy, Scheduler, Site, until
 
 USER = pwd.getpwuid(os.getuid()).pw_name
 GATE = "until [ -e go ]; do sleep 0.05; done"
@@ -238,6 +240,42 @@ def test_waiting_jobs_are_printed_as_slurm_prints_them(idle):
     idle.shell("sbatch --parsable -M dtss -H -t 2-3 --wrap true; sbatch --parsable -t 5 --wrap true", "1;dtss\n2\n")
     idle.shell("squeue -h -o '%i %.9l'", "2      5:00\n1 2-03:00:00\n")
     idle.shell("scancel 1; sacct -nP -j 1,2 -o start", "None\nUnknown\n")
+
+
+class WithoutFields(Proxy):
+    """Makes the scheduler reject the parameter fields, as release 0.6 does."""
+
+    rejections = 0
+
+    def copy(self, source, sink, client):
+        with contextlib.suppress(OSError):
+            while data := source.recv(self.chunk):
+                self.rejections += b"&fields=" in data
+                sink.sendall(data.replace(b"&fields=", b"&fieldz=").replace(b'"fieldz"', b'"fields"'))
+            sink.shutdown(socket.SHUT_WR)
+
+
+def test_squeue_prints_the_same_from_selected_fields_as_from_whole_tasks(lab):
+    lab.shell("sbatch -W --wrap true; ! sbatch -W --wrap 'exit 3'; ! sbatch -W --wrap 'kill -9 $$'")
+    lab.sbatch(f"-a 1-9%2 -t 9 -c 2 --mem 1G -A b -q high --comment c -C fast --wrap '{GATE}'")
+    stopping = lab.sbatch(f"-J 'a\tb' --requeue --wrap \"trap '' TERM; touch began; {GATE}\"")
+    until(lambda: (lab.path / "began").exists() and lab.out("squeue -h -t R").count("\n") == 3, "three jobs run")
+    lab.shell(f"scancel {stopping} $(sbatch --parsable -H --wrap true)")
+    for options in "-H -t 2-3 -A a", "-b now+1day --nice=5", "-d afterok:4", "-d afterok:2", "-p gpu -G 1 -o o -e e":
+        lab.sbatch(f"{options} --wrap true")
+    lab.scheduler.submit(labels={"slurm:user": ""}, start_deadline_ms=1, tags=["absent"])
+    source = (SOURCE / "examples/dtss-slurm/squeue.c").read_text()
+    columns = re.findall(r"""{ "([\w-]+)", JOB_\w+, (?:0|'(.)')""", source)
+    letters = [letter for _, letter in columns if letter]
+    assert len(letters) > 30
+    queries = ["", "-l -h", "-r", "--start", "-A a", "-q high", "-w w1", "-p gpu,other", "-t CG", "-S '{Command}'"]
+    queries += [f"-t all -O {name}:99" for name, letter in columns if not letter]
+    queries += [f"-t all {option}" for letter in letters for option in (f"-o '%i %{letter}'", f"-o %i -S -{letter}")]
+    old = WithoutFields(lab.scheduler, lab)
+    for query in queries:  # The elapsed time may advance between the two commands.
+        until(lambda: lab.out(f"squeue {query}") == lab.out(f"DTSS_URL={old.url} squeue {query}"), query)
+    assert old.rejections > 0
+    lab.shell("squeue -h -n none -S '?'; touch go", "")
 
 
 def test_dependencies_order_jobs(lab):

@@ -74,8 +74,8 @@ def main():
     parser.add_argument("--finished", type=int, default=1000000, help="finished jobs (default: 1000000)")
     parser.add_argument("--rounds", type=int, default=5, help="runs of each command after a warm-up (default: 5)")
     args = parser.parse_args()
-    if min(args.finished, args.rounds) < 1 or args.waiting < 10:
-        parser.error("expected positive numbers, and at least 10 waiting jobs")
+    if args.finished < 0 or args.rounds < 1 or args.waiting < 10:
+        parser.error("expected at least 0 finished jobs, 1 round and 10 waiting jobs")
     set_wait_limit(600)
     without, with_history = measure_all(0, args), measure_all(args.finished, args)
     print(f"{args.waiting} waiting jobs; load {os.getloadavg()[0]:.1f}; elapsed and CPU times in ms")

@@ -7,6 +7,13 @@
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
 
+/* Returns 1 if the caller can also use the larger response that it gets without this parameter. */
+static int is_optional(const char *parameter)
+{
+	return strcmp(parameter, "retried") == 0 || strcmp(parameter, "indices") == 0 ||
+	       strcmp(parameter, "fields") == 0;
+}
+
 /* Asked for a parameter that older releases do not have: 0, and it is asked without one that nobody gave. Everything else is
  * told. */
 static int refused(struct cli *cli, const struct call *call, char *cursor)
@@ -20,8 +27,7 @@ static int refused(struct cli *cli, const struct call *call, char *cursor)
 		}
 		if (strcmp(parameter, "order") == 0)
 			return PAGES_UNKNOWN;
-		if ((strcmp(parameter, "retried") == 0 || strcmp(parameter, "indices") == 0) &&
-		    filter_drop(cli, parameter))
+		if (is_optional(parameter) && filter_drop(cli, parameter))
 			return 0;
 		say("scheduler at %s is older than this dtss and does not support the filter \"%s\"", cli->url,
 		    parameter);

@@ -3,9 +3,74 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "dtssd/api/merged.h"
 
 /* Lists of tasks. What is asked for lives as long as the exchange. */
+
+/* ---- the parameter fields ---- */
+
+/* Returns 1 if the shape has a member whose name is the first len bytes of name. */
+static int has_member(const struct json_shape *shape, const char *name, size_t len)
+{
+	for (const struct json_field *f = shape->fields; f < shape->fields + shape->count; f++)
+		if (f->name ? strlen(f->name) == len && memcmp(f->name, name, len) == 0 : has_member(f->of, name, len))
+			return 1;
+	return 0;
+}
+
+/* Returns the item after this one in a comma-separated list, or NULL. */
+static const char *next_name(const char *names)
+{
+	return strchr(names, ',') ? strchr(names, ',') + 1 : NULL;
+}
+
+static int is_named(const char *names, const char *name)
+{
+	for (; names; names = next_name(names))
+		if (strcspn(names, ",") == strlen(name) && strncmp(names, name, strlen(name)) == 0)
+			return 1;
+	return 0;
+}
+
+/* Returns 0, or an error that has been replied. */
+static int fields_check(struct exchange *x, const char *names)
+{
+	char expected[PROBLEM_EXPECTED_MAX];
+
+	if (is_named(names, "payload") || is_named(names, "shared_env"))
+		return reply_field(x, DTSS_E_INVALID, "fields", "neither payload nor shared_env, which lists omit");
+	for (; names; names = next_name(names)) {
+		const size_t len = strcspn(names, ",");
+
+		if (has_member(&json_task_view, names, len))
+			continue;
+		snprintf(expected, sizeof expected, "names of task fields separated by commas, not \"%.*s\"",
+			 len < 32 ? (int)len : 32, names);
+		return reply_field(x, DTSS_E_INVALID, "fields", expected);
+	}
+	return 0;
+}
+
+/* Returns a copy of the shape with only the named members, which lives as long as r, or NULL if there is no memory. */
+static const struct json_shape *shape_select(struct json_reader *r, const struct json_shape *shape, const char *names)
+{
+	struct json_shape *copy = json_reader_alloc(r, 1, sizeof *copy);
+	struct json_field *kept = json_reader_alloc(r, shape->count, sizeof *kept);
+
+	if (!copy || !kept)
+		return NULL;
+	*copy = (struct json_shape){ .fields = kept, .size = shape->size };
+	for (size_t i = 0; i < shape->count; i++) {
+		struct json_field field = shape->fields[i];
+
+		if (!field.name && !(field.of = shape_select(r, field.of, names)))
+			return NULL;
+		if (!field.name || is_named(names, field.name))
+			kept[copy->count++] = field;
+	}
+	return copy;
+}
 
 /* ---- the page ---- */
 
@@ -42,6 +107,21 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_task_page = { JSON_SHAPE("TaskPage", page_fields, struct page), .tolerant = 1 };
 
+/* Replies with a page whose tasks have only the named members, or all if names is NULL. */
+static void reply_page(struct exchange *x, const struct page *page, const char *names)
+{
+	struct json_field fields[sizeof page_fields / sizeof page_fields[0]];
+	const struct json_shape selected = { JSON_SHAPE(NULL, fields, struct page) };
+	struct json_reader memory = { 0 };
+
+	memcpy(fields, page_fields, sizeof fields);
+	if (page->tasks && (!names || (fields[0].of = shape_select(&memory, &json_task_view, names))))
+		reply_object(x, MHD_HTTP_OK, names ? &selected : &api_task_page, page);
+	else
+		reply_nomem(x);
+	json_reader_fini(&memory);
+}
+
 /* A list omits shared_env, which is many times as large as the rest of a task. */
 struct listed {
 	struct dtss_task_view view;
@@ -66,10 +146,7 @@ static void list_answered(struct exchange *x, const struct dtss_answer *answer)
 		}
 		page.tasks[page.count] = shown_task(x, task, page.count);
 	}
-	if (page.tasks)
-		reply_object(x, MHD_HTTP_OK, &api_task_page, &page);
-	else
-		reply_nomem(x);
+	reply_page(x, &page, ((const struct listing *)x->state)->fields);
 	free(page.tasks);
 	free(copies);
 }
@@ -89,6 +166,8 @@ static const struct json_field query_fields[] = {
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of tasks per page (default: 100)" },
 	MERGED_CURSOR_PARAMETER(struct listing),
+	{ JSON_MEMBER(struct listing, fields), .kind = &kind_text, .since = "0.7",
+	  .about = "Return only these fields of each task, such as id,state; all others are absent, even required ones" },
 };
 /* clang-format on */
 const struct json_shape api_list_query = { JSON_SHAPE("ListQuery", query_fields, struct listing) };
@@ -127,7 +206,7 @@ void api_tasks_list(struct exchange *x)
 	if (!l)
 		return;
 	l->query.limit = LIST_LIMIT_DEFAULT;
-	if (exchange_query(x, l) != 0 || listing_read(x, l) != 0)
+	if (exchange_query(x, l) != 0 || listing_read(x, l) != 0 || fields_check(x, l->fields) != 0)
 		return;
 	l->cursor = merged_cursor(l->cursor);
 	last.u.task.v = l->query.after;

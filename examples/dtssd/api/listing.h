@@ -9,6 +9,7 @@
 struct listing {
 	struct dtss_task_query query; /* It points into this structure and into the request. */
 	const char *cursor;           /* for dtss_request */
+	const char *fields;           /* the members of each task to return; NULL: all */
 	/* The parameters that need a conversion. */
 	const char *state, *cause, *label, *id_list, *since, *until, *fingerprint;
 	uint32_t retried, indices, warnings; /* enum dtss_find_flag */

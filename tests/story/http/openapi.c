@@ -250,6 +250,8 @@ static const struct step {
 	{ "POST", TASKS, "{\"argv\":[\"a\"],\"hold\":true}\n{\"argv\":7}\n", 200 },
 	{ "GET", TASKS "?order=newest&cursor=start", NULL, 200 },
 	{ "GET", TASKS "?array=1&indices=no", NULL, 200 },
+	{ "GET", TASKS "?fields=id,state,created_at,failed_count,lost_count,attempts,queue,retry,reason,reason_text",
+	  NULL, 200 },
 	{ "POST", TASKS "/hold?array=1&dry_run=yes", "", 200 },
 	{ "POST", TASKS "/release?array=1&dry_run=yes", "", 200 },
 	{ "POST", TASKS "/promote?array=1&dry_run=yes", "", 200 },
