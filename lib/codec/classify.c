@@ -87,7 +87,7 @@ int dtss_attempt_classify(const struct dtss_attempt_facts *facts, struct dtss_ty
 	struct dtss_attempt_facts f;
 	struct dtss_typed_outcome o;
 
-	if (size_import(&f, sizeof f, facts) != 0 || !facts_are_valid(&f))
+	if (size_import(&f, sizeof f, facts) != 0 || !facts_are_valid(&f) || ret_outcome->size == 0)
 		return DTSS_E_INVALID;
 	if (f.delay_ms > DTSS_DURATION_MS_MAX)
 		return DTSS_E_TOO_BIG;

@@ -87,6 +87,19 @@ START_TEST(invalid_facts_are_rejected)
 }
 END_TEST
 
+START_TEST(an_outcome_needs_a_size_but_may_be_short)
+{
+	const struct dtss_attempt_facts facts = { .size = sizeof facts, .exit_code = 3 };
+	struct dtss_typed_outcome o = { 0 };
+
+	ck_assert_int_eq(dtss_attempt_classify(&facts, &o), DTSS_E_INVALID);
+	o.size = offsetof(struct dtss_typed_outcome, exit_code);
+	ck_assert_int_eq(dtss_attempt_classify(&facts, &o), 0);
+	ck_assert_uint_eq(o.cause, DTSS_CAUSE_EXIT);
+	ck_assert_int_eq(o.exit_code, 0);
+}
+END_TEST
+
 START_TEST(the_facts_can_grow)
 {
 	struct {
@@ -181,6 +194,7 @@ Suite *suite_unit_classify(void)
 
 	tcase_add_loop_test(tc, each_rule_gives_an_outcome_that_can_be_packed, 0, LENGTH(rules));
 	tcase_add_test(tc, invalid_facts_are_rejected);
+	tcase_add_test(tc, an_outcome_needs_a_size_but_may_be_short);
 	tcase_add_test(tc, the_facts_can_grow);
 	tcase_add_test(tc, the_vectors_of_the_go_package_are_up_to_date);
 	suite_add_tcase(s, tc);
