@@ -11,6 +11,9 @@ complain() { echo "man: $*"; code=1; }
 generated='Xr dtss_(tutorial|admin|migrating) 7'
 (cd man && mandoc -T lint -W style ./*.[1-8] 2>&1) | grep -vE "manual not found: $generated|outdated mandoc.db" | sed 's/^mandoc: /man: /' | grep . && code=1
 
+# These words are also macros, so mdoc drops them from the start of a heading, an item or a cell.
+grep -nE '^[.](It|Sh|Ss|.* Ta) (An|At|Do|In|No|So) ' man/*.[1-8] | sed 's/.*/man: &: write \\\& before the word/' | grep . && code=1
+
 awk -f pkgconfig/manual.awk man/*.3 | grep -iv '/man3/dtss' | sed 's/.*:/man: make install would install /' | grep . && code=1
 
 section() { awk -v name="$1" '/^\.Sh /{ on = substr($0, 5) == name; next } on' "$2"; }
