@@ -211,6 +211,10 @@ static int lead_join(struct dtss_sched *s, struct task *t, struct dtss_time now)
 {
 	int error = 0;
 
+	if (!(t->flags & LOADED_TASK))
+		return sched_problem(s, DTSS_E_CORRUPT, "records",
+				     "a live TASK record for each SPEC and ATTEMPT; drop those of a task that is done",
+				     0);
 	if (!lead_whole(s, t))
 		return DTSS_E_CORRUPT;
 	if (owner_join(s, t) != 0)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include <string.h>
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_lead(void);
@@ -242,6 +243,29 @@ START_TEST(a_standby_that_had_no_memory_to_lead_goes_on)
 }
 END_TEST
 
+START_TEST(the_specification_of_a_finished_task_is_named_as_the_problem)
+{
+	const dtss_task_id id = engine_task(&e, "done");
+	struct dtss_problem problem;
+	struct dtss_sched *fresh;
+	uint8_t bytes[512], record[1024];
+	const struct dtss_task_spec spec = engine_spec("done");
+	struct dtss_record_body body = { .kind = DTSS_RECORD_SPEC };
+
+	engine_pump(&e);
+	ck_assert_int_eq(engine_exit(&e, id, 0), 0);
+	body.u.spec = (struct dtss_spec_record){ id.v, bytes, dtss_spec_encode(&spec, bytes, sizeof bytes) };
+	ck_assert_int_eq(dtss_sched_create(&fresh, NULL, NULL), 0);
+	ck_assert_int_eq(records_load(&e.records, fresh), 0);
+	ck_assert_int_eq(dtss_sched_load(fresh, record, dtss_record_encode(&body, record, sizeof record)), 0);
+	ck_assert_int_eq(dtss_sched_lead(fresh, e.now, 2), DTSS_E_CORRUPT);
+	dtss_sched_problem(fresh, &problem);
+	ck_assert_str_eq(problem.field, "records");
+	ck_assert_ptr_nonnull(strstr(problem.expected, "drop those of a task that is done"));
+	dtss_sched_destroy(fresh);
+}
+END_TEST
+
 Suite *suite_unit_lead(void)
 {
 	Suite *s = suite_create("unit_lead");
@@ -256,6 +280,7 @@ Suite *suite_unit_lead(void)
 	tcase_add_loop_test(c, the_monotonic_clock_may_start_anew, 0, 2);
 	tcase_add_loop_test(c, what_was_not_stored_is_gone, 0, 2);
 	tcase_add_loop_test(c, totals_and_numbers_go_on, 0, 2);
+	tcase_add_test(c, the_specification_of_a_finished_task_is_named_as_the_problem);
 	tcase_add_test(c, an_epoch_of_nothing_is_refused);
 	tcase_add_test(c, what_an_incarnation_that_is_gone_had_is_lost_at_once);
 	tcase_add_loop_test(c, a_finished_parent_without_children_leaves, 0, 2);
