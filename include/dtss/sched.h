@@ -189,6 +189,18 @@ struct dtss_snapshot {
 	const void *next;
 };
 
+/* Since 0.7, for dtss_sched_answer(). Only size, acks and ack_cap are required. */
+struct dtss_answer_config {
+	size_t size;
+	struct dtss_ack *acks;   /* room for the acknowledgements, to which the response points */
+	size_t ack_cap;          /* from 1; reports beyond it are not applied, and the worker repeats them */
+	const uint8_t *identity; /* DTSS_IDENTITY_LEN bytes that identify your storage; NULL: all zeros */
+	/* If set, these are called in place of dtss_sched_report() and dtss_sched_heartbeat(), to record or delay them. */
+	int (*report)(void *ctx, struct dtss_time now, const struct dtss_report *report);
+	int (*heartbeat)(void *ctx, struct dtss_time now, const struct dtss_heartbeat *heartbeat);
+	void *ctx;
+};
+
 /* What a broken invariant looks like. */
 struct dtss_violation {
 	const char *id; /* "S13" of the failure model */
@@ -250,6 +262,11 @@ DTSS_API int dtss_sched_remove(struct dtss_sched *s, struct dtss_time now, dtss_
 DTSS_API int dtss_sched_heartbeat(struct dtss_sched *s, struct dtss_time now, const struct dtss_heartbeat *hb);
 /* DTSS_E_INVALID, DTSS_E_FENCED: a stale fence, or a task that the engine does not hold; counted, nothing changed. */
 DTSS_API int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *rep);
+/* Since 0.7. Applies a HEARTBEAT message with its reports, and builds the response, also to a rejected heartbeat. Send it once
+ * event *ret_seq is stored. DTSS_E_INVALID: the message is no heartbeat, or cfg is incomplete. */
+DTSS_API int dtss_sched_answer(struct dtss_sched *s, struct dtss_time now, const struct dtss_message *message,
+			       const struct dtss_answer_config *cfg, struct dtss_message *ret_answer,
+			       uint64_t *ret_seq);
 /* Which worker should run this? Counts at once, is a reservation and no task, and is never stored.
  * DTSS_E_NO_WORKER, DTSS_E_INVALID, DTSS_E_TOO_BIG. */
 DTSS_API int dtss_sched_place(struct dtss_sched *s, struct dtss_time now, const char *const *tags, size_t tag_count,

@@ -221,6 +221,9 @@ uint32_t worker_status_on(const struct dtss_sched *s, const char *name);
 int worker_unstarted(const struct dtss_sched *s, const char *name, uint64_t incarnation, struct dtss_held *ret_held);
 /* Returns 1 if this heartbeat takes the name of an online agent, and does not show that the agent is dead. */
 int worker_conflicts(const struct dtss_sched *s, const struct dtss_heartbeat *hb);
+int answer_is_tagged(const struct dtss_heartbeat *hb, const char *tag); /* 1: the heartbeat has the tag. */
+/* Returns 1 if a worker that reports the store identity theirs belongs to our store, or to none yet. */
+int answer_identity_ok(const uint8_t *ours, const uint8_t *theirs);
 /* Ends the attempts of a worker as lost, and removes it. An online worker stays, and loses only the attempts of its earlier
  * incarnations. DTSS_E_NOT_FOUND, DTSS_E_NOMEM; DTSS_E_STATE: it is online and has no such attempts. */
 int worker_declare_dead(struct dtss_sched *s, struct dtss_time now, const char *name);

@@ -8,6 +8,8 @@ verbs=$(sed -n 's/.*DTSS_API [^(]*\(dtss_sched_[a-z_]*\)(struct dtss_sched \*s.*
 # const ones are queries; these too, but for a cache or their answer's memory; and what begins, ends or copies an engine
 queries='dtss_sched_task_get dtss_sched_task_next dtss_sched_worker_get dtss_sched_worker_next dtss_sched_explain'
 around='dtss_sched_create dtss_sched_destroy dtss_sched_load dtss_sched_apply dtss_sched_snapshot dtss_sched_restore'
+# It changes the engine only through the node's callbacks, which are recorded.
+around="$around dtss_sched_answer"
 
 # what the node calls instead, and what only it can call
 inner='dtss_sched_submit_many=retry_submit dtss_sched_retry=retry_task retry_blame retry_followed value_put sched_lead_took prefetch_recall'

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/heartbeat.h"
+#include "core/driver.h"
 #include "node/access/access.h"
 
 /* A worker acts under its own name, on its own attempts, and in the queues of its token. */
@@ -106,7 +107,9 @@ int dtss_node_authorize_heartbeat(struct dtss_node *node, const struct dtss_prin
 	if (node->sched == NULL)
 		return DTSS_E_NOT_LEADER;
 	/* The node ignores the reports of a worker that belongs to another store. */
-	return node_message_identity_ok(node, m->identity) ? workers_check_reports(node, p, m, ret_problem) : 0;
+	return answer_identity_ok(node->store_info.identity, m->identity) ?
+		       workers_check_reports(node, p, m, ret_problem) :
+		       0;
 }
 
 void node_access_heartbeat(struct dtss_node *n, struct dtss_time now, struct node_request *r,

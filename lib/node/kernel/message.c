@@ -66,12 +66,15 @@ static int message_report_throttled(struct dtss_node *n, struct dtss_time now, s
  * A provisional success is tied to the write of its result: if either fails, so does the other. Once the worker has the response
  * to the result, it replaces an unacknowledged report by an ordinary one.
  */
-static int node_message_report(struct dtss_node *n, struct dtss_time now, const struct dtss_report *report)
+static int node_message_report(void *node, struct dtss_time now, const struct dtss_report *report)
 {
+	struct dtss_node *n = node;
 	struct node_request *r = n->asked.head;
 	struct dtss_report success;
 	int rc;
 
+	if (n->state == DTSS_NODE_RECOVERING)
+		return DTSS_E_AGAIN;
 	if (report->kind != DTSS_REPORT_ENDED ||
 	    outcome_circumstance(report->outcome.err) != DTSS_CIRCUMSTANCE_PROVISIONAL)
 		return message_report_throttled(n, now, *report);
@@ -88,36 +91,38 @@ static int node_message_report(struct dtss_node *n, struct dtss_time now, const 
 	return rc;
 }
 
-static void node_message_reports(struct dtss_node *n, struct dtss_time now, const struct dtss_message_heartbeat *m,
-				 struct node_reply *reply)
+static int node_message_apply_heartbeat(void *node, struct dtss_time now, const struct dtss_heartbeat *hb)
 {
-	struct dtss_message_answer *answer = &reply->message.u.answer;
-	size_t i;
-
-	for (i = 0; i < m->report_count && i < DTSS_HEARTBEAT_REPORTS_MAX; i++) {
-		int rc = node_message_report(n, now, &m->reports[i]);
-		struct dtss_ack *ack = &reply->acks[answer->ack_count];
-
-		if (rc == DTSS_E_NOMEM && m->reports[i].kind == DTSS_REPORT_STARTED)
-			break; /* S71: a release must not overtake its start. */
-		if (rc != 0 && rc != DTSS_E_FENCED)
-			continue; /* not now: it is reported again */
-		if (dtss_sched_seq(n->sched) > reply->seq)
-			reply->seq = dtss_sched_seq(n->sched);
-		ack->task = m->reports[i].task;
-		ack->fence = m->reports[i].fence;
-		ack->kind = m->reports[i].kind;
-		ack->result = rc;
-		answer->ack_count++;
-	}
+	return node_engine_heartbeat(node, now, hb);
 }
 
-int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity)
+/* The engine builds the response, which then gets back the fields from node_reply_new(). */
+static void node_message_answer(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message,
+				struct node_reply *reply)
 {
-	static const uint8_t none[DTSS_IDENTITY_LEN];
+	const struct dtss_answer_config cfg = { .size = sizeof cfg,
+						.acks = reply->acks,
+						.ack_cap = message->u.heartbeat.report_count + 1,
+						.identity = n->store_info.identity,
+						.report = node_message_report,
+						.heartbeat = node_message_apply_heartbeat,
+						.ctx = n };
+	struct dtss_message_answer *answer = &reply->message.u.answer;
+	const struct dtss_message_answer own = *answer;
+	uint64_t seq = 0;
 
-	return memcmp(identity, none, sizeof none) == 0 ||
-	       memcmp(identity, n->store_info.identity, DTSS_IDENTITY_LEN) == 0;
+	(void)dtss_sched_answer(n->sched, now, message, &cfg, &reply->message, &seq); /* The arguments are valid. */
+	if (reply->seq < seq)
+		reply->seq = seq;
+	answer->epoch = n->epoch;
+	answer->away_ms = own.away_ms;
+	answer->watched = own.watched;
+	answer->members = own.members;
+	answer->members_version = own.members_version;
+	answer->grace_ms = own.grace_ms;
+	answer->terms = own.terms;
+	if (n->store_info.shared)
+		answer->orphan_ms = 0; /* One address that refuses proves nothing there. */
 }
 
 /*
@@ -129,23 +134,15 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 {
 	const struct dtss_message_heartbeat *m = &message->u.heartbeat;
 	struct dtss_message_answer *answer = &reply->message.u.answer;
-	int renew_only = n->state == DTSS_NODE_RECOVERING, conflict;
+	int renew_only = n->state == DTSS_NODE_RECOVERING;
 
 	DTSS_ASSERT(n->sched != NULL);
-	if (!node_message_identity_ok(n, m->identity)) {
-		answer->result = DTSS_E_STATE; /* another store's fences mean nothing here: it begins anew */
+	node_message_answer(n, now, message, reply);
+	if (!answer_identity_ok(n->store_info.identity, m->identity)) {
 		node_pause_stranger(n, now);
 		return;
 	}
-	if (!renew_only)
-		node_message_reports(n, now, m, reply);
-	conflict = m->heartbeat.fence_seen == 0 && worker_conflicts(n->sched, &m->heartbeat);
-	answer->result = node_engine_heartbeat(n, now, &m->heartbeat);
-	/* Agents of every release ignore an acknowledgement without a task, but they would reject a new field. */
-	if (conflict && answer->result == 0 && answer->ack_count < DTSS_HEARTBEAT_REPORTS_MAX)
-		reply->acks[answer->ack_count++] =
-			(struct dtss_ack){ .kind = DTSS_REPORT_ENDED, .result = DTSS_E_STALE };
-	else if (renew_only && n->error == DTSS_E_NOSPC && answer->result == 0)
+	if (renew_only && n->error == DTSS_E_NOSPC && answer->result == 0 && answer->ack_count == 0)
 		reply->acks[answer->ack_count++] =
 			(struct dtss_ack){ .kind = DTSS_REPORT_ENDED, .result = DTSS_E_NOSPC };
 	if (answer->away_ms > 0 && absence_is_unreached(n->sched, m->heartbeat.name))
@@ -153,8 +150,6 @@ static void node_message_heartbeat(struct dtss_node *n, struct dtss_time now, co
 			0; /* The engine has ignored a repeated heartbeat, and may store that it granted nothing. */
 	if (renew_only)
 		reply->seq = 0;
-	else if (dtss_sched_seq(n->sched) > reply->seq)
-		reply->seq = dtss_sched_seq(n->sched);
 	if (answer->away_ms > 0 && reply->seq < n->leave_seq)
 		reply->seq = n->leave_seq;
 	if (answer->result == 0)

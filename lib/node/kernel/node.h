@@ -328,7 +328,6 @@ int node_messages(struct dtss_node *n, struct dtss_time now);
 /* What a worker said. local: it is the one in this process */
 void node_message(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message, const char *peer,
 		  int local);
-int node_message_identity_ok(const struct dtss_node *n, const uint8_t *identity); /* 1: this store's, or none */
 void node_send(struct dtss_node *n, const char *peer, int local,
 	       const struct dtss_message *message); /* or it is lost */
 struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message_heartbeat *m, const char *peer);

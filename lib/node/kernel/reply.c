@@ -1,57 +1,21 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "base/hash.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
 
-#define REPLY_SPREAD_WORKERS 256 /* The heartbeats of fewer workers take only a few milliseconds together. */
-#define REPLY_SPREAD_PARTS 4     /* An interval is shortened by at most one of these parts. */
-
 /*
- * Workers that receive tasks together also respond together. With equal intervals they would stay in step, and each burst of
- * heartbeats would delay all other requests. In a large fleet, each worker therefore has its own interval.
+ * Fills in the fields that dtss_sched_answer() does not know. Agents reject unknown fields, so each gets only those of its
+ * release. Returns the event to wait for.
  */
-static uint64_t node_reply_heartbeat_ms(const struct dtss_node *n, const char *worker)
-{
-	const uint64_t ms = config_heartbeat_ms(&n->sched_cfg);
-	struct dtss_stats stats;
-
-	dtss_sched_stats(n->sched, &stats);
-	if (stats.workers[DTSS_WORKER_ONLINE] < REPLY_SPREAD_WORKERS)
-		return ms;
-	return ms - hash_bytes(0, 0, worker, strlen(worker)) % (ms / REPLY_SPREAD_PARTS + 1);
-}
-
-static int node_reply_tagged(const struct dtss_heartbeat *hb, const char *tag)
-{
-	size_t i;
-
-	for (i = 0; i < hb->tag_count; i++)
-		if (strcmp(hb->tags[i], tag) == 0)
-			return 1;
-	return 0;
-}
-
-/* Agents reject fields that they do not know, so each gets only those of its release. Returns the event to wait for. */
 static uint64_t node_reply_fill(struct dtss_node *n, const struct dtss_heartbeat *hb,
 				struct dtss_message_answer *answer)
 {
 	memset(answer, 0, sizeof *answer);
-	answer->number = hb->number;
-	answer->incarnation = hb->incarnation;
-	answer->epoch = n->epoch;
-	memcpy(answer->identity, n->store_info.identity, DTSS_IDENTITY_LEN);
-	answer->lease_ms = config_lease_ms(&n->sched_cfg);
-	answer->heartbeat_ms = node_reply_heartbeat_ms(n, hb->name);
-	if (!node_reply_tagged(hb, DTSS_TAG_RELEASE_2))
+	if (!answer_is_tagged(hb, DTSS_TAG_RELEASE_2))
 		return 0;
-	answer->release = DTSS_RELEASE;
 	answer->away_ms = n->away_ms;
 	answer->watched = *n->watched_files;
-	if (n->store_info.shared) /* One address that refuses proves nothing there. */
-		return node_reply_tagged(hb, DTSS_TAG_RELEASE_3) ? node_grace_answer(n, answer) : 0;
-	answer->orphan_ms = n->sched_cfg.orphan_ms;
-	return 0;
+	return n->store_info.shared && answer_is_tagged(hb, DTSS_TAG_RELEASE_3) ? node_grace_answer(n, answer) : 0;
 }
 
 /* An ANSWER with room for one acknowledgement of each report, and for a name conflict. Had before anything is applied. */
@@ -82,9 +46,6 @@ struct node_reply *node_reply_new(struct dtss_node *n, const struct dtss_message
 	reply->peer = name;
 	if (answer.members != NULL)
 		answer.members = memcpy(name + peer_size, answer.members, members_size);
-	answer.acks = reply->acks;
-	reply->message.size = sizeof reply->message;
-	reply->message.type = DTSS_MESSAGE_ANSWER;
 	reply->message.u.answer = answer;
 	return reply;
 }

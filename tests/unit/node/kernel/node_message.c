@@ -33,15 +33,18 @@ static uint64_t interval_of(int worker)
 	const struct dtss_message_heartbeat m = {
 		.heartbeat = { .size = sizeof m.heartbeat, .name = name, .incarnation = 1, .kind = DTSS_WORKER_AGENT }
 	};
-	struct node_reply *reply;
-	uint64_t ms;
+	const struct dtss_message message = { .size = sizeof message,
+					      .type = DTSS_MESSAGE_HEARTBEAT,
+					      .u.heartbeat = m };
+	struct dtss_ack ack;
+	const struct dtss_answer_config cfg = { .size = sizeof cfg, .acks = &ack, .ack_cap = 1 };
+	struct dtss_message response;
+	uint64_t seq;
 
 	(void)snprintf(name, sizeof name, "w%d", worker);
 	ck_assert_int_eq(node_engine_heartbeat(r.node, rig_now(&r), &m.heartbeat), 0);
-	reply = node_reply_new(r.node, &m, name);
-	ms = reply->message.u.answer.heartbeat_ms;
-	node_reply_give(r.node, reply);
-	return ms;
+	ck_assert_int_eq(dtss_sched_answer(r.node->sched, rig_now(&r), &message, &cfg, &response, &seq), 0);
+	return response.u.answer.heartbeat_ms;
 }
 
 START_TEST(the_heartbeats_of_a_large_fleet_are_spread_out)
