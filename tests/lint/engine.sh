@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # engine.sh: dtss-core.c needs only string functions and an allocator, and behaves like the library with or without its messages.
-# The example in its header prints what it should, and stays within its size budget.
+# The example in its header prints what it should, and stays within its size budget. examples/embed/durable.c survives
+# crashes, which SEED (1) chooses.
 set -eu
 export LC_ALL=C
 budget=280000 # bytes, with gcc 12 on x86-64; see dtss_performance(7)
@@ -58,6 +59,10 @@ texts=$(sed -n 's/^text[^:]*: //p' small.out | tr '\n' ,)
 ! grep -aqE 'dtss-core[.]c|no worker has|a non-empty string' example || fail 'DTSS_OMIT_MESSAGES leaves texts in the program'
 gcc -E -DDTSS_OMIT_MESSAGES -I"$source/include" -I"$source/lib" "$source/lib/base/sentence.c" 2>&1 >/dev/null |
 	grep -q 'only to dtss-core.c' || fail 'the library accepts DTSS_OMIT_MESSAGES'
+
+compile -D_DEFAULT_SOURCE -I"$source/include" "$source/examples/embed/durable.c" "$source/tests/omit/machine.c" small.o -o durable \
+	-Wl,--wrap=clock_gettime,--wrap=clock_nanosleep,--wrap=fwrite,--wrap=fsync,--wrap=rename,--wrap=dtss_sched_stored
+python3 -B "$source/tests/omit/durable.py" ./durable || fail "examples/embed/durable.c fails with SEED=${SEED:-1}"
 
 size=$(wc -c <example)
 if [ "$(gcc -dumpmachine) $(gcc -dumpversion)" = 'x86_64-linux-gnu 12' ]; then

@@ -58,11 +58,19 @@ cc() { command cc -std=c99 -pedantic -Wall -Wextra -Werror "$@"; }
 c++() { command c++ -std=c++11 -pedantic -Wall -Wextra -Werror "$@"; }
 """
 
-ENGINE = [Step("cc -o check", then="grep -q DTSS_STORE_SUMS notes")]
+ENGINE = [
+    Step("cat first", when="grep -q started first"),
+    Step("kill -9", when="disown $!"),
+    Step("./durable state >second", when="flock state true"),
+    Step("cat second", when="grep -q started second"),
+    Step("kill $!", when="disown $!"),
+]
+OWN_STORE = [Step("cc -o check", then="grep -q DTSS_STORE_SUMS notes")]
 SOURCE_DIRECTORY = """
 ln -s "$DTSS_SOURCE/examples" .
 make() { MAKEFLAGS= command make -C "$DTSS_SOURCE" BUILD="$PWD/build" "$@"; }
 cc() { command cc -Wall -Wextra -Werror "$@"; }
+export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache
 """
 
 JOBS = [
@@ -138,12 +146,14 @@ def on_one_machine(chapter: str, steps: list[Step], before: str = ":", after: st
 
 def engine() -> None:
     has_lmdb = available(subprocess.run(["pkg-config", "--exists", "lmdb"]).returncode == 0, "LMDB")
+    omit: tuple[str, ...] = () if has_lmdb else ("Your own store",)
+    if not available(shutil.which("go"), "go"):
+        omit += ("From other languages",)
     # The worker's own port is on 127.0.0.1, so it cannot collide with this one.
     local = {"7700": "127.0.0.2:" + free_ports(7700)["7700"]}
     with Terminal() as terminal:
         terminal.expect(SOURCE_DIRECTORY)
-        Reader({"": terminal}, ENGINE if has_lmdb else [], local, UPDATE).follow(
-            "engine", omit=() if has_lmdb else ("Your own store",))
+        Reader({"": terminal}, ENGINE + (OWN_STORE if has_lmdb else []), local, UPDATE).follow("engine", omit)
 
 
 def isolate(hosts: str) -> bool:
