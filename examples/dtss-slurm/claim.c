@@ -8,8 +8,9 @@
 #include <unistd.h>
 
 #define POLL_MS 50
-#define QUEUE_BYTE 0  /* Of the steps that wait, only the one with this lock polls. */
-#define CHOICE_BYTE 1 /* This lock makes a choice of units atomic. */
+#define QUIET_POLLS 100 /* After these, a step says that it waits. */
+#define QUEUE_BYTE 0    /* Of the steps that wait, only the one with this lock polls. */
+#define CHOICE_BYTE 1   /* This lock makes a choice of units atomic. */
 #define REGION_BITS                                                                                                    \
 	24 /* Each kind of unit has a range of bytes, for the job and for each step that has nested steps. */
 
@@ -61,6 +62,24 @@ static int choose(struct claim *claim, int64_t region, int64_t step)
 	return missing == 0;
 }
 
+/* The caller holds CHOICE_BYTE, which this releases while it waits. */
+static void await_units(struct claim claims[CLAIM_KINDS], int64_t first, int64_t step)
+{
+	struct claim *cpus = &claims[CLAIM_CPUS], *gpus = &claims[CLAIM_GPUS];
+
+	for (int64_t polls = 0; !choose(cpus, first + CLAIM_CPUS, step) || !choose(gpus, first + CLAIM_GPUS, step);
+	     polls++) {
+		lock(F_UNLCK, CHOICE_BYTE);
+		if (polls == QUIET_POLLS)
+			(void)fprintf(stderr,
+				      "srun: step %lld waits for CPUs or GPUs that other steps hold; "
+				      "with --exact a step takes only its share, and with --overlap it does not wait\n",
+				      (long long)step);
+		(void)poll(NULL, 0, POLL_MS);
+		lock(F_WRLCK, CHOICE_BYTE);
+	}
+}
+
 int64_t claim_units(struct claim claims[CLAIM_KINDS], int64_t parent)
 {
 	const int64_t first = (parent + 1) * CLAIM_KINDS;
@@ -76,12 +95,7 @@ int64_t claim_units(struct claim claims[CLAIM_KINDS], int64_t parent)
 	if (claims[CLAIM_CPUS].waits)
 		lock(F_WRLCK, QUEUE_BYTE);
 	lock(F_WRLCK, CHOICE_BYTE);
-	while (!choose(&claims[CLAIM_CPUS], first + CLAIM_CPUS, step) ||
-	       !choose(&claims[CLAIM_GPUS], first + CLAIM_GPUS, step)) {
-		lock(F_UNLCK, CHOICE_BYTE);
-		(void)poll(NULL, 0, POLL_MS);
-		lock(F_WRLCK, CHOICE_BYTE);
-	}
+	await_units(claims, first, step);
 	for (int kind = 0; kind < CLAIM_KINDS; kind++)
 		for (int64_t unit = 0; claims[kind].is_counted && unit < claims[kind].total; unit++)
 			if (claims[kind].is_chosen[unit])

@@ -33,10 +33,11 @@ static void add_features(json_t *task, const char *member, const char *option)
 {
 	char *list = text_of("%s", given_or(option, ""));
 
-	if (strpbrk(list, "|[(*"))
-		fail("--%s: only features that are joined by & are supported, not \"%s\"", option, list);
-	for (char *and; (and = strchr(list, '&'));)
-		*and = ',';
+	if (strpbrk(list, "[(*") || (strchr(list, '|') && strpbrk(list, "&,")))
+		fail("--%s: only features that are all joined by & or all by | are supported, not \"%s\"", option,
+		     list);
+	for (char *joint; (joint = strpbrk(list, "&|"));)
+		*joint = ',';
 	add_tags(task, member, "", list);
 }
 
@@ -151,6 +152,29 @@ static void add_partition(json_t *task)
 		json_object_set_new(task, "queue", json_string(chosen));
 }
 
+/* A task needs all its tags, so of the features in "a|b" this takes the first with which a worker can run it. */
+static void add_either_feature(json_t *task)
+{
+	json_t *features = lasting_json(json_object()), *feature;
+	const char *chosen = NULL;
+	size_t i;
+
+	add_features(features, "tags", "constraint");
+	json_array_foreach (json_object_get(features, "tags"), i, feature) {
+		json_t *candidate = lasting_json(json_deep_copy(task));
+
+		add_tags(candidate, "tags", "", json_string_value(feature));
+		if (!chosen && smallest_offer(candidate, given_or("partition", ""), "cpu"))
+			chosen = json_string_value(feature);
+	}
+	if (!chosen)
+		chosen = json_string_value(json_array_get(json_object_get(features, "tags"), 0));
+	if (!chosen)
+		fail("--constraint: expected the names of features, not \"%s\"", given("constraint"));
+	add_tags(task, "tags", "", chosen);
+	caution("--constraint: a job can wait for only one of these features; using \"%s\"", chosen);
+}
+
 /* The scheduler cannot give a task all that a worker has of a resource, so this asks for all of the smallest worker's. */
 static void add_whole(json_t *task, const char *option, const char *resource, int64_t unit)
 {
@@ -221,12 +245,17 @@ static void add_resources(json_t *task)
 /* Adds what decides which workers can run the task. Each part depends on the earlier ones. */
 static void add_placement(json_t *task)
 {
+	const int has_alternatives = strchr(given_or("constraint", ""), '|') != NULL;
+
 	add_resources(task);
-	add_features(task, "tags", "constraint");
+	if (!has_alternatives)
+		add_features(task, "tags", "constraint");
 	add_features(task, "prefer_tags", "prefer");
 	add_tags(task, "tags", DTSS_TAG_ON, hosts_expand(given("nodelist")));
 	add_tags(task, "avoid_tags", DTSS_TAG_ON, hosts_expand(given("exclude")));
 	add_partition(task);
+	if (has_alternatives)
+		add_either_feature(task);
 	if (given("exclusive"))
 		add_whole(task, "--exclusive", "cpu", 1000);
 	if ((given("mem") || given("mem-per-cpu")) && task_number(json_object_get(task, "resources"), "memory") <= 0)
@@ -432,6 +461,8 @@ static const char *job_directory(const char *here)
 {
 	const char *path = given_or("chdir", "");
 
+	if (path[0] && access(path, F_OK) != 0)
+		caution("--chdir: \"%s\" does not exist here; the job waits until a worker has it", path);
 	return path[0] == '/' ? path : path[0] && strcmp(path, ".") != 0 ? text_of("%s/%s", here, path) : here;
 }
 

@@ -54,7 +54,38 @@ static int64_t within(int64_t wanted, int64_t total, const char *what, int tasks
 	return wanted < total ? wanted : total;
 }
 
-/* Takes CPUs and GPUs from the job or the enclosing step, and sets the variables that describe them. */
+/* Returns how many of the total CPUs a step with so many tasks and GPUs takes. */
+static int64_t count_cpus(int tasks, int64_t gpus, int64_t total)
+{
+	int64_t wanted = tasks * given_count("cpus-per-task", 1);
+
+	if (!given("overcommit"))
+		(void)within(wanted, total, "CPUs", tasks);
+	if (!given("cpus-per-task") && given("cpus-per-gpu") && gpus)
+		wanted = gpus * given_count("cpus-per-gpu", 1);
+	else if (!given("cpus-per-task"))
+		wanted = given("exclusive") || given("exact") ? tasks * variable_number("SLURM_CPUS_PER_TASK", 1) :
+								total;
+	return wanted > 0 && wanted < total ? wanted : total;
+}
+
+/* Sets the variables that describe the step's share. ids are the GPUs that it has chosen from. */
+static void describe_claims(const struct claim *cpus, const struct claim *gpus, const json_t *ids)
+{
+	launch_set("SLURM_CPUS_PER_TASK", given("cpus-per-task"));
+	launch_set_number("SLURM_CPUS_ON_NODE", cpus->count);
+	step_gpus = lasting_json(json_array());
+	for (int64_t i = 0; i < gpus->total; i++)
+		if (gpus->is_chosen[i])
+			json_array_append(step_gpus, json_array_get(ids, (size_t)i));
+	launch_set_number("SLURM_GPUS_ON_NODE", gpus->count);
+	if (gpus->total && !gpus->count) { /* Without the variable, CUDA would use the GPUs of other jobs. */
+		launch_set(GPUS_VARIABLE, "");
+		(void)unsetenv("SLURM_GPUS_ON_NODE");
+	}
+}
+
+/* Takes CPUs and GPUs from the job or the enclosing step. A step that is a job of its own takes all. */
 static void claim_resources(int tasks, int is_job)
 {
 	const int64_t parent = variable_number("SLURM_STEP_ID", -1);
@@ -68,32 +99,14 @@ static void claim_resources(int tasks, int is_job)
 	struct claim claims[CLAIM_KINDS] = { { .total = variable_number("SLURM_CPUS_ON_NODE", 1) },
 					     { .total = (int64_t)json_array_size(ids) } };
 	struct claim *cpus = &claims[CLAIM_CPUS], *gpus = &claims[CLAIM_GPUS];
-	int64_t wanted;
 
 	gpus->count = names_gpus() && !is_job ? within(request_gpus(tasks), gpus->total, "GPUs", tasks) : gpus->total;
-	wanted = tasks * given_count("cpus-per-task", 1);
-	if (!given("overcommit") && !is_job)
-		(void)within(wanted, cpus->total, "CPUs", tasks);
-	if (!given("cpus-per-task") && given("cpus-per-gpu") && gpus->count)
-		wanted = gpus->count * given_count("cpus-per-gpu", 1);
-	else if (!given("cpus-per-task"))
-		wanted = is_exact ? tasks * variable_number("SLURM_CPUS_PER_TASK", 1) : cpus->total;
-	cpus->count = wanted > 0 && wanted < cpus->total && !is_job ? wanted : cpus->total;
+	cpus->count = is_job ? cpus->total : count_cpus(tasks, gpus->count, cpus->total);
 	cpus->waits = cpus->is_counted = waits;
 	gpus->is_counted = shares_pool && (names_gpus() || (waits && has_slurms_rule));
 	gpus->waits = waits && gpus->is_counted;
 	launch_set("SLURM_STEP_ID,SLURM_STEPID", text_of("%lld", (long long)claim_units(claims, parent)));
-	launch_set("SLURM_CPUS_PER_TASK", given("cpus-per-task"));
-	launch_set_number("SLURM_CPUS_ON_NODE", cpus->count);
-	step_gpus = lasting_json(json_array());
-	for (int64_t i = 0; i < gpus->total; i++)
-		if (gpus->is_chosen[i])
-			json_array_append(step_gpus, json_array_get(ids, (size_t)i));
-	launch_set_number("SLURM_GPUS_ON_NODE", gpus->count);
-	if (gpus->total && !gpus->count) { /* Without the variable, CUDA would use the GPUs of other jobs. */
-		launch_set(GPUS_VARIABLE, "");
-		(void)unsetenv("SLURM_GPUS_ON_NODE");
-	}
+	describe_claims(cpus, gpus, ids);
 }
 
 /* Selects the task's GPUs among those of the step. */

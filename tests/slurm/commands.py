@@ -108,7 +108,7 @@ def test_options_become_task_fields(idle):
 
 @pytest.mark.parametrize("group", [
     {"-N 2": "one machine", "-w a,b": "one machine", "--switches=1": "one machine", "--reservation=x": "not supported",
-     "--bogus": "--help", "-M other": "only cluster", "-C 'a|b'": "joined by &"},
+     "--bogus": "--help", "-M other": "only cluster", "-C 'a|b&c'": "joined by &"},
     {"-t 1h": "MINUTES", "-t 1-": "MINUTES", "--mem=1.5G": "whole number", "-c 0": "a number", "-a 5-1": "indices",
      "-a 1-3%x": "limit", "-b soon": "a time", "--signal=FOO": "SIGNAL", "-d afterok:": "Invalid job id",
      "-d afterok:1?afterok:2": "without ?", "-d afterok:77": "submission failed", "script": "quote the whole"}])

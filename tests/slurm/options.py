@@ -38,14 +38,16 @@ def test_whole_nodes_are_sized_by_the_smallest_worker_that_fits(lab):
         assert (options, resources["cpu"], resources["memory"]) == (options, *expected)
     assert lab.task("--mem-per-cpu=0")["resources"]["memory"] == 1 << 30
     assert [lab.task(f"-p {names}")["queue"] for names in ("none,long,default", "none,other")] == ["long", "none"]
+    assert [lab.task(f"-C '{names}'")["tags"] for names in ("none|fast", "none|other")] == [["fast"], ["none"]]
     assert "--partition=long" in lab.task("-p none,long")["argv"]
     assert warnings(lab, "--mem=0", "--exclusive", "-p", "long") == ""
 
 
 def test_an_option_without_slurms_effect_is_reported_on_a_terminal(lab):
-    for option in "--mem=0", "--exclusive", "--exclude=w1", "--licenses=matlab:2", "--partition=a,b":
+    for option in ("--mem=0", "--exclusive", "--exclude=w1", "--licenses=matlab:2", "--partition=a,b",
+                   "--constraint=a|b", "--chdir=missing"):
         assert "sbatch: warning: " + option.split("=")[0] in warnings(lab, option)
-        assert lab.shell(f"sbatch {option} --wrap true").stderr == ""
+        assert lab.shell(f"sbatch '{option}' --wrap true").stderr == ""
 
 
 def test_gpu_types_add_up_within_one_option(lab):

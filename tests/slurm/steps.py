@@ -123,6 +123,13 @@ def test_a_step_that_waits_ignores_one_that_does_not(lab):
     assert job(lab, "--gpus=2", script) == "0:1\n"
 
 
+def test_a_step_says_why_it_waits(lab):
+    server = "srun -n1 sh -c 'touch up; until grep -q overlap out; do sleep 0.05; done' &"
+    script = f"{server} until [ -e up ]; do sleep 0.05; done; srun -n1 echo client; wait"
+    notice, client = job(lab, "-n2", script, "DTSS_SLURM_STEPS=wait").splitlines()
+    assert notice.startswith("srun: step 1 waits for CPUs or GPUs") and client == "client"
+
+
 def test_a_step_describes_its_share(lab):
     names = "GPUS_ON_NODE CPUS_PER_GPU MEM_PER_GPU STEP_GPUS CPUS_PER_TASK CPUS_ON_NODE".split()
     show = "sh -c 'echo " + "/".join(f"$SLURM_{name}" for name in names) + "'"
