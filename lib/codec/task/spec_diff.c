@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/text.h"
 #include "codec/body/queue_policy.h"
 #include "codec/order.h"
 #include "codec/spec.h"
@@ -31,19 +32,14 @@ static void diff_note(struct diff *d, int differs, const char *field, const char
 	d->count++;
 }
 
-static int diff_text(const char *a, const char *b)
-{
-	return strcmp(a != NULL ? a : "", b != NULL ? b : "") != 0;
-}
-
 static int diff_optional_text(const char *a, const char *b)
 {
-	return (a == NULL) != (b == NULL) || diff_text(a, b);
+	return (a == NULL) != (b == NULL) || !text_same(a, b);
 }
 
 static int diff_pair(const void *a, const void *b)
 {
-	return diff_text(((const struct dtss_pair *)a)->value, ((const struct dtss_pair *)b)->value);
+	return !text_same(((const struct dtss_pair *)a)->value, ((const struct dtss_pair *)b)->value);
 }
 
 static int diff_amount(const void *a, const void *b)
@@ -73,7 +69,7 @@ static void diff_sets(struct diff *d, const char *field, struct diff_set a, stru
 		const char *y = k < b.count ? order_name(b.elements, stride, b_order[k]) : NULL;
 		const int order = x == NULL ? 1 : y == NULL ? -1 : strcmp(x, y);
 
-		if (value_differs == diff_pair && !diff_text(order <= 0 ? x : y, QUEUE_DEFAULTS_LABEL)) {
+		if (value_differs == diff_pair && text_same(order <= 0 ? x : y, QUEUE_DEFAULTS_LABEL)) {
 			x = QUEUE_DEFAULTS_LABEL; /* It only repeats other fields, so it is skipped. */
 		} else if (order != 0 ||
 			   (value_differs != NULL && value_differs((const char *)a.elements + a_order[i] * stride,
@@ -81,9 +77,9 @@ static void diff_sets(struct diff *d, const char *field, struct diff_set a, stru
 			diff_note(d, 1, field, value_differs == NULL ? NULL : order <= 0 ? x : y);
 			return;
 		}
-		while (i < a.count && !diff_text(order_name(a.elements, stride, a_order[i]), x))
+		while (i < a.count && text_same(order_name(a.elements, stride, a_order[i]), x))
 			i++;
-		while (k < b.count && !diff_text(order_name(b.elements, stride, b_order[k]), x))
+		while (k < b.count && text_same(order_name(b.elements, stride, b_order[k]), x))
 			k++;
 	}
 }
@@ -91,7 +87,7 @@ static void diff_sets(struct diff *d, const char *field, struct diff_set a, stru
 static int diff_argv(const struct dtss_task_spec *a, const struct dtss_task_spec *b)
 {
 	for (size_t i = 0; i < a->argc && i < b->argc; i++)
-		if (diff_text(a->argv[i], b->argv[i]))
+		if (!text_same(a->argv[i], b->argv[i]))
 			return 1;
 	return a->argc != b->argc;
 }
@@ -136,7 +132,7 @@ static const char *diff_retry(const struct dtss_retry *a, const struct dtss_retr
 		  value_differs)
 #define DIFF_SIGNED DIFF_NUMBER
 #define DIFF_NUMBER(member, count) diff_note(d, a->member != b->member, #member, NULL)
-#define DIFF_TEXT(member, count) diff_note(d, diff_text(a->member, b->member), #member, NULL)
+#define DIFF_TEXT(member, count) diff_note(d, !text_same(a->member, b->member), #member, NULL)
 #define DIFF_TEXT_OR_EMPTY(member, count) diff_note(d, diff_optional_text(a->member, b->member), #member, NULL)
 #define DIFF_WHENS(member, count) diff_note(d, 0, #member, NULL) /* The conditions are compared as part of after. */
 #define DIFF_SET(member, count) DIFF_ARRAY(#member, member, count, NULL)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/text.h"
 #include "core/driver.h"
 #include "core/persist/snapshot.h"
 
@@ -111,12 +112,7 @@ uint64_t absence_wait_ms(const struct dtss_sched *s)
 
 static int absence_gets_members(const struct worker *w)
 {
-	uint32_t i;
-
-	for (i = 0; i < w->shape.tag_count; i++)
-		if (strcmp(w->shape.tags[i], DTSS_TAG_RELEASE_3) == 0)
-			return w->kind == DTSS_WORKER_AGENT;
-	return 0;
+	return text_listed(w->shape.tags, w->shape.tag_count, DTSS_TAG_RELEASE_3) && w->kind == DTSS_WORKER_AGENT;
 }
 
 /* An idle agent applies its list to new attempts for one lease period after its last heartbeat: lib/agent/members.c. */

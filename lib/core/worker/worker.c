@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "base/text.h"
 #include "core/dispatch/spare.h"
 #include "core/engine.h"
 #include "core/worker/health.h"
@@ -329,10 +330,6 @@ uint32_t worker_status_on(const struct dtss_sched *s, const char *name)
 int worker_tagged(const struct dtss_sched *s, const char *name, const char *tag)
 {
 	const struct worker *w = worker_find(s, name);
-	uint32_t i;
 
-	for (i = 0; w && i < w->shape.tag_count; i++)
-		if (strcmp(w->shape.tags[i], tag) == 0)
-			return 1;
-	return 0;
+	return w && text_listed(w->shape.tags, w->shape.tag_count, tag);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "base/text.h"
 #include "node/access/access.h"
 
 /* The detail of schedule.change: the fields that differ, under their names in the HTTP API. Values may be confidential. */
@@ -17,14 +18,9 @@ static void change_note(char text[CHANGE_CAP], const char *field, int differs)
 		(void)snprintf(text + len, CHANGE_CAP - len, "%s%s", len > 0 ? ", " : "", field);
 }
 
-static int change_text(const char *a, const char *b)
-{
-	return strcmp(a != NULL ? a : "", b != NULL ? b : "") != 0;
-}
-
 #define CHANGE_SIGNED CHANGE_NUMBER
 #define CHANGE_NUMBER(member) change_note(text, #member, a->member != b->member)
-#define CHANGE_TEXT(member) change_note(text, #member, change_text(a->member, b->member))
+#define CHANGE_TEXT(member) change_note(text, #member, !text_same(a->member, b->member))
 
 static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, const struct dtss_task_spec *b)
 {
@@ -37,8 +33,8 @@ static void change_task(char text[CHANGE_CAP], const struct dtss_task_spec *a, c
 
 static void change_schedule(char text[CHANGE_CAP], const struct dtss_schedule *a, const struct dtss_schedule *b)
 {
-	change_note(text, "cron", change_text(a->when, b->when));
-	change_note(text, "tz", change_text(a->zone, b->zone));
+	change_note(text, "cron", !text_same(a->when, b->when));
+	change_note(text, "tz", !text_same(a->zone, b->zone));
 	change_note(text, "dst", a->rules != b->rules);
 	change_note(text, "begin", a->begin_ns != b->begin_ns);
 	change_note(text, "end", a->end_ns != b->end_ns);
@@ -62,7 +58,7 @@ void node_audit_change(struct node_request *r, const struct dtss_schedule *old, 
 
 	if (note == NULL)
 		return;
-	if (def->task->owner != NULL && change_text(old->task->owner, def->task->owner))
+	if (def->task->owner != NULL && !text_same(old->task->owner, def->task->owner))
 		(void)snprintf(text, sizeof text, "owner (now %s)", def->task->owner);
 	change_note(text, "tasks", old->task_count != def->task_count);
 	for (size_t i = 0; old->task_count == def->task_count && i < plan_task_count(def); i++)

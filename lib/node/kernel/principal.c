@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/text.h"
 #include "codec/scope.h"
 #include "codec/schedule_record.h"
 #include "codec/spec.h"
@@ -83,7 +84,7 @@ int access_owns(const struct dtss_principal *p, const struct dtss_task_spec *spe
 
 int access_same_owner(const struct dtss_task_spec *a, const struct dtss_task_spec *b)
 {
-	return strcmp(a->owner != NULL ? a->owner : "", b->owner != NULL ? b->owner : "") == 0;
+	return text_same(a->owner, b->owner);
 }
 
 int access_has_name(const struct dtss_principal *p, const char *worker, size_t len)
@@ -94,17 +95,9 @@ int access_has_name(const struct dtss_principal *p, const char *worker, size_t l
 	       (len == own || worker[own] == DTSS_WORKER_SUFFIX_MARK);
 }
 
-static int access_listed(const char *const *names, size_t count, const char *name)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(names[i], name) == 0)
-			return 1;
-	return 0;
-}
-
 int access_has_user(const struct dtss_principal *p, const char *user)
 {
-	return user == NULL || user[0] == '\0' || access_listed(p->users, p->user_count, user);
+	return user == NULL || user[0] == '\0' || text_listed(p->users, p->user_count, user);
 }
 
 int access_has_queue_hash(const struct dtss_principal *p, uint64_t hash)
@@ -124,7 +117,7 @@ int dtss_principal_may_queue(const struct dtss_principal *p, uint32_t right, con
 {
 	if (access_manages(p))
 		return access_manager_may(p, right);
-	if (p->queue_count > 0 && !access_listed(p->queues, p->queue_count, queue != NULL ? queue : "default"))
+	if (p->queue_count > 0 && !text_listed(p->queues, p->queue_count, queue != NULL ? queue : "default"))
 		return 0;
 	if (p->role == DTSS_ROLE_SUBMITTER)
 		return right == DTSS_RIGHT_READ || right == DTSS_RIGHT_CONTROL;
@@ -169,7 +162,7 @@ int dtss_principal_may_event(const struct dtss_principal *p, const struct dtss_e
 	if (p->role == DTSS_ROLE_WORKER)
 		return access_has_name(p, info->worker, strlen(info->worker));
 	if (p->role == DTSS_ROLE_READER)
-		return (p->queue_count == 0 || access_listed(p->queues, p->queue_count, info->queue)) &&
+		return (p->queue_count == 0 || text_listed(p->queues, p->queue_count, info->queue)) &&
 		       !access_excludes(p, info->owner);
 	return p->role == DTSS_ROLE_SUBMITTER && strcmp(info->owner, p->name) == 0;
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/text.h"
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
@@ -81,10 +82,7 @@ size_t node_terms_room(const struct dtss_heartbeat *hb)
 
 	for (size_t i = 0; i < hb->held_count; i++)
 		count += (size_t)terms_apply_to(&hb->held[i]);
-	for (size_t i = 0; count > 0 && i < hb->tag_count; i++)
-		if (strcmp(hb->tags[i], DTSS_TAG_RELEASE "7") == 0)
-			return count;
-	return 0;
+	return count > 0 && text_listed(hb->tags, hb->tag_count, DTSS_TAG_RELEASE "7") ? count : 0;
 }
 
 /* A response does not wait for a full disk, so it then has only terms that are durable. */

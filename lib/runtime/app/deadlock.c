@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "base/text.h"
 #include "runtime/app/app.h"
 
 /*
@@ -28,20 +29,12 @@ struct deadlock {
 	size_t visible;     /* the number of workers in the list */
 };
 
-static int deadlock_has_tag(const char *const *tags, size_t count, const char *tag)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(tags[i], tag) == 0)
-			return 1;
-	return 0;
-}
-
 static int deadlock_runs_here(struct deadlock *d, const struct dtss_task_spec *spec)
 {
 	const struct dtss_queue_tags *queues = &d->app->hub->queues;
 
 	for (size_t i = 0; i < spec->tag_count; i++)
-		if (!deadlock_has_tag(d->app->tags, d->app->tag_count, spec->tags[i]))
+		if (!text_listed(d->app->tags, d->app->tag_count, spec->tags[i]))
 			return 0;
 	d->has_tags |= spec->tag_count > 0;
 	return spec->argc == 0 && spec->image == NULL && spec->resource_count == 0 && spec->name != NULL &&
@@ -72,7 +65,7 @@ static void deadlock_keep_peer(struct hub_ask *ask, const struct dtss_answer *an
 
 		if (strcmp(w->name, runner->name) == 0)
 			runner->is_peer = w->status != DTSS_WORKER_OFFLINE && !w->stopping && w->max_tasks > 0 &&
-					  deadlock_has_tag(w->tags, w->tag_count, DTSS_TAG_TAKES_PAYLOADS);
+					  text_listed(w->tags, w->tag_count, DTSS_TAG_TAKES_PAYLOADS);
 	}
 }
 
@@ -128,10 +121,10 @@ int app_check_cycle(const struct dtss_job *job, uint64_t task)
 
 static int deadlock_takes_jobs(const struct deadlock *d, const struct dtss_worker_view *worker)
 {
-	const int tagged = deadlock_has_tag(worker->tags, worker->tag_count, DTSS_TAG_TAKES_TAGGED);
+	const int tagged = text_listed(worker->tags, worker->tag_count, DTSS_TAG_TAKES_TAGGED);
 
-	return deadlock_has_tag(worker->tags, worker->tag_count, DTSS_TAG_TAKES_PAYLOADS) || (tagged && d->has_tags) ||
-	       !(tagged || deadlock_has_tag(worker->tags, worker->tag_count, DTSS_TAG_TAKES_COMMANDS));
+	return text_listed(worker->tags, worker->tag_count, DTSS_TAG_TAKES_PAYLOADS) || (tagged && d->has_tags) ||
+	       !(tagged || text_listed(worker->tags, worker->tag_count, DTSS_TAG_TAKES_COMMANDS));
 }
 
 static void deadlock_keep_workers(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -144,7 +137,7 @@ static void deadlock_keep_workers(struct hub_ask *ask, const struct dtss_answer 
 
 		d->others += worker->kind == DTSS_WORKER_AGENT && worker->status != DTSS_WORKER_OFFLINE &&
 			     !worker->stopping && worker->max_tasks > 0 && deadlock_takes_jobs(d, worker) &&
-			     !deadlock_has_tag(worker->tags, worker->tag_count, DTSS_TAG_STUCK);
+			     !text_listed(worker->tags, worker->tag_count, DTSS_TAG_STUCK);
 	}
 }
 

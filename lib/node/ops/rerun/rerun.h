@@ -2,6 +2,7 @@
 #ifndef DTSS_NODE_RERUN_H
 #define DTSS_NODE_RERUN_H
 
+#include "base/text.h"
 #include "node/ops/run/stale.h"
 
 /* One task of a run, and what a rerun does with it. */
@@ -87,11 +88,6 @@ static inline struct rerun_task *rerun_find_id(const struct rerun_plan *plan, ui
 static inline int rerun_is_absent(const struct rerun_task *task)
 {
 	return task->latest == NULL || slot_label(task->latest->view->spec, DTSS_LABEL_DROPPED) != NULL;
-}
-
-static inline int rerun_same_text(const char *one, const char *other)
-{
-	return strcmp(one != NULL ? one : "", other != NULL ? other : "") == 0;
 }
 
 /* ---- rerun_plan.c ---- */

@@ -20,8 +20,7 @@ static int reduce_is_possible(const struct rerun_plan *plan, const struct rerun_
 	const struct dtss_task_spec *spec = &task->spec;
 	const struct run_task *past = task->past;
 
-	if (spec->array == NULL || task->latest == NULL ||
-	    !rerun_same_text(spec->array, past->basis->view->spec->array) ||
+	if (spec->array == NULL || task->latest == NULL || !text_same(spec->array, past->basis->view->spec->array) ||
 	    keep_links(task->latest->view)->array.count == 0 || group_is_final(spec) || run_is_partial_array(spec) ||
 	    slot_label(task->latest->view->spec, DTSS_LABEL_MARKED) != NULL || task->is_rewired || task->waits_again ||
 	    rerun_has_old_items(plan, task))

@@ -170,7 +170,7 @@ static void match_variables(struct rerun_task *task, const struct dtss_task_spec
 			    const struct dtss_task_spec *other)
 {
 	for (size_t i = 0; spec_has_condition(one) && i < one->env_count; i++) {
-		if (rerun_same_text(one->env[i].value, run_variable(other, one->env[i].name)))
+		if (text_same(one->env[i].value, run_variable(other, one->env[i].name)))
 			continue;
 		task->is_edited |= (uint8_t)rerun_condition_reads(one, one->env[i].name);
 		task->has_new_script = 1;
@@ -184,12 +184,12 @@ void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_t
 	struct dtss_difference first;
 
 	task->is_edited = !match_same_condition(plan, task);
-	task->has_new_script = !rerun_same_text(old.uploads, now.uploads);
+	task->has_new_script = !text_same(old.uploads, now.uploads);
 	match_variables(task, &old, &now);
 	match_variables(task, &now, &old);
 	task->has_new_script &= rerun_condition_names_file(&now, 0) && !rerun_condition_tests_file(&now);
 	task->is_rewired = !match_dependencies(plan, task, &task->spec, NULL) || old.on_failure != now.on_failure ||
-			   !rerun_same_text(old.after_run, now.after_run) ||
+			   !text_same(old.after_run, now.after_run) ||
 			   old.after_run_offset_ms != now.after_run_offset_ms ||
 			   old.after_run_same_time != now.after_run_same_time;
 	if (task->is_edited || task->is_rewired)
@@ -308,8 +308,8 @@ void rerun_name_inputs(struct keep *k, const struct rerun_plan *plan, struct rer
 		const struct rerun_task *input = rerun_dependency(plan, &spec->after[i]);
 
 		if (input == NULL || input->latest == NULL ||
-		    (rerun_same_text(input->spec.name, input->latest->view->spec->name) &&
-		     rerun_same_text(input->spec.name, input->past->base->view->spec->name)))
+		    (text_same(input->spec.name, input->latest->view->spec->name) &&
+		     text_same(input->spec.name, input->past->base->view->spec->name)))
 			continue;
 		(void)snprintf(name, sizeof name, DTSS_INPUT_NAME_ENV "%lu", (unsigned long)i);
 		env[count++] = (struct dtss_pair){ keep_string(k, name), input->spec.name };

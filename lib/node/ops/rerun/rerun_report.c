@@ -23,7 +23,7 @@ static struct dtss_repair report_step(const struct rerun_plan *plan, const struc
 	if (rerun_leaves_alone(task)) {
 		step.reason = DTSS_REPAIR_CHANGED;
 		step.subject = task->change;
-	} else if (!rerun_same_text(task->spec.name, task->latest->view->spec->name)) {
+	} else if (!text_same(task->spec.name, task->latest->view->spec->name)) {
 		step.reason = DTSS_REPAIR_RENAMED;
 		step.subject = task->latest->view->spec->name;
 	}

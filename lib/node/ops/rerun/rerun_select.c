@@ -56,7 +56,7 @@ static int select_has_passed(const struct rerun_task *task)
 /* Tasks that were added to a run one by one can share a name. */
 static int select_is_named(const struct rerun_plan *plan, const struct rerun_task *task)
 {
-	return plan->named != NULL && !task->is_dropped && rerun_same_text(task->spec.name, plan->named->spec.name);
+	return plan->named != NULL && !task->is_dropped && text_same(task->spec.name, plan->named->spec.name);
 }
 
 /* Every rerun takes the new tasks, and those that its definition makes stale, because the run then has that definition. */
@@ -103,8 +103,7 @@ static const char *select_awaited(struct dtss_node *n, struct node_request *r, c
 	if (!run_task_has_inputs(task->past) || keep_links(view)->flow & FLOW_NEEDS_RUN)
 		return NULL;
 	for (size_t i = all->at; (window.is_own || all->upstream_count > 0) && i-- > 0;)
-		if (all->plans[i].selected > 0 &&
-		    rerun_same_text(all->plans[i].run.schedule, after_run_name(n, view)) &&
+		if (all->plans[i].selected > 0 && text_same(all->plans[i].run.schedule, after_run_name(n, view)) &&
 		    after_run_includes(n, &window, &all->plans[i].run))
 			return all->plans[i].run.name;
 	target = after_run_target(n, r->principal, after_run_name(n, view));
@@ -162,8 +161,8 @@ static uint8_t select_mark_joined(const struct rerun_plan *plan, const struct re
 /* An "if" and an "unless" with the same command are two branches even without a join. */
 static int select_is_opposite(const struct dtss_task_spec *one, const struct dtss_task_spec *other)
 {
-	return spec_has_condition(one) && rerun_same_text(one->run_if, other->run_unless) &&
-	       rerun_same_text(one->run_unless, other->run_if);
+	return spec_has_condition(one) && text_same(one->run_if, other->run_unless) &&
+	       text_same(one->run_unless, other->run_if);
 }
 
 /* Gives the other branches of a task SELECT_OTHER. Returns 1 if one of them has a condition. */

@@ -57,7 +57,7 @@ static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_
 		h->needs_tries |= one->upstream->is_planned;
 		/* After edits, a chain can return to the requested schedule, whose runs must not get a second plan. */
 		if (one->upstream->is_planned || (is_requested && upstream_was_retried(one)) ||
-		    rerun_same_text(read->run->schedule, all->plans[all->count - 1].run.schedule) ||
+		    text_same(read->run->schedule, all->plans[all->count - 1].run.schedule) ||
 		    !upstream_is_repairable(n, r, read->run))
 			continue;
 		if (all->upstream_count == DTSS_RERUN_RUNS_MAX)

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "base/hash.h"
 #include "base/sort.h"
+#include "base/text.h"
 #include "codec/scope.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
@@ -16,11 +17,6 @@
 #define RUNS_VALUE_BYTES 9
 #define RUN_KIND "run/"
 
-static int table_same_text(const char *a, const char *b)
-{
-	return strcmp(a != NULL ? a : "", b != NULL ? b : "") == 0;
-}
-
 static int table_has_name(const void *item, const void *name)
 {
 	return strcmp(((const struct node_run *)item)->record.run.name, name) == 0;
@@ -30,7 +26,7 @@ static int table_has_line(const void *item, const void *key)
 {
 	const struct dtss_run *a = &((const struct node_run *)item)->record.run, *b = key;
 
-	return table_same_text(a->schedule, b->schedule) && table_same_text(a->owner, b->owner);
+	return text_same(a->schedule, b->schedule) && text_same(a->owner, b->owner);
 }
 
 struct node_run *run_find(const struct dtss_node *n, const char *name)
@@ -221,7 +217,7 @@ int run_schedule_renamed(struct dtss_node *n, const char *from, const char *to)
 	while (rc == 0 && map_next(&n->ops->runs.names, &cursor, &item)) {
 		struct node_run *entry = item;
 
-		while (rc == 0 && table_same_text(entry->record.run.schedule, from))
+		while (rc == 0 && text_same(entry->record.run.schedule, from))
 			rc = table_rename(n, entry->next != NULL ? run_line(n, from, entry->record.run.owner) : entry,
 					  to);
 	}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
+#include "base/text.h"
 #include "codec/turn.h"
 #include "node/ops/ops.h"
 
@@ -128,16 +129,6 @@ int schedule_each_load(struct dtss_node *n, struct node_schedule *one)
 	return rc == DTSS_E_NOMEM ? rc : 0;
 }
 
-static int has_tag(const struct dtss_worker_view *worker, const char *tag)
-{
-	size_t i;
-
-	for (i = 0; i < worker->tag_count; i++)
-		if (strcmp(worker->tags[i], tag) == 0)
-			return 1;
-	return 0;
-}
-
 /* 0: the next behind that name that is to have a task; DTSS_E_NOT_FOUND, DTSS_E_NOMEM. */
 static int each_next(const struct dtss_node *n, const struct node_schedule *one, const char *name,
 		     struct dtss_worker_view *ret)
@@ -147,7 +138,7 @@ static int each_next(const struct dtss_node *n, const struct node_schedule *one,
 
 	while ((rc = dtss_sched_worker_next(n->sched, after, ret)) == 0) {
 		if (ret->kind == DTSS_WORKER_AGENT && ret->status != DTSS_WORKER_OFFLINE &&
-		    has_tag(ret, one->plan.def.each) &&
+		    text_listed(ret->tags, ret->tag_count, one->plan.def.each) &&
 		    dtss_tags_serve(ret->tags, ret->tag_count, access_queue(one->plan.def.task)))
 			return 0;
 		after = ret->name;
