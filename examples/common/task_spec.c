@@ -22,6 +22,14 @@ const char *task_spec_variable(const struct dtss_task_spec *spec, const char *na
 	return value_of(spec->env, spec->env_count, name);
 }
 
+uint64_t task_spec_amount(const struct dtss_task_spec *spec, const char *name)
+{
+	for (size_t i = 0; i < spec->resource_count; i++)
+		if (strcmp(spec->resources[i].name, name) == 0)
+			return spec->resources[i].amount;
+	return 0;
+}
+
 int task_spec_has_items(const struct dtss_task_spec *spec)
 {
 	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);

@@ -7,6 +7,8 @@
 /* These return the value of a label or of an environment variable, or NULL. */
 const char *task_spec_label(const struct dtss_task_spec *spec, const char *name);
 const char *task_spec_variable(const struct dtss_task_spec *spec, const char *name);
+/* Returns the amount of a resource that the task requests, or 0. */
+uint64_t task_spec_amount(const struct dtss_task_spec *spec, const char *name);
 /* Returns 1 for a task with for_each, and for its indices. */
 int task_spec_has_items(const struct dtss_task_spec *spec);
 /* Returns the earlier array whose results and artifacts still count for this one, or 0. It is retry_of, if any. */

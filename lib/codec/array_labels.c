@@ -26,10 +26,7 @@ static uint64_t label_id(const char *text)
 uint64_t spec_array_origin(const struct dtss_task_spec *spec)
 {
 	const char *name = spec->array_of != 0 ? DTSS_LABEL_ARRAY : DTSS_LABEL_CONTINUES;
-	size_t i;
+	const char *id = spec->array != NULL ? slot_label(spec, name) : NULL;
 
-	for (i = 0; spec->array != NULL && i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return label_id(spec->labels[i].value);
-	return spec->array_of;
+	return id != NULL ? label_id(id) : spec->array_of;
 }

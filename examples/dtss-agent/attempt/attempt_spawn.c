@@ -61,19 +61,11 @@ static int attempt_account(struct attempt *a, const struct accounts *accounts, c
 	return EPERM;
 }
 
-static uint64_t spec_amount(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; spec && i < spec->resource_count; i++)
-		if (strcmp(spec->resources[i].name, name) == 0)
-			return spec->resources[i].amount;
-	return 0;
-}
-
 /* The groups are named now, so that the journal lists them before they exist. */
 static void attempt_name_groups(struct attempt *a, const struct attempts *all, const struct dtss_task_spec *spec)
 {
-	a->limits[CGROUP_MEMORY] = spec_amount(spec, "memory");
-	a->limits[CGROUP_CPU] = spec_amount(spec, "cpu");
+	a->limits[CGROUP_MEMORY] = spec ? task_spec_amount(spec, "memory") : 0;
+	a->limits[CGROUP_CPU] = spec ? task_spec_amount(spec, "cpu") : 0;
 	cgroup_name(all->cgroups, all->journal->incarnation, a->kin.fence, a->kin.cgroup);
 	enforce_name(all->enforcer, a->limits, &a->kin);
 	a->spawn.memory_limited = a->kin.limited[CGROUP_MEMORY][0] != '\0';

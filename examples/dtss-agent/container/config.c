@@ -72,14 +72,6 @@ static json_t *config_devices(const struct container_config *config)
 	return json_pack("[{s:s s:o s:[[s]]}]", "Driver", "nvidia", "DeviceIDs", ids, "Capabilities", "gpu");
 }
 
-uint64_t container_memory_limit(const struct dtss_task_spec *spec)
-{
-	for (size_t i = 0; i < spec->resource_count; i++)
-		if (strcmp(spec->resources[i].name, "memory") == 0)
-			return spec->resources[i].amount;
-	return 0;
-}
-
 /* Docker rejects a NanoCpus above the number of CPUs, which --resource can offer. It accepts any quota. */
 static json_t *put_limits(json_t *host, const struct dtss_task_spec *spec)
 {

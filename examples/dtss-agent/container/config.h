@@ -26,8 +26,6 @@ struct container_config {
 	uint64_t fence;
 };
 
-/* Returns the task's memory limit in bytes, or 0 if it has none. */
-uint64_t container_memory_limit(const struct dtss_task_spec *spec);
 /* Returns the body of POST /containers/create, or NULL if memory is short. */
 json_t *container_config_json(const struct container_config *config);
 

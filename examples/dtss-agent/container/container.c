@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/task_spec.h"
 #include "common/utf8.h"
 #include "dtss-agent/container/config.h"
 #include "dtss-agent/container/image.h"
@@ -106,7 +107,7 @@ int container_has_stopped(const struct container *c, int *ret_status, int *ret_o
 /* The outcome keeps the exit status or signal, and a success stays a success. */
 static void container_ran_out_of_memory(struct container *c)
 {
-	const unsigned long long limit = c->spec ? container_memory_limit(c->spec) : 0;
+	const unsigned long long limit = c->spec ? task_spec_amount(c->spec, "memory") : 0;
 
 	if (c->outcome.cause == DTSS_CAUSE_NONE)
 		c->outcome.signal = SIGKILL; /* The kernel has killed dtss-init too. */

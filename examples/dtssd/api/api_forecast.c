@@ -28,10 +28,7 @@ static void forecast_answered(struct exchange *x, const struct dtss_answer *answ
 
 void api_task_eta(struct exchange *x)
 {
-	struct dtss_request request = { .type = DTSS_REQUEST_ETA };
-
-	if (exchange_task(x, &request.u.task) == 0)
-		exchange_ask(x, &request, forecast_answered);
+	ask_task(x, DTSS_REQUEST_ETA, forecast_answered);
 }
 
 static void ask_what_if(struct exchange *x, struct json_what_if *wanted)

@@ -9,11 +9,6 @@
 #include "dtssd/server.h"
 #include "dtssd/tls/tls.h"
 
-static const char *header(const struct exchange *x, const char *name)
-{
-	return exchange_header(x, name);
-}
-
 static int equals(const char *text, const char *expected)
 {
 	return text && expected && strcasecmp(text, expected) == 0;
@@ -33,9 +28,9 @@ static int origin_is_host(const char *origin, const char *host)
  */
 unsigned origin_check(const struct exchange *x, const char *method, struct problem *p)
 {
-	const char *site = header(x, "Sec-Fetch-Site"), *origin = header(x, MHD_HTTP_HEADER_ORIGIN);
-	const char *host = header(x, MHD_HTTP_HEADER_HOST);
-	int follows_link = equals(method, "GET") && !origin && equals(header(x, "Sec-Fetch-Dest"), "document");
+	const char *site = exchange_header(x, "Sec-Fetch-Site"), *origin = exchange_header(x, MHD_HTTP_HEADER_ORIGIN);
+	const char *host = exchange_header(x, MHD_HTTP_HEADER_HOST);
+	int follows_link = equals(method, "GET") && !origin && equals(exchange_header(x, "Sec-Fetch-Dest"), "document");
 
 	if (site ? equals(site, "same-origin") || equals(site, "none") || follows_link :
 		   !origin || origin_is_host(origin, host))
@@ -64,17 +59,18 @@ static int names_have(const char *names, const char *name, size_t len)
 
 static int is_allowed_origin(const struct exchange *x)
 {
-	const char *origin = header(x, MHD_HTTP_HEADER_ORIGIN);
+	const char *origin = exchange_header(x, MHD_HTTP_HEADER_ORIGIN);
 
 	return origin && origin[0] && x->server->origins && names_have(x->server->origins, origin, strlen(origin));
 }
 
 int origin_preflight(struct exchange *x, const char *method)
 {
-	const char *origin = header(x, MHD_HTTP_HEADER_ORIGIN), *asked = header(x, "Access-Control-Request-Headers");
+	const char *origin = exchange_header(x, MHD_HTTP_HEADER_ORIGIN),
+		   *asked = exchange_header(x, "Access-Control-Request-Headers");
 	struct problem p = { 0 };
 
-	if (strcmp(method, "OPTIONS") != 0 || !origin || !header(x, "Access-Control-Request-Method"))
+	if (strcmp(method, "OPTIONS") != 0 || !origin || !exchange_header(x, "Access-Control-Request-Method"))
 		return 0;
 	if (!is_allowed_origin(x)) {
 		problem_set(&p, DTSS_E_DENIED, "Origin \"%.64s\" is not in the setting \"origins\" of dtssd.conf",
@@ -95,7 +91,7 @@ void origin_report(struct exchange *x)
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_VARY, MHD_HTTP_HEADER_ORIGIN);
 	if (!is_allowed_origin(x))
 		return;
-	MHD_add_response_header(x->response, "Access-Control-Allow-Origin", header(x, MHD_HTTP_HEADER_ORIGIN));
+	MHD_add_response_header(x->response, "Access-Control-Allow-Origin", exchange_header(x, MHD_HTTP_HEADER_ORIGIN));
 	MHD_add_response_header(x->response, "Access-Control-Expose-Headers", "*");
 }
 
@@ -121,7 +117,7 @@ static int is_local_program(const struct exchange *x)
 unsigned origin_check_host(const struct exchange *x, struct problem *p)
 {
 	const struct server *s = x->server;
-	const char *host = header(x, MHD_HTTP_HEADER_HOST);
+	const char *host = exchange_header(x, MHD_HTTP_HEADER_HOST);
 	size_t len = host ? strcspn(host, ":") : 0;
 
 	if (!host || host[0] == '[' || (len > 0 && strspn(host, "0123456789.") == len))

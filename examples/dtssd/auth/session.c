@@ -9,11 +9,6 @@
 #define NAME_PREFIX "dtss_session_"
 #define NAME_CAP (sizeof NAME_PREFIX + (size_t)2 * DTSS_IDENTITY_LEN)
 
-static const char *header(const struct exchange *x, const char *name)
-{
-	return exchange_header(x, name);
-}
-
 /* Browsers do not separate cookies by port, so each store has its own name. The members of a cluster share it. */
 static const char *cookie_name(const struct server *s, char name[NAME_CAP])
 {
@@ -41,7 +36,7 @@ int session_create(const struct server *s, const char *token, char ret_value[SEA
 /* Without a Path, the browser uses the directory of the URL. That is /api/v2 under whichever sub-path a proxy adds. */
 void session_set_cookie(struct exchange *x, const char *value)
 {
-	const char *origin = header(x, MHD_HTTP_HEADER_ORIGIN);
+	const char *origin = exchange_header(x, MHD_HTTP_HEADER_ORIGIN);
 	int secure = x->peer->tls || (origin && strncmp(origin, "https://", strlen("https://")) == 0);
 	char name[NAME_CAP], line[NAME_CAP + SEAL_TEXT_CAP + 64];
 
@@ -53,7 +48,7 @@ void session_set_cookie(struct exchange *x, const char *value)
 
 int session_is_claimed(const struct exchange *x)
 {
-	const char *cookies = header(x, MHD_HTTP_HEADER_COOKIE);
+	const char *cookies = exchange_header(x, MHD_HTTP_HEADER_COOKIE);
 
 	return cookies && strstr(cookies, NAME_PREFIX);
 }
@@ -62,7 +57,7 @@ int session_is_claimed(const struct exchange *x)
 static int find_cookie(const struct exchange *x, char ret_value[SEAL_TEXT_CAP])
 {
 	char name[NAME_CAP];
-	const char *at = strstr(header(x, MHD_HTTP_HEADER_COOKIE), cookie_name(x->server, name));
+	const char *at = strstr(exchange_header(x, MHD_HTTP_HEADER_COOKIE), cookie_name(x->server, name));
 	size_t len;
 
 	if (!at || at[strlen(name)] != '=')

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "common/task_spec.h"
 #include "dtssd/summary/scan.h"
 
 /*
@@ -60,8 +61,8 @@ static int is_in_run(const struct brief *task, const char *slot, const char *gro
 
 static enum scan_verdict judge_task(struct scan *scan, const struct json_shown *shown)
 {
-	const char *slot = scan_label(shown->task->spec, "slot"),
-		   *group = scan_label(shown->task->spec, DTSS_LABEL_GROUP);
+	const char *slot = task_spec_label(shown->task->spec, "slot"),
+		   *group = task_spec_label(shown->task->spec, DTSS_LABEL_GROUP);
 
 	if (!slot || !slot[0])
 		return SCAN_SKIP; /* Somebody has set the label "schedule" by hand. */

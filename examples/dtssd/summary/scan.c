@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/task_spec.h"
 #include "common/utf8.h"
 
 #define COMMAND_BYTES 200
@@ -33,14 +34,6 @@ struct scan *scan_new(struct exchange *x)
 void *scan_alloc(struct scan *scan, size_t count, size_t size)
 {
 	return json_reader_alloc(&scan->memory, count, size);
-}
-
-const char *scan_label(const struct dtss_task_spec *spec, const char *name)
-{
-	for (size_t i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, name) == 0)
-			return spec->labels[i].value;
-	return NULL;
 }
 
 /* ---- copies; a lack of memory is noted in scan->memory ---- */
@@ -84,7 +77,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 {
 	const struct dtss_task_view *view = shown->task;
 	const char *name = scan_copy(scan, view->spec->name);
-	const char *marked = scan_label(view->spec, DTSS_LABEL_MARKED);
+	const char *marked = task_spec_label(view->spec, DTSS_LABEL_MARKED);
 	struct brief *task = &scan->tasks[scan->count++];
 
 	*task = (struct brief){
@@ -92,10 +85,10 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.name = name ? name : "",
 		.command = name ? NULL : copy_command(scan, view->spec),
 		.queue = scan_copy(scan, view->spec->queue ? view->spec->queue : "default"),
-		.group = scan_copy(scan, scan_label(view->spec, DTSS_LABEL_GROUP)),
-		.slot = scan_copy(scan, scan_label(view->spec, "slot")),
+		.group = scan_copy(scan, task_spec_label(view->spec, DTSS_LABEL_GROUP)),
+		.slot = scan_copy(scan, task_spec_label(view->spec, "slot")),
 		.marked = marked && !marked[0] ? "" : scan_copy(scan, marked),
-		.dropped = scan_label(view->spec, DTSS_LABEL_DROPPED) != NULL,
+		.dropped = task_spec_label(view->spec, DTSS_LABEL_DROPPED) != NULL,
 		.state = view->state,
 		.cause = view->cause,
 		.reason = shown->links.reason,

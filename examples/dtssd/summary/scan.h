@@ -73,8 +73,6 @@ int scan_is_over(const struct exchange *x);
 void *scan_alloc(struct scan *scan, size_t count, size_t size);
 /* Copies a text into that memory. Returns NULL for an empty text, and if there is no memory. */
 const char *scan_copy(struct scan *scan, const char *text);
-/* Returns the value of a label, or NULL. */
-const char *scan_label(const struct dtss_task_spec *spec, const char *name);
 /* For a scan in ID order: these return the task with that ID, or its latest retry, if the scan has it; or NULL. */
 const struct brief *scan_find(const struct scan *scan, uint64_t id);
 const struct brief *scan_latest(const struct scan *scan, uint64_t id);
