@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/legacy.h"
+#include "common/names.h"
 
 #define WORKER(member) JSON_AT(struct dtss_worker_view, member)
 #define HEALTH(member) JSON_AT(struct json_shown_worker, health.member)
@@ -117,12 +118,9 @@ static void enforce_write(struct text *t, const struct json_field *field, const 
 {
 	const struct dtss_worker_view *view = base;
 
-	for (size_t i = 0; i < view->tag_count; i++) {
-		if (strcmp(view->tags[i], DTSS_TAG_ENFORCE) == 0) {
-			text_key(t, field->name);
-			text_truth(t, 1);
-			return;
-		}
+	if (names_include(view->tags, view->tag_count, DTSS_TAG_ENFORCE)) {
+		text_key(t, field->name);
+		text_truth(t, 1);
 	}
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/memory.h"
+#include "common/names.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/cgroup.h"
 
@@ -315,10 +316,7 @@ static int proc_is_helper(const struct proc *p)
 					     "keyboxd", "scdaemon",        "dbus-daemon", "dbus-launch",
 					     "git",     "git-credential-", "sccache" };
 
-	for (size_t i = 0; p && i < sizeof names / sizeof names[0]; i++)
-		if (strcmp(p->name, names[i]) == 0)
-			return 1;
-	return 0;
+	return p && names_include(names, sizeof names / sizeof names[0], p->name);
 }
 
 static int proc_is_daemon(const struct proc_table *t, const struct kin *kin, const struct proc *p)

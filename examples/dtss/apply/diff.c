@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
+#include "common/names.h"
 #include "dtss/files/files.h"
 #include "dtss/tasks/view.h"
 
@@ -72,10 +73,7 @@ static int is_public(const char *name, const json_t *value)
 					     "cwd",       "here",       "image",     "owner", "queue",
 					     "resources", "tags",       "user" };
 
-	for (size_t i = 0; i < LENGTH(names); i++)
-		if (strcmp(names[i], name) == 0)
-			return 1;
-	return json_is_number(value) || json_is_boolean(value);
+	return names_include(names, LENGTH(names), name) || json_is_number(value) || json_is_boolean(value);
 }
 
 static void print_task_member(const char *prefix, const char *name, json_t *before, json_t *after)

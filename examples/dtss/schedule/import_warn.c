@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/names.h"
 #include "dtss/output/warn.h"
 #include "dtss/run/mistakes.h"
 
@@ -21,10 +22,8 @@ static int is_program(const struct import *im, const char *word)
 						"if",   "set",   "source",  "time",  "trap", "ulimit", "umask",
 						"case", "unset", "until",   "while", "echo", "test" };
 
-	for (size_t i = 0; i < sizeof builtins / sizeof builtins[0]; i++)
-		if (strcmp(word, builtins[i]) == 0)
-			return 1;
-	return mistakes_in_path(import_variable(im, "PATH", "/usr/bin:/bin"), word);
+	return names_include(builtins, sizeof builtins / sizeof builtins[0], word) ||
+	       mistakes_in_path(import_variable(im, "PATH", "/usr/bin:/bin"), word);
 }
 
 /* The user may exist only on another host, so a word that is no program counts too if a command seems to follow it. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/json/json_payload.h"
+#include "common/names.h"
 #include "dtss/client/again.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
@@ -251,10 +252,7 @@ static int is_internal(const char *name)
 {
 	static const char *const names[] = { "here_boot", "here_host", "here_env", "input", "input_min", "one_output" };
 
-	for (size_t i = 0; i < LENGTH(names); i++)
-		if (strcmp(name, names[i]) == 0)
-			return 1;
-	return 0;
+	return names_include(names, LENGTH(names), name);
 }
 
 void print_members(const json_t *object)

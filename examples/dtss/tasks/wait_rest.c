@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "common/names.h"
 #include "common/rfc3339.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/view.h"
@@ -16,14 +17,6 @@ static void put(json_t *words, const char *option, const char *value)
 	(void)json_array_append_new(words, json_string(value));
 }
 
-static int is_one_of(const char *name, const char *const *names, size_t count)
-{
-	for (size_t i = 0; i < count; i++)
-		if (strcmp(names[i], name) == 0)
-			return 1;
-	return 0;
-}
-
 /* What chose the tasks, but for what has changed since then; of retries and indices dtss ls knows by itself. */
 static void put_filters(const struct cli *cli, const struct task_set *set, json_t *words)
 {
@@ -32,7 +25,7 @@ static void put_filters(const struct cli *cli, const struct task_set *set, json_
 	char since[RFC3339_LEN];
 
 	for (size_t i = 0; i < cli->filter_count; i++)
-		if (!is_one_of(cli->filters[i].name, unsaid, 4))
+		if (!names_include(unsaid, LENGTH(unsaid), cli->filters[i].name))
 			put(words, cli->filters[i].name, cli->filters[i].value);
 	for (size_t i = 0; cli->waited && i < 2; i++)
 		if (task_text(cli->task, submitted[i])[0])

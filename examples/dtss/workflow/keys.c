@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/names.h"
 #include "common/nearest.h"
 
 #define KEYS_MAX 128
@@ -61,10 +62,7 @@ static int is_indirect(const char *member)
 					       "give_up_ms", "after_run_same_time", "after_run_offset_ms",
 					       "shared_env" };
 
-	for (size_t i = 0; i < LENGTH(members); i++)
-		if (strcmp(member, members[i]) == 0)
-			return 1;
-	return 0;
+	return names_include(members, LENGTH(members), member);
 }
 
 int workflow_key_equal(const char *a, const char *b)

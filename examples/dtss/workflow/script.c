@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/names.h"
 #include "common/text.h"
 
 /* Turns a script into a command. The script's first line decides, then "shell", and otherwise /bin/sh runs it. */
@@ -25,10 +26,7 @@ static int is_shell(const char *program)
 {
 	static const char *const shells[] = { "sh", "bash", "dash", "ash", "ksh", "mksh", "zsh" };
 
-	for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++)
-		if (strcmp(base_name(program), shells[i]) == 0)
-			return 1;
-	return 0;
+	return names_include(shells, sizeof shells / sizeof shells[0], base_name(program));
 }
 
 /* Returns 1 if the word is a cluster of short options, such as -euc, that includes the letter. */

@@ -8,6 +8,7 @@
 #include "common/array_list.h"
 #include "common/bundle/manifest.h"
 #include "common/group_outcome.h"
+#include "common/names.h"
 #include "common/task_spec.h"
 #include "dtssd/api/api_outcome.h"
 #include "dtssd/api/damage.h"
@@ -137,10 +138,7 @@ static int is_older_agent(const struct exchange *x)
 
 	if (!sched || dtss_sched_worker_get(sched, x->segment, &view) != 0)
 		return 0;
-	for (size_t i = 0; i < view.tag_count; i++)
-		if (strcmp(view.tags[i], DTSS_TAG_RELEASE_4) == 0)
-			return 0;
-	return 1;
+	return !names_include(view.tags, view.tag_count, DTSS_TAG_RELEASE_4);
 }
 
 static void page_reply(struct exchange *x, const struct dtss_answer *answer)

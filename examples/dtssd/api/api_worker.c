@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "common/names.h"
 #include "dtssd/http/mail.h"
 #include "dtssd/api/merged.h"
 #include "dtssd/api/pass.h"
@@ -142,11 +143,8 @@ static int poll_check_release(const struct exchange *x, struct mail *mail)
 	const struct dtss_heartbeat *hb = &mail->message.u.heartbeat.heartbeat;
 	const unsigned cell = (unsigned)x->server->sched->cell;
 
-	if (cell == 0)
+	if (cell == 0 || names_include(hb->tags, hb->tag_count, DTSS_TAG_RELEASE_3))
 		return 0;
-	for (size_t i = 0; i < hb->tag_count; i++)
-		if (strcmp(hb->tags[i], DTSS_TAG_RELEASE_3) == 0)
-			return 0;
 	return problem_set(&mail->reader.problem, DTSS_E_INVALID,
 			   "cell %u needs agents of release 0.3 or later (with the tag " DTSS_TAG_RELEASE_3
 			   "); upgrade this agent, or connect it to cell 0",

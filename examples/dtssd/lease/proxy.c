@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
+#include "common/names.h"
 #include "common/utf8.h"
 
 #define PROXY_BUCKETS 1024
@@ -82,10 +83,7 @@ uint64_t leases_period_ms(const struct server *s)
 
 int worker_is_proxy(const struct dtss_worker_view *worker)
 {
-	for (size_t i = 0; i < worker->tag_count; i++)
-		if (strcmp(worker->tags[i], LEASE_TAG) == 0)
-			return 1;
-	return 0;
+	return names_include(worker->tags, worker->tag_count, LEASE_TAG);
 }
 
 void proxy_touch(struct proxy *p)

@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/json/json_container.h"
 #include "common/log.h"
+#include "common/names.h"
 
 #define INPUTS_TAG "dtss:inputs"
 #define ROW_START "{\"$row\":"
@@ -56,12 +57,10 @@ static size_t row_reference(const char *text, size_t len, size_t *ret_number)
 int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec)
 {
 	const char *payload = spec->payload;
-	size_t tag = 0, len = 0;
+	size_t len = 0;
 	char *linked;
 
-	while (tag < spec->tag_count && strcmp(spec->tags[tag], INPUTS_TAG) != 0)
-		tag++;
-	if (task->ref_count == 0 || tag == spec->tag_count || spec->payload_len == 0)
+	if (task->ref_count == 0 || !names_include(spec->tags, spec->tag_count, INPUTS_TAG) || spec->payload_len == 0)
 		return 0;
 	linked = json_reader_alloc(&task->reader, spec->payload_len + 1, REFERENCE_GROWTH);
 	if (!linked)
