@@ -4,7 +4,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <string.h>
 
 #define LINES_MAX 300 /* a test is a source file like all others */
 #define COLUMNS_MAX 120

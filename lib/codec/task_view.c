@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/block.h"
 #include "codec/record.h"
-#include "base/check.h"
 
 /* How many ATTEMPT records of the task follow. */
 static size_t view_attempts(const struct dtss_record *records, size_t count, uint64_t id)

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/cron.h"
 
-#include <string.h>
-
 /*
  *	field    one or more of these, with commas between them
  *	         *  *\/STEP  VALUE  VALUE-VALUE  VALUE-VALUE/STEP  VALUE/STEP, which goes on to the greatest value

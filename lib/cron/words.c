@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "cron/words.h"
 
-#include <string.h>
 #include "base/bits.h"
 
 #define TIMES_MAX 6 /* so many times of a day are said one by one */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/attempt/attempt.h"
 
-#include "dtss-agent/limits.h"
-
 /* The engine decides how long an attempt may run. The agent notes an extended lease only to keep what the attempt still needs. */
 
 void attempts_note_terms(struct attempts *all, const struct dtss_message_answer *answer, uint64_t now_ns)

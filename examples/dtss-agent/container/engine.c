@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/container/engine.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

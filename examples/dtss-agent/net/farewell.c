@@ -2,7 +2,6 @@
 #include "dtss-agent/net/farewell.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/time.h>
 #include "dtss-agent/daemon.h"
 #include "dtss-agent/limits.h"

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_container.h"
-#include "common/json/json_schedule.h"
 #include "common/names.h"
 #include "dtss/files/files.h"
 #include "dtss/tasks/view.h"

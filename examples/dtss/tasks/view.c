@@ -14,7 +14,6 @@
 #include "dtss/run/each.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/run/needs.h"
-#include "dtss/tasks/flow.h"
 
 static const json_t *last_attempt(const json_t *task)
 {

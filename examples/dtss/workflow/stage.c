@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/workflow/rehearse.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>

@@ -6,7 +6,6 @@
 #include <string.h>
 #include "dtssd/api/past.h"
 #include "dtssd/relay/proxy.h"
-#include "dtssd/runs/api_run.h"
 #include "dtssd/api/warnings.h"
 
 /* ---- one task ---- */

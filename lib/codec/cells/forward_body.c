@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/actor.h"
 #include "codec/body/body.h"
 #include "codec/forward.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "codec/spec.h"
 #include "core/engine.h"
-#include "core/flow/flow.h"
 
 /*
  * An array may follow another one, index by index: each begins behind its counterpart, as a task behind another.

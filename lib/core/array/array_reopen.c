@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "codec/array_labels.h"
 #include "core/engine.h"
 #include "core/deps/retry.h"
 

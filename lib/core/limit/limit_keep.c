@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include "core/dispatch/fair.h"
 #include "core/limit/limit.h"
 
 /*

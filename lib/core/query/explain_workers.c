@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/sentence.h"
-#include "core/engine.h"
 #include "core/query/explain_owner.h"
 #include "core/dispatch/avoid.h"
 #include "core/dispatch/decline.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <dtss/warning.h>
-#include "core/dispatch/decline.h"
 #include "core/engine.h"
 #include "core/flow/flow.h"
 #include "core/dispatch/prefetch.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/decline.h"
-#include "codec/spec_files.h"
 #include "core/dispatch/fair.h"
 #include "core/dispatch/isolate.h"
 #include "core/engine.h"

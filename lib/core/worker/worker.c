@@ -3,7 +3,6 @@
 #include "core/dispatch/spare.h"
 #include "core/engine.h"
 #include "core/worker/health.h"
-#include "core/dispatch/prefetch.h"
 
 static int worker_equal(const void *item, const void *name)
 {

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/spec.h"
 #include "node/access/access.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
-#include <string.h>
 #include "codec/fields.h"
 #include "codec/request.h"
 #include "core/driver.h"

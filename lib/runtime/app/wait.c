@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
-#include <string.h>
 #include "runtime/app/app.h"
 
 /* Threads that wait for jobs. */

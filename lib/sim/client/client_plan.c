@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "sim/sim.h"
 
 /* What the clients of a run want: each feature is absent in about half of the seeds. */

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include "codec/hints.h"
 #include "codec/record.h"
 #include "codec/words.h"

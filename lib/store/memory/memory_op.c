@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "base/check.h"
 #include "codec/scan.h"
 #include "store/contract.h"
 #include "store/memory/memory.h"

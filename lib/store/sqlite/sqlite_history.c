@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/record.h"
-#include "codec/spec.h"
 #include "store/sqlite/sqlite.h"
 
 /*

@@ -3,7 +3,6 @@
 #include <string.h>
 #include "codec/indices.h"
 #include "codec/scope.h"
-#include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_rename.h"
 
 /*

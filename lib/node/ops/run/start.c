@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
-#include "base/size.h"
 #include "codec/spec.h"
 #include "node/ops/ops.h"
 

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "base/hash.h"
 #include "base/sort.h"
 #include "base/text.h"
 #include "codec/scope.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
-#include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_notify.h"
 #include "node/ops/schedule/schedule_rename.h"
 

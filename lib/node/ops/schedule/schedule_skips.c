@@ -3,7 +3,6 @@
 #include "codec/cut.h"
 #include "core/driver.h"
 #include "cron/cron.h"
-#include "node/ops/ops.h"
 #include "schedule/skips.h"
 #include "node/ops/schedule/schedule_notify.h"
 

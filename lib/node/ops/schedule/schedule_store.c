@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "core/driver.h"
-#include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_notify.h"
 
 /* Schedules as values of the engine: how their progress is saved, and how a new leader loads them. */

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_notify.h"
 
