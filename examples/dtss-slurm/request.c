@@ -487,8 +487,7 @@ json_t *request_task(const char *mode, char **words, int count)
 		json_object_set_new(task, "timeout_ms", json_integer(given_limit("time") * 1000));
 	if (given("signal")) /* Its timer is set from the options in the job's command. */
 		json_object_set_new(json_object_get(task, "labels"), DTSS_LABEL_FIXED_TIMEOUT, json_string("signal"));
-	/* With this label, an agent allows Slurm's 30 seconds between SIGTERM and SIGKILL. */
-	json_object_set_new(json_object_get(task, "labels"), "long_grace", json_string("slurm"));
+	json_object_set_new(json_object_get(task, "labels"), DTSS_LABEL_LONG_GRACE, json_string("slurm"));
 	if (given("array"))
 		add_array(task, given("array"));
 	add_start(task);

@@ -93,6 +93,8 @@ struct dtss_after {
 #define DTSS_LABEL_GROUP "group" /* the label by which tasks belong together: its value is the name of their group */
 /* Since 0.7. A task with this label relies on its submitted time limit, which cannot be changed. The value is the reason. */
 #define DTSS_LABEL_FIXED_TIMEOUT "fixed_timeout"
+/* Since 0.7. A cancellation or a timeout gives a task with this label 30 seconds to stop. The value is the reason. */
+#define DTSS_LABEL_LONG_GRACE "long_grace"
 
 enum dtss_spec_flag {
 	DTSS_SPEC_HELD = 1, /* starts as held */

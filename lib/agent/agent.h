@@ -51,9 +51,7 @@ enum agent_input {
 	AGENT_INPUTS
 };
 
-/* A task with this label gets more time after SIGTERM if it is cancelled or times out. The value is the reason. */
-#define AGENT_LABEL_LONG_GRACE "long_grace"
-#define AGENT_LONG_GRACE_MS 30000
+#define AGENT_LONG_GRACE_MS 30000 /* of a task with DTSS_LABEL_LONG_GRACE */
 
 struct agent_attempt {
 	uint32_t has_stall_grace; /* 1: it was running at the agent's last stall; see standstill.c */
@@ -78,7 +76,7 @@ struct agent_attempt {
 	uint8_t covered;         /* the member list is recent enough to extend this attempt's lease: members.c */
 	uint8_t orphan;          /* of a store or an incarnation that is over: nobody wants its end */
 	uint8_t has_alternative; /* as in its assignment; the saved state does not include it */
-	uint8_t has_long_grace;  /* It has AGENT_LABEL_LONG_GRACE; the saved state does not include this. */
+	uint8_t has_long_grace;  /* It has DTSS_LABEL_LONG_GRACE; the saved state does not include this. */
 	void *spec;              /* until it has started */
 	size_t spec_len;
 	size_t token_size; /* The token follows the specification in its block. 0: there is none. */

@@ -145,7 +145,7 @@ static void agent_assign_accept(struct dtss_agent *a, struct agent_attempt *t, i
 	size_t i;
 
 	DTSS_ASSERT(t->fence > 0 && t->spec != NULL);
-	t->has_long_grace = turn_label(t->spec, t->spec_len, AGENT_LABEL_LONG_GRACE, NULL) != NULL;
+	t->has_long_grace = turn_label(t->spec, t->spec_len, DTSS_LABEL_LONG_GRACE, NULL) != NULL;
 	agent_attempt_apply(t, AGENT_IN_ACCEPT);
 	a->alive++;
 	agent_attempt_insert(a, t);

@@ -326,6 +326,7 @@
 	X(SIM_PROBE_LARGE_REFUSED, "an older client was refused a large result")                                       \
 	X(SIM_PROBE_RESULT_LEFT, "a succeeded task had stored a result")                                               \
 	X(SIM_PROBE_RESULT_REFUSED, "a result was refused because it arrived too late")                                \
+	X(SIM_PROBE_LONG_GRACE_USED, "a stopped process used the long grace period of its label")                      \
 	X(SIM_PROBE_ARRAY_EARLY, "a request made an array create an index early")                                      \
 	X(SIM_PROBE_ARRAY_FULL, "an array reached max_active")                                                         \
 	X(SIM_PROBE_ARRAY_GIVEN_UP, "an array finished before all its indices had started")                            \

@@ -151,6 +151,7 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 	p->task = start->task.v;
 	p->fence = start->fence;
 	p->timeout_ms = spec->timeout_ms;
+	p->has_long_grace = judge_label(spec, DTSS_LABEL_LONG_GRACE) != NULL;
 	p->is_notice = spec->name && spec->name[0] == 'n';
 	if (spec->payload_len > DTSS_SPEC_SMALL_MAX)
 		SOMETIMES(s, SIM_PROBE_LARGE_PAYLOAD);

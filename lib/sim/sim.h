@@ -282,6 +282,7 @@ struct sim_proc {
 	int is_check; /* It is a condition, or the check of a sensor. */
 	int is_notice;
 	int ignores_term;
+	int has_long_grace;
 	int excused; /* its agent was paused: it may overlap with its successor */
 };
 

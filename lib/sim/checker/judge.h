@@ -677,6 +677,7 @@ void judge_answered(struct sim *s, uint32_t worker, const struct dtss_message *m
 void judge_timeout_answered(struct sim *s, uint32_t worker, const struct dtss_message *m); /* after judge_answered() */
 void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start *start);
 void judge_ended(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o);
+const char *judge_label(const struct dtss_task_spec *spec, const char *name); /* NULL: it has none */
 /* --- judge_agent.c: one agent and its processes --- */
 void judge_delivered(struct sim *s, uint32_t worker, const struct dtss_message *m);
 void judge_assigned(struct sim *s, uint32_t worker, const struct dtss_message_assign *m); /* and not dropped */

@@ -127,7 +127,6 @@ uint64_t judge_spans_count(const struct judge_spans *ran, int64_t every_ns, int6
 int64_t judge_spans_next(const struct judge_spans *ran, int64_t every_ns, int64_t after_ns);
 
 /* --- judge_spec.c --- */
-const char *judge_label(const struct dtss_task_spec *spec, const char *name); /* NULL: it has none */
 void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t flags);
 
 /* --- judge_task.c --- */

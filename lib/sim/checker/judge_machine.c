@@ -420,8 +420,14 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 /* Its agent had the time to stop it: it may not run on when its grace is over. */
 void judge_ended(struct sim *s, const struct sim_proc *p, const struct dtss_outcome *o)
 {
-	uint64_t grace = WORKER_KILL_GRACE_MS * SIM_MS;
+	const struct judge_fence *f = judge_fence(s, p->fence);
+	const int is_long = p->has_long_grace &&
+			    (!f || f->stop_cause == DTSS_CAUSE_CANCEL || f->stop_cause == DTSS_CAUSE_TIMEOUT);
+	const uint64_t long_ms = s->sched_cfg.lease_ms < 30000 ? s->sched_cfg.lease_ms : 30000;
+	const uint64_t grace = (is_long ? long_ms : WORKER_KILL_GRACE_MS) * SIM_MS;
 
+	if (is_long && p->term_ns && s->true_ns > p->term_ns + WORKER_KILL_GRACE_MS * SIM_MS * 2)
+		SOMETIMES(s, SIM_PROBE_LONG_GRACE_USED);
 	if (!p->excused && !s->wild && p->term_ns && s->true_ns > p->term_ns + grace + grace / 50 + JUDGE_SLACK_NS)
 		sim_violate(s, "X2", "a process was not killed after its grace period", p->task, p->fence);
 	judge_exited(s, p, o);

@@ -230,7 +230,7 @@ struct client_spec {
 	const char *tags[2];
 	struct dtss_resource gpus;
 	struct dtss_after after[SIM_PARENTS_MAX];
-	struct dtss_pair labels[3];
+	struct dtss_pair labels[4];
 	struct dtss_retry_rule rules[2];
 };
 

@@ -109,12 +109,12 @@ static void spec_labels(const struct sim_job *job, enum client_variant variant, 
 	m->labels[1].value = m->variant;
 	m->spec.labels = m->labels;
 	m->spec.label_count = 2;
+	if (job->number % 3 == 2)
+		m->labels[m->spec.label_count++] = (struct dtss_pair){ DTSS_LABEL_LONG_GRACE, "sim" };
 	if (!job->team)
 		return;
 	snprintf(m->team, sizeof m->team, "t%u", (unsigned)job->team);
-	m->labels[2].name = DTSS_LABEL_GROUP;
-	m->labels[2].value = m->team;
-	m->spec.label_count = 3;
+	m->labels[m->spec.label_count++] = (struct dtss_pair){ DTSS_LABEL_GROUP, m->team };
 	m->spec.after_group = job->ends ? m->team : NULL;
 	m->spec.on_failure = job->ends && job->team % 3 != 0 && !m->spec.after_count && !m->spec.awaits &&
 			     !m->spec.start_deadline_ms;
