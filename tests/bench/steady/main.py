@@ -99,7 +99,7 @@ def print_targets(results: Results) -> None:
         if limit is not None:
             is_met = median >= limit if bound == "at least" else median <= limit
             verdict = f"  target: {bound} {limit}, {'met' if is_met else 'MISSED'}"
-        print(f"{name:40}{figure:10}{spread(values):>20}{verdict}")
+        print(f"{name:46}{figure:10}{spread(values):>20}{verdict}")
 
 
 def parse_arguments() -> argparse.Namespace:
