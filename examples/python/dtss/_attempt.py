@@ -279,14 +279,26 @@ class Attempt:
             with lifecycle.around_job():
                 value = self._call(lambda coroutine: drive(lifecycle.around_coroutine(coroutine), self.job,
                                                            lambda: self.stopping))
+            self._exit_if_forked(None)
             return self._with_warnings(SUCCEEDED if value is None else Outcome(result=self._pack(value)))
         except BaseException as error:
+            self._exit_if_forked(error)
             return self._with_warnings(self._failure(error))
         finally:
             running.discard(self)
             _attempt.reset(token)
             if self._work.token:
                 self._unlink()
+
+    def _exit_if_forked(self, error: Optional[BaseException]) -> None:
+        """A child that the job has forked ends when it leaves the function, with the status that Python would give it."""
+        if self._pid == os.getpid():
+            return
+        status = error.code if isinstance(error, SystemExit) else error
+        if status is not None and not isinstance(status, int):
+            print(trace_of(status) if isinstance(status, BaseException) else status, file=sys.stderr, flush=True)
+            status = 1
+        os._exit(status or 0)
 
     def _pack(self, value: Any) -> bytes:
         found: Findings = []

@@ -127,8 +127,6 @@ class Child:
             self.interruptible = False
         except Stopped:
             return STOPPED
-        if attempt._pid != os.getpid():  # The job has forked, and its child has returned from the function too.
-            os._exit(0)
         return outcome
 
     def _drive(self, *arguments: Any) -> Any:

@@ -320,6 +320,26 @@ def test_a_task_may_fork(place):
     """) == "[1, 2, 3, 4]\n"
 
 
+@pytest.mark.parametrize("workers", ["threads=1", "processes=1"])
+def test_a_forked_child_ends_when_it_leaves_the_task(place, workers):
+    place.write("forks.py", """
+        import os, sys
+        from app import q
+        @q.task
+        def fork(how):
+            child = os.fork()
+            if child == 0:
+                return sys.exit(3) if how == "exit" else 1 / 0 if how == "raise" else "child"
+            return os.WEXITSTATUS(os.waitpid(child, 0)[1])
+    """)
+    assert place.run(f"""
+        import forks
+        jobs = [forks.fork.submit(how) for how in ("exit", "raise", "return")]
+        q.work({workers}, until_idle=True)
+        print([job.result() for job in jobs])
+    """) == "[3, 1, 0]\n"
+
+
 def test_memory_is_not_shared_with_a_child(place):
     assert "cannot be used after a fork; pass a file path" in place.run("""
         m = dtss.open()
