@@ -52,7 +52,8 @@ CASES = [
     environment("-n2 -c2 --gres=gpu:4 --mem=1G -t 5"),
     environment("--ntasks-per-node=2 --gpus-per-task=2 --cpus-per-gpu=1 --mem-per-gpu=100"),
     environment("--gpus=2 --ntasks-per-gpu=2 --mem-per-cpu=50"),
-    *(Case(f"export TMPDIR={path}; " + job("", "printenv TMPDIR")) for path in ("$PWD/new", "$PWD/no/parent", "/proc/x")),
+    *(Case(f"export TMPDIR={path}; " + job("", "printenv TMPDIR"))
+      for path in ("$PWD/new", "$PWD/no/parent", "/proc/x")),
     *(Case(job(options, f"srun {step} {SHOW} | sort")) for options, step in [
         ("-n2", "-l --cpu_bind=none"), ("-c4", "-n2 -c2"), ("-n2 --gpus-per-task=2", "-n1"),
         ("-n2 --gres=gpu:4", "-G2"), ("-n4 --gres=gpu:4", "--gpu-bind=single:2"),
