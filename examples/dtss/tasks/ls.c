@@ -73,6 +73,20 @@ static void print_end(struct list *list, int sorted)
 
 /* ---- in ---- */
 
+/* Scripts store and search this output, and in no release has it contained a job's arguments. The caller frees the text. */
+static char *dump_task(json_t *task)
+{
+	json_t *shown = json_copy(task);
+	char *dump;
+
+	(void)json_object_del(shown, "args_preview");
+	dump = json_dumps(shown, JSON_COMPACT);
+	if (!dump)
+		abort(); /* as in table_add() */
+	json_decref(shown);
+	return dump;
+}
+
 static int take(void *ctx, json_t *task)
 {
 	struct list *list = ctx;
@@ -84,11 +98,8 @@ static int take(void *ctx, json_t *task)
 		list->uncounted = list->rows.seen > LIST_COUNT_MIN && clock_ms() >= list->until_ms;
 		return list->uncounted;
 	}
-	if (list->cli->json) {
-		cells[0] = dump = json_dumps(task, JSON_COMPACT);
-		if (!dump)
-			abort(); /* as in table_add() */
-	}
+	if (list->cli->json)
+		cells[0] = dump = dump_task(task);
 	for (size_t i = 0; i < list->columns.count && !dump; i++) {
 		const struct column *column = list->columns.all[i];
 

@@ -291,7 +291,7 @@ class Attempt:
                 self._unlink()
 
     def _exit_if_forked(self, error: Optional[BaseException]) -> None:
-        """A child that the job has forked ends when it leaves the function, with the status that Python would give it."""
+        """A child that the job has forked ends when it leaves the function, with the status that Python gives it."""
         if self._pid == os.getpid():
             return
         status = error.code if isinstance(error, SystemExit) else error
