@@ -97,8 +97,9 @@ def the_messages_have_every_member_of_the_http_api():
     compare_schema(document, schemas["Event"], fields("Event"), "Event", for_pages)
     for name in "Eta", "WhatIfRequest", "WhatIfResponse", "CellMap":
         compare_schema(document, schemas[name], fields(name), name)
+    for_json = {"fields"}  # It shortens the JSON of each task, and selects no tasks.
     same({parameter["name"] for parameter in document["paths"]["/api/v2/tasks"]["get"]["parameters"]
-          if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")})
+          if parameter["in"] == "query"}, {field.name for field in fields("ListRequest")} | for_json)
 
 
 def the_python_example_of_the_manual_works():
