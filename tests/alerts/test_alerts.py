@@ -449,6 +449,7 @@ def test_database_faults(monitor):
     failures = metric(s, "store_commit_failures_total")
     s.proxy.delay_s = 2
     request = s.send("/tasks", {"argv": ["true"], "hold": True})
+    metric(s, "store_available")  # Once this later request is served, the scheduler has read the submission.
     database.control("kill")
     wait_for(s, "store_available", 0)
     until(lambda: metric(s, "store_commit_failures_total") > failures, "the commit fails")
