@@ -99,7 +99,7 @@
 #: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets
-#: make planted       insert each known bug from tests/planted and check that the simulator finds it;
+#: make planted       insert each known bug from tests/faults/planted and check that the simulator finds it;
 #:                    PLANTED=NAME selects one, SAMPLE=10 SEED=N a sample, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
@@ -149,7 +149,7 @@ include pkgconfig/deps.mk
 else
 include pkgconfig/config.mk lib/lib.mk examples/programs.mk examples/python/python.mk pkgconfig/install.mk
 # A copy of the sources without tests or man pages still builds.
-include $(wildcard man/man.mk tests/check.mk tests/*/*.mk)
+include $(wildcard man/man.mk tests/check.mk)
 
 .PHONY: all help help-all clean
 all: lib programs

@@ -122,9 +122,9 @@ unpack-dagre: $(if $(groups),unpack-postgresql,packages)
 	(cd $$tmp && $(call download,$$debs) && cd root && cp --parents usr/share/doc/*/copyright $(dagre) $(TOOLS)/web) && rm -r $$tmp
 # The lock file pins the npm tools. Debian lacks most of them, and its ESLint cannot parse current JavaScript.
 web-tools: packages
-	@! cmp -s tests/web/package-lock.json $(TOOLS)/node/installed.json || exit 0; \
+	@! cmp -s tests/system/web/package-lock.json $(TOOLS)/node/installed.json || exit 0; \
 	echo 'deps: installing the npm tools in $(TOOLS)/node'; \
-	mkdir -p $(TOOLS)/node && cp tests/web/package.json tests/web/package-lock.json $(TOOLS)/node && cd $(TOOLS)/node && \
+	mkdir -p $(TOOLS)/node && cp tests/system/web/package.json tests/system/web/package-lock.json $(TOOLS)/node && cd $(TOOLS)/node && \
 	npm ci --include=dev --ignore-scripts --no-audit --no-fund --loglevel=error >/dev/null && cp package-lock.json installed.json
 # Debian has no grpcurl.
 grpcurl:

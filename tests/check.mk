@@ -1,13 +1,18 @@
 # SPDX-License-Identifier: MIT
-# The suites that are written in C. The file tests/KIND/.../NAME.c defines suite_KIND_NAME().
+# The suites that are written in C. A file NAME.c in one of c_folders defines suite_KIND_NAME(), where KIND is the last part
+# of that folder's name.
 
 SUITES ?=
 .PHONY: check-needs without-go proof planted
 
-all_suites := $(call under,tests/unit tests/story,*.c) $(sort $(wildcard $(patsubst %,tests/%/*.c,conform torture sim release)))
+flat_folders := backends/conform faults/torture faults/sim compat/release
+c_folders := unit system/story $(flat_folders)
+all_suites := $(call under,tests/unit tests/system/story,*.c) $(sort $(wildcard $(flat_folders:%=tests/%/*.c)))
 # An entry of SUITES is a directory (unit/core), a file without .c (unit/base/map), a kind and a name (unit/map), or "all".
-suite_kind = $(word 2,$(subst /, ,$(1)))
-suite_patterns = $(if $(filter all,$(1)),%,tests/$(1).c tests/$(1)/% tests/$(dir $(1))%/$(notdir $(1)).c)
+# The folder above a kind may be omitted: story/cli is system/story/cli.
+suite_kind = $(word $(if $(filter tests/unit/%,$(1)),2,3),$(subst /, ,$(1)))
+above_kind = tests/$(dir $(filter %/$(firstword $(subst /, ,$(1))),$(c_folders)))
+suite_patterns = $(if $(filter all,$(1)),%,$(addprefix $(above_kind),$(1).c $(1)/% $(dir $(1))%/$(notdir $(1)).c))
 suites_of = $(or $(filter $(call suite_patterns,$(1)),$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
 suite_files = $(sort $(foreach s,$(1),$(call suites_of,$(s))))
 names_of = $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(1),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
@@ -34,7 +39,7 @@ replace_if_changed = @cmp -s $@.$(new) $@ && rm $@.$(new) || mv $@.$(new) $@
 # Optimization triples the compile time of a suite, whose code mostly runs once. The torture suites and the support code have
 # hot loops, so they stay optimized. Without its range analysis, gcc warns of truncation that cannot happen.
 SUITE_CFLAGS := -O0 -U_FORTIFY_SOURCE $(call taken,-Wno-format-truncation -Wno-format-overflow)
-$(call objects,$(filter-out tests/torture/%,$(all_suites))): suite_cflags := $(SUITE_CFLAGS)
+$(call objects,$(filter-out tests/faults/torture/%,$(all_suites))): suite_cflags := $(SUITE_CFLAGS)
 compile_test = $(quiet)$(CC) $(C11) $(fuzz_name) $(CFLAGS) $(HARDEN) $(suite_cflags) -fPIE -Iinclude -Ilib -Itests -Iexamples \
 	$(examples_cflags) $(call package_cflags,check) $(depend) -c $< -o $@
 $(BUILD)/tests/%.o: tests/%.c | check-needs
@@ -42,7 +47,7 @@ $(BUILD)/tests/%.o: tests/%.c | check-needs
 	$(call say,CC $<)
 	$(compile_test)
 
-$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c %/supervise.c,$(call under,tests/support tests/torture/rows,*.c)))
+$(BUILD)/support.a: $(call objects,$(filter-out %/probe.c %/supervise.c,$(call under,tests/support tests/faults/torture/rows,*.c)))
 
 # probe is the task that tests give to agents. It reports its environment, which a sanitizer would change.
 $(BUILD)/probe $(BUILD)/tests/support/probe.o: HARDEN :=
@@ -135,12 +140,12 @@ for-wrappers: for-python $(BUILD)/wrapper-cpp $(BUILD)/wrapper-python $(if $(go)
 without-go:
 	@echo 'skipped: the tests of examples/go need go; run make deps'
 
-$(BUILD)/wrapper-cpp: tests/story/wrapper.cpp $(wildcard tests/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
+$(BUILD)/wrapper-cpp: tests/system/story/wrapper.cpp $(wildcard tests/system/story/wrapper_*.hpp) $(STAGE)/include/dtss.hpp \
 		$(BUILD)/libdtss-tls.a $(BUILD)/libdtss.a | $(if $(SANITIZE),,$(staged_headers))
 	$(call say,CXX $<)
 	$(quiet)$(CXX) -std=c++11 -Wall -Wextra $(WERROR) $(if $(SANITIZE),-g1 $(HARDEN)) -I$(STAGE)/include $< $(filter %.a,$^) \
 		$(call package_libs,libcurl) -pthread -o $@
-$(BUILD)/wrapper-python: tests/story/wrapper.py
+$(BUILD)/wrapper-python: tests/system/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
 		"$(if $(SANITIZE),python3,$(test_python))" $(abspath $<) >$@ && chmod +x $@
 # link_go DIR: a recipe that builds a Go program of one file in the module $(BUILD)/DIR.
@@ -150,7 +155,7 @@ $(call say,GO $<)
 @printf 'module wrapper\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(CURDIR)/examples/go >$(BUILD)/$(1)/go.mod
 $(quiet)cd $(BUILD)/$(1) && GOFLAGS= GOPROXY=off GOCACHE=$(abspath $(BUILD))/go/cache go build -buildvcs=false -o $(abspath $@) .
 endef
-$(BUILD)/wrapper-go: tests/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
+$(BUILD)/wrapper-go: tests/system/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)
 	$(call link_go,go)
 
 # ---- long runs ----------------------------------------------------------------------------------------------------
@@ -170,15 +175,15 @@ proof:
 
 # The scripts copy the objects of these programs.
 planted: $(BUILD)/dtss-sim $(BUILD)/dtss-sim-strained
-	@[ "$(SAMPLE)$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/run.sh
-	@[ "$(or $(SAMPLE),$(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/planted/cells/run.sh
+	@[ "$(SAMPLE)$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/run.sh
+	@[ "$(or $(SAMPLE),$(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/cells/run.sh
 
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 
 .PHONY: check-telemetry
 check-telemetry: python $(BUILD)/supervise
 	@[ -x $(TOOLS)/telemetry/bin/python ] || { echo 'make check-telemetry needs the SDKs; run make deps-telemetry' >&2; exit 1; }
-	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/telemetry
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/clients/telemetry
 
 # ---- Python's arguments and results, with interpreters and Pydantic 2 from conda-forge ------------------------------
 
@@ -202,4 +207,9 @@ check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent supervise)
 	$(call require,make check-grpcurl,$(missing_grpc))
 	@$(test_environment) \
 	command -v grpcurl >/dev/null || { echo 'make check-grpcurl needs grpcurl; run make deps-grpcurl' >&2; exit 1; }; \
-	$(supervise) sh tests/story/grpc/python.sh tests/story/grpc/grpcurl.py
+	$(supervise) sh tests/system/story/grpc/python.sh tests/system/story/grpc/grpcurl.py
+
+# ---- the other directories ------------------------------------------------------------------------------------------
+
+# Other rules name the libraries of app.mk as prerequisites, so it comes first.
+include tests/system/app/app.mk $(filter-out %/app.mk,$(sort $(wildcard tests/*/*.mk tests/*/*/*.mk)))

@@ -36,7 +36,7 @@
  *
  * To add a field: give it the next bit of its kind (ANSWER_NEWS_* below is an example), write it behind
  * wire_put_news() when it is not zero, and read it behind wire_get_news(). A new value of an enumeration, in a body of
- * format 1, sets WIRE_NEWS_VALUE; a new kind sets WIRE_NEWS_KIND, always. tests/golden keeps the bytes of each.
+ * format 1, sets WIRE_NEWS_VALUE; a new kind sets WIRE_NEWS_KIND, always. tests/unit/golden keeps the bytes of each.
  */
 #define WIRE_FORMAT_FIRST 1
 #define WIRE_FORMAT_NEWS 2

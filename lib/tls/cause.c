@@ -3,7 +3,7 @@
 #include <string.h>
 #include <dtss/tls.h>
 
-/* The messages for TLS failures. examples/go/tls.go has the same ones, and tests/story/clients compares the clients. */
+/* The messages for TLS failures. examples/go/tls.go has the same ones, and tests/system/story/clients compares the clients. */
 
 #define UNKNOWN_CA                                                                                                     \
 	"the server's certificate is signed by an unknown CA; specify the right CA file, for example in DTSS_CA"

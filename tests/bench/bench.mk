@@ -91,7 +91,7 @@ bench-errors: $(addprefix $(BUILD)/,dtss dtssd)
 	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness) python3 -B tests/bench/programs/errors.py $(NAME)
 
 # The last release is built from its pinned commit, unless BASELINE names a built source tree.
-last_release := $(lastword $(sort $(wildcard tests/release/*/commit)))
+last_release := $(lastword $(sort $(wildcard tests/compat/release/*/commit)))
 app_archives := $(addprefix private/libdtss,.a -app.a -sqlite.a)
 $(BUILD)/cost/release/built: $(last_release)
 	rm -rf $(@D) && mkdir -p $(@D) && git archive $$(cat $<) | tar x -C $(@D)

@@ -37,11 +37,11 @@ needed=$(objdump -p "$build/libdtss.so" | awk '$1 == "NEEDED" { print $2 }')
 # answer, as long as it is not the largest message, and a batch, of which dtss_sched_batch() fills in what it then had. A store
 # fills in the newer part of its info only if the size asks for it.
 grows="dtss_task_spec dtss_config dtss_node_config dtss_agent_config dtss_request dtss_message_answer dtss_message_assign dtss_batch dtss_store_op dtss_store_info dtss_attempt_facts"
-${CC:-cc} -std=c99 -Iinclude tests/abi/layout.c -o "$tmp/layout" && "$tmp/layout" >"$tmp/layout.txt" || code=1
+${CC:-cc} -std=c99 -Iinclude tests/compat/abi/layout.c -o "$tmp/layout" && "$tmp/layout" >"$tmp/layout.txt" || code=1
 awk -v grows=" $grows " '
 	{ value = $NF; name = $0; sub(/ [0-9]+$/, "", name) }
 	NR == FNR { now[name] = value; next }
 	now[name] == value || ($1 == "struct" && index(grows, " " $2 " ") && now[name] + 0 > value + 0) { next }
 	{ print "abi: " name " was " value " in the first release and is " now[name]; bad = 1 }
-	END { exit bad }' "$tmp/layout.txt" tests/golden/layout.txt || code=1
+	END { exit bad }' "$tmp/layout.txt" tests/unit/golden/layout.txt || code=1
 exit $code

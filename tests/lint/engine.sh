@@ -45,11 +45,11 @@ diff - output <<'END' || fail 'examples/embed/engine.c prints something else'
 task 1 succeeded
 END
 
-compile "$source/tests/omit/engine.c" small.o -o small
-compile "$source/tests/omit/engine.c" -DDTSS_OMIT_ASSERT_HANDLER bare.o -o bare
-compile "$source/tests/omit/engine.c" "$build/libdtss.a" -o library
+compile "$source/tests/lint/omit/engine.c" small.o -o small
+compile "$source/tests/lint/omit/engine.c" -DDTSS_OMIT_ASSERT_HANDLER bare.o -o bare
+compile "$source/tests/lint/omit/engine.c" "$build/libdtss.a" -o library
 for program in small bare library; do
-	"./$program" >"$program.out" || fail "tests/omit/engine.c fails with the $program build: $(cat "$program.out")"
+	"./$program" >"$program.out" || fail "tests/lint/omit/engine.c fails with the $program build: $(cat "$program.out")"
 	grep -v '^text' "$program.out" >"$program.data"
 done
 diff library.out bare.out || fail 'dtss-core.c behaves differently from the library'
@@ -60,9 +60,9 @@ texts=$(sed -n 's/^text[^:]*: //p' small.out | tr '\n' ,)
 gcc -E -DDTSS_OMIT_MESSAGES -I"$source/include" -I"$source/lib" "$source/lib/base/sentence.c" 2>&1 >/dev/null |
 	grep -q 'only to dtss-core.c' || fail 'the library accepts DTSS_OMIT_MESSAGES'
 
-compile -D_DEFAULT_SOURCE -I"$source/include" "$source/examples/embed/durable.c" "$source/tests/omit/machine.c" small.o -o durable \
+compile -D_DEFAULT_SOURCE -I"$source/include" "$source/examples/embed/durable.c" "$source/tests/lint/omit/machine.c" small.o -o durable \
 	-Wl,--wrap=clock_gettime,--wrap=clock_nanosleep,--wrap=fwrite,--wrap=fsync,--wrap=rename,--wrap=dtss_sched_stored
-python3 -B "$source/tests/omit/durable.py" ./durable || fail "examples/embed/durable.c fails with SEED=${SEED:-1}"
+python3 -B "$source/tests/lint/omit/durable.py" ./durable || fail "examples/embed/durable.c fails with SEED=${SEED:-1}"
 
 size=$(wc -c <example)
 if [ "$(gcc -dumpmachine) $(gcc -dumpversion)" = 'x86_64-linux-gnu 12' ]; then

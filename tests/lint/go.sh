@@ -7,8 +7,8 @@ export GOFLAGS= GOPROXY=off GOCACHE="$build/go/cache" PATH="$build:$PATH"
 code=0
 gofmt -l examples/go tests | sed 's/^/go: gofmt would change /' | grep . && code=1
 cd examples/go || exit 1
-{ go vet ./... && go vet ../../tests/story/wrapper.go && go vet ../../tests/disruptions/jobs.go &&
-	go vet ../../tests/disruptions/deploy.go &&
+{ go vet ./... && go vet ../../tests/system/story/wrapper.go && go vet ../../tests/faults/disruptions/jobs.go &&
+	go vet ../../tests/faults/disruptions/deploy.go &&
 	go vet ../../tests/bench/steady/driver.go; } 2>&1 | sed 's/^/go: /' | grep . && code=1
 said=$(go test -vet=off -race ./... 2>&1) || { echo "$said"; code=1; }
 exit $code

@@ -3,7 +3,7 @@
 # model.sh: Spin finds no violation in the model of failover, and finds one in each of its broken variants.
 set -u
 command -v spin >/dev/null || { echo 'model: skipped, spin is not installed; run make deps'; [ -z "${CI:-}" ]; exit; }
-model=$PWD/tests/model/failover.pml
+model=$PWD/tests/faults/model/failover.pml
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 cd "$tmp" || exit 1
 code=0

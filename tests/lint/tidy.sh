@@ -10,14 +10,15 @@ code=0
 
 grep -v '^#' tests/lint/exempt.txt | sort >"$tmp/exempt"
 # The headers of a release are frozen copies.
-find .ci include lib examples man pkgconfig tests -path 'tests/release/*/include' -prune -o -type f -print | sort >"$tmp/all"
+find .ci include lib examples man pkgconfig tests -path 'tests/compat/release/*/include' -prune -o -type f -print | sort >"$tmp/all"
 comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its line in tests/lint/exempt.txt|' | grep . && code=1
 comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
 
-for release in tests/release/*/commit; do commit=$(cat "$release"); done
+for release in tests/compat/release/*/commit; do commit=$(cat "$release"); done
 if [ -z "${LINT_ALL:-}" ] && git cat-file -e "$commit" 2>/dev/null; then
-	{ git diff --name-only --relative "$commit" && git ls-files --others --exclude-standard; } | sort |
-		comm -12 - "$tmp/new" >"$tmp/changed"
+	# A file that was only moved has not changed.
+	{ git diff --name-status --find-renames -l0 --relative "$commit" | awk '$1 != "R100" { print $NF }' &&
+		git ls-files --others --exclude-standard; } | sort | comm -12 - "$tmp/new" >"$tmp/changed"
 else
 	cp "$tmp/new" "$tmp/changed"
 fi

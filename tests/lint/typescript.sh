@@ -8,5 +8,5 @@ if ! command -v node >/dev/null || [ ! -d "$modules/typescript-eslint" ]; then
 	[ -z "${CI:-}" ]
 	exit
 fi
-NODE_PATH=$modules node "$modules/eslint/bin/eslint.js" --max-warnings 0 -c tests/typescript/eslint.config.cjs \
-	examples/typescript/src examples/typescript/tests tests/disruptions/*.ts tests/bench/steady/driver.cjs
+NODE_PATH=$modules node "$modules/eslint/bin/eslint.js" --max-warnings 0 -c tests/clients/typescript/eslint.config.cjs \
+	examples/typescript/src examples/typescript/tests tests/faults/disruptions/*.ts tests/bench/steady/driver.cjs

@@ -9,6 +9,6 @@ if ! command -v node >/dev/null || [ ! -d "$modules" ]; then
 	exit
 fi
 code=0
-node "$modules/typescript/bin/tsc" --pretty false -p tests/web/tsconfig.json || code=1
-NODE_PATH=$modules node "$modules/eslint/bin/eslint.js" --max-warnings 0 -c tests/web/eslint.config.cjs examples/dtssd/web || code=1
+node "$modules/typescript/bin/tsc" --pretty false -p tests/system/web/tsconfig.json || code=1
+NODE_PATH=$modules node "$modules/eslint/bin/eslint.js" --max-warnings 0 -c tests/system/web/eslint.config.cjs examples/dtssd/web || code=1
 exit $code

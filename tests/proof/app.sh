@@ -12,7 +12,7 @@ CONNINFO=$(bash examples/demo/postgres.sh start "$POSTGRES_DIR")
 export POSTGRES_DIR CONNINFO
 
 scenario() {
-	(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b PYTHONPATH=$source/tests/support/python python3 -B "$source/tests/app/scenarios.py" "$@")
+	(cd "$(mktemp -d "$work/XXXXXX")" && DTSS_BUILD=$b PYTHONPATH=$source/tests/support/python python3 -B "$source/tests/system/app/scenarios.py" "$@")
 }
 
 $MAKE -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd"

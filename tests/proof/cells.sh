@@ -4,6 +4,6 @@
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 $MAKE -s --no-print-directory BUILD="$BUILD" all "$BUILD/chaos-job" || exit 1
-DTSS_BUILD=$BUILD PATH=$PATH:${TOOLS:-$(realpath "$BUILD")/tools} PYTHONPATH=tests/chaos/ha:tests/support/python \
-	unshare --net python3 -B tests/chaos/cells \
+DTSS_BUILD=$BUILD PATH=$PATH:${TOOLS:-$(realpath "$BUILD")/tools} PYTHONPATH=tests/faults/chaos/ha:tests/support/python \
+	unshare --net python3 -B tests/faults/chaos/cells \
 	--rounds "${ROUNDS:-30}" --seed "${SEED:-1}"

@@ -8,7 +8,7 @@ set -e
 B=${BUILD:-build}/coverage
 goal=${GOAL:-95}
 # all of units, the rest as far as it is about the engines and runs no programs
-suites="unit $(cd tests && ls conform/store*.c torture/core_*.c torture/memory.c torture/sim*.c torture/snapshot.c | sed 's|\.c$||' | tr '\n' ' ')"
+suites="unit $(cd tests && ls backends/conform/store*.c faults/torture/core_*.c faults/torture/memory.c faults/torture/sim*.c faults/torture/snapshot.c | sed 's|\.c$||' | tr '\n' ' ')"
 SUITES=${SUITES:-$suites}
 make=${MAKE:-make}
 

@@ -13,7 +13,7 @@ touch "$done_file"
 # What is done of a target: "executions seconds".
 so_far() { awk -v t="$1" '$1 == t { e += $2; s += $3 } END { print e + 0, s + 0 }' "$done_file"; }
 
-for target in ${TARGET:-$(ls tests/fuzz/*.c | sed 's|.*/||; s|\.c$||')}; do
+for target in ${TARGET:-$(ls tests/faults/fuzz/*.c | sed 's|.*/||; s|\.c$||')}; do
 	while :; do
 		set -- $(so_far "$target")
 		case $by_runs in

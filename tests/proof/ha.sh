@@ -11,7 +11,7 @@ if [ -z "${STORES:-}" ]; then
 fi
 for store in $STORES; do
 	DTSS_BUILD=$BUILD PATH=$PATH:${TOOLS:-$(realpath "$BUILD")/tools} PYTHONPATH=tests/support/python \
-		unshare --net python3 -B tests/chaos/ha --store "$store" \
+		unshare --net python3 -B tests/faults/chaos/ha --store "$store" \
 		--rounds "${ROUNDS:-50}" --seed "${SEED:-1}" || exit 1
 done
 echo "ha stores=$(echo "$STORES" | tr ' ' ,) rounds=${ROUNDS:-50} violations=0"

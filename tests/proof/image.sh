@@ -15,6 +15,6 @@ done
 mkdir -p "$BUILD/proof"
 {
 	sh tests/proof/image/base.sh "$base" &&
-		bash tests/containers/isolate.sh bash tests/proof/image/trial.sh "$base" "$BUILD/proof/image.tar"
+		bash tests/system/containers/isolate.sh bash tests/proof/image/trial.sh "$base" "$BUILD/proof/image.tar"
 } >"$log" 2>&1 || { tail -n 40 "$log"; echo "image: failed; see $log"; exit 1; }
 grep '^image: ' "$log"

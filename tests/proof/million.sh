@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# million.sh: 100 cells with 1,000,000 workers in virtual time; see tests/torture/many_cells.c.
+# million.sh: 100 cells with 1,000,000 workers in virtual time; see tests/faults/torture/many_cells.c.
 set -eu
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 log=$BUILD/proof/million.log

@@ -17,7 +17,7 @@ done
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && trap 'exit 130' INT TERM HUP
 
 rm -rf "$debs"
-for release in tests/release/[0-9]*; do
+for release in tests/compat/release/[0-9]*; do
 	before=$dir/${release##*/}
 	mkdir "$before"
 	git archive "$(cat "$release/commit")" | tar x -C "$before" && BUILD=build OUT=$debs sh pkgconfig/deb/make.sh "$before" >"$dir/log" ||
@@ -32,7 +32,7 @@ lintian --allow-root --fail-on error "$debs"/*"_$version"_*.deb >"$dir/lintian" 
 # A root is made once, with all that the packages ask for, and each trial has a copy that goes with it.
 for suite in ${DEBIAN:-bookworm trixie}; do
 	sh "$here/root.sh" "$suite" "$roots/$suite" "$debs/dtss_${version}_"*.deb || exit 1
-	for before in "" $(cd tests/release && ls -d [0-9]*); do
+	for before in "" $(cd tests/compat/release && ls -d [0-9]*); do
 		set -- "$debs"/dtss_"${before:-none}"_*.deb
 		[ -z "$before" ] || [ -e "$1" ] || continue
 		sh "$here/boot.sh" "$roots/$suite" "$here/trial.sh" "$debs" "$version" $before || wrong "$suite${before:+, from $before}"

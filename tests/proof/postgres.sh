@@ -5,7 +5,7 @@ set -e
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 b=$BUILD/proof/postgres
 mkdir -p "$b"
-suites=$(find tests/conform -name 'store*.c' | sed 's|^tests/||; s|\.c$||' | tr '\n' ' ')
+suites=$(find tests/backends/conform -name 'store*.c' | sed 's|^tests/||; s|\.c$||' | tr '\n' ' ')
 $MAKE -s --no-print-directory BUILD="$b" STAGE="$BUILD/stage" SUITES="$suites unit/postgres_soak" "$b/check"
 PATH="$PATH:${TOOLS:-$BUILD/tools}" CI=true DTSS_THOROUGH=1 CK_DEFAULT_TIMEOUT=600 CHECK_JOBS=1 "$b/check" >"$b/postgres.log" 2>&1 || {
 	cat "$b/postgres.log"

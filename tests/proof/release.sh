@@ -102,8 +102,8 @@ upgrade() { # PROGRAMS of the release
 # The C, C++, Go and Python programs of a release, built with the wrappers of one version, use the scheduler of the other.
 wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS of the scheduler
 	source=$2 stage=$3/stage python=$3/python build=$4 code=0
-	# shellcheck source=tests/release/common.sh
-	. tests/release/common.sh
+	# shellcheck source=tests/compat/release/common.sh
+	. tests/compat/release/common.sh
 	for file in "$1"/program.cpp "$1"/program.go "$1"/program.py "$1"/program_app.c "$1"/queued.py "$1"/queued.go; do
 		[ ! -e "$file" ] || output_of "$file" "$stage/include" | diff "$(expected_of "$file")" - || code=1
 	done
@@ -112,13 +112,13 @@ wrappers() ( # RELEASE_DIR, then SOURCE and BUILD of the wrappers, then PROGRAMS
 
 # The programs of a release use a deployment with several cells.
 cells() ( # BUILD of the release, SCRIPT, SCENARIO
-	script=$PWD/tests/story/cells/$2
+	script=$PWD/tests/system/story/cells/$2
 	cd "$(mktemp -d "$dir/cells.XXXXXX")" &&
 		DTSS_BUILD=$today DTSS_CLIENTS=$1 DTSS_PYTHON=$1/python python3 -B "$script" "$3"
 )
 
 $MAKE -s --no-print-directory BUILD="$BUILD" CC="$CC" all stage python || exit 1
-for release in tests/release/${RELEASE:-[0-9]*}; do
+for release in tests/compat/release/${RELEASE:-[0-9]*}; do
 	version=${release##*/}
 	mkdir "$dir/$version"
 	git archive "$(cat "$release/commit")" 2>/dev/null | tar x -C "$dir/$version" 2>/dev/null
@@ -133,13 +133,13 @@ for release in tests/release/${RELEASE:-[0-9]*}; do
 	what="upgrade from $version"
 	upgrade "$old"
 	what="rollback to $version"
-	case $version in 0.[12].*) ;; *) python3 -B tests/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
+	case $version in 0.[12].*) ;; *) python3 -B tests/compat/release/rollback.py "$old" "$today" || wrong 'it fails' ;; esac
 	what="extended leases beside $version"
-	case $version in 0.6.*) python3 -B tests/release/extended_leases.py "$old" "$today" || wrong 'it fails' ;; esac
+	case $version in 0.6.*) python3 -B tests/compat/release/extended_leases.py "$old" "$today" || wrong 'it fails' ;; esac
 	for kind in postgres redis raft; do
 		[ -e "$release/$kind.tar.xz" ] || continue # Clusters appeared in 0.3.
 		what="rolling upgrade from $version on $kind"
-		python3 -B tests/release/upgrade.py "$old" "$today" $kind || wrong 'it fails'
+		python3 -B tests/compat/release/upgrade.py "$old" "$today" $kind || wrong 'it fails'
 		upgrades=$((upgrades + 1))
 	done
 	what="programs of $version, cells of today"
@@ -149,9 +149,9 @@ for release in tests/release/${RELEASE:-[0-9]*}; do
 	[ -e "$release/program.go" ] || continue # 0.1.0 has no wrappers
 	$MAKE -s --no-print-directory -C "$dir/$version" BUILD=build CC="$CC" stage python || exit 1
 	what="large values and programs of $version"
-	case $version in 0.3.*) python3 -B tests/release/large.py "$old" "$today" || wrong 'the scenario fails' ;; esac
+	case $version in 0.3.*) python3 -B tests/compat/release/large.py "$old" "$today" || wrong 'the scenario fails' ;; esac
 	what="control flow and programs of $version"
-	case $version in 0.3.*) python3 -B tests/release/flow.py "$old" "$today" || wrong 'the scenario fails' ;; esac
+	case $version in 0.3.*) python3 -B tests/compat/release/flow.py "$old" "$today" || wrong 'the scenario fails' ;; esac
 	what="wrappers of $version, scheduler of today"
 	wrappers "$PWD/$release" "$dir/$version" "$old" "$today" || wrong 'the output differs'
 	what="wrappers of today, scheduler of $version"

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# replay.sh: a trace ends at the same digest in every build. The one of tests/golden, and one of a scheduler that was killed
+# replay.sh: a trace ends at the same digest in every build. The one of tests/unit/golden, and one of a scheduler that was killed
 # at work (or those in TRACES); by gcc and clang, without and with optimisation, with 32 bits, with sanitizers, and for a
 # machine of the other byte order. A line for each build; what is not installed is named. Exit status 1: one differs.
 set -u
@@ -37,11 +37,11 @@ record() {
 	wait 2>/dev/null
 	cd "$OLDPWD" || exit 1
 }
-[ -n "$traces" ] || { record "$(cd "$BUILD" && pwd)"; traces="tests/golden/trace_v1.bin $B/work.db.trace"; }
+[ -n "$traces" ] || { record "$(cd "$BUILD" && pwd)"; traces="tests/unit/golden/trace_v1.bin $B/work.db.trace"; }
 for t in $traces; do echo "$t $("$BUILD/dtss-sim" replay --plain "$t" || echo failed)"; done >"$B/expected"
 cat "$B/expected"
-grep -q "trace_v1.bin $(cat tests/golden/trace_v1.txt)" "$B/expected" || [ -n "${TRACES:-}" ] || {
-	echo 'replay: not the digest of tests/golden/trace_v1.txt'
+grep -q "trace_v1.bin $(cat tests/unit/golden/trace_v1.txt)" "$B/expected" || [ -n "${TRACES:-}" ] || {
+	echo 'replay: not the digest of tests/unit/golden/trace_v1.txt'
 	exit 1
 }
 

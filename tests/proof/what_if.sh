@@ -4,4 +4,4 @@
 set -eu
 BUILD=${BUILD:-build}
 ${MAKE:-make} -s --no-print-directory BUILD="$BUILD" "$BUILD/dtssd" "$BUILD/dtss-agent" "$BUILD/dtss"
-DTSS_BUILD=$BUILD PYTHONPATH=tests/web:tests/support/python exec python3 -B tests/proof/what_if.py "${DAY_S:-40}"
+DTSS_BUILD=$BUILD PYTHONPATH=tests/system/web:tests/support/python exec python3 -B tests/proof/what_if.py "${DAY_S:-40}"

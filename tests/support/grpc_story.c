@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include "support/outside.h"
 
-#define PYTHON "sh \"$DTSS_SOURCE\"/tests/story/grpc/python.sh"
+#define PYTHON "sh \"$DTSS_SOURCE\"/tests/system/story/grpc/python.sh"
 
 int grpc_story_available(void)
 {
@@ -31,6 +31,7 @@ void grpc_story_run(const char *script, const char *function)
 {
 	char command[256];
 
-	(void)snprintf(command, sizeof command, PYTHON " \"$DTSS_SOURCE\"/tests/story/grpc/%s %s", script, function);
+	(void)snprintf(command, sizeof command, PYTHON " \"$DTSS_SOURCE\"/tests/system/story/grpc/%s %s", script,
+		       function);
 	outside_ok(command, "");
 }

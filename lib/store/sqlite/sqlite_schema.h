@@ -9,7 +9,7 @@
 
 /*
  * To change the schema: 1. increase SQLITE_FILE_VERSION; 2. let sqlite_upgrade.c copy files of every version since the
- * first release into a new one; 3. keep a file of the old version in tests/golden; 4. say so in dtss_persistence(7);
+ * first release into a new one; 3. keep a file of the old version in tests/unit/golden; 4. say so in dtss_persistence(7);
  * 5. list its columns in sqlite_diagnose.c.
  *
  * task and history hold TASK records, of live and of finished tasks, and beside each of them that of its first attempt:

@@ -35,7 +35,7 @@ eventually() {
 }
 field() { dtss show --json "$1" | python3 -c "import json, sys; task = json.load(sys.stdin); print($2)"; }
 
-ENGINE=docker bash tests/containers/engine.sh serve "$engine" >"$TMPDIR/engine.log" 2>&1 &
+ENGINE=docker bash tests/system/containers/engine.sh serve "$engine" >"$TMPDIR/engine.log" 2>&1 &
 server=$!
 trap 'compose down --volumes --timeout 0 >/dev/null 2>&1 || :; kill $server; wait $server' EXIT
 : >"$TMPDIR/env"

@@ -17,7 +17,7 @@ void cell_story(const char *script, const char *function)
 {
 	char command[256];
 
-	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/story/cells/%s %s", script,
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/system/story/cells/%s %s", script,
 		       function);
 	outside_ok(command, "");
 }

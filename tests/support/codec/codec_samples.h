@@ -8,7 +8,7 @@
 
 /* One of everything that has an encoding, with a value of its own in each field. All static storage. */
 struct codec_sample {
-	const char *name; /* of its golden file: tests/golden/NAME_v1.bin, or _v2 when it uses something newer */
+	const char *name; /* of its golden file: tests/unit/golden/NAME_v1.bin, or _v2 when it uses something newer */
 	size_t (*encode)(void *buf, size_t cap);
 	/* Decodes, encodes into buf what came out, and frees it. The error of the decoder. */
 	int (*again)(const void *data, size_t len, const struct dtss_mem *mem, void *buf, size_t *ret_len);

@@ -23,7 +23,7 @@ stage DTSS_STAGE|pkg-config|dtss_embed|MAKE|suite_release_
 amalgamation /dtss[.]c\b
 python DTSS_PYTHON|import dtss|examples/python|suite_release_
 wrappers wrapper-
-app tests/app/
+app tests/system/app/
 bench dtss-bench
 chaos /chaos\b
 corpora "corpora"

@@ -32,7 +32,7 @@ void kit_use_golden(struct store_kit *k, const char *name)
 	if (k->store != NULL)
 		k->store->ops->close(k->store);
 	k->store = NULL;
-	ck_assert_int_lt(snprintf(command, sizeof command, "cp '%s/tests/golden/%s' '%s'",
+	ck_assert_int_lt(snprintf(command, sizeof command, "cp '%s/tests/unit/golden/%s' '%s'",
 				  source != NULL ? source : ".", name, k->path),
 			 (int)sizeof command);
 	ck_assert_int_eq(system(command), 0);

@@ -68,7 +68,7 @@ void kit_open(struct store_kit *k, enum store_kind kind);
 void kit_close(struct store_kit *k);
 /* SQLite alone: closes and opens the same file, without leading. */
 void kit_reopen(struct store_kit *k);
-/* SQLite alone: the file of tests/golden takes the place of the store's, which is closed. */
+/* SQLite alone: the file of tests/unit/golden takes the place of the store's, which is closed. */
 void kit_use_golden(struct store_kit *k, const char *name);
 int kit_is_sqlite(const struct store_kit *k);
 int kit_is_shared(const struct store_kit *k);

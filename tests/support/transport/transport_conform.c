@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "conform/transport.h"
+#include "backends/conform/transport.h"
 
 #define FACTORIES_MAX 8
 

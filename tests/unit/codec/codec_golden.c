@@ -19,8 +19,8 @@ static void golden_path(char *path, size_t cap, const struct codec_sample *sampl
 	const char *source = getenv("DTSS_SOURCE");
 
 	sample->encode(bytes, sizeof bytes);
-	ck_assert_int_lt(snprintf(path, cap, "%s/tests/golden/%s_v%d.bin", source != NULL ? source : ".", sample->name,
-				  bytes[4]),
+	ck_assert_int_lt(snprintf(path, cap, "%s/tests/unit/golden/%s_v%d.bin", source != NULL ? source : ".",
+				  sample->name, bytes[4]),
 			 (int)cap);
 }
 

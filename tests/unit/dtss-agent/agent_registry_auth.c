@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* Registry credentials from the Docker configuration. tests/containers/test_pull.py uses them with a real registry. */
+/* Registry credentials from the Docker configuration. tests/system/containers/test_pull.py uses them with a real registry. */
 #include <check.h>
 #include <poll.h>
 #include <stdio.h>

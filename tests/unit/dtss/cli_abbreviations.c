@@ -101,7 +101,7 @@ START_TEST(released_abbreviations_keep_their_meaning)
 	size_t count = 0;
 	glob_t found;
 
-	snprintf(pattern, sizeof pattern, "%s/tests/release/0.*/facts.txt", source ? source : ".");
+	snprintf(pattern, sizeof pattern, "%s/tests/compat/release/0.*/facts.txt", source ? source : ".");
 	ck_assert_int_eq(glob(pattern, 0, NULL, &found), 0);
 	for (size_t i = 0; i < found.gl_pathc; i++)
 		if (strtol(found.gl_pathv[i] + strlen(pattern) - strlen("*/facts.txt"), NULL, 10) >= RELEASE_FIRST)

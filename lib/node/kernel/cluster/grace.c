@@ -12,7 +12,7 @@
  *      a member joins    the list grows ──► all agents acknowledge it ──► the record grows
  *      a member is gone  the record shrinks ──► that is stored ──► the list shrinks
  *
- * A member is known by its URL, because that is what agents ask. tests/model/failover.pml is a model of this protocol.
+ * A member is known by its URL, because that is what agents ask. tests/faults/model/failover.pml is a model of this protocol.
  */
 
 #define GRACE_UNSEEN 0 /* in seen_ns */

@@ -20,7 +20,7 @@ static void golden_path(char path[4096], const char *name)
 {
 	const char *source = getenv("DTSS_SOURCE");
 
-	ck_assert_int_lt(snprintf(path, 4096, "%s/tests/golden/%s", source != NULL ? source : ".", name), 4096);
+	ck_assert_int_lt(snprintf(path, 4096, "%s/tests/unit/golden/%s", source != NULL ? source : ".", name), 4096);
 }
 
 static void golden_line(const struct dtss_replay *replay, struct dtss_sched *s, char line[160])

@@ -12,9 +12,9 @@ Suite *suite_unit_sqlite_pack_record(void);
 static const struct {
 	uint8_t kind;
 	const char *path;
-} samples[] = { { DTSS_RECORD_TASK, "tests/golden/row_task_v5.bin" },
-		{ DTSS_RECORD_ATTEMPT, "tests/golden/row_attempt_v5.bin" },
-		{ DTSS_RECORD_SPEC, "tests/golden/row_spec_v5.bin" } };
+} samples[] = { { DTSS_RECORD_TASK, "tests/unit/golden/row_task_v5.bin" },
+		{ DTSS_RECORD_ATTEMPT, "tests/unit/golden/row_attempt_v5.bin" },
+		{ DTSS_RECORD_SPEC, "tests/unit/golden/row_spec_v5.bin" } };
 
 static uint8_t row[SQLITE_PACKED_ROOM], back[SQLITE_PACKED_ROOM];
 

@@ -1,8 +1,0 @@
-# SPDX-License-Identifier: MIT
-# The OpenAPI document of a real dtssd, as Redocly and a generated TypeScript client see it.
-
-.PHONY: check-openapi
-check-openapi: $(addprefix $(BUILD)/,dtssd supervise)
-	@[ -z '$(lacks_openapi)' ] || { echo 'make check-openapi needs the npm tools; run make deps-web' >&2; exit 1; }
-	@$(test_environment) DTSS_NODE_MODULES=$(abspath $(TOOLS))/node/node_modules \
-	$(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short tests/openapi

@@ -1,8 +1,0 @@
-# SPDX-License-Identifier: MIT
-# The Python, Go and TypeScript tests of the releases in RELEASED, on today's packages. RELEASED_TESTS selects files and suites.
-
-.PHONY: check-released
-RELEASED ?= $(lastword $(sort $(notdir $(wildcard tests/release/[0-9]*))))
-check-released: for-python stage $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise)
-	@$(test_environment) DTSS_TOOLS=$(abspath $(TOOLS)) \
-		$(supervise) python3 -B tests/released/run.py --only '$(RELEASED_TESTS)' $(RELEASED)
