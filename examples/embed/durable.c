@@ -9,6 +9,7 @@
  * run it again, it continues: an accepted job is never lost, but an interrupted one runs again from its start. NAME is an
  * idempotency key, so repeating the command within a day adds no job.
  */
+#define _DEFAULT_SOURCE 1 /* NOLINT(bugprone-reserved-identifier): It exposes POSIX under -std=c99. */
 #include <dtss-core.h>
 #include <err.h>
 #include <errno.h>
@@ -53,6 +54,7 @@ static int check(int result)
 	return result;
 }
 
+/* Both engines pause together during a suspend. With workers on other machines, use CLOCK_BOOTTIME. */
 static struct dtss_time now(void)
 {
 	struct timespec mono, wall;
