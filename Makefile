@@ -22,7 +22,7 @@
 #>
 #> Develop
 #> make check      run the unit tests and a few end-to-end tests (some minutes);
-#>                 SUITES="unit/map story/cli" selects any suites or directories
+#>                 SUITES="web unit/map" selects suites, and TESTS=WORD tests
 #> make check-all  run every test suite (most of an hour)
 #> make lint       run the static checks; make lint-NAME runs tests/lint/NAME.sh
 #> make format     format the C sources with clang-format
@@ -33,6 +33,8 @@
 #:
 #: Build
 #: make lib           build only the library (needs only a C compiler and make)
+#: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
+#: make deps-html     like deps, plus MkDocs and its Material theme, for make html
 #: make python        build the Python package in build/python
 #: make amalgamation  combine the library into build/dtss.[ch], and the engines alone into build/dtss-core.[ch]
 #: make build/core.o  build the scheduling logic as one object file, which needs only libc's string functions
@@ -48,54 +50,11 @@
 #: docker build -f pkgconfig/container/Containerfile -t dtss .  build a container image; compose.yaml there runs it
 #:
 #: Test
+#: make deps check SUITES=NAME  install for a suite of tests/suites.txt, and run it; see tests/README.md
 #: make check SUITES=all  run all suites that are written in C; JOBS=N sets the number of processes (default: three per
 #:                    CPU, at most 8)
-#: make check-rest    run the C suites that neither make check nor make check-asan covers
-#: make check-roundtrip  compare random tasks and schedules across all interfaces; ROUNDTRIP="--seed 7 cells" selects a run
-#: make check-repairs  edit and repair random workflow runs, and compare them with clean runs; takes SEED=N and ROUNDS=N
-#: make check-commands  compare the output of dtss with that of earlier releases; make record-commands RELEASE=DIR
-#:                    records the release that was built in DIR
-#: make check-released  run the last release's Python, Go and TypeScript tests on today's packages;
-#:                    RELEASED="0.4.0 0.5.0" selects releases, and RELEASED_TESTS="test_steps|^go" files and suites
-#: make check-redis   run the cluster suites on Redis instead of PostgreSQL
-#: make check-sqlite  run the store, backup and outbox suites with the newest SQLite
-#: make deps-sqlite   like deps, plus that library from conda-forge (needs micromamba)
-#: make check-web     test the web UI in Chromium; WEB_TESTS="test_tasks.py -k retry" selects tests
-#: make deps-html     like deps, plus MkDocs and its Material theme, for make html
-#: make deps-web      like deps, plus Chromium, Selenium and the tools that check-web and lint need for the web UI
-#: make check-containers  test container tasks on a private Podman service, as root; ENGINE=docker uses Docker, and
-#:                    CONTAINER_TESTS="test_pull.py -k timeout" selects tests
-#: make deps-containers  like deps, plus Podman, Docker and a registry; they are unpacked, so no service starts
-#: make check-openapi  lint the OpenAPI document and run a client that is generated from it; needs make deps-web
-#: make check-grpcurl  test the gRPC services with grpcurl
-#: make deps-grpcurl  like deps, plus grpcurl from conda-forge (needs micromamba)
-#: make check-typescript  test the TypeScript package, and the guide's workers in shell and Ruby
-#: make deps-typescript  like deps, plus the npm tools, jq, Ruby, and Node.js 18 from conda-forge (needs micromamba)
-#: make check-telemetry  test the OpenTelemetry and Sentry recipes of the Python package
-#: make deps-telemetry  like deps, plus the SDKs of both from conda-forge (needs micromamba)
-#: make check-values  test Python's arguments and results on Python 3.8 and 3.14; PYTHONS=3.14 selects one
-#: make deps-values   like deps, plus both interpreters from conda-forge (needs micromamba)
-#: make check-django  test the Django integration; DJANGO=6.0 selects a release, and DJANGO_TESTS=WORD selects tests
-#: make deps-django   like deps, plus Django 4.2, 5.2 and 6.0 from conda-forge (needs micromamba)
-#: make check-slurm   test Slurm's commands with a script, dask-jobqueue and submitit, as root; SLURM_TESTS=dask:kill selects
-#: make deps-slurm    like deps, plus those two tools from conda-forge (needs micromamba)
-#: make deps-slurm-tools  also Snakemake, batchtools, Parsl and Toil, for make proof PART=slurm
-#: make check-raft    test the Raft store; RAFT_TESTS="test_members.py -k removal" selects tests
-#: make check-damage  damage each kind of file that a store or the agent keeps; takes SEED=N, ROUNDS=N and
-#:                    DAMAGE_TESTS="test_sqlite.py -k wal"
-#: make check-files   test uploads and artifacts in a directory and on S3; FILES_TESTS="-k quota" selects tests,
-#:                    and BOTH=1 repeats all of them on S3
-#: make deps-files    like deps, plus the S3 server SeaweedFS from conda-forge (needs micromamba)
-#: make check-disruptions  run a mixed workload without retries during outages of the scheduler, the database, the file
-#:                    storage and the workers; takes SEED=N, ROUNDS=N and DISRUPTION_TESTS=test_outage.py
-#: make check-alerts  cause the fault of each Prometheus alert, and check which alerts fire; ALERT_TESTS=WORD selects tests
-#: make check-lmdb    test the LMDB example, with ROUNDS=N seeds of the simulator; needs liblmdb-dev (make deps-proof)
-#: make check-omit    build the library without its optional parts, and run a program on it
-#: make check-udp     test the example transport, examples/embed/udp.c; takes SEED=N
-#: make deps-raft     like deps, plus libraft 0.22 and libuv; on Debian 12, libraft comes from the backports
+#: make record-commands RELEASE=DIR  record the output of the release that was built in DIR, for the suite commands
 #: make asan          run all C suites, or those in SUITES, under AddressSanitizer and UBSan
-#: make check-asan    run only the app, agent, CLI, C++ and Python suites that way; also make check-containers-asan
-#:                    and make check-files-asan
 #: make lint-all      like lint, but run clang-tidy with a deeper analysis, and on unchanged files too
 #: make chaos         kill, suspend and partition real processes for two minutes; takes SECONDS=N and SEED=N
 #: make fuzz T=60     run each libFuzzer target for T seconds; TARGET="record batch" selects targets
@@ -103,7 +62,8 @@
 #:                    PLANTED=NAME selects one, SAMPLE=10 SEED=N a sample, and JOBS=N sets the number of processes
 #: make proof         list the long-running test suites; PART=NAME runs or resumes one
 #: make deps-proof    like deps, plus the linters and compilers that lint, fuzz and proof need
-#: make deps-image    like deps-containers, plus debootstrap and Compose (needs micromamba), for make proof PART=image
+#: make deps-image    like deps, plus Docker, debootstrap and Compose (needs micromamba), for make proof PART=image
+#: make deps-slurm-tools  like deps, plus Snakemake, Toil and other tools (needs micromamba), for make proof PART=slurm
 #: make deps-slurm-real  like deps, plus Slurm and MariaDB, unpacked, for make proof PART=slurm-compare and bench-slurm
 #: make deps-portability  like deps, plus the compilers and emulators for make proof PART=portability; Zig needs micromamba
 #: make picture       regenerate examples/demo/session.svg, the terminal session in the README

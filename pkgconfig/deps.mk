@@ -14,12 +14,14 @@ PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multil
 	libc6-dev-s390x-cross qemu-user gcc-mingw-w64-x86-64 cmake meson lintian debootstrap faketime flake8 mypy golang-go \
 	clang-tidy-14 shellcheck patch musl-tools tcc openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only linters and tests. One that is already installed is used, wherever it came from.
-PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(if $(shell command -v npm),,npm)
-PACKAGES_deps-typescript := jq ruby $(if $(shell command -v npm),,npm)
+PACKAGES_deps-npm := $(if $(shell command -v npm),,npm)
+PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(PACKAGES_deps-npm)
+PACKAGES_deps-typescript := jq ruby $(PACKAGES_deps-npm)
 PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)
 PACKAGES_deps-web += $(PACKAGES_deps-html)
-PACKAGES_deps-proof += liblmdb-dev # for examples/embed/lmdb.c
+PACKAGES_deps-lmdb := liblmdb-dev # for examples/embed/lmdb.c
+PACKAGES_deps-proof += $(PACKAGES_deps-lmdb)
 PACKAGES_deps-proof += gawk mawk # lint-awk compares them with BusyBox.
 PACKAGES_deps-proof += manpages-dev # lint-man checks the references to these pages.
 PACKAGES_deps-portability := gcc-arm-none-eabi libnewlib-arm-none-eabi clang-14 tcc gcc-mingw-w64-x86-64-win32 \
@@ -35,9 +37,13 @@ PACKAGES_deps-slurm-tools := r-cran-batchtools $(addprefix python3-,appdirs conf
 PACKAGES_deps-containers := conmon runc catatonit tini iptables
 PACKAGES_deps-image := $(PACKAGES_deps-containers) debootstrap
 
-wanted := $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
+# make deps adds the groups that the suites in SUITES need.
+include $(wildcard tests/support/sets/table.mk tests/support/sets/needs.mk)
+suite_groups := $(if $(filter deps,$(MAKECMDGOALS)),$(call groups_for,$(named_suites) $(if $(runs_ci),$(ci_set))))
+
+wanted := $(sort $(suite_groups) $(filter deps deps-proof deps-web deps-bench deps-peers deps-containers deps-grpcurl deps-telemetry deps-raft \
 	deps-django deps-files deps-launch deps-portability deps-values deps-html deps-typescript deps-slurm-real \
-	deps-slurm deps-slurm-tools deps-wheel deps-image deps-sqlite,$(MAKECMDGOALS))
+	deps-slurm deps-slurm-tools deps-wheel deps-image deps-sqlite,$(MAKECMDGOALS)))
 has_apt := $(shell command -v apt-get)
 others := $(filter-out $(wanted),$(MAKECMDGOALS))
 # "make deps demo" installs only what the build needs.
@@ -69,7 +75,7 @@ offered = { [ -z "$$(apt-get indextargets)" ] || apt-get download --print-uris $
 
 .PHONY: $(wanted) without-apt packages unpack unpack-postgresql unpack-dagre web-tools grpcurl seaweedfs telemetry django huey launchers libraft zig pythons node-18 \
 	slurm-python slurm-tools others $(others)
-$(wanted): $(if $(has_apt),unpack-dagre,without-apt) $(if $(filter deps-web deps-typescript,$(wanted)),web-tools) \
+$(wanted): $(if $(has_apt),unpack-dagre,without-apt) $(if $(filter deps-npm deps-web deps-typescript,$(wanted)),web-tools) \
 		$(if $(filter deps-grpcurl,$(wanted)),grpcurl) $(if $(filter deps-raft,$(wanted)),libraft) \
 		$(if $(filter deps-telemetry,$(wanted)),telemetry) $(if $(filter deps-django,$(wanted)),django) \
 		$(if $(filter deps-peers,$(wanted)),huey) $(if $(filter deps-launch,$(wanted)),launchers) \
@@ -77,6 +83,7 @@ $(wanted): $(if $(has_apt),unpack-dagre,without-apt) $(if $(filter deps-web deps
 		$(if $(filter deps-values,$(wanted)),pythons) $(if $(filter deps-typescript,$(wanted)),node-18) \
 		$(if $(filter deps-slurm deps-slurm-tools,$(wanted)),slurm-python) $(if $(filter deps-slurm-tools,$(wanted)),slurm-tools)
 	@:
+deps: $(suite_groups)
 # Package names differ between distributions, so this names the libraries as pkg-config does.
 without-apt:
 	@missing=; for program in $(firstword $(CC)) pkg-config; do command -v $$program >/dev/null || missing="$$missing $$program"; done; \

@@ -2,7 +2,7 @@
 # The suites that are written in C. A file NAME.c in one of c_folders defines suite_KIND_NAME(), where KIND is the last part
 # of that folder's name.
 
-SUITES ?=
+include tests/support/sets/table.mk
 .PHONY: check-needs without-go proof planted
 
 flat_folders := backends/conform faults/torture faults/sim compat/release
@@ -13,10 +13,15 @@ all_suites := $(call under,tests/unit tests/system/story,*.c) $(sort $(wildcard 
 suite_kind = $(word $(if $(filter tests/unit/%,$(1)),2,3),$(subst /, ,$(1)))
 above_kind = tests/$(dir $(filter %/$(firstword $(subst /, ,$(1))),$(c_folders)))
 suite_patterns = $(if $(filter all,$(1)),%,$(addprefix $(above_kind),$(1).c $(1)/% $(dir $(1))%/$(notdir $(1)).c))
-suites_of = $(or $(filter $(call suite_patterns,$(1)),$(all_suites)),$(error unknown suite "$(1)" in SUITES; see the files and directories in tests/))
+suites_of = $(or $(filter $(call suite_patterns,$(1)),$(all_suites)),$(error unknown suite "$(1)" in SUITES; see $(table) and the directories in tests/))
 suite_files = $(sort $(foreach s,$(1),$(call suites_of,$(s))))
 names_of = $(patsubst sim_sim_%,sim_%,$(subst -,_,$(foreach s,$(1),$(call suite_kind,$(s))_$(basename $(notdir $(s))))))
-suites := $(if $(SUITES),$(call suite_files,$(SUITES)),$(all_suites))
+suites := $(if $(c_selection),$(call suite_files,$(c_selection)),$(all_suites))
+
+# TESTS selects tests in any suite. The older variables take arguments for one suite's runner, and override it.
+pytest_selection := $(if $(TESTS),-k '$(TESTS)')
+$(foreach s,WEB CONTAINER RAFT DAMAGE FILES DISRUPTION VALUES,$(eval $(s)_TESTS ?= $$(pytest_selection)))
+$(foreach v,ALERT_TESTS DJANGO_TESTS RELEASED_TESTS ROUNDTRIP,$(eval $(v) ?= $$(TESTS)))
 
 # Tests link the archives, so they can call private functions.
 archives := $(BUILD)/support.a $(built:%=$(BUILD)/%.a) $(BUILD)/common.a $(BUILD)/private/libdtss-app.a $(BUILD)/private/libdtss-sim.a $(backend_archives) \
@@ -58,6 +63,17 @@ $(BUILD)/probe: $(BUILD)/tests/support/probe.o
 $(BUILD)/supervise: $(BUILD)/tests/support/runner/supervise.o
 	$(call link,-pie $<)
 
+# The amalgamation is slow to compile, so story/amalgamation and lint-amalgamation share these objects. The latter reads the logs.
+# Inlining across source files finds warnings that the ordinary build cannot. -Wmisleading-indentation would take half a minute,
+# and the ordinary build checks each file for it.
+amalgamation_objects := $(addprefix $(BUILD)/amalgamation/,full.o portable.o)
+$(BUILD)/amalgamation/full.o: amalgamation_flags := -DDTSS_FULL -O2
+$(amalgamation_objects): $(BUILD)/dtss.c
+	@mkdir -p $(@D)
+	$(call say,CC $@)
+	$(quiet)$(CC) -std=c99 -pedantic -Wall -Wextra -Wno-misleading-indentation $(amalgamation_flags) -c $< -o $@ \
+		2>$(@:.o=.log) || { cat $(@:.o=.log) >&2; exit 1; }
+
 # ---- runners, and the programs that their suites need ---------------------------------------------------------------
 
 # For each word that needs.sh prints, for-WORD builds the things that a suite runs, and link_WORD names the archives that it
@@ -74,7 +90,7 @@ for-simulator: $(BUILD)/dtss-sim
 for-slurm: slurm
 for-strained: $(BUILD)/dtss-sim-strained
 for-stage: stage
-for-amalgamation: amalgamation
+for-amalgamation: amalgamation $(amalgamation_objects)
 
 define list_suites
 @mkdir -p $(@D)
@@ -87,20 +103,20 @@ $(replace_if_changed)
 endef
 
 # runner_rules SUFFIX,FILES,WORDS: $(BUILD)/checkSUFFIX runs the suites in FILES. runnerSUFFIX also builds what they need.
-wrap_marks := -Wl,--wrap=_mark_point
+wrap_check := -Wl,--wrap=_mark_point,--wrap=_tcase_add_test
 define runner_rules
 .PHONY: runner$(1)
 runner$(1): $(BUILD)/check$(1) $(BUILD)/supervise $(addprefix for-,$(3))
 $(BUILD)/check$(1): $(BUILD)/tests/main.o $(BUILD)/suites$(1).o $(call objects,$(2)) \
 		$(filter $(link_always) $(foreach w,$(3),$(link_$(w))),$(archives))
-	$$(call link,-pie $$(wrap_marks) $$(runner_exports) $$(call test_inputs,$$(check_needs)))
+	$$(call link,-pie $$(wrap_check) $$(runner_exports) $$(call test_inputs,$$(check_needs)))
 $(BUILD)/suites$(1).o: $(BUILD)/suites$(1).c
 	$$(compile_test)
 $(BUILD)/suites$(1).c: names = $$(call names_of,$(2))
 $(BUILD)/suites$(1).c: FORCE
 	$$(list_suites)
 endef
-$(eval $(call runner_rules,,$(suites),$(if $(SUITES),$(call suite_needs,$(suites)),programs simulator)))
+$(eval $(call runner_rules,,$(suites),$(if $(c_selection),$(call suite_needs,$(suites)),programs simulator)))
 
 # Tests start Python thousands of times. They bypass a version manager's launcher, and find the package compiled. If only the
 # system's interpreter has the packages of make deps, all tests use it, instead of trying both.
@@ -120,7 +136,7 @@ harness := $(CURDIR)/tests/support/python
 # for blocks in its thread cache.
 test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 DTSS_BUILD=$(abspath $(BUILD)) \
 	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PYTHONPATH=$(harness) \
-	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) $(if $(SANITIZE),CHECK_STDERR=1);
+	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) CHECK_TESTS='$(TESTS)' $(if $(SANITIZE),CHECK_STDERR=1);
 supervise := $(abspath $(BUILD))/supervise
 # runner_of SET and run_suites SET: the target that builds, and the command that runs, the suites in SUITES, or else those in SET.
 runner_of = runner$(if $(SUITES),,-$(1))
@@ -183,7 +199,8 @@ planted: $(BUILD)/dtss-sim $(BUILD)/dtss-sim-strained
 .PHONY: check-telemetry
 check-telemetry: python $(BUILD)/supervise
 	@[ -x $(TOOLS)/telemetry/bin/python ] || { echo 'make check-telemetry needs the SDKs; run make deps-telemetry' >&2; exit 1; }
-	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider tests/clients/telemetry
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(TOOLS)/telemetry/bin/python -B -m pytest -q -p no:cacheprovider \
+		tests/clients/telemetry $(pytest_selection)
 
 # ---- Python's arguments and results, with interpreters and Pydantic 2 from conda-forge ------------------------------
 
@@ -212,4 +229,4 @@ check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent supervise)
 # ---- the other directories ------------------------------------------------------------------------------------------
 
 # Other rules name the libraries of app.mk as prerequisites, so it comes first.
-include tests/system/app/app.mk $(filter-out %/app.mk,$(sort $(wildcard tests/*/*.mk tests/*/*/*.mk)))
+include tests/system/app/app.mk $(filter-out %/app.mk %/table.mk,$(sort $(wildcard tests/*/*.mk tests/*/*/*.mk)))

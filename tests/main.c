@@ -2,6 +2,7 @@
 /*
  * check [SUITE]...: runs the suites with these names (unit_map), or all. The last line says how many checks there were and how
  * many failed. Of Check's environment CK_FORK, CK_RUN_CASE, CK_XML_LOG_FILE_NAME and CK_DEFAULT_TIMEOUT are for debugging.
+ * With CHECK_TESTS, a test runs only if its name or that of its suite contains this text.
  *
  * JOBS_PER_CPU processes for each processor, or CHECK_JOBS, take one suite after the other:
  *
@@ -49,6 +50,38 @@ void __wrap__mark_point(const char *file, int line)
 		__real__mark_point(file, line);
 }
 
+/* Check cannot select single tests, so the linker sends their registration here. */
+static struct {
+	const char *text; /* empty: all tests */
+	const char *suite;
+	int added;
+} selection;
+
+void __real__tcase_add_test(TCase *tcase, const TTest *test, int signal, int exit_value, int start, int end);
+void __wrap__tcase_add_test(TCase *tcase, const TTest *test, int signal, int exit_value, int start, int end);
+void __wrap__tcase_add_test(TCase *tcase, const TTest *test, int signal, int exit_value, int start, int end)
+{
+	if (!strstr(selection.suite, selection.text) && !strstr(test->name, selection.text))
+		return;
+	selection.added++;
+	__real__tcase_add_test(tcase, test, signal, exit_value, start, end);
+}
+
+static Suite *make_suite(const struct suite *suite)
+{
+	selection.suite = suite->name;
+	selection.added = 0;
+	return suite->make();
+}
+
+static int has_selected_test(const struct suite *suite)
+{
+	if (selection.text[0] == '\0')
+		return 1;
+	srunner_free(srunner_create(make_suite(suite)));
+	return selection.added > 0;
+}
+
 static int wanted(const char *name, char **names, int count)
 {
 	int i;
@@ -78,18 +111,25 @@ static size_t start_rank(const char *name)
 static const struct suite **choose(char **names, int count, int *ret_count)
 {
 	const struct suite *suite, **chosen;
-	int there = 0, added = 0;
+	int there = 0, named = 0, added = 0;
 
 	for (suite = suites; suite->name; suite++)
 		there++;
 	chosen = calloc((size_t)there + 1, sizeof *chosen);
 	for (size_t rank = 0; rank < sizeof start_order / sizeof start_order[0]; rank++)
 		for (suite = suites; chosen && suite->name; suite++)
-			if (start_rank(suite->name) == rank && wanted(suite->name, names, count))
-				chosen[added++] = suite;
+			if (start_rank(suite->name) == rank && wanted(suite->name, names, count)) {
+				named++;
+				if (has_selected_test(suite))
+					chosen[added++] = suite;
+			}
 	*ret_count = added;
-	if (added >= count && added > 0)
+	if (named >= count && added > 0)
 		return chosen;
+	if (named >= count && named > 0) {
+		fprintf(stderr, "check: no suite or test has \"%s\" in its name\n", selection.text);
+		exit(2);
+	}
 	fprintf(stderr, "check: no such suite; there are:\n");
 	for (suite = suites; suite->name; suite++)
 		fprintf(stderr, "  %s\n", suite->name);
@@ -104,7 +144,7 @@ static int run_in_turn(const struct suite **chosen)
 	int failed;
 
 	for (; *chosen; chosen++)
-		srunner_add_suite(runner, (*chosen)->make());
+		srunner_add_suite(runner, make_suite(*chosen));
 	srunner_run_all(runner, CK_NORMAL);
 	failed = srunner_ntests_failed(runner);
 	if (failed > 0)
@@ -178,7 +218,7 @@ static void capture_end(struct capture *c, int has_failed)
 
 static void run_one(const struct suite *suite, struct shared *shared)
 {
-	SRunner *runner = srunner_create(suite->make());
+	SRunner *runner = srunner_create(make_suite(suite));
 	const time_t start = time(NULL);
 	const double start_cpu_s = tests_cpu_s();
 	struct capture capture = capture_begin();
@@ -252,6 +292,7 @@ int main(int argc, char **argv)
 		return 2;
 	if (setenv("DOCKER_HOST", "unix:///nonexistent", 1) != 0) /* This keeps dtss up from the machine's engine. */
 		return 2;
+	selection.text = getenv("CHECK_TESTS") ? getenv("CHECK_TESTS") : "";
 	chosen = choose(argv + 1, argc - 1, &count);
 	jobs = jobs_wanted(count);
 	failed = jobs == 1 ? run_in_turn(chosen) : run_beside(chosen, count, jobs);

@@ -6,20 +6,28 @@ set -u
 build=${BUILD:-build}
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
+strict='-std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation'
 
-try() { # COMPILER DEFINE: what it is with the define, and, but for what only an optimizer sees, without
+check_names() { # OBJECT
+	nm -g --defined-only "$1" | awk 'NF == 3 && $3 !~ /^[.]?dtss_/ { print "amalgamation: it defines " $3 }' | grep . && code=1
+}
+
+try() { # COMPILER FLAG...: compiles it with the flags, and checks its syntax without them
 	command -v "$1" >/dev/null || {
 		echo "amalgamation: not tried with $1; make deps-proof installs it"
 		[ -z "${CI:-}" ] || code=1
 		return
 	}
-	"$@" -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
-	nm -g --defined-only "$tmp/one.o" | awk 'NF == 3 && $3 !~ /^[.]?dtss_/ { print "amalgamation: it defines " $3 }' | grep . && code=1
-	"$1" -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only -c "$build/dtss.c" -o "$tmp/none.o" || code=1
+	"$@" $strict -c "$build/dtss.c" -o "$tmp/one.o" || { code=1; return; }
+	check_names "$tmp/one.o"
+	[ $# = 1 ] || "$1" $strict -fsyntax-only "$build/dtss.c" || code=1
 }
 
-try gcc -DDTSS_FULL -O2 # Inlining across source files finds warnings that the ordinary build cannot.
-rm -f "$tmp/one.o"
+# make has compiled these with the default compiler.
+for name in full portable; do
+	grep . "$build/amalgamation/$name.log" && code=1
+	check_names "$build/amalgamation/$name.o"
+done
 try clang-14 -DDTSS_FULL -DDTSS_API= -fvisibility=hidden
 [ -e "$tmp/one.o" ] && readelf -sW "$tmp/one.o" |
 	awk '$5 != "LOCAL" && $6 == "DEFAULT" && $7 != "UND" { print "amalgamation: a vendored copy exports " $8 }' | grep . && code=1

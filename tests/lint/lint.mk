@@ -11,7 +11,7 @@ lint-all: lint
 
 # A check that reads the build lists what it reads here.
 lint-abi lint-names: stage
-lint-amalgamation: amalgamation
+lint-amalgamation: for-amalgamation
 lint-awk: $(BUILD)/private/libdtss.a $(BUILD)/core.o
 lint-core: $(BUILD)/core.o
 lint-engine: amalgamation $(BUILD)/libdtss.a
@@ -21,7 +21,7 @@ lint-install: all $(workflow_schema)
 lint-layers: $(patsubst %,$(BUILD)/private/%.a,libdtss $(extra_libraries))
 lint-musl lint-tidy: $(if $(grpc),$(proto_build)/all.desc)
 lint-python: $(filter %.py %.typed,$(python_files))
-lint-programs: all stage amalgamation python html $(BUILD)/core.o $(workflow_schema)
+lint-programs: all stage for-amalgamation python html $(BUILD)/core.o $(workflow_schema)
 
 $(lint_checks): lint-%:
 	@PATH="$$PATH:$(TOOLS)" BUILD=$(BUILD) TOOLS=$(TOOLS) CC='$(CC)' MAKE='$(MAKE)' \

@@ -2,7 +2,6 @@
 # The LMDB example, and a test program that includes it.
 
 lmdb_libraries := $(addprefix $(BUILD)/,libdtss-app.so libdtss-sim.so libdtss.so)
-lacks_lmdb = $(if $(call missing,lmdb),install liblmdb-dev or run make deps-proof)
 
 $(BUILD)/lmdb-example $(BUILD)/lmdb-test: $(BUILD)/lmdb-%: examples/embed/lmdb.c $(lmdb_libraries) | lmdb-needs
 	$(call say,CC $@)
@@ -13,6 +12,6 @@ $(BUILD)/lmdb-test: tests/backends/lmdb/test_lmdb.c
 
 .PHONY: check-lmdb lmdb-needs
 lmdb-needs:
-	@$(if $(lacks_lmdb),echo 'the LMDB example needs LMDB; $(lacks_lmdb)' >&2; exit 1,:)
+	@$(call refuse_lacking,lmdb)
 check-lmdb: lmdb-needs $(addprefix $(BUILD)/,lmdb-example lmdb-test supervise)
 	@$(test_environment) $(supervise) $(BUILD)/lmdb-test

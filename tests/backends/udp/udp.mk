@@ -9,4 +9,5 @@ $(BUILD)/udp-conform: $(BUILD)/tests/backends/udp/conform.o $(BUILD)/libdtss-sim
 .PHONY: check-udp
 check-udp: $(addprefix $(BUILD)/,udp-example udp-conform supervise)
 	@$(BUILD)/udp-conform
-	@$(test_environment) SEED=$(or $(SEED),1) $(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short tests/backends/udp
+	@$(test_environment) SEED=$(or $(SEED),1) $(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short \
+		tests/backends/udp $(pytest_selection)

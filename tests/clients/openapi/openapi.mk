@@ -3,6 +3,6 @@
 
 .PHONY: check-openapi
 check-openapi: $(addprefix $(BUILD)/,dtssd supervise)
-	@[ -z '$(lacks_openapi)' ] || { echo 'make check-openapi needs the npm tools; run make deps-web' >&2; exit 1; }
+	@$(call refuse_lacking,openapi)
 	@$(test_environment) DTSS_NODE_MODULES=$(abspath $(TOOLS))/node/node_modules \
-	$(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short tests/clients/openapi
+	$(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short tests/clients/openapi $(pytest_selection)

@@ -17,8 +17,8 @@ check-programs: $(if $(wildcard $(node_modules)/@types/node),$(BUILD)/typescript
 
 # The package's tests run on the oldest Node.js that it supports, and the guide on the system's.
 check-typescript: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise typescript/package.json) python python-launcher
-	@[ -z '$(lacks_typescript)' ] || { echo 'make check-typescript needs its tools; run make deps-typescript' >&2; exit 1; }
+	@$(call refuse_lacking,typescript)
 	@$(test_environment) export DTSS_NODE_MODULES=$(node_modules); tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
 	cd $$tmp && $(supervise) $(abspath $(TOOLS))/node-18/bin/node --test --test-concurrency=4 \
-		$(typescript_build)/examples/typescript/tests/*.test.js && \
-	$(supervise) python3 -B $(CURDIR)/tests/system/story/guides/http_chapter.py
+		$(if $(TESTS),--test-name-pattern='$(TESTS)') $(typescript_build)/examples/typescript/tests/*.test.js && \
+	$(if $(TESTS),:,$(supervise) python3 -B $(CURDIR)/tests/system/story/guides/http_chapter.py)

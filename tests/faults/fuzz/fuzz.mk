@@ -19,7 +19,7 @@ endif
 
 $(BUILD)/corpora_targets.c: FORCE
 	@mkdir -p $(@D)
-	@{ echo '#include "fuzz/support/corpora.h"'; \
+	@{ echo '#include "faults/fuzz/support/corpora.h"'; \
 	for t in $(fuzz_targets); do echo "int fuzz_$$t(const uint8_t *data, size_t size);"; done; \
 	echo 'const struct corpora_target corpora_targets[] = {'; \
 	for t in $(fuzz_targets); do echo "{ \"$$t\", fuzz_$$t },"; done; \

@@ -26,6 +26,7 @@ run cells -DDTSS_OMIT_CELLS -DDTSS_FULL -I"$build" "$build/dtss.c"
 
 # A private function is static there, so a call into an omitted part is an error without linking.
 for flags in $all "$all" -DDTSS_OMIT_SQLITE; do
+	[ "$flags" != -DDTSS_OMIT_CELLS ] || continue # It was compiled above.
 	# shellcheck disable=SC2086
 	$CC -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation -fsyntax-only -DDTSS_FULL $flags "$build/dtss.c"
 done

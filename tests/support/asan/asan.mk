@@ -30,7 +30,7 @@ asan-app: asan-programs
 	@+$(in_asan_build) SUITES=unit/runtime $(asan_build)/check-app
 	@DTSS_BUILD=$(abspath $(asan_build)) sh tests/support/asan/run.sh $(abspath $(asan_build))/check-app
 
-check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan asan-app)
+check-asan: asan-programs $(BUILD)/supervise $(if $(SUITES),$(BUILD)/check,$(BUILD)/check-asan $(if $(TESTS),,asan-app))
 	@$(test_environment) DTSS_BUILD=$(abspath $(asan_build)) DTSS_PYTHON=$(abspath $(asan_build))/python CC='$(CC)' \
 		sh tests/support/asan/run.sh $(call run_suites,asan)
 

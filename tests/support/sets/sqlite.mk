@@ -8,9 +8,8 @@ sqlite_suites := $(call suite_files,unit/store/sqlite unit/store/replicated conf
 $(eval $(call runner_rules,-sqlite,$(sqlite_suites),$(call suite_needs,$(sqlite_suites))))
 
 newest_sqlite := $(abspath $(TOOLS))/sqlite
-lacks_sqlite = $(call unless,ls $(newest_sqlite)/version,run make deps-sqlite)
 check-sqlite: $(call runner_of,sqlite)
-	@$(if $(lacks_sqlite),echo 'make check-sqlite needs the newest SQLite; $(strip $(lacks_sqlite))' >&2; exit 1,:)
+	@$(call refuse_lacking,sqlite)
 	@echo "check-sqlite: SQLite $$(cat $(newest_sqlite)/version)"
 	@$(test_environment) LD_LIBRARY_PATH=$(newest_sqlite) DTSS_TEST_SQLITE=$$(cat $(newest_sqlite)/version) \
 		DTSS_TEST_RELEASE=$(lastword $(sort $(notdir $(wildcard tests/compat/release/[0-9]*)))) $(call run_suites,sqlite)

@@ -27,7 +27,7 @@ $(BUILD)/app-latency: $(BUILD)/tests/system/app/latency.o $(app_libraries)
 # A runner for SUITES=unit/runtime alone. A sanitizer build of it compiles no other test and no program.
 $(BUILD)/check-app: $(BUILD)/tests/main.o $(BUILD)/suites.o $(call objects,$(suites) tests/support/app/app_kit.c) \
 		$(app_libraries) $(BUILD)/libdtss-sqlite.so | $(app_loaded)
-	$(call link,-pie $(wrap_marks) $^ $(call package_libs,check) $(app_link))
+	$(call link,-pie $(wrap_check) $^ $(call package_libs,check) $(app_link))
 
 # The ordinary runners link the archives, so they export the function that libdtss-app would otherwise load.
 ifneq ($(app_has_postgres),)

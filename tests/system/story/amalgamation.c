@@ -10,12 +10,13 @@ static void copied(void)
 {
 	outside_enter();
 	outside_ok("cp $DTSS_BUILD/dtss.c $DTSS_BUILD/dtss.h $DTSS_SOURCE/examples/embed/node.c .", "");
+	outside_ok("cp $DTSS_BUILD/amalgamation/full.o dtss.o && cp $DTSS_BUILD/amalgamation/portable.o .", "");
 }
 
-/* The programs share one compilation of the library, which takes most of the time. */
+/* make has compiled the library as strict C99. In the compiler's default dialect, the C library declares more names. */
 START_TEST(the_first_program_is_two_files_and_sqlite_and_may_use_any_private_name)
 {
-	outside_ok("cc -I. -DDTSS_FULL -c dtss.c && cc -I. -DDTSS_FULL node.c dtss.o -lsqlite3", "");
+	outside_ok("cc -I. -DDTSS_FULL -fsyntax-only dtss.c && cc -I. -DDTSS_FULL node.c dtss.o -lsqlite3", "");
 	outside_ok("./a.out", "task 1 is accepted\nhello, world\n");
 	outside_ok("sed 's|^\tcfg.store = NULL; .* Durable: \\(.*\\) \\*/$|\t\\1|' node.c >durable.c", "");
 	outside_ok("cc -I. -DDTSS_FULL durable.c dtss.o -lsqlite3", "");
@@ -52,7 +53,7 @@ static const char main_cc[] =
 START_TEST(a_program_in_cxx_brings_its_own_clock)
 {
 	write_text("main.cc", main_cc);
-	outside_ok("cc -std=c99 -c dtss.c && c++ -Wall -Wextra -Werror main.cc dtss.o", "");
+	outside_ok("c++ -Wall -Wextra -Werror main.cc portable.o", "");
 	outside_ok("./a.out", "task 1\n");
 }
 END_TEST

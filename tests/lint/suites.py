@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: MIT
+"""Checks the table of suites against the makefiles, and its runner against a mock make."""
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+TESTS = Path("tests")
+ROWS = [line.split() for line in (TESTS / "suites.txt").read_text().splitlines() if line and not line.startswith("#")]
+MOCK_TABLE = """short . all 1 1 name - short
+broken . all 2 1 - - broken
+long . all 9 2 name - long
+middle . all 5 2 name - middle
+"""
+MOCK_MAKE = 'echo "start $1" >>events; echo "2 passed, by $1"; echo "end $1" >>events; [ "$1" != broken ]'
+
+
+def the_table_has_every_check():
+    makefiles = "".join(path.read_text() for path in TESTS.rglob("*.mk"))
+    targets = {name for line in re.findall(r"^(check-[a-z -]+):", makefiles, re.M) for name in line.split()}
+    assert targets - {"check-all", "check-needs", "check-programs"} == {row[7] for row in ROWS if "check-" in row[7]}
+    in_ci = {row[0] for row in ROWS if row[2] != "-"}
+    assert all(row[0] in in_ci or f"{row[0]}-asan" in in_ci for row in ROWS)
+
+
+def each_row_has_its_folder_and_known_needs():
+    known = set(re.findall(r"^has_(\S+) =", (TESTS / "support/sets/needs.mk").read_text(), re.M)) | {"-"}
+    for row in ROWS:
+        assert (TESTS / row[1]).is_dir() and set(row[6].split(",")) <= known, row
+
+
+def the_readme_names_at_most_ten_folders():
+    folders = {path.name for path in TESTS.iterdir() if path.is_dir()}
+    assert folders == set(re.findall(r"^\| `(\w+)/`", (TESTS / "README.md").read_text(), re.M)) and len(folders) <= 10
+
+
+def make_deps_installs_for_the_selected_suites_only():
+    plan = subprocess.run([os.environ.get("MAKE", "make"), "--dry-run", "deps", "SUITES=files sqlite unit/map"],
+                          env={**os.environ, "MAKEFLAGS": ""}, capture_output=True, text=True, check=True).stdout
+    assert "seaweedfs=" in plan and "deps-raft.sh" in plan and "libsqlite" in plan and "chromium" not in plan
+
+
+def run_mock(*arguments):
+    with tempfile.TemporaryDirectory() as work:
+        for name, text in ("table", MOCK_TABLE), ("make", MOCK_MAKE), ("events", ""):
+            Path(work, name).write_text(text)
+        done = subprocess.run([sys.executable, "-B", (TESTS / "support/runner/table.py").resolve(), "--table", "table",
+                               "--make", "sh make", *arguments], cwd=work, capture_output=True, text=True)
+        return done, Path(work, "events").read_text().splitlines()
+
+
+def the_longest_suites_start_first_within_the_budget():
+    done, events = run_mock("--cpus", "2", "short", "middle", "long")
+    assert events == [f"{what} {name}" for name in ("long", "middle", "short") for what in ("start", "end")], events
+    assert done.returncode == 0 and re.match(r"long: passed in \d+ s, \d+ s of CPU, 2 tests\n", done.stdout), done
+
+
+def a_failure_stops_no_other_suite_and_is_printed_last():
+    done, events = run_mock("--cpus", "1", "short", "broken")
+    assert done.returncode == 1 and "end short" in events, done
+    assert done.stdout.endswith("2 passed, by broken\nfailed suites: broken\n") and "by short" not in done.stdout, done
+
+
+def a_selection_that_cannot_apply_is_refused():
+    done, events = run_mock("--tests", "word", "short", "broken")
+    assert (done.returncode, events) == (2, []) and "broken" in done.stderr, done
+
+
+for test in (the_table_has_every_check, each_row_has_its_folder_and_known_needs, the_readme_names_at_most_ten_folders,
+             make_deps_installs_for_the_selected_suites_only, the_longest_suites_start_first_within_the_budget,
+             a_failure_stops_no_other_suite_and_is_printed_last, a_selection_that_cannot_apply_is_refused):
+    test()
