@@ -186,21 +186,28 @@ static void add_whole(json_t *task, const char *option, const char *resource, in
 		caution("%s has no effect, because no worker that can run the job is online", option);
 }
 
-/* Adds the GPUs and the other generic resources. Returns the number of GPUs. */
-static int64_t add_generic(json_t *task, int64_t tasks)
+/* Adds the generic resources in the list gres, and those of the GPU options. Returns the number of GPUs. */
+static int64_t add_generic(json_t *task, const char *gres, int64_t tasks)
 {
 	static const char *const gpu_options[] = { "gpus-per-task", "gpus-per-node", "gpus" };
-	const char *list = strcasecmp(given_or("gres", ""), "none") == 0 ? NULL : given("gres");
 
-	add_counted(task, NULL, list, 1);
-	for (size_t i = 0; i < LENGTH(gpu_options); i++)
-		add_counted(task, "gpu", given(gpu_options[i]), i == 0 ? tasks : 1);
+	add_counted(task, NULL, strcasecmp(gres, "none") == 0 ? NULL : gres, 1);
+	for (size_t i = 0; i < LENGTH(gpu_options); i++) {
+		const char *list = given(gpu_options[i]);
+
+		add_counted(task, "gpu", list && !list[0] ? "1" : list, i == 0 ? tasks : 1);
+	}
 	return json_integer_value(json_object_get(json_object_get(task, "resources"), "gpu"));
 }
 
 int64_t request_gpus(int64_t tasks)
 {
-	return add_generic(lasting_json(json_object()), tasks);
+	const char *rest = given("gres"), *gpus = "";
+
+	for (const char *item; (item = list_next(&rest));) /* A step ignores the other resources, valid or not. */
+		if (strncmp(item, "gpu", strlen("gpu")) == 0)
+			gpus = text_of("%s,%s", gpus, item);
+	return add_generic(lasting_json(json_object()), gpus + (gpus[0] == ','), tasks);
 }
 
 int64_t request_gpus_per_task(void)
@@ -224,7 +231,7 @@ static void add_resources(json_t *task)
 	int64_t cpus = greater(tasks * given_count("cpus-per-task", 1), given_count("mincpus", 1)), gpus, per_gpu;
 	double mib;
 
-	gpus = add_generic(task, tasks);
+	gpus = add_generic(task, given_or("gres", ""), tasks);
 	if (!gpus && given("ntasks-per-gpu") && given("ntasks")) {
 		gpus = (tasks - 1) / given_count("ntasks-per-gpu", 1) + 1;
 		json_object_set_new(resources, "gpu", json_integer(gpus));

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/output.h"
 #include "dtss-slurm/streams.h"
 
 #define GPUS_VARIABLE "CUDA_VISIBLE_DEVICES"
@@ -21,6 +22,17 @@ static void inherit(const char *option, const char *variable)
 {
 	if (!given(option))
 		given_set(option, env_value(variable));
+}
+
+/* Release 0.6 ignored some values, so an invalid one must not stop the step. */
+static void drop_if_invalid(const char *option, int64_t min)
+{
+	int64_t number;
+
+	if (!given(option) || option_number(given(option), min, INT32_MAX, &number) == 0)
+		return;
+	output_printf(stderr, "srun: warning: --%s: ignoring the invalid value \"%s\"\n", option, given(option));
+	given_set(option, NULL);
 }
 
 static int names_gpus(void)
@@ -95,7 +107,9 @@ static void claim_resources(int tasks, int is_job)
 	const json_t *ids = request_words(pool, ",");
 	const int shares_pool = !is_job && of_job && (parent >= 0 || strcmp(pool, of_job) == 0);
 	const int is_exact = given("exclusive") || given("exact"), has_slurms_rule = request_step_rule() != NULL;
-	const int waits = (is_exact || has_slurms_rule) && !given("overlap") && parent < 0 && !is_job;
+	/* In release 0.6, a step that was larger than its job started at once. */
+	const int fits = given_count("cpus-per-task", 1) <= variable_number("SLURM_CPUS_ON_NODE", 1);
+	const int waits = ((is_exact && fits) || has_slurms_rule) && !given("overlap") && parent < 0 && !is_job;
 	struct claim claims[CLAIM_KINDS] = { { .total = variable_number("SLURM_CPUS_ON_NODE", 1) },
 					     { .total = (int64_t)json_array_size(ids) } };
 	struct claim *cpus = &claims[CLAIM_CPUS], *gpus = &claims[CLAIM_GPUS];
@@ -221,7 +235,10 @@ static void inherit_from_job(void)
 		inherit("ntasks", "SLURM_NTASKS");
 	if (env_value("SLURM_STEP_ID")) /* The enclosing task has only its own GPUs. */
 		return;
-	inherit("cpus-per-task", "SRUN_CPUS_PER_TASK");
+	if (!given("cpus-per-task")) {
+		inherit("cpus-per-task", "SRUN_CPUS_PER_TASK");
+		drop_if_invalid("cpus-per-task", 1);
+	}
 	inherit("gpu-bind", "SLURM_GPU_BIND");
 	inherit("ntasks-per-gpu", "SLURM_NTASKS_PER_GPU");
 	if (!names_gpus())
@@ -237,11 +254,14 @@ int srun_main(int argc, char **argv)
 	if (at == argc)
 		fail("no command given");
 	inherit("kill-on-bad-exit", "SLURM_KILL_BAD_EXIT");
+	if (given_or("kill-on-bad-exit", "")[0])
+		drop_if_invalid("kill-on-bad-exit", 0);
 	if (launch_steps_file()) {
+		drop_if_invalid("ntasks-per-gpu", 1);
+		drop_if_invalid("cpus-per-gpu", 1);
 		inherit_from_job();
 		return srun_step(argv + at, 0);
 	}
-	(void)given_number("kill-on-bad-exit");
 	/* A worker of release 0.6 would start only one of the tasks. It rejects --wait. */
 	if (count_tasks() > 1 || given_number("wait"))
 		given_set("wait", text_of("%lld", (long long)given_number("wait")));

@@ -123,6 +123,21 @@ def test_a_step_that_waits_ignores_one_that_does_not(lab):
     assert job(lab, "--gpus=2", script) == "0:1\n"
 
 
+def test_a_step_that_is_larger_than_its_job_does_not_wait(lab):
+    server = "srun --exact -c3 sh -c 'touch up; until [ -e go ]; do sleep 0.05; done' &"
+    job(lab, "-c2", f"{server} until [ -e up ]; do sleep 0.05; done; srun --exact -c3 touch go; wait")
+
+
+def test_a_value_that_release_0_6_ignored_does_not_stop_a_step(lab):
+    steps = ["srun -K=1", "srun --kill-on-bad-exit=true", "SLURM_KILL_BAD_EXIT=yes srun", "SRUN_CPUS_PER_TASK=0 srun",
+             "srun -n1 --ntasks-per-gpu=", "srun --cpus-per-gpu=0"]
+    out = job(lab, "--gpus=2", "".join(f"{step} echo ran\n" for step in steps))
+    assert out.count("ran\n") == out.count("ignoring the invalid value") == len(steps)
+    assert job(lab, "--gpus=2", f"srun --gres=tmp:10G {GPUS}; srun --gres=gpu:1,tmp:10G {GPUS}") == "0:0,1\n0:0\n"
+    assert job(lab, "--gpus=", f"srun --gpus= {GPUS}") == "0:0\n"
+    lab.shell("srun --kill-on-bad-exit=true echo ran 2>/dev/null", "ran\n")
+
+
 def test_a_step_says_why_it_waits(lab):
     server = "srun -n1 sh -c 'touch up; until grep -q overlap out; do sleep 0.05; done' &"
     script = f"{server} until [ -e up ]; do sleep 0.05; done; srun -n1 echo client; wait"
