@@ -343,7 +343,10 @@ static int choose_url(const struct dtssd *d, struct advertise *ret, struct probl
 		return 0;
 	}
 	rc = advertise_default(ret, d->where, p);
-	if (!s->advertise_host[0] || (rc == 0 && tls_covers(d->server.tls, ret->host)))
+	if (s->advertise_host[0] && !d->server.tls) /* A script may have removed TLS from the file of cluster init. */
+		log_line(LOG_WARNING, "%s: advertise = %s has no effect without tls-cert; set it to http://HOST:PORT",
+			 s->config, s->advertise_host);
+	if (!s->advertise_host[0] || !d->server.tls || (rc == 0 && tls_covers(d->server.tls, ret->host)))
 		return rc;
 	(void)advertise_at_host(ret, d->where, s->advertise_host);
 	return 0;

@@ -518,9 +518,6 @@ static int check_store(struct settings *s, struct problem *p)
 		return refuse_for_store(s, s->state_dir ? "state-dir" : "store_bytes_max", "Redis or Raft", p);
 	if ((s->advertise || s->lead_ms) && type == STORE_TYPE_LOCAL)
 		return refuse_for_store(s, s->advertise ? "advertise" : "lead_ms", "PostgreSQL, Redis or Raft", p);
-	if (s->advertise_host[0] && !s->tls.cert)
-		return problem_set(p, DTSS_E_INVALID, "%s: advertise = %s: without tls-cert, expected http://HOST:PORT",
-				   s->config, s->advertise_host);
 	if (s->join && type != STORE_TYPE_RAFT)
 		return refuse_for_store(s, "join", "Raft", p);
 	if (s->join_token_file && !s->join)

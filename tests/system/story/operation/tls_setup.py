@@ -73,9 +73,11 @@ def advertise(site: Installation) -> None:
         require(f"advertise = {host}" in config.read_text().splitlines(), config.read_text())
     refused = site.run(f"dtssd --config {config} --store memory --advertise https://b.example", "", 2)
     require("advertise applies only to" in refused.stderr, refused)
-    for value, message in ("a.example", "without tls-cert"), ("a.example:80", "expected http://HOST:PORT"):
-        refused = site.run(f"echo advertise = {value} >plain.conf; dtssd --config plain.conf --store memory", "", 2)
-        require(message in refused.stderr, refused)
+    refused = site.run("echo advertise = a.example:80 >plain.conf; dtssd --config plain.conf --store memory", "", 2)
+    require("expected http://HOST:PORT" in refused.stderr, refused)
+    site.run(f"sed /^tls-/d {config} >plain.conf")  # as for a reverse proxy that provides TLS
+    Scheduler(None, Path("plain.conf"), site=site, name="plain", port=site.port)
+    site.run(f"dtss --url http://127.0.0.1:{site.port} --token-file {PROFILE}/admin.token ls")
 
 
 def other_urls(site: Installation) -> None:
