@@ -225,6 +225,8 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     group = options.own_group() or (group if options.key is None else None)
     if group is not None or options.labels:
         spec.labels, spec.label_count = _pairs(options.labels if group is None else {**options.labels, "group": group})
+    if len(headers) > c.DTSS_HEADERS_MAX:  # Headers that the job needs may have followed the one for a warning.
+        headers = {header: value for header, value in headers.items() if header != PER_CALL_HEADER}
     if headers:
         spec.headers, spec.header_count = _pairs(headers)
     if options.prefer_tags or options.avoid_tags:

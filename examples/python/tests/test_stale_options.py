@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: MIT
 """A worker reports queued jobs whose options are older than their function's decorator."""
 from contextlib import closing
+from datetime import datetime, timedelta, timezone
+from typing import NamedTuple
 
 import dtss
 import pytest
-from dtss import _native
+from dtss import _declared, _native
 
 
 def reports(caplog):
@@ -50,3 +52,18 @@ def test_a_per_call_option_does_not_hide_a_stale_job(on_file, caplog):
     on_file.task(name="f", retries=2)(lambda: None)
     on_file.work(until_idle=True)
     assert len(reports(caplog)) == 1 and f"job {job.id} (f)" in reports(caplog)[0]
+
+
+class Point(NamedTuple):
+    x: int
+
+
+def test_the_header_gives_way_to_those_that_the_job_needs(on_file):
+    @on_file.task(retries=2)
+    def count(point: Point):
+        return len(dtss.current().headers)
+
+    headers = {f"h{i}": "v" for i in range(_declared.DTSS_HEADERS_MAX - 3)}  # Conversion needs two, and expiry one.
+    job = count.options(retries=1, headers=headers, expires=datetime.now(timezone.utc) + timedelta(1)).submit(Point(1))
+    on_file.work(until_idle=True)
+    assert job.result() == len(headers)
