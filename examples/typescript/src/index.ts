@@ -11,6 +11,9 @@ export { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./j
 export { type Connection, DtssError } from "./transport.js";
 export type { WorkOptions } from "./worker.js";
 
+/** A subclass of Client may have its own method with this name. */
+const send = Symbol("send");
+
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
 
@@ -103,7 +106,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
 
   /** Return a job's state, progress and attempts. During an outage, repeat the request like submit. */
   async info(id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
-    return JSON.parse(`${await this.send(`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
+    return JSON.parse(`${await this[send](`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
   }
 
   /** Cancel a job, and abort its signal if it is running. Returns false if the job had already finished. */
@@ -119,10 +122,10 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
 
   private async store<T>(path: string, body: object, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<T> {
     const headers = { "idempotency-key": randomUUID() };
-    return parse<T>(await this.send(path, { body, headers, signal, deadline: performance.now() + timeoutMs }));
+    return parse<T>(await this[send](path, { body, headers, signal, deadline: performance.now() + timeoutMs }));
   }
 
-  private send(path: string, call: Call): Promise<Buffer> {
+  private [send](path: string, call: Call): Promise<Buffer> {
     this.batcher.flush();
     return this.transport.call(path, { ...call, token: this.jobToken });
   }
@@ -133,7 +136,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
-        const value = valueOf(await this.send(`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline }));
+        const value = valueOf(await this[send](`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline }));
         const warn = (message: string) => process.emitWarning(`the result of job ${id}: ${message}`, "DtssWarning");
         return (this.transport.bigint ? value : round(value, warn)) as Result;
       } catch (error) {

@@ -73,3 +73,12 @@ scenario("a batch that may have been stored is only repeated as a whole", async 
   const ids = await Promise.all([1, 2, 3].map((value) => client.submit("any", value)));
   assert.deepEqual([ids, sizes, await stored()], [[1, 2, 3], [3, 3, 3], 3]);
 });
+
+scenario("a subclass can have a method named send", async (t) => {
+  class Mailer extends Client<Jobs> {
+    send(to: string) {
+      return this.submit("any", to, { key: to });
+    }
+  }
+  assert.equal(await new Mailer({ url: (await setUp(t)).server.url }).send("a@example.org"), 1);
+});
