@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/log.h"
 #include "dtssd/api/api_retry.h"
 #include "dtssd/runs/api_run.h"
 
@@ -94,8 +95,6 @@ static int names_option(const struct exchange *x, const char *name, int repeats_
 		return 1;
 	if (x->route->handle == api_task_retry && strcmp(name, "user") == 0) /* Clients send it to say who asks. */
 		return 0;
-	if (x->route->handle != api_tasks_verb && is_error_filter(name)) /* Release 0.6 has accepted these. */
-		return 0;
 	return selects_or_creates &&
 	       (has_field(&api_many_ended_query, name) || has_field(&json_task, name) || has_field(&api_rerun, name));
 }
@@ -107,6 +106,11 @@ static int refuses_member(struct exchange *x, const char *name, const char *valu
 
 	if (!names_option(x, name, repeats_task) || (value && in_url && strcmp(value, in_url) == 0))
 		return 0;
+	if (is_error_filter(name)) { /* Release 0.6 has accepted these, for example as the reason for a cancellation. */
+		log_line(LOG_WARNING, "%s %s: ignoring \"%s\" in the body; a filter belongs in the URL",
+			 x->route->method, x->route->path, name);
+		return 0;
+	}
 	reply_field(x, DTSS_E_INVALID, name,
 		    x->route->query ? "no such field in the body, because this route reads only query parameters" :
 				      "no such field, because this route takes no filters or options");
