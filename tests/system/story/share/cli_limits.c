@@ -238,7 +238,7 @@ START_TEST(mistakes_are_explained)
 		{ "dtss submit --debounce k=5s --debounce-max 1s true",
 		  "--debounce-max: expected at least the debounce duration" },
 		{ "dtss submit --debounce k=5s --start-deadline 1s true", "so that the task can start in time" },
-		{ "dtss retry 1 --mem 1G", "submit the task again" },
+		{ "dtss retry 1 --gpus 1", "submit the task again" },
 		{ "dtss submit --debounce k=5s --array 1-2 true", "an array or a failure handler cannot" },
 		{ "printf '%s\\n' 'tasks: {a: echo, b: {run: echo, after: a, debounce: k=1s}}' | dtss submit --dry-run -f -",
 		  "waits for no other task" },
