@@ -20,6 +20,7 @@ import dtss  # noqa: E402
 
 LEASE_MS, STOP_MS = 3000, 1000
 THREADED = "c", "cpp", "python-threads"
+FORKING = () if "ASAN_OPTIONS" in os.environ else ("python-processes",)  # See can_fork() in story/wrappers.c.
 
 
 class Cable(Proxy):
@@ -101,7 +102,7 @@ def results_survive_a_cut():
         c.worker.finish()
         same((c.first_cause(deaf), c.first_cause(told)), ("lost" if kind == "python-processes" else "exit", "lost"))
 
-    for_all(run, (*THREADED, "python-threads-async", "python-processes"))
+    for_all(run, (*THREADED, "python-threads-async", *FORKING))
 
 
 def results_survive_a_pause_of_the_scheduler():

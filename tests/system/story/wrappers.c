@@ -40,6 +40,15 @@ static void with_workers(int count, int each, const char *store, const char *com
 	outside_ok(all, expected);
 }
 
+/* The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang. make check runs these tests. */
+static int can_fork(const char *what)
+{
+	if (getenv("ASAN_OPTIONS") == NULL)
+		return 1;
+	printf("skipped: %s is not safe under AddressSanitizer\n", what);
+	return 0;
+}
+
 START_TEST(the_first_job_leaves_its_result)
 {
 	if (begin(_i))
@@ -217,11 +226,8 @@ START_TEST(cpp_scenarios_have_their_results)
 
 	if (!begin(0))
 		return;
-	/* The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang. */
-	if (strcmp(cpp_checks[_i].name, "forking") == 0 && getenv("ASAN_OPTIONS") != NULL) {
-		printf("skipped: the C++ scenario that forks is not safe under AddressSanitizer\n");
+	if (strcmp(cpp_checks[_i].name, "forking") == 0 && !can_fork("the C++ scenario that forks"))
 		return;
-	}
 	snprintf(command, sizeof command, "timeout 60 $P jobs.db check %s || echo status $?", cpp_checks[_i].name);
 	outside_ok(command, cpp_checks[_i].output);
 }
@@ -312,6 +318,8 @@ START_TEST(all_workers_reach_the_same_outcomes_from_the_same_facts)
 
 	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/system/app/outcomes.py %s",
 		       worker_kinds[_i]);
+	if (strcmp(worker_kinds[_i], "python-processes") == 0 && !can_fork("Python's worker with child processes"))
+		return;
 	if (strcmp(worker_kinds[_i], "go") != 0 || begin(1))
 		outside_ok(command, "");
 }
