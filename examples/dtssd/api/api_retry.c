@@ -38,9 +38,11 @@ static json_t *body_with_args(const struct exchange *x)
 {
 	struct json_reader r = { 0 };
 	json_t *body = x->body ? json_read_text(&r, x->body, x->body_len) : NULL;
+	const json_t *args = json_object_get(body, "args");
+	const int is_container = json_is_object(args) || json_is_array(args);
 
 	json_reader_fini(&r);
-	if (json_object_get(body, "args") && !json_is_null(json_object_get(body, "args")))
+	if (is_container ? json_object_size(args) + json_array_size(args) > 0 : args && !json_is_null(args))
 		return body;
 	json_decref(body);
 	return NULL;

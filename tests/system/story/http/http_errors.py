@@ -135,6 +135,8 @@ def a_plain_retry_accepts_an_echo_but_no_other_arguments():
     echo = {**server.call(f"/tasks/{task}"), "args": {"m": 1, "n": 1.2345678901234567e19}}
     same(server.call(f"/tasks/{task}/retry", echo)["retry_of"], task)
     same(server.probe(f"/tasks/{task}/retry", {"error": "why it failed"})[0], 200)
+    task = cancelled(server, {"handler": "parse", "args": {"n": 1}})
+    same(json.loads(server.call(f"/tasks/{task}/retry", {"args": {}})["payload"]), {"n": 1})
 
 
 main(globals())
