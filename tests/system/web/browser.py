@@ -135,6 +135,10 @@ class Page:
         path.write_bytes(self.driver.get_screenshot_as_png())
         return path
 
+    def check_width(self, what):
+        """The page must not scroll sideways. Charts follow a new width only after a moment."""
+        self.wait(lambda: self.js("return document.documentElement.scrollWidth <= innerWidth"), f"{what} fits")
+
     def check_accessibility(self):
         """Fails if axe has a serious or critical finding."""
         require(AXE.exists(), "axe-core")

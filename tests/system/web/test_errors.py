@@ -97,7 +97,7 @@ def replace_text(page, selector, old, new):
 def check_layout(page, name):
     for width, device in (390, "phone"), (1440, "desktop"):
         page.resize(width)
-        assert page.js("return document.documentElement.scrollWidth <= innerWidth"), name
+        page.check_width(name)
         page.screenshot(f"errors-{name}-{device}")
     assert not page.all("main img, dialog img")
     page.check_accessibility()

@@ -164,7 +164,7 @@ def test_every_view_shows_names_as_text_and_is_accessible(page, new_cluster):
             page.resize(width)
             page.color_scheme(scheme)
             page.check_accessibility()
-            assert page.js("return document.documentElement.scrollWidth <= innerWidth"), route
+            page.check_width(route)
 
 
 @pytest.mark.parametrize("queues", [[], ["team"]])

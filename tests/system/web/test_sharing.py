@@ -16,7 +16,7 @@ def check_layout(page):
         page.resize(width)
         page.color_scheme(scheme)
         page.check_accessibility()
-        assert page.js("return document.documentElement.scrollWidth <= innerWidth")
+        page.check_width("the page")
 
 
 def test_a_queue_is_paused_and_resumed(page, cluster):
