@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""A member that has lost entries does not vote, and a damaged snapshot does not spread. tests/faults/damage tries more."""
+"""A member that has lost entries does not vote, and a damaged snapshot does not spread. See also faults/damage."""
 import contextlib
 import os
 import shutil

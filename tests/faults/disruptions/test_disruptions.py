@@ -30,7 +30,8 @@ from storages import Mount
 HERE = pathlib.Path(__file__).resolve().parent
 SEED, ROUNDS = int(os.environ.get("SEED") or 1), int(os.environ.get("ROUNDS") or 0)
 PROGRAMS = {"python": [sys.executable, "-B", HERE / "jobs.py"], "go": [f"{BUILD}/disruptions-go"],
-            "c": [f"{BUILD}/disruptions-c"], "typescript": ["node", f"{BUILD}/typescript/tests/faults/disruptions/jobs.js"]}
+            "c": [f"{BUILD}/disruptions-c"],
+            "typescript": ["node", f"{BUILD}/typescript/tests/faults/disruptions/jobs.js"]}
 GATED = "python", "go", "c", "typescript", "sweep", "plain", "trapping"
 FAN_INS, PERIOD_S = 40, 3
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: MIT
-"""Runs suites of tests/suites.txt, each in a make of its own. The exit status is 1 if any fails, and 2 for a wrong request.
+"""Runs suites of tests/suites.txt, each in a make of its own. It exits with 1 if any fails, and 2 for a wrong request.
 
-Without --cpus, the suites run in turn and print their output. With it, they run side by side, longest first, while the sum of
-their CPUs is within the budget. Each then prints one line, and the output of those that failed follows at the end.
+Without --cpus, the suites run in turn and print their output. With it, they run side by side, longest first, while the
+sum of their CPUs is within the budget. Each then prints one line, and the output of those that failed comes last.
 """
 import argparse
 import os
@@ -14,7 +14,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
-# The table has averages, so a budget of exactly the CPUs would leave them idle whenever the suites happen to wait together.
+# The table has averages, so an exact budget would leave CPUs idle whenever the suites happen to wait together.
 OVERBOOKING = 1.25
 FAILURE_LINES = 150
 # The summaries of Check, pytest and Node.js.
@@ -60,8 +60,9 @@ def start(make: list[str], suite: Suite, cpus: int, logs: Path) -> Run:
 def report(run: Run, cpu_s: float) -> None:
     text = run.log.read_text(errors="replace")
     count = sum(int("".join(groups)) for groups in TEST_COUNT.findall(text))
-    print(f"{run.suite.name}: {'FAILED' if run.process.returncode else 'passed'} in {time.monotonic() - run.start:.0f} s, "
-          f"{cpu_s:.0f} s of CPU" + (f", {count} tests" if count else ""))
+    verdict, seconds = "FAILED" if run.process.returncode else "passed", time.monotonic() - run.start
+    tests = f", {count} tests" if count else ""
+    print(f"{run.suite.name}: {verdict} in {seconds:.0f} s, {cpu_s:.0f} s of CPU{tests}")
     for line in sorted(set(re.findall(r"^skipped.*", text, re.M))):
         print(f"{run.suite.name}: {line}")
 

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: MIT
 """Kill, freeze and cut off three cells while clients submit keyed tasks and workflows, and schedules fire.
 
-It uses modules of tests/faults/chaos/ha, and needs root and a new network namespace. tests/proof/cells.sh provides both.
+It uses modules of tests/faults/chaos/ha, and needs root and a new network namespace.
+tests/proof/cells.sh provides both.
 """
 import argparse
 import os
