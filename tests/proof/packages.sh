@@ -16,6 +16,8 @@ done
 [ "$(id -u)" = 0 ] || { echo 'packages: only root can make roots' >&2; exit 1; }
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && trap 'exit 130' INT TERM HUP
 
+# The packages must install on Debian 12 itself, which lacks libraft 0.22.
+export WITH_RAFT=no
 rm -rf "$debs"
 for release in tests/compat/release/[0-9]*; do
 	before=$dir/${release##*/}
@@ -23,8 +25,7 @@ for release in tests/compat/release/[0-9]*; do
 	git archive "$(cat "$release/commit")" | tar x -C "$before" && BUILD=build OUT=$debs sh pkgconfig/deb/make.sh "$before" >"$dir/log" ||
 		{ tail -n 5 "$dir/log"; echo "packages: ${release##*/} is left out"; }
 done
-# The packages must install on Debian 12 itself, which lacks libraft 0.22.
-$MAKE -s --no-print-directory BUILD="$BUILD" WITH_RAFT=no deb dist >"$dir/log" || exit 1
+$MAKE -s --no-print-directory BUILD="$BUILD" deb dist >"$dir/log" || exit 1
 cp "$BUILD"/deb/*.deb "$debs/"
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)
 lintian --allow-root --fail-on error "$debs"/*"_$version"_*.deb >"$dir/lintian" || { cat "$dir/lintian"; wrong 'lintian finds errors'; }
