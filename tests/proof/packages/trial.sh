@@ -14,8 +14,8 @@ eventually() { # COMMAND...: waits until it succeeds
 		sleep 0.1
 	done
 }
-packages() { # VERB OPERAND...
-	DEBIAN_FRONTEND=noninteractive apt-get -y "$@" >/log 2>&1 || { tail -n 20 /log; wrong "apt-get $* fails"; }
+packages() { # VERB OPERAND...: There is no network from which to fetch recommended packages.
+	DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends "$@" >/log 2>&1 || { tail -n 20 /log; wrong "apt-get $* fails"; }
 }
 ready() { dtss stats >/dev/null 2>&1 && dtss workers | grep -qw online; }
 is() { dtss show "$1" | grep -qw "$2"; }
