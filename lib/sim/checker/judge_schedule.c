@@ -271,10 +271,19 @@ void judge_schedule_prepare(struct sim *s)
 	}
 }
 
+/* Returns how far the batch decided. It may have skipped ahead, and then followed a clock that was set far back. */
+static int64_t schedule_furthest(const struct judge_schedule *sch)
+{
+	const int64_t before = sch->skips_was.count ? sch->skips_was.at[sch->skips_was.count - 1].last_ns : 0;
+	const int64_t after = sch->skips_now.count ? sch->skips_now.at[sch->skips_now.count - 1].last_ns : 0;
+
+	return after > before && after - sch->now.decided_ns > SCHEDULE_BACK_NS ? after : sch->now.decided_ns;
+}
+
 /* Returns how many slots the batch had to decide. A span may have grown over some before their turn came. */
 static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, uint64_t told)
 {
-	int64_t was = sch->was.decided_ns, now = sch->now.decided_ns;
+	int64_t was = sch->was.decided_ns, now = schedule_furthest(sch);
 	int64_t again = now < sch->reached_ns ? now : sch->reached_ns;
 	uint64_t all = now > was ? (uint64_t)(now / every - was / every) : 0;
 	uint64_t most = all - judge_spans_count(&sch->was.ran, every, was, again);
