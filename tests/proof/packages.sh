@@ -19,10 +19,13 @@ dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && trap 'exit 130' INT TERM HUP
 # The packages must install on Debian 12 itself, which lacks libraft 0.22.
 export WITH_RAFT=no
 rm -rf "$debs"
-for release in tests/compat/release/[0-9]*; do
+# Each release is packed by its own scripts. The first has none, and so takes those of the next.
+for release in $(printf '%s\n' tests/compat/release/[0-9]* | sort -r); do
 	before=$dir/${release##*/}
 	mkdir "$before"
-	git archive "$(cat "$release/commit")" | tar x -C "$before" && BUILD=build OUT=$debs sh pkgconfig/deb/make.sh "$before" >"$dir/log" ||
+	git archive "$(cat "$release/commit")" | tar x -C "$before"
+	[ ! -e "$before/pkgconfig/deb/make.sh" ] || pack=$before/pkgconfig/deb/make.sh
+	BUILD=build OUT=$debs sh "${pack:-pkgconfig/deb/make.sh}" "$before" >"$dir/log" ||
 		{ tail -n 5 "$dir/log"; echo "packages: ${release##*/} is left out"; }
 done
 $MAKE -s --no-print-directory BUILD="$BUILD" deb dist >"$dir/log" || exit 1
