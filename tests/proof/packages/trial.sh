@@ -15,7 +15,8 @@ eventually() { # COMMAND...: waits until it succeeds
 	done
 }
 packages() { # VERB OPERAND...: There is no network from which to fetch recommended packages.
-	DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends "$@" >/log 2>&1 || { tail -n 20 /log; wrong "apt-get $* fails"; }
+	DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends -o Dpkg::Options::=--force-confold "$@" >/log 2>&1 ||
+		{ tail -n 20 /log; wrong "apt-get $* fails"; }
 }
 ready() { dtss stats >/dev/null 2>&1 && dtss workers | grep -qw online; }
 is() { dtss show "$1" | grep -qw "$2"; }
