@@ -61,7 +61,7 @@ void outside_ok(const char *command, const char *expected)
 	char output[4096];
 	int code = outside_run(output, command);
 
-	ck_assert_msg(code == 0, "%s: exit code %d: %s", command, code, output);
+	ck_assert_msg(code == 0, "%.500s: exit code %d: %.3400s", command, code, output);
 	if (expected != NULL)
 		ck_assert_str_eq(output, expected);
 }

@@ -54,7 +54,11 @@ class Case(Scheduler):
                                env={"STOP_MS": str(self.stop_ms)})
 
     def is_running(self, payload):
-        return (self.site.path / payload).exists()
+        if not (self.site.path / payload).exists():
+            return False
+        if self.kind != "python-processes":
+            return True
+        return Path("/proc", (self.site.path / f"{payload}.pid").read_text()).exists()
 
     def begin(self, payload):
         if self.kind == "agent":

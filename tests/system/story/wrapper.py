@@ -87,10 +87,16 @@ def endless():
     note("stopped")
 
 
+def note_process(payload):
+    """A child process that is killed cannot remove its file, so silence.py also looks for the process."""
+    Path(f"{payload.decode()}.pid").write_text(str(os.getpid()))
+    note(payload.decode())
+
+
 def end(payload):
     when, how = payload.decode().split("-")
     with suppress(dtss.Stopped):  # Only a child process gets this exception.
-        note(payload.decode())
+        note_process(payload)
         until(lambda: when == "now" or (sys.argv[3] == "threads" and dtss.current().stopping))
     if when == "lost":
         os.remove(payload)
@@ -102,7 +108,7 @@ def end(payload):
 def deaf(payload):
     """It never asks whether it should stop."""
     with suppress(dtss.Stopped):
-        note(payload.decode())
+        note_process(payload)
         until(Path("gate").exists)
     if payload == b"deaf-step":
         q.step(name="step")(lambda: None)()
