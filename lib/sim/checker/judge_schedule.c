@@ -271,7 +271,7 @@ void judge_schedule_prepare(struct sim *s)
 	}
 }
 
-/* Returns how far the batch decided. It may have skipped ahead, and then followed a clock that was set far back. */
+/* Returns how far the batch may have decided, if it skipped ahead and then followed a clock that was set far back. */
 static int64_t schedule_furthest(const struct judge_schedule *sch)
 {
 	const int64_t before = sch->skips_was.count ? sch->skips_was.at[sch->skips_was.count - 1].last_ns : 0;
@@ -281,9 +281,9 @@ static int64_t schedule_furthest(const struct judge_schedule *sch)
 }
 
 /* Returns how many slots the batch had to decide. A span may have grown over some before their turn came. */
-static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, uint64_t told)
+static uint64_t schedule_due(const struct judge_schedule *sch, int64_t every, int64_t now, uint64_t told)
 {
-	int64_t was = sch->was.decided_ns, now = schedule_furthest(sch);
+	int64_t was = sch->was.decided_ns;
 	int64_t again = now < sch->reached_ns ? now : sch->reached_ns;
 	uint64_t all = now > was ? (uint64_t)(now / every - was / every) : 0;
 	uint64_t most = all - judge_spans_count(&sch->was.ran, every, was, again);
@@ -323,7 +323,9 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	int accounted;
 
 	told -= sch->now.signals - sch->was.signals;
-	slots = schedule_due(sch, every, told);
+	slots = schedule_due(sch, every, now, told);
+	if (schedule_due(sch, every, schedule_furthest(sch), told) == told)
+		slots = told;
 	accounted = slots == told;
 	if (client_schedule_on_each(s, which)) { /* The limit on counted skips applies to all batches of the slot. */
 		accounted = judge_each_accounts(s, slots, told);
