@@ -190,27 +190,28 @@ static int tries_compare(struct keep *k, struct run_task *task, size_t i, const 
 	return 0;
 }
 
-/* Returns 1 if an array still has an unsuccessful index from before task->since, as after the retry of another index. */
-static int tries_keeps_failure(struct keep *k, const struct run_task *task)
+/* Returns task->since, or an earlier try if an index has kept its failure from there, as after the retry of another index. */
+static uint64_t tries_since(struct keep *k, const struct run_task *task)
 {
 	struct index_set older;
 
 	if (task->since == 0 || task->latest->view->state == DTSS_TASK_SUCCEEDED)
-		return 0;
+		return task->since;
 	older = run_task_indices(k, task);
-	for (const struct run_try *own = task->newest; own != NULL && own->view->id.v >= task->since;
-	     own = own->earlier)
+	for (const struct run_try *own = task->newest; own != NULL && own != task->basis; own = own->earlier) {
 		if (tries_indices(own) != NULL)
 			index_set_put_list(&older, tries_indices(own), 0, NULL);
-	return older.count > 0;
+		if (older.count == 0 && own->view->spec->array_of == 0 && own->view->id.v <= task->since)
+			return own->view->id.v;
+	}
+	return 0;
 }
 
 static void tries_judge(struct keep *k, const struct run_history *h, struct run_task *task)
 {
 	const struct dtss_task_spec *spec = task->basis->view->spec;
 
-	if (tries_keeps_failure(k, task))
-		task->since = 0;
+	task->since = tries_since(k, task);
 	for (size_t i = 0; i < spec->after_count; i++) {
 		const struct run_task *input = run_history_find(h, spec->after[i].task.v);
 		const int is_whole = input != NULL && tries_compare(k, task, i, input);
