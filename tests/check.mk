@@ -194,6 +194,13 @@ planted: $(BUILD)/dtss-sim $(BUILD)/dtss-sim-strained
 	@[ "$(SAMPLE)$(PLANTED)" = cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/run.sh
 	@[ "$(or $(SAMPLE),$(PLANTED),cells)" != cells ] || BUILD=$(BUILD) CC='$(CC)' MAKE='$(MAKE)' sh tests/faults/planted/cells/run.sh
 
+# ---- the Python package's own tests alone; story/python runs them too ------------------------------------------------
+
+.PHONY: check-python
+check-python: for-python for-programs $(BUILD)/supervise
+	@$(test_environment) PYTHONPATH=$$DTSS_PYTHON $(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short \
+		examples/python/tests $(pytest_selection)
+
 # ---- the OpenTelemetry and Sentry recipes, whose SDKs come from conda-forge -----------------------------------------
 
 .PHONY: check-telemetry

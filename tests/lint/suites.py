@@ -17,11 +17,17 @@ middle . all 5 2 name - middle
 MOCK_MAKE = 'echo "start $1" >>events; echo "2 passed, by $1"; echo "end $1" >>events; [ "$1" != broken ]'
 
 
+def each_row_is_complete():
+    for row in ROWS:
+        assert len(row) >= 8, f"tests/suites.txt: the row {row[0]} lacks a column"
+
+
 def the_table_has_every_check():
     makefiles = "".join(path.read_text() for path in TESTS.rglob("*.mk"))
     targets = {name for line in re.findall(r"^(check-[a-z -]+):", makefiles, re.M) for name in line.split()}
-    assert targets - {"check-all", "check-needs", "check-programs"} == {row[7] for row in ROWS if "check-" in row[7]}
-    in_ci = {row[0] for row in ROWS if row[2] != "-"}
+    unmatched = targets ^ {"check-all", "check-needs", "check-programs", *(row[7] for row in ROWS if "check-" in row[7])}
+    assert not unmatched, f"these need both a rule and a row in tests/suites.txt: {unmatched}"
+    in_ci = {row[0] for row in ROWS if row[2] != "-"} | {"python"}  # The C suite story/python runs those tests.
     assert all(row[0] in in_ci or f"{row[0]}-asan" in in_ci for row in ROWS)
 
 
@@ -36,9 +42,20 @@ def the_readme_names_at_most_ten_folders():
     assert folders == set(re.findall(r"^\| `(\w+)/`", (TESTS / "README.md").read_text(), re.M)) and len(folders) <= 10
 
 
-def make_deps_installs_for_the_selected_suites_only():
-    plan = subprocess.run([os.environ.get("MAKE", "make"), "--dry-run", "deps", "SUITES=files sqlite unit/map"],
+def make(*arguments):
+    return subprocess.run([os.environ.get("MAKE", "make"), "--no-print-directory", *arguments],
                           env={**os.environ, "MAKEFLAGS": ""}, capture_output=True, text=True, check=True).stdout
+
+
+def paths_select_suites():
+    shown = make("--eval=show: ; @echo $(named_suites) $(suites)", "show",
+                 "SUITES=tests/backends/udp/ system/web tests/unit/base/map.c story/redis/").split()
+    assert shown[:2] == ["udp", "web"] and shown[-1] == "tests/unit/base/map.c", shown
+    assert {Path(path).parent for path in shown[2:-1]} == {TESTS / "system/story/redis"}, shown
+
+
+def make_deps_installs_for_the_selected_suites_only():
+    plan = make("--dry-run", "deps", "SUITES=files sqlite unit/map")
     assert "seaweedfs=" in plan and "deps-raft.sh" in plan and "libsqlite" in plan and "chromium" not in plan
 
 
@@ -68,7 +85,8 @@ def a_selection_that_cannot_apply_is_refused():
     assert (done.returncode, events) == (2, []) and "broken" in done.stderr, done
 
 
-for test in (the_table_has_every_check, each_row_has_its_folder_and_known_needs, the_readme_names_at_most_ten_folders,
-             make_deps_installs_for_the_selected_suites_only, the_longest_suites_start_first_within_the_budget,
-             a_failure_stops_no_other_suite_and_is_printed_last, a_selection_that_cannot_apply_is_refused):
+for test in (each_row_is_complete, the_table_has_every_check, each_row_has_its_folder_and_known_needs,
+             the_readme_names_at_most_ten_folders, paths_select_suites, make_deps_installs_for_the_selected_suites_only,
+             the_longest_suites_start_first_within_the_budget, a_failure_stops_no_other_suite_and_is_printed_last,
+             a_selection_that_cannot_apply_is_refused):
     test()

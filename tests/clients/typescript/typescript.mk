@@ -20,5 +20,7 @@ check-typescript: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise typescri
 	@$(call refuse_lacking,typescript)
 	@$(test_environment) export DTSS_NODE_MODULES=$(node_modules); tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && \
 	cd $$tmp && $(supervise) $(abspath $(TOOLS))/node-18/bin/node --test --test-concurrency=4 \
-		$(if $(TESTS),--test-name-pattern='$(TESTS)') $(typescript_build)/examples/typescript/tests/*.test.js && \
+		$(if $(TESTS),--test-name-pattern='$(TESTS)') $(typescript_build)/examples/typescript/tests/*.test.js >report; \
+	status=$$?; cat report; [ $$status = 0 ] || exit 1; \
+	grep -q '^# pass [1-9]' report || { echo 'check-typescript: no test has "$(TESTS)" in its name' >&2; exit 1; }; \
 	$(if $(TESTS),:,$(supervise) python3 -B $(CURDIR)/tests/system/story/guides/http_chapter.py)
