@@ -211,8 +211,10 @@ START_TEST(a_large_backlog_pauses_the_trace_until_it_shrinks)
 	await_log(&run, "trace: paused until there are fewer unfinished tasks");
 	ck_assert_int_le(trace_bytes(&run), 50331648);
 
-	http_post(&reply, &run, "/api/v2/tasks/cancel?queue=default", "");
-	ck_assert_int_eq(reply.status, 200);
+	do { /* One request cancels only as many as it can in about a second. */
+		http_post(&reply, &run, "/api/v2/tasks/cancel?queue=default", "");
+		ck_assert_int_eq(reply.status, 200);
+	} while (strstr(reply.body, "\"next\":null") == NULL);
 	await_log(&run, "trace: recording resumed");
 	http_post(&reply, &run, "/api/v2/tasks", "{\"argv\":[\"true\"]}");
 	ck_assert_int_eq(ask(&run, tasks, seq_of(&run), text, sizeof text), 200);
