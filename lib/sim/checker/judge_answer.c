@@ -119,6 +119,9 @@ void judge_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call,
 	asked->rest = stats.seq == s->judge.last_seq && stats.epoch == s->judge.reign.epoch;
 	if (asked->rest && call->ask == ASK_EXPLAIN)
 		asked->why = judge_why(s, id, judge_now(s, scheduler), &asked->count);
+	/* A rate limit may have ended while the scheduler was paused. Its overdue tick then assigns the task. */
+	if (asked->why == DTSS_WHY_BUSY && dtss_sched_next_ns(sched) < judge_now(s, scheduler).mono_ns)
+		asked->why = 0;
 }
 
 static void replied_submit(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
