@@ -25,7 +25,8 @@ def each_row_is_complete():
 def the_table_has_every_check():
     makefiles = "".join(path.read_text() for path in TESTS.rglob("*.mk"))
     targets = {name for line in re.findall(r"^(check-[a-z -]+):", makefiles, re.M) for name in line.split()}
-    unmatched = targets ^ {"check-all", "check-needs", "check-programs", *(row[7] for row in ROWS if "check-" in row[7])}
+    listed = {row[7] for row in ROWS if "check-" in row[7]}
+    unmatched = (targets - {"check-all", "check-needs", "check-programs"}) ^ listed
     assert not unmatched, f"these need both a rule and a row in tests/suites.txt: {unmatched}"
     in_ci = {row[0] for row in ROWS if row[2] != "-"} | {"python"}  # The C suite story/python runs those tests.
     assert all(row[0] in in_ci or f"{row[0]}-asan" in in_ci for row in ROWS)
