@@ -271,6 +271,8 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 {
 	uint64_t id = asked_task(s, call);
 	const struct judge_task *t = judge_task(s, id);
+	/* A deposed leader may have given the ID of its successor's task to an array that was never stored. */
+	const int is_of_successor = s->wild && id > asked->last_id;
 
 	if (a->result == 0 && call->ask == ASK_CANCEL && t->state != DTSS_TASK_CANCELLED)
 		sim_violate(s, "S22", "a cancel was acknowledged, but the task is not cancelled", id, t->state);
@@ -279,7 +281,7 @@ static void replied_verb(struct sim *s, const struct sim_call *call, const struc
 	if (a->result == 0 && call->ask == ASK_RETRY)
 		judge_retry_replied(s, id, a, asked->last_id,
 				    client_asks_once(call, &s->clients[call->client].jobs[call->index]));
-	if (a->result == DTSS_E_STATE && call->ask == ASK_CANCEL && t->state < DTSS_TASK_SUCCEEDED)
+	if (a->result == DTSS_E_STATE && call->ask == ASK_CANCEL && t->state < DTSS_TASK_SUCCEEDED && !is_of_successor)
 		sim_violate(s, "S22", "a cancel of an unfinished task was refused", id, t->state);
 	if (a->result == DTSS_E_NOT_FOUND && id <= asked->last_id && !t->remove_asked &&
 	    (t->state < DTSS_TASK_SUCCEEDED || replied_reads(call->ask)) && !replied_dependency_removed(s, call, a, t))
