@@ -338,7 +338,7 @@ START_TEST(what_does_not_start_says_why_and_leaves_nothing)
 	ck_assert_ptr_nonnull(strstr(run.err, "dtss: dtss-agent failed to start: --slots: expected a number"));
 	ck_assert_int_eq(service_pid(&home.scheduler) + service_pid(&home.agent), 0);
 	shell("dtss up --config none", 2);
-	shell("cp \"$(command -v dtss)\" . && PATH=/usr/bin:/bin ./dtss up --listen 127.0.0.1:0", 1);
+	shell("cp \"$(command -v dtss)\" . && PATH=/nonexistent ./dtss up --listen 127.0.0.1:0", 1);
 	ck_assert_ptr_nonnull(strstr(run.err, "program not found in the directory of dtss or in PATH"));
 	shell("chmod 777 state/dtss; " UP, 1);
 	ck_assert_ptr_nonnull(strstr(run.err, "is writable by other users; fix this with chmod 700"));
