@@ -74,7 +74,8 @@ export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache
 """
 
 JOBS = [
-    Step("dtss errors", when="[ $(dtss ls --name tasks.refund --state succeeded,failed | wc -l) = 3 ]"),
+    Step("dtss errors", when="[ $(dtss ls --name tasks.refund --state succeeded,failed | wc -l) = 3 ]",
+         race={"ago  6": "ago  4", "show 6": "show 4"}),  # The two refunds fail in different threads.
     Step("dtss retry", then="dtss wait 7 >&2 && dtss result 7", prints="4.2"),
     Step("cat shipping.log", when="test -s shipping.log"),
 ]

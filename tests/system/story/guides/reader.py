@@ -77,6 +77,7 @@ class Step:
     when: str = ""    # A condition to wait for, which holds by the time that a person has typed the command.
     then: str = ""    # A script that checks a claim of the prose afterwards.
     prints: str = ""  # The output of that script.
+    race: dict[str, str] = field(default_factory=dict)  # How the shown output differs if another task finishes last.
 
 
 @dataclass
@@ -120,7 +121,8 @@ class Reader:
         screen = re.sub(rf"\b{re.escape(socket.gethostname())}\b", "laptop", screen.replace(os.getcwd(), "/home/you"))
         require(status == step.status, f"{command}\nexited with status {status}:\n{screen}")
         require(step.warns or "warning" not in screen.lower(), f"{command}\n{screen}")
-        if self.is_fresh and not matches(shown, screen):
+        is_as_shown = matches(shown, screen) or matches(replace(shown, step.race), screen)
+        if self.is_fresh and not is_as_shown:
             require(self.update, f"{command}\nthe page shows:\n{shown}but it printed:\n{screen}"
                                  "To accept the new output, run this test with DTSS_UPDATE_GUIDE=1.")
             shown = screen.expandtabs()
