@@ -28,12 +28,13 @@
 #define JOBS_PER_CPU 3 /* Most suites that run programs spend most of their time waiting. */
 #define MARKS_EXACT 2000
 #define RECALLED_MAX 10 /* failures that are printed again at the end, where a reader of a long log looks */
+#define MESSAGE_MAX 4608 /* Check's limit and a file name, because a traceback has its cause at the end */
 
 struct shared {
 	atomic_int next; /* suite */
 	atomic_int checks, failures, errors;
 	atomic_int recalled;
-	char recall[RECALLED_MAX][400];
+	char recall[RECALLED_MAX][MESSAGE_MAX];
 };
 
 /*
