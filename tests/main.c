@@ -27,7 +27,7 @@
 #define JOBS_MAX 8     /* more would disturb those that wait for something to happen in time */
 #define JOBS_PER_CPU 3 /* Most suites that run programs spend most of their time waiting. */
 #define MARKS_EXACT 2000
-#define RECALLED_MAX 10 /* failures that are printed again at the end, where a reader of a long log looks */
+#define RECALLED_MAX 10  /* failures that are printed again at the end, where a reader of a long log looks */
 #define MESSAGE_MAX 4608 /* Check's limit and a file name, because a traceback has its cause at the end */
 
 struct shared {
