@@ -23,6 +23,7 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_RELEASE_5 "release/5"
 #define RECORD_VALUE_RELEASE_6 "release/6"
 #define RECORD_VALUE_RELEASE_7 "release/7"
+#define RECORD_VALUE_RELEASE_8 "release/8"
 /* A value with this prefix is written as an ARCHIVE record, and the engine forgets it when its batch is closed. */
 #define RECORD_VALUE_ARCHIVE "archive/"
 /* The values with this prefix stand for task keys of other cells. Like keys, they do not count towards DTSS_VALUES_MAX. */
@@ -42,6 +43,8 @@ static inline uint32_t record_value_news(const char *name)
 		return VALUE_NEWS_RELEASE_6;
 	if (strcmp(name, RECORD_VALUE_RELEASE_7) == 0)
 		return VALUE_NEWS_RELEASE_7;
+	if (strcmp(name, RECORD_VALUE_RELEASE_8) == 0)
+		return VALUE_NEWS_RELEASE_8;
 	return strcmp(name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0;
 }
 

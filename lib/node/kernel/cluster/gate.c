@@ -18,9 +18,10 @@ static const struct gate {
 	const char *if_mixed;    /* what a refused request needs while an older member is registered */
 	const char *if_settling; /* and after the last one has left */
 } gates[] = { GATE(RECORD_VALUE_RELEASE_4, "0.4"), GATE(RECORD_VALUE_RELEASE_5, "0.5"),
-	      GATE(RECORD_VALUE_RELEASE_6, "0.6"), GATE(RECORD_VALUE_RELEASE_7, "0.7") };
+	      GATE(RECORD_VALUE_RELEASE_6, "0.6"), GATE(RECORD_VALUE_RELEASE_7, "0.7"),
+	      GATE(RECORD_VALUE_RELEASE_8, "0.8") };
 
-#if DTSS_RELEASE != 7
+#if DTSS_RELEASE != 8
 #error "add a row for the new release to gates"
 #endif
 
