@@ -2,6 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "base/check.h"
+#include "codec/message.h"
 
 static int agent_identity_known(const uint8_t *identity)
 {
@@ -88,7 +89,7 @@ static void agent_answer_renew(struct dtss_agent *a, const struct dtss_message_a
 	sent_ns = a->sent[number % DTSS_AGENT_SENT_MAX];
 	agent_grant_shutdown(a, m->away_ms, sent_ns);
 	agent_members_learn(a, m, sent_ns);
-	for (i = 0; i < m->term_count; i++)
+	for (i = 0; i < message_term_count(m); i++)
 		agent_answer_terms(a, &m->terms[i], sent_ns, number == a->answered);
 	if (a->answered_ns < (int64_t)sent_ns) {
 		a->answered_ns = (int64_t)sent_ns;

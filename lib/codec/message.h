@@ -13,4 +13,13 @@ void message_measure(struct block *b, const struct dtss_message *m);
 /* ... and these. DTSS_E_CORRUPT, DTSS_E_VERSION. */
 int message_get_arrays(struct wire_in *in, struct block *b, struct dtss_message *m);
 
+/*
+ * Returns the number of terms in a response that a caller has built. Release 0.7 added them without changing the size of a
+ * message, so an older program leaves them undefined. Only the release in the response reveals that.
+ */
+static inline size_t message_term_count(const struct dtss_message_answer *answer)
+{
+	return answer->release >= 7 ? answer->term_count : 0;
+}
+
 #endif

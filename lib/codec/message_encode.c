@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "codec/message.h"
 #include "codec/parts.h"
 #include "base/check.h"
 #include "base/size.h"
@@ -69,6 +70,7 @@ static void message_put_terms(struct wire_out *out, const struct dtss_message_an
 
 static void message_put_answer(struct wire_out *out, const struct dtss_message_answer *answer)
 {
+	const int has_terms = message_term_count(answer) > 0;
 	size_t i;
 
 	wire_put_bytes(out, answer->identity, sizeof answer->identity);
@@ -88,8 +90,7 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 	wire_put_news(out, (answer->release ? ANSWER_NEWS_RELEASE : 0) | (answer->away_ms ? ANSWER_NEWS_AWAY : 0) |
 				   (answer->orphan_ms ? ANSWER_NEWS_ORPHAN : 0) |
 				   (answer->watched ? ANSWER_NEWS_WATCHED : 0) |
-				   (answer->members ? ANSWER_NEWS_MEMBERS : 0) |
-				   (answer->term_count ? ANSWER_NEWS_TERMS : 0));
+				   (answer->members ? ANSWER_NEWS_MEMBERS : 0) | (has_terms ? ANSWER_NEWS_TERMS : 0));
 	if (answer->release)
 		wire_put32(out, answer->release);
 	if (answer->away_ms)
@@ -103,7 +104,7 @@ static void message_put_answer(struct wire_out *out, const struct dtss_message_a
 		wire_put64(out, answer->grace_ms);
 		wire_put_string(out, answer->members);
 	}
-	if (answer->term_count)
+	if (has_terms)
 		message_put_terms(out, answer);
 }
 

@@ -92,6 +92,8 @@ static void terms_add(const struct dtss_node *n, struct node_reply *reply, const
 
 	if ((!view->terms.lease_ms && !view->terms.timeout_ms) || (!is_durable && n->state != DTSS_NODE_LEADING))
 		return;
+	reply->message.u.answer.release =
+		DTSS_RELEASE; /* Terms count only with it, whatever other tags the worker has. */
 	reply->terms[reply->message.u.answer.term_count++] = view->terms;
 	if (!is_durable && reply->seq < view->terms_seq)
 		reply->seq = view->terms_seq;

@@ -40,6 +40,15 @@ START_TEST(only_the_listed_attempt_outlives_the_lease)
 }
 END_TEST
 
+START_TEST(the_terms_of_an_answer_from_release_0_6_are_not_read)
+{
+	s.release = 6;
+	s.terms.lease_ms = 500000;
+	story_answer(&s, s.sent, DTSS_OK);
+	happens_at("term 7@1 lost", 88100);
+}
+END_TEST
+
 START_TEST(each_response_renews_it_and_an_overtaken_one_changes_nothing)
 {
 	story_until(&s, 30100);
@@ -109,6 +118,7 @@ Suite *suite_unit_agent_terms(void)
 
 	tcase_add_checked_fixture(tcase, set_up, story_teardown);
 	tcase_add_test(tcase, only_the_listed_attempt_outlives_the_lease);
+	tcase_add_test(tcase, the_terms_of_an_answer_from_release_0_6_are_not_read);
 	tcase_add_test(tcase, each_response_renews_it_and_an_overtaken_one_changes_nothing);
 	tcase_add_test(tcase, a_new_leader_does_not_end_it);
 	tcase_add_test(tcase, it_is_not_added_to_the_shutdown_grace);

@@ -11,6 +11,7 @@ static void start(uint64_t timeout_ms)
 {
 	story_open(&s, 2);
 	s.lease_ms = 1000000;
+	s.release = 7;
 	story_answer(&s, 1, DTSS_OK);
 	story_until(&s, 100);
 	ck_assert_int_eq(story_assign(&s, 7, 1, timeout_ms), 0);

@@ -94,6 +94,22 @@ START_TEST(an_answer_comes_back)
 }
 END_TEST
 
+/* Such a program fills in the members that it knows, and its message has the same size. */
+START_TEST(the_terms_of_an_answer_from_release_0_6_are_not_read)
+{
+	const size_t known = offsetof(struct dtss_message, u.answer.terms);
+	struct dtss_message sample, *message;
+
+	memset(&sample, 0xa5, sizeof sample);
+	memcpy(&sample, &sample_answer, known);
+	sample.u.answer.release = _i ? 6 : 0;
+	message = through_bytes(&sample);
+	ck_assert_uint_eq(message->u.answer.term_count, 0);
+	ck_assert_uint_eq(message->u.answer.number, sample_answer.u.answer.number);
+	discard(message);
+}
+END_TEST
+
 START_TEST(an_assignment_comes_back)
 {
 	uint8_t spec[CODEC_SAMPLE_BYTES];
@@ -172,6 +188,7 @@ Suite *suite_unit_codec_message(void)
 	tcase_add_test(tc, a_heartbeat_comes_back);
 	tcase_add_test(tc, what_a_heartbeat_lists_comes_back);
 	tcase_add_test(tc, an_answer_comes_back);
+	tcase_add_loop_test(tc, the_terms_of_an_answer_from_release_0_6_are_not_read, 0, 2);
 	tcase_add_test(tc, an_assignment_comes_back);
 	tcase_add_test(tc, an_assignment_names_a_heartbeat);
 	tcase_add_loop_test(tc, an_assignment_has_an_alternative_with_or_without_a_token, 0, 4);
