@@ -170,7 +170,8 @@ enum route_flag {
 	ROUTE_ONCE = 8,     /* an Idempotency-Key has a meaning */
 	ROUTE_STANDBY = 16, /* a scheduler that is not the leader serves it too */
 	ROUTE_JOIN = 32,    /* It accepts an invitation, and no other credential. */
-	ROUTE_FILES = 64    /* It receives files; see api_files_admit(). */
+	ROUTE_FILES = 64,   /* It receives files; see api_files_admit(). */
+	ROUTE_BULK = 128    /* It changes many objects, and reads no body; see exchange_refuses_body(). */
 };
 
 /* Who may call a route when the store has tokens. */
@@ -234,6 +235,8 @@ void admit_route(struct exchange *x);
 /* request.c: a header, or a parameter of the query. NULL: there is none, or the client has left. */
 const char *exchange_header(const struct exchange *x, const char *name);
 const char *exchange_parameter(const struct exchange *x, const char *name);
+/* Returns 1 if the query names the parameter, even without a value, for which exchange_parameter() returns NULL. */
+int exchange_has_parameter(const struct exchange *x, const char *name);
 void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyValueIterator visit, void *cls);
 
 /* Returns NULL if there is no memory. */
@@ -285,7 +288,8 @@ int exchange_query(struct exchange *x, void *base);
 /* Reads the body, which may be empty, into the structure that the route takes, and calls send() or replies with the error.
  * What was read lives only during that call. */
 void exchange_body(struct exchange *x, void *base, void (*send)(struct exchange *x, void *base));
-/* Returns 1, after it has replied, if the body names a filter or an option although the route does not read it. */
+/* Returns 1, after it has replied, if the body names a filter or an option although the route does not read it. A route with
+ * ROUTE_BULK also refuses an array, malformed JSON, and other common names for a selection, a limit or a dry run. */
 int exchange_refuses_body(struct exchange *x);
 /* The id in the path: 0, or 404 has been replied. */
 int exchange_task(struct exchange *x, dtss_task_id *ret_id);

@@ -97,8 +97,11 @@ static int retry_each_with_change(const struct cli *cli, struct many *m, int dry
 	struct cli chosen = filter_for_retry(cli);
 	struct call call = { .once = 1 };
 	json_t *ids = json_array();
-	int rc = pages_each(&chosen, PAGES_OLDEST, select_for_change, ids), refusals = 0;
+	/* A listing accepts filters that select everything by mistake, so a dry run of the bulk route checks them first. */
+	int rc = ask_pass(cli, &(struct many){ .verb = m->verb }, 1), refusals = 0;
 
+	if (rc == 0)
+		rc = pages_each(&chosen, PAGES_OLDEST, select_for_change, ids);
 	m->found = (json_int_t)json_array_size(ids);
 	if (m->found > RETRY_CHANGES_MAX) {
 		say("a retry with changes takes at most %d tasks; use narrower filters", RETRY_CHANGES_MAX);

@@ -136,6 +136,12 @@ static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 
 /* ---- what is to be done ---- */
 
+/* The other parameters are after, all, dry_run and priority. */
+static int is_filter(const struct json_field *parameter)
+{
+	return parameter->offset < sizeof(struct listing);
+}
+
 /* A filter that is there and empty is a mistake, such as a variable that a script did not set; and so may be no filter. */
 static int many_check(struct exchange *x, const struct many *m)
 {
@@ -145,13 +151,24 @@ static int many_check(struct exchange *x, const struct many *m)
 	for (size_t i = 0; i < known->count; i++) {
 		const char *name = known->fields[i].name;
 		const char *text = exchange_parameter(x, name);
+		const int narrows = is_filter(&known->fields[i]) || strcmp(name, "dry_run") == 0;
 
-		if (text && !text[0])
+		if (text ? !text[0] : narrows && exchange_has_parameter(x, name))
 			return reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
-		given += text && known->fields[i].offset < sizeof m->listing;
+		given += text && is_filter(&known->fields[i]);
 	}
 	if (given == 0 && !m->all)
 		return reply_field(x, DTSS_E_INVALID, "all", "a filter such as queue, or all=yes to select every task");
+	return 0;
+}
+
+/* A query takes zero for "any", so these values would select every task. */
+static int many_check_zeros(struct exchange *x, const struct listing *l)
+{
+	if (exchange_parameter(x, "array") && l->array == 0)
+		return reply_field(x, DTSS_E_INVALID, "array", "the ID of an array, which is at least 1");
+	if (l->until && l->query.until_ns == 0)
+		return reply_field(x, DTSS_E_INVALID, "until", "a time after 1970-01-01T00:00:00Z");
 	return 0;
 }
 
@@ -176,7 +193,7 @@ void api_tasks_verb(struct exchange *x)
 	struct dtss_request request = { .type = DTSS_REQUEST_MANY };
 
 	if (!m || exchange_query(x, m) != 0 || many_check(x, m) != 0 || listing_read(x, &m->listing) != 0 ||
-	    many_after(x, m->after, m) != 0)
+	    many_check_zeros(x, &m->listing) != 0 || many_after(x, m->after, m) != 0)
 		return;
 	m->many.size = sizeof m->many;
 	m->many.verb = x->route->verb;

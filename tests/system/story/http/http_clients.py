@@ -34,14 +34,13 @@ def a_body_that_would_be_ignored_is_rejected():
 def other_bodies_are_accepted():
     server = Scheduler("memory")
     server.submit(queue="mail")
-    for body in "", "{}", "null", "[1]", "text", {"reason": "r", "id": 1}, {"key": None, "dry_run": False}:
+    for body in "", "{}", "null", "text", {"reason": "r"}, {"key": None, "dry_run": False}:
         same(server.call("/tasks/cancel?queue=none", body)["found"], 0)
     same(server.call("/tasks/priority?queue=mail&priority=2&dry_run=yes",
                      {"queue": "mail", "priority": 2, "dry_run": True})["found"], 1)
     server.submit(labels={"group": "g"})
     server.call("/groups/g/close", {"group": "g"})
     server.call("/signals/s", {"dry_run": True})
-    same(server.call("/tasks/cancel?queue=none", {"label": [], "key": ""})["found"], 0)
     server.call("/groups/g/close", {"state": "closed"})
     server.call("/tasks/1/cancel", {"queue": "mail", "name": "welcome"})
     retry = server.call("/tasks/1/retry", server.call("/tasks/1"))["id"]

@@ -54,7 +54,7 @@ def errors_are_grouped_and_each_group_is_selected_exactly():
     same(groups(server), [everything[0], everything[2]])
     same(server.call("/tasks/cancel?error=title", {})["done"], 1)
     same(server.probe("/tasks/retry?fingerprint=12", {})[1]["field"], "fingerprint")
-    same(server.call("/tasks/cancel?queue=other", {"error": "a note, as release 0.6 accepted it"})["done"], 0)
+    same(server.probe("/tasks/retry?queue=default", {"error": "title"})[1]["field"], "error")
     same(server.call("/failures")["failures"][0]["count"], 2)
 
 
