@@ -110,6 +110,13 @@ static int has_selection(const struct job_query *q)
 	return q->ids || q->users || q->names || q->partitions || q->accounts || q->qos || q->nodes || given("state");
 }
 
+/* An empty value, as from an unset variable, would match every job that has no account, QOS or node. */
+static void refuse_empty(const char *option)
+{
+	if (given(option) && !given(option)[0])
+		fail("--%s: the value must not be empty", option);
+}
+
 int scancel_main(int argc, char **argv)
 {
 	const int at = given_read(options, argc, argv, 0);
@@ -132,6 +139,9 @@ int scancel_main(int argc, char **argv)
 
 	if (!has_selection(&query))
 		fail("No job identification provided");
+	refuse_empty("account");
+	refuse_empty("qos");
+	refuse_empty("nodelist");
 	jobs = jobs_find(&query);
 	for (const struct job *job = jobs.at; job && job < jobs.at + jobs.count; job++) {
 		json_int_t id = target_of(job, &query);

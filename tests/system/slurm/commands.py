@@ -229,6 +229,8 @@ def test_scancel_takes_only_what_it_names(idle):
     for name in "abb":
         idle.sbatch(f"-J {name} --wrap true")
     other = idle.scheduler.submit(name="b")
+    for option in "-A", "-q", "-w":
+        assert "must not be empty" in idle.error(f"scancel {option} ''")
     idle.shell("scancel 1_0 99; scancel -u ''; scancel -n ''; scancel -u nobody; squeue -h -o %i | xargs", "1 2 3\n")
     idle.shell("scancel --me -n b; squeue -h -o %i; scontrol hold 1; squeue -h -o %r", "1\nJobHeldUser\n")
     assert idle.scheduler.call(f"/tasks/{other}")["state"] == "ready"
