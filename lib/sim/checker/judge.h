@@ -315,6 +315,7 @@ struct judge_fence {
 	uint64_t received_ns;       /* on the clock of its agent; 0: not yet */
 	uint8_t charged;            /* Its loss counts against lost_max. */
 	uint8_t forgotten;          /* the leader heard that its worker has it no more */
+	uint8_t end_in_lost;        /* Its outcome came with a heartbeat for which a scheduler had no memory. */
 	/* the reign in which the leader heard that a worker has it, though ...; 0: none */
 	uint64_t stranger;        /* ... it is not live */
 	uint64_t stop_owed;       /* ... it is to be stopped, and the worker does not know yet */

@@ -6,7 +6,7 @@
 /* What the workers said and heard, and what they ran: S5, S11, S13, X2, X3, X6. */
 
 /* Does the end that is reported belong to its process? */
-static void heard_report(struct sim *s, const struct dtss_report *r)
+static void heard_report(struct sim *s, const struct dtss_report *r, int is_lost)
 {
 	struct judge_fence *f = judge_fence(s, r->fence);
 
@@ -16,6 +16,7 @@ static void heard_report(struct sim *s, const struct dtss_report *r)
 		f->started_reported = 1;
 		return;
 	}
+	f->end_in_lost |= is_lost != 0;
 	f->started_reported |= r->outcome.cause == DTSS_CAUSE_EXIT;
 	if (f->ran && r->outcome.cause == DTSS_CAUSE_EXIT && (r->outcome.exit_code != f->exit_code || f->signal))
 		sim_violate(s, "X3", "an exit code was reported that the process did not have", r->task.v,
@@ -87,7 +88,11 @@ static void heard_unlisted(struct sim *s, const struct judge_worker *w, const st
 	}
 }
 
-/* 1: its slots hold something that is not in our books, or its load is not what they say. */
+/*
+ * 1: its slots hold something that is not in our books, or its load is not what they say.
+ * P12: the reports of a lost heartbeat may have been applied, and an older heartbeat is still accepted after it. If that one
+ * lists such an attempt as running, the engine counts a slot for it, whether or not the outcome is stored yet.
+ */
 static uint8_t heard_fuzzy(struct sim *s, const struct dtss_heartbeat *hb)
 {
 	uint8_t fuzzy = hb->used > hb->held_count;
@@ -96,7 +101,7 @@ static uint8_t heard_fuzzy(struct sim *s, const struct dtss_heartbeat *hb)
 	for (i = 0; i < hb->held_count; i++) {
 		const struct judge_fence *f = judge_fence(s, hb->held[i].fence);
 
-		fuzzy |= hb->held[i].state != DTSS_ATTEMPT_ENDED && (!f || !f->live);
+		fuzzy |= hb->held[i].state != DTSS_ATTEMPT_ENDED && (!f || !f->live || f->end_in_lost);
 	}
 	return fuzzy;
 }
@@ -150,7 +155,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 	judge_proof_heard(w, hb);
 	judge_loss_heard(s, w, hb, taken && scheduler == s->judge.reign.scheduler);
 	for (i = 0; i < hm->report_count; i++)
-		heard_report(s, &hm->reports[i]);
+		heard_report(s, &hm->reports[i], is_lost);
 	h->any_ns = judge_now(s, scheduler).mono_ns;
 	h->any_true_ns = s->true_ns;
 	h->ring[h->ring_count++ % JUDGE_HEARD_MAX] = h->any_ns;

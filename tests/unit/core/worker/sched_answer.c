@@ -91,6 +91,39 @@ START_TEST(invalid_arguments_change_nothing)
 }
 END_TEST
 
+static int refuse_heartbeat(void *ctx, struct dtss_time now, const struct dtss_heartbeat *hb)
+{
+	(void)ctx, (void)now, (void)hb;
+	return DTSS_E_NOMEM;
+}
+
+/* L4, P12: an overtaken heartbeat is accepted if the newer one was refused, or if a restart has forgotten its number. */
+START_TEST(an_overtaken_heartbeat_occupies_a_slot_only_until_the_next_one)
+{
+	struct engine_agent *w = engine_holder(&e, id);
+	const struct dtss_held running = { .task = id, .fence = reports[0].fence, .state = DTSS_ATTEMPT_RUNNING };
+	struct dtss_heartbeat older = heartbeat.u.heartbeat.heartbeat;
+	const int is_refused = _i;
+
+	older.held = &running;
+	w->held[0].state = DTSS_ATTEMPT_ENDED;
+	heartbeat.u.heartbeat.heartbeat = engine_heartbeat(&e, w);
+	cfg.heartbeat = is_refused ? refuse_heartbeat : NULL;
+	ck_assert_int_eq(answer(), 0);
+	ck_assert_int_eq(response.u.answer.result, is_refused ? DTSS_E_NOMEM : 0);
+	settles_in(id, DTSS_TASK_SUCCEEDED);
+	if (!is_refused)
+		engine_restart(&e);
+	ck_assert_int_eq(dtss_sched_heartbeat(e.s, e.now, &older), 0);
+	const dtss_task_id next = engine_task(&e, "next");
+
+	settles_in(next, DTSS_TASK_READY);
+	w->held_count = 0;
+	ck_assert_int_eq(engine_beat(&e, w), 0);
+	settles_in(next, DTSS_TASK_LEASED);
+}
+END_TEST
+
 Suite *suite_unit_sched_answer(void)
 {
 	Suite *s = suite_create("unit/sched_answer");
@@ -100,6 +133,7 @@ Suite *suite_unit_sched_answer(void)
 	tcase_add_loop_test(c, reports_that_fit_are_acknowledged_once_stored, 1, 4);
 	tcase_add_test(c, a_worker_of_another_store_changes_nothing);
 	tcase_add_loop_test(c, invalid_arguments_change_nothing, 0, 5);
+	tcase_add_loop_test(c, an_overtaken_heartbeat_occupies_a_slot_only_until_the_next_one, 0, 2);
 	suite_add_tcase(s, c);
 	return s;
 }
