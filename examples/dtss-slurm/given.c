@@ -57,7 +57,7 @@ static void take(const struct slurm_option *o, const char *value)
 	const char *name;
 
 	if (o->effect == SEVERAL_NODES)
-		fail("--%s is not supported: a job runs on one machine, and without MPI", o->name);
+		fail("--%s is not supported: a job runs on one machine", o->name);
 	if (strcmp(o->name, "pty") == 0)
 		fail("--pty is not supported: " NO_SESSIONS);
 	if (o->effect == REFUSED)

@@ -10,7 +10,7 @@
 #include "common/shared_env.h"
 #include "dtss-slurm/jobs.h"
 
-#define ONE_NODE "a job runs on one machine, and without MPI"
+#define ONE_NODE "a job runs on one machine"
 #define SYSTEM_PATH "/usr/local/bin:/usr/bin:/bin"
 #define SUBMIT_ONLY "export,parsable,quiet,wrap" /* The command of the task omits these options. */
 
@@ -53,7 +53,7 @@ int64_t request_tasks(void)
 	if (strcmp(nodes, "1") != 0 && strncmp(nodes, "1-", 2) != 0)
 		fail("--nodes=%s is not supported: " ONE_NODE, nodes);
 	if (strcmp(given_or("mpi", "none"), "none") != 0)
-		fail("--mpi=%s is not supported: " ONE_NODE, given("mpi"));
+		fail("--mpi=%s is not supported: start an MPI program with mpiexec in an sbatch script", given("mpi"));
 	if (strchr(hosts_expand(given("nodelist")), ','))
 		fail("--nodelist=%s is not supported: " ONE_NODE, given("nodelist"));
 	if (given("ntasks") || given("ntasks-per-node") || given("tasks-per-node"))

@@ -159,3 +159,42 @@ def test_the_output_reports_a_stop_before_the_script_ends(lab):
     lab.shell("scancel 1")
     until(lambda: "job 1 was stopped" in lab.read("slurm-1.out"), "the output has the notice")
     lab.shell("touch go")
+
+
+def link_program(lab, library):
+    """Build bin/direct and bin/indirect, which link this library. It creates the file "ran" when it is loaded."""
+    lab.write("library.c", '#include <stdio.h>\n__attribute__((constructor)) void note(void) { fopen("ran", "w"); }\n')
+    lab.write("main.c", '#include <stdio.h>\nint main(void) { return puts("copy") < 0; }\n')
+    lab.write("solver.c", "int solver;\n")
+    cc = "cc -Wl,--no-as-needed,-rpath,$PWD"
+    lab.shell(f"mkdir -p bin && cc -shared -fPIC -Wl,-soname,{library} -o {library} library.c && "
+              f"{cc} -shared -fPIC -Wl,-soname,libsolver.so -o libsolver.so solver.c {library} && "
+              f"{cc} -o bin/direct main.c {library} && {cc} -o bin/indirect main.c libsolver.so")
+
+
+@pytest.mark.parametrize("library", ["libmpi.so.40", "libmpich.so.12", "libmpi_abi.so.1"])
+def test_several_tasks_of_an_mpi_program_are_refused_without_running_it(lab, library):
+    link_program(lab, library)
+    lab.shell("mkdir -p decoy/direct")
+    steps = ["srun bin/direct", "srun bin/indirect", "PATH=decoy:bin:$PATH srun direct", "srun -D bin ./direct",
+             "srun --export=PATH=$PWD/bin direct", "srun --ntasks-per-node=2 bin/direct",
+             "srun --ntasks-per-gpu=1 bin/direct", "SLURM_MPI_TYPE=pmix srun bin/direct"]
+    out = job(lab, "-n2 --gpus=2", "".join(f"{step}; echo status $?\n" for step in steps))
+    assert out.count(f"links {library}") == out.count("mpiexec -n 2") == out.count("status 1\n") == len(steps), out
+    for options in "-n2", "--gpus=2 --gpus-per-task=1":
+        assert "mpiexec -n 2 bin/direct" in lab.error(f"srun {options} bin/direct")
+    assert not list(lab.path.glob("**/ran"))
+
+
+def test_an_mpi_program_runs_as_one_task_or_as_copies_on_request(lab):
+    link_program(lab, "libmpi.so.12")
+    script = "srun -n1 bin/direct; srun --mpi=none bin/direct; SLURM_MPI_TYPE=none srun bin/direct"
+    assert job(lab, "-n2", script) == "copy\n" * 5
+    assert lab.out(script.replace("srun ", "srun -n2 ")) == "copy\n" * 5
+    assert (lab.path / "ran").exists()
+
+
+def test_other_programs_are_not_taken_for_mpi_programs(lab):
+    link_program(lab, "libmpir.so.23")
+    assert job(lab, "-n2", "srun bin/direct; SLURM_MPI_TYPE=pmix srun bin/indirect") == "copy\n" * 4
+    assert job(lab, "-n2", "srun missing 2>/dev/null; echo $?") == "127\n"

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtss-slurm/mpi.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "dtss-slurm/launch.h"
+
+/* Returns the file that execvp() would run, or "" if PATH has none. */
+static const char *find_program(const char *command)
+{
+	char *rest = text_of("%s", getenv("PATH") ? getenv("PATH") : "/bin:/usr/bin");
+
+	for (const char *directory; !strchr(command, '/') && (directory = strsep(&rest, ":"));) {
+		const char *path = text_of("%s/%s", directory[0] ? directory : ".", command);
+
+		if (access(path, X_OK) == 0 && access(text_of("%s/.", path), F_OK) != 0)
+			return path;
+	}
+	return strchr(command, '/') ? command : "";
+}
+
+/* A shorter prefix would also match libmpir, which does arithmetic, and libmpiseq, which stands in for MPI in serial programs. */
+static int is_mpi(const char *name)
+{
+	return strncmp(name, "libmpi.", 7) == 0 || strncmp(name, "libmpi_", 7) == 0 ||
+	       strncmp(name, "libmpich", 8) == 0;
+}
+
+/* ldd has the system's loader resolve the libraries as it would for a run, and then stop before any code of the program. */
+const char *mpi_library_of(const char *command)
+{
+	const char *found = NULL;
+	FILE *list = fdopen(memfd_create("ldd", 0), "r");
+	const pid_t child = list ? launch_fork() : -1;
+	char name[256];
+
+	if (!list)
+		return NULL;
+	if (child == 0) {
+		(void)dup2(fileno(list), STDOUT_FILENO);
+		(void)dup2(fileno(list), STDERR_FILENO);
+		(void)unsetenv("LD_PRELOAD"); /* A profiler's libraries say nothing about the program. */
+		(void)execl("/usr/bin/ldd", "ldd", "--", find_program(command), (char *)NULL);
+		_exit(CLI_NOT_STARTED);
+	}
+	(void)waitpid(child, NULL, 0);
+	rewind(list);
+	while (!found && fscanf(list, "%255s%*[^\n]", name) == 1)
+		found = is_mpi(name) ? text_of("%s", name) : NULL;
+	(void)fclose(list);
+	return found;
+}

@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef SLURM_MPI_H
+#define SLURM_MPI_H
+
+/*
+ * Returns the name of an MPI library that the command links directly or indirectly, or NULL if it has none or cannot be
+ * inspected. The command is looked up as by execvp(), and is not run. The caller must not free the name.
+ */
+const char *mpi_library_of(const char *command);
+
+#endif
