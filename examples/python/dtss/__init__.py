@@ -286,7 +286,7 @@ class Job(Generic[R]):
         if not found:
             return
         policy = self._policy or self.queue._hub.describe(view.id, lambda job: Policy(
-            self.queue.strict or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
+            self.queue._strict_default or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
         if problem := _findings.refusal(found, policy):
             raise Error(problem)
         if attempt := current():
@@ -790,7 +790,7 @@ class Queue:
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
                  submit_timeout: Duration = PATIENCE_S, strict: bool = False) -> None:
-        self.strict: bool = _options.CHECKS["strict"]("strict", strict)
+        self._strict_default: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
@@ -817,6 +817,15 @@ class Queue:
         self._working = threading.Lock()
         self._lifecycle = Lifecycle()
         _queues.add(self)
+
+    @property
+    def strict(self) -> bool:
+        """The default of the option strict for the tasks that are defined from now on."""
+        return self._strict_default
+
+    @strict.setter
+    def strict(self, value: bool) -> None:
+        self._strict_default = value
 
     @property
     def schedules(self) -> Dict[str, str]:
@@ -986,7 +995,7 @@ class Queue:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
         if self._hooks.awaited:
             require_async(shape.name, function)
-        chosen = Options(strict=self.strict).changed(options, shape.names)
+        chosen = Options(strict=self._strict_default).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
         if remote:
             self._remote[task.name] = shape
@@ -1120,7 +1129,7 @@ class Queue:
         pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
         of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
         """
-        chosen = Options(strict=self.strict).changed({**options, "tags": tags}).resolved({})
+        chosen = Options(strict=self._strict_default).changed({**options, "tags": tags}).resolved({})
         if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
             raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
         chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]

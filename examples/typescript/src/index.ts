@@ -11,8 +11,8 @@ export { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./j
 export { type Connection, DtssError } from "./transport.js";
 export type { WorkOptions } from "./worker.js";
 
-/** A subclass of Client may have its own method with this name. */
-const send = Symbol("send");
+/** The private members of Client have symbols as keys, because a subclass may use any name for its own members. */
+const batcher = Symbol("batcher"), jobToken = Symbol("jobToken"), readInfo = Symbol("readInfo"), send = Symbol("send");
 
 /** The ID of a job whose result has this type. */
 export type JobId<Result = unknown> = number & { readonly resultType?: Result };
@@ -67,13 +67,13 @@ export class JobFailed extends Error {
 /** Jobs maps each handler's name to its type, as in `interface Jobs { email(args: { to: string }): string }`. */
 export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   private readonly transport: Transport;
-  private readonly batcher: Batcher;
+  private readonly [batcher]: Batcher;
   /** The token of a job, in a client that forJob has returned. */
-  private jobToken?: string;
+  private [jobToken]?: string;
 
   constructor(connection: Connection = {}) {
     this.transport = new Transport(connection);
-    this.batcher = new Batcher(this.transport);
+    this[batcher] = new Batcher(this.transport);
   }
 
   /**
@@ -82,7 +82,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
    */
   forJob(job: Job): Client<Jobs> {
     const client = Object.create(this) as Client<Jobs>;
-    client.jobToken = job.token;
+    client[jobToken] = job.token;
     return client;
   }
 
@@ -91,7 +91,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
   ): Promise<JobId<ResultOf<Jobs[Name]>>> {
     const task = { ...options, handler, ...encode("args", args) };
-    if (!wait && mayShare(options)) return this.batcher.submit(task, this.jobToken);
+    if (!wait && mayShare(options)) return this[batcher].submit(task, this[jobToken]);
     return (await this.store<{ id: number }>("/tasks", task, wait)).id;
   }
 
@@ -105,7 +105,11 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   /** Return a job's state, progress and attempts. During an outage, repeat the request like submit. */
-  async info(id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
+  info(id: JobId, wait?: Wait): Promise<JobInfo> {
+    return this[readInfo](id, wait);
+  }
+
+  private async [readInfo](id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
     return JSON.parse(`${await this[send](`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
   }
 
@@ -126,8 +130,8 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   private [send](path: string, call: Call): Promise<Buffer> {
-    this.batcher.flush();
-    return this.transport.call(path, { ...call, token: this.jobToken });
+    this[batcher].flush();
+    return this.transport.call(path, { ...call, token: this[jobToken] });
   }
 
   /** Wait for a job. Throws JobFailed, or after `timeoutMs` (default: 600,000) a DtssError with the code AGAIN. */
@@ -143,7 +147,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;
         if (code !== "STATE" && code !== "NOT_FOUND") throw error;
-        const task = await this.info(id, { signal, timeoutMs: deadline - performance.now() });
+        const task = await this[readInfo](id, { signal, timeoutMs: deadline - performance.now() });
         if (code === "NOT_FOUND") return undefined as Result; // The task exists, so it has succeeded without a result.
         throw new JobFailed(id, task.state, task.reason, task.attempts?.at(-1)?.detail || task.reason_text);
       }

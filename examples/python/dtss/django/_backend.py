@@ -90,7 +90,8 @@ def _register(task: Any, options: Mapping[str, Any]) -> None:
     runner = _runner(task)
     _results.tasks[name] = task
     queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner),
-                                 Options(timeout=options.get("timeout"), queue=task.queue_name, strict=queue.strict))
+                                 Options(timeout=options.get("timeout"), queue=task.queue_name,
+                                         strict=queue._strict_default))
     queue.tasks[name].shape.typed = {}  # Django passes JSON, whatever the annotations say.
 
 
