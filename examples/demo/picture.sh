@@ -23,7 +23,8 @@ TERM=xterm NO_COLOR= script -qec "stty cols $columns; bash '$here/session.sh' '$
 	{
 		sub(/\r$/, "")
 		sub(/.*\r\033\[K/, "") # a line that changed in place is what it was last
-		line[++n] = "<text x=\"12\" y=\"" 10 + 18 * n "\"" (/^\$ / ? " class=\"typed\"" : "") ">" drawn($0) "</text>"
+		n++
+		line[n] = "<text x=\"12\" y=\"" 10 + 18 * n "\"" (/^\$ / ? " class=\"typed\"" : "") ">" drawn($0) "</text>"
 	}
 	END {
 		width = int(24 + columns * 7.85); height = 20 + 18 * n

@@ -2,12 +2,14 @@
 /* dtss rerun and dtss mark. The scheduler decides what runs again. */
 #include "dtss/client/runs.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
+#include "dtss/client/pages.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"
@@ -67,10 +69,83 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	return NULL;
 }
 
-/* Prints each task that does not run, or runs only to choose a branch, once, however many runs have it. */
-static void print_notices(const json_t *plan)
+/* Returns 1 if the task's command has $NAME or ${NAME. A script that the command calls may read the variable unnoticed. */
+static int command_mentions(const json_t *task, const char *name)
 {
-	json_t *counts = json_object(), *step;
+	const size_t len = strlen(name);
+	const json_t *word;
+	size_t i;
+
+	json_array_foreach (json_object_get(task, "argv"), i, word)
+		for (const char *at = json_string_value(word); at && (at = strpbrk(at, "${"));)
+			if (strncmp(++at, name, len) == 0 && !isalnum((unsigned char)at[len]) && at[len] != '_')
+				return 1;
+	return 0;
+}
+
+/* The succeeded tasks that differ from the new ones only in the parameters of the run. */
+struct kept {
+	json_t *names;      /* an object, used as a set */
+	json_t *parameters; /* the values of --set */
+};
+
+/* Reports a kept task whose command refers to a parameter that --set changes, and removes it from the set. */
+static int report_outdated(void *ctx, json_t *task)
+{
+	const struct kept *kept = ctx;
+	const char *name = task_text(task, "name"), *parameter;
+	const int is_kept = json_object_get(kept->names, name) && task_number(task, "retried_by") <= 0;
+	json_t *value;
+
+	json_object_foreach (is_kept ? kept->parameters : NULL, parameter, value) {
+		if (json_equal(value, json_object_get(json_object_get(task, "env"), parameter)) ||
+		    !command_mentions(task, parameter))
+			continue;
+		say("%s keeps its result, which used the earlier value of %s; to repeat it, use --task %s", name,
+		    parameter, name);
+		return json_object_del(kept->names, name);
+	}
+	return 0;
+}
+
+/* All runs get the same parameters, so the commands of one run stand for all. */
+static void print_kept(const struct cli *cli, const char *run, json_t *names)
+{
+	struct kept kept = { names, json_object_get(cli->set, "set") };
+	struct cli all = *cli;
+	void *first;
+
+	all.filter_count = 0;
+	(void)filter_set(&all, "group", run);
+	(void)filter_set(&all, "indices", "no");
+	if (kept.parameters)
+		pages_each_for_hint(&all, DTSS_NEVER, report_outdated, &kept);
+	first = json_object_iter(names);
+	if (json_object_size(names) > 2)
+		say("%s and %zu other tasks keep their results", json_object_iter_key(first),
+		    json_object_size(names) - 1);
+	else if (json_object_size(names) == 2)
+		say("%s and %s keep their results", json_object_iter_key(first),
+		    json_object_iter_key(json_object_iter_next(names, first)));
+	else if (first)
+		say("%s keeps its result", json_object_iter_key(first));
+}
+
+/* Without --latest, the environment differs in parameters. The array that --task names keeps only some of its results. */
+static int has_old_parameters(const struct cli *cli, const json_t *step)
+{
+	const char *name = task_text(step, "task"), *named = filter_value(cli, "task");
+	const int is_named = named && strcspn(named, "[") == strlen(name) && strncmp(named, name, strlen(name)) == 0;
+
+	return !cli->latest && !is_named && strcmp(task_text(step, "reason"), "changed") == 0 &&
+	       strcmp(task_text(step, "subject"), "environment") == 0;
+}
+
+/* Prints each task that does not run, or runs only to choose a branch, once, however many runs have it. */
+static void print_notices(const struct cli *cli, const json_t *plan)
+{
+	json_t *counts = json_object(), *kept = json_object(), *step;
+	const char *run = NULL;
 	char line[4 * DTSS_NAME_LEN_MAX];
 	const char *text;
 	size_t i;
@@ -81,13 +156,20 @@ static void print_notices(const json_t *plan)
 
 		snprintf(line, sizeof line, "%s is %s%s", task_text(step, "task"), task_text(step, "message"),
 			 chooses ? "; its dependents run again even if the verdict stays the same" : "");
-		if (chooses || json_is_false(json_object_get(step, "selected")))
+		if (has_old_parameters(cli, step)) {
+			run = task_text(step, "run");
+			json_object_set_new(kept, task_text(step, "task"), json_true());
+		} else if (chooses || json_is_false(json_object_get(step, "selected"))) {
 			json_object_set_new(counts, line,
 					    json_integer(json_integer_value(json_object_get(counts, line)) + 1));
+		}
 	}
 	json_object_foreach (counts, text, step)
 		say("%s (%lld %s)", text, (long long)json_integer_value(step),
 		    json_integer_value(step) == 1 ? "run" : "runs");
+	if (run)
+		print_kept(cli, run, kept);
+	json_decref(kept);
 	json_decref(counts);
 }
 
@@ -151,7 +233,7 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 	}
 	if (t.count > 0)
 		table_print(&t);
-	print_notices(plan);
+	print_notices(cli, plan);
 	if (i == 0 && plan)
 		say("nothing runs again");
 	else if (i == 0 && !(cli->stale && tell_still_stale(cli, period)))
