@@ -2,14 +2,12 @@
 /* dtss rerun and dtss mark. The scheduler decides what runs again. */
 #include "dtss/client/runs.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
-#include "dtss/client/pages.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"
@@ -69,58 +67,11 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 	return NULL;
 }
 
-/* Returns 1 if the task's command has $NAME or ${NAME. A script that the command calls may read the variable unnoticed. */
-static int command_mentions(const json_t *task, const char *name)
+/* Reports the succeeded tasks that differ from the new ones only in the parameters of the run. names is used as a set. */
+static void print_kept(json_t *names)
 {
-	const size_t len = strlen(name);
-	const json_t *word;
-	size_t i;
+	void *first = json_object_iter(names);
 
-	json_array_foreach (json_object_get(task, "argv"), i, word)
-		for (const char *at = json_string_value(word); at && (at = strpbrk(at, "${"));)
-			if (strncmp(++at, name, len) == 0 && !isalnum((unsigned char)at[len]) && at[len] != '_')
-				return 1;
-	return 0;
-}
-
-/* The succeeded tasks that differ from the new ones only in the parameters of the run. */
-struct kept {
-	json_t *names;      /* an object, used as a set */
-	json_t *parameters; /* the values of --set */
-};
-
-/* Reports a kept task whose command refers to a parameter that --set changes, and removes it from the set. */
-static int report_outdated(void *ctx, json_t *task)
-{
-	const struct kept *kept = ctx;
-	const char *name = task_text(task, "name"), *parameter;
-	const int is_kept = json_object_get(kept->names, name) && task_number(task, "retried_by") <= 0;
-	json_t *value;
-
-	json_object_foreach (is_kept ? kept->parameters : NULL, parameter, value) {
-		if (json_equal(value, json_object_get(json_object_get(task, "env"), parameter)) ||
-		    !command_mentions(task, parameter))
-			continue;
-		say("%s keeps its result, which used the earlier value of %s; to repeat it, use --task %s", name,
-		    parameter, name);
-		return json_object_del(kept->names, name);
-	}
-	return 0;
-}
-
-/* All runs get the same parameters, so the commands of one run stand for all. */
-static void print_kept(const struct cli *cli, const char *run, json_t *names)
-{
-	struct kept kept = { names, json_object_get(cli->set, "set") };
-	struct cli all = *cli;
-	void *first;
-
-	all.filter_count = 0;
-	(void)filter_set(&all, "group", run);
-	(void)filter_set(&all, "indices", "no");
-	if (kept.parameters)
-		pages_each_for_hint(&all, DTSS_NEVER, report_outdated, &kept);
-	first = json_object_iter(names);
 	if (json_object_size(names) > 2)
 		say("%s and %zu other tasks keep their results", json_object_iter_key(first),
 		    json_object_size(names) - 1);
@@ -145,7 +96,6 @@ static int has_old_parameters(const struct cli *cli, const json_t *step)
 static void print_notices(const struct cli *cli, const json_t *plan)
 {
 	json_t *counts = json_object(), *kept = json_object(), *step;
-	const char *run = NULL;
 	char line[4 * DTSS_NAME_LEN_MAX];
 	const char *text;
 	size_t i;
@@ -157,7 +107,6 @@ static void print_notices(const struct cli *cli, const json_t *plan)
 		snprintf(line, sizeof line, "%s is %s%s", task_text(step, "task"), task_text(step, "message"),
 			 chooses ? "; its dependents run again even if the verdict stays the same" : "");
 		if (has_old_parameters(cli, step)) {
-			run = task_text(step, "run");
 			json_object_set_new(kept, task_text(step, "task"), json_true());
 		} else if (chooses || json_is_false(json_object_get(step, "selected"))) {
 			json_object_set_new(counts, line,
@@ -167,8 +116,7 @@ static void print_notices(const struct cli *cli, const json_t *plan)
 	json_object_foreach (counts, text, step)
 		say("%s (%lld %s)", text, (long long)json_integer_value(step),
 		    json_integer_value(step) == 1 ? "run" : "runs");
-	if (run)
-		print_kept(cli, run, kept);
+	print_kept(kept);
 	json_decref(kept);
 	json_decref(counts);
 }

@@ -15,7 +15,7 @@ static const char *const scenarios[] = {
 	"a_repair_waits_for_a_run_that_has_failed_since",
 	"a_failed_index_has_no_result",
 	"a_repair_finishes_guarded_work",
-	"a_new_parameter_is_blamed_only_on_the_tasks_that_use_it",
+	"one_line_names_the_tasks_that_keep_their_results",
 	"a_renamed_task_is_the_same_task",
 	"a_repair_keeps_the_order_of_days",
 	"a_fix_is_followed_into_the_next_workflow",

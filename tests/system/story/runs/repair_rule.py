@@ -186,19 +186,16 @@ def a_repair_finishes_guarded_work():
     same(site.rerun(run, "--failed"), ["publish"])
 
 
-def a_new_parameter_is_blamed_only_on_the_tasks_that_use_it():
+def one_line_names_the_tasks_that_keep_their_results():
     def notices(*arguments):
         return site.spawn("rerun", run, *arguments).finish(0)[1].replace("dtss: ", "").splitlines()
 
     site = Site()
-    site.deploy({"extract": {"run": 'echo "$counter" "$size"'}, "sort": {"run": 'echo count "${mode}"', "after": "extract"},
+    site.deploy({"extract": {"run": "true"}, "sort": {"run": "true", "after": "extract"},
                  "top": {"run": 'test "$count" = 3', "after": "sort"}, "parts": {"run": "true", "array": "1-2"}},
-                top={"set": {"count": "three", "size": "1", "mode": "a"}})
+                top={"set": {"count": "three"}})
     run = site.backfill()
     has("\n".join(notices("--failed", "--set", "count=3", "--dry-run")), "and 2 other tasks keep their results")
-    same(notices("--failed", "--set", "count=3", "--set", "size=1", "--set", "mode=b", "--dry-run")[1:-1],
-         ["sort keeps its result, which used the earlier value of mode; to repeat it, use --task sort",
-          "extract and parts keep their results"])
     same(notices("--task", "parts[1]", "--set", "count=3", "--dry-run")[1:-1],
          ["parts is left alone: it has succeeded with another environment (1 run)", "extract and sort keep their results"])
     same(notices("--failed", "--set", "count=3"),
