@@ -52,6 +52,8 @@ func (a *Attempt) admit(found []finding) error {
 		case actionDecline:
 			if !a.strict {
 				atomic.StoreInt32(&a.passedOn, 1)
+				warnOnce("a task named %q waits for a worker with other code; to run such tasks at once, add %q to Task.Allow",
+					a.Name, f.kind.code())
 			}
 			return noHandler{f.err}
 		case actionRunAndWarn:

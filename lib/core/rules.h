@@ -19,7 +19,8 @@ enum sched_rules {
 	RULES_0_5 = 5, /* Every decision that has changed since release 0.4. */
 	RULES_0_6 = 6, /* Every decision that has changed since release 0.5. */
 	RULES_0_7 = 7, /* Every decision that has changed since release 0.6. */
-	RULES_CURRENT = RULES_0_7
+	RULES_0_8 = 8, /* Every decision that has changed since release 0.7. */
+	RULES_CURRENT = RULES_0_8
 };
 
 /* Selects the rules of a new engine, before anything is loaded into it. */

@@ -140,6 +140,10 @@ class Host(Protocol):
 class _Declined(Exception):
     """The job needs another version of the code, which can read its arguments and steps."""
 
+    def __init__(self, problem: object, advice: str = "") -> None:
+        super().__init__(problem)
+        self.advice = advice  # for the worker's log
+
 
 class Attempt:
     """
@@ -227,7 +231,7 @@ class Attempt:
         decided = _findings.decide_all(found, self._policy()) if found else []
         for action, finding in decided:
             if action is Action.DECLINE:
-                raise _Declined(finding.problem)
+                raise _Declined(finding.problem, _findings.HOW_TO_RUN_AT_ONCE)
             if action is Action.FAIL:
                 raise failure(finding.problem)
         for action, finding in decided:
@@ -357,7 +361,8 @@ class Attempt:
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
         if isinstance(error, _Declined) and self._task.queue.path is not None:  # In memory there is no other code.
             self._task.shape.log_once("", "declined", f"job {self.job} waits for a worker with other code: {error} "
-                                                      "(logged once for each task; dtss why explains the other jobs)")
+                                                      "(logged once for each task; dtss why explains the other jobs)"
+                                                      + error.advice)
             return DECLINED._replace(detail=str(error))
         if isinstance(error, Outage) or (isinstance(error, Refused) and error._is_outage()
                                          and not self._uses_other_store):

@@ -9,6 +9,8 @@ import enum
 from typing import Iterable, List, NamedTuple, Sequence, Tuple
 
 UNKNOWN_FIELD, VALUE_CHANGED = "ignored_field", "value_changed"  # the codes of the warnings
+HOW_TO_RUN_AT_ONCE = ('; to run such jobs at once, set extra="ignore" explicitly on a Pydantic model, or submit them '
+                      f'with allow=["{UNKNOWN_FIELD}"]')
 
 
 class Finding(NamedTuple):

@@ -176,7 +176,7 @@ def test_an_ordinary_job_waits_for_a_busy_worker_and_has_not_run_before(place, o
     place.until(lambda: busy.state == "running")
     assert pay.submit(Order(amount=1)).result(30) == "old"
     expires = datetime.now(timezone.utc) + timedelta(seconds=3)
-    jobs = [pay.submit(order), pay.options(expires=expires).submit(order)]
+    jobs = [pay.submit(order), pay.options(expires=expires, strict=True).submit(order)]
     place.until(lambda: "has no field dry_run" in place.dtss("show", str(jobs[0].id)))
     place.until(lambda: time.time() > expires.timestamp())
     Path("free").touch()
@@ -186,6 +186,58 @@ def test_an_ordinary_job_waits_for_a_busy_worker_and_has_not_run_before(place, o
     for worker in old, new:
         worker.terminate()
     assert "without a key" not in str(new.communicate(timeout=30))
+
+
+SAME_WORKER = """
+    import os, time, dtss, {module} as pydantic
+    q = dtss.open("jobs.db")
+
+    class Order(pydantic.BaseModel):
+        amount: int
+
+    class Tolerant(Order, extra="ignore"):
+        pass
+
+    @q.task(name="busy")
+    def busy():
+        while not os.path.exists("free"):
+            time.sleep(0.01)
+
+    @q.task(name="pay")
+    def pay(order: Order):
+        return order.amount
+
+    @q.task(name="tolerate")
+    def tolerate(order: Tolerant):
+        return order.amount
+"""
+
+
+def test_a_job_that_expires_does_not_wait_for_a_busy_worker(place, on_file, pydantic):
+    place.write("same.py", SAME_WORKER.format(module=pydantic.__name__))
+    pay, Order = new_pay(on_file, pydantic)
+    busy, order = on_file.task(name="busy")(lambda: None).submit(), Order(amount=7, dry_run=True)
+    workers = [place.begin("-m", "dtss", "work", "same:q") for _ in range(2)]
+    place.until(lambda: busy.state == "running")
+    for expires in 15, datetime.now(timezone.utc) + timedelta(seconds=15):
+        job = pay.options(expires=expires).submit(order)
+        assert job.result(30) == 7 and codes(job) == ["ignored_field"] and job.info().attempts == 1
+
+    @on_file.task(name="tolerate")
+    def tolerate(order: Order):
+        pass
+
+    waiting = pay.submit(order)
+    place.until(lambda: "has no field dry_run" in place.dtss("show", str(waiting.id)))
+    for job in pay.options(allow=["ignored_field"]).submit(order), tolerate.submit(order):
+        assert job.result(30) == 7 and codes(job) == [] and job.info().attempts == 1
+    assert waiting.state != "succeeded"
+    Path("free").touch()
+    assert waiting.result(30) == 7
+    for worker in workers:
+        worker.terminate()
+    log = "".join(str(worker.communicate(timeout=30)) for worker in workers)
+    assert 'extra="ignore"' in log and 'allow=["ignored_field"]' in log
 
 
 @pytest.mark.parametrize("old, new, fields", [({"cents": (int, 0)}, {"amount": (int, 0)}, {"cents": 5}),

@@ -15,6 +15,9 @@
  *     offered to the worker that declined it longest ago.
  *
  * An assignment tells its worker which of the two would follow, so a worker that could run the task with a warning can choose.
+ *
+ * A task with a start deadline must not expire beside a worker that could have run it. Only a free worker is its alternative,
+ * and it waits for a busy one only after a worker that was told of no alternative has declined it a second time.
  */
 static int is_declined(const struct attempt *a)
 {
@@ -81,26 +84,50 @@ static uint64_t wait_left_ms(const struct task *t, uint32_t last, int64_t wall_n
 	return last - first < DECLINE_WAIT_COUNT && waited_ms < DECLINE_WAIT_MS ? DECLINE_WAIT_MS - waited_ms : 0;
 }
 
-/* Returns 1 if the task could wait for a worker other than that one, which may be NULL. */
-static int has_other_worker(const struct dtss_sched *s, const struct task *t, const struct worker *except)
+static int is_urgent(const struct dtss_sched *s, const struct task *t)
+{
+	return t->deadline_ns != DTSS_NEVER && sched_since(s, RULES_0_8);
+}
+
+/* Returns 1 if the worker of the task's last attempt has declined an earlier one. */
+static int is_second_offer(const struct task *t)
+{
+	const struct attempt *last = &t->tries->at[t->attempt_count - 1];
+
+	for (const struct attempt *a = t->tries->at; a < last; a++)
+		if (a->worker_name == last->worker_name && is_declined(a))
+			return 1;
+	return 0;
+}
+
+static int is_free_for(const struct worker *w, const struct task *t)
+{
+	return pool_fits(&w->entry, &t->lane->requirement->pool) && !reserve_blocks(w, t);
+}
+
+/* Returns 1 if the task could go to a worker other than that one, which may be NULL. */
+static int has_other_worker(const struct dtss_sched *s, const struct task *t, const struct worker *except,
+			    int must_be_free)
 {
 	for (const struct worker *w = s->first_worker; w; w = w->next)
 		if (w != except && w->status == DTSS_WORKER_ONLINE && health_could_run(w, t) &&
-		    avoid_worker_rank(t, w) < AVOID_UNABLE)
+		    avoid_worker_rank(t, w) < AVOID_UNABLE && (!must_be_free || is_free_for(w, t)))
 			return 1;
 	return 0;
 }
 
 uint64_t decline_wait_ms(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
-	return sched_since(s, RULES_0_7) && decline_any(t) ? wait_left_ms(t, t->attempt_count, now.wall_ns) : 0;
+	if (!sched_since(s, RULES_0_7) || !decline_any(t) || (is_urgent(s, t) && !is_second_offer(t)))
+		return 0;
+	return wait_left_ms(t, t->attempt_count, now.wall_ns);
 }
 
 int decline_goes_to_back(const struct dtss_sched *s, struct dtss_time now, const struct task *t)
 {
 	if (!sched_since(s, RULES_0_7) || !decline_was_last(t))
 		return 0;
-	return decline_wait_ms(s, now, t) == 0 || !has_other_worker(s, t, NULL);
+	return wait_left_ms(t, t->attempt_count, now.wall_ns) == 0 || !has_other_worker(s, t, NULL, 0);
 }
 
 /* Only a handler can make use of the flag, so a command does not pay for the search. */
@@ -110,7 +137,9 @@ int decline_has_alternative(const struct dtss_sched *s, const struct task *t)
 
 	if (!sched_since(s, RULES_0_7) || !a->worker->has_release_7 || t->lane->requirement->pool.sort == TAKES_COMMAND)
 		return 0;
-	return wait_left_ms(t, t->attempt_count - 1, a->granted_ns) > 0 && has_other_worker(s, t, a->worker);
+	if (wait_left_ms(t, t->attempt_count - 1, a->granted_ns) == 0 || (is_urgent(s, t) && is_second_offer(t)))
+		return 0;
+	return has_other_worker(s, t, a->worker, is_urgent(s, t));
 }
 
 /*

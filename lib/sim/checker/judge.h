@@ -207,6 +207,7 @@ struct judge_task {
 	uint32_t declined_on;          /* bit set of the workers that have declined it */
 	uint32_t declined;             /* the number of the last attempt that a worker declined, or 0 */
 	uint32_t declines_in_row;      /* that end with that attempt */
+	uint32_t declined_again;       /* 1: the worker of that attempt had declined it before. */
 	uint32_t live;                 /* enum dtss_attempt_state of the last attempt; 0: none is live */
 	uint64_t fence;                /* of the last attempt */
 	uint32_t worker;               /* index + 1 */

@@ -276,6 +276,7 @@ static uint32_t attempt_decide(struct sim *s, struct judge_task *t, const struct
 	if (o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_DECLINED) { /* 50 to 100 ms for each attempt so far */
 		t->declines_in_row = t->declined + 1 == t->attempts ? t->declines_in_row + 1 : 1;
 		t->declined = t->attempts;
+		t->declined_again = t->declined_on >> (t->worker - 1) & 1;
 		t->declined_on |= 1u << (t->worker - 1);
 		judge_limit_refund(s, t);
 		t->wait_low_ns = (uint64_t)t->attempts * 50 * NS_PER_MS;

@@ -85,6 +85,12 @@ int judge_wait_is_over(const struct sim_judge *j, const struct judge_task *t, ui
 	return since_ns && now_ns > since_ns + ms * NS_PER_MS + JUDGE_SLACK_NS;
 }
 
+/* Returns 1 if the task has a start deadline, and the worker that last declined it might run it at a second offer. */
+static int is_urgent(const struct judge_task *t)
+{
+	return t->deadline_ms && t->declined && !t->declined_again;
+}
+
 /* A suspect has a longer limit. A retry has none if its alternative is a paused worker. */
 int judge_may_await_worker(const struct sim_judge *j, const struct judge_task *t, const struct judge_worker *w,
 			   uint64_t now_ns)
@@ -93,8 +99,11 @@ int judge_may_await_worker(const struct sim_judge *j, const struct judge_task *t
 
 	if (!judge_may_refuse(j, t, w) || !may_have_other_worker(j, t, 1U << (w - j->workers)))
 		return 0;
-	return t->lost || t->loss.may_wait || j->ever_paused ||
-	       !judge_wait_is_over(j, t, t->loss.is_command ? JUDGE_AVOID_COMMAND_MS : handler_ms, now_ns);
+	if (t->lost || t->loss.may_wait || j->ever_paused)
+		return 1;
+	if (is_urgent(t) && t->declines_in_row == t->attempts)
+		return 0;
+	return !judge_wait_is_over(j, t, t->loss.is_command ? JUDGE_AVOID_COMMAND_MS : handler_ms, now_ns);
 }
 
 void judge_health_ended(struct sim *s, struct judge_task *t, const struct dtss_outcome *o)
@@ -201,7 +210,7 @@ void judge_decline_grant(struct sim *s, uint64_t id, const struct judge_worker *
 		return;
 	if (w != &j->workers[t->worker - 1])
 		SOMETIMES(s, SIM_PROBE_DECLINE_PASSED_ON);
-	else if (j->event_ns < t->fair.ready_ns + JUDGE_DECLINE_MS / 2 * NS_PER_MS &&
+	else if (!is_urgent(t) && j->event_ns < t->fair.ready_ns + JUDGE_DECLINE_MS / 2 * NS_PER_MS &&
 		 has_other_worker(s, t, t->unable_on, j->event_true))
 		sim_violate(s, "S21", "a declined task did not wait for a worker that had not declined it", id,
 			    w->now.number);

@@ -181,8 +181,55 @@ START_TEST(a_decline_does_not_meet_the_start_deadline)
 	spec.start_deadline_ms = 5000;
 	settles_in(id = engine_submit(&e, &spec), DTSS_TASK_LEASED);
 	ck_assert_int_eq(engine_started(&e, id), 0);
+	(void)decline(id);
 	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
 	engine_wait(&e, id, DTSS_TASK_EXPIRED, 5100);
+}
+END_TEST
+
+static dtss_task_id start_with_a_deadline(void)
+{
+	struct dtss_task_spec spec = engine_spec("declined");
+	dtss_task_id id;
+
+	spec.start_deadline_ms = 15000;
+	settles_in(id = engine_submit(&e, &spec), DTSS_TASK_LEASED);
+	return id;
+}
+
+/* The worker declines although it has no alternative, as it does without the handler. */
+START_TEST(a_task_with_a_deadline_waits_for_a_busy_worker_only_after_a_second_decline)
+{
+	dtss_task_id load, id;
+
+	(void)join("new");
+	settles_in(load = engine_task(&e, "load"), DTSS_TASK_LEASED);
+	(void)join("old");
+	id = start_with_a_deadline();
+	ck_assert_uint_eq(has_alternative(), 0);
+	ck_assert_str_eq(decline(id)->name, "old");
+	ck_assert_int_eq(engine_ended(&e, id, &declined), 0);
+	engine_pass(&e, 5000);
+	settles_in(id, DTSS_TASK_READY);
+	ck_assert_int_eq(engine_exit(&e, load, 0), 0);
+	ck_assert_str_eq(engine_holder(&e, id)->name, "new");
+}
+END_TEST
+
+/* In the second run, the other worker becomes busy between the assignment and the decline. */
+START_TEST(a_task_with_a_deadline_goes_to_another_worker_only_if_that_is_free)
+{
+	struct engine_agent *first;
+	dtss_task_id id;
+
+	(void)join("a");
+	(void)join("b");
+	first = engine_holder(&e, id = start_with_a_deadline());
+	ck_assert_uint_eq(has_alternative(), 1);
+	if (_i == 1)
+		settles_in(engine_task(&e, "load"), DTSS_TASK_LEASED);
+	ck_assert_int_eq(decline(id) == first, _i);
+	ck_assert_uint_eq(has_alternative(), 0);
 }
 END_TEST
 
@@ -240,6 +287,8 @@ Suite *suite_unit_decline(void)
 	tcase_add_test(t, a_worker_of_an_earlier_release_is_not_sent_the_flag);
 	tcase_add_loop_test(t, a_backlog_without_a_handler_does_not_starve_later_tasks, 0, 2);
 	tcase_add_test(t, a_decline_does_not_meet_the_start_deadline);
+	tcase_add_test(t, a_task_with_a_deadline_waits_for_a_busy_worker_only_after_a_second_decline);
+	tcase_add_loop_test(t, a_task_with_a_deadline_goes_to_another_worker_only_if_that_is_free, 0, 2);
 	tcase_add_test(t, a_snooze_before_a_decline_has_met_the_start_deadline);
 	suite_add_tcase(s, t);
 	return s;
