@@ -66,6 +66,17 @@ func TestTheDecisionsAgreeWithTheVectors(t *testing.T) {
 	}
 }
 
+func TestAWorkerThatPassesATaskOnLogsHowToAvoidTheWait(t *testing.T) {
+	handler := Func(func(context.Context, struct{ Amount int }) (int, error) { return 0, nil })
+	for _, strict := range []bool{false, true} {
+		a := &Attempt{Payload: []byte(`{"cents":1}`), strict: strict, hasAlternative: true, jobs: &Jobs{}}
+		logged := logOf(func() { _, _ = handler(context.Background(), a) })
+		if strings.Contains(logged, `add "ignored_field" to Task.Allow`) == strict {
+			t.Errorf("strict: %v, log: %s", strict, logged)
+		}
+	}
+}
+
 func TestTheFindingsAgreeWithTheVectors(t *testing.T) {
 	type Order struct {
 		Amount int    `json:"amount"`

@@ -8,7 +8,10 @@
 
 /* Returns how many fencing tokens were skipped. Only a restore, or a failover of the store's server, changes that number. */
 uint64_t contact_skipped_fences(const struct dtss_sched *s);
-/* Returns 1 if an agent has not acknowledged this leader after since_ns. One that was offline in the store does not count. */
+/*
+ * Returns 1 if an agent has not acknowledged this leader after since_ns. An offline agent counts too: it may have returned
+ * after a backup was made, or an earlier leader may have marked it offline while waiting for it.
+ */
 int contact_is_missing(const struct dtss_sched *s, uint64_t since_ns);
 /* Returns 1 if an online agent runs attempts that this leader does not know. */
 int contact_has_strangers(const struct dtss_sched *s);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "base/text.h"
+#include "core/dispatch/pause.h"
 #include "core/dispatch/spare.h"
 #include "core/engine.h"
 #include "core/worker/health.h"
@@ -269,6 +270,12 @@ void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w,
 	batch_event(s, now, &e);
 }
 
+/* S60: the wait after a restore covers only the workers in the store, so none is forgotten during it. */
+static int worker_may_have_attempts(const struct dtss_sched *s, const struct worker *w)
+{
+	return w->live || (sched_since(s, RULES_0_8) && pause_reasons(s) & PAUSE_RESTORE);
+}
+
 void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 {
 	uint64_t silent = now.mono_ns - w->last_seen_ns;
@@ -284,7 +291,8 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 		worker_event(s, now, w, DTSS_WORKER_SUSPICIOUS);
 	}
 	/* an operator's word about a machine outlives the machine's silence */
-	if (w->status == DTSS_WORKER_OFFLINE && silent >= s->cfg.worker_forget_ms * NS_PER_MS && !w->live) {
+	if (w->status == DTSS_WORKER_OFFLINE && silent >= s->cfg.worker_forget_ms * NS_PER_MS &&
+	    !worker_may_have_attempts(s, w)) {
 		if (!w->draining && !w->cordoned) {
 			worker_forget(s, now, w, DTSS_CAUSE_NONE);
 			return;
@@ -292,7 +300,7 @@ void worker_due(struct dtss_sched *s, struct dtss_time now, struct worker *w)
 		wheel_cancel(&s->wheel, &w->timer);
 		return;
 	}
-	if (w->status == DTSS_WORKER_OFFLINE && w->live && silent >= s->cfg.worker_forget_ms * NS_PER_MS)
+	if (w->status == DTSS_WORKER_OFFLINE && silent >= s->cfg.worker_forget_ms * NS_PER_MS)
 		wheel_set(&s->wheel, &w->timer, now.mono_ns + s->cfg.lease_ms * NS_PER_MS); /* what it has ends first */
 	else
 		worker_arm(s, w);

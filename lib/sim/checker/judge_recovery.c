@@ -1,27 +1,30 @@
 /* SPDX-License-Identifier: MIT */
 #include "sim/checker/judge_recovery.h"
 
-/* Follows which workers the surviving history has as registered and not offline. */
+/* Follows which workers the surviving history has as registered. After the fork, only an operator may remove one. */
 void judge_restore_event(struct sim *s, const struct dtss_event *e)
 {
 	struct judge_worker *w = e->type == DTSS_EVENT_WORKER ? judge_worker_number(s, e->worker) : NULL;
+	const int is_forked = s->shared.promotion == SHARED_FORKED;
 
 	for (uint32_t i = 0; w && i < s->worker_count; i++) {
 		if (strcmp(s->workers[i].name, w->name) != 0)
 			continue;
-		if (!e->to || e->to == DTSS_WORKER_OFFLINE)
+		if (!e->to && (!is_forked || e->cause != DTSS_CAUSE_NONE))
 			s->shared.awaited &= ~(1U << i);
-		else if (s->shared.promotion != SHARED_FORKED)
+		else if (!is_forked)
 			s->shared.awaited |= 1U << i;
 	}
 }
 
-/* S60. Half a lease is well within the leader's wait for a silent agent, however much the clocks drift. */
+/* S60. Every leader waits longer than wait_ms for a silent agent, however much the clocks drift. */
 void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 {
 	const struct sim_shared *sh = &s->shared;
+	const uint64_t extension_ms = draw_extends_leases(s) && draw_long_job_ms(s) ? SIM_AWAY_MS / 2 : 0;
+	const uint64_t wait_ms = (s->judge.cfg.lease_ms + extension_ms) / 8 * 7;
 
-	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + s->judge.cfg.lease_ms / 2 * SIM_MS)
+	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + wait_ms * SIM_MS)
 		return;
 	for (uint32_t i = 0; i < s->worker_count; i++)
 		for (const struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + (size_t)SIM_PROCS_MAX;

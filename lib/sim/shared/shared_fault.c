@@ -199,15 +199,26 @@ static void shared_replace(struct sim *s)
 		scheduler_close(s, index, for_ns);
 }
 
-/* Attempts that the replica lacks should still be running when it has a leader. */
+/*
+ * S60: attempts that the replica lacks should still be running when it has a leader. Sometimes a worker is cut off too, and that
+ * leader fails just after it has marked the worker offline.
+ */
 static void shared_lose_primary(struct sim *s)
 {
 	const enum shared_promotion before = s->shared.promotion;
+	const uint64_t lease_ns = (s->sched_cfg.lease_ms + (draw_extends_leases(s) ? SIM_AWAY_MS : 0)) * SIM_MS;
+	uint64_t leader_ns;
 
 	shared_promote(s);
-	if (s->shared.promotion != before)
-		shared_prolong(s,
-			       s->shared.down_ns - s->true_ns + (s->shared.lead_ms + s->sched_cfg.lease_ms) * SIM_MS);
+	if (s->shared.promotion == before)
+		return;
+	leader_ns = s->shared.down_ns + s->shared.lead_ms * SIM_MS;
+	shared_prolong(s, leader_ns - s->true_ns + lease_ns);
+	if (s->cfg.faults_off >> DTSS_SIM_FAULT_FAILOVER & 1 || !sim_choose(s, 2))
+		return;
+	shared_cut(s, SIM_PLACE_WORKERS + (uint32_t)sim_choose(s, s->worker_count), leader_ns + lease_ns);
+	agenda_add(s, agenda_item(s, SIM_ITEM_FAILOVER, SIM_PLACE_STORE, SIM_PLACE_STORE),
+		   leader_ns + s->judge.cfg.offline_ms * SIM_MS);
 }
 
 void shared_fault(struct sim *s, uint32_t class, uint64_t until_ns)

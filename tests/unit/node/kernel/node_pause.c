@@ -12,10 +12,12 @@ Suite *suite_unit_node_pause(void);
 static char dir[256], path[300], backup[300];
 
 static uint64_t expect_ms; /* of the schedule */
+static uint64_t forget_ms; /* worker_forget_ms */
 
 static void start(uint64_t paused)
 {
-	struct dtss_node_config cfg = { .size = sizeof cfg, .paused = paused };
+	const struct dtss_config sched = { .size = sizeof sched, .worker_forget_ms = forget_ms };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .paused = paused, .sched = &sched };
 
 	ck_assert_int_eq(dtss_sqlite_open(&cfg.store, path, NULL, 0), 0);
 	r.mirror = mirror_trace_open();
@@ -32,7 +34,7 @@ static void setup(void)
 	snprintf(path, sizeof path, "%s/store.db", dir);
 	snprintf(backup, sizeof backup, "%s/backup.db", dir);
 	r = (struct rig){ .slots = 4 };
-	expect_ms = 0;
+	expect_ms = forget_ms = 0;
 	start(0);
 }
 
@@ -124,6 +126,55 @@ START_TEST(a_silent_agent_is_awaited_for_one_lease)
 	rig_pass(&r, DTSS_LEASE_MS_DEFAULT - 1);
 	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
 	rig_pass(&r, 200);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
+#define AWAY_MS 90000
+#define EXTENDED_MS (AWAY_MS + AWAY_MS / 9 + DTSS_LEASE_MS_DEFAULT)
+
+enum { RESTARTED, OFFLINE_IN_THE_BACKUP, FORGOTTEN_EARLY, OFFLINE_CASES };
+
+static void pass_seconds(uint64_t ms)
+{
+	for (; ms > 0; ms -= 1000)
+		rig_pass(&r, 1000);
+}
+
+/* S60: the store has been ready to extend leases, and the agent is cut off. */
+START_TEST(an_offline_agent_is_awaited_for_the_longest_lease)
+{
+	struct dtss_worker_view worker;
+
+	ck_assert_int_eq(dtss_node_extend_leases(r.node, 1, AWAY_MS), 0);
+	beat(1, 0);
+	if (_i == OFFLINE_IN_THE_BACKUP)
+		pass_seconds(DTSS_OFFLINE_MS_DEFAULT + 1000);
+	forget_ms = _i == FORGOTTEN_EARLY ? 60000 : 0;
+	restore();
+	if (_i == RESTARTED) {
+		pass_seconds(DTSS_OFFLINE_MS_DEFAULT + 1000);
+		node_teardown();
+		start(0);
+	}
+	pass_seconds(EXTENDED_MS - 1000);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	pass_seconds(2000);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+	pass_seconds(DTSS_LEASE_MS_DEFAULT);
+	ck_assert_int_eq(dtss_sched_worker_get(dtss_node_sched(r.node), "w", &worker),
+			 _i == FORGOTTEN_EARLY ? DTSS_E_NOT_FOUND : 0);
+}
+END_TEST
+
+START_TEST(the_wait_ends_when_an_offline_agent_reports)
+{
+	beat(1, 0);
+	pass_seconds(DTSS_OFFLINE_MS_DEFAULT + 1000);
+	restore();
+	pass_seconds(10000);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	beat(2, 0);
 	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
 }
 END_TEST
@@ -320,6 +371,8 @@ Suite *suite_unit_node_pause(void)
 	tcase_add_test(tc, an_ordinary_restart_does_not_wait);
 	tcase_add_test(tc, a_restored_leader_waits_for_unknown_attempts);
 	tcase_add_test(tc, a_silent_agent_is_awaited_for_one_lease);
+	tcase_add_loop_test(tc, an_offline_agent_is_awaited_for_the_longest_lease, 0, OFFLINE_CASES);
+	tcase_add_test(tc, the_wait_ends_when_an_offline_agent_reports);
 	tcase_add_test(tc, an_agent_that_cannot_hear_is_awaited_for_one_lease);
 	tcase_add_test(tc, the_wait_for_unknown_attempts_is_bounded);
 	tcase_add_test(tc, a_pause_lasts_until_it_is_resumed);
