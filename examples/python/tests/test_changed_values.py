@@ -195,8 +195,9 @@ SAME_WORKER = """
     class Order(pydantic.BaseModel):
         amount: int
 
-    class Tolerant(Order, extra="ignore"):
-        pass
+    class Tolerant(Order):
+        class Config:
+            extra = "ignore"
 
     @q.task(name="busy")
     def busy():

@@ -17,6 +17,16 @@ void judge_restore_event(struct sim *s, const struct dtss_event *e)
 	}
 }
 
+static int recovery_has_heard(struct sim *s, uint32_t worker)
+{
+	const struct judge_worker *w = judge_worker_named(s, s->workers[worker].name);
+
+	for (uint32_t i = 0; i < s->scheduler_count; i++)
+		if (w->heard[i].any_true_ns >= s->shared.restored_ns)
+			return 1;
+	return 0;
+}
+
 /* S60. Every leader waits longer than wait_ms for a silent agent, however much the clocks drift. */
 void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 {
@@ -26,6 +36,10 @@ void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 
 	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + wait_ms * SIM_MS)
 		return;
+	for (uint32_t i = 0; i < s->worker_count; i++)
+		if (sh->awaited >> i & 1 && !recovery_has_heard(s, i))
+			sim_violate(s, "S60", "a task was assigned after a restore before a worker had reported",
+				    e->task, i);
 	for (uint32_t i = 0; i < s->worker_count; i++)
 		for (const struct sim_proc *p = s->workers[i].procs; p < s->workers[i].procs + (size_t)SIM_PROCS_MAX;
 		     p++)

@@ -10,6 +10,7 @@ Suite *suite_sim_shared_store(void);
 #define SEEDS (kit_is_thorough() ? 40 : 10)
 #define SEEDS_MAX 1000
 #define LOSS_SEEDS 100
+#define FAILOVER_SEEDS 300
 
 /* Each scenario enables only its own faults. It must come to the situation that the probe describes. */
 static const struct {
@@ -65,13 +66,21 @@ START_TEST(a_cluster_keeps_its_guarantees)
 }
 END_TEST
 
-/* S60: other faults rarely leave an attempt of the lost history running until the next leader could assign a task. */
+/*
+ * S60: other faults rarely leave an attempt of the lost history running until the next leader could assign a task. The second
+ * run adds failovers, and marks a silent worker offline long before its lease ends, as with extended leases.
+ */
 START_TEST(a_leader_waits_for_its_agents_after_a_loss)
 {
 	struct dtss_sim_config cfg = { .size = sizeof cfg, .flags = DTSS_SIM_SHARED, .faults_off = ~BIT(PROMOTE) };
+	const struct dtss_config sched = { .size = sizeof sched, .suspicious_ms = 4000, .offline_ms = 5000 };
 	struct dtss_sim_result result = { .size = sizeof result };
 
-	for (cfg.seed = 1; cfg.seed <= LOSS_SEEDS; cfg.seed++) {
+	if (_i == 1) {
+		cfg.faults_off &= ~BIT(FAILOVER);
+		cfg.sched = &sched;
+	}
+	for (cfg.seed = 1; cfg.seed <= (_i == 1 ? FAILOVER_SEEDS : LOSS_SEEDS); cfg.seed++) {
 		struct dtss_sim *sim;
 
 		ck_assert_int_eq(dtss_sim_create(&sim, &cfg, NULL), 0);
@@ -106,7 +115,7 @@ Suite *suite_sim_shared_store(void)
 
 	tcase_set_timeout(seeds, 120);
 	tcase_add_loop_test(seeds, a_cluster_keeps_its_guarantees, 0, (int)(sizeof scenarios / sizeof *scenarios));
-	tcase_add_test(seeds, a_leader_waits_for_its_agents_after_a_loss);
+	tcase_add_loop_test(seeds, a_leader_waits_for_its_agents_after_a_loss, 0, 2);
 	tcase_add_test(seeds, a_store_under_test_cannot_be_shared);
 	suite_add_tcase(suite, seeds);
 	return suite;
