@@ -235,8 +235,6 @@ void admit_route(struct exchange *x);
 /* request.c: a header, or a parameter of the query. NULL: there is none, or the client has left. */
 const char *exchange_header(const struct exchange *x, const char *name);
 const char *exchange_parameter(const struct exchange *x, const char *name);
-/* Returns 1 if the query names the parameter, even without a value, for which exchange_parameter() returns NULL. */
-int exchange_has_parameter(const struct exchange *x, const char *name);
 void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyValueIterator visit, void *cls);
 
 /* Returns NULL if there is no memory. */

@@ -136,10 +136,14 @@ static void many_answered(struct exchange *x, const struct dtss_answer *answer)
 
 /* ---- what is to be done ---- */
 
-/* The other parameters are after, all, dry_run and priority. */
-static int is_filter(const struct json_field *parameter)
+/* A parameter without "=" reads as absent, which for a filter or dry_run would widen the request. */
+static enum MHD_Result refuse_bare_name(void *x, enum MHD_ValueKind kind, const char *name, const char *value)
 {
-	return parameter->offset < sizeof(struct listing);
+	(void)kind;
+	if (value || strcmp(name, "after") == 0 || strcmp(name, "all") == 0)
+		return MHD_YES;
+	reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
+	return MHD_NO;
 }
 
 /* A filter that is there and empty is a mistake, such as a variable that a script did not set; and so may be no filter. */
@@ -151,12 +155,14 @@ static int many_check(struct exchange *x, const struct many *m)
 	for (size_t i = 0; i < known->count; i++) {
 		const char *name = known->fields[i].name;
 		const char *text = exchange_parameter(x, name);
-		const int narrows = is_filter(&known->fields[i]) || strcmp(name, "dry_run") == 0;
 
-		if (text ? !text[0] : narrows && exchange_has_parameter(x, name))
+		if (text && !text[0])
 			return reply_field(x, DTSS_E_INVALID, name, "a value that is not empty");
-		given += text && is_filter(&known->fields[i]);
+		given += text && known->fields[i].offset < sizeof m->listing;
 	}
+	exchange_each(x, MHD_GET_ARGUMENT_KIND, refuse_bare_name, x);
+	if (x->status)
+		return DTSS_E_INVALID;
 	if (given == 0 && !m->all)
 		return reply_field(x, DTSS_E_INVALID, "all", "a filter such as queue, or all=yes to select every task");
 	return 0;

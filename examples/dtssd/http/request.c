@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: MIT */
-#include <string.h>
 #include <strings.h>
 #include "dtssd/http/relay.h"
 #include "dtssd/server.h"
@@ -31,14 +30,6 @@ const char *exchange_header(const struct exchange *x, const char *name)
 const char *exchange_parameter(const struct exchange *x, const char *name)
 {
 	return lookup(x, MHD_GET_ARGUMENT_KIND, name);
-}
-
-int exchange_has_parameter(const struct exchange *x, const char *name)
-{
-	if (!x->connection || x->relay)
-		return exchange_parameter(x, name) != NULL;
-	return MHD_lookup_connection_value_n(x->connection, MHD_GET_ARGUMENT_KIND, name, strlen(name), NULL, NULL) ==
-	       MHD_YES;
 }
 
 void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyValueIterator visit, void *cls)
