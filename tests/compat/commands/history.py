@@ -54,7 +54,7 @@ class Worker:
         self.attempts: Dict[int, Dict[str, int]] = {}
         self.specs: Dict[int, Dict[str, Any]] = {}
         self.beat = {"name": name, "incarnation": 1, "number": 0, "max_tasks": slots, **members,
-                     "tags": [*tags, "dtss:2", "dtss:3", "dtss:4", "dtss:5", "dtss:6", "dtss:files"]}
+                     "tags": [*tags, *(f"dtss:{release}" for release in range(2, 8)), "dtss:7:timeouts", "dtss:files"]}
         self.poll()
 
     def heartbeat(self) -> Dict[str, Any]:
@@ -220,7 +220,8 @@ class History:
         self.stage.set_time("2025-03-05T14:00:00")
         array = submit("shards", "alice", "shard", array="8-11", max_active=1, tags=["arm"], queue="batch",
                        labels={"group": "import"})
-        encode = submit("encode", "bob", "ffmpeg", "-i", "new.mov", hold=True, tags=["gpu"], concurrency={"db": 4})
+        encode = submit("encode", "bob", "ffmpeg", "-i", "new.mov", hold=True, tags=["gpu"], concurrency={"db": 4},
+                        no_requeue=True)
         submit("merge", "bob", "merge", after=[array, encode], tags=["nobody"])
         submit("parked", "bob", "true", hold=True, priority=30, key="a1", rate={"crm": "30/m"})
         submit("tomorrow", "alice", "remind", not_before="2025-03-06T09:15:00Z", queue="mail", tags=["nobody"])
@@ -240,8 +241,25 @@ class History:
         self.stage.set_time("2025-03-05T15:29:00")
         self.do(f"dtss release {encode}")
         west.start(encode, stdout="frame 1\n")
+        west.poll()  # The attempt gets an extended lease.
+        self.do(f"dtss timeout {encode} 3d && dtss timeout {self.ids['tomorrow']} 90s")
+        self.failed_jobs()
         self.leases()
         self.stage.set_time(NOW)
+
+    def failed_jobs(self) -> None:
+        """Let function jobs fail with two kinds of error."""
+        dtssd = self.stage.dtssd
+        take = {"worker": "shop", "handlers": ["parse"], "queues": ["web"], "tags": ["http"], "wait_ms": 1000}
+        for name, doc, error in (("untitled", "memo", "KeyError: 'title'"), ("torn", "atlas", "ValueError: page 7"),
+                                 ("undated", "zine", "KeyError: 'date'"), ("unsigned", "bill", "KeyError: 'name'")):
+            self.stage.advance(2)
+            self.ids[name] = dtssd.call("/tasks", {"handler": "parse", "args": {"doc": doc, "pages": [1, len(doc)]},
+                                                   "queue": "web", "tags": ["http"]})["id"]
+            (lease,) = dtssd.call("/leases", take)["leases"]
+            self.stage.advance(0.5)
+            dtssd.call(f"/leases/{lease['lease']}/fail", {"error": error})
+            self.stage.settle()
 
     def leases(self) -> None:
         """Let a worker of the HTTP API complete one job, and hold another."""

@@ -8,30 +8,32 @@ from typing import Any, Dict, List
 WRITING = """run, submit, step, progress, cancel, retry, mark, hold, release, promote, priority, rm, workers forget,
     drain, cordon, uncordon, queue pause, queue resume, queue set, limit set, token create, token rotate, token revoke,
     schedule add, schedule edit, schedule pause, schedule resume, schedule fire, schedule rm, schedule backfill,
-    schedule import, apply, signal, rerun, group close, outbox, store backup, store copy, store gc"""
+    schedule import, timeout, apply, signal, rerun, group close, outbox, store backup, store copy, store gc"""
 NOT_RECORDED = {
     "up, down, ui, rehearse, cluster init, cluster invite": "they start programs, or print this machine's names",
     "cell add, cell rm, cluster remove, cluster recover, cluster resume, store restore": "they need another setup",
     "logs --new, events --follow": "they run until they are interrupted",
 }
 
+FINGERPRINT = "--fingerprint $(dtss errors --name parse | head -n 1 | cut -f6)"
 TASK_FILTERS = [
     "--name encode", "--search ENC", "--key z9", "--queue mail", "--label team", "--label team=billing --label urgent",
     "--cause timeout,out_of_memory", "--worker east", "--owner alice --queue web",
     "--mine --queue web --token-file alice.token", "--array {shards}", "--group import", "--cell 0 --key q1",
-    "--since 2h", "--until 2025-03-03T08:20:00Z",
+    "--since 2h", "--until 2025-03-03T08:20:00Z", "--error keyerror", "--error 'no such customer'", FINGERPRINT,
+    "--arg doc=memo", "--arg 5",
 ]
 # The other commands that select tasks get several filters at once.
 COMBINED_FILTERS = [
     "--name invoice --search INV --key z9 --queue mail --label team=billing --cause exit --cell 0",
     "--worker east --owner alice --since 3d --until 1h", "--mine --queue web --token-file alice.token",
-    "--array {shards}", "--group videos",
+    "--array {shards}", "--group videos", f"--error TITLE --arg doc=memo {FINGERPRINT}",
 ]
 PER_CELL = """workers, stats, top --interval 100ms, queue ls, limit ls, schedule ls, group ls, usage,
     audit --action token"""
 STATES = "blocked held delayed ready leased running succeeded failed cancelled skipped expired quarantined".split()
 TASKS = """report invoice archive crash slow poison boxed unwanted late manual sensor shards encode merge parked
-    tomorrow homeless cold listener summary flaky welcome""".split()
+    tomorrow homeless cold listener summary flaky welcome untitled""".split()
 
 # Each of these is recorded twice: as it is, and with --json.
 READS_WITH_JSON = """
@@ -44,6 +46,9 @@ READS_WITH_JSON = """
     why etl
     why --warnings
     show --warnings
+    errors
+    errors --queue mail
+    errors --name none
     logs {report}
     logs --attempt 2 {invoice}
     logs --array {shards}
@@ -116,7 +121,11 @@ READS = """
     dtss ls --token-file viewer.token --columns id,queue
     dtss ls --token-file carol.token --mine --columns id,owner
     dtss token ls --token-file viewer.token
+    dtss ls --arg memo --token-file viewer.token
+    dtss ls --fingerprint none
     dtss show
+    dtss show --args {untitled}
+    dtss show --args --name parse
     dtss logs --stderr {report}
     dtss logs --tail 2 {report}
     dtss logs --follow {report}
@@ -187,6 +196,21 @@ WRITES = """
     dtss retry --json {tomorrow}
     dtss retry --queue lines --state cancelled
     dtss retry {parked}
+    dtss retry {untitled} --set doc=note --set pages=[2] >retry && cat retry && dtss show --args $(cat retry)
+    dtss retry {untitled} --set doc=again
+    dtss retry {torn} --set none=1
+    dtss retry {poison} --set doc=note
+    dtss retry --json {torn} --set-args '{{"doc":"map"}}' --steps repeat --timeout 5m --retries 2 --cpus 2 --mem 1G
+    dtss retry --dry-run --error keyerror --timeout 2h
+    dtss retry --arg zine --steps keep
+    dtss retry --fingerprint $(dtss errors --name parse | cut -f6)
+    dtss ls --name parse --columns id,state,retry_of,args,error
+    dtss timeout {parked} 2h
+    dtss timeout --json {encode} 4d
+    dtss timeout {shards} 30m
+    dtss timeout {report} 1h
+    dtss timeout {welcome} 1h
+    dtss timeout {parked} 10
     dtss mark --reason fixed {poison} succeeded
     dtss mark --json {late} succeeded
     dtss mark {report} succeeded
@@ -250,6 +274,9 @@ RUNS = """
     dtss submit --key s --set word=bye -f steps.yaml
     dtss wait --group steps-s && dtss logs --group steps-s --name second
     A=b dtss run --tag real --shared --no-requeue -- printenv A
+    dtss submit --cwd / --tag real --name late --timeout 1h --hold -- sleep 600 >late && dtss timeout $(cat late) 50ms
+    dtss release $(cat late) && dtss wait $(cat late)
+    dtss submit --cwd / --tag real --wait --name paths --each in/a.txt -- echo {{/}} {{/.}} && dtss logs --name paths
 """
 # Slurm's commands. The name of the user who runs the test is replaced, or its column is left out.
 SLURM = """
@@ -264,6 +291,15 @@ SLURM = """
     sacct
     sacct -P -o JobID,JobName,Partition,State,ExitCode,Submit,Timelimit,ReqMem
     scontrol show job $(cat sweep) | grep -oE '(JobName|JobState|Reason|TimeLimit|Partition|ArrayTaskId)=[^ ]*'
+    scontrol update JobId=$(cat sweep) TimeLimit=+30 && squeue -h -n sweep -o '%F %l'
+    scontrol update JobId=$(cat sweep) Priority=5
+    scontrol update JobId=$(sbatch --parsable --hold -J alarm -t 10 --signal USR1@60 --wrap true) TimeLimit=20
+    scontrol update NodeName=east State=DRAIN Reason=fan && sinfo -h -N -n east -o '%N %T %E'
+    scontrol update NodeName=east State=RESUME && sinfo -h -N -n east -o '%N %T'
+    seff $(sacct -nPX --name broken -o JobID) | head -n 3
+    seff 4711
+    sbatch --wait -C real -o ranks.out --wrap 'srun -O -n 2 -l printenv SLURM_PROCID' && sort ranks.out
+    sbatch --wait -C real -o /dev/null --wrap 'srun -O -n 2 sh -c "exit \\$((SLURM_PROCID + 4))"'
     scontrol show hostnames 'n[01-03]'
     scancel -n merge && sacct -nPX --name merge -o JobName,ExitCode
     srun -C real sh -c 'echo $SLURM_PROCID; exit 7'
@@ -281,8 +317,8 @@ def lines(text: str) -> List[str]:
 def form_of(command: str) -> str:
     """Return the rule of compare.py for the output of a command."""
     for form, pattern in (("schema", "dtss workflow schema"), ("json", "--json"),
-                          ("exact", r"--columns|dtss (logs|result|run) |--to got"),
-                          ("exact", "^s(batch|queue|acct|info|control|run)"),
+                          ("exact", r"--columns|dtss (logs|result|run|show --args) |--to got"),
+                          ("exact", "^s(batch|queue|acct|info|control|run|eff)"),
                           ("listing", r"dtss (show|stats|schedule show|runs \$)")):
         if re.search(pattern, command):
             return form
@@ -297,8 +333,8 @@ def steps(ids: Dict[str, int], columns: List[str]) -> List[Dict[str, Any]]:
     reads += [f"dtss {command} --cell 0" for command in names(PER_CELL)]
     reads += [f"dtss ls --columns id --state {state}" for state in STATES]
     reads += [f"dtss ls --indices --columns id {one}" for one in TASK_FILTERS]
-    reads += [f"dtss {verb} {one} --state succeeded,failed" for verb in ("show", "why", "logs", "eta", "wait")
-              for one in COMBINED_FILTERS]
+    reads += [f"dtss {verb} {one} --state succeeded,failed"
+              for verb in ("show", "why", "logs", "eta", "wait", "errors") for one in COMBINED_FILTERS]
 
     def of(commands: List[str], writes: bool) -> List[Dict[str, Any]]:
         return [{"command": one.format(**ids), "form": form_of(one), "writes": writes} for one in commands]
