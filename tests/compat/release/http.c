@@ -136,8 +136,10 @@ static int is_recorded_response(const json_t *line)
 		is = from_bytes(text, reply.len);
 	else if (sends_lines(line) || strstr(type, "ndjson"))
 		is = recorded_json_lines(text);
+	else if (reply.json && !strstr(type, "octet-stream")) /* A payload is bytes, even if they are JSON. */
+		is = json_incref(reply.json);
 	else
-		is = reply.json ? json_incref(reply.json) : json_string(text);
+		is = json_string(text);
 	same = recorded_same("", hex ? hex : json_object_get(line, "answer"), is);
 	json_decref(is);
 	return same;

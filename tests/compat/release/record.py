@@ -184,7 +184,7 @@ def record_http(build, to):
         [trace] = pathlib.Path("store.db.trace").iterdir()
         shutil.copyfile(trace, to / "scheduler.trace")
     with scheduler(build, to, to / "store.db") as dtssd:
-        lines += play(dtssd.url, "resume", scenario.RESUME + scenario.ADDED_IN_0_6)
+        lines += play(dtssd.url, "resume", scenario.RESUME + scenario.ADDED_IN_0_6 + scenario.ADDED_IN_0_7)
     check_routes(lines)
     write_lines(to / "http.jsonl", lines)
     return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]

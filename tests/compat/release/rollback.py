@@ -10,6 +10,7 @@ import sys
 
 import stores
 import stores_0_6
+import stores_0_7
 from deployment import ADMIN, KINDS, Deployment, release_of
 from harness import Client, has, until
 from upgrade import Cluster
@@ -120,6 +121,8 @@ def features_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
         pathlib.Path("dtssd.conf").write_text(f"keep = forever\nfiles = {site.dir}/files\nlease_ms = 600000\n")
         pathlib.Path("files").mkdir()
         site.config, site.env["CWD"] = site.dir / "dtssd.conf", "--cwd /"
+        if release_of(old) >= 7:
+            site.config = stores_0_7.config_with(site, site.config, stores_0_7.GRANTING)
         stores.create_in_2020(site, old, *cluster.options(0))
         if kind == "sqlite":
             cluster.restart(0, new)
@@ -135,11 +138,17 @@ def features_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
             stores.create_0_5(site, new)
             if release_of(old) >= 6:
                 stores_0_6.create(site, new, leader_of(cluster))
+            if release_of(old) >= 7:
+                stores_0_7.create(site, new, leader_of(cluster))
+                site.config = stores_0_7.config_with(site, site.config, {"away_ms": 600000})
         for number in sorted(cluster.members.keys() - {2}):
             cluster.restart(number, old)
         with site.agent(old, site.env["DTSS_URL"]):
             site.run(old, stores.READ_0_5)
             site.run(old, stores.RESUME_0_5)
+            if release_of(old) >= 7:
+                stores_0_7.check_terms(site, leader_of(cluster))
+                stores_0_7.resume(site, old, leader_of(cluster))
             if release_of(old) >= 6:
                 stores_0_6.resume_leases(site, leader_of(cluster))
                 stores_0_6.resume(site, old)

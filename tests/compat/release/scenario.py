@@ -279,6 +279,21 @@ ADDED_IN_0_6 = [
     TAKE, *[post("leases/$LEASE/complete", {"result": "sent"})] * 2, *get(f"tasks/{JOB}/result"),
     post("leases/none/extend", {}),
 ]
+BROKEN = JOB + 1
+# Errors, retries with changes, and time limits. stores_0_7.py covers the terms of running attempts.
+ADDED_IN_0_7 = [
+    post("tasks", {"handler": "email", "args": {"to": "bob", "copies": 1}, "queue": "jobs", "tags": ["h"]}),
+    post("leases", {**TAKE[2], "extended_leases": True}), post("leases/$LEASE/fail", {"error": "KeyError: 'bob' 42"}),
+    post("queues/jobs/pause"),
+    *get("errors?queue=jobs", "tasks?error=keyerror&fields=id,error_message,fingerprint", "tasks?fields=payload",
+         "tasks?arg=to%3Dbob&fields=id,args_preview", "tasks?fingerprint=000000000001", f"tasks/{BROKEN}/args"),
+    post(f"tasks/{BROKEN}/retry", {"args": {"to": "cy"}}), post(f"tasks/{BROKEN}/retry-with", {"set": {"none": "1"}}),
+    *[post(f"tasks/{BROKEN}/retry-with", {"set": {"to": "cy", "copies": "2"}, "steps": "repeat", "timeout_ms": 300000,
+                                          "attempts_max": 3, "resources": {"cpu": 2000}})] * 2,
+    *get(f"tasks/{BROKEN + 1}/args"), post(f"tasks/{BROKEN + 1}/timeout", {"timeout_ms": 3600000}),
+    post("tasks/3/timeout", {"timeout_ms": 1000}),
+    post("schedules", {**NEVER, "name": "digest", "task": {"handler": "email", "args": {"to": "all"}}}),
+]
 
 AFTER_COUNT = r"(?<=\d ).+"
 # Shell commands, run in order against the recorded store and a real agent named w. Their exit status and stdout are
@@ -342,4 +357,6 @@ COMMANDS = [
     "dtss submit --queue later --tag nobody --in 24h -- true >&2 && dtss promote --json --queue later",
     ("dtss priority --queue later 3", AFTER_COUNT), "dtss ls --queue later --columns state,priority",
     "A=b dtss run --tag x --shared --no-requeue -- printenv A",
+    'id=$(dtss submit --hold --tag x --name late -- sleep 600) && dtss timeout "$id" 50ms >&2 && dtss release "$id"',
+    "dtss wait --name late", "dtss errors --name late | cut -f1,2,6,7", "dtss retry --json --name late --timeout 10ms",
 ]

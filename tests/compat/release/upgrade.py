@@ -45,6 +45,15 @@ FEATURES_0_6 = """
     dtss promote --name shared{step} && dtss wait --name shared{step}
     test "$(dtss logs --owner team --name shared{step})" = {step}
 """
+# Likewise for the gate of 0.7. A task waits with its changed limit until the next step.
+FEATURES_0_7 = """
+    dtss timeout "$(dtss submit --queue slow --name limit{step} --timeout 1h --hold -- sleep 600)" 50ms
+    [ {step} = 1 ] || (dtss release --name limit$(({step} - 1)) && ! dtss wait --name limit$(({step} - 1)))
+    test "$(dtss errors --queue slow --cause timeout | wc -l)" = $(({step} - 1))
+    dtss timeout "$(dtss ls --name long --columns id)" {step}h
+    ! dtss submit --wait --queue fix --name fix{step} --timeout 1ms -- sleep 0.3
+    dtss retry --name fix{step} --timeout 1h && dtss wait --name fix{step}
+"""
 FLOW = """name: flow
 queue: lab
 tasks:
@@ -94,7 +103,7 @@ class Cluster:
 
 
 def upgrade(site, cluster, old, new):
-    cluster.features = [FEATURES_0_4, FEATURES_0_5, FEATURES_0_6][:release_of(old) - 3]
+    cluster.features = [FEATURES_0_4, FEATURES_0_5, FEATURES_0_6, FEATURES_0_7][:release_of(old) - 3]
     pathlib.Path("later.yaml").write_text("queue: later\ntasks: {a: {run: 'true'}}\n")
     pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
