@@ -16,7 +16,7 @@ RELEASES = Path("tests/compat/release")
 @dataclass
 class Layout:
     size: int = 0
-    members: dict[str, tuple[int, str]] = field(default_factory=dict)  # The offset and type of each path, such as u.a.b.
+    members: dict[str, tuple[int, str]] = field(default_factory=dict)  # offset and type by path, such as u.a.b
     unions: set[str] = field(default_factory=set)
 
     def has_size_field(self) -> bool:
@@ -26,8 +26,8 @@ class Layout:
 def layouts(clang: str, include: Path) -> dict[str, Layout]:
     """Return the public structs. Each includes the members of its unnamed structs and unions."""
     source = "".join(f"#include <{path.relative_to(include)}>\n" for path in sorted(include.glob("dtss/*.h")))
-    dump = subprocess.run([clang, f"-I{include}", "-x", "c", "-", "-fsyntax-only", "-Xclang",
-                           "-fdump-record-layouts-complete"], input=source, stdout=subprocess.PIPE, text=True, check=True)
+    command = [clang, f"-I{include}", "-x", "c", "-", "-fsyntax-only", "-Xclang", "-fdump-record-layouts-complete"]
+    dump = subprocess.run(command, input=source, stdout=subprocess.PIPE, text=True, check=True)
     found = {}
     for name, rows, size in re.findall(r"0 \| struct (dtss_\w+)\n(.*?)\[sizeof=(\d+)", dump.stdout, re.S):
         layout = found[name] = Layout(int(size))
