@@ -22,6 +22,26 @@ static const char *find_program(const char *command)
 	return strchr(command, '/') ? command : "";
 }
 
+static int is_launcher(const char *command)
+{
+	const char *name = strrchr(command, '/') ? strrchr(command, '/') + 1 : command;
+
+	return list_has("env,nice,nohup,numactl,stdbuf,taskset,time,timeout", name);
+}
+
+/* Skips launchers such as "time -p", whose program is their first argument that can be run. */
+static const char *real_program(char *const *command)
+{
+	const char *path = find_program(*command);
+
+	while (is_launcher(path) && command[1]) {
+		const char *next = find_program(*++command);
+
+		path = access(next, X_OK) == 0 ? next : path;
+	}
+	return path;
+}
+
 /* A shorter prefix would also match libmpir, which does arithmetic, and libmpiseq, which stands in for MPI in serial programs. */
 static int is_mpi(const char *name)
 {
@@ -30,7 +50,7 @@ static int is_mpi(const char *name)
 }
 
 /* ldd has the system's loader resolve the libraries as it would for a run, and then stop before any code of the program. */
-const char *mpi_library_of(const char *command)
+const char *mpi_library_of(char *const *command)
 {
 	const char *found = NULL;
 	FILE *list = fdopen(memfd_create("ldd", 0), "r");
@@ -43,7 +63,7 @@ const char *mpi_library_of(const char *command)
 		(void)dup2(fileno(list), STDOUT_FILENO);
 		(void)dup2(fileno(list), STDERR_FILENO);
 		(void)unsetenv("LD_PRELOAD"); /* A profiler's libraries say nothing about the program. */
-		(void)execl("/usr/bin/ldd", "ldd", "--", find_program(command), (char *)NULL);
+		(void)execl("/usr/bin/ldd", "ldd", "--", real_program(command), (char *)NULL);
 		_exit(CLI_NOT_STARTED);
 	}
 	(void)waitpid(child, NULL, 0);

@@ -4,8 +4,9 @@
 
 /*
  * Returns the name of an MPI library that the command links directly or indirectly, or NULL if it has none or cannot be
- * inspected. The command is looked up as by execvp(), and is not run. The caller must not free the name.
+ * inspected. The command is an argument list as for execvp(), and is not run. It may start with a launcher such as time.
+ * The caller must not free the name.
  */
-const char *mpi_library_of(const char *command);
+const char *mpi_library_of(char *const *command);
 
 #endif

@@ -170,16 +170,16 @@ static int count_tasks(void)
 }
 
 /* srun has no process manager for MPI, so each task would do the whole work as rank 0 of 1. */
-static void refuse_mpi(const char *command, int tasks)
+static void refuse_mpi(char *const *command, int tasks)
 {
 	const char *type = given_or("mpi", env_value("SLURM_MPI_TYPE"));
 	const int wants_copies = type && strcmp(type, "none") == 0;
 	const char *library = tasks > 1 && !wants_copies ? mpi_library_of(command) : NULL;
 
 	if (library)
-		fail("%s links %s, but srun cannot start MPI ranks; use \"mpiexec -n %d %s\" in an sbatch script, "
-		     "or add --mpi=none to run %d independent copies",
-		     command, library, tasks, command, tasks);
+		fail("the program links %s, but srun cannot start MPI ranks; use \"mpiexec -n %d %s ...\" in an sbatch "
+		     "script, or add --mpi=none to run %d independent copies",
+		     library, tasks, command[0], tasks);
 }
 
 int srun_step(char **command, int is_job)
@@ -200,7 +200,7 @@ int srun_step(char **command, int is_job)
 		fail("cannot enter %s: %s", given("chdir"), strerror(errno));
 	inherit("open-mode", MODE_VARIABLE);
 	request_export();
-	refuse_mpi(command[0], launch.tasks);
+	refuse_mpi(command, launch.tasks);
 	claim_resources(launch.tasks, is_job);
 	if (at && strtoull(at + 1, NULL, 10) > clock_ms())
 		launch.timers[TIMER_WARNING] =

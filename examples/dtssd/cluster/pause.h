@@ -9,7 +9,7 @@
 #define PAUSE_RESTORE_TEXT                                                                                              \
 	"the store was restored: no task starts until the workers have reported and have stopped their earlier tasks; " \
 	"a missing worker is waited for until its lease ends, which for an extended lease takes longer than away_ms; "  \
-	"if a worker is dead, run: dtss workers forget WORKER"
+	"for each offline worker that will not return, run: dtss workers forget WORKER"
 
 /* Logs each change of dtss_node_paused(). *logged is the value that was logged last, and starts at 0. */
 void pause_log(const struct server *s, uint32_t *logged);

@@ -20,10 +20,11 @@
 static const char *const selections[] = {
 	TASK_FILTERS(FILTER_NAME) TASK_FILTERS_FINISHED(FILTER_NAME)
 	"filter", "where", "query", "select", "selector", "selection", "task", "task_id", "job", "job_id", "run", "status",
-	"from", "to", "before", "older_than", "exclude", "except", "limit", "max", "count", NULL
+	"queue_name", "task_name", "from", "to", "before", "created_before", "finished_before", "older_than", "older_than_days",
+	"max_age", "days", "exclude", "except", "keep", "limit", "max", "count", NULL
 };
 /* clang-format on */
-static const char *const dry_runs[] = { "dry_run", NULL };
+static const char *const dry_runs[] = { "dry_run", "preview", NULL };
 static const char *const wrappers[] = { "params", "options", "data", NULL }; /* as HTTP clients name their arguments */
 static const char *const ambiguous[] = { "id", "from", "to", NULL }; /* These may also name a request or a person. */
 
@@ -152,6 +153,16 @@ static void refuse_form(struct exchange *x, struct json_reader *r)
 	}
 }
 
+/* Reads the names of a multipart form, as from curl -F dry_run=yes. */
+static void refuse_parts(struct exchange *x)
+{
+	char name[FOLDED_LEN_MAX + 1];
+
+	for (const char *at = x->body; !x->status && (at = strstr(at, " name=\"")); at++)
+		if (sscanf(at, " name=\"%31[^\"]", name) == 1)
+			(void)refuses_member(x, name, NULL, 0, 0);
+}
+
 /* Returns 1 if a body that is no JSON object may hold a selection: it is an array, a list of IDs, or an attempt at JSON. */
 static int may_hide_selection(const struct exchange *x, int is_json)
 {
@@ -178,6 +189,8 @@ int exchange_refuses_body(struct exchange *x)
 		reply_error(x, DTSS_E_INVALID,
 			    "the body is not a valid JSON object, and this route takes no selection from it; "
 			    "omit the body, and give filters as query parameters");
+	else if (x->route->flags & ROUTE_BULK && strncmp(x->body, "--", 2) == 0)
+		refuse_parts(x);
 	else if (!body)
 		refuse_form(x, &r);
 	json_reader_fini(&r);

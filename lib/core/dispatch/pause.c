@@ -20,6 +20,7 @@ int explain_pause(const struct dtss_sched *s, struct dtss_explanation *e, struct
 		     reasons & PAUSE_OPERATOR ?
 			     "the scheduler was started with --paused (dtss cluster resume continues it)" :
 			     "the store was restored, so the scheduler waits until its workers have reported and "
-			     "have stopped their earlier tasks; if a worker is dead, run: dtss workers forget WORKER");
+			     "have stopped their earlier tasks; for each offline worker that will not return, run: "
+			     "dtss workers forget WORKER");
 	return 1;
 }

@@ -178,7 +178,8 @@ def test_several_tasks_of_an_mpi_program_are_refused_without_running_it(lab, lib
     lab.shell("mkdir -p decoy/direct")
     steps = ["srun bin/direct", "srun bin/indirect", "PATH=decoy:bin:$PATH srun direct", "srun -D bin ./direct",
              "srun --export=PATH=$PWD/bin direct", "srun --ntasks-per-node=2 bin/direct",
-             "srun --ntasks-per-gpu=1 bin/direct", "SLURM_MPI_TYPE=pmix srun bin/direct"]
+             "srun --ntasks-per-gpu=1 bin/direct", "SLURM_MPI_TYPE=pmix srun bin/direct",
+             "srun env A=1 timeout -s INT 20 bin/direct", "srun /usr/bin/nice -n 1 bin/indirect"]
     out = job(lab, "-n2 --gpus=2", "".join(f"{step}; echo status $?\n" for step in steps))
     assert out.count(f"links {library}") == out.count("mpiexec -n 2") == out.count("status 1\n") == len(steps), out
     for options in "-n2", "--gpus=2 --gpus-per-task=1":
@@ -197,4 +198,6 @@ def test_an_mpi_program_runs_as_one_task_or_as_copies_on_request(lab):
 def test_other_programs_are_not_taken_for_mpi_programs(lab):
     link_program(lab, "libmpir.so.23")
     assert job(lab, "-n2", "srun bin/direct; SLURM_MPI_TYPE=pmix srun bin/indirect") == "copy\n" * 4
+    link_program(lab, "libmpi.so.12")
+    assert job(lab, "-n2", "srun nice basename bin/direct") == "direct\n" * 2
     assert job(lab, "-n2", "srun missing 2>/dev/null; echo $?") == "127\n"

@@ -14,10 +14,12 @@ MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab")
            ("task_ids", [7]), ("states", ["failed"]), ("status", "failed"), ("Queue", "other"), ("dependsOn", 7),
            ("since", "1h"), ("from", "2026-01-01T00:00:00Z"), ("retried", False), ("filter", {"name": "a"}),
            ("ids", []), ("key", ""), ("array", 0), ("filter", {}), ("limit", 1), ("limit", 0), ("max", 1),
-           ("dry_run", True), ("dryRun", True), ("dry-run", "yes"), ("args", {"n": 2})]
+           ("finished_before", "2020-01-01"), ("preview", True), ("dry_run", True),
+           ("dryRun", True), ("dry-run", "yes"), ("args", {"n": 2})]
+PART = '--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n7\r\n'
 HARMLESS = ["", " \r\n", "{}", "null", "a note", "reason=see+[1]", "\ufeff{}".encode(), {"dry_run": False},
             {"dryRun": False}, {"ids": None}, {"args": []}, {"reason": "r", "id": "req-1", "from": "the dashboard"},
-            {"requested_by": {"name": "ops", "id": 3}}, {"options": {}}]
+            {"requested_by": {"name": "ops", "id": 3}}, {"options": {}}, PART % "reason"]
 
 
 def populated(*settings):
@@ -59,6 +61,7 @@ def every_bulk_route_refuses_what_it_would_ignore():
             refusal(server, url, body)
         refusal(server, url, "dry_run: true", headers=JSON)
         same(refusal(server, url, "reason=x&dryRun=1"), "dryRun")
+        same(refusal(server, url, PART % "reason" + PART % "ids" + "--b--\r\n"), "ids")
         same(refusal(server, url, {"params": {"dry_run": True}}), "dry_run")
         for name, value in MEMBERS:
             same(refusal(server, url, {"reason": "x", name: value}), name)
