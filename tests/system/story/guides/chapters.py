@@ -59,6 +59,8 @@ c++() { command c++ -std=c++11 -pedantic -Wall -Wextra -Werror "$@"; }
 """
 
 ENGINE = [
+    Step("post heartbeat", when="grep -q leading dtssd.log"),
+    Step("kill $!", when="disown $!"),
     Step("cat first", when="grep -q started first"),
     Step("kill -9", when="disown $!"),
     Step("./durable state >second", when="flock state true"),
@@ -151,7 +153,7 @@ def engine() -> None:
     if not available(shutil.which("go"), "go"):
         omit += ("From other languages",)
     # The worker's own port is on 127.0.0.1, so it cannot collide with this one.
-    local = {"7700": "127.0.0.2:" + free_ports(7700)["7700"]}
+    local = {"7700": "127.0.0.2:" + free_ports(7700)["7700"], **free_ports(8080)}
     with Terminal() as terminal:
         terminal.expect(SOURCE_DIRECTORY)
         Reader({"": terminal}, ENGINE + (OWN_STORE if has_lmdb else []), local, UPDATE).follow("engine", omit)
