@@ -21,7 +21,7 @@ TARGETS = {"dtss_tutorial(7)": "first-steps", "dtss_admin(7)": "cluster", "dtss_
            **{f"{name}({page[-1]})": page for page, path in MANUAL.items()
               for name in re.findall(r"^\.Nm (\S+)", path.read_text().split("\n.Nd ")[0], re.M)},
            **{f"{page[:-2]}({page[-1]})": page for page in MANUAL}}
-OUTSIDE_LINK = re.compile(r"(?<=\]\()\.\./[^)#]+")
+OUTSIDE_LINK = re.compile(r"(?<=\]\()(?:\.\.|\w+)/[^)#]+")  # a link into another directory
 HEADING = re.compile(r'<h([23]) id="([^"]*)">(.*?)</h', re.S)
 
 

@@ -21,7 +21,7 @@ extra:
   generator: false
   # A page belongs to the first pattern that matches its file name.
   parts:
-    Guide: index.md first-steps.md cron.md workflows.md embedding.md engine.md jobs.md http.md cluster.md slurm.md production.md migrating.md how-it-works.md
+    Guide: index.md first-steps.md cron.md workflows.md embedding.md engine.md jobs.md http.md cluster.md slurm.md production.md migrating.md how-it-works.md design.md
     Reference:
       Commands: dtss.1 dtss-*.1
       Daemons: dtssd.8 dtssd.conf.5 dtss-agent.8

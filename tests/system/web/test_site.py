@@ -25,3 +25,15 @@ def test_a_page_fits_a_phone(page: Page, name: str) -> None:
     page.driver.get((SITE / f"{name}.html").as_uri())
     page.find(".md-content h1")
     assert page.js("return document.querySelector('.md-content').scrollWidth") <= 375
+
+
+def test_the_diagrams_are_whole_on_a_phone_and_the_menu_is_plain_text(page: Page) -> None:
+    page.resize(375)
+    page.driver.get((SITE / "architecture.html").as_uri())
+    page.find("article pre")
+    assert page.js("return [...document.querySelectorAll('pre > code')].every((e) => e.scrollWidth <= e.clientWidth)")
+    assert "`" not in page.js("return document.querySelector('.md-nav--primary').textContent")
+    for name in "design", "how-it-works":
+        page.driver.get((SITE / f"{name}.html").as_uri())
+        page.find("article img")
+        assert page.js("const e = document.querySelector('article img'); return e.naturalWidth > 0 && e.width < 375")
