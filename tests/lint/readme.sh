@@ -1,6 +1,6 @@
 #!/bin/sh
 # readme.sh: the README's first program is examples/embed/hello.c; the README has at most 120 lines,
-# and `make help` has the goals that it names and fits on one screen.
+# and `make help` has the goals that it names and fits on one screen. examples/README.md lists the small programs.
 set -u
 code=0
 program=$(sed -n '/^```c$/,/^```$/p' README.md | sed '1d;/^```$/,$d')
@@ -12,4 +12,7 @@ for goal in $(sed -n 's/^    make \([a-z -]*\).*/\1/p' README.md); do
 done
 sed -n 's/^#> \{0,1\}//p' Makefile | awk 'length > 80 || NR > 23 { exit 1 }' ||
 	{ echo "readme: make help and the next prompt do not fit in 24 lines of 80 columns"; code=1; }
+for program in examples/embed/*.c examples/embed/*.cpp examples/daemon/*.c examples/cpp/*.cpp; do
+	grep -qF "(${program#examples/})" examples/README.md || { echo "readme: examples/README.md does not list $program"; code=1; }
+done
 exit $code
