@@ -71,6 +71,10 @@ function begin_library() {
 	print " * out optional parts, and DTSS_OMIT_SQLITE leaves out libdtss-sqlite and libdtss-app; see dtss(7)."
 	print " */"
 	print "#if defined(DTSS_FULL) && !defined(_GNU_SOURCE)\n#define _GNU_SOURCE\n#endif"
+	print "/* 32-bit glibc needs these for files over 2 GiB and times after 2038. A file that includes this one keeps its time_t. */"
+	print "#if defined(DTSS_FULL) && defined(__SIZEOF_LONG__) && __SIZEOF_LONG__ == 4"
+	print "#ifndef _FILE_OFFSET_BITS\n#define _FILE_OFFSET_BITS 64\n#endif"
+	print "#if !defined(_TIME_BITS) && _FILE_OFFSET_BITS == 64 && __INCLUDE_LEVEL__ == 0\n#define _TIME_BITS 64\n#endif\n#endif"
 	print "#ifndef DTSS_FULL\n#define DTSS_PORTABLE\n#endif"
 	print "#include \"dtss.h\"\n"
 }

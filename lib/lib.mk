@@ -39,7 +39,7 @@ VISIBILITY := -fvisibility=hidden
 $(BUILD)/lib/%.o: lib/%.c
 	@mkdir -p $(@D)
 	$(call say,CC $<)
-	$(quiet)$(CC) $(C99) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC $(VISIBILITY) -Iinclude -Ilib $(depend) -c $< -o $@
+	$(quiet)$(CC) $(C99) $(TIME_BITS) $(CFLAGS) $(HARDEN) $(TUNING) $(PLAIN_TOO) -fPIC $(VISIBILITY) -Iinclude -Ilib $(depend) -c $< -o $@
 
 $(BUILD)/%.a:
 	@mkdir -p $(@D)

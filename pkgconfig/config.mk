@@ -56,6 +56,15 @@ HARDEN += $(call taken,-ffile-prefix-map="$$PWD"=.) # for reproducible builds
 
 C99 := -std=c99 -pedantic $(WARN)
 C11 := -std=c11 -D_GNU_SOURCE $(WARN)
+
+# On a 32-bit system, glibc supports files over 2 GiB and times after 2038 only on request. Only lib/ gets 64-bit time,
+# because the programs exchange time_t values with GnuTLS, which may have been built without it.
+TIME_BITS :=
+ifneq ($(shell $(CC) $(CFLAGS) -dM -E -x c - </dev/null 2>/dev/null | grep '__SIZEOF_LONG__ 4'),)
+C99 += -D_FILE_OFFSET_BITS=64
+C11 += -D_FILE_OFFSET_BITS=64
+TIME_BITS := -D_TIME_BITS=64
+endif
 depend = -MMD -MP -MT $@ -MF $(@:.o=.d)
 
 # once KEY,COMMAND: the output of the command, which runs only the first time that KEY is asked for.

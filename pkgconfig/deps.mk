@@ -26,6 +26,7 @@ PACKAGES_deps-proof += gawk mawk # lint-awk compares them with BusyBox.
 PACKAGES_deps-proof += manpages-dev # lint-man checks the references to these pages.
 PACKAGES_deps-portability := gcc-arm-none-eabi libnewlib-arm-none-eabi clang-14 tcc gcc-mingw-w64-x86-64-win32 \
 	gcc-12-multilib libc6-dev-i386 gcc-s390x-linux-gnu libc6-dev-s390x-cross lld-14 wasi-libc libclang-rt-14-dev-wasm32 \
+	gcc-aarch64-linux-gnu libc6-dev-arm64-cross gcc-arm-linux-gnueabihf libc6-dev-armhf-cross \
 	qemu-user qemu-system-arm wine wine64 python3-cffi bindgen $(if $(shell command -v node),,nodejs)
 PACKAGES_deps-grpcurl := openssl
 PACKAGES_deps-bench := wrk nghttp2-client
@@ -241,6 +242,19 @@ zig:
 	command -v micromamba >/dev/null || { echo 'deps: Zig comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 	echo 'deps: installing Zig from conda-forge in $(TOOLS)/zig'; \
 	micromamba create -qy -p $(abspath $(TOOLS))/zig --override-channels -c conda-forge zig=0.15 >/dev/null
+# SQLite for ARM is unpacked. apt reads the package lists of ARM in a temporary directory, so dpkg gets no new architecture.
+.PHONY: arm-sqlite
+deps-portability: $(if $(has_apt),arm-sqlite)
+arm-sqlite: unpack-dagre
+	@tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && mkdir -p $(TOOLS) && for arch in arm64 armhf; do \
+		[ ! -d $(TOOLS)/sqlite-$$arch ] || continue; \
+		echo "deps: unpacking libsqlite3-dev for $$arch"; \
+		apt="apt-get -qq -o APT::Architecture=$$arch -o APT::Architectures=$$arch -o APT::Sandbox::User=$$(id -un) \
+			-o Dir::State::Lists=$$tmp/$$arch/lists -o Dir::State::status=/dev/null -o Dir::Cache=$$tmp/$$arch"; \
+		mkdir -p $$tmp/$$arch/lists/partial && \
+		(cd $$tmp/$$arch && { $$apt update; $$apt download libsqlite3-dev; } && dpkg-deb -x ./*.deb root) && \
+		mv $$tmp/$$arch/root $(TOOLS)/sqlite-$$arch || echo "deps: skipped SQLite for $$arch: this system does not offer it"; \
+	done
 # Debian 12 has no auditwheel.
 .PHONY: auditwheel
 deps-wheel: auditwheel

@@ -2,11 +2,12 @@
 # SPDX-License-Identifier: MIT
 # portability.sh: build the library for other compilers and systems. TARGETS="NAME..." selects some of those below.
 # A core target compiles dtss-core.c without a warning and runs portability/workload.c, which must print what it does with gcc.
+# An app target builds libdtss-app with the SQLite of that processor, and runs portability/app.c.
 # shellcheck disable=SC2086 # Compilers and their options are lists of words.
 set -eu
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
-core_targets='gcc clang tcc i386 s390x cortex-m4 windows wasm'
-other_targets='arm-node wasm-node aarch64-macos x86_64-freebsd bindings'
+core_targets='gcc clang tcc i386 s390x aarch64 armhf cortex-m4 windows wasm'
+other_targets='aarch64-app armhf-app armhf-make arm-node wasm-node aarch64-macos x86_64-freebsd bindings'
 targets=${TARGETS:-$core_targets $other_targets}
 here=$PWD/tests/proof/portability
 mkdir -p "$BUILD/proof/portability"
@@ -40,6 +41,16 @@ compile() {
 	"$@" $strict -Wshadow -I"$BUILD" -o "$program" "$top/$target.o" "$here/workload.c" $link
 }
 
+# cross NAME: set the triplet, the emulator and Debian's name of the architecture aarch64 or armhf.
+cross() {
+	case $1 in
+	aarch64) triplet=aarch64-linux-gnu qemu=qemu-aarch64 arch=arm64 ;;
+	armhf) triplet=arm-linux-gnueabihf qemu=qemu-arm arch=armhf ;;
+	esac
+	need $qemu
+	libc $triplet-gcc
+}
+
 # GCC finds some warnings only when it optimizes, so it does for x86-64, Cortex-M and Windows.
 core() {
 	program=$top/$target.exe output=$top/$target.out link=
@@ -55,6 +66,10 @@ core() {
 		need qemu-s390x
 		compile s390x-linux-gnu-gcc -static
 		set -- isolated qemu-s390x "$program" ;;
+	aarch64 | armhf)
+		cross "$target"
+		compile $triplet-gcc -static
+		set -- isolated $qemu "$program" ;;
 	cortex-m4)
 		need qemu-system-arm
 		link='--specs=rdimon.specs tests/proof/portability/vectors.c -Wl,--section-start=.vectors=0'
@@ -75,6 +90,29 @@ core() {
 	result=$(tr -d '\r' <"$output")
 	[ -n "$result" ] || fail 'the workload printed nothing'
 	[ "$result" = "${expected:=$result}" ] || fail "got '$result', but gcc gave '$expected'"
+}
+
+# NAME-app compiles the amalgamation, as CMake and Meson do. NAME-make uses the Makefile, as the Python package does.
+application() {
+	cross "${target%-*}"
+	cc=$triplet-gcc dir=$top/$target
+	sqlite=$(cd "${TOOLS:-$BUILD/tools}/sqlite-$arch/usr" && pwd) || fail 'SQLite is not unpacked; run make deps-portability'
+	mkdir -p "$dir"
+	case $target in
+	*-app)
+		library=$dir/dtss.o
+		$cc $strict -DDTSS_FULL -I"$sqlite/include" -c -o "$library" "$BUILD/dtss.c" ;;
+	*-make)
+		library="$dir/libdtss-app.a $dir/libdtss-sqlite.a $dir/libdtss.a"
+		PKG_CONFIG_LIBDIR=$sqlite/lib/$triplet/pkgconfig PKG_CONFIG_PATH='' $MAKE -s --no-print-directory BUILD="$dir" CC=$cc \
+			AR=$triplet-ar CFLAGS="-O0 -I$sqlite/include" WERROR=-Werror $library >&2 ;;
+	esac
+	# Only clock.c asks for 64-bit time. app.c has the system's defaults, as most programs do.
+	$cc $strict -Iinclude -o "$dir/app" "$here/app.c" "$here/clock.c" $library "$sqlite/lib/$triplet/libsqlite3.a" -lm -ldl -pthread
+	set -- isolated $qemu -L /usr/$triplet "$dir/app" "$target.db"
+	"$@" create || fail 'the application failed on a new store'
+	truncate -s 5G "$scratch/$target.db" # SQLite ignores the bytes after its last page.
+	"$@" reopen || fail 'the application failed on a store of 5 GiB'
 }
 
 wasi() { node --no-warnings --experimental-wasi-unstable-preview1 "$here/wasi.js" "$1"; }
@@ -154,6 +192,7 @@ for target in $reference $targets; do
 	result=ok
 	case $target in
 	arm-node) libc $arm; $arm $strict -S -o /dev/null "$BUILD/dtss.c" ;;
+	*-app | *-make) application ;;
 	wasm-node) wasm_node ;;
 	bindings) bindings ;;
 	*-macos | *-freebsd) libraries ;;

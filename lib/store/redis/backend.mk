@@ -7,6 +7,9 @@ redis_tls := $(shell $(or $(PKG_CONFIG),pkg-config) --exists hiredis_ssl openssl
 needs_redis := $(redis_tls) hiredis libzstd sqlite3
 PACKAGES_build += libhiredis-dev libzstd-dev
 
+# hiredis takes a struct timeval, so this directory keeps the system's time_t. It shares no such type with other directories.
+$(BUILD)/lib/store/redis/%.o: TIME_BITS :=
+
 $(BUILD)/libdtss-redis.pc: PC_LIBS := $(if $(redis_tls),-lhiredis_ssl -lssl -lcrypto )-lhiredis
 
 # The stamp makes tls.c compile again when hiredis_ssl has been installed or removed.
