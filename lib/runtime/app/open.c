@@ -67,8 +67,10 @@ int app_sleep(struct dtss_app *app, pthread_cond_t *condition, uint64_t deadline
 static int app_check_names(const char *const *names, size_t count, size_t count_max, size_t len_max, const char *option)
 {
 	if (count > count_max || (count > 0) != (names != NULL))
-		return app_fail(DTSS_E_INVALID, "options.%ss needs an array and a %s_count from 1 to %zu", option,
-				option, count_max);
+		return app_fail(
+			DTSS_E_INVALID,
+			"options.%ss needs an array and a %s_count from 1 to %zu; for the default, pass NULL and 0",
+			option, option, count_max);
 	for (size_t i = 0; i < count; i++)
 		if (names[i] == NULL || names[i][0] == '\0' || strlen(names[i]) > len_max)
 			return app_fail(DTSS_E_INVALID, "options.%ss[%zu] must be a string of 1 to %zu bytes", option,

@@ -29,7 +29,9 @@ static int submit_check_options(const struct dtss_job_options *options)
 	if (options->backoff_max_ms != 0 && options->backoff_max_ms < options->backoff_ms)
 		return app_fail(DTSS_E_INVALID, "options.backoff_max_ms must be at least options.backoff_ms");
 	if (options->after_count > DTSS_AFTER_MAX || (options->after_count > 0) != (options->after != NULL))
-		return app_fail(DTSS_E_INVALID, "options.after needs an array and an after_count from 1 to %d",
+		return app_fail(DTSS_E_INVALID,
+				"options.after needs an array and an after_count from 1 to %d; "
+				"for no dependencies, pass NULL and 0",
 				DTSS_AFTER_MAX);
 	return 0;
 }

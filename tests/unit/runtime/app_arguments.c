@@ -140,6 +140,7 @@ START_TEST(an_invalid_job_is_not_submitted)
 	BAD_OPTIONS(DTSS_E_TOO_BIG, "timeout_ms", .timeout_ms = UINT64_MAX);
 	BAD_OPTIONS(DTSS_E_TOO_BIG, "delay_ms", .delay_ms = UINT64_MAX);
 	BAD_OPTIONS(DTSS_E_INVALID, "after", .after_count = 1);
+	BAD_OPTIONS(DTSS_E_INVALID, "pass NULL", .after = &first, .after_count = 0);
 	BAD_OPTIONS(DTSS_E_INVALID, "after", .after = &(dtss_task_id){ 0 }, .after_count = 1);
 	BAD_OPTIONS(DTSS_E_INVALID, "after", .after = &first, .after_count = SIZE_MAX);
 	BAD_OPTIONS(DTSS_E_INVALID, "size", .spec = &(struct dtss_task_spec){ .priority = 1 });
