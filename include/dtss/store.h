@@ -72,6 +72,9 @@ struct dtss_batch {
  * A shared store (dtss_store_info.shared) serves several schedulers, and none of its functions but load and close waits for
  * the network. RENEW, MEMBER, LOAD and FOLLOW may overtake other operations, and be overtaken. A lost connection is never
  * DTSS_E_IO: a write completes with DTSS_E_UNKNOWN, any other operation with DTSS_E_AGAIN, and the store reconnects.
+ *
+ * A read with the flag DTSS_STORE_MAY_OVERTAKE may complete before earlier operations. It still sees every earlier write, so it
+ * cannot overtake an unfinished write to the same task or attempt.
  */
 enum dtss_durability {
 	DTSS_DURABILITY_D0 = 0, /* memory */
@@ -81,8 +84,13 @@ enum dtss_durability {
 };
 
 enum dtss_store_feature {
-	DTSS_STORE_HAS_ARCHIVE = 1 /* It supports SCAN. Without this, workflow runs have no records. */
+	DTSS_STORE_HAS_ARCHIVE = 1, /* It supports SCAN. Without this, workflow runs have no records. */
+	/* Since 0.8. A read can cost a round trip, so a node asks for more at a time, and lets some reads overtake. */
+	DTSS_STORE_HAS_REMOTE_READS = 2
 };
+
+/* Since 0.8. Only a store with DTSS_STORE_HAS_REMOTE_READS gets these flags, and it may ignore them. */
+enum dtss_store_op_flag { DTSS_STORE_MAY_OVERTAKE = 1 /* for GET and LOG_READ */ };
 
 struct dtss_store_info {
 	size_t size;
@@ -345,6 +353,7 @@ struct dtss_store_op {
 	 * has lost that batch, it renews its identity. */
 	uint64_t seen_epoch;
 	uint64_t seen_seq;
+	uint64_t flags; /* since 0.8: enum dtss_store_op_flag */
 };
 
 /* A completion. What it points to is valid until the next call on the store. */

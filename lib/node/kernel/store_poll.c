@@ -15,10 +15,27 @@ int node_store_submit(struct dtss_node *n, struct dtss_store_op *op, uint64_t *r
 	return 0;
 }
 
+int node_store_is_remote(const struct dtss_node *n)
+{
+	return (n->store_info.reserved & DTSS_STORE_HAS_REMOTE_READS) != 0;
+}
+
+/* These requests read many tasks in sequence, and do not rely on the order in which other requests continue. */
+static int node_read_may_overtake(const struct node_request *r, const struct dtss_store_op *op)
+{
+	const uint32_t type = r->answer.type;
+
+	return (op->type == DTSS_STORE_GET || op->type == DTSS_STORE_LOG_READ) &&
+	       (type == DTSS_REQUEST_GET || type == DTSS_REQUEST_LOG_READ || type == DTSS_REQUEST_SUBMIT);
+}
+
 int node_store_try(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume)
 {
-	const int rc = node_store_submit(n, op, &r->serial);
+	int rc;
 
+	if (node_store_is_remote(n) && node_read_may_overtake(r, op))
+		op->flags = DTSS_STORE_MAY_OVERTAKE;
+	rc = node_store_submit(n, op, &r->serial);
 	if (rc < 0)
 		return rc;
 	r->resume = resume;
@@ -46,7 +63,7 @@ void node_store_refresh(struct dtss_node *n)
 	n->store_info = info;
 }
 
-/* Completions come in the order of the operations, so it is the first, or one that was answered without the store. */
+/* Completions usually come in the order of the operations, so it is the first, or one that was answered without the store. */
 static struct node_request *node_store_find(struct dtss_node *n, uint64_t serial)
 {
 	struct node_request *r = n->asked.head;

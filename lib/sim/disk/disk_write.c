@@ -303,6 +303,8 @@ void disk_inner_open(struct sim *s, int fresh)
 		disk_inner_probe(s);
 	if (!s->shared.on && !s->cfg.sched && s->sched_cfg.seed % 3 == 1)
 		s->disk.features |= STORE_CHAINS_RESULTS;
+	if (s->shared.on && s->sched_cfg.seed % 3 != 1)
+		s->disk.features |= DTSS_STORE_HAS_REMOTE_READS;
 }
 
 void disk_init(struct sim *s)

@@ -13,7 +13,7 @@
  *               connections              head check, log     shared_members.c: MEMBER
  *                                                            shared_promote.c: a replica takes over
  */
-#define SHARED_LANES 4 /* Operations keep their order only within a lane. */
+#define SHARED_LANES 5 /* Operations keep their order only within a lane. */
 
 /* A scheduler that is replaced gets an address with the next number. */
 struct sim_address {

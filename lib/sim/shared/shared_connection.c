@@ -18,16 +18,41 @@ static struct shared_connection *connection_of(const struct sim_handle *h)
 	return &h->sim->shared.connections[h->index];
 }
 
-static size_t connection_lane(uint32_t type)
-{
-	if (type == DTSS_STORE_LOAD || type == DTSS_STORE_FOLLOW)
-		return 3;
-	return type == DTSS_STORE_MEMBER ? 2 : type == DTSS_STORE_RENEW;
-}
-
 static int connection_writes(uint32_t type)
 {
 	return type <= DTSS_STORE_COMMIT || type == DTSS_STORE_LOG_APPEND;
+}
+
+/* Returns 1 if the write has not reached the store, and would change the result of the read. */
+static int connection_must_precede(struct sim *s, const struct sim_disk_op *write, const struct dtss_store_op *read)
+{
+	const int reads_output = read->type == DTSS_STORE_LOG_READ;
+	struct dtss_batch *batch;
+	int touches = 0;
+
+	if (!connection_writes(write->type) || write->carried_out)
+		return 0;
+	if (write->type == DTSS_STORE_LOG_APPEND)
+		return reads_output && write->op.u.log.fence == read->u.log.fence;
+	if (write->type != DTSS_STORE_COMMIT || dtss_batch_decode(write->bytes, write->len, &s->arena.mem, &batch) != 0)
+		return 1;
+	for (const struct dtss_record *r = batch->records; r < batch->records + batch->record_count; r++)
+		touches |= reads_output ? (r->flags & DTSS_RECORD_DELETE) != 0 : r->id == read->u.get.id;
+	dtss_batch_free(batch, &s->arena.mem);
+	return touches;
+}
+
+static size_t connection_lane(const struct sim_handle *h, const struct dtss_store_op *op)
+{
+	int overtakes = op->flags & DTSS_STORE_MAY_OVERTAKE && sim_choose(h->sim, 4) != 0;
+
+	for (const struct sim_disk_op *o = connection_of(h)->lanes[0]; o && overtakes; o = o->next)
+		overtakes = !connection_must_precede(h->sim, o, op);
+	if (overtakes)
+		return 4;
+	if (op->type == DTSS_STORE_LOAD || op->type == DTSS_STORE_FOLLOW)
+		return 3;
+	return op->type == DTSS_STORE_MEMBER ? 2 : op->type == DTSS_STORE_RENEW;
 }
 
 /* The write reaches the store at due_ns, although its sender no longer waits for it. */
@@ -137,7 +162,7 @@ static int connection_submit(struct dtss_store *store, const struct dtss_store_o
 {
 	struct sim_handle *h = (struct sim_handle *)store;
 	struct sim *s = h->sim;
-	struct sim_disk_op *o, *ahead = NULL, **link = &connection_of(h)->lanes[connection_lane(op->type)];
+	struct sim_disk_op *o, *ahead = NULL, **link = &connection_of(h)->lanes[connection_lane(h, op)];
 
 	if (op->type == DTSS_STORE_SCAN && scan_check(&op->u.scan) < 0)
 		return scan_check(&op->u.scan);

@@ -9,6 +9,7 @@
  */
 
 #define BULK_BYTES 262144 /* A smaller step does not repay the additional round trips of bulk.c. */
+#define FAR_MS 10         /* From this round trip on, a step needs that size for each of its milliseconds. */
 
 static const char apply_sql[] =
 	"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
@@ -126,7 +127,8 @@ static int apply_in_one_statement(struct pg_conn *conn, const struct pg_batches 
 /* The bulk transaction is tried only once. The single statement then waits for locks, retries and reports errors. */
 static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)
 {
-	PGresult *result = batches->bytes >= BULK_BYTES ? apply_in_bulk(conn, batches) : NULL;
+	const uint64_t bulk_bytes = BULK_BYTES * (conn->trip_ms >= FAR_MS ? conn->trip_ms : 1);
+	PGresult *result = batches->bytes >= bulk_bytes ? apply_in_bulk(conn, batches) : NULL;
 	int error = result == NULL ? apply_in_one_statement(conn, batches, &result) : DTSS_OK;
 
 	if (error < 0)

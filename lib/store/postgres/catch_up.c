@@ -41,6 +41,13 @@ void pg_note_change(struct pg_store *s, size_t bytes)
 	s->backlog += bytes;
 }
 
+uint64_t pg_tables_as_of(struct pg_store *s)
+{
+	if (s->changes_applied == s->changes)
+		s->writes_applied = s->base.writes_finished;
+	return s->writes_applied;
+}
+
 static void note_progress(struct pg_store *s, size_t bytes)
 {
 	(void)pthread_mutex_lock(&s->base.lock);
@@ -53,11 +60,12 @@ int pg_catch_up(struct pg_lane *lane, int prunes)
 {
 	struct pg_store *s = lane->store;
 	struct pg_applied applied;
-	uint64_t changes, goal = 0, began_ms = lanes_now_ms();
+	uint64_t changes, writes, goal = 0, began_ms = lanes_now_ms();
 	int error;
 
 	(void)pthread_mutex_lock(&s->base.lock);
 	changes = s->changes;
+	writes = s->base.writes_finished;
 	(void)pthread_mutex_unlock(&s->base.lock);
 	do {
 		error = pg_apply_step(&lane->conn, prunes, &applied);
@@ -75,8 +83,10 @@ int pg_catch_up(struct pg_lane *lane, int prunes)
 	} else {
 		s->behind_ms = began_ms;
 	}
-	if (error == DTSS_OK)
+	if (error == DTSS_OK) {
 		s->changes_applied = changes;
+		s->writes_applied = writes;
+	}
 	(void)pthread_cond_broadcast(&s->base.changed);
 	(void)pthread_mutex_unlock(&s->base.lock);
 	return error;

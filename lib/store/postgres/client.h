@@ -79,10 +79,12 @@ struct pg_conn {
 	int established;   /* the store has been seen, so it is not created again, and a failed login is retried */
 	int fatal;         /* the error that no retry can cure; 0: none */
 	int suspect;       /* the server was silent or read-only, so other connections to it are probably useless too */
+	int was_lost;      /* a connection has ended since the owner cleared this */
 	int repeated;      /* the last pg_call() sent its statement more than once */
 	int unreplicated;  /* the last statement has committed, but a synchronous replica may lack it */
 	int divisible;     /* pg_call() returns after a statement timeout, because its caller will try less work */
 	size_t step_bytes; /* of batches that pg_apply_step() takes; 0: PG_APPLY_BYTES */
+	uint64_t trip_ms;  /* the time of the fastest statement, rounded up; 0: unknown */
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* these three as of the last connect */
 	uint32_t durability;
 	uint64_t fork_epoch;

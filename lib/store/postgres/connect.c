@@ -147,6 +147,8 @@ int pg_connect(struct pg_conn *conn)
 
 void pg_disconnect(struct pg_conn *conn)
 {
+	conn->was_lost |= conn->db != NULL;
+	conn->trip_ms = 0;
 	PQfinish(conn->db);
 	conn->db = NULL;
 }

@@ -60,7 +60,9 @@ static void publish(struct pg_lane *lane, int error)
 	lane->retry_ms = error < 0 ? lanes_now_ms() + RETRY_MS : 0;
 	if (conn->suspect)
 		lane->resets = ++s->resets;
-	conn->suspect = 0;
+	if (conn->was_lost) /* The next server may be a replica that lacks the latest commits. */
+		pg_cache_clear(&s->cache);
+	conn->suspect = conn->was_lost = 0;
 	if (conn->established && !s->established) {
 		s->established = 1;
 		s->fork_epoch = conn->fork_epoch;

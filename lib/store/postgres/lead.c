@@ -21,6 +21,13 @@ static uint64_t larger(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+void pg_set_leading(struct pg_store *s, int leading)
+{
+	s->leading = leading;
+	if (!leading)
+		pg_cache_clear(&s->cache);
+}
+
 static int prepare_fork(struct pg_conn *conn, struct fork *fork)
 {
 	struct dtss_record_body body = { .kind = DTSS_RECORD_META }, *old;
@@ -80,7 +87,7 @@ static int call_lead(struct pg_lane *lane, struct lane_op *o, const struct fork 
 	if (PQgetlength(result, 0, 1) == DTSS_IDENTITY_LEN)
 		memcpy(s->info.identity, PQgetvalue(result, 0, 1), DTSS_IDENTITY_LEN);
 	s->ttl_ms = op->u.lead.ttl_ms;
-	s->leading = o->done.u.epoch != 0 && o->done.u.epoch != NEEDS_META;
+	pg_set_leading(s, o->done.u.epoch != 0 && o->done.u.epoch != NEEDS_META);
 	if (s->leading) {
 		pg_note_change(s, 0); /* The previous leader may have left batches unapplied. */
 		s->last_removal = s->changes;
@@ -146,7 +153,7 @@ int pg_renew(struct pg_lane *lane, struct lane_op *first)
 		o->done.result = held ? DTSS_OK : DTSS_E_EPOCH;
 	if (resigns || !held) {
 		(void)pthread_mutex_lock(&lane->store->base.lock);
-		lane->store->leading = 0;
+		pg_set_leading(lane->store, 0);
 		(void)pthread_mutex_unlock(&lane->store->base.lock);
 	}
 	return DTSS_OK;

@@ -61,6 +61,20 @@ static void op_fini(struct lane_op *base)
 	free(o->receipt);
 }
 
+static int serve_cached(struct lane_store *store, struct lane_op *o)
+{
+	struct pg_store *s = (struct pg_store *)store;
+
+	if (o->lane == PG_LANE_WRITE)
+		pg_cache_stamp(&s->cache, &o->op, store->writes_submitted + 1);
+	if (o->lane != PG_LANE_READ)
+		return pg_follow_cached(store, o);
+	if (store->fatal != 0 || !pg_cache_serve(&s->cache, o))
+		return 0;
+	o->overtakes = (o->op.flags & DTSS_STORE_MAY_OVERTAKE) != 0;
+	return 1;
+}
+
 static void store_interrupt(struct lane_store *store)
 {
 	if (!lanes_await(store, CLOSE_WAIT_MS) && eventfd_write(((struct pg_store *)store)->stop_fd, 1) == 0)
@@ -72,6 +86,7 @@ static void store_fini(struct lane_store *store)
 	struct pg_store *s = (struct pg_store *)store;
 
 	pg_batches_free(&s->followed);
+	pg_cache_clear(&s->cache);
 	if (s->stop_fd >= 0)
 		(void)close(s->stop_fd);
 	if (s->target.conninfo != NULL)
@@ -86,7 +101,7 @@ static const struct lane_backend backend = {
 	.info = store_info,
 	.prepare = op_prepare,
 	.op_fini = op_fini,
-	.serve_cached = pg_follow_cached,
+	.serve_cached = serve_cached,
 	.run = pg_lane_run,
 	.interrupt = store_interrupt,
 	.fini = store_fini,
@@ -98,7 +113,8 @@ static void init(struct pg_store *s)
 	s->info = (struct dtss_store_info){ .durability = DTSS_DURABILITY_D1,
 					    .lead_expires = 1,
 					    .shared = 1,
-					    .reserved = DTSS_STORE_HAS_ARCHIVE | STORE_TAKES_HINTS };
+					    .reserved = DTSS_STORE_HAS_ARCHIVE | DTSS_STORE_HAS_REMOTE_READS |
+							STORE_TAKES_HINTS };
 	s->stop_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (int i = 0; i < PG_LANES; i++) {
 		lanes_add(&s->base, &s->lanes[i].base);

@@ -2,6 +2,7 @@
 #ifndef DTSS_STORE_POSTGRES_H
 #define DTSS_STORE_POSTGRES_H
 
+#include "store/postgres/cache.h"
 #include "store/postgres/client.h"
 #include "store/threaded/lanes.h"
 
@@ -12,12 +13,15 @@
  *      submit ────┼─► follow   LOAD, FOLLOW ───────────────────────┘                        ├──► poll
  *                 ├─► write    LEAD, RESIGN, COMMIT, LOG_APPEND ───┬─► completed in order ──┘
  *                 └─► read     all others; it also applies the log ┘
+ *
+ * A read that the cache can serve needs no lane. It completes in order too, unless it has DTSS_STORE_MAY_OVERTAKE.
  */
 enum pg_lane_name { PG_LANE_LEASE, PG_LANE_FOLLOW, PG_LANE_WRITE, PG_LANE_READ, PG_LANES };
 
 struct pg_op {
 	struct lane_op base; /* input is the encoded batch, or the output */
 	int removes;         /* the batch removes finished tasks */
+	int is_read;         /* the statement of an earlier read has set its result */
 	void *receipt;       /* for the outbox */
 	size_t receipt_len;
 	PGresult *result; /* The completion may point into this and the following. */
@@ -67,6 +71,8 @@ struct pg_store {
 	size_t backlog;                                  /* bytes */
 	uint64_t behind_ms;                              /* since when; 0: they are current */
 	uint64_t applied_ms;                             /* when the read lane last did its background work */
+	uint64_t writes_applied;                         /* see pg_tables_as_of() */
+	struct pg_cache cache;                           /* empty unless it leads */
 };
 
 void pg_lane_run(struct lane *lane); /* lane.c */
@@ -86,11 +92,18 @@ void pg_snapshot_abandon(struct pg_lane *lane);
 int pg_follow(struct pg_lane *lane, struct lane_op *o);
 int pg_follow_cached(struct lane_store *store, struct lane_op *o); /* with the lock held; 1 if it had the batch */
 int pg_read(struct pg_lane *lane, struct lane_op *o);
+/* Reads the task of a GET into the cache, with others. Returns 1 if it has set the result, and 0 if the task must be read alone. */
+int pg_fetch_tasks(struct pg_lane *lane, struct lane_op *o);
+int pg_reads_together(const struct lane_op *o); /* 1 if the next function takes this kind of read */
+/* Runs the read, and those of its kind in the queue that need no write after writes_seen, which the tables must have. */
+int pg_read_together(struct pg_lane *lane, struct lane_op *first, uint64_t writes_seen);
 int pg_import(struct pg_lane *lane, struct lane_op *o);
 int pg_streams(struct pg_conn *conn, struct lane_op *o);
 int pg_catch_up(struct pg_lane *lane, int prunes);     /* applies all that has been committed; see pg_apply_step() */
 void pg_note_change(struct pg_store *s, size_t bytes); /* with the lock held */
 uint64_t pg_apply_due_ms(const struct pg_store *s);    /* likewise: when to apply in the background; 0: no need */
 int pg_too_far_behind(const struct pg_store *s);       /* likewise: 1 if commits should wait for the read lane */
+uint64_t pg_tables_as_of(struct pg_store *s);          /* likewise: the number of the last write that the tables have */
+void pg_set_leading(struct pg_store *s, int leading);  /* likewise */
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "store/postgres/client.h"
 #include "store/postgres/schema.h"
+#include "store/threaded/lanes.h"
 
 #define CALL_ATTEMPTS 4
 
@@ -179,7 +180,10 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 	int lengths[PG_PARAMS_MAX], formats[PG_PARAMS_MAX], sent;
 	Oid types[PG_PARAMS_MAX];
 	struct buffer text = { 0 };
+	const uint64_t began_ms = lanes_now_ms();
 	size_t bytes = 0;
+	uint64_t took_ms;
+	int error;
 
 	conn->sqlstate[0] = '\0';
 	conn->unreplicated = 0;
@@ -203,7 +207,11 @@ int pg_exec(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 	sent = params != NULL ? PQsendQueryParams(conn->db, sql, params->count, types, values, lengths, formats, 1) :
 				PQsendQuery(conn->db, sql);
 	buffer_free(&text);
-	return sent ? receive(conn, conn->silence_ms + (int64_t)(bytes / 1000), ret_result) : connection_lost(conn);
+	error = sent ? receive(conn, conn->silence_ms + (int64_t)(bytes / 1000), ret_result) : connection_lost(conn);
+	took_ms = lanes_now_ms() - began_ms + 1;
+	if (error == DTSS_OK && (conn->trip_ms == 0 || took_ms < conn->trip_ms))
+		conn->trip_ms = took_ms;
+	return error;
 }
 
 /* ---- with retries ---- */

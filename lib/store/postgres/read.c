@@ -206,23 +206,6 @@ static int sums(struct pg_conn *conn, struct lane_op *o)
 	return o->items.failed ? DTSS_E_NOMEM : DTSS_OK;
 }
 
-static int read_output(struct pg_conn *conn, struct lane_op *o)
-{
-	struct dtss_log_chunk chunk = o->op.u.log;
-	struct pg_params params = { 0 };
-	int error;
-
-	(void)pg_int(&params, chunk.fence);
-	(void)pg_int(&params, chunk.stream);
-	(void)pg_int(&params, chunk.offset < INT32_MAX / 2 ? chunk.offset : INT32_MAX / 2);
-	(void)pg_int(&params, chunk.len < contract_chunk_max(&chunk) ? chunk.len : contract_chunk_max(&chunk));
-	error = pg_call(conn, "SELECT @.read_output($1, $2, $3, $4)", &params, &pg_op_of(o)->result);
-	chunk.len = error == DTSS_OK ? (size_t)PQgetlength(pg_op_of(o)->result, 0, 0) : 0;
-	chunk.data = chunk.len > 0 ? PQgetvalue(pg_op_of(o)->result, 0, 0) : NULL;
-	o->done.u.log = chunk;
-	return error;
-}
-
 static int events(struct pg_conn *conn, struct lane_op *o)
 {
 	const struct pg_batches *batches = &pg_op_of(o)->batches;
@@ -238,23 +221,24 @@ static int events(struct pg_conn *conn, struct lane_op *o)
 	return error;
 }
 
-/* A leader knows whether the tables lack one of its commits. Only the removal of a task affects output. */
+/* A leader knows whether the tables lack a commit that matters to a read. Only the removal of a task affects output. */
 static int is_behind(struct pg_store *s, uint32_t type)
 {
 	int behind;
 
 	(void)pthread_mutex_lock(&s->base.lock);
-	behind = !s->leading || s->changes_applied < (type == DTSS_STORE_LOG_READ ? s->last_removal : s->changes);
+	if (!s->leading)
+		behind = 1;
+	else if (type == DTSS_STORE_SCAN)
+		behind = pg_tables_as_of(s) < s->cache.archive_stamp;
+	else
+		behind = s->changes_applied < (type == DTSS_STORE_LOG_READ ? s->last_removal : s->changes);
 	(void)pthread_mutex_unlock(&s->base.lock);
 	return behind;
 }
 
-int pg_read(struct pg_lane *lane, struct lane_op *o)
+static int read_alone(struct pg_lane *lane, struct lane_op *o)
 {
-	int error = is_behind(lane->store, o->op.type) ? pg_catch_up(lane, 0) : DTSS_OK;
-
-	if (error < 0)
-		return error;
 	switch (o->op.type) {
 	case DTSS_STORE_GET:
 		return get(&lane->conn, o);
@@ -262,8 +246,6 @@ int pg_read(struct pg_lane *lane, struct lane_op *o)
 		return scan(&lane->conn, o);
 	case DTSS_STORE_SUMS:
 		return sums(&lane->conn, o);
-	case DTSS_STORE_LOG_READ:
-		return read_output(&lane->conn, o);
 	case DTSS_STORE_STREAMS:
 		return pg_streams(&lane->conn, o);
 	case DTSS_STORE_EVENTS:
@@ -271,4 +253,23 @@ int pg_read(struct pg_lane *lane, struct lane_op *o)
 	default:
 		return find(&lane->conn, o);
 	}
+}
+
+int pg_read(struct pg_lane *lane, struct lane_op *o)
+{
+	struct pg_store *s = lane->store;
+	uint64_t writes_seen;
+	int rc;
+
+	(void)pthread_mutex_lock(&s->base.lock);
+	writes_seen = s->base.writes_finished;
+	rc = pg_op_of(o)->is_read || (!lane->conn.was_lost && pg_cache_serve(&s->cache, o));
+	(void)pthread_mutex_unlock(&s->base.lock);
+	if (rc == 0 && o->op.type == DTSS_STORE_GET)
+		rc = pg_fetch_tasks(lane, o);
+	if (rc == 0 && is_behind(s, o->op.type))
+		rc = pg_catch_up(lane, 0);
+	if (rc != 0)
+		return rc < 0 ? rc : DTSS_OK;
+	return pg_reads_together(o) ? pg_read_together(lane, o, writes_seen) : read_alone(lane, o);
 }

@@ -68,7 +68,7 @@ static void complete_commit(struct pg_store *s, struct lane_op *o, const char *o
 		o->done.result = strcmp(outcome, "fenced") == 0 ? DTSS_E_EPOCH : DTSS_E_UNKNOWN;
 	(void)pthread_mutex_lock(&s->base.lock);
 	if (o->done.result == DTSS_E_EPOCH || outcome == NULL)
-		s->leading = 0;
+		pg_set_leading(s, 0);
 	if (o->done.result != DTSS_E_EPOCH)
 		pg_note_change(s, o->input.len);
 	if (pg_op_of(o)->removes)

@@ -77,7 +77,7 @@ int sqlite_import(struct sqlite_store *s, const struct dtss_store_op *op, struct
 {
 	const struct dtss_import *import = op->u.import;
 
-	if (op->size < sizeof *op || import == NULL || import->size < sizeof *import ||
+	if (op->size < offsetof(struct dtss_store_op, flags) || import == NULL || import->size < sizeof *import ||
 	    import->step < DTSS_IMPORT_BEGIN || import->step > DTSS_IMPORT_END)
 		o->result = DTSS_E_INVALID;
 	else if (import->step == DTSS_IMPORT_BEGIN)

@@ -19,7 +19,7 @@ struct lane_op {
 	struct lane_op *next_order; /* among the operations that complete in order */
 	uint64_t writes_before;
 	int lane;
-	int overtakes; /* the same for all operations on a lane */
+	int overtakes; /* the same for all operations that are queued on a lane */
 	int finished;
 	struct dtss_store_op op;     /* points into keep */
 	struct buffer input;         /* what the backend sends to its server */
@@ -111,6 +111,7 @@ int lanes_await(struct lane_store *s, uint64_t ms); /* Without the lock: returns
 uint64_t lanes_now_ms(void);
 void lanes_wait(struct lane_store *s, pthread_cond_t *condition, uint64_t until_ms); /* 0: no limit */
 void lane_queue_push(struct lane_queue *queue, struct lane_op *o);
+void lanes_order(struct lane_store *s, struct lane_op *o); /* Gives a new operation its place among the completions. */
 void lanes_enqueue(struct lane_store *s, struct lane_op *o);
 int lane_is_ready(const struct lane *lane); /* 1: it may start its first operation */
 /* Takes the first operation, and those that can share its call while their input is smaller than bytes_max. */

@@ -31,14 +31,19 @@ void lane_queue_push(struct lane_queue *queue, struct lane_op *o)
 	queue->last = o;
 }
 
-void lanes_enqueue(struct lane_store *s, struct lane_op *o)
+void lanes_order(struct lane_store *s, struct lane_op *o)
 {
-	o->writes_before = s->writes_submitted;
-	s->writes_submitted += o->lane == s->backend->write_lane;
 	if (!o->overtakes && o != s->slice) {
 		*(s->ordered.first != NULL ? &s->ordered.last->next_order : &s->ordered.first) = o;
 		s->ordered.last = o;
 	}
+}
+
+void lanes_enqueue(struct lane_store *s, struct lane_op *o)
+{
+	o->writes_before = s->writes_submitted;
+	s->writes_submitted += o->lane == s->backend->write_lane;
+	lanes_order(s, o);
 	lane_queue_push(&s->lanes[o->lane]->queue, o);
 	(void)pthread_cond_signal(&s->lanes[o->lane]->wake);
 }

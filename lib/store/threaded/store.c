@@ -69,10 +69,13 @@ static int store_submit(struct dtss_store *store, const struct dtss_store_op *op
 		return error;
 	s->op_count++;
 	(void)pthread_mutex_lock(&s->lock);
-	if (s->backend->serve_cached(s, o))
+	o->writes_before = s->writes_submitted;
+	if (s->backend->serve_cached(s, o)) {
+		lanes_order(s, o);
 		lanes_finish(s, o, DTSS_OK);
-	else
+	} else {
 		lanes_enqueue(s, o);
+	}
 	(void)pthread_mutex_unlock(&s->lock);
 	return DTSS_OK;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/hash.h"
+#include "core/driver.h"
 #include "node/ops/ops.h"
 
 /*
@@ -169,7 +170,7 @@ static void needed_page(struct dtss_node *n, const struct dtss_answer *page)
 		return;
 	}
 	d->after = page->u.list.next;
-	if (d->after != 0)
+	if (d->after != 0 && d->after < d->below)
 		return;
 	d->state = NEEDED_KNOWN;
 	d->edges_max = 2 * d->edges + NEEDED_SLACK;
@@ -232,6 +233,7 @@ int node_needed(struct dtss_node *n)
 		d->edges = 0;
 		d->edges_max = SIZE_MAX;
 		d->after = 0;
+		d->below = snapshot_next_task(n->sched);
 		d->state = NEEDED_SCANNING;
 	}
 	if (d->state == NEEDED_SCANNING)

@@ -23,6 +23,7 @@ struct node_needed {
 	size_t edges;                    /* Allocated from keep, including those that were dropped. */
 	size_t edges_max;                /* With more than this, the cache is discarded. */
 	uint64_t after;                  /* The scan continues after this ID. */
+	uint64_t below;                  /* It ends here, because later tasks note their own dependencies. */
 	const struct node_request *page; /* The scan's pending request, or NULL. */
 	struct node_queue waiting;       /* Removals that wait for the scan. */
 	size_t expiring;                 /* Pending removals that retention has requested. */
@@ -74,7 +75,8 @@ int node_remove_now(struct dtss_node *n, struct dtss_time now, dtss_task_id id, 
 
 /* run_expire.c, run_worker.c */
 /* Returns 1 if it has taken over a removal by retention. It looks the task up again if the task may go. */
-int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view);
+int node_run_removal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_task_view *view);
 void run_expire_next(struct dtss_node *n, struct dtss_time now);
 void run_expire_records(struct dtss_node *n, struct dtss_time now, struct node_request *r);
 int node_runs_work(struct dtss_node *n, struct dtss_time now);

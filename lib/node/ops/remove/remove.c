@@ -203,7 +203,7 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 		return;
 	}
-	if (OP_REMOVE(r).expiry != NULL && node_run_removal(n, r, view))
+	if (OP_REMOVE(r).expiry != NULL && node_run_removal(n, now, r, view))
 		return;
 	if (m == NULL)
 		m = OP_REMOVE(r).removal = keep_take(&r->keep, sizeof *m);

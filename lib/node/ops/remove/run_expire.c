@@ -19,24 +19,6 @@ static int node_runs_guard_removals(struct dtss_node *n)
 	return node_runs_ready(n) ? n->ops->runs.count > 0 : n->ops->runs.state == RUNS_UPGRADING;
 }
 
-int node_run_removal(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *view)
-{
-	const int may_be_kept = node_runs_guard_removals(n) && !OP_REMOVE(r).expiry->passes_run;
-	const char *name = may_be_kept ? slot_label(view->spec, DTSS_LABEL_GROUP) : NULL;
-	struct run_read read = { .name = keep_string(&r->keep, name) };
-
-	if (name == NULL || name[0] == '\0')
-		return 0;
-	OP_REMOVE(r).expiry->is_index = view->spec->array_of != 0;
-	r->runs.read = keep_bytes(&r->keep, &read, sizeof read);
-	if (r->keep.failed)
-		node_answer(n, r, DTSS_E_NOMEM, 0);
-	else
-		node_queue_push(&n->ops->runs.removals, r);
-	n->dirty = 1;
-	return 1;
-}
-
 /* The indices of an active run are not bounded by the size of its workflow, so an overflowing store drops them. */
 static void expire_apply(struct dtss_node *n, struct node_request *r, const struct dtss_run *kept)
 {
@@ -48,6 +30,38 @@ static void expire_apply(struct dtss_node *n, struct node_request *r, const stru
 		node_lookup(n, r);
 	else
 		node_remove_decline(n, r, 0);
+}
+
+/* Most groups are not runs. Their tasks need not wait for the worker, which reads one group at a time. */
+static void expire_group_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
+{
+	(void)now;
+	if (read->run == NULL && n->ops->runs.state == RUNS_READY)
+		expire_apply(n, r, NULL);
+	else
+		node_queue_push(&n->ops->runs.removals, r);
+	n->dirty = 1;
+}
+
+int node_run_removal(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+		     const struct dtss_task_view *view)
+{
+	const int may_be_kept = node_runs_guard_removals(n) && !OP_REMOVE(r).expiry->passes_run;
+	const char *name = may_be_kept ? slot_label(view->spec, DTSS_LABEL_GROUP) : NULL;
+	struct run_read read = { .name = keep_string(&r->keep, name) };
+
+	if (name == NULL || name[0] == '\0')
+		return 0;
+	OP_REMOVE(r).expiry->is_index = view->spec->array_of != 0;
+	r->runs.read = keep_bytes(&r->keep, &read, sizeof read);
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (node_store_is_remote(n) && n->ops->runs.state == RUNS_READY && run_find(n, name) == NULL)
+		run_read_record(n, now, r, name, expire_group_read);
+	else
+		node_queue_push(&n->ops->runs.removals, r);
+	n->dirty = 1;
+	return 1;
 }
 
 /* kept is the run if it keeps its tasks, and otherwise NULL. The same holds for its other tasks that wait. */

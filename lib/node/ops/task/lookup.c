@@ -3,14 +3,29 @@
 
 static node_resume lookup_resume;
 
+/* A task that the store has as finished can change only by a request that has not been acknowledged yet. */
+static void lookup_early(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			 const struct dtss_store_done *done)
+{
+	if (done->result == 0 && done->u.rows.count > 0 && done->u.rows.records[0].flags & DTSS_RECORD_DONE)
+		lookup_resume(n, now, r, done);
+	else if (!node_hold_unless_stored(n, r, lookup_resume))
+		node_lookup_ask(n, r);
+}
+
 /*
  * A task that the engine no longer holds is history, but its end may still be on the way to the store, which then knows
  * an older state of it. So the store is asked when it has everything that the engine has done so far.
+ * On a remote store, that wait would cost each of many reads a commit, so a request that only reads first tries without it.
  */
 void node_lookup(struct dtss_node *n, struct node_request *r)
 {
+	const int only_reads = r->answer.type == DTSS_REQUEST_GET || r->answer.type == DTSS_REQUEST_LOG_READ;
+
 	DTSS_ASSERT(n->sched != NULL);
-	if (!node_hold_unless_stored(n, r, lookup_resume))
+	if (only_reads && node_store_is_remote(n) && node_engine_seq(n) > n->stored)
+		node_ask_task(n, r, r->task.v, lookup_early);
+	else if (!node_hold_unless_stored(n, r, lookup_resume))
 		node_lookup_ask(n, r);
 }
 

@@ -302,7 +302,7 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
 									   item->oldest <= newest_dependency))
 			return;
-		if (m->item_at - begin == NODE_MANY_WAVE &&
+		if (m->item_at - begin == NODE_MANY_WAVE && !node_store_is_remote(n) &&
 		    (m->verb == DTSS_REQUEST_RETRY || m->verb == DTSS_REQUEST_REMOVE))
 			return;
 		oldest = item->oldest < oldest ? item->oldest : oldest;

@@ -271,6 +271,8 @@ static int retention_query(struct dtss_node *n, struct dtss_time now, struct dts
 	ret_query->queue = rule->said.queue;
 	ret_query->limit = more < DTSS_LIST_MAX - NODE_RETENTION_PAGE ? (uint32_t)more + NODE_RETENTION_PAGE :
 									DTSS_LIST_MAX;
+	if (node_store_is_remote(n)) /* A page costs several round trips, whatever its size. */
+		ret_query->limit = DTSS_LIST_MAX;
 	ret_query->since_ns = 1; /* by when they finished */
 	ret_query->until_ns = t->until_ns = over ? 0 : until;
 	ret_query->after = rule->after;
