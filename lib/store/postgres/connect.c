@@ -6,14 +6,10 @@
 #define SERVER_VERSION_MIN 130000
 #define OPTIONS_MAX 12
 
-/* Keyword, value, and the environment variable that overrides it. The connection string overrides all of them. */
-static const char *const defaults[][3] = {
-	{ "connect_timeout", "3", "PGCONNECT_TIMEOUT" },
-	{ "target_session_attrs", "read-write", "PGTARGETSESSIONATTRS" },
-	{ "fallback_application_name", "dtss", NULL },
-	{ "keepalives_idle", "10", NULL },
-	{ "keepalives_interval", "5", NULL },
-	{ "keepalives_count", "3", NULL },
+/* The connection string, a service file and libpq's environment variables override these. */
+static const char *const defaults[][2] = {
+	{ "connect_timeout", "3" },  { "target_session_attrs", "read-write" }, { "fallback_application_name", "dtss" },
+	{ "keepalives_idle", "10" }, { "keepalives_interval", "5" },           { "keepalives_count", "3" },
 };
 
 struct options {
@@ -21,17 +17,45 @@ struct options {
 	const char *values[OPTIONS_MAX];
 };
 
+/*
+ * Returns the options that libpq would use without our defaults, or NULL. Only a connection object shows the values of a
+ * service. The invalid sslmode keeps it from connecting, and the password from reading the password file.
+ */
+static PQconninfoOption *resolve_options(const char *conninfo)
+{
+	const char *const keywords[] = { "dbname", "sslmode", "password", NULL };
+	const char *const values[] = { conninfo, "invalid", "unused", NULL };
+	PGconn *db = PQconnectStartParams(keywords, values, 1);
+	PQconninfoOption *options = PQconninfo(db);
+
+	PQfinish(db);
+	return options;
+}
+
+/* libpq does not report where a value comes from, so a service that repeats libpq's own default goes unnoticed. */
+static int is_set_by_user(const PQconninfoOption *option, const char *keyword)
+{
+	while (option != NULL && option->keyword != NULL && strcmp(option->keyword, keyword) != 0)
+		option++;
+	if (option == NULL || option->val == NULL)
+		return 0;
+	return option->compiled == NULL || strcmp(option->val, option->compiled) != 0 ||
+	       (option->envvar != NULL && getenv(option->envvar) != NULL);
+}
+
 static struct options options_of(const struct pg_target *target)
 {
+	PQconninfoOption *resolved = resolve_options(target->conninfo);
 	struct options o = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < sizeof defaults / sizeof defaults[0]; i++) {
-		if (defaults[i][2] != NULL && getenv(defaults[i][2]) != NULL)
+		if (is_set_by_user(resolved, defaults[i][0]))
 			continue;
 		o.keywords[count] = defaults[i][0];
 		o.values[count++] = defaults[i][1];
 	}
+	PQconninfoFree(resolved);
 	o.keywords[count] = "dbname";
 	o.values[count++] = target->conninfo;
 	o.keywords[count] = "client_encoding";

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "store/postgres/client.h"
 #include "support/store/postgres_kit.h"
 
 Suite *suite_unit_postgres_open(void);
@@ -61,6 +62,84 @@ START_TEST(invalid_arguments_are_rejected_without_quoting_the_password)
 		expect_error(pg.conninfo, names[i], DTSS_E_INVALID, "invalid schema name");
 	snprintf(conninfo, sizeof conninfo, "%s password=secret sslmode=maybe", pg.conninfo);
 	expect_error(conninfo, schema, DTSS_E_INVALID, "invalid sslmode value");
+}
+END_TEST
+
+START_TEST(an_unknown_parameter_is_named_unless_it_may_be_part_of_a_password)
+{
+	static const char *const named[] = {
+		"postgres://dtss:secret@127.0.0.1/dtss?pgbouncer=true",
+		"postgresql://127.0.0.1?ssl=true&port=1&pgbouncer=secret&schema=x&password=secret",
+		"host=127.0.0.1  pgbouncer=true password=secret",
+	};
+	static const char *const unnamed[] = {
+		"postgres://dtss:1/a?secret=b@127.0.0.1/dtss",
+		"postgres://dtss:a@b?secret=c@127.0.0.1/dtss",
+		"postgres://dtss:a?secret=b",
+		"postgres://127.0.0.1/dtss?password=a&secret=b",
+		"postgres://127.0.0.1/dtss?pass%77ord=a&secret=b",
+		"postgres://127.0.0.1/dtss?password=a@b?secret=c",
+		"postgres://127.0.0.1/dtss?sslpassword=a&port=1&secret=b",
+		"host=127.0.0.1 password=a secret=b",
+		"host=127.0.0.1 password = a secret=b",
+		"host=127.0.0.1 password='a secret=b",
+		"host=127.0.0.1 options='-c secret=b' pgbouncer=true",
+	};
+
+	for (size_t i = 0; i < sizeof named / sizeof named[0]; i++)
+		expect_error(named[i], NULL, DTSS_E_INVALID, "libpq has no parameter \"pgbouncer\"");
+	for (size_t i = 0; i < sizeof unnamed / sizeof unnamed[0]; i++)
+		expect_error(unnamed[i], NULL, DTSS_E_INVALID, "; expected ");
+}
+END_TEST
+
+/* Connects, and compares three of the options that have a default. */
+static void expect_options(const char *text, const char *timeout, const char *idle, const char *attributes)
+{
+	const char *const expected[][2] = { { "connect_timeout", timeout },
+					    { "keepalives_idle", idle },
+					    { "target_session_attrs", attributes } };
+	const struct dtss_postgres_config cfg = { .size = sizeof cfg, .conninfo = text, .schema = schema };
+	char problem[DTSS_STORE_PROBLEM_MAX];
+	struct pg_target target = { 0 };
+	struct pg_conn conn = { .target = &target, .stop_fd = -1, .silence_ms = 60000 };
+	PQconninfoOption *options;
+
+	ck_assert_int_eq(pg_target_init(&target, &cfg, problem), DTSS_OK);
+	ck_assert_int_eq(pg_connect(&conn), DTSS_OK);
+	options = PQconninfo(conn.db);
+	for (size_t i = 0; i < sizeof expected / sizeof expected[0]; i++) {
+		const PQconninfoOption *option = options;
+
+		while (strcmp(option->keyword, expected[i][0]) != 0)
+			option++;
+		ck_assert_pstr_eq(option->val, expected[i][1]);
+	}
+	PQconninfoFree(options);
+	pg_disconnect(&conn);
+	free(target.conninfo);
+}
+
+START_TEST(a_service_file_overrides_the_defaults)
+{
+	char path[] = "/tmp/dtss-service-XXXXXX";
+	int fd = mkstemp(path);
+
+	begin();
+	ck_assert_int_gt(dprintf(fd, "[plain]\n[own]\nconnect_timeout=41\nkeepalives_idle=42\n"
+				     "target_session_attrs=primary\n"),
+			 0);
+	close(fd);
+	ck_assert_int_eq(setenv("PGSERVICEFILE", path, 1), 0);
+	snprintf(conninfo, sizeof conninfo, "%s service=plain", pg.conninfo);
+	expect_options(conninfo, "3", "10", "read-write");
+	ck_assert_int_eq(setenv("PGTARGETSESSIONATTRS", "any", 1), 0);
+	expect_options(conninfo, "3", "10", "any");
+	snprintf(conninfo, sizeof conninfo, "%s?service=own&keepalives_idle=43", pg.url);
+	expect_options(conninfo, "41", "43", "primary");
+	ck_assert_int_eq(setenv("PGSERVICE", "own", 1), 0);
+	expect_options(pg.conninfo, "41", "42", "primary");
+	unlink(path);
 }
 END_TEST
 
@@ -207,6 +286,8 @@ Suite *suite_unit_postgres_open(void)
 	if (!postgres_available())
 		return s;
 	tcase_add_test(tc, invalid_arguments_are_rejected_without_quoting_the_password);
+	tcase_add_test(tc, an_unknown_parameter_is_named_unless_it_may_be_part_of_a_password);
+	tcase_add_test(tc, a_service_file_overrides_the_defaults);
 	tcase_add_test(tc, a_wrong_or_missing_password_is_one_clear_error);
 	tcase_add_test(tc, the_owner_of_a_schema_logs_in_with_pgpassfile);
 	tcase_add_test(tc, a_missing_or_unsuitable_database_is_one_clear_error);
