@@ -101,6 +101,7 @@ struct attempt *attempt_new(struct attempts *all, const struct kin *kin)
 	attempt_path(a->log_path, all, a, "log");
 	attempt_path(a->input_path, all, a, "input");
 	attempt_path(a->heritage_path, all, a, "result");
+	a->heritage.task = a->kin.task;
 	attempt_path(a->steps_path, all, a, "steps");
 	a->next = all->first;
 	all->first = a;
@@ -192,6 +193,10 @@ void attempt_stop(struct attempts *all, uint64_t fence, int force)
 
 	if (!a || a->state > ATTEMPT_CLEARING)
 		return;
+	if (!a->stop && a->state == ATTEMPT_INTENDED && !heritage_ready(&a->heritage))
+		log_about(LOG_INFO, a->kin.task, NULL,
+			  "task %llu: stopped while fetching the results of its dependencies",
+			  (unsigned long long)a->kin.task);
 	if (!a->stop && a->steps.stall_ns)
 		a->has_stalled = a->steps.failures > 0 || dtss_now().mono_ns >= a->steps.stall_ns;
 	a->stop = force ? 2 : 1;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/log.h"
 #include "common/script.h"
 #include "common/task_spec.h"
 #include "common/group_outcome.h"
@@ -277,6 +278,8 @@ static int attempt_heritage(struct attempt *a, const struct attempts *all)
 	if (err || reused >= 0)
 		return err;
 	err = heritage_give(&a->heritage, a->spawn.account, a->detail);
+	if (err)
+		log_about(LOG_WARNING, a->kin.task, NULL, "task %llu: %s", (unsigned long long)a->kin.task, a->detail);
 	if (a->heritage.outage[0])
 		a->outcome = fault_outcome(a->heritage.is_lost ? FAULT_TASK : FAULT_TRANSIENT, err);
 	if (!err)

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "common/log.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/net/denied.h"
@@ -225,12 +226,21 @@ static int result_put(struct heritage *h, const struct heritage_ask *ask, const 
 
 static void ask_failed(struct heritage *h, const struct heritage_ask *ask, uint64_t now_ns)
 {
+	const int will_retry = !post_rejected(&ask->post) && now_ns - h->moved_ns <= HERITAGE_MS_MAX * NS_PER_MS;
+	char why[sizeof h->outage];
+
+	post_explain(&ask->post, why, sizeof why);
+	if (will_retry && h->failures == 0)
+		log_about(LOG_WARNING, h->task, NULL, "task %llu: cannot fetch the result of task %llu: %s; retrying",
+			  (unsigned long long)h->task, (unsigned long long)h->parts[ask->part].task, why);
 	h->retry_ns = post_again_ns(&ask->post, &h->failures, now_ns);
-	if (!post_rejected(&ask->post) && now_ns - h->moved_ns <= HERITAGE_MS_MAX * NS_PER_MS)
+	/* Parallel requests share a slow store, so all of them may time out where a single one would succeed. */
+	h->held_back = h->parallel - 1;
+	if (will_retry)
 		return;
 	h->is_lost = post_rejected(&ask->post) && (ask->post.status == 404 || ask->post.status == 410);
 	h->err = h->is_lost ? ENOENT : ETIMEDOUT;
-	post_explain(&ask->post, h->outage, sizeof h->outage);
+	memcpy(h->outage, why, sizeof why);
 }
 
 static void ask_answered(struct heritage *h, struct heritage_ask *ask, const struct account *account, uint64_t now_ns)
@@ -248,6 +258,7 @@ static void ask_answered(struct heritage *h, struct heritage_ask *ask, const str
 		if (h->err == EBADMSG)
 			snprintf(h->outage, sizeof h->outage, "the scheduler's response is malformed");
 		h->failures = 0;
+		h->held_back -= h->held_back > 0;
 		h->moved_ns = now_ns;
 		h->answered++;
 		ask->open = 0;
@@ -277,16 +288,23 @@ static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_c
 void heritage_step(struct heritage *h, const struct account *account, struct post_client *client, const char *path,
 		   uint64_t now_ns, uint64_t *ret_again_ns)
 {
+	size_t busy = 0;
+
 	if (heritage_ready(h))
 		return;
 	h->moved_ns = h->moved_ns ? h->moved_ns : now_ns;
 	h->err = heritage_make(h);
-	for (size_t i = 0; i < HERITAGE_ASKS && !h->err; i++)
+	for (size_t i = 0; i < HERITAGE_ASKS && !h->err; i++) {
 		if (h->asks[i].post.state == POST_DONE)
 			ask_answered(h, &h->asks[i], account, now_ns);
-	for (size_t i = 0; i < h->parallel && !h->err && now_ns >= h->retry_ns; i++)
-		if (h->asks[i].post.state == POST_IDLE)
-			ask_next(h, &h->asks[i], client, path, now_ns);
+		busy += h->asks[i].post.state == POST_BUSY;
+	}
+	for (size_t i = 0; i < h->parallel && !h->err && now_ns >= h->retry_ns; i++) {
+		if (h->asks[i].post.state != POST_IDLE || busy + h->held_back >= h->parallel)
+			continue;
+		ask_next(h, &h->asks[i], client, path, now_ns);
+		busy += h->asks[i].post.state == POST_BUSY;
+	}
 	if (!h->err && h->answered == h->count)
 		h->err = links_make(h);
 	if (h->retry_ns > now_ns && h->retry_ns < *ret_again_ns)

@@ -51,6 +51,8 @@ struct heritage {
 	int own;                   /* a descriptor of PLACE/results; -1: there is none */
 	struct heritage_ask *asks; /* HERITAGE_ASKS; NULL: it waited for none */
 	size_t parallel;           /* how many of those are used */
+	size_t held_back;          /* how many fewer are used, because requests have failed */
+	uint64_t task;             /* of the attempt, for the log */
 	uint64_t moved_ns;         /* of the last answer; 0: not yet begun */
 	uint64_t retry_ns;         /* not before */
 	uint32_t failures;         /* in a row */

@@ -35,6 +35,7 @@
  */
 struct page {
 	uint64_t number;
+	uint64_t until_ns; /* After this time, the response ends with the next index. */
 	uint32_t indices[ARRAY_RESULTS_PAGE];
 	size_t count, done;
 	size_t skip;   /* indices that the agent has from earlier responses */
@@ -42,6 +43,8 @@ struct page {
 	int has_entry; /* 1: a try of the array is unfinished, has succeeded, or has a succeeded index. */
 	struct text body;
 };
+
+#define PAGE_MS 5000 /* An agent waits 20 s for a response, and the last index may be slow too. */
 
 enum wanted { WANT_RESULT, WANT_NOTHING, WANT_ARTIFACTS, WANT_INDICES };
 
@@ -172,6 +175,12 @@ static void page_break(struct exchange *x)
 		page_reply(x, NULL);
 }
 
+/* An agent rejects a response that covers no index, and before release 0.4 it cannot ask for the rest of a page. */
+static int page_is_overdue(const struct exchange *x, const struct page *page)
+{
+	return x->server->now.mono_ns >= page->until_ns && page->done > page->skip && !is_older_agent(x);
+}
+
 static void page_next(struct exchange *x)
 {
 	struct look *look = x->state;
@@ -185,7 +194,7 @@ static void page_next(struct exchange *x)
 		page_reply(x, NULL);
 		return;
 	}
-	if (page->body.len >= ARRAY_RESULTS_BYTES) {
+	if (page->body.len >= ARRAY_RESULTS_BYTES || page_is_overdue(x, page)) {
 		page_break(x);
 		return;
 	}
@@ -762,6 +771,7 @@ static void look_for_parent(struct exchange *x, const struct parent *parent, con
 	look->is_pinned = (conditions_on(spec, parent->of) & 1U << DTSS_AFTER_ITEMS) != 0;
 	look->page.number = parent->page;
 	look->page.skip = (size_t)parent->skip;
+	look->page.until_ns = x->server->now.mono_ns + PAGE_MS * NS_PER_MS;
 	look->notice = (struct dtss_request){ .type = DTSS_REQUEST_LOG_APPEND,
 					      .u.log_append = { .task = parent->task, .chunk.fence = parent->fence } };
 	x->task = parent->of.v;
