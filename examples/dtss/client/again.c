@@ -10,6 +10,7 @@
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/client/old_delay.h"
+#include "dtss/client/probe.h"
 #include "dtss/tasks/view.h"
 
 #define HTTP_MISDIRECTED 421
@@ -102,8 +103,8 @@ void again_announce(const struct cli *cli, const struct call *call, const char *
 		    again_reason(reason));
 }
 
-int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
-	       const char *body)
+static int try_members(const struct cli *cli, struct call *call, const char *method, const char *path,
+		       enum call_type type, const char *body)
 {
 	static int has_told;
 	int served, untried, skipped;
@@ -125,6 +126,23 @@ int call_round(const struct cli *cli, struct call *call, const char *method, con
 	if (served)
 		members_confirm();
 	return 0;
+}
+
+/*
+ * Without the leader's epoch, a probe cannot tell a slow leader from a replaced one, and has to send the request again. If
+ * that would do harm, a harmless request learns the epoch first.
+ */
+int call_round(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
+	       const char *body)
+{
+	if (call_is_unrepeatable(method, path) && members_epoch() == 0 && probe_is_useful(cli)) {
+		if (try_members(cli, call, "GET", "/whoami", CALL_JSON, NULL) != 0)
+			return -1;
+		call->sent = 0; /* The caller's request has not been sent. */
+		if (again_of(call) != AWAY_NOT)
+			return 0;
+	}
+	return try_members(cli, call, method, path, type, body);
 }
 
 static int again_refused(const struct cli *cli, const struct call *call)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/client/call.h"
 
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,6 +95,20 @@ static struct curl_slist *call_headers(const struct cli *cli, struct call *call,
 	return call->will_follow ? &call->follow : &call->key;
 }
 
+int call_is_unrepeatable(const char *method, const char *path)
+{
+	static const char *const patterns[] = { "/tasks/[!0-9]*",   "/schedules/*/backfill/cancel*",
+						"/files/gc*",       "/tokens*",
+						"/invitations*",    "/cells*",
+						"/queues/*/cells*", "/cluster/*",
+						"/outboxes/remove*" };
+
+	for (size_t i = 0; strcmp(method, "POST") == 0 && i < LENGTH(patterns); i++)
+		if (fnmatch(patterns[i], path, 0) == 0)
+			return 1;
+	return 0;
+}
+
 void call_doubt(struct call *call)
 {
 	call->in_doubt |= call->is_submit;
@@ -109,6 +124,7 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	call->is_submit = type == CALL_JSON && body && (strcmp(path, "/tasks") == 0 || strcmp(path, "/runs") == 0);
 	call->in_doubt &= call->is_submit;
 	call->may_warn = strcmp(method, "GET") != 0;
+	call->is_unrepeatable = call_is_unrepeatable(method, path);
 	call->is_open = 1;
 	json_decref(call->json);
 	call->json = NULL;

@@ -23,6 +23,7 @@ struct call {
 	struct curl_slist repeated; /* the header that says so; curl leaves it out while it has no value */
 	char repeated_line[sizeof REPEATED_HEADER ": 1"];
 	int may_warn;              /* 1: the response cannot be the output of a task, so its warnings are printed */
+	int is_unrepeatable;       /* 1: see call_is_unrepeatable() */
 	int is_open;               /* 1: begun and not ended; the caller may abandon it */
 	int in_doubt;              /* 1: the submit may have been executed */
 	int will_follow;           /* set by the caller of a submit: the task's output must wait for this client */
@@ -59,6 +60,8 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	       const char *body);
 /* Sends the request to the current scheduler and waits for its response, unless a probe shows that none will come. */
 void call_perform(const struct cli *cli, struct call *call);
+/* Returns 1 if the scheduler ignores the request's idempotency key, and a second copy would change the response or the effect. */
+int call_is_unrepeatable(const char *method, const char *path);
 /* Notes that a submit may have been executed, so that its repetition is looked up in other cells. */
 void call_doubt(struct call *call);
 void call_end(struct call *call, CURLcode result);

@@ -51,7 +51,7 @@ static void probe_start(struct probe *p, const struct cli *cli, CURLM *multi)
 }
 
 /* Until its first response, a single address may turn out to be a load balancer in front of a cluster. */
-static int probe_is_useful(const struct cli *cli)
+int probe_is_useful(const struct cli *cli)
 {
 	return !cli->near.socket[0] && (members_can_fail_over() || identity_is_pending());
 }
@@ -101,9 +101,9 @@ int probe_done(struct probe *p, CURLM *multi, CURLcode result, struct call *wait
 	replaced = members_epoch() != p->epoch && (p->epoch != 0 || p->missed);
 	/*
 	 * A first request has not learned which leader has it, and the balancer may have switched since. Every member of a
-	 * cluster knows idempotency keys, so it is safe to send the request to the leader that has just responded.
+	 * cluster knows idempotency keys, so it is safe to send most requests to the leader that has just responded.
 	 */
-	if (!replaced && p->epoch == 0 && members_epoch() != 0 && waiting) {
+	if (!replaced && p->epoch == 0 && members_epoch() != 0 && waiting && !waiting->is_unrepeatable) {
 		(void)curl_multi_remove_handle(multi, waiting->easy);
 		call_doubt(waiting);
 		replaced = curl_multi_add_handle(multi, waiting->easy) != CURLM_OK;

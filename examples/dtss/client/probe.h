@@ -22,6 +22,8 @@ struct probe {
 
 #define PROBE_REASON "it stopped responding or no longer leads"
 
+/* Returns 1 if a slow request is probed, because another scheduler may be able to serve it. */
+int probe_is_useful(const struct cli *cli);
 /* Starts a probe if one is due. progress is any number that changes when the requests transfer bytes. Returns the ms until
  * the next call. */
 int probe_step(struct probe *p, const struct cli *cli, CURLM *multi, uint64_t progress);
