@@ -102,7 +102,12 @@ static int serve_task(const struct pg_cache *c, struct lane_op *o)
 		return 0;
 	buffer_add(&o->bytes, e->data, e->records_len);
 	pg_complete_read(o, 0);
-	return 1;
+	if (o->done.result == DTSS_OK || o->done.result == DTSS_E_NOT_FOUND)
+		return 1;
+	/* The task is read alone, so that a damaged record fails the store. */
+	o->bytes.len = o->items.len = 0;
+	o->done.result = DTSS_OK;
+	return 0;
 }
 
 /* Returns 0, and copies nothing, if the stream is too long to be in the entry. */

@@ -41,6 +41,17 @@ void pg_note_change(struct pg_store *s, size_t bytes)
 	s->backlog += bytes;
 }
 
+/* The next server may be a replica that lacks the latest commits. A crash can also undo apply(), which is not durable. */
+void pg_note_lost_connection(struct pg_store *s)
+{
+	pg_cache_clear(&s->cache);
+	if (!s->leading)
+		return;
+	pg_note_change(s, 0);
+	s->last_removal = s->changes;
+	s->writes_applied = 0;
+}
+
 uint64_t pg_tables_as_of(struct pg_store *s)
 {
 	if (s->changes_applied == s->changes)

@@ -117,10 +117,12 @@ static int fetch(struct pg_lane *lane, struct lane_op *o)
 	if (rc < 0)
 		return rc;
 	(void)pthread_mutex_lock(&s->base.lock);
-	/* The wanted task is in the first row. It goes in last, so that no other evicts it. */
-	for (int row = PQntuples(result) - 1; row >= 0 && s->leading; row--)
-		keep_row(&s->cache, result, row, as_of);
-	rc = pg_cache_serve(&s->cache, o);
+	if (s->leading && !lane->conn.was_lost) {
+		/* The wanted task is in the first row. It goes in last, so that no other evicts it. */
+		for (int row = PQntuples(result) - 1; row >= 0; row--)
+			keep_row(&s->cache, result, row, as_of);
+		rc = pg_cache_serve(&s->cache, o);
+	}
 	(void)pthread_mutex_unlock(&s->base.lock);
 	PQclear(result);
 	return rc;
@@ -134,7 +136,7 @@ int pg_fetch_tasks(struct pg_lane *lane, struct lane_op *o)
 
 	(void)pthread_mutex_lock(&s->base.lock);
 	e = pg_cache_find(&s->cache, o->op.u.get.id);
-	is_cacheable = s->leading && (e == NULL || !e->is_large);
+	is_cacheable = pg_is_only_writer(s) && (e == NULL || !e->is_large);
 	is_behind = pg_tables_as_of(s) < pg_cache_task_stamp(&s->cache, o->op.u.get.id) &&
 		    pg_tables_as_of(s) < o->writes_before;
 	(void)pthread_mutex_unlock(&s->base.lock);

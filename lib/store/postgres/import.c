@@ -107,7 +107,7 @@ int pg_import(struct pg_lane *lane, struct lane_op *o)
 		return DTSS_OK;
 	}
 	(void)pthread_mutex_lock(&s->base.lock);
-	s->leading = import->step != DTSS_IMPORT_END;
+	pg_set_leading(s, import->step != DTSS_IMPORT_END);
 	if (import->step == DTSS_IMPORT_END)
 		memcpy(s->info.identity, import->identity, DTSS_IDENTITY_LEN);
 	(void)pthread_mutex_unlock(&s->base.lock);

@@ -60,8 +60,8 @@ static void publish(struct pg_lane *lane, int error)
 	lane->retry_ms = error < 0 ? lanes_now_ms() + RETRY_MS : 0;
 	if (conn->suspect)
 		lane->resets = ++s->resets;
-	if (conn->was_lost) /* The next server may be a replica that lacks the latest commits. */
-		pg_cache_clear(&s->cache);
+	if (conn->was_lost)
+		pg_note_lost_connection(s);
 	conn->suspect = conn->was_lost = 0;
 	if (conn->established && !s->established) {
 		s->established = 1;

@@ -28,6 +28,17 @@ void pg_set_leading(struct pg_store *s, int leading)
 		pg_cache_clear(&s->cache);
 }
 
+/* The lease began after sent_ms. Like a node, the store allows for a server whose clock runs faster than its own. */
+static void note_lease(struct pg_store *s, uint64_t sent_ms)
+{
+	s->lease_ends_ms = sent_ms + (s->ttl_ms < TTL_MS_MAX ? s->ttl_ms : TTL_MS_MAX) * 7 / 8;
+}
+
+int pg_is_only_writer(const struct pg_store *s)
+{
+	return s->leading && lanes_now_ms() < s->lease_ends_ms;
+}
+
 static int prepare_fork(struct pg_conn *conn, struct fork *fork)
 {
 	struct dtss_record_body body = { .kind = DTSS_RECORD_META }, *old;
@@ -67,6 +78,7 @@ static int call_lead(struct pg_lane *lane, struct lane_op *o, const struct fork 
 	uint64_t event_bytes = op->u.lead.event_bytes != 0 ? op->u.lead.event_bytes : DTSS_SQLITE_EVENT_BYTES_DEFAULT;
 	struct pg_params params = { 0 };
 	struct pg_store *s = lane->store;
+	const uint64_t sent_ms = lanes_now_ms();
 	PGresult *result;
 
 	pg_text(&params, op->u.lead.holder);
@@ -89,6 +101,7 @@ static int call_lead(struct pg_lane *lane, struct lane_op *o, const struct fork 
 	s->ttl_ms = op->u.lead.ttl_ms;
 	pg_set_leading(s, o->done.u.epoch != 0 && o->done.u.epoch != NEEDS_META);
 	if (s->leading) {
+		note_lease(s, sent_ms);
 		pg_note_change(s, 0); /* The previous leader may have left batches unapplied. */
 		s->last_removal = s->changes;
 	}
@@ -140,6 +153,7 @@ int pg_lead(struct pg_lane *lane, struct lane_op *o)
 int pg_renew(struct pg_lane *lane, struct lane_op *first)
 {
 	int resigns = first->op.type == DTSS_STORE_RESIGN, error, held;
+	const uint64_t sent_ms = lanes_now_ms();
 	struct pg_params params = { 0 };
 	PGresult *result;
 
@@ -151,10 +165,11 @@ int pg_renew(struct pg_lane *lane, struct lane_op *first)
 	PQclear(result);
 	for (struct lane_op *o = first; o != NULL; o = o->next)
 		o->done.result = held ? DTSS_OK : DTSS_E_EPOCH;
-	if (resigns || !held) {
-		(void)pthread_mutex_lock(&lane->store->base.lock);
+	(void)pthread_mutex_lock(&lane->store->base.lock);
+	if (resigns || !held)
 		pg_set_leading(lane->store, 0);
-		(void)pthread_mutex_unlock(&lane->store->base.lock);
-	}
+	else
+		note_lease(lane->store, sent_ms);
+	(void)pthread_mutex_unlock(&lane->store->base.lock);
 	return DTSS_OK;
 }

@@ -69,7 +69,7 @@ static int serve_cached(struct lane_store *store, struct lane_op *o)
 		pg_cache_stamp(&s->cache, &o->op, store->writes_submitted + 1);
 	if (o->lane != PG_LANE_READ)
 		return pg_follow_cached(store, o);
-	if (store->fatal != 0 || !pg_cache_serve(&s->cache, o))
+	if (store->fatal != 0 || !pg_is_only_writer(s) || !pg_cache_serve(&s->cache, o))
 		return 0;
 	o->overtakes = (o->op.flags & DTSS_STORE_MAY_OVERTAKE) != 0;
 	return 1;

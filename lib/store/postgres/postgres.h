@@ -63,6 +63,7 @@ struct pg_store {
 	uint64_t upgrade_ms;                  /* when the read lane tries that again; 0: no need */
 	uint64_t fork_epoch;                  /* of the state that the caller has loaded */
 	int leading;
+	uint64_t lease_ends_ms; /* From then on, another scheduler may lead without this one knowing. */
 	uint64_t ttl_ms;
 	struct pg_batches followed; /* fetched ahead */
 	size_t followed_next;
@@ -95,8 +96,10 @@ int pg_read(struct pg_lane *lane, struct lane_op *o);
 /* Reads the task of a GET into the cache, with others. Returns 1 if it has set the result, and 0 if the task must be read alone. */
 int pg_fetch_tasks(struct pg_lane *lane, struct lane_op *o);
 int pg_reads_together(const struct lane_op *o); /* 1 if the next function takes this kind of read */
-/* Runs the read, and those of its kind in the queue that need no write after writes_seen, which the tables must have. */
-int pg_read_together(struct pg_lane *lane, struct lane_op *first, uint64_t writes_seen);
+/* Runs the read, and those of its kind in the queue that wait for no write. */
+int pg_read_together(struct pg_lane *lane, struct lane_op *first);
+int pg_catch_up_for(struct pg_lane *lane, uint32_t type); /* applies the log if a read of this type may need it */
+int pg_damaged(struct pg_conn *conn, int error);          /* reports the result of decoding a record, and returns it */
 int pg_import(struct pg_lane *lane, struct lane_op *o);
 int pg_streams(struct pg_conn *conn, struct lane_op *o);
 int pg_catch_up(struct pg_lane *lane, int prunes);     /* applies all that has been committed; see pg_apply_step() */
@@ -105,5 +108,7 @@ uint64_t pg_apply_due_ms(const struct pg_store *s);    /* likewise: when to appl
 int pg_too_far_behind(const struct pg_store *s);       /* likewise: 1 if commits should wait for the read lane */
 uint64_t pg_tables_as_of(struct pg_store *s);          /* likewise: the number of the last write that the tables have */
 void pg_set_leading(struct pg_store *s, int leading);  /* likewise */
+int pg_is_only_writer(const struct pg_store *s);       /* likewise: 1 if it leads, and its lease cannot have expired */
+void pg_note_lost_connection(struct pg_store *s);      /* likewise: forgets all that it knew about the tables */
 
 #endif

@@ -4,7 +4,7 @@
 #include "store/contract.h"
 #include "store/postgres/postgres.h"
 
-static int damaged(struct pg_conn *conn, int error)
+int pg_damaged(struct pg_conn *conn, int error)
 {
 	return error < 0 ? pg_fail(conn, error, "cannot read a record: %s", dtss_strerror(error)) : DTSS_OK;
 }
@@ -29,7 +29,7 @@ static int get(struct pg_conn *conn, struct lane_op *o)
 	(void)pg_int(&params, o->op.u.get.id);
 	error = pg_call(conn, "SELECT @.read_task($1)", &params, &pg_op_of(o)->result);
 	if (error == DTSS_OK)
-		error = damaged(conn, add_records(o, 0, 0));
+		error = pg_damaged(conn, add_records(o, 0, 0));
 	set_rows(o);
 	o->done.result = o->items.len > 0 ? DTSS_OK : DTSS_E_NOT_FOUND;
 	return error;
@@ -52,7 +52,7 @@ static int scan(struct pg_conn *conn, struct lane_op *o)
 	error = pg_call(conn, range->order == DTSS_ORDER_NEWEST ? SCAN_SQL("DESC") : SCAN_SQL("ASC"), &params,
 			&pg_op_of(o)->result);
 	for (int row = 0; error == DTSS_OK && row < PQntuples(pg_op_of(o)->result); row++)
-		error = damaged(conn, add_records(o, row, 0));
+		error = pg_damaged(conn, add_records(o, row, 0));
 	set_rows(o);
 	return error;
 }
@@ -178,7 +178,7 @@ static int find(struct pg_conn *conn, struct lane_op *o)
 		o->done.u.rows.next = next.id;
 		o->done.u.rows.next_ns = next.ns;
 	}
-	return damaged(conn, error);
+	return pg_damaged(conn, error);
 }
 
 /* ---- the others ---- */
@@ -222,23 +222,28 @@ static int events(struct pg_conn *conn, struct lane_op *o)
 }
 
 /* A leader knows whether the tables lack a commit that matters to a read. Only the removal of a task affects output. */
-static int is_behind(struct pg_store *s, uint32_t type)
+int pg_catch_up_for(struct pg_lane *lane, uint32_t type)
 {
+	struct pg_store *s = lane->store;
 	int behind;
 
 	(void)pthread_mutex_lock(&s->base.lock);
-	if (!s->leading)
+	if (!pg_is_only_writer(s) || lane->conn.was_lost)
 		behind = 1;
 	else if (type == DTSS_STORE_SCAN)
 		behind = pg_tables_as_of(s) < s->cache.archive_stamp;
 	else
 		behind = s->changes_applied < (type == DTSS_STORE_LOG_READ ? s->last_removal : s->changes);
 	(void)pthread_mutex_unlock(&s->base.lock);
-	return behind;
+	return behind ? pg_catch_up(lane, 0) : DTSS_OK;
 }
 
 static int read_alone(struct pg_lane *lane, struct lane_op *o)
 {
+	const int error = pg_catch_up_for(lane, o->op.type);
+
+	if (error < 0)
+		return error;
 	switch (o->op.type) {
 	case DTSS_STORE_GET:
 		return get(&lane->conn, o);
@@ -258,18 +263,14 @@ static int read_alone(struct pg_lane *lane, struct lane_op *o)
 int pg_read(struct pg_lane *lane, struct lane_op *o)
 {
 	struct pg_store *s = lane->store;
-	uint64_t writes_seen;
 	int rc;
 
 	(void)pthread_mutex_lock(&s->base.lock);
-	writes_seen = s->base.writes_finished;
-	rc = pg_op_of(o)->is_read || (!lane->conn.was_lost && pg_cache_serve(&s->cache, o));
+	rc = pg_op_of(o)->is_read || (pg_is_only_writer(s) && !lane->conn.was_lost && pg_cache_serve(&s->cache, o));
 	(void)pthread_mutex_unlock(&s->base.lock);
 	if (rc == 0 && o->op.type == DTSS_STORE_GET)
 		rc = pg_fetch_tasks(lane, o);
-	if (rc == 0 && is_behind(s, o->op.type))
-		rc = pg_catch_up(lane, 0);
 	if (rc != 0)
 		return rc < 0 ? rc : DTSS_OK;
-	return pg_reads_together(o) ? pg_read_together(lane, o, writes_seen) : read_alone(lane, o);
+	return pg_reads_together(o) ? pg_read_together(lane, o) : read_alone(lane, o);
 }

@@ -46,14 +46,17 @@ static int may_join(const struct lane_op *first, struct lane_op *o, uint64_t wri
 	       o->writes_before <= writes_seen;
 }
 
-/* Only this lane takes operations from its queue, so those that it has chosen stay there during the call. */
-int pg_read_together(struct pg_lane *lane, struct lane_op *first, uint64_t writes_seen)
+/*
+ * Only this lane takes operations from its queue, so those that it has chosen stay there during the call. It chooses them
+ * before it applies the log, because a later read may have to see a later commit, also one of another scheduler.
+ */
+int pg_read_together(struct pg_lane *lane, struct lane_op *first)
 {
 	const int scans = first->op.type == DTSS_STORE_SCAN;
 	struct lane_op *ops[TOGETHER_MAX] = { first };
 	struct pg_params params = { 0 };
 	size_t count = 1, bytes;
-	PGresult *result;
+	PGresult *result = NULL;
 	int error;
 
 	while (params.count < (scans ? 2 : 4))
@@ -62,20 +65,23 @@ int pg_read_together(struct pg_lane *lane, struct lane_op *first, uint64_t write
 	(void)pthread_mutex_lock(&lane->store->base.lock);
 	for (struct lane_op *o = lane->base.queue.first;
 	     o != NULL && count < TOGETHER_MAX && bytes < TOGETHER_BYTES_MAX; o = o->next) {
-		if (!may_join(first, o, writes_seen))
+		if (!may_join(first, o, lane->store->base.writes_finished))
 			continue;
 		ops[count++] = o;
 		bytes += add_arguments(params.list, &o->op);
 	}
 	(void)pthread_mutex_unlock(&lane->store->base.lock);
-	error = pg_call(&lane->conn, scans ? newest_sql : output_sql, &params, &result);
-	if (error < 0)
-		return error;
-	for (int row = 0; (size_t)row < count; row++) {
+	error = pg_catch_up_for(lane, first->op.type);
+	if (error == DTSS_OK)
+		error = pg_call(&lane->conn, scans ? newest_sql : output_sql, &params, &result);
+	pg_params_free(&params);
+	for (int row = 0; error == DTSS_OK && (size_t)row < count; row++) {
 		buffer_add(&ops[row]->bytes, PQgetvalue(result, row, 0), (size_t)PQgetlength(result, row, 0));
 		pg_complete_read(ops[row], 0);
 		pg_op_of(ops[row])->is_read = 1;
+		if (ops[row]->done.result == DTSS_E_CORRUPT || ops[row]->done.result == DTSS_E_VERSION)
+			error = pg_damaged(&lane->conn, ops[row]->done.result);
 	}
 	PQclear(result);
-	return DTSS_OK;
+	return error;
 }
