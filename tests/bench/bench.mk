@@ -2,6 +2,7 @@
 # Benchmarks. The file tests/bench/NAME.c defines bench_NAME.
 
 .PHONY: bench bench-steady bench-peers bench-ha bench-python bench-go bench-launch bench-cost bench-repeats bench-errors bench-plot
+.PHONY: bench-distance
 
 bench_names := $(patsubst tests/bench/%.c,%,$(sort $(wildcard tests/bench/*.c)))
 
@@ -89,6 +90,10 @@ bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 
 bench-errors: $(addprefix $(BUILD)/,dtss dtssd)
 	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness) python3 -B tests/bench/programs/errors.py $(NAME)
+
+bench-distance: $(addprefix $(BUILD)/,dtss dtssd dtss-agent) python
+	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(PACKAGE)):$(CURDIR)/tests/system/story/distance \
+		PATH="$$PATH:$(TOOLS)" python3 -B tests/bench/programs/distance.py $(NAME)
 
 # The last release is built from its pinned commit, unless BASELINE names a built source tree.
 last_release := $(lastword $(sort $(wildcard tests/compat/release/*/commit)))

@@ -4,6 +4,7 @@
 from .checks import WAIT_S, has, require, same, set_wait_limit, until
 from .client import Client, start_agent
 from .clock import fake_clock
+from .distance import DelayingProxy, PostgresProxy
 from .events import Stream
 from .http import NO_RESPONSE, receive, request, send
 from .manual import blocks, session, source, unescape

@@ -35,6 +35,8 @@ class Postgres:
     def start(self, *settings):
         """Return the value for --store. The port stays the same after a restart."""
         self.conninfo = self.control("start", *settings).strip()
+        fields = dict(field.split("=") for field in self.conninfo.split())
+        self.host, self.port = fields["host"], int(fields["port"])
         return "postgres:" + self.conninfo
 
 

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: MIT
+"""
+No operation costs a round trip to PostgreSQL for each of its tasks. The proxy adds no delay, and nothing is timed.
+
+Every statement during an operation counts, except those that a timer causes, whose number grows with the machine's load:
+  - lease renewals, member registrations and outbox polls;
+  - applying the log to the tables, unless a read follows it; see count_background();
+  - the polls of retention, which has no limit here.
+make bench-distance prints the counts both with and without the applying.
+"""
+import collections
+
+from harness import cleanup, set_wait_limit
+
+from operations import OPERATIONS, Installation, start_postgres
+
+LIMITS = {"run": 12, "logs": 10, "array-200": 15, "array-1000": 40, "dependencies": 20, "retry": 300, "remove": 800}
+
+set_wait_limit(240)
+with cleanup:
+    at = Installation(cleanup, start_postgres(cleanup))
+    for name, limit in LIMITS.items():
+        result = OPERATIONS[name](at)
+        count = len(result.trips) - result.background
+        statements = collections.Counter(trip.sql[:40] for trip in result.trips)
+        assert 0 < count <= limit, f"{name} took {count} round trips, and may take {limit}: {statements}"
