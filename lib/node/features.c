@@ -143,6 +143,7 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 {
 	int rc = features_check(n);
 
+	n->ops->output_fence = dtss_sched_fence_last(n->sched);
 	if (rc == 0)
 		rc = node_ledger_load(n);
 	if (rc == 0)

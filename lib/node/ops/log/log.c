@@ -15,6 +15,12 @@ static int node_log_is_input(uint32_t stream)
 	return stream == DTSS_LOG_INPUT || stream == DTSS_LOG_INPUT_END;
 }
 
+static int node_log_is_output(uint32_t stream)
+{
+	return stream == DTSS_LOG_STDOUT || stream == DTSS_LOG_STDERR || stream == DTSS_LOG_STDOUT_REST ||
+	       stream == DTSS_LOG_STDERR_REST;
+}
+
 /* 0: the answer was given. */
 static int node_log_check(struct dtss_node *n, struct node_request *r, const struct dtss_log_chunk *chunk)
 {
@@ -134,6 +140,8 @@ void node_op_log_append(struct dtss_node *n, struct dtss_time now, struct node_r
 		node_answer(n, r, rc, 0);
 		return;
 	}
+	if (node_log_is_output(chunk.stream) && chunk.fence > n->ops->output_fence)
+		n->ops->output_fence = chunk.fence;
 	node_log_ask(n, r, DTSS_STORE_LOG_APPEND, &chunk, chunk.stream == DTSS_LOG_STEPS ? node_engine_seq(n) : 0);
 }
 
@@ -236,6 +244,13 @@ void node_log_task(struct dtss_node *n, struct node_request *r, const struct dts
 	OP_LOG(r).chunk.fence = attempt->fence;
 	r->answer.u.log.attempt = attempt->attempt;
 	r->answer.u.log.ended = attempt->state == DTSS_ATTEMPT_ENDED && !node_log_is_returned(view);
+	/* A client that follows a new attempt reads its empty streams several times, which is not worth the round trips. */
+	if (node_store_is_remote(n) && node_log_is_output(OP_LOG(r).chunk.stream) &&
+	    attempt->fence > n->ops->output_fence) {
+		r->answer.u.log.offset = OP_LOG(r).chunk.offset;
+		node_answer(n, r, 0, seq);
+		return;
+	}
 	node_log_ask(n, r, DTSS_STORE_LOG_READ, &OP_LOG(r).chunk, seq);
 }
 

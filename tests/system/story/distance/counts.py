@@ -10,9 +10,9 @@ make bench-distance prints the counts both with and without the applying.
 """
 import collections
 
-from harness import cleanup, set_wait_limit
+from harness import cleanup, same, set_wait_limit, until
 
-from operations import OPERATIONS, Installation, start_postgres
+from operations import GROUP, OPERATIONS, Installation, start_postgres
 
 LIMITS = {"run": 12, "logs": 10, "array-200": 15, "array-1000": 40, "dependencies": 20, "retry": 300, "remove": 800}
 
@@ -24,3 +24,8 @@ with cleanup:
         count = len(result.trips) - result.background
         statements = collections.Counter(trip.sql[:40] for trip in result.trips)
         assert 0 < count <= limit, f"{name} took {count} round trips, and may take {limit}: {statements}"
+
+    # A leader skips the reads of output that it knows to be empty, which must not hide what an earlier leader has stored.
+    at.scheduler.stop()
+    until(at.scheduler.start().leads, "the scheduler leads again")
+    same(at.dtss("logs", "--group", "logs").count("line-"), GROUP)

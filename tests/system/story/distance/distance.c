@@ -6,7 +6,8 @@ Suite *suite_story_distance(void);
 
 START_TEST(operations_take_few_round_trips_to_postgres)
 {
-	outside_ok("PYTHONPATH=$DTSS_PYTHON:$PYTHONPATH python3 -B $DTSS_SOURCE/tests/system/story/distance/counts.py", "");
+	outside_ok("PYTHONPATH=$DTSS_PYTHON:$PYTHONPATH python3 -B $DTSS_SOURCE/tests/system/story/distance/counts.py",
+		   "");
 }
 END_TEST
 
