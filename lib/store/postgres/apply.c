@@ -10,6 +10,7 @@
 
 #define BULK_BYTES 262144 /* A smaller step does not repay the additional round trips of bulk.c. */
 #define FAR_MS 10         /* From this round trip on, a step needs that size for each of its milliseconds. */
+#define PROBES_MAX 5
 
 static const char apply_sql[] =
 	"SELECT @.apply($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18,"
@@ -124,11 +125,21 @@ static int apply_in_one_statement(struct pg_conn *conn, const struct pg_batches 
 	return pg_fail(conn, error, "cannot apply the store's log: %s", dtss_strerror(error));
 }
 
+/* On a new connection to a busy server, all statements may have been slow. Empty ones show whether the server is far. */
+static int repays_bulk(struct pg_conn *conn, size_t bytes)
+{
+	if (bytes < BULK_BYTES)
+		return 0;
+	for (; conn->trip_ms >= FAR_MS && conn->probes < PROBES_MAX; conn->probes++)
+		if (pg_exec(conn, "SELECT", NULL, NULL) < 0)
+			return 0;
+	return conn->trip_ms < FAR_MS || bytes >= BULK_BYTES * conn->trip_ms;
+}
+
 /* The bulk transaction is tried only once. The single statement then waits for locks, retries and reports errors. */
 static int apply(struct pg_conn *conn, const struct pg_batches *batches, struct pg_applied *applied)
 {
-	const uint64_t bulk_bytes = BULK_BYTES * (conn->trip_ms >= FAR_MS ? conn->trip_ms : 1);
-	PGresult *result = batches->bytes >= bulk_bytes ? apply_in_bulk(conn, batches) : NULL;
+	PGresult *result = repays_bulk(conn, batches->bytes) ? apply_in_bulk(conn, batches) : NULL;
 	int error = result == NULL ? apply_in_one_statement(conn, batches, &result) : DTSS_OK;
 
 	if (error < 0)

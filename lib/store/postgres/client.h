@@ -85,6 +85,7 @@ struct pg_conn {
 	int divisible;     /* pg_call() returns after a statement timeout, because its caller will try less work */
 	size_t step_bytes; /* of batches that pg_apply_step() takes; 0: PG_APPLY_BYTES */
 	uint64_t trip_ms;  /* the time of the fastest statement, rounded up; 0: unknown */
+	int probes;        /* statements that were sent only to measure that time */
 	uint8_t identity[DTSS_IDENTITY_LEN]; /* these three as of the last connect */
 	uint32_t durability;
 	uint64_t fork_epoch;

@@ -173,6 +173,7 @@ void pg_disconnect(struct pg_conn *conn)
 {
 	conn->was_lost |= conn->db != NULL;
 	conn->trip_ms = 0;
+	conn->probes = 0;
 	PQfinish(conn->db);
 	conn->db = NULL;
 }
