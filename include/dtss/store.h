@@ -73,8 +73,8 @@ struct dtss_batch {
  * the network. RENEW, MEMBER, LOAD and FOLLOW may overtake other operations, and be overtaken. A lost connection is never
  * DTSS_E_IO: a write completes with DTSS_E_UNKNOWN, any other operation with DTSS_E_AGAIN, and the store reconnects.
  *
- * A read with the flag DTSS_STORE_MAY_OVERTAKE may complete before earlier operations. It still sees every earlier write, so it
- * cannot overtake an unfinished write to the same task or attempt.
+ * A read with the flag DTSS_STORE_MAY_OVERTAKE may complete before earlier operations, and a GET with it also after later ones.
+ * It still sees every earlier write, so it cannot overtake an unfinished write to the same task or attempt.
  */
 enum dtss_durability {
 	DTSS_DURABILITY_D0 = 0, /* memory */

@@ -45,7 +45,8 @@ static int op_prepare(struct lane_op *o)
 		o->lane = PG_LANE_FOLLOW;
 	else
 		o->lane = lane_op_writes(o) ? PG_LANE_WRITE : PG_LANE_READ;
-	o->overtakes = o->lane < PG_LANE_WRITE;
+	/* A GET may have to apply the log first, and later commits need not wait for that. */
+	o->overtakes = o->lane < PG_LANE_WRITE || (type == DTSS_STORE_GET && o->op.flags & DTSS_STORE_MAY_OVERTAKE);
 	if (type == DTSS_STORE_LOG_APPEND)
 		buffer_add(&o->input, o->op.u.log.data, o->op.u.log.len);
 	return type == DTSS_STORE_COMMIT ? prepare_commit(pg_op_of(o), o->op.u.commit) : DTSS_OK;

@@ -14,7 +14,7 @@
  *                 ├─► write    LEAD, RESIGN, COMMIT, LOG_APPEND ───┬─► completed in order ──┘
  *                 └─► read     all others; it also applies the log ┘
  *
- * A read that the cache can serve needs no lane. It completes in order too, unless it has DTSS_STORE_MAY_OVERTAKE.
+ * A read that the cache can serve needs no lane. With DTSS_STORE_MAY_OVERTAKE, such a read and any GET complete out of order.
  */
 enum pg_lane_name { PG_LANE_LEASE, PG_LANE_FOLLOW, PG_LANE_WRITE, PG_LANE_READ, PG_LANES };
 

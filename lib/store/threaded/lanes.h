@@ -19,7 +19,7 @@ struct lane_op {
 	struct lane_op *next_order; /* among the operations that complete in order */
 	uint64_t writes_before;
 	int lane;
-	int overtakes; /* the same for all operations that are queued on a lane */
+	int overtakes; /* 1: it completes as soon as it has finished, whatever the order */
 	int finished;
 	struct dtss_store_op op;     /* points into keep */
 	struct buffer input;         /* what the backend sends to its server */

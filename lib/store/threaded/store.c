@@ -121,8 +121,11 @@ static void store_free(struct lane_store *s)
 	for (int i = 0; i < s->lane_count; i++) {
 		struct lane *lane = s->lanes[i];
 
-		if (lane->queue.first != NULL && lane->queue.first->overtakes) /* The others are also in s->ordered. */
-			lane_queue_free(s, &lane->queue);
+		for (struct lane_op *o = lane->queue.first, *next; o != NULL; o = next) {
+			next = o->next;
+			if (o->overtakes) /* The others are also in s->ordered. */
+				lane_op_free(s, o);
+		}
 		(void)pthread_cond_destroy(&lane->wake);
 	}
 	for (struct lane_op *o = s->ordered.first, *next; o != NULL; o = next) {

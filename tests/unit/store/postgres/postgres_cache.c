@@ -119,12 +119,12 @@ static struct pending *submit(struct peer *p, const struct dtss_store_op *op)
 static void check_completion(struct peer *p, const struct dtss_store_done *done)
 {
 	struct pending *o = p->pending;
-	int is_allowed;
+	int is_allowed, is_in_order = 1;
 
-	while (o < p->pending + p->count && o->token != done->token)
-		o++;
+	for (; o < p->pending + p->count && o->token != done->token; o++)
+		is_in_order &= o->op.type == DTSS_STORE_GET && o->op.flags == DTSS_STORE_MAY_OVERTAKE;
 	ck_assert_msg(o < p->pending + p->count && o->op.type == done->type, "seed %" PRIu64 ": unknown token", seed);
-	ck_assert_msg(o == p->pending || o->op.flags == DTSS_STORE_MAY_OVERTAKE,
+	ck_assert_msg(is_in_order || o->op.flags == DTSS_STORE_MAY_OVERTAKE,
 		      "seed %" PRIu64 ": an operation of type %u completed out of order", seed, done->type);
 	overtakes += o != p->pending;
 	is_allowed = o->allowed_count == 0 && done->result == DTSS_OK;
