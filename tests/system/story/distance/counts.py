@@ -2,7 +2,7 @@
 """
 No operation costs a round trip to PostgreSQL for each of its tasks. The proxy adds no delay, and nothing is timed.
 
-Every statement during an operation counts, except those that a timer causes, whose number grows with the machine's load:
+Every statement during an operation counts, except those that a timer causes, whose number grows with the load:
   - lease renewals, member registrations and outbox polls;
   - applying the log to the tables, unless a read follows it; see count_background();
   - the polls of retention, which has no limit here.
@@ -25,7 +25,7 @@ with cleanup:
         statements = collections.Counter(trip.sql[:40] for trip in result.trips)
         assert 0 < count <= limit, f"{name} took {count} round trips, and may take {limit}: {statements}"
 
-    # A leader skips the reads of output that it knows to be empty, which must not hide what an earlier leader has stored.
+    # A leader skips the reads of output that it knows to be empty, which must not hide an earlier leader's output.
     at.scheduler.stop()
     until(at.scheduler.start().leads, "the scheduler leads again")
     same(at.dtss("logs", "--group", "logs").count("line-"), GROUP)

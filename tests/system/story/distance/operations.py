@@ -2,8 +2,8 @@
 """
 The operations whose round trips to PostgreSQL counts.py asserts, and make bench-distance prints.
 
-Each operation prepares its tasks, measures one request, and verifies the outcome. The preparation waits through a direct
-connection to the database, because a request to the scheduler would fill its cache.
+Each operation prepares its tasks, measures one request, and verifies the outcome. The preparation waits through a
+direct connection to the database, because a request to the scheduler would fill its cache.
 """
 import contextlib
 import re
@@ -40,7 +40,7 @@ def count_background(trips):
 
 
 class Installation:
-    """A scheduler that reaches a new schema through a proxy, an agent, a Python worker and one finished workflow run."""
+    """A scheduler that reaches a new schema through a proxy, an agent, a Python worker and a finished workflow run."""
 
     def __init__(self, site, postgres, round_trip_ms=0, keep="forever"):
         self.site, self.postgres = site, postgres
