@@ -105,6 +105,7 @@
 #define POLLS_MAX 8 /* under way at once, as many as the engine sends unanswered; each overtakes the others */
 #define POST_RESPONSE_MAX 16777216 /* a poll may bring assignments for every slot */
 #define POST_CONNECT_MS 5000
+#define POST_DNS_CACHE_S 60   /* libcurl's default, which applies while no request fails */
 #define POST_REFUSED_MS 1000  /* a refusal comes within a round trip */
 #define POST_TIMEOUT_MS 20000 /* a hanging connection is given up well before a lease ends */
 

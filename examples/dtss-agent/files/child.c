@@ -140,6 +140,8 @@ static int prepare(void *ctx, CURL **easy, const char *method, const char *path)
 				     child.client.near.socket[0] ? child.client.near.socket : child.job->near.path))
 			return -1;
 	}
+	if (child.courier.problem.sentence[0]) /* The last request has failed, perhaps because the name has moved. */
+		(void)curl_easy_setopt(*easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L);
 	snprintf(url, sizeof url, "%s/api/v2%s", child.target.url, path);
 	return -(curl_easy_setopt(*easy, CURLOPT_URL, url) || curl_easy_setopt(*easy, CURLOPT_CUSTOMREQUEST, method) ||
 		 curl_easy_setopt(*easy, CURLOPT_HTTPHEADER, child.client.headers[POST_BYTES]) ||

@@ -172,6 +172,14 @@ static void post_reset(struct post *post, char *body)
 		post->response[0] = '\0';
 }
 
+/* The scheduler's name may have moved, so no address is used that libcurl has cached before the last failure. */
+static long post_dns_cache_s(const struct post_client *client, uint64_t now_ns)
+{
+	const uint64_t since_s = (now_ns - client->failed_ns) / NS_PER_S;
+
+	return since_s < POST_DNS_CACHE_S ? (long)since_s : POST_DNS_CACHE_S;
+}
+
 static int post_start(struct post_client *client, struct post *post, const char *url, struct curl_slist *headers,
 		      size_t len, long timeout_ms)
 {
@@ -182,6 +190,7 @@ static int post_start(struct post_client *client, struct post *post, const char 
 				       POST_SET(post, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len) :
 			       POST_SET(post, CURLOPT_HTTPGET, 1L)) &&
 		 POST_SET(post, CURLOPT_TIMEOUT_MS, timeout_ms) &&
+		 POST_SET(post, CURLOPT_DNS_CACHE_TIMEOUT, post_dns_cache_s(client, post->begun_ns)) &&
 		 (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket)) &&
 		 curl_multi_add_handle(client->multi, post->easy) == CURLM_OK;
 
@@ -331,6 +340,8 @@ int post_step(struct post_client *client)
 			post->status = 503; /* A redirect is never followed, because the token would go along. */
 			client->clustered = 1;
 		}
+		if (result != CURLE_OK)
+			client->failed_ns = dtss_now().mono_ns;
 		post->refused = post_refused(post, result);
 		if (result == CURLE_COULDNT_CONNECT)
 			near_again(&client->near);
