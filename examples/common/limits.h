@@ -39,7 +39,7 @@
 #define HTTP_HEAD_LOOKS 5         /* in that time: whether an idle connection has begun one */
 #define HTTP_BODY_MS 5000         /* for a body, and one more for each HTTP_BODY_RATE bytes that came */
 #define HTTP_BODY_RATE 1000       /* bytes a second: a modem */
-#define HTTP_BODY_MS_MAX 30000    /* however it trickles: the longest body takes 2.3 Mbit/s */
+#define HTTP_BODY_MS_MAX 30000    /* for a whole body; an admitted caller must only keep that rate over this time */
 #define HTTP_IDLE_MS 30000        /* without a request: ten heartbeats */
 #define HTTP_IDLE_PRESSED_MS 1000 /* likewise, when three of four connections are taken */
 #define HTTP_MS_MAX 3600000       /* of a deadline that is set: an hour */
@@ -51,6 +51,7 @@
 #define HTTP_LOOKS 3              /* in a round with replies: taken, sent, and who got one asks again */
 #define HTTP_LOOKS_MAX 4          /* in any round: whoever came first is not to wait for ever */
 #define HTTP_RETRY_AFTER "1"
+#define HTTP_TOO_LARGE_ADVICE "let the proxy pass 8 MiB (nginx: client_max_body_size 8m)"
 #define HTTP_UNPROCESSABLE 422 /* libmicrohttpd's name of it has changed */
 #define ONCE_HEADER "Idempotency-Key"
 #define HTTP_ADDRESS "Dtss-Address" /* with which an agent is told where its connection came in */

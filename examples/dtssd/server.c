@@ -352,7 +352,9 @@ static int take_body(struct exchange *x, const char *data, size_t len)
 	struct problem p;
 
 	x->body_len += len;
-	x->peer->body_len = x->body_len;
+	body_advance(&x->peer->body, len, x->peer->is_admitted, x->server->now.mono_ns);
+	if (x->due && !x->suspended) /* It waits for memory, so TCP must hold the rest back; see api_files_admit(). */
+		exchange_suspend(x);
 	/* refused, or not wanted: read on, so that the answer is seen */
 	if (x->status || x->route->method[0] == 'G')
 		return x->body_len > HTTP_DISCARD_MAX ? -1 : 0;
@@ -467,6 +469,7 @@ enum MHD_Result server_access(void *cls, struct MHD_Connection *connection, cons
 		x->admitted = 1;
 		connection_enter(x->peer, CONNECTION_BODY);
 		admit(x, method, version);
+		x->peer->is_admitted = !x->status && !(x->route->flags & ROUTE_OPEN);
 		/* who asks before sending is told before sending; and where a flawed one ends nobody knows */
 		if (x->status && (x->flaw.status ||
 				  MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_EXPECT)))

@@ -130,6 +130,7 @@ static size_t parcel_receive(char *data, size_t size, size_t count, void *ctx)
 static int parcel_start(struct courier *c, struct parcel *p)
 {
 	const char *method = p->is_offer ? "GET" : p->method;
+	const int may_be_silent = p->is_manifest || (p->has_timed_out && !p->is_offer);
 
 	if (c->prepare(c->ctx, &p->easy, method, p->path) != 0)
 		return no_memory(c);
@@ -142,8 +143,9 @@ static int parcel_start(struct courier *c, struct parcel *p)
 	curl_easy_setopt(p->easy, CURLOPT_BUFFERSIZE, 262144L);
 	curl_easy_setopt(p->easy, CURLOPT_UPLOAD_BUFFERSIZE, 262144L);
 	curl_easy_setopt(p->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-	/* The scheduler looks for every block of a manifest before it responds. */
-	curl_easy_setopt(p->easy, CURLOPT_LOW_SPEED_TIME, STALL_S + (p->is_manifest ? (long)p->body_len / 1000 : 0));
+	/* The scheduler looks for every block of a manifest before it responds, and buffers may hide a slow line's traffic. */
+	curl_easy_setopt(p->easy, CURLOPT_LOW_SPEED_TIME,
+			 STALL_S + (may_be_silent ? (long)p->body_len / HTTP_BODY_RATE : 0));
 	if (strcmp(method, "GET") != 0) {
 		curl_easy_setopt(p->easy, CURLOPT_POSTFIELDSIZE, (long)p->body_len);
 		curl_easy_setopt(p->easy, CURLOPT_POSTFIELDS, p->body);
@@ -164,18 +166,25 @@ static void parcel_explain(struct courier *c, const struct parcel *p, int code, 
 	if (error)
 		problem_set(&c->problem, code, "%s", error);
 	else if (c->status)
-		problem_set(&c->problem, code, "the scheduler or its proxy returned HTTP %ld", c->status);
+		problem_set(&c->problem, code, "the scheduler or its proxy returned HTTP %ld%s", c->status,
+			    c->status == 413 ? "; " HTTP_TOO_LARGE_ADVICE : "");
 	else
 		problem_set(&c->problem, code, "cannot reach the scheduler: %s",
 			    p->error[0] ? p->error : curl_easy_strerror(result));
 	json_decref(body);
 }
 
+/* Returns 1 for a block that the scheduler may have stored although the request has failed. */
+static int may_have_arrived(const struct parcel *p, long status)
+{
+	return !p->is_manifest && p->body_len >= OFFER_MIN && (status == 0 || away_of(status) == AWAY_MAYBE);
+}
+
 static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 {
 	struct courier_state *s = c->state;
 	const uint64_t now_ms = clock_ms();
-	int is_temporary;
+	int is_temporary, is_refused;
 
 	c->status = 0;
 	if (result == CURLE_OK)
@@ -185,6 +194,9 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	if (c->status / 100 == 2 || (p->is_offer && c->status == 404)) {
 		p->state = c->status == 404 ? PARCEL_DUE : PARCEL_DONE;
 		p->is_offer = 0;
+		/* After a repeated offer, the block itself may fail again, so the outage is not over. */
+		if (c->status == 404 && p->failures > 0)
+			return 0;
 		c->problem.sentence[0] = '\0';
 		s->failing_ms = 0;
 		return 0;
@@ -193,7 +205,10 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response exceeds the limit of 6 MiB");
 	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
 	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
+	p->has_timed_out |= result == CURLE_OPERATION_TIMEDOUT;
+	p->is_offer |= may_have_arrived(p, c->status);
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
+	is_refused = !is_temporary && (c->status >= 500 || c->status == 413);
 	parcel_explain(c, p, is_temporary ? DTSS_E_AGAIN : DTSS_E_STATE, result);
 	s->failing_ms = s->failing_ms ? s->failing_ms : now_ms;
 	if (!(c->repeats ? c->repeats(c->ctx, now_ms - s->failing_ms) :
@@ -201,7 +216,7 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	    (c->status != 429 && c->recover && c->recover(c->ctx, p->easy, result) != 0))
 		return c->problem.code;
 	p->due_ms = now_ms + (BACKOFF_MS_MIN << p->failures);
-	p->failures += p->failures < (is_temporary || c->status < 500 ? DOUBLINGS_MAX : DOUBLINGS_REFUSED_MAX);
+	p->failures += p->failures < (is_refused ? DOUBLINGS_REFUSED_MAX : DOUBLINGS_MAX);
 	return 0;
 }
 
@@ -280,6 +295,20 @@ int courier_get(struct courier *c, const char *path, char **ret_body, size_t *re
 		*ret_body = p->response.bytes;
 		rc = p->response.failed ? no_memory(c) : 0;
 		p->response = (struct text){ 0 };
+	}
+	abandon(c->state);
+	return rc;
+}
+
+	if (rc != 0)
+		return rc;
+	for (size_t i = 0; i < count; i++)
+		courier_queue(&c->state->parcels[i], "GET", "%s", paths[i]);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = courier_wait(c, &c->state->parcels[i]);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		ret_bodies[i] = c->state->parcels[i].response;
+		c->state->parcels[i].response = (struct text){ 0 };
 	}
 	abandon(c->state);
 	return rc;

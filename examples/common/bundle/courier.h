@@ -6,6 +6,7 @@
 
 /* The HTTP requests of a transfer. Several are in flight, so that the scheduler hashes and stores while the client reads. */
 #define COURIER_WINDOW 4
+#define OFFER_MIN 65536 /* Sending a smaller block is cheaper than asking for it. */
 
 struct parcel {
 	enum { PARCEL_IDLE, PARCEL_DUE, PARCEL_BUSY, PARCEL_DONE } state;
@@ -15,7 +16,8 @@ struct parcel {
 	char *body; /* owned */
 	size_t body_len;
 	int is_manifest;
-	int is_offer; /* 1: ask first whether the scheduler needs the body. */
+	int is_offer;      /* 1: ask first whether the scheduler needs the body. */
+	int has_timed_out; /* 1: this or an earlier request of the bundle has. */
 	struct text response;
 	unsigned failures;
 	uint64_t due_ms;

@@ -15,7 +15,7 @@
  */
 #define MANIFEST_HEADER "dtss-files 1"
 #define DIGEST_LEN 64
-#define BLOCK_BYTES_MAX 2097152    /* A block is one HTTP request, which must arrive within 30 seconds. */
+#define BLOCK_BYTES_MAX 2097152    /* A block is one HTTP request, so an interruption loses at most this much. */
 #define MANIFEST_BYTES_MAX 6291456 /* A manifest must fit into HTTP_BODY_MAX. */
 #define BUNDLE_ENTRIES_MAX 100000
 #define TIME_LEN 17 /* a space and 16 hexadecimal digits */

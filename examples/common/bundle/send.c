@@ -10,8 +10,7 @@
 #include "common/bundle/scan.h"
 
 #define OWN_BLOCKS_MIN                                                                                                 \
-	262144          /* A file of this size shares no block, so it is stored once whatever its neighbors are. */
-#define OFFER_MIN 65536 /* Sending a smaller block is cheaper than asking for it. */
+	262144 /* A file of this size shares no block, so it is stored once whatever its neighbors are. */
 #define BLOCK_RECORD_LEN (sizeof "b 2097152 " + DIGEST_LEN)
 #define SEND_TRIES 3
 

@@ -281,7 +281,7 @@ static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_c
 		 h->parts[ask->part].page);
 	if (h->parts[ask->part].skip > 0) /* An older scheduler rejects this parameter, but never asks for it. */
 		snprintf(full + strlen(full), sizeof full - strlen(full), "&skip=%zu", h->parts[ask->part].skip);
-	if (post_begin(client, &ask->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
+	if (post_transfer(client, &ask->post, full, calloc(1, 1), 0) < 0)
 		ask_failed(h, ask, now_ns);
 }
 

@@ -59,7 +59,7 @@ static void input_ask(struct input *in, struct post_client *client, const char *
 	in->taken += in->post.len;
 	in->post.len = in->written = 0;
 	snprintf(full, sizeof full, "%s&offset=%llu", path, (unsigned long long)in->taken);
-	if (post_begin(client, &in->post, full, POST_BYTES, calloc(1, 1), 0, POST_TIMEOUT_MS) < 0)
+	if (post_transfer(client, &in->post, full, calloc(1, 1), 0) < 0)
 		input_failed(in, now_ns);
 }
 

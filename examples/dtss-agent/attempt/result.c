@@ -140,7 +140,7 @@ int result_step(struct result *r, struct post_client *client, const char *path, 
 		body = r->bytes ? r->bytes : r->post.body;
 		r->bytes = r->post.body = NULL;
 		snprintf(full, sizeof full, "%s&stream=result", path);
-		if (post_begin(client, &r->post, full, POST_BYTES, body, r->len, POST_TIMEOUT_MS) < 0)
+		if (post_transfer(client, &r->post, full, body, r->len) < 0)
 			r->retry_ns = post_again_ns(&r->post, &r->failures, now_ns);
 	}
 	if (r->post.state != POST_BUSY && r->retry_ns < *ret_again_ns)

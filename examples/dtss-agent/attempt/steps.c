@@ -460,7 +460,7 @@ static void steps_send(struct steps *s, struct post_client *client, const char *
 		memcpy(body, s->book + s->own, s->sending);
 	snprintf(full, sizeof full, s->loading ? "%s" : "%s&stream=steps&offset=%zu", s->loading ? path : log_path,
 		 s->own);
-	if (!body || post_begin(client, &s->post, full, POST_BYTES, body, s->sending, POST_TIMEOUT_MS) < 0)
+	if (!body || post_transfer(client, &s->post, full, body, s->sending) < 0)
 		s->retry_ns = post_again_ns(&s->post, &s->failures, now_ns);
 }
 

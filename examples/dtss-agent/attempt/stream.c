@@ -279,7 +279,7 @@ static void stream_send(struct stream *s, struct post_client *client, const char
 	else
 		snprintf(full, sizeof full, "%s&stream=%s&offset=%llu", path, s->name, (unsigned long long)s->sent);
 	s->sending = len;
-	if (post_begin(client, &s->post, full, POST_BYTES, chunk, len, POST_TIMEOUT_MS) < 0)
+	if (post_transfer(client, &s->post, full, chunk, len) < 0)
 		stream_failed(s, now_ns);
 }
 
@@ -296,7 +296,7 @@ static void pass_send(struct stream *s, struct post_client *client, const char *
 	}
 	memcpy(chunk, s->pass, len);
 	s->passing = 1;
-	if (post_begin(client, &s->post, full, POST_BYTES, chunk, len, POST_TIMEOUT_MS) < 0)
+	if (post_transfer(client, &s->post, full, chunk, len) < 0)
 		stream_failed(s, now_ns);
 }
 
@@ -332,7 +332,7 @@ static void recent_send(struct stream *s, struct post_client *client, const char
 		chunk[i] = s->ring[(from + i) % s->tail_max];
 	snprintf(full, sizeof full, "%s&stream=%s&recent=1&offset=%llu", path, s->name,
 		 (unsigned long long)(s->size + s->beyond - len));
-	s->recent.sending = post_begin(client, &s->post, full, POST_BYTES, chunk, len, POST_TIMEOUT_MS) == 0;
+	s->recent.sending = post_transfer(client, &s->post, full, chunk, len) == 0;
 }
 
 /* Called when nothing else is left to send, so that the recent output never overtakes bytes that are passed on. */
@@ -357,7 +357,8 @@ int stream_step(struct stream *s, struct post_client *client, const char *path, 
 
 	if (s->post.state == POST_DONE)
 		stream_answered(s, now_ns);
-	if (s->ended && now_ns >= s->moved_ns + STREAM_GIVE_UP_MS * NS_PER_MS)
+	/* A request in flight may only be slow, and has its own limit. */
+	if (s->ended && s->post.state != POST_BUSY && now_ns >= s->moved_ns + STREAM_GIVE_UP_MS * NS_PER_MS)
 		s->over = 1;
 	if (s->over || s->held) {
 		post_cancel(client, &s->post);

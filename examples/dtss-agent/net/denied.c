@@ -4,6 +4,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
+#include "common/limits.h"
 #include "common/problem.h"
 #include "common/utf8.h"
 
@@ -35,6 +36,6 @@ void post_explain(const struct post *post, char *text, size_t cap)
 	if (error || !post->status)
 		(void)utf8_cut(text, cap, error ? error : post->error);
 	else
-		snprintf(text, cap, "HTTP %ld", post->status);
+		snprintf(text, cap, "HTTP %ld%s", post->status, post->status == 413 ? "; " HTTP_TOO_LARGE_ADVICE : "");
 	json_decref(body);
 }

@@ -222,6 +222,21 @@ int post_begin(struct post_client *client, struct post *post, const char *path, 
 	return 0;
 }
 
+/*
+ * libcurl counts bytes as sent once a socket has them, so a slow line looks silent while buffers drain. After one timeout, a
+ * post therefore also gets the time that its whole body may take.
+ */
+int post_transfer(struct post_client *client, struct post *post, const char *path, char *body, size_t len)
+{
+	const long stall_s = POST_TIMEOUT_MS / 1000 + (post->has_timed_out ? (long)(len / HTTP_BODY_RATE) : 0);
+
+	if (post_begin(client, post, path, POST_BYTES, body, len, 0) < 0)
+		return -1;
+	(void)POST_SET(post, CURLOPT_LOW_SPEED_LIMIT, (long)HTTP_BODY_RATE); /* These fail only for negative values. */
+	(void)POST_SET(post, CURLOPT_LOW_SPEED_TIME, stall_s);
+	return 0;
+}
+
 int post_get(struct post_client *client, struct post *post, const char *url, int with_token, long timeout_ms)
 {
 	post_reset(post, NULL);
@@ -342,6 +357,7 @@ int post_step(struct post_client *client)
 		}
 		if (result != CURLE_OK)
 			client->failed_ns = dtss_now().mono_ns;
+		post->has_timed_out |= result == CURLE_OPERATION_TIMEDOUT;
 		post->refused = post_refused(post, result);
 		if (result == CURLE_COULDNT_CONNECT)
 			near_again(&client->near);

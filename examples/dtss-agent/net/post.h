@@ -36,6 +36,7 @@ struct post {
 	enum post_state state;
 	struct post *next, **link; /* in the client's busy list; link is NULL otherwise */
 	int connect_only;
+	int has_timed_out;     /* 1: this or an earlier request has. */
 	long status;           /* of HTTP; 0: there was no answer, then error says why */
 	const char *tls_cause; /* error, if dtss_tls_explain() has written it; otherwise NULL */
 	int refused;           /* every address of the server refused the connection */
@@ -70,6 +71,8 @@ int post_step(struct post_client *client);
 /* body is taken over, also on failure; NULL: it is a GET. 0, or -1: not begun. */
 int post_begin(struct post_client *client, struct post *post, const char *path, enum post_content content, char *body,
 	       size_t len, long timeout_ms);
+/* Like post_begin(), for data. It times out only after POST_TIMEOUT_MS below HTTP_BODY_RATE, in either direction. */
+int post_transfer(struct post_client *client, struct post *post, const char *path, char *body, size_t len);
 /* A GET of any URL, with or without the token. post_client_move() does not affect it. 0, or -1: not begun. */
 int post_get(struct post_client *client, struct post *post, const char *url, int with_token, long timeout_ms);
 /* Only connects, for curl_easy_send(): a new post becomes POST_CONNECTED until post_fini(), or POST_DONE with an error. */

@@ -6,13 +6,17 @@
 #include "dtssd/files/files.h"
 
 /* The routes that receive blocks and manifests. */
-#define INCOMING_BYTES_MAX (12 * (size_t)BLOCK_BYTES_MAX)
-#define LOG_GAP_MS 10000 /* Every waiting attempt repeats its requests. */
+#define FAST_BYTES_MAX (12 * (size_t)BLOCK_BYTES_MAX)     /* of the bodies that are not slow */
+#define INCOMING_BYTES_MAX (48 * (size_t)BLOCK_BYTES_MAX) /* of all bodies */
+#define SLOW_MS 2000                                      /* A body is slow if it is still arriving after this time. */
+#define LOG_GAP_MS 10000                                  /* Every waiting attempt repeats its requests. */
 
 struct incoming {
 	struct file_job job;
 	struct exchange *exchange;
-	size_t held;
+	size_t len;
+	struct ring link; /* in the service's list while len counts against the budget */
+	uint64_t until_ns;
 	uint64_t epoch;
 	char sender[DTSS_OWNER_LEN_MAX + 1];
 	char ref[REF_CAP];                  /* "": an upload */
@@ -85,20 +89,80 @@ void api_files_get(struct exchange *x)
 	reply_object(x, MHD_HTTP_OK, &api_files_usage, &usage);
 }
 
+static void release_budget(struct incoming *in)
+{
+	if (in->link.next)
+		in->exchange->server->files->held[TRANSFER_IN] -= in->len;
+	ring_remove(&in->link);
+}
+
 static void incoming_free(void *state)
 {
 	struct incoming *in = state;
 
-	in->exchange->server->files->held[TRANSFER_IN] -= in->held;
+	release_budget(in);
 	while (in->pattern_count > 0)
 		free(in->patterns[--in->pattern_count]);
 	free(in);
 }
 
+static int is_slow(const struct exchange *x)
+{
+	return x->peer && x->peer->state == CONNECTION_BODY &&
+	       x->server->now.mono_ns >= x->peer->since_ns + SLOW_MS * NS_PER_MS;
+}
+
+/*
+ * Returns 1 if a body of len bytes fits. A slow body may take half an hour, so it must not keep others out. If memory runs
+ * short, the newest slow body is cut off, which lets the older ones finish.
+ */
+static int make_room(struct file_service *f, size_t len)
+{
+	size_t fast = f->held[TRANSFER_IN];
+	struct incoming *newest = NULL;
+
+	if (fast + len <= FAST_BYTES_MAX)
+		return 1;
+	for (struct ring *at = f->incoming.next; at != &f->incoming; at = at->next) {
+		struct incoming *in = RING_OWNER(at, struct incoming, link);
+
+		if (is_slow(in->exchange)) {
+			fast -= in->len;
+			newest = in;
+		}
+	}
+	if (!newest || fast + len > FAST_BYTES_MAX)
+		return 0;
+	if (f->held[TRANSFER_IN] + len <= INCOMING_BYTES_MAX)
+		return 1;
+	release_budget(newest);
+	connection_shut(newest->exchange->peer, "too many slow uploads are in progress");
+	return make_room(f, len);
+}
+
+/* A refused body would cross the line only to be discarded, so the request waits without being read. */
+static void await_budget(struct exchange *x)
+{
+	struct file_service *f = x->server->files;
+	struct incoming *in = x->state;
+
+	if (x->suspended) /* The wait does not count against the client. */
+		connection_enter(x->peer, CONNECTION_BODY);
+	if (make_room(f, in->len)) {
+		f->held[TRANSFER_IN] += in->len;
+		ring_append(&f->incoming, &in->link);
+		if (x->suspended)
+			exchange_resume(x);
+	} else if (x->server->now.mono_ns < in->until_ns && !x->server->stopping) {
+		exchange_wait(x, 0, await_budget);
+	} else {
+		reply_error(x, DTSS_E_FULL, "the scheduler is receiving too many files at once; try again later");
+	}
+}
+
 void api_files_admit(struct exchange *x)
 {
 	const char *length = exchange_header(x, MHD_HTTP_HEADER_CONTENT_LENGTH);
-	const size_t len = x->route->method[0] == 'G' ? 0 : length ? (size_t)strtoull(length, NULL, 10) : HTTP_BODY_MAX;
 	struct incoming *in;
 
 	if (file_service_refuses(x, x->route->handle == api_files_upload))
@@ -107,17 +171,17 @@ void api_files_admit(struct exchange *x)
 		reply_error(x, DTSS_E_AGAIN, FILES_BARE_TEXT);
 		return;
 	}
-	if (x->server->files->held[TRANSFER_IN] + len > INCOMING_BYTES_MAX) {
-		reply_error(x, DTSS_E_FULL, "the scheduler is receiving too many files at once; try again later");
-		return;
-	}
 	in = exchange_state(x, sizeof *in, incoming_free);
 	if (!in)
 		return;
 	in->exchange = x;
-	in->held = len;
+	in->len = x->route->method[0] == 'G' ? 0 : length ? (size_t)strtoull(length, NULL, 10) : HTTP_BODY_MAX;
 	snprintf(in->sender, sizeof in->sender, "%s", x->principal ? x->principal->name : "");
-	x->server->files->held[TRANSFER_IN] += len;
+	if (length &&
+	    !x->relay) /* Only then is a part of the body sure to arrive, at which the request is suspended. */
+		in->until_ns = x->server->now.mono_ns + BUDGET_WAIT_MS * NS_PER_MS;
+	if (in->len > 0)
+		await_budget(x);
 }
 
 /* The cleanup of a new leader does not know what an earlier one is still writing. */

@@ -62,6 +62,7 @@ int file_service_open(struct server *s, const struct settings *settings, const c
 	if (!f)
 		return problem_set(p, DTSS_E_NOMEM, "out of memory");
 	f->server = s;
+	ring_init(&f->incoming);
 	f->cleanup.files = f->check.files = f->cells.files = f;
 	f->repository.bytes_max = settings->files_bytes_max ? settings->files_bytes_max : FILES_BYTES_DEFAULT;
 	pthread_mutex_init(&f->repository.lock, NULL);

@@ -12,6 +12,8 @@
 #define FILES_BARE_TEXT                                                                                                \
 	"all files are missing from the file storage; mount it, or run dtss store gc --take-over if they are lost"
 
+#define BUDGET_WAIT_MS 20000 /* for memory; then a transfer gets status 429 */
+
 /* Each kind of transfer has its own memory budget, so slow clients of one kind do not block the others. */
 enum transfer_kind { TRANSFER_IN, TRANSFER_OUT, TRANSFER_STREAM, TRANSFER_KINDS };
 
@@ -57,6 +59,7 @@ struct file_service {
 	struct repository repository;
 	struct file_pool pool;
 	size_t held[TRANSFER_KINDS]; /* bytes */
+	struct ring incoming;        /* the requests that share held[TRANSFER_IN], oldest first */
 	struct ownership ownership;
 	struct cell_check cells;
 	struct file_cleanup cleanup;

@@ -32,7 +32,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #define S3_KEY_CAP 1025
 #define SIGNING_CURL_MIN 0x075800 /* 7.88.0; the signatures of 7.81 omit headers that S3 requires in them. */
 #define CONNECT_S 5L
-#define REQUEST_S 40L
+#define REQUEST_S 40L /* for a DELETE, and for any other request while it is slower than HTTP_BODY_RATE */
 /* The sender of a transfer repeats it, so its thread is soon free again. A cleanup would have to start over. */
 #define TRANSFER_RETRIES 4
 #define RETRY_MS 10000
@@ -301,7 +301,9 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 	curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(easy, CURLOPT_FILETIME, 1L);
 	curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, CONNECT_S);
-	curl_easy_setopt(easy, CURLOPT_TIMEOUT, REQUEST_S);
+	curl_easy_setopt(easy, CURLOPT_TIMEOUT, strcmp(r->method, "DELETE") == 0 ? REQUEST_S : 0L);
+	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, (long)HTTP_BODY_RATE);
+	curl_easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, REQUEST_S);
 	curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, check_stopping);
 	curl_easy_setopt(easy, CURLOPT_XFERINFODATA, s);

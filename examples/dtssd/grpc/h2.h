@@ -73,7 +73,7 @@ struct h2_stream {
 	int is_post, is_head, is_grpc, is_encoded, is_gzip;
 	const char *flaw; /* what is wrong with the headers */
 	struct h2_buffer in;
-	size_t received;       /* bytes of the body */
+	struct body_progress body;
 	int half_closed;       /* The client has sent everything. */
 	size_t unpacked_bytes; /* of call.request; they count towards HTTP_BODIES_MAX */
 

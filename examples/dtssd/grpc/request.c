@@ -185,7 +185,7 @@ void h2_request_data(struct h2_stream *stream, const uint8_t *data, size_t len)
 		return;
 	}
 	memcpy(room, data, len);
-	stream->received += len;
+	body_advance(&stream->body, len, !(stream->method->flags & GRPC_OPEN), h2_server(stream)->now.mono_ns);
 	first = read_prefix(stream);
 	if (first > 0 && (stream->method->flags & GRPC_REQUEST_STREAM)) {
 		if (h2_buffer_len(&stream->in) > H2_PREFIX_LEN + message_max(stream))

@@ -182,16 +182,11 @@ void h2_stream_run(struct h2_stream *stream)
 /* As for an HTTP body. A stream of requests is long-lived, and may be silent like an idle connection. */
 static uint64_t request_limit_ns(const struct h2_stream *stream)
 {
-	const struct connections *all = &h2_server(stream)->connections;
-	uint64_t ms = all->limits->body_ms + stream->received * 1000 / HTTP_BODY_RATE;
-
 	if (stream->phase == H2_HEADERS || stream->phase == H2_ENDED || stream->half_closed)
 		return DTSS_NEVER;
 	if (stream->method->flags & GRPC_REQUEST_STREAM)
-		ms = STREAM_PEER_MS;
-	else if (ms > all->limits->body_ms_max)
-		ms = all->limits->body_ms_max;
-	return stream->begun_ns + ms * NS_PER_MS;
+		return stream->begun_ns + STREAM_PEER_MS * NS_PER_MS;
+	return body_deadline_ns(&stream->body, stream->begun_ns, h2_server(stream)->connections.limits);
 }
 
 static uint64_t response_limit_ns(const struct h2_stream *stream)
@@ -239,7 +234,7 @@ uint64_t h2_stream_sweep(struct h2_stream *stream)
 	check_deadline(stream, now_ns);
 	if (now_ns >= request_limit_ns(stream))
 		h2_fail(stream, GRPC_DEADLINE_EXCEEDED, "timeout while reading the request, after %zu bytes",
-			stream->received);
+			stream->body.len);
 	next_ns = earlier(request_limit_ns(stream), response_limit_ns(stream));
 	if (stream->deadline_ns > now_ns)
 		next_ns = earlier(next_ns, stream->deadline_ns);

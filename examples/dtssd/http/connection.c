@@ -2,6 +2,7 @@
 #include "dtssd/http/connection.h"
 
 #include <linux/tcp.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
@@ -17,7 +18,6 @@
 const struct http_limits http_limits_default = {
 	.head_ms = HTTP_HEAD_MS,
 	.body_ms = HTTP_BODY_MS,
-	.body_ms_max = HTTP_BODY_MS_MAX,
 	.idle_ms = HTTP_IDLE_MS,
 	.write_ms = HTTP_WRITE_MS,
 	.connections_max = HTTP_CONNECTIONS_MAX,
@@ -40,22 +40,37 @@ uint64_t connections_idle_ms(const struct connections *all)
 	return is_pressed(all) && ms > HTTP_IDLE_PRESSED_MS ? HTTP_IDLE_PRESSED_MS : ms;
 }
 
+void body_advance(struct body_progress *body, size_t len, int is_admitted, uint64_t now_ns)
+{
+	body->len += len;
+	if (is_admitted && body->len - body->mark_len >= HTTP_BODY_MS_MAX / 1000 * (size_t)HTTP_BODY_RATE)
+		*body = (struct body_progress){ body->len, now_ns, body->len };
+}
+
+uint64_t body_deadline_ns(const struct body_progress *body, uint64_t begun_ns, const struct http_limits *limits)
+{
+	const uint64_t earned_ns =
+		begun_ns + (limits->body_ms + body->len * UINT64_C(1000) / HTTP_BODY_RATE) * NS_PER_MS;
+	uint64_t max_ns = (body->mark_ns ? body->mark_ns : begun_ns) + HTTP_BODY_MS_MAX * NS_PER_MS;
+
+	if (limits->body_ms_max)
+		max_ns = begun_ns + limits->body_ms_max * NS_PER_MS;
+	return earned_ns < max_ns ? earned_ns : max_ns;
+}
+
 static uint64_t state_ms(const struct connection *c)
 {
-	const struct http_limits *limits = c->all->limits;
-	uint64_t ms = limits->body_ms + c->body_len * 1000 / HTTP_BODY_RATE;
-
 	if (c->state == CONNECTION_HANDSHAKE)
 		return TLS_HANDSHAKE_MS;
 	if (c->state == CONNECTION_HEAD)
-		return limits->head_ms;
-	if (c->state == CONNECTION_BODY)
-		return ms < limits->body_ms_max ? ms : limits->body_ms_max;
+		return c->all->limits->head_ms;
 	return connections_idle_ms(c->all);
 }
 
 static uint64_t deadline_ns(const struct connection *c)
 {
+	if (c->state == CONNECTION_BODY)
+		return body_deadline_ns(&c->body, c->since_ns, c->all->limits);
 	return c->since_ns + state_ms(c) * NS_PER_MS;
 }
 
@@ -105,14 +120,30 @@ void connection_enter(struct connection *c, enum connection_state state)
 		return;
 	c->since_ns = c->all->now->mono_ns;
 	c->received = CONNECTION_UNSEEN;
-	c->body_len = 0;
+	c->body = (struct body_progress){ 0 };
 	c->look_ns = next_look_ns(c);
 	connections_expect(c->all, c);
 }
 
-static void shut(struct connection *c, const char *why)
+static void log_cut(const struct connection *c, const char *why)
 {
-	log_line(LOG_DEBUG, "http: closing a connection: %s", why);
+	struct sockaddr_storage peer;
+	socklen_t len = sizeof peer;
+	char address[NI_MAXHOST] = "an unknown address";
+
+	if (getpeername(c->fd, (struct sockaddr *)&peer, &len) == 0)
+		(void)getnameinfo((struct sockaddr *)&peer, len, address, sizeof address, NULL, 0, NI_NUMERICHOST);
+	log_line(LOG_INFO, "http: a request from %s was cut off after %zu bytes in %llu ms: %s", address, c->body.len,
+		 (unsigned long long)((c->all->now->mono_ns - c->since_ns) / NS_PER_MS), why);
+}
+
+/* A caller that is not admitted must not be able to fill the log. */
+void connection_shut(struct connection *c, const char *why)
+{
+	if (c->state == CONNECTION_BODY && c->is_admitted)
+		log_cut(c, why);
+	else
+		log_line(LOG_DEBUG, "http: closing a connection: %s", why);
 	tls_stream_shutdown(c->state == CONNECTION_HANDSHAKE ? NULL : tls_session_gnutls(c->tls), c->fd);
 	connection_enter(c, CONNECTION_BUSY);
 }
@@ -131,7 +162,7 @@ static void look(struct connection *c)
 	if (getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
 		return;
 	if (info.tcpi_state == CLOSE_WAIT && ioctl(c->fd, FIONREAD, &unread) == 0 && unread == 0)
-		shut(c, "the client disconnected");
+		connection_shut(c, "the client disconnected");
 	else if (c->state == CONNECTION_IDLE && c->received != CONNECTION_UNSEEN &&
 		 c->received != info.tcpi_bytes_received)
 		connection_enter(c, CONNECTION_HEAD);
@@ -153,7 +184,7 @@ void connections_sweep(struct connections *all)
 	for (struct connection *c = all->first; c; c = next) {
 		next = c->next;
 		if (deadline_ns(c) <= now_ns)
-			shut(c, lates[c->state]);
+			connection_shut(c, lates[c->state]);
 		else if (c->look_ns <= now_ns)
 			look(c);
 		if (c->state != CONNECTION_BUSY)

@@ -27,7 +27,7 @@ enum connection_state { CONNECTION_IDLE, CONNECTION_HEAD, CONNECTION_BODY, CONNE
 struct http_limits {
 	uint32_t head_ms;
 	uint32_t body_ms;
-	uint32_t body_ms_max;
+	uint32_t body_ms_max; /* may be 0, which means that it is not set; see body_deadline_ns() */
 	uint32_t idle_ms;
 	uint32_t write_ms;
 	uint32_t connections_max;
@@ -37,6 +37,18 @@ struct http_limits {
 };
 
 extern const struct http_limits http_limits_default;
+
+/* How much of a request body has arrived. It starts zeroed. */
+struct body_progress {
+	size_t len;
+	uint64_t mark_ns; /* the start of the period over which the rate is being measured; 0: that of the body */
+	size_t mark_len;
+};
+
+/* Counts len more bytes. Only those of an admitted caller can extend the time beyond HTTP_BODY_MS_MAX. */
+void body_advance(struct body_progress *body, size_t len, int is_admitted, uint64_t now_ns);
+/* Returns when the body times out, unless more of it arrives. An explicit body_ms_max is never extended. */
+uint64_t body_deadline_ns(const struct body_progress *body, uint64_t begun_ns, const struct http_limits *limits);
 
 struct connection {
 	struct connections *all;
@@ -48,7 +60,8 @@ struct connection {
 	uint64_t since_ns; /* of the state */
 	uint64_t look_ns;  /* when to ask the kernel about it */
 	uint64_t received; /* bytes, as the kernel said then; or CONNECTION_UNSEEN */
-	uint64_t body_len; /* bytes of the body that have come */
+	struct body_progress body;
+	int is_admitted; /* 1: the current request has passed authentication and authorization. */
 	uint32_t requests;
 	int near;    /* it came by the socket beside the store */
 	int http2;   /* It has chosen HTTP/2, so libmicrohttpd only closes it. */
@@ -86,6 +99,8 @@ void connection_notify(void *cls, struct MHD_Connection *mhd, void **context, en
 /* NULL: there was no memory for it. */
 struct connection *connection_of(struct MHD_Connection *mhd);
 void connection_enter(struct connection *c, enum connection_state state);
+/* Shuts the socket down, and logs why. libmicrohttpd ends the request later. */
+void connection_shut(struct connection *c, const char *why);
 /* 1: no further request is taken from it. */
 int connection_is_last(const struct connection *c);
 

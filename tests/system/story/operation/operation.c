@@ -72,6 +72,12 @@ START_TEST(no_command_sends_control_characters_to_the_terminal)
 }
 END_TEST
 
+START_TEST(the_nginx_location_of_the_web_ui_passes_large_artifacts)
+{
+	run_script("proxy.py web_location");
+}
+END_TEST
+
 START_TEST(nginx_with_its_defaults_streams_output_and_takes_large_files)
 {
 	run_script("proxy.py defaults");
@@ -171,6 +177,7 @@ Suite *suite_story_operation(void)
 	tcase_add_test(t, submit_warns_about_tiny_memory_and_tasks_that_fit_no_worker);
 	tcase_add_test(t, durations_can_be_written_as_hours_minutes_and_seconds);
 	tcase_add_test(t, no_command_sends_control_characters_to_the_terminal);
+	tcase_add_test(t, the_nginx_location_of_the_web_ui_passes_large_artifacts);
 	tcase_add_test(t, nginx_with_its_defaults_streams_output_and_takes_large_files);
 	tcase_add_test(t, the_idle_timeout_of_nginx_goes_unnoticed);
 	tcase_add_test(t, the_nginx_block_of_the_manual_works_with_a_private_ca);

@@ -8,6 +8,8 @@ from pathlib import Path
 from harness import blocks, nginx, require, source
 from installation import AWAIT_GO, Installation, need_program, read, until
 
+LARGE_ARTIFACT = "--artifact large -- sh -c 'head -c 3000000 /dev/urandom >large'"
+
 
 def plain_proxy(site: Installation, settings: str = "") -> None:
     port = site.reserve_port()
@@ -41,6 +43,18 @@ def defaults(site: Installation) -> None:
     site.run("dtss run -- wc -l <lines", "1500\n")
     error = site.run("dtss submit --file array.json", "", 1).stderr
     require("body size limit of the proxy" in error and "client_max_body_size 8m" in error, error)
+    task = site.run(f"dtss submit {LARGE_ARTIFACT}").stdout.strip()
+    site.until(f"dtss why {task} | grep -q 'HTTP 413.*client_max_body_size 8m'")
+    site.run(f"dtss cancel {task}")
+
+
+def web_location(site: Installation) -> None:
+    port = site.reserve_port()
+    (location,) = [block for block in blocks(source("dtss_web.7")) if "proxy_pass" in block]
+    nginx(site, f"server {{ listen 127.0.0.1:{port}; {location.replace('http://127.0.0.1:8080', site.url)} }}", port)
+    site.env["DTSS_URL"] = f"http://127.0.0.1:{port}/dtss"
+    site.agent()
+    site.run(f"dtss run {LARGE_ARTIFACT}; wc -c <large", "3000000\n")
 
 
 def idle_timeout(site: Installation) -> None:
@@ -84,6 +98,7 @@ def manual_block(site: Installation) -> None:
     check_streaming(site)
     write_large_files()
     site.run("dtss submit --file array.json >ids; wc -l <ids", "1500\n")
+    site.run(f"dtss run {LARGE_ARTIFACT}; wc -c <large", "3000000\n")
     agent.terminate()
     until(lambda: '/api/v2/link HTTP/1.1" 101' in read("access.log"), "the agent's link in the access log")
 
