@@ -300,6 +300,10 @@ int courier_get(struct courier *c, const char *path, char **ret_body, size_t *re
 	return rc;
 }
 
+int courier_get_all(struct courier *c, char paths[][HTTP_TARGET_MAX], size_t count, struct text *ret_bodies)
+{
+	int rc = courier_open(c);
+
 	if (rc != 0)
 		return rc;
 	for (size_t i = 0; i < count; i++)

@@ -46,6 +46,8 @@ void courier_queue(struct parcel *parcel, const char *method, const char *fmt, .
 	__attribute__((format(printf, 3, 4)));
 /* Advances all requests until this one has succeeded, or one has failed. A NULL or idle parcel does not wait. */
 int courier_wait(struct courier *c, struct parcel *parcel);
+/* Makes up to COURIER_WINDOW GET requests at once. Sets the bodies, which the caller frees, only if all have succeeded. */
+int courier_get_all(struct courier *c, char paths[][HTTP_TARGET_MAX], size_t count, struct text *ret_bodies);
 /* Reports progress if that is due. */
 int courier_tick(struct courier *c);
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/files/child.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
@@ -11,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/away.h"
-#include "common/bundle/bundle.h"
+#include "common/bundle/courier.h"
 #include "common/curl_http.h"
 #include "common/log.h"
 #include "dtss-agent/container/init/protocol.h"
@@ -34,7 +35,17 @@ static struct {
 	char dir[32];
 	char what[96];        /* the current bundle, for messages */
 	uint64_t patience_ms; /* how long requests are repeated while the scheduler responds with errors */
+	int is_batch;         /* 1: a failed request is not repeated; see for_each_part(). */
+	struct text parts;    /* struct part: the bundles of the dependencies */
+	const char *block;    /* of the current bundle, if it came with the manifest */
+	size_t block_len;
 } child;
+
+/* A dependency, or one index of it. */
+struct part {
+	unsigned long long task;
+	char index[24]; /* "": none */
+};
 
 int child_probe(void)
 {
@@ -107,7 +118,7 @@ static int repeats(void *ctx, uint64_t failing_ms)
 	const int is_unreachable = status < 400 || status == 401 || (status != 503 && away_of(status) != AWAY_NOT);
 
 	(void)ctx;
-	return classify(DTSS_E_STATE) == CHILD_UNAVAILABLE && status != 410 &&
+	return !child.is_batch && classify(DTSS_E_STATE) == CHILD_UNAVAILABLE && status != 410 &&
 	       (failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS));
 }
 
@@ -164,6 +175,14 @@ static int progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 	return -(pwrite(STDOUT_FILENO, &child.report, offsetof(struct child_report, leftovers), 0) < 0);
 }
 
+static int get_block(void *ctx, const char *hash, void *data, size_t len)
+{
+	if (len != child.block_len)
+		return cache_get(ctx, hash, data, len);
+	memcpy(data, child.block, len);
+	return 1;
+}
+
 /* The kernel forgets the parent-death signal whenever the IDs change. */
 static void as_user(void *ctx, int is_on)
 {
@@ -187,11 +206,29 @@ static int must_repeat(int rc)
 	return rc != 0;
 }
 
-static void receive_bundle(const char *route, const char *subdir)
+/* Splits a response to with_block=1 into child.block and the manifest. Returns 1, or 0 if the manifest must be requested. */
+static int unpack(const struct text *response, struct manifest *ret)
+{
+	const char *line_end = response && response->len ? memchr(response->bytes, '\n', response->len) : NULL;
+	const size_t rest = line_end ? (size_t)(response->bytes + response->len - line_end - 1) : 0;
+	const size_t len = line_end && isdigit((unsigned char)response->bytes[0]) ? strtoul(response->bytes, NULL, 10) :
+										    rest;
+	char *text = len < rest ? malloc(rest - len) : NULL;
+	struct problem ignored;
+
+	*ret = (struct manifest){ 0 };
+	child.block_len = text ? len : 0;
+	if (!text)
+		return response && response->len == 0; /* Status 204 means that there is no bundle. */
+	child.block = line_end + 1;
+	return manifest_parse(ret, memcpy(text, child.block + len, rest - len), rest - len, &ignored) == 0;
+}
+
+static void receive_bundle(const char *route, const char *subdir, const struct text *response)
 {
 	struct manifest m;
 
-	while (must_repeat(bundle_manifest(&child.courier, route, &m)))
+	while (!unpack(response, &m) && must_repeat(bundle_manifest(&child.courier, route, &m)))
 		continue;
 	cache_select(&child.cache, &m);
 	while (m.text && must_repeat(bundle_receive(&child.courier, route, &m, child.dir, subdir, 0)))
@@ -203,40 +240,93 @@ static void receive_bundle(const char *route, const char *subdir)
 	manifest_fini(&m);
 }
 
-static void receive_dependency(unsigned long long task)
+static char *route_of(char route[HTTP_TARGET_MAX], const struct part *part, const char *query)
 {
-	char route[PATH_LEN_MAX + 64], subdir[24], *body;
-	char *end = route + snprintf(route, sizeof route, "%s&of=%llu", child.job->route, task);
-	json_t *response, *index;
-	size_t len, i;
+	snprintf(route, HTTP_TARGET_MAX, "%.1024s&of=%llu%s%s%s", child.job->route, part->task,
+		 part->index[0] ? "&index=" : "", part->index, query);
+	return route;
+}
 
-	snprintf(child.what, sizeof child.what, "the artifacts of task %llu", task);
-	sprintf(end, "&indices=1");
-	while (must_repeat(courier_get(&child.courier, route, &body, &len)))
+static void receive_part(const struct part *part, const struct text *response)
+{
+	char route[HTTP_TARGET_MAX];
+
+	receive_bundle(route_of(route, part, ""), part->index[0] ? part->index : NULL, response);
+}
+
+/* Adds the dependency to child.parts, or else each of its indices. */
+static void list_parts(const struct part *dependency, const struct text *response)
+{
+	char route[HTTP_TARGET_MAX], *body = NULL;
+	size_t len = response ? response->len : 0, i;
+	struct part part = *dependency;
+	json_t *list, *index;
+
+	while (!response && must_repeat(courier_get(&child.courier, route_of(route, &part, "&indices=1"), &body, &len)))
 		continue;
-	*end = '\0';
-	response = json_loadb(body, len, 0, NULL);
-	if (!body)
-		receive_bundle(route, NULL);
-	else if (!json_is_array(json_object_get(response, "indices")))
+	list = json_loadb(response ? response->bytes : body, len, 0, NULL);
+	if (!body && len == 0)
+		text_add(&child.parts, (const char *)&part, sizeof part);
+	else if (!json_is_array(json_object_get(list, "indices")))
 		finish(CHILD_UNAVAILABLE, "the scheduler's list of indices is malformed");
-	json_array_foreach (json_object_get(response, "indices"), i, index) {
-		snprintf(subdir, sizeof subdir, "%lld", (long long)json_integer_value(index));
-		snprintf(child.what, sizeof child.what, "the artifacts of task %llu, index %s", task, subdir);
-		sprintf(end, "&index=%s", subdir);
-		receive_bundle(route, subdir);
+	json_array_foreach (json_object_get(list, "indices"), i, index) {
+		snprintf(part.index, sizeof part.index, "%lld", (long long)json_integer_value(index));
+		text_add(&child.parts, (const char *)&part, sizeof part);
 	}
-	json_decref(response);
+	if (child.parts.failed)
+		finish(CHILD_UNABLE, "out of memory");
+	json_decref(list);
 	free(body);
+}
+
+/*
+ * Sends the query for several parts at once, and passes the responses to use() in order. If any of a batch fails, use() gets
+ * NULL and makes its own requests, which wait for an outage, name the part in an error, and suit older schedulers.
+ */
+static void for_each_part(const struct part *parts, size_t total, const char *query,
+			  void (*use)(const struct part *part, const struct text *response))
+{
+	int tries_batches = total > 1;
+
+	for (size_t at = 0; at < total; at += COURIER_WINDOW) {
+		const size_t count = total - at < COURIER_WINDOW ? total - at : COURIER_WINDOW;
+		char routes[COURIER_WINDOW][HTTP_TARGET_MAX];
+		struct text responses[COURIER_WINDOW] = { 0 };
+		int has_responses;
+
+		for (size_t i = 0; i < count; i++)
+			route_of(routes[i], &parts[at + i], query);
+		child.is_batch = 1;
+		has_responses = tries_batches && courier_get_all(&child.courier, routes, count, responses) == 0;
+		tries_batches &= child.courier.status != 400;
+		child.is_batch = 0;
+		child.courier.problem.sentence[0] = '\0';
+		for (size_t i = 0; i < count; i++) {
+			const struct part *part = &parts[at + i];
+
+			snprintf(child.what, sizeof child.what, "the artifacts of task %llu%s%s", part->task,
+				 part->index[0] ? ", index " : "", part->index);
+			use(part, has_responses ? &responses[i] : NULL);
+			text_fini(&responses[i]);
+		}
+	}
 }
 
 static void receive_all(const uint64_t *sources)
 {
+	struct part *dependencies = calloc(child.job->source_count + 1, sizeof *dependencies);
+
+	if (!dependencies)
+		finish(CHILD_UNABLE, "out of memory");
+	for (size_t i = 0; i < child.job->source_count; i++)
+		dependencies[i].task = sources[i];
 	cache_open(&child.cache, child.job->cache, child.job->cache_bytes);
 	if (child.job->has_uploads)
-		receive_bundle(child.job->route, NULL);
-	for (size_t i = 0; i < child.job->source_count; i++)
-		receive_dependency(sources[i]);
+		receive_bundle(child.job->route, NULL, NULL);
+	for_each_part(dependencies, child.job->source_count, "&indices=1", list_parts);
+	for_each_part((const void *)child.parts.bytes, child.parts.len / sizeof(struct part), "&times=1&with_block=1",
+		      receive_part);
+	free(dependencies);
 	if (!child.received || fflush(child.received) != 0)
 		finish(CHILD_UNABLE, "cannot write to the agent's work directory");
 }
@@ -283,7 +373,7 @@ void child_main(void)
 	for (int i = 0; i < 3; i++)
 		*tls[i] = job->tls[i][0] ? job->tls[i] : NULL;
 	child.courier = (struct courier){ &child.cache,       .prepare = prepare,     .progress = progress,
-					  .as_user = as_user, .cache_get = cache_get, .cache_put = cache_put,
+					  .as_user = as_user, .cache_get = get_block, .cache_put = cache_put,
 					  .repeats = repeats };
 	child.patience_ms = job->is_sending ? DTSS_OUTAGE_MS_MAX : TRANSFER_RELEASE_MS;
 	snprintf(child.what, sizeof child.what, job->has_uploads && !job->is_sending ? "the uploads" : "the artifacts");

@@ -655,6 +655,7 @@ struct parent {
 	uint64_t indices;
 	uint64_t block;
 	uint64_t times;
+	uint64_t with_block;
 	int64_t since_ns; /* as in struct look; not part of the query */
 };
 static const struct json_field parent_fields[] = {
@@ -684,6 +685,8 @@ static const struct json_field files_fields[] = {
 	  .about = "Number of a block, from 1 (default: the manifest)" },
 	{ JSON_MEMBER(struct parent, times), .kind = &kind_number, .max = 1,
 	  .about = "1: add the modification times to the manifest" },
+	{ JSON_MEMBER(struct parent, with_block), .kind = &kind_number, .max = 1, .since = "0.8",
+	  .about = "1: precede the manifest with a line that has a length, and that many bytes of a small sole block" },
 };
 const struct json_shape api_worker_files_query = { JSON_SHAPE("WorkerFilesQuery", files_fields, struct parent) };
 

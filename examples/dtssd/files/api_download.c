@@ -7,13 +7,13 @@
 
 /* The routes that send files. A block is requested by its task and its number, never by its hash. */
 #define OUTGOING_BYTES_MAX (8 * (size_t)BLOCK_BYTES_MAX)
-#define BUDGET_WAIT_MS 20000
+#define SMALL_BLOCK_MAX 65536 /* A larger block is worth a request, which the agent's cache may save. */
 #define STREAM_BUFFER 65536
 
 struct outgoing {
 	struct file_job job;
 	struct exchange *exchange;
-	uint64_t attempt, block, times;
+	uint64_t attempt, block, times, with_block;
 	const char *path; /* owned; NULL unless one file is streamed */
 	int is_list;
 	int is_required; /* 1: a missing ref is an error. */
@@ -99,6 +99,21 @@ static int load_file_part(struct outgoing *out, struct file_session *s)
 	return rc;
 }
 
+/* Writes a line with the length of the bundle's only block, and the block. The length is 0 for any other bundle. */
+static int load_small_block(struct outgoing *out, struct file_session *s)
+{
+	const struct manifest *m = &s->manifest;
+	const int is_small = m->block_count == 1 && m->bytes <= SMALL_BLOCK_MAX;
+	struct text block = { 0 };
+	const int rc = is_small ? repository_get_block(s, m->blocks[0].name, 0, &block) : 0;
+	char line[24];
+
+	text_add(&out->body, line, (size_t)snprintf(line, sizeof line, "%zu\n", block.len));
+	text_add(&out->body, block.len ? block.bytes : "", block.len);
+	text_fini(&block);
+	return rc;
+}
+
 static int load(struct file_job *job, struct file_session *s)
 {
 	struct outgoing *out = (struct outgoing *)job;
@@ -121,6 +136,8 @@ static int load(struct file_job *job, struct file_session *s)
 		return out->block > m->block_count ?
 			       DTSS_E_NOT_FOUND :
 			       repository_get_block(s, m->blocks[out->block - 1].name, 0, &out->body);
+	if (out->with_block && load_small_block(out, s) != 0)
+		return s->storage.problem.code;
 	if (out->is_list)
 		json_write(&out->body, &api_artifact_list,
 			   &(struct artifact_list){ out->attempt, m->entries, m->entry_count, (uint64_t)previous });
@@ -249,7 +266,8 @@ static void await_budget(struct exchange *x)
 
 static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 {
-	const char *times = exchange_parameter(x, "times"); /* The route has checked it. */
+	const char *times = exchange_parameter(x, "times"); /* The route has checked these. */
+	const char *with_block = exchange_parameter(x, "with_block");
 	struct outgoing *out;
 
 	if (x->release)
@@ -261,6 +279,7 @@ static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 					  .exchange = x,
 					  .block = block,
 					  .times = times && strchr(times, '1'),
+					  .with_block = with_block && strchr(with_block, '1'),
 					  .until_ns = x->server->now.mono_ns + BUDGET_WAIT_MS * NS_PER_MS };
 	return out;
 }

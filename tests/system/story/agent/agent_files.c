@@ -10,6 +10,7 @@ Suite *suite_story_agent_files(void);
 static const char *const scenarios[] = {
 	"files_pass_through_a_fresh_directory",
 	"failures_have_a_reason_and_keep_what_exists",
+	"small_artifacts_take_one_request_for_each_index",
 	"checks_receive_but_do_not_send",
 	"the_cache_fetches_once_and_evicts_the_oldest",
 	"a_transfer_shows_progress_and_can_be_stopped",

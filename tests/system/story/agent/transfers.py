@@ -20,14 +20,16 @@ class Gate(Proxy):
     """Records requests, holds those that contain `held`, and rejects those that contain `denied`."""
 
     def __init__(self, server):
-        self.held, self.denied, self.seen = None, None, []
+        self.held, self.denied, self.denial, self.seen = None, None, (401, b""), []
         super().__init__(server)
 
     def allows(self, data, client, is_request):
         self.seen.append(data[:200])
         until(lambda: not self.held or self.held not in data)
         if self.denied and self.denied in data:
-            client.sendall(b"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")
+            status, body = self.denial
+            client.sendall(b"HTTP/1.1 %d No\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s"
+                           % (status, len(body), body))
             return False
         return True
 
@@ -133,6 +135,25 @@ def failures_have_a_reason_and_keep_what_exists():
     swapped = s.sh(f"touch a; mv $PWD {Path.cwd()}/moved; ln -s {Path.cwd()}/moved $PWD", artifacts=["a"])
     has(s.ends(swapped, "failed")["detail"], "removed or replaced")
     same(s.kept(swapped), [])
+
+
+def small_artifacts_take_one_request_for_each_index():
+    s = Site("--cache-size", 0)
+    array = s.sh("echo $DTSS_ARRAY_INDEX >n; case $DTSS_ARRAY_INDEX in 3) seq 99999 >n;; 4) : >n;; 5) false;; esac",
+                 array="0-9", artifacts=["n"])
+    after = [f"any:{array}", s.sh("echo other >n", artifacts=["n"])]
+
+    def read():
+        s.gate.seen.clear()
+        task = s.sh("cat n [0-24-9]/n; wc -l <3/n", after=after)
+        s.ends(task)
+        same(s.output(task, "stdout").split(), "other 0 1 2 6 7 8 9 99999".split())
+
+    read()
+    same((s.gate.count(b"&times=1"), s.gate.count(FETCH)), (11, 1))
+    s.gate.denied, s.gate.denial = b"&with_block=", (400, b'{"code": "INVALID"}')  # as from an older scheduler
+    read()
+    assert s.gate.count(b"&with_block=") <= 4 and "retrying" not in s.worker.log(), s.worker.log()
 
 
 def checks_receive_but_do_not_send():

@@ -552,6 +552,7 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 		{ "GET", "/files", NULL, 204 },
 		{ "GET", "&block=1", NULL, 200 },
 		{ "GET", "&times=1", NULL, 200 },
+		{ "GET", "&with_block=1", NULL, 200 },
 		{ "GET", "&of=13&index=0&indices=1", NULL, 204 },
 		{ "POST", "", manifest, 200 },
 		{ "POST", "&previous=2", manifest, 200 },
