@@ -50,6 +50,8 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	     curl_easy_setopt(*easy, CURLOPT_TCP_KEEPINTVL, keepalive_s) == CURLE_OK &&
 	     curl_http_only(*easy) == CURLE_OK && dtss_tls_curl(*easy, &cli->tls) == 0 &&
 	     curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
+	/* Each new connection resolves the name again, because the scheduler may have moved since the last one failed. */
+	ok = ok && curl_easy_setopt(*easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L) == CURLE_OK;
 	ok = ok &&
 	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
 #if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
