@@ -7,7 +7,7 @@
 #define COMMANDS_MAX 96
 #define CALL_CONNECT_MS 5000 /* a host that is switched off says nothing at all */
 #define CALL_HANDSHAKES_MAX 8
-#define CALL_TIMEOUT_MS 30000      /* of one question; a body of 8 MiB takes its time */
+#define CALL_TIMEOUT_MS 30000      /* A request fails when it has been slower than HTTP_BODY_RATE for this long. */
 #define CALL_REPLY_MAX 536870912   /* a page of 1,000 tasks at their largest is half of it */
 #define CALL_PATH_MAX 8192         /* all filters, each byte of them as %XX */
 #define BACKOFF_MS_MIN 100         /* while the scheduler is unavailable */
@@ -89,6 +89,14 @@
 #define PORT_FIRST 8080          /* of dtss up; else the next that is free, */
 #define PORT_COUNT 20            /* of so many; else any */
 #define COMMAND_TEXT_MAX 4096    /* of a command line that is shown */
+
+#define POOL_CONNECTIONS_MAX 8
+#define PREFETCH_ITEMS_MIN 4  /* Fewer items take no longer than a new connection with TLS. */
+#define PREFETCH_ITEMS_MAX 64 /* Their output waits for the whole batch. */
+#define PREFETCH_PATH_MAX 128
+#define PREFETCH_BYTES 2097152     /* of unused responses, from which on no further request is started */
+#define PREFETCH_BYTES_MAX 8388608 /* Larger responses are limited by the bandwidth, so prefetching ends. */
+#define PREFETCH_FILES_MAX 262144  /* bytes of a task's artifacts; larger ones have a progress bar */
 
 #define EVENTS_TAIL 20           /* events that dtss events prints by default */
 #define EVENTS_SEARCH_MAX 100000 /* of the latest events are searched for them: a few seconds at most */

@@ -10,6 +10,8 @@
 #include "common/log.h"
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/pool.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/files/files.h"
 #include "dtss/help.h"
 #include "dtss/interrupt.h"
@@ -298,6 +300,8 @@ static int finish(struct cli *cli, int status)
 	json_decref(cli->given);
 	for (size_t i = 0; i < sizeof cli->headers / sizeof cli->headers[0]; i++)
 		curl_slist_free_all(cli->headers[i]);
+	prefetch_forget();
+	pool_close();
 	near_close(&cli->near);
 	curl_global_cleanup();
 	interrupt_finish();

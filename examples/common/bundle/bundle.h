@@ -37,6 +37,8 @@ struct courier {
 	int (*repeats)(void *ctx, uint64_t failing_ms);
 	/* Names a link through which a wildcard of an upload has selected files outside the tree. */
 	void (*left_tree)(void *ctx, const char *link);
+	/* Lends the multi handle for the next call, so that it uses the caller's connections. */
+	CURLM *(*borrow_multi)(void);
 	uint64_t retry_ms; /* how long requests are repeated while none succeeds */
 
 	struct problem problem; /* A successful request empties its message. */
@@ -74,6 +76,15 @@ struct bundle_source {
 
 /* Sends the blocks, and posts the manifest to path. If path is NULL, nothing is sent, and ret_id is only the hash. */
 int bundle_send(struct courier *c, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP]);
+
+/* The bodies of the two requests that send a small bundle. */
+struct bundle_packed {
+	struct text block, manifest; /* The block is empty if the files are. */
+	char hash[BUNDLE_ID_CAP];
+};
+
+/* Reads a bundle without sending it. Returns DTSS_E_TOO_BIG from 64 KiB on. After a success, the caller frees both texts. */
+int bundle_pack(struct courier *c, const struct bundle_source *source, struct bundle_packed *ret);
 
 /* path is a route that serves a bundle, with a query. ret->text is NULL if there is no bundle. */
 int bundle_manifest(struct courier *c, const char *path, struct manifest *ret);

@@ -35,8 +35,10 @@ static int courier_open(struct courier *c)
 		if (!c->state)
 			return no_memory(c);
 		c->state->home_fd = c->state->dir_fd = -1;
-		c->state->multi = curl_multi_init();
+		c->state->multi = c->borrow_multi ? NULL : curl_multi_init();
 	}
+	if (c->borrow_multi)
+		c->state->multi = c->borrow_multi();
 	return c->state->multi ? 0 : no_memory(c);
 }
 
@@ -60,7 +62,8 @@ void courier_fini(struct courier *c)
 	abandon(c->state);
 	for (int i = 0; i < COURIER_WINDOW; i++)
 		curl_easy_cleanup(c->state->parcels[i].easy);
-	curl_multi_cleanup(c->state->multi);
+	if (!c->borrow_multi)
+		curl_multi_cleanup(c->state->multi);
 	free(c->state);
 	c->state = NULL;
 }

@@ -179,7 +179,7 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 }
 
 static int send_once(struct courier *c, const struct bundle_source *source, const char *path,
-		     char ret_id[BUNDLE_ID_CAP])
+		     char ret_id[BUNDLE_ID_CAP], struct bundle_packed *packed)
 {
 	struct sending s = { .courier = c, .path = path };
 	int rc = courier_enter(c, source->dir);
@@ -189,6 +189,8 @@ static int send_once(struct courier *c, const struct bundle_source *source, cons
 	rc = tree_scan(&s.scan, c, source);
 	if (rc == 0)
 		rc = list_entries(&s);
+	if (rc == 0 && packed && s.scan.bytes + s.manifest.len >= OFFER_MIN)
+		rc = problem_set(&c->problem, DTSS_E_TOO_BIG, "the files are too large to be packed");
 	if (rc == 0 && path)
 		rc = announce(&s);
 	for (size_t i = 0; rc == 0 && i < s.scan.count; i++)
@@ -197,10 +199,22 @@ static int send_once(struct courier *c, const struct bundle_source *source, cons
 		rc = flush(&s);
 	if (rc == 0)
 		rc = commit(&s, ret_id);
+	if (rc == 0 && packed) {
+		if (s.blocks > 0)
+			text_add(&packed->block, c->state->parcels[0].body, (size_t)s.scan.bytes);
+		packed->manifest = s.manifest;
+		s.manifest = (struct text){ 0 };
+	}
 	courier_leave(c);
 	tree_scan_fini(&s.scan);
 	text_fini(&s.manifest);
 	return rc;
+}
+
+int bundle_pack(struct courier *c, const struct bundle_source *source, struct bundle_packed *ret)
+{
+	*ret = (struct bundle_packed){ 0 };
+	return send_once(c, source, NULL, ret->hash, ret);
 }
 
 int bundle_send(struct courier *c, const struct bundle_source *source, const char *path, char ret_id[BUNDLE_ID_CAP])
@@ -208,7 +222,7 @@ int bundle_send(struct courier *c, const struct bundle_source *source, const cha
 	int rc, tries = 0;
 
 	do /* Status 410 means that a cleanup has removed one of the blocks in the meantime. */
-		rc = send_once(c, source, path, ret_id);
+		rc = send_once(c, source, path, ret_id, NULL);
 	while (rc == DTSS_E_STATE && c->status == 410 && ++tries < SEND_TRIES);
 	return rc;
 }

@@ -10,6 +10,7 @@
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/client/old_delay.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/client/probe.h"
 #include "dtss/tasks/view.h"
 
@@ -109,10 +110,14 @@ static int try_members(const struct cli *cli, struct call *call, const char *met
 	static int has_told;
 	int served, untried, skipped;
 
+	if (strcmp(method, "GET") != 0)
+		prefetch_forget();
 	do {
 		if (call_begin(cli, call, method, path, type, body) != 0)
 			return -1;
-		call_perform(cli, call);
+		if (call->cell || !prefetch_take(cli, call, path))
+			call_perform(cli, call);
+		call_resume_log(cli, call, path);
 		served = again_of(call) == AWAY_NOT;
 		skipped = (again_is_rejected(call) && members_skip_rejecting(cli)) || again_redials(call->status);
 		untried = !served && members_advance(cli);

@@ -15,6 +15,7 @@
 #include "common/token_secret.h"
 #include "dtss/client/legacy.h"
 #include "dtss/client/members.h"
+#include "dtss/client/pool.h"
 #include "dtss/client/probe.h"
 #include "dtss/client/queues.h"
 #include "dtss/tasks/view.h"
@@ -118,9 +119,35 @@ void call_doubt(struct call *call)
 		(void)snprintf(call->repeated_line, sizeof call->repeated_line, REPEATED_HEADER ": 1");
 }
 
+static size_t response_header(char *line, size_t one, size_t count, void *ctx)
+{
+	const char *value = call_header_value(line, count, LEFT_OUT_HEADER);
+	uint64_t *left_out = ctx;
+
+	identity_check(line, count);
+	members_header(line, count);
+	cells_header(line, count);
+	if (value)
+		*left_out = strtoull(value, NULL, 10);
+	return one * count;
+}
+
+static size_t call_header(char *line, size_t one, size_t count, void *ctx)
+{
+	const char *attempt = call_header_value(line, count, ATTEMPT_HEADER);
+	struct call *call = ctx;
+
+	if (attempt)
+		call->attempt = strtoull(attempt, NULL, 10);
+	return response_header(line, one, count, &call->left_out);
+}
+
 int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body)
 {
+	const int is_first = !call->easy, was_unrepeatable = call->is_unrepeatable;
+	int needs_new_connection;
+
 	if (call->is_open || again_is_unknown(call))
 		call_doubt(call);
 	call->is_submit = type == CALL_JSON && body && (strcmp(path, "/tasks") == 0 || strcmp(path, "/runs") == 0);
@@ -132,23 +159,27 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	call->json = NULL;
 	call->status = 0;
 	call->error[0] = '\0';
-	call->len = 0;
+	call->len = call->left_out = call->attempt = 0;
 	if (call->text)
 		call->text[0] = '\0';
 	if (call_prepare(cli, &call->easy, method, path) != 0)
 		return -1;
 	call->tls = &cli->tls;
 	/* These cannot fail. */
-	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS,
-			       call->timeout_ms ? call->timeout_ms : (long)CALL_TIMEOUT_MS);
+	(void)curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, call->timeout_ms);
+	(void)curl_easy_setopt(call->easy, CURLOPT_LOW_SPEED_LIMIT, call->timeout_ms ? 0L : (long)HTTP_BODY_RATE);
+	(void)curl_easy_setopt(call->easy, CURLOPT_LOW_SPEED_TIME, (long)CALL_TIMEOUT_MS / 1000);
 	(void)curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call_headers(cli, call, method, type));
 	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, call_receive);
 	(void)curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
 	(void)curl_easy_setopt(call->easy, CURLOPT_ERRORBUFFER, call->error);
 	(void)curl_easy_setopt(call->easy, CURLOPT_PRIVATE, call);
-	/* If a reused connection dies, libcurl repeats the request by itself, and so without the header. */
-	(void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, (long)(call->is_submit && body[0] == '{'));
-	call_left_out(call->easy, &call->left_out);
+	(void)curl_easy_setopt(call->easy, CURLOPT_HEADERFUNCTION, call_header);
+	(void)curl_easy_setopt(call->easy, CURLOPT_HEADERDATA, call);
+	/* If a reused connection dies, libcurl repeats the request by itself, and without REPEATED_HEADER. */
+	needs_new_connection = (call->is_submit && body[0] == '{') || (call->once && is_first) ||
+			       (call->is_unrepeatable && !was_unrepeatable);
+	(void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, (long)needs_new_connection);
 	if (body) {
 		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
 		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDS, body);
@@ -163,19 +194,6 @@ const char *call_header_value(const char *line, size_t len, const char *name)
 	if (len <= at + 1 || line[len - 1] != '\n' || strncasecmp(line, name, at) != 0 || line[at] != ':')
 		return NULL;
 	return line + at + 1 + strspn(line + at + 1, " \t");
-}
-
-static size_t response_header(char *line, size_t one, size_t count, void *ctx)
-{
-	const char *value = call_header_value(line, count, LEFT_OUT_HEADER);
-	uint64_t *left_out = ctx;
-
-	identity_check(line, count);
-	members_header(line, count);
-	cells_header(line, count);
-	if (value)
-		*left_out = strtoull(value, NULL, 10);
-	return one * count;
 }
 
 void call_left_out(CURL *easy, uint64_t *ret)
@@ -227,6 +245,22 @@ void call_end(struct call *call, CURLcode result)
 		warn_response(call->text, call->len);
 }
 
+void call_adopt(struct call *call, struct call *from, const struct text *head)
+{
+	for (char *line = head->bytes, *end; (end = memchr(line, '\n', head->len - (size_t)(line - head->bytes)));
+	     line = end + 1)
+		(void)call_header(line, 1, (size_t)(end + 1 - line), call);
+	curl_easy_cleanup(call->easy);
+	free(call->text);
+	call->easy = from->easy;
+	call->text = from->text;
+	call->len = from->len;
+	call->cap = from->cap;
+	call->tls = from->tls;
+	*from = (struct call){ 0 };
+	call_end(call, CURLE_OK);
+}
+
 static uint64_t call_progress(const struct call *call)
 {
 	curl_off_t uploaded = 0;
@@ -235,24 +269,24 @@ static uint64_t call_progress(const struct call *call)
 	return call->len + (uint64_t)uploaded;
 }
 
-static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe *probe)
+static CURLcode call_wait(const struct cli *cli, CURLM *multi, struct call *call, struct probe *probe)
 {
 	int running, left;
 
-	while (curl_multi_perform(call->multi, &running) == CURLM_OK) {
+	while (curl_multi_perform(multi, &running) == CURLM_OK) {
 		int abandon = 0;
 
-		for (const CURLMsg *msg; (msg = curl_multi_info_read(call->multi, &left));) {
+		for (const CURLMsg *msg; (msg = curl_multi_info_read(multi, &left));) {
 			if (msg->easy_handle == call->easy)
 				return msg->data.result;
-			abandon = probe_done(probe, call->multi, msg->data.result, call->len == 0 ? call : NULL);
+			abandon = probe_done(probe, multi, msg->data.result, call->len == 0 ? call : NULL);
 		}
 		if (abandon) {
 			snprintf(call->error, sizeof call->error, PROBE_REASON);
 			return CURLE_OPERATION_TIMEDOUT;
 		}
-		if (curl_multi_poll(call->multi, NULL, 0, probe_step(probe, cli, call->multi, call_progress(call)),
-				    NULL) != CURLM_OK)
+		if (curl_multi_poll(multi, NULL, 0, probe_step(probe, cli, multi, call_progress(call)), NULL) !=
+		    CURLM_OK)
 			break;
 	}
 	return CURLE_OUT_OF_MEMORY;
@@ -261,14 +295,13 @@ static CURLcode call_wait(const struct cli *cli, struct call *call, struct probe
 static CURLcode call_attempt(const struct cli *cli, struct call *call)
 {
 	CURLcode result = CURLE_OUT_OF_MEMORY;
+	CURLM *multi = pool_multi();
 	struct probe probe = { 0 };
 
-	if (!call->multi)
-		call->multi = curl_multi_init();
-	if (call->multi && curl_multi_add_handle(call->multi, call->easy) == CURLM_OK) {
-		result = call_wait(cli, call, &probe);
-		probe_end(&probe, call->multi);
-		(void)curl_multi_remove_handle(call->multi, call->easy);
+	if (multi && curl_multi_add_handle(multi, call->easy) == CURLM_OK) {
+		result = call_wait(cli, multi, call, &probe);
+		probe_end(&probe, multi);
+		(void)curl_multi_remove_handle(multi, call->easy);
 	}
 	return result;
 }
@@ -289,12 +322,30 @@ void call_perform(const struct cli *cli, struct call *call)
 	call_end(call, result);
 }
 
+/* Without whole=1, an offset counts the bytes that a response has, even if the middle of the output was not stored. */
+void call_resume_log(const struct cli *cli, struct call *call, const char *path)
+{
+	const char *whole = call->attempt ? strstr(path, "&whole=1") : NULL;
+	struct call rest = { 0 };
+	char from[CALL_PATH_MAX];
+
+	for (size_t kept = 0; whole && call->status == 0 && call->len > kept;) {
+		kept = call->len;
+		(void)snprintf(from, sizeof from, "%.*s&offset=%zu", (int)(whole - path), path, kept);
+		pool_discard();
+		if (call_begin(cli, &rest, "GET", from, CALL_JSON, NULL) != 0)
+			break;
+		call_perform(cli, &rest);
+		if (rest.attempt == call->attempt && (rest.len == 0 || call_receive(rest.text, 1, rest.len, call) > 0))
+			call->status = rest.status;
+	}
+	call_fini(&rest);
+}
+
 void call_fini(struct call *call)
 {
 	if (call->easy)
 		curl_easy_cleanup(call->easy);
-	if (call->multi)
-		(void)curl_multi_cleanup(call->multi);
 	json_decref(call->json);
 	free(call->text);
 	*call = (struct call){ 0 };

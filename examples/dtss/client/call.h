@@ -3,13 +3,13 @@
 #define DTSS_CALL_H
 
 #include "common/limits.h"
+#include "common/text.h"
 #include "dtss/cli.h"
 
 /* One question to the scheduler, and its answer. A zeroed one may be asked; it may be asked again. */
 struct call {
 	CURL *easy;
-	CURLM *multi; /* of call_perform(); it keeps the connection between requests */
-	long status;  /* of HTTP; 0: there was no answer, and error says why */
+	long status; /* of HTTP; 0: there was no answer, and error says why */
 	CURLcode result;
 	const struct dtss_tls_config *tls;
 	int tls_failed; /* 1: the request was not delivered, and error is from dtss_tls_explain() */
@@ -37,9 +37,10 @@ struct call {
 	struct curl_slist cell_header;
 	char cell_line[sizeof CELL_HEADER + 16];
 	int unread;                  /* likewise: nobody needs what was created, so json is null after a 201 */
-	long timeout_ms;             /* likewise: for a request that may take long; 0: CALL_TIMEOUT_MS */
+	long timeout_ms;             /* likewise: the limit for the whole request; 0: see CALL_TIMEOUT_MS */
 	uint64_t retry_after_ms;     /* as the server says; 0: it does not */
 	uint64_t left_out;           /* bytes of a log that are not in the answer */
+	uint64_t attempt;            /* that wrote the log; 0: the response is no log */
 	char error[CURL_ERROR_SIZE]; /* why it did not succeed, in a few words */
 	char *text;                  /* what came, with a NUL behind it */
 	size_t len;
@@ -65,6 +66,10 @@ int call_is_unrepeatable(const char *method, const char *path);
 /* Notes that a submit may have been executed, so that its repetition is looked up in other cells. */
 void call_doubt(struct call *call);
 void call_end(struct call *call, CURLcode result);
+/* Ends a begun call with the response of another one, which has received these headers. from is left empty. */
+void call_adopt(struct call *call, struct call *from, const struct text *head);
+/* If the connection broke during a whole log, requests the rest, for as long as each request adds to it. */
+void call_resume_log(const struct cli *cli, struct call *call, const char *path);
 void call_fini(struct call *call);
 /* Makes it take note of a header that says how much of a log is not there; *ret must live as long. */
 void call_left_out(CURL *easy, uint64_t *ret);

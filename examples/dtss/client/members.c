@@ -6,6 +6,7 @@
 #include <string.h>
 #include <strings.h>
 #include "dtss/client/call.h"
+#include "dtss/client/pool.h"
 #include "dtss/tasks/view.h"
 
 #define LINK_SCHEME "dtss://"
@@ -229,6 +230,7 @@ int members_advance(const struct cli *cli)
 {
 	size_t next;
 
+	pool_discard();
 	if (members.count == 0)
 		return 0; /* The command uses a store file. */
 	members.all[members.current].tried = 1;

@@ -13,6 +13,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/files/transfer.h"
 #include "dtss/run/parting.h"
 #include "dtss/tasks/filter.h"
@@ -23,6 +24,7 @@
 
 /* Lists and downloads the artifacts of a task, an array or a run. */
 #define SUBDIR_SIZE (DTSS_NAME_LEN_MAX + 64)
+#define FILES_PATH "/tasks/%lld/files?attempt=%lld"
 #define FETCH_ADVICE "to fetch the artifacts, run dtss artifacts %lld --to DIR"
 #define INCOMPLETE "warning: the artifacts of task %lld may be incomplete (state: %s)"
 #define EARLIER_TRY "warning: task %lld has not succeeded, so the artifacts are those of its earlier try, task %lld"
@@ -68,8 +70,7 @@ static int download(struct collection *c, long long id, const char *subdir)
 
 	if (c->files == 0 && (c->transfer.courier.write_err = make_directories(c->cli->to)) != 0)
 		return -1;
-	snprintf(path, sizeof path, "/tasks/%lld/files?attempt=%lld", id,
-		 (long long)task_number(c->call.json, "attempt"));
+	snprintf(path, sizeof path, FILES_PATH, id, (long long)task_number(c->call.json, "attempt"));
 	rc = transfer_receive(&c->transfer, path, c->patterns, c->cli->to, subdir[0] ? subdir : NULL);
 	if (rc != 0)
 		say("task %lld: %s", id, c->transfer.courier.problem.sentence);
@@ -202,6 +203,30 @@ static const struct index_task *collect_index(struct collection *c, const struct
 	return at;
 }
 
+/* Queues the requests that download() makes after this list. */
+static void prefetch_download(const struct cli *cli, json_int_t id, const char *list_path, const struct call *response)
+{
+	json_t *list = cli->to ? json_loadb(response->text, response->len, 0, NULL) : NULL, *file;
+	uint64_t bytes = 0;
+	char path[96];
+	size_t count;
+
+	(void)list_path;
+	json_array_foreach (json_object_get(list, "files"), count, file)
+		bytes += (uint64_t)task_number(file, "size");
+	snprintf(path, sizeof path, FILES_PATH, (long long)id, (long long)task_number(list, "attempt"));
+	if (count > 0)
+		transfer_prefetch(path, bytes);
+	json_decref(list);
+}
+
+static void prefetch_indices(const struct index_tasks *t, size_t at)
+{
+	for (const size_t end = prefetch_batch(at, t->count); at < end; at++)
+		if (at == 0 || t->all[at].index != t->all[at - 1].index)
+			prefetch_get(prefetch_download, t->all[at].id, "/tasks/%lld/artifacts", t->all[at].id);
+}
+
 static void collect_indices(struct collection *c, long long array, const char *subdir)
 {
 	struct cli selection = *c->cli;
@@ -219,8 +244,10 @@ static void collect_indices(struct collection *c, long long array, const char *s
 	}
 	if (t.count > 1)
 		qsort(t.all, t.count, sizeof *t.all, compare_indices);
-	for (const struct index_task *at = t.all; at && at < t.all + t.count && !c->failed;)
+	for (const struct index_task *at = t.all; at && at < t.all + t.count && !c->failed;) {
+		prefetch_indices(&t, (size_t)(at - t.all));
 		at = collect_index(c, at, t.all + t.count, subdir);
+	}
 	free(t.all);
 }
 

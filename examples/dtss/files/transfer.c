@@ -10,6 +10,8 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
+#include "dtss/client/pool.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/output/live.h"
 
 #define MIB 1048576.0
@@ -74,9 +76,22 @@ static int show_progress(void *ctx, uint64_t done_bytes, uint64_t total_bytes)
 	return caught ? -1 : 0;
 }
 
+/* The courier checks the hash, so this cannot pass for another block. */
+static int get_prefetched_block(void *ctx, const char *hash, void *data, size_t len)
+{
+	const struct transfer *t = ctx;
+
+	(void)hash;
+	if (t->block.len == len)
+		memcpy(data, t->block.text, len);
+	return t->block.len == len;
+}
+
 void transfer_init(struct transfer *t, const struct cli *cli)
 {
 	*t = (struct transfer){ .courier = { t, prepare, recover, show_progress, .retry_ms = ASK_MS_MAX }, .cli = cli };
+	t->courier.cache_get = get_prefetched_block;
+	t->courier.borrow_multi = pool_multi;
 }
 
 static int repeats(void *ctx, uint64_t failing_ms)
@@ -141,19 +156,45 @@ int transfer_send(struct transfer *t, const struct bundle_source *source, const 
 	return end(bundle_send(&t->courier, source, path, ret_id));
 }
 
+void transfer_prefetch(const char *path, uint64_t bytes)
+{
+	prefetch_get(NULL, 0, "%s&times=1", path);
+	if (bytes > 0 && bytes <= PREFETCH_FILES_MAX)
+		prefetch_get(NULL, 0, "%s&block=1", path);
+}
+
+/* Returns 1 if the manifest was prefetched and is valid. Also takes the first block. */
+static int take_prefetched(struct transfer *t, const char *path, struct manifest *ret)
+{
+	char query[PREFETCH_PATH_MAX];
+	struct call call = { 0 };
+	int is_valid = 0;
+
+	snprintf(query, sizeof query, "%s&block=1", path);
+	(void)prefetch_take(t->cli, &t->block, query);
+	snprintf(query, sizeof query, "%s&times=1", path);
+	if (prefetch_take(t->cli, &call, query) && call.text) {
+		is_valid = manifest_parse(ret, call.text, call.len, &t->courier.problem) == 0;
+		call.text = NULL;
+	}
+	call_fini(&call);
+	return is_valid;
+}
+
 int transfer_receive(struct transfer *t, const char *path, const json_t *patterns, const char *dir, const char *subdir)
 {
 	const char *allowed[DTSS_ARTIFACTS_MAX];
 	struct manifest m;
 	size_t count = 0;
-	int rc;
+	int rc, is_prefetched;
 
 	while (count < LENGTH(allowed) && (allowed[count] = json_string_value(json_array_get(patterns, count))))
 		count++;
 	if (count == 0)
 		return problem_set(&t->courier.problem, DTSS_E_INVALID, "the task has no artifact patterns");
+	is_prefetched = take_prefetched(t, path, &m);
 	begin(t, "downloading");
-	rc = bundle_manifest(&t->courier, path, &m);
+	rc = is_prefetched ? 0 : bundle_manifest(&t->courier, path, &m);
 	if (rc == 0 && !m.text)
 		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
 	if (rc == 0) /* A scheduler of release 0.4 has stored any files that the worker sent. */
@@ -164,5 +205,6 @@ int transfer_receive(struct transfer *t, const char *path, const json_t *pattern
 	if (rc == 0)
 		rc = bundle_receive(&t->courier, path, &m, dir, subdir, t->cli->force ? BUNDLE_FORCE : 0);
 	manifest_fini(&m);
+	call_fini(&t->block);
 	return end(rc);
 }

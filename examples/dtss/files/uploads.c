@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/client/prefetch.h"
 #include "dtss/files/transfer.h"
 #include "dtss/output/warn.h"
 #include "dtss/tasks/view.h"
@@ -10,6 +11,7 @@
 struct uploading {
 	struct transfer transfer;
 	const char *file;
+	char dir[PATH_LEN_MAX]; /* to which the patterns are relative */
 	enum uploads_mode mode;
 	json_t *ids; /* [ID, loose link] by the list of patterns, so that equal lists are sent once */
 };
@@ -34,22 +36,27 @@ static void left_tree(void *ctx, const char *link)
 			   "a wildcard uploads files from outside the directory, through the link \"%.200s\"", link);
 }
 
-static int send_list(struct uploading *u, const json_t *task, const char *key)
+/* The caller frees its patterns. */
+static struct bundle_source source_of(const struct uploading *u, const json_t *task)
 {
 	const json_t *list = json_object_get(task, "uploads");
 	const char **patterns = calloc(json_array_size(list) + 1, sizeof *patterns);
-	const char *reason = u->transfer.courier.problem.sentence, *link = u->transfer.courier.loose_link;
-	char dir[PATH_LEN_MAX], id[BUNDLE_ID_CAP];
-	const struct bundle_source source = { dir, patterns, json_array_size(list), BUNDLE_FOLLOW, NULL };
-	int rc;
 
 	if (!patterns)
-		return out_of_memory();
-	for (size_t i = 0; i < source.count; i++)
+		abort();
+	for (size_t i = 0; i < json_array_size(list); i++)
 		patterns[i] = json_string_value(json_array_get(list, i));
-	base_directory(u->file, dir);
-	rc = transfer_send(&u->transfer, &source, u->mode == UPLOADS_SEND ? "/files/uploads" : NULL, id);
-	free((void *)patterns);
+	return (struct bundle_source){ u->dir, patterns, json_array_size(list), BUNDLE_FOLLOW, NULL };
+}
+
+static int send_list(struct uploading *u, const json_t *task, const char *key)
+{
+	const char *reason = u->transfer.courier.problem.sentence, *link = u->transfer.courier.loose_link;
+	const struct bundle_source source = source_of(u, task);
+	char id[BUNDLE_ID_CAP];
+	const int rc = transfer_send(&u->transfer, &source, u->mode == UPLOADS_SEND ? "/files/uploads" : NULL, id);
+
+	free((void *)source.patterns);
 	if (rc == 0)
 		return json_object_set_new(u->ids, key, json_pack("[so]", id, json_string_nocheck(link))) ?
 			       out_of_memory() :
@@ -57,14 +64,84 @@ static int send_list(struct uploading *u, const json_t *task, const char *key)
 	if (u->file)
 		say("%s: %s: uploads: %s%s", strcmp(u->file, "-") == 0 ? "stdin" : u->file, task_text(task, "name"),
 		    reason,
-		    rc == DTSS_E_INVALID && strchr(dir, '/') ? "; paths are relative to the workflow file" : "");
+		    rc == DTSS_E_INVALID && strchr(u->dir, '/') ? "; paths are relative to the workflow file" : "");
 	else
 		say("--upload: %s", reason);
 	return -1;
 }
 
-static int resolve_task(struct uploading *u, json_t *task)
+static void note_left_tree(void *has_left, const char *link)
 {
+	(void)link;
+	*(int *)has_left = 1;
+}
+
+/* Returns 1 if the task's upload is small and needs no message. Any other is left to send_list(). */
+static int pack(const struct uploading *u, const json_t *task, struct bundle_packed *ret)
+{
+	const struct bundle_source source = source_of(u, task);
+	int has_left = 0;
+	struct courier courier = { .ctx = &has_left, .left_tree = note_left_tree };
+	const int is_plain = bundle_pack(&courier, &source, ret) == 0 && !has_left && !courier.loose_link[0];
+
+	courier_fini(&courier);
+	free((void *)source.patterns);
+	if (!is_plain) {
+		text_fini(&ret->block);
+		text_fini(&ret->manifest);
+	}
+	return is_plain;
+}
+
+/* Sends the small uploads of the tasks from at up to end in parallel, and adds those that have arrived to u->ids. */
+static void send_small(struct uploading *u, const json_t *tasks, size_t at, size_t end)
+{
+	struct small {
+		struct bundle_packed packed;
+		const char *key;
+		const struct call *commit;
+	} all[PREFETCH_ITEMS_MAX], *last = all;
+	json_t *lists = json_object(), *task;
+	char path[PREFETCH_PATH_MAX], hash[DIGEST_LEN + 1];
+	const char *key;
+
+	for (; at < end; at++) {
+		char *list = json_dumps(json_object_get(json_array_get(tasks, at), "uploads"), JSON_COMPACT);
+
+		if (list && !json_object_get(u->ids, list))
+			(void)json_object_set(lists, list, json_array_get(tasks, at));
+		free(list);
+	}
+	json_object_foreach (lists, key, task) {
+		struct text *block = &last->packed.block;
+
+		if (!pack(u, task, &last->packed))
+			continue;
+		last++->key = key;
+		if (block->len == 0)
+			continue;
+		snprintf(path, sizeof path, "/files/blocks/%s", digest_of(hash, block->bytes, block->len));
+		(void)prefetch_post(path, block);
+	}
+	prefetch_send(u->transfer.cli); /* The scheduler accepts a manifest only after its block. */
+	for (struct small *s = all; s < last; s++)
+		s->commit = prefetch_post("/files/uploads", &s->packed.manifest);
+	prefetch_send(u->transfer.cli);
+	for (const struct small *s = all; s < last; s++) {
+		json_t *response = s->commit->status == 200 ? json_loadb(s->commit->text, s->commit->len, 0, NULL) :
+							      NULL;
+
+		if (strncmp(task_text(response, "id"), s->packed.hash, DIGEST_LEN) == 0)
+			(void)json_object_set_new(u->ids, s->key, json_pack("[ss]", task_text(response, "id"), ""));
+		json_decref(response);
+	}
+	json_decref(lists);
+}
+
+/* The task is tasks itself, or its element at. */
+static int resolve_task(struct uploading *u, json_t *tasks, size_t at)
+{
+	json_t *task = json_is_array(tasks) ? json_array_get(tasks, at) : tasks;
 	const char *link;
 	char *key;
 	int rc;
@@ -73,6 +150,8 @@ static int resolve_task(struct uploading *u, json_t *task)
 		return 0;
 	if (u->mode == UPLOADS_SEND && json_object_size(u->ids) == 0 && transfer_check(u->transfer.cli) != 0)
 		return -1;
+	if (u->mode == UPLOADS_SEND)
+		send_small(u, tasks, at, prefetch_batch(at, json_array_size(tasks)));
 	key = json_dumps(json_object_get(task, "uploads"), JSON_COMPACT);
 	if (!key)
 		return out_of_memory();
@@ -94,9 +173,11 @@ int uploads_resolve(const struct cli *cli, json_t *tasks, const char *file, enum
 
 	transfer_init(&u.transfer, cli);
 	u.transfer.courier.left_tree = left_tree;
-	rc = resolve_task(&u, tasks);
-	for (size_t i = 0; rc == 0 && i < json_array_size(tasks); i++)
-		rc = resolve_task(&u, json_array_get(tasks, i));
+	base_directory(file, u.dir);
+	rc = resolve_task(&u, tasks, 0);
+	for (size_t i = 1; rc == 0 && i < json_array_size(tasks); i++)
+		rc = resolve_task(&u, tasks, i);
+	prefetch_forget();
 	courier_fini(&u.transfer.courier);
 	json_decref(u.ids);
 	return rc;

@@ -8,6 +8,7 @@
 #include "common/json/json_payload.h"
 #include "common/names.h"
 #include "dtss/client/again.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/columns.h"
@@ -447,6 +448,7 @@ static int show_each(struct cli *cli)
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
+		prefetch_operands(cli, i, cli->args ? "/args" : "", NULL);
 		if (id != 0 && cli->args) {
 			status = print_args(cli, &call, id) == 0 ? status : CLI_FAILED;
 		} else if (id == 0 || call_ask_task(cli, &call, id) != 0) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/indices.h"
 #include "dtss/output/live.h"
@@ -20,6 +21,19 @@
 #include "dtss/workflow/group.h"
 
 #define OFFSET_BEYOND_END (UINT64_C(1) << 52)
+#define LOG_PATH_MAX 128
+
+static int hinted; /* 1: hint_stderr() has printed its hint. */
+
+/* attempt 0 is the last one. */
+static void log_path(char path[LOG_PATH_MAX], json_int_t id, int is_stderr, uint64_t attempt)
+{
+	const int len = snprintf(path, LOG_PATH_MAX, "/tasks/%lld/log?stream=%s", (long long)id,
+				 is_stderr ? "stderr" : "stdout");
+
+	if (attempt)
+		snprintf(path + len, LOG_PATH_MAX - (size_t)len, "&attempt=%" PRIu64, attempt);
+}
 
 /* Where the last lines begin, so many of them. */
 static size_t tail_at(const char *text, size_t len, uint64_t lines)
@@ -39,14 +53,13 @@ static void tell_gap(json_int_t id, uint64_t bytes)
 }
 
 /* Appends what a running attempt has written beyond its output limit. Returns the offset after the last byte. */
-static uint64_t fetch_recent(struct cli *cli, struct call *call, json_int_t id, const char *attempt)
+static uint64_t fetch_recent(struct cli *cli, struct call *call, json_int_t id, const char *log)
 {
 	struct call recent = { .quiet = 1, .reached = 1 };
 	uint64_t end = call->len;
-	char path[160];
+	char path[LOG_PATH_MAX + 64];
 
-	snprintf(path, sizeof path, "/tasks/%lld/log?stream=%s%s&recent=1&offset=%" PRIu64, (long long)id,
-		 cli->from_stderr ? "stderr" : "stdout", attempt, end);
+	snprintf(path, sizeof path, "%s&recent=1&offset=%" PRIu64, log, end);
 	if (call_fetch(cli, &recent, path) == 0) { /* Releases before 0.3 reject the request. */
 		call->cap = call->len + FOLLOW_NOTICE_MAX + recent.len + 1;
 		call->text = realloc(call->text, call->cap);
@@ -68,25 +81,22 @@ static uint64_t fetch_recent(struct cli *cli, struct call *call, json_int_t id, 
 /* Unless call->left_out is set, which means that the attempt has ended, *ret_end is the offset at which to continue. */
 static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t attempt, uint64_t *ret_end)
 {
-	char path[128], number[32] = "";
+	char log[LOG_PATH_MAX], path[LOG_PATH_MAX + 16];
 	int rc;
 
-	if (attempt)
-		snprintf(number, sizeof number, "&attempt=%" PRIu64, attempt);
-	snprintf(path, sizeof path, "/tasks/%lld/log?stream=%s%s&whole=1", (long long)id,
-		 cli->from_stderr ? "stderr" : "stdout", number);
+	log_path(log, id, cli->from_stderr, attempt);
+	snprintf(path, sizeof path, "%s&whole=1", log);
 	call->quiet = 1;
 	rc = call_fetch(cli, call, path);
 	call->quiet = 0;
 	if (rc != 0 && call->status == 400) { /* a scheduler of release 0.1 does not know the last word */
-		*strrchr(path, '&') = '\0';
-		rc = call_fetch(cli, call, path);
+		rc = call_fetch(cli, call, log);
 	} else if (rc != 0 && call->status) {
 		call_tell(cli, call);
 	}
 	tell_gap(id, call->left_out);
 	if (rc == 0 && !call->left_out)
-		*ret_end = fetch_recent(cli, call, id, number);
+		*ret_end = fetch_recent(cli, call, id, log);
 	return rc;
 }
 
@@ -137,15 +147,12 @@ static int print_stream(const struct cli *cli, struct call *call, json_int_t id,
 /* Points to a task's stderr if that was left out, at most once for each command. Returns 1 if it has done so now. */
 static int hint_stderr(const struct cli *cli, json_int_t id)
 {
-	static int hinted;
 	struct call call = { .quiet = 1, .reached = 1 };
-	char path[128];
+	char path[LOG_PATH_MAX];
 
 	if (hinted || cli->terminal || cli->from_stderr)
 		return 0;
-	snprintf(path, sizeof path, "/tasks/%lld/log?stream=stderr&attempt=%" PRIu64, (long long)id, cli->attempt);
-	if (!cli->attempt)
-		*strrchr(path, '&') = '\0';
+	log_path(path, id, 1, cli->attempt);
 	hinted = call_fetch(cli, &call, path) == 0 && call.len > 0;
 	call_fini(&call);
 	fflush(stdout);
@@ -361,6 +368,33 @@ static int logs_of(struct cli *cli, json_int_t id)
 	return status;
 }
 
+/* Queues the requests that fetch_recent() and hint_stderr() make after this log. */
+static void prefetch_rest(const struct cli *cli, json_int_t id, const char *path, const struct call *log)
+{
+	char errors[LOG_PATH_MAX];
+
+	prefetch_get(NULL, id, "%.*s&recent=1&offset=%zu", (int)(strrchr(path, '&') - path), path, log->len);
+	log_path(errors, id, 1, cli->attempt);
+	if (log->len == 0 && !hinted && !cli->json && !cli->terminal && !cli->from_stderr)
+		prefetch_get(NULL, id, "%s", errors);
+}
+
+/* Queues the requests of fetch_log() for a task. Only print_records() names the last attempt. */
+static void prefetch_logs(const struct cli *cli, json_int_t id, const char *path, const struct call *response)
+{
+	json_t *task = cli->json ? json_loadb(response->text, response->len, 0, NULL) : NULL;
+	const uint64_t attempt = cli->attempt ? cli->attempt : json_array_size(json_object_get(task, "attempts"));
+	char log[LOG_PATH_MAX];
+
+	(void)path;
+	for (int is_stderr = cli->from_stderr; is_stderr <= (cli->from_stderr || cli->json || cli->terminal);
+	     is_stderr++) {
+		log_path(log, id, is_stderr, attempt);
+		prefetch_get(prefetch_rest, id, "%s&whole=1", log);
+	}
+	json_decref(task);
+}
+
 static int logs_each(struct cli *cli)
 {
 	int status = CLI_OK;
@@ -370,6 +404,7 @@ static int logs_each(struct cli *cli)
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
+		prefetch_operands(cli, i, "", prefetch_logs);
 		if (id == 0 || logs_of(cli, id) != CLI_OK)
 			status = CLI_FAILED;
 	}

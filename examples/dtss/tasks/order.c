@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include "dtss/client/again.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/tasks/view.h"
 
 /* Finds the start of the task's lineage. Returns 1 if the task has dependencies. Errors are left to the operation itself. */
@@ -46,6 +47,7 @@ struct ordered_task *order_operands(struct cli *cli, enum task_order order)
 	if (!tasks)
 		abort();
 	for (int i = 0; i < cli->operand_count; i++) {
+		prefetch_operands(cli, i, "", NULL);
 		tasks[i].operand = i;
 		tasks[i].id = operand_id(cli, cli->operands[i]);
 		if (count > 1 && tasks[i].id != 0)

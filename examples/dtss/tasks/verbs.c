@@ -6,6 +6,7 @@
 #include <string.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/tasks/dependents.h"
 #include "dtss/tasks/filter.h"
 #include "dtss/tasks/many.h"
@@ -14,6 +15,15 @@
 #include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
 #include "dtss/workflow/rerun_hint.h"
+
+/* dtss why prints details of the task after its explanation. */
+static void prefetch_details(const struct cli *cli, json_int_t id, const char *path, const struct call *response)
+{
+	(void)path;
+	(void)response;
+	if (cli->command->run == command_why && !cli->json)
+		prefetch_get(NULL, id, "/tasks/%lld", (long long)id);
+}
 
 int each_task(struct cli *cli, const char *method, const char *verb,
 	      int (*answered)(struct cli *cli, json_int_t id, const struct call *call))
@@ -25,6 +35,8 @@ int each_task(struct cli *cli, const char *method, const char *verb,
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
+		if (!call.once)
+			prefetch_operands(cli, i, verb, prefetch_details);
 		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)id, verb);
 		if (id == 0 || call_ask(cli, &call, method, path, NULL) != 0)
 			status = CLI_FAILED;
@@ -159,6 +171,7 @@ static int remove_indices(struct cli *cli)
 	for (int i = 0; i < cli->operand_count && status == CLI_OK; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
+		prefetch_operands(cli, i, "", NULL);
 		if (id == 0)
 			status = CLI_FAILED;
 		else if (call_ask_task(cli, &call, id) == 0 && json_object_get(call.json, "indices") &&

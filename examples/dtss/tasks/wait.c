@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/client/cells.h"
 #include "dtss/tasks/deadlock.h"
 #include "dtss/tasks/filter.h"
@@ -188,6 +189,14 @@ static size_t look_at_page(struct wait *w, size_t i)
 	return rc == 0 ? i : 0;
 }
 
+/* Only the first look is prefetched, because a later one must not see a state from before the events that it follows. */
+static void prefetch_looks(const struct wait *w, size_t i)
+{
+	for (const size_t end = w->checked ? i : prefetch_batch(i, w->set->count); i < end; i++)
+		if (near_by(w, i) < WAIT_PAGE_MIN)
+			prefetch_get(NULL, 0, "/tasks/%lld", (long long)nth(w, i)->id);
+}
+
 static int look_at_all(struct wait *w)
 {
 	size_t i = 0;
@@ -196,6 +205,7 @@ static int look_at_all(struct wait *w)
 		if (task_set_over(nth(w, i)->state) || w->cells[cell_of(nth(w, i)->id)].is_skipped) {
 			i++;
 		} else if (near_by(w, i) < WAIT_PAGE_MIN) {
+			prefetch_looks(w, i);
 			if (look_at(w, nth(w, i++)->id) != 0)
 				return -1;
 		} else if ((i = look_at_page(w, i)) == 0) {
@@ -547,6 +557,7 @@ int wait_for(struct cli *cli, struct task_set *set)
 
 		rc = refresh(&w) != 0 || w.deadlock ? -1 : 0;
 		w.checked = 1;
+		prefetch_forget();
 		if (rc == 0)
 			rc = tell_ended(&w);
 		if (rc != 0 || w.told == set->count)
