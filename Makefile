@@ -76,7 +76,8 @@
 #:                    packages; NAME="peers:redis,dtssd" selects some
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
 #:                    and its size
-#: make bench-distance  count and time the round trips to a PostgreSQL that is 2 and 30 ms away, idle and under load;
+#: make bench-distance  count and time the round trips to a PostgreSQL that is 2 and 30 ms away, idle and under load,
+#:                    and those of clients that are 50 ms away;
 #:                    NAME="run logs --ms 30" selects some, and NAME=soak checks retention for five minutes
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
 #: make bench-files   compare file transfers with nginx; FILES_BENCH="--mib 4200 --s3" sets the size and the storage

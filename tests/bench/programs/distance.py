@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
 """
-Count and time the round trips between dtssd and a PostgreSQL behind a delaying proxy on loopback.
+Count and time the round trips between dtssd and PostgreSQL, and between clients and dtssd, behind proxies on loopback.
 
 The counts omit lease renewals, member registrations and outbox polls. The column "background" is the part of the count
 that applies the log while no read needs it. Under load, the counts include the commits of 100 other jobs a second.
+
+The rows "client-..." use TLS. Each runs twice: once to count its round trips, and once to time it. The column "least"
+has the round trips that it would take if all independent requests were sent at once, on one connection.
 
 The soak runs only if it is named. It submits 500 jobs a second at 30 ms, with a retention limit of 1,000. It fails if
 a job does not finish, or if the history exceeds 10,000 tasks or grows.
@@ -12,6 +15,7 @@ a job does not finish, or if the history exceeds 10,000 tasks or grows.
 import argparse
 import collections
 import contextlib
+import socket
 import statistics
 import sys
 import tempfile
@@ -19,7 +23,9 @@ import time
 from pathlib import Path
 from typing import Iterator, List
 
-from harness import Postgres, Site, set_wait_limit, until
+import client_operations
+from harness import DelayingProxy, Postgres, Site, set_wait_limit, until
+from lockstep import LockstepProxy
 from operations import KEPT, OPERATIONS, Installation, start_postgres
 
 LOAD_RATE, LOAD_SECONDS = 100, 86400
@@ -28,6 +34,15 @@ SAMPLE_S = 0.5
 DRAIN_S = 10  # A backlog that takes longer shows that the workers did not keep up.
 GROWTH_MAX = SOAK_RATE  # Retention works in bursts, so the means of two periods differ by up to a second's jobs.
 ROW = "{:20}{:>4}  {:6}{:>12}{:>12}{:>9}  {}"
+CLIENT_ROW = "{:20}{:>4}{:>13}{:>13}{:>7}{:>9}{:>15}"
+
+
+class DistantProxy(DelayingProxy):
+    """Connecting takes a round trip too."""
+
+    def serve(self, client: socket.socket, server: socket.socket) -> None:
+        time.sleep(self.round_trip_ms / 1000)
+        super().serve(client, server)
 
 
 @contextlib.contextmanager
@@ -47,6 +62,19 @@ def print_rows(postgres: Postgres, names: List[str], ms: float, load: str, shows
             statements = collections.Counter(" ".join(trip.sql.split())[:70] for trip in result.trips)
             for sql, count in statements.most_common() if shows_statements else ():
                 print(f"{count:10}  {sql}")
+
+
+def print_client_rows(names: List[str], ms: float) -> None:
+    with contextlib.ExitStack() as stack:
+        counted, timed = (
+            client_operations.Installation(
+                stack.enter_context(Site(Path(stack.enter_context(tempfile.TemporaryDirectory())))), make_proxy)
+            for make_proxy in (LockstepProxy, lambda target, site: DistantProxy(target, ms, site)))
+        for name in names:
+            operation = client_operations.OPERATIONS[name]
+            count, seconds = operation.run(counted), operation.run(timed).seconds
+            print(CLIENT_ROW.format(name, f"{ms:g}", count.connections, count.round_trips, operation.least,
+                                    f"{seconds:.2f}", f"{operation.least * ms / 1000:.2f}"), flush=True)
 
 
 def soak(postgres: Postgres, seconds: int) -> None:
@@ -74,18 +102,27 @@ def soak(postgres: Postgres, seconds: int) -> None:
 
 
 def main() -> None:
+    known = [*OPERATIONS, *client_operations.OPERATIONS]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME",
-                        help=f"{', '.join(OPERATIONS)} or soak (default: all but soak)")
-    parser.add_argument("--ms", type=float, action="append", help="round-trip time; repeatable (default: 2 and 30)")
+                        help=f"{', '.join(known)} or soak (default: all but soak)")
+    parser.add_argument("--ms", type=float, action="append",
+                        help="round-trip time; repeatable (default: 2 and 30, and 50 for clients)")
     parser.add_argument("--load", choices=("idle", "busy"), action="append", help="(default: both)")
     parser.add_argument("--seconds", type=int, default=300, help="length of the soak (default: 300)")
     parser.add_argument("--statements", action="store_true", help="count each SQL statement too")
     options = parser.parse_args()
-    names = [name for name in options.names or OPERATIONS if name != "soak"]
-    if unknown := set(names) - set(OPERATIONS):
+    names = [name for name in options.names or known if name in OPERATIONS]
+    client_names = [name for name in options.names or known if name in client_operations.OPERATIONS]
+    if unknown := set(options.names) - {*known, "soak"}:
         parser.error(f"unknown name: {', '.join(sorted(unknown))}")
     set_wait_limit(600)
+    if client_names:
+        print(CLIENT_ROW.format("operation", "ms", "connections", "round trips", "least", "seconds", "least seconds"))
+        for ms in options.ms or (50,):
+            print_client_rows(client_names, ms)
+    if not names and "soak" not in options.names:
+        return
     with Site() as site:
         postgres = start_postgres(site)
         if names:

@@ -4,7 +4,9 @@ The Python jobs of operations.py, and the programs that run beside an operation.
 
     jobs.py URL work QUEUE
     jobs.py URL produce RATE SECONDS
+    jobs.py URL collect COUNT
 """
+import json
 import os
 import sys
 import time
@@ -48,10 +50,21 @@ def produce(task, rate, seconds):
         time.sleep(PAUSE_S)
 
 
+def collect(task, count):
+    """Submit the jobs, and print their results after a line of input."""
+    submitted = task.submit_many([(number,) for number in range(count)])
+    print("submitted", file=sys.stderr, flush=True)
+    input()
+    print(json.dumps(submitted.results()))
+    print("collected", file=sys.stderr, flush=True)
+
+
 if __name__ == "__main__":
     q = dtss.open(sys.argv[1])
     jobs = declare(q)
     if sys.argv[2] == "work":
         q.work(threads=THREADS, queues=[sys.argv[3]])
+    elif sys.argv[2] == "collect":
+        collect(jobs.echo.options(queue="python"), int(sys.argv[3]))
     else:
         produce(jobs.record.options(queue="load"), int(sys.argv[3]), int(sys.argv[4]))
