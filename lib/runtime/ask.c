@@ -307,7 +307,7 @@ void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer)
 	keep_text(ask->out, answer->u.log.data, answer->u.log.len);
 }
 
-static void keep_result(struct hub_ask *ask, const struct dtss_answer *answer)
+void hub_keep_result(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	const size_t len = answer->u.log.len;
 	struct hub_work *result = malloc(sizeof *result + len);
@@ -321,7 +321,7 @@ static void keep_result(struct hub_ask *ask, const struct dtss_answer *answer)
 
 int hub_result(struct hub *h, uint64_t task, struct hub_work **ret_result)
 {
-	struct hub_ask ask = { .keep = keep_result, .out = ret_result };
+	struct hub_ask ask = { .keep = hub_keep_result, .out = ret_result };
 	int rc;
 
 	ask.request.u.log_read.task.v = task;

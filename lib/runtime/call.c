@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <sched.h>
 #include <stdlib.h>
-#include <string.h>
 #include "base/units.h"
 #include "node/ops/log/result.h"
 #include "runtime/impl.h"
@@ -17,10 +16,28 @@ struct hub_call {
 	pthread_mutex_t lock;
 	pthread_cond_t answered;
 	int pending; /* requests without a response */
+	int is_abandoned;
 	struct hub *hub;
 	struct hub_ask asks[2];
 	struct hub_reply reply;
 };
+
+static void call_free(struct hub_call *call)
+{
+	pthread_cond_destroy(&call->answered);
+	pthread_mutex_destroy(&call->lock);
+	free(call->reply.result);
+	free(call);
+}
+
+static void call_unlock(struct hub_call *call)
+{
+	const int is_unused = call->is_abandoned && call->pending == 0;
+
+	pthread_mutex_unlock(&call->lock);
+	if (is_unused)
+		call_free(call);
+}
 
 static void call_answered(struct hub_ask *ask)
 {
@@ -29,7 +46,7 @@ static void call_answered(struct hub_ask *ask)
 	pthread_mutex_lock(&call->lock);
 	if (--call->pending == 0)
 		pthread_cond_signal(&call->answered);
-	pthread_mutex_unlock(&call->lock);
+	call_unlock(call);
 }
 
 static void call_keep_task(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -43,11 +60,10 @@ static void call_keep_result(struct hub_ask *ask, const struct dtss_answer *answ
 {
 	struct hub_reply *reply = &((struct hub_call *)ask->owner)->reply;
 
-	if (answer->u.log.len > sizeof reply->result || !answer->u.log.ended)
+	if (!answer->u.log.ended || answer->u.log.attempt == 0)
 		return;
-	if (answer->u.log.len > 0)
-		memcpy(reply->result, answer->u.log.data, answer->u.log.len);
-	reply->result_len = answer->u.log.len;
+	ask->out = &reply->result;
+	hub_keep_result(ask, answer);
 	reply->result_attempt = answer->u.log.attempt;
 }
 
@@ -56,7 +72,6 @@ static void call_keep_success(struct hub_ask *ask, const struct dtss_answer *ans
 	struct hub_reply *reply = &((struct hub_call *)ask->owner)->reply;
 
 	call_keep_result(ask, answer);
-	reply->result_len = answer->u.log.len;
 	reply->task.state = answer->u.log.ended ? DTSS_TASK_SUCCEEDED : DTSS_TASK_NEW;
 	reply->task.created_ns = (int64_t)answer->u.log.offset;
 }
@@ -161,8 +176,14 @@ int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_r
 	ret_reply->error = call->asks[0].result;
 	ret_reply->reason = call->asks[0].reason;
 	ret_reply->is_cell_problem = (uint32_t)call->asks[0].is_cell_problem;
-	pthread_cond_destroy(&call->answered);
-	pthread_mutex_destroy(&call->lock);
-	free(call);
+	call->reply.result = NULL;
+	call_free(call);
 	return 1;
+}
+
+void hub_call_abandon(struct hub_call *call)
+{
+	pthread_mutex_lock(&call->lock);
+	call->is_abandoned = 1;
+	call_unlock(call);
 }

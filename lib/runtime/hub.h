@@ -215,21 +215,20 @@ struct hub_call;
 
 struct hub_reply {
 	int32_t error;            /* 0, or the error of the submission or of reading the task */
-	uint32_t result_attempt;  /* the attempt whose result is included; 0: none, so use hub_result() */
+	uint32_t result_attempt;  /* the attempt whose result was read; 0: none */
 	uint32_t is_cell_problem; /* 1: Another cell has caused the error. */
 	uint32_t reason;          /* of the error; 0: the general one */
-	size_t result_len;
 	struct hub_task task;          /* after a submission, only its ID */
 	struct hub_warnings *warnings; /* of a submission; the caller frees them */
+	struct hub_work *result;       /* NULL: none is included, so use hub_result(). The caller frees it. */
 	char message[HUB_MESSAGE_MAX];
-	char result[2048];
 };
 
 /*
  * These three never block. They return DTSS_E_AGAIN if the hub is busy or not connected; use hub_submit() or hub_task() then.
  * hub_call_result() reads a task and its result in one round trip. hub_call_success() is cheaper, and gives a running task a
- * few milliseconds. If it finds a success, it sets the task's state and creation time, and result_len even if the result
- * does not fit. Otherwise use hub_call_result().
+ * few milliseconds. If it finds a success, it sets the task's state and creation time, and a result_attempt of 0 means
+ * that there is no result. Otherwise use hub_call_result(). Neither reads more than DTSS_RESULT_SMALL_MAX bytes.
  */
 int hub_call_submit(struct hub *hub, const struct dtss_task_spec *spec, uint64_t timeout_ms,
 		    struct hub_call **ret_call);
@@ -237,6 +236,8 @@ int hub_call_result(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 int hub_call_success(struct hub *hub, uint64_t task, struct hub_call **ret_call);
 /* Returns 1 with the reply, and frees the call. Returns 0 after timeout_ms, unless that is negative. */
 int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_reply);
+/* Frees a call that reads a result, now or when its responses have arrived. It does not wait for them. */
+void hub_call_abandon(struct hub_call *call);
 
 /* ---- earlier attempts: history.c ---- */
 

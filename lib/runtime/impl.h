@@ -189,6 +189,8 @@ int hub_begin(struct hub *hub, struct hub_ask *ask);                            
 void hub_keep_ids(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: copies the bytes of a DTSS_REQUEST_LOG_READ to ask->out, which is a struct hub_text. */
 void hub_keep_log(struct hub_ask *ask, const struct dtss_answer *answer);
+/* ask.c: stores a copy of those bytes in the struct hub_work * at ask->out, or NULL without memory. */
+void hub_keep_result(struct hub_ask *ask, const struct dtss_answer *answer);
 /* ask.c: sends the request and waits for its response. Call it without the lock. */
 int hub_ask(struct hub *hub, struct hub_ask *ask, uint32_t type);
 /* ask.c: converts the task with that index in the current response. */

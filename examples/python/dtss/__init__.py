@@ -36,7 +36,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Gene
 
 from . import _declared as c
 from . import _async_tx, _container, _findings, _info, _inputs, _keys, _limits, _loop, _options, _results, _schedule
-from . import _stale, _steps, _unique
+from . import _read_ahead, _stale, _steps, _unique
 from ._access import Files, is_remote, uses_tls
 from ._attempt import Attempt, current, log, progress, running, waiter
 from ._call import RawShape, Shape, from_json, is_interactive, name_of
@@ -383,7 +383,7 @@ class Job(Generic[R]):
         hub, polls = self.queue._hub, 0
         try:
             with deadline(until):
-                view = hub.task_with_result(id, wait_ms) if with_result else hub.task(id, wait_ms)
+                view = _read_ahead.read(self.queue, hub, id, wait_ms) if with_result else hub.task(id, wait_ms)
         except Refused as error:
             if error.code != c.DTSS_E_NOT_FOUND:
                 raise
@@ -495,7 +495,8 @@ class Jobs(List[Job[R]]):
     def results(self, timeout: Optional[Duration] = None) -> List[R]:
         """Wait up to `timeout` seconds in total and return all results in order. Raises like Job.result()."""
         until = None if timeout is None else time.monotonic() + _options.seconds(timeout)
-        return [job.result(until and max(0.001, until - time.monotonic())) for job in self]
+        with _read_ahead.of_jobs(self):
+            return [job.result(until and max(0.001, until - time.monotonic())) for job in self]
 
 
 class Task(Generic[P, R]):

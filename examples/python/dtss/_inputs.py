@@ -19,7 +19,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from . import _declared as c
-from . import _findings, _foreign, _json, _legacy, _order, _splice
+from . import _findings, _foreign, _json, _legacy, _order, _read_ahead, _splice
 from ._annotations import is_model
 from ._call import RawShape, Shape, code_of, from_json, is_json, to_json, unchecked
 from ._control import Fatal
@@ -232,16 +232,18 @@ def _read(queue: Queue, work: Work) -> Dict[bytes, Any]:
     """Return the result of each job that the payload refers to: bytes, None or, if the job allows it, Failed."""
     results: Dict[bytes, Any] = {}
     size, when = len(work.payload), None if TYPED_TAG in work.tags else 0
-    for id, uses in Counter(REFERENCE.findall(work.payload)).items():
-        with _reading(work, int(id)) as until:
-            if when is None:
-                when = queue._hub.describe(work.task, _when)
-            if when and (failure := _failure(queue, int(id), when)):
-                results[id] = failure
-                continue
-            results[id] = _result(queue, work.task, int(id), until)
-        size += uses * len(results[id] or b"")
-        _check_size(size)
+    references = Counter(REFERENCE.findall(work.payload))
+    with _read_ahead.ReadAhead(queue, map(int, references), is_detailed=True):
+        for id, uses in references.items():
+            with _reading(work, int(id)) as until:
+                if when is None:
+                    when = queue._hub.describe(work.task, _when)
+                if when and (failure := _failure(queue, int(id), when)):
+                    results[id] = failure
+                    continue
+                results[id] = _result(queue, work.task, int(id), until)
+            size += uses * len(results[id] or b"")
+            _check_size(size)
     return results
 
 

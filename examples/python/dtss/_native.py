@@ -238,9 +238,25 @@ def view_of(got: Any) -> View:
                 control=got.control, has_warnings=bool(got.has_warnings))
 
 
-def _included(reply: Any) -> bytes:
-    """Return the result in a struct hub_reply."""
-    return ctypes.string_at(ctypes.addressof(reply) + c.hub_reply.result.offset, reply.result_len)
+def _result_of(pointer: Any) -> bytes:
+    """Copy and free a struct hub_work that holds a result."""
+    try:
+        return ctypes.string_at(pointer.contents.payload, pointer.contents.len)
+    finally:
+        _brief.hub_free(pointer)
+
+
+def _success_view(reply: Any, task: int) -> View:
+    """Convert a reply of hub_call_success() that has found a success."""
+    return View("succeeded", True, "", 0, "", task, created_ns=reply.task.created_ns, result=reply.data,
+                has_no_result=not reply.result_attempt)
+
+
+def _detailed_view(reply: Any) -> View:
+    """Convert the reply of hub_call_result(). Its result may be that of an earlier attempt."""
+    view = view_of(reply.task)
+    is_final = view.state == "succeeded" and reply.result_attempt == max(1, view.attempts)
+    return view._replace(result=reply.data) if is_final else view
 
 
 def cut(text: str, limit: int) -> bytes:
@@ -369,11 +385,24 @@ class Hub:
 
     def _call(self, begin: Callable[..., int], *arguments: Any) -> Any:
         """Return a struct hub_reply, or None if the caller must use _ask(). This usually needs no helper thread."""
-        call, reply = ctypes.c_void_p(), c.hub_reply()
-        if not self._linked or begin(self._hub, *arguments, ctypes.byref(call)) < 0:
-            return None
-        if not _lib.hub_call_wait(call, 0 if under_gevent() else DIRECT_MS, reply):
-            interruptibly(lambda: (_lib.hub_call_wait(call, -1, reply), self, arguments))  # They must stay alive.
+        call = self._begin(begin, *arguments)
+        return None if call is None else self._reply(call, arguments)
+
+    def _begin(self, begin: Callable[..., int], *arguments: Any) -> Any:
+        call = ctypes.c_void_p()
+        return call if self._linked and begin(self._hub, *arguments, ctypes.byref(call)) == 0 else None
+
+    def _reply(self, call: Any, arguments: Any = None) -> Any:
+        """Wait for a call. The attribute `data` of the reply is the included result, or None."""
+        reply = c.hub_reply()
+
+        def wait(timeout_ms: int) -> int:
+            has_reply = int(_lib.hub_call_wait(call, timeout_ms, reply))
+            reply.data = _result_of(reply.result) if reply.result else None
+            return has_reply
+
+        if not wait(0 if under_gevent() else DIRECT_MS):
+            interruptibly(lambda: (wait(-1), self, arguments))  # They must stay alive.
         return reply
 
     def _explained(self, code: int) -> int:
@@ -463,10 +492,8 @@ class Hub:
         DIRECT_MS, and the view of a success may then lack the other details.
         """
         reply = self._call(_lib.hub_call_success, task) if wait_ms >= DIRECT_MS else None
-        if reply is not None and (got := reply.task).state == c.DTSS_TASK_SUCCEEDED:
-            result = _included(reply) if reply.result_attempt else None
-            return View("succeeded", True, "", 0, "", task, created_ns=got.created_ns, result=result,
-                        has_no_result=result is None and not reply.result_len)
+        if reply is not None and reply.task.state == c.DTSS_TASK_SUCCEEDED:
+            return _success_view(reply, task)
         if reply is None or reply.error not in UNREACHABLE:
             reply = self._call(_lib.hub_call_result, task)
         if reply is None:
@@ -474,10 +501,25 @@ class Hub:
         if reply.error < 0:
             code = self._explained(_with_reason(reply.error, reply.reason))
             raise _refused(code, reply.message if code in UNREACHABLE else b"", bool(reply.is_cell_problem))
-        view = view_of(reply.task)
-        if view.state != "succeeded" or reply.result_attempt != max(1, view.attempts):
-            return view
-        return view._replace(result=_included(reply))
+        return _detailed_view(reply)
+
+    def begin_read(self, task: int, is_detailed: bool) -> Any:
+        """
+        Request a job's result without waiting. Return a call for finish_read() or abandon_read(), or None if the hub
+        is busy or not connected. With `is_detailed`, the view has all its fields, which costs a second request.
+        """
+        return self._begin(_lib.hub_call_result if is_detailed else _lib.hub_call_success, task)
+
+    def finish_read(self, call: Any, task: int, is_detailed: bool) -> Optional[View]:
+        """Wait for the response. Return None after an error, or if the job had not succeeded."""
+        reply = self._reply(call)
+        if reply.task.state != c.DTSS_TASK_SUCCEEDED:
+            return None
+        return _detailed_view(reply) if is_detailed else _success_view(reply, task)
+
+    @staticmethod
+    def abandon_read(call: Any) -> None:
+        _lib.hub_call_abandon(call)
 
     def describe(self, task: int, convert: Callable[[Any], T]) -> T:
         first = ctypes.POINTER(c.hub_entry)()
@@ -534,10 +576,7 @@ class Hub:
         if code == c.DTSS_E_NOT_FOUND:
             return None
         _ok(code)
-        try:
-            return ctypes.string_at(result.contents.payload, result.contents.len)
-        finally:
-            _lib.hub_free(result)
+        return _result_of(result)
 
     def eta(self, task: int) -> Tuple[Any, bytes]:
         """Return a struct dtss_eta and its text."""
