@@ -14,6 +14,8 @@ export const OUTAGE_MS = 60_000;
 export const WAIT_MS = 20_000;
 /** An address that takes this much longer than a request may wait counts as unavailable. */
 const RESPONSE_MS = 10_000;
+/** A request gets a further second for each so many bytes of its body and of the response that has arrived. */
+const BYTES_PER_SECOND_MIN = 4096;
 /** A request may end this long after its deadline. */
 const LAST_RESPONSE_MS = 2_000;
 /** The last second of a request's time limit passes in steps; see setLimit. */
@@ -162,7 +164,15 @@ export class Transport {
     const request = (target.protocol === "https:" ? https : http).request(options);
     const expire = () => request.destroy(new Error("no response in time"));
     const leftMs = Math.max(0, (call.deadline ?? Infinity) - performance.now());
-    const cancelLimit = setLimit(expire, Math.min((call.waitMs ?? 0) + RESPONSE_MS, leftMs + LAST_RESPONSE_MS));
+    let creditBytes = Buffer.byteLength(body ?? "");
+    const extendOrExpire = () => {
+      // Once another request has moved on to the next address, this one is more likely stuck than slow.
+      const mayContinue = this.current === index && performance.now() < (call.deadline ?? Infinity);
+      creditBytes -= BYTES_PER_SECOND_MIN;
+      if (mayContinue && creditBytes >= 0) cancelLimit = setLimit(extendOrExpire, 1000);
+      else expire();
+    };
+    let cancelLimit = setLimit(extendOrExpire, Math.min((call.waitMs ?? 0) + RESPONSE_MS, leftMs + LAST_RESPONSE_MS));
     call.signal?.addEventListener("abort", expire);
 
     return new Promise<Reply>((resolve) => {
@@ -173,6 +183,7 @@ export class Transport {
       request.on("error", fail).end(body);
       request.on("response", (response) => {
         const chunks: Buffer[] = [], status = response.statusCode ?? 0, leader = response.headers["dtss-leader"]?.toString();
+        response.on("data", (chunk: Buffer) => (creditBytes += chunk.length));
         response.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", fail).on("end", () => {
           const data = Buffer.concat(chunks);
           resolve(status < 300 && !isWebPage(response, data) ? { data } : { error: errorOf(address, status, data), leader });
