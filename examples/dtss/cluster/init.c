@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <netdb.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -194,6 +195,20 @@ static int make_certificates(struct plan *plan)
 	return server.key ? 0 : -1;
 }
 
+/* Returns 1 for an IPv6 address, and for a name that has only such addresses. An unknown name counts as IPv4. */
+static int needs_ipv6(const char *host)
+{
+	struct addrinfo *found;
+	int has_ipv4 = 0;
+
+	if (getaddrinfo(host, NULL, &(struct addrinfo){ .ai_socktype = SOCK_STREAM }, &found) != 0)
+		return 0;
+	for (const struct addrinfo *at = found; at; at = at->ai_next)
+		has_ipv4 |= at->ai_family == AF_INET;
+	freeaddrinfo(found);
+	return !has_ipv4;
+}
+
 static int make_texts(struct plan *plan)
 {
 	const struct profile *profile = &plan->profile;
@@ -207,8 +222,8 @@ static int make_texts(struct plan *plan)
 		say("%s", p.sentence);
 		return -1;
 	}
-	for (size_t i = 0; i < given.host_count; i++)
-		ipv6 |= is_ipv6(given.hosts[i]);
+	for (size_t i = 0; i < given.host_count && !ipv6 && !plan->exists[PROFILE_CONFIG]; i++)
+		ipv6 = needs_ipv6(given.hosts[i]);
 	snprintf(url_host, sizeof url_host, is_ipv6(host) ? "[%s]" : "%s", host);
 	snprintf(url, sizeof url, "https://%s:%d", url_host, port);
 	if (asprintf(&plan->texts[PROFILE_TOKEN], "%s\n", token) >= 0 &&

@@ -33,6 +33,7 @@ static const char *const scripts[] = {
 	"tls_setup.py invite",
 	"tls_setup.py rotate_joined",
 	"tls_setup.py two_machines",
+	"tls_setup.py ipv6_name",
 };
 
 static struct tls_files files;

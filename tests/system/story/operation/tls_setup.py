@@ -180,15 +180,35 @@ class Machine:
                      f"env -i HOME={home} PATH={os.path.abspath('bin')}:/usr/bin:/bin")
 
 
-def two_machines(site: Installation) -> None:
+def prepare_machines(hosts: str) -> None:
+    """Create the programs and the hosts file of each Machine, or skip the test."""
     if os.geteuid() != 0 or subprocess.run(["unshare", "--net", "--mount", "true"], check=False).returncode != 0:
         print("skipped: network namespaces need root")
-        return
+        sys.exit(0)
     os.chmod(".", 0o755)
     os.mkdir("bin")
     for program in "dtss", "dtssd", "dtss-agent":
         shutil.copy(BUILD / program, "bin")
-    Path("hosts").write_text("127.0.0.1 localhost\n10.0.0.1 sched.example.org\n")
+    Path("hosts").write_text("127.0.0.1 localhost\n" + hosts)
+
+
+def ipv6_name(site: Installation) -> None:
+    prepare_machines("::1 six.example.org both.example.org\n127.0.0.1 both.example.org\n")
+    sched = Machine(site, "sched")
+    for hosts, address in [("both.example.org", "0.0.0.0"), ("unknown.example.org", "0.0.0.0"),
+                           ("localhost --host six.example.org", "[::]"), ("six.example.org", "[::]")]:
+        site.run(f"rm -rf sched/.config; {sched.user} dtss cluster init --host {hosts}")
+        require(f"\nlisten = {address}:8443\n" in read("sched/.config/dtss/dtssd.conf"), hosts)
+    if not site.run(f"{sched.root} ip -6 address").stdout:
+        print("skipped: this kernel has no IPv6")
+        return
+    site.callback(site.run, f"{sched.user} dtss down")
+    site.run(f"{sched.user} dtss cluster init --host six.example.org --start")
+    site.run(f"{sched.user} dtss submit -- true", "1\n")
+
+
+def two_machines(site: Installation) -> None:
+    prepare_machines("10.0.0.1 sched.example.org\n")
     machines = {name: Machine(site, name) for name in ("sched", "worker")}
     sched, worker = machines.values()
     site.run(f"{sched.root} ip link add eth0 type veth peer name eth0 netns {worker.pid}")
@@ -219,4 +239,5 @@ if __name__ == "__main__":
     with Installation() as installation:
         del installation.env["DTSS_URL"], installation.env["DTSS_TOKEN"]
         installation.env["XDG_CONFIG_HOME"] = os.path.abspath("config")
+        installation.env["RES_OPTIONS"] = "attempts:0"  # cluster init must not wait for a name server.
         globals()[sys.argv[1]](installation)
