@@ -3,7 +3,7 @@
 
 .PHONY: check-disruptions disruption-programs
 disruption-programs: $(addprefix $(BUILD)/,dtssd dtss-agent dtss supervise disruptions-c disruptions-go deploy-go \
-	on-call-go typescript/package.json) python slurm
+	on-call-go libdtss-tls.so typescript/package.json) python slurm
 
 check-disruptions: disruption-programs
 	@$(test_environment) cd tests/faults/disruptions && tmp=$$(mktemp -d) && trap 'rm -rf "$$tmp"' EXIT && chmod 711 $$tmp && \

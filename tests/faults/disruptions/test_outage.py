@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Runs the scenarios of outage.py side by side, because they mostly wait. OUTAGE_SCALE multiplies their times."""
+"""Runs the scenarios in network namespaces side by side, because they mostly wait. OUTAGE_SCALE is for outage.py."""
 import os
 import pathlib
 import subprocess
@@ -9,7 +9,8 @@ import pytest
 
 from harness import SOURCE, Site
 
-SCENARIOS = "cut_worker", "cut_everyone", "power_failure", "dead_worker"
+SCENARIOS = {"cut_worker": "outage.py", "cut_everyone": "outage.py", "power_failure": "outage.py",
+             "dead_worker": "outage.py", "moved_scheduler": "move.py"}
 SCALE = os.environ.get("OUTAGE_SCALE") or "0.2"
 LIMIT_S = 600
 
@@ -21,9 +22,9 @@ def test_long_jobs_outlive_outages(tmp_path):
     env = {"PYTHONPATH": f"{SOURCE}/tests/faults/chaos/ha:{SOURCE}/tests/support/python", "PYTEST_CURRENT_TEST": None}
     with Site(tmp_path) as site:
         runs = []
-        for name in SCENARIOS:
+        for name, script in SCENARIOS.items():
             (tmp_path / name).mkdir()
-            runs.append(site.spawn(sys.executable, "-B", pathlib.Path(__file__).with_name("outage.py"), name, SCALE,
+            runs.append(site.spawn(sys.executable, "-B", pathlib.Path(__file__).with_name(script), name, SCALE,
                                    prefix=["unshare", "--net"], env=env, cwd=tmp_path / name))
         failures = {name: run.log() for name, run in zip(SCENARIOS, runs) if run.wait(LIMIT_S) != 0}
         assert not failures, "\n".join(f"==== {name}\n{log}" for name, log in failures.items())
