@@ -214,10 +214,10 @@ int hub_record(struct hub *hub, uint64_t task, uint64_t fence, const struct dtss
 struct hub_call;
 
 struct hub_reply {
-	int32_t error;            /* 0, or the error of the submission or of reading the task */
-	uint32_t result_attempt;  /* the attempt whose result was read; 0: none */
-	uint32_t is_cell_problem; /* 1: Another cell has caused the error. */
-	uint32_t reason;          /* of the error; 0: the general one */
+	int32_t error;                 /* 0, or the error of the submission or of reading the task */
+	uint32_t result_attempt;       /* the attempt whose result was read; 0: none */
+	uint32_t is_cell_problem;      /* 1: Another cell has caused the error. */
+	uint32_t reason;               /* of the error; 0: the general one */
 	struct hub_task task;          /* after a submission, only its ID */
 	struct hub_warnings *warnings; /* of a submission; the caller frees them */
 	struct hub_work *result;       /* NULL: none is included, so use hub_result(). The caller frees it. */
