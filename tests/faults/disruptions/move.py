@@ -58,7 +58,7 @@ def submit_round(api, number):
             {"handler": "double", "args": number, "queue": "go"},
             {"handler": "triple", "args": {"round": number, "value": 0}, "queue": "typescript"},
             {"handler": "first", "args": number, "queue": "c"}]
-    return [api.call("/tasks", job)["id"] for job in jobs]
+    return [task["id"] for task in api.call("/tasks", jobs)["tasks"]]
 
 
 def not_started(number):
@@ -91,7 +91,7 @@ def moved_scheduler():
     api = start_scheduler(new)
     moved = time.monotonic()
     tasks += submit_round(api, 2)
-    api.dtss("promote", awaited)
+    api.call(f"/tasks/{awaited}/promote", {})
 
     def stragglers():
         return not_started(2) + ["dtss wait"] * (waiter.poll() is None)
