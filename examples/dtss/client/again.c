@@ -99,6 +99,8 @@ void again_announce(const struct cli *cli, const struct call *call, const char *
 {
 	if (reason == call->error && call->status && strcmp(task_text(call->json, "field"), DTSS_CELL_FIELD) == 0)
 		say("%s; retrying (press Ctrl-C to stop)", task_text(call->json, "error"));
+	else if (reason == call->error && !members_can_fail_over() && call_met_silence(call))
+		say("scheduler at %s is unavailable (it " CALL_SILENCE "); retrying (press Ctrl-C to stop)", cli->url);
 	else
 		say("scheduler at %s is unavailable (%s); retrying (press Ctrl-C to stop)", cli->url,
 		    again_reason(reason));

@@ -461,6 +461,17 @@ static void tell_unauthorized(const struct cli *cli, const struct call *call, co
 		say("scheduler at %s requires a token; pass its token with --token-file or DTSS_TOKEN", url);
 }
 
+int call_met_silence(const struct call *call)
+{
+	long status = 0, connections = 0;
+
+	if (call->result != CURLE_OPERATION_TIMEDOUT || !call->easy)
+		return 0;
+	(void)curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &status);
+	(void)curl_easy_getinfo(call->easy, CURLINFO_NUM_CONNECTS, &connections); /* A TLS handshake can stall too. */
+	return status == 0 && (call->sent || connections > 0);
+}
+
 void call_tell(const struct cli *cli, const struct call *call)
 {
 	const char *error = task_text(call->json, "error");
@@ -470,6 +481,9 @@ void call_tell(const struct cli *cli, const struct call *call)
 		return;
 	if (unserved && members_lack_leader())
 		say("cannot reach a leader through %s; check the schedulers with `dtss cluster status`", cli->url);
+	else if (call->status == 0 && call_met_silence(call))
+		say("the scheduler at %s " CALL_SILENCE "; check whether its disk is slow or its process is stopped",
+		    cli->url);
 	else if (call->status == 0 && !cli->named && members_have_tls()) /* The address is from dtss cluster init. */
 		say("no scheduler is running at %s; start its service, or repeat `dtss cluster init` there with --start",
 		    cli->url);

@@ -85,6 +85,9 @@ uint32_t call_reason(const struct call *call);
 const char *call_field_message(const struct call *call);
 /* Returns the position of the task that the error's field names, as in "[3].after", and the member; or SIZE_MAX. */
 size_t call_rejected_task(const struct call *call, const char **ret_member);
+/* Returns 1 if the request timed out on an accepted connection, without any response. CALL_SILENCE describes that. */
+int call_met_silence(const struct call *call);
+#define CALL_SILENCE "accepts connections but does not respond"
 /* On stderr: what went wrong and what to do, in a sentence. */
 void call_tell(const struct cli *cli, const struct call *call);
 
