@@ -185,6 +185,14 @@ static int open_trace(struct dtssd *d, struct dtss_trace **ret_trace)
 	return named ? rc : 0;
 }
 
+/* Returns the open store's path or, because the address of a database server may contain a password, its type. */
+static const char *store_name(const struct dtssd *d)
+{
+	const char *path = d->file[0] ? d->file : store_raft_dir(d->settings.store);
+
+	return path ? path : in_memory(d) ? "memory" : store_type_name(store_type_of(d->settings.store));
+}
+
 /* The node owns store and transport from here on. */
 static int open_node(struct dtssd *d)
 {
@@ -195,6 +203,7 @@ static int open_node(struct dtssd *d)
 	snprintf(d->holder, sizeof d->holder, "dtssd%c%s", SITE_MARK, site_of_store(site, &d->settings, d->file));
 	config.accounting = 1;
 	config.paused = (uint64_t)d->settings.paused;
+	config.own_agent = d->settings.own_agent;
 	config.zone = zoneinfo_give;
 	config.message = message;
 	config.message_cap = sizeof message;
@@ -208,7 +217,7 @@ static int open_node(struct dtssd *d)
 	if (rc == 0 && !in_memory(d) && !d->server.membership)
 		committer_open(&config.store);
 	if (rc == 0)
-		rc = metrics_open(&d->server.metrics, &config.store);
+		rc = metrics_open(&d->server.metrics, &config.store, store_name(d));
 	if (rc != 0)
 		return rc;
 	keeper_event_bytes(d->keeper, d->settings.event_bytes_max);

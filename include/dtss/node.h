@@ -72,6 +72,8 @@ struct dtss_node_config {
 	uint64_t paused;       /* since 0.5. 1: set DTSS_PAUSE_OPERATOR when the node begins to lead */
 	uint32_t *
 		reason; /* since 0.5. Receives the enum dtss_reason with which a scheduler rejects the link; may be NULL */
+	const char *
+		own_agent; /* since 0.8. The name of an agent on this machine; see dtss_node_extend_leases(). NULL: none */
 };
 
 /* Since 0.5. Why a leader assigns no task. The reasons are stored, so they outlast a restart or a failover. */
@@ -573,6 +575,7 @@ DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint6
 /*
  * Since 0.7. From now on, this node grants extended leases while it leads, so that an attempt outlives a silence of away_ms.
  * An attempt gets one once it has run for long_job_ms, unless that is 0, and at its start if its task has no_requeue.
+ * Unless the store is shared, an attempt of dtss_node_config.own_agent gets one after five seconds.
  * With away_ms 0, which is the default, it grants none. Earlier grants stay. Returns 0, or DTSS_E_TOO_BIG for more than a year.
  */
 DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_ms, uint64_t away_ms);

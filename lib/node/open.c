@@ -37,6 +37,7 @@ static int node_open_config(struct dtss_node *n)
 	if (c->lead_ms > DTSS_DURATION_MS_MAX || (c->advertise != NULL && strlen(c->advertise) > DTSS_MEMBER_URL_MAX))
 		return DTSS_E_TOO_BIG;
 	c->advertise = c->advertise != NULL ? keep_string(&n->keep, c->advertise) : "";
+	c->own_agent = c->own_agent != NULL ? keep_string(&n->keep, c->own_agent) : "";
 	c->sched = &n->sched_cfg;
 	if (n->cfg.wire != NULL &&
 	    (c->store != NULL || c->transport != NULL || c->trace != NULL || c->accounting || c->paused))

@@ -131,6 +131,7 @@
 	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
 	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \
 	X(SIM_PROBE_LEASE_EXTENDED, "an attempt got an extended lease")                                                \
+	X(SIM_PROBE_OWN_AGENT_EXTENDED, "an attempt got an extended lease on its scheduler's own agent")               \
 	X(SIM_PROBE_EXTENDED_LEASE_USED, "an attempt outlived a silence through its extended lease")                   \
 	X(SIM_PROBE_EXTENDED_LEASE_EXPIRED, "an extended lease ran out")                                               \
 	X(SIM_PROBE_STOP_DEADLINE_USED, "a stop deadline cut an extended lease short")                                 \

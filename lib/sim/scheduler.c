@@ -172,6 +172,7 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	cfg.sched = &s->sched_cfg;
 	cfg.holder = sc->holder;
 	cfg.accounting = 1;
+	cfg.own_agent = SIM_OWN_AGENT;
 	if (s->shared.on)
 		scheduler_join(s, index, &cfg);
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "starts");

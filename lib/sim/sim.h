@@ -261,6 +261,7 @@ void scheduler_fini(struct sim *s, uint32_t index);
 #define WORKER_KILL_GRACE_MS 2000
 /* Schedulers are down for up to 30 s: some for longer than this. */
 #define SIM_LONG_JOB_MS 1   /* long_job_ms of the runs that set it */
+#define SIM_OWN_AGENT "w0"  /* own_agent of every scheduler */
 #define SIM_AWAY_MS 20000   /* what those that go in good order grant */
 #define SIM_ORPHAN_MS 12000 /* so long work may go on while they refuse */
 
@@ -437,7 +438,7 @@ int draw_is_brief(const struct sim *s);
 int draw_has_outage(const struct sim *s); /* 1: jobs that keep failing or snoozing compete with fresh ones */
 int draw_is_bounded(const struct sim *s); /* 1: the store reports a size limit, and is often near it */
 int draw_extends_leases(const struct sim *s);
-uint64_t draw_long_job_ms(const struct sim *s); /* 0: only no_requeue extends a lease */
+uint64_t draw_long_job_ms(const struct sim *s); /* 0: only no_requeue and SIM_OWN_AGENT extend a lease */
 int draw_is_chained(const struct sim *s);       /* 1: workflows wait for runs of s0, which an operator makes stale */
 void draw_all(struct sim *s);
 void draw_rates(struct sim *s, uint32_t first, uint32_t end); /* of these classes of faults */

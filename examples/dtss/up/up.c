@@ -10,8 +10,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/legacy.h"
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
+#include "dtss/client/members.h"
 #include "dtss/cluster/grow.h"
 #include "dtss/cluster/profile.h"
 #include "dtss/up/chosen.h"
@@ -144,6 +146,13 @@ static int has_option(const struct cli *cli, const char *option)
 	return 0;
 }
 
+/* The agent is named after its host. Returns 0 if the host has no name. */
+static int agent_name(char name[DTSS_NAME_LEN_MAX + 1])
+{
+	name[DTSS_NAME_LEN_MAX] = '\0';
+	return gethostname(name, DTSS_NAME_LEN_MAX) == 0 && name[0];
+}
+
 static int start_configured(struct home *h, const char *dir)
 {
 	char *args[ARGS_MAX] = { NULL };
@@ -156,7 +165,7 @@ static int start_configured(struct home *h, const char *dir)
 
 static int start_scheduler(const struct cli *cli, struct home *h)
 {
-	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX], listen[32];
+	char *args[ARGS_MAX] = { NULL }, before[URL_LEN_MAX], listen[32], name[DTSS_NAME_LEN_MAX + 1];
 	size_t n = add_options(cli, 0, args, 1);
 	int any = takes_any_port(cli);
 
@@ -174,6 +183,8 @@ static int start_scheduler(const struct cli *cli, struct home *h)
 		n = add(args, n, "--listen", listen);
 	if (!has_option(cli, "--config") && access(h->config, F_OK) == 0)
 		n = add(args, n, "--config", h->config);
+	if (agent_name(name))
+		n = add(args, n, "--own-agent", name);
 	n = add(args, n, "--token-file", h->token_file);
 	(void)add(args, n, "--log-file", h->scheduler.log);
 	return service_start(&h->scheduler, args);
@@ -188,9 +199,30 @@ static const char *state_home(const struct home *h, char path[PATH_LEN_MAX])
 	return geteuid() != 0 || (given && given[0] == '/') ? path : NULL;
 }
 
+/*
+ * After a power failure or a restore, the new agent's journal cannot vouch for the incarnation in the store, whose tasks would
+ * wait for their extended leases. If it has not contacted this personal scheduler since its start, it is this directory's
+ * previous agent, which is not running. Returns 1 and the tag that says so.
+ */
+static int find_previous_agent(const struct cli *cli, const char *name, char tag[DTSS_TAG_LEN_MAX + 1])
+{
+	struct call call = { 0 };
+	const json_t *worker;
+	size_t i;
+
+	tag[0] = '\0';
+	if (call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL) == 0 && !members_can_fail_over())
+		json_array_foreach (json_object_get(call.json, "workers"), i, worker)
+			if (strcmp(task_text(worker, "name"), name) == 0 && !json_object_get(worker, "last_seen_at"))
+				legacy_replaces_tag(tag, (unsigned long long)task_number(worker, "incarnation"));
+	call_fini(&call);
+	return tag[0] != '\0';
+}
+
 static int start_agent(const struct cli *cli, struct home *h)
 {
-	char *args[ARGS_MAX] = { NULL }, host[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX];
+	char *args[ARGS_MAX] = { NULL }, name[DTSS_NAME_LEN_MAX + 1] = "", state[PATH_LEN_MAX],
+	     tag[DTSS_TAG_LEN_MAX + 1];
 	size_t n = add(args, 1, "--secrets-dir", h->secrets_dir); /* The user's own option follows and replaces it. */
 
 	if (h->has_units)
@@ -198,8 +230,10 @@ static int start_agent(const struct cli *cli, struct home *h)
 	if (!has_option(cli, "--container-engine"))
 		n = add(args, n, "--container-engine", "auto");
 	n = add_options(cli, UP_AGENT, args, n);
-	if (gethostname(host, sizeof host - 1) == 0 && host[0])
-		n = add(args, n, "--name", host);
+	if (agent_name(name))
+		n = add(args, n, "--name", name);
+	if (!h->cluster[0] && find_previous_agent(cli, name, tag))
+		n = add(args, n, "--tag", tag);
 	if (h->path[0])
 		n = add(args, n, "--path", h->path);
 	if (state_home(h, state))

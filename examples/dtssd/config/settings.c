@@ -243,6 +243,9 @@ static const struct option_def keys[] = {
 	{ "paused", NULL,
 	  "start no tasks, run no schedules and remove nothing until dtss cluster resume; use it to inspect a restored store",
 	  .set = set_yes, AT(paused), .flags = KEY_START },
+	{ "own-agent", "NAME",
+	  "let the tasks of this machine's agent NAME outlive a stall of the scheduler; dtss up sets it",
+	  TEXT(own_agent, set_text, KEY_START), .expected = "expected a worker's name" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)", TEXT(config, set_config, KEY_START) },
 	{ "trace", "DIR",
 	  "record the scheduler's inputs in DIR for a later replay; \"off\" records nothing (default: "
@@ -321,7 +324,7 @@ static const struct option_def keys[] = {
 static const struct option_group groups[] = {
 	{ "Network and access", "listen token-file open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
-	{ "Storage", "store store-schema state-dir files trace for paused" },
+	{ "Storage", "store store-schema state-dir files trace for paused own-agent" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Scaling out, see dtss_cells(7)", "cell" },
 	{ "Configuration and logging", "config log-format log-file" },

@@ -29,6 +29,7 @@ struct settings {
 	char *config;
 	char *token_file;
 	struct credential_files tls; /* cert is NULL: the port is plain */
+	char *own_agent;
 	int open_loopback;
 	int paused;
 	enum log_format log_format;

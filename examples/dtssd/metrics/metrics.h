@@ -11,9 +11,10 @@ struct route;
 #define METRICS_ROUTES_MAX 128 /* what has none counts as the last */
 #define METRICS_METHODS_MAX 32 /* of gRPC; the first entry counts the calls of unknown methods */
 #define METRICS_CODES_FROM 200
-#define METRICS_CODES 312          /* up to 511 */
-#define METRICS_COMMIT_US_MIN 125  /* up to so long, then twice as long, and so on */
-#define METRICS_COMMIT_CLASSES 16u /* the last but one ends after two seconds */
+#define METRICS_CODES 312              /* up to 511 */
+#define METRICS_COMMIT_US_MIN 125      /* up to so long, then twice as long, and so on */
+#define METRICS_COMMIT_CLASSES 16u     /* the last but one ends after two seconds */
+#define METRICS_COMMIT_SLOW_US 5000000 /* A longer commit is logged. */
 
 /* What the node does not count itself. */
 struct metrics {
@@ -42,7 +43,7 @@ void metrics_request(struct metrics *metrics, const struct route *route, unsigne
 /* method must stay, and is compared by its address. NULL: it is unknown. */
 void metrics_call(struct metrics *metrics, const char *method, enum grpc_code code);
 /* In place of *store comes one that does the same, and counts commits; the metrics last as long as it. DTSS_E_NOMEM: then the
- * store is closed. */
-int metrics_open(struct metrics **ret_metrics, struct dtss_store **store);
+ * store is closed. The log calls the store by name, which is borrowed and must not contain a password. */
+int metrics_open(struct metrics **ret_metrics, struct dtss_store **store, const char *name);
 
 #endif

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/metrics/metrics.h"
 
+#include "common/log.h"
 #include "dtssd/store/shim.h"
 
 /* Stands between the node and its store, and looks at the clock when a commit goes in and when its answer comes out. */
 struct counted {
 	struct shim shim;  /* first */
 	uint64_t began_ns; /* the commit that is under way: there is one at a time */
+	const char *name;
 	struct metrics metrics;
 };
 
@@ -19,10 +21,14 @@ static int counted_submit(struct dtss_store *store, const struct dtss_store_op *
 	return c->shim.inner->ops->submit(c->shim.inner, op, token);
 }
 
-static void count_commit(struct metrics *m, int result, uint64_t us)
+static void count_commit(struct counted *c, int result, uint64_t us)
 {
+	struct metrics *m = &c->metrics;
 	size_t class = 0;
 
+	if (us > METRICS_COMMIT_SLOW_US)
+		log_line(LOG_WARNING, "a commit to %s took %llu s; check the store's disk for errors and other writers",
+			 c->name, (unsigned long long)((us + 500000) / 1000000));
 	if (result != 0) {
 		m->commits_failed++;
 		m->commits_full += result == DTSS_E_NOSPC;
@@ -40,11 +46,11 @@ static int counted_poll(struct dtss_store *store, struct dtss_store_done *ret_do
 	int rc = c->shim.inner->ops->poll(c->shim.inner, ret_done);
 
 	if (rc == 1 && ret_done->type == DTSS_STORE_COMMIT)
-		count_commit(&c->metrics, ret_done->result, (dtss_now().mono_ns - c->began_ns) / 1000);
+		count_commit(c, ret_done->result, (dtss_now().mono_ns - c->began_ns) / 1000);
 	return rc;
 }
 
-int metrics_open(struct metrics **ret_metrics, struct dtss_store **store)
+int metrics_open(struct metrics **ret_metrics, struct dtss_store **store, const char *name)
 {
 	struct counted *c = shim_open(store, sizeof *c);
 
@@ -52,6 +58,7 @@ int metrics_open(struct metrics **ret_metrics, struct dtss_store **store)
 		return DTSS_E_NOMEM;
 	c->shim.ops.submit = counted_submit;
 	c->shim.ops.poll = counted_poll;
+	c->name = name;
 	c->metrics.started_s = (uint64_t)dtss_now().wall_ns / 1000000000;
 	*ret_metrics = &c->metrics;
 	return 0;

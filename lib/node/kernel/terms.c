@@ -14,6 +14,8 @@
 #define TERMS_LONGEST "longest_lease_ms"
 #define TERMS_STOPS "stop_deadlines"
 
+#define TERMS_OWN_AGENT_MS 5000 /* A grant costs a commit, which shorter attempts are spared. */
+
 int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_ms, uint64_t away_ms)
 {
 	DTSS_ASSERT(node != NULL);
@@ -51,23 +53,39 @@ uint64_t node_terms_longest_lease_ms(const struct dtss_node *n)
 	return stored_ms > own_ms ? stored_ms : own_ms;
 }
 
+static int terms_may_grant(struct dtss_node *n)
+{
+	return n->terms.away_ms != 0 && n->state == DTSS_NODE_LEADING && !n->quiet && !n->leaving &&
+	       node_gate_pass(n, 7);
+}
+
 /* Returns 1 if the node may grant now. It first records the length, so that a restore of a later backup allows for it. */
 static int terms_prepare_grant(struct dtss_node *n, struct dtss_time now)
 {
 	uint8_t bytes[sizeof(uint64_t)];
 
-	if (n->terms.away_ms == 0 || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || !node_gate_pass(n, 7))
+	if (!terms_may_grant(n))
 		return 0;
 	(void)wire_add64(bytes, terms_lease_ms(n));
 	return terms_stored_longest_ms(n) >= terms_lease_ms(n) ||
 	       node_engine_put(n, now, TERMS_LONGEST, bytes, sizeof bytes) == 0;
 }
 
-static int terms_deserve_extension(const struct dtss_node *n, const struct lease_view *view)
+/*
+ * Returns 1 if the attempt is to get an extended lease now. A grant to the node's own agent is not recorded for a restore, which
+ * would then wait that long for every missing worker. No network separates that agent from a restored node on its machine.
+ */
+static int terms_decide_extension(struct dtss_node *n, struct dtss_time now, const char *worker,
+				  const struct lease_view *view)
 {
 	const int is_long = n->terms.long_job_ms != 0 && view->age_ms >= n->terms.long_job_ms;
+	const int is_own_agent = n->cluster == NULL && strcmp(worker, n->cfg.own_agent) == 0;
 
-	return view->is_running && (is_long || view->has_no_requeue) && view->terms.lease_ms < terms_lease_ms(n);
+	if (!view->is_running || view->terms.lease_ms >= terms_lease_ms(n))
+		return 0;
+	if (is_long || view->has_no_requeue)
+		return terms_prepare_grant(n, now);
+	return is_own_agent && view->age_ms >= TERMS_OWN_AGENT_MS && terms_may_grant(n);
 }
 
 /* An attempt that has not started, or has ended, needs no terms. */
@@ -172,7 +190,7 @@ void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struc
 		if (!terms_apply_to(held) || !lease_get(n->sched, now, hb, held, &view))
 			continue;
 		terms_note_stop(n, now, m, held->task);
-		if (takes_extension && terms_deserve_extension(n, &view) && terms_prepare_grant(n, now) &&
+		if (takes_extension && terms_decide_extension(n, now, hb->name, &view) &&
 		    node_engine_extend(n, now, held->task, terms_lease_ms(n)) == 0)
 			(void)lease_get(n->sched, now, hb, held, &view);
 		terms_add(n, reply, &view);

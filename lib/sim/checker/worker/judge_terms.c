@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "sim/checker/judge_impl.h"
 
 /* S72: extended leases, and the stop deadlines that cut them short. */
@@ -7,7 +8,9 @@ void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r, uint
 {
 	struct judge_fence *f = judge_fence(s, r->view.fence);
 	const int is_live = r->view.state != DTSS_ATTEMPT_ENDED;
-	const int is_deserved = draw_extends_leases(s) && (draw_long_job_ms(s) || judge_task(s, r->id)->no_requeue);
+	const int suits_any_worker = draw_long_job_ms(s) || judge_task(s, r->id)->no_requeue;
+	const int is_own_agent = !s->shared.on && strcmp(r->view.worker, SIM_OWN_AGENT) == 0;
+	const int is_deserved = draw_extends_leases(s) && (suits_any_worker || is_own_agent);
 
 	if (!f)
 		return;
@@ -18,6 +21,8 @@ void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r, uint
 	if (lease_ms <= f->extended_ms)
 		return;
 	SOMETIMES(s, SIM_PROBE_LEASE_EXTENDED);
+	if (!suits_any_worker)
+		SOMETIMES(s, SIM_PROBE_OWN_AGENT_EXTENDED);
 	f->extended_ms = lease_ms;
 }
 

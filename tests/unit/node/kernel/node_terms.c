@@ -14,6 +14,7 @@ Suite *suite_unit_node_terms(void);
 
 static char dir[256], path[300], backup[300];
 static uint64_t long_job_ms, away_ms;
+static const char *own_agent;
 static dtss_task_id id;
 static struct dtss_message_heartbeat beat; /* The test may change its tags and flags. */
 static uint32_t stop_ms;
@@ -22,7 +23,7 @@ static struct dtss_terms terms; /* of the last response */
 
 static void start(void)
 {
-	struct dtss_node_config cfg = { .size = sizeof cfg, .sched = &r.sched };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .sched = &r.sched, .own_agent = own_agent };
 
 	r.sched.size = sizeof r.sched;
 	ck_assert_int_eq(dtss_sqlite_open(&cfg.store, path, NULL, 0), 0);
@@ -51,6 +52,7 @@ static void set_up(void)
 	r = (struct rig){ 0 };
 	long_job_ms = LONG_JOB_MS;
 	away_ms = AWAY_MS;
+	own_agent = "another";
 	stop_ms = 0;
 	beat = (struct dtss_message_heartbeat){ .heartbeat = { .size = sizeof beat.heartbeat,
 							       .name = "w",
@@ -166,6 +168,41 @@ START_TEST(no_requeue_extends_the_lease_at_the_start)
 	run((struct dtss_task_spec){ .no_requeue = 1 });
 	ck_assert_uint_eq(terms.fence, held.fence);
 	is_lost_after(EXTENDED_MS);
+}
+END_TEST
+
+static void run_on_the_own_agent(void)
+{
+	own_agent = "w";
+	long_job_ms = 0;
+	restart();
+	run((struct dtss_task_spec){ 0 });
+	work(4000);
+	ck_assert_uint_eq(terms.lease_ms, 0);
+	work(1000);
+	ck_assert_uint_eq(terms.lease_ms, EXTENDED_MS);
+}
+
+START_TEST(the_own_agent_gets_an_extended_lease_after_five_seconds)
+{
+	run_on_the_own_agent();
+	is_lost_after(EXTENDED_MS);
+}
+END_TEST
+
+START_TEST(a_grant_to_the_own_agent_does_not_prolong_the_wait_after_a_restore)
+{
+	struct dtss_sqlite_summary summary;
+
+	run_on_the_own_agent();
+	node_teardown();
+	ck_assert_int_eq(dtss_sqlite_backup(path, backup, &summary, NULL, 0), 0);
+	ck_assert_int_eq(dtss_sqlite_restore(path, backup, &summary, NULL, 0), 0);
+	start();
+	rig_pass(&r, DTSS_LEASE_MS_DEFAULT - 1);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	rig_pass(&r, 200);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
 }
 END_TEST
 
@@ -290,6 +327,8 @@ Suite *suite_unit_node_terms(void)
 	tcase_add_test(tcase, a_short_job_has_the_ordinary_lease);
 	tcase_add_test(tcase, a_long_job_is_awaited_and_why_names_the_way_out);
 	tcase_add_test(tcase, no_requeue_extends_the_lease_at_the_start);
+	tcase_add_test(tcase, the_own_agent_gets_an_extended_lease_after_five_seconds);
+	tcase_add_test(tcase, a_grant_to_the_own_agent_does_not_prolong_the_wait_after_a_restore);
 	tcase_add_loop_test(tcase, nothing_is_granted_unless_both_sides_want_it, 0, 4);
 	tcase_add_loop_test(tcase, a_leader_with_lower_settings_keeps_the_grant, 0, 2);
 	tcase_add_test(tcase, a_new_incarnation_that_proves_the_death_ends_the_wait);
