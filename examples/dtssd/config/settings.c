@@ -245,7 +245,7 @@ static const struct option_def keys[] = {
 	  .set = set_yes, AT(paused), .flags = KEY_START },
 	{ "own-agent", "NAME",
 	  "let the tasks of this machine's agent NAME outlive a stall of the scheduler; dtss up sets it",
-	  TEXT(own_agent, set_text, KEY_START), .expected = "expected a worker's name" },
+	  TEXT(own_agent, set_text, KEY_START), .expected = "expected a worker's name", .release = "0.8" },
 	{ "config", "FILE", "read more settings from FILE, see dtssd.conf(5)", TEXT(config, set_config, KEY_START) },
 	{ "trace", "DIR",
 	  "record the scheduler's inputs in DIR for a later replay; \"off\" records nothing (default: "
