@@ -22,7 +22,7 @@ struct hub_call {
 	struct hub_reply reply;
 };
 
-static void call_free(struct hub_call *call)
+static void call_destroy(struct hub_call *call)
 {
 	pthread_cond_destroy(&call->answered);
 	pthread_mutex_destroy(&call->lock);
@@ -36,7 +36,7 @@ static void call_unlock(struct hub_call *call)
 
 	pthread_mutex_unlock(&call->lock);
 	if (is_unused)
-		call_free(call);
+		call_destroy(call);
 }
 
 static void call_answered(struct hub_ask *ask)
@@ -177,7 +177,7 @@ int hub_call_wait(struct hub_call *call, int timeout_ms, struct hub_reply *ret_r
 	ret_reply->reason = call->asks[0].reason;
 	ret_reply->is_cell_problem = (uint32_t)call->asks[0].is_cell_problem;
 	call->reply.result = NULL;
-	call_free(call);
+	call_destroy(call);
 	return 1;
 }
 
