@@ -24,6 +24,7 @@
 
 /* Lists and downloads the artifacts of a task, an array or a run. */
 #define SUBDIR_SIZE (DTSS_NAME_LEN_MAX + 64)
+#define LIST_PATH "/tasks/%lld/artifacts"
 #define FILES_PATH "/tasks/%lld/files?attempt=%lld"
 #define FETCH_ADVICE "to fetch the artifacts, run dtss artifacts %lld --to DIR"
 #define INCOMPLETE "warning: the artifacts of task %lld may be incomplete (state: %s)"
@@ -96,7 +97,7 @@ static void print_files(const struct collection *c, long long id, const char *su
 static size_t list_files(struct collection *c, long long id)
 {
 	char path[96];
-	const size_t len = (size_t)snprintf(path, sizeof path, "/tasks/%lld/artifacts", id);
+	const size_t len = (size_t)snprintf(path, sizeof path, LIST_PATH, id);
 
 	if (c->cli->attempt)
 		snprintf(path + len, sizeof path - len, "?attempt=%llu", (unsigned long long)c->cli->attempt);
@@ -224,7 +225,7 @@ static void prefetch_indices(const struct index_tasks *t, size_t at)
 {
 	for (const size_t end = prefetch_batch(at, t->count); at < end; at++)
 		if (at == 0 || t->all[at].index != t->all[at - 1].index)
-			prefetch_get(prefetch_download, t->all[at].id, "/tasks/%lld/artifacts", t->all[at].id);
+			prefetch_get(prefetch_download, t->all[at].id, LIST_PATH, t->all[at].id);
 }
 
 static void collect_indices(struct collection *c, long long array, const char *subdir)
@@ -291,20 +292,47 @@ static void collect_newest(struct collection *c, const json_t *newest, const cha
 }
 
 /* The ID stands in for a name that is taken, could be another task's ID, or is not a visible file name. */
-static int collect_member(void *ctx, json_t *task)
+static void collect_member(struct collection *c, const json_t *task)
 {
 	const char *name = task_text(task, "name");
-	struct collection *c = ctx;
 	char id[24];
 
-	if (!json_object_get(task, "artifacts"))
-		return 0;
 	snprintf(id, sizeof id, "%lld", (long long)task_number(task, "id"));
 	if (!name[strspn(name, "0123456789")] || name[0] == '.' || strchr(name, '/') ||
 	    json_object_get(c->names, name) || json_object_set_new(c->names, name, json_true()) != 0)
 		name = id;
 	collect_newest(c, task, name);
-	return c->failed;
+}
+
+static int note_member(void *tasks, json_t *task)
+{
+	if (json_object_get(task, "artifacts") && json_array_append(tasks, task) != 0)
+		abort();
+	return 0;
+}
+
+static void prefetch_members(const json_t *tasks, size_t at)
+{
+	for (const size_t end = prefetch_batch(at, json_array_size(tasks)); at < end; at++) {
+		const json_t *task = json_array_get(tasks, at);
+
+		if (!task_is_array(task))
+			prefetch_get(prefetch_download, task_number(task, "id"), LIST_PATH, task_number(task, "id"));
+	}
+}
+
+static int collect_members(struct collection *c)
+{
+	struct cli members = group_members(c->cli);
+	json_t *tasks = json_array();
+
+	c->failed = pages_each(&members, PAGES_OLDEST, note_member, tasks) != 0;
+	for (size_t i = 0; i < json_array_size(tasks) && !c->failed; i++) {
+		prefetch_members(tasks, i);
+		collect_member(c, json_array_get(tasks, i));
+	}
+	json_decref(tasks);
+	return c->failed ? -1 : 0;
 }
 
 static int refuse_attempt(void)
@@ -315,18 +343,12 @@ static int refuse_attempt(void)
 
 static int collect_run(struct collection *c, const char *run)
 {
-	struct cli members;
-
 	if (c->cli->attempt)
 		return refuse_attempt();
 	(void)filter_set(c->cli, "group", run);
-	members = group_members(c->cli);
-	if (pages_each(&members, PAGES_OLDEST, collect_member, c) != 0)
+	if (collect_members(c) != 0 || (c->files == 0 && group_check(c->cli, run) != 0))
 		return -1;
-	if (c->files == 0 && !c->failed && group_check(c->cli, run) != 0)
-		return -1;
-	if (!c->failed)
-		group_warn_removed(c->cli, 0);
+	group_warn_removed(c->cli, 0);
 	return 0;
 }
 

@@ -110,6 +110,17 @@ def artifacts(at):
     return result
 
 
+def run_artifacts(at):
+    at.site.write("made.yaml", "tasks:\n" + "".join(
+        f"  t{number}: {{run: echo {number} >out, artifacts: [out]}}\n" for number in range(GROUP)))
+    run = at.dtss("submit", "-f", "made.yaml").strip()
+    at.dtss("wait", "--group", run)
+    result = at.measure_dtss("artifacts", run, "--to", "made")
+    same({path.parent.name: path.read_text() for path in at.site.path.glob("made/*/out")},
+         {f"t{number}": f"{number}\n" for number in range(GROUP)})
+    return result
+
+
 def dependent(at):
     """The agent is far away, and has connected before the measurement."""
     array = at.finish_array()
@@ -173,6 +184,7 @@ OPERATIONS = {
     "client-retry": Operation(retry, 130, 3 + IDS),  # look up, and then write in order
     "client-rm": Operation(remove, 130, 3 + IDS),
     "client-artifacts": Operation(artifacts, 50, 5),  # list, manifests, blocks
+    "client-run-files": Operation(run_artifacts, 25, 5),
     "client-dependent": Operation(dependent, 50, 5),  # assignment, list, manifests, blocks, report
     "client-uploads": Operation(uploads, 25, 5),  # blocks, manifests, submission
     "client-results": Operation(results, 15, 1),
