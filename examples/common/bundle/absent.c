@@ -14,6 +14,12 @@ int bundle_send(struct courier *c, const struct bundle_source *source, const cha
 	return bundle_receive(c, path, NULL, source->dir, NULL, 0);
 }
 
+int bundle_pack(struct courier *c, const struct bundle_source *source, struct bundle_packed *ret)
+{
+	*ret = (struct bundle_packed){ 0 };
+	return bundle_send(c, source, NULL, ret->hash);
+}
+
 int bundle_receive(struct courier *c, const char *path, const struct manifest *m, const char *dir, const char *subdir,
 		   unsigned flags)
 {
