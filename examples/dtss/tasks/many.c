@@ -98,7 +98,7 @@ static int retry_each_with_change(const struct cli *cli, struct many *m, int dry
 	struct call call = { .once = 1 };
 	json_t *ids = json_array();
 	/* A listing accepts filters that select everything by mistake, so a dry run of the bulk route checks them first. */
-	int rc = ask_pass(cli, &(struct many){ .verb = m->verb }, 1), refusals = 0;
+	int rc = cli->filter_count > 0 ? ask_pass(cli, &(struct many){ .verb = m->verb }, 1) : 0, refusals = 0;
 
 	if (rc == 0)
 		rc = pages_each(&chosen, PAGES_OLDEST, select_for_change, ids);
