@@ -228,7 +228,8 @@ def an_older_scheduler_changes_nothing():
     requests.clear()
     for command in ("ls", "retry", "retry --timeout 1m", "cancel", "rm"):
         err(f"{command} --error KeyError", 1)
-    same([path for _, path in requests if "error=KeyError" not in path], [])
+    learns_epoch = ("GET", "/api/v2/whoami")
+    same([request for request in requests if "error=KeyError" not in request[1] and request != learns_epoch], [])
 
 
 if __name__ == "__main__":
