@@ -445,6 +445,12 @@ static int proxy_has_late_success(const struct proxy *p)
 	return 0;
 }
 
+/* During the wait after a restore, a slot that is claimed as used would pass for an unknown attempt, and prolong the wait. */
+static int proxy_drops_spare_slots(const struct proxy *p, uint32_t wanted)
+{
+	return (wanted && proxy_is_silent(p)) || dtss_node_paused(p->all->server->node) & DTSS_PAUSE_RESTORE;
+}
+
 /* It also forgets the leases that have ended. The slots grow at once, and shrink only while the worker is idle. */
 static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 {
@@ -469,7 +475,7 @@ static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 	for (const struct demand *d = proxy_has_late_success(p) ? NULL : p->demands; d; d = d->next)
 		load.wanted += d->closed_seq ? 0 : d->room;
 	needed = (uint32_t)earlier(needed + (load.wanted > load.in_flight ? load.wanted : load.in_flight), LEASES_MAX);
-	load.slots = needed > p->slots || (load.wanted && proxy_is_silent(p)) ? needed : p->slots;
+	load.slots = needed > p->slots || proxy_drops_spare_slots(p, load.wanted) ? needed : p->slots;
 	load.unoffered = load.slots - needed;
 	return load;
 }

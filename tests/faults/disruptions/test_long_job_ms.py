@@ -111,6 +111,24 @@ def test_after_a_restore_forgetting_a_worker_ends_the_wait(site):
     scheduler.process.prints("finished waiting for the workers")
 
 
+def test_an_http_worker_that_asks_for_fewer_jobs_does_not_prolong_the_wait_after_a_restore(site):
+    def ask(jobs):
+        scheduler.call("/leases", {"worker": "w", "handlers": ["h"], "max": jobs, "wait_ms": 200})
+        return "finished waiting for the workers" in scheduler.log()
+
+    scheduler = Scheduler(site=site)
+    site.spawn("dtss", "store", "backup", "--path", "s.db", "backup.db").finish()
+    scheduler.kill()
+    site.spawn("dtss", "store", "restore", "--path", "restored.db", "backup.db").finish()
+    scheduler.store = "sqlite:restored.db"
+    scheduler.start()
+    ask(4)
+    until(lambda: ask(1), "the wait ends", seconds=30)
+    task = scheduler.call("/tasks", {"handler": "h"})["id"]
+    leases = scheduler.call("/leases", {"worker": "w", "handlers": ["h"], "wait_ms": 20000})["leases"]
+    assert [lease["id"] for lease in leases] == [task]
+
+
 def test_why_shows_the_wait_for_a_worker_whose_name_another_machine_has_taken(site):
     def why():
         beat["number"] += 1
