@@ -355,8 +355,9 @@ START_TEST(a_raced_read_equals_a_response_of_the_memory_store)
 		change_task(&tasks[i]);
 	drain(leader);
 	for (int term = 0; term < TERMS; term++) {
+		/* RESIGNS follows EXPIRES, so that a store leads again without a failed attempt that empties its cache. */
 		if (term > 0)
-			hand_over((enum handover)((term + _i) % 3));
+			hand_over((enum handover)((TERMS - term + _i) % 3));
 		fill_cache(leader);
 		for (int round = 0; round < ROUNDS; round++)
 			run_round(below(4) != 0);
@@ -500,7 +501,7 @@ START_TEST(the_cache_keeps_its_bound)
 	static struct pg_cache cache;
 	const size_t len = 32000;
 
-	for (uint64_t id = 1; id <= 3 * PG_CACHE_BYTES / len; id++) {
+	for (uint64_t id = 1; id <= UINT64_C(3) * PG_CACHE_BYTES / len; id++) {
 		struct pg_entry *e = malloc(sizeof *e + len);
 
 		ck_assert_ptr_nonnull(e);
