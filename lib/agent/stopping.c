@@ -60,11 +60,12 @@ static void agent_stop_queued(struct dtss_agent *a, struct agent_attempt *t, uin
 
 /*
  * The scheduler waits for a lease beyond a time limit, so the long grace is at most that. The end of the lease still cuts it
- * short; see agent_kill_ns().
+ * short; see agent_kill_ns(). Before its first response, an agent knows the scheduler's lease only from the assignment.
  */
 static uint64_t agent_grace_ms(const struct dtss_agent *a, const struct agent_attempt *t)
 {
-	const uint64_t long_ms = a->lease_ms < AGENT_LONG_GRACE_MS ? a->lease_ms : AGENT_LONG_GRACE_MS;
+	const uint64_t lease_ms = a->answered_ns >= 0 ? a->lease_ms : t->lease_ms;
+	const uint64_t long_ms = lease_ms < AGENT_LONG_GRACE_MS ? lease_ms : AGENT_LONG_GRACE_MS;
 	const int is_long = t->has_long_grace && (t->cause == DTSS_CAUSE_CANCEL || t->cause == DTSS_CAUSE_TIMEOUT);
 
 	return is_long && long_ms > a->kill_grace_ms ? long_ms : a->kill_grace_ms;

@@ -196,6 +196,22 @@ START_TEST(a_long_grace_never_delays_the_end_of_a_lease)
 }
 END_TEST
 
+START_TEST(a_long_grace_before_the_first_response_ends_with_the_lease_of_the_assignment)
+{
+	static const struct dtss_pair label = { "long_grace", "test" };
+
+	story_open(&s, 2);
+	s.label = &label;
+	s.lease_ms = 20000;
+	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
+	ck_assert_int_eq(story_started(&s, 1), 0);
+	ck_assert_int_eq(story_stop(&s, 7, 1, DTSS_CAUSE_CANCEL), 0);
+	s.answers = 1;
+	story_until(&s, 40000);
+	ck_assert_msg(strstr(s.trace, "[20000] kill 7@1 cancel\n") != NULL, "%s", s.trace);
+}
+END_TEST
+
 Suite *suite_unit_agent_stop(void)
 {
 	Suite *suite = suite_create("unit_agent_stop");
@@ -213,6 +229,7 @@ Suite *suite_unit_agent_stop(void)
 	tcase_add_test(tc, a_superseded_attempt_says_so);
 	tcase_add_test(tc, stops_of_a_deposed_scheduler_are_dropped);
 	tcase_add_loop_test(tc, a_long_grace_never_delays_the_end_of_a_lease, 0, 6);
+	tcase_add_test(tc, a_long_grace_before_the_first_response_ends_with_the_lease_of_the_assignment);
 	suite_add_tcase(suite, tc);
 	return suite;
 }
