@@ -171,6 +171,28 @@ START_TEST(one_array_of_items_follows_another_index_by_index)
 }
 END_TEST
 
+START_TEST(the_retry_of_a_join_is_left_out_if_its_only_branch_now_is)
+{
+	static const uint8_t when[] = { DTSS_AFTER_JOIN, DTSS_AFTER_JOIN };
+	struct dtss_after branches[2] = { 0 };
+	uint64_t join, retry;
+
+	branches[0].task.v = submit((struct dtss_task_spec){ .run_if = "first" });
+	finish("first", 1, NULL);
+	branches[1].task.v = submit((struct dtss_task_spec){ .run_if = "second" });
+	finish("second", 2, NULL);
+	branches[1].task.v = etl_retry(branches[1].task.v, "by hand", 0);
+	join = submit((struct dtss_task_spec){ .after = branches, .after_when = when, .after_count = 2 });
+	finish("work", 1, NULL);
+	etl_retry(branches[1].task.v, NULL, 0);
+	finish("second", 1, NULL);
+	slots_restart();
+	retry = etl_retry(join, NULL, 0);
+	ck_assert_uint_eq(etl_task(retry)->state, DTSS_TASK_SKIPPED);
+	ck_assert_uint_eq(etl_task(retry)->cause, DTSS_CAUSE_LEFT_OUT);
+}
+END_TEST
+
 Suite *suite_unit_flow_cases(void)
 {
 	Suite *suite = suite_create("unit/flow_cases");
@@ -183,6 +205,7 @@ Suite *suite_unit_flow_cases(void)
 	tcase_add_test(tcase, too_many_items_fail_with_the_limit);
 	tcase_add_test(tcase, cancelling_stops_the_indices_and_removes_the_items);
 	tcase_add_loop_test(tcase, one_array_of_items_follows_another_index_by_index, 0, 2);
+	tcase_add_test(tcase, the_retry_of_a_join_is_left_out_if_its_only_branch_now_is);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
