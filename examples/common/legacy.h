@@ -26,12 +26,16 @@ static inline int legacy_host_has_directory(uint64_t host, uint64_t directory)
 	return host == legacy_pack_host(host, directory);
 }
 
+static inline int legacy_tag_is_prefetch(const char *tag)
+{
+	return strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0;
+}
+
 /* Returns 1 if the tag is a setting for the scheduler, which no task requires. */
 static inline int legacy_tag_is_setting(const char *tag)
 {
 	return strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
-	       strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0 ||
-	       strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0 ||
+	       legacy_tag_is_prefetch(tag) || strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0 ||
 	       strcmp(tag, DTSS_TAG_SPARE_SLOT) == 0;
 }
 

@@ -17,10 +17,10 @@
 /* The members of all bodies. */
 struct body {
 	const char *worker, *lease, *result_base64, *error;
-	const char **handlers, **queues, **tags;
+	const char **handlers, **queues, **tags, **started, **returned;
 	struct body *complete;
-	size_t handler_count, queue_count, tag_count, complete_count;
-	uint32_t max, retry, extended_leases;
+	size_t handler_count, queue_count, tag_count, complete_count, started_count, returned_count;
+	uint32_t max, slots, prefetch, retry, extended_leases;
 	uint64_t wait_ms, retry_after_ms, delay_ms;
 	struct dtss_progress progress;
 	struct job_bytes result; /* Its data is NULL if there is none. */
@@ -34,7 +34,7 @@ struct action {
 	uint32_t wanted; /* the reason that the attempt has afterwards; DTSS_REASON_RUNNING for an extension */
 	uint32_t stop, reason;
 	uint64_t extended_lease_ms;
-	int is_extended, code;
+	int is_extended, is_return, code;
 };
 
 struct call {
@@ -73,6 +73,14 @@ static const struct json_field request_fields[] = {
 	  .about = "Leases to complete first" },
 	{ BODY(extended_leases), .kind = &kind_truth, .since = "0.7",
 	  .about = "Ask for extended leases, with which long jobs outlast an outage" },
+	{ BODY(slots), .kind = &kind_number, .max = LEASES_MAX, .since = "0.8",
+	  .about = "Number of jobs that the whole worker runs at a time" },
+	{ BODY(prefetch), .kind = &kind_number, .max = LEASES_MAX, .since = "0.8",
+	  .about = "Most short jobs that the worker holds beyond its slots (default: 0)" },
+	{ LIST(started, started_count), .kind = &kind_texts, .since = "0.8",
+	  .about = "Prefetched leases whose jobs have started" },
+	{ LIST(returned, returned_count), .kind = &kind_texts, .since = "0.8",
+	  .about = "Prefetched leases whose jobs will not start" },
 };
 const struct json_shape api_lease_request = { JSON_SHAPE("LeaseRequest", request_fields, struct body) };
 
@@ -133,6 +141,10 @@ static const struct json_shape completed = { JSON_SHAPE("LeaseCompleted", comple
 static const struct json_field page_fields[] = {
 	{ .name = "leases", .kind = &kind_objects, .flags = JSON_THERE, .of = &api_lease },
 	{ .name = "completed", .kind = &kind_objects, .flags = JSON_THERE, .of = &completed },
+	{ .name = "recall",
+	  .kind = &kind_truth,
+	  .since = "0.8",
+	  .about = "Return the prefetched leases whose jobs have not started" },
 };
 const struct json_shape api_lease_page = { JSON_SHAPE("LeasePage", page_fields, struct shown), .tolerant = 1 };
 
@@ -169,9 +181,13 @@ static void page_reply(struct exchange *x)
 		text_json(&t, c->delivery.leases.bytes, c->delivery.leases.len);
 	text_close(&t, ']');
 	text_put_open(&t, "completed", '[');
-	for (const struct action *a = c->actions; a < c->actions + c->count; a++)
+	for (const struct action *a = c->actions; a < c->actions + c->count && !a->is_return; a++)
 		json_write(&t, &completed, &(struct shown){ .lease = a->lease, .problem = action_problem(a, &p) });
 	text_close(&t, ']');
+	if (c->demand.is_recalled) {
+		text_key(&t, "recall");
+		text_json(&t, "true", strlen("true"));
+	}
 	text_close(&t, '}');
 	if (c->delivery.leases.failed)
 		text_string(&t, NULL);
@@ -375,10 +391,14 @@ static void action_begin(struct action *a, struct job_bytes output, const struct
 		action_look_up(a);
 		return;
 	}
+	a->report.done = action_reported;
+	if (a->is_return && h.is_live) {
+		proxy_return(h.proxy, &a->report);
+		return;
+	}
 	all = releases && !h.is_live ? survived : *facts;
 	all.size = sizeof all;
 	all.stop = h.stop;
-	a->report.done = action_reported;
 	a->report.is_storing = succeeds && output.data && !h.stop;
 	proxy_report(h.proxy, &a->report, &all);
 	if (a->report.is_storing)
@@ -614,6 +634,59 @@ static int completions_take(struct exchange *x, struct parsed *in)
 	return rc;
 }
 
+/* The response has no entry for these leases, so a wrong one rejects the request. One that has ended needs nothing. */
+static int leases_check(struct exchange *x, struct parsed *in, const char *field, const char **leases, size_t count)
+{
+	dtss_task_id task;
+	uint64_t fence;
+
+	if (count > LEASES_MAX)
+		return refuse(in, field, "at most 1,000 leases");
+	for (size_t i = 0; i < count; i++) {
+		const int rc = lease_parse(x, leases[i], &task, &fence);
+
+		if (rc != 0 && rc != DTSS_E_FENCED)
+			return refuse(in, field, "leases that this token has taken from this cell");
+	}
+	return 0;
+}
+
+static int prefetching_check(struct exchange *x, struct parsed *in)
+{
+	const struct body *b = &in->body;
+	const int rc = leases_check(x, in, "started", b->started, b->started_count);
+
+	if (rc != 0)
+		return rc;
+	if (b->prefetch > 0 && b->slots == 0)
+		return refuse(in, "slots", "at least 1, because prefetch is given");
+	if (b->prefetch > LEASES_MAX - b->slots)
+		return refuse(in, "prefetch", "at most 1,000 together with slots");
+	return leases_check(x, in, "returned", b->returned, b->returned_count);
+}
+
+/* The completions come first among the actions, and the returns follow. */
+static void take_reports(struct exchange *x, struct call *c, const struct body *b)
+{
+	struct holding h;
+	dtss_task_id task;
+	uint64_t fence;
+
+	for (size_t i = 0; i < b->started_count; i++)
+		if (lease_parse(x, b->started[i], &task, &fence) == 0 && proxy_find(x, task, fence, &h) && h.is_live)
+			proxy_start(h.proxy, fence);
+	for (size_t i = 0; !x->status && i < c->count; i++) {
+		struct action *a = &c->actions[i];
+
+		a->is_return = i >= b->complete_count;
+		a->lease = strdup(a->is_return ? b->returned[i - b->complete_count] : b->complete[i].lease);
+		a->wanted = a->is_return ? DTSS_REASON_RELEASED : DTSS_REASON_SUCCEEDED;
+		action_begin(a, a->is_return ? (struct job_bytes){ 0 } : b->complete[i].result,
+			     &(struct dtss_attempt_facts){ 0 });
+	}
+	call_advance(x, 0);
+}
+
 static int take_step(struct exchange *x, struct parsed *in)
 {
 	const struct body *b = &in->body;
@@ -625,19 +698,16 @@ static int take_step(struct exchange *x, struct parsed *in)
 		rc = problem_set(&in->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
 	if (rc == 0 && b->max > 0)
 		rc = profile_take(x, in, &tags, &handlers);
-	if (rc == 0 && (c = call_begin(x, b->complete_count, b->wait_ms)) && (c->demand.room = b->max) > 0) {
-		c->demand.wants_extended_leases = b->extended_leases != 0;
+	if (rc == 0 && (c = call_begin(x, b->complete_count + b->returned_count, b->wait_ms)))
+		rc = prefetching_check(x, in);
+	if (rc == 0 && c && (c->demand.room = b->max) > 0) {
+		c->demand.wishes = (struct wishes){ b->slots, b->prefetch, b->extended_leases };
 		rc = proxy_wait(&c->demand, b->worker, &tags, &handlers, &in->reader.problem);
 	}
 	text_fini(&tags);
 	text_fini(&handlers);
-	for (size_t i = 0; rc == 0 && c && !x->status && i < c->count; i++) {
-		c->actions[i].lease = strdup(b->complete[i].lease);
-		c->actions[i].wanted = DTSS_REASON_SUCCEEDED;
-		action_begin(&c->actions[i], b->complete[i].result, &(struct dtss_attempt_facts){ 0 });
-	}
 	if (rc == 0 && c)
-		call_advance(x, 0);
+		take_reports(x, c, b);
 	return rc;
 }
 

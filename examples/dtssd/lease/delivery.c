@@ -116,7 +116,7 @@ static int value_close(struct value *v, const struct exchange *x)
 struct lease_view {
 	char lease[LEASE_TEXT_CAP];
 	dtss_task_id id;
-	uint32_t attempt;
+	uint32_t attempt, prefetched;
 	const char *handler, *queue, *traceparent, *token, *index;
 	struct value args;
 	const struct input *dependencies;
@@ -169,6 +169,8 @@ static const struct json_field lease_fields[] = {
 	{ .name = "env", .kind = &kind_pairs, JSON_MANY(struct lease_view, env, env_count) },
 	{ VIEW(traceparent), .kind = &kind_text },
 	{ VIEW(token), .kind = &kind_text, .about = "Acts for the task's owner until the lease ends" },
+	{ VIEW(prefetched), .kind = &kind_truth, .since = "0.8",
+	  .about = "The job waits for a slot; report its start, or return it" },
 };
 const struct json_shape api_lease = { JSON_SHAPE("Lease", lease_fields, struct lease_view), .tolerant = 1 };
 
@@ -325,6 +327,7 @@ static void lease_write(struct delivery *d, const struct grant *g)
 
 	lease_format(d->x, g->task, g->fence, view.lease);
 	view.fence = g->fence;
+	view.prefetched = g->is_prefetched;
 	view.expires_in_ms = leases_period_ms(d->x->server);
 	view.dependencies = d->inputs;
 	view.dependency_count = spec->after_count;

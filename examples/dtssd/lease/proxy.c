@@ -5,12 +5,14 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <unistd.h>
+#include "common/legacy.h"
 #include "common/names.h"
 #include "common/utf8.h"
 
 #define PROXY_BUCKETS 1024
 #define SWEEP_NS (HTTP_WAIT_GRID_MS * NS_PER_MS)
 #define START_NS (20 * NS_PER_MS)     /* A shorter job needs no commit for its start, which its end implies. */
+#define REVIEW_NS (20 * NS_PER_MS)    /* The engine recalls prefetched attempts only in response to a heartbeat. */
 #define DECLINE_NS (1000 * NS_PER_MS) /* So long after its deadline, a call looks behind the jobs that it declines. */
 #define EXTENDED_TAG                                                                                                   \
 	"dtss:extended" /* The engine stores a worker's tags, so the next leader knows what it has asked for. */
@@ -18,8 +20,9 @@
 struct lease {
 	struct lease *next;
 	struct dtss_held held;
-	uint64_t start_ns; /* when to report the start; 0: that is done */
-	uint64_t timeout_ns;
+	uint64_t start_ns;  /* when to report the start; 0: that is done, or it has not started */
+	uint64_t return_ns; /* when the client gives up this prefetched attempt; 0: it has started */
+	uint64_t timeout_ms, timeout_ns;
 	uint64_t listed_ns, listed_number; /* of the last heartbeat that listed it; 0: none did */
 	uint64_t extended_ms;              /* the length of its extended lease; 0: it has none */
 	uint64_t promised_ns;              /* The engine has confirmed that it waits until then. */
@@ -30,7 +33,8 @@ struct lease {
 struct proxy {
 	struct leases *all;
 	struct proxy *next, *next_touched, *next_beat;
-	int is_touched, is_beating, wants_extended_leases, error;
+	int is_touched, is_beating, is_recalled, error;
+	struct wishes wishes;
 	struct text tags, handlers;
 	struct demand *demands;
 	struct lease *leases;
@@ -55,6 +59,7 @@ struct leases {
 	uint32_t members_version;
 	struct dtss_message message; /* the heartbeat that the node is reading */
 	const char *tags[DTSS_WORKER_TAGS_MAX];
+	char prefetch_tag[DTSS_TAG_LEN_MAX + 1];
 	struct dtss_held held[LEASES_MAX];
 	struct dtss_report reports[DTSS_HEARTBEAT_REPORTS_MAX];
 };
@@ -121,8 +126,8 @@ static struct proxy *proxy_get(struct leases *all, const char *name, const struc
 	p->slots = known ? known->max_tasks : 1;
 	for (size_t i = 0; known && i < known->tag_count; i++) {
 		if (strcmp(known->tags[i], EXTENDED_TAG) == 0)
-			p->wants_extended_leases = 1;
-		else
+			p->wishes.extended_leases = 1;
+		else if (!legacy_tag_is_prefetch(known->tags[i]))
 			text_add(&p->tags, known->tags[i], strlen(known->tags[i]) + 1);
 	}
 	if (p->tags.failed) {
@@ -142,19 +147,46 @@ static struct lease *lease_find(const struct proxy *p, uint64_t fence)
 	return l;
 }
 
+static void lease_start(struct lease *l, uint64_t now_ns)
+{
+	l->return_ns = 0;
+	l->start_ns = now_ns + START_NS;
+	if (l->timeout_ms)
+		l->timeout_ns = now_ns + l->timeout_ms * NS_PER_MS;
+}
+
+static int task_waits_for_slot(struct dtss_sched *sched, dtss_task_id id)
+{
+	struct dtss_typed_outcome outcome = { .size = sizeof outcome };
+	struct dtss_task_view task;
+
+	if (!sched || dtss_sched_task_get(sched, id, &task) != 0 || task.attempt_count != 1)
+		return 0;
+	dtss_outcome_unpack(&task.attempts->outcome, &outcome, NULL);
+	return outcome.circumstance == DTSS_CIRCUMSTANCE_PREFETCHED;
+}
+
 /* A timeout starts again under a new leader, as it does in the engine, so that an outage cannot use it up. */
 static struct lease *lease_add(struct proxy *p, struct dtss_held held, uint64_t timeout_ms)
 {
-	const uint64_t now_ns = p->all->server->now.mono_ns;
+	const struct server *s = p->all->server;
 	struct lease *l = malloc(sizeof *l);
 
 	if (!l)
 		return NULL;
-	*l = (struct lease){ .next = p->leases, .held = held, .start_ns = now_ns + START_NS, .timeout_ns = DTSS_NEVER };
-	if (timeout_ms)
-		l->timeout_ns = now_ns + timeout_ms * NS_PER_MS;
+	*l = (struct lease){ .next = p->leases, .held = held, .timeout_ms = timeout_ms, .timeout_ns = DTSS_NEVER };
+	if (task_waits_for_slot(dtss_node_sched(s->node), held.task))
+		l->return_ns = s->now.mono_ns + DTSS_PREFETCH_WAIT_MS * NS_PER_MS;
+	else
+		lease_start(l, s->now.mono_ns);
 	proxy_touch(p);
 	return p->leases = l;
+}
+
+/* Returns 1 if the client may still hold the attempt without having started it. */
+static int lease_is_held(const struct lease *l, uint64_t now_ns)
+{
+	return !l->is_ending && l->return_ns > now_ns;
 }
 
 /* Returns a time shortly before a lease of this length ends. */
@@ -221,12 +253,21 @@ int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, stru
 	return fence && holding_find(x->server->leases, x->principal, task, fence, ret_holding);
 }
 
+void proxy_start(struct proxy *p, uint64_t fence)
+{
+	struct lease *l = lease_find(p, fence);
+
+	if (l->return_ns)
+		lease_start(l, p->all->server->now.mono_ns);
+	proxy_touch(p);
+}
+
 void proxy_extend(struct proxy *p, uint64_t fence)
 {
 	struct lease *l = lease_find(p, fence);
 
 	l->is_renewed = l->is_claimed = 1;
-	proxy_touch(p);
+	proxy_start(p, fence);
 }
 
 uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence)
@@ -239,14 +280,10 @@ uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t
 
 /* ---- reports ---- */
 
-void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_facts *facts)
+static void report_send(struct proxy *p, struct report *r)
 {
 	struct lease *l = lease_find(p, r->fence);
 
-	r->outcome.size = sizeof r->outcome;
-	(void)dtss_attempt_classify(facts, &r->outcome);
-	if (r->outcome.message)
-		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
 	r->is_late = !l;
 	r->proxy = p;
 	r->next = p->reports;
@@ -254,6 +291,24 @@ void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_f
 	if (l)
 		l->is_ending = 1;
 	proxy_touch(p);
+}
+
+void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_facts *facts)
+{
+	r->outcome.size = sizeof r->outcome;
+	(void)dtss_attempt_classify(facts, &r->outcome);
+	if (r->outcome.message)
+		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
+	report_send(p, r);
+}
+
+void proxy_return(struct proxy *p, struct report *r)
+{
+	r->outcome = (struct dtss_typed_outcome){ .size = sizeof r->outcome,
+						  .cause = DTSS_CAUSE_RELEASED,
+						  .circumstance = DTSS_CIRCUMSTANCE_PREFETCHED,
+						  .message = "the worker returned the task without starting it" };
+	report_send(p, r);
 }
 
 void report_withdraw(struct report *r)
@@ -383,7 +438,7 @@ int proxy_wait(struct demand *d, const char *name, struct text *tags, struct tex
 				"another name, because a request with other handlers, queues or tags uses it");
 	text_swap(tags, &p->tags);
 	text_swap(handlers, &p->handlers);
-	p->wants_extended_leases = d->wants_extended_leases;
+	p->wishes = d->wishes;
 	*link = d;
 	d->proxy = p;
 	all->demand_count++;
@@ -406,6 +461,18 @@ void demand_withdraw(struct demand *d)
 	d->proxy = NULL;
 }
 
+/* The engine repeats a recall while it applies, so one that the client has already followed is dropped. */
+static void demands_recall(struct proxy *p)
+{
+	const struct lease *l = p->leases;
+
+	while (l && (l->is_ending || !l->return_ns))
+		l = l->next;
+	if (l && p->demands)
+		p->demands->is_recalled = 1;
+	p->is_recalled = l && !p->demands;
+}
+
 /* A demand closes with its first grant or at its deadline. It still takes what is in flight, which would otherwise go back. */
 static void demands_settle(struct proxy *p, struct dtss_sched *sched, uint32_t in_flight)
 {
@@ -416,7 +483,7 @@ static void demands_settle(struct proxy *p, struct dtss_sched *sched, uint32_t i
 		const int is_due = d->is_offered && !d->blockers && (d->until_ns <= s->now.mono_ns || s->stopping);
 
 		next = d->next;
-		if (!d->closed_seq && (d->grants || is_due)) {
+		if (!d->closed_seq && (d->grants || is_due || d->is_recalled)) {
 			(void)dtss_sched_task_get(sched, (dtss_task_id){ 0 }, &none); /* That rests on every event. */
 			d->closed_seq = dtss_sched_seq(sched);
 		}
@@ -445,13 +512,26 @@ static int proxy_has_late_success(const struct proxy *p)
 	return 0;
 }
 
-/* During the wait after a restore, a slot that is claimed as used would pass for an unknown attempt, and prolong the wait. */
-static int proxy_drops_spare_slots(const struct proxy *p, uint32_t wanted)
+/*
+ * Sets the slots of a load, of which needed are occupied or asked for. Unless the client states them, they grow at once, and
+ * shrink only while the worker is idle.
+ */
+static void proxy_set_slots(const struct proxy *p, uint32_t needed, struct load *load)
 {
-	return (wanted && proxy_is_silent(p)) || dtss_node_paused(p->all->server->node) & DTSS_PAUSE_RESTORE;
+	/* During the wait after a restore, a claimed slot would pass for an unknown attempt, and prolong the wait. */
+	if (dtss_node_paused(p->all->server->node) & DTSS_PAUSE_RESTORE)
+		load->slots = needed;
+	else if (p->wishes.slots)
+		load->slots = p->wishes.slots;
+	else
+		load->slots = needed > p->slots || (load->wanted && proxy_is_silent(p)) ? needed : p->slots;
+	load->unoffered = load->slots > needed ? load->slots - needed : 0;
+	/* The engine prefetches nothing while a slot is claimed, so one claim closes a full worker whose client is not asking. */
+	if (p->wishes.prefetch && needed > 0 && !load->unoffered && load->wanted <= load->in_flight)
+		load->unoffered = 1;
 }
 
-/* It also forgets the leases that have ended. The slots grow at once, and shrink only while the worker is idle. */
+/* It also forgets the leases that have ended. */
 static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 {
 	const struct server *s = p->all->server;
@@ -475,8 +555,7 @@ static struct load proxy_load(struct proxy *p, struct dtss_sched *sched)
 	for (const struct demand *d = proxy_has_late_success(p) ? NULL : p->demands; d; d = d->next)
 		load.wanted += d->closed_seq ? 0 : d->room;
 	needed = (uint32_t)earlier(needed + (load.wanted > load.in_flight ? load.wanted : load.in_flight), LEASES_MAX);
-	load.slots = needed > p->slots || proxy_drops_spare_slots(p, load.wanted) ? needed : p->slots;
-	load.unoffered = load.slots - needed;
+	proxy_set_slots(p, needed, &load);
 	return load;
 }
 
@@ -500,8 +579,9 @@ static void heartbeat_list(struct proxy *p, struct dtss_message_heartbeat *m)
 	}
 	for (struct lease *l = p->leases; l && m->heartbeat.held_count < LEASES_MAX; l = l->next) {
 		const struct dtss_held *h = &l->held;
+		const int is_due = l->start_ns || l->is_renewed || lease_is_held(l, now_ns) || h->fence <= p->unheard;
 
-		if (l->is_ending || !(l->start_ns || l->is_renewed || h->fence <= p->unheard))
+		if (l->is_ending || !is_due)
 			continue;
 		if (l->start_ns && l->start_ns <= now_ns && m->report_count < DTSS_HEARTBEAT_REPORTS_MAX) {
 			all->reports[m->report_count++] =
@@ -511,7 +591,7 @@ static void heartbeat_list(struct proxy *p, struct dtss_message_heartbeat *m)
 		}
 		if (!l->is_claimed) /* Its worker may have died with the previous leader, when the job was still short. */
 			m->heartbeat.flags |= DTSS_HEARTBEAT_NO_EXTENSION;
-		l->held.state = DTSS_ATTEMPT_RUNNING;
+		l->held.state = l->return_ns ? DTSS_ATTEMPT_LEASED : DTSS_ATTEMPT_RUNNING;
 		l->is_renewed = 0;
 		l->timeout_ns = lease_timeout_ns(all->server, l);
 		l->listed_ns = now_ns;
@@ -537,10 +617,14 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	hb->flags = (p->members_version = all->members_version) << DTSS_HEARTBEAT_MEMBERS_SHIFT;
 	for (size_t at = 0; at < p->tags.len; at += strlen(p->tags.bytes + at) + 1)
 		all->tags[hb->tag_count++] = p->tags.bytes + at;
-	if (p->wants_extended_leases && hb->tag_count < DTSS_WORKER_TAGS_MAX)
+	if (p->wishes.extended_leases && hb->tag_count < DTSS_WORKER_TAGS_MAX)
 		all->tags[hb->tag_count++] = EXTENDED_TAG;
 	else
 		hb->flags |= DTSS_HEARTBEAT_NO_EXTENSION;
+	if (p->wishes.prefetch && hb->tag_count < DTSS_WORKER_TAGS_MAX) {
+		legacy_prefetch_tag(all->prefetch_tag, p->wishes.prefetch);
+		all->tags[hb->tag_count++] = all->prefetch_tag;
+	}
 	heartbeat_list(p, &all->message.u.heartbeat);
 	hb->max_tasks = p->slots = load.slots;
 	hb->used = (p->unoffered = load.unoffered) + (uint32_t)hb->held_count;
@@ -573,6 +657,10 @@ static int proxy_has_news(struct proxy *p, struct load load)
 	}
 	for (const struct lease *l = p->leases; l; l = l->next) {
 		has_news |= !l->is_ending && (l->is_renewed || (l->start_ns && l->start_ns <= now_ns));
+		if (lease_is_held(l, now_ns)) {
+			has_news |= p->beat_ns + REVIEW_NS <= now_ns;
+			p->due_ns = earlier(p->due_ns, p->beat_ns + REVIEW_NS);
+		}
 		is_alive |= lease_end_ns(l, leases_period_ms(s)) > now_ns;
 		p->due_ns = earlier(p->due_ns, l->start_ns ? l->start_ns : lease_expires_ns(s, l));
 	}
@@ -600,6 +688,8 @@ static void proxy_look(struct proxy *p, struct dtss_sched *sched)
 	for (struct demand *d = p->demands; d && is_silent; d = d->next)
 		(void)demand_check(d);
 	reports_settle(p);
+	if (p->is_recalled)
+		demands_recall(p);
 	demands_settle(p, sched, proxy_load(p, sched).in_flight);
 	p->is_touched = 0;
 	if (proxy_has_news(p, proxy_load(p, sched)) && !p->is_beating) {
@@ -689,7 +779,7 @@ static void take_assignment(struct proxy *p, const struct dtss_message_assign *m
 	struct lease *l = lease_find(p, m->fence);
 	struct grant *g;
 
-	if (l && !l->start_ns) /* The report of its start was not stored. */
+	if (l && !l->start_ns && !l->return_ns) /* The report of its start was not stored. */
 		l->start_ns = p->all->server->now.mono_ns + p->all->heartbeat_ns;
 	if (l || !(g = malloc(sizeof *g + strlen(token) + 1)))
 		return;
@@ -702,6 +792,7 @@ static void take_assignment(struct proxy *p, const struct dtss_message_assign *m
 		return;
 	}
 	l->is_claimed = 1;
+	g->is_prefetched = l->return_ns != 0;
 	grant_place(p, g);
 }
 
@@ -719,6 +810,8 @@ static int leases_send(struct dtss_transport *transport, const char *peer, const
 		take_answer(p, &m->u.answer);
 	else if (m->type == DTSS_MESSAGE_ASSIGN)
 		take_assignment(p, &m->u.assign);
+	else if (m->u.stop.cause == DTSS_CAUSE_RELEASED)
+		p->is_recalled = 1;
 	else if (m->u.stop.cause == DTSS_CAUSE_LOST && m->u.stop.fence > p->unheard)
 		p->unheard = m->u.stop.fence;
 	proxy_touch(p);
@@ -806,7 +899,8 @@ int leases_open(struct server *s, struct dtss_transport **transport)
 	return 0;
 }
 
-/* A client may hold any attempt that the previous leader has assigned, so a new leader reports all of them as started. */
+/* A client may hold any attempt that the previous leader has assigned, so a new leader reports it as started, unless it was
+ * prefetched. */
 const uint8_t *leases_identity(struct server *s)
 {
 	struct dtss_task_filter filter = { .limit = 1 };

@@ -14,6 +14,9 @@
  *
  * The engine alone expires leases. It leaves an unlisted, started attempt alone while the heartbeat has not seen its fencing
  * token, so a proxy lists an attempt only to extend it. Nothing here is stored: a new leader rebuilds it from the attempts.
+ *
+ * A client that states its slots can prefetch. The engine then decides what it holds, as for any other worker, and the proxy
+ * reports the start of a prefetched attempt only when the client has.
  */
 #define LEASE_TAG "dtss:leases" /* marks the workers that are proxies */
 #define LEASES_MAX 1000         /* of one call, and of one worker */
@@ -26,9 +29,16 @@ struct grant {
 	struct grant *next;
 	dtss_task_id task;
 	uint64_t fence;
-	uint32_t attempt;
+	uint32_t attempt, is_prefetched;
 	struct dtss_task_spec *spec;
 	char token[];
+};
+
+/* What a client asks for in its requests for jobs. The latest request counts. */
+struct wishes {
+	uint32_t slots;    /* of the whole worker; 0: they follow from the room of its demands */
+	uint32_t prefetch; /* the most attempts that it holds beyond those slots */
+	uint32_t extended_leases;
 };
 
 /* A call that waits for work. Its owner sets the first six members, and takes the grants. */
@@ -38,8 +48,9 @@ struct demand {
 	uint64_t until_ns;
 	uint32_t room;   /* for further grants */
 	size_t blockers; /* It does not time out while the call's own reports may still free slots. */
-	int wants_extended_leases;
+	struct wishes wishes;
 	struct grant *grants;
+	int is_recalled; /* The client must return the leases that it has not started. */
 	struct demand *next;
 	struct proxy *proxy; /* NULL: it does not wait */
 	int is_offered;      /* The engine knows of its room. */
@@ -89,10 +100,14 @@ int proxy_wait(struct demand *demand, const char *name, struct text *tags, struc
 /* Returns 1 if the attempt is live or lost, and belongs to a proxy that x's caller may act as. */
 int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, struct holding *ret_holding);
 void proxy_extend(struct proxy *proxy, uint64_t fence);
+/* Notes that the client has started this live attempt. That changes nothing unless it was prefetched. */
+void proxy_start(struct proxy *proxy, uint64_t fence);
 /* Returns how long from now the engine is sure to wait for that worker's attempt under a durable extended lease, or 0. */
 uint64_t leases_extended_ms(const struct server *s, const char *worker, uint64_t fence);
 /* Classifies the facts, which must be valid, and sends the report. */
 void proxy_report(struct proxy *proxy, struct report *report, const struct dtss_attempt_facts *facts);
+/* Sends the report that the client returns the attempt without having started it. */
+void proxy_return(struct proxy *proxy, struct report *report);
 /* Frees a grant. Unless facts is NULL, it first ends the attempt, which no client will run. */
 void grant_end(struct server *s, struct grant *grant, const struct dtss_attempt_facts *facts);
 extern const struct dtss_attempt_facts grant_undelivered;

@@ -90,6 +90,7 @@ static const char *const lease_scenarios[] = {
 	"sizes_and_workers_are_limited",
 	"the_json_poll_delivers_a_payload",
 	"grpc_has_the_same_methods",
+	"grpc_can_prefetch",
 };
 
 START_TEST(workers_take_leases)

@@ -529,4 +529,22 @@ def grpc_has_the_same_methods():
     same(submit(server), one(server)["id"])
 
 
+def grpc_can_prefetch():
+    server = Server()
+    api, leases, asking = server.stub(), [], {"worker": "w", "handlers": ["h"], "max": 3, "slots": 1, "prefetch": 2}
+
+    def holds_two():
+        server.call("/tasks", [{"handler": "h"}] * 3)
+        leases[:] = api.Lease(complete=[{"lease": each.lease} for each in leases], **asking).leases
+        return [each.prefetched for each in leases] == [False, True, True]
+
+    until(holds_two)
+    cancelling = server.send(f"/tasks/{leases[2].id}/cancel", {})
+    assert api.Lease(wait_ms=LONG_MS, **asking).recall
+    api.Lease(max=0, started=[leases[1].lease], returned=[leases[2].lease])
+    same(receive(cancelling).status, 200)
+    server.wait_state(leases[1].id, "running")
+    assert not view(server, leases[2].id).get("stopping")
+
+
 main(globals())

@@ -605,6 +605,30 @@ static void call_change_routes(struct described *d, struct http_reply *reply, co
 	described_call(d, reply, run, "GET", path, NULL);
 }
 
+#define PREFETCHING "{\"worker\":\"p\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"max\":2,\"slots\":1,\"prefetch\":1"
+
+/* The worker completes jobs until it gets one in advance. The cancellation of that job then recalls it. */
+static void call_prefetching(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
+{
+	char body[512], path[64], complete[256] = "";
+
+	for (;;) {
+		http_post(reply, run, TASKS, "[" JOB "}," JOB "}]");
+		snprintf(body, sizeof body, PREFETCHING ",\"complete\":[%s]}", complete);
+		described_call(d, reply, run, "POST", LEASES, body);
+		if (strstr(reply->body, "\"prefetched\":true"))
+			break;
+		snprintf(complete, sizeof complete, "{\"lease\":\"%s\"}", http_text(reply, "leases.0.lease"));
+	}
+	snprintf(body, sizeof body, "{\"max\":0,\"started\":[\"%s\"],\"returned\":[\"%s\"]}",
+		 http_text(reply, "leases.0.lease"), http_text(reply, "leases.1.lease"));
+	snprintf(path, sizeof path, TASKS "/%d/cancel", (int)http_int(reply, "leases.1.id"));
+	http_post(reply, run, path, "");
+	described_call(d, reply, run, "POST", LEASES, PREFETCHING "}");
+	described_call(d, reply, run, "POST", LEASES, body);
+	http_post(reply, run, TASKS "/cancel?queue=l", "");
+}
+
 /* Each step submits a job, which depends on the previous one if that has a result, and then takes it and ends it. */
 static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
@@ -632,6 +656,8 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 		ck_assert_msg(reply->status == 200, "%s: %s", text, reply->body);
 	}
 	call_change_routes(d, reply, run);
+	http_post(reply, run, TASKS "/cancel?queue=l", "");
+	call_prefetching(d, reply, run);
 }
 
 /* These come last, because the first token gives all later tasks an owner. */
