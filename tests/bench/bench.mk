@@ -112,11 +112,12 @@ bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 		$(addsuffix /build/python,$(or $(BASELINE),$(BUILD)/cost/release))
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects a system that needs them.
-steady_selects = $(filter $(1),$(or $(filter c c-512 go python typescript redis redis-batch postgres huey celery bullmq,$(NAME)),$(1)))
+steady_systems := c c-512 go python typescript typescript-prefetch redis redis-batch postgres huey celery bullmq
+steady_selects = $(filter $(1),$(or $(filter $(steady_systems),$(NAME)),$(1)))
 bench-steady: $(addprefix $(BUILD)/,dtssd $(app_archives)) python $(if $(BASELINE),,$(BUILD)/cost/release/built)
 	@$(if $(call steady_selects,huey celery),$(MAKE) --no-print-directory deps-peers)
-	@$(if $(and $(call steady_selects,typescript bullmq),$(call lacks,typescript)),$(MAKE) --no-print-directory deps-typescript)
-	@$(if $(call steady_selects,typescript),$(MAKE) -s --no-print-directory $(BUILD)/typescript/package.json)
+	@$(if $(and $(call steady_selects,typescript% bullmq),$(call lacks,typescript)),$(MAKE) --no-print-directory deps-typescript)
+	@$(if $(call steady_selects,typescript%),$(MAKE) -s --no-print-directory $(BUILD)/typescript/package.json)
 	@CC='$(CC)' DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(TOOLS))/python-peers PATH="$$PATH:$(TOOLS)" \
 		NODE_PATH=$(node_modules) /usr/bin/python3 -B tests/bench/steady/main.py \
 		$(addprefix --baseline=,$(filter-out none,$(or $(BASELINE),$(BUILD)/cost/release))) $(NAME)

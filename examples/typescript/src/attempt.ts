@@ -23,6 +23,7 @@ export interface Lease extends Pick<Job, "id" | "attempt" | "fence" | "token" | 
   args_base64?: string;
   expires_in_ms: number;
   timeout_ms?: number;
+  prefetched?: boolean;
   dependencies: { id: number; result?: unknown; result_base64?: string }[];
 }
 

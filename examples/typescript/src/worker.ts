@@ -5,6 +5,7 @@ import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { type AnyHandler, Attempt, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
+import { Reserve } from "./reserve.js";
 import { type Call, DtssError, type Transport } from "./transport.js";
 import { parse } from "./values.js";
 
@@ -15,11 +16,15 @@ const LAST_LEASE_MS = 5_000;
 /** After the grace period, aborted handlers have this long to end and to be reported. */
 const LAST_REPORTS_MS = 4_000;
 const TICK_MS = 100;
+/** While plenty of jobs are held, outcomes wait this long to share a request. */
+const GATHER_MS = 4;
+/** The scheduler gives a worker at most this many leases. */
+const LEASES_MAX = 1_000;
 /** After starting handlers for this long, the worker lets the event loop serve its requests, for at most CATCH_UP_MS. */
 const SLICE_MS = 500;
 const CATCH_UP_MS = 1_000;
 const OUTAGE_REPORT_MS = 60_000;
-/** A scheduler of release 0.6 rejects a request for extended leases. It may have been upgraded after this time. */
+/** An older scheduler rejects a request for prefetching or extended leases. It may have been upgraded after this time. */
 const ASK_AGAIN_MS = 60_000;
 /** A proxy may reject one outcome every time, for example because of its content. These pages take about six minutes. */
 const OUTCOME_PAGES_MAX = 500;
@@ -27,6 +32,11 @@ const OUTCOME_PAGES_MAX = 500;
 export interface WorkOptions {
   /** The number of jobs that run at a time, from 1 to 1,000 (default: 1). */
   concurrency?: number;
+  /**
+   * The most short jobs to hold beyond `concurrency`, up to 1,000 (default: 0). Slots then do not wait for the scheduler, but
+   * more jobs run twice after a crash.
+   */
+  prefetch?: number;
   /** The queues to serve (default: all). */
   queues?: string[];
   tags?: string[];
@@ -46,6 +56,19 @@ interface Completion {
   settle: (isRecorded: boolean) => void;
 }
 
+/** The members of a lease call that ask for jobs. */
+interface Demand {
+  max: number;
+  slots?: number;
+  prefetch?: number;
+}
+
+interface Page {
+  leases: Lease[];
+  completed: { error?: string }[];
+  recall?: boolean;
+}
+
 export class Worker implements Host {
   readonly bigint: boolean;
   private readonly handlers = new Map<string, AnyHandler>();
@@ -58,10 +81,18 @@ export class Worker implements Host {
   private readonly leasing = new AbortController();
   private readonly waiting = new AbortController();
   private readonly reporting = new AbortController();
-  /** The slots that are neither running a job nor offered in a lease call. */
+  private readonly reserve = new Reserve();
+  /** The slots that run no job, and the number of them that calls without prefetching have offered. */
   private free: number;
+  private offered = 0;
   private isScheduled = false;
   private isWaiting = false;
+  /** Responses can overtake each other, so no other call asks for jobs while one with prefetching is open. */
+  private isPrefetching = false;
+  private gathering?: NodeJS.Timeout;
+  /** The scheduler's length of a lease, and the time before which the worker does not prefetch. */
+  private leaseMs = 30_000;
+  private prefetchesFrom = 0;
   private isGraceOver = false;
   private sliceEndsAt = 0;
   private catchingUp?: Promise<void>;
@@ -70,9 +101,11 @@ export class Worker implements Host {
   private refusal?: Error;
 
   constructor(private transport: Transport, handlers: Record<string, AnyHandler>, private options: WorkOptions) {
-    const { concurrency = 1, graceMs = 0, name = hostname(), queues, tags } = options;
+    const { concurrency = 1, prefetch = 0, graceMs = 0, name = hostname(), queues, tags } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1000)
       throw new RangeError(`concurrency: expected an integer, 1..1000, not ${concurrency}`);
+    if (!Number.isInteger(prefetch) || prefetch < 0 || prefetch > LEASES_MAX)
+      throw new RangeError(`prefetch: expected an integer, 0..1000, not ${prefetch}`);
     if (!(graceMs >= 0 && graceMs <= 86_400_000)) throw new RangeError(`graceMs: expected 0..86400000, not ${graceMs}`);
     for (const [signature, handler] of Object.entries(handlers)) this.handlers.set(signature.split("(")[0], handler);
     this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: Object.keys(handlers), queues, tags };
@@ -90,14 +123,17 @@ export class Worker implements Host {
     this.schedule();
     await new Promise((resolve) => this.leasing.signal.addEventListener("abort", resolve));
     signal?.removeEventListener("abort", stop);
+    this.fill();
 
     const lastLease = setTimeout(() => this.waiting.abort(), Math.min(LAST_LEASE_MS, graceMs + LAST_REPORTS_MS / 2));
     await this.settle(graceMs);
     this.isGraceOver = true;
+    this.fill();
     for (const attempt of this.running) attempt.stop("shutdown");
     await this.settle(LAST_REPORTS_MS);
     clearInterval(ticker);
     clearTimeout(lastLease);
+    clearTimeout(this.gathering);
     if (this.pending.size) this.warn("the shutdown left jobs unfinished or unreported; they run again when their leases expire");
     this.reporting.abort();
     if (this.refusal) throw this.refusal;
@@ -114,6 +150,7 @@ export class Worker implements Host {
   private tick(): void {
     const now = performance.now();
     for (const attempt of this.running) attempt.tick(now);
+    this.fill();
   }
 
   private track(promise: Promise<void>): void {
@@ -143,37 +180,88 @@ export class Worker implements Host {
   private schedule(): void {
     if (this.isScheduled) return;
     this.isScheduled = true;
-    setImmediate(() => {
-      const max = this.leasing.signal.aborted ? 0 : this.free;
+    this.track(nextTurn().then(() => {
+      const demand = this.demand(), hasNews = this.completions.length > 0 || this.reserve.hasNews;
       this.isScheduled = false;
-      if (this.completions.length || (max && !this.isWaiting)) this.track(this.lease(max, this.completions.splice(0)));
-    });
+      return hasNews || (demand.max && !this.isWaiting) ? this.lease(demand) : undefined;
+    }));
   }
 
-  /** A call with completions does not wait for jobs, so at most one call does. */
-  private async lease(max: number, completions: Completion[]): Promise<void> {
-    const waits = !completions.length;
-    const call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
-    const body = { ...this.identity, max, wait_ms: call.waitMs ?? 0, complete: completions.map((each) => each.body) };
-    const asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
-    let reply: { leases: Lease[]; completed: { error?: string }[] } = { leases: [], completed: [] };
-    this.free -= max;
+  /** Return what the next lease call asks for. With prefetching, the scheduler counts the jobs that the worker has. */
+  private demand(): Demand {
+    const { concurrency: slots = 1, prefetch = 0 } = this.options, max = Math.min(slots + prefetch, LEASES_MAX);
+    if (this.leasing.signal.aborted || this.isPrefetching) return { max: 0 };
+    if (max > slots && performance.now() >= this.prefetchesFrom) return { max, slots, prefetch: max - slots };
+    return { max: Math.max(0, this.free - this.offered) };
+  }
+
+  private pausePrefetching(ms: number): void {
+    this.prefetchesFrom = Math.max(this.prefetchesFrom, performance.now() + ms);
+  }
+
+  /** A call that ends leases does not wait for jobs, and at most one call does. */
+  private async lease(demand: Demand): Promise<void> {
+    const completions = this.completions.splice(0), { started, returned } = this.reserve.takeNews();
+    const waits = demand.max > 0 && !this.isWaiting && !completions.length && !returned.length;
+    const offered = demand.slots ? 0 : demand.max, asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
+    const call: Call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
+    const body = {
+      ...this.identity,
+      ...demand,
+      wait_ms: call.waitMs ?? 0,
+      complete: completions.map((each) => each.body),
+      extended_leases: asks || undefined,
+      started: started.length ? started : undefined,
+      returned: returned.length ? returned.map((each) => each.lease) : undefined,
+    };
+    let reply: Page = { leases: [], completed: [] };
+    // The leases in a lost response occupy slots until they expire, unless the worker counts its free slots itself.
+    if (demand.max) call.onFailure = () => this.pausePrefetching(this.leaseMs + LAST_LEASE_MS);
+    clearTimeout(this.gathering);
+    this.gathering = undefined;
+    this.offered += offered;
     this.isWaiting ||= waits;
+    if (demand.slots) this.isPrefetching = true;
     try {
-      reply = await this.post("/leases", asks ? { ...body, extended_leases: true } : body, call);
+      reply = await this.post("/leases", body, call);
     } catch (error) {
-      const isOldScheduler = asks && (error as DtssError).reason === "unknown_field";
-      if (isOldScheduler) this.extendedLeasesRefusedAt = performance.now();
+      const mentionsPrefetching = demand.slots || body.started || body.returned;
+      const isOldScheduler = (asks || mentionsPrefetching) && (error as DtssError).reason === "unknown_field";
+      if (isOldScheduler && mentionsPrefetching) this.pausePrefetching(ASK_AGAIN_MS);
+      else if (isOldScheduler) this.extendedLeasesRefusedAt = performance.now();
       // A rejected batch may be the fault of one result, so its jobs report separately instead.
       if (waits && !isOldScheduler && !this.leasing.signal.aborted) this.leasing.abort((this.refusal = error as Error));
+      for (const lease of returned) this.release(lease);
     }
     if (waits) this.isWaiting = false;
-    this.free += max - reply.leases.length;
+    if (demand.slots) this.isPrefetching = false;
+    this.offered -= offered;
+    this.leaseMs = reply.leases[0]?.expires_in_ms ?? this.leaseMs;
     completions.forEach(({ settle }, i) => settle(i in reply.completed && !reply.completed[i].error));
     if (!this.catchingUp) this.sliceEndsAt = performance.now() + SLICE_MS;
-    for (const lease of reply.leases)
-      this.track(this.isGraceOver ? this.report(lease, { verb: "release", body: {} }) : this.attempt(lease));
+    this.reserve.add(reply.leases);
+    this.fill(reply.recall);
     this.schedule();
+  }
+
+  /** Give the free slots to the oldest leases, after giving back those that must not wait any longer. */
+  private fill(isRecalled = false): void {
+    const { reserve } = this;
+    if (!reserve.size) return;
+    if (isRecalled || this.leasing.signal.aborted || reserve.isOverdue) {
+      reserve.recall();
+      this.schedule();
+    }
+    // An ordinary lease finds no slot if a handler has outlived its own lease, which the scheduler cannot know.
+    if (reserve.isOverdue || this.isGraceOver) {
+      this.pausePrefetching(this.leaseMs);
+      for (const lease of reserve.clear()) this.release(lease);
+    }
+    while (this.free > 0 && reserve.size) this.track(this.attempt(reserve.start()));
+  }
+
+  private release(lease: Lease): void {
+    this.track(this.report(lease, { verb: "release", body: {} }));
   }
 
   /** Handlers that block would add up to more than a lease if nothing could run between them. */
@@ -196,13 +284,18 @@ export class Worker implements Host {
 
   private async attempt(lease: Lease): Promise<void> {
     const attempt = new Attempt(lease, this);
+    this.free--;
     this.running.add(attempt);
     await this.awaitTurn();
     const outcome = await attempt.run(this.handlers.get(lease.handler)!);
     this.running.delete(attempt);
+    this.reserve.end(lease);
     if (outcome && outcome.verb !== "complete") await this.report(lease, outcome, attempt);
     this.free++;
-    this.schedule();
+    this.fill();
+    // Reporting when half of the jobs are done lets the next ones arrive while the other half runs.
+    if (this.reserve.size > this.completions.length) this.gathering ??= setTimeout(() => this.schedule(), GATHER_MS);
+    else this.schedule();
     if (outcome?.verb !== "complete") return;
     const body = { lease: lease.lease, ...outcome.body };
     const isRecorded = await new Promise((settle) => this.completions.push({ body, settle }));

@@ -33,15 +33,16 @@ function newJob(job) {
 }
 
 const queues = {
-  dtss(address) {
+  dtss(address, prefetch = 0) {
     const { Client } = require(`${process.env.DTSS_TYPESCRIPT}/examples/typescript/src/index.js`);
     const client = new Client({ url: address.replace("dtss:", "http:") });
     return {
       submit: (payload) => client.submit("job", payload),
       submitMany: (payloads) => client.submitMany("job", payloads),
-      work: () => client.work({ job: runJob }, { concurrency: threads }),
+      work: () => client.work({ job: runJob }, { concurrency: threads, prefetch }),
     };
   },
+  "dtss-prefetch": (address) => queues.dtss(address, 128),
   // BullMQ has its defaults, so it keeps finished jobs, as libdtss does.
   bullmq(port) {
     const { Queue, Worker } = require("bullmq");

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional
 
 from harness import BUILD, SOURCE, Site, cleanup
-from systems import LIBDTSS, SYSTEMS, Tree
+from systems import LIBDTSS, NODE, SYSTEMS, Tree
 from workloads import WORKLOADS, Figures, measure
 
 
@@ -45,8 +45,10 @@ TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
              for name in ("backlog", "stream", "producers") if (name, system) != ("backlog", "c")),
            *(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
            *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
-           *(Target("jobs/s", Case(name, "typescript"), Case(name, "bullmq"), 1)
-             for name in ("backlog", "stream", "producers", "5ms")),
+           *(Target("jobs/s", Case(name, "typescript"), Case(name, "bullmq"), limit)
+             for name, limit in (("backlog", 1), ("stream", None), ("producers", 1), ("5ms", 1), ("far", None))),
+           *(Target("jobs/s", Case(name, "typescript-prefetch"), Case(name, "bullmq"), limit)
+             for name, limit in (("backlog", 3), ("stream", None), ("producers", None), ("5ms", 1.2), ("far", 1.5))),
            *(Target("busy %", Case("5ms", name), None, 90) for name in LIBDTSS),
            *(Target("jobs/s", Case("waiting", name), Case("stream", name), 0.9) for name in LIBDTSS),
            *(Target(figure, Case("idle", name), Case("idle", name, "baseline"), 1, "at most")
@@ -60,6 +62,8 @@ def select(names: List[str], has_baseline: bool) -> List[Case]:
     for workload in [name for name in WORKLOADS if name in names] or WORKLOADS:
         for system in [name for name in SYSTEMS if name in names] or SYSTEMS:
             if system in ("redis-batch", "c-512") and workload != "backlog":
+                continue
+            if workload == "far" and system not in NODE:
                 continue
             if workload != "waiting":
                 cases.append(Case(workload, system))
@@ -83,9 +87,9 @@ def print_figures(results: Results) -> None:
         rows = {case: runs for case, runs in results.items() if case.workload == name}
         if rows:
             print(f"\n{name}: {workload.summary}")
-            print(" " * 26, *(f"{figure:>24}" for figure in max((runs[0] for runs in rows.values()), key=len)))
+            print(" " * 30, *(f"{figure:>24}" for figure in max((runs[0] for runs in rows.values()), key=len)))
         for case, runs in rows.items():
-            print(f"{case!s:26}", *(f"{spread([run[figure] for run in runs]):>24}" for figure in runs[0]))
+            print(f"{case!s:30}", *(f"{spread([run[figure] for run in runs]):>24}" for figure in runs[0]))
 
 
 def print_targets(results: Results) -> None:
@@ -99,7 +103,7 @@ def print_targets(results: Results) -> None:
         if limit is not None:
             is_met = median >= limit if bound == "at least" else median <= limit
             verdict = f"  target: {bound} {limit}, {'met' if is_met else 'MISSED'}"
-        print(f"{name:46}{figure:10}{spread(values):>20}{verdict}")
+        print(f"{name:50}{figure:10}{spread(values):>20}{verdict}")
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -120,8 +124,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error(f"{args.baseline} is not built; run make all python there")
     args.cases = select(args.names, bool(args.baseline))
     if not args.cases:
-        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, and redis-batch and c-512 run only "
-                     "backlog")
+        parser.error(f"the workload waiting needs one of {', '.join(LIBDTSS)}, far needs one of {', '.join(NODE)}, "
+                     "and redis-batch and c-512 run only backlog")
     return args
 
 

@@ -118,5 +118,7 @@ SYSTEMS = {"c": System(functools.partial(c_driver, "dtss", "sqlite3"), start_dts
            "python": System(functools.partial(python_driver, "dtss"), start_dtssd, 8000),
            "celery": System(functools.partial(python_driver, "celery"), start_redis, 500),
            "typescript": System(functools.partial(node_driver, "dtss"), start_dtssd, 3000),
+           "typescript-prefetch": System(functools.partial(node_driver, "dtss-prefetch"), start_dtssd, 10000),
            "bullmq": System(functools.partial(node_driver, "bullmq"), start_redis, 3000)}
 LIBDTSS = "c", "go", "python"  # the clients that use the link protocol
+NODE = "typescript", "typescript-prefetch", "bullmq"

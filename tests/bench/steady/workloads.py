@@ -7,10 +7,11 @@ import os
 import signal
 import statistics
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, Dict, List, NamedTuple
 
 import ledger
-from harness import Process, Site, until
+from harness import DelayingProxy, Process, Site, until
 from systems import LIBDTSS, SYSTEMS
 
 Figures = Dict[str, float]
@@ -22,10 +23,14 @@ class Workload(NamedTuple):
     job_us: int = 0
     pause_us: int = 0
     waiters: int = 0
+    round_trip_ms: int = 0  # between the worker and the server
+    length: int = 1  # as a multiple of the usual one
 
 
 WORKLOADS = {"backlog": Workload("a worker drains a queue of empty jobs"),
              "5ms": Workload("a worker drains a queue of jobs that sleep for 5 ms", job_us=5000),
+             "far": Workload("a worker that is 50 ms away drains a queue of jobs that sleep for 50 ms", job_us=50000,
+                             round_trip_ms=50, length=5),
              "stream": Workload("one producer submits jobs singly, without a pause", 1),
              "waiting": Workload("the stream, while 64 processes each wait for a job", 1, waiters=ledger.WAITERS),
              "producers": Workload("64 threads submit jobs singly, without a pause", 64),
@@ -43,8 +48,18 @@ def written_kb(pid: int) -> Figures:
     return {"KB/job": int(counts["wchar"]) / 1000, "disk KB/job": int(counts["write_bytes"]) / 1000}
 
 
+def distant(address: str, round_trip_ms: int, site: Site) -> str:
+    """Return the address, which ends with a port on loopback, at that distance."""
+    if not round_trip_ms:
+        return address
+    prefix, colon, port = address.rpartition(":")
+    proxy = DelayingProxy(SimpleNamespace(host="127.0.0.1", port=int(port)), round_trip_ms, site)
+    return f"{prefix}{colon}{proxy.port}"
+
+
 def measure(site: Site, system: str, driver: List[str], workload: Workload, threads: int, seconds: float) -> Figures:
     """Fail unless every job runs exactly once and its success is stored. Closing the site stops all processes."""
+    seconds *= workload.length
     rate = threads * 1e6 / workload.job_us if workload.job_us else math.inf
     fd = ledger.create(ledger.Plan(max(2, int(min(rate, SYSTEMS[system].jobs) * seconds)), threads, workload.producers,
                                    workload.job_us, workload.pause_us, int(seconds * 1e6)))
@@ -53,7 +68,8 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
     running: List[Process] = []
 
     def start(role: str) -> Process:
-        process = site.spawn(*driver, role, store.address, stdin=fd, log=role, start_new_session=True)
+        address = distant(store.address, workload.round_trip_ms, site) if role == "work" else store.address
+        process = site.spawn(*driver, role, address, stdin=fd, log=role, start_new_session=True)
         site.callback(lambda: role in ("work", "wait") and kill_group(process))  # These two may have forked.
         return process
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The TypeScript part of the workload. Usage: jobs work | jobs submit ROUND
-// test_leases.py uses: jobs hold CONCURRENCY | jobs stamp COUNT
+// test_leases.py uses: jobs hold CONCURRENCY | jobs stamp COUNT, and the variable PREFETCH
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Client } from "../../../examples/typescript/src/index.js";
@@ -39,7 +39,7 @@ const commands: Record<string, (number: number) => Promise<unknown>> = {
       if (gated) await passGate(`started.${process.pid}.${id}`, `gate.${process.pid}`);
       return { number, attempt, pid: process.pid };
     },
-  }, { concurrency }),
+  }, { concurrency, prefetch: Number(process.env.PREFETCH) }),
 
   async stamp(count) {
     for (let number = 0; number < count; number++) await dtss.submit("stamp", { number }, { retry: { lost_max: 20 } });
