@@ -77,7 +77,7 @@
 #: make bench-ha      measure failover and throughput on PostgreSQL, Redis and Raft; NAME="failover:10000" selects one
 #:                    and its size
 #: make bench-distance  count and time the round trips to a PostgreSQL that is 2 and 30 ms away, idle and under load,
-#:                    and those of clients that are 50 ms away;
+#:                    and those of clients that are 50 ms away; measure the rate of a worker that is 150 ms away;
 #:                    NAME="run logs --ms 30" selects some, and NAME=soak checks retention for five minutes
 #: make bench-containers  compare a container task with docker run --rm, as root; takes ROUNDS=N and ENGINE=docker
 #: make bench-files   compare file transfers with nginx; FILES_BENCH="--mib 4200 --s3" sets the size and the storage
@@ -89,7 +89,8 @@
 #: make bench-errors  time dtss errors and the list filters with 1,000,000 finished jobs; NAME="--keep DIR" reuses the store
 #: make bench-cost    count instructions, system calls, commits and bytes per task, beside the last release;
 #:                    NAME=engine selects one path, and BASELINE=DIR compares with a tree that was built with the same CFLAGS
-#: make bench-repeats  count the jobs that run twice when a Python worker is killed, beside the last release or BASELINE=DIR
+#: make bench-repeats  count the jobs that run twice when a Python worker is killed, beside the last release or BASELINE=DIR;
+#:                    NAME="--only far --runs 1" selects the distant worker
 #: make bench-web     time the views of the web UI in Chromium; TASKS=5000000 sets the length of the history
 #: make bench-plot    plot the placement and peer benchmarks as SVG; FIGURES=FILE uses saved --plain output
 #: make deps-bench    like deps, plus wrk and h2load for the HTTP and gRPC benchmarks

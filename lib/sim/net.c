@@ -71,9 +71,19 @@ static void net_put(struct sim *s, uint32_t from, uint32_t to, const struct dtss
 	agenda_add(s, item, due_ns);
 }
 
+/* In a third of the runs that prefetch, the first worker is 40 to 200 ms away. This is not drawn, like draw_is_brief(). */
+static uint64_t net_distance_ns(const struct sim *s, uint32_t from, uint32_t to)
+{
+	const uint64_t seed = s->sched_cfg.seed / 7;
+	const int is_first_worker = from == SIM_PLACE_WORKERS || to == SIM_PLACE_WORKERS;
+
+	return draw_is_brief(s) && seed % 3 == 2 && is_first_worker ? (1 + seed % 5) * 20 * SIM_MS : 0;
+}
+
 void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_message *m)
 {
 	const struct sim_scheduler *sc = net_scheduler(s, from);
+	const uint64_t distance_ns = net_distance_ns(s, from, to);
 	size_t len;
 
 	if (sc && sc->crash_now)
@@ -82,10 +92,10 @@ void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_messa
 	if (net_lost(s, from, to))
 		return;
 	len = dtss_message_encode(m, s->net.scratch, NET_SCRATCH);
-	net_put(s, from, to, m, len, net_due(s, from));
+	net_put(s, from, to, m, len, net_due(s, from) + distance_ns);
 	if (sim_fault(s, DTSS_SIM_FAULT_DUPLICATE)) {
 		s->counts.doubled_messages++;
-		net_put(s, from, to, m, len, net_due(s, from));
+		net_put(s, from, to, m, len, net_due(s, from) + distance_ns);
 	}
 	if (sim_fault(s, DTSS_SIM_FAULT_REPLAY)) {
 		s->counts.doubled_messages++;

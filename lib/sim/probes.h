@@ -408,7 +408,8 @@
 	X(SIM_PROBE_PREFETCH_RETURNED, "a prefetched task was returned")                                               \
 	X(SIM_PROBE_PREFETCH_CANCELLED, "a prefetched task was cancelled before its start")                            \
 	X(SIM_PROBE_PREFETCH_HELD, "a prefetched task was held")                                                       \
-	X(SIM_PROBE_PREFETCH_LOST, "a prefetched task was lost with its worker")
+	X(SIM_PROBE_PREFETCH_LOST, "a prefetched task was lost with its worker")                                       \
+	X(SIM_PROBE_PREFETCH_WIDENED, "a distant worker got more tasks than its pace allows")
 
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \

@@ -91,7 +91,7 @@ bench-launch: $(addprefix $(BUILD)/,dtss dtssd dtss-agent)
 bench-errors: $(addprefix $(BUILD)/,dtss dtssd)
 	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness) python3 -B tests/bench/programs/errors.py $(NAME)
 
-bench-distance: $(addprefix $(BUILD)/,dtss dtssd dtss-agent) python
+bench-distance: $(addprefix $(BUILD)/,dtss dtssd dtss-agent slow_sync.so) python
 	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(PACKAGE)):$(CURDIR)/tests/system/story/distance \
 		PATH="$$PATH:$(TOOLS)" python3 -B tests/bench/programs/distance.py $(NAME)
 
@@ -108,7 +108,7 @@ bench-cost: $(addprefix $(BUILD)/,dtss dtssd dtss-agent private/libdtss.a) pytho
 		--baseline $(or $(BASELINE),$(BUILD)/cost/release) $(NAME)
 
 bench-repeats: python $(if $(BASELINE),,$(BUILD)/cost/release/built)
-	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/repeats.py $(PACKAGE) \
+	@PYTHONPATH=$(harness) python3 -B tests/bench/programs/repeats.py $(NAME) $(PACKAGE) \
 		$(addsuffix /build/python,$(or $(BASELINE),$(BUILD)/cost/release))
 
 # BASELINE=none omits the comparison with the last release. Packages are installed only if NAME selects a system that needs them.

@@ -22,6 +22,10 @@
  */
 #define PREFETCH_HALF_LIFE_NS (UINT64_C(250) * NS_PER_MS)
 #define PREFETCH_REQUIREMENTS_MAX 256 /* With more waiting requirements, finding the next task would cost too much. */
+#define PREFETCH_DISTANT_US 40000     /* With less lag, the pace alone keeps the slots busy. */
+#define PREFETCH_SHORT_US 250000      /* Longer tasks gain too little to justify waiting on one worker. */
+#define PREFETCH_LAG_US_MAX (DTSS_PREFETCH_WAIT_MS * 1000 / 2) /* The window holds the work of two lags. */
+#define PREFETCH_TASK_MS_MAX 4000 /* This limits how long one slow task affects the average. */
 
 /* The pace is the number of recent successes. Half of it is the work of 125 to 250 ms. */
 static void prefetch_decay(struct prefetch *p, struct dtss_time now)
@@ -32,14 +36,73 @@ static void prefetch_decay(struct prefetch *p, struct dtss_time now)
 	p->period = period;
 }
 
+static uint64_t prefetch_min(uint64_t a, uint64_t b)
+{
+	return a < b ? a : b;
+}
+
+/*
+ * A long lag keeps slots idle, which lowers the pace and so shrinks the window further. A distant worker therefore gets the
+ * tasks that its slots can finish in two lags. The pace still limits that, so failures, returns and idleness close the window.
+ */
+uint64_t prefetch_window(const struct worker *w)
+{
+	const struct prefetch *p = &w->prefetch;
+	const int has_short_tasks = p->task_us > 0 && p->task_us <= PREFETCH_SHORT_US;
+	const uint64_t paced = p->pace / 2;
+
+	if (p->lag_us < PREFETCH_DISTANT_US || !has_short_tasks)
+		return paced;
+	const uint64_t ahead = (UINT64_C(2) * p->lag_us * w->max_tasks + p->task_us - 1) / p->task_us;
+	const uint64_t widened = prefetch_min(w->max_tasks + ahead, UINT64_C(4) * p->pace);
+
+	return widened > paced ? widened : paced;
+}
+
+static uint32_t prefetch_average(uint32_t average_us, uint64_t sample_us)
+{
+	return (uint32_t)(average_us ? (UINT64_C(7) * average_us + sample_us) / 8 : sample_us);
+}
+
+/* Like TCP, the scheduler times one round trip at a time. The lag begins before the grant's commit, and so includes it. */
+void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence)
+{
+	if (!w->prefetch.max || w->prefetch.timed_fence || !sched_since(s, RULES_0_8))
+		return;
+	w->prefetch.timed_fence = fence;
+	w->prefetch.timed_ns = now.mono_ns;
+}
+
+void prefetch_confirmed(struct dtss_time now, struct worker *w)
+{
+	struct prefetch *p = &w->prefetch;
+
+	if (!p->timed_fence || w->fence_seen < p->timed_fence)
+		return;
+	p->lag_us = prefetch_average(p->lag_us, prefetch_min((now.mono_ns - p->timed_ns) / 1000, PREFETCH_LAG_US_MAX));
+	p->timed_fence = 0;
+}
+
+void prefetch_close_window(struct worker *w)
+{
+	w->prefetch.pace = w->prefetch.lag_us = 0;
+	w->prefetch.timed_fence = 0;
+}
+
 /* Each return undoes two successes, so a worker cannot spend its time taking and returning the same tasks. */
-void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t)
+void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct worker *w, const struct task *t,
+		    uint64_t duration_ms)
 {
 	const struct attempt *a = &t->tries->at[t->attempt_count - 1];
 	struct prefetch *p = &w->prefetch;
 
 	DTSS_ASSERT(a->state == DTSS_ATTEMPT_ENDED);
 	prefetch_decay(p, now);
+	if (a->cause == DTSS_CAUSE_EXIT && sched_since(s, RULES_0_8)) {
+		const uint64_t ms = duration_ms ? duration_ms : (now.mono_ns - t->tries->phase_ns) / NS_PER_MS + 1;
+
+		p->task_us = prefetch_average(p->task_us, prefetch_min(ms, PREFETCH_TASK_MS_MAX) * 1000);
+	}
 	if (a->cause == DTSS_CAUSE_EXIT && a->exit_code == 0)
 		p->pace += p->pace < 4 * (w->max_tasks + p->max);
 	else
@@ -178,7 +241,7 @@ static int prefetch_has_room(const struct worker *w)
 {
 	return w->entry.for_task && w->max_tasks > 0 && !w->foreign && !w->young_total && !w->old_total &&
 	       !w->health.pauses && w->leased >= w->max_tasks && w->leased < w->max_tasks + w->prefetch.max &&
-	       w->leased < w->prefetch.pace / 2 && !w->isolated;
+	       w->leased < prefetch_window(w) && !w->isolated;
 }
 
 /* A prefetched task starts before the last outcome is stored, and its crash would lose that outcome. */
@@ -197,7 +260,7 @@ static void prefetch_send_recall(struct dtss_sched *s, const struct task *t)
 
 	action_stop(s, a->worker, t->ready.id, a->fence, DTSS_CAUSE_RELEASED);
 	if (sched_since(s, RULES_0_5))
-		a->worker->prefetch.pace = 0;
+		prefetch_close_window(a->worker);
 }
 
 int prefetch_holds(const struct dtss_sched *s, dtss_task_id id)

@@ -26,10 +26,13 @@ static inline int prefetch_void(const struct dtss_sched *s, const struct task *t
 	       (t->tries->at->cause == DTSS_CAUSE_RELEASED || sched_since(s, RULES_0_5));
 }
 
+/* Returns how many attempts the worker's speed and distance justify, running ones included. Its maximum applies too. */
+uint64_t prefetch_window(const struct worker *w);
+
 /* Returns 1 if the next tick must review the worker's prefetched attempts, or may add some. */
 static inline int prefetch_active(const struct worker *w)
 {
-	return w->prefetch.count > 0 || (w->prefetch.max > 0 && w->prefetch.pace / 2 > w->max_tasks);
+	return w->prefetch.count > 0 || (w->prefetch.max > 0 && prefetch_window(w) > w->max_tasks);
 }
 
 void prefetch_visit(struct dtss_sched *s, struct worker *w); /* Lists an active worker for prefetch_run(). */
@@ -37,6 +40,14 @@ void prefetch_visit(struct dtss_sched *s, struct worker *w); /* Lists an active 
 int prefetch_run(struct dtss_sched *s, struct dtss_time now, size_t *budget);
 /* The unstarted attempt has got a slot, and is an ordinary attempt from now on. */
 void prefetch_started(struct dtss_sched *s, struct dtss_time now, struct task *t);
-void prefetch_ended(struct dtss_time now, struct worker *w, const struct task *t); /* Any attempt of w has ended. */
+/* The task's last attempt, prefetched or not, has ended on w. duration_ms is the worker's measurement, or 0. */
+void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct worker *w, const struct task *t,
+		    uint64_t duration_ms);
+/* Starts to measure the worker's lag with this grant, unless an earlier grant is being timed. */
+void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence);
+/* Completes that measurement if w->fence_seen, which a heartbeat has just set, confirms the timed grant. */
+void prefetch_confirmed(struct dtss_time now, struct worker *w);
+/* Closes the window. It reopens with new successes, and widens only after a later grant has been confirmed. */
+void prefetch_close_window(struct worker *w);
 
 #endif

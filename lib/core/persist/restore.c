@@ -164,7 +164,7 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	count = wire_get_count(in, UINT32_MAX, 8);
 	ids = wire_get_bytes(in, count * 8);
 	news = wire_get_news(in, SNAPSHOT_WORKER_AWAY | SNAPSHOT_WORKER_HEALTH | SNAPSHOT_WORKER_PACE |
-					 SNAPSHOT_WORKER_ISOLATED | SNAPSHOT_WORKER_FAILURES);
+					 SNAPSHOT_WORKER_ISOLATED | SNAPSHOT_WORKER_FAILURES | SNAPSHOT_WORKER_LAG);
 	if (news & SNAPSHOT_WORKER_HEALTH)
 		health_snapshot_get(in, s, w);
 	if (news & SNAPSHOT_WORKER_PACE) {
@@ -179,6 +179,12 @@ static int restore_worker(struct dtss_sched *s, struct wire_in *in)
 	w->isolated = news & SNAPSHOT_WORKER_ISOLATED ? restore_find(s, wire_get64(in)) : NULL;
 	if (w->isolated && w->isolated->tries && w->isolated != w->live)
 		w->isolated->tries->empties = 1;
+	if (news & SNAPSHOT_WORKER_LAG) {
+		w->prefetch.lag_us = wire_get32(in);
+		w->prefetch.task_us = wire_get32(in);
+		w->prefetch.timed_fence = wire_get64(in);
+		w->prefetch.timed_ns = restore_time(&s->restored_ns, wire_get64(in));
+	}
 	worker_refresh(s, w);
 	return error;
 }

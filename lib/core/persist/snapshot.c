@@ -153,6 +153,8 @@ static int snapshot_engine(struct dtss_sched *s, struct dtss_snapshot *c, const 
 static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 {
 	const uint32_t health = w->health.since || w->health.strikes || w->health.pauses ? SNAPSHOT_WORKER_HEALTH : 0;
+	const struct prefetch *p = &w->prefetch;
+	const uint32_t lag = p->lag_us || p->task_us || p->timed_fence ? SNAPSHOT_WORKER_LAG : 0;
 	const struct task *t;
 	int i;
 
@@ -179,7 +181,7 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 	wire_put32(out, w->leased);
 	for (t = w->live; t; t = t->tries->next_live)
 		wire_put64(out, t->ready.id);
-	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health |
+	wire_put_news(out, (w->away ? SNAPSHOT_WORKER_AWAY : 0) | health | lag |
 				   (w->health.failures ? SNAPSHOT_WORKER_FAILURES : 0) |
 				   (w->prefetch.pace ? SNAPSHOT_WORKER_PACE : 0) |
 				   (w->isolated ? SNAPSHOT_WORKER_ISOLATED : 0));
@@ -193,6 +195,12 @@ static void snapshot_put_worker(struct wire_out *out, const struct worker *w)
 		health_failures_put(out, w);
 	if (w->isolated)
 		wire_put64(out, w->isolated->ready.id);
+	if (lag) {
+		wire_put32(out, p->lag_us);
+		wire_put32(out, p->task_us);
+		wire_put64(out, p->timed_fence);
+		wire_put64(out, p->timed_ns);
+	}
 }
 
 static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, const void **ret_piece, size_t *ret_len)
@@ -208,7 +216,7 @@ static int snapshot_worker_state(struct dtss_sched *s, struct dtss_snapshot *c, 
 		return 0;
 	}
 	if (snapshot_begin(s, &out, SNAPSHOT_WORKER,
-			   w->name->len + 212 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
+			   w->name->len + 236 + HEALTH_SNAPSHOT_BYTES + (size_t)w->leased * 8) != 0)
 		return DTSS_E_NOMEM;
 	snapshot_put_worker(&out, w);
 	c->at--;

@@ -72,11 +72,12 @@ enum snapshot_engine_news {
 enum snapshot_children_news { SNAPSHOT_CHILDREN_WHEN = 1 }; /* what each of them waits for, a byte each */
 enum snapshot_lists_news { SNAPSHOT_LISTS_STARTING = 1 };   /* tasks whose start is to be told: a count, and ids */
 enum snapshot_worker_news {
-	SNAPSHOT_WORKER_AWAY = 1,     /* it is; that is all */
-	SNAPSHOT_WORKER_HEALTH = 2,   /* see worker/health.c */
-	SNAPSHOT_WORKER_PACE = 4,     /* see dispatch/prefetch.c */
-	SNAPSHOT_WORKER_ISOLATED = 8, /* the ID of the suspect; see dispatch/isolate.c */
-	SNAPSHOT_WORKER_FAILURES = 16 /* see worker/health.c */
+	SNAPSHOT_WORKER_AWAY = 1,      /* it is; that is all */
+	SNAPSHOT_WORKER_HEALTH = 2,    /* see worker/health.c */
+	SNAPSHOT_WORKER_PACE = 4,      /* see dispatch/prefetch.c */
+	SNAPSHOT_WORKER_ISOLATED = 8,  /* the ID of the suspect; see dispatch/isolate.c */
+	SNAPSHOT_WORKER_FAILURES = 16, /* see worker/health.c */
+	SNAPSHOT_WORKER_LAG = 32       /* see dispatch/prefetch.c */
 };
 
 enum snapshot_task_flag { SNAPSHOT_SENT = 1, SNAPSHOT_REJECTED = 2, /* of the live attempt */ SNAPSHOT_FOLLOWED = 4 };

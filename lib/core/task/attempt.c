@@ -201,6 +201,7 @@ void attempt_grant(struct dtss_sched *s, struct dtss_time now, struct task *t, s
 		owner_started(s, now, t);
 	if (w->health.pauses)
 		health_granted(s, now, w, a->fence);
+	prefetch_granted(s, now, w, a->fence);
 	batch_mark_task(s, t, MARK_ATTEMPT);
 	task_move(s, now, t, DTSS_TASK_LEASED, DTSS_CAUSE_NONE);
 	action_assign(s, t, s->cfg.lease_ms);
@@ -379,7 +380,7 @@ static void attempt_record_end(struct dtss_sched *s, struct dtss_time now, struc
 	if (!is_unstarted || !attempt_stays_unstarted(s, o))
 		a->packed_err = is_marked ? 0 : outcome_pack_err(o);
 	if (a->worker->prefetch.max && sched_since(s, RULES_0_4))
-		prefetch_ended(now, a->worker, t);
+		prefetch_ended(s, now, a->worker, t, o->duration_ms);
 	if (prefetch_void(s, t))
 		return;
 	if (s->open.is_metered)

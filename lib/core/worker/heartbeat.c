@@ -132,7 +132,8 @@ static void heartbeat_succeed(struct dtss_sched *s, struct dtss_time now, struct
 	worker_deafen(w, 0, 0);
 	w->stopping = 0;
 	w->most_tasks = 0;
-	w->prefetch.pace = 0;
+	prefetch_close_window(w);
+	w->prefetch.task_us = 0;
 	w->foreign = w->old_total = 0;
 	for (t = w->live; t; t = t->tries->next_live)
 		wheel_set(&s->wheel, &t->timer, now.mono_ns);
@@ -274,6 +275,7 @@ static void heartbeat_load(struct dtss_sched *s, struct dtss_time now, struct wo
 	w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 	absence_heard(s, now, w, hb->epoch);
 	heartbeat_hears(s, w, hb->fence_seen);
+	prefetch_confirmed(now, w);
 	unknown = heartbeat_listed(s, now, w, hb);
 	heartbeat_unlisted(s, now, w, hb);
 	w->foreign = unknown + (used > hb->held_count ? used - (uint32_t)hb->held_count : 0);
@@ -364,6 +366,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 		heartbeat_note(now, w, hb);
 		w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 		w->fence_seen = hb->fence_seen;
+		prefetch_confirmed(now, w);
 		w->members_version = heartbeat_members_version(s, hb);
 		s->answer_seq = w->event_seq;
 		return 0;

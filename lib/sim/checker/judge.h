@@ -405,6 +405,7 @@ struct judge_worker {
 	struct judge_shape now, next; /* next: by its record in the batch under way */
 	uint32_t changes;             /* in the batch under way; more than one: what it was in between is not known */
 	uint32_t leased, most_tasks;
+	uint32_t successes; /* no fewer than its pace; see core/dispatch/prefetch.c */
 	struct judge_loss_worker loss;
 	uint32_t strikes;        /* no fewer than the leader has counted; see judge_health.c */
 	uint32_t failed_indices; /* since its last success */

@@ -9,6 +9,9 @@ that applies the log while no read needs it. Under load, the counts include the 
 The rows "client-..." use TLS. Each runs twice: once to count its round trips, and once to time it. The column "least"
 has the round trips that it would take if all independent requests were sent at once, on one connection.
 
+The rows "slots-..." give the rate of 50 ms jobs on a worker with four slots, of a possible 80 a second. The worker is
+near, or 150 ms away, or each sync of its scheduler takes 100 ms. They ignore --ms and --load.
+
 The soak runs only if it is named. It submits 500 jobs a second at 30 ms, with a retention limit of 1,000. It fails if
 a job does not finish, or if the history exceeds 10,000 tasks or grows.
 """
@@ -23,6 +26,7 @@ import time
 from pathlib import Path
 from typing import Iterator, List
 
+import busy_slots
 import client_operations
 from harness import DelayingProxy, Postgres, Site, set_wait_limit, until
 from lockstep import LockstepProxy
@@ -35,6 +39,7 @@ DRAIN_S = 10  # A backlog that takes longer shows that the workers did not keep 
 GROWTH_MAX = SOAK_RATE  # Retention works in bursts, so the means of two periods differ by up to a second's jobs.
 ROW = "{:20}{:>4}  {:6}{:>12}{:>12}{:>9}  {}"
 CLIENT_ROW = "{:20}{:>4}{:>13}{:>13}{:>7}{:>9}{:>15}"
+SLOTS_ROW = "{:20}{:>4}{:>9}{:>8}"
 
 
 class DistantProxy(DelayingProxy):
@@ -77,6 +82,14 @@ def print_client_rows(names: List[str], ms: float) -> None:
                                     f"{seconds:.2f}", f"{operation.least * ms / 1000:.2f}"), flush=True)
 
 
+def print_slots_rows(names: List[str]) -> None:
+    print(SLOTS_ROW.format("worker", "ms", "sync ms", "jobs/s"))
+    for name in names:
+        setting = busy_slots.SETTINGS[name]
+        print(SLOTS_ROW.format(name, setting.round_trip_ms, setting.sync_ms, f"{busy_slots.measure(setting):.0f}"),
+              flush=True)
+
+
 def soak(postgres: Postgres, seconds: int) -> None:
     """The growth is that from the second fifth of the run to the last, which are minutes by default."""
     fifths: List[List[int]] = [[] for _ in range(5)]
@@ -102,7 +115,7 @@ def soak(postgres: Postgres, seconds: int) -> None:
 
 
 def main() -> None:
-    known = [*OPERATIONS, *client_operations.OPERATIONS]
+    known = [*OPERATIONS, *client_operations.OPERATIONS, *busy_slots.SETTINGS]
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME",
                         help=f"{', '.join(known)} or soak (default: all but soak)")
@@ -121,6 +134,8 @@ def main() -> None:
         print(CLIENT_ROW.format("operation", "ms", "connections", "round trips", "least", "seconds", "least seconds"))
         for ms in options.ms or (50,):
             print_client_rows(client_names, ms)
+    if slots_names := [name for name in options.names or known if name in busy_slots.SETTINGS]:
+        print_slots_rows(slots_names)
     if not names and "soak" not in options.names:
         return
     with Site() as site:

@@ -144,6 +144,7 @@ static const uint32_t must[] = {
 	SIM_PROBE_RUN_GIVEN_UP,      /* S48 */
 	SIM_PROBE_PREFETCH_RECALLED, /* S53 */
 	SIM_PROBE_PREFETCH_RETURNED,
+	SIM_PROBE_PREFETCH_WIDENED,
 };
 
 START_TEST(clusters_with_faults_keep_their_promises)

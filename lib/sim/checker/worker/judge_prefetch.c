@@ -32,6 +32,8 @@ void judge_prefetch_grant(struct sim *s, uint64_t id, const struct judge_worker 
 	if (!t->prefetched)
 		return;
 	SOMETIMES(s, SIM_PROBE_PREFETCHED);
+	if (w->leased >= w->successes / 2)
+		SOMETIMES(s, SIM_PROBE_PREFETCH_WIDENED);
 	if (prefetch_is_forbidden(j, t))
 		sim_violate(s, "S53", "a retry or a task with a limit was prefetched", id, w->now.number);
 	for (const struct judge_worker *v = j->workers; v < j->workers + j->worker_count; v++)
@@ -44,6 +46,7 @@ int judge_prefetch_ended(struct sim *s, struct judge_task *t, const struct dtss_
 {
 	const struct judge_fence *f = judge_fence(s, t->fence);
 
+	s->judge.workers[t->worker - 1].successes += o->cause == DTSS_CAUSE_EXIT && o->exit_code == 0;
 	t->returned = t->prefetched && o->cause == DTSS_CAUSE_RELEASED && o->err == JUDGE_UNSTARTED;
 	if (t->returned && f && f->launched)
 		sim_violate(s, "S53", "a task was returned although it had started", e->task, t->fence);
