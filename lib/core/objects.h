@@ -340,7 +340,7 @@ struct prefetch {
 	uint32_t pace;
 	uint32_t is_listed;   /* in dtss_sched.prefetching */
 	uint64_t period;      /* in which the pace was updated */
-	uint32_t lag_us;      /* the average delay from a grant until the worker confirms it, or 0 if unknown */
+	uint32_t lag_us;      /* the average delay from a grant until the worker confirms it */
 	uint32_t task_us;     /* the average duration of its tasks, or 0 if unknown */
 	uint64_t timed_fence; /* the fencing token of the grant whose delay is being measured, or 0 */
 	uint64_t timed_ns;    /* mono: the time of that grant */

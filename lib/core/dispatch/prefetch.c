@@ -59,9 +59,10 @@ uint64_t prefetch_window(const struct worker *w)
 	return widened > paced ? widened : paced;
 }
 
-static uint32_t prefetch_average(uint32_t average_us, uint64_t sample_us)
+/* The sample has a weight of one eighth. Rounding up lets an average that starts from 0 reach a constant sample. */
+static uint32_t prefetch_average(uint64_t average_us, uint64_t sample_us)
 {
-	return (uint32_t)(average_us ? (UINT64_C(7) * average_us + sample_us) / 8 : sample_us);
+	return (uint32_t)((7 * average_us + sample_us + 7) / 8);
 }
 
 /* Like TCP, the scheduler times one round trip at a time. The lag begins before the grant's commit, and so includes it. */
@@ -73,6 +74,7 @@ void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct w
 	w->prefetch.timed_ns = now.mono_ns;
 }
 
+/* The average starts from 0, so that a slow first commit does not make a near worker distant. */
 void prefetch_confirmed(struct dtss_time now, struct worker *w)
 {
 	struct prefetch *p = &w->prefetch;
@@ -100,8 +102,9 @@ void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct wor
 	prefetch_decay(p, now);
 	if (a->cause == DTSS_CAUSE_EXIT && sched_since(s, RULES_0_8)) {
 		const uint64_t ms = duration_ms ? duration_ms : (now.mono_ns - t->tries->phase_ns) / NS_PER_MS + 1;
+		const uint64_t us = prefetch_min(ms, PREFETCH_TASK_MS_MAX) * 1000;
 
-		p->task_us = prefetch_average(p->task_us, prefetch_min(ms, PREFETCH_TASK_MS_MAX) * 1000);
+		p->task_us = prefetch_average(p->task_us ? p->task_us : us, us);
 	}
 	if (a->cause == DTSS_CAUSE_EXIT && a->exit_code == 0)
 		p->pace += p->pace < 4 * (w->max_tasks + p->max);

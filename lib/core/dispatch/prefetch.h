@@ -47,7 +47,7 @@ void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct wor
 void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence);
 /* Completes that measurement if w->fence_seen, which a heartbeat has just set, confirms the timed grant. */
 void prefetch_confirmed(struct dtss_time now, struct worker *w);
-/* Closes the window. It reopens with new successes, and widens only after a later grant has been confirmed. */
+/* Closes the window. It reopens with new successes, and widens only as later grants are confirmed. */
 void prefetch_close_window(struct worker *w);
 
 #endif

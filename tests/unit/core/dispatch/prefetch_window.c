@@ -9,7 +9,8 @@
 Suite *suite_unit_prefetch_window(void);
 
 #define SLOTS 4
-#define BACKLOG 64
+#define BACKLOG 128
+#define ROUNDS 90 /* After this many equal samples, the average equals them. */
 #define FAR_MS 150
 #define TASK_MS 50
 #define PACE 8  /* Alone, it justifies no more than the slots. */
@@ -46,20 +47,28 @@ static void succeed(dtss_task_id id, unsigned task_ms)
 	ck_assert_int_eq(engine_ended(&e, id, &(struct dtss_outcome){ DTSS_CAUSE_EXIT, .detail = detail }), 0);
 }
 
-/* No heartbeat confirms these grants, so the lag stays as it is. */
-static void succeed_many(unsigned count, unsigned task_ms)
+static void measure(unsigned rounds, unsigned lag_ms, unsigned task_ms)
 {
-	while (count-- > 0)
+	while (rounds-- > 0) {
+		const dtss_task_id id = grant();
+
+		confirm_after(lag_ms);
+		succeed(id, task_ms);
+	}
+}
+
+/* The old pace decays first. No heartbeat confirms these grants, so the lag stays as it is. */
+static void set_pace(unsigned pace, unsigned task_ms)
+{
+	engine_sleep(&e, 2500);
+	while (pace-- > 0)
 		succeed(grant(), task_ms);
 }
 
 static void warm_up(unsigned lag_ms, unsigned task_ms, unsigned pace)
 {
-	const dtss_task_id id = grant();
-
-	confirm_after(lag_ms);
-	succeed(id, task_ms);
-	succeed_many(pace - 1, task_ms);
+	measure(ROUNDS, lag_ms, task_ms);
+	set_pace(pace, task_ms);
 }
 
 /* Submits a backlog, and returns how many of its tasks the worker gets. */
@@ -92,31 +101,33 @@ END_TEST
 
 START_TEST(the_lag_includes_the_commit)
 {
-	const dtss_task_id id = engine_task(&e, "t");
+	for (int i = 0; i < ROUNDS; i++) {
+		const dtss_task_id id = engine_task(&e, "t");
 
-	ck_assert_int_eq(dtss_sched_tick(e.s, e.now), 0);
-	ck_assert_int_eq(engine_batch(&e), 1);
-	engine_sleep(&e, FAR_MS);
-	engine_stored(&e);
-	confirm_after(0);
-	succeed(id, TASK_MS);
-	succeed_many(PACE - 1, TASK_MS);
+		ck_assert_int_eq(dtss_sched_tick(e.s, e.now), 0);
+		ck_assert_int_eq(engine_batch(&e), 1);
+		engine_sleep(&e, FAR_MS);
+		engine_stored(&e);
+		confirm_after(0);
+		succeed(id, TASK_MS);
+	}
+	set_pace(PACE, TASK_MS);
 	ck_assert_uint_eq(fill(), WIDE);
 }
 END_TEST
 
 START_TEST(a_heartbeat_that_was_sent_before_the_assignment_arrived_confirms_nothing)
 {
-	const dtss_task_id id = grant();
+	for (int i = 0; i < ROUNDS; i++) {
+		agent->deaf = 1;
+		const dtss_task_id id = grant();
 
-	agent->fence_seen = agent->held_count = 0;
-	agent->deaf = 1;
-	confirm_after(1);
-	agent->deaf = 0;
-	confirm_after(1); /* The scheduler sends the assignment again. */
-	confirm_after(FAR_MS - 2);
-	succeed(id, TASK_MS);
-	succeed_many(PACE - 1, TASK_MS);
+		agent->deaf = 0;
+		confirm_after(1); /* The scheduler sends the assignment again. */
+		confirm_after(FAR_MS - 1);
+		succeed(id, TASK_MS);
+	}
+	set_pace(PACE, TASK_MS);
 	ck_assert_uint_eq(fill(), WIDE);
 }
 END_TEST
@@ -125,38 +136,39 @@ START_TEST(a_step_of_the_wall_clock_is_not_lag)
 {
 	const dtss_task_id id = grant();
 
-	e.now.wall_ns += FAR_MS * INT64_C(1000000);
+	e.now.wall_ns += INT64_C(500000000);
 	confirm_after(1);
 	succeed(id, TASK_MS);
-	succeed_many(PACE - 1, TASK_MS);
+	set_pace(PACE, TASK_MS);
 	ck_assert_uint_eq(fill(), SLOTS);
 }
 END_TEST
 
 START_TEST(one_late_confirmation_does_not_make_a_worker_distant)
 {
-	warm_up(1, TASK_MS, 1);
-	warm_up(FAR_MS, TASK_MS, PACE);
+	measure(_i ? ROUNDS : 0, 1, TASK_MS);
+	measure(1, 300, TASK_MS);
+	set_pace(PACE, TASK_MS);
 	ck_assert_uint_eq(fill(), SLOTS);
 }
 END_TEST
 
 START_TEST(the_scheduler_times_a_task_whose_worker_reports_no_duration)
 {
-	for (int i = 0; i < PACE; i++) {
+	for (int i = 0; i < ROUNDS; i++) {
 		const dtss_task_id id = grant();
 
 		confirm_after(FAR_MS);
 		ck_assert_int_eq(engine_started(&e, id), 0);
-		engine_sleep(&e, _i ? 250 : 249);
+		engine_sleep(&e, _i ? 260 : 249);
 		ck_assert_int_eq(engine_exit(&e, id, 0), 0);
 	}
-	succeed_many(2, 250);
+	set_pace(PACE, 250);
 	ck_assert_uint_eq(fill(), _i ? SLOTS : SLOTS + 5);
 }
 END_TEST
 
-START_TEST(a_recall_closes_the_window_until_a_later_grant_is_confirmed)
+START_TEST(a_recall_closes_the_window_and_later_confirmations_reopen_it)
 {
 	size_t done = 0;
 
@@ -167,12 +179,12 @@ START_TEST(a_recall_closes_the_window_until_a_later_grant_is_confirmed)
 		succeed(backlog[done++], TASK_MS);
 	confirm_after(0);
 	ck_assert_uint_eq(engine_state(&e, backlog[WIDE]), DTSS_TASK_READY);
-	while (done < 20)
-		succeed(backlog[done++], TASK_MS);
-	confirm_after(0);
-	ck_assert_uint_eq(agent->held_count, done / 2);
-	confirm_after(FAR_MS);
-	ck_assert_uint_eq(agent->held_count, WIDE);
+	for (int round = 0; round < 12; round++) {
+		for (int i = 0; i < SLOTS; i++)
+			succeed(backlog[done++], TASK_MS);
+		confirm_after(FAR_MS);
+	}
+	ck_assert_uint_ge(agent->held_count, SLOTS + SLOTS * FAR_MS / TASK_MS);
 }
 END_TEST
 
@@ -181,8 +193,9 @@ START_TEST(a_restarted_worker_is_measured_anew)
 	warm_up(FAR_MS, 1000, PACE);
 	engine_reborn(agent);
 	confirm_after(0);
-	warm_up(_i ? FAR_MS : 1, TASK_MS, PACE);
-	ck_assert_uint_eq(fill(), _i ? WIDE : SLOTS);
+	measure(_i ? 3 : 1, FAR_MS, TASK_MS); /* Three samples bring the average to 49.5 ms. */
+	set_pace(PACE, TASK_MS);
+	ck_assert_uint_eq(fill(), _i ? SLOTS + 8 : SLOTS);
 }
 END_TEST
 
@@ -196,14 +209,15 @@ END_TEST
 
 START_TEST(a_snapshot_keeps_the_measurements)
 {
+	measure(2, FAR_MS, TASK_MS);
 	const dtss_task_id id = grant();
 
-	engine_restore(&e); /* The grant is being timed. */
+	engine_restore(&e); /* The third sample is being timed. */
 	confirm_after(FAR_MS);
 	succeed(id, TASK_MS);
-	succeed_many(PACE - 1, TASK_MS);
+	set_pace(PACE, TASK_MS);
 	engine_restore(&e);
-	ck_assert_uint_eq(fill(), WIDE);
+	ck_assert_uint_eq(fill(), SLOTS + 8);
 }
 END_TEST
 
@@ -217,9 +231,9 @@ Suite *suite_unit_prefetch_window(void)
 	tcase_add_test(tcase, the_lag_includes_the_commit);
 	tcase_add_test(tcase, a_heartbeat_that_was_sent_before_the_assignment_arrived_confirms_nothing);
 	tcase_add_test(tcase, a_step_of_the_wall_clock_is_not_lag);
-	tcase_add_test(tcase, one_late_confirmation_does_not_make_a_worker_distant);
+	tcase_add_loop_test(tcase, one_late_confirmation_does_not_make_a_worker_distant, 0, 2);
 	tcase_add_loop_test(tcase, the_scheduler_times_a_task_whose_worker_reports_no_duration, 0, 2);
-	tcase_add_test(tcase, a_recall_closes_the_window_until_a_later_grant_is_confirmed);
+	tcase_add_test(tcase, a_recall_closes_the_window_and_later_confirmations_reopen_it);
 	tcase_add_loop_test(tcase, a_restarted_worker_is_measured_anew, 0, 2);
 	tcase_add_test(tcase, the_rules_of_0_7_ignore_the_lag);
 	tcase_add_test(tcase, a_snapshot_keeps_the_measurements);
