@@ -56,10 +56,10 @@ def run(package: Path, setting: Setting, site: Site) -> Tuple[int, int, int]:
     """Return how many jobs began again, how many finished again, and how many saw an attempt number twice."""
     scheduler = Scheduler("sqlite:s.db", CONFIG, "--open-loopback", site=site, program=str(package / "dtss/dtssd"))
     url = DelayingProxy(scheduler, setting.round_trip_ms, site).url if setting.round_trip_ms else scheduler.url
-    jobs = setting.jobs
+    link, jobs = Client(url, site).link, setting.jobs
 
     def start(role: str, count: int) -> "subprocess.Popen[bytes]":
-        return subprocess.Popen([sys.executable, "-c", APP, Client(url, site).link, role, str(count), str(setting.job_ms)],
+        return subprocess.Popen([sys.executable, "-c", APP, link, role, str(count), str(setting.job_ms)],
                                 cwd=site.path, env={**os.environ, "PYTHONPATH": str(package)})
 
     assert start("submit", jobs).wait(60) == 0
