@@ -83,7 +83,6 @@ static uint64_t net_distance_ns(const struct sim *s, uint32_t from, uint32_t to)
 void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_message *m)
 {
 	const struct sim_scheduler *sc = net_scheduler(s, from);
-	const uint64_t distance_ns = net_distance_ns(s, from, to);
 	size_t len;
 
 	if (sc && sc->crash_now)
@@ -92,10 +91,10 @@ void net_send(struct sim *s, uint32_t from, uint32_t to, const struct dtss_messa
 	if (net_lost(s, from, to))
 		return;
 	len = dtss_message_encode(m, s->net.scratch, NET_SCRATCH);
-	net_put(s, from, to, m, len, net_due(s, from) + distance_ns);
+	net_put(s, from, to, m, len, net_due(s, from) + net_distance_ns(s, from, to));
 	if (sim_fault(s, DTSS_SIM_FAULT_DUPLICATE)) {
 		s->counts.doubled_messages++;
-		net_put(s, from, to, m, len, net_due(s, from) + distance_ns);
+		net_put(s, from, to, m, len, net_due(s, from) + net_distance_ns(s, from, to));
 	}
 	if (sim_fault(s, DTSS_SIM_FAULT_REPLAY)) {
 		s->counts.doubled_messages++;

@@ -36,11 +36,6 @@ static void prefetch_decay(struct prefetch *p, struct dtss_time now)
 	p->period = period;
 }
 
-static uint64_t prefetch_min(uint64_t a, uint64_t b)
-{
-	return a < b ? a : b;
-}
-
 /*
  * A long lag keeps slots idle, which lowers the pace and so shrinks the window further. A distant worker therefore gets the
  * tasks that its slots can finish in two lags. The pace still limits that, so failures, returns and idleness close the window.
@@ -49,12 +44,12 @@ uint64_t prefetch_window(const struct worker *w)
 {
 	const struct prefetch *p = &w->prefetch;
 	const int has_short_tasks = p->task_us > 0 && p->task_us <= PREFETCH_SHORT_US;
-	const uint64_t paced = p->pace / 2;
+	const uint64_t paced = p->pace / 2, most = UINT64_C(4) * p->pace;
 
 	if (p->lag_us < PREFETCH_DISTANT_US || !has_short_tasks)
 		return paced;
 	const uint64_t ahead = (UINT64_C(2) * p->lag_us * w->max_tasks + p->task_us - 1) / p->task_us;
-	const uint64_t widened = prefetch_min(w->max_tasks + ahead, UINT64_C(4) * p->pace);
+	const uint64_t widened = w->max_tasks + ahead < most ? w->max_tasks + ahead : most;
 
 	return widened > paced ? widened : paced;
 }
@@ -78,10 +73,11 @@ void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct w
 void prefetch_confirmed(struct dtss_time now, struct worker *w)
 {
 	struct prefetch *p = &w->prefetch;
+	const uint64_t us = (now.mono_ns - p->timed_ns) / 1000;
 
 	if (!p->timed_fence || w->fence_seen < p->timed_fence)
 		return;
-	p->lag_us = prefetch_average(p->lag_us, prefetch_min((now.mono_ns - p->timed_ns) / 1000, PREFETCH_LAG_US_MAX));
+	p->lag_us = prefetch_average(p->lag_us, us < PREFETCH_LAG_US_MAX ? us : PREFETCH_LAG_US_MAX);
 	p->timed_fence = 0;
 }
 
@@ -102,7 +98,7 @@ void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct wor
 	prefetch_decay(p, now);
 	if (a->cause == DTSS_CAUSE_EXIT && sched_since(s, RULES_0_8)) {
 		const uint64_t ms = duration_ms ? duration_ms : (now.mono_ns - t->tries->phase_ns) / NS_PER_MS + 1;
-		const uint64_t us = prefetch_min(ms, PREFETCH_TASK_MS_MAX) * 1000;
+		const uint64_t us = (ms < PREFETCH_TASK_MS_MAX ? ms : PREFETCH_TASK_MS_MAX) * 1000;
 
 		p->task_us = prefetch_average(p->task_us ? p->task_us : us, us);
 	}
