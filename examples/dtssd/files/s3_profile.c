@@ -252,7 +252,7 @@ static void reload(const struct storage *s)
 		cache.renew_at = expiry ? expiry - (half < EARLY_S ? half : EARLY_S) : 0;
 		cache.is_rejected = 0;
 	}
-	cache.reload_ms = clock_ms() + RELOAD_GAP_MS;
+	cache.reload_ms = p.keys.id[0] ? 0 : clock_ms() + RELOAD_GAP_MS;
 }
 
 int s3_credentials_get(struct storage *s, struct s3_credentials *ret)

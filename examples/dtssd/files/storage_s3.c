@@ -55,6 +55,7 @@ struct request {
 	char region[64];   /* of the bucket, if the response names it */
 	char code[64], message[400];
 	int has_default_cas; /* 1: libcurl's own CAs verify the server, whatever the environment says. */
+	int is_rejected;     /* 1: the service has rejected the credentials, which may have been replaced since. */
 };
 
 /* ---- listings ---- */
@@ -183,7 +184,7 @@ static void explain_denial(struct request *r)
 	if (!strchr(r->message, ':'))
 		snprintf(r->message + len, sizeof r->message - len, "%sthe scheduler needs the permission %s",
 			 len ? "; " : "", permission_of(r));
-	s3_credentials_reject();
+	r->is_rejected = 1;
 }
 
 static int is_due_to_curl(const struct request *r)
@@ -200,6 +201,7 @@ static int classify(struct storage *s, struct request *r, long status)
 											DTSS_E_IO;
 
 	r->code[0] = r->message[0] = '\0';
+	r->is_rejected = 0;
 	(void)xml_parse(r->response, error_element, r); /* A proxy's error page has no code. */
 	if (strcmp(r->code, "AccessDenied") == 0)
 		explain_denial(r);
@@ -210,9 +212,10 @@ static int classify(struct storage *s, struct request *r, long status)
 			continue;
 		result = c->result;
 		snprintf(r->message, sizeof r->message, "%s", c->advice);
-		if (c->is_about_credentials)
-			s3_credentials_reject();
+		r->is_rejected |= c->is_about_credentials;
 	}
+	if (r->is_rejected)
+		s3_credentials_reject();
 	if (is_due_to_curl(r))
 		snprintf(r->message, sizeof r->message,
 			 "dtssd needs libcurl 7.88 or later to sign requests, but has %s",
@@ -418,6 +421,8 @@ static int request(struct storage *s, struct request *r)
 		r->method = "GET"; /* The response to HEAD has no error code. */
 		rc = request_once(s, r);
 	}
+	if (rc == DTSS_E_IO && r->is_rejected)
+		rc = request_once(s, r); /* This reads the credentials again. */
 	for (int i = 0; rc == DTSS_E_AGAIN && (s->valid_ms ? *s->valid_ms != 0 : i < TRANSFER_RETRIES); i++) {
 		if (clock_ms() + ((uint64_t)BACKOFF_MS << i) > until_ms || *s->is_stopping)
 			break;

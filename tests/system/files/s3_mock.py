@@ -89,7 +89,8 @@ class S3Mock:
         self.random, self.page_size, self.lock = random.Random(seed), page_size, threading.RLock()
         self.faults, self.hits = {}, collections.Counter()
         self.only = ""  # Faults hit only the requests whose key or listed prefix matches this regular expression.
-        self.access_keys = {"test"}  # Any other key has expired.
+        self.access_keys = {"test"}  # Any other key gets the error unknown_key.
+        self.unknown_key = ERRORS["expired_token"][1:]
         self.object_lock = False  # True: a PUT needs Content-MD5.
         self.has_virtual_hosts = True  # False: the bucket is always in the path.
         self.objects = {}  # key: (data, time of modification)
@@ -160,7 +161,7 @@ class S3Mock:
         kinds = {"ANY", method, "WRITE" if body else "",
                  "MISSING" if method in ("GET", "HEAD") and key not in self.objects else ""}
         if access_key not in self.access_keys:
-            return error(*ERRORS["expired_token"][1:])
+            return error(*self.unknown_key)
         if bucket != "bucket":
             return error(404, "NoSuchBucket", "The specified bucket does not exist")
         for name, (applies, *response) in ERRORS.items():

@@ -204,6 +204,18 @@ def test_the_credentials_file_is_read_again(site, mock):
     until(lambda: api.call("POST", "/files/gc")[0] == 200, "the new credentials are used")
 
 
+def test_no_upload_fails_when_the_keys_are_rotated(site, mock):
+    text = "[default]\naws_access_key_id = %s\naws_secret_access_key = s\n"
+    use_profile(site, mock, credentials=text % "test")
+    mock.unknown_key = 403, "InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records."
+    api = start(site, mock)
+    api.send(b"before")
+    (site.path / ".aws/credentials").write_text(text % "rotated")
+    mock.access_keys = {"rotated"}
+    api.send(b"after")
+    assert mock.copies(b"after")
+
+
 def test_a_credential_process_is_run_again(site, mock):
     def issue(key, seconds):
         expiry = time.strftime("%Y-%m-%dT%H:%M:%S.5+01:00", time.gmtime(time.time() + 3600 + seconds))
