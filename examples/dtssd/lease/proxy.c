@@ -34,6 +34,7 @@ struct proxy {
 	struct leases *all;
 	struct proxy *next, *next_touched, *next_beat;
 	int is_touched, is_beating, is_recalled, error;
+	uint32_t bucket;
 	struct wishes wishes;
 	struct text tags, handlers;
 	struct demand *demands;
@@ -53,6 +54,7 @@ struct leases {
 	struct server *server;
 	struct dtss_node_info node; /* Its epoch is 0 unless the node leads. */
 	struct proxy *buckets[PROXY_BUCKETS], *touched, *beats;
+	uint64_t bucket_due_ns[PROXY_BUCKETS]; /* No proxy in the bucket is due earlier, so a sweep can skip it. */
 	int epoll; /* reports the bucket of a worker whose client has closed its connection */
 	size_t demand_count;
 	uint64_t number, heartbeat_ns, due_ns;
@@ -122,6 +124,7 @@ static struct proxy *proxy_get(struct leases *all, const char *name, const struc
 	if (p || !(p = calloc(1, sizeof *p + strlen(name) + 1)))
 		return p;
 	*p = (struct proxy){ .all = all, .incarnation = known ? known->incarnation : 1 };
+	p->bucket = proxy_bucket(name);
 	memcpy(p->name, name, strlen(name) + 1);
 	p->slots = known ? known->max_tasks : 1;
 	for (size_t i = 0; known && i < known->tag_count; i++) {
@@ -390,7 +393,7 @@ static uint32_t demand_check(struct demand *d)
 /* A worker that has exited must not get the next job. If the watch fails, that job is returned and costs no retry. */
 static void demand_watch(const struct demand *d)
 {
-	struct epoll_event event = { .events = EPOLLRDHUP | EPOLLONESHOT, .data.u32 = proxy_bucket(d->proxy->name) };
+	struct epoll_event event = { .events = EPOLLRDHUP | EPOLLONESHOT, .data.u32 = d->proxy->bucket };
 	const int epoll = d->proxy->all->epoll, fd = exchange_socket(d->x);
 
 	if (fd >= 0 && epoll_ctl(epoll, EPOLL_CTL_MOD, fd, &event) != 0)
@@ -700,6 +703,7 @@ static void proxy_look(struct proxy *p, struct dtss_sched *sched)
 	if (p->due_ns < all->server->now.mono_ns)
 		p->due_ns = all->server->now.mono_ns;
 	p->due_ns += SWEEP_NS - p->due_ns % SWEEP_NS; /* On a grid, a large fleet needs few sweeps. */
+	all->bucket_due_ns[p->bucket] = earlier(all->bucket_due_ns[p->bucket], p->due_ns);
 	all->due_ns = earlier(all->due_ns, p->due_ns);
 	if (is_silent && !p->is_beating && !p->demands && !p->leases && !p->reports)
 		proxy_free(p);
@@ -924,6 +928,20 @@ const uint8_t *leases_identity(struct server *s)
 	return node.epoch ? all->node.identity : NULL;
 }
 
+/* Touches the bucket's proxies that are due, and returns the earliest deadline of the others. */
+static uint64_t bucket_sweep(const struct server *s, struct proxy *first)
+{
+	uint64_t due_ns = DTSS_NEVER;
+
+	for (struct proxy *p = first; p; p = p->next) {
+		if (p->due_ns <= s->now.mono_ns || s->leaving)
+			proxy_touch(p);
+		else
+			due_ns = earlier(due_ns, p->due_ns);
+	}
+	return due_ns;
+}
+
 void leases_step(struct server *s)
 {
 	struct leases *all = s->leases;
@@ -933,12 +951,9 @@ void leases_step(struct server *s)
 	if (all->due_ns <= s->now.mono_ns || s->leaving) {
 		all->due_ns = DTSS_NEVER;
 		for (size_t i = 0; i < PROXY_BUCKETS; i++) {
-			for (struct proxy *p = all->buckets[i]; p; p = p->next) {
-				if (p->due_ns <= s->now.mono_ns || s->leaving)
-					proxy_touch(p);
-				else
-					all->due_ns = earlier(all->due_ns, p->due_ns);
-			}
+			if (all->bucket_due_ns[i] <= s->now.mono_ns || s->leaving)
+				all->bucket_due_ns[i] = bucket_sweep(s, all->buckets[i]);
+			all->due_ns = earlier(all->due_ns, all->bucket_due_ns[i]);
 		}
 	}
 	for (struct proxy *p; (p = all->touched);) {
