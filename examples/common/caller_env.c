@@ -17,6 +17,8 @@
 #define UMASK_KEY "umask="
 #define UMASK_SIZE (1 + sizeof UMASK_KEY "0000")
 #define OWNER_KEY "owner="
+#define CLEAR_ALWAYS_MAX 200 /* A directory with more files is examined only once in CLEAR_GAP_S. */
+#define CLEAR_GAP_S 86400
 
 extern char **environ;
 
@@ -136,16 +138,27 @@ static int env_gather(const char *owner, char **ret_text, size_t *ret_len)
  */
 static void env_clear(const char *dir)
 {
-	DIR *all = opendir(dir);
+	const time_t now = time(NULL);
+	char marker[PATH_LEN_MAX + 48];
 	struct dirent *entry;
 	struct stat st;
+	size_t count = 0;
+	DIR *all;
+	int fd;
 
-	while (all && (entry = readdir(all)))
+	snprintf(marker, sizeof marker, "%s/.cleared", dir);
+	if (lstat(marker, &st) == 0 && llabs(now - st.st_mtime) < CLEAR_GAP_S)
+		return;
+	for (all = opendir(dir); all && (entry = readdir(all)); count++)
 		if (fstatat(dirfd(all), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
-		    st.st_mtime < time(NULL) - CALLER_ENV_KEEP_S)
+		    st.st_mtime < now - CALLER_ENV_KEEP_S)
 			(void)unlinkat(dirfd(all), entry->d_name, 0);
 	if (all)
 		closedir(all);
+	if (count > CLEAR_ALWAYS_MAX && (fd = open(marker, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) >= 0) {
+		(void)futimens(fd, NULL);
+		close(fd);
+	}
 }
 
 /*

@@ -136,13 +136,40 @@ static int caller_saved_env(struct cli *cli, uint64_t number)
 	return caller_set(cli, "here_env", json_integer((json_int_t)number));
 }
 
+static int caller_has_own_env(const struct cli *cli)
+{
+	return json_task_has_image(cli->task) || json_object_get(cli->task, "shared_env");
+}
+
+int caller_slot(struct cli *cli)
+{
+	static const char *const names[] = { "DTSS_SLOT", "DTSS_SLOT_LOCAL" };
+	/* The task's own variables count for its key, and after_run would match the time in them. */
+	const int must_stay_saved = json_object_get(cli->task, "key") || json_object_get(cli->task, "after_run");
+
+	if (cli->no_env || must_stay_saved || caller_has_own_env(cli))
+		return 0;
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+		json_t *env = json_object_get(cli->task, "env");
+
+		if (!getenv(names[i]) || json_object_size(env) >= DTSS_ENV_MAX / 2)
+			continue;
+		if (!env && caller_set(cli, "env", env = json_object()) != 0)
+			return -1;
+		if (json_object_get(env, names[i]) ||
+		    json_object_set_new(env, names[i], json_string(getenv(names[i]))) == 0)
+			unsetenv(names[i]);
+	}
+	return 0;
+}
+
 int caller_env(struct cli *cli)
 {
 	char owner[DTSS_OWNER_LEN_MAX + 1];
 	uint64_t number;
 	int rc;
 
-	if (json_task_has_image(cli->task) || json_object_get(cli->task, "shared_env"))
+	if (caller_has_own_env(cli))
 		return 0;
 	if (cli->no_env)
 		return json_object_get(cli->task, "here") ? caller_saved_env(cli, place_machine()) : 0;

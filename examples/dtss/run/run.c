@@ -26,7 +26,8 @@ int command_run(struct cli *cli)
 		say("--force applies only to artifacts; add --artifact PATTERN");
 		return CLI_NOT_RUN;
 	}
-	if (indices_after(cli) != 0 || caller_place(cli) != 0 || caller_env(cli) != 0 || caller_output(cli) != 0)
+	if (indices_after(cli) != 0 || caller_place(cli) != 0 || caller_slot(cli) != 0 || caller_env(cli) != 0 ||
+	    caller_output(cli) != 0)
 		return CLI_NOT_RUN;
 	if (json_object_get(cli->task, "items")) {
 		if ((cli->no_input || input_warn_ignored(cli->task) == 0) && task_complete(cli, &body) == 0) {

@@ -321,6 +321,8 @@ static int submit_command(struct cli *cli, struct call *call)
 	int rc = caller_place(cli);
 
 	if (rc == 0)
+		rc = caller_slot(cli);
+	if (rc == 0)
 		rc = caller_env(cli);
 	if (rc == 0)
 		rc = task_complete(cli, &body);

@@ -160,6 +160,32 @@ START_TEST(secrets_stay_here)
 }
 END_TEST
 
+#define IN_RUN(time) "DTSS_SLOT=" time " DTSS_SLOT_LOCAL=local" time " "
+#define PRINT_SLOT " -- sh -c 'echo $DTSS_SLOT $DTSS_SLOT_LOCAL'"
+
+START_TEST(the_runs_of_a_schedule_share_one_saved_environment)
+{
+	prints(IN_RUN("1") "dtss run" PRINT_SLOT, "1 local1\n");
+	prints(IN_RUN("2") "dtss run --env DTSS_SLOT=own" PRINT_SLOT, "own local2\n");
+	prints(IN_RUN("3") "dtss submit" PRINT_SLOT " | xargs dtss wait; dtss logs 3", "3 local3\n");
+	prints(IN_RUN("4") "dtss run --no-env" PRINT_SLOT, "\n");
+	prints("ls state/dtss/env | wc -l", "1\n");
+	prints(IN_RUN("5") "dtss submit --key k true; " IN_RUN("6") "dtss submit --key k true", "5\n5\n");
+}
+END_TEST
+
+#define ADD_OLD_FILE "touch -d '401 days ago' state/dtss/env/old; "
+#define COUNT_OLD_FILES "ls state/dtss/env | grep -c old; :"
+
+START_TEST(a_large_directory_of_environments_is_cleared_once_a_day)
+{
+	prints("A=1 dtss run true; " ADD_OLD_FILE "A=2 dtss run true; " COUNT_OLD_FILES, "0\n");
+	prints("(cd state/dtss/env; touch $(seq 300)); " ADD_OLD_FILE "A=3 dtss run true; " COUNT_OLD_FILES, "0\n");
+	prints(ADD_OLD_FILE "A=4 dtss run true; " COUNT_OLD_FILES, "1\n");
+	prints("touch -d '25 hours ago' state/dtss/env/.cleared; A=5 dtss run true; " COUNT_OLD_FILES, "0\n");
+}
+END_TEST
+
 START_TEST(a_directory_that_cannot_be_passed_on_causes_a_warning)
 {
 	exits("d=$(printf 'caf\\351'); mkdir $d; cd $d; dtss run -- true", 0, "will be deleted");
@@ -202,6 +228,8 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_command_has_the_environment_that_is_here);
 	tcase_add_test(tcase, a_directory_that_cannot_be_passed_on_causes_a_warning);
 	tcase_add_test(tcase, secrets_stay_here);
+	tcase_add_test(tcase, the_runs_of_a_schedule_share_one_saved_environment);
+	tcase_add_test(tcase, a_large_directory_of_environments_is_cleared_once_a_day);
 	tcase_add_test(tcase, two_streams_into_one_file_keep_their_order);
 	suite_add_tcase(suite, tcase);
 	return suite;
