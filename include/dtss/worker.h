@@ -90,8 +90,10 @@ struct dtss_held {
 
 enum dtss_heartbeat_flag {
 	DTSS_HEARTBEAT_STOPPING = 1, /* the agent takes no more work */
-	DTSS_HEARTBEAT_NO_EXTENSION =
-		2 /* since 0.7: the worker would not use an extended lease, so it is granted none */
+	/* since 0.7: the worker would not use an extended lease, so it is granted none */
+	DTSS_HEARTBEAT_NO_EXTENSION = 2,
+	/* since 0.8: the assignments so far have reached the worker. Unlike fence_seen, this only measures its lag. */
+	DTSS_HEARTBEAT_RECEIVED = 4
 };
 /* Since 0.3, the upper 24 bits of the flags acknowledge a member list: they repeat dtss_message_answer.members_version. */
 #define DTSS_HEARTBEAT_MEMBERS_SHIFT 8

@@ -53,7 +53,8 @@ static void message_get_heartbeat(struct wire_in *in, struct dtss_message_heartb
 	hb->fence_seen = wire_get64(in);
 	hb->sent_wall_ns = (int64_t)wire_get64(in);
 	hb->kind = wire_in_range(in, wire_get8(in), DTSS_WORKER_AGENT, DTSS_WORKER_PLACEMENT);
-	hb->flags = wire_in_range(in, wire_get8(in), 0, DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_NO_EXTENSION);
+	hb->flags = wire_in_range(in, wire_get8(in), 0,
+				  DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_NO_EXTENSION | DTSS_HEARTBEAT_RECEIVED);
 	hb->max_tasks = wire_in_range(in, wire_get32(in), 0, DTSS_WORKER_TASKS_MAX);
 	hb->used = wire_get32(in);
 	hb->tag_count = wire_get_count(in, DTSS_WORKER_TAGS_MAX, PARTS_STRING_MIN);

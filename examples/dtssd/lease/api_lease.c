@@ -21,7 +21,7 @@ struct body {
 	struct body *complete;
 	size_t handler_count, queue_count, tag_count, complete_count, started_count, returned_count;
 	uint32_t max, slots, prefetch, retry, extended_leases;
-	uint64_t wait_ms, retry_after_ms, delay_ms;
+	uint64_t wait_ms, retry_after_ms, delay_ms, duration_ms;
 	struct dtss_progress progress;
 	struct job_bytes result; /* Its data is NULL if there is none. */
 };
@@ -57,9 +57,11 @@ static const struct json_field result_fields[] = {
 	  .flags = JSON_NULLABLE,
 	  .about = "The job's result: any JSON value of at most 2 MiB" },
 	{ BODY(result_base64), .kind = &kind_text, .about = "A binary result in Base64, instead of result" },
+	{ BODY(duration_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .since = "0.8",
+	  .about = "How long the handler has run" },
 };
 static const struct json_shape completion = { JSON_SHAPE("LeaseCompletion", result_fields, struct body) };
-const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 2, sizeof(struct body), 0, NULL };
+const struct json_shape api_lease_result = { "LeaseResult", result_fields + 1, 3, sizeof(struct body), 0, NULL };
 
 static const struct json_field request_fields[] = {
 	{ BODY(worker), .kind = &kind_text, .min = 1, .about = "Name of this process; required unless max is 0" },
@@ -458,13 +460,15 @@ static void handle(struct exchange *x, int (*step)(struct exchange *x, struct pa
 	exchange_drop_body(x);
 }
 
-static int act(struct exchange *x, uint32_t wanted, struct job_bytes output, const struct dtss_attempt_facts *facts)
+static int act(struct exchange *x, const struct body *b, uint32_t wanted, struct job_bytes output,
+	       const struct dtss_attempt_facts *facts)
 {
 	struct call *c = call_begin(x, 1, 0);
 
 	if (c) {
 		c->actions->lease = strdup(x->segment);
 		c->actions->wanted = wanted;
+		c->actions->report.duration_ms = b->duration_ms;
 		action_begin(c->actions, output, facts);
 	}
 	return 0;
@@ -489,7 +493,8 @@ static int complete_step(struct exchange *x, struct parsed *in)
 {
 	const int rc = result_take(in, in->json, x->body, &in->body);
 
-	return rc != 0 ? rc : act(x, DTSS_REASON_SUCCEEDED, in->body.result, &(struct dtss_attempt_facts){ 0 });
+	return rc != 0 ? rc :
+			 act(x, &in->body, DTSS_REASON_SUCCEEDED, in->body.result, &(struct dtss_attempt_facts){ 0 });
 }
 
 static int extend_step(struct exchange *x, struct parsed *in)
@@ -505,7 +510,7 @@ static int extend_step(struct exchange *x, struct parsed *in)
 	if (json_is_object(json_object_get(in->json, "progress")))
 		output = (struct job_bytes){ text, (size_t)snprintf(text, sizeof text, "%" PRIu64 " %" PRIu64 " %s",
 								    p->done, p->total, p->message ? p->message : "") };
-	return act(x, DTSS_REASON_RUNNING, output, NULL);
+	return act(x, &in->body, DTSS_REASON_RUNNING, output, NULL);
 }
 
 static int fail_step(struct exchange *x, struct parsed *in)
@@ -529,8 +534,8 @@ static int fail_step(struct exchange *x, struct parsed *in)
 	(void)snprintf(lines, len + 1, "%s", error);
 	lines[len] = '\n';
 	facts.message = len ? memcpy(lines + len + 1, error, strcspn(error, "\r\n")) : NULL;
-	return act(x, DTSS_REASON_EXIT, (struct job_bytes){ len ? lines : NULL, len + (len && error[len - 1] != '\n') },
-		   &facts);
+	return act(x, &in->body, DTSS_REASON_EXIT,
+		   (struct job_bytes){ len ? lines : NULL, len + (len && error[len - 1] != '\n') }, &facts);
 }
 
 /* The attempt's record stays, so that a repeated request finds it. */
@@ -540,7 +545,7 @@ static int release_step(struct exchange *x, struct parsed *in)
 						  .delay_ms = in->body.delay_ms,
 						  .keeps_record = 1 };
 
-	return act(x, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
+	return act(x, &in->body, DTSS_REASON_RELEASED, (struct job_bytes){ 0 }, &facts);
 }
 
 /* Adds the names to handlers, and the signatures to the heartbeat's tags. */
@@ -676,13 +681,16 @@ static void take_reports(struct exchange *x, struct call *c, const struct body *
 		if (lease_parse(x, b->started[i], &task, &fence) == 0 && proxy_find(x, task, fence, &h) && h.is_live)
 			proxy_start(h.proxy, fence);
 	for (size_t i = 0; !x->status && i < c->count; i++) {
+		const int is_return = i >= b->complete_count;
+		const struct body *item = is_return ? &(struct body){ .lease = b->returned[i - b->complete_count] } :
+						      &b->complete[i];
 		struct action *a = &c->actions[i];
 
-		a->is_return = i >= b->complete_count;
-		a->lease = strdup(a->is_return ? b->returned[i - b->complete_count] : b->complete[i].lease);
+		a->is_return = is_return;
+		a->lease = strdup(item->lease);
 		a->wanted = a->is_return ? DTSS_REASON_RELEASED : DTSS_REASON_SUCCEEDED;
-		action_begin(a, a->is_return ? (struct job_bytes){ 0 } : b->complete[i].result,
-			     &(struct dtss_attempt_facts){ 0 });
+		a->report.duration_ms = item->duration_ms;
+		action_begin(a, item->result, &(struct dtss_attempt_facts){ 0 });
 	}
 	call_advance(x, 0);
 }

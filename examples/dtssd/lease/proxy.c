@@ -34,6 +34,7 @@ struct proxy {
 	struct leases *all;
 	struct proxy *next, *next_touched, *next_beat;
 	int is_touched, is_beating, is_recalled, error;
+	int has_asked; /* A request for jobs has come since the last heartbeat, so the previous response has arrived. */
 	uint32_t bucket;
 	struct wishes wishes;
 	struct text tags, handlers;
@@ -300,6 +301,7 @@ void proxy_report(struct proxy *p, struct report *r, const struct dtss_attempt_f
 {
 	r->outcome.size = sizeof r->outcome;
 	(void)dtss_attempt_classify(facts, &r->outcome);
+	r->outcome.has_duration = (r->outcome.duration_ms = r->duration_ms) != 0;
 	if (r->outcome.message)
 		r->outcome.message = utf8_cut(r->message, sizeof r->message, r->outcome.message);
 	report_send(p, r);
@@ -442,6 +444,7 @@ int proxy_wait(struct demand *d, const char *name, struct text *tags, struct tex
 	text_swap(tags, &p->tags);
 	text_swap(handlers, &p->handlers);
 	p->wishes = d->wishes;
+	p->has_asked = 1;
 	*link = d;
 	d->proxy = p;
 	all->demand_count++;
@@ -624,6 +627,8 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 		all->tags[hb->tag_count++] = EXTENDED_TAG;
 	else
 		hb->flags |= DTSS_HEARTBEAT_NO_EXTENSION;
+	if (p->wishes.prefetch && p->has_asked)
+		hb->flags |= DTSS_HEARTBEAT_RECEIVED;
 	if (p->wishes.prefetch && hb->tag_count < DTSS_WORKER_TAGS_MAX) {
 		legacy_prefetch_tag(all->prefetch_tag, p->wishes.prefetch);
 		all->tags[hb->tag_count++] = all->prefetch_tag;
@@ -633,7 +638,7 @@ static void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	hb->used = (p->unoffered = load.unoffered) + (uint32_t)hb->held_count;
 	for (struct demand *d = p->demands; d; d = d->next)
 		d->is_offered = 1;
-	p->unheard = 0;
+	p->unheard = p->has_asked = 0;
 	p->knows_leave = all->server->leaving;
 	p->beat_ns = all->server->now.mono_ns;
 	proxy_touch(p);

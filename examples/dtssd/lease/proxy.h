@@ -57,13 +57,14 @@ struct demand {
 	uint64_t closed_seq; /* It takes only the assignments up to this event; 0: it is open. */
 };
 
-/* The end of an attempt on its way to the engine. Its owner sets the first five members. */
+/* The end of an attempt on its way to the engine. Its owner sets the first six members. */
 struct report {
 	void (*done)(struct report *report, int result); /* 0: it is durable. DTSS_E_FENCED, or a temporary error. */
 	dtss_task_id task;
 	uint64_t fence;
 	uint32_t attempt;
-	int is_storing; /* Its result is being written; call proxy_touch() after clearing this. */
+	int is_storing;       /* Its result is being written; call proxy_touch() after clearing this. */
+	uint64_t duration_ms; /* as the client has measured it, or 0 */
 	struct dtss_typed_outcome outcome;
 	char message[DTSS_DETAIL_LEN_MAX + 1], packed[DTSS_DETAIL_LEN_MAX + 1];
 	struct report *next;

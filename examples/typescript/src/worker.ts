@@ -53,6 +53,7 @@ export interface WorkOptions {
 /** A success that waits for the next lease call. */
 interface Completion {
   body: object;
+  durationMs: number;
   settle: (isRecorded: boolean) => void;
 }
 
@@ -191,8 +192,12 @@ export class Worker implements Host {
   private demand(): Demand {
     const { concurrency: slots = 1, prefetch = 0 } = this.options, max = Math.min(slots + prefetch, LEASES_MAX);
     if (this.leasing.signal.aborted || this.isPrefetching) return { max: 0 };
-    if (max > slots && performance.now() >= this.prefetchesFrom) return { max, slots, prefetch: max - slots };
+    if (this.mayPrefetch()) return { max, slots, prefetch: max - slots };
     return { max: Math.max(0, this.free - this.offered) };
+  }
+
+  private mayPrefetch(): boolean {
+    return Boolean(this.options.prefetch) && performance.now() >= this.prefetchesFrom;
   }
 
   private pausePrefetching(ms: number): void {
@@ -204,12 +209,13 @@ export class Worker implements Host {
     const completions = this.completions.splice(0), { started, returned } = this.reserve.takeNews();
     const waits = demand.max > 0 && !this.isWaiting && !completions.length && !returned.length;
     const offered = demand.slots ? 0 : demand.max, asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
+    const prefetches = this.mayPrefetch();
     const call: Call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = {
       ...this.identity,
       ...demand,
       wait_ms: call.waitMs ?? 0,
-      complete: completions.map((each) => each.body),
+      complete: completions.map(({ body, durationMs }) => (prefetches ? { ...body, duration_ms: durationMs } : body)),
       extended_leases: asks || undefined,
       started: started.length ? started : undefined,
       returned: returned.length ? returned.map((each) => each.lease) : undefined,
@@ -225,7 +231,7 @@ export class Worker implements Host {
     try {
       reply = await this.post("/leases", body, call);
     } catch (error) {
-      const mentionsPrefetching = demand.slots || body.started || body.returned;
+      const mentionsPrefetching = prefetches || body.started || body.returned;
       const isOldScheduler = (asks || mentionsPrefetching) && (error as DtssError).reason === "unknown_field";
       if (isOldScheduler && mentionsPrefetching) this.pausePrefetching(ASK_AGAIN_MS);
       else if (isOldScheduler) this.extendedLeasesRefusedAt = performance.now();
@@ -287,7 +293,8 @@ export class Worker implements Host {
     this.free--;
     this.running.add(attempt);
     await this.awaitTurn();
-    const outcome = await attempt.run(this.handlers.get(lease.handler)!);
+    const startedAt = performance.now(), outcome = await attempt.run(this.handlers.get(lease.handler)!);
+    const durationMs = Math.ceil(performance.now() - startedAt);
     this.running.delete(attempt);
     this.reserve.end(lease);
     if (outcome && outcome.verb !== "complete") await this.report(lease, outcome, attempt);
@@ -298,7 +305,7 @@ export class Worker implements Host {
     else this.schedule();
     if (outcome?.verb !== "complete") return;
     const body = { lease: lease.lease, ...outcome.body };
-    const isRecorded = await new Promise((settle) => this.completions.push({ body, settle }));
+    const isRecorded = await new Promise((settle) => this.completions.push({ body, durationMs, settle }));
     if (!isRecorded) await this.report(lease, outcome, attempt);
   }
 

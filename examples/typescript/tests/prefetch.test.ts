@@ -90,7 +90,7 @@ scenario("a worker does not prefetch by default, or from an older scheduler", as
     const { server, client } = await setUp(t), json = { error: "unknown", code: "INVALID", reason: "unknown_field" };
     let refusals = 0, plain = 0;
     const url = await gateway(t, server.url, (_, body) => {
-      if (/"(slots|prefetch|started|returned)"/.test(body)) return (refusals++, { status: 400, json });
+      if (/"(slots|prefetch|started|returned|duration_ms)"/.test(body)) return (refusals++, { status: 400, json });
       plain += Number(!body.includes("extended_leases"));
       return undefined;
     });

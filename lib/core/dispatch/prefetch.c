@@ -70,12 +70,12 @@ void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct w
 }
 
 /* The average starts from 0, so that a slow first commit does not make a near worker distant. */
-void prefetch_confirmed(struct dtss_time now, struct worker *w)
+void prefetch_confirmed(struct dtss_time now, struct worker *w, const struct dtss_heartbeat *hb)
 {
 	struct prefetch *p = &w->prefetch;
 	const uint64_t us = (now.mono_ns - p->timed_ns) / 1000;
 
-	if (!p->timed_fence || w->fence_seen < p->timed_fence)
+	if (!p->timed_fence || (hb->fence_seen < p->timed_fence && !(hb->flags & DTSS_HEARTBEAT_RECEIVED)))
 		return;
 	p->lag_us = prefetch_average(p->lag_us, us < PREFETCH_LAG_US_MAX ? us : PREFETCH_LAG_US_MAX);
 	p->timed_fence = 0;

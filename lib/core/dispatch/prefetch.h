@@ -45,8 +45,8 @@ void prefetch_ended(const struct dtss_sched *s, struct dtss_time now, struct wor
 		    uint64_t duration_ms);
 /* Starts to measure the worker's lag with this grant, unless an earlier grant is being timed. */
 void prefetch_granted(const struct dtss_sched *s, struct dtss_time now, struct worker *w, uint64_t fence);
-/* Completes that measurement if w->fence_seen, which a heartbeat has just set, confirms the timed grant. */
-void prefetch_confirmed(struct dtss_time now, struct worker *w);
+/* Completes that measurement if the heartbeat confirms the timed grant. */
+void prefetch_confirmed(struct dtss_time now, struct worker *w, const struct dtss_heartbeat *hb);
 /* Closes the window. It reopens with new successes, and widens only as later grants are confirmed. */
 void prefetch_close_window(struct worker *w);
 

@@ -275,7 +275,7 @@ static void heartbeat_load(struct dtss_sched *s, struct dtss_time now, struct wo
 	w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 	absence_heard(s, now, w, hb->epoch);
 	heartbeat_hears(s, w, hb->fence_seen);
-	prefetch_confirmed(now, w);
+	prefetch_confirmed(now, w, hb);
 	unknown = heartbeat_listed(s, now, w, hb);
 	heartbeat_unlisted(s, now, w, hb);
 	w->foreign = unknown + (used > hb->held_count ? used - (uint32_t)hb->held_count : 0);
@@ -366,7 +366,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 		heartbeat_note(now, w, hb);
 		w->follows_ns = hb->epoch == s->epoch ? now.mono_ns : 0;
 		w->fence_seen = hb->fence_seen;
-		prefetch_confirmed(now, w);
+		prefetch_confirmed(now, w, hb);
 		w->members_version = heartbeat_members_version(s, hb);
 		s->answer_seq = w->event_seq;
 		return 0;

@@ -181,7 +181,7 @@ static void engine_heartbeat(struct dtss_node *n, struct dtss_time now, const st
 	size_t len;
 
 	message.u.heartbeat.heartbeat = *heartbeat;
-	message.u.heartbeat.heartbeat.flags &= DTSS_HEARTBEAT_STOPPING;
+	message.u.heartbeat.heartbeat.flags &= DTSS_HEARTBEAT_STOPPING | DTSS_HEARTBEAT_RECEIVED;
 	len = dtss_message_encode(&message, NULL, 0);
 	if (!node_trace_call(n, &out, TRACE_HEARTBEAT, 0, now, 0, len))
 		return;

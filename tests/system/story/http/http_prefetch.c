@@ -8,6 +8,7 @@ Suite *suite_story_http_prefetch(void);
 static const char *const scenarios[] = {
 	"without_prefetch_nothing_is_held",
 	"a_response_has_at_most_max_leases_in_order",
+	"a_distant_worker_holds_the_work_of_two_round_trips",
 	"a_timeout_begins_with_the_start",
 	"a_cancellation_takes_the_job_back",
 	"a_pause_takes_the_jobs_back",

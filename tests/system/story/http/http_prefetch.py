@@ -3,7 +3,7 @@
 
 import time
 
-from harness import Scheduler, main, receive, same, until
+from harness import Client, DelayingProxy, Scheduler, main, receive, same, until
 
 LONG_MS = 30000  # A request with this wait must be answered by an event.
 ASKING = {"worker": "w", "handlers": ["h"], "max": 9, "slots": 1, "prefetch": 8}
@@ -82,6 +82,19 @@ def a_response_has_at_most_max_leases_in_order():
         sizes.add(len(leases))
         seen += [(lease["id"], lease["attempt"]) for lease in leases]
     same((seen, max(sizes)), ([(first + i, 1) for i in range(200)], 3))
+
+
+def a_distant_worker_holds_the_work_of_two_round_trips():
+    server = Scheduler("memory")
+    server.call("/tasks", [{"handler": "h"}] * 500)
+    far, leases = Client(DelayingProxy(server, 300).url), []
+
+    def gets_its_maximum():
+        complete = [{"lease": name, "duration_ms": 20} for name in names(leases)]
+        leases[:] = ask(far, complete=complete)["leases"]
+        return len(leases) == ASKING["max"]
+
+    until(gets_its_maximum, "the window opens")
 
 
 def a_timeout_begins_with_the_start():

@@ -618,7 +618,8 @@ static void call_prefetching(struct described *d, struct http_reply *reply, cons
 		described_call(d, reply, run, "POST", LEASES, body);
 		if (strstr(reply->body, "\"prefetched\":true"))
 			break;
-		snprintf(complete, sizeof complete, "{\"lease\":\"%s\"}", http_text(reply, "leases.0.lease"));
+		snprintf(complete, sizeof complete, "{\"lease\":\"%s\",\"duration_ms\":1}",
+			 http_text(reply, "leases.0.lease"));
 	}
 	snprintf(body, sizeof body, "{\"max\":0,\"started\":[\"%s\"],\"returned\":[\"%s\"]}",
 		 http_text(reply, "leases.0.lease"), http_text(reply, "leases.1.lease"));
@@ -633,7 +634,7 @@ static void call_prefetching(struct described *d, struct http_reply *reply, cons
 static void call_lease_routes(struct described *d, struct http_reply *reply, const struct dtssd_run *run)
 {
 	static const char *const calls[][3] = {
-		{ ",\"args_base64\":\"/w==\"", "complete", "{\"result_base64\":\"/w==\"}" },
+		{ ",\"args_base64\":\"/w==\"", "complete", "{\"result_base64\":\"/w==\",\"duration_ms\":1}" },
 		{ ",\"timeout_ms\":600000,\"env\":{\"A\":\"b\"}", "complete", "{\"result\":1}" },
 		{ ",\"headers\":{\"traceparent\":\"t\"}", "release", "{\"delay_ms\":600000}" },
 		{ ",\"array\":\"0\"", "fail", "{\"error\":\"e\",\"retry\":true,\"retry_after_ms\":600000}" },
