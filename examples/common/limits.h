@@ -103,6 +103,7 @@
 #define ORPHAN_MS_DEFAULT 3600000     /* somebody notices that the scheduler died, and starts it again */
 
 /* event streams */
+#define EXPIRY_HEADER "Dtss-Certificate-Warning" /* the scheduler's certificate or its CA is about to expire */
 #define LAST_ID_HEADER "Last-Event-ID"
 #define STREAMS_MAX 1000            /* open at once: one for each browser of a large team */
 #define STREAM_TICK_MS 100          /* New events are collected so long, and then written together. */

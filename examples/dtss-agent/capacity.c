@@ -40,7 +40,7 @@ static void capacity_resize(const struct capacity *c, struct dtss_agent *engine,
 	uint32_t slots = c->offered + (c->waiting < c->waiting_max ? c->waiting : c->waiting_max);
 
 	slots = slots < DTSS_WORKER_TASKS_MAX ? slots : DTSS_WORKER_TASKS_MAX;
-	(void)dtss_agent_resize(engine, now, c->held || c->provisional ? 0 : slots); /* It is within the limit. */
+	(void)dtss_agent_resize(engine, now, c->held || c->blocked || c->provisional ? 0 : slots); /* It is valid. */
 }
 
 void capacity_count_waiting(struct capacity *c, struct dtss_agent *engine, struct dtss_time now, int change)

@@ -13,6 +13,7 @@ struct capacity {
 	uint32_t waiting;        /* attempts that only wait to store their artifacts */
 	uint32_t waiting_max;    /* so many of them do not occupy a slot */
 	int held;                /* 1: it offers none for now */
+	int blocked;             /* 1: it offers none, because it cannot deliver output; capacity_hold() applies it */
 	int provisional;         /* 1: it offers none before capacity_confirm() */
 	uint32_t downloads;      /* how many results of dependencies one attempt may fetch at a time */
 	uint64_t grow_ns;        /* when to offer more again */

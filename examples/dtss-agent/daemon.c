@@ -266,7 +266,7 @@ static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 	enum agent_link link = agent_transport_link(d->transport, &status, &why);
 	int tls = link == AGENT_LINK_DOWN && status == AGENT_STATUS_TLS;
 
-	if (tls && !d->was_up && finder_tls_failed(&d->finder)) {
+	if (tls && !d->was_up && !d->settings->retries_tls && finder_tls_failed(&d->finder)) {
 		log_line(LOG_ERROR, "cannot connect to the scheduler at %s: %s", server, why);
 		d->over = d->status = 1;
 		return;
@@ -290,11 +290,15 @@ static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 	} else if (link == AGENT_LINK_DOWN) {
 		log_line(d->was_up && !tls ? LOG_INFO : LOG_WARNING,
 			 "cannot reach the scheduler at %s: %s; retrying until it responds", server, why);
-		d->outage_ns = d->outage_ns ? d->outage_ns : now.mono_ns + RESTART_S * 1000 * NS_PER_MS;
+		d->outage_ns = d->outage_ns ? d->outage_ns : now.mono_ns + RESTART_S * NS_PER_S;
 	} else if (link == AGENT_LINK_REFUSED && status == 401) {
 		daemon_token_rejected(d, server);
 	} else if (link == AGENT_LINK_REFUSED && d->was_up) {
 		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; retrying", server, why);
+	} else if (link == AGENT_LINK_REFUSED && status == 403 && d->settings->has_default_name && !d->signals &&
+		   (d->next_name = credentials_required_name(&d->client, d->settings->name))) {
+		log_line(LOG_INFO, "restarting as %s, because the token does not permit the host name", d->next_name);
+		d->over = d->status = 1;
 	} else if (link == AGENT_LINK_REFUSED) {
 		log_line(LOG_ERROR, "the scheduler at %s rejected this agent: %s", server, why);
 		d->over = d->status = 1;
@@ -493,6 +497,27 @@ static void daemon_alone(struct agent_daemon *d, struct dtss_time now)
 	daemon_tell_alone(d, now, until_ns);
 }
 
+/* A link outlives the scheduler's certificate, but output needs new connections. Heartbeats wake the loop for the probes. */
+static void daemon_check_tls(struct agent_daemon *d, struct dtss_time now)
+{
+	const int was_blocked = d->capacity.blocked;
+	const int may_probe = d->probe.state != POST_BUSY &&
+			      now.mono_ns >= d->probe.begun_ns + RETRY_MS_MAX * NS_PER_MS;
+
+	if (d->probe.state == POST_CONNECTED || d->link != AGENT_LINK_UP) {
+		post_fini(&d->client, &d->probe);
+		d->client.tls_failed = d->capacity.blocked = 0;
+	} else if (d->probe.tls_cause && !was_blocked) {
+		log_line(LOG_ERROR, "taking no new tasks until their output can be delivered: %s", d->probe.tls_cause);
+		d->capacity.blocked = 1;
+	} else if (d->client.tls_failed && may_probe) {
+		post_fini(&d->client, &d->probe);
+		(void)post_connect(&d->client, &d->probe);
+	}
+	if (d->capacity.blocked != was_blocked)
+		capacity_hold(&d->capacity, d->engine, now, d->capacity.held);
+}
+
 static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 {
 	struct dtss_agent_action action;
@@ -504,6 +529,7 @@ static void daemon_round(struct agent_daemon *d, uint64_t *ret_until_ns)
 	daemon_signals(d, now);
 	daemon_messages(d, now);
 	daemon_alone(d, now);
+	daemon_check_tls(d, now);
 	containers_receive(&d->containers, now);
 	d->attempts.checks_program = d->reexec.phase == REEXEC_CHECKING;
 	*ret_until_ns = attempts_step(&d->attempts, now);

@@ -20,6 +20,7 @@ struct settings {
 	struct command_line command;
 	const char *server;
 	const char *name;
+	int has_default_name; /* 1: name is the host's */
 	const char *address;
 	const char *tags[DTSS_WORKER_TAGS_MAX];
 	size_t tag_count;
@@ -40,6 +41,7 @@ struct settings {
 	int enforce;
 	struct container_options containers;
 	int poll_only;
+	int retries_tls;
 	const char *token_file;
 	const char *join;           /* the line of --join, or NULL */
 	struct join *joined;        /* the saved join whose credentials are in use, or NULL */
@@ -59,6 +61,7 @@ struct agent_daemon {
 	struct dtss_transport *transport;
 	struct post_client client;
 	struct finder finder;
+	struct post probe; /* after a TLS failure, finds out whether handshakes succeed */
 	struct journal journal;
 	char prefetch_tag[DTSS_TAG_LEN_MAX + 1];
 	char replaces[JOURNAL_ENDED_MAX][DTSS_TAG_LEN_MAX + 1]; /* tags that declare earlier agents dead, or empty */
@@ -98,7 +101,8 @@ struct agent_daemon {
 	uint64_t fenced;    /* attempts whose expired lease has been logged */
 	struct curl_waitfd *fds;
 	size_t fds_cap;
-	char *worker; /* the name in a URL */
+	char *worker;    /* the name in a URL */
+	char *next_name; /* if not NULL, the caller restarts the agent under this name, and frees it */
 	char dir[PATH_LEN_MAX];
 	char ca_copy[PATH_LEN_MAX + 8]; /* the CA certificates, for tasks of other users; "": not needed */
 	char *store_file;               /* the absolute path, if --server is a file */

@@ -486,6 +486,7 @@ void agent_daemon_close(struct agent_daemon *d)
 	watches_fini(&d->watches, &d->client);
 	if (d->transport)
 		d->transport->ops->close(d->transport);
+	post_fini(&d->client, &d->probe);
 	finder_close(&d->finder);
 	post_client_fini(&d->client);
 	dtss_agent_destroy(d->engine);

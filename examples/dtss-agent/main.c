@@ -310,6 +310,8 @@ static const struct option_def defs[] = {
 	  FILE_NAME(tls.cert) },
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)",
 	  FILE_NAME(tls.key) },
+	{ "retry-tls", NULL, "keep trying after a certificate error at the start, instead of exiting",
+	  FLAG(retries_tls), .release = "0.8" },
 	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection", FLAG(poll_only) },
 	{ "grace", "SECONDS",
 	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "
@@ -323,7 +325,7 @@ static const struct option_def defs[] = {
 };
 
 static const struct option_group groups[] = {
-	{ "Connection", "server join token-file ca client-cert client-key name poll address" },
+	{ "Connection", "server join token-file ca client-cert client-key retry-tls name poll address" },
 	{ "Capacity", "slots prefetch queues tags resource enforce" },
 	{ "Task execution",
 	  "user users users-file allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
@@ -469,6 +471,7 @@ static int complete(struct settings *s)
 	if (s->name && (refusal = read_name(s, s->name)) != NULL)
 		return options_refuse(PROGRAM, "--join: the invitation has the invalid worker name \"%s\": %s", s->name,
 				      refusal);
+	s->has_default_name = !s->name;
 	if (!s->name && read_name(s, host) != NULL)
 		return options_refuse(PROGRAM, "the host name is not a valid worker name; set one with --name");
 	tag_on(s, by_name, s->name);
@@ -520,6 +523,9 @@ static int serve(struct settings *s, const struct state *saved)
 	if (rc == 0)
 		rc = agent_daemon_run(&daemon);
 	agent_daemon_close(&daemon);
+	if (daemon.next_name)
+		reexec_with_name(&s->command, daemon.next_name, &daemon.capacity.inherited);
+	free(daemon.next_name);
 	return rc;
 }
 

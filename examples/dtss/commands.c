@@ -226,6 +226,10 @@ const struct command commands[] = {
 	  "This creates a CA, a server certificate, an admin token and dtssd.conf in $XDG_CONFIG_HOME/dtss or "
 	  "~/.config/dtss (/etc/dtss for root). Existing files are kept. Afterwards, your dtss commands connect to this scheduler by default.",
 	  0, 0, .run = command_cluster_init, .flags = COMMAND_LOCAL },
+	{ "cluster renew", "",
+	  "Renew the server certificate if it expires within 60 days.\n"
+	  "This needs ca.key from dtss cluster init. dtssd loads the new certificate within a minute.",
+	  0, 0, .run = command_cluster_renew, .flags = COMMAND_LOCAL },
 	{ "cluster invite", "[NAME]",
 	  "Print a command that adds a worker; run it on the worker's machine.\n"
 	  "The printed command works only once. NAME sets the worker's name.",

@@ -13,7 +13,7 @@ _dtss_commands='run submit ls errors show logs result artifacts step progress wa
 _dtss_seconds() {
 	case $1 in
 	cell) echo add ls rm ;;
-	cluster) echo status init invite remove recover resume ;;
+	cluster) echo status init renew invite remove recover resume ;;
 	cron) echo next ;;
 	group) echo ls close ;;
 	limit) echo ls set ;;

@@ -137,6 +137,7 @@ static const struct {
 	    { "Continue with this member alone", "dtss cluster recover --yes /var/lib/dtss/raft" } } },
 	{ "cluster remove",
 	  { { "Remove a member whose machine is gone", "dtss cluster remove http://sched3.example.org:8080" } } },
+	{ "cluster renew", { { "Renew the certificate if it is due", "dtss cluster renew" } } },
 	{ "cluster resume", { { "Continue after you have inspected a restored store", "dtss cluster resume" } } },
 	{ "cluster status", { { "Show which scheduler is the leader", "dtss cluster status" } } },
 	{ "usage",

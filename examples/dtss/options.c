@@ -374,6 +374,8 @@ static const struct option_def options[] = {
 	  .commands = "up", .flags = UP_PATH },
 	{ "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)",
 	  .set = cluster_init_set_host, .commands = "cluster.init" },
+	{ "force", NULL, "renew the certificate even if 60 days or more remain", FLAG(force),
+	  .commands = "cluster.renew", .release = "0.8" },
 	{ "yes", NULL, "recover the member, instead of only inspecting it (-y)", FLAG(yes),
 	  .commands = "cluster.recover" },
 	{ "cells", "N,N",

@@ -241,7 +241,7 @@ static int open_node(struct dtssd *d)
 	else /* No entry is evicted until the cluster's settings are known. */
 		rc = api_audit_configure(&d->server, DTSS_AUDIT_BYTES_MAX);
 	if (rc == 0)
-		rc = cell_wires_open(&d->wires, d->server.node, d->settings.tls_ca);
+		rc = cell_wires_open(&d->wires, d->server.node, d->settings.tls.ca);
 	if (rc == 0)
 		rc = dtss_node_notify_default(d->server.node, d->settings.notify_run);
 	if (rc != 0)
@@ -628,6 +628,7 @@ static void one_round(struct dtssd *d)
 	connections_sweep(&s->connections);
 	tell_news(s, &d->told);
 	pause_log(s, &d->pause_logged);
+	tls_watch(s->tls, &d->settings.tls, s->now.wall_ns / NS_PER_S);
 	machine_trim_memory(&d->trim_ns, s->now.mono_ns);
 	metrics_round(s->metrics, s->now.mono_ns, dtss_now().mono_ns);
 }

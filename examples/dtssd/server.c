@@ -400,6 +400,8 @@ static enum MHD_Result send_reply(struct exchange *x)
 
 	if (x->flaw.status || (connection_is_last(x->peer) && x->status != MHD_HTTP_SWITCHING_PROTOCOLS))
 		MHD_add_response_header(x->response, MHD_HTTP_HEADER_CONNECTION, "close");
+	if (x->server->expiry_warning[0])
+		MHD_add_response_header(x->response, EXPIRY_HEADER, x->server->expiry_warning);
 	identity_report(x);
 	leader_report(x);
 	origin_report(x);

@@ -45,6 +45,7 @@ struct sql_outbox;
 struct server {
 	struct MHD_Daemon *daemon;
 	struct MHD_Daemon *plain; /* serves the file socket if the port uses TLS; otherwise NULL */
+	char expiry_warning[128]; /* not empty if the certificate or its CA expires soon */
 	struct tls *tls;          /* NULL: the port is plain */
 	struct grpc *grpc;        /* NULL: no client has used HTTP/2 yet */
 	const struct dtss_mem *mem;

@@ -60,7 +60,9 @@ unit() { # NAME SED-EXPRESSION...
 		-e "s|^ExecStart=/usr/local\(.*\)|EnvironmentFile=/etc/default/$name\nExecStart=/usr\1 \$OPTIONS|" "$@" \
 		"$here/../../examples/$name/$name.service" >"debian/dtss/usr/lib/systemd/system/$name.service"
 }
-unit dtss-agent
+has_renew() { [ -e "$source/examples/dtss/cluster/renew.c" ]; } # Releases before 0.8 lack it, and --retry-tls too.
+unit dtss-agent -e "$(has_renew || echo 's| --retry-tls||')"
+! has_renew || install -m 644 "$here"/dtss-renew.* debian/dtss/usr/lib/systemd/system/
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|' \
 	-e 's|/usr/bin/dtssd |&--config /etc/dtss/package.conf |'
 

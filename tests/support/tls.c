@@ -43,7 +43,7 @@ static void issue(struct tls_pair *ret, const char *dir, const char *file, struc
 	struct problem p;
 
 	if (issuer)
-		ca = (struct certificate){ file_text(issuer->cert), file_text(issuer->key) };
+		ca = (struct certificate){ file_text(issuer->cert), file_text(issuer->key), 0 };
 	request.from_s = time(NULL) - 10 * DAY_S;
 	request.until_s = time(NULL) + days * DAY_S;
 	ck_assert_msg(certificate_create(&made, &request, issuer ? &ca : NULL, &p) == 0, "%s", p.sentence);
@@ -60,9 +60,9 @@ void tls_files_make(struct tls_files *f)
 	static const char *const here[] = { "localhost", "127.0.0.1", "::1" }, *const other[] = { "other.example" };
 	const struct certificate_request ca = { .use = CERTIFICATE_CA, .name = "test CA" };
 	const struct certificate_request foreign_ca = { .use = CERTIFICATE_CA, .name = "foreign CA" };
-	const struct certificate_request server = { CERTIFICATE_SERVER, "dtssd", here, 3, 0, 0 };
-	const struct certificate_request elsewhere = { CERTIFICATE_SERVER, "dtssd", other, 1, 0, 0 };
-	const struct certificate_request not_server = { CERTIFICATE_CLIENT, "dtssd", here, 3, 0, 0 };
+	const struct certificate_request server = { CERTIFICATE_SERVER, "dtssd", here, 3, 0, 0, NULL };
+	const struct certificate_request elsewhere = { CERTIFICATE_SERVER, "dtssd", other, 1, 0, 0, NULL };
+	const struct certificate_request not_server = { CERTIFICATE_CLIENT, "dtssd", here, 3, 0, 0, NULL };
 	const struct certificate_request client = { .use = CERTIFICATE_CLIENT, .name = "alice" };
 
 	snprintf(f->dir, sizeof f->dir, "/tmp/dtss-tls-XXXXXX");

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/net/credentials.h"
 
+#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
 #include "common/saved.h"
+#include "dtss-agent/limits.h"
 #include "dtss-agent/net/join.h"
 
 #define EXIT_USAGE 2
@@ -115,6 +117,27 @@ int credentials_reread(const struct settings *s, struct token *ret_token, struct
 	if (rc == 0 && !s->token_file)
 		s->joined->token = *ret_token;
 	return rc < 0 ? rc : 1;
+}
+
+char *credentials_required_name(struct post_client *client, const char *host)
+{
+	struct dtss_principal self = { .role = DTSS_ROLE_WORKER };
+	struct post post = { 0 };
+	const char *role = "";
+	char *name;
+	json_t *body;
+
+	(void)post_begin(client, &post, "/api/v2/whoami", POST_JSON, NULL, 0, POST_TIMEOUT_MS);
+	for (; post.state == POST_BUSY; (void)post_step(client))
+		(void)curl_multi_poll(client->multi, NULL, 0, POST_TIMEOUT_MS, NULL);
+	body = post.status == 200 ? json_loadb(post.response, post.len, 0, NULL) : NULL;
+	if (json_unpack(body, "{ss ss}", "name", &self.name, "role", &role) != 0 || strcmp(role, "worker") != 0 ||
+	    dtss_principal_may_worker(&self, DTSS_RIGHT_WORK, &(struct dtss_worker_view){ .name = host }) ||
+	    asprintf(&name, "%s~%s", self.name, host) < 0)
+		name = NULL;
+	json_decref(body);
+	post_fini(client, &post);
+	return name;
 }
 
 static int credentials_token(struct settings *s)

@@ -111,17 +111,22 @@ static int join_write(char *path, const char *bytes, size_t len, struct problem 
 	return error ? problem_set(p, DTSS_E_IO, "cannot write %s: %s", path, strerror(error)) : 0;
 }
 
+/* A file that has these certificates followed by others is kept, because the operator has appended the next CA. */
 static int join_write_pem(char *path, const char *ca, struct problem *p)
 {
+	char existing[2 * JOIN_LINE_MAX];
 	struct text pem = { 0 };
-	int rc;
+	int rc = 0;
 
 	for (size_t len; ca && *ca; ca += len + (ca[len] != '\0')) {
 		len = strcspn(ca, "~");
 		join_add_pem(&pem, ca, len);
 	}
-	rc = pem.failed ? problem_set(p, DTSS_E_NOMEM, "out of memory") :
-			  join_write(path, pem.bytes ? pem.bytes : "", pem.len, p);
+	if (pem.failed)
+		rc = problem_set(p, DTSS_E_NOMEM, "out of memory");
+	else if (file_head(path, existing, sizeof existing) <= (ssize_t)pem.len || !pem.len ||
+		 memcmp(existing, pem.bytes, pem.len) != 0)
+		rc = join_write(path, pem.bytes ? pem.bytes : "", pem.len, p);
 	text_fini(&pem);
 	return rc;
 }

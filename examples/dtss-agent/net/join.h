@@ -10,7 +10,7 @@
  *
  * The agent exchanges the invitation for a worker token once. It saves the line, its name, the token and the members that it
  * learns in the work directory as join.json, or as join-NAME.json with --name.
- * The CA file beside it is rewritten from the line at each start.
+ * The CA file beside it is rewritten from the line at each start, unless certificates have been appended to it.
  */
 #define JOIN_LINE_MAX 16384
 

@@ -340,6 +340,7 @@ int post_step(struct post_client *client)
 			continue;
 		(void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &post);
 		done++;
+		client->tls_failed |= post->link && dtss_tls_cause((int)result, post->error);
 		post_unlink(post);
 		if (result == CURLE_OK && post->connect_only) {
 			post->state = POST_CONNECTED; /* Removing the handle would close the connection. */

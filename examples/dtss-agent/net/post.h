@@ -24,6 +24,7 @@ struct post_client {
 	struct post *busy;             /* the requests to base that are in flight */
 	int clustered;                 /* a response has shown that the scheduler is one of several */
 	uint64_t failed_ns;            /* when a request last got no response */
+	int tls_failed;                /* 1: a request to base has had a TLS failure; the owner clears it */
 	struct dtss_tls_config tls;    /* resolved; the caller sets it after post_client_init() */
 	struct near near;              /* whoever serves a file; or none */
 };

@@ -181,6 +181,19 @@ void reexec_afresh(const struct command_line *line)
 	execv(line->path, line->argv);
 }
 
+void reexec_with_name(const struct command_line *line, char *name, const struct rlimit *files)
+{
+	char **argv = calloc((size_t)line->argc + 3, sizeof *argv);
+
+	if (argv && setrlimit(RLIMIT_NOFILE, files) == 0) {
+		memcpy(argv, (char *[]){ line->argv[0], (char *)"--name", name }, 3 * sizeof *argv);
+		memcpy(argv + 3, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
+		execv(line->path, argv);
+	}
+	log_line(LOG_ERROR, "cannot restart with --name %s: %s", name, strerror(errno));
+	free(argv);
+}
+
 /* A busy agent may always have a task that is starting, so after a while it takes no new ones. */
 static void wait_step(struct agent_daemon *d, struct dtss_time now)
 {

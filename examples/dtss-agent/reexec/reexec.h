@@ -3,6 +3,7 @@
 #define AGENT_REEXEC_H
 
 #include <stdint.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <dtss.h>
 #include "common/limits.h"
@@ -63,6 +64,8 @@ void reexec_request(struct agent_daemon *d, struct dtss_time now, enum reexec_re
 void reexec_step(struct agent_daemon *d, struct dtss_time now, uint64_t *ret_again_ns);
 /* Starts the agent afresh, after the state could not be restored. The guard then kills the tasks. Returns only on failure. */
 void reexec_afresh(const struct command_line *line);
+/* Starts a closed agent again with --name, and with the original limit on open files. Returns only after logging an error. */
+void reexec_with_name(const struct command_line *line, char *name, const struct rlimit *files);
 
 /* These save or restore the parts of the daemon; resume.c. Restoring needs them at different times. */
 void gpus_transfer(struct gpus *gpus, struct state s);

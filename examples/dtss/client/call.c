@@ -122,8 +122,12 @@ void call_doubt(struct call *call)
 static size_t response_header(char *line, size_t one, size_t count, void *ctx)
 {
 	const char *value = call_header_value(line, count, LEFT_OUT_HEADER);
+	const char *expiry = call_header_value(line, count, EXPIRY_HEADER);
+	static int expiry_headers;
 	uint64_t *left_out = ctx;
 
+	if (expiry && expiry_headers++ == 0 && isatty(STDERR_FILENO))
+		say("warning: %.*s", (int)strcspn(expiry, "\r\n"), expiry);
 	identity_check(line, count);
 	members_header(line, count);
 	cells_header(line, count);

@@ -72,6 +72,7 @@ static int pair_export(const struct pair *pair, struct certificate *ret)
 	gnutls_datum_t pem;
 	int rc = gnutls_x509_crt_export2(pair->cert, GNUTLS_X509_FMT_PEM, &pem);
 
+	ret->until_s = gnutls_x509_crt_get_expiration_time(pair->cert);
 	rc = rc ? rc : take_text(&ret->cert, &pem);
 	rc = rc ? rc : gnutls_x509_privkey_export2_pkcs8(pair->key, GNUTLS_X509_FMT_PEM, NULL, GNUTLS_PKCS_PLAIN, &pem);
 	return rc ? rc : take_text(&ret->key, &pem);
@@ -122,19 +123,43 @@ static int set_identifiers(gnutls_x509_crt_t cert, gnutls_x509_crt_t issuer)
 	return gnutls_x509_crt_set_authority_key_id(cert, id, len);
 }
 
+/* Takes the key and the hosts of a certificate that the CA has issued. */
+static int inherit(struct pair *made, struct certificate *pem, const struct pair *ca)
+{
+	const unsigned at_any_time = GNUTLS_VERIFY_DISABLE_TIME_CHECKS | GNUTLS_VERIFY_DISABLE_TRUSTED_TIME_CHECKS;
+	const char *const oid = GNUTLS_X509EXT_OID_SAN;
+	gnutls_datum_t hosts = { 0 };
+	unsigned flaws = 0, is_critical;
+	struct pair old = { 0 };
+	int rc = pair_import(&old, pem);
+
+	rc = rc ? rc : gnutls_x509_crt_verify(old.cert, &ca->cert, 1, at_any_time, &flaws);
+	rc = flaws ? GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR : rc;
+	rc = rc ? rc : gnutls_x509_privkey_cpy(made->key, old.key);
+	rc = rc ? rc : gnutls_x509_crt_get_extension_by_oid2(old.cert, oid, 0, &hosts, &is_critical);
+	rc = rc ? rc : gnutls_x509_crt_set_extension_by_oid(made->cert, oid, hosts.data, hosts.size, is_critical);
+	pem->until_s = gnutls_x509_crt_get_expiration_time(old.cert);
+	gnutls_free(hosts.data);
+	pair_fini(&old);
+	return rc;
+}
+
 static int issue(struct pair *made, const struct certificate_request *r, const struct pair *issuer)
 {
 	gnutls_x509_crt_t cert = made->cert;
 	int64_t limit_s = issuer == made ? r->until_s : gnutls_x509_crt_get_expiration_time(issuer->cert);
-	int rc = gnutls_x509_privkey_generate(made->key, GNUTLS_PK_ECDSA,
-					      GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0);
+	/* A timer may renew while the clock is far ahead. The result must stay valid once the clock is corrected. */
+	int64_t from_s = r->old ? gnutls_x509_crt_get_activation_time(issuer->cert) : r->from_s;
+	const unsigned curve = GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1);
+	int rc = r->old ? inherit(made, r->old, issuer) :
+			  gnutls_x509_privkey_generate(made->key, GNUTLS_PK_ECDSA, curve, 0);
 
-	rc = rc ? rc : gnutls_x509_crt_set_version(cert, 3);
+	rc = rc ? rc : limit_s <= time(NULL) ? GNUTLS_E_EXPIRED : gnutls_x509_crt_set_version(cert, 3);
 	rc = rc ? rc : gnutls_x509_crt_set_key(cert, made->key);
 	rc = rc ? rc :
 		  gnutls_x509_crt_set_dn_by_oid(cert, GNUTLS_OID_X520_COMMON_NAME, 0, r->name,
 						(unsigned)strlen(r->name));
-	rc = rc ? rc : gnutls_x509_crt_set_activation_time(cert, (time_t)r->from_s);
+	rc = rc ? rc : gnutls_x509_crt_set_activation_time(cert, (time_t)from_s);
 	rc = rc ? rc : gnutls_x509_crt_set_expiration_time(cert, (time_t)(r->until_s < limit_s ? r->until_s : limit_s));
 	rc = rc ? rc : set_use(cert, r);
 	rc = rc ? rc : set_identifiers(cert, issuer->cert);
@@ -156,6 +181,10 @@ int certificate_create(struct certificate *ret, const struct certificate_request
 	if (!rc)
 		return 0;
 	certificate_free(ret);
+	if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR)
+		return problem_set(p, DTSS_E_DENIED, "not renewing server.pem, which another CA has issued");
+	if (rc == GNUTLS_E_EXPIRED)
+		return problem_set(p, DTSS_E_INVALID, "the CA has expired; " REPLACE_CA_ADVICE);
 	return problem_set(p, DTSS_E_INVALID, "cannot %s: %s",
 			   bad_issuer ? "use the CA's certificate and key" : "create a certificate",
 			   gnutls_strerror(rc));

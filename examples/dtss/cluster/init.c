@@ -25,9 +25,7 @@
 #define COMMON_NAME_MAX 64
 #define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 #define PORT_DEFAULT 8443
-#define DAY_S INT64_C(86400)
 #define CA_DAYS 3650
-#define SERVER_DAYS 730
 #define SERVICE_USER "dtss" /* of the systemd unit */
 /* A scheduler that has the token already joins an existing cluster, whose shared settings it must not change. */
 #define NEW_CLUSTER_SETTINGS                                                                                           \
@@ -173,15 +171,16 @@ static int make_certificates(struct plan *plan)
 {
 	const int64_t now = time(NULL), from = now - DAY_S; /* The other machine's clock may be behind. */
 	char name[COMMON_NAME_MAX + 1];
-	const struct certificate_request ca_request = { CERTIFICATE_CA, name, NULL, 0, from, now + CA_DAYS * DAY_S };
-	const struct certificate_request request = { CERTIFICATE_SERVER, "dtssd", given.hosts,
-						     given.host_count,   from,    now + SERVER_DAYS * DAY_S };
+	const struct certificate_request for_ca = { CERTIFICATE_CA, name, NULL, 0, from, now + CA_DAYS * DAY_S, NULL };
+	const struct certificate_request request = {
+		CERTIFICATE_SERVER, "dtssd", given.hosts, given.host_count, from, now + SERVER_DAYS * DAY_S, NULL
+	};
 	struct certificate ca = { 0 }, server = { 0 };
 	struct problem p = { 0 };
 
 	snprintf(name, sizeof name, "dtss CA of %s", given.hosts[0]);
 	if (!plan->exists[PROFILE_CA])
-		(void)certificate_create(&ca, &ca_request, NULL, &p);
+		(void)certificate_create(&ca, &for_ca, NULL, &p);
 	else if ((ca.cert = read_text(plan, PROFILE_CA)))
 		ca.key = read_text(plan, PROFILE_CA_KEY);
 	if (ca.key)

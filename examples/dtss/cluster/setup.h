@@ -6,6 +6,7 @@
 
 const char *cluster_init_set_host(const struct option_arg *arg);
 int command_cluster_init(struct cli *cli);
+int command_cluster_renew(struct cli *cli);
 int command_cluster_invite(struct cli *cli);
 int command_cluster_resume(struct cli *cli);
 int command_cluster_remove(struct cli *cli);

@@ -276,6 +276,7 @@ static void add_headers(json_t *responses, const struct route *route)
 				   "The cells that were unreachable, such as 1,2");
 		if (!(route->flags & ROUTE_V1))
 			add_header(response, STORE_HEADER, "string", "The store's identity, if requested");
+		add_header(response, EXPIRY_HEADER, "string", "Set if the certificate expires within 14 days");
 		add_header(response, EPOCH_HEADER, "integer", "The epoch of a cluster's leader");
 		if (strcmp(status, "default") == 0 || strcmp(status, "503") == 0)
 			add_header(response, LEADER_HEADER, "string", "From a standby: the leader's URL, or none");

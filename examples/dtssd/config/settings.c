@@ -267,7 +267,7 @@ static const struct option_def keys[] = {
 	  TEXT(tls.client_ca, set_text, KEY_PATH | KEY_LIVE_IF_TLS), .expected = FILE_NAME },
 	{ "tls-ca", "FILE",
 	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)",
-	  TEXT(tls_ca, set_text, KEY_PATH), .expected = FILE_NAME },
+	  TEXT(tls.ca, set_text, KEY_PATH), .expected = FILE_NAME },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept requests from all local users (default: only from root and the "
 	  "user who runs dtssd; see dtssd(8) for how to admit a group)",

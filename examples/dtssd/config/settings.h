@@ -23,7 +23,6 @@ struct settings {
 	char advertise_host[DTSS_MEMBER_URL_MAX + 1]; /* replaces a default host that the certificate lacks; "": none */
 	char *join;                                   /* the URL of a Raft member */
 	char *join_token_file;
-	char *tls_ca;     /* verifies other cells and Raft members */
 	uint64_t lead_ms; /* 0: the default */
 	char *file;       /* it serves that one, without HTTP; NULL: it does not */
 	char *config;

@@ -24,14 +24,14 @@ static void log_warning(void *port, const char *message)
 
 static int choose_ca(struct raft_port *port, const struct settings *settings, struct problem *p)
 {
-	const char *ca = settings->tls_ca ? settings->tls_ca : getenv("DTSS_CA");
+	const char *ca = settings->tls.ca ? settings->tls.ca : getenv("DTSS_CA");
 
 	if (!ca || !ca[0])
 		return 0;
 	if (snprintf(port->ca, sizeof port->ca, "%s", ca) >= (int)sizeof port->ca)
 		return problem_set(p, DTSS_E_INVALID, "the path of the CA file is longer than %d bytes",
 				   PATH_LEN_MAX - 1);
-	return tls_layer_check_ca(settings->tls_ca ? "--tls-ca" : "DTSS_CA", ca, p);
+	return tls_layer_check_ca(settings->tls.ca ? "--tls-ca" : "DTSS_CA", ca, p);
 }
 
 /* The file is read only for a first start, because it need not outlive the join. */

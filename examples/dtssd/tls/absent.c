@@ -17,6 +17,10 @@ int tls_reload(struct tls *tls, const struct credential_files *files, struct pro
 	return tls_open(NULL, NULL, files, p);
 }
 
+void tls_watch(struct tls *tls, const struct credential_files *files, int64_t now_s)
+{
+}
+
 void tls_close(struct tls *tls)
 {
 }

@@ -142,6 +142,19 @@ int64_t credentials_expiry(const struct credentials *c)
 	return earliest;
 }
 
+int64_t credentials_ca_expiry(const struct credentials *c, const char *file)
+{
+	gnutls_x509_trust_list_t cas = NULL;
+	gnutls_x509_crt_t ca;
+	const int is_found = file && gnutls_x509_trust_list_init(&cas, 0) == 0 &&
+			     gnutls_x509_trust_list_add_trust_file(cas, file, NULL, GNUTLS_X509_FMT_PEM, 0, 0) > 0 &&
+			     gnutls_x509_trust_list_get_issuer(cas, c->chain[c->chain_len - 1], &ca, 0) == 0;
+	const int64_t expiry = is_found ? gnutls_x509_crt_get_expiration_time(ca) : INT64_MAX;
+
+	gnutls_x509_trust_list_deinit(cas, 1);
+	return expiry;
+}
+
 int credentials_check_period(const struct credentials *c, const char *file, struct problem *p)
 {
 	int64_t now = time(NULL), start = gnutls_x509_crt_get_activation_time(c->chain[0]), end = credentials_expiry(c);

@@ -10,6 +10,7 @@
 struct credential_files {
 	char *cert;
 	char *key;
+	char *ca;        /* verifies other cells and Raft members, and may have the server's own CA; or NULL */
 	char *client_ca; /* NULL: clients are not asked for a certificate */
 };
 
@@ -25,6 +26,8 @@ int credentials_load(struct credentials **ret, const struct credential_files *fi
 int credentials_check_period(const struct credentials *c, const char *file, struct problem *p);
 /* The earliest expiry in the server's chain, in seconds since 1970. */
 int64_t credentials_expiry(const struct credentials *c);
+/* The expiry of the chain's CA, or INT64_MAX if the file is NULL or lacks that CA. */
+int64_t credentials_ca_expiry(const struct credentials *c, const char *file);
 /* Returns 1 if the certificate is valid for this name or address. An IPv6 address may be in brackets. */
 int credentials_cover(const struct credentials *c, const char *host);
 /* Makes a new session use them, and takes a reference. Returns NULL if there is no memory. */

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "common/log.h"
@@ -25,6 +26,8 @@
 #define PLAIN_BODY "{\"error\":\"" PLAIN_REASON "\",\"code\":\"INVALID\",\"reason\":\"INVALID\"}\n"
 #define DISCARD_BYTES 65536 /* per round, of a plain HTTP request */
 #define S_PER_DAY 86400.0
+#define WATCH_S 60
+#define URGENT_DAYS 14
 
 /* Each phase has its own share of a round, so new connections and begun handshakes cannot starve each other. */
 enum phase { PHASE_NEW, PHASE_BEGUN, PHASE_PLAIN, PHASES };
@@ -44,6 +47,8 @@ struct tls_session {
 struct tls {
 	struct server *server;
 	struct credentials *credentials;
+	int64_t ca_expiry_s, watched_s, warned_s;
+	uint64_t stamp, seen_stamp; /* of the certificate in use, and of the file at the last check */
 	struct tls_session *running, *suspended;
 	int epoll; /* of the phases' descriptors */
 	int phases[PHASES];
@@ -300,6 +305,14 @@ static void log_expiry(const struct tls *tls, const char *file)
 		 file, days);
 }
 
+/* Returns a number that changes with the file. It is 0 for a pipe, because reading that again could block. */
+static uint64_t file_stamp(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? text_hash(st.st_ino, &st.st_ctim, sizeof st.st_ctim) : 0;
+}
+
 static int open_epolls(struct tls *tls)
 {
 	int good = (tls->epoll = epoll_create1(EPOLL_CLOEXEC)) >= 0;
@@ -320,11 +333,13 @@ int tls_open(struct tls **ret_tls, struct server *server, const struct credentia
 	if (!tls)
 		return problem_set(p, DTSS_E_NOMEM, "out of memory");
 	tls->server = server;
+	tls->stamp = file_stamp(files->cert);
 	if ((open_epolls(tls) != 0 && problem_set(p, DTSS_E_IO, "cannot set up TLS: %s", strerror(errno))) ||
 	    credentials_load(&tls->credentials, files, p) != 0) {
 		tls_close(tls);
 		return p->code;
 	}
+	tls->ca_expiry_s = credentials_ca_expiry(tls->credentials, files->ca);
 	/* It starts even so, because schedules and the programs on the file socket need no certificate. */
 	if (credentials_check_period(tls->credentials, files->cert, p) != 0)
 		log_line(LOG_WARNING, "clients will reject the certificate: %s", p->sentence);
@@ -336,6 +351,7 @@ int tls_open(struct tls **ret_tls, struct server *server, const struct credentia
 
 int tls_reload(struct tls *tls, const struct credential_files *files, struct problem *p)
 {
+	const uint64_t stamp = file_stamp(files->cert);
 	struct credentials *fresh = NULL;
 
 	if (credentials_load(&fresh, files, p) != 0 || credentials_check_period(fresh, files->cert, p) != 0) {
@@ -344,8 +360,40 @@ int tls_reload(struct tls *tls, const struct credential_files *files, struct pro
 	}
 	credentials_release(tls->credentials);
 	tls->credentials = fresh;
+	tls->stamp = stamp;
+	tls->ca_expiry_s = credentials_ca_expiry(fresh, files->ca);
+	tls->watched_s = 0;
 	log_expiry(tls, files->cert);
 	return 0;
+}
+
+/* An unusable certificate is tried again at each check, because its key may follow, or it may not be valid yet. */
+void tls_watch(struct tls *tls, const struct credential_files *files, int64_t now_s)
+{
+	struct problem p;
+
+	if (!tls || llabs(now_s - tls->watched_s) < WATCH_S)
+		return;
+	const uint64_t stamp = file_stamp(files->cert);
+
+	if (stamp != tls->stamp && tls_reload(tls, files, &p) != 0 && stamp != tls->seen_stamp)
+		log_line(LOG_ERROR, "the certificate file has changed; keeping the current one: %s", p.sentence);
+	tls->seen_stamp = stamp;
+	tls->watched_s = now_s;
+
+	const int is_ca = tls->ca_expiry_s <= credentials_expiry(tls->credentials);
+	const double days = is_ca ? (double)(tls->ca_expiry_s - now_s) / S_PER_DAY : tls_days_left(tls);
+	char *text = tls->server->expiry_warning;
+
+	snprintf(text, sizeof tls->server->expiry_warning, "the scheduler's %s %s %.1f days%s; %s in dtss-cluster(1)",
+		 is_ca ? "CA" : "certificate", days < 0 ? "expired" : "expires in", days < 0 ? -days : days,
+		 days < 0 ? " ago" : "", is_ca ? "see \"Replacing the CA\"" : "see cluster renew");
+	if (days < TLS_RENEW_DAYS && (double)llabs(now_s - tls->warned_s) >= S_PER_DAY) {
+		log_line(LOG_WARNING, "%s", text);
+		tls->warned_s = now_s;
+	}
+	if (days >= URGENT_DAYS)
+		text[0] = '\0';
 }
 
 void tls_close(struct tls *tls)

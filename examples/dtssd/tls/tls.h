@@ -23,6 +23,8 @@ struct server;
 int tls_open(struct tls **ret_tls, struct server *server, const struct credential_files *files, struct problem *p);
 /* New connections use these files. Returns 0, or the problem; then the old ones stay in use. */
 int tls_reload(struct tls *tls, const struct credential_files *files, struct problem *p);
+/* Call it each round. Once a minute, it reloads a changed certificate and sets the server's expiry_warning. It logs daily. */
+void tls_watch(struct tls *tls, const struct credential_files *files, int64_t now_s);
 void tls_close(struct tls *tls); /* after libmicrohttpd has stopped */
 
 /* The options that MHD_USE_TLS needs. */

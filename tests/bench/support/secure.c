@@ -28,8 +28,8 @@ int secure_dtssd(struct daemon *d, const char *conf)
 {
 	const char *const host = "127.0.0.1";
 	const int64_t from = time(NULL) - DAY_S, until = time(NULL) + DAY_S;
-	const struct certificate_request ca_request = { CERTIFICATE_CA, "bench CA", NULL, 0, from, until };
-	const struct certificate_request request = { CERTIFICATE_SERVER, "dtssd", &host, 1, from, until };
+	const struct certificate_request ca_request = { CERTIFICATE_CA, "bench CA", NULL, 0, from, until, NULL };
+	const struct certificate_request request = { CERTIFICATE_SERVER, "dtssd", &host, 1, from, until, NULL };
 	struct certificate ca, server = { 0 };
 	struct problem p;
 	char text[512];

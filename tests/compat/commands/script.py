@@ -11,6 +11,7 @@ WRITING = """run, submit, step, progress, cancel, retry, mark, hold, release, pr
     schedule import, timeout, apply, signal, rerun, group close, outbox, store backup, store copy, store gc"""
 NOT_RECORDED = {
     "up, down, ui, rehearse, cluster init, cluster invite": "they start programs, or print this machine's names",
+    "cluster renew": "it prints this machine's paths and dates",
     "cell add, cell rm, cluster remove, cluster recover, cluster resume, store restore": "they need another setup",
     "logs --new, events --follow": "they run until they are interrupted",
 }

@@ -31,9 +31,10 @@ alone() {
 }
 
 units() {
-	systemd-analyze verify dtssd.service dtss-agent.service >/log 2>&1 || wrong 'systemd-analyze verify fails'
+	systemd-analyze verify dtssd.service dtss-agent.service dtss-renew.timer dtss-renew.service >/log 2>&1 || wrong 'systemd-analyze verify fails'
 	[ ! -s /log ] || { cat /log; wrong 'systemd-analyze verify has something to say'; }
 	systemd-analyze security --threshold=30 dtssd.service >/log || { tail -n 1 /log; wrong 'dtssd is too exposed'; }
+	expect 'the renewal timer' enabled "$(systemctl is-enabled dtss-renew.timer)"
 }
 
 # A user of the group, an operator's setting, a task that runs and one that waits, all from before the upgrade.

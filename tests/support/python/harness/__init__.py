@@ -3,7 +3,7 @@
 # flake8: noqa: F401
 from .checks import WAIT_S, has, require, same, set_wait_limit, until
 from .client import Client, start_agent
-from .clock import fake_clock
+from .clock import MovingClock, fake_clock
 from .distance import DelayingProxy, PostgresProxy
 from .events import Stream
 from .http import NO_RESPONSE, receive, request, send

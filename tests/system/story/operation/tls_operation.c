@@ -34,6 +34,13 @@ static const char *const scripts[] = {
 	"tls_setup.py rotate_joined",
 	"tls_setup.py two_machines",
 	"tls_setup.py ipv6_name",
+	"tls_expiry.py renewal",
+	"tls_expiry.py foreign_certificate",
+	"tls_expiry.py reload_without_a_signal",
+	"tls_expiry.py warnings",
+	"tls_expiry.py agents",
+	"tls_expiry.py shared_token",
+	"tls_expiry.py ten_years",
 };
 
 static struct tls_files files;
