@@ -90,6 +90,7 @@ struct queue {
 	struct recent_attempts recent;            /* used only if it has no tally of its own */
 	struct fair_queue fair;
 	struct dtss_queue_policy policy; /* part of its settings */
+	struct queue *next_by_name;      /* valid while first_queue is set */
 };
 
 struct policy {
@@ -478,6 +479,7 @@ struct dtss_sched {
 	struct interns served;                 /* queues that workers name: dispatch/queues.c */
 	int unsplit; /* 1: tasks of such a queue may still share a requirement with other queues */
 	struct worker *roster, *first_worker; /* by name */
+	struct queue *first_queue;            /* by name; NULL: the queues have changed since they were sorted */
 	size_t worker_count;
 	struct key *key_head, *key_tail; /* finished, oldest first */
 	uint64_t key_count;

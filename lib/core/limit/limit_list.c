@@ -46,23 +46,31 @@ int dtss_sched_queue_get(struct dtss_sched *s, const char *queue, struct dtss_qu
 	return queue_describe(q && queue_in_use(q) ? q : NULL, ret_view);
 }
 
+static int queue_listed_before(const void *a, const void *b)
+{
+	return strcmp(((const struct queue *)a)->name->text, ((const struct queue *)b)->name->text) < 0;
+}
+
 int dtss_sched_queue_next(struct dtss_sched *s, const char *after, struct dtss_queue_view *ret_view)
 {
-	const struct queue *first = NULL;
+	const struct queue *q = after ? queue_find(s, after) : NULL;
 	size_t cursor = 0;
 	void *item;
 
 	if (!s->epoch)
 		return DTSS_E_NOT_LEADER;
 	s->answer_seq = DTSS_NEVER;
-	while (map_next(&s->queues, &cursor, &item)) {
-		const struct queue *q = item;
-
-		if (queue_in_use(q) && (!after || strcmp(q->name->text, after) > 0) &&
-		    (!first || strcmp(q->name->text, first->name->text) < 0))
-			first = q;
+	if (!s->first_queue) {
+		while (map_next(&s->queues, &cursor, &item)) {
+			((struct queue *)item)->next_by_name = s->first_queue;
+			s->first_queue = item;
+		}
+		s->first_queue = sort_list(s->first_queue, offsetof(struct queue, next_by_name), queue_listed_before);
 	}
-	return queue_describe(first, ret_view);
+	q = q ? q : s->first_queue;
+	while (q && (!queue_in_use(q) || (after && strcmp(q->name->text, after) <= 0)))
+		q = q->next_by_name;
+	return queue_describe(q, ret_view);
 }
 
 static int limit_compare(const struct limit *l, const char *name, const char *owner)

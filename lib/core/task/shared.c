@@ -53,6 +53,7 @@ struct queue *queue_get(struct dtss_sched *s, const char *name)
 	}
 	q->refs = 1;
 	map_insert(&s->queues, q->name->hash, q);
+	s->first_queue = NULL;
 	return q;
 }
 
@@ -62,6 +63,7 @@ void queue_put(struct dtss_sched *s, struct queue *q)
 	if (--q->refs)
 		return;
 	map_remove(&s->queues, q->name->hash, q);
+	s->first_queue = NULL;
 	intern_put(&s->names, &s->mem, q->name);
 	sched_free(s, q, sizeof *q);
 }

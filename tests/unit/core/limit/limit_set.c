@@ -157,6 +157,36 @@ START_TEST(a_change_keeps_the_other_settings)
 }
 END_TEST
 
+static const char *queues_after(const char *after)
+{
+	struct dtss_queue_view view = { .size = sizeof view, .queue = after };
+	static char names[8];
+	size_t count = 0;
+
+	while (dtss_sched_queue_next(e.s, view.queue, &view) == 0 && count < sizeof names - 1)
+		names[count++] = view.queue[0];
+	names[count] = '\0';
+	return names;
+}
+
+START_TEST(the_list_of_queues_follows_changes)
+{
+	dtss_task_id first;
+
+	ck_assert_str_eq(queues_after(NULL), "");
+	task_in("e");
+	first = task_in("a");
+	ck_assert_str_eq(queues_after(NULL), "ae");
+	task_in("c");
+	ck_assert_str_eq(queues_after("a"), "ce");
+	ck_assert_str_eq(queues_after("d"), "e");
+	limited_cancel(&e, first);
+	engine_pump(&e);
+	ck_assert_str_eq(queues_after(NULL), "ce");
+	ck_assert_str_eq(queues_after("a"), "ce");
+}
+END_TEST
+
 START_TEST(a_limit_of_zero_is_rejected_unless_it_is_to_be_removed)
 {
 	static const uint64_t fields[] = { DTSS_SHARE_CONCURRENCY, DTSS_SHARE_RATE, DTSS_SHARE_MAX_WAITING,
@@ -347,6 +377,7 @@ Suite *suite_unit_limit_set(void)
 	tcase_add_loop_test(c, max_waiting_refuses_and_drops_nothing, 0, LIMITED_EVENTS);
 	tcase_add_test(c, an_array_runs_in_a_queue_with_little_room);
 	tcase_add_loop_test(c, a_change_keeps_the_other_settings, 0, LIMITED_EVENTS);
+	tcase_add_test(c, the_list_of_queues_follows_changes);
 	tcase_add_test(c, invalid_settings_are_refused);
 	tcase_add_loop_test(c, the_longest_names_are_stored, 0, LIMITED_EVENTS);
 	tcase_add_test(c, keys_are_listed_in_pages);
