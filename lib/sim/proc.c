@@ -164,7 +164,8 @@ void proc_start(struct sim *s, uint32_t worker, const struct dtss_agent_start *s
 		p->exit_code = p->task % 8 == 0 ? 1 : 3; /* The second one mostly snoozes; see proc_control(). */
 	p->is_check = spec->run_if || spec->run_unless || spec->check_every_ms;
 	judge_check_started(s, p->fence, spec);
-	if (spec->timeout_ms && sim_fault(s, DTSS_SIM_FAULT_HANGS))
+	/* The time limit of a notification is longer than a simulation. */
+	if (spec->timeout_ms && strcmp(spec->name, "notice") != 0 && sim_fault(s, DTSS_SIM_FAULT_HANGS))
 		p->end_ns = DTSS_NEVER;
 	dtss_spec_free(spec, &s->arena.mem);
 	if (!p->started_ns)

@@ -49,7 +49,8 @@ static int notify_send(struct dtss_node *n, struct dtss_time now, const struct n
 	event.is_default = !notify_has_command(one, states);
 	if (event.is_default && n->ops->notify_default[0] == '\0')
 		return 0;
-	slot_task_make(task, &t, event.is_default ? 0 : notify_find(one, states), slot_ns, NULL);
+	event.defined = &one->plan.task[event.is_default ? 0 : notify_find(one, states)];
+	slot_task_make(task, &t, (size_t)(event.defined - one->plan.task), slot_ns, NULL);
 	task->spec.name = one->plan.def.name;
 	task->spec.env = times;
 	task->spec.env_count = slot_ns != 0 ? 2 : 0;

@@ -87,6 +87,32 @@ START_TEST(skipping_notifies_once_if_that_was_requested)
 }
 END_TEST
 
+/* The cases are a failure and an overdue schedule, each with the task's command and with the default. */
+START_TEST(only_the_own_command_gets_the_variables)
+{
+	const int is_default = _i % 2, is_failure = _i < 2;
+	struct dtss_work w;
+
+	ck_assert_int_eq(dtss_node_notify_default(slots.node, "default"), 0);
+	slots.task.notify_run = is_default ? NULL : "own";
+	slots.task.env = &(struct dtss_pair){ "HOOK", "url" };
+	slots.task.env_count = 1;
+	slots_put("a", is_failure ? "* * * * *" : YEARLY, is_failure ? (struct dtss_schedule){ 0 } : EXPECT(10));
+	slots_pass(61);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &w), 1);
+	if (is_failure) {
+		const struct dtss_outcome failure = { .cause = DTSS_CAUSE_EXIT, .exit_code = 1 };
+
+		ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, w.fence, &failure), 0);
+		slots_pass(1);
+		ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &w), 1);
+	}
+	ck_assert_str_eq(w.spec->argv[2], is_default ? "default" : "own");
+	ck_assert_str_eq(variable(w.spec, "HOOK"), is_default ? "-" : "url");
+	ck_assert_uint_eq(w.spec->timeout_ms, 3600000);
+}
+END_TEST
+
 /* The clock is set back behind the last run. */
 START_TEST(skipping_notifies_once_while_the_clock_is_behind)
 {
@@ -366,6 +392,7 @@ Suite *suite_unit_node_schedule_notify(void)
 
 	tcase_add_checked_fixture(tcase, setup, slots_teardown);
 	tcase_add_loop_test(tcase, skipping_notifies_once_if_that_was_requested, 0, 5);
+	tcase_add_loop_test(tcase, only_the_own_command_gets_the_variables, 0, 4);
 	tcase_add_test(tcase, skipping_notifies_once_while_the_clock_is_behind);
 	tcase_add_test(tcase, a_skip_in_the_future_neither_prolongs_nor_hides_skipping);
 	tcase_add_test(tcase, a_skipped_signal_does_not_end_skipping);
