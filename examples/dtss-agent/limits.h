@@ -6,7 +6,6 @@
 
 /* Every bound of the agent, with its reason; those of the three programs together are in common/limits.h. */
 
-#define CGROUP_PATH_MAX 512   /* the deepest of containers stay far below */
 #define CGROUP_NAME_MAX 65    /* of an attempt's group, with its slash and NUL */
 #define CGROUP_DEPTH_MAX 32   /* levels of groups that a task nests; each takes a descriptor during removal */
 #define JOURNAL_LINE_MAX 1024 /* such a path, and some numbers */

@@ -72,30 +72,6 @@ static long long cpu_of_1(const char *path)
 	return machine_quota(strtoll(quota, NULL, 10), strtoll(period, NULL, 10));
 }
 
-/* Returns the lower of two amounts, where a negative one means unlimited. */
-static long long machine_lower(long long a, long long b)
-{
-	return a < 0 || (b >= 0 && b < a) ? b : a;
-}
-
-static long long memory_in(const char *path, const char *file)
-{
-	char text[32]; /* "max" or a number */
-
-	return cgroup_read(path, file, text, sizeof text) < 0 || text[0] == 'm' ? -1 : strtoll(text, NULL, 10);
-}
-
-/* Above memory.high, the kernel throttles a group so heavily that the memory is of no use to tasks. */
-static long long memory_of_2(const char *path)
-{
-	return machine_lower(memory_in(path, "memory.max"), memory_in(path, "memory.high"));
-}
-
-static long long memory_of_1(const char *path)
-{
-	return memory_in(path, "memory.limit_in_bytes"); /* Without a limit, it is about 2^63. */
-}
-
 /* On which processors the agent may run. */
 static long long machine_cpus(void)
 {
@@ -123,8 +99,7 @@ void machine_look(struct machine *m)
 	if (cpu && cpu->amount < MILLI)
 		log_line(LOG_WARNING, "--resource cpu=%d is less than one CPU, which is cpu=1000", (int)cpu->amount);
 	machine_found(m, "cpu", machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
-	machine_found(m, "memory", (long long)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE),
-		      cgroup_limit("memory", memory_of_2, memory_of_1));
+	machine_found(m, "memory", cgroup_memory(), -1);
 }
 
 const char *machine_find_gpus(struct machine *m, int known)
@@ -164,10 +139,10 @@ void machine_set_gpus(struct machine *m, uint32_t present)
 
 uint32_t machine_slots(void)
 {
-	long long cpu = machine_lower(machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
+	long long cpu = lower_limit(machine_cpus() * MILLI, cgroup_limit("cpu", cpu_of_2, cpu_of_1));
 	long long slots = cpu > 0 ? (cpu + MILLI - 1) / MILLI : 1;
 
-	return (uint32_t)machine_lower(slots, DTSS_WORKER_TASKS_MAX);
+	return (uint32_t)lower_limit(slots, DTSS_WORKER_TASKS_MAX);
 }
 
 uint64_t machine_oom_kills(void)

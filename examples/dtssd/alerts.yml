@@ -123,6 +123,13 @@ groups:
         annotations:
           summary: The store is at {{ $value | humanizePercentage }} of its size limit
           description: Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max.
+      - alert: DtssBacklogNearlyFull
+        expr: max by (job) (dtss_tasks_bytes / dtss_tasks_bytes_max) > 0.75
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Unfinished tasks take {{ $value | humanizePercentage }} of their memory limit
+          description: At the limit, new tasks are refused. Add workers, or add memory and check tasks_bytes_max.
       - alert: DtssStoreSlow
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(dtss_store_commit_seconds_bucket[5m]))) > 0.25
         for: 10m

@@ -122,6 +122,10 @@ static void apply_retention(struct dtssd *d)
 	if (d->server.membership && !d->cluster_settings.loaded)
 		return;
 	retention_apply(d->server.node, policy(d), d->mark);
+	d->server.tasks_bytes_max = policy(d)->tasks_bytes_max;
+	if (d->server.tasks_bytes_max == 0) /* A store in memory has a second copy of each task. */
+		d->server.tasks_bytes_max = machine_backlog_limit() / (in_memory(d) ? 2 : 1);
+	(void)dtss_node_limit_tasks_bytes(d->server.node, d->server.tasks_bytes_max); /* It fails only for a client. */
 	(void)api_audit_configure(&d->server, policy(d)->audit_bytes_max); /* Only the first call can fail. */
 }
 
@@ -220,6 +224,7 @@ static int open_node(struct dtssd *d)
 		rc = metrics_open(&d->server.metrics, &config.store, store_name(d));
 	if (rc != 0)
 		return rc;
+	machine_check_store(config.store, d->file);
 	keeper_event_bytes(d->keeper, d->settings.event_bytes_max);
 	d->membership.store = config.store;
 	d->watch = (struct file_watch){ .store = config.store, .file = d->file };

@@ -59,6 +59,7 @@ struct server {
 	struct auth *auth;               /* the stored tokens */
 	struct users *users;             /* who is served without one; NULL: whoever comes */
 	const struct dtss_config *sched; /* the settings of its engine; 0: the default */
+	uint64_t tasks_bytes_max;        /* as set, or as derived from the memory */
 	const char *hosts;               /* names that a Host may have; NULL: none but localhost and addresses */
 	const char *origins;             /* whose pages may call the API with a token; NULL: none */
 	const char *listening;           /* the URL of its port; NULL: it has none */

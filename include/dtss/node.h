@@ -582,6 +582,11 @@ DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_m
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
+/* Since 0.8. Refuses new tasks while dtss_node_tasks_bytes() is at least bytes_max. 0, the default, removes the limit.
+ * DTSS_E_UNSUPPORTED: the node is a client of another. */
+DTSS_API int dtss_node_limit_tasks_bytes(struct dtss_node *node, uint64_t bytes_max);
+/* Since 0.8. Returns about how much memory the unfinished tasks take, or 0 unless the node leads. */
+DTSS_API uint64_t dtss_node_tasks_bytes(const struct dtss_node *node);
 /* For a server that stores files. NULL lets the node accept tasks with uploads or artifacts. Any other text, which is copied,
  * says what is expected first. DTSS_E_UNSUPPORTED: the node is a client of another. Since 0.4. */
 DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);

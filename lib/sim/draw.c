@@ -175,6 +175,8 @@ static void draw_config(struct sim *s)
 		c->cell = c->seed % 2 ? DTSS_CELLS_MAX - 1 : 1 + c->seed / 2 % (DTSS_CELLS_MAX - 1);
 	if (!s->cfg.sched && c->seed % 19 == 5)
 		c->local_id_max = 1 + c->seed / 19 % 16;
+	if (!s->cfg.sched && !s->sweep.on && c->seed % 29 == 11)
+		s->tasks_bytes_max = 6000 + c->seed % 18000; /* about 10 to 40 tasks */
 	if (!c->lease_ms)
 		c->lease_ms = DTSS_LEASE_MS_DEFAULT;
 }

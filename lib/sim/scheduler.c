@@ -183,6 +183,8 @@ static void scheduler_open(struct sim *s, uint32_t index)
 	if (!error && draw_extends_leases(s)) /* One scheduler has a lower setting, which must shorten no grant. */
 		error = dtss_node_extend_leases(sc->node, draw_long_job_ms(s),
 						index == 1 ? SIM_AWAY_MS / 2 : SIM_AWAY_MS);
+	if (!error)
+		error = dtss_node_limit_tasks_bytes(sc->node, s->tasks_bytes_max);
 	if (!error && client_access(s))
 		error = dtss_node_audit(sc->node, NULL);
 	if (!error)

@@ -397,6 +397,7 @@ struct sim {
 	int permanent;          /* some faults outside the core stay */
 	uint64_t segment_bytes; /* The schedulers record traces with segments of this size. 0: they record none. */
 	struct dtss_config sched_cfg;
+	uint64_t tasks_bytes_max; /* of every scheduler; 0: none */
 	struct sim_agenda agenda;
 	struct sim_net net;
 	uint64_t wake_ns[SIM_PLACES]; /* true; DTSS_NEVER */

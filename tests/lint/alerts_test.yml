@@ -334,6 +334,22 @@ tests:
             exp_annotations:
               summary: "The store is at 80% of its size limit"
               description: "Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max."
+  - name: the backlog nears its limit
+    interval: 1m
+    input_series:
+      - { series: 'dtss_tasks_bytes{job="dtss",instance="a:8080"}', values: 75x12 80x12 }
+      - { series: 'dtss_tasks_bytes_max{job="dtss",instance="a:8080"}', values: 100x25 }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: DtssBacklogNearlyFull
+        exp_alerts: []
+      - eval_time: 25m
+        alertname: DtssBacklogNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: dtss }
+            exp_annotations:
+              summary: "Unfinished tasks take 80% of their memory limit"
+              description: "At the limit, new tasks are refused. Add workers, or add memory and check tasks_bytes_max."
   - name: the file storage nears its limit
     interval: 1m
     input_series:

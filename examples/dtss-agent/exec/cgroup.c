@@ -12,7 +12,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "common/files.h"
 
 static int cgroup_open(const char *path, const char *file, int flags)
 {
@@ -34,14 +33,6 @@ int cgroup_write(const char *path, const char *file, const char *text)
 	return n < 0 ? -1 : 0;
 }
 
-int cgroup_read(const char *path, const char *file, char *buf, size_t cap)
-{
-	char full[2 * CGROUP_PATH_MAX + 64];
-
-	snprintf(full, sizeof full, "%s/%s", path, file);
-	return file_head(full, buf, cap) > 0 ? 0 : -1;
-}
-
 long long cgroup_number(const char *path, const char *file, const char *word)
 {
 	char buf[1024], *at;
@@ -50,62 +41,6 @@ long long cgroup_number(const char *path, const char *file, const char *word)
 		return -1;
 	at = strstr(buf, word);
 	return at ? strtoll(at + strlen(word), NULL, 10) : -1;
-}
-
-/* 1: the controller is one of the words between commas; "cpu" is none of "cpuset,cpuacct". */
-static int cgroup_lists(const char *words, const char *controller)
-{
-	size_t len = strlen(controller);
-
-	for (const char *at = words; at; at = strchr(at, ','), at += at != NULL)
-		if (strncmp(at, controller, len) == 0 && (at[len] == ',' || at[len] == '\0'))
-			return 1;
-	return 0;
-}
-
-/* Where a hierarchy is mounted: type cgroup2, or type cgroup with the controller among its options. */
-static int cgroup_mount(int version, const char *controller, char mount[CGROUP_PATH_MAX])
-{
-	FILE *f = fopen("/proc/self/mounts", "re");
-	char line[CGROUP_PATH_MAX + 256], where[CGROUP_PATH_MAX], type[32], options[256];
-	int found = 0;
-
-	while (f && !found && fgets(line, sizeof line, f)) {
-		if (sscanf(line, "%*s %511s %31s %255s", where, type, options) != 3)
-			continue;
-		if (version == 2 ? strcmp(type, "cgroup2") == 0 :
-				   strcmp(type, "cgroup") == 0 && cgroup_lists(options, controller)) {
-			snprintf(mount, CGROUP_PATH_MAX, "%s", where);
-			found = 1;
-		}
-	}
-	if (f)
-		fclose(f);
-	return found ? 0 : -1;
-}
-
-/* Our own group in it: the line "0::/path" of version 2, "7:freezer:/path" of version 1. */
-static int cgroup_own(int version, const char *controller, char own[CGROUP_PATH_MAX])
-{
-	FILE *f = fopen("/proc/self/cgroup", "re");
-	char line[CGROUP_PATH_MAX + 256];
-	int found = 0;
-
-	while (f && !found && fgets(line, sizeof line, f)) {
-		char *names = strchr(line, ':'), *path = names ? strchr(names + 1, ':') : NULL;
-
-		if (!path)
-			continue;
-		*path++ = '\0';
-		path[strcspn(path, "\n")] = '\0';
-		if (version == 2 ? strncmp(line, "0:", 2) == 0 : cgroup_lists(names + 1, controller)) {
-			snprintf(own, CGROUP_PATH_MAX, "%s", strcmp(path, "/") == 0 ? "" : path);
-			found = 1;
-		}
-	}
-	if (f)
-		fclose(f);
-	return found ? 0 : -1;
 }
 
 /* Safe to delete: no attempt has fence 0, so these are the trial groups of agents, and their PID shows that they are dead. */
@@ -329,33 +264,4 @@ static int cgroup_prune(int parent, const char *name, int depth)
 int cgroup_remove(const char *path)
 {
 	return path[0] && cgroup_prune(AT_FDCWD, path, 0) == EBUSY ? -1 : 0;
-}
-
-/* The least of what a file says in our group and in those above it. In a container the uppermost is the container's own. */
-static long long cgroup_least(int version, const char *controller, cgroup_reader *read)
-{
-	char mount[CGROUP_PATH_MAX], own[CGROUP_PATH_MAX], path[2 * CGROUP_PATH_MAX];
-	long long least = -1;
-
-	if (cgroup_mount(version, controller, mount) < 0 || cgroup_own(version, controller, own) < 0)
-		return -1;
-	for (;;) {
-		long long number;
-		char *slash = strrchr(own, '/');
-
-		snprintf(path, sizeof path, "%s%s", mount, own);
-		number = read(path);
-		if (number >= 0 && (least < 0 || number < least))
-			least = number;
-		if (!slash)
-			return least;
-		*slash = '\0';
-	}
-}
-
-long long cgroup_limit(const char *controller, cgroup_reader *read_2, cgroup_reader *read_1)
-{
-	long long newer = cgroup_least(2, controller, read_2), older = cgroup_least(1, controller, read_1);
-
-	return newer < 0 || (older >= 0 && older < newer) ? older : newer;
 }

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stddef.h>
 #include <sys/types.h>
+#include "common/cgroup_limit.h"
 #include "dtss-agent/limits.h"
 
 /*
@@ -44,13 +45,7 @@ int cgroup_empty(const char *path);
 void cgroup_freeze(const char *path, int frozen); /* version 1: nobody forks while we kill */
 /* Returns the processes of the group and its nested groups. The caller frees *ret_pids. */
 size_t cgroup_pids(const char *path, pid_t **ret_pids);
-/* The least limit of a controller on our group and those above it: each is read by a function for its version, which gives -1
- * where there is none. -1: none at all. */
-typedef long long cgroup_reader(const char *path);
-long long cgroup_limit(const char *controller, cgroup_reader *read_2, cgroup_reader *read_1);
 /* Removes the group and its nested groups. Returns -1 if one of them still contains a process, and 0 otherwise. */
 int cgroup_remove(const char *path);
-/* Reads the start of a file in the directory path, as a string. Returns 0, or -1 if it is empty or unreadable. */
-int cgroup_read(const char *path, const char *file, char *buf, size_t cap);
 
 #endif

@@ -277,6 +277,7 @@ static const struct option_def keys[] = {
 	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)",
 	  TEXT(log_file, set_text, KEY_PATH), .expected = FILE_NAME },
 	{ "tasks_max", NUMBER(sched.tasks_max, 1, 100000000), .flags = KEY_CLUSTER },
+	{ "tasks_bytes_max", NUMBER(tasks_bytes_max, 1, JSON_INTEGER_MAX), .flags = KEY_CLUSTER | KEY_LIVE },
 	{ "queue_tasks_max", NUMBER(sched.queue_tasks_max, 1, 100000000), .flags = KEY_CLUSTER },
 	{ "workers_max", NUMBER(sched.workers_max, 1, 1000000), .flags = KEY_CLUSTER },
 	{ "keys_max", NUMBER(sched.keys_max, 1, 100000000), .flags = KEY_CLUSTER },

@@ -37,6 +37,7 @@ struct settings {
 	char *log_file;           /* NULL: stderr */
 	char *trace;              /* "off", a directory; NULL: beside the database */
 	uint64_t trace_bytes_max; /* 0: the default */
+	uint64_t tasks_bytes_max; /* 0: it follows from this machine's memory */
 	uint64_t audit_bytes_max; /* 0: the default */
 	uint64_t event_bytes_max; /* 0: the store's default */
 	char *files;              /* a directory or s3://BUCKET/PREFIX; NULL: beside the database */

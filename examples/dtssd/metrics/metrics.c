@@ -490,6 +490,9 @@ static void all(FILE *out, const struct server *server)
 	cells(out, server->node);
 	skipped_times(out, server->node);
 	if (sched) {
+		single(out, "tasks_bytes", "gauge", "About how much memory the unfinished tasks take.",
+		       dtss_node_tasks_bytes(server->node));
+		single(out, "tasks_bytes_max", "gauge", "The limit on that memory.", server->tasks_bytes_max);
 		queues(out, sched);
 		queue_health(out, sched);
 		queue_settings(out, sched);

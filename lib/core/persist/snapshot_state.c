@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/persist/snapshot.h"
 
+#define TASK_MEMORY_BYTES 400 /* measured: a task apart from its specification, with its share of the indexes */
+
 /* What the driver looks at while it records. */
 int snapshot_quiet(const struct dtss_sched *s)
 {
@@ -31,6 +33,11 @@ uint64_t snapshot_seq(const struct dtss_sched *s)
 uint64_t snapshot_task_bytes(const struct dtss_sched *s)
 {
 	return s->spec_bytes + s->task_count * TASK_STORED_BYTES;
+}
+
+uint64_t snapshot_task_memory(const struct dtss_sched *s)
+{
+	return s->spec_bytes + s->task_count * TASK_MEMORY_BYTES;
 }
 
 uint64_t snapshot_next_task(const struct dtss_sched *s)

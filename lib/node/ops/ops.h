@@ -85,7 +85,8 @@ struct node_ops {
 	struct node_pending pending;
 	struct node_needed needed;
 	uint64_t parked_until_ns;
-	uint64_t output_fence; /* No attempt with a higher fencing token has written to stdout or stderr. */
+	uint64_t tasks_bytes_max; /* from dtss_node_limit_tasks_bytes() */
+	uint64_t output_fence;    /* No attempt with a higher fencing token has written to stdout or stderr. */
 	struct node_prune prune;
 	struct node_queue bulk;             /* MANY requests that wait for their parts */
 	uint64_t retried[NODE_RETRIED_MAX]; /* a ring of the IDs that were last retried or removed */

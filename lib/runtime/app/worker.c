@@ -172,7 +172,7 @@ static void app_wait_for_room(struct dtss_job *job)
 	if (is_due)
 		(void)fprintf(stderr,
 			      "dtss: job %" PRIu64 " will run again because the store has no room for the jobs that it "
-			      "submits; raise store_bytes_max\n",
+			      "submits; raise store_bytes_max, or tasks_bytes_max of dtssd\n",
 			      job->work->task);
 	if (hub_task(job->app->hub, job->work->task, &task) == 0)
 		step = task.snoozes < WORKER_ROOM_STEPS ? task.snoozes + 1 : WORKER_ROOM_STEPS;

@@ -242,6 +242,22 @@ static void judge_record(struct sim *s, const struct dtss_record *r, int first)
 	dtss_record_free(body, &s->arena.mem);
 }
 
+/* S24: the tasks that were unfinished before and after a batch were counted when it accepted a client's new job. */
+static void judge_backlog_settle(struct sim *s)
+{
+	uint64_t bytes = 0, accepted = 0;
+
+	for (uint64_t id = s->judge.id_base + 1; id <= s->judge.last_id; id = judge_next(&s->judge, id)) {
+		struct judge_task *t = judge_task(s, id);
+
+		bytes += t->is_in_backlog && t->state < DTSS_TASK_SUCCEEDED ? t->bytes : 0;
+		accepted = !t->is_in_backlog && t->name[0] == 'j' && !t->retry_of ? id : accepted;
+		t->is_in_backlog = t->spec_seen;
+	}
+	if (accepted && bytes >= s->tasks_bytes_max)
+		sim_violate(s, "S24", "a task was accepted beyond tasks_bytes_max", accepted, bytes);
+}
+
 void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 {
 	size_t i;
@@ -271,6 +287,8 @@ void judge_batch(struct sim *s, uint32_t scheduler, const struct dtss_batch *b)
 	judge_usage_settle(s);
 	judge_retry_settle(s, b);
 	judge_team_settle(s);
+	if (s->tasks_bytes_max)
+		judge_backlog_settle(s);
 	judge_array_settle(s, b);
 	judge_warning_settle(s);
 	judge_limit_settle(s);

@@ -170,8 +170,10 @@ struct judge_task {
 	uint32_t array;       /* index + 1, of one; 0: it is none */
 	uint64_t array_of;    /* of an index: its array */
 	uint32_t array_index;
-	uint8_t unique;     /* It has DTSS_SPEC_UNIQUE. */
-	uint8_t is_changed; /* A retry has replaced its payload. */
+	uint32_t bytes;        /* as tasks_bytes_max counts it */
+	uint8_t is_in_backlog; /* An earlier batch has stored it. */
+	uint8_t unique;        /* It has DTSS_SPEC_UNIQUE. */
+	uint8_t is_changed;    /* A retry has replaced its payload. */
 	uint8_t no_requeue;
 	uint64_t
 		unfinished_run; /* With no_requeue: the fence of a command that has run, and has no outcome of its own. */

@@ -213,7 +213,9 @@ static void replied_submit_error(struct sim *s, const struct sim_call *call, con
 	     !replied_parent_removed(s, job, call->ask)) ||
 	    (a->result == DTSS_E_TOO_BIG && !replied_too_many(s, job)))
 		sim_violate(s, "S24", "a valid submit was refused", job->number, (uint64_t)-a->result);
-	if (a->result == DTSS_E_FULL)
+	if (a->result == DTSS_E_FULL && a->problem.expected && strstr(a->problem.expected, "tasks_bytes_max"))
+		SOMETIMES(s, SIM_PROBE_BACKLOG_FULL);
+	else if (a->result == DTSS_E_FULL)
 		SOMETIMES(s, a->problem.field && strcmp(a->problem.field, "store") == 0 ? SIM_PROBE_SUBMIT_NO_ROOM :
 											  SIM_PROBE_QUEUE_FULL);
 	if (a->result != DTSS_E_CONFLICT)

@@ -57,7 +57,8 @@ void judge_signals_rest(struct sim *s)
 	uint32_t i;
 
 	for (i = 0; i < SIM_SCHEDULES; i++)
-		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max) &&
+		if ((judge_may_await_report(s, i) || s->sched_cfg.tasks_max || s->sched_cfg.queue_tasks_max ||
+		     s->tasks_bytes_max) &&
 		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
 	disk->was_full = disk->percent >= 100;

@@ -108,6 +108,7 @@ void judge_spec_record(struct sim *s, const struct dtss_spec_record *r, uint32_t
 		return;
 	}
 	t->spec_seen = 1;
+	t->bytes = (uint32_t)r->len + 400; /* See dtssd.conf(5). */
 	t->job = strtoul(spec->name[0] == 'j' ? spec->name + 1 : "0", NULL, 10) & 0xffff;
 	t->spec_hash = client_spec_hash(r->data, r->len);
 	t->asked_hash = client_spec_asked(s, spec, t->retry_of != 0);

@@ -73,6 +73,17 @@ def store_block(scheduler, size):
                              {"Content-Type": "application/octet-stream"}).status
 
 
+def test_a_backlog_near_its_limit(monitor):
+    s = start(monitor, config="tasks_bytes_max = 100000\n")
+    task = s.submit(hold=True, env={"A": "a" * 80000})
+    monitor.expect()
+    monitor.expect("BacklogNearlyFull")
+    s.dtss("cancel", task)
+    wait_for(s, "tasks_bytes", 0)
+    monitor.expect()
+    monitor.evaluate()
+
+
 def test_tasks_and_workers(monitor):
     s = start(monitor)
     monitor.expect()

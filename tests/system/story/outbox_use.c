@@ -145,6 +145,19 @@ START_TEST(a_full_queue_holds_up_only_its_own_rows)
 }
 END_TEST
 
+START_TEST(rows_wait_while_the_backlog_is_full)
+{
+	shared_kill_server();
+	shared_says(
+		"echo 'tasks_bytes_max = 1' >conf; dtssd --for $DTSS_PATH --config conf; dtss submit --name a -- true",
+		"1\n");
+	register_app(_i);
+	insert("b");
+	shared_says(UNTIL("dtss outbox --list | grep -q 'are waiting.*tasks_bytes_max'") NAMES, "a\n");
+	shared_says("dtss cancel 1 >said; " UNTIL_TASK("b") NAMES, "a b\n");
+}
+END_TEST
+
 START_TEST(a_row_above_a_cap_is_refused)
 {
 	register_app(WRITE_BACK);
@@ -264,6 +277,7 @@ Suite *suite_story_outbox_use(void)
 	tcase_set_timeout(tcase, 40);
 	tcase_add_loop_test(tcase, a_stopped_application_can_copy_and_restore_its_database, 0, KINDS);
 	tcase_add_loop_test(tcase, a_full_queue_holds_up_only_its_own_rows, 0, KINDS);
+	tcase_add_loop_test(tcase, rows_wait_while_the_backlog_is_full, 0, KINDS);
 	tcase_add_loop_test(tcase, rows_that_are_held_up_at_startup_are_logged, 0, KINDS);
 	tcase_add_loop_test(tcase, a_row_that_overtook_a_full_queue_is_submitted_once_after_a_crash, 0, KINDS);
 	tcase_add_test(tcase, a_row_above_a_cap_is_refused);

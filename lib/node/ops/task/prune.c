@@ -14,9 +14,10 @@
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
 #define PRUNE_LATE_PERCENT 125 /* From here on the store is full even if pruning is only behind. */
 #define PRUNE_KEY_PARTS 3      /* Keys may take this part of the limit. */
-#define PRUNE_TASK_PARTS 4  /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
-#define PRUNE_REST_MS 1000  /* after the whole history has been looked at */
-#define PRUNE_GRACE_MS 1000 /* A bounded store keeps a finished task this long, so that its waiters can read it. */
+#define PRUNE_TASK_PARTS 4 /* So may the unfinished tasks of a bounded store, which leaves room for their results. */
+#define PRUNE_ALLOWANCE_PARTS 4 /* Running jobs may exceed tasks_bytes_max by this part. */
+#define PRUNE_REST_MS 1000      /* after the whole history has been looked at */
+#define PRUNE_GRACE_MS 1000     /* A bounded store keeps a finished task this long, so that its waiters can read it. */
 #define PRUNE_GRACE_POLL_MS 50
 #define PRUNE_PARK_MS 2000
 #define PRUNE_STUCK_MS 10000
@@ -49,12 +50,39 @@ static void node_answer_oversize(struct dtss_node *n, struct node_request *r)
 			    "data of at most an eighth of store_bytes_max");
 }
 
+int dtss_node_limit_tasks_bytes(struct dtss_node *node, uint64_t bytes_max)
+{
+	if (!node_is_own(node) || node->cfg.wire != NULL)
+		return node_is_own(node) ? DTSS_E_UNSUPPORTED : DTSS_E_FORKED;
+	node->ops->tasks_bytes_max = bytes_max;
+	return 0;
+}
+
+uint64_t dtss_node_tasks_bytes(const struct dtss_node *node)
+{
+	return node->sched != NULL ? snapshot_task_memory(node->sched) : 0;
+}
+
+/* Only existing tasks count, so one request can pass the limit. It is in memory already, and so is never too large. */
+int node_backlog_is_full(const struct dtss_node *n, int is_follow_up)
+{
+	const uint64_t limit = n->ops->tasks_bytes_max, bytes = dtss_node_tasks_bytes(n);
+
+	return limit != 0 && bytes >= limit && (!is_follow_up || bytes - limit >= limit / PRUNE_ALLOWANCE_PARTS);
+}
+
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count)
 {
+	const int is_from_attempt = r->principal != NULL && r->principal->task.v != 0;
 	const uint64_t share = node_store_share(n);
 	struct dtss_task_spec known;
 	uint64_t bytes = 0;
 
+	if (node_backlog_is_full(n, OP_SUBMIT(r).is_follow_up || is_from_attempt) &&
+	    node_submit_adds(n, specs, count) > 0) {
+		node_answer_full(n, r, DTSS_E_FULL);
+		return 1;
+	}
 	for (size_t i = 0; i < count && share != UINT64_MAX; i++) {
 		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0)
 			return 0; /* The engine reports that. */
@@ -145,7 +173,8 @@ void node_parked_resume(struct dtss_node *n, struct dtss_time now)
 
 int node_store_is_full(const struct dtss_node *n)
 {
-	return (n->sched != NULL && snapshot_task_bytes(n->sched) > node_store_share(n)) || node_store_lacks_room(n, 0);
+	return (n->sched != NULL && snapshot_task_bytes(n->sched) > node_store_share(n)) ||
+	       node_store_lacks_room(n, 0) || node_backlog_is_full(n, 0);
 }
 
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up)
@@ -160,7 +189,11 @@ int node_store_lacks_room(const struct dtss_node *n, int is_follow_up)
 
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
 {
-	node_answer_because(n, r, error, DTSS_REASON_STORE_FULL, "store", "a store below its size limit");
+	/* The reason is the same, because released clients ask for the allowance only after this one. */
+	if (r->answer.type != DTSS_REQUEST_LOG_APPEND && node_backlog_is_full(n, 0))
+		node_answer_because(n, r, error, DTSS_REASON_STORE_FULL, "tasks", "a backlog below tasks_bytes_max");
+	else
+		node_answer_because(n, r, error, DTSS_REASON_STORE_FULL, "store", "a store below its size limit");
 }
 
 uint64_t node_prune_next_ns(const struct dtss_node *n)

@@ -43,12 +43,14 @@ uint64_t node_parked_next_ns(const struct dtss_node *n);
 void node_parked_resume(struct dtss_node *n, struct dtss_time now);
 /* Returns 1 if the store is at its limit, and pruning does not help. New tasks and output are rejected then. */
 int node_store_lacks_room(const struct dtss_node *n, int is_follow_up);
-int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share */
+int node_store_is_full(const struct dtss_node *n); /* also 1 if the unfinished tasks exceed their share or limit */
+/* Returns 1 if the unfinished tasks have reached tasks_bytes_max and, for a follow-up, its allowance. */
+int node_backlog_is_full(const struct dtss_node *n, int is_follow_up);
 void node_answer_full(struct dtss_node *n, struct node_request *r, int error);
 /* Responds and returns 1 if the result or steps in OP_LOG(r).chunk do not fit a bounded store: never (DTSS_E_TOO_BIG), not yet
  * (DTSS_E_FULL), or not after ten seconds of waiting (DTSS_E_CONFLICT). */
 int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct node_request *r);
-/* Responds with an error and returns 1 if the new tasks would exceed their share of such a store. */
+/* Responds with an error and returns 1 if the new tasks would exceed their share of such a store, or the backlog is full. */
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 /* Returns 1 if a bounded store must still keep a task that finished at this time, so that its waiters can read it. */
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
