@@ -83,7 +83,11 @@ static void expire_decide(struct dtss_node *n, struct node_request *r, const str
 
 static int expire_is_member(const void *ctx, uint64_t id)
 {
-	for (const struct run_try *try = ctx; try != NULL && try->view->id.v <= id; try = try->next) {
+	const struct run_read *read = ctx;
+
+	if (run_history_find(read->history, id) != NULL)
+		return 1;
+	for (const struct run_try *try = read->tries; try != NULL && try->view->id.v <= id; try = try->next) {
 		const struct dtss_task_spec *spec = try->view->spec;
 
 		if (try->view->id.v == id || (spec->array != NULL && spec->array_of == 0 &&
@@ -103,9 +107,16 @@ static int expire_task(struct dtss_node *n, struct dtss_time now, const struct r
 	const uint64_t names[] = { view->id.v, view->retry_of.v, keep_links(view)->first };
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (node_needed_outside(n, names[i], expire_is_member, read->tries))
+		if (node_needed_outside(n, names[i], expire_is_member, read))
 			return node_remove_expired(n, view->id, (struct node_expiry){ .reason = EXPIRY_LIMIT });
 	return node_remove_now(n, now, view->id, view->state);
+}
+
+/* The removal starts again once all dependents are known. */
+static void expire_postpone(struct dtss_node *n, struct node_request *r)
+{
+	node_runs_answered(n, r);
+	node_queue_push(&n->ops->needed.waiting, r);
 }
 
 static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
@@ -115,8 +126,7 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 	int rc = 0;
 
 	if (run_has_changed(n, read->name, read->since) || n->ops->needed.state != NEEDED_KNOWN) {
-		node_runs_answered(n, r);
-		node_queue_push(&n->ops->needed.waiting, r); /* It starts again once the dependents are known. */
+		expire_postpone(n, r);
 		return;
 	}
 	/* A task can be younger than its run if the clocks of two leaders differ. */
@@ -162,7 +172,10 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 		expire_decide(n, r, run);
 		return;
 	}
-	run_assess(n, now, r, read, 1, expire_tries_read);
+	if (n->ops->needed.state != NEEDED_KNOWN) /* Otherwise each postponed task would hold a copy of the run. */
+		expire_postpone(n, r);
+	else
+		run_assess(n, now, r, read, 1, expire_tries_read);
 }
 
 void run_expire_next(struct dtss_node *n, struct dtss_time now)
