@@ -373,6 +373,7 @@
 	X(SIM_PROBE_RUN_REMOVED, "retention removed the tasks of a workflow run")                                      \
 	X(SIM_PROBE_RUN_FORGOTTEN, "retention removed the record of a workflow run")                                   \
 	X(SIM_PROBE_PRUNED, "a task was pruned from a bounded store")                                                  \
+	X(SIM_PROBE_RUN_PRUNED, "the record of a run was pruned from a bounded store")                                 \
 	X(SIM_PROBE_SUBMIT_PARKED, "a submission waited while a bounded store was pruned")                             \
 	X(SIM_PROBE_SUBMIT_NO_ROOM, "a submission was refused because a bounded store was full")                       \
 	X(SIM_PROBE_RUN_STALE, "a workflow run was shown with stale tasks")                                            \

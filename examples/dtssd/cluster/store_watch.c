@@ -34,7 +34,8 @@ static void watch_pruning(struct store_watch *w, struct dtss_node *node, const s
 	} else if (!w->pruning && now_ns >= w->pruning_log_ns) {
 		log_line(LOG_WARNING,
 			 "the store is above %d%% of its size limit of %" PRIu64 " bytes; removing the oldest finished "
-			 "tasks and their output, regardless of the setting keep; "
+			 "tasks and their output, regardless of the setting keep, and if necessary the oldest "
+			 "records of runs whose tasks are gone, which a backfill can then repeat; "
 			 "idempotency keys are limited to a third of the store; to keep more, raise %s",
 			 PRUNE_PERCENT, info->bytes_max, store_limit_name(node, info));
 		w->pruning = 1;

@@ -24,9 +24,11 @@ uint64_t pending_changes(const struct dtss_sched *s)
 	return s->pending_changes;
 }
 
-dtss_task_id pending_next(const struct dtss_sched *s, uint64_t *at)
+dtss_task_id pending_next(const struct dtss_sched *s, int includes_future, uint64_t *at)
 {
-	const struct dtss_task_query query = { .size = sizeof query, .states = 1U << DTSS_TASK_BLOCKED };
+	const uint32_t unfinished = (1U << DTSS_TASK_SUCCEEDED) - (1U << DTSS_TASK_BLOCKED);
+	const struct dtss_task_query query = { .size = sizeof query,
+					       .states = includes_future ? unfinished : 1U << DTSS_TASK_BLOCKED };
 	struct ids_wanted wanted = { .states = query.states, .word_count = 1 };
 	const struct task *t;
 
@@ -34,7 +36,8 @@ dtss_task_id pending_next(const struct dtss_sched *s, uint64_t *at)
 	query_marks(&query, wanted.marks);
 	wanted.words[0] = pending_word();
 	while ((t = ids_seek_up(&s->tasks, &wanted, at)) != NULL)
-		if (flow_is_pending(t) && t->kin->links.pending_ns)
+		if (includes_future ? flow_needs_driver(t) && !dtss_task_state_terminal(t->state) :
+				      flow_is_pending(t) && t->kin->links.pending_ns)
 			return (dtss_task_id){ t->ready.id };
 	return (dtss_task_id){ 0 };
 }

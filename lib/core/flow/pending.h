@@ -17,8 +17,8 @@
 const char *pending_name(char name[PENDING_NAME_MAX], uint64_t id);
 /* This number grows whenever a task may have become pending. */
 uint64_t pending_changes(const struct dtss_sched *s);
-/* Returns the next pending task, or 0. *at starts at 0. */
-dtss_task_id pending_next(const struct dtss_sched *s, uint64_t *at);
+/* Returns the next pending task, or 0. *at starts at 0. With includes_future, tasks that are not pending yet count too. */
+dtss_task_id pending_next(const struct dtss_sched *s, int includes_future, uint64_t *at);
 
 /* Returns 1 if a task has ended in a failure that is allowed. Its group counts it as succeeded. */
 static inline int flow_is_allowed(uint32_t state, const struct record_links *links)

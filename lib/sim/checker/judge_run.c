@@ -94,6 +94,7 @@ void judge_archive_record(struct sim *s, const struct dtss_archive_record *r, ui
 		return;
 	if (flags & DTSS_RECORD_DELETE) {
 		run->forgotten = 1;
+		run->forgotten_id = s->judge.last_id;
 		SOMETIMES(s, SIM_PROBE_RUN_FORGOTTEN);
 	} else if (!judge_read_run(r, &run->now)) {
 		sim_violate(s, "S20", "the record of a run cannot be decoded", 0, 0);
@@ -262,6 +263,22 @@ static void run_check(struct sim *s, const struct judge_run *run)
 		SOMETIMES(s, SIM_PROBE_RUN_REMOVED);
 }
 
+/* S45: this batch has removed the record. Without a count limit or a clock change, only pruning does that. */
+static void run_check_forgotten(struct sim *s, const struct judge_run *run)
+{
+	const struct sim_judge *j = &s->judge;
+
+	for (const struct judge_task *t = j->tasks; t <= &j->tasks[JUDGE_AT(run->forgotten_id)]; t++)
+		if (run->name[0] == 's' && t->flow.awaited_ns == run->now.scheduled_ns &&
+		    t->state < DTSS_TASK_SUCCEEDED)
+			sim_violate(s, "S45", "the record of an awaited run was removed", run->now.id, t->job);
+	if (client_uses(s, USE_GPUS) || j->clocks[j->reign.scheduler].count > 1)
+		return;
+	if (!draw_is_bounded(s))
+		sim_violate(s, "S45", "the record of a run was removed before its age limit", run->now.id, 0);
+	SOMETIMES(s, SIM_PROBE_RUN_PRUNED);
+}
+
 /* A missing record and these flags turn off other checks, so each needs a reason. */
 static void run_check_excuses(struct sim *s, const struct judge_run *run)
 {
@@ -301,9 +318,11 @@ void judge_run_settle(struct sim *s)
 		run_check_excuses(s, run);
 		if (run->now.state)
 			run_check(s, run);
+		if (run->forgotten_id)
+			run_check_forgotten(s, run);
 		run->was = run->now;
 		memset(run->counts, 0, sizeof run->counts);
-		run->allowed = run->unmet = run->shape = run->members = 0;
+		run->forgotten_id = run->allowed = run->unmet = run->shape = run->members = 0;
 		run->is_busy = run->is_held = run->is_started = run->has_tasks = run->expired = run->is_repeated = 0;
 	}
 	if (j->is_upgraded && !j->recorded_from)

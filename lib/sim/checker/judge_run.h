@@ -12,7 +12,8 @@ struct judge_run {
 	struct dtss_run now, was; /* Its record without the strings, and the same before this batch. State 0: none. */
 	uint64_t created_seq, changed_seq, succeeded_seq;
 	uint64_t counts[DTSS_TASK_STATES], unmet, allowed; /* The latest tries of its tasks. */
-	uint64_t rerun_batch; /* of its last rerun, which had this label and so many tasks */
+	uint64_t forgotten_id; /* If this batch removes the record: the newest task before it. */
+	uint64_t rerun_batch;  /* of its last rerun, which had this label and so many tasks */
 	uint32_t rerun_try, rerun_count;
 	uint32_t shape;      /* The tasks that it must have after this batch; 0: unknown. */
 	uint32_t members;    /* The tasks that it has. */

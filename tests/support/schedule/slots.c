@@ -31,7 +31,7 @@ static int zone_bytes(void *ctx, const char *name, const void **ret_bytes, size_
 
 void slots_open(void)
 {
-	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 100, .zone = zone_bytes };
+	struct dtss_node_config cfg = { .size = sizeof cfg, .slots = 100, .zone = zone_bytes, .mem = slots.mem };
 
 	slots.sched.size = sizeof slots.sched;
 	cfg.sched = &slots.sched;
@@ -64,6 +64,7 @@ void slots_teardown(void)
 
 	dtss_node_close(slots.node);
 	memset(&slots.sched, 0, sizeof slots.sched);
+	slots.mem = NULL;
 	snprintf(command, sizeof command, "rm -f %s*", path);
 	ck_assert_int_eq(system(command), 0);
 }

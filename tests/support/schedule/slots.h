@@ -14,6 +14,7 @@ struct slots_node {
 	struct dtss_answer answer;
 	struct dtss_task_spec task; /* that all submit */
 	struct dtss_config sched;   /* of the engine, from the next slots_open() on */
+	const struct dtss_mem *mem; /* likewise; NULL: the default */
 	const char *law;            /* a time zone whose clocks all have; NULL: none */
 };
 extern struct slots_node slots;

@@ -94,6 +94,24 @@ void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_
 	}
 }
 
+int after_run_is_awaited(struct dtss_node *n, const struct dtss_run *run)
+{
+	struct dtss_task_view task = { 0 };
+	struct run_window window;
+	dtss_task_id id;
+
+	for (uint64_t at = 0; run->schedule != NULL && (id = pending_next(n->sched, 1, &at)).v != 0;) {
+		if (dtss_sched_task_get(n->sched, id, &task) != 0)
+			return 1;
+		if (task.spec->after_run == NULL || strcmp(after_run_name(n, &task), run->schedule) != 0 ||
+		    !after_run_window(n, NULL, &task, &window))
+			continue;
+		if (after_run_has(window.times, run->scheduled_ns) || after_run_includes(n, &window, run))
+			return 1;
+	}
+	return 0;
+}
+
 /* Detaches a request from its wait, and returns the wait, or NULL if the request was disowned. */
 static struct run_wait *run_wait_detach(struct dtss_node *n, const struct node_request *r)
 {

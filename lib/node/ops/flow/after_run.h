@@ -37,6 +37,8 @@ void after_run_sweep(struct dtss_node *n, int all);
 /* Call this when the schedule's runs or timetable change between these two times, inclusive. run may be NULL. */
 void after_run_outdate(struct dtss_node *n, const char *schedule, int64_t first_ns, int64_t last_ns,
 		       const struct dtss_run *run);
+/* Returns 1 if an unfinished task waits for this run, or will do so. Without memory, it also returns 1. */
+int after_run_is_awaited(struct dtss_node *n, const struct dtss_run *run);
 /* Extends an explanation. Returns 1 if it has to read the runs first; resume must then call it again. */
 int after_run_explain(struct dtss_node *n, struct dtss_time now, struct node_request *r, node_resume *resume);
 

@@ -94,7 +94,7 @@ int node_pending_work(struct dtss_node *n, struct dtss_time now)
 	for (int i = 0; i < PENDING_ROUND_MAX && p->is_in_pass && pending_may_work(n); i++) {
 		int rc = 0;
 
-		p->task = pending_next(n->sched, &p->at);
+		p->task = pending_next(n->sched, 0, &p->at);
 		p->is_in_pass = p->task.v != 0;
 		if (p->is_in_pass)
 			rc = pending_look(n, now);

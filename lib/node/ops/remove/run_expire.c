@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/ops/flow/after_run.h"
 #include "node/ops/run/stale.h"
 
 /*
@@ -217,31 +218,33 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 	struct node_run *entry;
 
 	if (n->quiet || read->try_count > 0 || run_find(n, read->name) != NULL ||
-	    run_has_changed(n, read->name, r->runs.expiry_since)) {
+	    run_has_changed(n, read->name, r->runs.expiry_since) || after_run_is_awaited(n, read->run)) {
 		n->ops->runs.passed++;
 		node_answer(n, r, 0, 0);
 		return;
 	}
-	/* Safe to delete: the run has finished, a complete search has found none of its tasks, and it has not changed since. */
+	/* Safe to delete: the run has finished, none of its tasks exists, no task waits for it, and it has not changed. */
 	entry = run_new(n, read->run);
 	if (entry != NULL) {
 		entry->is_deleted = 1;
+		n->ops->prune.lost.runs += (uint64_t)node_prune_wants_runs(n);
 		n->torn |= run_inputs_settle(n, now, read->history, &entry->record.run) < 0;
 		run_insert(n, entry, 0);
 	}
 	node_answer(n, r, entry != NULL ? 0 : DTSS_E_NOMEM, 0);
 }
 
-/* The count limit selects the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
+/* The limits select the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
 static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
 {
 	struct node_runs *all = &n->ops->runs;
 	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
-	const int is_due = !run_is_active(run) &&
-			   ((is_surplus && run->flags & DTSS_RUN_REMOVED) || expire_record_is_due(n, now, run));
+	const int needs_room = node_prune_wants_runs(n);
+	const int exceeds_limit = (is_surplus && run->flags & DTSS_RUN_REMOVED) || (needs_room && !run_is_intact(run));
+	const int is_due = !run_is_active(run) && (exceeds_limit || expire_record_is_due(n, now, run));
 	struct dtss_run *copy;
 
-	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
+	if (!is_surplus && !needs_room && run->created_ns >= node_retention_runs_until(n, now))
 		return EXPIRE_STOP;
 	if (!is_due) {
 		all->passed++;

@@ -13,8 +13,12 @@ void node_runs_answered(struct dtss_node *n, struct node_request *r)
 		return;
 	all->worker = NULL;
 	n->dirty = 1;
-	if (r->answer.type == DTSS_REQUEST_RUNS && r->answer.result < 0)
+	if (r->answer.type != DTSS_REQUEST_RUNS)
+		return;
+	if (r->answer.result < 0)
 		all->due_ns = n->awake_ns + WORKER_AGAIN_MS * NS_PER_MS;
+	if ((r->answer.result < 0 || all->after == 0) && node_prune_wants_runs(n))
+		n->ops->prune.has_seen_runs = 1;
 }
 
 uint64_t node_runs_next_ns(const struct dtss_node *n)
@@ -23,6 +27,8 @@ uint64_t node_runs_next_ns(const struct dtss_node *n)
 
 	if (all->worker != NULL || n->state != DTSS_NODE_LEADING || n->quiet || n->leaving || n->starved)
 		return DTSS_NEVER;
+	if (node_prune_wants_runs(n))
+		return 0;
 	return all->state == RUNS_UPGRADING ||
 			       (all->count > 0 && n->ops->retention != NULL && !node_pause_by_operator(&n->pause)) ?
 		       all->due_ns :

@@ -9,6 +9,7 @@
  * through the engine's batches, a page at a time. The store's size is read again after each page. Idempotency keys outlive their
  * tasks, so the oldest of them go first if they take more than their share. A bounded store keeps its unsuccessful tasks,
  * which may need a retry, until they crowd out new work.
+ * The records of runs outlive their tasks too. They go first if they take more than their share, and otherwise last.
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
@@ -21,6 +22,8 @@
 #define PRUNE_PARK_MS 2000
 #define PRUNE_STUCK_MS 10000
 #define PRUNE_SMALL_BYTES 256 /* Such a result is always stored, so that its task can release its inputs. */
+#define PRUNE_RUN_PARTS 4     /* The records of runs may take this part of the limit. */
+#define PRUNE_RUN_BYTES 2048  /* the estimated size of one record with its indexes */
 
 static uint64_t prune_mark(const struct dtss_node *n, uint64_t percent)
 {
@@ -163,6 +166,24 @@ void node_answer_full(struct dtss_node *n, struct node_request *r, int error)
 	node_answer_because(n, r, error, DTSS_REASON_STORE_FULL, "store", "a store below its size limit");
 }
 
+int node_prune_wants_runs(const struct dtss_node *n)
+{
+	const struct node_prune *p = &n->ops->prune;
+	const struct node_runs *runs = &n->ops->runs;
+	const int has_no_tasks_left = p->exhausted && !p->removing && n->stored >= p->seq;
+	const int exceeds_share = runs->count > n->store_info.bytes_max / PRUNE_RUN_PARTS / PRUNE_RUN_BYTES;
+
+	if (!p->active || p->has_seen_runs || !prune_can_run(n) || runs->state != RUNS_READY || runs->count == 0)
+		return 0;
+	return n->store_info.bytes > prune_mark(n, PRUNE_LOW_PERCENT) && (has_no_tasks_left || exceeds_share);
+}
+
+/* Records free room slowly, so a store that has reached its limit removes tasks at the same time. */
+static int prune_waits_for_runs(const struct dtss_node *n)
+{
+	return node_prune_wants_runs(n) && n->store_info.bytes < n->store_info.bytes_max;
+}
+
 uint64_t node_prune_next_ns(const struct dtss_node *n)
 {
 	const struct node_prune *p = &n->ops->prune;
@@ -173,6 +194,8 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 		return DTSS_NEVER;
 	if (p->removing)
 		return 0;
+	if (prune_waits_for_runs(n))
+		return DTSS_NEVER;
 	if (p->active && !p->waits && prune_is_bounded(n) && n->stored > p->seq)
 		return 0; /* A small store could overflow during a rest. */
 	return p->active || n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT) ? p->due_ns : DTSS_NEVER;
@@ -181,6 +204,7 @@ uint64_t node_prune_next_ns(const struct dtss_node *n)
 static void prune_rest(struct node_prune *p, struct dtss_time now)
 {
 	p->exhausted = 1;
+	p->has_seen_runs = 0;
 	p->after = 0;
 	p->after_ns = 0;
 	p->due_ns = node_ns_after(now, PRUNE_REST_MS);
@@ -232,8 +256,9 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 	}
 	p->seq = n->stored;
 	/* A full store accepts no tasks, but an array goes on creating indices. */
-	p->overflows |= p->exhausted && n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
-	if (prune_keys(n, now))
+	if (p->exhausted && !node_prune_wants_runs(n))
+		p->overflows |= n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
+	if (prune_keys(n, now) || prune_waits_for_runs(n))
 		return;
 	if (p->after == 0) {
 		/* The needed tasks may be the inputs of unsuccessful ones. */

@@ -10,11 +10,12 @@ struct node_request;
 
 /*
  * The data that the size limit has removed since the engine was loaded, apart from succeeded tasks. libdtss-app of any release
- * copies this struct, so its layout must not change.
+ * copies this struct, so a new member must come last.
  */
 struct prune_losses {
 	uint64_t tasks, last_task, keys;
 	uint64_t keys_seq; /* the event of the last key that was forgotten early */
+	uint64_t runs;     /* records of runs */
 };
 
 struct node_prune {
@@ -32,6 +33,7 @@ struct node_prune {
 	uint8_t removing;       /* 1: seq is not known yet */
 	uint8_t keeps_failures; /* 1: this pass removes only succeeded tasks */
 	uint8_t escalates;      /* 1: the next pass removes the others too */
+	uint8_t has_seen_runs;  /* 1: all records of runs have been looked at since the last pass */
 	uint64_t kept, needed;  /* bytes of the tasks that this pass has skipped, and has failed to remove */
 	struct prune_losses lost;
 };
@@ -52,6 +54,8 @@ int node_store_refuse_chunk(struct dtss_node *n, struct dtss_time now, struct no
 int node_store_refuse(struct dtss_node *n, struct node_request *r, const struct dtss_task_spec *specs, size_t count);
 /* Returns 1 if a bounded store must still keep a task that finished at this time, so that its waiters can read it. */
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns);
+/* Returns 1 if the store needs the room of the oldest records of runs whose tasks are gone. run_expire.c removes them. */
+int node_prune_wants_runs(const struct dtss_node *n);
 /* Returns the losses, which the node owns. It is exported only for libdtss-app. */
 DTSS_API const struct prune_losses *dtss_private_losses(const struct dtss_node *n);
 void node_prune(struct dtss_node *n, struct dtss_time now);

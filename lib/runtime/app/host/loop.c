@@ -93,7 +93,7 @@ static void host_log_losses(struct host *host, struct dtss_time now)
 	const struct prune_losses *lost = dtss_private_losses(host->node), *old = &host->logged;
 
 	if (now.mono_ns < host->losses_ns && !host->stopping && !lost->tasks == !old->tasks &&
-	    !lost->keys == !old->keys)
+	    !lost->keys == !old->keys && !lost->runs == !old->runs)
 		return;
 	if (lost->tasks > old->tasks)
 		(void)fprintf(stderr,
@@ -105,6 +105,10 @@ static void host_log_losses(struct host *host, struct dtss_time now)
 			      "dtss: store_bytes_max has removed unexpired keys (%" PRIu64 "), "
 			      "so repeated submissions can run again\n",
 			      lost->keys - old->keys);
+	if (lost->runs > old->runs)
+		(void)fprintf(stderr,
+			      "dtss: store_bytes_max has removed the oldest records of scheduled runs (%" PRIu64 ")\n",
+			      lost->runs - old->runs);
 	host->logged = *lost;
 	host->losses_ns = now.mono_ns + LOOP_WARN_MS * NS_PER_MS;
 }

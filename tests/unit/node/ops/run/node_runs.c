@@ -2,8 +2,9 @@
 /* The records of workflow runs, their order, and their retention. */
 #include <check.h>
 #include <string.h>
-#include "node/kernel/node.h"
+#include "node/ops/ops.h"
 #include "store/contract.h"
+#include "support/fail_mem.h"
 #include "support/schedule/etl.h"
 
 Suite *suite_unit_node_runs(void);
@@ -267,6 +268,136 @@ START_TEST(pruning_spares_a_task_that_is_younger_than_its_run)
 }
 END_TEST
 
+#define LARGE_RUN 500
+
+static void submit_copies(struct dtss_task_spec spec, const struct dtss_workflow *workflow)
+{
+	static struct dtss_task_spec specs[LARGE_RUN];
+
+	spec.size = sizeof spec;
+	for (size_t i = 0; i < LARGE_RUN; i++)
+		specs[i] = spec;
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_SUBMIT,
+					   .u.submit = { specs, LARGE_RUN },
+					   .workflow = workflow },
+		    NULL, 0);
+}
+
+/* The first removal after a restart waits while the unfinished tasks are searched for dependents. */
+START_TEST(removing_a_run_needs_memory_for_only_one_copy_of_it)
+{
+	static const struct dtss_workflow workflow = { .size = sizeof workflow, .name = "large" };
+	static const struct dtss_pair label = { DTSS_LABEL_GROUP, "large" };
+	static struct fail_mem mem;
+	struct dtss_work work;
+
+	submit_copies((struct dtss_task_spec){ .name = "step", .labels = &label, .label_count = 1 }, &workflow);
+	for (int i = 0; i < LARGE_RUN; i++) {
+		while (dtss_node_take(slots.node, slots.now, &work) == 0)
+			slots_pass(0.001);
+		ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work.fence, NULL), 0);
+	}
+	for (int i = 0; i < 100; i++)
+		submit_copies((struct dtss_task_spec){ .name = "waiting", .flags = DTSS_SPEC_HELD }, NULL);
+	fail_mem_init(&mem, 0);
+	slots.mem = &mem.mem;
+	slots.now.wall_ns += 8 * DAY;
+	slots_restart();
+	retain(0, 0);
+	const size_t loaded = mem.bytes_max = mem.bytes;
+
+	slots_pass(130);
+	ck_assert_int_eq(tasks_left(1, LARGE_RUN), 0);
+	ck_assert_uint_lt(mem.bytes_max - loaded, 8 << 20);
+}
+END_TEST
+
+#define RECORD_BYTES UINT64_C(2048)
+#define STORE_BYTES (200 * RECORD_BYTES)
+
+static const struct dtss_store_ops *real_ops;
+static uint64_t other_bytes;
+
+static int sized_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	const int rc = real_ops->info(store, ret_info);
+
+	ret_info->bytes = slots.node->ops->runs.count * RECORD_BYTES + other_bytes;
+	ret_info->bytes_max = STORE_BYTES;
+	return rc;
+}
+
+/* The store then has room for 200 records, and holds other data of this many records' size. */
+static void pass_with_other_data(uint64_t records)
+{
+	static struct dtss_store_ops ops;
+
+	if (slots.node->store->ops != &ops) {
+		ops = *(real_ops = slots.node->store->ops);
+		ops.info = sized_info;
+		slots.node->store->ops = &ops;
+	}
+	other_bytes = records * RECORD_BYTES;
+	node_store_refresh(slots.node);
+	slots_pass(5);
+}
+
+/* Leaves the runs etl@1, etl@6 and so on, one for each of the last days. Only the newest keeps its tasks. */
+static void leave_records(int count)
+{
+	for (int day = count; day > 0; day--) {
+		etl_backfill(day, NULL, 0);
+		etl_work("");
+	}
+	retain(5, 0);
+	slots_pass(10);
+	ck_assert_int_eq(dtss_node_retention(slots.node, NULL), 0);
+}
+
+static size_t records_left(void)
+{
+	return list((struct dtss_run_request){ 0 })->count;
+}
+
+START_TEST(records_that_exceed_their_share_are_pruned_before_tasks)
+{
+	leave_records(80);
+	pass_with_other_data(99);
+	ck_assert_uint_eq(records_left(), 80);
+	pass_with_other_data(105);
+	ck_assert_uint_eq(records_left(), 55);
+	ck_assert_uint_eq(dtss_private_losses(slots.node)->runs, 25);
+	ck_assert_int_eq(tasks_left(396, 400), 5);
+	etl_backfill(55, NULL, DTSS_E_CONFLICT);
+	etl_backfill(56, NULL, 0);
+}
+END_TEST
+
+/* _i is 1 if the waiting task is held. */
+START_TEST(a_full_store_keeps_the_records_of_active_and_awaited_runs)
+{
+	const struct dtss_task_spec waiter = { .size = sizeof waiter,
+					       .name = "waiter",
+					       .flags = _i ? DTSS_SPEC_HELD : 0,
+					       .after = &(struct dtss_after){ .task = { 21 } },
+					       .after_count = !_i,
+					       .after_run = "etl",
+					       .after_run_offset_ms = -3 * DAY / 1000000 };
+	dtss_task_id id;
+
+	leave_records(4);
+	etl_backfill(9, NULL, 0);
+	ck_assert_int_eq(dtss_node_submit(slots.node, slots.now, &waiter, &id), 0);
+	pass_with_other_data(198);
+	ck_assert_uint_eq(records_left(), 2);
+	ck_assert_uint_eq(etl_get("etl@6")->state, DTSS_RUN_SUCCEEDED);
+	ck_assert_uint_eq(etl_get("etl@21")->state, DTSS_RUN_RUNNING);
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_CANCEL, .u.task = id }, NULL, 0);
+	slots_pass(5);
+	ck_assert_uint_eq(records_left(), 1);
+}
+END_TEST
+
 Suite *suite_unit_node_runs(void)
 {
 	Suite *suite = suite_create("unit/node_runs");
@@ -285,6 +416,9 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_test(tcase, an_index_that_outlives_the_record_of_its_run_is_not_retried);
 	tcase_add_test(tcase, a_member_that_does_not_apply_is_rejected);
 	tcase_add_test(tcase, pruning_spares_a_task_that_is_younger_than_its_run);
+	tcase_add_test(tcase, removing_a_run_needs_memory_for_only_one_copy_of_it);
+	tcase_add_test(tcase, records_that_exceed_their_share_are_pruned_before_tasks);
+	tcase_add_loop_test(tcase, a_full_store_keeps_the_records_of_active_and_awaited_runs, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
