@@ -305,7 +305,9 @@ static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 static void daemon_result(struct agent_daemon *d, int32_t result)
 {
 	if (result != d->result && result != DTSS_OK && result != DTSS_E_STALE && result != DTSS_E_STATE)
-		log_line(LOG_WARNING, "the scheduler rejects this agent's heartbeats: %s", dtss_strerror(result));
+		log_line(LOG_WARNING, "the scheduler rejects this agent's heartbeats: %s",
+			 result == DTSS_E_FULL ? "it has workers_max workers and can drop none" :
+						 dtss_strerror(result));
 	d->result = result;
 }
 

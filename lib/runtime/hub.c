@@ -52,16 +52,19 @@ int hub_is_connected(struct hub *h)
 	return info.state == DTSS_NODE_LEADING;
 }
 
-/* A full disk fails no call of a worker, which would otherwise stand still without a sign. */
+/* A full disk or table of workers fails no call of a worker, which would otherwise stand still without a sign. */
 static void hub_log_disk(struct hub *h)
 {
 	struct dtss_node_info info = { .size = sizeof info };
 
 	dtss_node_info(h->node, &info);
-	if (h->works && info.error == DTSS_E_NOSPC && !h->disk_full)
+	if (h->works && info.error == DTSS_E_NOSPC && h->logged != info.error)
 		(void)fprintf(stderr,
 			      "dtss: the scheduler's disk is full; no job starts or finishes until it has space\n");
-	h->disk_full = h->works && info.error == DTSS_E_NOSPC;
+	if (h->works && info.error == DTSS_E_FULL && h->logged != info.error)
+		(void)fprintf(stderr, "dtss: this worker gets no jobs because the scheduler has reached workers_max, "
+				      "and can drop no worker; see too_many_workers in dtss_reasons(7)\n");
+	h->logged = h->works ? info.error : 0;
 }
 
 /* Taking reads from the connection too, so answers and ends are looked at after it. */

@@ -122,7 +122,7 @@ struct hub {
 	int takes;               /* attempts that wait for them */
 	int take_error;
 	uint64_t warn_ns; /* No further lost result is logged before this time. */
-	int disk_full;    /* 1: the scheduler's disk is full, and that was logged */
+	int logged;       /* the node's error when hub_log_disk() last looked */
 	struct hub_work *work;
 	struct hub_work **work_last;
 	struct hub_ask *asks;

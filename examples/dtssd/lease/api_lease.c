@@ -227,7 +227,8 @@ static void call_advance(struct exchange *x, int error)
 	if (error && !x->status)
 		reply_because(x, error == DTSS_E_STALE ? DTSS_E_CONFLICT : error,
 			      error == DTSS_E_FULL ? DTSS_REASON_TOO_MANY_WORKERS : DTSS_REASON_NONE,
-			      "cannot process the request: %s", dtss_strerror(error));
+			      "cannot process the request: %s",
+			      error == DTSS_E_FULL ? "workers_max workers are still in use" : dtss_strerror(error));
 	if (x->status)
 		call_withdraw(c);
 	if (x->status || c->demand.blockers > 0 || c->demand.proxy || c->is_delivering)

@@ -2,6 +2,7 @@
 #include "core/engine.h"
 #include "codec/heartbeat.h"
 #include "core/worker/health.h"
+#include "core/dispatch/pause.h"
 #include "core/dispatch/prefetch.h"
 #include "core/dispatch/isolate.h"
 #include "core/task/loss.h"
@@ -54,15 +55,36 @@ static int heartbeat_known(const struct worker *w, const struct dtss_heartbeat *
 	return 1;
 }
 
+/* If a worker must make room, sets *oldest, which is NULL before. S60: the wait after a restore needs offline workers. */
+static int heartbeat_find_room(struct dtss_sched *s, struct worker **oldest)
+{
+	const int is_restoring = (pause_reasons(s) & PAUSE_RESTORE) != 0;
+	const int may_drop = sched_since(s, RULES_0_8) && !is_restoring && s->stats.workers[DTSS_WORKER_OFFLINE] > 0;
+
+	if (s->worker_count < s->cfg.workers_max)
+		return 0;
+	for (struct worker *w = s->first_worker; may_drop && w; w = w->next) {
+		if (w->status != DTSS_WORKER_OFFLINE || w->live || w->draining || w->cordoned)
+			continue;
+		if (!*oldest || w->last_seen_ns < (*oldest)->last_seen_ns ||
+		    (w->last_seen_ns == (*oldest)->last_seen_ns && w->number < (*oldest)->number))
+			*oldest = w;
+	}
+	if (*oldest)
+		return 0;
+	return sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_WORKERS, "workers",
+			    is_restoring ? "fewer registered workers (none is dropped just after a restore)" :
+					   "fewer registered workers (all are in use, drained or cordoned)");
+}
+
 /* May this one speak for the worker? 1: it is an old or repeated one, which says nothing new. */
-static int heartbeat_admit(struct dtss_sched *s, const struct worker *w, const struct dtss_heartbeat *hb)
+static int heartbeat_admit(struct dtss_sched *s, const struct worker *w, const struct dtss_heartbeat *hb,
+			   struct worker **ret_dropped)
 {
 	if (hb->epoch > s->epoch)
 		return DTSS_E_EPOCH;
 	if (!w)
-		return s->worker_count < s->cfg.workers_max ? 0 :
-							      sched_refuse(s, DTSS_E_FULL, DTSS_REASON_TOO_MANY_WORKERS,
-									   "workers", "fewer registered workers");
+		return heartbeat_find_room(s, ret_dropped);
 	if (hb->kind == DTSS_WORKER_PLACEMENT && w->kind == DTSS_WORKER_AGENT)
 		return sched_problem(s, DTSS_E_STATE, "worker_id", "a name that no agent is registered under", 0);
 	if (hb->kind != w->kind)
@@ -74,7 +96,7 @@ static int heartbeat_admit(struct dtss_sched *s, const struct worker *w, const s
 
 /* Room for what it will change; *ret_shape is empty when tags, resources and address are as known. */
 static int heartbeat_reserve(struct dtss_sched *s, const struct worker *w, const struct dtss_heartbeat *hb,
-			     struct worker_shape *ret_shape)
+			     const struct worker *dropped, struct worker_shape *ret_shape)
 {
 	struct worker probe;
 
@@ -84,7 +106,8 @@ static int heartbeat_reserve(struct dtss_sched *s, const struct worker *w, const
 			      hb->resource_count) != 0)
 		return DTSS_E_NOMEM;
 	probe.shape = *ret_shape;
-	if (batch_reserve(s, 1, worker_record_bound(&probe)) != 0 ||
+	if (batch_reserve(s, dropped ? 2 : 1,
+			  worker_record_bound(&probe) + (dropped ? worker_record_bound(dropped) : 0)) != 0 ||
 	    pool_retag_reserve(s->pool, ret_shape->tag_numbers, (uint16_t)ret_shape->tag_count) != 0) {
 		worker_shape_free(s, ret_shape);
 		return DTSS_E_NOMEM;
@@ -93,7 +116,7 @@ static int heartbeat_reserve(struct dtss_sched *s, const struct worker *w, const
 }
 
 static struct worker *heartbeat_register(struct dtss_sched *s, struct dtss_time now, const struct dtss_heartbeat *hb,
-					 struct worker_shape *shape)
+					 struct worker *dropped, struct worker_shape *shape)
 {
 	struct worker *w = worker_new(s, hb->name, shape);
 
@@ -101,6 +124,12 @@ static struct worker *heartbeat_register(struct dtss_sched *s, struct dtss_time 
 	DTSS_ASSERT(worker_find(s, hb->name) == NULL);
 	if (!w)
 		return NULL;
+	if (dropped) {
+		worker_forget(s, now, dropped, DTSS_CAUSE_NONE);
+		/* S62: a standby gives the new worker the smallest free slot. The move needs no memory. */
+		if (dropped->entry.slot < w->entry.slot)
+			(void)pool_move(s->pool, &w->entry, dropped->entry.slot);
+	}
 	w->number = s->meta.next_worker++;
 	w->kind = (uint8_t)hb->kind;
 	w->incarnation = hb->incarnation;
@@ -317,18 +346,19 @@ static void heartbeat_again(struct dtss_sched *s, struct dtss_time now, struct w
 }
 
 /* A new worker, or one that says something new of itself. */
-static int heartbeat_news(struct dtss_sched *s, struct dtss_time now, struct worker *w, const struct dtss_heartbeat *hb)
+static int heartbeat_news(struct dtss_sched *s, struct dtss_time now, struct worker *w, const struct dtss_heartbeat *hb,
+			  struct worker *dropped)
 {
 	struct worker_shape shape;
 	uint32_t from = w ? w->status : 0;
 	int changed = !w || from == DTSS_WORKER_OFFLINE, error;
 
 	memset(&shape, 0, sizeof shape);
-	error = heartbeat_reserve(s, w, hb, &shape);
+	error = heartbeat_reserve(s, w, hb, dropped, &shape);
 	if (error)
 		return error;
 	if (!w) {
-		w = heartbeat_register(s, now, hb, &shape);
+		w = heartbeat_register(s, now, hb, dropped, &shape);
 		if (!w) {
 			worker_shape_free(s, &shape);
 			return DTSS_E_NOMEM;
@@ -349,7 +379,7 @@ static int heartbeat_news(struct dtss_sched *s, struct dtss_time now, struct wor
 
 static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const struct dtss_heartbeat *hb)
 {
-	struct worker *w = hb->name ? worker_find(s, hb->name) : NULL;
+	struct worker *w = hb->name ? worker_find(s, hb->name) : NULL, *dropped = NULL;
 	int known = w && hb->held_count <= HEARTBEAT_HELD_MAX && heartbeat_known(w, hb);
 	int error = known ? 0 : heartbeat_check(hb, &s->problem);
 
@@ -357,7 +387,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 	DTSS_ASSERT(!known || w->said_tags <= DTSS_WORKER_TAGS_MAX);
 	if (error)
 		return error;
-	error = heartbeat_admit(s, w, hb);
+	error = heartbeat_admit(s, w, hb, &dropped);
 	if (error) {
 		s->answer_seq = w ? w->event_seq : 0;
 		return error < 0 ? error : 0;
@@ -374,7 +404,7 @@ static int heartbeat_take(struct dtss_sched *s, struct dtss_time now, const stru
 	if (ring_reserve(s, hb->held_count + (w ? w->leased : 0) + 8) != 0)
 		return DTSS_E_NOMEM;
 	if (!known || w->status != DTSS_WORKER_ONLINE)
-		return heartbeat_news(s, now, w, hb);
+		return heartbeat_news(s, now, w, hb, dropped);
 	heartbeat_again(s, now, w, hb);
 	s->answer_seq = w->event_seq;
 	return 0;

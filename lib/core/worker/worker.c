@@ -252,7 +252,7 @@ void worker_arm(struct dtss_sched *s, struct worker *w)
 	wheel_set(&s->wheel, &w->timer, w->health.due_ns && w->health.due_ns < due_ns ? w->health.due_ns : due_ns);
 }
 
-/* Safe to delete: the worker has no attempt, and has either been silent for worker_forget_ms or been removed on request. */
+/* Safe to delete: the worker has no attempt, and is either offline or removed on request. */
 void worker_forget(struct dtss_sched *s, struct dtss_time now, struct worker *w, uint32_t cause)
 {
 	struct dtss_event e = { 0 };

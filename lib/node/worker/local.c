@@ -198,12 +198,14 @@ static void node_local_given_up(struct dtss_node *n, const struct dtss_message_s
 		taken->given_up = 1;
 }
 
-/* A connected worker reports a full disk of its scheduler as its own error, so that the program can log it. */
+/* A connected worker reports its scheduler's full disk or table of workers as its own error, so that the program can log it. */
 static void node_local_disk(struct dtss_node *n, const struct dtss_message_answer *answer)
 {
-	const int error = answer->ack_count > 0 && answer->acks[0].result == DTSS_E_NOSPC ? DTSS_E_NOSPC : 0;
+	const int is_disk_full = answer->ack_count > 0 && answer->acks[0].result == DTSS_E_NOSPC;
+	const int error = answer->result == DTSS_OK && is_disk_full ? DTSS_E_NOSPC : answer->result;
 
-	if (n->linked->wire == NULL || n->state != DTSS_NODE_LEADING || answer->result != DTSS_OK || n->error == error)
+	if (n->linked->wire == NULL || n->state != DTSS_NODE_LEADING || n->error == error ||
+	    (answer->result != DTSS_OK && answer->result != DTSS_E_FULL))
 		return;
 	n->error = error;
 	n->local->news = 1;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
+#include "core/dispatch/pause.h"
+#include "core/driver.h"
 #include "support/fixture/engine.h"
 
 Suite *suite_unit_worker(void);
@@ -177,6 +179,75 @@ START_TEST(many_workers_that_come_at_once_wake_what_waited)
 }
 END_TEST
 
+static int is_registered(const char *name)
+{
+	return dtss_sched_worker_get(e.s, name, &(struct dtss_worker_view){ 0 }) == 0;
+}
+
+/* The workers fall silent in this order. The first has a task, and the next two are drained and cordoned. */
+static void fill_the_table(void)
+{
+	static const char *const names[] = { "busy", "drained", "cordoned", "older", "newer" };
+
+	engine_open(&e, &(struct dtss_config){ .size = sizeof e.cfg, .workers_max = 5, .lease_ms = 600000 });
+	for (int i = 0; i < 5; i++) {
+		struct engine_agent *w = engine_agent(&e, names[i], 1, NULL);
+
+		w->kind = i == 4 ? DTSS_WORKER_PLACEMENT : w->kind;
+		w->address = i == 4 ? "newer:1" : w->address;
+		ck_assert_int_eq(engine_beat(&e, w), 0);
+		if (i == 0) {
+			const dtss_task_id id = engine_task(&e, "job");
+
+			engine_pump(&e);
+			ck_assert_ptr_eq(engine_holder(&e, id), w);
+			ck_assert_int_eq(engine_beat(&e, w), 0);
+		}
+		w->silent = 1;
+		engine_pass(&e, 100);
+	}
+	ck_assert_int_eq(dtss_sched_drain(e.s, e.now, "drained"), 0);
+	ck_assert_int_eq(dtss_sched_cordon(e.s, e.now, "cordoned"), 0);
+	engine_pass(&e, 30000);
+}
+
+START_TEST(a_full_table_drops_its_oldest_unneeded_offline_worker)
+{
+	struct dtss_heartbeat hb;
+
+	fill_the_table();
+	hb = engine_heartbeat(&e, engine_agent(&e, "a", 1, NULL));
+	e.mem.fail_at = e.mem.count + (size_t)_i;
+	if (dtss_sched_heartbeat(e.s, e.now, &hb) == DTSS_E_NOMEM) {
+		ck_assert(is_registered("older") && !is_registered("a"));
+		ck_assert_int_eq(dtss_sched_heartbeat(e.s, e.now, &hb), 0);
+	}
+	e.mem.fail_at = 0;
+	engine_pump(&e);
+	ck_assert(!is_registered("older") && is_registered("newer"));
+	engine_restore(&e);
+	(void)engine_join(&e, "b", 1, NULL);
+	ck_assert(!is_registered("newer"));
+	ck_assert_int_eq(engine_beat(&e, engine_agent(&e, "c", 1, NULL)), DTSS_E_FULL);
+	ck_assert(is_registered("busy") && is_registered("drained") && is_registered("cordoned"));
+}
+END_TEST
+
+/* S60 */
+START_TEST(a_full_table_drops_no_worker_during_the_wait_after_a_restore)
+{
+	const uint8_t reason = PAUSE_RESTORE;
+	struct engine_agent *w;
+
+	fill_the_table();
+	w = engine_agent(&e, "a", 1, NULL);
+	ck_assert_int_eq(value_put(e.s, e.now, PAUSE_VALUE, &reason, 1), 0);
+	ck_assert_int_eq(engine_beat(&e, w), DTSS_E_FULL);
+	ck_assert_int_eq(value_put(e.s, e.now, PAUSE_VALUE, NULL, 0), 0);
+	ck_assert_int_eq(engine_beat(&e, w), 0);
+}
+END_TEST
+
 Suite *suite_unit_worker(void)
 {
 	Suite *s = suite_create("unit_worker");
@@ -190,6 +261,8 @@ Suite *suite_unit_worker(void)
 	tcase_add_test(c, a_worker_that_does_not_hear_of_a_start_to_confirm_gets_no_more_work);
 	tcase_add_test(c, a_refusal_rests_on_the_newer_incarnation);
 	tcase_add_test(c, many_workers_that_come_at_once_wake_what_waited);
+	tcase_add_loop_test(c, a_full_table_drops_its_oldest_unneeded_offline_worker, 0, 8);
+	tcase_add_test(c, a_full_table_drops_no_worker_during_the_wait_after_a_restore);
 	suite_add_tcase(s, c);
 	return s;
 }
