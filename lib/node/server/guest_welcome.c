@@ -48,8 +48,12 @@ static int guest_name_is_free(struct dtss_node *n, const char *name)
 		return 0;
 	if (dtss_sched_worker_get(n->sched, name, &view) < 0)
 		return 1;
-	return view.leased == 0 && (view.stopping || view.status == DTSS_WORKER_OFFLINE) && !view.cordoned &&
-	       !view.draining;
+	/* The flag stopping is not stored, but a program that has left also offers neither slots nor tags; see guest_gone(). */
+	const int had_left = view.status == DTSS_WORKER_SUSPICIOUS && view.kind == DTSS_WORKER_AGENT &&
+			     view.max_tasks == 0 && view.tag_count == 0;
+
+	return view.leased == 0 && (view.stopping || had_left || view.status == DTSS_WORKER_OFFLINE) &&
+	       !view.cordoned && !view.draining;
 }
 
 /* Returns 1 if the program is named after its principal. It could otherwise take the name of another's worker. */

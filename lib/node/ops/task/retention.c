@@ -16,6 +16,7 @@
  */
 #define NODE_RETENTION_PAGE 64
 #define NODE_RETENTION_PAGE_MS 20    /* from one to the next */
+#define NODE_RETENTION_HURRY_MS 1000 /* At first, full pages follow at once, because the program may soon exit. */
 #define NODE_RETENTION_REST_MS 5000  /* when all is as it should be, while tasks come */
 #define NODE_RETENTION_IDLE_MS 60000 /* and while none do */
 #define NODE_RETENTION_AGAIN_MS                                                                                        \
@@ -56,6 +57,8 @@ struct node_retention {
 	uint64_t page_task; /* as of the last page */
 	uint64_t clock;     /* wall minus monotonic, as it was looked at last */
 	uint64_t clock_ns;  /* from when on the clock is believed */
+	int64_t proven_ns;  /* Until then, ages are measured up to this time; see retention_prove(). */
+	uint64_t hurry_ns;  /* the end of NODE_RETENTION_HURRY_MS; 0: it has not begun */
 	int started;
 };
 
@@ -223,9 +226,10 @@ static void retention_clock(struct node_retention *t, struct dtss_time now)
 /* Who finished before is older than that; 0: nobody is. */
 static int64_t retention_until(const struct node_retention *t, uint64_t age_ms, struct dtss_time now)
 {
-	int64_t age_ns = (int64_t)(age_ms * NS_PER_MS);
+	const int64_t age_ns = (int64_t)(age_ms * NS_PER_MS);
+	const int64_t wall_ns = now.mono_ns < t->clock_ns && t->proven_ns < now.wall_ns ? t->proven_ns : now.wall_ns;
 
-	return age_ns == 0 || now.mono_ns < t->clock_ns || now.wall_ns <= age_ns ? 0 : now.wall_ns - age_ns;
+	return age_ns == 0 || wall_ns <= age_ns ? 0 : wall_ns - age_ns;
 }
 
 int64_t node_retention_until(const struct dtss_node *n, struct dtss_time now, const char *queue, uint32_t state)
@@ -271,7 +275,7 @@ static int retention_query(struct dtss_node *n, struct dtss_time now, struct dts
 	ret_query->queue = rule->said.queue;
 	ret_query->limit = more < DTSS_LIST_MAX - NODE_RETENTION_PAGE ? (uint32_t)more + NODE_RETENTION_PAGE :
 									DTSS_LIST_MAX;
-	if (node_store_is_remote(n)) /* A page costs several round trips, whatever its size. */
+	if (node_store_is_remote(n) || now.mono_ns < t->hurry_ns) /* A remote page costs round trips at any size. */
 		ret_query->limit = DTSS_LIST_MAX;
 	ret_query->since_ns = 1; /* by when they finished */
 	ret_query->until_ns = t->until_ns = over ? 0 : until;
@@ -308,6 +312,24 @@ static void retention_ask(struct dtss_node *n, struct dtss_time now)
 		retention_rest(n, now);
 }
 
+/*
+ * A program that runs for seconds never gets to trust its clock. It therefore asks for the newest task that finished at least
+ * NODE_RETENTION_SET_MS ago. A clock that has been wrong for less than that cannot have dated this task.
+ */
+static void retention_prove(struct dtss_node *n, struct dtss_time now)
+{
+	struct node_retention *t = n->ops->retention;
+	const int64_t set_ns = NODE_RETENTION_SET_MS * (int64_t)NS_PER_MS;
+	const struct dtss_task_query query = {
+		.size = sizeof query, .limit = 1, .order = DTSS_ORDER_NEWEST, .until_ns = now.wall_ns - set_ns
+	};
+
+	t->hurry_ns = node_ns_after(now, NODE_RETENTION_HURRY_MS);
+	if (now.wall_ns > set_ns) /* After an error, ages wait for the clock. */
+		(void)node_store_submit(n, &(struct dtss_store_op){ .type = DTSS_STORE_ENDED, .u.find = &query },
+					&t->serial);
+}
+
 void node_retention(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_retention *t = n->ops->retention;
@@ -326,7 +348,10 @@ void node_retention(struct dtss_node *n, struct dtss_time now)
 		node_retention_again(n);
 		t->again_ns = node_ns_after(now, NODE_RETENTION_AGAIN_MS);
 	}
-	retention_ask(n, now);
+	if (t->hurry_ns == 0)
+		retention_prove(n, now);
+	if (t->serial == 0)
+		retention_ask(n, now);
 }
 
 int node_retention_asked(const struct dtss_node *n, uint64_t serial)
@@ -427,7 +452,11 @@ void node_retention_done(struct dtss_node *n, struct dtss_time now, const struct
 	struct node_retention *t = n->ops->retention;
 
 	t->serial = 0;
-	t->due_ns = node_ns_after(now, NODE_RETENTION_PAGE_MS);
+	t->due_ns = node_ns_after(now, now.mono_ns < t->hurry_ns ? 0 : NODE_RETENTION_PAGE_MS);
+	if (done->type == DTSS_STORE_ENDED && t->at == t->rule_count) { /* See retention_prove(). */
+		t->proven_ns = done->result == 0 && done->u.ended.count > 0 ? done->u.ended.tasks[0].finished_ns : 0;
+		return;
+	}
 	if (done->result < 0 || n->sched == NULL) {
 		t->at = t->rule_count;
 	} else if (done->type == DTSS_STORE_SUMS) {

@@ -144,6 +144,31 @@ START_TEST(each_has_a_name_of_its_own)
 }
 END_TEST
 
+START_TEST(a_name_is_reused_after_its_program_and_the_scheduler_have_exited)
+{
+	struct bridge b = { 0 };
+	struct dtss_worker_view view = { 0 };
+	struct dtss_work work;
+	dtss_task_id id;
+
+	bridge_open(&b);
+	for (int i = 0; i < 3; i++) {
+		struct program p = { .name = "cron" };
+
+		ck_assert_int_eq(bridge_join(&b, &p), 0);
+		submit(&p, "a", &id);
+		take(&p, &work);
+		ck_assert_int_eq(finish(&p, &work), 0);
+		bridge_leave(&p);
+		bridge_pass(&b, 10);
+		bridge_kill(&b);
+		bridge_start(&b);
+	}
+	ck_assert_int_eq(dtss_sched_worker_get(dtss_node_sched(b.lead), "cron-2", &view), DTSS_E_NOT_FOUND);
+	bridge_close(&b);
+}
+END_TEST
+
 /* Its process has ended: nobody waits for a lease. */
 START_TEST(what_a_dead_program_had_is_free_at_once)
 {
@@ -405,6 +430,7 @@ Suite *suite_unit_node_linked(void)
 	tcase_add_test(tcase, to_read_nothing_needs_no_room);
 	tcase_add_test(tcase, a_welcome_says_every_time_as_it_is);
 	tcase_add_test(tcase, each_has_a_name_of_its_own);
+	tcase_add_test(tcase, a_name_is_reused_after_its_program_and_the_scheduler_have_exited);
 	tcase_add_test(tcase, what_a_dead_program_had_is_free_at_once);
 	tcase_add_test(tcase, several_end_at_once);
 	tcase_add_test(tcase, it_hears_what_happens);
