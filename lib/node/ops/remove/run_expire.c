@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "node/ops/flow/after_run.h"
 #include "node/ops/run/stale.h"
 
 /*
@@ -83,7 +84,11 @@ static void expire_decide(struct dtss_node *n, struct node_request *r, const str
 
 static int expire_is_member(const void *ctx, uint64_t id)
 {
-	for (const struct run_try *try = ctx; try != NULL && try->view->id.v <= id; try = try->next) {
+	const struct run_read *read = ctx;
+
+	if (run_history_find(read->history, id) != NULL)
+		return 1;
+	for (const struct run_try *try = read->tries; try != NULL && try->view->id.v <= id; try = try->next) {
 		const struct dtss_task_spec *spec = try->view->spec;
 
 		if (try->view->id.v == id || (spec->array != NULL && spec->array_of == 0 &&
@@ -103,9 +108,16 @@ static int expire_task(struct dtss_node *n, struct dtss_time now, const struct r
 	const uint64_t names[] = { view->id.v, view->retry_of.v, keep_links(view)->first };
 
 	for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-		if (node_needed_outside(n, names[i], expire_is_member, read->tries))
+		if (node_needed_outside(n, names[i], expire_is_member, read))
 			return node_remove_expired(n, view->id, (struct node_expiry){ .reason = EXPIRY_LIMIT });
 	return node_remove_now(n, now, view->id, view->state);
+}
+
+/* The removal starts again once all dependents are known. */
+static void expire_postpone(struct dtss_node *n, struct node_request *r)
+{
+	node_runs_answered(n, r);
+	node_queue_push(&n->ops->needed.waiting, r);
 }
 
 static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
@@ -115,8 +127,7 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 	int rc = 0;
 
 	if (run_has_changed(n, read->name, read->since) || n->ops->needed.state != NEEDED_KNOWN) {
-		node_runs_answered(n, r);
-		node_queue_push(&n->ops->needed.waiting, r); /* It starts again once the dependents are known. */
+		expire_postpone(n, r);
 		return;
 	}
 	/* A task can be younger than its run if the clocks of two leaders differ. */
@@ -162,7 +173,10 @@ static void expire_run_read(struct dtss_node *n, struct dtss_time now, struct no
 		expire_decide(n, r, run);
 		return;
 	}
-	run_assess(n, now, r, read, 1, expire_tries_read);
+	if (n->ops->needed.state != NEEDED_KNOWN) /* Otherwise each postponed task would hold a copy of the run. */
+		expire_postpone(n, r);
+	else
+		run_assess(n, now, r, read, 1, expire_tries_read);
 }
 
 void run_expire_next(struct dtss_node *n, struct dtss_time now)
@@ -204,31 +218,33 @@ static void expire_record_read(struct dtss_node *n, struct dtss_time now, struct
 	struct node_run *entry;
 
 	if (n->quiet || read->try_count > 0 || run_find(n, read->name) != NULL ||
-	    run_has_changed(n, read->name, r->runs.expiry_since)) {
+	    run_has_changed(n, read->name, r->runs.expiry_since) || after_run_is_awaited(n, read->run)) {
 		n->ops->runs.passed++;
 		node_answer(n, r, 0, 0);
 		return;
 	}
-	/* Safe to delete: the run has finished, a complete search has found none of its tasks, and it has not changed since. */
+	/* Safe to delete: the run has finished, none of its tasks exists, no task waits for it, and it has not changed. */
 	entry = run_new(n, read->run);
 	if (entry != NULL) {
 		entry->is_deleted = 1;
+		n->ops->prune.lost.runs += (uint64_t)node_prune_wants_runs(n);
 		n->torn |= run_inputs_settle(n, now, read->history, &entry->record.run) < 0;
 		run_insert(n, entry, 0);
 	}
 	node_answer(n, r, entry != NULL ? 0 : DTSS_E_NOMEM, 0);
 }
 
-/* The count limit selects the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
+/* The limits select the oldest records, but each waits for its tasks to go. Returns an enum expire_next, or an error. */
 static int expire_record(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct dtss_run *run)
 {
 	struct node_runs *all = &n->ops->runs;
 	const int is_surplus = all->count > all->passed && all->count - all->passed > node_retention_runs_max(n);
-	const int is_due = !run_is_active(run) &&
-			   ((is_surplus && run->flags & DTSS_RUN_REMOVED) || expire_record_is_due(n, now, run));
+	const int needs_room = node_prune_wants_runs(n);
+	const int exceeds_limit = (is_surplus && run->flags & DTSS_RUN_REMOVED) || (needs_room && !run_is_intact(run));
+	const int is_due = !run_is_active(run) && (exceeds_limit || expire_record_is_due(n, now, run));
 	struct dtss_run *copy;
 
-	if (!is_surplus && run->created_ns >= node_retention_runs_until(n, now))
+	if (!is_surplus && !needs_room && run->created_ns >= node_retention_runs_until(n, now))
 		return EXPIRE_STOP;
 	if (!is_due) {
 		all->passed++;
