@@ -3,9 +3,9 @@
 # ageing.sh: installations with default settings go through ten years of a shifted clock. It needs faketime.
 set -e
 BUILD=${BUILD:-build} MAKE=${MAKE:-make}
-$MAKE -s --no-print-directory BUILD="$BUILD" programs python
+$MAKE -s --no-print-directory BUILD="$BUILD" all
 DTSS_BUILD=$(cd "$BUILD" && pwd) DTSS_SOURCE=$PWD
-export DTSS_BUILD DTSS_SOURCE PYTHONPATH="$DTSS_SOURCE/tests/support/python:$DTSS_BUILD/python"
+export DTSS_BUILD DTSS_SOURCE PYTHONPATH="$DTSS_SOURCE/tests/support/python"
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 for name in up cluster cron raft; do
