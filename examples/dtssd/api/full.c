@@ -89,7 +89,11 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 	if (answer->result == DTSS_E_REUSED)
 		problem_field(p, DTSS_E_REUSED, ONCE_HEADER, "a key that has not been used for a different request");
 	if (p->reason == DTSS_REASON_STORE_FULL && answer->problem.field && strcmp(answer->problem.field, "tasks") == 0)
-		explain_setting(p, "tasks_bytes_max", s->tasks_bytes_max);
+		snprintf(
+			p->sentence, sizeof p->sentence,
+			"the unfinished tasks fill the scheduler's memory: the setting tasks_bytes_max allows %llu bytes; "
+			"wait for tasks to finish, or cancel some",
+			(unsigned long long)s->tasks_bytes_max);
 	else if (s->membership && p->reason == DTSS_REASON_STORE_FULL)
 		explain_store_size(p, s);
 	if (s->membership && answer->result == DTSS_E_NOSPC)
