@@ -9,7 +9,6 @@
 #include <dtss/tls.h>
 #include "dtss/cluster/certificate.h"
 
-#define DAY_S 86400
 
 static int save(const char *dir, const char *name, const char *text)
 {
