@@ -41,9 +41,9 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
-        from . import _queues
         from ._fork import Inheritance
         from ._process import ProcessRunner  # Most programs never need to import multiprocessing.
+        from ._queue import _queues
         runner = functools.partial(ProcessRunner, max_jobs, max_memory, Inheritance(list(_queues)))
     slots = Slots(processes or threads, prefetch)
     if queue.path is not None:

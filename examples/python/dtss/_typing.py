@@ -1,8 +1,19 @@
 # SPDX-License-Identifier: MIT
 """Types that only annotations use."""
+import sys
 from datetime import timedelta
-from typing import Any, Callable, Mapping, Protocol, Tuple, TypeVar, Union
+from typing import TYPE_CHECKING, Any, Callable, Mapping, Protocol, Tuple, Type, TypeVar, Union
 
+if sys.version_info >= (3, 10):
+    from typing import ParamSpec
+    P = ParamSpec("P")
+elif TYPE_CHECKING:
+    from typing_extensions import ParamSpec
+    P = ParamSpec("P")
+else:
+    P = TypeVar("P")
+R = TypeVar("R")
+T = TypeVar("T")
 T1 = TypeVar("T1")
 T2 = TypeVar("T2")
 T3 = TypeVar("T3")
@@ -14,6 +25,7 @@ A3 = TypeVar("A3", contravariant=True)
 A4 = TypeVar("A4", contravariant=True)
 A5 = TypeVar("A5", contravariant=True)
 Duration = Union[float, timedelta]
+Exceptions = Union[Type[BaseException], Tuple[Type[BaseException], ...]]
 Given = Union[T1, Callable[..., Any]]  # an option's value, or a function that computes it from the task's arguments
 Keyed = Given[Union[T1, Mapping[str, T1], None]]
 # The calls of submit_many() with 6 to 9 arguments, which are not checked.

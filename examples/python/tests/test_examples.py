@@ -115,5 +115,5 @@ def test_mypy_accepts_the_examples_and_rejects_wrong_types(place):
 
 def test_the_signature_of_options_lists_every_option():
     import dtss
-    signature = Path(dtss.__file__).read_text().split("def options(self: Self, *,")[1].split("-> Self")[0]
+    signature = Path(dtss._task.__file__).read_text().split("def options(self: Self, *,")[1].split("-> Self")[0]
     assert sorted(re.findall(r"(\w+): ", signature)) == sorted(dtss._options.CHECKS)

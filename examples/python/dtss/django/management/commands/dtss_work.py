@@ -6,7 +6,8 @@ from typing import Any
 import django
 from django.core.management.base import BaseCommand, CommandError
 
-from .... import Error, Queue, _queues, _work_command
+from .... import Error, Queue, _work_command
+from ...._queue import _queues
 from ... import _connections
 from ..._queue import project_queue
 

@@ -1,0 +1,315 @@
+# SPDX-License-Identifier: MIT
+"""A registered function, and the submission of its calls."""
+from __future__ import annotations
+
+import functools
+import itertools
+import uuid
+from datetime import datetime
+from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Dict, Generic, Iterable, List, Literal, Mapping, Optional,
+                    Protocol, Tuple, TypeVar, Union, cast, overload)
+
+from . import _declared as c
+from . import _async_tx, _inputs, _keys, _stale, _steps, _unique
+from ._attempt import current, log
+from ._call import RawShape, Shape
+from ._findings import Policy
+from ._job import Job, Jobs
+from ._native import Error, Refused, because
+from ._options import Options
+from ._outbox import CELL_SHIFT
+from ._spec import (DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, drop_inherited_headers, spec_from, specs,
+                    use_start_times, with_unique_key)
+from ._typing import (P, R, T1, T2, T3, T4, T5, Duration, Exceptions, Given, Keyed, LongCall, Takes0, Takes1, Takes2,
+                      Takes3, Takes4, Takes5)
+from ._warnings import DtssWarning, relayed, warn
+
+if TYPE_CHECKING:
+    from ._queue import Queue
+
+Self = TypeVar("Self")
+SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
+
+
+class Task(Generic[P, R]):
+    """A function registered with @Queue.task. Call it to run it directly, or use submit() to run it on a worker."""
+
+    def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options,
+                 retry_on: Exceptions = BaseException) -> None:
+        functools.update_wrapper(self, function)
+        self.queue, self.function, self.name, self._options = queue, function, shape.name, options
+        self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
+        self._limits_checked = False
+        self._decorator = options  # The copies that options() makes keep these options.
+        self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header
+        self._policy = Policy(options.strict, options.allow)
+        self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
+
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
+        return self.function(*args, **kwargs)
+
+    def submit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
+        """
+        Submit a call with these arguments, and return its Job once it is stored.
+
+        An argument that is not a JSON value is converted by the type annotation of its parameter.
+
+        An argument can be or contain a Job. The call then waits for that job and receives its result instead.
+
+        Pass a sqlite3, psycopg or SQLAlchemy connection, or a SQLAlchemy session, as tx= to store the job when, and
+        only if, its transaction commits.
+        """
+        named = cast(Dict[str, Any], kwargs)
+        tx = named.pop("tx", self._options.tx)
+        return self._submit_call(self._pack(args, named), tx)
+
+    def _submit_call(self, call: Packed, tx: Any) -> Job[R]:
+        tx = self.queue._transaction(tx)
+        policy = self._policy if call.options is self._options else Policy(call.options.strict, call.options.allow)
+        if tx is not None:
+            return Job(self.queue, self._insert(tx, call), self._raw, False, self.shape, bool(call.options.debounce),
+                       call.options.unique and not call.options.after, policy)
+        self._warn_if_repeated(call)
+        keyed = call.options.key is not None and not call.options.unique
+        job: Job[R] = Job(self.queue, self._submit(self._spec(call))[0], self._raw, keyed, self.shape, policy=policy)
+        job._debounced = bool(call.options.debounce)
+        return _unique.runnable(self, call, job) if call.options.unique else job
+
+    def _spec(self, call: Packed) -> Any:
+        """Most calls differ from the previous one only in their payload."""
+        options, (tag, template) = call.options, self._template
+        if options is not self._options or options.debounce or options.inherited or options.after \
+                or options.expires is not None or options.when != "succeeded":
+            return self._specs([call])
+        if tag != call.tag:
+            template = base_spec(self.name, self.queue.name, options, None, call.tag if self.queue.path else "")
+            self._template = call.tag, template
+        return spec_from(template, call.payload)
+
+    def _pack(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], hooks: bool = True) -> Packed:
+        options = self._options
+        if options.computed:
+            options = options.resolved(self.shape.arguments(args, kwargs))
+        if options.replaced and "lost_options" not in options.allow:
+            self._check_keys(options, self.shape.arguments(args, kwargs))
+        if hooks:
+            args, kwargs, options = self.queue._before_submit(self.name, args, kwargs, options)
+        if hooks and self._per_call:  # Calls that share their options also share the work of converting them.
+            options = self._announced if options is self._options else _stale.with_header(options, self._per_call)
+        if self.name in self.queue._remote and not self._raw and (defaults := self.shape.omitted(args, kwargs)):
+            options = options._replace(headers={**options.headers, DEFAULTS_HEADER: defaults},
+                                       inherited=options.inherited or not options.headers)
+        try:
+            call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
+        except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
+            call = None
+        call = with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
+        if options.unique and options.key is None:
+            call = _keys.with_earlier_key(self, call)
+        if options.unique and not call.options.after:
+            _unique.warn_if_own(self, call)
+        return call
+
+    def _check_keys(self, options: Options, arguments: Mapping[str, Any]) -> None:
+        for name, key in list(options.lost_keys(self.name, arguments)):
+            text = (f"{self.name}: options({name}=) drops the task's key {key!r}; include that key, or remove it "
+                    f"first with options({name}=None)")
+            self._warn(options, "lost_options", text)
+
+    def _warn(self, options: Options, code: str, text: str) -> None:
+        if code not in options.allow:
+            if options.strict:
+                raise Refused(because(c.DTSS_E_INVALID, code), f"strict: {text}")
+            warn([DtssWarning(text, code)])
+
+    def _submit(self, made: Any) -> List[int]:
+        delay_ms = made[0].delay_ms
+        try:
+            return self.queue._submit(made)
+        except Refused as error:
+            if error._job and (ids := _keys.resubmit(self, made, error._job)):
+                return ids
+            if error.code != c.DTSS_E_VERSION or not (use_start_times(made) | drop_inherited_headers(made)):
+                raise
+        return self._submit_to_release_0_2(made, delay_ms)
+
+    def _submit_to_release_0_2(self, made: Any, delay_ms: int) -> List[int]:
+        """The start time moves with each submit. That alone must not cause a conflict."""
+        try:
+            return self.queue._submit(made)
+        except Refused as conflict:
+            try:
+                known = self.queue._hub.task(conflict._job)
+            except Refused:
+                raise conflict from None
+            if abs(known.not_before_ns - known.created_ns - delay_ms * 10 ** 6) > SKEW_NS:
+                raise
+        made[0].not_before_ns = known.not_before_ns
+        return self.queue._submit(made)
+
+    def _warn_if_repeated(self, call: Packed) -> None:
+        attempt = current()
+        if attempt and attempt.number > 1 and call.options.key is None and not _steps.is_inside(attempt):
+            text = (f"attempt {attempt.number} submits {self.name} without a key; if an earlier attempt submitted it "
+                    "too, it runs twice; use options(key=...) or submit it in a step")
+            if text not in attempt._warnings and not attempt._is_first_run():
+                attempt._warnings.add(text)
+                log.warning("dtss: job %d (%s): %s", attempt.job, attempt._task.name, text)
+
+    async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
+        """Like submit(), for use in asyncio code. tx= can also be an async session or connection."""
+        named = cast(Dict[str, Any], kwargs)
+        if _async_tx.is_async(tx := named.get("tx", self._options.tx)):
+            named.pop("tx", None)
+            return await relayed(_async_tx.submit(
+                self.queue._outboxes, tx, lambda stand_in: self._submit_call(self._pack(args, named), stand_in)))
+        if tx is not None:
+            return self.submit(*args, **kwargs)  # A connection belongs to the thread that opened it.
+        return await relayed(self.queue._submit_aside(functools.partial(self.submit, *args, **kwargs)))
+
+    # A ParamSpec cannot describe a tuple, so each number of arguments has its own signature.
+    @overload
+    def submit_many(self: Takes0, calls: Iterable[Tuple[()]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes1[T1], calls: Iterable[Tuple[T1]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes2[T1, T2], calls: Iterable[Tuple[T1, T2]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes3[T1, T2, T3], calls: Iterable[Tuple[T1, T2, T3]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes4[T1, T2, T3, T4], calls: Iterable[Tuple[T1, T2, T3, T4]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self: Takes5[T1, T2, T3, T4, T5], calls: Iterable[Tuple[T1, T2, T3, T4, T5]]) -> Jobs[R]: ...
+    @overload
+    def submit_many(self, calls: Iterable[LongCall]) -> Jobs[R]: ...
+
+    def submit_many(self: Any, calls: Any) -> Jobs[R]:
+        """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
+        tx = self.queue._transaction(self._options.tx)
+        # The scheduler recognises this form of name, and does not choose a cell by it.
+        group, left, grouped = f"{self.name[:200]}-dtss-{uuid.uuid4().hex[:12]}", iter(calls), True
+        ids: List[Union[int, Callable[[], Optional[int]]]] = []
+        while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
+            distinct = {id(call.options): call.options for call in batch}.values()
+            grouped = grouped and all(options.key is None and not options.own_group() for options in distinct)
+            if tx is not None:
+                ids += [self._insert(tx, call, group) for call in batch]
+                continue
+            self._warn_if_repeated(batch[0])
+            ids += self._submit(self._specs(batch, group))
+        grouped = grouped and len({id >> CELL_SHIFT for id in ids if isinstance(id, int)}) <= 1
+        policy = None if self._options.computed.keys() & {"strict", "allow"} else self._policy
+        return Jobs((Job(self.queue, id, self._raw, shape=self.shape, policy=policy) for id in ids),
+                    group if grouped else None)
+
+    def _pack_one_of_many(self, call: Any) -> Packed:
+        if not isinstance(call, (tuple, list)):
+            raise TypeError(f"{self.name}: submit_many() needs a tuple of arguments for each call, not {call!r}")
+        return self._pack(tuple(call), {})
+
+    def _specs(self, calls: List[Packed], group: Optional[str] = None) -> Any:
+        calls = [self.queue._link(self.name, call, lambda job: None)[0] for call in calls]
+        return specs(self.name, self.queue.name, calls, group, self.queue.path is not None)
+
+    def _insert(self, tx: Any, call: Packed, group: Optional[str] = None) -> Callable[[], Optional[int]]:
+        if any(getattr(job, "_debounced", False) for job in call.options.after):  # An outbox returns no warnings.
+            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a debounced job, which counts as "
+                       "cancelled once a newer one replaces it; remove debounce=, or let that job submit this one")
+        if any(getattr(job, "_unique", False) for job in call.options.after):
+            self._warn(call.options, "doubtful_dependency", f"{self.name} depends on a unique job, which may be "
+                       "running already and then misses the changes of this transaction; submit it with unique=False")
+        made = self._row_spec(call, group, functools.partial(self.queue._ref_of, tx))
+        return self.queue._insert(tx, made, lambda: self._submit(self._linked(made, call, group)))
+
+    def _linked(self, made: Any, call: Packed, group: Optional[str]) -> Any:
+        """Complete the result of _row_spec() once its dependencies have IDs. Job.ref may have added a label."""
+        if not made.refs:
+            return made
+        linked = self._specs([call], group)
+        linked[0].labels, linked[0].label_count = made[0].labels, made[0].label_count
+        return linked
+
+    def _row_spec(self, call: Packed, group: Optional[str], ref_of: Callable[[Any], Optional[str]]) -> Any:
+        call, refs = self.queue._link(self.name, call, ref_of)
+        made = specs(self.name, self.queue.name, [call], group, self.queue.path is not None)
+        made.refs = refs
+        return made
+
+    @overload
+    def options(self: Self) -> Self: ...
+
+    @overload
+    def options(self: Self, *, retries: int = ..., backoff: Duration = ..., timeout: Optional[Duration] = ...,
+                priority: Given[int] = ..., delay: Given[Duration] = ..., at: Given[Optional[datetime]] = ...,
+                expires: Given[Union[Duration, datetime, None]] = ..., key: Given[Optional[str]] = ...,
+                unique: Given[bool] = ..., after: Optional[Iterable[Job[Any]]] = ...,
+                when: Given[Literal["succeeded", "finished", "failed"]] = ..., tx: Any = ...,
+                queue: Given[Optional[str]] = ..., tags: Given[Iterable[str]] = ...,
+                prefer_tags: Given[Iterable[str]] = ..., avoid_tags: Given[Iterable[str]] = ...,
+                labels: Given[Mapping[str, str]] = ..., headers: Given[Mapping[str, str]] = ...,
+                concurrency: Keyed[int] = ..., rate: Keyed[str] = ..., debounce: Keyed[Duration] = ...,
+                debounce_max: Given[Optional[Duration]] = ..., fair_key: Given[Optional[str]] = ...,
+                group: Given[Optional[str]] = ..., strict: Given[bool] = ...,
+                allow: Given[Iterable[str]] = ...) -> Self: ...
+
+    def options(self, **changes: Any) -> Any:
+        """
+        Return a copy of this task that submits jobs with different options.
+
+            resize.options(delay=60, key="a.png").submit("a.png", 200)
+
+        In addition to retries, backoff, timeout and priority (see Queue.task), the options are:
+            delay         seconds to wait before the job may start; any duration can also be a timedelta
+            at            datetime with a time zone before which the job does not start
+            expires       duration or datetime after which the job no longer starts
+            key           idempotency key: submitting the same call with the same key again returns the same job
+            unique        True: return the existing job while one with the same key, or else with the same arguments,
+                          is waiting or running
+            after         jobs that must succeed before this job starts
+            when          condition for the jobs in `after` and in the arguments: "succeeded" (default), "finished"
+                          or "failed"; the function receives a dtss.Failed for an argument that did not succeed
+            tx            database connection whose transaction stores the job
+            queue         name of the job's queue
+            tags          tags that the worker must have; see also prefer_tags and avoid_tags
+            labels        dict of strings for finding the job
+            group         name of the job's group; the jobs of a group are in one cell
+            headers       dict of strings for middleware; not compared by `key`
+            concurrency   at most N jobs of this task run at once; or {KEY: N}
+            rate          such as "10/s": how often jobs of this task may start; or {KEY: "10/s"}
+            debounce      seconds in which an equal call replaces this one; or {KEY: SECONDS}; see also debounce_max
+            fair_key      the tenant, for fair sharing within the queue
+            strict        True: a warning or a changed value refuses or fails the job; see dtss_warnings(7)
+            allow         codes of the warnings to omit
+
+        Except for retries, backoff, timeout, after and tx, an option can be a function of the task's arguments:
+
+            @q.task(concurrency=lambda user: {f"user:{user}": 1})
+            def sync(user, path): ...
+
+        You can change `timeout` only if the task was registered with one.
+        """
+        registered = self.queue.tasks.get(self.name)
+        if changes.get("timeout") is not None and registered and registered._options.timeout is None:
+            raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
+                        "because a task without one may run in a thread, which cannot be stopped")
+        options = self._options.overridden(changes, self.shape.names)
+        copy = Task(self.queue, self.function, self.shape, options, self._retry_on)
+        copy._decorator = self._decorator
+        if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, options)):
+            copy._per_call, copy._announced = per_call, _stale.with_header(options, per_call)
+        return copy
+
+
+if TYPE_CHECKING:
+    class AsyncTask(Task[P, R]):
+        """The type of a task whose function is async. Only a direct call returns a coroutine."""
+
+        def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, R]: ...  # type: ignore[override]
+
+    class _Decorator(Protocol):
+        @overload
+        def __call__(self, function: Callable[P, Coroutine[Any, Any, R]]) -> AsyncTask[P, R]: ...  # type: ignore[misc]
+        @overload
+        def __call__(self, function: Callable[P, R]) -> Task[P, R]: ...
+else:
+    AsyncTask = Task
