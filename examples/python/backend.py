@@ -4,9 +4,11 @@ import base64
 import hashlib
 import io
 import re
+import shutil
 import subprocess
 import sysconfig
 import tarfile
+import tempfile
 import zipfile
 from pathlib import Path
 
@@ -92,7 +94,10 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
         raise SystemExit(f"make was not found; {NEEDED}") from None
     except subprocess.CalledProcessError:
         raise SystemExit(f"the build failed, see the output above; {NEEDED}") from None
-    return pack_wheel(ROOT / "build/python", wheel_directory)
+    with tempfile.TemporaryDirectory() as copy:  # The files in build/ keep their debugging information.
+        package = shutil.copytree(ROOT / "build/python/dtss", Path(copy) / "dtss")
+        subprocess.run(["strip", "--strip-unneeded", *package.glob("*.so"), *package.glob("dtss*")], check=True)
+        return pack_wheel(Path(copy), wheel_directory)
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:

@@ -63,6 +63,7 @@ def main(include: Path, *headers: Path) -> None:
     commented = "".join(p.read_text() for p in [*sorted(include.glob("*.h")), *headers])
     source = re.sub(r"/\*.*?\*/", "", commented, flags=re.S)
     print("# Made by declare.py from the headers.\n# mypy: ignore-errors\nfrom ctypes import *\n")
+    print("DTSS_VERSION =", re.search(r'#define DTSS_VERSION (".*")', source).group(1))
     for name in LIMITS:
         print(f"{name} =", re.search(r"(?:#define %s|\b%s =) (\d+)" % (name, name), source).group(1))
     for name, macro in MAPS.items():

@@ -20,7 +20,7 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING, Optional, Union
 
-from . import _job, _task
+from . import _declared, _job, _task
 from ._attempt import Attempt, current, progress
 from ._control import Fatal, Retry, Snooze
 from ._convert import register_type
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning"]
+__version__: str = _declared.DTSS_VERSION
 
 for _public in Failed, Job, Jobs, Progress, Queue, Task:
     _public.__module__ = __name__  # Pickles and tracebacks contain this name.
@@ -50,7 +51,8 @@ for _module in _job, _task:
 
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
          queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
-         client_key: File = None, submit_timeout: Duration = PATIENCE_S, strict: bool = False) -> Queue:
+         client_key: File = None, submit_timeout: Duration = PATIENCE_S, strict: bool = False,
+         inline: bool = False) -> Queue:
     """
     Open a job queue.
 
@@ -65,6 +67,7 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
     submit_timeout
            seconds or timedelta after which submit() stops waiting for the scheduler and raises Unavailable
     strict the default of the option strict for all jobs; it also refuses results that would be read changed
+    inline for tests and development: submit() runs the job at once, and no store is opened
     """
     return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key,
-                 submit_timeout, strict)
+                 submit_timeout, strict, inline)

@@ -149,7 +149,8 @@ CHECKS: Dict[str, Check] = {
     "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
     "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
     "fair_key": _optional(text), "group": _optional(text), "strict": _flag, "allow": _codes}
-CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout"}
+CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout",
+          "autoretry_for": "retries= together with retry_on", "retry_backoff": "backoff"}
 FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
 
 

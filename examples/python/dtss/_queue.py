@@ -12,14 +12,15 @@ import time
 import weakref
 from contextlib import suppress
 from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, List, Mapping, Optional, Sequence,
-                    Tuple, TypeVar, Union, overload)
+                    Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
 from . import _container, _info, _inputs, _limits, _options, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
-from ._attempt import current, waiter
+from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
 from ._info import JobInfo
+from ._inline import InlineHub
 from ._interrupt import deadline, holding
 from ._job import Job, _aside
 from ._lifecycle import Lifecycle
@@ -60,7 +61,8 @@ class Queue:
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
-                 submit_timeout: Duration = PATIENCE_S, strict: bool = False) -> None:
+                 submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False) -> None:
+        self._is_inline = _options._flag("inline", inline)
         self._strict_default: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
@@ -71,7 +73,8 @@ class Queue:
             if not path or "://" in path:
                 raise Error(f"{path!r}: expected a file path, dtss://HOST:PORT or dtsss://HOST:PORT")
             path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
-        self.path, self.token, self.name = path, token, name
+        self._store = path  # An inline queue does not use it.
+        self.path, self.token, self.name = None if inline else path, token, name
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
         self._outboxes = Outboxes(path, token, name, schema, self._files)
         self._rejections = Rejections(self._outboxes.sql.close)
@@ -82,7 +85,7 @@ class Queue:
         self._steps: Counter[str] = Counter()
         self._hooks = Hooks()
         self._own: Optional[Hub] = None
-        self._elsewhere = self._takes_delays = False
+        self._elsewhere = self._takes_delays = self._has_logged_inline = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock, self._joining = threading.Lock(), threading.Lock()
         self._working = threading.Lock()
@@ -114,7 +117,12 @@ class Queue:
 
     def _join(self) -> Hub:
         with holding(self._joining):
-            if self._elsewhere:
+            if self._is_inline:
+                if not self._has_logged_inline:
+                    log.warning("dtss: the queue is inline, so jobs run inside submit() and are not durable")
+                self._has_logged_inline = True
+                self._own = self._own or cast(Hub, InlineHub(lambda: self))
+            elif self._elsewhere:
                 raise Error("an in-memory queue cannot be used after a fork; pass a file path to dtss.open()")
             if self._own is None:
                 self._own = Hub(self.path, self.token, None, self._files)
@@ -143,7 +151,7 @@ class Queue:
 
     def _transaction(self, tx: Any) -> Any:
         """Return the transaction that stores a job which was submitted with this tx=, or None."""
-        return tx if tx is None else unwrap_sqlalchemy(tx)
+        return None if tx is None or self._is_inline else unwrap_sqlalchemy(tx)
 
     def _submit_deadline(self) -> deadline:
         return deadline(None if self.path is None else time.monotonic() + self.submit_timeout)
@@ -227,7 +235,7 @@ class Queue:
         """A child joins as a program of its own; tasks in memory are its parent's."""
         self._lock, self._joining = threading.Lock(), threading.Lock()
         self._rejections = Rejections(self._outboxes.sql.close)
-        if self._own is not None:
+        if self._own is not None and not self._is_inline:
             self._own.forked()
             self._own = None
             self._elsewhere = self.path is None
@@ -411,7 +419,7 @@ class Queue:
         spec.entrypoint = None if entrypoint is None else _options.text("entrypoint", entrypoint).encode()
         _container.set_process(spec, command, env or {}, secrets, cwd)
         _container.set_resources(spec, resources or {})
-        if self.path is None:
+        if self.path is None and not self._is_inline:
             raise Error("no agent can reach an in-memory queue; pass a file path or a dtss:// URL to dtss.open()")
         made: Any = (c.dtss_task_spec * 1)(spec)
         made.refs = refs
@@ -509,8 +517,11 @@ class Queue:
         stop_timeout  after a signal, stop the running jobs after this many seconds and hand them back, without using
                     a retry (default: no limit)
         """
-        work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory,
-             None if stop_timeout is None else _options.number(float, 0)("stop_timeout", stop_timeout))
+        if self._is_inline and not until_idle:
+            raise Error("the queue is inline, so submit() runs its jobs and a worker would get none")
+        if not self._is_inline:
+            work(self, threads, processes, prefetch, until_idle, queues, tags, max_jobs, max_memory,
+                 None if stop_timeout is None else _options.number(float, 0)("stop_timeout", stop_timeout))
 
 
 _queues: weakref.WeakSet[Queue] = weakref.WeakSet()

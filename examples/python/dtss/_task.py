@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from ._queue import Queue
 
 Self = TypeVar("Self")
+CELERY_METHODS = {"delay": "submit(...)", "apply_async": "options(...).submit(...)"}
 SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 
 
@@ -47,6 +48,21 @@ class Task(Generic[P, R]):
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         return self.function(*args, **kwargs)
+
+    def __reduce__(self) -> str:
+        """Like a function, a task is pickled as a reference to its name in its module."""
+        return getattr(self, "__qualname__", self.name)
+
+    def __copy__(self: Self) -> Self:
+        """Because of __reduce__(), copy.copy() would return the task itself."""
+        copy = object.__new__(type(self))
+        vars(copy).update(vars(self))
+        return copy
+
+    if not TYPE_CHECKING:  # A type checker would accept any attribute.
+        def __getattr__(self, name: str) -> Any:
+            hint = f"; use {CELERY_METHODS[name]}" if name in CELERY_METHODS else ""
+            raise AttributeError(f"{type(self).__name__!r} object has no attribute {name!r}{hint}")
 
     def submit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """
@@ -81,9 +97,9 @@ class Task(Generic[P, R]):
         if options is not self._options or options.debounce or options.inherited or options.after \
                 or options.expires is not None or options.when != "succeeded":
             return self._specs([call])
-        if tag != call.tag:
-            template = base_spec(self.name, self.queue.name, options, None, call.tag if self.queue.path else "")
-            self._template = call.tag, template
+        if tag != (needed := call.tag if self.queue.path else ""):
+            template = base_spec(self.name, self.queue.name, options, None, needed)
+            self._template = needed, template
         return spec_from(template, call.payload)
 
     def _pack(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], hooks: bool = True) -> Packed:
@@ -159,7 +175,7 @@ class Task(Generic[P, R]):
     async def asubmit(self, *args: P.args, **kwargs: P.kwargs) -> Job[R]:
         """Like submit(), for use in asyncio code. tx= can also be an async session or connection."""
         named = cast(Dict[str, Any], kwargs)
-        if _async_tx.is_async(tx := named.get("tx", self._options.tx)):
+        if _async_tx.is_async(tx := named.get("tx", self._options.tx)) and not self.queue._is_inline:
             named.pop("tx", None)
             return await relayed(_async_tx.submit(
                 self.queue._outboxes, tx, lambda stand_in: self._submit_call(self._pack(args, named), stand_in)))

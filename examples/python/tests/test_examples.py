@@ -26,6 +26,9 @@ from datetime import datetime, timedelta
 from typing import List, Tuple
 import dtss
 q = dtss.open(submit_timeout=timedelta(seconds=5))
+dtss.open(inline=dtss.__version__.startswith("0."))
+dtss.open(inline="yes")  # wrong
+dtss.__version__ + 1  # wrong
 
 @q.task
 async def bare(n: int) -> str: return ""
@@ -48,6 +51,7 @@ async def main(pairs: List[Tuple[str, int]]) -> Tuple[str, bytes, bytes, int, Li
     plain.options(at="noon")  # wrong
     plain.options(when="sometimes")  # wrong
     fetch.submit(1)  # wrong
+    plain.delay("a")  # wrong
     fetch.options(priority=1).submit("a").result() + "b"  # wrong
     plain.submit_many(pairs).results()[0].upper()  # wrong
     return (bare.submit(1).result(), await job, await fetch("a"), await tick.submit(),

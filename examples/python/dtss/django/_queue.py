@@ -6,12 +6,14 @@ from __future__ import annotations
 import functools
 import importlib
 import os
+from contextlib import nullcontext
 from typing import Any, Callable, List, Mapping, Optional, TypeVar, cast
 
 from asgiref.sync import sync_to_async
 from django.apps import apps
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
+from django.core.signals import setting_changed
 from django.db import DEFAULT_DB_ALIAS, connections, transaction
 from django.utils.module_loading import autodiscover_modules
 
@@ -20,6 +22,7 @@ from .._native import BadTransaction
 from .._access import is_remote
 from .._attempt import log
 from .._declared import DTSS_LABELS_MAX
+from .._options import _flag
 from .._postgres import REF_LABEL, Row
 from .._row_check import check_row
 from .._spec import _pairs, pairs_of, use_start_times
@@ -28,7 +31,7 @@ from .._warnings import DtssWarning, warn
 from . import _discovery
 
 R = TypeVar("R")
-OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key", "submit_timeout", "strict")
+OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key", "submit_timeout", "strict", "inline")
 SUBMIT_TIMEOUT_S = 10  # Gunicorn kills a worker whose request takes 30 seconds.
 KEYS = (*OPEN_KEYS, "queue", "database", "on_commit", "imports")
 ADVICE = 'set "on_commit": True in the setting DTSS to submit after the commit instead, which is not atomic'
@@ -92,12 +95,22 @@ class ProjectQueue(Queue):
     def __init__(self, config: Mapping[str, Any]) -> None:
         given = {key: config[key] for key in OPEN_KEYS if key in config}
         given.setdefault("submit_timeout", SUBMIT_TIMEOUT_S)
-        given["path"] = config["path"] and os.fspath(config["path"])
+        given["path"] = config.get("path") and os.fspath(config["path"])
         super().__init__(name=config.get("queue", "default"), **given)
         self.database: str = config.get("database", DEFAULT_DB_ALIAS)
         self.on_commit: bool = config.get("on_commit", False)
         self.imports: List[str] = list(config.get("imports", ()))
         self.after_import: Callable[[], None] = lambda: None  # A worker that forks closes the import's connections.
+        setting_changed.connect(self._switch_inline)
+
+    def _switch_inline(self, setting: str, value: Any, **arguments: Any) -> None:
+        """Follow override_settings(). The tasks refer to this object, so it cannot be replaced."""
+        if setting == "DTSS" and (inline := _flag("inline", (value or {}).get("inline", False))) != self._is_inline:
+            importlib.import_module("._testing", __package__)
+            super().close()
+            self._is_inline, self.path = inline, None if inline else self._store
+            # After call_command("dtss_work"), each inline job would otherwise close the caller's database connections.
+            self._lifecycle.around_job, self._lifecycle.around_coroutine = nullcontext, lambda coroutine: coroutine
 
     def _import_tasks(self) -> None:
         if not apps.models_ready:
@@ -110,7 +123,7 @@ class ProjectQueue(Queue):
         return _discovery.import_task(self, name)
 
     def _transaction(self, tx: Any) -> Any:
-        if tx is not None:
+        if tx is not None or self._is_inline:
             return super()._transaction(tx)
         opened = [each for each in connections.all(initialized_only=True)
                   if each.in_atomic_block or (each.connection is not None and not each.autocommit)]
@@ -164,7 +177,8 @@ class ProjectQueue(Queue):
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         """A transaction belongs to the thread in which Django runs the caller's synchronous code."""
-        _warn_of_hidden_transaction()
+        if not self._is_inline:
+            _warn_of_hidden_transaction()
         return cast(R, await sync_to_async(submit)())
 
 
@@ -176,7 +190,7 @@ def app_is_installed() -> bool:
 @functools.lru_cache(maxsize=None)
 def project_queue() -> ProjectQueue:
     config = getattr(settings, "DTSS", None)
-    if not isinstance(config, Mapping) or "path" not in config:
+    if not isinstance(config, Mapping) or not (config.get("inline") or "path" in config):
         raise ImproperlyConfigured('DTSS: expected a dict with a path, such as DTSS = {"path": BASE_DIR / "jobs.db"}')
     for key in config:
         if key not in KEYS:
@@ -189,7 +203,7 @@ def project_queue() -> ProjectQueue:
         raise ImproperlyConfigured(f"DTSS['database']: {config['database']!r} is not in DATABASES")
     if not app_is_installed():  # Django runs the backend's system check only if django.tasks was imported in time.
         log.warning("dtss: %s", NO_APP)
-    if config["path"] is None:
+    if config.get("inline") or config["path"] is None:
         importlib.import_module("._testing", __package__)
     try:
         return ProjectQueue(config)

@@ -190,7 +190,7 @@ def _stored(id: str) -> Any:
     result = _rebuild(info.name, info.queue, Envelope.decode(info.headers, info.id), info.payload, info.tags)
     status = TaskResultStatus(STATUSES.get(info.state, "FAILED"))
     update(result, status=status, finished_at=_time(info.finished.timestamp() if info.finished else None))
-    if info.state != "leased" or info.attempts > 1:
+    if (info.state != "leased" or info.attempts > 1) and not queue._is_inline:
         _add_attempts(result, queue._hub, info.id)
     if status == TaskResultStatus.SUCCESSFUL:
         update(result, _return_value=_keys.decode(job.result()))

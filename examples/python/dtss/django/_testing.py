@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 # mypy: disable-error-code="import"
-"""Empties the project's in-memory queue after each test. This module is imported only if there is such a queue."""
+"""Empties the project's in-memory or inline queue after each test. This module is imported only for such a queue."""
 import functools
 from typing import Any
 
@@ -14,7 +14,7 @@ _post_teardown = SimpleTestCase._post_teardown
 def empty_queue() -> None:
     """A worker that runs in the background of several tests keeps its queue."""
     queue = project_queue()
-    if not queue._working.locked():
+    if queue.path is None and not queue._working.locked():
         queue.close()
 
 

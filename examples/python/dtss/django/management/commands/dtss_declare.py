@@ -18,7 +18,8 @@ class Command(BaseCommand):
     def handle(self, *arguments: str, **options: Any) -> None:
         queue = project_queue()
         if queue.path is None:
-            raise CommandError("DTSS['path'] is None, so the schedules would end with this process; set it to a file")
+            raise CommandError("DTSS['inline'] is True, so no schedule runs" if queue._is_inline else
+                               "DTSS['path'] is None, so the schedules would end with this process; set it to a file")
         try:
             queue.declare_schedules()
             for name in queue.prune_schedules(options["prune"] or None) if options["prune"] is not None else ():

@@ -28,6 +28,8 @@ class Command(BaseCommand):
 
     def load(self, processes: int) -> Queue:
         queue = project_queue()
+        if queue._is_inline:
+            raise Error("DTSS['inline'] is True, so submit() runs the jobs and a worker would get none")
         if queue.path is None and self._called_from_command_line:
             raise Error("DTSS['path'] is None, so no other process can submit jobs to this worker; set it to a file")
         queue._import_tasks()
