@@ -46,6 +46,24 @@ func until(ctx context.Context, t *testing.T, j *Jobs, id uint64, holds func(Inf
 
 func finished(i Info) bool { return i.State >= Succeeded }
 
+func TestFailuresOmitsAttemptsThatUsedNoRetry(t *testing.T) {
+	var seen []int
+	ctx, j := working(t, Options{}, func(ctx context.Context, a *Attempt) ([]byte, error) {
+		n, err := a.Failures(ctx)
+		if seen = append(seen, n); err != nil {
+			return nil, Fatal(err)
+		}
+		if a.Number == 1 {
+			return nil, ErrNoHandler
+		}
+		return nil, errors.New(fmt.Sprint(seen))
+	})
+	id := submit(ctx, t, j, Task{Name: "count", Attempts: 3, Backoff: time.Millisecond})
+	if info := until(ctx, t, j, id, finished); info.Detail != "[0 0 1 2]" {
+		t.Errorf("%+v", info)
+	}
+}
+
 func TestAHandlerDecidesAboutRetries(t *testing.T) {
 	failures := map[string]error{"fatal": fmt.Errorf("charge: %w", Fatal(io.EOF)), "soon": RetryAfter(-1, io.EOF),
 		"later": RetryAfter(100*time.Hour, io.EOF), "snooze": Snooze(time.Minute), "too long": Snooze(9000 * time.Hour),

@@ -193,6 +193,24 @@ func (a *Attempt) isFirstRun() bool {
 	return err == nil && v.declines == a.Number-1 && v.Snoozes == 0
 }
 
+// Failures returns the number of the task's earlier attempts that counted against MaxAttempts. The attempt is the last one
+// if that is MaxAttempts-1. Number does not tell, because it also counts attempts that were lost, declined or interrupted.
+// After the first attempt, each call asks the scheduler.
+func (a *Attempt) Failures(ctx context.Context) (int, error) {
+	if a.offline != nil {
+		return a.offline.Failures(), nil
+	}
+	if a.Number <= 1 {
+		return 0, nil
+	}
+	j, err := a.jobs.acting(context.WithValue(ctx, attemptKey{}, a))
+	if err != nil {
+		return 0, err
+	}
+	v, err := j.view(ctx, a.Task)
+	return v.Failures, err
+}
+
 // withInputs fills in the results that a payload refers to, before any middleware sees it.
 func withInputs(handle Handler) Handler {
 	return func(ctx context.Context, a *Attempt) ([]byte, error) {

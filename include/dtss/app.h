@@ -377,6 +377,9 @@ DTSS_API const char *dtss_job_name(const struct dtss_job *job);
 /* Returns 1 plus the number of earlier attempts that failed or were lost. Snoozes and clean stops do not count. */
 DTSS_API uint32_t dtss_job_attempt(const struct dtss_job *job);
 
+/* Since 0.8. Returns the number of earlier attempts that used a retry, or an error. It may have to ask the scheduler. */
+DTSS_API int dtss_job_failures(struct dtss_job *job);
+
 /* Returns the attempt's fencing token, which is greater than that of any earlier attempt. */
 DTSS_API uint64_t dtss_job_fence(const struct dtss_job *job);
 

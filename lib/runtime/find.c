@@ -38,6 +38,7 @@ static void entries_add(struct entries *entries, const struct dtss_task_view *vi
 		return;
 	}
 	hub_task_of(entries->hub, view, index, &entry->task);
+	entry->failures = view->failed_count;
 	if (entry->task.has_warnings && (entry->warnings = calloc(1, sizeof *entry->warnings)) == NULL) {
 		entries->error = DTSS_E_NOMEM;
 	} else if (entry->task.has_warnings) {

@@ -35,6 +35,7 @@ struct hub_work {
 	uint64_t allow; /* the warnings that the task allows, as a set of DTSS_WARNING_BIT() */
 	uint32_t is_strict;
 	uint32_t has_alternative; /* see dtss_node_work_has_alternative() */
+	uint32_t attempts_max;
 	size_t len;
 	/* One block has the payload, name, queue, schedule, scheduled, owner and token, each with a NUL, then tags and headers. */
 	const void *payload;
@@ -90,7 +91,8 @@ struct hub_entry {
 	struct hub_task task;
 	struct dtss_task_spec *spec;
 	struct hub_entry *next;
-	uint32_t runs; /* its attempts, without those that were declined, released or snoozed */
+	uint32_t runs;     /* its attempts, without those that were declined, released or snoozed */
+	uint32_t failures; /* its attempts that have counted against attempts_max */
 	struct hub_warnings *warnings;
 };
 

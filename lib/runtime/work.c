@@ -67,6 +67,7 @@ struct hub_work *hub_work_new(const struct dtss_task_spec *spec, const char *tok
 	*work = (struct hub_work){ .timeout_ms = spec->timeout_ms, .len = spec->payload_len, .payload = at };
 	work->allow = spec->allow;
 	work->is_strict = spec->strict != 0;
+	work->attempts_max = spec->retry.attempts_max;
 	if (work->len > 0)
 		memcpy(at, spec->payload, work->len);
 	at += work->len;

@@ -37,6 +37,28 @@ static int is_python_job(const struct dtss_task_spec *spec)
 	return 0;
 }
 
+static int has_unset_fields(const struct dtss_task_spec *spec)
+{
+	return is_python_job(spec) && legacy_has_unset_marks(spec);
+}
+
+/* Returns 1 if the value is or contains an object that is not empty. */
+static int has_object_members(const json_t *value)
+{
+	for (size_t i = 0; i < json_array_size(value); i++)
+		if (has_object_members(json_array_get(value, i)))
+			return 1;
+	return json_object_size(value) > 0;
+}
+
+static int refuse_unset(struct json_reader *r, const char *member)
+{
+	return refuse(
+		r, member,
+		"the job has a model with unset fields, so only single arguments that contain no object can be set; "
+		"submit a new job from Python instead");
+}
+
 /* Parses the stored arguments, and copies their text. *ret_old is NULL if the job has none. */
 static int read_old(struct json_reader *r, const struct dtss_task_spec *spec, const char *member, json_t **ret_old,
 		    char **ret_text)
@@ -54,10 +76,6 @@ static int read_old(struct json_reader *r, const struct dtss_task_spec *spec, co
 	if (!*ret_old)
 		return refuse(r, member,
 			      "the job's payload is binary or is not standard JSON; submit a new job instead");
-	if (is_python_job(spec) && legacy_has_unset_marks(spec))
-		return refuse(r, member,
-			      "an argument is a model with unset fields, which JSON cannot express; "
-			      "submit a new job from Python instead");
 	return 0;
 }
 
@@ -80,7 +98,9 @@ static int refuse_names(struct json_reader *r, json_t *old, const char *member, 
 	return refuse(r, member, "%s%.64s; the job's arguments are: %s", what, name, names[0] ? names : "(none)");
 }
 
-static int add_value(struct json_reader *r, struct text *out, const json_t *old, const struct dtss_pair *set)
+/* Unset fields are marked by their position among all object members of the payload, so no member may move. */
+static int add_value(struct json_reader *r, struct text *out, const json_t *old, const struct dtss_pair *set,
+		     int has_marks)
 {
 	struct json_reader probe = { 0 };
 	struct job_bytes compact = { 0 };
@@ -98,6 +118,8 @@ static int add_value(struct json_reader *r, struct text *out, const json_t *old,
 			    "argument %.64s is not a string, so its new value must be JSON, "
 			    "such as 5, true, null, [1,2] or \"text\" with its quotes",
 			    set->name);
+	if (rc == 0 && has_marks && (has_object_members(old) || has_object_members(value)))
+		rc = refuse_unset(r, "set");
 	if (rc == 0)
 		text_add(out, compact.data, compact.len);
 	json_decref(value);
@@ -107,7 +129,7 @@ static int add_value(struct json_reader *r, struct text *out, const json_t *old,
 
 /* jansson keeps the members in the order of the text. */
 static int splice_members(struct json_reader *r, struct text *out, json_t *old, const char *text,
-			  const struct dtss_pair *set, size_t count)
+			  const struct dtss_pair *set, size_t count, int has_marks)
 {
 	const char *end = strchr(text, '{'), *name;
 	json_t *value;
@@ -124,7 +146,7 @@ static int splice_members(struct json_reader *r, struct text *out, json_t *old, 
 		if (i == count || rc != 0)
 			continue;
 		text_add(out, text, (size_t)(start - text));
-		rc = add_value(r, out, value, &set[i]);
+		rc = add_value(r, out, value, &set[i], has_marks);
 		for (text = end; strchr(BLANKS, text[-1]);)
 			text--;
 	}
@@ -148,7 +170,7 @@ int arguments_set(struct json_reader *r, const struct dtss_task_spec *spec, cons
 			rc = refuse_names(r, old, "set", "there is no argument ", set[i].name);
 	}
 	if (rc == 0)
-		rc = splice_members(r, &out, old, text, set, count);
+		rc = splice_members(r, &out, old, text, set, count, has_unset_fields(spec));
 	payload = rc == 0 && !out.failed ? json_reader_alloc(r, out.len, 1) : NULL;
 	if (payload)
 		ret_edit->payload = (struct job_bytes){ memcpy(payload, out.bytes, out.len), out.len };
@@ -176,6 +198,8 @@ int arguments_replace(struct json_reader *r, const struct dtss_task_spec *spec, 
 	json_object_foreach (old, name, value)
 		if (!json_object_get(args, name))
 			add_name(ret_edit->names, name);
+	if (rc == 0 && has_unset_fields(spec))
+		rc = refuse_unset(r, "args");
 	if (rc == 0 && is_python_job(spec) && !has_same_names)
 		rc = refuse_names(r, old, "args", "a Python job must keep the names of its arguments", "");
 	json_decref(old);

@@ -159,6 +159,8 @@ type store struct {
 	over   bool // The attempt has crashed or ended.
 }
 
+func (s *store) Failures() int { return s.job.failures }
+
 func (s *store) Strict() bool { return s.job.task.Strict }
 
 func (s *store) Allow() []string { return s.job.task.Allow }

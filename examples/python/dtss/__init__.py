@@ -22,7 +22,7 @@ from typing import TYPE_CHECKING, Optional, Union
 
 from . import _job, _task
 from ._attempt import Attempt, current, progress
-from ._control import Fatal, Retry, Snooze
+from ._control import Fatal, Retry, Snooze, SoftTimeout
 from ._convert import register_type
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
 from ._job import Failed, Job, Jobs, Progress
@@ -40,7 +40,8 @@ if TYPE_CHECKING:
 
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
-           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning"]
+           "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning",
+           "SoftTimeout"]
 
 for _public in Failed, Job, Jobs, Progress, Queue, Task:
     _public.__module__ = __name__  # Pickles and tracebacks contain this name.

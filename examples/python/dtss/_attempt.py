@@ -25,7 +25,8 @@ from ._history import attempts_of
 from ._interrupt import deadline, holding
 from ._middleware import Call
 from ._models import UnknownField
-from ._native import DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, Unstorable, Work, cut
+from ._native import (DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, StopReason, Unstorable, Work,
+                      cut, outages)
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
                     PER_CALL_HEADER, UNSET_HEADER)
 from ._warnings import codes_in
@@ -122,6 +123,9 @@ class Host(Protocol):
     def must_stop(self, work: Work) -> bool:
         """Like stopping(), for a caller that does not tell the job."""
 
+    def stop_reason(self, work: Work) -> StopReason:
+        """Return why an attempt that is stopping has to stop."""
+
     def note(self, fence: int, text: str) -> None:
         """Add a line to the attempt's stderr."""
 
@@ -135,6 +139,21 @@ class Host(Protocol):
 
     def resume(self, fence: int, force: bool) -> bool:
         """Try to get a slot back. Return whether the attempt may continue."""
+
+
+def _retries_left(host: Host, work: Work) -> int:
+    """Attempts that were lost, declined or interrupted have a number but use no retry, so the scheduler is asked."""
+    may_have_failed = work.attempt > 1 and work.attempts_max > 1
+    failures = host.connection().describe(work.task, lambda job: int(job.failures)) if may_have_failed else 0
+    return max(0, work.attempts_max - 1 - failures)
+
+
+def failure_level(host: Host, work: Work) -> int:
+    """Return the log level for a failure that uses a retry: ERROR unless the job is known to have one left."""
+    with suppress(Error, TimeoutError), deadline(time.monotonic() + 1):
+        if work.attempt < work.attempts_max or _retries_left(host, work):
+            return logging.WARNING
+    return logging.ERROR
 
 
 class _Declined(Exception):
@@ -179,6 +198,12 @@ class Attempt:
     def stopping(self) -> bool:
         """True if the job was cancelled, has timed out or has lost its lease. The function should then return."""
         return self._host.stopping(self._work)
+
+    @property
+    def retries_left(self) -> int:
+        """How many retries remain if this attempt fails; 0 in the last one. After the first, this costs a request."""
+        with outages("count the job's failures"):
+            return _retries_left(self._host, self._work)
 
     @property
     def scheduled(self) -> Optional[datetime]:
@@ -372,18 +397,24 @@ class Attempt:
             log.info("job %d (%s) %s", self.job, self._task.name, error)
             return Outcome(exit_code=1, detail=str(error), control=c.DTSS_CONTROL_SNOOZE,
                            delay_ms=round(error.seconds * 1000), keeps_record=bool(self._steps and self._steps.offset))
+        is_permanent = not isinstance(error, Retry) and (
+            isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
+        if self._must_stop():  # The stop decides the outcome, and the worker logs it.
+            level = logging.WARNING
+        else:
+            level = logging.ERROR if is_permanent or isinstance(error, Fatal) else failure_level(self._host, self._work)
         if isinstance(error, Retry):
-            log.warning("job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error)
+            log.log(level, "job %d (%s) failed in attempt %d: %s", self.job, self._task.name, self.number, error,
+                    exc_info=error if level == logging.ERROR else None)
             return Outcome(exit_code=1, detail=str(error), trace=trace_of(error),
                            control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
                            delay_ms=round((error.after or 0) * 1000), is_signalled=_is_signalled(error))
-        log.exception("job %d (%s) failed in attempt %d", self.job, self._task.name, self.number)
+        log.log(level, "job %d (%s) failed in attempt %d", self.job, self._task.name, self.number, exc_info=error)
         detail = message_of(error)
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"
         return Outcome(exit_code=1, detail=detail, trace=trace_of(error), is_signalled=_is_signalled(error),
-                       control=c.DTSS_CONTROL_FATAL if isinstance(error, Fatal) else 0,
-                       is_permanent=isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
+                       control=c.DTSS_CONTROL_FATAL if isinstance(error, Fatal) else 0, is_permanent=is_permanent)
 
     def _check_wait(self, queue: Queue, job: int) -> None:
         """Raise Error if the awaited job or one of its dependencies needs a limit that this attempt holds."""

@@ -41,3 +41,7 @@ class Snooze(Error):
     def __init__(self, seconds: Union[float, timedelta]) -> None:
         self.seconds = _seconds("Snooze(", seconds)
         super().__init__(f"snoozed for {self.seconds:g} s")
+
+
+class SoftTimeout(Error):
+    """Raised once in a job that has run for its task's soft_timeout. The job may catch it and continue."""

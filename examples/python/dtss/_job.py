@@ -260,7 +260,8 @@ class Job(Generic[R]):
             slice_s = LONG_WAIT_S if attempt is None and loop is None and self.queue._hub.waits_aside() else WAIT_S
             while not view.ended and view.id == id:
                 if watched in running and watched.stopping:
-                    raise Stopped("the job was cancelled or lost its lease")
+                    raise Stopped("the job was cancelled or lost its lease",
+                                  reason=watched._host.stop_reason(watched._work))
                 left = slice_s if until is None else until - time.monotonic()
                 if left <= 0:
                     raise self._timeout(timeout, view.detail if view.down_since else "")

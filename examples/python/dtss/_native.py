@@ -9,7 +9,7 @@ import time
 import weakref
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, Iterable, Iterator, List, NamedTuple, Optional, Tuple, Type, TypeVar
+from typing import Any, Callable, Dict, Iterable, Iterator, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
@@ -25,6 +25,7 @@ c.declare(_lib)
 _brief = ctypes.PyDLL(_lib._name)  # These calls keep the interpreter lock, because a thread switch costs far more.
 c.declare(_brief)
 T = TypeVar("T")
+StopReason = Literal["cancel", "timeout", "shutdown"]
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
 PATIENCE_S = c.DTSS_LINK_PATIENCE_MS / 1000
@@ -65,7 +66,15 @@ class BadTransaction(Error):
 
 
 class Stopped(BaseException):
-    """Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job."""
+    """
+    Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job.
+
+    `reason` is "timeout", "shutdown" after the worker's stop timeout, or "cancel", which includes a lost lease.
+    """
+
+    def __init__(self, *args: object, reason: StopReason = "cancel") -> None:
+        super().__init__(*args)
+        self.reason: StopReason = reason
 
 
 class Code(int):
@@ -164,6 +173,7 @@ class Work(NamedTuple):
     allow: int = 0  # the bits of the warnings that the job allows
     is_strict: bool = False
     has_alternative: bool = False  # If this worker declines the job, another one gets it.
+    attempts_max: int = 1
     schedule: str = ""
     scheduled: str = ""
     owner: str = ""
@@ -289,7 +299,7 @@ def _work(pointer: Any) -> Work:
     data = ctypes.string_at(start, got.headers + headers_len - start)
     name, call, rest = _texts(data[size + 1:], headers_len)
     work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
-                got.is_strict != 0, got.has_alternative != 0, *rest)
+                got.is_strict != 0, got.has_alternative != 0, got.attempts_max, *rest)
     _brief.hub_free(pointer)
     return work
 
@@ -707,7 +717,7 @@ class Hub:
         return int(_lib.hub_must_stop(self._hub, work.fence)) != 0
 
     def timed_out(self, work: Work) -> bool:
-        return int(_lib.hub_stopping(self._hub, work.fence)) == 2
+        return int(_lib.hub_must_stop(self._hub, work.fence)) == 2
 
     def stop_by(self, seconds: float) -> None:
         """Announce a stop deadline. The scheduler accepts at most a year, so a later one counts as none."""

@@ -2,6 +2,7 @@
 """The options of Queue.task() and Task.options(), and the checks of their values."""
 from __future__ import annotations
 
+import inspect
 import re
 from contextlib import suppress
 from datetime import datetime, timedelta
@@ -12,6 +13,7 @@ from ._annotations import signature_of
 from ._warnings import BITS
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
+FACTOR_DEFAULT, FACTOR_MAX = 2, 1000  # the scheduler's values for the growth of a backoff
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 RATE = re.compile(r"([0-9]+)/([0-9]*)(ms|s|m|h|d)(?::([0-9]+))?")
 WHEN = {"succeeded": "ok", "finished": "any", "failed": "notok"}  # with the names of enum dtss_after_when
@@ -80,6 +82,12 @@ def _expires(option: str, value: Any) -> Any:
     return _time(option, value) if isinstance(value, datetime) else number(float, 0.001)(option, value)
 
 
+def _factor(option: str, value: Any) -> float:
+    if not isinstance(value, (int, float)) or not 1 <= value <= FACTOR_MAX:
+        raise ValueError(f"{option}={value!r}: expected a number from 1 to {FACTOR_MAX}")
+    return value
+
+
 def _flag(option: str, value: Any) -> bool:
     if not isinstance(value, bool):
         raise ValueError(f"{option}={value!r}: expected True or False")
@@ -140,17 +148,30 @@ def exception_types(value: Any) -> Tuple[Type[BaseException], ...]:
     return kinds
 
 
+def soft_timeout(value: Any, timeout: Optional[float], function: Callable[..., Any]) -> Optional[float]:
+    if value is None:
+        return None
+    limit: float = number(float, 0.001)("soft_timeout", value)
+    if timeout is not None and limit >= timeout:
+        raise ValueError(f"soft_timeout={value!r}: expected less than the timeout of {timeout:g} s")
+    if inspect.iscoroutinefunction(function):
+        raise TypeError("soft_timeout: a coroutine can only be cancelled; use asyncio.wait_for() in an async task")
+    return limit
+
+
 pairs = _mapping(text)
 CHECKS: Dict[str, Check] = {
     "at": _optional(_time), "expires": _optional(_expires), "when": _when, "unique": _flag,
     "retries": number(int, 0), "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
+    "backoff_max": _optional(number(float, 0.001)), "backoff_factor": _factor,
     "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,
     "avoid_tags": texts, "labels": pairs, "headers": pairs, "concurrency": _keyed(number(int, 1)),
     "rate": _keyed(rate), "debounce": _debounce, "debounce_max": _optional(number(float, 0.001)),
     "fair_key": _optional(text), "group": _optional(text), "strict": _flag, "allow": _codes}
 CELERY = {"eta": "at", "countdown": "delay", "max_retries": "retries", "time_limit": "timeout"}
-FIXED = ("retries", "backoff", "timeout", "after", "tx")  # These options cannot be computed from the arguments.
+# These options cannot be computed from the arguments.
+FIXED = ("retries", "backoff", "backoff_max", "backoff_factor", "timeout", "after", "tx")
 
 
 class Computed:
@@ -176,6 +197,8 @@ class Options(NamedTuple):
 
     retries: int = 0
     backoff: float = 1.0
+    backoff_max: Optional[float] = None
+    backoff_factor: float = FACTOR_DEFAULT
     timeout: Optional[float] = None
     priority: int = 0
     delay: float = 0.0
@@ -214,8 +237,8 @@ class Options(NamedTuple):
                 values[other] = self._field_defaults[other]
                 computed.pop(other, None)
         for name, value in changes.items():
-            if name == "retry_on":
-                raise TypeError("retry_on: the worker's code decides this, so pass it to @q.task")
+            if name in ("retry_on", "soft_timeout"):
+                raise TypeError(f"{name}: the worker's code decides this, so pass it to @q.task")
             if name not in CHECKS:
                 hint = f"use {CELERY[name]}=" if name in CELERY else f"the options are {', '.join(CHECKS)}"
                 raise TypeError(f"{name}: unknown option; {hint}")

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import fcntl
 import functools
+import logging
 import mmap
 import os
 import select
@@ -20,16 +21,17 @@ import time
 import traceback
 from contextlib import suppress
 from multiprocessing.connection import Connection, Pipe
-from typing import Any, List, Optional, Set, Tuple
+from typing import Any, List, Optional, Set, Tuple, get_args
 
 from . import _attempt, _loop, _signals, _stall
 from . import _declared as c
-from ._attempt import Attempt, log
+from ._attempt import Attempt, failure_level, log
+from ._control import SoftTimeout
 from ._fork import Inheritance
-from ._interrupt import interruptibly
-from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, Work
+from ._interrupt import interruptibly, time_left
+from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, StopReason, Work
 from ._output import Output
-from ._worker import GRACE_S, Worker
+from ._worker import GRACE_S, Worker, log_return
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
@@ -37,6 +39,7 @@ CONNECT_AGAIN_S = 0.25
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
+STOP_REASONS: Tuple[StopReason, ...] = get_args(StopReason)
 
 # Held while forking, and while logging: a child must not inherit a stream that another lane has locked.
 _forking = threading.RLock()
@@ -66,11 +69,17 @@ def _signal_name(number: int) -> str:
         return f"signal {number}"
 
 
+def _is_in_job(frame: Any) -> bool:
+    """Whether an exception in this frame would reach the job's function or middleware, and not only the worker."""
+    return any(each.f_code is Attempt._call.__code__ for each, _ in traceback.walk_stack(frame))
+
+
 class Child:
     """The code that runs in the child process. It is the Host of its attempts, and forwards their calls."""
 
-    def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap, output: Output) -> None:
-        self.queue, self.channel, self.stop = worker.queue, channel, stop
+    def __init__(self, worker: Worker, channel: Connection, stop: mmap.mmap, overdue: mmap.mmap,
+                 output: Output) -> None:
+        self.queue, self.channel, self.stop, self.overdue = worker.queue, channel, stop, overdue
         self.output, self.fence, self.interruptible = output, 0, False
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
@@ -139,7 +148,10 @@ class Child:
             self._cancel_queries()
         if self.stop[0] and self.interruptible:
             self.interruptible = False
-            raise Stopped("the job timed out, was cancelled or lost its lease")
+            raise Stopped("the job timed out, was cancelled or lost its lease", reason=self.stop_reason())
+        if self.overdue[0] and self.interruptible and _is_in_job(frame):
+            self.overdue[0] = 0
+            raise SoftTimeout("the job has exceeded its soft_timeout")
 
     def _call(self, method: str, fence: int, argument: Any) -> Any:
         def exchange() -> Any:
@@ -153,7 +165,7 @@ class Child:
 
     def connection(self) -> Hub:
         """The job may first need it during an outage. The supervisor stops the job when its lease expires."""
-        until = time.monotonic() + c.DTSS_OUTAGE_MS_MAX / 1000
+        until = time.monotonic() + time_left(c.DTSS_OUTAGE_MS_MAX / 1000)
         while True:
             try:
                 return self.queue._join()  # Steps are recorded as the worker, not as the job's owner.
@@ -166,6 +178,9 @@ class Child:
         return bool(self.stop[0]) or work.fence != self.fence
 
     must_stop = stopping
+
+    def stop_reason(self, work: Optional[Work] = None) -> StopReason:
+        return STOP_REASONS[self.stop[0] - 1] if self.stop[0] else "cancel"
 
     def note(self, fence: int, text: str) -> None:
         self._call("note", fence, text)
@@ -202,7 +217,8 @@ class Process:
         self.inheritance = inheritance
         self.status: Optional[int] = None  # the exit status, or minus the signal number
         self.unknown = False  # The child has ended, but its status was not available.
-        self.stop = mmap.mmap(-1, 1)  # shared with the child
+        self.stop = mmap.mmap(-1, 1)  # shared with the child: 0, or 1 plus an index of STOP_REASONS
+        self.overdue = mmap.mmap(-1, 1)  # 1 from a job's soft timeout until the child has raised SoftTimeout
         self.stall = _stall.Stall()
         self.output = Output(worker.hub)
         self.announces = bool(worker.queue._lifecycle)  # Read only once, because an import may add a hook at any time.
@@ -227,7 +243,7 @@ class Process:
             _attempt.running.clear()
             _attempt.child_pid, _stall.own = os.getpid(), self.stall
             self.inheritance.separate()
-            child = Child(worker, channel, self.stop, self.output)
+            child = Child(worker, channel, self.stop, self.overdue, self.output)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
             _signals.set_mask(worker.mask - {signal.SIGTERM})
@@ -372,7 +388,8 @@ class ProcessRunner:
         return process.output.finish(self._supervise(process, work))
 
     def _supervise(self, process: Process, work: Work) -> Outcome:
-        self.lines = []
+        self.lines, process.overdue[0] = [], 0
+        began, soft_timeout = time.monotonic(), self.worker.queue.tasks[work.name]._soft_timeout
         process.stall.reset()
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
@@ -383,9 +400,16 @@ class ProcessRunner:
                     check_at = time.monotonic() + POLL_MS / 1000
                     if self.worker.stopping(work):
                         return self._stop(process, work)
+                    if soft_timeout and time.monotonic() >= began + soft_timeout:
+                        process.overdue[0], soft_timeout = 1, None
+                    if process.overdue[0] and not process.has_exited():
+                        os.kill(process.pid, signal.SIGTERM)  # Its subprocesses continue.
                     process.output.send_if_due()
         except (EOFError, OSError):
             return self._died(process, work)
+        if outcome.succeeded:
+            with _forking:
+                log_return(work, outcome, began)
         self._check_limits(process, work)
         return outcome
 
@@ -402,24 +426,26 @@ class ProcessRunner:
         process.channel.send(getattr(self.worker, method)(work.fence, argument))
         return None
 
-    def _report(self, work: Work, text: str) -> None:
+    def _report(self, work: Work, text: str, has_failed: bool = False) -> None:
         self.lines.append(f"dtss: job {work.task} ({work.name}) {text}")
         if not self.worker.aborted:
+            level = failure_level(self.worker, work) if has_failed else logging.WARNING
             with _forking:
-                log.warning("%s", self.lines[-1])
+                log.log(level, self.lines[-1])  # Sentry groups events by their format string.
 
     def _stop(self, process: Process, work: Work) -> Outcome:
         """The outcome is reported only after the process group is gone, so that attempts never overlap."""
         grace, timeout = min(GRACE_S, self.worker.hub.grace_ms() / 1000), work.timeout_ms / 1000
-        timed_out = self.worker.hub.timed_out(work)
+        stop_reason = self.worker.stop_reason(work)
+        timed_out = stop_reason == "timeout"
         reason = f"timed out after {timeout:g} s" if timed_out else "was cancelled or lost its lease"
-        if not self.worker.hub.stopping(work):
+        if stop_reason == "shutdown":
             reason = "is handed back, because the worker's stop timeout has passed"
         if has_stalled := timed_out and process.stall.has_happened():
             reason += " because of an outage, and will run again"
-        process.stop[0] = 1
+        process.stop[0] = 1 + STOP_REASONS.index(stop_reason)
         process.send_signal(signal.SIGTERM)
-        self._report(work, f"{reason}; sent SIGTERM to its process group")
+        self._report(work, f"{reason}; sent SIGTERM to its process group", timed_out and not has_stalled)
         outcome, deadline = None, time.monotonic() + grace
         with suppress(EOFError, OSError):
             while outcome is None and time.monotonic() < deadline:
@@ -446,7 +472,7 @@ class ProcessRunner:
         if lost and not self.worker.stop.is_set():
             with suppress(Refused):
                 lost = self.worker.hub.task(work.task).lost + 1 < c.DTSS_LOST_MAX_DEFAULT
-        self._report(work, f"{'will run again' if lost else 'failed'}: {detail}")
+        self._report(work, f"{'will run again' if lost else 'failed'}: {detail}", not lost)
         cause = c.DTSS_CAUSE_LOST if lost else c.DTSS_CAUSE_SIGNAL if status < 0 else c.DTSS_CAUSE_EXIT
         return Outcome(cause=cause, exit_code=(status or 1) if cause == c.DTSS_CAUSE_EXIT else 0,
                        signal=max(0, -status), detail=detail, trace=self.lines[-1] + "\n")

@@ -9,6 +9,7 @@ import itertools
 import os
 import threading
 import time
+import warnings
 import weakref
 from contextlib import suppress
 from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, List, Mapping, Optional, Sequence,
@@ -36,7 +37,7 @@ from ._spec import Packed, as_json, base_spec, drop_inherited_headers, payload_o
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
-from ._warnings import BITS
+from ._warnings import BITS, caller
 
 if TYPE_CHECKING:
     from ._access import File
@@ -240,10 +241,11 @@ class Queue:
 
     @overload
     def task(self, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
-             retry_on: Exceptions = BaseException, **options: Any) -> _Decorator: ...
+             retry_on: Exceptions = BaseException, soft_timeout: Optional[Duration] = None,
+             backoff_max: Optional[Duration] = ..., backoff_factor: float = ..., **options: Any) -> _Decorator: ...
 
     def task(self, function: Any = None, *, name: Optional[str] = None, raw: bool = False, remote: bool = False,
-             retry_on: Exceptions = BaseException, **options: Any) -> Any:
+             retry_on: Exceptions = BaseException, soft_timeout: Optional[Duration] = None, **options: Any) -> Any:
         """
         Register a function as a task. Use it as a decorator: @q.task or @q.task(retries=3).
 
@@ -251,8 +253,12 @@ class Queue:
             name      task name (default: the function's module and name)
             retries   number of retries after a failure (default: 0)
             retry_on  exception class or tuple of classes; any other exception fails the job at once (default: all)
-            backoff   seconds before the first retry; the delay doubles with each retry (default: 1)
+            backoff   seconds before the first retry (default: 1)
+            backoff_factor, backoff_max
+                      the delay's growth with each retry, and its limit in seconds (default: 2 and 300)
             timeout   seconds that one attempt may run; requires work(processes=N) (default: no limit)
+            soft_timeout
+                      seconds after which dtss.SoftTimeout is raised in the function; requires work(processes=N)
             priority  jobs with a higher priority run first (default: 0)
             raw       the function takes and returns bytes instead of JSON values (default: False)
             remote    another program runs the task, so this queue's workers do not (default: False)
@@ -260,7 +266,8 @@ class Queue:
         All options of Task.options() are accepted too.
         """
         if function is None:
-            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on, **options)
+            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on,
+                                     soft_timeout=soft_timeout, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
@@ -268,6 +275,10 @@ class Queue:
             require_async(shape.name, function)
         chosen = Options(strict=self._strict_default).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
+        task._soft_timeout = _options.soft_timeout(soft_timeout, chosen.timeout, function)
+        if retry_on is not BaseException and "retries" not in options:
+            warnings.warn(f"{task.name}: retry_on= has no effect without retries=, whose default is 0; set retries=, "
+                          "or retries=0 if each call sets it", stacklevel=caller()[1])
         if remote:
             self._remote[task.name] = shape
         elif self.tasks.setdefault(task.name, task) is not task:

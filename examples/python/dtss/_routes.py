@@ -36,7 +36,8 @@ NEEDS_PROCESS = "it has a timeout, and a thread cannot be stopped; use work(proc
 
 def needs_process(task: Task[Any, Any]) -> bool:
     """A coroutine is cancelled at its timeout, but a thread cannot be stopped."""
-    return task._options.timeout is not None and not inspect.iscoroutinefunction(task.function)
+    has_timeout = task._options.timeout is not None or task._soft_timeout is not None
+    return has_timeout and not inspect.iscoroutinefunction(task.function)
 
 
 class Routes:

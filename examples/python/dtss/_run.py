@@ -46,6 +46,8 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
         from ._queue import _queues
         runner = functools.partial(ProcessRunner, max_jobs, max_memory, Inheritance(list(_queues)))
     slots = Slots(processes or threads, prefetch)
+    log.info("dtss: starting a worker with %d %s for %d task(s) in %s", slots.count,
+             "process(es)" if processes else "thread(s)", len(queue.tasks), ", ".join(names) or "all queues")
     if queue.path is not None:
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
         hub = Hub(queue.path, queue.token, name, queue._files)

@@ -11,7 +11,7 @@ from . import _declared as c
 from ._call import Shape
 from ._container import json_members
 from ._native import strings
-from ._options import WHEN, Options, Rate
+from ._options import FACTOR_DEFAULT, WHEN, Options, Rate
 from ._postgres import Uncommitted
 from ._warnings import BITS, codes_in
 
@@ -124,6 +124,8 @@ def as_json(spec: Any, refs: Sequence[str] = ()) -> str:
             "timeout_ms": spec.timeout_ms, "tags": texts_of(spec.tags, spec.tag_count),
             "after": [spec.after[i].task for i in range(spec.after_count)],
             "retry": {name: getattr(spec.retry, name) for name in ("attempts_max", "backoff_ms_min", "backoff_ms_max")}}
+    if spec.retry.multiplier_milli:
+        task["retry"]["multiplier"] = spec.retry.multiplier_milli / 1000
     if spec.after_when:
         task["after_when"] = [AFTER_WHEN[spec.after_when[0]]] * (spec.after_count + len(refs))
     optional = {"after_refs": refs, "start_deadline_ms": spec.start_deadline_ms,
@@ -213,7 +215,9 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec.timeout_ms = 0 if options.timeout is None else max(1, round(options.timeout * 1000))
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, round(options.backoff * 1000))
-    spec.retry.backoff_ms_max = max(spec.retry.backoff_ms_min, 300000)
+    spec.retry.backoff_ms_max = round((options.backoff_max or 0) * 1000) or max(spec.retry.backoff_ms_min, 300000)
+    if options.backoff_factor != FACTOR_DEFAULT:
+        spec.retry.multiplier_milli = round(options.backoff_factor * 1000)
     tags = strings([tag, *options.tags] if tag else options.tags)
     spec.tags, spec.tag_count = tags, len(tags)
     if options.after:

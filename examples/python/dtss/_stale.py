@@ -20,7 +20,7 @@ from ._spec import NIL_HEADER, PER_CALL_HEADER, as_json, base_spec, has_room
 if TYPE_CHECKING:
     from . import Queue
 
-COMPARED = ("retries", "backoff", "timeout", "concurrency", "rate")
+COMPARED = ("retries", "backoff", "backoff_max", "backoff_factor", "timeout", "concurrency", "rate")
 REQUEST_S = 1.0
 
 
@@ -49,6 +49,7 @@ def _listed(value: str) -> Tuple[str, ...]:
 def _values(spec: Any) -> Dict[str, Any]:
     task = json.loads(as_json(spec))
     return {"retries": task["retry"]["attempts_max"], "backoff": task["retry"]["backoff_ms_min"],
+            "backoff_max": task["retry"]["backoff_ms_max"], "backoff_factor": task["retry"].get("multiplier"),
             "timeout": task["timeout_ms"], "concurrency": task.get("concurrency"), "rate": task.get("rate")}
 
 

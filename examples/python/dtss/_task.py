@@ -39,6 +39,7 @@ class Task(Generic[P, R]):
         functools.update_wrapper(self, function)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
+        self._soft_timeout: Optional[float] = None  # Only the registered task has it, because the worker applies it.
         self._limits_checked = False
         self._decorator = options  # The copies that options() makes keep these options.
         self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header
@@ -240,6 +241,7 @@ class Task(Generic[P, R]):
 
     @overload
     def options(self: Self, *, retries: int = ..., backoff: Duration = ..., timeout: Optional[Duration] = ...,
+                backoff_max: Optional[Duration] = ..., backoff_factor: float = ...,
                 priority: Given[int] = ..., delay: Given[Duration] = ..., at: Given[Optional[datetime]] = ...,
                 expires: Given[Union[Duration, datetime, None]] = ..., key: Given[Optional[str]] = ...,
                 unique: Given[bool] = ..., after: Optional[Iterable[Job[Any]]] = ...,
@@ -258,7 +260,7 @@ class Task(Generic[P, R]):
 
             resize.options(delay=60, key="a.png").submit("a.png", 200)
 
-        In addition to retries, backoff, timeout and priority (see Queue.task), the options are:
+        In addition to retries, the backoff options, timeout and priority (see Queue.task), the options are:
             delay         seconds to wait before the job may start; any duration can also be a timedelta
             at            datetime with a time zone before which the job does not start
             expires       duration or datetime after which the job no longer starts
@@ -281,7 +283,7 @@ class Task(Generic[P, R]):
             strict        True: a warning or a changed value refuses or fails the job; see dtss_warnings(7)
             allow         codes of the warnings to omit
 
-        Except for retries, backoff, timeout, after and tx, an option can be a function of the task's arguments:
+        Except for retries, the backoff options, timeout, after and tx, an option can be a function of the arguments:
 
             @q.task(concurrency=lambda user: {f"user:{user}": 1})
             def sync(user, path): ...

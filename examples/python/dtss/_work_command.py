@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import logging
 import re
 from typing import Any, Callable, List, Mapping, Optional
 
@@ -36,9 +37,19 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="replace a child process that uses more than SIZE after a job, such as 512M; requires --processes")
     add("--stop-timeout", type=float, metavar="SECONDS",
         help="after SIGTERM, stop the running jobs after this time and hand them back (default: no limit)")
+    add("--log-level", type=str.lower, choices=("debug", "info", "warning", "error"),
+        help="log messages of this level and above; info adds a line for each job (default: as configured, or warning)")
     end = parser.add_mutually_exclusive_group()
     end.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     end.add_argument("--reload", action="store_true", help="restart when a source file changes (for development)")
+
+
+def _set_log_level(level: str) -> None:
+    """The application's own handlers and formats stay."""
+    if not _attempt.log.hasHandlers():
+        logging.basicConfig(format="%(asctime)s %(levelname)s %(message)s")
+    for logger in logging.getLogger(), _attempt.log:
+        logger.setLevel(level.upper())
 
 
 def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool = True) -> None:
@@ -50,9 +61,12 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
     if owns_process and not given["processes"]:
         leave_foreground()
     try:
-        load().work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
-                    until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
-                    max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
+        queue = load()
+        if given["log_level"]:
+            _set_log_level(given["log_level"])
+        queue.work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
+                   until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
+                   max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
     finally:
         if owns_process and _attempt.running:  # These jobs did not stop, and will run again elsewhere.
             kill_subprocesses()

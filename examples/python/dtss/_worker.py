@@ -7,6 +7,7 @@ process. Lanes are reused. Only the worker's own threads talk to the scheduler, 
 """
 from __future__ import annotations
 
+import logging
 import threading
 import time
 from contextlib import suppress
@@ -15,9 +16,8 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol,
 
 from . import _declared as c
 from . import _signals
-from ._attempt import Attempt, log
-from ._loop import POLL_S
-from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, Work
+from ._attempt import Attempt, failure_level, log
+from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, StopReason, Work
 from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
 from ._stale import StaleOptions
@@ -53,6 +53,15 @@ class Runner(Protocol):
         """End the running job immediately, if that is possible."""
 
 
+def log_return(work: Work, outcome: Outcome, began: float) -> None:
+    """Log an attempt whose function has returned a result."""
+    if work.is_strict and outcome.warnings:
+        log.error("job %d (%s) failed: it is strict, and has the warning %s", work.task, work.name,
+                  outcome.warnings[0][0])
+    else:
+        log.info("job %d (%s) succeeded in %.3f s", work.task, work.name, time.monotonic() - began)
+
+
 class ThreadRunner:
     def __init__(self, worker: Worker) -> None:
         self.worker, self.blocked = worker, True
@@ -72,11 +81,13 @@ class ThreadRunner:
         began = time.monotonic()
         attempt = Attempt(self.worker, self.worker.queue.tasks[work.name], work)
         outcome = attempt._run()
-        if outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling:
-            late = 0 < work.timeout_ms <= (time.monotonic() - began + POLL_S) * 1000
-            log.warning("dtss: job %d (%s) %s%s", work.task, work.name,
-                        "timed out" if late else "was cancelled or lost its lease",
-                        COROUTINE_ENDED if attempt._was_async else ", and has stopped")
+        timed_out = work.timeout_ms and self.worker.hub.timed_out(work)
+        if timed_out or (outcome.cause == c.DTSS_CAUSE_CANCEL and not self.worker.recalling):
+            log.log(failure_level(self.worker, work) if timed_out else logging.WARNING, "dtss: job %d (%s) %s%s",
+                    work.task, work.name, "timed out" if timed_out else "was cancelled or lost its lease",
+                    COROUTINE_ENDED if attempt._was_async else ", and has stopped")
+        elif outcome.succeeded:
+            log_return(work, outcome, began)
         return outcome
 
     def close(self) -> None:
@@ -156,6 +167,9 @@ class Worker:
 
     def must_stop(self, work: Work) -> bool:
         return self.recalling or self.hub.must_stop(work)
+
+    def stop_reason(self, work: Work) -> StopReason:
+        return "timeout" if self.hub.timed_out(work) else "cancel" if self.hub.must_stop(work) else "shutdown"
 
     def note(self, fence: int, text: str) -> None:
         with self._changed:

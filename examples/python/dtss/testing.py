@@ -38,7 +38,7 @@ from . import _async_tx, _loop
 from ._access import Files
 from ._attempt import Attempt
 from ._info import STATES
-from ._native import Error, Hub, Refused, View, Work, cut
+from ._native import Error, Hub, Refused, StopReason, View, Work, cut
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
 from ._row_check import check_row
 from ._spec import AFTER_WHEN, Packed, pairs_of, payload_of, spec_from, texts_of
@@ -61,7 +61,7 @@ class Run:
 
     def __init__(self, id: int, queue: Queue, spec: Any) -> None:
         self.id, self.queue, self.spec, self.labels = id, queue, spec, pairs_of(spec.labels, spec.label_count)
-        self.created_ns, self.snoozes = time.time_ns(), 0
+        self.created_ns, self.snoozes, self.failures = time.time_ns(), 0, 0
         self.progress: List[Tuple[int, int, bytes]] = []
         self.view, self.result = View("running", False, "none", 0, ""), None  # type: View, Optional[bytes]
         self.steps: Dict[str, bytes] = {}
@@ -80,7 +80,7 @@ class Run:
         for entry, (code, detail) in zip(stored.all, self.warnings):
             entry.reason, entry.subject = NUMBERS[code], c.DTSS_SUBJECT_ATTEMPT
             entry.message = cut(f"job {self.id}: {code}: {detail}", c.DTSS_WARNING_LEN_MAX)
-        return c.hub_entry(task, ctypes.pointer(self.spec), warnings=ctypes.pointer(stored))
+        return c.hub_entry(task, ctypes.pointer(self.spec), failures=self.failures, warnings=ctypes.pointer(stored))
 
     def matches(self, query: Any) -> bool:
         return bool((not query.states or query.states >> STATES[self.view.state] & 1)
@@ -152,7 +152,7 @@ class Inline:
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
                     headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
-                    is_strict=bool(spec.strict))
+                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max)
         failed, attempt = 0, 1
         while True:
             run.killed, self._fence = False, self._fence + 1
@@ -166,7 +166,7 @@ class Inline:
                     continue
                 raise Error(f"job {run.id} ({task.name}) has snoozed {SNOOZES_MAX} times; dtss_inline does not wait, "
                             "so mock the condition that the job waits for")
-            failed += not run.killed
+            run.failures = failed = failed + (not run.killed)
             final = outcome.is_permanent or outcome.control == c.DTSS_CONTROL_FATAL or failed >= spec.retry.attempts_max
             if outcome.succeeded or (final and not run.killed):
                 run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail,
@@ -273,6 +273,9 @@ class Inline:
         return False
 
     must_stop = stopping
+
+    def stop_reason(self, work: Work) -> StopReason:
+        return "cancel"
 
     def note(self, fence: int, text: str) -> None:
         self._notes.append(text)

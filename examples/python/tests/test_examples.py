@@ -36,6 +36,22 @@ def plain(url: str, tries: int = 1) -> int: return 1
 @q.every("* * * * *")
 async def tick() -> int: return 1
 
+@q.task(soft_timeout=timedelta(seconds=1), backoff_max=60, backoff_factor=1.5)
+def limited(attempt: dtss.Attempt) -> int:
+    try:
+        plain.options(backoff_max=timedelta(hours=1), backoff_factor=3)
+        plain.options(backoff_factor=timedelta(1))  # wrong
+        plain.options(soft_timeout=1)  # wrong
+        q.task(soft_timeout="1s")  # wrong
+        q.task(backoff_max="1h")  # wrong
+        attempt.retries_left = 1  # wrong
+    except dtss.SoftTimeout as error:
+        error.reason  # wrong
+    except dtss.Stopped as stopped:
+        stopped.reason = "late"  # wrong
+        return stopped.reason == "timeout"
+    return attempt.retries_left
+
 async def main(pairs: List[Tuple[str, int]]) -> Tuple[str, bytes, bytes, int, List[bytes], List[int], str]:
     job = await fetch.options(at=datetime.now(), key=lambda url: url, concurrency={"a": 1}, delay=1).asubmit("a")
     await job.acancel()

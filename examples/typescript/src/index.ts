@@ -109,6 +109,16 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     return this[readInfo](id, wait);
   }
 
+  /**
+   * In a handler, return how many of the job's earlier attempts have counted against `retry.attempts_max`. `job.attempt`
+   * does not tell, because it also counts snoozed and lost attempts. After the first attempt, this costs a request.
+   */
+  async failures(job: Job, wait?: Wait): Promise<number> {
+    if (job.attempt === 1) return 0;
+    const client = Object.assign(Object.create(this) as Client<Jobs>, { [jobToken]: job.token });
+    return Number((await client[readInfo](job.id, wait)).failed_count ?? 0);
+  }
+
   private async [readInfo](id: JobId, { timeoutMs = OUTAGE_MS, signal }: Wait = {}): Promise<JobInfo> {
     return JSON.parse(`${await this[send](`/tasks/${id}`, { signal, deadline: performance.now() + timeoutMs })}`) as JobInfo;
   }

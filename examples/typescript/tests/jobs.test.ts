@@ -64,6 +64,17 @@ scenario("a snooze uses no retry", async (t) => {
   assert.deepEqual([state, failed_count, attempts[2].delay_ms, errors], ["delayed", 0, 3_600_000, []]);
 });
 
+scenario("failures omits the attempts that used no retry", async (t) => {
+  const { client } = await setUp(t), seen: number[] = [];
+  const id = await client.submit("any", null, { retry: { attempts_max: 3, backoff_ms_min: 1 } });
+  const any = async (_: unknown, job: Job) => {
+    if (seen.push(await client.failures(job)) < 4) throw seen.length === 1 ? new Snooze(0) : new Error("again");
+    return seen;
+  };
+  work(t, client, { any });
+  assert.deepEqual(await client.result(id), [0, 0, 1, 2]);
+});
+
 scenario("each attempt has its fencing token", async (t) => {
   const { client } = await setUp(t), fences: unknown[] = [];
   const id = await client.submit("any", null);

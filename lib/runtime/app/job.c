@@ -70,6 +70,21 @@ uint32_t dtss_job_attempt(const struct dtss_job *job)
 	return job_work(job)->attempt;
 }
 
+int dtss_job_failures(struct dtss_job *job)
+{
+	int rc = app_job_check(job);
+
+	if (rc < 0)
+		return rc;
+	pthread_mutex_lock(&job->lock);
+	if (job->entry == NULL && job->work->attempt > 1)
+		rc = hub_describe(job->app->hub, job->work->task, &job->entry);
+	if (job->entry != NULL)
+		rc = (int)job->entry->failures;
+	pthread_mutex_unlock(&job->lock);
+	return rc < 0 ? app_refused(job->app, rc, job->work->task, "") : rc;
+}
+
 uint64_t dtss_job_fence(const struct dtss_job *job)
 {
 	return job_work(job)->fence;

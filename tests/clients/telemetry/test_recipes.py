@@ -19,19 +19,58 @@ def poll():
 
 poll.submit()
 '''
+FAILS_IN_EVERY_WAY = '''
+import asyncio, ctypes, resource, time
+
+@q.task(name="exception", retries=1, backoff=0.001)
+def exception():
+    raise KeyError()
+
+@q.task(name="retry", retries=1)
+def retry():
+    raise dtss.Retry(after=0)
+
+@q.task(name="fatal", retries=1)
+def fatal():
+    raise dtss.Fatal()
+
+@q.task(name="unlisted", retries=1, retry_on=OSError)
+def unlisted():
+    raise KeyError()
+
+@q.task(name="async_timeout", retries=1, backoff=0.001, timeout=0.1)
+async def async_timeout():
+    await asyncio.sleep(60)
+
+if q.path:
+    @q.task(name="timeout", retries=1, backoff=0.001, timeout=0.1)
+    def timeout():
+        try:
+            time.sleep(60)
+        finally:
+            raise OSError("the cleanup fails too")
+
+    @q.task(name="crash", retries=1, backoff=0.001)
+    def crash():
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        ctypes.string_at(0)
+
+for task in list(q.tasks.values())[1:]:
+    task.submit()
+'''
 
 
 @pytest.fixture(params=["threads", "processes"])
 def run(request, tmp_path):
-    """Run a recipe with one more job, which snoozes once. Return the JSON values that it prints."""
-    def run(title):
+    """Run a recipe with more jobs, by default one that snoozes once. Return the JSON values that it prints."""
+    def run(title, more=SNOOZES_ONCE):
         recipe = re.search(rf"\.Ss {title}\n.*?\.Bd -literal.*?\n(.*?)\.Ed", PAGE, re.S)[1]
-        recipe = "import os\n" + recipe.replace("q.work(", SNOOZES_ONCE + "q.work(")
+        recipe = "import os\n" + recipe.replace("q.work(", more + "q.work(")
         if request.param == "processes":
             recipe = recipe.replace("dtss.open()", "dtss.open('jobs.db')").replace("q.work(", "q.work(processes=1, ")
         (tmp_path / "recipe.py").write_text(recipe)
         env = {name: value for name, value in os.environ.items() if not name.startswith(("SENTRY_", "OTEL_"))}
-        output = subprocess.run([sys.executable, "recipe.py"], cwd=tmp_path, env=env, stdout=subprocess.PIPE, text=True,
+        output = subprocess.run([sys.executable, "-u", "recipe.py"], cwd=tmp_path, env=env, stdout=subprocess.PIPE, text=True,
                                 check=True, timeout=120).stdout
         return json.loads("[" + output.replace("}\n{", "},{") + "]")
     return run
@@ -50,3 +89,10 @@ def test_sentry_gets_one_event_for_a_failure_and_none_for_a_snooze(run):
     event, = run("Sentry")
     assert event["exception"]["values"][-1]["type"] == "ZeroDivisionError"
     assert event["tags"] == {"task": "divide", "job": 1}
+
+
+def test_sentry_gets_one_event_for_each_job_that_fails_for_good(run, request):
+    names = [event.get("tags", {}).get("task") or re.search(r"\((\w+)\)", event["logentry"]["formatted"])[1]
+             for event in run("Sentry", FAILS_IN_EVERY_WAY)]
+    in_processes = ["timeout", "crash"] if request.node.callspec.params["run"] == "processes" else []
+    assert sorted(names) == sorted(["divide", "exception", "retry", "fatal", "unlisted", "async_timeout", *in_processes])

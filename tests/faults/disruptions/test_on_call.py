@@ -135,7 +135,7 @@ def test_a_model_with_unset_fields_keeps_its_arguments(tmp_path):
         service = Service(site, "sqlite", ["python"])
         partial, whole = service.submit("python", "update")
         service.settle()
-        has(service.dtss("retry", partial, "--set", "customer=c-3", status=1), "unset fields")
+        has(service.dtss("retry", partial, "--set", 'patch={"name": "Eve"}', status=1), "unset fields")
         service.dtss("retry", partial, "--timeout", "5m")
         service.dtss("retry", whole, "--set", "customer=c-3")
         assert [service.retry_of(id)["error_message"] for id in (partial, whole)] == [

@@ -55,6 +55,7 @@ START_TEST(every_function_survives_a_null_job)
 	ck_assert_uint_eq(dtss_job_id(NULL).v, 0);
 	ck_assert_str_eq(dtss_job_name(NULL), "");
 	ck_assert_uint_eq(dtss_job_attempt(NULL), 0);
+	ck_assert_int_eq(dtss_job_failures(NULL), DTSS_E_INVALID);
 	ck_assert_uint_eq(dtss_job_fence(NULL), 0);
 	ck_assert_str_eq(dtss_job_scheduled(NULL), "");
 	ck_assert_ptr_null(dtss_job_app(NULL));

@@ -43,6 +43,7 @@ static int inspect_job(struct dtss_job *job, void *ctx)
 	ck_assert_uint_eq(dtss_job_id(job).v, 1);
 	ck_assert_str_eq(dtss_job_name(job), "job");
 	ck_assert_str_eq(dtss_job_scheduled(job), "");
+	ck_assert_int_eq(dtss_job_failures(job), runs);
 	ck_assert_uint_eq(dtss_job_attempt(job), ++runs);
 	ck_assert_uint_gt(dtss_job_fence(job), last_fence);
 	last_fence = dtss_job_fence(job);
@@ -138,6 +139,7 @@ END_TEST
 static int snooze_then_fail(struct dtss_job *job, void *ctx)
 {
 	app_increment(ctx);
+	ck_assert_int_eq(dtss_job_failures(job), runs < 3 ? 0 : 1);
 	ck_assert_uint_eq(dtss_job_attempt(job), runs < 3 ? 1 : 2);
 	if (runs == 1 && dtss_job_record(job, "step", NULL, 0) == 0)
 		return dtss_job_snooze(job, 0);

@@ -9,6 +9,7 @@ import "context"
 type Store interface {
 	Steps() []byte                          // the encoded steps that are complete
 	Record(name string, steps []byte) error // steps includes the new one
+	Failures() int
 	Strict() bool
 	Allow() []string
 	Warn(code string)

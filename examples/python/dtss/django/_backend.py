@@ -29,7 +29,7 @@ from . import _keys, _results
 from ._queue import NO_APP, app_is_installed, project_queue
 
 OPTIONS = ("retries", "backoff", "timeout", "tags", "prefer_tags", "avoid_tags", "concurrency", "rate", "fair_key",
-           "strict", "allow")
+           "strict", "allow", "backoff_max", "backoff_factor")
 
 
 class Backend(BaseTaskBackend):
