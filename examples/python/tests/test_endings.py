@@ -10,7 +10,8 @@ from datetime import timedelta
 import pytest
 
 import dtss
-from dtss.testing import dtss_inline  # noqa: F401
+
+pytest_plugins = ["dtss.testing"]
 
 
 def test_retries_left_and_the_log_levels_ignore_lost_attempts(place):
@@ -31,7 +32,27 @@ def test_retries_left_and_the_log_levels_ignore_lost_attempts(place):
     """).split() == ["2", "WARNING", "2", "WARNING", "1", "WARNING", "0", "ERROR"]
 
 
-def test_retries_left_in_the_fixture(memory, dtss_inline):  # noqa: F811
+def test_a_worker_token_can_read_retries_left(place, on_file):
+    @on_file.task(retries=2, backoff=0.001, name="count")
+    def count():
+        pass
+
+    job, token = count.submit(), place.dtss("token", "create", "w", "--role", "worker").strip()
+    place.run(f"""
+        q = dtss.open("jobs.db", token={token!r})
+
+        @q.task(name="count")
+        def count():
+            if dtss.current().retries_left:
+                raise dtss.Retry()
+            return dtss.current().number
+
+        q.work(processes=1, until_idle=True)
+    """)
+    assert job.result(60) == 3
+
+
+def test_retries_left_in_the_fixture(memory, dtss_inline):
     seen = []
 
     @memory.task(retries=2, soft_timeout=60, backoff_max=5)
@@ -94,7 +115,7 @@ def test_wrong_uses_of_soft_timeout(memory):
 def test_the_backoff_options_reach_the_scheduler(place, on_file):
     task = on_file.task(retries=9, backoff_max=timedelta(hours=1), backoff_factor=1.5, name="f")(lambda: None)
     direct = task.submit()
-    with sqlite3.connect("jobs.db") as tx:
+    with sqlite3.connect("app.db") as tx:
         in_transaction = task.options(tx=tx).submit()
     for job in direct, in_transaction:
         retry = json.loads(place.dtss("show", "--json", str(job.id)))["retry"]

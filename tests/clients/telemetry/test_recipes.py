@@ -70,8 +70,8 @@ def run(request, tmp_path):
             recipe = recipe.replace("dtss.open()", "dtss.open('jobs.db')").replace("q.work(", "q.work(processes=1, ")
         (tmp_path / "recipe.py").write_text(recipe)
         env = {name: value for name, value in os.environ.items() if not name.startswith(("SENTRY_", "OTEL_"))}
-        output = subprocess.run([sys.executable, "-u", "recipe.py"], cwd=tmp_path, env=env, stdout=subprocess.PIPE, text=True,
-                                check=True, timeout=120).stdout
+        output = subprocess.run([sys.executable, "-u", "recipe.py"], cwd=tmp_path, env=env, stdout=subprocess.PIPE,
+                                text=True, check=True, timeout=120).stdout
         return json.loads("[" + output.replace("}\n{", "},{") + "]")
     return run
 
@@ -94,5 +94,5 @@ def test_sentry_gets_one_event_for_a_failure_and_none_for_a_snooze(run):
 def test_sentry_gets_one_event_for_each_job_that_fails_for_good(run, request):
     names = [event.get("tags", {}).get("task") or re.search(r"\((\w+)\)", event["logentry"]["formatted"])[1]
              for event in run("Sentry", FAILS_IN_EVERY_WAY)]
-    in_processes = ["timeout", "crash"] if request.node.callspec.params["run"] == "processes" else []
-    assert sorted(names) == sorted(["divide", "exception", "retry", "fatal", "unlisted", "async_timeout", *in_processes])
+    more = ["timeout", "crash"] if request.node.callspec.params["run"] == "processes" else []
+    assert sorted(names) == sorted(["divide", "exception", "retry", "fatal", "unlisted", "async_timeout", *more])
