@@ -115,7 +115,8 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
    */
   async failures(job: Job, wait?: Wait): Promise<number> {
     if (job.attempt === 1) return 0;
-    const client = Object.assign(Object.create(this) as Client<Jobs>, { [jobToken]: job.token });
+    const client = Object.create(this) as Client<Jobs>;
+    client[jobToken] = job.token;
     return Number((await client[readInfo](job.id, wait)).failed_count ?? 0);
   }
 
