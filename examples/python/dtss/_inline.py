@@ -20,7 +20,7 @@ from . import _loop
 from ._access import Files
 from ._attempt import Attempt, current
 from ._info import STATES
-from ._native import Error, Hub, Outcome, Refused, View, Work, cut
+from ._native import Error, Hub, Outcome, Refused, StopReason, View, Work, cut
 from ._spec import AFTER_WHEN, pairs_of, payload_of, spec_from, texts_of
 from ._warnings import NUMBERS
 
@@ -57,7 +57,7 @@ class Run:
         for entry, (code, detail) in zip(stored.all, self.warnings):
             entry.reason, entry.subject = NUMBERS[code], c.DTSS_SUBJECT_ATTEMPT
             entry.message = cut(f"job {self.id}: {code}: {detail}", c.DTSS_WARNING_LEN_MAX)
-        return c.hub_entry(task, ctypes.pointer(self.spec), warnings=ctypes.pointer(stored))
+        return c.hub_entry(task, ctypes.pointer(self.spec), failures=self.failures, warnings=ctypes.pointer(stored))
 
     def matches(self, query: Any) -> bool:
         return bool((not query.states or query.states >> STATES[self.view.state] & 1)
@@ -151,7 +151,7 @@ class InlineHub:
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
                     headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
-                    is_strict=bool(spec.strict))
+                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max)
         while True:
             run.killed, fence = False, next(self._fences)
             self._running[fence] = run
@@ -254,6 +254,9 @@ class InlineHub:
         return False
 
     must_stop = lacks_worker = stopping
+
+    def stop_reason(self, work: Work) -> StopReason:
+        return "cancel"
 
     def note(self, fence: int, text: str) -> None:
         """There is no stored output, and the caller logs its warnings."""
