@@ -105,6 +105,11 @@ CELERY = {
     "@app.task": python(f"CELL\ndef f(): return 7\njob = f.submit()\n{WORK}\nprint(job.result())", "7\n"),
     "max_retries=3": decorator("task(job)['retry']['attempts_max']", "4\n"),
     "retry_backoff=5": decorator("task(job)['retry']['backoff_ms_min']", "5000\n"),
+    "retry_backoff_max=600": decorator("task(job)['retry']['backoff_ms_max']", "600000\n"),
+    "default_retry_delay=180": decorator("task(job)['retry']['backoff_ms_min']", "180000\n"),
+    "autoretry_for=(OSError,)": python('q = dtss.open(inline=True)\nruns = []\nCELL\n'
+                                       "def f(): runs.append(1); raise OSError()\nf.submit()\nprint(len(runs))", "4\n"),
+    "task_always_eager": python("CELL\n@q.task\ndef f(): return 7\nprint(f.submit().state)", "succeeded\n"),
     "time_limit=60": decorator("task(job)['timeout_ms']", "60000\n"),
     "add.delay(1, 2)": python(f"CELL\n{WORK}\nprint(job.result())", "3\n"),
     "countdown=60": python("job = CELL\nprint(job.state)\njob.cancel()", "delayed\n"),
@@ -115,6 +120,8 @@ CELERY = {
                          f"job = add.submit(job, 1)\nhandler = CELL\n{WORK}\nprint(handler.result())", "skipped\n"),
     "priority=9": python(f"low = add.submit(0, 0)\nhigh = CELL\n{WORK}\n"
                          "print(task(high)['attempts'][0]['fence'] < task(low)['attempts'][0]['fence'])", "True\n"),
+    "On Redis, where 0 is first: `priority=9`": python("job = CELL\nprint(task(job)['priority'])\njob.cancel()",
+                                                       "-9\n"),
     "result.get(timeout=10)": python(f"job = add.submit(1, 2)\n{WORK}\nprint(CELL)", "3\n"),
     "result.state": python(f"job = add.submit(1, 2)\nprint(CELL)\n{WORK}\nprint(CELL)", "ready\nsucceeded\n"),
     "result.revoke()": python("job = add.submit(1, 2)\nCELL\nprint(job.state)", "cancelled\n"),
