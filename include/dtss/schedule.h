@@ -109,6 +109,7 @@ struct dtss_schedule {
 	uint64_t expect_ms; /* Since 0.5. It is overdue after this long without a success, at most a year. 0: never */
 	uint64_t max_active_runs; /* Since 0.5. So many runs of a workflow may execute at once. 0: as overlap implies */
 	const char *renamed_from; /* Since 0.5. The schedule's former name; NULL: none */
+	uint64_t dynamic;         /* Since 0.8. 1: A program has created it at run time, so --prune leaves it alone. */
 };
 
 /* A schedule as it stands. */

@@ -14,7 +14,8 @@ enum schedule_news {
 	SCHEDULE_NEWS_WORKFLOW = 2,
 	SCHEDULE_NEWS_EXPECT = 4,
 	SCHEDULE_NEWS_ACTIVE = 8,
-	SCHEDULE_NEWS_RENAMED = 16
+	SCHEDULE_NEWS_RENAMED = 16,
+	SCHEDULE_NEWS_DYNAMIC = 32 /* The bit is the value. */
 };
 enum slots_news { SLOTS_NEWS_EACH = 1, SLOTS_NEWS_RAN = 2 };
 #define EXCEPT_LEN_MAX 4096
@@ -142,6 +143,8 @@ static int plan_check(const struct dtss_schedule *def, struct dtss_problem *prob
 		return plan_refuse(problem, DTSS_E_INVALID, "expect_ms", "at most a year");
 	if (def->end_ns != 0 && def->end_ns <= def->begin_ns)
 		return plan_refuse(problem, DTSS_E_INVALID, "end", "a time later than the schedule's start");
+	if (def->dynamic > 1)
+		return plan_refuse(problem, DTSS_E_INVALID, "dynamic", "0 or 1");
 	if (def->task == NULL)
 		return plan_refuse(problem, DTSS_E_INVALID, "task", "a task specification");
 	return check_runs(def, problem);
@@ -223,7 +226,8 @@ size_t plan_encode(const struct dtss_schedule *def, void *buf, size_t cap)
 				    (def->task_count > 0 ? SCHEDULE_NEWS_WORKFLOW : 0) |
 				    (def->expect_ms != 0 ? SCHEDULE_NEWS_EXPECT : 0) |
 				    (def->max_active_runs != 0 ? SCHEDULE_NEWS_ACTIVE : 0) |
-				    (def->renamed_from != NULL ? SCHEDULE_NEWS_RENAMED : 0));
+				    (def->renamed_from != NULL ? SCHEDULE_NEWS_RENAMED : 0) |
+				    (def->dynamic != 0 ? SCHEDULE_NEWS_DYNAMIC : 0));
 	if (def->each != NULL)
 		wire_put_string(&out, def->each);
 	if (def->task_count > 0)
@@ -264,7 +268,8 @@ int plan_enter(const void *data, size_t len, struct dtss_schedule *ret_def, cons
 	*ret_len = wire_get_count(&in, DTSS_SCHEDULE_BYTES_MAX, 1);
 	*ret_spec = wire_get_bytes(&in, *ret_len);
 	news = wire_get_news(&in, WIRE_NEWS_KIND | SCHEDULE_NEWS_EACH | SCHEDULE_NEWS_WORKFLOW | SCHEDULE_NEWS_EXPECT |
-					  SCHEDULE_NEWS_ACTIVE | SCHEDULE_NEWS_RENAMED);
+					  SCHEDULE_NEWS_ACTIVE | SCHEDULE_NEWS_RENAMED | SCHEDULE_NEWS_DYNAMIC);
+	def->dynamic = (news & SCHEDULE_NEWS_DYNAMIC) != 0;
 	if (news & SCHEDULE_NEWS_EACH)
 		def->each = wire_get_string(&in, DTSS_TAG_LEN_MAX);
 	if (news & SCHEDULE_NEWS_WORKFLOW)

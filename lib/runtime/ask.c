@@ -457,6 +457,22 @@ int hub_unschedule(struct hub *h, const char *name, char *message)
 	return hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE);
 }
 
+static void keep_dynamic(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	*(int *)ask->out = answer->u.schedules.views->schedule->dynamic != 0;
+}
+
+int hub_schedule_is_dynamic(struct hub *h, const char *name, char *message)
+{
+	struct dtss_schedule_request get = { .size = sizeof get, .what = DTSS_SCHEDULE_GET, .name = name };
+	int is_dynamic = 0, rc;
+	struct hub_ask ask = { .keep = keep_dynamic, .out = &is_dynamic, .message = message };
+
+	ask.request.u.schedule = &get;
+	rc = hub_ask(h, &ask, DTSS_REQUEST_SCHEDULE);
+	return rc < 0 ? rc : is_dynamic;
+}
+
 static void keep_group(struct hub_ask *ask, const struct dtss_answer *answer)
 {
 	memcpy(ask->out, answer->u.groups.groups[0].tasks, sizeof answer->u.groups.groups[0].tasks);

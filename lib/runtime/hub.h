@@ -96,12 +96,14 @@ struct hub_entry {
 	struct hub_warnings *warnings;
 };
 
-/* A queue or a key. Free a list of these with hub_shares_free(). */
+/* A queue, a key or a worker. Free a list of these with hub_shares_free(). */
 struct hub_share {
 	const char *name;
 	const char *owner;
-	struct dtss_queue_view queue; /* set by hub_queue_list() */
-	struct dtss_limit_view limit; /* set by hub_limit_list() */
+	struct dtss_queue_view queue;   /* set by hub_queue_list() */
+	struct dtss_limit_view limit;   /* set by hub_limit_list() */
+	struct dtss_worker_view worker; /* set by hub_worker_list(), but of its pointers only name is valid */
+	uint64_t worker_is_paused;
 	struct hub_share *next;
 };
 
@@ -157,6 +159,8 @@ int hub_retry(struct hub *hub, uint64_t task, uint64_t *ret_id, char *message);
 int hub_schedule(struct hub *hub, const struct dtss_schedule *schedule, char *message,
 		 struct hub_warnings **ret_warnings);
 int hub_unschedule(struct hub *hub, const char *name, char *message);
+/* Returns the schedule's field dynamic, or an error. A worker token gets DTSS_E_DENIED. */
+int hub_schedule_is_dynamic(struct hub *hub, const char *name, char *message);
 /* How many tasks of the group are in each state; [0]: all. ret_tasks has room for DTSS_TASK_STATES. */
 int hub_group(struct hub *hub, const char *name, uint64_t *ret_tasks);
 void hub_warnings_free(struct hub_warnings *warnings);
@@ -170,12 +174,14 @@ int hub_find(struct hub *hub, struct dtss_task_query *query, char *message, int 
 	     struct hub_entry **ret_list);
 void hub_entries_free(struct hub_entry *list);
 
-/* ---- queues and limits: share.c ---- */
+/* ---- queues, limits and workers: share.c ---- */
 
 /* Both functions return one page, and 1 if more pages follow. missing is as for hub_find(). */
 int hub_queue_list(struct hub *hub, const char *after, char *message, char *missing, struct hub_share **ret_list);
 int hub_limit_list(struct hub *hub, const struct dtss_limit_query *query, char *message, char *missing,
 		   struct hub_share **ret_list);
+/* Returns all workers that the token may see. */
+int hub_worker_list(struct hub *hub, char *missing, char *message, struct hub_share **ret_list);
 void hub_shares_free(struct hub_share *list);
 int hub_queue_set(struct hub *hub, const struct dtss_queue_settings *settings, char *message);
 int hub_limit_set(struct hub *hub, const struct dtss_limit_settings *settings, char *message);
@@ -192,7 +198,7 @@ int hub_list(struct hub *hub, uint32_t states, uint32_t limit, uint64_t *cursor,
 
 /*
  * Returns the next page of the schedules whose names come after `after`, which may be NULL. An entry has the schedule's task,
- * and the schedule's name as its payload. The task of a workflow is left empty.
+ * and the schedule's name as its payload. The task of a workflow or of a dynamic schedule is left empty.
  */
 int hub_schedules(struct hub *hub, const char *after, struct hub_work **ret_list);
 

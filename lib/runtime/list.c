@@ -126,7 +126,7 @@ static void keep_schedules(struct hub_ask *ask, const struct dtss_answer *answer
 		struct dtss_task_spec spec = { .size = sizeof spec, .payload = schedule->name };
 
 		spec.payload_len = strlen(schedule->name);
-		if (schedule->task_count == 0 && schedule->task != NULL) {
+		if (schedule->task_count == 0 && schedule->task != NULL && !schedule->dynamic) {
 			spec.name = schedule->task->name;
 			spec.tags = schedule->task->tags;
 			spec.tag_count = schedule->task->tag_count;

@@ -3,7 +3,7 @@
 #include <string.h>
 #include "runtime/impl.h"
 
-/* Queue settings and the limits of keys. */
+/* Queue settings, the limits of keys, and the list of workers. */
 
 struct shares {
 	struct hub_share *first;
@@ -92,6 +92,28 @@ int hub_limit_list(struct hub *h, const struct dtss_limit_query *query, char *me
 	ask.missing = missing;
 	ask.request.u.limit_query = query;
 	return shares_give(&shares, hub_ask(h, &ask, DTSS_REQUEST_LIMITS), ret_list);
+}
+
+static void keep_worker_list(struct hub_ask *ask, const struct dtss_answer *answer)
+{
+	for (size_t i = 0; i < answer->u.workers.count; i++) {
+		struct hub_share *share = shares_add(ask->out, answer->u.workers.workers[i].name, NULL);
+
+		if (share != NULL) {
+			share->worker = answer->u.workers.workers[i];
+			share->worker.name = share->name;
+			share->worker_is_paused = answer->u.workers.health && answer->u.workers.health[i].pauses > 0;
+		}
+	}
+}
+
+int hub_worker_list(struct hub *h, char *missing, char *message, struct hub_share **ret_list)
+{
+	struct shares shares = { 0 };
+	struct hub_ask ask = { .keep = keep_worker_list, .out = &shares, .message = message };
+
+	ask.missing = missing;
+	return shares_give(&shares, hub_ask(h, &ask, DTSS_REQUEST_WORKERS), ret_list);
 }
 
 void hub_shares_free(struct hub_share *list)

@@ -72,6 +72,7 @@ static int take_stored(void *ctx, const json_t *view)
 	struct deployment *d = ctx;
 	const char *name = task_text(view, "name");
 	const int is_wanted = json_object_get(d->wanted, name) != NULL;
+	const int may_prune = d->cli->prune && !json_is_true(json_object_get(view, "dynamic"));
 	json_t *definition = schedule_definition(view);
 	char *path;
 	int rc;
@@ -88,7 +89,7 @@ static int take_stored(void *ctx, const json_t *view)
 	free(path);
 	if (rc != 0) /* Somebody may have just removed the schedule. */
 		return cells_is_plain_404(&d->call) ? json_object_del(d->stored, name) : report(d, name);
-	if (is_wanted || !d->cli->prune || strcmp(task_text(d->call.json, "project"), d->project) != 0)
+	if (is_wanted || !may_prune || strcmp(task_text(d->call.json, "project"), d->project) != 0)
 		return copy_description(definition, d->call.json);
 	return json_object_set_new(d->gone, name, json_copy(definition)) == 0 ?
 		       copy_description(definition, d->call.json) :

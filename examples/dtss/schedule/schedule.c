@@ -91,6 +91,9 @@ int schedule_state_removed(json_t *definition, const json_t *stored)
 		if (json_object_get(stored, members[i]) && !json_object_get(definition, members[i]) &&
 		    json_object_set_new(definition, members[i], json_integer(0)) != 0)
 			return out_of_memory();
+	if (json_object_get(stored, "dynamic") && !json_object_get(definition, "dynamic") &&
+	    json_object_set_new(definition, "dynamic", json_false()) != 0)
+		return out_of_memory();
 	return 0;
 }
 

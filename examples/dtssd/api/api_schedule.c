@@ -338,6 +338,8 @@ static void put_send(struct exchange *x, const struct dtss_schedule *stored)
 		schedule.expect_ms = stored->expect_ms;
 	if (stored && !json_object_get(put->body, "max_active_runs"))
 		schedule.max_active_runs = stored->max_active_runs;
+	if (stored && !json_object_get(put->body, "dynamic"))
+		schedule.dynamic = stored->dynamic;
 	if (json_read_schedule(&put->reader, put->body, stored, &schedule) != 0) {
 		reply_problem(x, &put->reader.problem);
 		return;
@@ -380,8 +382,9 @@ void api_schedules_put(struct exchange *x)
 	put->body = json_read_text(&put->reader, x->body ? x->body : "", x->body_len);
 	if (!put->body || read_description(put) != 0 || read_jobs(put, x->body) != 0)
 		reply_problem(x, &put->reader.problem);
-	else if (!query.is_new && (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms") ||
-				   !json_object_get(put->body, "max_active_runs")))
+	else if (!query.is_new &&
+		 (json_schedule_lacks_command(put->body) || !json_object_get(put->body, "expect_ms") ||
+		  !json_object_get(put->body, "max_active_runs") || !json_object_get(put->body, "dynamic")))
 		ask_stored(x, json_string_value(json_object_get(put->body, "name")));
 	else
 		put_send(x, NULL);

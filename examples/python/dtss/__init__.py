@@ -24,13 +24,14 @@ from . import _declared, _job, _task
 from ._attempt import Attempt, current, progress
 from ._control import Fatal, Retry, Snooze, SoftTimeout
 from ._convert import register_type
-from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange
+from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange, WorkerInfo
 from ._job import Failed, Job, Jobs, Progress
 from ._limits import LimitInfo, QueueInfo
 from ._middleware import Call
 from ._native import PATIENCE_S, Error, Refused, Stopped, Unavailable
 from ._postgres import Uncommitted
 from ._queue import Queue
+from ._schedule import When
 from ._task import AsyncTask, Task
 from ._typing import Duration
 from ._warnings import DtssWarning
@@ -41,7 +42,7 @@ if TYPE_CHECKING:
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning",
-           "SoftTimeout"]
+           "SoftTimeout", "When", "WorkerInfo"]
 __version__: str = _declared.DTSS_VERSION
 
 for _public in Failed, Job, Jobs, Progress, Queue, Task:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Snapshots of jobs, for Queue.jobs(), Job.info() and Job.eta()."""
+"""Snapshots of jobs and workers, for Queue.jobs(), Queue.workers(), Job.info() and Job.eta()."""
 from __future__ import annotations
 
 import ctypes
@@ -56,6 +56,20 @@ class JobInfo(NamedTuple):
     warnings: Sequence[DtssWarning] = ()
 
 
+class WorkerInfo(NamedTuple):
+    """A worker, as `dtss workers` shows it. `state` is "online", "suspicious" or "offline"."""
+
+    name: str
+    state: str
+    slots: int
+    used: int
+    last_seen: Optional[datetime]
+    paused: bool
+    draining: bool
+    cordoned: bool
+    stopping: bool
+
+
 class TimeRange(NamedTuple):
     """An estimated time. All three values are equal for a time in the past."""
 
@@ -104,9 +118,9 @@ def eta_of(eta: Any, text: bytes) -> Eta:
 
 
 class Incomplete(Refused):
-    """Raised by Queue.jobs(), queues() and limits() if cells are unreachable. `missing_cells` has their numbers.
+    """Raised by Queue.jobs(), queues(), limits() and workers() if the cells in `missing_cells` are unreachable.
 
-    The attribute with the name of the method has the result of the other cells, and the other two are empty.
+    The attribute with the name of the method has the result of the other cells, and the others are empty.
     """
 
     def __init__(self, cause: Refused, missing_cells: List[int]) -> None:
@@ -115,6 +129,7 @@ class Incomplete(Refused):
         self.jobs: List[JobInfo] = []
         self.queues: List[QueueInfo] = []
         self.limits: List[LimitInfo] = []
+        self.workers: List[WorkerInfo] = []
 
 
 def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:
@@ -130,6 +145,17 @@ def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:
         incomplete = Incomplete(error, [number for number, flag in enumerate(flags.raw) if flag])
         setattr(incomplete, attribute, found)
         raise incomplete from None
+
+
+def _worker(share: Any) -> WorkerInfo:
+    view = share.worker
+    return WorkerInfo(_text(view.name), c.WORKER_STATUSES[view.status], view.max_tasks, view.used,
+                      _time(view.last_seen_ns) if view.last_seen_ns else None, bool(share.worker_is_paused),
+                      bool(view.draining), bool(view.cordoned), bool(view.stopping))
+
+
+def workers(hub: Hub) -> List[WorkerInfo]:
+    return from_all_cells(lambda missing: hub.worker_list(missing, _worker), "workers")
 
 
 def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],

@@ -557,6 +557,10 @@ class Hub:
     def limit_list(self, query: Any, missing: Any, convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
         return self._shares(_lib.hub_limit_list, query, missing, convert)
 
+    def worker_list(self, missing: Any, convert: Callable[[Any], T]) -> List[T]:
+        self._request(_lib.hub_worker_list, missing, ctypes.byref(first := ctypes.POINTER(c.hub_share)()))
+        return _converted(first, convert, _lib.hub_shares_free)
+
     def queue_set(self, settings: Any) -> None:
         self._request(_lib.hub_queue_set, settings)
 
@@ -634,6 +638,9 @@ class Hub:
         while page := self._list(_lib.hub_schedules, found[-1].payload if found else None):
             found += page
         return {task.payload.decode(errors="replace"): task for task in found}
+
+    def schedule_is_dynamic(self, name: str) -> bool:
+        return bool(self._request(_lib.hub_schedule_is_dynamic, name.encode()))
 
     def unschedule(self, name: str) -> None:
         self._request(_lib.hub_unschedule, name.encode())

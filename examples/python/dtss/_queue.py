@@ -12,6 +12,7 @@ import time
 import warnings
 import weakref
 from contextlib import suppress
+from datetime import timedelta
 from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, List, Mapping, Optional, Sequence,
                     Tuple, TypeVar, Union, cast, overload)
 
@@ -20,7 +21,7 @@ from . import _container, _info, _inputs, _limits, _options, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
-from ._info import JobInfo
+from ._info import JobInfo, WorkerInfo
 from ._inline import InlineHub
 from ._interrupt import deadline, holding
 from ._job import Job, _aside
@@ -325,9 +326,9 @@ class Queue:
         self._hooks.add_on_submit(hook)
         return hook
 
-    def every(self, when: str, **options: Any) -> _Decorator:
+    def every(self, when: Union[str, timedelta], **options: Any) -> _Decorator:
         """
-        Run a function without arguments on a cron schedule. Use it as a decorator: @q.every("*/5 * * * *").
+        Run a function without arguments on a cron expression or at an interval: @q.every("*/5 * * * *").
 
         work() creates the schedule under the task's name. There is one schedule, however many workers start. Further
         schedules of the same function get the suffixes -2, -3 and so on. If the workers have worker tokens, call
@@ -342,8 +343,7 @@ class Queue:
         See dtss_python(7) for missed_max, missed_within, splay, begin, end, except_days, dst_gap, dst_fold and
         on_signal.
         """
-        if not isinstance(when, str) or "\0" in when:
-            raise TypeError(f"every({when!r}): expected a cron expression such as '*/5 * * * *'")
+        expression = _schedule.expression("every", when)
         fields = _schedule.fields(options)
 
         def decorate(function: Any) -> Any:
@@ -353,9 +353,24 @@ class Queue:
             name = options.get("name") or next(name for name in names if name not in self._schedules)
             if name in self._schedules:
                 raise Error(f"{name}: a schedule with this name is already declared; use name= to choose another")
-            self._schedules[name] = _schedule.Schedule(name, when, task, fields)
+            self._schedules[name] = _schedule.Schedule(name, expression, task, fields)
             return task
         return decorate
+
+    def schedule(self, name: str, when: Union[str, timedelta, _schedule.When], task: Task[P, Any], /,
+                 *args: P.args, **kwargs: P.kwargs) -> None:
+        """
+        Create or replace a schedule that submits task(*args, **kwargs). Pruning leaves it alone.
+
+        `when` is a cron expression, a timedelta, or a dtss.When, which adds the options of every().
+        """
+        if not isinstance(task, Task):
+            raise TypeError(f"schedule({name!r}): expected a function that is decorated with @q.task, not {task!r}")
+        _schedule.put_dynamic(self, name, when, task, args, kwargs)
+
+    def unschedule(self, name: str) -> bool:
+        """Remove a schedule, and return whether it existed. The jobs that it has submitted stay."""
+        return _schedule.remove(self._hub, _options.text("name", name))
 
     def declare_schedules(self) -> None:
         """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
@@ -477,6 +492,10 @@ class Queue:
     def queues(self) -> List[QueueInfo]:
         """Return the settings and job counts of all queues, sorted by name."""
         return _limits.queues(self._hub)
+
+    def workers(self) -> List[WorkerInfo]:
+        """Return the state and load of the workers, sorted by name."""
+        return _info.workers(self._hub)
 
     def pause(self, queue: Optional[str] = None) -> None:
         """Start no more jobs of a queue (default: this queue). Running jobs continue, and submitting still works."""

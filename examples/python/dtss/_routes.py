@@ -8,6 +8,7 @@ looks at the jobs that are ready, and adds the tags of those that it can run.
 """
 from __future__ import annotations
 
+import functools
 import inspect
 import shlex
 import threading
@@ -17,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Sequence,
 from . import _declared as c
 from . import _inputs, _legacy, _options
 from ._attempt import log
-from ._native import Error, Hub, Work
+from ._native import Error, Hub, Refused, Work
 from ._slots import PREFERRED_MAX, Offer
 
 if TYPE_CHECKING:
@@ -30,6 +31,7 @@ UNFINISHED = READY | 1 << c.DTSS_TASK_DELAYED | 1 << c.DTSS_TASK_LEASED | 1 << c
 SLOW_S, FAST_S = 1.0, 0.1  # pauses between two pages of ready jobs
 PAUSE_FACTOR = 50  # A worker keeps the scheduler busy with these pages for at most 2% of the time.
 WARNINGS_MAX = 20
+SCHEDULES_CACHED = 10_000
 NO_TASK = "it has no task of that name"
 NEEDS_PROCESS = "it has a timeout, and a thread cannot be stopped; use work(processes=N) or --processes N"
 
@@ -57,6 +59,7 @@ class Routes:
         self._cursor, self._lock = 0, threading.Lock()
         self._ready: Dict[str, None] = {}  # the tags found since the cursor was 0, oldest job first
         self._warned: Set[str] = set()
+        self._dynamic, self._reads_schedules = functools.lru_cache(SCHEDULES_CACHED)(self._read_dynamic), True
         self._modules = {name.rpartition(".")[0] for name in queue.tasks}
 
     def advertised(self, offer: Offer) -> List[str]:
@@ -126,12 +129,25 @@ class Routes:
         schedule = self.queue._schedules.get(job.schedule)
         return schedule is not None and schedule.task.name != job.name
 
+    def _read_dynamic(self, schedule: str) -> Optional[bool]:
+        """Return None if the schedule is gone or cannot be read. A worker token cannot read any."""
+        try:
+            return self.hub.schedule_is_dynamic(schedule) if self._reads_schedules else None
+        except Refused as error:
+            self._reads_schedules = error.code != c.DTSS_E_DENIED
+            return None
+
+    def _is_left(self, job: Work) -> bool:
+        """Without the schedule's definition, only a missing task shows that the code has changed."""
+        is_dynamic = self._dynamic(job.schedule)
+        return job.name not in self.queue.tasks if is_dynamic is None else not is_dynamic
+
     def check_schedule(self, job: Work) -> None:
         """Report a schedule that an earlier version of the code has left behind. Other modules have other workers."""
         mark = "schedule " + job.schedule
         if not (job.schedule and job.tag) or job.schedule in self.queue._schedules or mark in self._warned:
             return
-        if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX:
+        if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX and self._is_left(job):
             self._warned.add(mark)
             log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
                         "renamed or removed, run `dtss schedule rm %s`%s", job.schedule, job.task,

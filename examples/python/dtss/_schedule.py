@@ -1,17 +1,18 @@
 # SPDX-License-Identifier: MIT
-"""The options of Queue.every(). They have the names and values of the options of `dtss schedule add`."""
+"""Queue.every() and Queue.schedule(). Their options have the names and values of those of `dtss schedule add`."""
 from __future__ import annotations
 
 import ctypes
 import importlib
 from contextlib import suppress
-from datetime import datetime
-from typing import TYPE_CHECKING, Any, Dict, List, NamedTuple, Optional, Sequence
+from datetime import datetime, timedelta, tzinfo
+from typing import TYPE_CHECKING, Any, Dict, List, Literal, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from . import _declared as c
-from ._native import Hub, Refused, Work
-from ._options import seconds, texts
+from ._native import Error, Hub, Refused, Work
+from ._options import seconds, text, texts
 from ._spec import use_start_times
+from ._typing import Duration
 
 if TYPE_CHECKING:
     from . import Queue, Task
@@ -27,22 +28,75 @@ PRUNE_HELP = ("also remove the schedules that are no longer declared, for tasks 
               "(default: the modules that define the queue's tasks)")
 
 
+class When:
+    """The times of Queue.schedule(), with the options of Queue.every(): When("0 3 * * *", tz="Europe/Berlin")."""
+
+    def __init__(self, when: Union[str, timedelta], *, tz: Union[str, tzinfo, None] = None,
+                 overlap: Optional[Literal["skip", "allow", "queue_one", "cancel_old"]] = None,
+                 missed: Optional[Literal["run_once", "skip", "run_all"]] = None, missed_max: Optional[int] = None,
+                 missed_within: Optional[Duration] = None, splay: Optional[Duration] = None,
+                 begin: Optional[datetime] = None, end: Optional[datetime] = None, except_days: Optional[str] = None,
+                 dst_gap: Optional[Literal["run_at_transition", "skip"]] = None,
+                 dst_fold: Optional[Literal["first", "second", "both"]] = None,
+                 on_signal: Optional[str] = None) -> None:
+        self._fields = fields({name: value for name, value in locals().items() if name in OPTIONS})
+        self._expression = expression("When", when)
+
+
+def expression(caller: str, when: Union[str, timedelta]) -> str:
+    if isinstance(when, timedelta):
+        if when.microseconds or when.total_seconds() < 1:
+            raise ValueError(f"{caller}({when!r}): expected a whole number of seconds, at least 1")
+        return f"@every {int(when.total_seconds())}s"
+    if not isinstance(when, str) or "\0" in when:
+        raise TypeError(f"{caller}({when!r}): expected a cron expression such as '*/5 * * * *', or a timedelta")
+    return when
+
+
 class Schedule(NamedTuple):
     name: str
     when: str
     task: Task[Any, Any]
     fields: Dict[str, Any]
+    args: Tuple[Any, ...] = ()
+    kwargs: Mapping[str, Any] = {}
 
     def put(self, hub: Hub) -> None:
         made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), when=self.when.encode(),
                                **{**self.fields, "name": self.name.encode()})
-        made.task = specs = self.task._specs([self.task.options(unique=False)._pack((), {}, hooks=False)])
+        call = self.task.options(unique=False)._pack(self.args, dict(self.kwargs), hooks=False)
+        made.task = specs = self.task._specs([call])
         try:
             hub.schedule(made)
         except Refused as error:
+            if error.code == c.DTSS_E_VERSION and made.dynamic:
+                raise Refused(error.code, "schedule() needs a scheduler of release 0.8 or later") from None
             if error.code != c.DTSS_E_VERSION or not use_start_times(specs):
                 raise
             hub.schedule(made)
+
+
+def put_dynamic(queue: Queue, name: str, when: Union[str, timedelta, When], task: Task[Any, Any],
+                args: Tuple[Any, ...], kwargs: Dict[str, Any]) -> None:
+    if not queue._has_store_of(task.queue):
+        raise Error(f"{task.name}: the task belongs to a queue with another store")
+    if "tx" in kwargs or task._options.tx is not None:
+        raise Error(f"{name}: a schedule cannot be stored in a transaction; remove tx=")
+    if name in queue._schedules:
+        raise Error(f"{name}: every() declares a schedule with this name, and each worker would restore it")
+    times = when if isinstance(when, When) else When(expression("schedule", when))
+    Schedule(text("name", name), times._expression, task, {**times._fields, "dynamic": 1}, args, kwargs).put(queue._hub)
+
+
+def remove(hub: Hub, name: str) -> bool:
+    """Return False if the schedule does not exist."""
+    try:
+        hub.unschedule(name)
+    except Refused as error:
+        if error.code != c.DTSS_E_NOT_FOUND:
+            raise Refused(error.code, f"cannot remove schedule {name}: {error}") from None
+        return False
+    return True
 
 
 def prune(hub: Hub, queues: List[Queue], modules: Optional[Sequence[str]]) -> List[str]:
@@ -54,12 +108,8 @@ def prune(hub: Hub, queues: List[Queue], modules: Optional[Sequence[str]]) -> Li
         in_scope = task.name.rpartition(".")[0] in own if prefixes is None else f"{task.name}.".startswith(prefixes)
         is_python = task.tag or queues[0].path is None
         if in_scope and is_python and not any(name in queue._schedules for queue in queues):
-            try:
-                hub.unschedule(name)
+            if remove(hub, name):  # Another deployment may have been faster.
                 removed.append(name)
-            except Refused as error:
-                if error.code != c.DTSS_E_NOT_FOUND:  # Another deployment may have been faster.
-                    raise Refused(error.code, f"cannot remove schedule {name}: {error}") from None
     return removed
 
 

@@ -38,6 +38,22 @@ async def fetch(url: str, tries: int = 1) -> bytes: return b""
 def plain(url: str, tries: int = 1) -> int: return 1
 @q.every("* * * * *")
 async def tick() -> int: return 1
+@q.every(timedelta(hours=1))
+def hourly() -> None: ...
+q.every(60)  # wrong
+
+q.schedule("a", "@daily", plain.options(priority=1), "a", tries=2)
+q.schedule("a", dtss.When(timedelta(1), tz="UTC", overlap="allow", splay=5), fetch, url="a")
+q.schedule("a", timedelta(1), tick)
+q.schedule("a", "@daily", plain, 1)  # wrong
+q.schedule("a", "@daily", plain)  # wrong
+q.schedule("a", "@daily", plain, "a", tz="UTC")  # wrong
+q.schedule("a", 60, plain, "a")  # wrong
+dtss.When("@daily", overlap="never")  # wrong
+existed: bool = q.unschedule("a")
+q.unschedule(plain)  # wrong
+workers: List[dtss.WorkerInfo] = [worker for worker in q.workers() if worker.used < worker.slots]
+q.workers()[0].load  # wrong
 
 @q.task(soft_timeout=timedelta(seconds=1), backoff_max=60, backoff_factor=1.5)
 def limited(attempt: dtss.Attempt) -> int:

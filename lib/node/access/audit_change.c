@@ -49,6 +49,7 @@ static void change_schedule(char text[CHANGE_CAP], const struct dtss_schedule *a
 	CHANGE_NUMBER(splay_ms);
 	CHANGE_NUMBER(expect_ms);
 	CHANGE_NUMBER(max_active_runs);
+	CHANGE_NUMBER(dynamic);
 }
 
 void node_audit_change(struct node_request *r, const struct dtss_schedule *old, const struct dtss_schedule *def)

@@ -61,8 +61,11 @@ static void older_strip(const void *release, struct dtss_task_spec *spec, const 
 	spec_strip_for_client(spec, *(const uint32_t *)release);
 }
 
-static void older_strip_schedule(struct dtss_schedule *def)
+static void older_strip_schedule(struct dtss_schedule *def, uint32_t release)
 {
+	def->dynamic = 0;
+	if (release >= 5)
+		return;
 	def->expect_ms = def->max_active_runs = 0;
 	def->renamed_from = NULL;
 }
@@ -135,9 +138,9 @@ void node_older_response(struct node_request *r, uint32_t client_release)
 
 	if (release < DTSS_SPEC_RELEASE)
 		node_answer_each_spec(r, older_strip, &release);
-	if (release < 5 && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.u.schedules.views != NULL)
+	if (release < 8 && r->answer.type == DTSS_REQUEST_SCHEDULE && r->answer.u.schedules.views != NULL)
 		for (size_t i = 0; i < r->answer.u.schedules.count; i++)
-			older_strip_schedule((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule);
+			older_strip_schedule((struct dtss_schedule *)r->answer.u.schedules.views[i].schedule, release);
 	if (release < 5)
 		older_keep_rules(&r->answer, release < 4 ? 0 : QUEUE_RULES_0_4);
 	if (release < 6 && r->answer.type == DTSS_REQUEST_QUEUES)

@@ -77,7 +77,7 @@ SHAPE(spec, 1, S(name), S(queue), S(key), A(payload, payload_len, byte), A(argv,
 #undef T
 #define T struct dtss_schedule
 SHAPE(schedule, 1, S(name), S(when), S(signal), S(zone), S(except), N(rules), N(missed), N(overlap), N(missed_max),
-	N(missed_ms), N(splay_ms), N(expect_ms), N(max_active_runs), N(begin_ns), N(end_ns), S(each), S(renamed_from), A(task, task_count, spec));
+	N(missed_ms), N(splay_ms), N(expect_ms), N(max_active_runs), N(begin_ns), N(end_ns), S(each), S(renamed_from), N(dynamic), A(task, task_count, spec));
 #undef T
 #define T struct dtss_schedule_request
 SHAPE(schedule_request, 1, N(what), N(limit), S(name), S(signal));

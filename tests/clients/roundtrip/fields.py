@@ -224,6 +224,7 @@ SCHEDULE = {
     "expect_ms": Field(number(DAY_MS, YEAR_MS)),
     "max_active_runs": Field(number(1, 1000)),
     "renamed_from": Field(unique(255)),
+    "dynamic": Field(yes),
     "splay_ms": Field(number(1, DAY_MS)),
     "begin": Field(future),
     "end": Field(lambda r: future(r) + 3 * YEAR_MS * 10 ** 6),

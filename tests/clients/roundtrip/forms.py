@@ -192,7 +192,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
 C_SCHEDULE = Form("""name signal except missed_max missed_ms splay_ms expect_ms max_active_runs each task tasks
     renamed_from""", {
     **{name: word(name, WORDS[name]) for name in ("missed", "overlap", "dst_gap", "dst_fold")},
-    "cron": "when", "tz": "zone", "begin": "begin_ns", "end": "end_ns"}, SCHEDULE)
+    "cron": "when", "tz": "zone", "begin": "begin_ns", "end": "end_ns", "dynamic": ("dynamic", int, bool)}, SCHEDULE)
 
 CPP = Form("""name queue key argv tags after priority timeout_ms delay_ms image volumes entrypoint labels headers
     concurrency debounce debounce_ms debounce_max_ms fair_key prefer_tags avoid_tags owner""", {

@@ -223,7 +223,7 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 
 	made->previous_sum = sum == old_sum ? old->previous_sum : old_sum;
 	if (sum != old->previous_sum || r->sender.guest == NULL || r->workflow != NULL || task->argc > 0 ||
-	    task->image != NULL)
+	    task->image != NULL || made->plan.def.dynamic)
 		return 0;
 	(void)snprintf(message, sizeof message,
 		       "this program reverts schedule %.200s to its previous definition; if it runs old code, "
@@ -240,6 +240,8 @@ static int schedule_refuse_newer(struct dtss_node *n, struct node_request *r, co
 			    def->renamed_from != NULL ? "renamed_from" :
 							NULL;
 
+	if (def->dynamic && node_gate_refuse(n, r, 8, "dynamic"))
+		return 1;
 	return field != NULL && (node_gate_refuse(n, r, 5, field) || (def->task_count > 0 && node_runs_refuse(n, r)));
 }
 

@@ -187,7 +187,7 @@ static const struct step {
 	{ "POST", SCHEDULES "?new=1",
 	  "{\"name\":\"s\",\"cron\":\"30 2 * * *\",\"tz\":\"Asia/Tokyo\",\"except\":\"2026-12-24\","
 	  "\"dst_gap\":\"skip\",\"dst_fold\":\"both\",\"missed\":\"run_all\",\"missed_max\":3,\"missed_ms\":60000,"
-	  "\"overlap\":\"allow\",\"splay_ms\":5,\"expect_ms\":180000000,"
+	  "\"overlap\":\"allow\",\"splay_ms\":5,\"expect_ms\":180000000,\"dynamic\":true,"
 	  "\"begin\":\"2026-01-01T00:00:00Z\",\"end\":\"2099-01-01T00:00:00Z\","
 	  "\"task\":{\"argv\":[\"a\"]}}",
 	  200 },
