@@ -123,13 +123,14 @@ class Incomplete(Refused):
     The attribute with the name of the method has the result of the other cells, and the others are empty.
     """
 
+    workers: Sequence[WorkerInfo] = ()
+
     def __init__(self, cause: Refused, missing_cells: List[int]) -> None:
         super().__init__(cause.code, str(cause))
         self.missing_cells = missing_cells
         self.jobs: List[JobInfo] = []
         self.queues: List[QueueInfo] = []
         self.limits: List[LimitInfo] = []
-        self.workers: List[WorkerInfo] = []
 
 
 def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:

@@ -148,7 +148,10 @@ class Routes:
         if not (job.schedule and job.tag) or job.schedule in self.queue._schedules or mark in self._warned:
             return
         if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX and self._is_left(job):
-            self._warned.add(mark)
+            with self._lock:  # Another thread may have reported it while this one read the schedule.
+                if mark in self._warned:
+                    return
+                self._warned.add(mark)
             log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
                         "renamed or removed, run `dtss schedule rm %s`%s", job.schedule, job.task,
                         shlex.quote(job.schedule),

@@ -147,6 +147,33 @@ START_TEST(a_token_with_an_owner_needs_0_6)
 }
 END_TEST
 
+static int put_dynamic(uint64_t dynamic)
+{
+	const struct dtss_task_spec task = { .size = sizeof task };
+	const struct dtss_schedule def = { sizeof def, "a", "@daily", .task = &task, .dynamic = dynamic };
+	const struct dtss_schedule_request put = { sizeof put, DTSS_SCHEDULE_PUT, .schedule = &def };
+	const struct dtss_request request = { sizeof request, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &put };
+	struct dtss_answer answer = { .size = sizeof answer };
+
+	ck_assert_int_eq(dtss_node_request(a->node, peers_now(&p), &request), 0);
+	peers_pass(&p, 100);
+	ck_assert_int_eq(dtss_node_answer(a->node, &answer), 1);
+	return answer.result;
+}
+
+START_TEST(a_dynamic_schedule_needs_0_8)
+{
+	p.server.members[0].release = 7;
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
+	ck_assert_int_eq(put_dynamic(0), 0);
+	ck_assert_int_eq(put_dynamic(1), DTSS_E_UNSUPPORTED);
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_int_eq(put_dynamic(1), 0);
+	ck_assert_int_eq(put_dynamic(2), DTSS_E_INVALID);
+}
+END_TEST
+
 START_TEST(the_gate_opens_after_the_last_old_member_has_left)
 {
 	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
@@ -343,6 +370,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, a_member_of_0_6_keeps_only_the_gate_of_0_7_closed);
 	tcase_add_test(upgrade, a_member_of_0_7_keeps_only_the_gate_of_0_8_closed);
 	tcase_add_test(upgrade, a_token_with_an_owner_needs_0_6);
+	tcase_add_test(upgrade, a_dynamic_schedule_needs_0_8);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
 	tcase_add_test(upgrade, the_gate_stays_open_after_a_failover_and_if_an_old_member_registers);
 	tcase_add_test(upgrade, an_outage_of_the_store_restarts_the_wait);
