@@ -41,11 +41,13 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:
-        from . import _queues
         from ._fork import Inheritance
         from ._process import ProcessRunner  # Most programs never need to import multiprocessing.
+        from ._queue import _queues
         runner = functools.partial(ProcessRunner, max_jobs, max_memory, Inheritance(list(_queues)))
     slots = Slots(processes or threads, prefetch)
+    log.info("dtss: starting a worker with %d %s for %d task(s) in %s", slots.count,
+             "process(es)" if processes else "thread(s)", len(queue.tasks), ", ".join(names) or "all queues")
     if queue.path is not None:
         name = next(iter(queue.tasks), "").rpartition(".")[0][:200] or "python"
         hub = Hub(queue.path, queue.token, name, queue._files)

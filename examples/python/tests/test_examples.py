@@ -26,6 +26,9 @@ from datetime import datetime, timedelta
 from typing import List, Tuple
 import dtss
 q = dtss.open(submit_timeout=timedelta(seconds=5))
+dtss.open(inline=dtss.__version__.startswith("0."))
+dtss.open(inline="yes")  # wrong
+dtss.__version__ + 1  # wrong
 
 @q.task
 async def bare(n: int) -> str: return ""
@@ -35,6 +38,38 @@ async def fetch(url: str, tries: int = 1) -> bytes: return b""
 def plain(url: str, tries: int = 1) -> int: return 1
 @q.every("* * * * *")
 async def tick() -> int: return 1
+@q.every(timedelta(hours=1))
+def hourly() -> None: ...
+q.every(60)  # wrong
+
+q.schedule("a", "@daily", plain.options(priority=1), "a", tries=2)
+q.schedule("a", dtss.When(timedelta(1), tz="UTC", overlap="allow", splay=5), fetch, url="a")
+q.schedule("a", timedelta(1), tick)
+q.schedule("a", "@daily", plain, 1)  # wrong
+q.schedule("a", "@daily", plain)  # wrong
+q.schedule("a", "@daily", plain, "a", tz="UTC")  # wrong
+q.schedule("a", 60, plain, "a")  # wrong
+dtss.When("@daily", overlap="never")  # wrong
+existed: bool = q.unschedule("a")
+q.unschedule(plain)  # wrong
+workers: List[dtss.WorkerInfo] = [worker for worker in q.workers() if worker.used < worker.slots]
+q.workers()[0].load  # wrong
+
+@q.task(soft_timeout=timedelta(seconds=1), backoff_max=60, backoff_factor=1.5)
+def limited(attempt: dtss.Attempt) -> int:
+    try:
+        plain.options(backoff_max=timedelta(hours=1), backoff_factor=3)
+        plain.options(backoff_factor=timedelta(1))  # wrong
+        plain.options(soft_timeout=1)  # wrong
+        q.task(soft_timeout="1s")  # wrong
+        q.task(backoff_max="1h")  # wrong
+        attempt.retries_left = 1  # wrong
+    except dtss.SoftTimeout as error:
+        error.reason  # wrong
+    except dtss.Stopped as stopped:
+        stopped.reason = "late"  # wrong
+        return stopped.reason == "timeout"
+    return attempt.retries_left
 
 async def main(pairs: List[Tuple[str, int]]) -> Tuple[str, bytes, bytes, int, List[bytes], List[int], str]:
     job = await fetch.options(at=datetime.now(), key=lambda url: url, concurrency={"a": 1}, delay=1).asubmit("a")
@@ -48,6 +83,7 @@ async def main(pairs: List[Tuple[str, int]]) -> Tuple[str, bytes, bytes, int, Li
     plain.options(at="noon")  # wrong
     plain.options(when="sometimes")  # wrong
     fetch.submit(1)  # wrong
+    plain.delay("a")  # wrong
     fetch.options(priority=1).submit("a").result() + "b"  # wrong
     plain.submit_many(pairs).results()[0].upper()  # wrong
     return (bare.submit(1).result(), await job, await fetch("a"), await tick.submit(),
@@ -115,5 +151,5 @@ def test_mypy_accepts_the_examples_and_rejects_wrong_types(place):
 
 def test_the_signature_of_options_lists_every_option():
     import dtss
-    signature = Path(dtss.__file__).read_text().split("def options(self: Self, *,")[1].split("-> Self")[0]
+    signature = Path(dtss._task.__file__).read_text().split("def options(self: Self, *,")[1].split("-> Self")[0]
     assert sorted(re.findall(r"(\w+): ", signature)) == sorted(dtss._options.CHECKS)

@@ -6,7 +6,8 @@ from typing import Any
 import django
 from django.core.management.base import BaseCommand, CommandError
 
-from .... import Error, Queue, _queues, _work_command
+from .... import Error, Queue, _work_command
+from ...._queue import _queues
 from ... import _connections
 from ..._queue import project_queue
 
@@ -27,6 +28,8 @@ class Command(BaseCommand):
 
     def load(self, processes: int) -> Queue:
         queue = project_queue()
+        if queue._is_inline:
+            raise Error("DTSS['inline'] is True, so submit() runs the jobs and a worker would get none")
         if queue.path is None and self._called_from_command_line:
             raise Error("DTSS['path'] is None, so no other process can submit jobs to this worker; set it to a file")
         queue._import_tasks()
