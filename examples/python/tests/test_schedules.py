@@ -24,7 +24,8 @@ def test_a_schedule_passes_its_arguments_and_causes_no_warning(place, on_file, c
             q.schedule("s", dtss.When(timedelta(days=2), tz="Asia/Tokyo", overlap="allow"), task, user,
                        name="n", when="w", task="t", tz="z")
     shown = show(place, "s")
-    assert [shown[key] for key in ("cron", "tz", "overlap", "dynamic")] == ["@every 172800s", "Asia/Tokyo", "allow", True]
+    assert [shown[key] for key in ("cron", "tz", "overlap")] == ["@every 172800s", "Asia/Tokyo", "allow"]
+    assert shown["dynamic"]
     place.dtss("schedule", "fire", "s")
     q.work(until_idle=True)
     place.dtss("schedule", "fire", "s")
