@@ -72,9 +72,12 @@ class Stopped(BaseException):
     `reason` is "timeout", "shutdown" after the worker's stop timeout, or "cancel", which includes a lost lease.
     """
 
-    def __init__(self, *args: object, reason: StopReason = "cancel") -> None:
+    reason: StopReason = "cancel"
+
+    def __init__(self, *args: object, reason: Optional[StopReason] = None) -> None:
         super().__init__(*args)
-        self.reason: StopReason = reason
+        if reason:  # A subclass may have its own member of this name.
+            vars(self)["reason"] = reason
 
 
 class Code(int):

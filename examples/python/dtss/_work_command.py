@@ -61,12 +61,12 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
     if owns_process and not given["processes"]:
         leave_foreground()
     try:
-        queue = load()
+        run = load().work  # The application configures its logging while it is imported.
         if given["log_level"]:
             _set_log_level(given["log_level"])
-        queue.work(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
-                   until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
-                   max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
+        run(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
+            until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
+            max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])
     finally:
         if owns_process and _attempt.running:  # These jobs did not stop, and will run again elsewhere.
             kill_subprocesses()
