@@ -26,7 +26,7 @@ static int replace_file(const char *name, const char *text, struct problem *p)
 		return problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 	/* Safe to overwrite: this CA has issued the old certificate, and the complete replacement is synced first. */
 	if (dprintf(fd, "%s", text) < 0 || fchown(fd, st.st_uid, st.st_gid) != 0 ||
-	    fchmod(fd, st.st_mode & ACCESSPERMS) != 0 || fsync(fd) != 0 || rename(fresh, path) != 0) {
+	    fchmod(fd, st.st_mode & 0777) != 0 || fsync(fd) != 0 || rename(fresh, path) != 0) {
 		problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 		(void)unlink(fresh);
 	}

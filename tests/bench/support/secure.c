@@ -9,7 +9,6 @@
 #include <dtss/tls.h>
 #include "dtss/cluster/certificate.h"
 
-
 static int save(const char *dir, const char *name, const char *text)
 {
 	char path[96];

@@ -68,8 +68,8 @@ static void skipping_warning(struct dtss_warning *ret, const struct node_schedul
 	static const char *const causes[DTSS_SLOT_AWAY + 1] = {
 		[DTSS_SLOT_MISSED] = "the scheduler was down or paused; --missed run_all catches up automatically",
 		[DTSS_SLOT_RUNNING] = "an earlier run had not finished; cancel it if it hangs, or change --overlap",
-		[DTSS_SLOT_REFUSED] = "its tasks were refused; check the queue's limits and the owner's token, "
-				      "and whether the store or the backlog is full",
+		[DTSS_SLOT_REFUSED] =
+			"its tasks were refused; check the queue's limits, the owner's token and the backlog",
 		[DTSS_SLOT_AWAY] = "no worker with its tag was online; start one",
 	};
 	char name[101], first[SLOT_TEXT_MAX];
