@@ -267,12 +267,14 @@ static void run_check(struct sim *s, const struct judge_run *run)
 static void run_check_forgotten(struct sim *s, const struct judge_run *run)
 {
 	const struct sim_judge *j = &s->judge;
+	/* An earlier leader, whose clock was years behind, may have dated the record. */
+	const int is_old = (j->reign.lead_wall - run->now.finished_ns) / (int64_t)NS_PER_MS >= DTSS_RUN_AGE_MS_DEFAULT;
 
 	for (const struct judge_task *t = j->tasks; t <= &j->tasks[JUDGE_AT(run->forgotten_id)]; t++)
 		if (run->name[0] == 's' && t->flow.awaited_ns == run->now.scheduled_ns &&
 		    t->state < DTSS_TASK_SUCCEEDED)
 			sim_violate(s, "S45", "the record of an awaited run was removed", run->now.id, t->job);
-	if (client_uses(s, USE_GPUS) || j->clocks[j->reign.scheduler].count > 1)
+	if (client_uses(s, USE_GPUS) || j->clocks[j->reign.scheduler].count > 1 || is_old)
 		return;
 	if (!draw_is_bounded(s))
 		sim_violate(s, "S45", "the record of a run was removed before its age limit", run->now.id, 0);
