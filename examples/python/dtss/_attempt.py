@@ -184,6 +184,7 @@ class Attempt:
         self.headers.pop(PER_CALL_HEADER, "")
         self._expires = self.headers.pop(EXPIRES_HEADER, "")
         self._host, self._task, self._work = host, task, work
+        self._has_arguments = False  # A stop cannot have caused an earlier failure.
         self._pid, self._lock = os.getpid(), threading.Lock()
         self._thread, self._was_async = threading.get_ident(), False
         self._steps: Optional[Steps] = None
@@ -362,6 +363,7 @@ class Attempt:
                 self._settle(found, Error)
         else:
             args, kwargs = task.shape.unpack(work.payload, work.tag)
+        self._has_arguments = True
         if NIL_HEADER in self._encoding and not task._limits_checked:
             self._check_limits()
         if hooks.plain or hooks.awaited:
@@ -399,7 +401,7 @@ class Attempt:
                            delay_ms=round(error.seconds * 1000), keeps_record=bool(self._steps and self._steps.offset))
         is_permanent = not isinstance(error, Retry) and (
             isinstance(error, Unstorable) or not isinstance(error, self._task._retry_on))
-        if self._must_stop():  # The stop decides the outcome, and the worker logs it.
+        if self._has_arguments and self._must_stop():  # The stop decides the outcome, and the worker logs it.
             level = logging.WARNING
         else:
             level = logging.ERROR if is_permanent or isinstance(error, Fatal) else failure_level(self._host, self._work)
