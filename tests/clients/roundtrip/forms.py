@@ -226,6 +226,7 @@ def datetime_of(ns):
 PYTHON_OPTIONS = Form("""name queue key unique priority after tags prefer_tags avoid_tags labels headers concurrency
     fair_key debounce strict allow""", {
     "retry.attempts_max": ("retries", lambda count: count - 1), "retry.backoff_ms_min": seconds("backoff"),
+    "retry.backoff_ms_max": seconds("backoff_max"), "retry.multiplier": "backoff_factor",
     "timeout_ms": seconds("timeout"), "delay_ms": seconds("delay"), "rate": ("rate", values(rate_text)),
     "debounce_ms": seconds("debounce_ms"), "debounce_max_ms": seconds("debounce_max"),
     "not_before": ("at", datetime_of), "start_deadline_ms": seconds("expires")})
