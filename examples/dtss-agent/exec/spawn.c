@@ -9,7 +9,6 @@
 #include "common/caller_env.h"
 #include "common/limits.h"
 #include "common/shared_env.h"
-#include "common/task_spec.h"
 #include "common/utf8.h"
 #include "dtss-agent/limits.h"
 
@@ -69,13 +68,6 @@ static char *env_of_shared(const struct dtss_task_spec *spec)
 	return text;
 }
 
-/* A notification inherits the variables of the task that it reports on, but those must not replace a saved one. */
-static int env_yields_to_caller(const struct dtss_task_spec *spec, const char *caller, const char *name)
-{
-	return caller && task_spec_label(spec, "notice_of") && strncmp(name, "DTSS_", strlen("DTSS_")) != 0 &&
-	       env_value(&(struct dtss_task_spec){ 0 }, caller, name);
-}
-
 /* The variables that the agent has set so far take precedence. */
 static int env_put_caller(struct spawn *spawn, size_t *n, const struct dtss_task_spec *spec, const char *caller)
 {
@@ -90,7 +82,7 @@ static int env_put_caller(struct spawn *spawn, size_t *n, const struct dtss_task
 			i++;
 		if (!name)
 			err = ENOMEM;
-		else if (i == ours && (!env_value(spec, NULL, name) || env_yields_to_caller(spec, caller, name)))
+		else if (i == ours && !env_value(spec, NULL, name))
 			err = env_put(spawn->envp, n, name, caller + strlen(name) + 1);
 		free(name);
 	}
@@ -210,8 +202,7 @@ static int spawn_environment(struct spawn *spawn, const struct dtss_agent_start 
 				 utf8_cut(name, sizeof name, spec->env[i].name));
 			return EPERM;
 		}
-		if (!env_yields_to_caller(spec, caller, spec->env[i].name))
-			err = env_put(spawn->envp, &n, spec->env[i].name, spec->env[i].value);
+		err = env_put(spawn->envp, &n, spec->env[i].name, spec->env[i].value);
 	}
 	if (!err)
 		err = spawn_resource(spawn, spec, "DTSS_CPUS", "cpu", 1000);

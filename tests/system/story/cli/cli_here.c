@@ -174,15 +174,6 @@ START_TEST(the_runs_of_a_schedule_share_one_saved_environment)
 }
 END_TEST
 
-START_TEST(a_notification_keeps_the_variables_that_its_schedule_has_saved)
-{
-	prints("A=saved dtss schedule add s --cron '0 0 1 1 *' --env A=task --env B=task "
-	       "--notify-run 'echo $A $B >'$PWD/told -- true >/dev/null 2>&1; dtss schedule fire s >/dev/null 2>&1; "
-	       "until [ -s told ]; do sleep 0.05; done; cat told",
-	       "saved task\n");
-}
-END_TEST
-
 #define ADD_OLD_FILE "touch -d '401 days ago' state/dtss/env/old; "
 #define COUNT_OLD_FILES "ls state/dtss/env | grep -c old; :"
 
@@ -238,7 +229,6 @@ Suite *suite_story_cli_here(void)
 	tcase_add_test(tcase, a_directory_that_cannot_be_passed_on_causes_a_warning);
 	tcase_add_test(tcase, secrets_stay_here);
 	tcase_add_test(tcase, the_runs_of_a_schedule_share_one_saved_environment);
-	tcase_add_test(tcase, a_notification_keeps_the_variables_that_its_schedule_has_saved);
 	tcase_add_test(tcase, a_large_directory_of_environments_is_cleared_once_a_day);
 	tcase_add_test(tcase, two_streams_into_one_file_keep_their_order);
 	suite_add_tcase(suite, tcase);

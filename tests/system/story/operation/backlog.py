@@ -118,9 +118,11 @@ def the_default_follows_a_control_group():
     """In its own mount namespace, dtssd sees an ordinary directory in place of each hierarchy."""
     if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode:
         return
+    tested = set()  # A hierarchy may be mounted again elsewhere, and dtssd uses the first mount.
     with open("/proc/self/mounts") as mounts:
         for _, path, kind, options, *_ in map(str.split, mounts):
-            if kind == "cgroup2" or kind == "cgroup" and "memory" in options.split(","):
+            if kind not in tested and (kind == "cgroup2" or kind == "cgroup" and "memory" in options.split(",")):
+                tested.add(kind)
                 file = "memory.max" if kind == "cgroup2" else "memory.limit_in_bytes"
                 server = Scheduler(f"sqlite:{kind}.db", start=False)
                 server.prefix = ["unshare", "--mount", "sh", "-ec",
