@@ -9,6 +9,8 @@ export class Reserve {
   private readonly held: { lease: Lease; until: number }[] = [];
   private readonly started = new Set<string>();
   private readonly returned: Lease[] = [];
+  /** How many leases have been given back so far. */
+  returnCount = 0;
 
   get size(): number {
     return this.held.length;
@@ -42,6 +44,7 @@ export class Reserve {
   /** Give back all prefetched jobs, so that none overtakes another. */
   recall(): void {
     for (const each of this.held.splice(0)) {
+      this.returnCount += Number(each.lease.prefetched ?? false);
       if (each.lease.prefetched) this.returned.push(each.lease);
       else this.held.push(each);
     }

@@ -90,6 +90,8 @@ export class Worker implements Host {
   private isWaiting = false;
   /** Responses can overtake each other, so no other call asks for jobs while one with prefetching is open. */
   private isPrefetching = false;
+  /** How many of the returned leases the scheduler has heard of. */
+  private reportedReturns = 0;
   private gathering?: NodeJS.Timeout;
   /** The scheduler's length of a lease, and the time before which the worker does not prefetch. */
   private leaseMs = 30_000;
@@ -209,7 +211,7 @@ export class Worker implements Host {
     const completions = this.completions.splice(0), { started, returned } = this.reserve.takeNews();
     const waits = demand.max > 0 && !this.isWaiting && !completions.length && !returned.length;
     const offered = demand.slots ? 0 : demand.max, asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
-    const prefetches = this.mayPrefetch();
+    const prefetches = this.mayPrefetch(), knownReturns = this.reportedReturns + returned.length;
     const call: Call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = {
       ...this.identity,
@@ -246,7 +248,9 @@ export class Worker implements Host {
     completions.forEach(({ settle }, i) => settle(i in reply.completed && !reply.completed[i].error));
     if (!this.catchingUp) this.sliceEndsAt = performance.now() + SLICE_MS;
     this.reserve.add(reply.leases);
-    this.fill(reply.recall);
+    this.reportedReturns += returned.length;
+    // Jobs that the scheduler has sent before it knew of a return would overtake the returned ones.
+    this.fill(reply.recall || (reply.leases.length > 0 && this.reserve.returnCount > knownReturns));
     this.schedule();
   }
 

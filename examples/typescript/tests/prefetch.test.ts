@@ -26,12 +26,15 @@ async function holding(t: TestContext, options: WorkOptions = {}, jobOptions = {
   }
 }
 
-scenario("jobs start once and in order, with fewer requests than jobs", async (t) => {
+scenario("jobs start once and in order, also after a stall, with fewer requests than jobs", async (t) => {
   const { server, client } = await setUp(t), ran: number[] = [], numbers = Array.from({ length: 1000 }, (_, i) => i);
   let requests = 0;
   const url = await gateway(t, server.url, () => void requests++);
   await client.submitMany("any", numbers);
-  const { errors, stop } = work(t, new Client<Jobs>({ url }), { any: (n) => ran.push(n as number) }, { prefetch: 64 });
+  // After a blocked event loop, the worker returns its jobs while the next ones are on their way.
+  const block = (ms: number) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+  const any = (n: unknown) => block(ran.push(n as number) % 300 ? 0 : 1100);
+  const { errors, stop } = work(t, new Client<Jobs>({ url }), { any }, { prefetch: 64 });
   await until(() => ran.length >= numbers.length);
   await stop();
   assert.deepEqual([ran, errors], [numbers, []]);
