@@ -168,7 +168,7 @@ static const struct option_group local_groups[] = {
 	{ "Agent", "tags resource users secrets-dir container-engine allow-volume allow-host-network" },
 	{ "Scheduler", "listen config" },
 	{ "Options",
-	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes" },
+	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes force" },
 	{ "Connection (not used by this command)", CONNECTION },
 	{ NULL, NULL },
 };
