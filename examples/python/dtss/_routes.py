@@ -138,9 +138,11 @@ class Routes:
             return None
 
     def _is_left(self, job: Work) -> bool:
-        """Without the schedule's definition, only a missing task shows that the code has changed."""
+        """A schedule that is gone needs no warning if its job can run. One that the token cannot read may be left."""
         is_dynamic = self._dynamic(job.schedule)
-        return job.name not in self.queue.tasks if is_dynamic is None else not is_dynamic
+        if is_dynamic is None:
+            return job.name not in self.queue.tasks or not self._reads_schedules
+        return not is_dynamic
 
     def check_schedule(self, job: Work) -> None:
         """Report a schedule that an earlier version of the code has left behind. Other modules have other workers."""
@@ -148,14 +150,18 @@ class Routes:
         if not (job.schedule and job.tag) or job.schedule in self.queue._schedules or mark in self._warned:
             return
         if job.name.rpartition(".")[0] in self._modules and len(self._warned) < WARNINGS_MAX and self._is_left(job):
+            may_be_dynamic = not self._reads_schedules and job.name in self.queue.tasks
+            if may_be_dynamic:  # A task can have thousands of such schedules.
+                mark = "schedules of " + job.name
             with self._lock:  # Another thread may have reported it while this one read the schedule.
                 if mark in self._warned:
                     return
                 self._warned.add(mark)
             log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
-                        "renamed or removed, run `dtss schedule rm %s`%s", job.schedule, job.task,
+                        "renamed or removed, run `dtss schedule rm %s`%s%s", job.schedule, job.task,
                         shlex.quote(job.schedule),
-                        "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`")
+                        "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`",
+                        "; ignore this if q.schedule() created it" if may_be_dynamic else "")
 
     def warn(self, job: Work, problem: Optional[str]) -> None:
         if (job.tag or job.name) not in self._warned and len(self._warned) < WARNINGS_MAX:

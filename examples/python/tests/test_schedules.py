@@ -75,18 +75,20 @@ def test_apply_spares_a_marked_schedule_until_a_file_defines_it(place, server):
     assert apply("a.yaml") == {"a": None}
 
 
-def test_a_worker_token_does_not_warn(server, caplog):
+def test_a_worker_token_cannot_see_the_mark_and_warns_once_for_a_task(server, caplog):
     admin = server.call("/tokens", {"name": "admin", "role": "admin"})["token"]
     worker = server.call("/tokens", {"name": "app", "role": "worker"}, token=admin)["token"]
     calls = []
     queues = [dtss.open(server.address, token=token) for token in (admin, worker)]
     tasks = [q.task(name="app.send")(lambda user: calls.append(user)) for q in queues]
-    queues[0].schedule("s", YEARLY, tasks[0], 1)
-    server.call("/schedules/s/fire", {}, token=admin)
+    for name in "st":
+        queues[0].schedule(name, YEARLY, tasks[0], 1)
+        server.call(f"/schedules/{name}/fire", {}, token=admin)
     queues[1].work(until_idle=True)
     for q in queues:
         q.close()
-    assert calls == [1] and "does not declare" not in caplog.text
+    assert calls == [1, 1] and caplog.text.count("does not declare") == 1
+    assert "ignore this if q.schedule() created it" in caplog.text
 
 
 @pytest.mark.parametrize("inline", [False, True])
