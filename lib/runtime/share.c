@@ -102,6 +102,9 @@ static void keep_worker_list(struct hub_ask *ask, const struct dtss_answer *answ
 		if (share != NULL) {
 			share->worker = answer->u.workers.workers[i];
 			share->worker.name = share->name;
+			share->worker.address = NULL; /* These point into the response, which is freed next. */
+			share->worker.tags = NULL;
+			share->worker.resources = NULL;
 			share->worker_is_paused = answer->u.workers.health && answer->u.workers.health[i].pauses > 0;
 		}
 	}
