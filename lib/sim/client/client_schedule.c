@@ -219,6 +219,7 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 	def.splay_ms = call->kind >= 12 ? SIM_SPLAY_MS : 0;
 	def.signal = call->kind % 2 == 0 && def.overlap != DTSS_OVERLAP_QUEUE ? "go" : NULL;
 	def.task = &task;
+	def.dynamic = s->sched_cfg.seed % 5 == 2 && call->kind % 2;
 	if (client_schedule_on_each(s, call->index))
 		schedule_on_each(&def, &task);
 	if (client_schedule_has_workflow(s, call->index))
