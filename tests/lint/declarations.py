@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: MIT
-"""Compare the C declarations in man/dtss_app_*.3 with the headers, because bindings are written from those pages.
+"""Compare the C declarations in man/*.3 with the headers, so that the manual can be used without them.
 
-The list that follows the declaration of a struct must describe each of its fields, in the same order.
+Each public struct is declared on exactly one page. The list after the declaration describes its fields, in the same
+order. A union has an item for each member, such as u.submit, whose text names the fields of that member.
+The pages of the application API also declare all that a binding needs.
 """
 from __future__ import annotations
 
@@ -10,52 +12,124 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+from typing import Iterator
 
-# The types of other headers whose layout or values a binding needs.
+# The types of other headers whose layout or values a binding of the application API needs.
 BORROWED = {"dtss_task_id", "dtss_task_state", "dtss_progress", "dtss_warning", "dtss_missed", "dtss_overlap"}
-DECLARATION = re.compile(r"\b(struct|enum) (dtss_\w+) \{([^{}]*)\}")
-BLOCK = re.compile(r"^\.Bd -literal[^\n]*\n((?:#define|typedef|struct \w+ \{|enum \w+ \{).*?)^\.Ed$", re.M | re.S)
+BLOCK = re.compile(r"^\.Bd -literal[^\n]*\n((?:#define|typedef|(?:struct|enum) dtss_\w+ \{).*?)^\.Ed$", re.M | re.S)
+OPENING = re.compile(r"\b(struct|enum) (dtss_\w+) \{")
 MARKER = "end_of_headers"
 
 
 def preprocess(text: str) -> tuple[str, str]:
     """Return the expanded headers and the expanded text. A macro that the text defines differently is an error."""
     command = [*os.environ.get("CC", "cc").split(), "-E", "-P", "-Werror", "-Iinclude", "-x", "c", "-"]
-    source = f"#include <dtss/app.h>\n{MARKER}\n{text}"
-    result = subprocess.run(command, input=source, stdout=subprocess.PIPE, text=True)
+    includes = "".join(f"#include <dtss/{header.name}>\n" for header in sorted(Path("include/dtss").glob("*.h")))
+    result = subprocess.run(command, input=f"{includes}{MARKER}\n{text}", stdout=subprocess.PIPE, text=True)
     if result.returncode != 0:
         sys.exit("declarations: a macro on a page differs from the header")
     headers, _, expanded = result.stdout.partition(MARKER)
     return headers, expanded
 
 
-def members(text: str) -> dict[str, list[str]]:
-    """Return the members of each struct and enum, with uniform spacing."""
-    return {name: [" ".join(re.findall(r"\w+|\S", member)) for member in re.split("[;,]", body) if member.strip()]
-            for _, name, body in DECLARATION.findall(text)}
+def outer_parts(text: str, separator: str) -> Iterator[str]:
+    """Split at the separators outside brackets, and stop at the first bracket that closes an enclosing one."""
+    depth = start = 0
+    for position, character in enumerate(text + "}"):
+        depth += (character in "({") - (character in ")}")
+        if depth < 0 or (depth == 0 and character == separator):
+            if text[start:position].strip():
+                yield " ".join(re.findall(r"\w+|\S", text[start:position]))
+            start = position + 1
+        if depth < 0:
+            return
 
 
-def check_descriptions(page: Path) -> list[str]:
-    problems, text = [], page.read_text()
+def declarations(text: str) -> Iterator[tuple[str, str, list[str]]]:
+    """Yield the kind, the name and the members of each struct and enum, with uniform spacing."""
+    for opening in OPENING.finditer(text):
+        yield opening[1], opening[2], list(outer_parts(text[opening.end():], ";" if opening[1] == "struct" else ","))
+
+
+def names_of(member: str) -> list[str]:
+    """Return the names that one declaration introduces, as in "int a, b[2]" or "int (*call)(void)"."""
+    pointer = re.match(r"[^{]*?\( \* (\w+) \)", member)
+    declarators = outer_parts(re.sub(r"\[.*?\]", "", member.rpartition("}")[2]), ",")
+    return [pointer[1]] if pointer else [declarator.split()[-1] for declarator in declarators]
+
+
+def fields_of(members: list[str]) -> dict[str, list[str]]:
+    """Return the fields that need an item, each with the nested fields that its text must name."""
+    fields: dict[str, list[str]] = {}
+    for member in members:
+        nested = fields_of(list(outer_parts(member.partition("{")[2], ";")))
+        for name in names_of(member):
+            if member.startswith("union {"):
+                fields.update({f"{name}.{key}": inner for key, inner in nested.items()})
+            else:
+                fields[name] = list(nested)
+    return fields
+
+
+def items_after(text: str) -> dict[str, str]:
+    """Return the text of each item of the first list, by the names in its head. Nested lists are part of that text."""
+    items: dict[str, str] = {}
+    names: list[str] = []
+    depth = 0
+    for line in text.splitlines():
+        depth += line.startswith(".Bl") - (line == ".El")
+        if line == ".El" and depth == 0:
+            break
+        if depth == 1 and line.startswith(".It "):
+            names = re.findall(r"\b[a-z][\w.]*", line)
+            items.update(dict.fromkeys(names, ""))
+        else:
+            items.update({name: f"{items[name]}{line}\n" for name in names})
+    return items
+
+
+def check_descriptions(page: Path) -> Iterator[str]:
+    text = page.read_text()
     for block in BLOCK.finditer(text):
-        items = re.findall(r"^\.It Va (.*)", text[block.end():].partition("\n.El\n")[0], re.M)
-        described = re.findall(r"\w+", " ".join(items))
-        for name, body in re.findall(r"^struct (\w+) \{([^{}]*)\}", block[1], re.M):
-            fields = re.findall(r"(\w+)(?:\[.*\])?;", body)
-            if described != fields:
-                problems.append(f"{page}: the list after struct {name} must describe: {', '.join(fields)}")
-    return problems
+        items = items_after(text[block.end():])
+        for name, members in re.findall(r"^struct (\w+) \{(.*)", block[1], re.M | re.S):
+            fields = fields_of(list(outer_parts(members, ";")))
+            if len(re.findall(r"^struct \w+ \{", block[1], re.M)) > 1:
+                yield f"{page}: the block with struct {name} must declare no other struct"
+            elif list(items) != list(fields):
+                yield f"{page}: the list after struct {name} must describe: {', '.join(fields)}"
+            else:
+                for field, nested in fields.items():
+                    missing = [each for each in nested if not re.search(rf"\b{each}\b", items[field])]
+                    if missing or not items[field].strip():
+                        yield f"{page}: the item {field} of struct {name} must describe: {', '.join(missing) or field}"
+
+
+def check_pages() -> Iterator[str]:
+    pages = sorted(Path("man").glob("*.3"))
+    blocks = [f"page_begins {page}\n" + "".join(BLOCK.findall(page.read_text())) for page in pages]
+    headers, expanded = preprocess("".join(blocks))
+    declared = {name: members for _, name, members in declarations(headers)}
+    shown_on: dict[str, list[str]] = {}
+    for page, text in zip(pages, expanded.split("page_begins")[1:]):
+        for _, name, members in declarations(text):
+            shown_on.setdefault(name, []).append(page.name)
+            if members != declared.get(name):
+                yield f"{page}: {name} differs from the header, which has: {'; '.join(declared.get(name, []))}"
+        yield from check_descriptions(page)
+    for kind, name, _ in declarations(headers):
+        if kind == "struct" and name not in shown_on:
+            yield f"no page declares struct {name}"
+    for name, places in shown_on.items():
+        if len(places) > 1:
+            yield f"{name} is declared more than once: {', '.join(places)}"
+    for name in sorted(BORROWED | {name for _, name, _ in declarations(Path("include/dtss/app.h").read_text())}):
+        if not any(place.startswith("dtss_app_") for place in shown_on.get(name, [])):
+            yield f"no page dtss_app_*.3 declares {name}"
 
 
 def main() -> int:
-    pages = sorted(Path("man").glob("dtss_app_*.3"))
-    blocks = [block for page in pages for block in BLOCK.findall(page.read_text())]
-    headers, shown = map(members, preprocess("".join(blocks)))
-    needed = BORROWED | set(members(Path("include/dtss/app.h").read_text()))
-    problems = [f"no page dtss_app_*.3 declares {name}" for name in sorted(needed - set(shown))]
-    problems += [f"the manual's {name} differs from the header, which has: {'; '.join(headers.get(name, []))}"
-                 for name in shown if shown[name] != headers.get(name)]
-    problems += [problem for page in pages for problem in check_descriptions(page)]
+    problems = list(check_pages())
     for problem in problems:
         print(f"declarations: {problem}")
     return 1 if problems else 0

@@ -1,4 +1,4 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# declarations.sh: the pages of the application API declare its structs and enums as the headers do.
+# declarations.sh: the manual declares each public struct as its header does, and describes every field.
 exec python3 tests/lint/declarations.py
