@@ -2,7 +2,7 @@
 
 package dtss
 
-// This file is the table in "Values between versions of a program" in dtss_failure_model(7). The vectors in
+// This file is the table in "Strict values" in dtss_failure_model(7). The vectors in
 // testdata/values.txt keep it equal to the one in Python.
 
 const (

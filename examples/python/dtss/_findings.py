@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-Decides what happens to a job whose value does not arrive as it was sent. See "Values between versions of a program" in
+Decides what happens to a job whose value does not arrive as it was sent. See "Strict values" in
 dtss_failure_model(7).
 """
 from __future__ import annotations

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 """
-"Values between versions of a program" of dtss_failure_model(7): an ordinary job gets a stored warning, and a strict job
+"Strict values" of dtss_failure_model(7): an ordinary job gets a stored warning, and a strict job
 the check of release 0.5. make check-values runs this on other Pythons.
 """
 import asyncio

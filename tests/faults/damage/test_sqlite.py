@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""An SQLite store recovers or reports the damage, except in the cases that dtss_persistence(7) lists."""
+"""An SQLite store recovers or reports the damage, except in the cases that dtss_stores(7) lists."""
 import re
 
 import pytest

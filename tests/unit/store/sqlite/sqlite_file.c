@@ -388,7 +388,7 @@ START_TEST(identity_and_epoch_last_and_a_restore_renews_the_identity)
 }
 END_TEST
 
-/* As dtss_persistence(7) says, from another connection, while the store goes on. */
+/* As dtss_stores(7) says, from another connection, while the store goes on. */
 START_TEST(a_backup_of_a_running_store_is_a_store)
 {
 	char sql[256], backup[128];
