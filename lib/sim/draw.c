@@ -147,10 +147,10 @@ static void draw_config(struct sim *s)
 	static const uint64_t leases_ms[] = { 30000, 10000, 5000, 2000 };
 	struct dtss_config *c = &s->sched_cfg;
 
-	if (s->cfg.sched) {
-		*c = *s->cfg.sched;
+	memset(c, 0, sizeof *c);
+	if (s->cfg.sched) { /* The struct of a program that was compiled for an earlier release is shorter. */
+		memcpy(c, s->cfg.sched, s->cfg.sched->size < sizeof *c ? s->cfg.sched->size : sizeof *c);
 	} else {
-		memset(c, 0, sizeof *c);
 		c->placement = (uint32_t)sim_choose(s, DTSS_PLACE_PACK + 1);
 		c->lease_ms = leases_ms[sim_choose(s, sizeof leases_ms / sizeof *leases_ms)];
 		if (c->lease_ms < 30000) {
