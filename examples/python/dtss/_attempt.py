@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextvars
+import functools
 import logging
 import os
 import signal
@@ -200,7 +201,7 @@ class Attempt:
         """True if the job was cancelled, has timed out or has lost its lease. The function should then return."""
         return self._host.stopping(self._work)
 
-    @property
+    @functools.cached_property  # Unlike a property, it lets a program assign an attribute of this name.
     def retries_left(self) -> int:
         """How many retries remain if this attempt fails; 0 in the last one. After the first, this costs a request."""
         with outages("count the job's failures"):

@@ -9,7 +9,6 @@ import itertools
 import os
 import threading
 import time
-import warnings
 import weakref
 from contextlib import suppress
 from datetime import timedelta
@@ -39,7 +38,7 @@ from ._spec import Packed, as_json, base_spec, drop_inherited_headers, payload_o
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
-from ._warnings import BITS, caller
+from ._warnings import BITS
 
 if TYPE_CHECKING:
     from ._access import File
@@ -65,7 +64,9 @@ class Queue:
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
                  submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False) -> None:
         self._is_inline = _options._flag("inline", inline)
-        self._strict_default: bool = _options.CHECKS["strict"]("strict", strict)
+        self._strict_given: bool = _options.CHECKS["strict"]("strict", strict)
+        if not self._has_own_strict():
+            self.strict: bool = self._strict_given
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
@@ -75,7 +76,7 @@ class Queue:
             if not path or "://" in path:
                 raise Error(f"{path!r}: expected a file path, dtss://HOST:PORT or dtsss://HOST:PORT")
             path = os.path.realpath(path)  # It stays the same store when the program changes its directory.
-        self._store = path  # An inline queue does not use it.
+        self._store_path = path  # An inline queue does not use it.
         self.path, self.token, self.name = None if inline else path, token, name
         self._files = Files.of(ca, client_cert, client_key) if uses_tls(path) else Files()
         self._outboxes = Outboxes(path, token, name, schema, self._files)
@@ -94,14 +95,15 @@ class Queue:
         self._lifecycle = Lifecycle()
         _queues.add(self)
 
-    @property
-    def strict(self) -> bool:
-        """The default of the option strict for the tasks that are defined from now on."""
-        return self._strict_default
+    def _has_own_strict(self) -> bool:
+        """Whether a subclass uses the name for a method or a read-only property, and so for something else."""
+        member = getattr(type(self), "strict", None)
+        return callable(member) or (isinstance(member, property) and member.fset is None)
 
-    @strict.setter
-    def strict(self, value: bool) -> None:
-        self._strict_default = value
+    @property
+    def _strict_default(self) -> bool:
+        """The default of the option strict for the tasks that are defined from now on."""
+        return self._strict_given if self._has_own_strict() else self.strict
 
     @property
     def schedules(self) -> Dict[str, str]:
@@ -275,8 +277,9 @@ class Queue:
         All options of Task.options() are accepted too.
         """
         if function is None:
-            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on,
-                                     soft_timeout=soft_timeout, **options)
+            if soft_timeout is not None:  # A subclass's method may lack this parameter.
+                options["soft_timeout"] = soft_timeout
+            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
@@ -285,9 +288,9 @@ class Queue:
         chosen = Options(strict=self._strict_default).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
         task._soft_timeout = _options.soft_timeout(soft_timeout, chosen.timeout, function)
-        if retry_on is not BaseException and "retries" not in options:
-            warnings.warn(f"{task.name}: retry_on= has no effect without retries=, whose default is 0; set retries=, "
-                          "or retries=0 if each call sets it", stacklevel=caller()[1])
+        if retry_on is not BaseException and "retries" not in options:  # warnings.warn() would raise under -W error.
+            log.warning("dtss: %s: retry_on= has no effect without retries=, whose default is 0; set retries=, "
+                        "or retries=0 if each call sets it", task.name)
         if remote:
             self._remote[task.name] = shape
         elif self.tasks.setdefault(task.name, task) is not task:

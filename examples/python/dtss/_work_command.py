@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import logging
 import re
+from contextlib import suppress
 from typing import Any, Callable, List, Mapping, Optional
 
 from . import Error, Queue, _attempt, _reload
@@ -37,11 +38,18 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="replace a child process that uses more than SIZE after a job, such as 512M; requires --processes")
     add("--stop-timeout", type=float, metavar="SECONDS",
         help="after SIGTERM, stop the running jobs after this time and hand them back (default: no limit)")
-    add("--log-level", type=str.lower, choices=("debug", "info", "warning", "error"),
-        help="log messages of this level and above; info adds a line for each job (default: as configured, or warning)")
     end = parser.add_mutually_exclusive_group()
     end.add_argument("--until-idle", action="store_true", help="exit when no jobs are left")
     end.add_argument("--reload", action="store_true", help="restart when a source file changes (for development)")
+
+
+def add_log_level(parser: argparse.ArgumentParser) -> None:
+    """Call this last, because a subclass of Django's command may have its own option of this name."""
+    with suppress(argparse.ArgumentError):
+        parser.add_argument(
+            "--log-level", dest="dtss_log_level", type=str.lower, choices=("debug", "info", "warning", "error"),
+            help="log messages of this level and above; info adds a line for each job "
+                 "(default: as configured, or warning)")
 
 
 def _set_log_level(level: str) -> None:
@@ -62,8 +70,8 @@ def work(load: Callable[[], Queue], given: Mapping[str, Any], owns_process: bool
         leave_foreground()
     try:
         run = load().work  # The application configures its logging while it is imported.
-        if given["log_level"]:
-            _set_log_level(given["log_level"])
+        if level := given.get("dtss_log_level"):
+            _set_log_level(level)
         run(given["threads"], processes=given["processes"], prefetch=given["prefetch"],
             until_idle=given["until_idle"], queues=_names(given["queues"]), tags=_names(given["tags"]) or (),
             max_jobs=given["max_jobs"], max_memory=given["max_memory"], stop_timeout=given["stop_timeout"])

@@ -126,13 +126,12 @@ def test_the_backoff_options_reach_the_scheduler(place, on_file):
         task.options(backoff=10, backoff_max=5).submit()
 
 
-def test_retry_on_without_retries_warns_at_the_definition(memory):
-    with pytest.warns(UserWarning, match="a: retry_on= has no effect without retries=") as found:
-        memory.task(retry_on=OSError, name="a")(lambda: None)
-    assert found[0].filename == __file__
+def test_retry_on_without_retries_warns_at_the_definition(memory, caplog):
     with warnings.catch_warnings():
         warnings.simplefilter("error")
+        memory.task(retry_on=OSError, name="a")(lambda: None)
         memory.task(retry_on=OSError, retries=0, name="b")(lambda: None)
+    assert len(caplog.messages) == 1 and "a: retry_on= has no effect without retries=" in caplog.messages[0]
 
 
 def test_a_strict_job_that_fails_after_returning_is_an_error(memory, caplog):

@@ -190,3 +190,21 @@ def test_schedules_are_declared_without_a_worker(project, monkeypatch):
     monkeypatch.setenv("DJANGO_SETTINGS_MODULE", "settings")
     for where in "shop.tasks:q", "dtss.django:q":
         assert "manage.py dtss_declare" in project.python("-m", "dtss", "declare", where, status=1)
+
+
+def test_a_subclass_keeps_its_own_log_level_option(project):
+    project.run("""
+        import logging
+        from dtss.django.management.commands.dtss_work import Command
+        class Own(Command):
+            def add_arguments(self, parser):
+                super().add_arguments(parser)
+                parser.add_argument("--log-level", type=int)
+            def handle(self, *arguments, **options):
+                assert options["log_level"] == 5
+                super().handle(*arguments, **options)
+        call_command(Own(), "--until-idle", "--log-level=5")
+        assert logging.getLogger().level == logging.WARNING
+        call_command("dtss_work", until_idle=True, log_level="info")
+        assert logging.getLogger().level == logging.INFO
+    """)

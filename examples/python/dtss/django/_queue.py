@@ -108,7 +108,7 @@ class ProjectQueue(Queue):
         if setting == "DTSS" and (inline := _flag("inline", (value or {}).get("inline", False))) != self._is_inline:
             importlib.import_module("._testing", __package__)
             super().close()
-            self._is_inline, self.path = inline, None if inline else self._store
+            self._is_inline, self.path = inline, None if inline else self._store_path
             # After call_command("dtss_work"), each inline job would otherwise close the caller's database connections.
             self._lifecycle.around_job, self._lifecycle.around_coroutine = nullcontext, lambda coroutine: coroutine
 

@@ -18,6 +18,11 @@ class Command(BaseCommand):
     def add_arguments(self, parser: argparse.ArgumentParser) -> None:
         _work_command.add_arguments(parser)
 
+    def create_parser(self, *arguments: Any, **options: Any) -> Any:
+        parser = super().create_parser(*arguments, **options)
+        _work_command.add_log_level(parser)
+        return parser
+
     def handle(self, *arguments: str, **options: Any) -> None:
         try:
             _work_command.work(lambda: self.load(options["processes"]), options, self._called_from_command_line)
