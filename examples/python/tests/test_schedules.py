@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Schedules that a program creates at run time, and the list of workers."""
 import json
+import sys
 import threading
 import warnings
 from datetime import timedelta
@@ -109,6 +110,14 @@ def test_wrong_schedules_are_refused(inline):
         with pytest.raises(error, match=text):
             q.schedule(*arguments)
     q.close()
+
+
+def test_a_worker_that_has_exited_is_offline_at_once(place, on_file):
+    place.write("tasks.py", f"import dtss\nq = dtss.open({on_file.path!r})\nq.task(name='a')(lambda: None).submit()")
+    assert on_file.workers() == []  # This connection keeps the scheduler running.
+    place.spawn(sys.executable, "-m", "dtss", "work", "tasks:q", "--until-idle").finish()
+    place.until(lambda: "offline" in place.dtss("workers"))
+    assert [(each.state, each.stopping) for each in on_file.workers()] == [("offline", False)]
 
 
 def test_workers_have_their_state_and_load(place, on_file):
