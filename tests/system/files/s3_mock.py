@@ -16,6 +16,7 @@ import contextlib
 import hashlib
 import random
 import re
+import sys
 import threading
 import time
 from email.utils import formatdate
@@ -82,6 +83,13 @@ def error(status, code, message):
     return status, xml.encode(), {"x-amz-bucket-region": REGION} if status == 301 else {}
 
 
+class MockServer(ThreadingHTTPServer):
+    def handle_error(self, *arguments):
+        """A scheduler may be killed before it has read the whole response."""
+        if not isinstance(sys.exc_info()[1], ConnectionError):
+            super().handle_error(*arguments)
+
+
 class S3Mock:
     """One bucket, in memory. The methods keys(), find(), copies(), put() and remove() are those of storages.py."""
 
@@ -95,7 +103,7 @@ class S3Mock:
         self.has_virtual_hosts = True  # False: the bucket is always in the path.
         self.objects = {}  # key: (data, time of modification)
         self.requests = collections.deque(maxlen=100000)
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler, bind_and_activate=False)
+        self.server = MockServer(("127.0.0.1", 0), Handler, bind_and_activate=False)
         self.server.mock, self.server.request_queue_size = self, 128
         self.server.server_bind()
         self.server.server_activate()
