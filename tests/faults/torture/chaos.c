@@ -27,7 +27,7 @@ static void run(const char *program, const char *options, char *last, size_t cap
 		snprintf(last, cap, "%s", line);
 	}
 	status = pclose(out);
-	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "%s: %d\n%s", command, status, all);
+	ck_assert_msg(WIFEXITED(status) && WEXITSTATUS(status) == 0, "%s: %d\n%.2500s", command, status, all);
 }
 
 static void chaos(const char *options, char *last, size_t cap)
