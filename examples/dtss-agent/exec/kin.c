@@ -38,6 +38,13 @@ struct proc_table {
 	int unsure; /* an environment was unreadable because its process was in exec */
 };
 
+static pid_t dead_agent;
+
+void kin_assume_dead(pid_t agent)
+{
+	dead_agent = agent;
+}
+
 static ssize_t proc_read(pid_t pid, const char *name, char *buf, size_t cap)
 {
 	char path[64];
@@ -92,7 +99,7 @@ static int proc_stat(pid_t pid, struct proc *ret_proc)
 				   (field[STAT_CAUGHT] & sigterm ? KIN_CATCHES : 0),
 	};
 	snprintf(ret_proc->name, sizeof ret_proc->name, "%.15s", open_paren + 1);
-	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0)
+	if (strcmp(open_paren + 1, KIN_AGENT_NAME) == 0 && pid != dead_agent)
 		ret_proc->agent = 1;
 	else if (strcmp(open_paren + 1, KIN_GUARD_NAME) == 0)
 		ret_proc->agent = 2;

@@ -57,6 +57,8 @@ int kin_count(const struct kin *kin, enum kin_scope scope, struct kin_left *ret_
 int kin_kill(const struct kin *kin, enum kin_scope scope, uint64_t waited_ms);
 /* Removes the attempt's control groups. Returns -1 if one of them still contains a process, and 0 otherwise. */
 int kin_remove_groups(const struct kin *kin);
+/* Makes this process's searches treat that agent as dead. An exiting agent keeps its children after its files have closed. */
+void kin_assume_dead(pid_t agent);
 /* When the process started; 0: there is none. */
 uint64_t kin_start_of(pid_t pid);
 enum kin_handling { KIN_IGNORES = 1, KIN_BLOCKS = 2, KIN_CATCHES = 4 };

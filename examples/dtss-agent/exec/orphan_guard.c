@@ -53,6 +53,7 @@ static void guard_run(struct guard *guard, int life_fd, struct journal *journal)
 
 int guard_start(struct guard *guard, struct journal *journal)
 {
+	const pid_t agent = getpid();
 	int ends[2];
 	pid_t pid;
 
@@ -61,6 +62,7 @@ int guard_start(struct guard *guard, struct journal *journal)
 	pid = fork();
 	if (pid == 0) {
 		close(ends[1]);
+		kin_assume_dead(agent); /* The guard searches only after the agent's end. */
 		guard_run(guard, ends[0], journal);
 	}
 	close(ends[0]);

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss-agent/exec/journal.h"
+#include "dtss-agent/exec/orphan_guard.h"
 #include "dtss-agent/exec/tree.h"
 
 Suite *suite_unit_agent_journal(void);
@@ -310,6 +311,37 @@ START_TEST(the_tasks_of_a_living_agent_are_its_own)
 }
 END_TEST
 
+/* The kernel closes a dying agent's files before it gives the agent's children to another parent. */
+START_TEST(the_guard_kills_a_process_that_is_still_a_child_of_its_agent)
+{
+	char task[] = "DTSS_TASK=70", fence[] = "DTSS_FENCE=7", *envp[] = { task, fence, NULL };
+	struct guard guard = { 0 };
+	struct journal j;
+	int ends[2], was_killed;
+	pid_t child;
+	char byte;
+
+	ck_assert_int_eq(prctl(PR_SET_NAME, KIN_AGENT_NAME), 0);
+	ck_assert_int_eq(pipe2(ends, O_CLOEXEC), 0);
+	child = fork();
+	if (child == 0)
+		_exit(execle("/bin/sleep", "sleep", "1000", (char *)NULL, envp));
+	close(ends[1]);
+	ck_assert_int_eq(read(ends[0], &byte, 1), 0); /* exec has closed the other end. */
+	close(ends[0]);
+	open_begun(&j, 5);
+	intend(&j, 7);
+	ck_assert_int_eq(guard_start(&guard, &j), 0);
+	close(guard.life_fd);
+	ck_assert_int_eq(waitpid(guard.pid, NULL, 0), guard.pid);
+	was_killed = waitpid(child, NULL, WNOHANG) == child;
+	if (!was_killed)
+		(void)kill(child, SIGKILL);
+	ck_assert(was_killed);
+	journal_close(&j);
+}
+END_TEST
+
 Suite *suite_unit_agent_journal(void)
 {
 	Suite *suite = suite_create("unit/agent_journal");
@@ -327,6 +359,7 @@ Suite *suite_unit_agent_journal(void)
 	tcase_add_test(tcase, lines_stand_where_there_was_room_already);
 	tcase_add_test(tcase, it_kills_its_own_and_nobody_else);
 	tcase_add_test(tcase, the_tasks_of_a_living_agent_are_its_own);
+	tcase_add_test(tcase, the_guard_kills_a_process_that_is_still_a_child_of_its_agent);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
