@@ -63,7 +63,7 @@ def limited(attempt: dtss.Attempt) -> int:
         plain.options(soft_timeout=1)  # wrong
         q.task(soft_timeout="1s")  # wrong
         q.task(backoff_max="1h")  # wrong
-        attempt.retries_left = 1  # wrong
+        attempt.retries_left = "none"  # wrong
     except dtss.SoftTimeout as error:
         error.reason  # wrong
     except dtss.Stopped as stopped:
