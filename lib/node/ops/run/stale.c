@@ -261,6 +261,21 @@ static void stale_visit(struct node_request *r, const struct dtss_run *run)
 	h->visited_ns = run->scheduled_ns; /* The first run of a time supersedes the others. */
 }
 
+static node_resume stale_read_runs;
+
+/* The store must be current, because the rerun that hides a success may have recorded it in the open batch. */
+static void stale_read_successes(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				 const struct dtss_store_done *done)
+{
+	struct dtss_run_request earlier = r->runs.list->query;
+
+	(void)now;
+	(void)done;
+	earlier.op = RUN_LIST_SUCCESSES;
+	r->runs.read->history->stamp = (struct run_stamp){ 0 };
+	run_list_each(n, r, &earlier, stale_visit, stale_read_runs);
+}
+
 static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct dtss_store_done *done)
 {
@@ -269,13 +284,10 @@ static void stale_read_runs(struct dtss_node *n, struct dtss_time now, struct no
 	(void)done;
 	if (h->input != NULL && h->stamp.tries <= h->input->stamp.tries &&
 	    h->stamp.finished_ns <= h->input->stamp.finished_ns) {
-		struct dtss_run_request earlier = r->runs.list->query;
-
 		h->input->newer = NULL;
-		if (h->may_hide_success && earlier.op != RUN_LIST_SUCCESSES) {
-			earlier.op = RUN_LIST_SUCCESSES;
-			h->stamp = (struct run_stamp){ 0 };
-			run_list_each(n, r, &earlier, stale_visit, stale_read_runs);
+		if (h->may_hide_success && r->runs.list->query.op != RUN_LIST_SUCCESSES) {
+			if (!node_hold_unless_stored(n, r, stale_read_successes))
+				stale_read_successes(n, now, r, NULL);
 			return;
 		}
 	}
