@@ -196,6 +196,13 @@ START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
 }
 END_TEST
 
+/* S67: a run is read while the rerun of the run that it has waited for is being committed. */
+START_TEST(a_rerun_in_flight_does_not_hide_an_earlier_success)
+{
+	run_seed(95365546);
+}
+END_TEST
+
 static int is_chained(uint64_t seed)
 {
 	const struct dtss_sim_config cfg = { .size = sizeof cfg, .seed = seed };
@@ -262,6 +269,7 @@ Suite *suite_torture_sim(void)
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
+	tcase_add_test(chains, a_rerun_in_flight_does_not_hide_an_earlier_success);
 	suite_add_tcase(suite, chains);
 	return suite;
 }
