@@ -2,6 +2,7 @@
 # shellcheck shell=sh
 # tree.sh: a copy of the sources in which one patch at a time is applied. Both run.sh scripts source this file.
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
+TOOLS=${TOOLS:-$(realpath -m "$BUILD/tools")} # The copy has no servers of its own.
 tree=$BUILD/planted/tree
 log=$BUILD/planted/log
 
@@ -18,7 +19,7 @@ copy_tree() {
 
 # make_copy ARGUMENT...: run make in the copy, with its output in $log. A mutation may cause warnings.
 make_copy() {
-	$MAKE -C "$tree" -s --no-print-directory BUILD=build CC="$CC" WERROR= "$@" >"$log" 2>&1
+	$MAKE -C "$tree" -s --no-print-directory BUILD=build TOOLS="$TOOLS" CC="$CC" WERROR= "$@" >"$log" 2>&1
 }
 
 # apply_patch FILE: fails, and changes nothing, unless every context line matches.
