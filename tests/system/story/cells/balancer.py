@@ -144,8 +144,22 @@ def workers_return_to_their_cell():
     agent = front.agent("w")
     task = a.submit(argv=["sh", "-c", f"until [ -e {Path.cwd()}/go ]; do sleep 0.05; done"])
     until(lambda: a.call(f"/tasks/{task}")["state"] == "running")
-    front.use(b)
-    until(lambda: "led to cell 1, but this agent works for cell 0" in agent.err.read_text())
+
+    def logged(text):
+        return agent.err.read_text().count(text)
+
+    def names_the_wrong_cell():
+        """The agent logs only the first reason for an outage, which can be a request that the switch has broken."""
+        outages = logged("cannot reach the scheduler")
+        front.use(b)
+        until(lambda: logged("cannot reach the scheduler") > outages)
+        if logged("led to cell 1, but this agent works for cell 0"):
+            return True
+        front.use(a)
+        until(lambda: logged("reconnected to the scheduler") > outages)
+        return False
+
+    until(names_the_wrong_cell)
     front.use(b, a)
     Path("go").touch()
     a.dtss("wait", task)
