@@ -203,6 +203,13 @@ START_TEST(a_rerun_in_flight_does_not_hide_an_earlier_success)
 }
 END_TEST
 
+/* The exception in S67: an index is retried while its array is unfinished. */
+START_TEST(an_early_retry_of_an_index_need_not_make_a_task_stale)
+{
+	run_seed(365424968);
+}
+END_TEST
+
 static int is_chained(uint64_t seed)
 {
 	const struct dtss_sim_config cfg = { .size = sizeof cfg, .seed = seed };
@@ -270,6 +277,7 @@ Suite *suite_torture_sim(void)
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
 	tcase_add_test(chains, a_rerun_in_flight_does_not_hide_an_earlier_success);
+	tcase_add_test(chains, an_early_retry_of_an_index_need_not_make_a_task_stale);
 	suite_add_tcase(suite, chains);
 	return suite;
 }
