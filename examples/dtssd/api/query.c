@@ -2,7 +2,6 @@
 #include "dtssd/server.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
