@@ -189,6 +189,13 @@ START_TEST(a_rerun_tells_two_tasks_of_one_job_apart)
 }
 END_TEST
 
+/* L2: a worker repeats its stop deadline to a new leader, whose stored one is less than a second later. */
+START_TEST(a_new_leader_may_keep_a_stored_stop_deadline)
+{
+	run_seed(734548644);
+}
+END_TEST
+
 /* S67: two items are retried as one array, and the one that another array follows fails again. */
 START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
 {
@@ -273,6 +280,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_seed_is_a_run);
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
 	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
+	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);

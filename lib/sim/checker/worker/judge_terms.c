@@ -47,8 +47,9 @@ void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_m
 	if (!stop_ms || m->u.heartbeat.heartbeat.epoch != r->epoch || held->state != DTSS_ATTEMPT_RUNNING ||
 	    f->stop_reign == r->count)
 		return;
+	/* A leader that has inherited a deadline keeps it, unless this one is at least a second earlier. */
+	f->stop_wait_ns = judge_now(s, r->scheduler).mono_ns + (wait_ms + (f->stop_reign ? 1000 : 0)) * NS_PER_MS;
 	f->stop_reign = r->count;
-	f->stop_wait_ns = judge_now(s, r->scheduler).mono_ns + wait_ms * NS_PER_MS;
 }
 
 void judge_terms_told(struct sim *s, const struct dtss_message_answer *a)
