@@ -2,7 +2,6 @@
 #include "dtss-agent/daemon.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
