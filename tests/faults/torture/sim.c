@@ -196,6 +196,13 @@ START_TEST(a_new_leader_may_keep_a_stored_stop_deadline)
 }
 END_TEST
 
+/* S70: both attempts to allocate the barrier of a bulk request fail. */
+START_TEST(a_bulk_request_proceeds_without_memory_for_its_barrier)
+{
+	run_seed(20088753);
+}
+END_TEST
+
 /* S67: two items are retried as one array, and the one that another array follows fails again. */
 START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
 {
@@ -281,6 +288,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
 	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
 	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
+	tcase_add_test(clusters, a_bulk_request_proceeds_without_memory_for_its_barrier);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
