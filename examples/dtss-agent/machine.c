@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/machine.h"
 
-#include <fcntl.h>
 #include <limits.h>
 #include <sched.h>
 #include <stdio.h>
