@@ -26,6 +26,22 @@ START_TEST(a_retried_index_of_a_succeeded_array_counts_in_its_run)
 }
 END_TEST
 
+/* S35: the continuation waits behind another run, so it is cancelled before it starts. */
+START_TEST(the_retry_of_an_unstarted_continuation_keeps_succeeded_indices)
+{
+	dtss_task_id continuation;
+
+	start_with_array(ETL_EXTRACT);
+	etl_work("1");
+	etl_backfill(1, NULL, 0);
+	continuation.v = etl_task(etl_retry(DTSS_ARRAY_TASK(1, 1), NULL, 0))->spec->array_of;
+	ck_assert_int_eq(dtss_sched_cancel(dtss_node_sched(slots.node), slots.now, continuation, NULL), 0);
+	etl_work("");
+	ck_assert_int_eq(etl_task(continuation.v)->started_ns, 0);
+	ck_assert_str_eq(etl_task(etl_retry(continuation.v, NULL, 0))->spec->array, "1");
+}
+END_TEST
+
 START_TEST(an_index_of_a_replaced_or_dropped_array_does_not_run)
 {
 	start_with_array(ETL_EXTRACT);
@@ -214,6 +230,7 @@ Suite *suite_unit_node_run_arrays(void)
 
 	tcase_add_checked_fixture(tcase, etl_setup, slots_teardown);
 	tcase_add_test(tcase, a_retried_index_of_a_succeeded_array_counts_in_its_run);
+	tcase_add_test(tcase, the_retry_of_an_unstarted_continuation_keeps_succeeded_indices);
 	tcase_add_loop_test(tcase, an_index_of_a_replaced_or_dropped_array_does_not_run, 0, 2);
 	tcase_add_test(tcase, the_mark_of_a_waiting_index_makes_nothing_stale);
 	tcase_add_test(tcase, a_marked_index_still_counts_after_its_retry);
