@@ -45,11 +45,11 @@ void judge_meta_record(struct sim *s, const struct dtss_meta_record *r, uint32_t
 				    r->totals[i]);
 }
 
-/* S12: since when and how long, once the record tells. */
+/* S12: the record has the start and length of a wait. After a late commit, its task may already be ready. */
 static void fold_wait(struct sim *s, struct judge_task *t, const struct dtss_task_record *r)
 {
 	judge_promote_record(s, t, r);
-	if (t->state != DTSS_TASK_DELAYED && t->state != DTSS_TASK_HELD)
+	if (t->state < DTSS_TASK_HELD || t->state > (t->wait_fresh ? DTSS_TASK_READY : DTSS_TASK_DELAYED))
 		return;
 	if (r->due_wait_ns < t->wait_low_ns || r->due_wait_ns > t->wait_high_ns || r->due_since_ns != t->since_wall)
 		sim_violate(s, "S12", "a backoff is out of its bounds", r->id, r->due_wait_ns / NS_PER_MS);

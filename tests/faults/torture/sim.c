@@ -203,6 +203,13 @@ START_TEST(a_bulk_request_proceeds_without_memory_for_its_barrier)
 }
 END_TEST
 
+/* S18: a backoff begins and ends within one batch, and the next leader holds and releases its task. */
+START_TEST(a_backoff_that_ended_before_its_commit_stays_over)
+{
+	run_seed(825781390);
+}
+END_TEST
+
 /* S67: two items are retried as one array, and the one that another array follows fails again. */
 START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
 {
@@ -289,6 +296,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
 	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
 	tcase_add_test(clusters, a_bulk_request_proceeds_without_memory_for_its_barrier);
+	tcase_add_test(clusters, a_backoff_that_ended_before_its_commit_stays_over);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
