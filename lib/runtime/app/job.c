@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include "codec/cut.h"
 #include "runtime/app/app.h"
 
