@@ -112,6 +112,7 @@ uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 
 int judge_leaves_out(struct sim *s, const struct judge_task *t)
 {
+	const int are_met = (int)judge_missing(s, t) == judge_predecessor_stopping(&s->judge, t);
 	int is_out = 0, joins = 0, has_joined = 0;
 
 	for (uint32_t i = 0; i < t->after_count; i++) {
@@ -125,7 +126,7 @@ int judge_leaves_out(struct sim *s, const struct judge_task *t)
 				  (t->when[i] == DTSS_AFTER_ELSE && p->state == DTSS_TASK_SUCCEEDED);
 		}
 	}
-	return (is_out || (joins && !has_joined)) && !judge_missing(s, t);
+	return (is_out || (joins && !has_joined)) && are_met;
 }
 
 int judge_doomed(struct sim *s, const struct judge_task *t)
