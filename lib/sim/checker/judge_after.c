@@ -112,6 +112,7 @@ uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 
 int judge_leaves_out(struct sim *s, const struct judge_task *t)
 {
+	/* judge_missing() also counts an earlier try that is still stopping, which is not a dependency. */
 	const int are_met = (int)judge_missing(s, t) == judge_predecessor_stopping(&s->judge, t);
 	int is_out = 0, joins = 0, has_joined = 0;
 
