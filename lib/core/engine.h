@@ -80,6 +80,8 @@ void stopping_attempt_ended(struct dtss_sched *s, struct task *t);
 void stopping_join(struct dtss_sched *s, struct task *t, const struct dtss_task_spec *spec); /* The task was loaded. */
 /* Returns the stopping task that t replaces, or NULL. With or_stopped, one that is still loaded after it stopped will do. */
 struct task *stopping_predecessor(const struct dtss_sched *s, const struct task *t, int or_stopped);
+/* Returns 1 if a dependency of that kind on the task cannot be met yet, because it or an earlier try is stopping. */
+int stopping_defers(const struct task *t, uint32_t when);
 
 /* --- attempt.c, backoff.c --- */
 void progress_free(struct dtss_sched *s, struct task *t);                  /* progress.c; it has progress */
@@ -123,11 +125,12 @@ static inline const struct kin *task_kin(const struct task *t)
 
 	return t->kin ? t->kin : &none;
 }
-struct kin *kin_get(struct dtss_sched *s, struct task *t);    /* made if there is none; NULL: no memory */
-void kin_free(struct dtss_sched *s, struct task *t);          /* NULL afterwards */
-void kin_enter(struct dtss_sched *s, struct task *t);         /* room in successors was reserved */
-void kin_follow(struct dtss_sched *s, struct kin *k);         /* it waits for what follows it */
-void kin_followed(struct dtss_sched *s, struct kin *k);       /* removes it from those */
+struct kin *kin_get(struct dtss_sched *s, struct task *t);       /* made if there is none; NULL: no memory */
+void kin_free(struct dtss_sched *s, struct task *t);             /* NULL afterwards */
+void kin_enter(struct dtss_sched *s, struct task *t);            /* room in successors was reserved */
+void kin_follow(struct dtss_sched *s, struct kin *k);            /* it waits for what follows it */
+void kin_followed(struct dtss_sched *s, struct kin *k);          /* removes it from those */
+uint64_t kin_successor(const struct dtss_sched *s, uint64_t id); /* Returns the task's retry, or 0 if none is known. */
 uint64_t kin_newest(const struct dtss_sched *s, uint64_t id); /* at the end of its retries, as far as is known here */
 /* Who takes the place of one of which something can no longer hold, for those that wait for that: the first that succeeded
  * or of which it may hold, or the last as far as is known here. */

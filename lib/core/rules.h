@@ -20,7 +20,8 @@ enum sched_rules {
 	RULES_0_6 = 6, /* Every decision that has changed since release 0.5. */
 	RULES_0_7 = 7, /* Every decision that has changed since release 0.6. */
 	RULES_0_8 = 8, /* Every decision that has changed since release 0.7. */
-	RULES_CURRENT = RULES_0_8
+	RULES_0_9 = 9, /* Every decision that has changed since release 0.8. */
+	RULES_CURRENT = RULES_0_9
 };
 
 /* Selects the rules of a new engine, before anything is loaded into it. */

@@ -16,7 +16,7 @@ static int restored_task(const struct task *t)
 	if (a) /* what was granted was stored and sent, else there would be no snapshot */
 		return a->worker != NULL && a->sent;
 	return !dtss_task_state_terminal(t->state) || t->resolving || task_kin(t)->waits || array_own(t) ||
-	       task_kin(t)->keeper;
+	       task_kin(t)->keeper || task_kin(t)->stopping_try;
 }
 
 static int restored_worker(const struct dtss_sched *s, const struct worker *w)

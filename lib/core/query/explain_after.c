@@ -15,6 +15,17 @@ static const char *const explain_endings[] = {
 	[DTSS_AFTER_ELSE] = " to fail",     [DTSS_AFTER_ITEMS] = " to list the items",
 };
 
+/* A retry that has finished without running is not what its dependent waits for; see task/stopping.c. */
+static uint64_t explain_parent(const struct dep *d)
+{
+	return task_kin(d->parent)->stopping_try ? d->parent->kin->stopping_try : d->parent->ready.id;
+}
+
+static uint32_t explain_when(const struct dep *d)
+{
+	return task_kin(d->parent)->stopping_try ? AFTER_STOPPED : d->when;
+}
+
 static const char *explain_awaited(const struct task *t, uint32_t when)
 {
 	struct turn turn;
@@ -32,9 +43,9 @@ static uint32_t explain_common(const struct task *t)
 	for (i = 0; i < t->dep_count; i++) {
 		if (!t->deps[i].parent)
 			continue;
-		if (when != EXPLAIN_MIXED && when != t->deps[i].when)
+		if (when != EXPLAIN_MIXED && when != explain_when(&t->deps[i]))
 			return EXPLAIN_MIXED;
-		when = t->deps[i].when;
+		when = explain_when(&t->deps[i]);
 	}
 	return when;
 }
@@ -50,8 +61,8 @@ static void explain_tasks(const struct task *t, uint32_t common, struct sentence
 		if (!d->parent)
 			continue;
 		sentence_add(out, said++ ? ", " : ": ");
-		sentence_number(out, d->parent->ready.id);
-		sentence_add(out, common == EXPLAIN_MIXED ? explain_awaited(t, d->when) : "");
+		sentence_number(out, explain_parent(d));
+		sentence_add(out, common == EXPLAIN_MIXED ? explain_awaited(t, explain_when(d)) : "");
 	}
 	if (said == t->waiting)
 		return;
@@ -69,7 +80,7 @@ void explain_dependency(const struct task *t, struct dtss_explanation *e, struct
 	e->count = t->waiting;
 	for (i = 0; i < t->dep_count && !e->task.v; i++)
 		if (t->deps[i].parent)
-			e->task.v = t->deps[i].parent->ready.id;
+			e->task.v = explain_parent(&t->deps[i]);
 	sentence_add(out, e->count == 1 ? "waits for task " : "waits for ");
 	sentence_number(out, e->count == 1 ? e->task.v : e->count);
 	sentence_add(out, e->count == 1 ? "" : " tasks");

@@ -10,7 +10,12 @@
  *      tasks that wait for its group                   group.stopping
  *      its array, and that array's next index          array.stopping
  *
- * A cancelled array is stopping until all of its indices have stopped. Nothing here is stored; it follows from the records.
+ * A cancelled array is stopping until all of its indices have stopped.
+ *
+ * The retry can finish meanwhile without running: it is marked as succeeded, cancelled, skipped or dropped, or it expires. It
+ * then stays in the engine, and its own dependents wait too (kin.stopping_try).
+ *
+ * Nothing here is stored; it follows from the records.
  */
 static int stopping_has_work(const struct task *t)
 {
@@ -26,8 +31,37 @@ static void stopping_in_array(struct array *a, struct task *t)
 	a->stopping++;
 }
 
+/* Tasks are loaded in the order of their IDs, so the predecessor's state is already known then. */
+static void stopping_inherit(const struct dtss_sched *s, struct task *t)
+{
+	const struct task *old = task_find(s, t->kin->retry_of);
+
+	if (old && dtss_task_state_terminal(t->state) && sched_since(s, RULES_0_9))
+		t->kin->stopping_try = task_stopping(old) ? old->ready.id : task_kin(old)->stopping_try;
+}
+
+static void stopping_release_retries(struct dtss_sched *s, const struct task *t)
+{
+	struct task *retry = task_find(s, kin_successor(s, t->ready.id));
+
+	for (; retry && task_kin(retry)->stopping_try; retry = task_find(s, kin_successor(s, retry->ready.id))) {
+		retry->kin->stopping_try = 0;
+		depend_enqueue(s, retry);
+	}
+}
+
+int stopping_defers(const struct task *t, uint32_t when)
+{
+	if (when == DTSS_AFTER_STARTED)
+		return 0;
+	/* An array with "each" has no link that a restart would restore, and a singleton waits for the earlier try itself. */
+	return task_stopping(t) || (task_kin(t)->stopping_try && when != DTSS_AFTER_EACH && when != AFTER_SINGLE);
+}
+
 void stopping_begin(struct dtss_sched *s, struct task *t)
 {
+	if (task_kin(t)->retry_of)
+		stopping_inherit(s, t);
 	if (!sched_since(s, RULES_0_3) || !stopping_has_work(t))
 		return;
 	t->flags |= TASK_STOPPING;
@@ -46,6 +80,7 @@ void stopping_end(struct dtss_sched *s, struct task *t)
 		return;
 	t->flags &= (uint8_t)~TASK_STOPPING;
 	depend_ended(s, t);
+	stopping_release_retries(s, t);
 	if (t->group) {
 		t->group->stopping--;
 		t->group->refs--;

@@ -292,6 +292,8 @@ void task_retire(struct dtss_sched *s, struct dtss_time now, struct task *t)
 	if (t->done || !dtss_task_state_terminal(t->state) || task_live(t) || t->resolving || task_kin(t)->waits ||
 	    array_stays(t))
 		return;
+	if (task_kin(t)->stopping_try) /* S22: a dependent that is submitted later must find it. */
+		return;
 	if (depend_awaited(t)) { /* by those that waited for its work to stop */
 		depend_enqueue(s, t);
 		return;

@@ -96,6 +96,14 @@ static uint32_t after_single(const struct sim_judge *j, const struct judge_task 
 	return 0;
 }
 
+/* S22: a retry that has finished without running does not release its dependents while an earlier try is stopping. */
+static int after_earlier_try_stops(const struct sim_judge *j, const struct judge_task *parent, uint32_t when)
+{
+	const int needs_end = when != DTSS_AFTER_STARTED && when != DTSS_AFTER_EACH && when != JUDGE_AFTER_FOLLOWED;
+
+	return needs_end && judge_predecessor_stopping(j, parent);
+}
+
 uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 {
 	uint32_t i, missing = after_single(&s->judge, t) + (uint32_t)judge_predecessor_stopping(&s->judge, t);
@@ -105,15 +113,14 @@ uint32_t judge_missing(struct sim *s, const struct judge_task *t)
 		int needs_end = t->when[i] == DTSS_AFTER_ANY || t->when[i] == DTSS_AFTER_NOTOK ||
 				t->when[i] == DTSS_AFTER_ELSE;
 
-		missing += !(after_answer_at(s, t, i) & HOLDS) || (needs_end && judge_stopping(&s->judge, parent));
+		missing += !(after_answer_at(s, t, i) & HOLDS) || (needs_end && judge_stopping(&s->judge, parent)) ||
+			   after_earlier_try_stops(&s->judge, parent, t->when[i]);
 	}
 	return missing;
 }
 
 int judge_leaves_out(struct sim *s, const struct judge_task *t)
 {
-	/* judge_missing() also counts an earlier try that is still stopping, which is not a dependency. */
-	const int are_met = (int)judge_missing(s, t) == judge_predecessor_stopping(&s->judge, t);
 	int is_out = 0, joins = 0, has_joined = 0;
 
 	for (uint32_t i = 0; i < t->after_count; i++) {
@@ -127,7 +134,7 @@ int judge_leaves_out(struct sim *s, const struct judge_task *t)
 				  (t->when[i] == DTSS_AFTER_ELSE && p->state == DTSS_TASK_SUCCEEDED);
 		}
 	}
-	return (is_out || (joins && !has_joined)) && are_met;
+	return (is_out || (joins && !has_joined)) && !judge_missing(s, t);
 }
 
 int judge_doomed(struct sim *s, const struct judge_task *t)

@@ -173,7 +173,7 @@ static void rest_waits(struct sim *s, uint64_t id, struct dtss_time now)
 	rest_deadline(s, id, now.mono_ns);
 	if ((t->state == DTSS_TASK_BLOCKED || t->state == DTSS_TASK_HELD) && judge_doomed(s, t))
 		sim_violate(s, "S15", "a task whose dependency cannot be met was not skipped", id, 0);
-	if (judge_leaves_out(s, t) && !judge_missing(s, t) && !judge_unsure(s, t))
+	if (judge_leaves_out(s, t) && !judge_unsure(s, t))
 		sim_violate(s, "S46", "a task was not left out with its dependencies", id, 0);
 	if (t->awaits && !t->heard && t->state != DTSS_TASK_DELAYED) {
 		if (id < s->judge.told_below)

@@ -210,8 +210,8 @@ START_TEST(a_backoff_that_ended_before_its_commit_stays_over)
 }
 END_TEST
 
-/* S46: a retry that will not run need not wait for its cancelled predecessor to stop. */
-START_TEST(a_retry_is_left_out_while_its_predecessor_stops)
+/* S22, S46: the dependencies of a retry leave it out, but its cancelled predecessor is still stopping. */
+START_TEST(a_retry_is_left_out_only_after_its_predecessor_has_stopped)
 {
 	run_seed(59218994);
 }
@@ -304,7 +304,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
 	tcase_add_test(clusters, a_bulk_request_proceeds_without_memory_for_its_barrier);
 	tcase_add_test(clusters, a_backoff_that_ended_before_its_commit_stays_over);
-	tcase_add_test(clusters, a_retry_is_left_out_while_its_predecessor_stops);
+	tcase_add_test(clusters, a_retry_is_left_out_only_after_its_predecessor_has_stopped);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
