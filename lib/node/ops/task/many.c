@@ -150,11 +150,12 @@ static void many_barrier_prepare(struct node_request *r)
 		m->barrier = (struct node_bytes){ filter, barrier_encode(&query, filter, len) };
 }
 
-/* Raises, renews or lifts the barrier. If the engine has no room for it, the request is still correct without one. */
-static void many_barrier(struct dtss_node *n, struct dtss_time now, const struct node_many *m, int is_up)
+/* Raises, renews or lifts the barrier. Returns 0 or an error of barrier_set(). */
+static int many_barrier(struct dtss_node *n, struct dtss_time now, const struct node_many *m, int is_up)
 {
-	if (m->barrier.len > 0 && n->sched != NULL)
-		(void)node_engine_barrier(n, now, m->barrier.data, m->barrier.len, is_up ? m->done.below : 0);
+	if (m->barrier.len == 0 || n->sched == NULL)
+		return 0;
+	return node_engine_barrier(n, now, m->barrier.data, m->barrier.len, is_up ? m->done.below : 0);
 }
 
 /* ---- parts ---- */
@@ -201,8 +202,11 @@ static void many_look(struct dtss_node *n, struct dtss_time now, struct node_req
 	request.u.find = &m->query;
 	m->after = m->query.after;
 	m->after_ns = m->query.after_ns;
-	many_barrier(n, now, m, 1);
-	many_ask(n, now, r, &request);
+	/* If all barriers are in use, the request goes on: while it waited for one, more of its tasks would start. */
+	if (many_barrier(n, now, m, 1) == DTSS_E_NOMEM)
+		m->error = DTSS_E_NOMEM;
+	else
+		many_ask(n, now, r, &request);
 }
 
 /* A queued run has nothing to clean up, unless the request leaves one of its tasks to run. */
@@ -500,7 +504,7 @@ static void many_end(struct dtss_node *n, struct dtss_time now, struct node_requ
 	if (m->error == 0 && m->needed && m->done.done == 0 && m->query.after == 0)
 		m->error = DTSS_E_CONFLICT;
 	if (m->error != 0 && m->done.done == 0) {
-		many_barrier(n, now, m, 0);
+		(void)many_barrier(n, now, m, 0);
 		node_answer(n, r, m->error, 0);
 		return;
 	}
@@ -509,7 +513,7 @@ static void many_end(struct dtss_node *n, struct dtss_time now, struct node_requ
 		m->query.after_ns = m->after_ns;
 	}
 	m->done.more = m->error != 0 || m->page_left || m->query.after != 0;
-	many_barrier(n, now, m, m->done.more || m->flags & DTSS_MANY_KEEP_BARRIER);
+	(void)many_barrier(n, now, m, m->done.more || m->flags & DTSS_MANY_KEEP_BARRIER);
 	m->done.after = m->query.after;
 	m->done.after_ns = m->query.after_ns;
 	memset(&r->answer.problem, 0, sizeof r->answer.problem);

@@ -55,7 +55,6 @@ int judge_bulk_replied(struct sim *s, uint32_t scheduler, const struct sim_call 
 		       uint64_t id)
 {
 	struct judge_barrier *b = &s->judge.barriers[scheduler];
-	const struct sim_nomem *memory = &s->schedulers[scheduler].nomem;
 
 	if (!client_stops_in_bulk(s, call))
 		return a->type == DTSS_REQUEST_PROMOTE;
@@ -63,8 +62,7 @@ int judge_bulk_replied(struct sim *s, uint32_t scheduler, const struct sim_call 
 	b->replied_ns = judge_now(s, scheduler).mono_ns;
 	if (a->result != 0)
 		return 1;
-	/* A submitter's barrier selects only its own tasks. Without memory, the request ends without a barrier. */
-	if (client_keeps_barrier(id) && !client_access(s) && memory->refused == memory->refused_before_turn)
+	if (client_keeps_barrier(id) && !client_access(s)) /* A submitter's barrier selects only its own tasks. */
 		b->below = id + 1;
 	if (a->u.many->started > 0 && !judge_task(s, id)->fence)
 		sim_violate(s, "S70", "a bulk request counts a task as started that was never assigned", id, 0);

@@ -217,6 +217,53 @@ START_TEST(a_request_works_when_all_barriers_are_in_use)
 }
 END_TEST
 
+static size_t allocations_left, refused_size;
+
+/* Refuses the allocation that brings allocations_left to 0, and every later one of the same size. */
+static void *refuse_one_size(void *ctx, size_t size)
+{
+	if (allocations_left > 0 && --allocations_left == 0)
+		refused_size = size;
+	return size == refused_size ? NULL : dtss_mem_libc()->alloc(ctx, size);
+}
+
+/* P12: the request selects nothing itself, and keeps its barrier for a later one. It must fail, or have that barrier. */
+START_TEST(a_request_fails_without_memory_for_its_barrier)
+{
+	static struct dtss_mem mem;
+	size_t at = 0;
+
+	mem = *dtss_mem_libc();
+	mem.alloc = refuse_one_size;
+	many.flags = DTSS_MANY_KEEP_BARRIER;
+	for (int has_failed = 1; has_failed;) {
+		struct dtss_request request = rig_request(DTSS_REQUEST_MANY);
+		struct dtss_answer answer;
+		int result;
+
+		node_teardown();
+		r = (struct rig){ .mem = &mem };
+		rig_open(&r);
+		query.after = submit(rig_spec("mail"), 1).v;
+		request.u.many = &many;
+		request.token = ++r.token;
+		allocations_left = ++at;
+		result = dtss_node_request(r.node, rig_now(&r), &request);
+		if (result == 0) {
+			rig_step(&r);
+			ck_assert(rig_answered(&r, request.token, &answer));
+			result = answer.result;
+		}
+		has_failed = refused_size != 0;
+		allocations_left = refused_size = 0;
+		if (result == 0)
+			ck_assert_uint_eq(run_next(0), 0);
+		else
+			ck_assert(has_failed && result == DTSS_E_NOMEM);
+	}
+}
+END_TEST
+
 START_TEST(a_task_that_has_started_is_counted)
 {
 	static const uint32_t verbs[] = { DTSS_REQUEST_CANCEL, DTSS_REQUEST_HOLD, DTSS_REQUEST_PRIORITY };
@@ -246,6 +293,7 @@ Suite *suite_unit_node_barrier(void)
 	tcase_add_test(c, a_submitter_does_not_delay_other_owners);
 	tcase_add_loop_test(c, a_filter_selects_the_same_tasks_for_the_barrier, 0, 7);
 	tcase_add_test(c, a_request_works_when_all_barriers_are_in_use);
+	tcase_add_test(c, a_request_fails_without_memory_for_its_barrier);
 	tcase_add_loop_test(c, a_task_that_has_started_is_counted, 0, 3);
 	suite_add_tcase(s, c);
 	return s;
