@@ -196,8 +196,8 @@ START_TEST(a_new_leader_may_keep_a_stored_stop_deadline)
 }
 END_TEST
 
-/* S70: both attempts to allocate the barrier of a bulk request fail. */
-START_TEST(a_bulk_request_proceeds_without_memory_for_its_barrier)
+/* S70: there is no memory for the barrier of a bulk request. */
+START_TEST(a_bulk_request_fails_without_memory_for_its_barrier)
 {
 	run_seed(20088753);
 }
@@ -231,8 +231,8 @@ START_TEST(a_rerun_in_flight_does_not_hide_an_earlier_success)
 }
 END_TEST
 
-/* The exception in S67: an index is retried while its array is unfinished. */
-START_TEST(an_early_retry_of_an_index_need_not_make_a_task_stale)
+/* S67: an index is retried while its array is unfinished. */
+START_TEST(an_early_retry_of_an_index_does_not_hide_its_success)
 {
 	run_seed(365424968);
 }
@@ -302,14 +302,14 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
 	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
 	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
-	tcase_add_test(clusters, a_bulk_request_proceeds_without_memory_for_its_barrier);
+	tcase_add_test(clusters, a_bulk_request_fails_without_memory_for_its_barrier);
 	tcase_add_test(clusters, a_backoff_that_ended_before_its_commit_stays_over);
 	tcase_add_test(clusters, a_retry_is_left_out_only_after_its_predecessor_has_stopped);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
 	tcase_add_test(chains, a_rerun_in_flight_does_not_hide_an_earlier_success);
-	tcase_add_test(chains, an_early_retry_of_an_index_need_not_make_a_task_stale);
+	tcase_add_test(chains, an_early_retry_of_an_index_does_not_hide_its_success);
 	suite_add_tcase(suite, chains);
 	return suite;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "codec/array_labels.h"
 #include "codec/indices.h"
 #include "codec/scope.h"
 #include "node/ops/schedule/schedule_rename.h"
@@ -241,6 +242,82 @@ static int archive_add_try(struct dtss_node *n, struct node_request *r, const st
 	return 0;
 }
 
+/*
+ * S67: the retry of an index takes that index out of the counts of its unfinished array. Returns 1 if that may hide the only
+ * success of a later try of an array, and the store has to be asked. The engine is looked at first, as above.
+ */
+static int archive_may_hide_success(struct dtss_node *n, struct keep *k, struct run_try *array)
+{
+	const uint64_t id = array->view->id.v, successor = keep_links(array->view)->successor;
+	int has_retry = 0;
+
+	if (array->view->spec->array == NULL || array->view->spec->array_of != 0 || array->view->retry_of.v == 0 ||
+	    spec_array_origin(array->view->spec) != 0 || keep_links(array->view)->array.succeeded > 0)
+		return 0;
+	for (const struct run_try *try = array->next; try != NULL && try->view->id.v != successor; try = try->next) {
+		struct dtss_task_view old = { 0 };
+
+		if (try->view->spec->array_of != id || try->view->retry_of.v > archive_last_id(array->view))
+			continue;
+		has_retry = 1;
+		k->failed |= dtss_sched_task_get(n->sched, try->view->retry_of, &old) == DTSS_E_NOMEM;
+		array->has_retried_success |= old.state == DTSS_TASK_SUCCEEDED;
+	}
+	return has_retry && !array->has_retried_success;
+}
+
+static node_resume archive_success_found;
+
+/* Asks for the first succeeded index of read->array that has a higher ID than after. */
+static void archive_find_success(struct dtss_node *n, struct node_request *r, uint64_t after)
+{
+	const struct run_read *read = r->runs.read;
+	char id[24];
+	const struct dtss_task_query query = { .size = sizeof query,
+					       .states = 1U << DTSS_TASK_SUCCEEDED,
+					       .limit = 1,
+					       .after = after,
+					       .label_name = DTSS_LABEL_ARRAY,
+					       .label_value = id };
+
+	(void)snprintf(id, sizeof id, "%llu", (unsigned long long)read->array->view->id.v);
+	r->seq = 0;
+	node_store_ask(n, r, &(struct dtss_store_op){ .type = DTSS_STORE_FIND, .u.find = &query },
+		       archive_success_found);
+}
+
+/* Sets has_retried_success from this try on, and then ends the read. */
+static void archive_check_arrays(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_try *try)
+{
+	struct run_read *read = r->runs.read;
+
+	while (try != NULL && !archive_may_hide_success(n, &r->keep, try))
+		try = try->next;
+	read->array = try;
+	if (r->keep.failed)
+		node_answer(n, r, DTSS_E_NOMEM, 0);
+	else if (try != NULL)
+		archive_find_success(n, r, try->view->id.v);
+	else
+		read->done(n, now, r, read);
+}
+
+static void archive_success_found(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+				  const struct dtss_store_done *done)
+{
+	struct run_try *array = r->runs.read->array;
+	const uint64_t last_id = archive_last_id(array->view);
+
+	if (done->result < 0) {
+		node_answer(n, r, done->result, 0);
+	} else if (done->u.rows.count == 0 && done->u.rows.next != 0 && done->u.rows.next < last_id) {
+		archive_find_success(n, r, done->u.rows.next);
+	} else {
+		array->has_retried_success = done->u.rows.count > 0 && done->u.rows.records[0].id <= last_id;
+		archive_check_arrays(n, now, r, array->next);
+	}
+}
+
 static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 				 const struct dtss_store_done *done)
 {
@@ -253,7 +330,7 @@ static void archive_tries_resume(struct dtss_node *n, struct dtss_time now, stru
 		node_answer(n, r, rc < 0 ? rc : DTSS_E_NOMEM, 0);
 	} else if (done != NULL && (done->u.rows.next == 0 || read->is_cut)) {
 		archive_merge(read, UINT64_MAX);
-		read->done(n, now, r, read);
+		archive_check_arrays(n, now, r, read->tries);
 	} else {
 		if (done != NULL && read->after < done->u.rows.next)
 			read->after = done->u.rows.next;

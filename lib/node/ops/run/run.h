@@ -63,6 +63,7 @@ struct run_try {
 	struct node_bytes record;          /* empty for a try from the engine */
 	struct run_task *task;             /* This and the previous try of that task are set by run_assess(). */
 	const struct run_try *earlier;
+	int has_retried_success; /* 1: an index of this array has succeeded, but its retry has undone the count. */
 };
 
 struct run_read;
@@ -79,7 +80,8 @@ struct run_read {
 	int reads_engine;            /* The caller sets this to include the tasks that the engine still holds. */
 	struct run_history *history; /* see stale.h */
 	/* while reading */
-	struct run_try *held; /* the tries from the engine that have yet to be merged */
+	struct run_try *held;  /* the tries from the engine that have yet to be merged */
+	struct run_try *array; /* the array whose indices are being searched for a success */
 	run_read_done *done;
 	struct run_try **end;
 	uint64_t after;

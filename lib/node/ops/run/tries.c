@@ -115,7 +115,7 @@ static int tries_has_output(const struct run_try *try, uint64_t used)
 	}
 	if (view->spec->array_of == 0 && spec_array_origin(view->spec) != 0)
 		return 0;
-	return view->state == DTSS_TASK_SUCCEEDED || keep_links(view)->array.succeeded > 0;
+	return view->state == DTSS_TASK_SUCCEEDED || keep_links(view)->array.succeeded > 0 || try->has_retried_success;
 }
 
 /* A command reads the newest successful try when it starts. Only the tries of release 0.4 are ordered by the clock. */

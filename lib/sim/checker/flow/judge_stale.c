@@ -169,15 +169,13 @@ struct judge_stale judge_stale(struct sim *s, const struct judge_task *t, uint64
 		const int is_known = !stale_lacks_try(s, named) && !stale_lacks_try(s, t);
 
 		for (const struct judge_task *p = named + 1; p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]; p++) {
+			struct judge_stale one;
+
 			if (!stale_has_output(s, p) || stale_first(s, p) != first || stale_is_awaited(s, t, i, p))
 				continue;
-			const struct judge_stale one = stale_effect(s, t, i, p);
-			const int is_retried_early = p->array_of && p->successor &&
-						     judge_task(s, p->array_of)->state < DTSS_TASK_SUCCEEDED;
-
+			one = stale_effect(s, t, i, p);
 			sum.may |= one.may;
-			if (is_known && !is_retried_early &&
-			    (p->home == t->home || (stale_changed_seq(p) <= seq && !p->flow.is_mark)))
+			if (is_known && (p->home == t->home || (stale_changed_seq(p) <= seq && !p->flow.is_mark)))
 				sum.must |= one.must;
 		}
 	}

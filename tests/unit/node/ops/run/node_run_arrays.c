@@ -103,6 +103,42 @@ START_TEST(a_marked_index_still_counts_after_its_retry)
 }
 END_TEST
 
+/* Runs the next ready task, which must be this index. */
+static void finish_index(const char *index, int32_t exit_code)
+{
+	const struct dtss_outcome outcome = { .cause = DTSS_CAUSE_EXIT, .exit_code = exit_code };
+	struct dtss_work work;
+
+	slots_pass(0.01);
+	ck_assert_int_eq(dtss_node_take(slots.node, slots.now, &work), 1);
+	ck_assert_str_eq(work.spec->array, index);
+	ck_assert_int_eq(dtss_node_finish(slots.node, slots.now, work.fence, &outcome), 0);
+	slots_pass(0.01);
+}
+
+/* S67: an array is run again, and its first index is retried before the second has finished. Both then fail. */
+START_TEST(a_succeeded_index_still_counts_after_its_retry)
+{
+	const int succeeds = _i;
+	uint64_t array;
+
+	etl_tasks[ETL_EXTRACT].array = "0-1";
+	etl_tasks[ETL_EXTRACT].allow_failure = 1;
+	etl_put(DTSS_OVERLAP_SKIP, ETL_LOAD + 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("");
+	array = etl_retry(1, NULL, 0);
+	finish_index("0", !succeeds);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, succeeds);
+	etl_retry(DTSS_ARRAY_TASK(array, 0), NULL, 0);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, succeeds);
+	etl_work("extract");
+	slots_restart();
+	ck_assert_uint_eq(etl_get("etl@1")->state, DTSS_RUN_SUCCEEDED);
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, succeeds);
+}
+END_TEST
+
 START_TEST(an_array_is_skipped_with_the_array_that_it_follows)
 {
 	static const uint8_t notok = DTSS_AFTER_NOTOK;
@@ -234,6 +270,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_loop_test(tcase, an_index_of_a_replaced_or_dropped_array_does_not_run, 0, 2);
 	tcase_add_test(tcase, the_mark_of_a_waiting_index_makes_nothing_stale);
 	tcase_add_test(tcase, a_marked_index_still_counts_after_its_retry);
+	tcase_add_loop_test(tcase, a_succeeded_index_still_counts_after_its_retry, 0, 2);
 	tcase_add_loop_test(tcase, an_array_is_skipped_with_the_array_that_it_follows, 0, 2);
 	tcase_add_loop_test(tcase, a_skipped_following_array_runs_after_a_repair, 0, 2);
 	tcase_add_loop_test(tcase, a_final_array_runs_all_indices_again, 0, 2);
