@@ -50,6 +50,7 @@ void judge_init(struct sim *s)
 	uint32_t i;
 
 	judge_config(s);
+	s->judge.least_wall = INT64_MAX;
 	s->judge.id_base = s->judge.last_id = s->judge.once_seen = DTSS_CELL_FIRST_ID(s->sched_cfg.cell) - 1;
 	for (i = 0; i < s->scheduler_count; i++)
 		judge_wall(s, i);
@@ -173,6 +174,8 @@ static void judge_event(struct sim *s, uint32_t scheduler, const struct dtss_bat
 	if (e->type == DTSS_EVENT_LEAD)
 		judge_takeover(s, scheduler);
 	judge_event_time(s, scheduler, e);
+	if (e->wall_ns < s->judge.least_wall)
+		s->judge.least_wall = e->wall_ns;
 	if (i == 0)
 		s->judge.batch_ns = s->judge.event_ns;
 	switch (e->type) {

@@ -303,6 +303,7 @@ struct judge_fence {
 	uint64_t stop_true_ns;                       /* the earliest stop deadline that its agent has announced, or 0 */
 	uint64_t stop_wait_ns; /* on the clock of the leader: when its grace periods are surely over, or 0 */
 	uint64_t stop_reign;
+	uint8_t is_stop_stored; /* A leader has stored its stop deadline. */
 	uint64_t doubt_ns;      /* on the clock of the leader: see judge_note_doubt(); 0: no end is known */
 	uint64_t listed_first;  /* number of the first heartbeat that listed it */
 	uint64_t listed_last;   /* and of the last one; all between them did too */
@@ -600,6 +601,7 @@ struct sim_judge {
 	uint64_t event_ns;   /* of the event under way, on the leader's monotonic clock; 0: not known */
 	uint64_t silence_ns; /* the same, as leases and silences count it since that stood still */
 	uint64_t event_true; /* the same on the true clock */
+	int64_t least_wall;  /* the earliest wall-clock time of any event */
 	uint32_t strangers;  /* whose workers the leader has still to tell to stop them */
 	int places;          /* placements were asked for: loads are not exactly known */
 	int quiet;           /* at rest, and no answer of the store is awaited: all messages are out */

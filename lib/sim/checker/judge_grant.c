@@ -171,6 +171,14 @@ static int grant_may_be_spare(struct sim *s, const struct judge_task *t, const s
 	return 1;
 }
 
+/* S13: a notification may be prefetched instead of getting the spare slot. It must then keep all rules of S53. */
+static int grant_says_prefetched(struct sim *s, uint64_t fence)
+{
+	const struct judge_fence *f = judge_fence(s, fence);
+
+	return f && f->record.err == JUDGE_UNSTARTED;
+}
+
 static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w,
 		       uint32_t spare)
 {
@@ -264,7 +272,7 @@ void judge_grant(struct sim *s, uint64_t id, const struct dtss_event *e)
 	grant_fence(s, id, e, t, w);
 	grant_allowed(s, id, w);
 	may_be_spare = grant_may_be_spare(s, t, w);
-	spare = may_be_spare && w->leased >= w->now.max_tasks;
+	spare = may_be_spare && w->leased >= w->now.max_tasks && !grant_says_prefetched(s, e->fence);
 	if (spare)
 		SOMETIMES(s, SIM_PROBE_NOTICE_SPARE);
 	grant_room(s, id, t, w, spare);

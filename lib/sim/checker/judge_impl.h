@@ -259,6 +259,8 @@ void judge_timeout_stopped(struct sim *s, uint32_t worker, const struct sim_proc
 /* --- worker/judge_terms.c --- */
 void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r,
 			uint64_t lease_ms); /* after judge_attempt_record() */
+/* Notes which attempts have a stop deadline in the stored value "stop_deadlines". */
+void judge_terms_stops_record(struct sim *s, const struct dtss_value_record *r);
 void judge_terms_sent(struct sim *s, const struct dtss_message *m);
 /* The leader has accepted this heartbeat, which lists the attempt. */
 void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_message *m,

@@ -267,8 +267,9 @@ static void run_check(struct sim *s, const struct judge_run *run)
 static void run_check_forgotten(struct sim *s, const struct judge_run *run)
 {
 	const struct sim_judge *j = &s->judge;
-	/* An earlier leader, whose clock was years behind, may have dated the record. */
-	const int is_old = (j->reign.lead_wall - run->now.finished_ns) / (int64_t)NS_PER_MS >= DTSS_RUN_AGE_MS_DEFAULT;
+	const int64_t age_ms = (j->reign.lead_wall - run->now.finished_ns) / (int64_t)NS_PER_MS;
+	/* No simulation lasts that long, so a record is that old only if some leader's clock has shown its date. */
+	const int is_old = age_ms >= DTSS_RUN_AGE_MS_DEFAULT && run->now.finished_ns >= j->least_wall;
 
 	for (const struct judge_task *t = j->tasks; t <= &j->tasks[JUDGE_AT(run->forgotten_id)]; t++)
 		if (run->name[0] == 's' && t->flow.awaited_ns == run->now.scheduled_ns &&

@@ -229,6 +229,8 @@ void judge_value_record(struct sim *s, const struct dtss_value_record *r, uint32
 		s->judge.is_upgraded = ((const uint8_t *)r->data)[sizeof(uint64_t)];
 	if (strcmp(r->name, "unreached") == 0)
 		judge_unreached_record(s, r);
+	if (strcmp(r->name, "stop_deadlines") == 0)
+		judge_terms_stops_record(s, r);
 	if (strncmp(r->name, "signal/", 7) == 0)
 		judge_signal_record(s, r, flags);
 	if (strncmp(r->name, "usage/", 6) == 0)

@@ -53,6 +53,22 @@ START_TEST(only_the_end_of_a_brief_attempt_waits_for_other_reports)
 }
 END_TEST
 
+/* S13: to the scheduler, both notifications are prefetched, because the worker has more tasks than slots. */
+START_TEST(a_prefetched_notification_starts_at_once_if_the_spare_slot_is_free)
+{
+	static const char *spare[] = { DTSS_TAG_PREFETCH "4", DTSS_TAG_SPARE_SLOT };
+
+	agent_retag(s.agent, (struct dtss_time){ 0 }, spare, 2);
+	s.label = &(struct dtss_pair){ "notice_of", "6" };
+	ck_assert_int_eq(story_assign(&s, 10, 4, 0), 0);
+	ck_assert_int_eq(story_assign(&s, 11, 5, 0), 0);
+	ck_assert_msg(happened("[   0] start 10@4"), "%s", s.trace);
+	ck_assert_int_eq(story_started(&s, 4), 0);
+	story_until(&s, DTSS_PREFETCH_WAIT_MS + 100);
+	ck_assert_msg(!happened("start 11@5") && happened("ended 11@5 released"), "%s", s.trace);
+}
+END_TEST
+
 START_TEST(a_free_slot_starts_the_next_task_and_its_timeout)
 {
 	story_until(&s, 400);
@@ -124,6 +140,7 @@ Suite *suite_unit_agent_prefetch(void)
 
 	tcase_add_checked_fixture(tcase, set_up, tear_down);
 	tcase_add_loop_test(tcase, only_the_end_of_a_brief_attempt_waits_for_other_reports, 0, 2);
+	tcase_add_test(tcase, a_prefetched_notification_starts_at_once_if_the_spare_slot_is_free);
 	tcase_add_test(tcase, a_free_slot_starts_the_next_task_and_its_timeout);
 	tcase_add_loop_test(tcase, waiting_tasks_are_returned_and_the_running_one_continues, 0, 5);
 	tcase_add_test(tcase, a_later_task_does_not_overtake_one_that_has_waited_too_long);

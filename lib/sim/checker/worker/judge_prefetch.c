@@ -94,11 +94,7 @@ void judge_prefetch_appends(struct sim *s, uint64_t fence)
 {
 	struct judge_fence *f = judge_fence(s, fence);
 
-	if (!f || !f->task)
-		return;
-	/* Only its record tells whether a notification got the spare slot or was prefetched. */
-	if (judge_task(s, f->task)->prefetched ||
-	    (judge_task(s, f->task)->is_notice && f->record.err == JUDGE_UNSTARTED))
+	if (f && f->task && judge_task(s, f->task)->prefetched)
 		f->started_reported = 1;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "codec/wire.h"
 #include "sim/checker/judge_impl.h"
 
 /* S72: extended leases, and the stop deadlines that cut them short. */
@@ -26,6 +27,21 @@ void judge_terms_record(struct sim *s, const struct dtss_attempt_record *r, uint
 	f->extended_ms = lease_ms;
 }
 
+void judge_terms_stops_record(struct sim *s, const struct dtss_value_record *r)
+{
+	struct wire_in in = wire_part(r->data, r->len);
+
+	(void)wire_get64(&in); /* lease_ms */
+	while (in.left > 0 && !in.failed) {
+		(void)wire_get64(&in); /* the task */
+		struct judge_fence *f = judge_fence(s, wire_get64(&in));
+
+		(void)wire_get64(&in); /* the wait */
+		if (f)
+			f->is_stop_stored = 1;
+	}
+}
+
 void judge_terms_sent(struct sim *s, const struct dtss_message *m)
 {
 	const uint64_t stop_ms = DTSS_MESSAGE_STOP_MS(m);
@@ -43,12 +59,13 @@ void judge_terms_heard(struct sim *s, struct judge_fence *f, const struct dtss_m
 	const struct judge_reign *r = &s->judge.reign;
 	const uint64_t stop_ms = DTSS_MESSAGE_STOP_MS(m);
 	const uint64_t wait_ms = stop_ms + stop_ms / 10 + s->judge.cfg.lease_ms;
+	/* L2: a leader keeps a deadline that it has loaded, unless this one is at least a second earlier. */
+	const uint64_t step_ms = f->is_stop_stored ? 1000 : 0;
 
 	if (!stop_ms || m->u.heartbeat.heartbeat.epoch != r->epoch || held->state != DTSS_ATTEMPT_RUNNING ||
 	    f->stop_reign == r->count)
 		return;
-	/* A leader that has inherited a deadline keeps it, unless this one is at least a second earlier. */
-	f->stop_wait_ns = judge_now(s, r->scheduler).mono_ns + (wait_ms + (f->stop_reign ? 1000 : 0)) * NS_PER_MS;
+	f->stop_wait_ns = judge_now(s, r->scheduler).mono_ns + (wait_ms + step_ms) * NS_PER_MS;
 	f->stop_reign = r->count;
 }
 

@@ -278,6 +278,23 @@ START_TEST(a_stop_deadline_ends_the_wait)
 }
 END_TEST
 
+/* L2: the new leader starts the stored wait anew. The worker's deadline is 550 ms or 1,100 ms earlier than that. */
+START_TEST(a_new_leader_keeps_a_stored_deadline_only_within_a_second)
+{
+	const int is_kept = _i;
+
+	run_long_job();
+	beat.heartbeat.flags = DTSS_HEARTBEAT_STOPPING;
+	stop_ms = 10000;
+	heartbeat();
+	restart();
+	stop_ms = is_kept ? 9500 : 9000;
+	heartbeat(); /* The worker learns the new epoch. */
+	heartbeat();
+	is_lost_after((is_kept ? 11000 : 9900) + DTSS_LEASE_MS_DEFAULT);
+}
+END_TEST
+
 START_TEST(stopping_alone_shortens_nothing)
 {
 	run_long_job();
@@ -335,6 +352,7 @@ Suite *suite_unit_node_terms(void)
 	tcase_add_test(tcase, a_job_that_finished_in_time_during_the_silence_succeeds);
 	tcase_add_test(tcase, a_worker_that_ignores_the_timeout_still_loses_the_task);
 	tcase_add_loop_test(tcase, a_stop_deadline_ends_the_wait, 0, 3);
+	tcase_add_loop_test(tcase, a_new_leader_keeps_a_stored_deadline_only_within_a_second, 0, 2);
 	tcase_add_test(tcase, stopping_alone_shortens_nothing);
 	tcase_add_test(tcase, a_stop_deadline_does_not_outlive_a_change_of_the_lease);
 	tcase_add_test(tcase, a_restored_leader_awaits_a_silent_agent_for_an_extended_lease);
