@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "common/log.h"
 #include "common/saved.h"
 #include "dtss-agent/limits.h"
@@ -154,9 +155,25 @@ static int credentials_token(struct settings *s)
 	return token_set(&s->token, saved_trim(text), &p) ? refuse(EXIT_USAGE, "DTSS_TOKEN", p.sentence) : 0;
 }
 
+/* Tasks run in other directories. Symbolic links stay in the path, because Kubernetes updates a volume by replacing one. */
+static void credentials_anchor_ca(struct settings *s)
+{
+	static char absolute[PATH_MAX];
+	const char *relative = s->tls.ca;
+	char cwd[PATH_MAX];
+	int len;
+
+	if (!relative || relative[0] == '\0' || relative[0] == '/' || !getcwd(cwd, sizeof cwd))
+		return;
+	if (strncmp(relative, "./", 2) == 0)
+		relative += 2;
+	len = snprintf(absolute, sizeof absolute, "%s/%s", strcmp(cwd, "/") == 0 ? "" : cwd, relative);
+	if (len > 0 && (size_t)len < sizeof absolute)
+		s->tls.ca = absolute;
+}
+
 int credentials_resolve(struct settings *s)
 {
-	static char ca[PATH_MAX];
 	char message[PATH_LEN_MAX];
 	int rc = credentials_token(s);
 
@@ -167,7 +184,6 @@ int credentials_resolve(struct settings *s)
 			      "--ca, --client-cert and --client-key need an https:// or dtsss:// address");
 	if (dtss_tls_resolve(&s->tls, message, sizeof message) < 0 && addresses_tls_count(s->server) > 0)
 		return refuse(EXIT_USAGE, "", message);
-	if (s->tls.ca && s->tls.ca[0] != '/' && realpath(s->tls.ca, ca)) /* Tasks run in other directories. */
-		s->tls.ca = ca;
+	credentials_anchor_ca(s);
 	return 0;
 }

@@ -191,6 +191,19 @@ def shared_token(site: Installation) -> None:
     pool.stop()
 
 
+def updated_volume(site: Installation) -> None:
+    """Kubernetes writes each version of a volume to a new directory, switches a link to it, and deletes the old one."""
+    init(site)
+    start(site)
+    site.run(f"mkdir -p volume/..1 volume/..2; cp {PROFILE}/ca.pem volume/..1; cp {PROFILE}/ca.pem volume/..2; "
+             "ln -s ..1 volume/..data; ln -s ..data/ca.pem volume/ca.pem")
+    site.spawn("dtss-agent", "--server", f"https://127.0.0.1:{site.port}", "--ca", "./volume/ca.pem", "--allow-root",
+               "--work-dir", "work", "--token-file", PROFILE / "admin.token").prints("link to the scheduler established")
+    site.run("ln -sfn ..2 volume/..data; rm -r volume/..1")
+    site.secret_file("ann.token", site.run("dtss token create ann --role submitter").stdout)  # Her task gets DTSS_CA.
+    site.run("dtss --token-file ann.token run --no-env -- printenv DTSS_CA", f"{os.getcwd()}/volume/ca.pem\n")
+
+
 def ten_years(site: Installation) -> None:
     subprocess.run([sys.executable, "-B", SOURCE / "tests/proof/ageing/cluster.py"], stdout=subprocess.DEVNULL, check=True)
 

@@ -40,6 +40,7 @@ static const char *const scripts[] = {
 	"tls_expiry.py warnings",
 	"tls_expiry.py agents",
 	"tls_expiry.py shared_token",
+	"tls_expiry.py updated_volume",
 	"tls_expiry.py ten_years",
 };
 
