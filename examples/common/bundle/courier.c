@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/clock.h"
+#include "common/curl_stale.h"
 
 #define TICK_MS 100
 #define BACKOFF_MS_MIN 25U
@@ -137,6 +138,7 @@ static int parcel_start(struct courier *c, struct parcel *p)
 
 	if (c->prepare(c->ctx, &p->easy, method, p->path) != 0)
 		return no_memory(c);
+	curl_avoid_stale(p->easy, c->state->stale_ms);
 	p->response.len = 0;
 	p->error[0] = '\0';
 	curl_easy_setopt(p->easy, CURLOPT_PRIVATE, p);
@@ -209,6 +211,8 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
 	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
 	p->has_timed_out |= result == CURLE_OPERATION_TIMEDOUT;
+	if (result == CURLE_OPERATION_TIMEDOUT)
+		s->stale_ms = now_ms;
 	p->is_offer |= may_have_arrived(p, c->status);
 	is_temporary = c->status == 0 || c->status == 307 || c->status == 429 || away_of(c->status) != AWAY_NOT;
 	is_refused = !is_temporary && (c->status >= 500 || c->status == 413);

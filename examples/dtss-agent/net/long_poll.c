@@ -75,10 +75,14 @@ static void long_poll_expect(struct long_poll *t, uint64_t wait_ms)
 /* body is taken over. */
 static int long_poll_post(struct long_poll *t, struct post *post, char *body)
 {
-	uint64_t wait_ms = t->link == AGENT_LINK_UP ? t->wait_ms : 0; /* first of all: are we welcome? */
+	const int is_overdue = t->due_ns != 0 && dtss_now().mono_ns >= t->due_ns;
+	/* The first poll only asks whether the agent is welcome. After a silence, the leases need a response soon. */
+	const uint64_t wait_ms = t->link == AGENT_LINK_UP && !is_overdue ? t->wait_ms : 0;
 	static char joining[] = JOINING_HEADER ": 1";
 	char path[PATH_LEN_MAX];
 
+	if (is_overdue)
+		post_client_silent(t->client, t->due_ns - t->silence_ms * NS_PER_MS);
 	post->key.data = t->joins_left > 0 ? joining : NULL;
 	snprintf(path, sizeof path, "%s?wait_ms=%llu", t->path, (unsigned long long)wait_ms);
 	t->again_ns = 0;
@@ -185,6 +189,8 @@ static int long_poll_deflected(struct long_poll *t, const struct post *post)
 static int long_poll_take(struct long_poll *t, struct post *post)
 {
 	post->state = POST_IDLE;
+	if (post->status == 0 && post->begun_ns < t->asked_ns)
+		return 0; /* A later poll has got a response, so only this connection was dead. */
 	if (post->status == 0) {
 		t->link = AGENT_LINK_DOWN;
 		t->status = post->tls_cause ? AGENT_STATUS_TLS : 0;

@@ -9,6 +9,7 @@
 #include <dtss.h>
 #include "common/bundle/manifest.h"
 #include "common/curl_http.h"
+#include "common/curl_stale.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/memory.h"
@@ -78,6 +79,12 @@ int post_client_token(struct post_client *client, const char *token)
 	client->headers[POST_JSON] = json;
 	client->headers[POST_BYTES] = bytes;
 	return 0;
+}
+
+void post_client_silent(struct post_client *client, uint64_t since_ns)
+{
+	if (since_ns / NS_PER_MS >= client->stale_ms)
+		client->stale_ms = clock_ms();
 }
 
 const char *post_client_authorization(const struct post_client *client)
@@ -191,10 +198,12 @@ static int post_start(struct post_client *client, struct post *post, const char 
 			       POST_SET(post, CURLOPT_HTTPGET, 1L)) &&
 		 POST_SET(post, CURLOPT_TIMEOUT_MS, timeout_ms) &&
 		 POST_SET(post, CURLOPT_DNS_CACHE_TIMEOUT, post_dns_cache_s(client, post->begun_ns)) &&
-		 (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket)) &&
-		 curl_multi_add_handle(client->multi, post->easy) == CURLM_OK;
+		 (!client->near.socket[0] || POST_SET(post, CURLOPT_UNIX_SOCKET_PATH, client->near.socket));
 
 	if (!ok)
+		return -1;
+	curl_avoid_stale(post->easy, client->stale_ms);
+	if (curl_multi_add_handle(client->multi, post->easy) != CURLM_OK)
 		return -1;
 	post->state = POST_BUSY;
 	return 0;
@@ -341,6 +350,8 @@ int post_step(struct post_client *client)
 		(void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &post);
 		done++;
 		client->tls_failed |= post->link && dtss_tls_cause((int)result, post->error);
+		if (post->link && result == CURLE_OPERATION_TIMEDOUT)
+			post_client_silent(client, post->begun_ns);
 		post_unlink(post);
 		if (result == CURLE_OK && post->connect_only) {
 			post->state = POST_CONNECTED; /* Removing the handle would close the connection. */

@@ -24,6 +24,7 @@ struct post_client {
 	struct post *busy;             /* the requests to base that are in flight */
 	int clustered;                 /* a response has shown that the scheduler is one of several */
 	uint64_t failed_ns;            /* when a request last got no response */
+	uint64_t stale_ms;             /* when a connection last proved silent; see curl_avoid_stale() */
 	int tls_failed;                /* 1: a request to base has had a TLS failure; the owner clears it */
 	struct dtss_tls_config tls;    /* resolved; the caller sets it after post_client_init() */
 	struct near near;              /* whoever serves a file; or none */
@@ -63,6 +64,11 @@ int post_client_init(struct post_client *client, const char *server, const char 
 int post_client_token(struct post_client *client, const char *token);
 /* Sends requests to another URL from now on. Those in flight fail, so that their owners repeat them. 0, or -1: no memory. */
 int post_client_move(struct post_client *client, const char *base);
+/*
+ * Reports that a connection has been silent since this time. Later requests avoid the connections that are idle now, unless an
+ * earlier report already covers that silence.
+ */
+void post_client_silent(struct post_client *client, uint64_t since_ns);
 /* The header line that shows the token; NULL: there is none. */
 const char *post_client_authorization(const struct post_client *client);
 void post_client_fini(struct post_client *client);

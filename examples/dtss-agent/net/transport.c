@@ -59,6 +59,8 @@ static void transport_fall_back(struct agent_transport *t)
 			 uplink_why(t->link));
 	t->told = 1;
 	t->silent = t->way == WAY_LINKED && uplink_silent(t->link);
+	if (t->silent)
+		post_client_silent(t->client, dtss_now().mono_ns);
 	t->wants_heartbeat |= t->way >= WAY_TRYING;
 	transport_back_off(t);
 	t->way = WAY_POLLING;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/curl_http.h"
+#include "common/curl_stale.h"
 #include "common/memory.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
@@ -22,6 +23,7 @@
 #include "dtss/output/warn.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
+static uint64_t stale_ms;           /* when a request last timed out; see curl_avoid_stale() */
 
 int call_prepare(const struct cli *cli, CURL **easy, const char *method, const char *path)
 {
@@ -55,6 +57,7 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	ok = ok && curl_easy_setopt(*easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L) == CURLE_OK;
 	ok = ok &&
 	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
+	curl_avoid_stale(*easy, stale_ms);
 #if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
 	(void)curl_easy_setopt(*easy, CURLOPT_QUICK_EXIT, 1L); /* who leaves does not wait for a name to be resolved */
 #endif
@@ -183,7 +186,8 @@ int call_begin(const struct cli *cli, struct call *call, const char *method, con
 	/* If a reused connection dies, libcurl repeats the request by itself, and without REPEATED_HEADER. */
 	needs_new_connection = (call->is_submit && body[0] == '{') || (call->once && is_first) ||
 			       (call->is_unrepeatable && !was_unrepeatable);
-	(void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, (long)needs_new_connection);
+	if (needs_new_connection)
+		(void)curl_easy_setopt(call->easy, CURLOPT_FRESH_CONNECT, 1L);
 	if (body) {
 		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)strlen(body));
 		(void)curl_easy_setopt(call->easy, CURLOPT_POSTFIELDS, body);
@@ -223,6 +227,8 @@ void call_end(struct call *call, CURLcode result)
 
 	call->is_open = 0;
 	call->result = result;
+	if (result == CURLE_OPERATION_TIMEDOUT)
+		stale_ms = clock_ms();
 	call->retry_after_ms = call_retry_after(call->easy);
 	call->tls_failed = dtss_tls_explain(call->tls, (int)result, call->error, call->error, sizeof call->error);
 	members_set_tls_cause(call->tls_failed ? call->error : "");

@@ -20,6 +20,7 @@ const struct storage_ops *storage_s3(const char *location, struct problem *p)
 #include <string.h>
 #include <dtss/tls.h>
 #include "common/clock.h"
+#include "common/curl_stale.h"
 #include "common/files.h"
 #include "common/log.h"
 #include "dtssd/files/s3_profile.h"
@@ -44,6 +45,8 @@ static char host_url[PATH_LEN_MAX], path_url[PATH_LEN_MAX], key_prefix[LOCATION_
 static int lacks_scheme; /* 1: the user's endpoint is a bare host. */
 /* host_url has the bucket in its host, and path_url in its path. This is the one in use; NULL: find_address() has yet to tell. */
 static const char *_Atomic bucket_url;
+/* When a request of any thread last timed out. Each thread keeps its own connection; see curl_avoid_stale(). */
+static _Atomic uint64_t stale_ms;
 
 struct request {
 	const char *method;
@@ -322,7 +325,10 @@ static CURLcode perform(struct storage *s, struct request *r, const struct s3_cr
 		curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)r->body->len);
 		curl_easy_setopt(easy, CURLOPT_POSTFIELDS, r->body->bytes);
 	}
+	curl_avoid_stale(easy, stale_ms);
 	result = curl_easy_perform(easy);
+	if (result == CURLE_OPERATION_TIMEDOUT)
+		stale_ms = clock_ms();
 	curl_slist_free_all(headers);
 	free(url);
 	return result;
