@@ -256,8 +256,9 @@ func (c *cluster) upgrade(ctx context.Context, dialer net.Dialer, address, to st
 	if err != nil {
 		return nil, "", fail(-15, "%s%s: %v", c.scheme, address, err)
 	}
+	socket, _ := conn.(syscall.Conn)
 	conn, err = c.tls.secure(ctx, conn, address, limit)
-	w := &wire{Conn: conn}
+	w := &wire{Conn: conn, socket: socket}
 	w.in = bufio.NewReaderSize(w, readSize)
 	var response *http.Response
 	if err == nil {

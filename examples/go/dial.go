@@ -35,8 +35,11 @@ type wire struct {
 	in     *bufio.Reader
 	direct string // the scheduler's own IP:PORT; "": it is a file's, or behind a proxy
 	index  int    // of its address in the cluster
-	probe  func() // asks for a sign of life; nil if no other scheduler can take over
 	wrote  int32  // 1 if a long write has made progress
+
+	socket      syscall.Conn // the TCP connection below TLS; nil for a file's scheduler
+	jobs        *Jobs        // sends the probes; nil without TCP, and until the welcome has arrived
+	canFailOver bool         // Another scheduler can take over.
 }
 
 // schemeOf returns the scheme that a path starts with, or "". The HTTP ones are accepted so that DTSS_URL can be opened.

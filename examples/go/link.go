@@ -205,8 +205,8 @@ func (j *Jobs) join(ctx context.Context) (w *wire, err error) {
 		w.Close()
 		return nil, err
 	}
-	if j.cluster.canFailOver() {
-		w.probe = j.probe
+	if j.cluster != nil {
+		w.jobs, w.canFailOver = j, j.cluster.canFailOver()
 	}
 	return w, nil
 }
@@ -417,7 +417,7 @@ func (j *Jobs) serve(c *wire) {
 	for {
 		kind, r, err := receive(c.in)
 		if err == nil {
-			err = j.take(kind, r, c.probe != nil, c.in.Buffered() > 0)
+			err = j.take(kind, r, c.canFailOver, c.in.Buffered() > 0)
 		}
 		if err != nil {
 			if j.cluster != nil && !errors.Is(err, ErrNotLeader) { // A scheduler that closes a link is quick to respond.

@@ -47,3 +47,8 @@ int agent_has_alternative(const struct dtss_agent *a, uint64_t fence)
 
 	return t != NULL && t->has_alternative;
 }
+
+uint64_t agent_held_lease_ms(const struct dtss_agent *a)
+{
+	return a->count > 0 ? a->lease_ms : 0;
+}

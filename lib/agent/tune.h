@@ -26,6 +26,8 @@ int agent_work_done_at(struct dtss_agent *a, uint64_t fence, uint64_t mono_ns);
 void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms);
 /* Returns has_alternative of the attempt's assignment, or 0 if the agent does not hold the attempt. */
 int agent_has_alternative(const struct dtss_agent *a, uint64_t fence);
+/* Returns the length of a lease, or 0 if the agent holds no attempt. */
+uint64_t agent_held_lease_ms(const struct dtss_agent *a);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
 /* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
 int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/wire.h"
+#include "link/tcp_state.h"
 #include "node/client/linked.h"
 
 /* The connection of a node that is linked to another: it begins, breaks, and begins again. */
@@ -106,6 +107,7 @@ static int linked_dial(struct dtss_node *n, struct dtss_time now)
 	l->state = LINKED_GREETING;
 	l->silent_ns = node_ns_after(now, LINK_SILENCE_MS);
 	l->congested = 0;
+	l->is_tcp = link_is_tcp(l->wire->ops->fd(l->wire));
 	return 1;
 }
 
@@ -297,7 +299,7 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 	int more = linked_dial(n, now);
 
 	more |= linked_read(n, now);
-	if (node_linked_probe(n->linked, now) < 0) {
+	if (node_linked_probe(n, now) < 0) {
 		linked_break(n, now, DTSS_E_NOT_LEADER);
 		more = 1;
 	}
@@ -329,7 +331,7 @@ uint64_t node_linked_next_ns(const struct dtss_node *n)
 	if (n->linked->state == LINKED_AWAY)
 		return n->linked->again_ns;
 	return link_stream_len(&n->linked->out) > 0 ? n->awake_ns + LINKED_LOOK_MS * NS_PER_MS :
-						      node_linked_probe_ns(n->linked);
+						      node_linked_probe_ns(n);
 }
 
 void node_linked_send(struct dtss_node *n, const struct dtss_message *message)

@@ -39,6 +39,8 @@ struct node_linked {
 	uint64_t fresh_ns;                   /* until then the last read counts as recent */
 	uint64_t heard_ns;                   /* the last sign of life on this connection */
 	uint64_t silent_ns;                  /* when the probe or the hello is overdue; 0 if none is in flight */
+	uint64_t probed_ns;                  /* when that probe was sent */
+	int is_tcp;                          /* 1: a network may drop the packets of this connection */
 	int congested;                       /* 1: the last write left bytes behind */
 	struct link_stream in;
 	struct link_stream out;
@@ -82,8 +84,8 @@ uint32_t node_linked_reason(const struct node_linked *l);
 int node_linked_can_fail_over(const struct node_linked *l);
 void node_linked_members(struct dtss_node *n, struct dtss_time now); /* between two dials */
 void node_linked_heard(struct node_linked *l, struct dtss_time now);
-int node_linked_probe(struct node_linked *l, struct dtss_time now); /* DTSS_E_NOT_LEADER: the link must be given up */
-uint64_t node_linked_probe_ns(const struct node_linked *l);
+int node_linked_probe(struct dtss_node *n, struct dtss_time now); /* DTSS_E_NOT_LEADER: the link must be given up */
+uint64_t node_linked_probe_ns(const struct dtss_node *n);
 /* Returns 1 if the scheduler rejects the credentials, and the link has been down for so long. */
 int node_linked_denied(const struct node_linked *l, struct dtss_time now, uint64_t for_ms);
 const char *node_linked_why(const struct node_linked *l); /* why the link is down; "" if it is up, or unknown */
