@@ -7,6 +7,8 @@ import { decode, encode, round } from "./values.js";
 
 /** A cancellation arrives with an extension, so this bounds its delay. */
 const EXTEND_MS_MAX = 5_000;
+/** An extension is repeated on a new connection after this part of a lease without a response. */
+const SILENCE_SHARE = 4;
 /** A change of progress is sent at most this often. */
 const PROGRESS_MS = 400;
 /** A handler that runs this long after its signal was aborted counts as ignoring it. */
@@ -130,8 +132,9 @@ export class Attempt {
     this.controller.abort(new Stopped(reason));
   }
 
-  /** Do what is due. The worker calls this regularly until run() returns. */
+  /** Do what is due. The worker calls this regularly until it has reported the outcome. */
   tick(now: number): void {
+    if (this.isSettled) return this.keepLease(now);
     this.noteTurn(now);
     if (now >= this.warnAt) {
       this.warnAt = Infinity;
@@ -143,6 +146,19 @@ export class Attempt {
       this.abandon();
     }
     if (this.state === "leased" && this.needsExtension(now)) void this.extend();
+  }
+
+  /** The outcome may be on a slow line or on a dead connection. Its own response tells the worker about any error. */
+  private keepLease(now: number): void {
+    if (this.state !== "leased" || now - this.extendedAt < Math.min(this.expiresInMs / 3, EXTEND_MS_MAX)) return;
+    this.state = "extending";
+    this.extendedAt = now;
+    this.sendExtension({}).then(() => (this.state = "leased"), () => (this.state = "ended"));
+  }
+
+  private sendExtension(body: object, call?: Call): Promise<Extension> {
+    const firstResponseMs = this.expiresInMs / SILENCE_SHARE;
+    return this.host.post(`/leases/${this.lease.lease}/extend`, body, { firstResponseMs, ...call });
   }
 
   private noteTurn(now: number): void {
@@ -166,12 +182,12 @@ export class Attempt {
 
   /** An outage stops no handler, because leases survive a failover, and an extended lease also a partition. */
   private async extend(): Promise<void> {
-    const path = `/leases/${this.lease.lease}/extend`, { progress } = this.job;
+    const { progress } = this.job;
     this.state = "extending";
     this.extendedAt = performance.now();
     this.sentProgress = { ...progress };
     try {
-      const reply = (progress && (await this.sendProgress(path, progress))) || (await this.host.post<Extension>(path, {}));
+      const reply = (progress && (await this.sendProgress(progress))) || (await this.sendExtension({}));
       this.state = "leased";
       this.expiresInMs = reply.expires_in_ms;
       if (reply.stop) this.stop(reply.reason);
@@ -195,9 +211,9 @@ export class Attempt {
   }
 
   /** Returns undefined after any error, because progress that the scheduler or a proxy rejects must not cost the lease. */
-  private async sendProgress(path: string, progress: Progress): Promise<Extension | undefined> {
+  private async sendProgress(progress: Progress): Promise<Extension | undefined> {
     try {
-      return await this.host.post<Extension>(path, { progress: storable(progress) }, { pagesMax: 0 });
+      return await this.sendExtension({ progress: storable(progress) }, { pagesMax: 0 });
     } catch (error) {
       const isInvalid = !(error instanceof DtssError) || error.code === "INVALID";
       if (isInvalid && !this.hasReportedProgressError) this.host.warn(`job ${this.job.id}: the progress was not recorded`, error);

@@ -16,6 +16,8 @@ export const WAIT_MS = 20_000;
 const RESPONSE_MS = 10_000;
 /** A request gets a further second for each so many bytes of its body and of the response that has arrived. */
 const BYTES_PER_SECOND_MIN = 4096;
+/** A longer body gets a connection of its own. On an idle one that a NAT has forgotten, it would wait for over 30 s. */
+const POOLED_BYTES_MAX = 30 * BYTES_PER_SECOND_MIN;
 /** A request may end this long after its deadline. */
 const LAST_RESPONSE_MS = 2_000;
 /** The last second of a request's time limit passes in steps; see setLimit. */
@@ -54,6 +56,8 @@ export interface Call {
   token?: string;
   /** How long the scheduler may hold the request. */
   waitMs?: number;
+  /** A shorter limit for the response to the first try, which may meet a dead connection. It is at least a second. */
+  firstResponseMs?: number;
   signal?: AbortSignal;
   /** The value of performance.now() after which the request is not repeated. */
   deadline?: number;
@@ -90,8 +94,13 @@ function isWebPage(response: http.IncomingMessage, data: Buffer): boolean {
 function setLimit(expire: () => void, ms: number): () => void {
   let steps = LAST_STEPS;
   const step = () => (steps-- > 0 ? void (timer = setTimeout(step, STEP_MS)) : expire());
-  let timer = setTimeout(step, ms - LAST_STEPS * STEP_MS);
+  let timer = setTimeout(step, Math.max(0, ms - LAST_STEPS * STEP_MS));
   return () => clearTimeout(timer);
+}
+
+/** A NAT or a firewall that has forgotten one connection has usually forgotten all, and each would cost another timeout. */
+function closeIdleConnections(agent: http.Agent): void {
+  for (const socket of Object.values(agent.freeSockets).flat()) socket?.destroy();
 }
 
 interface Reply {
@@ -103,7 +112,7 @@ interface Reply {
 export class Transport {
   readonly bigint: boolean;
   private readonly addresses: string[];
-  private readonly targets: (http.RequestOptions & { prefix: string })[];
+  private readonly targets: (http.RequestOptions & { prefix: string; agent: http.Agent; unpooled: http.Agent })[];
   private readonly token?: string;
   private current = 0;
   /** Until a scheduler has responded, a proxy's error page more likely means a wrong address than an outage. */
@@ -123,8 +132,9 @@ export class Transport {
     if (!this.addresses.length) throw new TypeError("url: expected at least one address");
     this.targets = this.addresses.map((address) => {
       const parsed = new URL(address), { protocol, hostname, port } = urlToHttpOptions(parsed);
-      const agent = new (protocol === "https:" ? https : http).Agent({ keepAlive: true, ca });
-      return { protocol, hostname, port, agent, prefix: `${parsed.pathname.replace(/\/$/, "")}/api/v2` };
+      const { Agent } = protocol === "https:" ? https : http;
+      const agent = new Agent({ keepAlive: true, ca }), unpooled = new Agent({ ca });
+      return { protocol, hostname, port, agent, unpooled, prefix: `${parsed.pathname.replace(/\/$/, "")}/api/v2` };
     });
   }
 
@@ -134,7 +144,8 @@ export class Transport {
     for (let failures = 1, untrusted = 0, pages = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;
-      const { data, error, leader } = await this.send(index, path, body, call);
+      const responseMs = Math.min(RESPONSE_MS, (failures === 1 && call.firstResponseMs) || Infinity);
+      const { data, error, leader } = await this.send(index, path, body, call, responseMs);
       this.hasReachedScheduler ||= error?.code !== "UNAVAILABLE";
       if (!error) return data ?? Buffer.alloc(0);
       call.signal?.throwIfAborted();
@@ -160,22 +171,28 @@ export class Transport {
     }
   }
 
-  private send(index: number, path: string, body: string | undefined, call: Call): Promise<Reply> {
-    const token = call.token ?? this.token, address = this.addresses[index], { prefix, ...target } = this.targets[index];
+  private send(index: number, path: string, body: string | undefined, call: Call, responseMs: number): Promise<Reply> {
+    const token = call.token ?? this.token, address = this.addresses[index];
+    const { prefix, unpooled, ...target } = this.targets[index];
     const headers = { "content-type": "application/json", ...call.headers, ...(token && { authorization: `Bearer ${token}` }) };
-    const options = { ...target, method: body ? "POST" : "GET", path: prefix + path, headers };
+    let creditBytes = Buffer.byteLength(body ?? "");
+    const agent = creditBytes > POOLED_BYTES_MAX ? unpooled : target.agent;
+    const options = { ...target, agent, method: body ? "POST" : "GET", path: prefix + path, headers };
     const request = (target.protocol === "https:" ? https : http).request(options);
     const expire = () => request.destroy(new Error("no response in time"));
     const leftMs = Math.max(0, (call.deadline ?? Infinity) - performance.now());
-    let creditBytes = Buffer.byteLength(body ?? "");
     const extendOrExpire = () => {
       // Once another request has moved on to the next address, this one is more likely stuck than slow.
       const mayContinue = this.current === index && performance.now() < (call.deadline ?? Infinity);
       creditBytes -= BYTES_PER_SECOND_MIN;
-      if (mayContinue && creditBytes >= 0) cancelLimit = setLimit(extendOrExpire, 1000);
-      else expire();
+      if (mayContinue && creditBytes >= 0) {
+        cancelLimit = setLimit(extendOrExpire, 1000);
+      } else {
+        closeIdleConnections(target.agent);
+        expire();
+      }
     };
-    let cancelLimit = setLimit(extendOrExpire, Math.min((call.waitMs ?? 0) + RESPONSE_MS, leftMs + LAST_RESPONSE_MS));
+    let cancelLimit = setLimit(extendOrExpire, Math.min((call.waitMs ?? 0) + responseMs, leftMs + LAST_RESPONSE_MS));
     call.signal?.addEventListener("abort", expire);
 
     return new Promise<Reply>((resolve) => {

@@ -74,6 +74,7 @@ export class Worker implements Host {
   readonly bigint: boolean;
   private readonly handlers = new Map<string, AnyHandler>();
   private readonly identity: object;
+  /** The attempts whose handlers run, or whose outcomes are being reported. */
   private readonly running = new Set<Attempt>();
   private readonly pending = new Set<Promise<void>>();
   /** The open requests, except the one that waits for jobs. */
@@ -299,7 +300,6 @@ export class Worker implements Host {
     await this.awaitTurn();
     const startedAt = performance.now(), outcome = await attempt.run(this.handlers.get(lease.handler)!);
     const durationMs = Math.ceil(performance.now() - startedAt);
-    this.running.delete(attempt);
     this.reserve.end(lease);
     if (outcome && outcome.verb !== "complete") await this.report(lease, outcome, attempt);
     this.free++;
@@ -307,10 +307,12 @@ export class Worker implements Host {
     // Reporting when half of the jobs are done lets the next ones arrive while the other half runs.
     if (this.reserve.size > this.completions.length) this.gathering ??= setTimeout(() => this.schedule(), GATHER_MS);
     else this.schedule();
-    if (outcome?.verb !== "complete") return;
-    const body = { lease: lease.lease, ...outcome.body };
-    const isRecorded = await new Promise((settle) => this.completions.push({ body, durationMs, settle }));
-    if (!isRecorded) await this.report(lease, outcome, attempt);
+    if (outcome?.verb === "complete") {
+      const body = { lease: lease.lease, ...outcome.body };
+      const isRecorded = await new Promise((settle) => this.completions.push({ body, durationMs, settle }));
+      if (!isRecorded) await this.report(lease, outcome, attempt);
+    }
+    this.running.delete(attempt);
   }
 
   /** An outcome that the scheduler or JSON cannot take fails the job, because a retry would produce it again. */
