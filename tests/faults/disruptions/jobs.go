@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -25,7 +26,7 @@ func ledger(round int, name string) string {
 	return fmt.Sprintf("%s/%d.%s", os.Getenv("LEDGER"), round, name)
 }
 
-var double = dtss.Define(dtss.Task{Name: "double", Queue: "go"}, func(ctx context.Context, round int) (int, error) {
+func passGate(ctx context.Context, round int) error {
 	err := os.WriteFile(ledger(round, "go.started"), nil, 0o600)
 	for err == nil {
 		if _, missing := os.Stat(ledger(round, "gate")); missing == nil {
@@ -34,7 +35,15 @@ var double = dtss.Define(dtss.Task{Name: "double", Queue: "go"}, func(ctx contex
 		time.Sleep(100 * time.Millisecond)
 		err = ctx.Err()
 	}
-	return 2 * round, err
+	return err
+}
+
+var double = dtss.Define(dtss.Task{Name: "double", Queue: "go"}, func(ctx context.Context, round int) (int, error) {
+	return 2 * round, passGate(ctx, round)
+})
+
+var large = dtss.Define(dtss.Task{Name: "large", Queue: "go"}, func(ctx context.Context, round int) (string, error) {
+	return strings.Repeat("x", 1000000), passGate(ctx, round)
 })
 
 var record = dtss.Define(dtss.Task{Name: "record", Queue: "go"}, func(_ context.Context, s sum) (int, error) {
@@ -62,7 +71,7 @@ func run(ctx context.Context) error {
 	}
 	defer jobs.Close()
 	if os.Args[1] == "work" {
-		return jobs.Work(ctx, 6, dtss.Handlers(double, record, chain))
+		return jobs.Work(ctx, 6, dtss.Handlers(double, large, record, chain))
 	}
 	round, _ := strconv.Atoi(os.Args[2])
 	parts, err := double.SubmitMany(ctx, jobs, []int{round, round})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The Python part of the workload. Usage: jobs.py work | jobs.py submit ROUND"""
+"""The Python part of the workload. Usage: jobs.py work | jobs.py processes | jobs.py submit ROUND"""
 import os
 import pathlib
 import sys
@@ -25,6 +25,12 @@ def wait_for_gate(round_, value):
     return value + 1
 
 
+@q.task(name="large")
+def large(round_):
+    wait_for_gate(round_, 0)
+    return "x" * 1000000
+
+
 @q.task
 def record(name, values):
     time.sleep(0.01)
@@ -41,6 +47,8 @@ def record_in_go(round, value): ...
 
 if sys.argv[1] == "work":
     q.work(threads=6, prefetch=8)
+elif sys.argv[1] == "processes":  # Unlike a thread, a process is killed when its lease expires.
+    q.work(processes=2)
 else:
     round_ = int(sys.argv[2])
     if round_ == 2:  # Only a backlog of short jobs makes the worker prefetch.

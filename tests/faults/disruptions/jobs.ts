@@ -7,6 +7,7 @@ import { Client } from "../../../examples/typescript/src/index.js";
 
 const dtss = new Client<{
   triple(args: { round: number; value: number }): number;
+  large(round: number): string;
   record(round: number): void;
   stamp(args: { number: number; gated?: boolean }): { number: number; attempt: number; pid: number };
 }>({ url: process.env.LOCATION?.replace("dtss:", "http:") });
@@ -24,6 +25,10 @@ const commands: Record<string, (number: number) => Promise<unknown>> = {
     "triple(round,value)": async ({ round, value }, { signal }) => {
       await passGate(`${round}.typescript.started`, `${round}.gate`, signal);
       return 3 * value;
+    },
+    async large(round, { signal }) {
+      await passGate(`${round}.typescript.started`, `${round}.gate`, signal);
+      return "x".repeat(1_000_000);
     },
     record: (round, job) => writeFileSync(ledger(`${round}.typescript`), `${job.dependencies[0].result}`),
   }, { queues: [queue], concurrency: 6, signal: shutdown.signal, graceMs: 0 }),

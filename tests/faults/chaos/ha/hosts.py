@@ -11,6 +11,7 @@ from harness import NO_RESPONSE, Site, cleanup, request, set_wait_limit
 WAIT_S = 120
 PORT = 8080  # of each scheduler
 NOWHERE = "02:00:00:00:00:ff"  # a hardware address that no host has
+VOID = "10.78.0.254"  # a router with that address
 Violation = AssertionError  # The harness raises it too.
 set_wait_limit(WAIT_S)
 
@@ -72,6 +73,22 @@ class Host:
 
     def heal(self, other):
         self.ip("neighbour", "delete", other.address, "dev", "eth0")
+
+    def forget_connections(self, other):
+        """Drop the packets of this host's connections to the other one for good, as a NAT does. New connections work.
+
+        Return how many there were.
+        """
+        sockets = run([*self.enter, "ss", "-Htn", "state", "established", "dst", other.address]).splitlines()
+        ports = [line.split()[2].rpartition(":")[2] for line in sockets]
+        for host, peer, side in (self, other, "sport"), (other, self, "dport"):
+            commands = [f"neighbour replace {VOID} lladdr {NOWHERE} dev eth0 nud permanent",
+                        f"route replace default via {VOID} table 7",
+                        *(f"rule add to {peer.address} ipproto tcp {side} {port} table 7" for port in ports)]
+            subprocess.run([*host.enter, "ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+        reserved = ",".join(ports)  # A new connection must not get one of these ports.
+        run([*self.enter, "sh", "-c", f"echo {reserved} >/proc/sys/net/ipv4/ip_local_reserved_ports"])
+        return len(ports)
 
 
 def open_bridge():
