@@ -124,6 +124,45 @@ static int node_finish_refused(struct dtss_node *n, struct dtss_time now, const 
 	return rc;
 }
 
+/* The node calls this when it frees the request of node_end_refused(), whose token is the attempt's fencing token. */
+static void node_end_checked(struct dtss_node *n, struct node_request *r)
+{
+	struct node_taken *taken = node_taken_find(n, r->answer.token);
+
+	if (taken == NULL)
+		return;
+	if (r->answer.result != 0)
+		taken->check_result = r->answer.result == DTSS_E_NOT_FOUND ? DTSS_E_FENCED : r->answer.result;
+	else if (r->answer.u.task == NULL) /* The node is closing, and has dropped the request. */
+		taken->check_result = DTSS_E_UNKNOWN;
+	else
+		taken->check_result = node_finish_is_ours(taken, r->answer.u.task) ? 0 : DTSS_E_FENCED;
+	taken->check = NODE_CHECK_ANSWERED;
+	n->local->news = 1;
+}
+
+/* Like node_finish_refused(), but returns DTSS_E_AGAIN instead of waiting for a scheduler, which may have gone silent. */
+static int node_end_refused(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
+{
+	const struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_GET, .u.task = taken->task };
+
+	if (taken->check == NODE_CHECK_NONE) {
+		struct node_request *r = node_request_new(n, taken->fence, request.type);
+
+		if (r == NULL)
+			return DTSS_E_NOMEM;
+		r->waited = NODE_GIVEN_UP;
+		r->cleanup = node_end_checked;
+		taken->check = NODE_CHECK_ASKED;
+		node_request_begin(n, now, r, &request);
+		n->dirty = 1;
+	}
+	if (taken->check == NODE_CHECK_ASKED)
+		return DTSS_E_AGAIN;
+	taken->check = NODE_CHECK_NONE; /* After an error, the next call asks again. */
+	return taken->check_result;
+}
+
 /* Reported at the first call; its entry stays until that is acknowledged, whatever the rounds do. */
 static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t fence,
 			     const struct dtss_outcome *outcome, struct node_taken **ret_taken)
@@ -147,12 +186,12 @@ static int node_finish_begin(struct dtss_node *n, struct dtss_time now, uint64_t
 	return taken->state == NODE_TAKEN_GIVEN ? node_finish_report(n, now, taken, o) : 0;
 }
 
-static int node_finish_done(struct dtss_node *n, struct dtss_time now, struct node_taken *taken)
+static int node_finish_done(struct dtss_node *n, struct dtss_time now, struct node_taken *taken, int may_wait)
 {
 	int rc = taken->result;
 
 	if (rc == DTSS_E_FENCED)
-		rc = node_finish_refused(n, now, taken);
+		rc = may_wait ? node_finish_refused(n, now, taken) : node_end_refused(n, now, taken);
 	if (rc != 0 && rc != DTSS_E_FENCED)
 		return rc; /* it can be finished again */
 	node_taken_free(n, taken);
@@ -175,7 +214,7 @@ int dtss_node_finish(struct dtss_node *node, struct dtss_time now, uint64_t fenc
 	node->dirty = 1;
 	if (taken->state != NODE_TAKEN_ACKED)
 		return node->state == DTSS_NODE_FAILED ? node->error : DTSS_E_UNKNOWN;
-	return node_finish_done(node, p.now, taken);
+	return node_finish_done(node, p.now, taken, 1);
 }
 
 int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_t fence, const struct dtss_outcome *outcome)
@@ -193,5 +232,5 @@ int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_t fence, 
 	taken->polled = 1;
 	if (taken->state != NODE_TAKEN_ACKED)
 		return node->state == DTSS_NODE_FAILED ? node->error : DTSS_E_AGAIN;
-	return node_finish_done(node, now, taken);
+	return node_finish_done(node, now, taken, node->cfg.wire == NULL);
 }

@@ -30,6 +30,9 @@ enum node_taken_state {
 /* Whether the program is to stop an attempt, and whether it knows. */
 enum node_stop { NODE_STOP_NONE = 0, NODE_STOP_UNTOLD = 1, NODE_STOP_TOLD = 2 };
 
+/* How far dtss_node_end() is with checking a refused report against the stored task. */
+enum node_check { NODE_CHECK_NONE = 0, NODE_CHECK_ASKED = 1, NODE_CHECK_ANSWERED = 2 };
+
 /* An attempt of the worker in this process. */
 struct node_taken {
 	struct node_taken *next;
@@ -47,7 +50,9 @@ struct node_taken {
 	int returned;    /* 1: the work was done without seeing a stop; see dtss_node_work_done(). */
 	int provisional; /* 1: its report waits for dtss_node_end(); see dtss_private_succeed(). */
 	int32_t result;
-	uint32_t cause; /* as it was reported */
+	uint32_t check;       /* enum node_check */
+	int32_t check_result; /* once it is answered: 0, DTSS_E_FENCED, or the error of the request */
+	uint32_t cause;       /* as it was reported */
 	int32_t exit_code;
 	struct dtss_task_spec spec;
 	const char *token;   /* of the attempt, in the same block; NULL: none */

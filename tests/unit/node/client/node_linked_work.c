@@ -106,6 +106,37 @@ START_TEST(it_sleeps_while_an_end_is_on_its_way)
 }
 END_TEST
 
+static void wait_fails(struct dtss_wire *wire, int to_write, uint64_t until_ns, struct dtss_time *ret_now)
+{
+	(void)wire;
+	(void)to_write;
+	(void)until_ns;
+	(void)ret_now;
+	ck_abort_msg("the node waits for the scheduler");
+}
+
+/* A refusal is checked against the stored task. In the second run, the node is closed during that check. */
+START_TEST(a_refused_end_does_not_wait)
+{
+	const struct dtss_request cancel = { .size = sizeof cancel, .type = DTSS_REQUEST_CANCEL, .u.task = work.task };
+	struct dtss_answer answer = { .size = sizeof answer };
+
+	ck_assert_int_eq(dtss_node_request(bridge.lead, bridge_now(&bridge), &cancel), 0);
+	bridge_pass(&bridge, 120000);
+	ck_assert_int_eq(dtss_node_answer(bridge.lead, &answer), 1);
+	ck_assert_uint_eq(bridge_state(&bridge, work.task), DTSS_TASK_CANCELLED);
+	ops.wait = wait_fails;
+	for (int i = 0; i < 2; i++) {
+		pass(5 * i, 1);
+		ck_assert_int_eq(dtss_node_end(program.node, bridge_now(&bridge), work.fence, NULL), DTSS_E_AGAIN);
+	}
+	if (_i == 1)
+		return;
+	pass(5, 1);
+	ck_assert_int_eq(dtss_node_end(program.node, bridge_now(&bridge), work.fence, NULL), DTSS_E_FENCED);
+}
+END_TEST
+
 static struct dtss_store_ops store_ops;
 static int unsynced, syncs;
 
@@ -196,6 +227,7 @@ Suite *suite_unit_node_linked_work(void)
 	tcase_add_test(tcase, a_refusal_counts_from_when_the_connection_was_begun);
 	tcase_add_test(tcase, its_attempt_survives_a_killed_scheduler);
 	tcase_add_test(tcase, it_sleeps_while_an_end_is_on_its_way);
+	tcase_add_loop_test(tcase, a_refused_end_does_not_wait, 0, 2);
 	tcase_add_test(tcase, a_result_shares_the_sync_of_what_came_with_it);
 	tcase_add_loop_test(tcase, it_works_on_when_its_name_was_given_away, 0, 2);
 	suite_add_tcase(suite, tcase);
