@@ -144,6 +144,8 @@ struct dtss_app {
 	int is_stuck;
 	int declines;             /* consecutive jobs without a handler */
 	struct app_survey survey; /* the last one */
+	struct hub_ask survey_ask;
+	int is_surveying; /* 1: survey_ask is in use */
 	struct app_calls submissions, queued, parked, polled, events;
 	const struct app_call *barrier; /* a submission in flight that later ones must wait for, or NULL */
 	size_t turns, in_flight, unread, unstored, unstored_bytes;

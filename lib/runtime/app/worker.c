@@ -118,24 +118,57 @@ static void app_keep_survey(struct hub_ask *ask, const struct dtss_answer *answe
 	pthread_mutex_unlock(&app->lock);
 }
 
+static void app_survey_answered(struct hub_ask *ask)
+{
+	struct dtss_app *app = ask->owner;
+
+	pthread_mutex_lock(&app->lock);
+	app->is_surveying = 0;
+	pthread_cond_broadcast(&app->changed);
+	pthread_mutex_unlock(&app->lock);
+}
+
+/* Closing waits without a limit for a thread that runs no handler, so it must end this wait. The request outlives it. */
+static void app_survey(struct dtss_app *app, uint64_t cursor)
+{
+	struct hub_ask *ask = &app->survey_ask;
+
+	pthread_mutex_lock(&app->hub->lock);
+	*ask = (struct hub_ask){ .keep = app_keep_survey, .answered = app_survey_answered, .owner = app };
+	ask->request.type = DTSS_REQUEST_LIST;
+	ask->request.u.list.after = cursor;
+	ask->request.u.list.states = 1U << DTSS_TASK_READY;
+	ask->request.u.list.limit = DTSS_LIST_MAX;
+	if (hub_begin(app->hub, ask) == 0)
+		hub_turn(app->hub);
+	else
+		app_survey_answered(ask);
+	pthread_mutex_unlock(&app->hub->lock);
+	pthread_mutex_lock(&app->lock);
+	while (app->is_surveying && !app->closing)
+		pthread_cond_wait(&app->changed, &app->lock);
+	pthread_mutex_unlock(&app->lock);
+}
+
 /*
  * The oldest jobs are assigned first, and a declined job soon returns, so a backlog of them would starve all newer jobs.
  * After a series of declines, the worker therefore reads the next page of ready jobs, and asks for those that it can run.
  */
 static void app_count_decline(struct dtss_app *app)
 {
-	struct hub_ask ask = { .keep = app_keep_survey, .owner = app };
+	uint64_t cursor;
 	int is_due;
 
 	pthread_mutex_lock(&app->lock);
 	app->declines = (app->declines + 1) % WORKER_DECLINES;
-	is_due = app->declines == 0;
-	ask.request.u.list.after = app->survey.cursor;
+	is_due = app->declines == 0 && !app->is_surveying;
+	app->is_surveying |= is_due;
+	cursor = app->survey.cursor;
 	pthread_mutex_unlock(&app->lock);
-	ask.request.u.list.states = 1U << DTSS_TASK_READY;
-	ask.request.u.list.limit = DTSS_LIST_MAX;
-	if (is_due && hub_ask(app->hub, &ask, DTSS_REQUEST_LIST) == 0)
-		(void)app_offer(app); /* After a failure, the next series tries again. */
+	if (!is_due)
+		return;
+	app_survey(app, cursor);
+	(void)app_offer(app); /* After a failure, the next series tries again. */
 }
 
 /* ---- one attempt ---- */
