@@ -50,6 +50,9 @@ extern "C" {
 DTSS_API int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
 DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
 }
+/* Nor is this variant of dtss_node_open(), which gives up waiting for the scheduler once is_cancelled(ctx) is true. */
+extern "C" DTSS_API int dtss_private_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg,
+					  struct dtss_time now, int (*is_cancelled)(void *ctx), void *ctx);
 
 namespace dtss
 {
@@ -828,6 +831,30 @@ struct vigil {
 	bool news;
 	bool stopped;         /* stop() was called during the wait. */
 	std::uint64_t waiter; /* the task of the node's handler that waits, or 0 */
+	std::thread::id thread;
+};
+
+/* Limits how long one call waits for the scheduler once a stop has begun. */
+class stop_timer
+{
+      public:
+	/* A healthy scheduler gets at least a second, so that a short stop_wait_ms does not fail ordinary calls. */
+	explicit stop_timer(std::chrono::milliseconds wait)
+	    : wait_(std::max<std::chrono::milliseconds>(wait, std::chrono::seconds(1)))
+	{
+	}
+	/* The time runs from the first call with is_stopping. A node that works again resets it. */
+	bool has_expired(bool is_stopping)
+	{
+		typedef std::chrono::steady_clock clock;
+
+		until_ = is_stopping ? std::min(until_, clock::now() + wait_) : clock::time_point::max();
+		return is_stopping && clock::now() >= until_;
+	}
+
+      private:
+	const std::chrono::milliseconds wait_;
+	std::chrono::steady_clock::time_point until_ = std::chrono::steady_clock::time_point::max();
 };
 
 /* True if the program calls attempt::decline() anywhere. Otherwise, a single handler function accepts every task. */
@@ -1060,7 +1087,7 @@ class core
 		std::uint32_t reason = DTSS_REASON_NONE;
 
 		cfg.reason = &reason;
-		rc = dtss_node_open(&node_, &cfg, dtss_now());
+		rc = open_node(cfg, hosts ? nullptr : calling_worker(absolute(location.substr(prefix))));
 		if (rc < 0) {
 			node_ = nullptr;
 			why.set(rc);
@@ -1083,23 +1110,16 @@ class core
 		keeper_ = std::thread(&core::keep, this);
 	}
 
-	/* A request for_work is given up with the work, and its outcome is then unknown. */
+	/* A request for_work is an attempt's own, from any thread. During a stop, it has a time limit, as do those of handlers. */
 	void ask(dtss_request &request, const std::function<void(const dtss_answer &)> &take, problem &why,
 		 bool for_work = false)
 	{
+		const core *worker = for_work || in_handler() ? this : calling_worker(path_);
 		std::unique_lock<std::mutex> lock(mutex_);
+		stop_timer timer(worker != nullptr ? worker->stop_wait_ : stop_wait_);
 		call c = { &take, &why, false, {} };
 
-		send(request, c);
-		while (!c.done && !(for_work && out_of_time())) {
-			if (for_work && stopped_)
-				(void)answered_.wait_until(lock, clock::time_point(give_up_at_));
-			else
-				answered_.wait(lock);
-		}
-		calls_.erase(request.token);
-		if (!c.done)
-			why.set(DTSS_E_UNKNOWN);
+		exchange(lock, request, c, worker, timer);
 		if (dtss_error_is_outage(why.code) && !for_work)
 			note_outage();
 		lock.unlock();
@@ -1114,7 +1134,7 @@ class core
 	template <class F> void wait(std::uint64_t task, F ended, problem &why)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
-		vigil v = { task, false, false, handler_task() };
+		vigil v = { task, false, false, handler_task(), std::this_thread::get_id() };
 		unsigned seconds = 0, strikes = 0;
 		int ms = 1;
 
@@ -1184,18 +1204,24 @@ class core
 		end_work(problem());
 	}
 
-	/* Calls f on the node, again while nobody answers. f holds the lock while it waits, so it is not begun without a server. */
-	template <class F> int surely(F f)
+	/* Makes a request about an attempt's steps, and repeats it during an outage. Returns 0 or an error. */
+	int surely(dtss_request &request, const std::function<void(const dtss_answer &)> &take)
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
+		stop_timer timer(stop_wait_);
 
-		give_up_at_ = clock::now() + stop_wait_;
 		for (const clock::time_point until = clock::now() + std::chrono::milliseconds(DTSS_OUTAGE_MS_MAX);;) {
-			int rc = server_is_away() ? DTSS_E_NOT_LEADER : f(node_);
+			problem why;
+			call c = { &take, &why, false, {} };
 
-			settle();
-			if ((!dtss_error_is_outage(rc) && rc != DTSS_E_FULL) || out_of_time() || clock::now() >= until)
-				return rc;
+			if (server_is_away())
+				why.set(DTSS_E_NOT_LEADER);
+			else
+				exchange(lock, request, c, this, timer);
+			const bool may_pass = dtss_error_is_outage(why.code) || why.code == DTSS_E_FULL;
+
+			if (!may_pass || timer.has_expired(stopped_) || clock::now() >= until)
+				return why.code;
 			(void)stored_.wait_for(lock, std::chrono::milliseconds(100));
 		}
 	}
@@ -1226,8 +1252,9 @@ class core
 	typedef std::map<std::uint64_t, std::uint64_t> wait_map;
 
 	bool in_handler() const;
+	static const core *calling_worker(const std::string &path);
 	void interrupt_handler();
-	void note_outage();
+	void note_outage() const;
 	std::uint64_t handler_task() const;
 	void finish(attempt *a);
 	bool store_result(attempt &a);
@@ -1246,6 +1273,56 @@ class core
 			c.why->set(rc);
 		calls_[request.token] = &c;
 		settle();
+	}
+
+	/* With the lock. Whether the calling thread waits for a task, and stop() has been called during that wait. */
+	bool in_stopped_wait() const
+	{
+		return stopped_ && std::any_of(vigils_.begin(), vigils_.end(), [](const vigil *v) {
+			       return v->stopped && v->thread == std::this_thread::get_id();
+		       });
+	}
+
+	/*
+	 * Sends a request, and releases the lock until the response arrives. worker is the node whose stop the request would delay,
+	 * or null. If the timer expires first, the request fails, although the scheduler may still execute it.
+	 */
+	void exchange(std::unique_lock<std::mutex> &lock, dtss_request &request, call &c, const core *worker,
+		      stop_timer &timer)
+	{
+		send(request, c);
+		while (!c.done) {
+			const bool is_stopping = (worker != nullptr && worker->stopped_) || in_stopped_wait();
+
+			if (timer.has_expired(is_stopping))
+				break;
+			if (worker != nullptr || is_stopping) /* The stop of another node does not wake this thread. */
+				(void)answered_.wait_for(lock, std::chrono::milliseconds(100));
+			else
+				answered_.wait(lock);
+		}
+		calls_.erase(request.token);
+		if (!c.done && in_stopped_wait()) {
+			c.why->set(DTSS_E_CLOSED, "the node was stopped, and the scheduler is not responding");
+			interrupt_handler();
+		} else if (!c.done) {
+			c.why->set(DTSS_E_UNKNOWN);
+		}
+	}
+
+	/* worker is as for exchange(). */
+	int open_node(const dtss_node_config &cfg, const core *worker)
+	{
+		if (worker == nullptr)
+			return dtss_node_open(&node_, &cfg, dtss_now());
+		stop_timer timer(worker->stop_wait_);
+		std::function<bool()> is_cancelled = [&] { return timer.has_expired(worker->stopped_); };
+		auto relay = [](void *ctx) -> int { return (*static_cast<std::function<bool()> *>(ctx))(); };
+		const int rc = dtss_private_open(&node_, &cfg, dtss_now(), relay, &is_cancelled);
+
+		if (rc < 0 && is_cancelled())
+			worker->note_outage();
+		return rc;
 	}
 
 	void store_ends()
@@ -1495,9 +1572,6 @@ class core
 	{
 		struct dtss_node_info info = {};
 
-		(void)dtss_node_step(node_, dtss_now());
-		settle();
-		ring(); /* The keeper tells the workers what that step has brought. */
 		dtss_node_info(node_, &info);
 		return info.state == DTSS_NODE_RECOVERING;
 	}
@@ -1649,7 +1723,8 @@ class core
 	int bell_[2];
 	std::uint64_t fd_serial_; /* the keeper sleeps on that descriptor, */
 	std::uint64_t due_;       /* and until then */
-	bool closing_, stopped_;
+	bool closing_;
+	std::atomic<bool> stopped_;   /* It changes under the lock, but the other nodes of a handler read it too. */
 	std::vector<attempt *> ends_; /* These are owned, and wait until their outcomes are stored. */
 	unsigned working_;
 	std::chrono::milliseconds stop_wait_{};
@@ -1910,19 +1985,74 @@ class attempt : public detail::declinable<attempt>
 		const std::uint64_t stall_ns_;
 	};
 
+	/* With book_mutex_. Reads the stored steps, unless they are known. */
+	int read_book()
+	{
+		dtss_request request = dtss_request();
+		auto take = [this](const dtss_answer &answer) {
+			book_.assign(static_cast<const char *>(answer.u.log.data), answer.u.log.len);
+			book_stored_ = answer.u.log.ended ? 0 : book_.size(); /* An earlier attempt has ended. */
+			book_is_known_ = true;
+		};
+
+		request.type = DTSS_REQUEST_LOG_READ;
+		request.u.log_read.task.v = task_;
+		request.u.log_read.chunk.stream = DTSS_LOG_STEPS;
+		request.u.log_read.chunk.len = DTSS_STEPS_BYTES_MAX;
+		return book_is_known_ ? 0 : core_.surely(request, take);
+	}
+
+	/* With book_mutex_. Returns 1 and the value if the step is complete, 0 if it is not, or an error. */
+	int find_step(const std::string &name, std::string &value)
+	{
+		int rc = read_book();
+		dtss_step found;
+
+		for (std::size_t at = 0, used = 0; rc >= 0 && at < book_.size(); at += used) {
+			rc = dtss_step_decode(book_.data() + at, book_.size() - at, &found, &used);
+			if (rc >= 0 && std::strcmp(found.name, name.c_str()) == 0) {
+				value.assign(static_cast<const char *>(found.value), found.value_len);
+				return 1;
+			}
+		}
+		return rc;
+	}
+
+	/* Stores a step, unless it is complete already. dtss_node_record() would hold the core's lock while it waits. */
+	int append_step(const std::string &name, const std::string &value)
+	{
+		const dtss_step added = { name.c_str(), value.data(), value.size() };
+		std::lock_guard<std::mutex> lock(book_mutex_);
+		std::string bytes;
+
+		if (added.name[0] == '\0' || std::strlen(added.name) > DTSS_NAME_LEN_MAX)
+			return DTSS_E_INVALID;
+		if (value.size() > DTSS_STEP_VALUE_LEN_MAX)
+			return DTSS_E_TOO_BIG;
+		int rc = find_step(name, bytes);
+
+		if (rc != 0)
+			return std::min(rc, 0);
+		bytes.resize(dtss_step_encode(&added, nullptr, 0));
+		if (book_.size() + bytes.size() > DTSS_STEPS_BYTES_MAX)
+			return DTSS_E_TOO_BIG;
+		(void)dtss_step_encode(&added, &bytes[0], bytes.size());
+		book_ += bytes;
+		bytes = book_.substr(book_stored_);
+		dtss_request request = append_request(DTSS_LOG_STEPS, book_stored_, bytes);
+
+		rc = core_.surely(request, detail::ignore);
+		book_stored_ = book_.size();
+		book_is_known_ = rc == 0; /* A failed append may have been stored, so the steps are read again. */
+		return rc;
+	}
+
 	int recall(const std::string &name, std::string &value)
 	{
 		const stall_watch watch(*this);
+		std::lock_guard<std::mutex> lock(book_mutex_);
 
-		return core_.surely([&](dtss_node *node) {
-			const void *bytes;
-			size_t len;
-			int rc = dtss_node_recall(node, dtss_now(), fence_, name.c_str(), &bytes, &len);
-
-			if (rc == 1)
-				value.assign(static_cast<const char *>(bytes), len);
-			return rc;
-		});
+		return find_step(name, value);
 	}
 
 	/* This step is recorded first. It tells the steps of this release from those of 0.2, which had no enclosing names. */
@@ -1934,17 +2064,9 @@ class attempt : public detail::declinable<attempt>
 	int record(const std::string &name, const std::string &value)
 	{
 		const stall_watch watch(*this);
-		std::string ignored;
-		int rc = name == scoped_mark() ? 1 : recall(scoped_mark(), ignored);
+		const int rc = name == scoped_mark() ? 0 : append_step(scoped_mark(), "");
 
-		if (rc == 0)
-			rc = record(scoped_mark(), "");
-		if (rc >= 0)
-			rc = core_.surely([&](dtss_node *node) {
-				return dtss_node_record(node, dtss_now(), fence_, name.c_str(), value.data(),
-							value.size());
-			});
-		return rc == DTSS_E_STATE ? 0 : rc; /* It was recorded, but the response was lost. */
+		return rc < 0 ? rc : append_step(name, value);
 	}
 
 	/* Like recall(), but a value that release 0.2 stored under a nested step's own name goes to the first step that asks. */
@@ -2074,6 +2196,10 @@ class attempt : public detail::declinable<attempt>
 	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
 	std::map<std::string, unsigned> uses_;
 	std::uint64_t logged_ = 0;
+	std::mutex book_mutex_;       /* protects the next three, and is taken before the core's lock */
+	std::string book_;            /* the completed steps of this and earlier attempts, encoded */
+	std::size_t book_stored_ = 0; /* the bytes of those that this attempt has stored */
+	bool book_is_known_ = false;
 	/* The core uses the rest under its lock, after the handler has returned. */
 	problem append_error_;
 	detail::call append_ = { nullptr, &append_error_, false, {} };
@@ -2090,6 +2216,14 @@ inline bool core::in_handler() const
 	return current_attempt() != nullptr && &current_attempt()->core_ == this;
 }
 
+/* Returns the node whose handler the calling thread runs, if that node uses the store at this path; or nullptr. */
+inline const core *core::calling_worker(const std::string &path)
+{
+	const attempt *a = current_attempt();
+
+	return a != nullptr && !path.empty() && path == a->core_.path() ? &a->core_ : nullptr;
+}
+
 inline std::uint64_t core::handler_task() const
 {
 	return in_handler() ? current_attempt()->task() : 0;
@@ -2102,10 +2236,9 @@ inline void core::interrupt_handler()
 }
 
 /* An outage of another store is an ordinary failure of the task. */
-inline void core::note_outage()
+inline void core::note_outage() const
 {
-	if (in_handler() ||
-	    (current_attempt() != nullptr && !path_.empty() && path_ == current_attempt()->core_.path()))
+	if (in_handler() || calling_worker(path_) != nullptr)
 		current_attempt()->outage_ = true;
 }
 

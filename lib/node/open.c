@@ -4,6 +4,7 @@
 #include "codec/scan.h"
 #include "core/driver.h"
 #include "node/features.h"
+#include "node/worker/tune.h"
 
 /* Commands in a shared store are for agents, unless a program says that it takes them. One more tag is for its release. */
 static void node_open_tags(struct dtss_node *n)
@@ -173,7 +174,8 @@ static void node_open_tell(const struct dtss_node *n, const struct dtss_node_con
 		cut_text(c->message, c->message_cap, n->store_info.problem);
 }
 
-int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
+int dtss_private_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now,
+		      int (*is_cancelled)(void *ctx), void *ctx)
 {
 	struct dtss_node_config c = { .size = sizeof c };
 	struct dtss_node *n = NULL;
@@ -200,8 +202,11 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	rc = node_own(n);
 	if (rc == 0)
 		rc = node_open_config(n);
+	n->linked->is_cancelled = is_cancelled;
+	n->linked->cancel_ctx = ctx;
 	if (rc == 0)
 		rc = node_features_start(n, now);
+	n->linked->is_cancelled = NULL;
 	if (rc == 0 && c.wire == NULL)
 		rc = node_open_load(n, now);
 	if (rc < 0) {
@@ -211,6 +216,11 @@ int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *c
 	}
 	*ret_node = n;
 	return 0;
+}
+
+int dtss_node_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now)
+{
+	return dtss_private_open(ret_node, cfg, now, NULL, NULL);
 }
 
 void dtss_node_close(struct dtss_node *node)

@@ -326,7 +326,7 @@ static void node_linked_wait(struct dtss_node *n, uint64_t until_ns, struct dtss
 /* Who waits by a descriptor of his own does not see when there is room to write again, and looks. */
 uint64_t node_linked_next_ns(const struct dtss_node *n)
 {
-	if (n->linked->dialing)
+	if (n->linked->dialing || n->linked->is_cancelled != NULL)
 		return n->awake_ns + LINKED_DIAL_LOOK_MS * NS_PER_MS;
 	if (n->linked->state == LINKED_AWAY)
 		return n->linked->again_ns;
@@ -363,7 +363,8 @@ int node_linked_join(struct dtss_node *n, struct dtss_time now)
 	const struct node_linked *l = n->linked;
 
 	while (l->state != LINKED_HERE && !linked_final(l->error) && node_patient(n, &p))
-		;
+		if (l->is_cancelled != NULL && l->is_cancelled(l->cancel_ctx))
+			break;
 	n->dirty = 1;
 	if (l->state == LINKED_HERE)
 		return 0;

@@ -64,6 +64,9 @@ struct node_linked {
 	int watch_failed;     /* 1: the last watch for completions has failed */
 	uint64_t watch_after; /* ... after this one */
 	uint64_t onces;       /* requests that are to be done once, so far */
+
+	int (*is_cancelled)(void *ctx); /* NULL, except during dtss_private_open() */
+	void *cancel_ctx;
 };
 
 int node_linked_open(struct dtss_node *n, struct dtss_time now);

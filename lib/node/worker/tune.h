@@ -10,6 +10,12 @@
  * the caller has not passed.
  */
 
+/*
+ * Like dtss_node_open(), but polls is_cancelled(ctx) while it waits for a scheduler. Once that returns nonzero, the open fails
+ * as it does after DTSS_LINK_PATIENCE_MS. is_cancelled may be NULL.
+ */
+DTSS_API int dtss_private_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg, struct dtss_time now,
+			       int (*is_cancelled)(void *ctx), void *ctx);
 /* Replaces the worker's tags; the release tags are added. The array is borrowed until the next call or until the node is closed. */
 DTSS_API void dtss_private_retag(struct dtss_node *n, struct dtss_time now, const char *const *tags, size_t count);
 /* Saves the scheduler a commit for each brief attempt of a client: see agent_delay_starts(). Call it before the first take. */

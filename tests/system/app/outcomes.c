@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* The C worker of outcomes.py and silence.py. Usage: [STOP_MS=N] app-outcomes ADDRESS */
+/* The C worker of outcomes.py, silence.py and stopping.py. Usage: [STOP_MS=N] app-outcomes ADDRESS */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,6 +24,37 @@ static int deaf(struct dtss_job *job, void *ctx)
 		return dtss_job_fail(job, dtss_app_error());
 	(void)remove(payload);
 	return dtss_job_set_result(job, "done", 4);
+}
+
+/* See stopping.py. An app has no log, and no call runs a step's work, so both of those record a second step. */
+static int call(struct dtss_job *job, void *ctx)
+{
+	const char *what = dtss_job_payload(job, NULL);
+	const int records = strcmp(what, "record") == 0 || strcmp(what, "log") == 0;
+	FILE *begun;
+	void *input = NULL;
+	int rc = records ? dtss_job_record(job, "first", "", 0) : 0;
+
+	(void)ctx;
+	if (rc < 0 || (begun = fopen(what, "w")) == NULL || fclose(begun) != 0)
+		return 2;
+	while (access("gate", F_OK) != 0)
+		(void)poll(NULL, 0, 10);
+	(void)remove(what);
+	if (records)
+		rc = dtss_job_record(job, "second", "", 0);
+	else if (strcmp(what, "recall") == 0)
+		rc = dtss_job_recall(job, "first", NULL, NULL);
+	else if (strcmp(what, "progress") == 0)
+		rc = dtss_job_progress(job, 1, 2, NULL);
+	else if (strcmp(what, "input") == 0)
+		rc = dtss_job_input(job, 0, &input, NULL);
+	else if (strcmp(what, "submit") == 0)
+		rc = dtss_app_submit(dtss_job_app(job), "end", "now", 3, NULL, NULL);
+	else
+		rc = dtss_app_wait(dtss_job_app(job), (dtss_task_id){ 1 }, -1);
+	free(input);
+	return rc < 0;
 }
 
 static int end(struct dtss_job *job, void *ctx)
@@ -53,7 +84,8 @@ int main(int argc, char **argv)
 	struct dtss_app *app;
 
 	if (argc < 2 || dtss_app_open(&app, argv[1], NULL) < 0 || dtss_app_handle(app, "end", end, NULL) < 0 ||
-	    dtss_app_handle(app, "deaf", deaf, NULL) < 0 || dtss_app_start(app, 16) < 0) {
+	    dtss_app_handle(app, "deaf", deaf, NULL) < 0 || dtss_app_handle(app, "call", call, NULL) < 0 ||
+	    dtss_app_start(app, 16) < 0) {
 		(void)fprintf(stderr, "%s\n", dtss_app_error());
 		return 1;
 	}

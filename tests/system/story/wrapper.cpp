@@ -3,11 +3,12 @@
  *      PATH work N                      works on N tasks at a time until its standard input ends
  *      PATH do NAME COUNT ATTEMPTS      submits so many, with the payloads 0, 1, ..., and says what they leave
  *      PATH cancel                      one that goes on until it is told to stop
- *      PATH outcomes                    is the worker of tests/system/app/outcomes.py and silence.py
+ *      PATH outcomes                    is the worker of tests/system/app/outcomes.py, silence.py and stopping.py
  *      PATH check NAME                  runs one of the C++ scenarios of wrapper_checks.hpp */
 #include <dtss.hpp>
 #include <chrono>
 #include <fstream>
+#include <future>
 #include <iostream>
 #include "wrapper_checks.hpp"
 
@@ -147,6 +148,38 @@ static void deaf(dtss::attempt &a)
 	a.result("done");
 }
 
+/* See stopping.py. */
+static void call(dtss::node &jobs, dtss::attempt &a)
+{
+	const std::string what = a.payload();
+	auto pass_gate = [&what] {
+		for (note(what.c_str(), ""); !std::ifstream("gate"); nap())
+			;
+		std::remove(what.c_str());
+		return std::string();
+	};
+	auto nothing = [] { return ""; };
+
+	if (what == "log")
+		a.step("repeated", nothing);
+	if (what == "record")
+		a.step("step", pass_gate);
+	else
+		pass_gate();
+	if (what == "recall" || what == "log")
+		a.step("repeated", nothing);
+	if (what == "progress")
+		a.progress(1, 2);
+	if (what == "input")
+		a.dependency_results();
+	if (what == "submit")
+		jobs.submit({ "end", "now-succeed" });
+	if (what == "wait")
+		jobs.wait(1);
+	if (what == "thread")
+		std::async(std::launch::async, [&jobs] { jobs.wait(1); }).get();
+}
+
 static void end(dtss::node &jobs, dtss::attempt &a)
 {
 	auto has = [&a](const char *word) { return a.payload().find(word) != std::string::npos; };
@@ -190,7 +223,11 @@ int main(int, char **argv)
 		while (std::getline(std::cin, line))
 			;
 	} else if (what == "outcomes") {
-		jobs.work(16, [&jobs](dtss::attempt &a) { a.name() == "deaf" ? deaf(a) : end(jobs, a); });
+		jobs.work(16, [&jobs](dtss::attempt &a) {
+			if (a.name() == "call")
+				return call(jobs, a);
+			a.name() == "deaf" ? deaf(a) : end(jobs, a);
+		});
 		while (std::getline(std::cin, line))
 			;
 	} else if (what == "eta") {

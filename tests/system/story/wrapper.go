@@ -121,6 +121,42 @@ func end(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
 		"snooze": dtss.Snooze(time.Hour)}[how]
 }
 
+// call is the handler of tests/system/app/stopping.py.
+func call(ctx context.Context, a *dtss.Attempt) (_ []byte, err error) {
+	what := string(a.Payload)
+	nothing := func() (int, error) { return 0, nil }
+	passGate := func() (int, error) {
+		for note(what, ""); ; time.Sleep(time.Millisecond) {
+			if _, err := os.Stat("gate"); err == nil {
+				return 0, os.Remove(what)
+			}
+		}
+	}
+	if what == "record" {
+		_, err = dtss.Step(ctx, "step", passGate)
+		return nil, err
+	}
+	if what == "log" {
+		_, err = dtss.Step(ctx, "repeated", nothing)
+		check(err)
+	}
+	_, err = passGate()
+	check(err)
+	switch what {
+	case "recall", "log":
+		_, err = dtss.Step(ctx, "repeated", nothing)
+	case "progress":
+		err = a.Progress(1, 2, "")
+	case "input":
+		_, err = jobs.Result(ctx, 2)
+	case "submit":
+		_, err = jobs.Submit(ctx, dtss.Task{Name: "end"})
+	case "wait":
+		_, err = jobs.Wait(ctx, 1)
+	}
+	return nil, err
+}
+
 func work(ctx context.Context, jobs *dtss.Jobs, n int, handle dtss.Handler) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
@@ -173,7 +209,12 @@ func main() {
 	case "work":
 		work(ctx, jobs, numbers[0], handlers.Handle)
 	case "outcomes":
-		work(ctx, jobs, 16, end)
+		work(ctx, jobs, 16, func(ctx context.Context, a *dtss.Attempt) ([]byte, error) {
+			if a.Name == "call" {
+				return call(ctx, a)
+			}
+			return end(ctx, a)
+		})
 	case "eta":
 		eta(ctx, jobs)
 	case "cancel":

@@ -122,7 +122,25 @@ async def blocking(payload):
     return deaf(payload)
 
 
+def call(payload):
+    """See stopping.py."""
+    def pass_gate():
+        note(what)
+        until(Path("gate").exists)
+        os.remove(what)
+
+    what = payload.decode()
+    if what == "record":
+        q.step(name="step")(pass_gate)()
+        return
+    pass_gate()
+    {"recall": q.step(name="step")(lambda: None), "log": lambda: print("a line", file=sys.stderr),
+     "progress": lambda: dtss.current().progress(1, 2), "input": lambda: q.job(2, raw=True).result(),
+     "submit": lambda: greet.submit(b""), "wait": lambda: q.job(1).result()}[what]()
+
+
 def outcomes(runner, *_):
+    q.task(name="call", raw=True)(call)
     q.task(name="end", raw=True)(end)
     q.task(name="deaf", raw=True)(blocking if "async" in sys.argv else deaf)
     stop_ms = int(os.environ.get("STOP_MS", 10))

@@ -338,6 +338,20 @@ START_TEST(workers_lose_no_time_through_a_silence)
 }
 END_TEST
 
+static const char *const outages[] = { "the_scheduler_goes_silent", "the_scheduler_dies",
+				       "the_check_of_a_refused_outcome_gets_no_response",
+				       "the_search_for_other_jobs_gets_no_response" };
+
+START_TEST(workers_stop_in_time_during_an_outage)
+{
+	char command[256];
+
+	(void)snprintf(command, sizeof command, "python3 -B \"$DTSS_SOURCE\"/tests/system/app/stopping.py %s",
+		       outages[_i]);
+	outside_ok(command, "");
+}
+END_TEST
+
 Suite *suite_story_wrappers(void)
 {
 	Suite *s = suite_create("story_wrappers");
@@ -361,6 +375,7 @@ Suite *suite_story_wrappers(void)
 	tcase_add_loop_test(t, all_workers_reach_the_same_outcomes_from_the_same_facts, 0,
 			    sizeof worker_kinds / sizeof worker_kinds[0]);
 	tcase_add_loop_test(t, workers_lose_no_time_through_a_silence, 0, sizeof silences / sizeof silences[0]);
+	tcase_add_loop_test(t, workers_stop_in_time_during_an_outage, 0, sizeof outages / sizeof outages[0]);
 	tcase_add_test(t, the_command_line_takes_the_same_address);
 	suite_add_tcase(s, t);
 	return s;
