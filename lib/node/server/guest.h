@@ -23,9 +23,11 @@ struct guest_assigns {
 	struct guest_assign *first;
 	struct guest_assign *last;
 	size_t count;
-	uint64_t highest_fence;   /* of all for this link */
-	uint64_t first_heartbeat; /* the number of the first that came over it */
-	uint64_t held_seq;        /* Nothing is sent until this event is stored; 0: no longer. */
+	uint64_t highest_fence;        /* of all for this link */
+	uint64_t first_heartbeat;      /* the number of the first that came over it */
+	uint64_t held_seq;             /* Nothing is sent until this event is stored; 0: no longer. */
+	struct dtss_guest *next_held;  /* in node_guests.held, while held_seq is not 0 */
+	struct dtss_guest **held_link; /* the pointer to this guest in that list */
 };
 
 enum guest_news {
@@ -80,6 +82,7 @@ struct node_guests {
 	struct dtss_guest *list;
 	struct dtss_guest *ready;
 	struct dtss_guest *ready_last;
+	struct dtss_guest *held;    /* those whose assignments wait for a commit */
 	struct node_queue watchers; /* requests for what has not happened yet */
 	struct map workers;         /* those that were welcomed, by the names of their workers */
 	struct map agents;          /* by name and incarnation */

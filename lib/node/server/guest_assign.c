@@ -87,16 +87,36 @@ int node_guest_stop(struct dtss_guest *guest, const struct dtss_message *message
 			       message); /* Without room in the queue it overtakes, so that its task does not start. */
 }
 
+static void guest_hold_end(struct dtss_guest *guest)
+{
+	struct guest_assigns *q = &guest->assigns;
+
+	if (q->held_seq == 0)
+		return;
+	q->held_seq = 0;
+	*q->held_link = q->next_held;
+	if (q->next_held != NULL)
+		q->next_held->assigns.held_link = q->held_link;
+}
+
 /* The engine's repeats wait behind all its uncommitted actions, and those may include a newer assignment for this worker. */
 void node_guest_assigns_hold(struct dtss_guest *guest)
 {
 	struct dtss_node *n = guest->node;
+	struct node_guests *g = n->guests;
+	struct guest_assigns *q = &guest->assigns;
 
 	if (n->quiet || snapshot_seq(n->sched) <= n->stored)
 		return;
-	guest->assigns.held_seq = snapshot_seq(n->sched);
-	if (n->guests->held_seq == 0)
-		n->guests->held_seq = guest->assigns.held_seq;
+	guest_hold_end(guest);
+	q->held_seq = snapshot_seq(n->sched);
+	q->held_link = &g->held;
+	q->next_held = g->held;
+	if (g->held != NULL)
+		g->held->assigns.held_link = &q->next_held;
+	g->held = guest;
+	if (g->held_seq == 0)
+		g->held_seq = q->held_seq;
 }
 
 void node_guest_assigns_release(struct dtss_node *n)
@@ -111,11 +131,12 @@ void node_guest_assigns_release(struct dtss_node *n)
 	if (stored < g->held_seq)
 		return;
 	g->held_seq = 0;
-	for (struct dtss_guest *guest = g->list; guest != NULL; guest = guest->next) {
+	for (struct dtss_guest *guest = g->held, *next; guest != NULL; guest = next) {
 		const uint64_t seq = guest->assigns.held_seq;
 
+		next = guest->assigns.next_held;
 		if (seq <= stored) {
-			guest->assigns.held_seq = 0;
+			guest_hold_end(guest);
 			node_guest_assigns_flush(guest);
 		} else if (g->held_seq == 0 || seq < g->held_seq) {
 			g->held_seq = seq;
@@ -136,6 +157,7 @@ void node_guest_assigns_flush(struct dtss_guest *guest)
 
 void node_guest_assigns_fini(struct dtss_guest *guest)
 {
+	guest_hold_end(guest);
 	while (guest->assigns.first != NULL)
 		guest_assign_remove(guest, &guest->assigns.first);
 }

@@ -6,6 +6,7 @@
 #include <dtss.h>
 #include "codec/wire.h"
 #include "link/hello.h"
+#include "node/server/guest.h"
 #include "support/store/gate_store.h"
 
 Suite *suite_unit_node_guest_agent(void);
@@ -278,8 +279,42 @@ START_TEST(a_full_fleet_leaves_room_for_programs)
 	for (int i = 0; i <= DTSS_GUESTS_MAX; i++) {
 		snprintf(name, sizeof name, "w%d", i);
 		ck_assert_int_eq(beat(dial(), name, 1, 1), i < DTSS_GUESTS_MAX ? 0 : DTSS_E_FULL);
+		(void)dtss_guest_next(
+			node); /* A server does this after each step, which examines all links with output. */
 	}
 	ck_assert_int_eq(hello(dial()), 0);
+}
+END_TEST
+
+/* Otherwise the start of a fleet would take quadratic time. A walk through all links would follow the invalid pointer. */
+START_TEST(a_new_agent_costs_no_walk_through_all_links)
+{
+	struct dtss_guest *oldest = join(5, 1);
+
+	oldest->next = (struct dtss_guest *)(uintptr_t)sizeof(void *);
+	ck_assert_int_eq(beat(dial(), "b", 1, 1), 0);
+	ck_assert_uint_eq(node->guests->held_seq, 0);
+	oldest->next = NULL;
+}
+END_TEST
+
+START_TEST(links_may_close_while_they_wait_for_a_commit)
+{
+	static const char *const names[] = { "b", "c", "d" };
+	struct dtss_guest *guests[3];
+
+	gate->shut = 1;
+	for (int i = 0; i < 3; i++) {
+		guests[i] = dial();
+		ck_assert_int_eq(beat(guests[i], names[i], 1, 1), 0);
+		ck_assert_uint_ne(guests[i]->assigns.held_seq, 0);
+	}
+	dtss_guest_close(guests[_i], now, DTSS_GUEST_AWAY);
+	gate->shut = 0;
+	settle();
+	for (int i = 0; i < 3; i++)
+		ck_assert(i == _i || guests[i]->assigns.held_seq == 0);
+	ck_assert_ptr_null(node->guests->held);
 }
 END_TEST
 
@@ -321,6 +356,8 @@ Suite *suite_unit_node_guest_agent(void)
 	tcase_add_test(tcase, a_program_of_its_name_does_not_get_its_answers);
 	tcase_add_test(tcase, a_link_speaks_for_one_incarnation);
 	tcase_add_test(tcase, a_full_fleet_leaves_room_for_programs);
+	tcase_add_test(tcase, a_new_agent_costs_no_walk_through_all_links);
+	tcase_add_loop_test(tcase, links_may_close_while_they_wait_for_a_commit, 0, 3);
 	tcase_add_test(tcase, a_stop_overtakes_only_newer_assignments_and_replaces_its_own);
 	suite_add_tcase(suite, tcase);
 	return suite;
