@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 static void print_setup(const struct dtss_sim_config *cfg, const struct dtss_sim_result *result)
@@ -83,7 +84,8 @@ static int tell_smaller(const struct tool *t, const struct violation *v, const s
 {
 	struct dtss_sim_result result = { .size = sizeof result };
 	struct dtss_sim_config smaller = { .size = sizeof smaller };
-	uint64_t until = now_ms() + SHRINK_SECONDS_MAX * 1000;
+	/* The limit counts CPU time, so that a busy machine finds the same run as an idle one. */
+	const clock_t until = clock() + SHRINK_SECONDS_MAX * CLOCKS_PER_SEC;
 	uint32_t runs = 0;
 	struct dtss_sim *sim;
 	size_t before;
@@ -97,7 +99,7 @@ static int tell_smaller(const struct tool *t, const struct violation *v, const s
 	do {
 		rc = dtss_sim_shrink(sim, 20);
 		runs += 20;
-	} while (rc == 1 && now_ms() < until && runs < SHRINK_RUNS_MAX && !interrupted());
+	} while (rc == 1 && clock() < until && runs < SHRINK_RUNS_MAX && !interrupted());
 	if (rc < 0)
 		return -1;
 	dtss_sim_result(sim, &result);

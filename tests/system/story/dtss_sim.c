@@ -199,7 +199,8 @@ START_TEST(an_interrupted_run_goes_on_and_adds_up)
 	ck_assert_int_eq(run(output, "$S run --seeds 60 --brief --plain --resume state | tail -1"), 0);
 	ck_assert_str_eq(output, whole); /* there is nothing left to do */
 	ck_assert_int_eq(run(output, "$S run --seeds 100000 --brief --resume long >said & "
-				     "pid=$!; sleep 1; kill -INT $pid; wait $pid; echo $?; grep -c '^sum ' long"),
+				     "pid=$!; until [ -e long ]; do sleep 0.01; done; " /* It now handles SIGINT. */
+				     "kill -INT $pid; wait $pid; echo $?; grep -c '^sum ' long"),
 			 0);
 	ck_assert_str_eq(output, "0\n1\n");
 }
