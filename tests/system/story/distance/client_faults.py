@@ -10,12 +10,14 @@ LINES = 40000
 
 
 class Line(Proxy):
-    """Breaks each connection after cut_bytes of responses, or refuses the first request with certain bytes."""
+    """Breaks each connection after cut_bytes of responses, or refuses the first request with certain bytes.
 
-    chunk = 4096
+    The cut is exact, because the sizes of reads depend on the machine's load. api_clients leaves out the connection
+    with which dtss probes a scheduler whose first response takes a second.
+    """
 
     def __init__(self, target, cut_bytes=None, refuses=None):
-        self.cut_bytes, self.refuses, self.received = cut_bytes, refuses, {}
+        self.cut_bytes, self.refuses, self.received, self.api_clients = cut_bytes, refuses, {}, set()
         super().__init__(target)
 
     def allows(self, data, client, is_request):
@@ -24,10 +26,15 @@ class Line(Proxy):
             client.sendall(b"HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
             return False
         if is_request:
+            if b" /api/" in data:
+                self.api_clients.add(client)
             return True
-        if self.cut_bytes and self.received.get(client, 0) >= self.cut_bytes:
+        before = self.received.get(client, 0)
+        if self.cut_bytes and before + len(data) > self.cut_bytes:
+            self.received[client] = self.cut_bytes
+            client.sendall(data[:self.cut_bytes - before])
             return False
-        self.received[client] = self.received.get(client, 0) + len(data)
+        self.received[client] = before + len(data)
         return True
 
 
@@ -78,7 +85,7 @@ def parallel_reads_print_the_same():
         same(out, "".join(scheduler.spawn(*command, task).finish(None)[0] for task in ids))
         same(err.count("there is no task 999"), 1)
         same(err.count("task 3 wrote to stderr"), int("--stderr" not in command and "--json" not in command))
-        assert 1 < line.connections <= 8, f"{command} opened {line.connections} connections"
+        assert 1 < len(line.api_clients) <= 8, f"{command} used {len(line.api_clients)} connections"
 
 
 def a_failed_prefetch_is_repeated():

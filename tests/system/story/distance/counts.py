@@ -18,7 +18,8 @@ LIMITS = {"run": 12, "logs": 10, "array-200": 15, "array-1000": 40, "dependencie
 
 set_wait_limit(240)
 with cleanup:
-    at = Installation(cleanup, start_postgres(cleanup))
+    # A late renewal would make the scheduler connect and load again, which would count too.
+    at = Installation(cleanup, start_postgres(cleanup), config="lead_ms = 600000\n")
     for name, limit in LIMITS.items():
         result = OPERATIONS[name](at)
         count = len(result.trips) - result.background

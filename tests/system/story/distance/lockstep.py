@@ -30,9 +30,11 @@ class Programs:
         return [pid for pid in pids if self.owns(pid) and pid != os.getpid()]
 
     def owns(self, pid):
-        if pid not in self.is_ours:
-            self.is_ours[pid] = pid > 1 and self.owns(int(read(f"/proc/{pid}/stat").rpartition(b")")[2].split()[1]))
-        return self.is_ours[pid]
+        """A process that has exited since the listing is ignored, because on a busy machine most scans meet one."""
+        with contextlib.suppress(OSError):
+            if pid not in self.is_ours:
+                self.is_ours[pid] = pid > 1 and self.owns(int(read(f"/proc/{pid}/stat").rpartition(b")")[2].split()[1]))
+        return self.is_ours.get(pid, False)
 
     def sleepers(self):
         """Return the context switches of each thread, or None if one of them has work."""

@@ -42,11 +42,11 @@ def count_background(trips):
 class Installation:
     """A scheduler that reaches a new schema through a proxy, an agent, a Python worker and a finished workflow run."""
 
-    def __init__(self, site, postgres, round_trip_ms=0, keep="forever"):
+    def __init__(self, site, postgres, round_trip_ms=0, keep="forever", config=""):
         self.site, self.postgres = site, postgres
         self.sql("DROP SCHEMA IF EXISTS dtss CASCADE")
         self.proxy = PostgresProxy(postgres, round_trip_ms, site)
-        self.scheduler = Scheduler("postgres:" + self.proxy.conninfo, f"keep = {keep}\n", site=site)
+        self.scheduler = Scheduler("postgres:" + self.proxy.conninfo, f"keep = {keep}\n{config}", site=site)
         until(self.scheduler.leads, "the scheduler leads")
         self.dtss = self.scheduler.dtss
         self.scheduler.agent("agent", "--slots", 8, "--queues", "default")
