@@ -97,7 +97,6 @@ struct node {
 	pid_t pid;  /* 0: it does not run */
 	int net;    /* a descriptor of its network namespace, or -1 */
 	int doomed; /* it kills itself at an fsync */
-	int64_t started_ms;
 };
 
 /* A line of a job. */
@@ -152,6 +151,7 @@ void host_path(const struct chaos *c, const char *name, char path[CHAOS_PATH_MAX
 char *host_text(const char *path, size_t *ret_len); /* malloc'd, with a NUL; empty when there is no such file */
 void host_write(const struct chaos *c, const char *name, const char *text);
 pid_t host_spawn(const struct chaos *c, const struct node *node, char *const argv[], char *const env[], int nobody);
+int host_blocks_sigterm(pid_t pid); /* dtssd and the agent do so once they can shut down in order. */
 int host_descriptors(pid_t pid);
 pid_t host_child(pid_t parent, const char *name);                   /* 0: it has none of that name */
 unsigned host_left(const struct chaos *c, char *names, size_t cap); /* processes of ours that live */
@@ -181,7 +181,7 @@ struct call {
 	enum outcome outcome; /* FAIL: it was never sent, or refused */
 	json_t *json;
 };
-void call_init(struct call *call, const struct chaos *c);
+void call_init(struct call *call, const struct chaos *c, long timeout_ms);
 void call_fini(struct call *call);
 void call_make(const struct chaos *c, struct call *call, const char *method, const char *path, const char *body);
 const char *text_of(const json_t *object, const char *member); /* "" */
@@ -199,6 +199,7 @@ unsigned history_plan(struct chaos *c, struct plan *plan);             /* takes 
 /* client.c, nemesis.c */
 void clients_start(struct chaos *c);
 void clients_join(struct chaos *c);
+void watch_start(struct chaos *c); /* Records when the machine stands still, until watch_join(). */
 void watch_join(struct chaos *c);
 void nemesis_run(struct chaos *c);
 

@@ -237,11 +237,16 @@ static void *watch_run(void *ctx)
 	return NULL;
 }
 
-void clients_start(struct chaos *c)
+void watch_start(struct chaos *c)
 {
-	c->over = c->judged = 0;
+	c->judged = 0;
 	if (pthread_create(&c->watch, NULL, watch_run, c) != 0)
 		fatal("no thread");
+}
+
+void clients_start(struct chaos *c)
+{
+	c->over = 0;
 	for (unsigned i = 0; i < CHAOS_CLIENTS; i++) {
 		struct client *k = calloc(1, sizeof *k);
 
@@ -250,7 +255,7 @@ void clients_start(struct chaos *c)
 		k->c = c;
 		k->number = i;
 		k->random = c->options.seed * 31 + i;
-		call_init(&k->call, c);
+		call_init(&k->call, c, CHAOS_CALL_MS);
 		if (pthread_create(&c->clients[i], NULL, client_run, k) != 0)
 			fatal("no thread");
 	}

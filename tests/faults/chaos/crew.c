@@ -38,7 +38,6 @@ static void crew_spawn(struct chaos *c, struct node *node, char *const argv[], u
 
 	crew_environment(c, env, text, fsync, when);
 	node->doomed = fsync > 0;
-	node->started_ms = mono_ms();
 	node->pid = host_spawn(c, node, argv, env, nobody);
 }
 
@@ -190,10 +189,12 @@ void crew_open(struct chaos *c)
 
 static void crew_stop(struct chaos *c, struct node *node)
 {
-	int early = mono_ms() - node->started_ms < 1000, status = crew_end(c, node, SIGTERM);
+	const int64_t until = mono_ms() + CHAOS_WAIT_MS;
+	int status;
 
-	if (early && WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM)
-		return; /* it had not come to what it does about signals */
+	while (node->pid > 0 && !host_blocks_sigterm(node->pid) && mono_ms() < until) /* It may have just started. */
+		pause_ms(2);
+	status = crew_end(c, node, SIGTERM);
 	if (status != 0)
 		violation(c, "%s, told to end, ends with %s %d: see %s/%s.log", node->name,
 			  WIFEXITED(status) ? "status" : "signal",

@@ -235,7 +235,7 @@ static int host_empty(const struct chaos *c, char *names, size_t cap)
 
 void host_close(struct chaos *c)
 {
-	int64_t until = mono_ms() + 10000;
+	int64_t until = mono_ms() + CHAOS_WAIT_MS;
 	char names[4096];
 
 	while (!host_empty(c, names, sizeof names)) {
@@ -312,6 +312,20 @@ pid_t host_spawn(const struct chaos *c, const struct node *node, char *const arg
 		_exit(127);
 	execve(argv[0], argv, env);
 	_exit(124);
+}
+
+/* A process blocks all signals for a moment when it forks or starts a thread, which does not count. */
+int host_blocks_sigterm(pid_t pid)
+{
+	char path[64], *status, *line;
+	unsigned long long mask;
+
+	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+	status = host_text(path, NULL);
+	line = strstr(status, "SigBlk:");
+	mask = line ? strtoull(line + strlen("SigBlk:"), NULL, 16) : 0;
+	free(status);
+	return (mask >> (SIGTERM - 1) & 1) && !(mask >> (SIGWINCH - 1) & 1);
 }
 
 int host_descriptors(pid_t pid)

@@ -22,7 +22,7 @@ static size_t call_receive(char *data, size_t one, size_t count, void *ctx)
 	return len;
 }
 
-void call_init(struct call *call, const struct chaos *c)
+void call_init(struct call *call, const struct chaos *c, long timeout_ms)
 {
 	char line[128];
 
@@ -35,7 +35,7 @@ void call_init(struct call *call, const struct chaos *c)
 	curl_easy_setopt(call->easy, CURLOPT_HTTPHEADER, call->headers);
 	curl_easy_setopt(call->easy, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(call->easy, CURLOPT_PROXY, "");
-	curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, CHAOS_CALL_MS);
+	curl_easy_setopt(call->easy, CURLOPT_TIMEOUT_MS, timeout_ms);
 	curl_easy_setopt(call->easy, CURLOPT_WRITEFUNCTION, call_receive);
 	curl_easy_setopt(call->easy, CURLOPT_WRITEDATA, call);
 }

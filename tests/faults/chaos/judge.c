@@ -87,7 +87,7 @@ void judge_wait(struct chaos *c)
 	char names[1024];
 	struct call call;
 
-	call_init(&call, c);
+	call_init(&call, c, CHAOS_WAIT_MS);
 	for (;;) {
 		size_t count = judge_open(c, &call, names, sizeof names);
 
@@ -155,7 +155,7 @@ static void judge_leaks(struct chaos *c)
 	int before[CHAOS_AGENTS_MAX + 1], after;
 	struct call call;
 
-	call_init(&call, c);
+	call_init(&call, c, CHAOS_WAIT_MS);
 	for (int round = 0; round < 2; round++) {
 		leak_load(c, &call);
 		for (unsigned i = 0; i <= c->options.agents; i++) {
@@ -264,7 +264,7 @@ void judge_all(struct chaos *c, int leaks)
 
 	if (leaks)
 		judge_leaks(c);
-	call_init(&call, c);
+	call_init(&call, c, CHAOS_WAIT_MS);
 	c->tasks = judge_list(c, &call, "");
 	judge_read_runs(c);
 	judge_gets(c, &call);

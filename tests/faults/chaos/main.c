@@ -147,6 +147,7 @@ static void run_nemesis(struct chaos *c)
 {
 	host_open(c);
 	crew_open(c);
+	watch_start(c);
 	clients_start(c);
 	nemesis_run(c);
 	clients_join(c);

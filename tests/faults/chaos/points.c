@@ -125,7 +125,7 @@ static void point_forget(struct chaos *c)
 	c->ops = NULL;
 	c->runs = NULL;
 	c->tasks = NULL;
-	c->plan_count = c->op_count = c->run_count = 0;
+	c->plan_count = c->op_count = c->run_count = c->window_count = 0;
 }
 
 /* It is told to end, and may die of that too. 1: it has died, now or before. */
@@ -153,17 +153,19 @@ static int point_run(struct chaos *c, unsigned which, unsigned n, int when)
 	int died;
 
 	host_open(c);
+	watch_start(c);
 	crew_begin(c);
 	crew_scheduler_start(c, which == 0 ? n : 0, when);
 	if (c->scheduler.pid == 0)
 		crew_scheduler_start(c, 0, 0);
 	crew_agent_start(c, 0, which == 1 ? n : 0, when);
-	call_init(&p.call, c);
+	call_init(&p.call, c, CHAOS_CALL_MS);
 	point_work(&p);
 	point_wait(&p, node, which);
 	call_fini(&p.call);
 	died = point_end(c, node, which);
 	judge_wait(c);
+	watch_join(c);
 	judge_all(c, 0);
 	crew_close(c);
 	judge_store(c);

@@ -144,8 +144,9 @@ def database_outage(cluster, seconds):
     cluster.store.stop()
     time.sleep(seconds)
     for scheduler in cluster.schedulers:
-        if cluster.get(scheduler, "/readyz") is not None or cluster.get(scheduler, "/healthz") is None:
-            raise Violation(f"{scheduler.name} must be healthy but not ready without its database")
+        until(lambda: cluster.get(scheduler, "/healthz"), f"{scheduler.name} is healthy without its database")
+        if cluster.get(scheduler, "/readyz") is not None:
+            raise Violation(f"{scheduler.name} must not be ready without its database")
     cluster.store.start()
     cluster.dtss("wait", *map(str, ids))
     starts = [task for what, task, _, _ in cluster.runs() if what == "S" and task in ids]
