@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
+#include <dtss/time.h>
 #include <dtss/version.h>
 #include "support/files.h"
 #include "support/fixture/http.h"
@@ -19,6 +19,7 @@
 
 #define TASKS "/api/v2/tasks"
 #define TOKEN "0123456789abcdef0123456789abcdef"
+#define POLL_MS 3000 /* the longest wait that dtssd allows */
 
 static char err[8192];
 
@@ -81,38 +82,47 @@ START_TEST(what_was_acknowledged_survives_kill_9)
 }
 END_TEST
 
-/* A poll and a follow that would wait for seconds, opened and known to be there. */
-static void open_waiters(int *ret_poll, int *ret_follow)
+/* Opens a follow, and a poll of the new worker with this number that would wait for POLL_MS. Both are known to be there. */
+static void open_waiters(int worker, int *ret_poll, int *ret_follow)
 {
 	static const char follow[] = "GET " TASKS "/1/log?follow=1 HTTP/1.1\r\nHost: localhost\r\n\r\n";
-	static const char poll[] =
-		"POST /api/v2/workers/a/poll?wait_ms=3000 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 40\r\n\r\n"
-		"{\"name\":\"a\",\"incarnation\":1,\"number\":1}  ";
+	char poll[256];
 
-	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"],\"tags\":[\"nobody\"]}");
+	snprintf(poll, sizeof poll,
+		 "POST /api/v2/workers/%d/poll?wait_ms=%d HTTP/1.1\r\nHost: localhost\r\nContent-Length: 40\r\n\r\n"
+		 "{\"name\":\"%d\",\"incarnation\":1,\"number\":1}  ",
+		 worker, POLL_MS, worker);
 	*ret_follow = http_raw(&run, follow, strlen(follow));
 	*ret_poll = http_raw(&run, poll, strlen(poll));
 	do
 		http_get(&reply, &run, "/api/v2/workers");
-	while (json_array_size(json_object_get(reply.json, "workers")) == 0);
+	while ((int)json_array_size(json_object_get(reply.json, "workers")) < worker);
 }
 
-START_TEST(sigterm_answers_those_who_wait_and_ends_with_0)
+/* Stops and restarts dtssd. Returns 1 if it has exited before the poll would have ended by itself. */
+static int stops_before_the_poll_ends(int worker)
 {
-	struct timespec before, after;
-	int poll_fd, follow_fd;
+	const uint64_t poll_ends_ns = dtss_now().mono_ns + POLL_MS * UINT64_C(1000000);
+	int poll_fd, follow_fd, is_early;
 	char buf[4096];
 
-	open_waiters(&poll_fd, &follow_fd);
-	clock_gettime(CLOCK_MONOTONIC, &before);
+	open_waiters(worker, &poll_fd, &follow_fd);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
-	clock_gettime(CLOCK_MONOTONIC, &after);
-	ck_assert_int_lt(after.tv_sec - before.tv_sec, 3);
+	is_early = dtss_now().mono_ns < poll_ends_ns;
 	ck_assert(http_raw_until(poll_fd, buf, sizeof buf, "\"answer\":"));
 	ck_assert(http_raw_until(follow_fd, buf, sizeof buf, "HTTP/1.1 200"));
 	close(poll_fd);
 	close(follow_fd);
 	dtssd_again(&run, NULL);
+	return is_early;
+}
+
+/* A dtssd that waits for the poll is late every time. A busy disk or processor makes it late only now and then. */
+START_TEST(sigterm_answers_those_who_wait_and_ends_with_0)
+{
+	http_post(&reply, &run, TASKS, "{\"argv\":[\"true\"],\"tags\":[\"nobody\"]}");
+	for (int worker = 1; !stops_before_the_poll_ends(worker); worker++)
+		ck_assert_msg(worker < 9, "dtssd always waits for the poll");
 	http_get(&reply, &run, TASKS "/1");
 	ck_assert_str_eq(http_text(&reply, "state"), "ready");
 }

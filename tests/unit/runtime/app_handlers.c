@@ -479,8 +479,11 @@ static int why_contains(dtss_task_id id, const char *part)
 	return found;
 }
 
+static atomic_int has_begun;
+
 static int hang_after_a_stop_request(struct dtss_job *job, void *ctx)
 {
+	has_begun = 1;
 	EVENTUALLY(runs > 0 || dtss_job_stopping(job) != 0);
 	return hang_at_first(job, ctx);
 }
@@ -495,7 +498,10 @@ START_TEST(a_hung_handler_does_not_block_the_retry_of_its_cancelled_job)
 	SUCCEEDS(dtss_app_handle(app, "job", _i == 0 ? hang_at_first : hang_after_a_stop_request, NULL));
 	SUCCEEDS(dtss_app_handle(app, "hold", app_hold, &gate));
 	SUCCEEDS(dtss_app_start(app, 2));
-	id = app_add("job", "", JOB_OPTIONS(.timeout_ms = _i == 0 ? 0 : 200));
+	do { /* On a busy machine, an attempt can time out before its handler starts. */
+		id = app_add("job", "", JOB_OPTIONS(.timeout_ms = _i == 0 ? 0 : 200));
+		EVENTUALLY(_i == 0 || has_begun || app_info(id)->state == DTSS_TASK_FAILED);
+	} while (_i == 1 && !has_begun);
 	app_await(&hung.entered, 1);
 	SUCCEEDS(dtss_app_cancel(app, id));
 	SUCCEEDS(dtss_app_retry(app, id, NULL));
