@@ -28,6 +28,7 @@ from ._middleware import Call
 from ._models import UnknownField
 from ._native import (DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, StopReason, Unstorable, Work,
                       cut, outages)
+from ._safe_points import interruptible
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
                     PER_CALL_HEADER, UNSET_HEADER)
 from ._warnings import codes_in
@@ -275,7 +276,7 @@ class Attempt:
         """Whether no earlier attempt has run. If the number does not tell, the first call costs a request."""
         if self.number > 1 and self._only_declined is None:
             self._only_declined = False
-            with suppress(Error, TimeoutError), deadline(time.monotonic() + 1):
+            with suppress(Refused, TimeoutError), deadline(time.monotonic() + 1):
                 earlier = attempts_of(self._host.connection(), self.job)[:self.number - 1]
                 self._only_declined = bool(earlier) and all(each.declined for each in earlier)
         return self.number == 1 or bool(self._only_declined)
@@ -351,7 +352,7 @@ class Attempt:
 
     def _call(self, drive: Callable[[Any], Any]) -> Any:
         """Call the task's function inside the middleware. If it is async, return drive(coroutine)."""
-        task, work, hooks = self._task, self._work, self._task.queue._hooks
+        task, work = self._task, self._work
         if self._expires and datetime.fromisoformat(self._expires).timestamp() <= time.time() and self._is_first_run():
             raise Fatal(f"the job expired at {self._expires}, before it started")
         if self._encoding or work.tags or task.shape.typed:
@@ -367,9 +368,14 @@ class Attempt:
         self._has_arguments = True
         if NIL_HEADER in self._encoding and not task._limits_checked:
             self._check_limits()
+        return self._invoke(args, kwargs, drive)
+
+    def _invoke(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], drive: Callable[[Any], Any]) -> Any:
+        """A SoftTimeout is raised only inside this call, where the function or its middleware can catch it."""
+        task, hooks = self._task, self._task.queue._hooks
         if hooks.plain or hooks.awaited:
-            return hooks.run(Call(task.name, work.queue, args, kwargs, self.headers), task.function, drive)
-        value = task.function(*args, **kwargs)
+            return hooks.run(Call(task.name, self._work.queue, args, kwargs, self.headers), task.function, drive)
+        value = interruptible(task.function, *args, **kwargs)
         return drive(value) if isinstance(value, CoroutineType) else value
 
     def _check_limits(self) -> None:
@@ -449,7 +455,7 @@ class Attempt:
                 attempt._host.end_wait(attempt.fence, awaited)
             try:
                 while finished and loop is None and not self._host.resume(self.fence, False):
-                    time.sleep(RESUME_S)
+                    interruptible(time.sleep, RESUME_S)
             finally:
                 for attempt, _ in waits:
                     attempt._host.resume(attempt.fence, True)

@@ -19,6 +19,7 @@ from contextvars import Context, ContextVar
 from queue import Empty, SimpleQueue
 from typing import Any, Callable, Iterator, List, Optional, Tuple, TypeVar, cast
 
+from ._safe_points import abandonable
 from ._signals import start_thread
 
 R = TypeVar("R")
@@ -84,7 +85,7 @@ def holding(lock: threading.Lock) -> Iterator[None]:
     while not lock.acquire(blocking=False):
         if time_left(LOCK_POLL_S) < LOCK_POLL_S:
             raise TimeoutError
-        time.sleep(LOCK_POLL_S)
+        abandonable(time.sleep, LOCK_POLL_S)
     try:
         yield
     finally:
@@ -126,7 +127,7 @@ def interruptibly(function: Callable[..., R], *arguments: Any) -> R:
     except RuntimeError:  # Python 3.12 starts no thread from an atexit handler.
         return function(*arguments)
     try:
-        outcome = done.get(timeout=until and min(max(0, until - time.monotonic()), threading.TIMEOUT_MAX))
+        outcome = abandonable(done.get, timeout=until and min(max(0, until - time.monotonic()), threading.TIMEOUT_MAX))
     except Empty:
         raise TimeoutError from None
     return unwrap(outcome)

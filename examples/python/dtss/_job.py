@@ -20,6 +20,7 @@ from ._interrupt import aside, deadline, time_left
 from ._legacy import Form, form_of
 from ._native import NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Refused, Stopped, View, because, lacks_cell, tag_prefix
 from ._postgres import Lookup, Row
+from ._safe_points import checkpoint, interruptible
 from ._typing import R, T, Duration
 from ._warnings import codes_in, relayed, warn
 
@@ -116,7 +117,7 @@ class Job(Generic[R]):
             if time.monotonic() >= until:
                 raise TimeoutError("the scheduler is unavailable, or did not read the job from the outbox within "
                                    f"{patience:.3g} s")
-            time.sleep(0.005)
+            interruptible(time.sleep, 0.005)
         self._id = id
         return id
 
@@ -259,6 +260,7 @@ class Job(Generic[R]):
                 raise Error(f"result() would deadlock: {self} is blocking this event loop too; use `await job`")
             slice_s = LONG_WAIT_S if attempt is None and loop is None and self.queue._hub.waits_aside() else WAIT_S
             while not view.ended and view.id == id:
+                checkpoint()
                 if watched in running and watched.stopping:
                     raise Stopped("the job was cancelled or lost its lease",
                                   reason=watched._host.stop_reason(watched._work))
@@ -416,7 +418,7 @@ class Jobs(List[Job[R]]):
                     with suppress(Failed, Refused):
                         left[-1].result(rest)
                     left.pop()
-            time.sleep(max(0, until - time.monotonic()))
+            interruptible(time.sleep, max(0, until - time.monotonic()))
             now = self.progress()
             if now != last:
                 yield now

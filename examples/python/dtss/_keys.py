@@ -17,7 +17,7 @@ from ._annotations import is_model
 from ._call import Shape
 from ._info import STATES, JobInfo, info_of
 from ._interrupt import deadline
-from ._native import Error, strings, tag_prefix
+from ._native import Refused, strings, tag_prefix
 from ._spec import CONVERTED_HEADER, UNSET_HEADER, Packed, payload_of, spec_from, texts_of, unique_key
 
 UNFINISHED = sum(1 << state for state in STATES.values() if state < c.DTSS_TASK_SUCCEEDED)
@@ -40,7 +40,7 @@ def resubmit(task: Any, made: Any, conflicting: int) -> Optional[List[int]]:
     try:
         with task.queue._submit_deadline():
             job = task.queue._hub.describe(conflicting, info_of)
-    except (Error, TimeoutError):
+    except (Refused, TimeoutError):
         return None
     spec = next((spec for spec in made if job.key and spec.key == job.key.encode()), None)
     if spec is None or task._raw or payload_of(spec) == job.payload \
@@ -60,7 +60,7 @@ def _search(task: Any, queue: str) -> Dict[str, JobInfo]:
     found: Dict[str, JobInfo] = {}
     query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), UNFINISHED, c.DTSS_LIST_MAX,
                               name=task.name.encode(), queue=queue.encode())
-    with suppress(Error, TimeoutError):  # A token may not be allowed to read, and a transaction needs no scheduler.
+    with suppress(Refused, TimeoutError):  # A token may not be allowed to read, and a transaction needs no scheduler.
         with deadline(time.monotonic() + (SEARCH_S if is_remote(task.queue.path) else task.queue.submit_timeout)):
             hub = task.queue._hub
         with deadline(until := time.monotonic() + SEARCH_S):
@@ -81,7 +81,7 @@ def with_earlier_key(task: Any, call: Packed) -> Packed:
     if place not in known:
         known[place] = _search(task, place[1])
     if known[place] and (job := known[place].pop(key := unique_key(task.shape, call.payload), None)):
-        with suppress(Error, TimeoutError), deadline(time.monotonic() + SEARCH_S):
+        with suppress(Refused, TimeoutError), deadline(time.monotonic() + SEARCH_S):
             if not task.queue._hub.task(job.id).ended:
                 known[place][key] = job
                 return call._replace(options=call.options._replace(key=job.key))

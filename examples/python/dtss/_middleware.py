@@ -11,6 +11,7 @@ from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence, Tuple
 from ._annotations import signature_of
 from ._native import Error
 from ._options import NOTHING, Options, pairs
+from ._safe_points import interruptible
 
 TRACE = ("traceparent", "tracestate")
 TRACEPARENT = re.compile(r"(?!ff)[0-9a-f]{2}-(?!0{32})[0-9a-f]{32}-(?!0{16})[0-9a-f]{16}-[0-9a-f]{2}")
@@ -78,14 +79,14 @@ class Hooks:
         headers = dict(options.headers) if "traceparent" in options.headers else {**trace, **options.headers}
         call = Call(name, queue if options.queue is None else options.queue, args, kwargs, headers)
         for hook in self.on_submit:
-            hook(call)
+            interruptible(hook, call)
         inherited = bool(trace) and not options.headers and call.headers == trace
         return call, options._replace(headers=pairs("headers", call.headers), inherited=inherited)
 
     def run(self, call: Call, function: Callable[..., Any], drive: Callable[[Any], Any]) -> Any:
         """Call the function inside all middleware. drive() runs a coroutine and returns its result."""
         def innermost() -> Any:
-            value = _nest(self.awaited, call, lambda: function(*call.args, **call.kwargs))()
+            value = _nest(self.awaited, call, lambda: interruptible(function, *call.args, **call.kwargs))()
             return drive(value) if inspect.iscoroutine(value) else value
 
         return _nest(self.plain, call, innermost)()
@@ -93,7 +94,7 @@ class Hooks:
 
 def _nest(middleware: Sequence[Middleware], call: Call, proceed: Callable[[], Any]) -> Callable[[], Any]:
     for outer in reversed(middleware):
-        proceed = functools.partial(outer, call, proceed)
+        proceed = functools.partial(interruptible, outer, call, proceed)
     return proceed
 
 

@@ -21,6 +21,7 @@ from ._declared import DTSS_E_DENIED
 from ._interrupt import time_left
 from ._native import PATIENCE_S, BadTransaction, Error, Refused, Rejected, Unavailable
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
+from ._safe_points import abandonable
 from ._spec import pairs_of
 
 T = TypeVar("T")
@@ -261,7 +262,7 @@ class Outboxes:
             except (OSError, http.client.HTTPException) as error:
                 if time.monotonic() >= until:
                     raise Unavailable(self.store, str(error)) from None
-                time.sleep(0.05)
+                abandonable(time.sleep, 0.05)
 
     def _identity(self) -> Optional[str]:
         """
@@ -303,8 +304,8 @@ class Outboxes:
         for address in addresses:
             try:
                 with closing(self._connect(address, timeout if len(addresses) == 1 else min(timeout, SILENT_S))) as to:
-                    to.request(method, path, body, headers)
-                    response = to.getresponse()
+                    abandonable(to.request, method, path, body, headers)
+                    response = abandonable(to.getresponse)
                     if response.status == 401:
                         raise Refused(DTSS_E_DENIED, f"{self.store}: the scheduler rejected the token; it is wrong, "
                                                      "expired or revoked")

@@ -15,6 +15,7 @@ from contextlib import closing, contextmanager, suppress
 from typing import Any, Callable, Deque, Dict, Iterator, Optional, Set, Tuple
 
 from ._native import BadTransaction, Error, Rejected
+from ._safe_points import abandonable
 
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType
 CONNECT_TIMEOUT_S = 5
@@ -81,7 +82,7 @@ def _select(connection: Any, sql: str, *values: Any) -> Optional[Tuple[Any, ...]
     else:
         cursor, options = connection.cursor(cursor_factory=driver.extensions.cursor), {}
     with closing(cursor):
-        cursor.execute(sql, values, **options)
+        abandonable(cursor.execute, sql, values, **options)
         row: Optional[Tuple[Any, ...]] = cursor.fetchone()
     return row
 

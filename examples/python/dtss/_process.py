@@ -11,6 +11,7 @@ from __future__ import annotations
 import fcntl
 import functools
 import logging
+import math
 import mmap
 import os
 import select
@@ -19,11 +20,11 @@ import sys
 import threading
 import time
 import traceback
-from contextlib import suppress
+from contextlib import contextmanager, nullcontext, suppress
 from multiprocessing.connection import Connection, Pipe
-from typing import Any, List, Optional, Set, Tuple, get_args
+from typing import Any, Iterator, List, Optional, Set, Tuple, get_args
 
-from . import _attempt, _loop, _signals, _stall
+from . import _attempt, _loop, _safe_points, _signals, _stall
 from . import _declared as c
 from ._attempt import Attempt, failure_level, log
 from ._control import SoftTimeout
@@ -36,6 +37,8 @@ from ._worker import GRACE_S, Worker, log_return
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process
 REAP_S = 0.002
 CONNECT_AGAIN_S = 0.25
+SOFT_SIGNAL = signal.SIGURG  # Programs rarely handle it, and it is ignored by default.
+SOFT_REPEAT_S = 1.0  # psycopg 3 runs signal handlers only after it has waited for 0.1 s without a signal.
 START_S = 600.0  # for the start hooks of one child
 FROM_OUTSIDE = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGHUP)
 STOPPED = Outcome(cause=c.DTSS_CAUSE_CANCEL)
@@ -71,7 +74,7 @@ def _signal_name(number: int) -> str:
 
 def _is_in_job(frame: Any) -> bool:
     """Whether an exception in this frame would reach the job's function or middleware, and not only the worker."""
-    return any(each.f_code is Attempt._call.__code__ for each, _ in traceback.walk_stack(frame))
+    return any(each.f_code is Attempt._invoke.__code__ for each, _ in traceback.walk_stack(frame))
 
 
 class Child:
@@ -132,7 +135,8 @@ class Child:
         attempt = Attempt(self, self.queue.tasks[work.name], work)
         try:
             self.fence, self.interruptible = work.fence, True
-            outcome = STOPPED if self.stop[0] else attempt._run(self._drive)
+            with nullcontext() if attempt._task._soft_timeout is None else self._handling_soft_timeout():
+                outcome = STOPPED if self.stop[0] else attempt._run(self._drive)
             self.interruptible = False
         except Stopped:
             return STOPPED
@@ -149,6 +153,21 @@ class Child:
         if self.stop[0] and self.interruptible:
             self.interruptible = False
             raise Stopped("the job timed out, was cancelled or lost its lease", reason=self.stop_reason())
+
+    @contextmanager
+    def _handling_soft_timeout(self) -> Iterator[None]:
+        def handle(number: int, frame: Any) -> None:
+            if self.overdue[0] and frame is not None:
+                _safe_points.when_safe(self._raise_soft_timeout, frame)
+
+        before = signal.signal(SOFT_SIGNAL, handle)
+        try:
+            yield
+        finally:
+            signal.signal(SOFT_SIGNAL, before or signal.SIG_DFL)
+            _safe_points.cancel()
+
+    def _raise_soft_timeout(self, frame: Any) -> None:
         if self.overdue[0] and self.interruptible and _is_in_job(frame):
             self.overdue[0] = 0
             raise SoftTimeout("the job has exceeded its soft_timeout")
@@ -172,7 +191,7 @@ class Child:
             except Refused as error:
                 if not error._is_down or self.stop[0] or time.monotonic() >= until:
                     raise
-            time.sleep(CONNECT_AGAIN_S)
+            _safe_points.abandonable(time.sleep, CONNECT_AGAIN_S)
 
     def stopping(self, work: Work) -> bool:
         return bool(self.stop[0]) or work.fence != self.fence
@@ -246,7 +265,7 @@ class Process:
             child = Child(worker, channel, self.stop, self.overdue, self.output)
             signal.set_wakeup_fd(-1)
             _signals.handle_stop(child.handle)
-            _signals.set_mask(worker.mask - {signal.SIGTERM})
+            _signals.set_mask(worker.mask - {signal.SIGTERM, SOFT_SIGNAL})
             child.serve(self.announces, self.inheritance)
             status = 0
         except Exception:
@@ -390,6 +409,7 @@ class ProcessRunner:
     def _supervise(self, process: Process, work: Work) -> Outcome:
         self.lines, process.overdue[0] = [], 0
         began, soft_timeout = time.monotonic(), self.worker.queue.tasks[work.name]._soft_timeout
+        signal_at = math.inf  # when the child is next told of its soft timeout
         process.stall.reset()
         with suppress(OSError):  # A dead child is noticed below.
             process.channel.send(work)
@@ -401,9 +421,10 @@ class ProcessRunner:
                     if self.worker.stopping(work):
                         return self._stop(process, work)
                     if soft_timeout and time.monotonic() >= began + soft_timeout:
-                        process.overdue[0], soft_timeout = 1, None
-                    if process.overdue[0] and not process.has_exited():
-                        os.kill(process.pid, signal.SIGTERM)  # Its subprocesses continue.
+                        process.overdue[0], soft_timeout, signal_at = 1, None, 0
+                    if process.overdue[0] and time.monotonic() >= signal_at and not process.has_exited():
+                        os.kill(process.pid, SOFT_SIGNAL)  # Its subprocesses continue.
+                        signal_at = time.monotonic() + SOFT_REPEAT_S
                     process.output.send_if_due()
         except (EOFError, OSError):
             return self._died(process, work)

@@ -37,6 +37,7 @@ from ._interrupt import aside
 from ._legacy import unpack_step
 from ._models import UnknownField
 from ._native import Error, Refused, Unstorable, outages
+from ._safe_points import interruptible
 
 Key = Union[None, bool, str, Callable[..., Any]]
 VALUE_TYPES = (enum.Enum, datetime.date, datetime.time, datetime.timedelta, decimal.Decimal, uuid.UUID,
@@ -471,7 +472,7 @@ def decorate(step: Step) -> Callable[..., Any]:
     def call_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
         if attempt is None:
-            return function(*args, **kwargs)
+            return interruptible(function, *args, **kwargs)
         steps = _steps_of(attempt)
         call = step.begin(attempt, steps, args, kwargs)
         if call.stored is not None:
@@ -481,7 +482,7 @@ def decorate(step: Step) -> Callable[..., Any]:
         before = _step_django.marks()
         try:
             with _inside(attempt, call):
-                result = function(*args, **kwargs)
+                result = interruptible(function, *args, **kwargs)
         except Exception:
             steps.watch_unrecorded(call, before)
             raise

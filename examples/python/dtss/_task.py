@@ -18,6 +18,7 @@ from ._job import Job, Jobs
 from ._native import Error, Refused, because
 from ._options import Options
 from ._outbox import CELL_SHIFT
+from ._safe_points import interruptible
 from ._spec import (DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, drop_inherited_headers, spec_from, specs,
                     use_start_times, with_unique_key)
 from ._typing import (P, R, T1, T2, T3, T4, T5, Duration, Exceptions, Given, Keyed, LongCall, Takes0, Takes1, Takes2,
@@ -48,7 +49,7 @@ class Task(Generic[P, R]):
         self._template: Tuple[Optional[str], Any] = (None, None)  # the call tag and the base_spec() of the last submit
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
-        return self.function(*args, **kwargs)
+        return interruptible(self.function, *args, **kwargs)
 
     def __reduce__(self) -> str:
         """Like a function, a task is pickled as a reference to its name in its module."""
@@ -204,7 +205,8 @@ class Task(Generic[P, R]):
         """Submit one job for each tuple of arguments in `calls`. The jobs are stored in batches of 10,000."""
         tx = self.queue._transaction(self._options.tx)
         # The scheduler recognises this form of name, and does not choose a cell by it.
-        group, left, grouped = f"{self.name[:200]}-dtss-{uuid.uuid4().hex[:12]}", iter(calls), True
+        group, grouped = f"{self.name[:200]}-dtss-{uuid.uuid4().hex[:12]}", True
+        left = iter(functools.partial(interruptible, next, iter(calls)), object())  # A generator may be slow.
         ids: List[Union[int, Callable[[], Optional[int]]]] = []
         while batch := [self._pack_one_of_many(call) for call in itertools.islice(left, SUBMIT_MANY_MAX)]:
             distinct = {id(call.options): call.options for call in batch}.values()

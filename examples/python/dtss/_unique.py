@@ -8,7 +8,7 @@ from typing import Any, TypeVar, cast
 
 from . import _declared as c
 from ._attempt import current, log
-from ._native import Error, Refused, tag_prefix
+from ._native import Refused, tag_prefix
 from ._spec import Packed
 
 J = TypeVar("J")
@@ -28,7 +28,7 @@ def warn_if_own(task: Any, call: Packed) -> None:
     """A job that submits itself adds no job. Programs may rely on that to end a recursion, so this only warns."""
     attempt = current()
     if attempt and attempt._task.name == task.name and attempt.queue == (call.options.queue or task.queue.name):
-        with suppress(Error, TimeoutError), task.queue._submit_deadline():
+        with suppress(Refused, TimeoutError), task.queue._submit_deadline():
             if (attempt._task.queue.job(attempt.job).info().key or "").replace(SUFFIX, "") == call.options.key:
                 log.warning("dtss: job %d (%s) is unique and submits itself, which adds no job; "
                             "raise dtss.Snooze to run it again", attempt.job, task.name)

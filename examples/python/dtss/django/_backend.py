@@ -25,6 +25,7 @@ from .._annotations import signature_of
 from .._call import Shape
 from .._inputs import TYPED_TAG
 from .._options import Options
+from .._safe_points import interruptible
 from . import _keys, _results
 from ._queue import NO_APP, app_is_installed, project_queue
 
@@ -109,7 +110,8 @@ def _runner(task: Any) -> Any:
     """Return the function that the worker calls. It has the task's parameters, except for the context."""
     def call(result: Any, args: Sequence[Any], kwargs: Dict[str, Any]) -> Any:
         context = [TaskContext(task_result=result)] if task.takes_context else []
-        return task.func(*context, *_keys.decode(args), **{name: _keys.decode(data) for name, data in kwargs.items()})
+        named = {name: _keys.decode(data) for name, data in kwargs.items()}
+        return interruptible(task.func, *context, *_keys.decode(args), **named)
 
     def run(*args: Any, **kwargs: Any) -> Any:
         result = _start()
