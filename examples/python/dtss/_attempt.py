@@ -419,6 +419,10 @@ class Attempt:
                            control=0 if error.after is None else c.DTSS_CONTROL_RETRY,
                            delay_ms=round((error.after or 0) * 1000), is_signalled=_is_signalled(error))
         log.log(level, "job %d (%s) failed in attempt %d", self.job, self._task.name, self.number, exc_info=error)
+        is_retriable = not is_permanent and not isinstance(error, Fatal)
+        if is_retriable and self._task._needs_retries and self._work.attempts_max == 1:
+            self._task.shape.log_once("", "retry_on", f"{self._task.name}: retry_on= has no effect without retries=, "
+                                      f"whose default is 0, so job {self.job} is not retried; set retries=")
         detail = message_of(error)
         if isinstance(error, Fatal):
             detail = str(error) or "the job raised dtss.Fatal"

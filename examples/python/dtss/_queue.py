@@ -288,9 +288,7 @@ class Queue:
         chosen = Options(strict=self._strict_default).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
         task._soft_timeout = _options.soft_timeout(soft_timeout, chosen.timeout, function)
-        if retry_on is not BaseException and "retries" not in options:  # warnings.warn() would raise under -W error.
-            log.warning("dtss: %s: retry_on= has no effect without retries=, whose default is 0; set retries=, "
-                        "or retries=0 if each call sets it", task.name)
+        task._needs_retries = retry_on is not BaseException and "retries" not in options
         if remote:
             self._remote[task.name] = shape
         elif self.tasks.setdefault(task.name, task) is not task:

@@ -42,6 +42,7 @@ class Task(Generic[P, R]):
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
         self._soft_timeout: Optional[float] = None  # Only the registered task has it, because the worker applies it.
+        self._needs_retries = False  # The decorator has retry_on=, and leaves retries= to each call.
         self._limits_checked = False
         self._decorator = options  # The copies that options() makes keep these options.
         self._per_call, self._announced = "", options  # which of them a copy replaces; its options with that header

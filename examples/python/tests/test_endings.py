@@ -4,7 +4,6 @@ import json
 import logging
 import re
 import sqlite3
-import warnings
 from datetime import timedelta
 
 import pytest
@@ -126,12 +125,22 @@ def test_the_backoff_options_reach_the_scheduler(place, on_file):
         task.options(backoff=10, backoff_max=5).submit()
 
 
-def test_retry_on_without_retries_warns_at_the_definition(memory, caplog):
-    with warnings.catch_warnings():
-        warnings.simplefilter("error")
-        memory.task(retry_on=OSError, name="a")(lambda: None)
-        memory.task(retry_on=OSError, retries=0, name="b")(lambda: None)
-    assert len(caplog.messages) == 1 and "a: retry_on= has no effect without retries=" in caplog.messages[0]
+def test_retry_on_without_retries_warns_when_a_job_is_not_retried(memory, caplog):
+    def fail(kind):
+        raise {"listed": OSError, "other": KeyError, "fatal": dtss.Fatal}[kind]()
+
+    def warnings_after(*jobs):
+        memory.work(until_idle=True)
+        assert all(job.state == "failed" for job in jobs)
+        return [message for message in caplog.messages if "retry_on=" in message]
+
+    task = memory.task(retry_on=(OSError, dtss.Fatal), backoff=0.001, name="a")(fail)
+    never = memory.task(retry_on=OSError, retries=0, name="b")(fail)
+    assert not caplog.messages
+    assert not warnings_after(task.options(retries=1).submit("listed"), task.submit("other"), task.submit("fatal"),
+                              never.submit("listed"))
+    assert warnings_after(task.submit("listed"), task.submit("listed")) == [
+        "dtss: a: retry_on= has no effect without retries=, whose default is 0, so job 5 is not retried; set retries="]
 
 
 def test_a_strict_job_that_fails_after_returning_is_an_error(memory, caplog):
