@@ -94,11 +94,16 @@ int hub_limit_list(struct hub *h, const struct dtss_limit_query *query, char *me
 	return shares_give(&shares, hub_ask(h, &ask, DTSS_REQUEST_LIMITS), ret_list);
 }
 
-/* A program's last heartbeat has no slots or tags. As in the HTTP API, it counts as offline before its silence shows that. */
+/*
+ * A program's last heartbeat has no slots, and only the tags of its queues. As in the HTTP API, it counts as offline before
+ * its silence shows that.
+ */
 static int listed_worker_has_exited(const struct dtss_worker_view *w)
 {
-	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && w->tag_count == 0 &&
-	       (w->stopping || w->status != DTSS_WORKER_ONLINE);
+	for (size_t i = 0; i < w->tag_count; i++)
+		if (!dtss_tag_is_queue(w->tags[i]))
+			return 0;
+	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && (w->stopping || w->status != DTSS_WORKER_ONLINE);
 }
 
 static void keep_worker_list(struct hub_ask *ask, const struct dtss_answer *answer)
@@ -112,7 +117,7 @@ static void keep_worker_list(struct hub_ask *ask, const struct dtss_answer *answ
 			share->worker.address = NULL; /* These point into the response, which is freed next. */
 			share->worker.tags = NULL;
 			share->worker.resources = NULL;
-			if (listed_worker_has_exited(&share->worker)) {
+			if (listed_worker_has_exited(&answer->u.workers.workers[i])) {
 				share->worker.status = DTSS_WORKER_OFFLINE;
 				share->worker.stopping = 0;
 			}

@@ -25,12 +25,14 @@ static const struct json_field page_fields[] = {
 };
 const struct json_shape api_worker_page = { JSON_SHAPE("WorkerPage", page_fields, struct page), .tolerant = 1 };
 
-/* For a program whose link has closed, the node sends a last heartbeat: stopping, without slots or tags. A restart forgets
- * that it was stopping. */
+/* For a program whose link has closed, the node sends a last heartbeat: stopping, without slots, and with only the tags of
+ * its queues. A restart forgets that it was stopping. */
 static int has_exited(const struct dtss_worker_view *w)
 {
-	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && w->tag_count == 0 &&
-	       (w->stopping || w->status != DTSS_WORKER_ONLINE);
+	for (size_t i = 0; i < w->tag_count; i++)
+		if (!dtss_tag_is_queue(w->tags[i]))
+			return 0;
+	return w->kind == DTSS_WORKER_AGENT && w->max_tasks == 0 && (w->stopping || w->status != DTSS_WORKER_ONLINE);
 }
 
 /* The engine goes by silence alone, and would call such a program online for some seconds more. */

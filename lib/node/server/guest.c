@@ -101,18 +101,39 @@ static void guest_release(struct dtss_node *n, struct dtss_time now, const struc
 	}
 }
 
+/* Copies the tags that name a worker's queues, because a heartbeat frees the engine's own. */
+static void guest_copy_queue_tags(struct dtss_node *n, const char *worker, struct dtss_queue_tags *ret_tags)
+{
+	struct dtss_worker_view view;
+
+	ret_tags->count = 0;
+	if (dtss_sched_worker_get(n->sched, worker, &view) != 0)
+		return;
+	for (size_t i = 0; i < view.tag_count && ret_tags->count < DTSS_QUEUE_TAGS_MAX; i++) {
+		if (!dtss_tag_is_queue(view.tags[i]))
+			continue;
+		ret_tags->tags[ret_tags->count] =
+			memcpy(ret_tags->text[ret_tags->count], view.tags[i], strlen(view.tags[i]) + 1);
+		ret_tags->count++;
+	}
+}
+
 /*
  * Its worker is followed by one of the same name that has nothing and takes nothing, so that what it had is lost at once, and
- * nothing new is given to it.
+ * nothing new is given to it. The worker keeps its queues, because they decide which tokens may see it.
  */
 static void guest_gone(struct dtss_node *n, struct dtss_time now, const struct dtss_guest *guest)
 {
 	struct dtss_heartbeat last = { .size = sizeof last };
+	struct dtss_queue_tags queues;
 
 	if (n->sched == NULL || guest->incarnation == 0)
 		return;
 	if (guest->left && !guest->agent)
 		guest_release(n, now, guest);
+	guest_copy_queue_tags(n, guest->worker, &queues);
+	last.tags = queues.tags;
+	last.tag_count = queues.count;
 	last.name = guest->worker;
 	last.incarnation = guest->incarnation + 1;
 	last.kind = DTSS_WORKER_AGENT;

@@ -39,6 +39,14 @@ void node_guest_unname(struct dtss_guest *guest)
 	guest->incarnation = 0;
 }
 
+static int guest_has_only_queue_tags(const struct dtss_worker_view *view)
+{
+	for (size_t i = 0; i < view->tag_count; i++)
+		if (!dtss_tag_is_queue(view->tags[i]))
+			return 0;
+	return 1;
+}
+
 /* Nobody works under that name, nor may come again to go on with what he did. */
 static int guest_name_is_free(struct dtss_node *n, const char *name)
 {
@@ -48,9 +56,9 @@ static int guest_name_is_free(struct dtss_node *n, const char *name)
 		return 0;
 	if (dtss_sched_worker_get(n->sched, name, &view) < 0)
 		return 1;
-	/* The flag stopping is not stored, but a program that has left also offers neither slots nor tags; see guest_gone(). */
+	/* The flag stopping is not stored, but a program that has left also has no slots and no other tags; see guest_gone(). */
 	const int had_left = view.status == DTSS_WORKER_SUSPICIOUS && view.kind == DTSS_WORKER_AGENT &&
-			     view.max_tasks == 0 && view.tag_count == 0;
+			     view.max_tasks == 0 && guest_has_only_queue_tags(&view);
 
 	return view.leased == 0 && (view.stopping || had_left || view.status == DTSS_WORKER_OFFLINE) &&
 	       !view.cordoned && !view.draining;
