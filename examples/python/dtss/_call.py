@@ -16,6 +16,7 @@ from . import _convert, _json, _legacy, _loss, _numbers, _order
 from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
+from ._escape import escaped
 from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
 from ._legacy import Form, form_of
 from ._models import UnknownField
@@ -296,7 +297,7 @@ class Shape:
         """Log the first warning of each topic about a parameter or, for "return", the result."""
         if (name, topic) not in self._warned:
             self._warned.add((name, topic))
-            logging.getLogger("dtss").warning("dtss: %s", text)
+            logging.getLogger("dtss").warning("dtss: %s", escaped(text))
 
     def finding(self, name: str, problem: str, code: str = VALUE_CHANGED, field: str = "") -> Finding:
         """Return a finding about a parameter or, for "return", the result."""

@@ -18,6 +18,7 @@ from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Sequence,
 from . import _declared as c
 from . import _inputs, _legacy, _options
 from ._attempt import log
+from ._escape import escaped
 from ._native import Error, Hub, Refused, Work
 from ._slots import PREFERRED_MAX, Offer
 
@@ -158,8 +159,8 @@ class Routes:
                     return
                 self._warned.add(mark)
             log.warning("dtss: schedule %s submitted job %d, but this worker's code does not declare it; if it was "
-                        "renamed or removed, run `dtss schedule rm %s`%s%s", job.schedule, job.task,
-                        shlex.quote(job.schedule),
+                        "renamed or removed, run `dtss schedule rm %s`%s%s", escaped(job.schedule), job.task,
+                        escaped(shlex.quote(job.schedule)),
                         "" if job.name in self.queue.tasks else f" and `dtss cancel {job.task}`",
                         "; ignore this if q.schedule() created it" if may_be_dynamic else "")
 
@@ -167,4 +168,4 @@ class Routes:
         if (job.tag or job.name) not in self._warned and len(self._warned) < WARNINGS_MAX:
             self._warned.add(job.tag or job.name)
             log.warning("dtss: this worker cannot run job %d, %r: %s; the job waits until a worker can run it",
-                        job.task, job.tag or job.name, problem)
+                        job.task, job.tag or job.name, escaped(problem))

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Protocol,
 from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, failure_level, log
+from ._escape import escaped
 from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, StopReason, Work
 from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
@@ -431,7 +432,7 @@ class Worker:
                     reported.add(work.fence)
                     with suppress(Refused):
                         log.warning("dtss: job %d (%s) is waiting for %s", work.task, work.name,
-                                    f"job {job}: {self.hub.why(job)[0]}" if job else "a job in another store")
+                                    f"job {job}: {escaped(self.hub.why(job)[0])}" if job else "a job in another store")
             earlier = waits
 
     def _drain(self) -> None:
