@@ -183,9 +183,11 @@ int exchange_refuses_body(struct exchange *x)
 	if (!x->body || x->route->takes || route_takes_bytes(x->route))
 		return 0;
 	body = json_read_text(&r, x->body, x->body_len);
+	const int is_empty_array = json_is_array(body) && json_array_size(body) == 0; /* PHP encodes "no data" so. */
+
 	if (json_is_object(body))
 		(void)refuses_object(x, body);
-	else if (x->route->flags & ROUTE_BULK && may_hide_selection(x, body != NULL))
+	else if (x->route->flags & ROUTE_BULK && !is_empty_array && may_hide_selection(x, body != NULL))
 		reply_error(x, DTSS_E_INVALID,
 			    "the body is not a valid JSON object, and this route takes no selection from it; "
 			    "omit the body, and give filters as query parameters");

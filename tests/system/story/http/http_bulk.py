@@ -8,7 +8,7 @@ from harness import BUILD, Scheduler, has, main, same
 
 JSON = {"Content-Type": "application/json"}
 TASK_OPERATIONS = "cancel", "retry", "hold", "release", "promote", "priority", "remove"
-UNREADABLE = ["[7]", "[]", ' [{"id":7}]', '{"dry_run":true,}', '{"reason":"x"', '\ufeff{"ids":[7],}'.encode(),
+UNREADABLE = ["[7]", "[[]]", "[] [7]", ' [{"id":7}]', '{"dry_run":true,}', '{"reason":"x"', '\ufeff{"ids":[7],}'.encode(),
               '{"a":1,"a":2}', "'{ids:[7]}'", '"{\\"ids\\":[7]}"', "7", "7,8", '{"ids":[7]}'.encode("utf-16")]
 MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab"), ("ids", [7]), ("id", 7), ("id", "7"),
            ("task_ids", [7]), ("states", ["failed"]), ("status", "failed"), ("Queue", "other"), ("dependsOn", 7),
@@ -17,7 +17,8 @@ MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab")
            ("finished_before", "2020-01-01"), ("preview", True), ("dry_run", True),
            ("dryRun", True), ("dry-run", "yes"), ("args", {"n": 2})]
 PART = '--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n7\r\n'
-HARMLESS = ["", " \r\n", "{}", "null", "a note", "reason=see+[1]", "\ufeff{}".encode(), {"dry_run": False},
+HARMLESS = ["", " \r\n", "{}", "[]", " [ ]\n", "null", "a note", "reason=see+[1]",
+            "\ufeff{}".encode(), {"dry_run": False},
             {"dryRun": False}, {"ids": None}, {"args": []}, {"reason": "r", "id": "req-1", "from": "the dashboard"},
             {"requested_by": {"name": "ops", "id": 3}}, {"options": {}}, PART % "reason"]
 
@@ -85,6 +86,8 @@ def every_bulk_route_refuses_what_it_would_ignore():
 
 def a_body_may_repeat_the_url():
     server = populated()
+    same(server.call("/tasks/cancel?ids=2", "[]", headers=JSON)["done"], 1)
+    same([task for task, state, _ in snapshot(server) if state == "cancelled"], [2])
     body = {"queue": "q", "error": "KeyError", "dryRun": True}
     same(server.call("/tasks/remove?queue=q&error=KeyError&dry_run=yes", body)["found"], 1)
     same(server.call("/tasks/remove?ids=4&retried=no&dry_run=yes", {"id": 4, "retried": False})["found"], 1)
