@@ -476,10 +476,11 @@ static const char *job_directory(const char *here)
 json_t *request_task(const char *mode, char **words, int count)
 {
 	const char *here = getcwd(lasting(PATH_LEN_MAX), PATH_LEN_MAX);
-	json_t *task = lasting_json(json_pack("{s:{s:o}}", "labels", JOB_LABEL, utf8_string(login_name(NULL))));
+	json_t *task;
 
 	if (!here)
 		fail("cannot determine the current directory: %s", strerror(errno));
+	task = lasting_json(json_pack("{s:{s:o}}", "labels", JOB_LABEL, utf8_string(login_name(NULL))));
 	if (!list_has("append,truncate", given_or("open-mode", "truncate")))
 		fail("--open-mode: expected append or truncate, not \"%s\"", given("open-mode"));
 	(void)given_signal();

@@ -50,6 +50,11 @@ def test_an_option_without_slurms_effect_is_reported_on_a_terminal(lab):
         assert lab.shell(f"sbatch '{option}' --wrap true").stderr == ""
 
 
+def test_a_deleted_directory_is_reported_with_its_cause(lab):
+    error = lab.shell("mkdir gone; cd gone; rmdir ../gone; sbatch --wrap true", status=1).stderr
+    assert "cannot determine the current directory: No such file or directory" in error
+
+
 def test_gpu_types_add_up_within_one_option(lab):
     cases = {"--gres=gpu:a:2,gpu:b:1": (3, ["a", "b"]), "--gpus=a:2,b:1": (3, ["a", "b"]), "--gres=gpu": (1, []),
              "--gres=gpu:2080ti": (1, ["2080ti"]), "--gres=gpu:3090:2": (2, ["3090"]), "--gres=gpu:2,gpu:2": (2, []),
