@@ -346,8 +346,14 @@ void call_resume_log(const struct cli *cli, struct call *call, const char *path)
 		if (call_begin(cli, &rest, "GET", from, CALL_JSON, NULL) != 0)
 			break;
 		call_perform(cli, &rest);
-		if (rest.attempt == call->attempt && (rest.len == 0 || call_receive(rest.text, 1, rest.len, call) > 0))
+		if (rest.status == 404) { /* The task was removed, which is why the response was cut. */
+			json_decref(call->json);
+			call->json = json_incref(rest.json);
 			call->status = rest.status;
+		} else if (rest.attempt == call->attempt &&
+			   (rest.len == 0 || call_receive(rest.text, 1, rest.len, call) > 0)) {
+			call->status = rest.status;
+		}
 	}
 	call_fini(&rest);
 }

@@ -90,11 +90,12 @@ void follow_end(struct follow *f, CURLM *multi)
 /* 404: there was no such attempt, as the task ended without it, or even no task. A look at the task will tell. */
 const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 {
-	curl_off_t elapsed_us = 0;
+	curl_off_t elapsed_us = 0, received = 0;
 	long status = 0;
 
 	(void)curl_easy_getinfo(f->easy, CURLINFO_RESPONSE_CODE, &status);
 	(void)curl_easy_getinfo(f->easy, CURLINFO_TOTAL_TIME_T, &elapsed_us);
+	(void)curl_easy_getinfo(f->easy, CURLINFO_SIZE_DOWNLOAD_T, &received);
 	(void)follow_count_gap(f);
 	f->retry_after_ms = call_retry_after(f->easy);
 	follow_end(f, multi);
@@ -103,6 +104,9 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 	if (f->live && elapsed_us / 1000 >= FOLLOW_IDLE_MS && (result != CURLE_OK || status >= 500))
 		f->ended = 1;
 	if (f->refused || again_redials(status))
+		return NULL;
+	/* The scheduler also cuts the output of a removed task, so only the next request can show an outage. */
+	if (result == CURLE_PARTIAL_FILE && status == 200 && received > 0)
 		return NULL;
 	if (status == 400 && f->unknown < 2) {
 		f->unknown++;

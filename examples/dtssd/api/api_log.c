@@ -199,11 +199,15 @@ static void follow_deliver(struct exchange *x, const struct dtss_answer *answer)
 }
 
 /* The store has its troubles: what is there is not lost, so try again. */
-static void follow_troubled(struct exchange *x, int error)
+static void follow_troubled(struct exchange *x, const struct dtss_answer *answer)
 {
 	struct follow *f = x->state;
+	/* A missing attempt may return after a snooze, but a missing task has been removed. */
+	const int lacks_attempt = answer->problem.field && strcmp(answer->problem.field, "attempt") == 0;
+	const int is_permanent = answer->result == DTSS_E_CORRUPT ||
+				 (answer->result == DTSS_E_NOT_FOUND && !lacks_attempt);
 
-	f->cut = !f->follow || error == DTSS_E_CORRUPT; /* The client's next request gets the reason. */
+	f->cut = !f->follow || is_permanent; /* The client's next request gets the reason. */
 	if (!f->cut && !x->server->stopping)
 		exchange_wait(x, FOLLOW_WAIT_MS, follow_due);
 	else
@@ -215,7 +219,7 @@ static void rest_answered(struct exchange *x, const struct dtss_answer *answer)
 	struct follow *f = x->state;
 
 	if (answer->result != 0) {
-		follow_troubled(x, answer->result);
+		follow_troubled(x, answer);
 	} else if (f->rest.at) {
 		f->rest.at += answer->u.log.len;
 		if (answer->u.log.len > 0)
@@ -240,7 +244,7 @@ static void read_answered(struct exchange *x, const struct dtss_answer *answer)
 	struct follow *f = x->state;
 
 	if (answer->result != 0) {
-		follow_troubled(x, answer->result);
+		follow_troubled(x, answer);
 	} else if (answer->u.log.len > 0) {
 		f->me.offset += answer->u.log.len;
 		follow_deliver(x, answer);

@@ -72,6 +72,23 @@ def a_cut_log_continues():
         assert line.connections > 5 and sum(line.received.values()) < 1.1 * len(expected[0]), line.received
 
 
+def a_log_that_is_removed_while_it_is_read_is_no_outage():
+    class Removing(Proxy):
+        """Removes the task once its output has begun to arrive. The output is larger than the sockets' buffers."""
+
+        def allows(self, data, client, is_request):
+            if not is_request and b"\0" in data and pending:
+                scheduler.dtss("rm", pending.pop())
+            return True
+
+    scheduler = start()
+    for options in [], ["--follow"]:
+        task = run(scheduler, "--output-max", "16M", "--", "head", "-c", "15M", "/dev/zero")
+        pending = [task]
+        error = Client(Removing(scheduler).url).dtss("logs", *options, task, status=1)
+        same(error, f"dtss: there is no task {task}\n")
+
+
 def parallel_reads_print_the_same():
     """Below four operands, nothing is prefetched."""
     scheduler = start()

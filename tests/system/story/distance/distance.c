@@ -22,6 +22,7 @@ END_TEST
 
 static const char *const scenarios[] = {
 	"a_cut_log_continues",
+	"a_log_that_is_removed_while_it_is_read_is_no_outage",
 	"parallel_reads_print_the_same",
 	"a_failed_prefetch_is_repeated",
 	"parallel_uploads_keep_their_errors",
