@@ -13,9 +13,27 @@
 #include "dtss/cluster/setup.h"
 
 #define RENEW_DAYS 60
+#define PEM_BEGIN "-----BEGIN CERTIFICATE-----"
+#define PEM_END "-----END CERTIFICATE-----"
+
+/* Writes the old PEM file with another first certificate. The rest may hold a chain or the key. Returns 0, or -1. */
+static int write_renewed(int fd, const char *old, const char *cert)
+{
+	const char *begin = strstr(old, PEM_BEGIN), *end = begin ? strstr(begin, PEM_END) : NULL;
+	const char *rest;
+
+	if (!end) {
+		errno = EINVAL;
+		return -1;
+	}
+	rest = end + strlen(PEM_END);
+	rest += *rest == '\r';
+	rest += *rest == '\n'; /* cert has a line ending of its own. */
+	return dprintf(fd, "%.*s%s%s", (int)(begin - old), old, cert, rest) < 0 ? -1 : 0;
+}
 
 /* Keeps the file's owner and mode, and a symbolic link to it. Returns 0, or the problem. */
-static int replace_file(const char *name, const char *text, struct problem *p)
+static int replace_file(const char *name, const char *old, const char *cert, struct problem *p)
 {
 	char path[PATH_MAX], fresh[PATH_MAX + sizeof ".XXXXXX"];
 	struct stat st;
@@ -25,7 +43,7 @@ static int replace_file(const char *name, const char *text, struct problem *p)
 	if (fd < 0)
 		return problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 	/* Safe to overwrite: this CA has issued the old certificate, and the complete replacement is synced first. */
-	if (dprintf(fd, "%s", text) < 0 || fchown(fd, st.st_uid, st.st_gid) != 0 ||
+	if (write_renewed(fd, old, cert) != 0 || fchown(fd, st.st_uid, st.st_gid) != 0 ||
 	    fchmod(fd, st.st_mode & 0777) != 0 || fsync(fd) != 0 || rename(fresh, path) != 0) {
 		problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 		(void)unlink(fresh);
@@ -52,7 +70,7 @@ int command_cluster_renew(struct cli *cli)
 		const long long days = ((is_due ? made : old).until_s - now) / DAY_S;
 		const char *path = profile.paths[PROFILE_SERVER];
 
-		if (!is_due || replace_file(path, made.cert, &p) == 0)
+		if (!is_due || replace_file(path, old.cert, made.cert, &p) == 0)
 			output_printf(stdout, "%s %s; days left: %lld\n", is_due ? "renewed" : "kept", path, days);
 		if (made.until_s < until)
 			say("warning: the CA expires in %.1f days, which limits the certificate; " REPLACE_CA_ADVICE,

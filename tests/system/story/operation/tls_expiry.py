@@ -91,6 +91,16 @@ def renewal(site: Installation) -> None:
     has(renew(0, "", 1)[1], "ca.key")
 
 
+def renewal_keeps_the_rest_of_the_file(site: Installation) -> None:
+    init(site)
+    old, before, after = read(CERT), "# A comment.\n" + read(PROFILE / "server.key"), read(PROFILE / "ca.pem")
+    CERT.write_text(before + old + after)
+    site.run("dtss cluster renew --force")
+    start(site)
+    require(served(site) != old, "the certificate is the old one")
+    same(read(CERT), before + served(site) + after)
+
+
 def foreign_certificate(site: Installation) -> None:
     """The other CA has the same name, and is even trusted."""
     site.run("XDG_CONFIG_HOME=$PWD/other dtss cluster init --host 127.0.0.1")

@@ -35,6 +35,7 @@ static const char *const scripts[] = {
 	"tls_setup.py two_machines",
 	"tls_setup.py ipv6_name",
 	"tls_expiry.py renewal",
+	"tls_expiry.py renewal_keeps_the_rest_of_the_file",
 	"tls_expiry.py foreign_certificate",
 	"tls_expiry.py reload_without_a_signal",
 	"tls_expiry.py warnings",
