@@ -148,6 +148,29 @@ static const char *files_warning(const struct server *s, const struct dtss_clust
 	return text;
 }
 
+/* Names a member that delays an upgrade, or returns NULL. The list of members may omit it, if it has been replaced. */
+static const char *upgrade_warning(const struct server *s, const struct dtss_cluster *cluster, char *text, size_t cap)
+{
+	const struct dtss_member *older = NULL;
+
+	for (size_t i = 0; s->membership->is_upgrading && i < cluster->member_count; i++)
+		if (cluster->members[i].release < DTSS_RELEASE &&
+		    (!older || cluster->members[i].age_ms < older->age_ms))
+			older = &cluster->members[i];
+	if (!older)
+		return NULL;
+	if (older->age_ms < MEMBER_SILENT_MS)
+		snprintf(text, cap, "the upgrade to 0.%d waits for the member %s, which runs release 0.%u; upgrade it",
+			 DTSS_RELEASE, older->url, older->release);
+	else
+		snprintf(
+			text, cap,
+			"the upgrade to 0.%d waits for a scheduler of release 0.%u at %s, which fell silent %llu s ago; "
+			"unless it returns, it counts for 10 minutes, even if it has been replaced or removed",
+			DTSS_RELEASE, older->release, older->url, (unsigned long long)older->age_ms / 1000);
+	return text;
+}
+
 /* Names the first unreachable cell, or returns NULL. A cell whose store has lost changes stays so until it is added again. */
 static const char *cells_warning(const struct server *s, char text[SHORTAGE_CAP])
 {
@@ -201,8 +224,9 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[17];
+	const char *warnings[18];
 	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP], cells[SHORTAGE_CAP];
+	char upgrade[DTSS_MEMBER_URL_MAX + 250];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -228,6 +252,7 @@ void api_cluster_get(struct exchange *x)
 		add_warning(&shown, warnings, m->watch.failover_warning);
 		add_warning(&shown, warnings, m->clocks.warning);
 		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
+		add_warning(&shown, warnings, upgrade_warning(x->server, &cluster, upgrade, sizeof upgrade));
 	}
 	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
 	add_warning(&shown, warnings, info.state == DTSS_NODE_LEADING ? cells_warning(x->server, cells) : NULL);
