@@ -86,6 +86,7 @@ class Child:
         self.output, self.fence, self.interruptible = output, 0, False
         self.lock = threading.Lock()  # One thread at a time uses the channel.
         self.cancelling, self.cancelled = threading.RLock(), False
+        self.prompter: Optional[threading.Thread] = None
 
     def serve(self, announce: bool, inheritance: Inheritance) -> None:
         """With `announce`, the first message is the error of the start hooks, or None."""
@@ -160,12 +161,21 @@ class Child:
             if self.overdue[0] and frame is not None:
                 _safe_points.when_safe(self._raise_soft_timeout, frame)
 
+        if _signals.NEEDS_PROMPTING and self.prompter is None:
+            self.prompter = _signals.start_thread("dtss-signals", self._prompt_handlers)
         before = signal.signal(SOFT_SIGNAL, handle)
         try:
             yield
         finally:
             signal.signal(SOFT_SIGNAL, before or signal.SIG_DFL)
             _safe_points.cancel()
+
+    def _prompt_handlers(self) -> None:
+        """Without this thread, a job that only computes would never get its SoftTimeout."""
+        while True:
+            time.sleep(POLL_MS / 1000)
+            if self.overdue[0] or self.stop[0]:
+                _signals.prompt_handlers()
 
     def _raise_soft_timeout(self, frame: Any) -> None:
         if self.overdue[0] and self.interruptible and _is_in_job(frame):

@@ -2,8 +2,10 @@
 """Signal handlers and masks. Signals belong to the program, so the package's own threads block all of them."""
 from __future__ import annotations
 
+import ctypes
 import os
 import signal
+import sys
 import threading
 from typing import Any, Callable, Dict, Iterable, Set
 
@@ -11,6 +13,9 @@ import _signal  # type: ignore
 
 ALL = frozenset(map(int, signal.valid_signals()))
 STOP = (signal.SIGINT, signal.SIGTERM)
+# In a process that another thread than the main one has forked, Python 3.14 runs handlers only when a signal interrupts
+# a system call. Each thread has had its own flag for pending signals since 3.13.
+NEEDS_PROMPTING = sys.version_info >= (3, 13)
 
 _before: Dict[int, Any] = {}  # the program's handlers, while ours replace them
 
@@ -34,6 +39,11 @@ def start_thread(name: str, function: Callable[..., None], *arguments: Any) -> t
     finally:
         set_mask(mask)
     return thread
+
+
+def prompt_handlers() -> None:
+    """From another thread, make the main thread run the handlers of the signals that have arrived."""
+    ctypes.pythonapi.Py_AddPendingCall(ctypes.pythonapi.PyErr_CheckSignals, None)
 
 
 def handle_stop(handler: Callable[[int, Any], None]) -> None:

@@ -80,6 +80,13 @@ PLACES = {
         check(lambda: add.submit(5).id)
     """,
     "generator": "check(lambda: len(add.submit_many(map(forever, [1]))))",
+    "computation": """
+        def compute():
+            threading.Timer(0.1, expire).start()
+            while True:
+                pass
+        check(compute)
+    """,
     "step": "check(q.step(forever, name='forever'))",
     "direct_call": "check(q.task(forever, name='forever'))",
     "middleware": """
