@@ -5,8 +5,8 @@ from harness import Postgres, Scheduler, Site, until
 
 def test_the_status_names_the_scheduler_that_delays_an_upgrade(tmp_path):
     def register_older(seen):
-        database.control("psql", "-c", f"INSERT INTO dtss.member VALUES ('old', '{standby.url}', 0, 0, 0, 7, 2, {seen}) "
-                                       "ON CONFLICT (holder) DO UPDATE SET seen = excluded.seen")
+        insert = f"INSERT INTO dtss.member VALUES ('old', '{standby.url}', 0, 0, 0, 7, 2, {seen})"
+        database.control("psql", "-c", insert + " ON CONFLICT (holder) DO UPDATE SET seen = excluded.seen")
 
     def report():
         return standby.spawn("cluster", "status").finish()[1]

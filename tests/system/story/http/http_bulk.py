@@ -8,8 +8,9 @@ from harness import BUILD, Scheduler, has, main, same
 
 JSON = {"Content-Type": "application/json"}
 TASK_OPERATIONS = "cancel", "retry", "hold", "release", "promote", "priority", "remove"
-UNREADABLE = ["[7]", "[[]]", "[] [7]", ' [{"id":7}]', '{"dry_run":true,}', '{"reason":"x"', '\ufeff{"ids":[7],}'.encode(),
-              '{"a":1,"a":2}', "'{ids:[7]}'", '"{\\"ids\\":[7]}"', "7", "7,8", '{"ids":[7]}'.encode("utf-16")]
+UNREADABLE = ["[7]", "[[]]", "[] [7]", ' [{"id":7}]', '{"dry_run":true,}', '{"reason":"x"',
+              '\ufeff{"ids":[7],}'.encode(), '{"a":1,"a":2}', "'{ids:[7]}'", '"{\\"ids\\":[7]}"', "7", "7,8",
+              '{"ids":[7]}'.encode("utf-16")]
 MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab"), ("ids", [7]), ("id", 7), ("id", "7"),
            ("task_ids", [7]), ("states", ["failed"]), ("status", "failed"), ("Queue", "other"), ("dependsOn", 7),
            ("since", "1h"), ("from", "2026-01-01T00:00:00Z"), ("retried", False), ("filter", {"name": "a"}),
@@ -17,9 +18,9 @@ MEMBERS = [("error", "Timeout"), ("arg", "n=1"), ("fingerprint", "0123456789ab")
            ("finished_before", "2020-01-01"), ("preview", True), ("dry_run", True),
            ("dryRun", True), ("dry-run", "yes"), ("args", {"n": 2})]
 PART = '--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n7\r\n'
-HARMLESS = ["", " \r\n", "{}", "[]", " [ ]\n", "null", "a note", "reason=see+[1]",
-            "\ufeff{}".encode(), {"dry_run": False},
-            {"dryRun": False}, {"ids": None}, {"args": []}, {"reason": "r", "id": "req-1", "from": "the dashboard"},
+HARMLESS = ["", " \r\n", "{}", "[]", " [ ]\n", "null", "a note", "reason=see+[1]", "\ufeff{}".encode(),
+            {"dry_run": False}, {"dryRun": False}, {"ids": None}, {"args": []},
+            {"reason": "r", "id": "req-1", "from": "the dashboard"},
             {"requested_by": {"name": "ops", "id": 3}}, {"options": {}}, PART % "reason"]
 
 
