@@ -184,7 +184,8 @@ static void removal_check(struct dtss_node *n, struct dtss_time now, struct node
 static void removal_run_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	(void)read;
-	removal_check(n, now, r);
+	if (!node_once_begin(n, now, r, 1)) /* S30: another request may have begun during the read. */
+		removal_check(n, now, r);
 }
 
 static void removal_array(struct dtss_node *n, struct dtss_time now, struct node_request *r,

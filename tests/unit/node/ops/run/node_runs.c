@@ -398,6 +398,35 @@ START_TEST(a_full_store_keeps_the_records_of_active_and_awaited_runs)
 }
 END_TEST
 
+/* S30: while the removal reads the record of its run from the store, the retry begins to read its dependency. */
+START_TEST(a_removal_is_not_remembered_under_the_key_of_another_request)
+{
+	const struct dtss_once keys[] = { { .size = sizeof keys[0], .key = "remove" },
+					  { .size = sizeof keys[0], .key = "retry" } };
+	const struct dtss_request requests[] = {
+		{ .size = sizeof requests[0], .type = DTSS_REQUEST_REMOVE, .u.task = { 3 }, .once = &keys[0] },
+		{ .size = sizeof requests[0], .type = DTSS_REQUEST_RETRY, .u.task = { 7 }, .once = &keys[1] },
+	};
+
+	etl_backfill(2, NULL, 0);
+	etl_work("");
+	etl_backfill(1, NULL, 0);
+	etl_work("");
+	/* The first removal reads all dependencies, which would delay the next one. */
+	etl_request((struct dtss_request){ .type = DTSS_REQUEST_REMOVE, .u.task = { 9 } }, NULL, 0);
+	slots_pass(0.1);
+	for (size_t i = 0; i < 2; i++)
+		ck_assert_int_eq(dtss_node_request(slots.node, slots.now, &requests[i]), 0);
+	slots_pass(0.1);
+	for (size_t i = 0; i < 2; i++) {
+		ck_assert_int_eq(dtss_node_answer(slots.node, &slots.answer), 1);
+		ck_assert_int_eq(slots.answer.result, 0);
+		ck_assert(slots.answer.type == DTSS_REQUEST_REMOVE || slots.answer.u.retry.v > 7);
+	}
+	etl_request(requests[0], NULL, 0);
+}
+END_TEST
+
 Suite *suite_unit_node_runs(void)
 {
 	Suite *suite = suite_create("unit/node_runs");
@@ -419,6 +448,7 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_test(tcase, removing_a_run_needs_memory_for_only_one_copy_of_it);
 	tcase_add_test(tcase, records_that_exceed_their_share_are_pruned_before_tasks);
 	tcase_add_loop_test(tcase, a_full_store_keeps_the_records_of_active_and_awaited_runs, 0, 2);
+	tcase_add_test(tcase, a_removal_is_not_remembered_under_the_key_of_another_request);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }
