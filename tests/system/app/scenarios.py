@@ -438,4 +438,5 @@ if __name__ == "__main__":
     with cleanup:
         figures = globals()[sys.argv[1]](*map(int, sys.argv[2:]))
         if sys.argv[2:]:
-            print(figures)
+            print(figures, flush=True)
+    os._exit(0)  # Python 3.11 can crash if a member's reader thread wakes while the interpreter shuts down.

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The dtss command behind a line that is slow or breaks, and with parallel requests. The argument names a scenario."""
+import os
 import tempfile
 import time
 from pathlib import Path
@@ -142,3 +143,4 @@ def a_slow_result_arrives():
 
 
 main(globals())
+os._exit(0)  # Python 3.11 can crash if a thread of a proxy wakes while the interpreter shuts down.

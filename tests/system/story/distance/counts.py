@@ -9,6 +9,7 @@ Every statement during an operation counts, except those that a timer causes, wh
 make bench-distance prints the counts both with and without the applying.
 """
 import collections
+import os
 
 from harness import cleanup, same, set_wait_limit, until
 
@@ -30,3 +31,4 @@ with cleanup:
     at.scheduler.stop()
     until(at.scheduler.start().leads, "the scheduler leads again")
     same(at.dtss("logs", "--group", "logs").count("line-"), GROUP)
+os._exit(0)  # Python 3.11 can crash if a thread of a proxy wakes while the interpreter shuts down.
