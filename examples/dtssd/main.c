@@ -25,6 +25,7 @@
 #include "dtssd/lease/proxy.h"
 #include "dtssd/leave.h"
 #include "dtssd/link/file_watch.h"
+#include "dtssd/link/handover.h"
 #include "dtssd/link/links.h"
 #include "dtssd/events/feed.h"
 #include "dtssd/files/files.h"
@@ -68,11 +69,14 @@ struct dtssd {
 	uint32_t pause_logged;
 	uint64_t trim_ns; /* when free memory is next returned to the system */
 	struct file_watch watch;
-	struct shared shared; /* with --for */
-	uint64_t used_ns;     /* likewise: when somebody was there last */
-	uint64_t failed_ns;   /* likewise: when the store failed with an I/O error; 0: it has not */
-	int gave_up;          /* likewise: it exits because of that */
+	struct shared shared;     /* with --for */
+	uint64_t used_ns;         /* likewise: when somebody was there last */
+	uint64_t failed_ns;       /* likewise: when the store failed with an I/O error; 0: it has not */
+	int gave_up;              /* likewise: it exits because of that */
+	struct handover handover; /* without --for */
+	struct committer *committer;
 	struct keeper *keeper;
+	int is_retention_deferred;                /* until the node has activity */
 	enum keeper_mark mark;                    /* with which the retention rules were last applied */
 	struct membership membership;             /* with a shared store */
 	struct cluster_settings cluster_settings; /* likewise */
@@ -116,12 +120,25 @@ static void apply_extended_leases(struct dtssd *d)
 	(void)dtss_node_extend_leases(d->server.node, policy(d)->long_job_ms, away_ms(d)); /* Both have been checked. */
 }
 
+/* A program that only reads must not cause the default retention to delete anything. */
+static int must_defer_retention(const struct dtssd *d)
+{
+	return retention_is_automatic(&d->settings) && d->mark == KEEPER_UNMARKED &&
+	       !dtss_node_has_activity(d->server.node);
+}
+
 static void apply_retention(struct dtssd *d)
 {
 	d->mark = keeper_mark(d->keeper, dtss_now());
 	if (d->server.membership && !d->cluster_settings.loaded)
 		return;
-	retention_apply(d->server.node, policy(d), d->mark);
+	if (!retention_is_automatic(&d->settings)) {
+		committer_wait(d->committer);
+		keeper_save_mark(d->keeper, retention_is_configured(&d->settings));
+	}
+	d->is_retention_deferred = must_defer_retention(d);
+	if (!d->is_retention_deferred)
+		retention_apply(d->server.node, policy(d), d->mark);
 	d->server.tasks_bytes_max = policy(d)->tasks_bytes_max;
 	if (d->server.tasks_bytes_max == 0) /* A store in memory has a second copy of each task. */
 		d->server.tasks_bytes_max = machine_backlog_limit() / (in_memory(d) ? 2 : 1);
@@ -157,7 +174,7 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 		log_line(LOG_INFO, "using the state directory %s", statedir);
 		snprintf(path, sizeof path, "%s/dtssd.db", statedir);
 	}
-	rc = dtss_sqlite_open(ret_store, path, message, sizeof message);
+	rc = handover_open_store(&d->handover, path, ret_store, message, sizeof message);
 	if (rc != 0)
 		log_line(LOG_ERROR, "cannot open the store: %s", message[0] ? message : dtss_strerror(rc));
 	else
@@ -219,7 +236,7 @@ static int open_node(struct dtssd *d)
 	if (rc == 0)
 		rc = keeper_open(&d->keeper, &config.store);
 	if (rc == 0 && !in_memory(d) && !d->server.membership)
-		committer_open(&config.store);
+		d->committer = committer_open(&config.store);
 	if (rc == 0)
 		rc = metrics_open(&d->server.metrics, &config.store, store_name(d));
 	if (rc != 0)
@@ -274,6 +291,7 @@ static int open_links(struct dtssd *d)
 		return outboxes_open(&d->server.outboxes, d->server.node, caller_of_outbox(&d->auth), d->file);
 	}
 	log_line(d->settings.file ? LOG_ERROR : LOG_WARNING, "cannot share the store with programs: %s", p.sentence);
+	handover_release(&d->handover);
 	return d->settings.file ? -1 : 0;
 }
 
@@ -429,6 +447,7 @@ static int start(struct dtssd *d)
 	if (d->settings.file) {
 		shared_ready(&d->shared);
 		log_line(LOG_INFO, "serving %s", d->file);
+		retention_log_automatic(&d->settings, d->mark);
 		return 0;
 	}
 	if (d->server.membership)
@@ -626,6 +645,8 @@ static void one_round(struct dtssd *d)
 	leases_step(s);
 	if (s->membership)
 		follow_cluster(d);
+	if (d->is_retention_deferred && !must_defer_retention(d))
+		apply_retention(d);
 	past_answer(s);
 	file_service_step(s->files);
 	server_sweep(s);
@@ -691,7 +712,11 @@ static int prepare_process(void)
 
 int main(int argc, char **argv)
 {
-	struct dtssd d = { .argc = argc, .argv = select_hide_arguments(argc, argv), .listen_fd = -1, .signal_fd = -1 };
+	struct dtssd d = { .argc = argc,
+			   .argv = select_hide_arguments(argc, argv),
+			   .listen_fd = -1,
+			   .signal_fd = -1,
+			   .handover.lock_fd = -1 };
 	int status = prepare_process() < 0 || !d.argv ? -1 - EXIT_FAILURE : settings_read(&d.settings, argc, d.argv);
 
 	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* The statistics take a lock for every allocation. */

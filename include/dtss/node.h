@@ -582,6 +582,8 @@ DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_m
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
+/* Since 0.9. Returns 1 once the node has received a submission or a worker's heartbeat. Reads and schedules do not count. */
+DTSS_API int dtss_node_has_activity(const struct dtss_node *node);
 /* Since 0.8. Refuses new tasks while dtss_node_tasks_bytes() is at least bytes_max. 0, the default, removes the limit.
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_limit_tasks_bytes(struct dtss_node *node, uint64_t bytes_max);

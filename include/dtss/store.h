@@ -291,7 +291,10 @@ struct dtss_sum {
 	uint32_t reserved;
 };
 
-enum dtss_sums_flag { DTSS_SUMS_KEPT = 1 /* an older release made the store, which promised to keep all of it */ };
+enum dtss_sums_flag {
+	DTSS_SUMS_KEPT = 1,      /* an older release made the store, which promised to keep all of it */
+	DTSS_SUMS_CONFIGURED = 2 /* Since 0.9. The store has the mark of dtss_sqlite_mark_retention(). */
+};
 
 struct dtss_log_chunk {
 	uint64_t fence;  /* the attempt; of an input DTSS_INPUT_FENCE() of its number */
@@ -462,6 +465,12 @@ DTSS_API int dtss_sqlite_is_open(const char *path);
 /* Since 0.5. Saves a size limit in the store at path, which it creates if necessary; UINT64_MAX removes the limit. It fails
  * like dtss_sqlite_open(), but with DTSS_E_BUSY only if the store is in use with another limit. */
 DTSS_API int dtss_sqlite_limit(const char *path, uint64_t bytes_max, char *message, size_t message_cap);
+/*
+ * Since 0.9. Durably records whether the store's owner has configured retention. A scheduler that starts automatically applies
+ * no retention to a marked store. A store with DTSS_SUMS_KEPT is left unchanged. Returns 0, DTSS_E_UNSUPPORTED if the store is
+ * not from dtss_sqlite_open(), or the error of a failed write.
+ */
+DTSS_API int dtss_sqlite_mark_retention(struct dtss_store *store, int is_configured);
 
 struct dtss_postgres_config {
 	size_t size;

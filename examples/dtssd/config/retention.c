@@ -124,10 +124,29 @@ static void warn_overridden(const struct dtss_retention *r)
 	}
 }
 
+int retention_is_configured(const struct settings *s)
+{
+	return s->keep || s->run_age_ms || s->run_count_max;
+}
+
+int retention_is_automatic(const struct settings *s)
+{
+	return s->file && !retention_is_configured(s);
+}
+
+static int is_exempt_from_default(const struct settings *s, enum keeper_mark mark)
+{
+	if (mark == KEEPER_CONFIGURED)
+		return retention_is_automatic(s);
+	return mark != KEEPER_UNMARKED;
+}
+
 void retention_apply(struct dtss_node *node, const struct settings *s, enum keeper_mark mark)
 {
-	const char *text = s->keep ? s->keep : mark == KEEPER_UNMARKED ? RETENTION_DEFAULT : "forever";
-	const int keeps_all = !s->keep && mark != KEEPER_UNMARKED && !s->run_age_ms && !s->run_count_max;
+	const int is_exempt = is_exempt_from_default(s, mark);
+	const char *fallback = is_exempt ? "forever" : RETENTION_DEFAULT;
+	const char *text = s->keep ? s->keep : fallback;
+	const int keeps_all = is_exempt && !retention_is_configured(s);
 	struct rules *rules = calloc(1, sizeof *rules);
 	struct problem p;
 	int rc = rules ? read_rules(text, rules, &p) : DTSS_E_NOMEM;
@@ -148,4 +167,12 @@ void retention_apply(struct dtss_node *node, const struct settings *s, enum keep
 	if (rules)
 		free(rules->text);
 	free(rules);
+}
+
+void retention_log_automatic(const struct settings *s, enum keeper_mark mark)
+{
+	if (retention_is_automatic(s) && mark == KEEPER_CONFIGURED)
+		log_line(LOG_INFO,
+			 "this automatic scheduler applies no retention, because a scheduler with its own retention "
+			 "settings has used the store; see RETENTION in dtss_stores(7)");
 }

@@ -68,15 +68,22 @@ static void *committer_run(void *arg)
 	}
 }
 
+void committer_wait(struct committer *c)
+{
+	if (!c)
+		return;
+	pthread_mutex_lock(&c->lock);
+	while (c->state == COMMITTER_BUSY)
+		pthread_cond_wait(&c->changed, &c->lock);
+	pthread_mutex_unlock(&c->lock);
+}
+
 /* The inner store, as soon as the thread does not use it. */
 static struct dtss_store *committer_inner(struct dtss_store *store)
 {
 	struct committer *c = (struct committer *)store;
 
-	pthread_mutex_lock(&c->lock);
-	while (c->state == COMMITTER_BUSY)
-		pthread_cond_wait(&c->changed, &c->lock);
-	pthread_mutex_unlock(&c->lock);
+	committer_wait(c);
 	return c->inner;
 }
 
@@ -178,12 +185,12 @@ static int committer_start(struct committer *c)
 	return error;
 }
 
-void committer_open(struct dtss_store **store)
+struct committer *committer_open(struct dtss_store **store)
 {
 	struct committer *c = malloc(sizeof *c);
 
 	if (!c)
-		return;
+		return NULL;
 	*c = (struct committer){
 		.store.ops = &c->ops,
 		.ops = { sizeof c->ops, (*store)->ops->name, committer_info, committer_load, committer_submit,
@@ -195,9 +202,10 @@ void committer_open(struct dtss_store **store)
 	};
 	if (c->fd >= 0 && committer_start(c) == 0) {
 		*store = &c->store;
-		return;
+		return c;
 	}
 	if (c->fd >= 0)
 		close(c->fd);
 	free(c);
+	return NULL;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/store/keeper.h"
 
+#include "common/log.h"
 #include "dtssd/store/shim.h"
 
 #define RETRY_NS UINT64_C(1000000000)
@@ -26,6 +27,13 @@ static int keeper_submit(struct dtss_store *store, const struct dtss_store_op *o
 	return k->shim.inner->ops->submit(k->shim.inner, &lead, token);
 }
 
+static enum keeper_mark mark_of(uint32_t sums_flags)
+{
+	if (sums_flags & DTSS_SUMS_KEPT)
+		return KEEPER_ALL;
+	return sums_flags & DTSS_SUMS_CONFIGURED ? KEEPER_CONFIGURED : KEEPER_UNMARKED;
+}
+
 static int keeper_poll(struct dtss_store *store, struct dtss_store_done *ret_done)
 {
 	struct keeper *k = (struct keeper *)store;
@@ -35,7 +43,7 @@ static int keeper_poll(struct dtss_store *store, struct dtss_store_done *ret_don
 		return rc;
 	k->asking = 0;
 	if (ret_done->result == 0)
-		k->mark = ret_done->u.sums.flags & DTSS_SUMS_KEPT ? KEEPER_ALL : KEEPER_UNMARKED;
+		k->mark = mark_of(ret_done->u.sums.flags);
 	return k->shim.inner->ops->poll(k->shim.inner, ret_done);
 }
 
@@ -48,6 +56,16 @@ enum keeper_mark keeper_mark(struct keeper *k, struct dtss_time now)
 		k->asking = k->shim.inner->ops->submit(k->shim.inner, &op, TOKEN) == 0;
 	}
 	return k->mark;
+}
+
+void keeper_save_mark(struct keeper *k, int is_configured)
+{
+	const int rc = dtss_sqlite_mark_retention(k->shim.inner, is_configured);
+
+	if (rc == 0 && (k->mark == KEEPER_CONFIGURED || k->mark == KEEPER_UNMARKED))
+		k->mark = is_configured ? KEEPER_CONFIGURED : KEEPER_UNMARKED;
+	if (rc < 0 && rc != DTSS_E_UNSUPPORTED)
+		log_line(LOG_WARNING, "cannot update the store's retention mark: %s", dtss_strerror(rc));
 }
 
 void keeper_event_bytes(struct keeper *k, uint64_t bytes)

@@ -11,8 +11,9 @@
 struct keeper;
 
 enum keeper_mark {
-	KEEPER_UNKNOWN, /* the store has not responded yet, so nothing may be removed */
-	KEEPER_ALL,     /* the store was created by a release that kept everything */
+	KEEPER_UNKNOWN,    /* the store has not responded yet, so nothing may be removed */
+	KEEPER_ALL,        /* the store was created by a release that kept everything */
+	KEEPER_CONFIGURED, /* the last scheduler of the store's owner had retention settings */
 	KEEPER_UNMARKED
 };
 
@@ -20,6 +21,11 @@ enum keeper_mark {
 int keeper_open(struct keeper **ret_keeper, struct dtss_store **store);
 /* Never waits. While the mark is unknown, it repeats a failed query about once a second. */
 enum keeper_mark keeper_mark(struct keeper *k, struct dtss_time now);
+/*
+ * Sets or clears KEEPER_CONFIGURED in a SQLite file, unless the mark is KEEPER_ALL, and logs a failure. Other stores have no
+ * such mark. No other thread may use the store during the call.
+ */
+void keeper_save_mark(struct keeper *k, int is_configured);
 /* Takes effect when this scheduler next becomes the leader. 0: the store's default. */
 void keeper_event_bytes(struct keeper *k, uint64_t bytes);
 

@@ -194,6 +194,7 @@ int node_engine_heartbeat(struct dtss_node *n, struct dtss_time now, const struc
 	int rc = dtss_sched_heartbeat(n->sched, now, heartbeat);
 	struct dtss_heartbeat known;
 
+	n->has_activity |= rc >= 0;
 	if ((n->cluster == NULL && !n->trace.on) || size_import(&known, sizeof known, heartbeat) != 0)
 		return rc;
 	node_member_heard(n, known.fence_seen);

@@ -191,6 +191,7 @@ struct dtss_node {
 	size_t event_at;      /* the next to hand out */
 	int wants_events;     /* enum node_wants, for which a client must watch; or 0 */
 	int completions_lost; /* 1: dtss_node_completion() has yet to report a loss. */
+	int has_activity;     /* See dtss_node_has_activity(). */
 	uint64_t shrink_ns;   /* when a step next gives back the memory of a burst */
 };
 

@@ -178,9 +178,15 @@ int node_request(struct dtss_node *n, struct dtss_time now, const struct dtss_re
 		return 0;
 	}
 	(void)node_renew(n, now); /* a leader whose term is over must not answer from memory */
+	n->has_activity |= request->type == DTSS_REQUEST_SUBMIT;
 	request_act(n, now, r, request);
 	n->dirty = 1;
 	return 0;
+}
+
+int dtss_node_has_activity(const struct dtss_node *node)
+{
+	return node->has_activity;
 }
 
 int dtss_node_request(struct dtss_node *node, struct dtss_time now, const struct dtss_request *request)

@@ -278,3 +278,11 @@ int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *mess
 {
 	return sqlite_store_open(ret_store, (struct sqlite_message){ message, message_cap, path }, 0);
 }
+
+int dtss_sqlite_mark_retention(struct dtss_store *store, int is_configured)
+{
+	if (store->ops != &sqlite_ops)
+		return DTSS_E_UNSUPPORTED;
+	sqlite_forget(sqlite_of(store));
+	return sqlite_retention_mark(sqlite_of(store), is_configured);
+}

@@ -481,6 +481,13 @@ int sqlite_find(struct sqlite_store *s, const struct dtss_task_query *query, str
 
 int sqlite_load(struct dtss_store *store, const void **ret_data, size_t *ret_len);
 
+/* sqlite_retention.c: reads the retention mark as enum dtss_sums_flag. Returns an SQLite result code. */
+int sqlite_retention_flags(struct sqlite_store *s, uint32_t *ret_flags);
+/* Sets DTSS_SUMS_KEPT in the open transaction. Returns an SQLite result code. */
+int sqlite_retention_keep_all(struct sqlite_store *s);
+/* Implements dtss_sqlite_mark_retention(). If the mark changes, it also commits the open transaction. */
+int sqlite_retention_mark(struct sqlite_store *s, int is_configured);
+
 /* sqlite.c: dtss_sqlite_open() for say.path, with the page size of sqlite_file_create(). */
 int sqlite_store_open(struct dtss_store **ret_store, struct sqlite_message say, int page_bytes);
 

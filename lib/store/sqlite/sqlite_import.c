@@ -69,7 +69,7 @@ static int import_end(struct sqlite_store *s, const struct dtss_import *import)
 	if (s->group.epoch < import->epoch)
 		s->group.epoch = import->epoch;
 	if (rc == SQLITE_OK && (import->flags & DTSS_SUMS_KEPT))
-		rc = sqlite_number_put(s, "kept", 1);
+		rc = sqlite_retention_keep_all(s);
 	return rc == SQLITE_OK ? sqlite_epoch_put(s, previous) : rc;
 }
 

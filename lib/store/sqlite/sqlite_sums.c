@@ -70,12 +70,11 @@ static void sums_pack(struct sqlite_store *s)
 int sqlite_sums(struct sqlite_store *s, struct dtss_store_done *done)
 {
 	int rc = sqlite_tally_load(s), error;
-	uint64_t kept = 0;
 	uint32_t i;
 
 	s->sum_count = 0;
 	if (rc == SQLITE_OK)
-		rc = sqlite_number_get(s, "kept", &kept);
+		rc = sqlite_retention_flags(s, &done->u.sums.flags);
 	if (rc != SQLITE_OK && rc != SQLITE_DONE)
 		return sqlite_fail(s, s->writer, rc);
 	error = sums_table(s);
@@ -87,6 +86,5 @@ int sqlite_sums(struct sqlite_store *s, struct dtss_store_done *done)
 	sums_pack(s);
 	done->u.sums.sums = s->sums;
 	done->u.sums.count = s->sum_count;
-	done->u.sums.flags = kept != 0 ? DTSS_SUMS_KEPT : 0;
 	return error;
 }

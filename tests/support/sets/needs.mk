@@ -6,6 +6,8 @@ has_chromium = command -v chromedriver && { python3 -c 'import selenium' || /usr
 installs_chromium := deps-web
 has_django = ls $(django_versions:%=$(TOOLS)/django-%/bin/python)
 installs_django := deps-django
+has_faketime = command -v faketime
+installs_faketime := deps-proof
 has_go = command -v go
 has_grpc = [ -z '$(missing_grpc)' ]
 has_grpcurl = command -v grpcurl

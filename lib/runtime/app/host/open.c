@@ -194,12 +194,20 @@ static int host_set_retention(struct host *host, const struct dtss_retention *re
 	static const struct dtss_retention fallback = { .size = sizeof fallback,
 							.rules = rules,
 							.rule_count = sizeof rules / sizeof rules[0] };
+	const int is_configured = retention != NULL;
 	int rc;
 
-	if (retention == NULL && !(sums_flags & DTSS_SUMS_KEPT))
+	if (!is_configured && !(sums_flags & DTSS_SUMS_KEPT))
 		retention = &fallback;
 	rc = dtss_node_retention(host->node, retention);
-	return rc < 0 ? app_fail(rc, "options.retention: %s; see dtss_node_retention(3)", dtss_strerror(rc)) : 0;
+	if (rc < 0)
+		return app_fail(rc, "options.retention: %s; see dtss_node_retention(3)", dtss_strerror(rc));
+
+	/* The jobs can run without the mark, so a full disk must not keep the program from starting. */
+	rc = dtss_sqlite_mark_retention(host->store, is_configured);
+	if (rc < 0 && rc != DTSS_E_UNSUPPORTED)
+		(void)fprintf(stderr, "dtss: cannot update the store's retention mark: %s\n", dtss_strerror(rc));
+	return 0;
 }
 
 static int host_prepare(struct host *host, const struct dtss_app_options *options)

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/link/handover.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "common/clock.h"
+#include "common/files.h"
+#include "common/limits.h"
+#include "common/log.h"
+#include "common/unix_path.h"
+#include "dtssd/link/file_socket.h"
+
+#define RETRY_MS 1 /* Automatic schedulers try every 20 ms, so this process usually gets the byte first. */
+#define RESPONSE_MS 1000
+#define NAME_CAP (PATH_MAX + sizeof ".lock")
+
+enum server_state {
+	SERVER_ABSENT,  /* Nobody listens on the socket. */
+	SERVER_LEAVING, /* An automatic scheduler has been asked to stop, or will be once it has started. */
+	SERVER_STAYING  /* It was started explicitly, or this process cannot identify or signal it. */
+};
+
+/* Companion files lie beside the target of a symbolic link. Returns -1 if the store does not exist. */
+static int companion_name(const char *path, const char *suffix, char ret_name[NAME_CAP])
+{
+	char real[PATH_MAX];
+
+	if (!realpath(path, real))
+		return -1;
+	snprintf(ret_name, NAME_CAP, "%s%s", real, suffix);
+	return 0;
+}
+
+/* Returns 0 only while another process has locked the byte. A missing lock file is left for the store to create. */
+static int lock_byte(struct handover *h, const char *path)
+{
+	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+	char name[NAME_CAP];
+
+	if (h->lock_fd < 0 && companion_name(path, ".lock", name) == 0)
+		h->lock_fd = open(name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	if (h->lock_fd < 0 || fcntl(h->lock_fd, F_OFD_SETLK, &byte) == 0)
+		return 1;
+	return errno != EAGAIN && errno != EACCES;
+}
+
+/* Earlier releases have no request that reveals this, so the command line decides. */
+static int is_automatic(pid_t pid)
+{
+	char name[64], arguments[PATH_MAX];
+	ssize_t len;
+
+	snprintf(name, sizeof name, "/proc/%d/cmdline", (int)pid);
+	len = file_head(name, arguments, sizeof arguments);
+	for (ssize_t at = 0; at < len; at += (ssize_t)strlen(arguments + at) + 1)
+		if (strcmp(arguments + at, "--for") == 0 || strncmp(arguments + at, "--for=", strlen("--for=")) == 0)
+			return 1;
+	return 0;
+}
+
+/*
+ * A scheduler listens before it handles SIGTERM, and the client that has started it would fail if it were killed in between.
+ * Only its main loop closes a connection that has ended.
+ */
+static int has_started(int connection)
+{
+	struct pollfd closed = { .fd = connection, .events = POLLIN };
+
+	return shutdown(connection, SHUT_WR) == 0 && poll(&closed, 1, RESPONSE_MS) == 1;
+}
+
+/* *signalled is the last process that got the signal. A second one would cut its shutdown short. */
+static enum server_state stop_peer(int connection, const char *path, pid_t *signalled)
+{
+	const pid_t pid = file_socket_peer(connection); /* It is 0 in another PID namespace. */
+
+	if (pid > 0 && pid == *signalled)
+		return SERVER_LEAVING;
+	if (pid <= 0 || !is_automatic(pid))
+		return SERVER_STAYING;
+	if (!has_started(connection))
+		return SERVER_LEAVING;
+	if (kill(pid, SIGTERM) != 0)
+		return errno == ESRCH ? SERVER_LEAVING : SERVER_STAYING;
+	*signalled = pid;
+	log_line(LOG_INFO, "taking %s over from the automatic scheduler with process ID %d", path, (int)pid);
+	return SERVER_LEAVING;
+}
+
+static enum server_state stop_server(const char *path, pid_t *signalled)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	enum server_state state = SERVER_ABSENT;
+	char name[NAME_CAP];
+
+	if (fd < 0)
+		return SERVER_ABSENT;
+	if (companion_name(path, ".sock", name) == 0 && unix_connect(fd, name) == 0)
+		state = stop_peer(fd, path, signalled);
+	close(fd);
+	return state;
+}
+
+static uint64_t now_ms(void)
+{
+	return dtss_now().mono_ns / NS_PER_MS;
+}
+
+/* Returns once no automatic scheduler can have the store, or waiting is pointless. */
+static void await_byte(struct handover *h, const char *path, pid_t *signalled, uint64_t until_ms)
+{
+	while (!lock_byte(h, path) && stop_server(path, signalled) != SERVER_STAYING && now_ms() < until_ms)
+		poll(NULL, 0, RETRY_MS);
+}
+
+int handover_open_store(struct handover *h, const char *path, struct dtss_store **ret_store, char *message,
+			size_t message_cap)
+{
+	const uint64_t until_ms = now_ms() + ALONE_OTHERS_MS;
+	uint64_t busy_until_ms;
+	pid_t signalled = 0;
+	int rc;
+
+	await_byte(h, path, &signalled, until_ms);
+	/* A killed scheduler may release the byte before the store, and a client may be creating the store right now. */
+	busy_until_ms = now_ms() + ALONE_BUSY_MS;
+	while ((rc = dtss_sqlite_open(ret_store, path, message, message_cap)) == DTSS_E_BUSY &&
+	       now_ms() < busy_until_ms && stop_server(path, &signalled) != SERVER_STAYING) {
+		poll(NULL, 0, RETRY_MS);
+		await_byte(h, path, &signalled, until_ms);
+	}
+	if (rc == 0)
+		(void)lock_byte(h, path); /* A new store has only now got its lock file. */
+	else
+		handover_release(h);
+	return rc;
+}
+
+void handover_release(struct handover *h)
+{
+	if (h->lock_fd >= 0)
+		close(h->lock_fd);
+	h->lock_fd = -1;
+}
