@@ -323,7 +323,7 @@ const (
 	askedMax           = 500                   // DTSS_LINK_ASKED_MAX
 	streamResult       = 7                     // DTSS_LOG_RESULT
 	resultMax          = 2097152               // DTSS_RESULT_LEN_MAX
-	release            = 8                     // DTSS_RELEASE
+	release            = 9                     // DTSS_RELEASE
 	streamSteps        = 8                     // DTSS_LOG_STEPS
 	stepsMax           = 1048576               // DTSS_STEPS_BYTES_MAX
 	stepMax            = 4096                  // DTSS_STEP_VALUE_LEN_MAX

@@ -9,7 +9,7 @@
 #define DTSS_VERSION "0.9.0"
 
 /* Grows with each release in which schedulers and agents learned to say something new. 1 was 0.1. */
-#define DTSS_RELEASE 8
+#define DTSS_RELEASE 9
 
 /* Every function that a program may call carries this mark; all other symbols stay inside the shared library. A vendored copy
  * may define it as empty, and so export nothing under -fvisibility=hidden. */

@@ -120,6 +120,19 @@ START_TEST(a_member_of_0_7_keeps_only_the_gate_of_0_8_closed)
 }
 END_TEST
 
+START_TEST(a_member_of_0_8_keeps_only_the_gate_of_0_9_closed)
+{
+	p.server.members[0].release = 8;
+	peers_pass(&p, 3 * (uint64_t)GATE_SETTLE_MS);
+	ck_assert_uint_eq(node_gate_release(a->node), 8);
+	ck_assert_ptr_null(refusal_of(a, 8));
+	ck_assert_ptr_nonnull(strstr(refusal_of(a, 9), "release 0.9 on every scheduler"));
+	peers_close(b);
+	peers_pass(&p, GATE_SETTLE_MS + 2000);
+	ck_assert_ptr_null(refusal_of(a, 9));
+}
+END_TEST
+
 static int create_token(const char *name, const char *owner)
 {
 	static const uint8_t key[DTSS_TOKEN_KEY_LEN];
@@ -356,6 +369,9 @@ START_TEST(the_marker_has_an_extension_bit)
 	body.u.value.name = RECORD_VALUE_RELEASE_8;
 	len = dtss_record_encode(&body, bytes, sizeof bytes);
 	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 128);
+	body.u.value.name = RECORD_VALUE_RELEASE_9;
+	len = dtss_record_encode(&body, bytes, sizeof bytes);
+	ck_assert_uint_eq(wire_load32(bytes + len - 4), WIRE_NEWS_KIND | 256);
 }
 END_TEST
 
@@ -369,6 +385,7 @@ Suite *suite_unit_node_gate(void)
 	tcase_add_test(upgrade, a_member_of_0_5_keeps_only_the_gate_of_0_6_closed);
 	tcase_add_test(upgrade, a_member_of_0_6_keeps_only_the_gate_of_0_7_closed);
 	tcase_add_test(upgrade, a_member_of_0_7_keeps_only_the_gate_of_0_8_closed);
+	tcase_add_test(upgrade, a_member_of_0_8_keeps_only_the_gate_of_0_9_closed);
 	tcase_add_test(upgrade, a_token_with_an_owner_needs_0_6);
 	tcase_add_test(upgrade, a_dynamic_schedule_needs_0_8);
 	tcase_add_test(upgrade, the_gate_opens_after_the_last_old_member_has_left);
