@@ -7,6 +7,7 @@ size which ends before them.
 import re
 import subprocess
 import sys
+import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -45,6 +46,12 @@ def layouts(clang: str, include: Path) -> dict[str, Layout]:
     return found
 
 
+def released_layouts(clang: str, release: Path) -> dict[str, Layout]:
+    with tempfile.TemporaryDirectory() as tmp:
+        subprocess.run(["tar", "-xJf", release / "include.tar.xz", "-C", tmp], check=True)
+        return layouts(clang, Path(tmp, "include"))
+
+
 def is_new_alternative(path: str, old: Layout) -> bool:
     """An old program never selects a new alternative of a union, so the library does not read it."""
     return any(path.startswith(f"{union}.") and f"{union}.{path[len(union) + 1:].split('.')[0]}" not in old.members
@@ -76,10 +83,10 @@ def missed_samples() -> list[str]:
 def main(clang: str) -> int:
     last = max(RELEASES.glob("[0-9]*"), key=lambda path: [int(part) for part in path.name.split(".")])
     today = layouts(clang, Path("include"))
-    found = hidden_growth(layouts(clang, last / "include"), today) + missed_samples()
+    found = hidden_growth(released_layouts(clang, last), today) + missed_samples()
     # Release 0.7 made this mistake.
     if not any("dtss_message_answer.terms" in finding
-               for finding in hidden_growth(layouts(clang, RELEASES / "0.6.0/include"), today)):
+               for finding in hidden_growth(released_layouts(clang, RELEASES / "0.6.0"), today)):
         found.append("the check misses the growth of struct dtss_message_answer since release 0.6")
     for finding in found:
         print("growth:", finding)

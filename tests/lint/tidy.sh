@@ -9,8 +9,7 @@ tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
 
 grep -v '^#' tests/lint/exempt.txt | sort >"$tmp/exempt"
-# The headers of a release are frozen copies.
-find .ci include lib examples man pkgconfig tests -path 'tests/compat/release/*/include' -prune -o -type f -print | sort >"$tmp/all"
+find .ci include lib examples man pkgconfig tests -type f | sort >"$tmp/all"
 comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its line in tests/lint/exempt.txt|' | grep . && code=1
 comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
 

@@ -49,20 +49,26 @@ queued_jobs_of() {
 	rm -rf "$tmp"/*.db* && xz -dc "${1%/*}/queued.db.xz" >"$tmp/store.db" && shift && linked_to_store "$@"
 }
 
+# headers_of FILE: unpacks the headers of the release to which the file belongs, and prints their directory.
+headers_of() {
+	rm -rf "$tmp/include" && tar -xJf "${1%/*}/include.tar.xz" -C "$tmp" && echo "$tmp/include"
+}
+
 # output_of FILE [INCLUDE_DIR]: builds and runs a program of a release, or replays its trace. C and C++ programs are compiled
 # with the headers of their release unless INCLUDE_DIR is given.
 output_of() {
+	case $1 in *.c | *.cpp) include=${2:-$(headers_of "$1")} || return ;; esac
 	case $1 in
 	*_app.c)
-		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss-app -ldtss -o "$tmp/program" &&
+		${CC:-cc} -std=c99 -I"$include" "$1" -L"$stage/lib" -ldtss-app -ldtss -o "$tmp/program" &&
 			linked "$tmp/program"
 		;;
 	*.c)
-		${CC:-cc} -std=c99 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" -ldtss -o "$tmp/program" && timeout 30 "$tmp/program"
+		${CC:-cc} -std=c99 -I"$include" "$1" -L"$stage/lib" -ldtss -o "$tmp/program" && timeout 30 "$tmp/program"
 		;;
 	*.cpp)
 		case $1 in *_app.cpp) app=-ldtss-app ;; *) app='' ;; esac
-		${CXX:-c++} -std=c++11 -I"${2:-${1%/*}/include}" "$1" -L"$stage/lib" ${app:+"$app"} -ldtss -pthread \
+		${CXX:-c++} -std=c++11 -I"$include" "$1" -L"$stage/lib" ${app:+"$app"} -ldtss -pthread \
 			-o "$tmp/program" &&
 			linked "$tmp/program"
 		;;

@@ -1,10 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # facts.sh SOURCE BUILD STAGE [FILE]: prints the names and numbers that programs and scripts depend on, one fact per line:
-# constants, struct layouts, exported functions, commands, options and dtssd.conf settings. tests/compat/release/VERSION/facts.txt
-# is this output for a release, and each of its lines must remain true.
+# constants, struct layouts, exported functions, commands, options and dtssd.conf settings. facts.txt has this output of all
+# releases. Each fact appears there once, after the version of the first release that had it, and must remain true.
 #
-# Layouts and limits are printed for the names that any facts.txt, or FILE, mentions.
+# Layouts and limits are printed for the names that facts.txt or FILE mentions.
 set -u
 source=$1 build=$2 stage=$3 more=${4:-/dev/null} python=unused
 here=$(cd "${0%/*}" && pwd)
@@ -18,7 +18,7 @@ constants() { # NAME = 1 and X(NAME, 1, ...), wherever the lines are broken; the
 }
 
 layouts_and_limits() { # a limit may be raised, so its fact is a lower bound
-	cat "$here"/[0-9]*/facts.txt "$more" | awk '
+	cut -d ' ' -f 2- "$here/facts.txt" | cat - "$more" | awk '
 		BEGIN { print "#include <stddef.h>\n#include <stdio.h>\n#include <dtss.h>\nint main(void)\n{" }
 		function show(name, value) { if (!seen[name]++) print "printf(\"" name " %zu\\n\", " value ");" }
 		/^struct dtss_/ { show("struct " $2, "sizeof(struct " $2 ")") }

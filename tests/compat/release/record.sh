@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: MIT
 # record.sh SOURCE: pins a release, so that `make check-all` verifies from then on that its programs and data keep working.
 # SOURCE is a git checkout of the release in which `make all stage python` has run. The results go to tests/compat/release/VERSION
-# next to this script. It needs clang, faketime, go, Python 3.11, PostgreSQL, Redis with redis-cli, libraft and SeaweedFS.
+# next to this script, and the release's new facts are appended to facts.txt.
+# It needs GNU tar, clang, faketime, go, Python 3.11, PostgreSQL, Redis with redis-cli, libraft and SeaweedFS.
 #
 # Before you run it:
 #   1. Add the release's new routes and commands to scenario.py and stores*.py, and its new settings to settings.txt.
@@ -21,7 +22,8 @@ build=$source/build stage=$source/build/stage python=$source/build/python
 export PYTHONPATH="$here/../../support/python"
 # shellcheck source=tests/compat/release/common.sh
 . "$here/common.sh"
-to=$here/$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$source/include/dtss/version.h")
+version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$source/include/dtss/version.h")
+to=$here/$version
 fail() { echo "record.sh: $*" >&2; exit 1; }
 
 # Prints each public struct and its members. The size of a struct is left out if the struct may grow: it begins with a size
@@ -44,15 +46,27 @@ limits() {
 	sed -n 's/.*DTSS_AFTER_WHENS = \([0-9]*\).*/DTSS_AFTER_WHENS >= \1/p' "$source/include/dtss/task.h"
 }
 
+# Writes an archive of the installed headers that depends only on their names and contents.
+pack_headers() {
+	tar -C "$stage" -cf "$tmp/include.tar" --format=ustar --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner \
+		--mode=a=rX,u+w include && xz -6 --threads=1 -c "$tmp/include.tar"
+}
+
+# add_facts FILE: replaces the release's lines in facts.txt with the facts of FILE that no other release has.
+add_facts() {
+	awk -v version="$version" '
+		FILENAME == ARGV[1] { if ($1 != version) { print; is_known[substr($0, length($1) + 2)] = 1 }; next }
+		!is_known[$0] { print version, $0 }' "$here/facts.txt" "$1" >"$tmp/all" && cp "$tmp/all" "$here/facts.txt"
+}
+
 [ -e "$to/dtssd.conf" ] || fail "$to/dtssd.conf does not exist; see the steps at the top of this script"
 git -C "$source" rev-parse HEAD >"$to/commit" || fail "$source is not a git checkout"
-rm -rf "$to/include" "$to/facts.txt"
-cp -R "$stage/include" "$to/include" || exit 1
+pack_headers >"$to/include.tar.xz" || exit 1
 { members && limits; } >"$tmp/names"
 grep -q '^dtss_' "$tmp/names" || fail 'clang printed no struct layouts'
-sh "$here/facts.sh" "$source" "$build" "$stage" "$tmp/names" | sort -u >"$tmp/facts"
-grep -v @DTSS_PRIVATE "$tmp/facts" >"$to/facts.txt"
-grep '^[a-z]' "$here/settings.txt" | sed 's/^/dtssd.conf /' | grep -vxFf "$to/facts.txt" && fail 'dtssd rejects these settings'
+sh "$here/facts.sh" "$source" "$build" "$stage" "$tmp/names" | grep -v @DTSS_PRIVATE | sort -u >"$tmp/facts"
+grep '^[a-z]' "$here/settings.txt" | sed 's/^/dtssd.conf /' | grep -vxFf "$tmp/facts" && fail 'dtssd rejects these settings'
+add_facts "$tmp/facts" || exit 1
 rm -rf "$to/proto" && mkdir "$to/proto" && cp -R "$source"/examples/dtssd/proto/dtss "$source"/examples/dtssd/proto/*.proto "$to/proto" || exit 1
 export GOCACHE="${GOCACHE:-$tmp/cache}"
 for kind in sqlite postgres redis raft; do

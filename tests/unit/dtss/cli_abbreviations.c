@@ -18,18 +18,31 @@ static struct {
 static size_t recorded_count;
 static const char *parsed;
 
-/* The lines have the form "dtss schedule add --cron VALUE". Those of short options are skipped. */
-static void read_facts(const char *path)
+/* Returns 6 for a text that starts with "0.6.0". */
+static long release_of(const char *version)
+{
+	ck_assert_msg(strncmp(version, "0.", strlen("0.")) == 0, "expected a version: %s", version);
+	return strtol(version + strlen("0."), NULL, 10);
+}
+
+/*
+ * Reads the options of a release, which are those that it or an earlier release added.
+ * The lines have the form "0.2.0 dtss schedule add --cron VALUE". Those of short options are skipped.
+ */
+static void read_facts(const char *path, long release)
 {
 	FILE *file = fopen(path, "r");
 	char line[512];
 
 	ck_assert_ptr_nonnull(file);
 	for (recorded_count = 0; fgets(line, sizeof line, file);) {
-		const char *dashes = strstr(line, " --"), *command = line + strlen("dtss ");
+		const char *fact = line + strcspn(line, " "), *dashes = strstr(fact, " --"), *command;
 
-		if (strncmp(line, "dtss ", strlen("dtss ")) != 0 || !dashes || strstr(line, " is --"))
+		if (release_of(line) > release || strncmp(fact, " dtss ", strlen(" dtss ")) != 0)
 			continue;
+		if (!dashes || strstr(fact, " is --"))
+			continue;
+		command = fact + strlen(" dtss ");
 		ck_assert_uint_lt(recorded_count, RECORDED_MAX);
 		snprintf(recorded[recorded_count].command, sizeof recorded[0].command, "%.*s",
 			 dashes > command ? (int)(dashes - command) : 0, command);
@@ -70,11 +83,11 @@ static const char *meaning(const char *command, const char *word)
 	return options_parse(&o, 3, argv) == -1 ? "help" : parsed;
 }
 
-static size_t check_release(const char *path)
+static size_t check_release(const char *path, long release)
 {
 	size_t count = 0;
 
-	read_facts(path);
+	read_facts(path, release);
 	for (size_t i = 0; i < recorded_count; i++) {
 		const char *command = recorded[i].command, *option = recorded[i].option;
 
@@ -86,8 +99,8 @@ static size_t check_release(const char *path)
 				continue;
 			snprintf(word, sizeof word, "--%.*s", (int)len, option);
 			ck_assert_msg(strcmp(meaning(command, word), option) == 0,
-				      "%s: dtss %s %s meant --%s; set .release in the row of the new option", path,
-				      command, word, option);
+				      "in 0.%ld, dtss %s %s meant --%s; set .release in the row of the new option",
+				      release, command, word, option);
 			count++;
 		}
 	}
@@ -97,15 +110,19 @@ static size_t check_release(const char *path)
 START_TEST(released_abbreviations_keep_their_meaning)
 {
 	const char *source = getenv("DTSS_SOURCE");
-	char pattern[4096];
+	char pattern[4096], path[4096];
 	size_t count = 0;
 	glob_t found;
 
-	snprintf(pattern, sizeof pattern, "%s/tests/compat/release/0.*/facts.txt", source ? source : ".");
+	snprintf(path, sizeof path, "%s/tests/compat/release/facts.txt", source ? source : ".");
+	snprintf(pattern, sizeof pattern, "%s/tests/compat/release/0.*", source ? source : ".");
 	ck_assert_int_eq(glob(pattern, 0, NULL, &found), 0);
-	for (size_t i = 0; i < found.gl_pathc; i++)
-		if (strtol(found.gl_pathv[i] + strlen(pattern) - strlen("*/facts.txt"), NULL, 10) >= RELEASE_FIRST)
-			count += check_release(found.gl_pathv[i]);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		const long release = release_of(strrchr(found.gl_pathv[i], '/') + 1);
+
+		if (release >= RELEASE_FIRST)
+			count += check_release(path, release);
+	}
 	globfree(&found);
 	ck_assert_uint_gt(count, 5000);
 }
