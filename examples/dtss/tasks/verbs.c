@@ -29,13 +29,15 @@ int each_task(struct cli *cli, const char *method, const char *verb,
 	      int (*answered)(struct cli *cli, json_int_t id, const struct call *call))
 {
 	struct call call = { .once = strcmp(method, "GET") != 0 };
+	/* The scheduler refuses more than DTSS_ETA_REQUESTS_MAX estimates at a time, from all clients together. */
+	const int is_parallel = !call.once && cli->command->run != command_eta;
 	int status = CLI_OK;
 	char path[96];
 
 	for (int i = 0; i < cli->operand_count; i++) {
 		json_int_t id = operand_id(cli, cli->operands[i]);
 
-		if (!call.once)
+		if (is_parallel)
 			prefetch_operands(cli, i, verb, prefetch_details);
 		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)id, verb);
 		if (id == 0 || call_ask(cli, &call, method, path, NULL) != 0)

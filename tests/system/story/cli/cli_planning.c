@@ -20,6 +20,15 @@ START_TEST(eta_prints_times_or_the_reason_for_having_none)
 }
 END_TEST
 
+/* The scheduler makes only a few estimates at a time, so parallel requests were refused in some of these rounds. */
+START_TEST(eta_estimates_more_tasks_than_the_scheduler_does_at_once)
+{
+	expect_output("yes true | head -n 12 | dtss submit --lines - >/dev/null && "
+		      "for round in $(seq 30); do dtss eta --json --state ready; done | grep -c '\"status\"'",
+		      "360\n");
+}
+END_TEST
+
 START_TEST(what_if_compares_three_runs)
 {
 	expect_output("dtss what-if 2>&1; echo $?", "start an agent first\n1\n");
@@ -46,6 +55,7 @@ Suite *suite_story_cli_planning(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_checked_fixture(tc, cli_setup_without_agent, cli_teardown);
 	tcase_add_test(tc, eta_prints_times_or_the_reason_for_having_none);
+	tcase_add_test(tc, eta_estimates_more_tasks_than_the_scheduler_does_at_once);
 	tcase_add_test(tc, what_if_compares_three_runs);
 	suite_add_tcase(s, tc);
 	return s;
