@@ -54,7 +54,7 @@ class Worker:
         self.attempts: Dict[int, Dict[str, int]] = {}
         self.specs: Dict[int, Dict[str, Any]] = {}
         self.beat = {"name": name, "incarnation": 1, "number": 0, "max_tasks": slots, **members,
-                     "tags": [*tags, *(f"dtss:{release}" for release in range(2, 8)), "dtss:7:timeouts", "dtss:files"]}
+                     "tags": [*tags, *(f"dtss:{release}" for release in range(2, 9)), "dtss:7:timeouts", "dtss:files"]}
         self.poll()
 
     def heartbeat(self) -> Dict[str, Any]:
@@ -205,6 +205,8 @@ class History:
             dtss schedule add digest --cron '0 12 * * *' --tz America/New_York --tag cron --cwd / -- digest
             dtss schedule pause digest
         """)
+        self.stage.dtssd.call("/schedules", {"name": "tenant", "cron": "@yearly", "tz": "UTC", "dynamic": True,
+                                             "project": "shop", "tasks": [{"name": "bill", "argv": ["bill"]}]})
         for day, failing in (("04", ""), ("05", "publish")):
             for hour in ("05:00:00", "05:30:00"):
                 self.stage.set_time(f"2025-03-{day}T{hour}")
@@ -277,8 +279,24 @@ class History:
                 dtssd.call(f"/leases/{lease['lease']}/complete", {"result": "sent"})
             self.stage.settle()
 
+    def prefetched_job(self) -> None:
+        """Let a worker of the HTTP API finish short jobs until it gets one beyond its slot, which it never starts."""
+        dtssd, leases = self.stage.dtssd, []
+        take = {"worker": "quick", "handlers": ["ping"], "queues": ["short"], "tags": ["http"], "slots": 1,
+                "prefetch": 1, "max": 2, "wait_ms": 1000}
+        while len(leases) < 2:
+            dtssd.call("/tasks", [{"handler": "ping", "queue": "short", "tags": ["http"]}] * (2 - len(leases)))
+            self.stage.advance(0.002)
+            done = [{"lease": one["lease"], "duration_ms": 1} for one in leases]
+            leases = dtssd.call("/leases", {**take, "complete": done})["leases"]
+            self.stage.settle()
+        dtssd.call("/leases", {**take, "max": 0, "started": [leases[0]["lease"]]})
+        self.stage.settle()
+        self.ids["ping"] = leases[1]["id"]
+
     def write(self) -> List[Dict[str, Any]]:
         """Return the steps that restore what a scheduler keeps only in memory: heartbeats and progress."""
+        self.prefetched_job()  # Nothing is prefetched once several queues compete.
         self.finished_tasks()
         self.schedules()
         self.unfinished_tasks()

@@ -34,7 +34,7 @@ PER_CELL = """workers, stats, top --interval 100ms, queue ls, limit ls, schedule
     audit --action token"""
 STATES = "blocked held delayed ready leased running succeeded failed cancelled skipped expired quarantined".split()
 TASKS = """report invoice archive crash slow poison boxed unwanted late manual sensor shards encode merge parked
-    tomorrow homeless cold listener summary flaky welcome untitled""".split()
+    tomorrow homeless cold listener summary flaky welcome untitled ping""".split()
 
 # Each of these is recorded twice: as it is, and with --json.
 READS_WITH_JSON = """
@@ -91,6 +91,7 @@ READS_WITH_JSON = """
     schedule ls --mine --token-file alice.token
     schedule show etl
     schedule show backup deploy digest
+    schedule show tenant
     schedule show none
     runs
     runs etl
@@ -247,6 +248,8 @@ WRITES = """
     dtss schedule import --dry-run --source office --on west --tz UTC crontab >imported && cut -f1,2,4 imported
     dtss apply --project shop --dry-run etl.yaml
     dtss apply --project shop --set region=us etl.yaml
+    dtss schedule edit --json tenant --missed skip
+    dtss apply --project shop --prune --set region=us etl.yaml
     dtss rerun --failed --dry-run $(dtss runs --state failed etl | cut -f1)
     dtss rerun --failed $(dtss runs --state failed etl | cut -f1)
     dtss store gc --json
@@ -301,6 +304,8 @@ SLURM = """
     seff 4711
     sbatch --wait -C real -o ranks.out --wrap 'srun -O -n 2 -l printenv SLURM_PROCID' && sort ranks.out
     sbatch --wait -C real -o /dev/null --wrap 'srun -O -n 2 sh -c "exit \\$((SLURM_PROCID + 4))"'
+    sbatch --wait -C real -o copies.out --wrap 'srun -O -n 2 --mpi=none printenv SLURM_NTASKS' && cat copies.out
+    scancel --account ''
     scontrol show hostnames 'n[01-03]'
     scancel -n merge && sacct -nPX --name merge -o JobName,ExitCode
     srun -C real sh -c 'echo $SLURM_PROCID; exit 7'
