@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: MIT
 # release.sh: the programs of each release beside today's, as real processes: scheduler, agent and client of either, in every
 # mixture; and the scheduler upgraded while an old agent works. A release is built from the repository's history; where that
-# is not there, it is left out by name. RELEASE=0.7.0 selects one. Exit status 1: something was not as it must be.
+# is not there, it is left out by name. RELEASE=0.8.0 selects one. Exit status 1: something was not as it must be.
 set -u
 BUILD=${BUILD:-build} MAKE=${MAKE:-make} CC=${CC:-cc}
 today=$(cd "$BUILD" && pwd) dir=$(mktemp -d) || exit 1

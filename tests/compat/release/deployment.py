@@ -4,20 +4,36 @@ import contextlib
 import fcntl
 import os
 import pathlib
+import re
 import shutil
 import subprocess
+import tarfile
 import tempfile
 
-from harness import NO_RESPONSE, Client, Postgres, Scheduler, Site, redis, set_wait_limit, until
+from harness import NO_RESPONSE, SOURCE, Client, Postgres, Scheduler, Site, redis, set_wait_limit, until
 
 ADMIN = "0123456789abcdef0123456789abcdef"
 KINDS = ("sqlite", "postgres", "redis", "raft")
 set_wait_limit(120)
 
 
+def version_of(build: pathlib.Path) -> str:
+    return subprocess.check_output([build / "dtssd", "--version"], text=True).split()[-1]
+
+
 def release_of(build):
     """Return 5 for the programs of 0.5."""
-    return int(subprocess.check_output([build / "dtssd", "--version"], text=True).split(".")[1])
+    return int(version_of(build).split(".")[1])
+
+
+def protocol_of(build: pathlib.Path) -> int:
+    """Return DTSS_RELEASE, from the pinned headers or else today's. A version without new formats does not raise it."""
+    name, pinned = "include/dtss/version.h", SOURCE / "tests/compat/release" / version_of(build) / "include.tar.xz"
+    header = (SOURCE / name).read_bytes()
+    if pinned.exists():
+        with tarfile.open(pinned) as archive:
+            header = archive.extractfile(name).read()
+    return int(re.search(rb"#define DTSS_RELEASE (\d+)", header)[1])
 
 
 class Deployment(Site):

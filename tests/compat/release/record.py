@@ -149,7 +149,7 @@ def play(url, part, requests):
         target = path.replace("$LEASE", lease)
         line = reach(url, target, *rest) if method == "UNTIL" else without_races(ask(url, method, target, *rest))
         line["path"] = path
-        if path == "/api/v2/leases":
+        if path == "/api/v2/leases" and line["answer"].get("leases"):
             lease = line["answer"]["leases"][0]["lease"]
         if line["path"].startswith("/api/v1/") and line["status"] >= 400:
             # The messages of /api/v1 are stable, except for the part that comes from the JSON parser.
@@ -184,7 +184,8 @@ def record_http(build, to):
         [trace] = pathlib.Path("store.db.trace").iterdir()
         shutil.copyfile(trace, to / "scheduler.trace")
     with scheduler(build, to, to / "store.db") as dtssd:
-        lines += play(dtssd.url, "resume", scenario.RESUME + scenario.ADDED_IN_0_6 + scenario.ADDED_IN_0_7)
+        lines += play(dtssd.url, "resume",
+                      scenario.RESUME + scenario.ADDED_IN_0_6 + scenario.ADDED_IN_0_7 + scenario.ADDED_IN_0_8)
     check_routes(lines)
     write_lines(to / "http.jsonl", lines)
     return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]

@@ -11,6 +11,7 @@ import sys
 import stores
 import stores_0_6
 import stores_0_7
+import stores_0_8
 from deployment import ADMIN, KINDS, Deployment, release_of
 from harness import Client, has, until
 from upgrade import Cluster
@@ -110,11 +111,6 @@ def pause_survives(old: pathlib.Path, new: pathlib.Path) -> None:
             site.run(old, "dtss cluster resume && dtss wait 1")
 
 
-def leader_of(cluster: Cluster) -> str:
-    clients = [Client(cluster.urls[number], cluster.site, ADMIN) for number in cluster.members]
-    return until(lambda: [client.url for client in clients if client.leads()], "a member leads")[0]
-
-
 def features_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
     """The new release leads and writes. In a cluster, an old standby keeps the gate closed, and then takes over."""
     with Deployment(kind, "/dev/null") as site, site.server(), contextlib.closing(Cluster(site)) as cluster:
@@ -137,20 +133,27 @@ def features_survive(old: pathlib.Path, new: pathlib.Path, kind: str) -> None:
         with site.agent(new, site.env["DTSS_URL"]):
             stores.create_0_5(site, new)
             if release_of(old) >= 6:
-                stores_0_6.create(site, new, leader_of(cluster))
+                stores_0_6.create(site, new, cluster.leader())
             if release_of(old) >= 7:
-                stores_0_7.create(site, new, leader_of(cluster))
+                stores_0_7.create(site, new, cluster.leader())
                 site.config = stores_0_7.config_with(site, site.config, {"away_ms": 600000})
+            if release_of(old) >= 8:
+                stores_0_8.create(site, new, cluster.leader())
+                stores_0_8.hold_jobs(site, cluster.leader())
         for number in sorted(cluster.members.keys() - {2}):
             cluster.restart(number, old)
         with site.agent(old, site.env["DTSS_URL"]):
+            if release_of(old) >= 8:
+                stores_0_8.resume_leases(site, cluster.leader())
             site.run(old, stores.READ_0_5)
             site.run(old, stores.RESUME_0_5)
+            if release_of(old) >= 8:
+                stores_0_8.resume(site, old, cluster.leader())
             if release_of(old) >= 7:
-                stores_0_7.check_terms(site, leader_of(cluster))
-                stores_0_7.resume(site, old, leader_of(cluster))
+                stores_0_7.check_terms(site, cluster.leader())
+                stores_0_7.resume(site, old, cluster.leader())
             if release_of(old) >= 6:
-                stores_0_6.resume_leases(site, leader_of(cluster))
+                stores_0_6.resume_leases(site, cluster.leader())
                 stores_0_6.resume(site, old)
 
 

@@ -294,6 +294,19 @@ ADDED_IN_0_7 = [
     post("tasks/3/timeout", {"timeout_ms": 1000}),
     post("schedules", {**NEVER, "name": "digest", "task": {"handler": "email", "args": {"to": "all"}}}),
 ]
+SHORT_JOB = post("tasks", {"handler": "email", "queue": "short", "tags": ["h"]})
+PREFETCHING = {**TAKE[2], "worker": "p", "queues": ["short"], "slots": 1, "prefetch": 8, "max": 9}
+# Dynamic schedules, the members for prefetching, and bulk requests with a body. stores_0_8.py covers prefetched jobs.
+ADDED_IN_0_8 = [
+    *[post("schedules", {**NEVER, "name": "tenant", "task": {"handler": "email"}, **members})
+      for members in ({"dynamic": True}, {"missed": "skip"}, {"dynamic": False}, {"dynamic": 2})],
+    SHORT_JOB, post("leases", PREFETCHING), post("leases/$LEASE/complete", {"duration_ms": 5}),
+    *[post("leases", {**PREFETCHING, "max": 0, **members})
+      for members in ({"started": [], "returned": []}, {"slots": None}, {"slots": 993}, {"started": ["7"]})],
+    post("queues/short/pause"), SHORT_JOB,
+    *[post("tasks/cancel?queue=short", body) for body in ({"ids": [1]}, {"dryRun": True}, [1], {"reason": "late"})],
+    post("tasks/remove?queue=short&name="),
+]
 
 AFTER_COUNT = r"(?<=\d ).+"
 # Shell commands, run in order against the recorded store and a real agent named w. Their exit status and stdout are

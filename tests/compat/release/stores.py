@@ -4,7 +4,7 @@
 From 0.4 on, the stores also have workflow runs, control flow, usage totals and queue policies. From 0.5 on, they
 have warnings, skipped times, a changed priority, a paused run, a stale task, a file storage with its owner, and the
 jobs of the release's queued.py and queued.go. Those programs use the packages in DTSS_PYTHON and DTSS_GO.
-stores_0_6.py and stores_0_7.py describe the additions of those releases.
+stores_0_6.py, stores_0_7.py and stores_0_8.py describe the additions of those releases.
 
     stores.py record BUILD RELEASE_DIR KIND     write the store with the programs of that release; record.sh calls it
     stores.py check BUILD RELEASE_DIR KIND      open the recorded store with the current programs, and continue its work
@@ -25,6 +25,7 @@ import tarfile
 import record
 import stores_0_6
 import stores_0_7
+import stores_0_8
 from deployment import Deployment
 from harness import SOURCE, until
 
@@ -60,11 +61,12 @@ RESUME = """
     dtss queue resume mail && dtss wait --name mail && test "$(dtss logs --name mail)" = mailed
     dtss release --name far && dtss wait --name far && test "$(dtss logs --name far)" = far
     run=$(dtss schedule fire nightly) && dtss wait --group "$run" && test "$(dtss logs --group "$run" --name load)" = 42
-    test "$(dtss ls --state succeeded --columns queue,name | grep -vE '^(lab|care|jobs|hpc|web|long)' | cut -f2 | \
-        sort | xargs)" = "done extract extract far load load mail$MORE"
+    test "$(dtss ls --state succeeded --columns queue,name | grep -vE '^(lab|care|jobs|hpc|web|long|short)' | \
+        cut -f2 | sort | xargs)" = "done extract extract far load load mail$MORE"
 """
 
 USAGE = "usage?by=day,owner,queue&until=2200-01-01"
+QUEUES_WITH_ATTEMPTS = "web", "long", "short"  # Their usage still grows.
 LOOKS_0_4 = ["runs?tasks=1", "schedules/flow/workflow", USAGE]
 FLOW = """name: flow
 schedule: {cron: "0 0 29 2 *", tz: UTC, begin: "2100-01-01T00:00:00Z"}
@@ -236,19 +238,23 @@ def record_store(site, build, release):
                 create_0_5(site, build)
                 stores_0_6.create(site, build, url)
                 stores_0_7.create(site, build, url)
+                stores_0_8.create(site, build, url)
             if site.kind == "sqlite":
                 stores_0_6.create_outbox(site, build, url)
             elif site.kind != "postgres":  # The jobs below are only in the log.
                 stores_0_6.force_snapshots(site, url)
             for name in "queued.go", "queued.py":
                 run_queued(site, release, name, "submit")
+            site.run(build, "dtss queue set mail --weight none")
+            stores_0_8.hold_jobs(site, url)
+            site.run(build, "dtss queue set mail --weight 3")
             # Otherwise a restored store would wait for the workers of these programs.
-            site.run(build, "dtss workers forget $(dtss workers | cut -f1 | grep -vE '^(agent|web|long)')")
+            site.run(build, "dtss workers forget $(dtss workers | cut -f1 | grep -vE '^(agent|web|long|short)')")
     assert any(pathlib.Path(files).glob("*/owner")), "the file storage has no owner"
     site.config = release / "dtssd.conf"
     with site.server():
         with both_cells(site, build, clock) as (url, _):
-            paths = LOOKS + LOOKS_0_4 + LOOKS_0_5 + stores_0_6.LOOKS + stores_0_7.LOOKS
+            paths = LOOKS + LOOKS_0_4 + LOOKS_0_5 + stores_0_6.LOOKS + stores_0_7.LOOKS + stores_0_8.LOOKS
             responses = record.pinned(looks(site, url, paths), True)
             responses[USAGE] = site.get(url, USAGE)  # These amounts come from the store.
         if site.kind == "sqlite":
@@ -262,7 +268,7 @@ def record_store(site, build, release):
     (release / f"{site.kind}.json").write_text("{" + ",\n".join(lines) + "}\n")
     with tarfile.open(release / f"{site.kind}.tar.xz", "w:xz") as archive:
         for name in ("cell1.db", "ci.old", "ci.token", "gone.token", files, *site.files(), *stores_0_6.FILES,
-                     *stores_0_7.FILES):
+                     *stores_0_7.FILES, *stores_0_8.FILES):
             archive.add(name, filter=without_owner)
         if site.kind == "sqlite":
             for path in *map(pathlib.Path, stores_0_6.OUTBOX_FILES), site.fixed / "app.db":
@@ -306,7 +312,7 @@ def check_responses(site, url, recorded):
     for responses in recorded, current:  # PostgreSQL loads groups in no particular order.
         responses["groups"]["groups"].sort(key=lambda group: group["name"])
         usage = responses.get(USAGE, {"rows": []})
-        for row in [row for row in usage["rows"] if row["queue"] in ("web", "long")]:  # These still have attempts.
+        for row in [row for row in usage["rows"] if row["queue"] in QUEUES_WITH_ATTEMPTS]:
             usage["rows"].remove(row)
             usage["total"]["wall_ms"] -= row["wall_ms"]
     same(recorded, current, site.kind)
@@ -340,7 +346,7 @@ def check_store(site, build, release):
     unpack(site, release)
     recorded = json.loads((release / f"{site.kind}.json").read_text())
     is_0_3, has_0_5, has_0_6 = USAGE not in recorded, LOOKS_0_5[0] in recorded, stores_0_6.LOOKS[0] in recorded
-    has_0_7 = stores_0_7.LOOKS[0] in recorded
+    has_0_7, has_0_8 = stores_0_7.LOOKS[0] in recorded, stores_0_8.LOOKS[0] in recorded
     has_outbox = has_0_6 and site.kind == "sqlite"
     site.env["CWD"] = "" if is_0_3 else "--cwd /"
     site.env["MORE"] = " sql" if site.kind == "postgres" or has_outbox else ""
@@ -363,6 +369,8 @@ def check_store(site, build, release):
             if has_outbox:
                 stores_0_6.check_outbox(site, url)
             with site.agent(build, url), site.agent(build, far):
+                if has_0_8:
+                    stores_0_8.resume_leases(site, url)
                 if has_0_7:
                     stores_0_7.check_terms(site, url)
                 if has_0_6:  # A restored store starts no task until the worker with the lease has reported.
@@ -374,6 +382,8 @@ def check_store(site, build, release):
                     site.run(build, RESUME_0_4)
                 if has_0_5:
                     check_0_5(site, build, release)
+                if has_0_8:
+                    stores_0_8.resume(site, build, url)
                 if has_0_7:
                     stores_0_7.resume(site, build, url)
                 if has_0_6:

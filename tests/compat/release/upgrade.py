@@ -3,14 +3,16 @@
 """upgrade.py OLD_BUILD NEW_BUILD KIND: upgrade a cluster one member at a time, while an old agent runs a task.
 
 From 0.4 on, the features of the old release must work at every step, while the gate of the new release is still closed.
+In the end, the gate locks the old release out. If both have the same DTSS_RELEASE, the old one can come back instead.
 """
 import contextlib
 import pathlib
 import sys
 import time
 
-from deployment import Deployment, release_of
-from harness import has, until
+import stores_0_8
+from deployment import ADMIN, Deployment, protocol_of, release_of
+from harness import Client, has, until
 
 SETTLE_S = 10  # GATE_SETTLE_MS
 # Each line stores data that only the gate of 0.4 allows.
@@ -67,6 +69,7 @@ class Cluster:
     def __init__(self, site):
         self.site, self.members, self.names = site, {}, []
         self.features = []  # The scripts for the features that the oldest member has.
+        self.has_dynamic_schedules = False
         self.urls = ["http://" + site.address(number) for number in range(3)]
         site.env["DTSS_URL"] = ",".join(self.urls)
 
@@ -89,6 +92,13 @@ class Cluster:
         return all(sorted(m["state"] for m in view.get("members", ())) == ["leading"] + ["standby"] * (len(views) - 1)
                    and all(m["role"] != "joining" for m in view.get("raft_members", ())) for view in views)
 
+    def leader(self) -> str:
+        clients = [Client(self.urls[number], self.site, ADMIN) for number in self.members]
+        return until(lambda: [client.url for client in clients if client.leads()], "a member leads")[0]
+
+    def logged(self) -> str:
+        return "".join(log.read_text() for log in self.site.logs)
+
     def work(self, build):
         """Run a new task, and check that all earlier ones are still there."""
         self.names.append(f"task{len(self.names)}")
@@ -96,14 +106,31 @@ class Cluster:
         assert self.site.run(build, "dtss ls --queue default --state succeeded --columns name").split() == self.names
         for script in self.features:
             self.site.run(build, script.format(step=len(self.names)))
+        if self.has_dynamic_schedules:
+            stores_0_8.use_dynamic_schedules(self.site, self.leader(), len(self.names))
 
     def close(self):
         for member in self.members.values():
             member.close()
 
 
+def old_release_is_locked_out(cluster: Cluster, old: pathlib.Path) -> None:
+    has(cluster.logged(), "is final: older releases")
+    cluster.members.pop(2).close()
+    has(cluster.site.member(old, 2, None, *cluster.options(2)).fails(), "newer")
+
+
+def old_release_takes_over_again(cluster: Cluster, old: pathlib.Path) -> None:
+    """No gate separates the releases, so the old one rejoins, and in the end runs the whole cluster."""
+    assert "the upgrade to" not in cluster.logged()
+    for number in range(3):
+        cluster.restart(number, old)
+        cluster.work(old)
+
+
 def upgrade(site, cluster, old, new):
     cluster.features = [FEATURES_0_4, FEATURES_0_5, FEATURES_0_6, FEATURES_0_7][:release_of(old) - 3]
+    cluster.has_dynamic_schedules = release_of(old) >= 8
     pathlib.Path("later.yaml").write_text("queue: later\ntasks: {a: {run: 'true'}}\n")
     pathlib.Path("flow.yaml").write_text(FLOW)
     for number in range(3):
@@ -115,15 +142,16 @@ def upgrade(site, cluster, old, new):
                               (0, new), (1, new), (2, new)):
             if number is None:
                 time.sleep(SETTLE_S + 3)
-                assert not any("is final" in log.read_text() for log in site.logs)
+                assert "is final" not in cluster.logged()
             else:
                 cluster.restart(number, build)
             cluster.work(old)
             cluster.work(new)
         time.sleep(SETTLE_S + 3)
-        has("".join(log.read_text() for log in site.logs), "is final: older releases")
-        cluster.members.pop(2).close()
-        has(site.member(old, 2, None, *cluster.options(2)).fails(), "newer")
+        if protocol_of(old) < protocol_of(new):
+            old_release_is_locked_out(cluster, old)
+        else:
+            old_release_takes_over_again(cluster, old)
         cluster.work(new)
         cluster.restart(2, new)
         site.run(new, "touch go && dtss wait --name long && test \"$(cat runs)\" = start")
