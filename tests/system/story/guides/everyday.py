@@ -148,8 +148,7 @@ def habits(t: Terminal) -> None:
     name = "nightly-backup-of-the-photo-library-to-the-second-disk"
     t.expect(f"dtss schedule add {name} --every 1d -- echo {name}")
     has(t.type("dtss schedule ls")[1], name + "  ")
-    # The column has the protocol's release, which a version without new formats does not raise.
-    version = t.expect("""sed -n 's/^#define DTSS_RELEASE /0./p' "$DTSS_SOURCE/include/dtss/version.h" """).out.strip()
+    version = t.expect("dtss --version").out.split()[-1].rpartition(".")[0]
     for command in ("dtss workers ls", "dtss cluster status"):
         has(t.type(command)[1], "  VERSION\n", f"  {version}\n")
 
