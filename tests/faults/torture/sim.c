@@ -217,6 +217,13 @@ START_TEST(a_retry_is_left_out_only_after_its_predecessor_has_stopped)
 }
 END_TEST
 
+/* S21: the time limit of a waiting task changes while the request that marks it as succeeded reads the store. */
+START_TEST(a_mark_has_the_latest_time_limit)
+{
+	run_seed(352273918);
+}
+END_TEST
+
 /* S67: two items are retried as one array, and the one that another array follows fails again. */
 START_TEST(a_partly_successful_retry_makes_a_following_array_stale)
 {
@@ -305,6 +312,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, a_bulk_request_fails_without_memory_for_its_barrier);
 	tcase_add_test(clusters, a_backoff_that_ended_before_its_commit_stays_over);
 	tcase_add_test(clusters, a_retry_is_left_out_only_after_its_predecessor_has_stopped);
+	tcase_add_test(clusters, a_mark_has_the_latest_time_limit);
 	suite_add_tcase(suite, clusters);
 	tcase_set_timeout(chains, 600);
 	tcase_add_test(chains, staleness_follows_a_chain_of_waits);
