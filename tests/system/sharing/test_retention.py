@@ -8,6 +8,7 @@ from conftest import NAME, OLD_JOBS
 from harness import BUILD, fake_clock, until
 
 FOREVER = "keep = forever\n"
+MARK_CLEARED = "warning: this store had its own retention settings"
 NO_RETENTION = "this automatic scheduler applies no retention"
 
 
@@ -72,9 +73,9 @@ def test_a_schedule_that_fires_does_not_start_the_default(store):
 
 
 def test_dtssd_before_a_rule(store):
-    store.owner()
+    server = store.owner()
     assert_removed(store)
-    assert store.mark() == 0
+    assert store.mark() == 0 and MARK_CLEARED not in server.log()
 
 
 @pytest.mark.parametrize("setting", [FOREVER, "keep = 90d\n", "run_age_ms = 1000\n", "run_count_max = 5\n"])
@@ -91,7 +92,7 @@ def test_dtssd_after_the_rule_is_removed(store):
     server.config.write_text("")
     server.start()
     assert_removed(store)
-    assert store.mark() == 0
+    assert store.mark() == 0 and MARK_CLEARED in server.log()
 
 
 def test_a_reload_sets_and_clears_the_mark(store):
