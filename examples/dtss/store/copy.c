@@ -210,19 +210,9 @@ void copy_close_store(struct copy_store *s)
 		s->backend->clean_up(s);
 }
 
-/* Only a file needs the mark, because no scheduler starts automatically for another kind of store. */
-static int copy_retention_mark(struct copy *c)
-{
-	const int rc = dtss_sqlite_mark_retention(c->target.store, (c->copied.flags & DTSS_SUMS_CONFIGURED) != 0);
-
-	if (rc == 0 || rc == DTSS_E_UNSUPPORTED)
-		return 0;
-	say("%s: cannot save the retention mark: %s", c->target.name, dtss_strerror(rc));
-	return -1;
-}
-
 static int finish(struct copy *c)
 {
+	const int has_mark = (c->copied.flags & DTSS_SUMS_CONFIGURED) != 0;
 	const uint32_t flags = c->copied.flags & DTSS_SUMS_KEPT;
 	struct dtss_import end = { .step = DTSS_IMPORT_END, .flags = flags, .epoch = c->epoch };
 
@@ -230,7 +220,9 @@ static int finish(struct copy *c)
 	if (c->source.backend->stop_submissions && c->source.backend->stop_submissions(&c->source, c->epoch) != 0)
 		return -1;
 	if (check_submissions(&c->source) != 0 || finish_source(c) != 0 || make_room(&c->target) != 0 ||
-	    copy_write_end(c->writer, &end) != 0 || copy_retention_mark(c) != 0)
+	    copy_write_end(c->writer, &end) != 0)
+		return -1;
+	if (has_mark && c->target.backend->mark_retention && c->target.backend->mark_retention(&c->target) != 0)
 		return -1;
 	close_store(&c->target);
 	return c->target.backend->publish ? c->target.backend->publish(&c->target) : 0;
