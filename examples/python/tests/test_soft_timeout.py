@@ -97,6 +97,8 @@ PLACES = {
 
 
 def run(place, program):
+    if "libasan" in os.environ.get("LD_PRELOAD", ""):  # pytest_runtest_setup() does not see the fork in PRELUDE.
+        pytest.skip("forks, which is not safe under AddressSanitizer")
     return place.run(textwrap.dedent(PRELUDE) + textwrap.dedent(program))
 
 
