@@ -73,12 +73,14 @@ class Store:
             return struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
 
     def automatic_pid(self):
-        with contextlib.suppress(FileNotFoundError):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             pid = self.server_pid()
             return pid if pid and b"\0--for\0" in Path(f"/proc/{pid}/cmdline").read_bytes() else None
 
     def stop_automatic(self):
-        if pid := self.automatic_pid():
+        if not (pid := self.automatic_pid()):
+            return
+        with contextlib.suppress(ProcessLookupError):  # It may just have exited for lack of clients.
             process = os.pidfd_open(pid)
             signal.pidfd_send_signal(process, signal.SIGTERM)
             assert select.select([process], [], [], WAIT_S)[0], "the automatic scheduler does not exit"

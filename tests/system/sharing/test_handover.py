@@ -72,11 +72,14 @@ def test_a_restart_without_a_pause_races_with_the_clients(store):
 
 
 def test_a_symbolic_link_names_the_same_file(store):
-    start_job(store)
+    job = start_job(store)
     (store.site.path / "link.db").symlink_to(NAME)
     server = store.owner(start=False)
     server.store = "sqlite:link.db"
     assert server.start().process.pid == store.server_pid()
+    # The worker starts another scheduler when this one is killed, and a running job would keep that one alive.
+    store.site.write("gate", "")
+    server.wait_state(job, "succeeded")
 
 
 @pytest.mark.parametrize("config", ["keep = sometimes\n", "token-file = missing\n"])
