@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/store_address.h"
 
+#include <ctype.h>
 #include <stddef.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -44,4 +46,53 @@ const char *store_type_name(enum store_type type)
 int store_has_replica(const char *address)
 {
 	return store_type_of(address) == STORE_TYPE_REDIS || store_type_of(address) == STORE_TYPE_RAFT;
+}
+
+/* Returns 1 for a URL such as postgres://USER:PASSWORD@HOST, even if the password has a / or a ? that should be encoded. */
+static int has_password_before_host(const char *address)
+{
+	const char *user = strstr(address, "://"), *colon, *at_sign, *path;
+
+	if (!user)
+		return 0;
+	user += strlen("://");
+	colon = user + strcspn(user, ":/");
+	at_sign = strchr(colon, '@');
+	if (*colon != ':' || !at_sign)
+		return 0;
+	path = memchr(colon, '/', (size_t)(at_sign - colon));
+	return !path ||
+	       !memchr(path, '?', (size_t)(at_sign - path)); /* An @ in a parameter is no sign of a password. */
+}
+
+/* Returns the next character of a URL, in which %41 stands for A, and advances *at. */
+static char next_decoded(const char **at)
+{
+	const char *c = (*at)++;
+
+	if (c[0] != '%' || !isxdigit((unsigned char)c[1]) || !isxdigit((unsigned char)c[2]))
+		return c[0];
+	*at += 2;
+	return (char)strtol((const char[]){ c[1], c[2], '\0' }, NULL, 16);
+}
+
+/* Returns 1 if the text starts with "password=". libpq allows percent-encoding in the name, and blanks after it. */
+static int starts_password_parameter(const char *text)
+{
+	for (const char *expected = "password"; *expected; expected++)
+		if (next_decoded(&text) != *expected)
+			return 0;
+	return text[strspn(text, " \t")] == '=';
+}
+
+int store_has_password(const char *address)
+{
+	const enum store_type type = store_type_of(address);
+
+	if (type != STORE_TYPE_POSTGRES && type != STORE_TYPE_REDIS)
+		return 0;
+	for (const char *at = address; *at; at++)
+		if (starts_password_parameter(at)) /* This also finds sslpassword. */
+			return 1;
+	return has_password_before_host(address);
 }

@@ -18,6 +18,8 @@ enum store_type store_type_of(const char *address);
 const char *store_type_name(enum store_type type); /* "PostgreSQL" */
 /* Returns 1 if each scheduler of the store keeps a replica in a state directory. */
 int store_has_replica(const char *address);
+/* Returns 1 if the address itself contains a password. The name of a password file does not count. */
+int store_has_password(const char *address);
 /* These return the libpq connection string, or the directory of a Raft member; NULL if the address is of another type. */
 const char *postgres_conninfo(const char *address);
 const char *store_raft_dir(const char *address);

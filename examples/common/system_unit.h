@@ -19,7 +19,7 @@
 #define SYSTEM_UNIT_WAIT_S 60 /* how long --install waits for a service to become ready */
 
 /* Checks that the caller is root, that systemd runs, that it has the package's unit, and that no other drop-in replaces the
- * unit's command line. It changes nothing. */
+ * unit's command line. It changes no file. */
 int system_unit_check(const char *name, struct problem *p);
 /* Reads the value of OPTIONS in /etc/default/NAME, without its quotes; "" if it is not set. The caller frees *ret. */
 int system_unit_options(const char *name, char **ret, struct problem *p);
@@ -34,7 +34,7 @@ int system_unit_write_drop_in(const char *name, const char *text, struct problem
 /* One start of a service. */
 struct system_unit_start {
 	const char *name;
-	struct timespec since; /* the real time before the start */
+	struct timespec since; /* the real time before the start; 0 if the service was left running */
 	pid_t pid;             /* the main process after the start; 0 if it has exited already */
 };
 

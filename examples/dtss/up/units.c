@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "common/text.h"
+#include "common/tool.h"
 #include "common/utf8.h"
 #include "dtss/cli.h"
 
@@ -42,29 +42,10 @@ static const char *unit_name(const struct service *s)
 /* Returns 0 if the program succeeds in time. line receives the first line of its output. */
 static int run_tool(const char *const *args, char line[SENTENCE_MAX])
 {
-	int ends[2], status = -1;
-	size_t len = 0;
-	pid_t child;
+	const int rc = tool_run(args, 2 * UNIT_START_S, line, SENTENCE_MAX);
 
-	line[0] = '\0';
-	if (pipe2(ends, O_CLOEXEC) != 0)
-		return -1;
-	child = fork();
-	if (child == 0) {
-		alarm(2 * UNIT_START_S);
-		if (dup2(ends[1], STDOUT_FILENO) >= 0 && dup2(ends[1], STDERR_FILENO) >= 0)
-			execvp(args[0], (char *const *)args);
-		perror(args[0]);
-		_exit(CLI_NOT_FOUND);
-	}
-	close(ends[1]);
-	for (char c; read(ends[0], &c, 1) == 1;)
-		if (len < SENTENCE_MAX - 1)
-			line[len++] = c;
-	line[len] = '\0';
 	line[strcspn(line, "\n")] = '\0';
-	close(ends[0]);
-	return child > 0 && waitpid(child, &status, 0) == child && status == 0 ? 0 : -1;
+	return rc;
 }
 
 static int systemctl(const char *operation, const char *unit, const char *second_unit)
