@@ -8,7 +8,7 @@ import ssl
 import tempfile
 from pathlib import Path
 
-from harness import BUILD, SOURCE, MovingClock, Scheduler, Site, blocks, require, same, source, until
+from harness import BUILD, SOURCE, MovingClock, Scheduler, Site, blocks, require, same, session, source, until
 
 STEP_DAYS = 30  # The timer runs daily, which only gives it more chances within the last 60 days.
 JOB_STEPS = 3
@@ -24,14 +24,16 @@ def replace_ca(site: Site, agent_pid: int, check) -> None:
     """Run the commands of the guide, with this test's paths. check() runs after each block."""
     section = source("guide/production.md").split("### Replace the CA\n")[1].split("\n## ")[0]
     local = {"sched.example.org": "127.0.0.1", "/etc/dtss": "config/dtss", "/var/lib/dtss-agent": "agent",
-             "systemctl reload dtss-agent": f"kill -HUP {agent_pid}"}
+             "systemctl reload dtss-agent": f"kill -HUP {agent_pid}", "sudo ": "", "scp ": "cp ",
+             "node1.example.org:": ""}
     same(len(blocks(section)), 4)
-    for number, block in enumerate(blocks(section)):
+    for block in blocks(section):
         for text, here in local.items():
             block = block.replace(text, here)
-        site.shell(block)
-        if number == 0:
-            site.shell("cp next/dtss/ca.pem next-ca.pem")
+        commands = session(re.sub(r"(?m)^\[\w+\]", "", block))
+        require(commands, f"this block is not a shell session:\n{block}")
+        for command, _ in commands:
+            site.shell(command)
         check()
 
 

@@ -87,17 +87,21 @@ export PYTHONPATH=$DTSS_PYTHON PYTEST_PLUGINS=dtss.testing PYTEST_DISABLE_PLUGIN
 export GOFLAGS= GOPROXY=off GOCACHE=$DTSS_BUILD/go/cache DTSS_PATH=jobs.db
 """
 
+WITHOUT_SYSTEMD = [Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation")]
+FIRST_TASK = [Step("sudo dtss run --on node1", when="dtss workers | grep -q ^node1.online")]
 CLUSTER = [
-    Step("dtss cluster invite", then="dtss cluster invite | cut -d \\' -f 2 >invitation; cp .config/dtss/ca.pem ."),
-    Step("dtss run --on node1", when="dtss workers | grep -q ^node1.online"),
     Step("dtss run --mem 100G", status=125),
-    Step("dtss drain", then="dtss workers --json | grep -c 'ECC errors'", prints="1\n"),
-    Step("dtss uncordon", then="dtss run --on node1 -- true; DTSS_TOKEN=$(cat bob.token) dtss ls"),
+    Step("sudo dtss drain", then="dtss workers --json | grep -c 'ECC errors'", prints="1\n"),
+    Step("sudo dtss uncordon", then="dtss run --on node1 -- true; DTSS_TOKEN=$(cat bob.token) dtss ls"),
     Step("dtss ls", status=1),
 ]
-# Control groups are not available everywhere; the agent's own tests cover --enforce.
-JOIN = {"'https://sched.example.org:8443#dtss_...'": '"$(cat invitation)"',
-        "--enforce": "--name node1 --work-dir $PWD/node1"}
+# The agent gets the accounts of "Add a worker", which the later sections rely on. Ann shares the scheduler's directory.
+JOIN = {"'https://sched.example.org:8443#dtss_...' >agent.log":
+        '"$(cat invitation)" --user nobody --users ann,bob,cho --name node1 --work-dir $PWD/node1 >agent.log',
+        "scp ann.token /etc/dtss/ca.pem ann@ann.example.org:": "cp .config/dtss/ca.pem ."}
+# These sections need systemd, so tests/proof/runbook.sh is the place to run them.
+CLUSTER_SERVICES = ("Install the package", "Connect the machines", "Carry the cluster over")
+PRODUCTION_SERVICES = ("On real machines", "A cell on real machines")
 
 STANDBYS = "[ $(dtss cluster status | grep -cw standby) = 2 ]"
 PRODUCTION = [
@@ -175,6 +179,18 @@ def isolate(hosts: str) -> bool:
     return True
 
 
+def follow_cluster(terminals: dict[str, Terminal], local: dict[str, str], omit: tuple[str, ...],
+                   is_fresh: bool = True) -> None:
+    """Build the cluster without systemd, and then run the other sections on it, apart from those in omit."""
+    def reader(steps: list[Step]) -> Reader:
+        return Reader(terminals, steps, local, UPDATE and is_fresh, is_fresh)
+
+    terminals["sched"].expect('sudo() { "$@"; }')
+    reader(WITHOUT_SYSTEMD).follow("cluster", CLUSTER_SERVICES, only="Without root or systemd")
+    reader(FIRST_TASK).follow("cluster", only="Run a first task")
+    reader(CLUSTER).follow("cluster", (*CLUSTER_SERVICES, "Without root or systemd", *omit))
+
+
 def cluster() -> None:
     if not isolate("127.0.0.1 localhost sched.example.org\n"):
         return
@@ -182,14 +198,13 @@ def cluster() -> None:
         # Tasks of other users find dtss only in the system's default PATH.
         sched.expect('mount -t tmpfs tmpfs /usr/local/sbin && install "$DTSS_BUILD/dtss" /usr/local/sbin')
         sched.expect("export XDG_CONFIG_HOME=$HOME/.config XDG_STATE_HOME=$HOME/.local/state")
-        node1.expect('sudo() { "$@" >node1.log 2>&1 & }')
         ann.expect("export XDG_CONFIG_HOME=$HOME/ann")
         # tests/system/containers runs the section on containers.
-        omit = ("Container jobs",)
+        omit: tuple[str, ...] = ("Container jobs",)
         if not available(shutil.which("grpcurl"), "grpcurl"):
             omit += ("Submit over gRPC", "Report usage")  # The report counts the task from gRPC.
         try:
-            Reader({"sched": sched, "node1": node1, "ann": ann}, CLUSTER, JOIN, UPDATE).follow("cluster", omit)
+            follow_cluster({"sched": sched, "node1": node1, "ann": ann}, JOIN, omit)
             node1.expect("kill $! && wait")
         finally:
             subprocess.run([BUILD / "dtss", "down"], capture_output=True,
@@ -212,7 +227,8 @@ def production() -> None:
         terminal.expect(f"PATH={programs}:$PATH")
         local = {"localhost/dtss": f"127.0.0.1:{(database.dir / 'port').read_text().strip()}/dtss", "808?.pid": "*.pid",
                  "dtss-agent ": "dtss-agent --allow-root ", **free_ports(6380, 8081, 8082, 8083, 8091)}
-        Reader({"": terminal}, PRODUCTION, local, UPDATE).follow("production")
+        # tests/proof/ageing runs the section on the CA.
+        Reader({"": terminal}, PRODUCTION, local, UPDATE).follow("production", (*PRODUCTION_SERVICES, "Replace the CA"))
 
 
 CHAPTERS = {

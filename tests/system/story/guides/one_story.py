@@ -6,7 +6,7 @@ import os
 from pathlib import Path
 
 import mock_systemd
-from chapters import CLUSTER, FIRST_STEPS, JOIN, isolate, other_hours
+from chapters import FIRST_STEPS, JOIN, follow_cluster, isolate, other_hours
 from everyday import ACTIVE, BOTH
 from harness import has
 from reader import Reader, Step, Terminal
@@ -27,7 +27,7 @@ class Machine(Terminal):
 
 def connect(sched: Terminal, node1: Machine) -> None:
     node1.expect("""hostname node1 && mount -t tmpfs tmpfs ../home && tr -d - </proc/sys/kernel/random/uuid >id &&
-        if [ -e /etc/machine-id ]; then mount --bind id /etc/machine-id; fi; sudo() { "$@" >node1.log 2>&1 & }""")
+        if [ -e /etc/machine-id ]; then mount --bind id /etc/machine-id; fi""")
     sched.expect(f"hostname laptop && ip link add eth0 type veth peer name eth0 netns {node1.process.pid}")
     for number, machine in enumerate((sched, node1), 1):
         machine.expect(f"ip address add 10.0.0.{number}/24 dev eth0 && ip link set eth0 up")
@@ -56,8 +56,7 @@ def story(sched: Terminal, node1: Machine, ann: Terminal) -> None:
     Reader(terminals, FIRST_STEPS, is_fresh=False).follow("first-steps")
     Reader(terminals, CRON, LOCAL, is_fresh=False).follow("cron")
     sched.expect(f"{MORE_WORK} && dtss down")
-    Reader(terminals, CLUSTER, LOCAL, is_fresh=False).follow(
-        "cluster", omit=("Run a sweep", "Submit over gRPC", "Container jobs"))
+    follow_cluster(terminals, LOCAL, omit=("Run a sweep", "Submit over gRPC", "Container jobs"), is_fresh=False)
     has(Path("init.log").read_text(), "schedule clean stays", '"on: laptop"', "2 unfinished tasks stay",
         "2 slots stays")
     sched.expect(f"{ACTIVE} && systemctl --user stop {BOTH} && systemctl --user start default.target")

@@ -88,11 +88,15 @@ class Reader:
     update: bool = False                                 # rewrite output that differs, instead of failing
     is_fresh: bool = True                                # False: task IDs and lists differ, so output is not compared
 
-    def follow(self, chapter: str, omit: tuple[str, ...] = ()) -> None:
-        """Run all sections, except those with the headings in omit."""
+    def follow(self, chapter: str, omit: tuple[str, ...] = (), only: str = "") -> None:
+        """Run the sections whose headings start with only, except those in omit. Both include their subsections."""
         page = SOURCE / "man/guide" / f"{chapter}.md"
-        sections = re.split(r"(?m)(?<=^## )", page.read_text(encoding="utf-8"))
-        text = "".join(section if section.startswith(omit) else BLOCK.sub(self.block, section) for section in sections)
+        text = ""
+        for section in re.split(r"(?m)(?<=^## )", page.read_text(encoding="utf-8")):
+            for part in re.split(r"(?m)(?<=^### )", section):
+                is_omitted = section.startswith(omit) or part.startswith(omit)
+                is_selected = section.startswith(only) or part.startswith(only)
+                text += BLOCK.sub(self.block, part) if is_selected and not is_omitted else part
         if self.update:
             page.write_text(text, encoding="utf-8")
         require(not self.steps, f"commands are missing from the page, or out of order: {self.steps}")
