@@ -424,6 +424,8 @@ static int start(struct dtssd *d)
 
 	if (d->settings.log_file && log_to(d->settings.log_file) != 0)
 		return options_refuse("dtssd", "--log-file %s: %s", d->settings.log_file, strerror(errno));
+	if (!d->settings.file) /* With --for, the log is opened later. */
+		settings_log_overrides(&d->settings);
 	umask(077);
 	machine_bound_memory();
 	blocks_init(&d->blocks);
@@ -447,6 +449,7 @@ static int start(struct dtssd *d)
 	if (d->settings.file) {
 		shared_ready(&d->shared);
 		log_line(LOG_INFO, "serving %s", d->file);
+		settings_log_overrides(&d->settings);
 		retention_log_automatic(&d->settings, d->mark);
 		return 0;
 	}
@@ -524,6 +527,7 @@ static void reload(struct dtssd *d)
 	d->http = d->settings.http;
 	d->http.connections_max = connections_max;
 	log_open("dtssd", d->settings.log_format, LOG_INFO);
+	settings_log_overrides(&fresh);
 	log_line(LOG_INFO, "SIGHUP: reloaded the settings, %d changed", changes);
 	settings_fini(&fresh);
 }
@@ -721,10 +725,12 @@ int main(int argc, char **argv)
 
 	(void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0); /* The statistics take a lock for every allocation. */
 	log_open("dtssd", d.settings.log_format, LOG_INFO);
-	if (status < 0)
+	if (status < 0) {
+		settings_log_overrides(&d.settings); /* An overridden store may be why another setting was refused. */
 		status = options_status(status);
-	else if (!d.settings.file || (status = shared_begin(&d.shared)) < 0)
+	} else if (!d.settings.file || (status = shared_begin(&d.shared)) < 0) {
 		status = start(&d);
+	}
 	if (status != 0 && d.shared.told)
 		shared_fail(&d.shared, DTSS_E_IO);
 	if (d.server.daemon) {

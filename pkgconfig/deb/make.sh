@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # make.sh [SOURCE]: packs what `make install` of a checkout puts down, by default of this one, as the packages of
-# ./control in $OUT, by default $(BUILD)/deb. So a release from before these files is packed as today's is.
+# ./control in $OUT, by default $(BUILD)/deb. The units always come from this checkout, so pack an earlier release with its own script.
 set -eu
 here=$(cd "${0%/*}" && pwd) source=$(cd "${1:-.}" && pwd)
 : "${BUILD:=build}" "${OUT:=$BUILD/deb}"
@@ -64,7 +64,7 @@ has_renew() { [ -e "$source/examples/dtss/cluster/renew.c" ]; } # Releases befor
 unit dtss-agent -e "$(has_renew || echo 's| --retry-tls||')"
 ! has_renew || install -m 644 "$here"/dtss-renew.* debian/dtss/usr/lib/systemd/system/
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|' \
-	-e 's|/usr/bin/dtssd |&--config /etc/dtss/package.conf |'
+	-e 's|\(/usr/bin/dtssd\) \(.*\) \$OPTIONS|\1 --config /etc/dtss/package.conf \2 --pinned /etc/dtss/pinned.conf $OPTIONS|'
 
 find debian/libdtss*0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/dtss/usr -type f \( -path '*/bin/*' -o -name dtss-slurm \) -exec strip -R .comment -R .note --strip-unneeded {} +

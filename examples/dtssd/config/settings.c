@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/config/settings.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 #include "common/nearest.h"
 #include "common/output.h"
 #include "common/saved.h"
@@ -19,14 +21,16 @@
 #define DEFAULT_LISTEN "127.0.0.1:8080"
 
 enum key_flag {
-	KEY_TEXT = 1,         /* The destination is an allocated string. */
-	KEY_PATH = 2,         /* The value may be a path, and so may contain any character. */
-	KEY_CLUSTER = 4,      /* All members of a cluster share the value. */
-	KEY_LIVE = 8,         /* A reload applies a change. Without a KEY_LIVE flag, it asks for a restart. */
-	KEY_LIVE_IF_SET = 16, /* The same, unless the key was added or removed. */
-	KEY_LIVE_IF_TLS = 32, /* The same, if TLS is on before and after the reload. */
-	KEY_START = 64,       /* Only the start uses the value, so a reload ignores a change. */
-	KEY_OWN_MESSAGE = 128 /* The setter's error message already quotes the bad part of the value. */
+	KEY_TEXT = 1,          /* The destination is an allocated string. */
+	KEY_PATH = 2,          /* The value may be a path, and so may contain any character. */
+	KEY_CLUSTER = 4,       /* All members of a cluster share the value. */
+	KEY_LIVE = 8,          /* A reload applies a change. Without a KEY_LIVE flag, it asks for a restart. */
+	KEY_LIVE_IF_SET = 16,  /* The same, unless the key was added or removed. */
+	KEY_LIVE_IF_TLS = 32,  /* The same, if TLS is on before and after the reload. */
+	KEY_START = 64,        /* Only the start uses the value, so a reload ignores a change. */
+	KEY_OWN_MESSAGE = 128, /* The setter's error message already quotes the bad part of the value. */
+	KEY_OPTION_ONLY = 256, /* No file may set it. */
+	KEY_PINNABLE = 512     /* The pinned file may set it. */
 };
 
 /* ---- setters ---- */
@@ -141,12 +145,6 @@ static const char *set_trace(const struct option_arg *arg)
 	return store_text(arg, strcasecmp(arg->value, "off") == 0 ? "off" : arg->value);
 }
 
-static const char *set_for(const struct option_arg *arg)
-{
-	return ((struct settings *)arg->ctx)->in_file ? "this option is allowed only on the command line" :
-							set_text(arg);
-}
-
 static const char *set_config(const struct option_arg *arg)
 {
 	return ((struct settings *)arg->ctx)->in_file ? "a configuration file cannot include another one" :
@@ -211,11 +209,17 @@ static const char *set_keep(const struct option_arg *arg)
 /* Every key of dtssd.conf. The rows that have a help text come first, and are also command-line options. */
 static const struct option_def keys[] = {
 	{ "listen", "HOST:PORT", "listen on this address; port 0 picks a free port (default: " DEFAULT_LISTEN ")",
-	  TEXT(listen, set_listen, 0) },
+	  TEXT(listen, set_listen, KEY_PINNABLE) },
 	{ "store", "STORE",
 	  "store tasks in \"sqlite:PATH\", \"postgres:CONNINFO\", a postgres:// or redis:// URL, \"raft:DIR\" or \"memory\" (default: dtssd.db in "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)",
-	  TEXT(store, set_store, KEY_PATH) },
+	  TEXT(store, set_store, KEY_PATH | KEY_PINNABLE) },
+	{ "default-listen", "HOST:PORT", "like --listen, but the configuration file overrides it",
+	  TEXT(default_listen, set_listen, KEY_START | KEY_OPTION_ONLY), .release = "0.9" },
+	{ "default-store", "STORE", "like --store, but the configuration file overrides it",
+	  TEXT(default_store, set_store, KEY_START | KEY_OPTION_ONLY), .release = "0.9" },
+	{ "pinned", "FILE", "if FILE exists, let its listen and store override the configuration file",
+	  TEXT(pinned, set_text, KEY_START | KEY_OPTION_ONLY), .expected = FILE_NAME, .release = "0.9" },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)",
 	  TEXT(store_schema, set_text, 0), .expected = "expected the name of a schema" },
 	{ "state-dir", "DIR",
@@ -239,7 +243,7 @@ static const struct option_def keys[] = {
 	{ "for", "FILE",
 	  "serve the SQLite store FILE to your local programs, without HTTP, and exit when idle; "
 	  "libdtss normally starts dtssd with this option for you",
-	  TEXT(file, set_for, KEY_START), .expected = FILE_NAME },
+	  TEXT(file, set_text, KEY_START | KEY_OPTION_ONLY), .expected = FILE_NAME },
 	{ "paused", NULL,
 	  "start no tasks, run no schedules and remove nothing until dtss cluster resume; use it to inspect a restored store",
 	  .set = set_yes, AT(paused), .flags = KEY_START },
@@ -323,12 +327,12 @@ static const struct option_def keys[] = {
 };
 
 static const struct option_group groups[] = {
-	{ "Network and access", "listen token-file open-loopback" },
+	{ "Network and access", "listen default-listen token-file open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
-	{ "Storage", "store store-schema state-dir files trace for paused own-agent" },
+	{ "Storage", "store default-store store-schema state-dir files trace for paused own-agent" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Scaling out, see dtss_cells(7)", "cell" },
-	{ "Configuration and logging", "config log-format log-file" },
+	{ "Configuration and logging", "config pinned log-format log-file" },
 	{ NULL, NULL },
 };
 
@@ -345,12 +349,25 @@ static void *member_of(struct settings *s, const struct option_def *key)
 	return (char *)s + key->offset;
 }
 
+static int has_same_value(struct settings *a, struct settings *b, const struct option_def *key)
+{
+	const char *a_text, *b_text;
+
+	if (!(key->flags & KEY_TEXT))
+		return memcmp(member_of(a, key), member_of(b, key), key->size) == 0;
+	a_text = *(char **)member_of(a, key);
+	b_text = *(char **)member_of(b, key);
+	return strcmp(a_text ? a_text : "", b_text ? b_text : "") == 0;
+}
+
 /* ---- the file ---- */
 
 struct place {
 	const char *file;
 	int line;
 	int lines[LENGTH(keys)]; /* where each key stands; 0: nowhere yet */
+	int is_pinned;
+	struct settings alone; /* the values that this file would give the options if nothing overrode it */
 };
 
 static const struct option_def *key_find(const char *name)
@@ -468,28 +485,98 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 		return DTSS_E_INVALID;
 	if (!key)
 		return unknown_key(p, at, line.key);
+	if (key->flags & KEY_OPTION_ONLY)
+		return bad_value(p, at, key->name, "this option is allowed only on the command line");
+	if (at->is_pinned && !(key->flags & KEY_PINNABLE))
+		return bad_value(p, at, key->name, "a pinned file can set only listen and store");
 	if (at->lines[key - keys]) /* One of the two lines has no effect, which is never intended. */
 		fprintf(stderr, "dtssd: %s:%d: %s is also set on line %d; remove one of the two lines\n", at->file,
 			at->line, key->name, at->lines[key - keys]);
 	at->lines[key - keys] = at->line;
+	if (key->help && set_key(&at->alone, at, key, line.value, p) != 0)
+		return DTSS_E_INVALID;
 	return (key->flags & KEY_CLUSTER ? set_cluster_key : set_key)(s, at, key, line.value, p);
 }
 
-static int read_file(struct settings *s, struct problem *p)
+static int read_file(struct settings *s, struct place *at, struct problem *p)
 {
-	struct place at = { .file = s->config };
 	char *text = NULL, *rest, *line;
 	size_t len;
-	int rc = saved_read(s->config, CONFIG_BYTES_MAX, &text, &len, p);
+	int rc = saved_read(at->file, CONFIG_BYTES_MAX, &text, &len, p);
 
 	rest = text;
-	s->in_file = 1;
+	s->in_file = at->alone.in_file = 1;
 	while (rc == 0 && (line = saved_line(&rest))) {
-		at.line++;
-		rc = read_line(s, &at, line, p);
+		at->line++;
+		rc = read_line(s, at, line, p);
 	}
 	free(text);
 	return rc;
+}
+
+/* A bare host in the file agrees with any advertised URL that has this host. */
+static int is_overridden(struct settings *s, struct settings *file, const struct option_def *key)
+{
+	struct advertise url;
+
+	if (key->set != set_advertise || file->advertise)
+		return !has_same_value(s, file, key);
+	return s->advertise && !advertise_parse(&url, s->advertise) && strcasecmp(url.host, file->advertise_host) != 0;
+}
+
+static void find_overrides(struct settings *s, struct place *config, struct place *pinned)
+{
+	for (size_t i = 0; keys[i].help && s->override_count < LENGTH(s->overrides); i++) {
+		const int is_pinned = pinned->lines[i] && has_same_value(s, &pinned->alone, &keys[i]);
+
+		if (config->lines[i] && is_overridden(s, &config->alone, &keys[i]))
+			s->overrides[s->override_count++] =
+				(struct settings_override){ keys[i].name, config->lines[i], is_pinned };
+	}
+}
+
+/* The first value of a key wins, so the pinned file is read first. */
+static int read_files(struct settings *s, struct problem *p)
+{
+	struct place pinned = { .file = s->pinned, .is_pinned = 1 }, config = { .file = s->config };
+	const int has_pinned = s->pinned && (access(s->pinned, F_OK) == 0 || errno != ENOENT);
+	int rc = has_pinned ? read_file(s, &pinned, p) : 0;
+
+	if (rc == 0 && s->config)
+		rc = read_file(s, &config, p);
+	if (rc == 0)
+		find_overrides(s, &config, &pinned);
+	settings_fini(&pinned.alone);
+	settings_fini(&config.alone);
+	return rc == 0 && s->config ? settings_check(s, s->config, p) : rc;
+}
+
+void settings_log_overrides(const struct settings *s)
+{
+	for (const struct settings_override *o = s->overrides; o < s->overrides + s->override_count; o++) {
+		if (o->is_pinned)
+			log_line(
+				LOG_WARNING,
+				"%s:%d: %s is ignored, because %s sets a different value; see \"Pinned settings\" in dtssd(8)",
+				s->config, o->line, o->key, s->pinned);
+		else
+			log_line(
+				LOG_WARNING,
+				"%s:%d: %s is ignored, because the option --%s sets a different value; remove one of the two",
+				s->config, o->line, o->key, o->key);
+	}
+}
+
+/* With --for, the store is the file that the option names. */
+static int apply_defaults(struct settings *s, struct problem *p)
+{
+	const int needs_store = !s->store && !s->file && s->default_store;
+
+	if (needs_store)
+		s->store = strdup(s->default_store);
+	if (!s->listen)
+		s->listen = strdup(s->default_listen ? s->default_listen : DEFAULT_LISTEN);
+	return !s->listen || (needs_store && !s->store) ? problem_set(p, DTSS_E_NOMEM, "out of memory") : 0;
 }
 
 void settings_init(struct settings *s)
@@ -580,12 +667,9 @@ static int read_all(struct settings *s, int argc, char **argv, struct problem *p
 			       rc);
 	if (rc < argc)
 		return -1 - options_refuse("dtssd", "unexpected argument %s", argv[rc]);
-	if ((s->config && (read_file(s, p) != 0 || settings_check(s, s->config, p) != 0)) || check_store(s, p) != 0 ||
-	    check_tls(s, p) != 0)
+	if (read_files(s, p) != 0 || apply_defaults(s, p) != 0 || check_store(s, p) != 0 || check_tls(s, p) != 0)
 		return -1 - OPTIONS_EXIT_USAGE;
-	if (!s->listen)
-		s->listen = strdup(DEFAULT_LISTEN);
-	return s->listen ? rc : -2;
+	return rc;
 }
 
 int settings_read(struct settings *s, int argc, char **argv)
@@ -617,8 +701,7 @@ static int adopt_key(struct settings *s, struct settings *fresh, const struct op
 	const int live = key->flags & KEY_LIVE || (key->flags & KEY_LIVE_IF_SET && old_text && new_text) ||
 			 (key->flags & KEY_LIVE_IF_TLS && s->tls.cert && fresh->tls.cert);
 
-	if (key->flags & KEY_TEXT ? strcmp(old_text ? old_text : "", new_text ? new_text : "") == 0 :
-				    memcmp(old, new, key->size) == 0)
+	if (has_same_value(s, fresh, key))
 		return 0;
 	if (live)
 		memcpy(old, new, key->size);

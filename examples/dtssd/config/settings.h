@@ -11,11 +11,22 @@
 
 #define SETTING_DEFAULT "default" /* as the value of a cluster-wide key */
 #define SETTINGS_OF_CLUSTER "the cluster's settings"
+#define SETTINGS_OPTIONS_MAX 32 /* command-line options */
+
+/* A line of the configuration file that has no effect, because its key was given a different value elsewhere. */
+struct settings_override {
+	const char *key;
+	int line;
+	int is_pinned; /* The value in use comes from the pinned file, not from an option. */
+};
 
 /* What the command line and the configuration file say. Strings are owned. */
 struct settings {
 	char *listen; /* "HOST:PORT" */
 	char *store;  /* "memory", "sqlite:PATH", or see store_address.h; NULL: in the state directory */
+	char *default_listen;
+	char *default_store;
+	char *pinned; /* a file that overrides listen and store of the configuration file; it may be missing */
 	char *store_schema;
 	char *state_dir;          /* of a replica; NULL: the default */
 	uint64_t store_bytes_max; /* The store reads it from the cluster settings. */
@@ -56,6 +67,8 @@ struct settings {
 	struct dtss_setting
 		given[DTSS_SETTINGS_MAX]; /* the cluster-wide keys that were set; a NULL value is the default */
 	size_t given_count;
+	struct settings_override overrides[SETTINGS_OPTIONS_MAX];
+	size_t override_count;
 };
 
 /* Sets all defaults. */
@@ -68,10 +81,13 @@ int settings_set(struct settings *s, const char *key, const char *value, struct 
 const struct dtss_setting *settings_given(const struct settings *s, const char *key);
 /* Checks that the values go together. The error message starts with origin. */
 int settings_check(const struct settings *s, const char *origin, struct problem *p);
-/* The command line over the file over the defaults. As options_parse(): below zero the program ends. */
+/* Reads the command line, the pinned file, the configuration file and the defaults, in descending order of precedence.
+ * Returns as options_parse() does: below zero, the program ends. */
 int settings_read(struct settings *settings, int argc, char **argv);
 /* The same once more into a zeroed one, which is given back with settings_fini() in any case. 0, or the problem. */
 int settings_again(struct settings *fresh, int argc, char **argv, struct problem *p);
+/* Logs a warning for each overridden line. The warnings show no values, because a value may contain a password. */
+void settings_log_overrides(const struct settings *s);
 /* Logs what is different, and takes over what can change while it runs: so many changes. */
 int settings_adopt(struct settings *settings, struct settings *fresh);
 void settings_fini(struct settings *settings);

@@ -60,6 +60,26 @@ ended() {
 	expect 'attempts over the change' 1 "$(dtss show --json "$runs" | sed 's/.*"attempt":\([0-9]*\).*/\1/')"
 }
 
+pinned() { grep -sv '^#' /etc/dtss/pinned.conf | paste -s -d ';'; }
+old_values='listen = 127.0.0.1:8080;store = sqlite:/var/lib/dtssd/dtssd.db'
+
+# Only an upgrade from before 0.9 pins the store. Otherwise, the configuration file overrides the unit.
+pin() {
+	case $before in 0.[1-8].*) values=$old_values store=dtssd warnings=1 ;; *) values='' store=other warnings=0 ;; esac
+	expect 'the pinned settings' "$values" "$(pinned)"
+	expect 'warnings about overridden settings so far' 0 "$(journalctl -u dtssd | grep -c 'is ignored')"
+	echo 'store = sqlite:/var/lib/dtssd/other.db' >>/etc/dtss/package.conf
+	systemctl restart dtssd
+	eventually dtss stats
+	eventually logs "using the store sqlite:/var/lib/dtssd/$store.db"
+	expect 'warnings that name the pinned file' $warnings "$(journalctl -u dtssd | grep -c 'store is ignored.*/etc/dtss/pinned.conf')"
+	sed -i '/other\.db/d' /etc/dtss/package.conf
+	rm -f /etc/dtss/pinned.conf
+	packages install --reinstall /debs/dtss_"$version"_*.deb
+	expect 'the pinned settings after their deletion and a reinstallation' '' "$(pinned)"
+}
+logs() { journalctl _SYSTEMD_INVOCATION_ID="$(systemctl show --property InvocationID --value dtssd)" | grep -qF "$1"; }
+
 packages install /debs/dtss_"${before:-$version}"_*.deb /debs/libdtss0_"${before:-$version}"_*.deb
 [ -n "$before" ] || alone
 started
@@ -73,10 +93,12 @@ case $before in 0.[1-6].*) lines=0 ;; *) lines=1 ;; esac
 expect 'lines that set long_job_ms' $lines "$(grep -c '^long_job_ms = 60000$' /etc/dtss/package.conf)"
 units
 ended
+pin
 
 packages remove dtss
 expect 'what runs after the removal' '' "$(pgrep -l dtss)"
 packages install /debs/dtss_"$version"_*.deb
+expect 'the pinned settings after a removal and an installation' '' "$(pinned)"
 systemctl start dtssd dtss-agent
 eventually ready || exit 1
 expect 'what it was told before the removal' blue "$(dtss run --tag blue -- echo blue)"
@@ -86,7 +108,10 @@ packages purge dtss libdtss0
 expect 'links after the purge' '' "$(find /etc/systemd -name 'dtss*')"
 packages install /debs/dtss_"$version"_*.deb
 expect 'long_job_ms for the store from before the purge' '' "$(grep '^long_job_ms' /etc/dtss/package.conf)"
+expect 'the pinned settings for the store from before the purge' "$old_values" "$(pinned)"
 systemctl start dtssd
 eventually dtss stats
 expect 'what was there before the purge' 'before after' "$(echo $(dtss logs "$runs"))"
+packages purge dtss
+expect 'the pinned settings after a purge' '' "$(pinned)"
 [ $bad = 0 ]
