@@ -10,6 +10,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "dtss-agent/files/unsent.h"
+#include "dtss-agent/install/online.h"
 #include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/join.h"
 #include "dtss-agent/net/last.h"
@@ -383,6 +384,7 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 	}
 	finder_step(&d->finder, now);
 	daemon_link(d, now);
+	online_report(d->link == AGENT_LINK_UP && d->result == DTSS_OK && !d->over && !d->signals);
 	if (agent_transport_wants_heartbeat(d->transport))
 		dtss_agent_again(d->engine, now);
 	/* A farewell would make lost what the next agent can still report of the one before. */

@@ -42,6 +42,8 @@ struct settings {
 	struct container_options containers;
 	int poll_only;
 	int retries_tls;
+	int installs;
+	struct service_option *given; /* the options as typed, for --install */
 	const char *token_file;
 	const char *join;           /* the line of --join, or NULL */
 	struct join *joined;        /* the saved join whose credentials are in use, or NULL */

@@ -12,6 +12,8 @@
 #include "common/units.h"
 #include "dtss-agent/daemon.h"
 #include "dtss-agent/files/child.h"
+#include "dtss-agent/install/install.h"
+#include "dtss-agent/install/service_files.h"
 #include "dtss-agent/limits.h"
 #include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/join.h"
@@ -242,6 +244,14 @@ static const char *set_seconds(const struct option_arg *arg)
 	return refusal;
 }
 
+/* Any later argument may be --install, and some setters change their value, so each option is copied first. */
+static const char *set_option(const struct option_arg *arg)
+{
+	if (service_option_add(&((struct settings *)arg->ctx)->given, arg) != 0)
+		return dtss_strerror(DTSS_E_NOMEM);
+	return arg->def->set(arg);
+}
+
 #define FLAG(member) OPTION_FLAG(struct settings, member)
 #define TEXT(member) OPTION_TEXT(struct settings, member)
 #define FILE_NAME(member) TEXT(member), .expected = "expected a file name"
@@ -251,7 +261,7 @@ static const struct option_def defs[] = {
 	{ "server", "URL",
 	  "connect to the scheduler at URL, to the leader among URL,URL, or to a shared store file such as ./jobs.db "
 	  "(default: $DTSS_URL, then the address saved by --join, then " SERVER_DEFAULT ")",
-	  .set = set_server },
+	  .set = set_server, .flags = SERVICE_OPTION_OMITTED },
 	{ "name", "NAME", "register under this worker name (default: the host name)", .set = set_name },
 	{ "tags", "TAG,TAG", "advertise tags that tasks can require (repeatable)", .set = set_tags },
 	{ "queues", "QUEUE,QUEUE", "run only tasks from these queues (default: all; repeatable)", .set = set_queues },
@@ -270,7 +280,7 @@ static const struct option_def defs[] = {
 	{ "work-dir", "DIR",
 	  "keep the agent's state and the tasks' temporary directories in DIR (default: "
 	  "$XDG_STATE_HOME/dtss or ~/.local/state/dtss; /var/lib/dtss for root)",
-	  .set = set_work_dir },
+	  .set = set_work_dir, .flags = SERVICE_OPTION_PATH | SERVICE_OPTION_OMITTED },
 	{ "cache-size", "SIZE",
 	  "cache up to SIZE of received uploads and artifacts; 0 disables the cache (default: 10G)",
 	  .set = set_cache_size },
@@ -278,40 +288,45 @@ static const struct option_def defs[] = {
 	  .set = set_path },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)",
 	  .set = set_state_home },
-	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)", TEXT(user) },
+	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)", TEXT(user),
+	  .flags = SERVICE_OPTION_ROOT },
 	{ "users", "NAME,NAME",
 	  "let tasks choose one of these users (a name or UID:GID) with their --user option (repeatable)",
-	  .set = set_users },
+	  .set = set_users, .flags = SERVICE_OPTION_ROOT },
 	{ "users-file", "FILE", "like --users, with one user on each line of FILE; SIGHUP rereads it",
-	  FILE_NAME(users_file) },
+	  FILE_NAME(users_file), .flags = SERVICE_OPTION_PATH | SERVICE_OPTION_ROOT },
 	{ "secrets-dir", "DIR",
 	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)",
-	  TEXT(secrets_dir) },
-	{ "allow-root", NULL, "allow tasks to run as root", FLAG(allow_root) },
+	  TEXT(secrets_dir), .flags = SERVICE_OPTION_PATH },
+	{ "allow-root", NULL, "allow tasks to run as root", FLAG(allow_root), .flags = SERVICE_OPTION_ROOT },
 	{ "container-engine", "URL",
 	  "run container tasks with the Docker or Podman engine at URL, such as unix:///var/run/docker.sock; auto tries "
 	  "$DOCKER_HOST, then the usual sockets (default: none)",
 	  .set = set_engine },
 	{ "allow-volume", "PATH", "let container tasks mount PATH and everything below it (repeatable)",
-	  .set = set_volume },
+	  .set = set_volume, .flags = SERVICE_OPTION_PATH },
 	{ "allow-host-network", NULL, "let container tasks use this machine's network", FLAG(containers.host_network) },
 	{ "image-user", NULL, "run container tasks that name no user as their image's USER",
-	  FLAG(containers.image_user) },
+	  FLAG(containers.image_user), .flags = SERVICE_OPTION_ROOT },
 	{ "pull-timeout", "SECONDS", "abandon a pull after this time and try again later (default: 600)",
 	  SECONDS(containers.pull_ms, DTSS_PULL_MS_MAX) },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)",
 	  TEXT(token_file) },
 	{ "join", "LINE",
 	  "join a cluster and save the credentials; LINE is the invitation that dtss cluster invite prints",
-	  .set = set_join },
+	  .set = set_join, .flags = SERVICE_OPTION_OMITTED },
+	{ "install", NULL,
+	  "run the agent with the other options as the Debian package's service, now and at every boot; return once "
+	  "the worker is online (needs root)",
+	  FLAG(installs), .release = "0.9", .flags = SERVICE_OPTION_OMITTED },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)",
-	  FILE_NAME(tls.ca) },
+	  FILE_NAME(tls.ca), .flags = SERVICE_OPTION_PATH },
 	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)",
-	  FILE_NAME(tls.cert) },
+	  FILE_NAME(tls.cert), .flags = SERVICE_OPTION_PATH },
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)",
-	  FILE_NAME(tls.key) },
+	  FILE_NAME(tls.key), .flags = SERVICE_OPTION_PATH },
 	{ "retry-tls", NULL, "keep trying after a certificate error at the start, instead of exiting",
-	  FLAG(retries_tls), .release = "0.8" },
+	  FLAG(retries_tls), .release = "0.8", .flags = SERVICE_OPTION_OMITTED },
 	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection", FLAG(poll_only) },
 	{ "grace", "SECONDS",
 	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "
@@ -321,11 +336,12 @@ static const struct option_def defs[] = {
 	  "trigger an --on-file schedule only after the file has been unchanged for this long (default: 10)",
 	  SECONDS(file_quiet_ms, WATCH_QUIET_MS_MAX) },
 	{ "log-format", "FORMAT", "log as text or json (default: text)", .set = set_log_format },
-	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)", FILE_NAME(log_file) },
+	{ "log-file", "FILE", "log to FILE and rotate it to FILE.old at 8 MiB (default: stderr)", FILE_NAME(log_file),
+	  .flags = SERVICE_OPTION_PATH },
 };
 
 static const struct option_group groups[] = {
-	{ "Connection", "server join token-file ca client-cert client-key retry-tls name poll address" },
+	{ "Connection", "server join install token-file ca client-cert client-key retry-tls name poll address" },
 	{ "Capacity", "slots prefetch queues tags resource enforce" },
 	{ "Task execution",
 	  "user users users-file allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
@@ -446,14 +462,8 @@ static int check_containers(struct container_options *o)
 	return 0;
 }
 
-static int complete(struct settings *s)
+static int check_options(struct settings *s)
 {
-	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
-	const char *refusal, *url = getenv("DTSS_URL");
-	int rc;
-
-	if (!s->server && !s->join && url && url[0] && (refusal = read_server(s, url)) != NULL)
-		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", url, refusal);
 	if (geteuid() == 0 && !s->user && !s->allow_root) {
 		fprintf(stderr,
 			PROGRAM ": refusing to run tasks as root; use --user NAME to run them as another user, or "
@@ -463,6 +473,19 @@ static int complete(struct settings *s)
 	if (add_queue_tags(s) != 0 || add_enforce_tag(s) != 0 || check_secrets_dir(s) != 0 ||
 	    check_containers(&s->containers) != 0)
 		return 2;
+	return 0;
+}
+
+static int complete(struct settings *s)
+{
+	static char host[DTSS_NAME_LEN_MAX + 1], by_name[DTSS_TAG_LEN_MAX + 1], by_host[DTSS_TAG_LEN_MAX + 1];
+	const char *refusal, *url = getenv("DTSS_URL");
+	int rc;
+
+	if (!s->server && !s->join && url && url[0] && (refusal = read_server(s, url)) != NULL)
+		return options_refuse(PROGRAM, "DTSS_URL=%s: %s", url, refusal);
+	if ((rc = check_options(s)) != 0)
+		return rc;
 	(void)gethostname(host, sizeof host - 1); /* If this fails, the empty name is rejected. */
 	if ((rc = open_work_dir(s)) != 0 || (rc = credentials_join(s, host)) != 0)
 		return rc;
@@ -571,6 +594,7 @@ int main(int argc, char **argv)
 		.summary = "Run the tasks that a dtssd scheduler assigns to this machine.",
 		.defs = defs,
 		.count = sizeof defs / sizeof defs[0],
+		.set = set_option,
 		.ctx = &settings,
 		.groups = groups,
 		.examples = examples,
@@ -587,9 +611,12 @@ int main(int argc, char **argv)
 		rc = options_status(rc);
 	else if (rc < argc)
 		rc = options_refuse(PROGRAM, "unexpected argument %s", argv[rc]);
+	else if (settings.installs && !checks)
+		rc = install_service(&settings, check_options);
 	else
 		rc = checks ? check(&settings) : start(&settings);
 	command_line_free(&settings.command);
+	service_options_free(settings.given);
 	free(settings.tag_text);
 	free(settings.tag_lists);
 	free(settings.server_urls);

@@ -25,7 +25,8 @@ static int credentials_exchange(struct join *j, const struct settings *s, const 
 	const char *name = s->name ? s->name : host_name;
 	struct dtss_tls_config tls = s->tls;
 	struct problem p = { 0 };
-	int rc = agent_daemon_check(s, saved > 0 ? j->name : name);
+	/* --install has made its own checks, as the service's user, and the service may still hold the journal. */
+	int rc = s->installs ? 0 : agent_daemon_check(s, saved > 0 ? j->name : name);
 
 	if (rc != 0)
 		return rc;

@@ -3,7 +3,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <jansson.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,6 +66,31 @@ const char *join_check(const char *line)
 	if (ca && addresses_tls_count(server) != addresses_count(server))
 		return "expected only https URLs in an invitation that has a CA certificate";
 	return NULL;
+}
+
+/* Returns 1 if the lists have an item in common. Each ends at a '#' or with its string. */
+static int lists_intersect(const char *list, const char *other, char separator)
+{
+	const char ends[] = { separator, '#', '\0' };
+
+	for (size_t len; *list && *list != '#'; list += len + (list[len] == separator)) {
+		const char *item = other;
+
+		len = strcspn(list, ends);
+		for (size_t n; *item && *item != '#'; item += n + (item[n] == separator)) {
+			n = strcspn(item, ends);
+			if (n == len && memcmp(item, list, len) == 0)
+				return 1;
+		}
+	}
+	return 0;
+}
+
+int join_is_same_cluster(const char *line, const char *other)
+{
+	if (join_has_ca(line) && join_has_ca(other))
+		return lists_intersect(join_certificates(line), join_certificates(other), '~');
+	return lists_intersect(line, other, ',');
 }
 
 static void join_add_pem(struct text *pem, const char *base64url, size_t len)
@@ -202,6 +229,28 @@ int join_load(struct join *j, const char *work_dir, const char *name, struct pro
 	    strcmp(j->name, name) == 0)
 		return 1;
 	return join_read(j, work_dir, name, p);
+}
+
+int join_load_file(struct join *j, const char *work_dir, const char *file, struct problem *p)
+{
+	char name[NAME_MAX + 1];
+
+	if (strcmp(file, "join.json") == 0)
+		return join_read(j, work_dir, NULL, p);
+	if (fnmatch("join-*.json", file, 0) != 0)
+		return 0;
+	(void)snprintf(name, sizeof name, "%.*s", (int)(strlen(file) - strlen("join-.json")), file + strlen("join-"));
+	return join_read(j, work_dir, name, p);
+}
+
+int join_set_owner(const struct join *j, uid_t uid, gid_t gid, struct problem *p)
+{
+	char path[JOIN_PATH_MAX];
+
+	(void)snprintf(path, sizeof path, "%s.json", j->base);
+	if (lchown(path, uid, gid) != 0 || (j->ca[0] && lchown(j->ca, uid, gid) != 0))
+		return problem_set(p, DTSS_E_IO, "cannot change the owner of %s.*: %s", j->base, strerror(errno));
+	return 0;
 }
 
 int join_read_token(const struct join *j, struct token *ret_token, struct problem *p)

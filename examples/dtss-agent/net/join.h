@@ -28,12 +28,18 @@ struct join {
 const char *join_check(const char *line);
 /* Reads the saved state. name is that of --name, or NULL. Returns 1, 0 if there is none, or an error with a problem. */
 int join_load(struct join *j, const char *work_dir, const char *name, struct problem *p);
+/* Like join_load(), for an entry of the work directory. Returns 0 if the entry is not a saved state. */
+int join_load_file(struct join *j, const char *work_dir, const char *file, struct problem *p);
 /* After join_load(): exchanges the invitation in a checked line, at server or, if that is NULL, at the line's URLs, and saves the result.
  * Returns 0 or an error. */
 int join_exchange(struct join *j, const char *line, const char *server, const char *name,
 		  const struct dtss_tls_config *tls, struct problem *p);
 /* Returns 1 if the line has a CA certificate. */
 int join_has_ca(const char *line);
+/* Returns 1 if two checked lines share a CA certificate or, if one has none, an address. */
+int join_is_same_cluster(const char *line, const char *other);
+/* After join_write_ca(): changes the owner of the saved files. Returns 0 or an error. */
+int join_set_owner(const struct join *j, uid_t uid, gid_t gid, struct problem *p);
 /* Reads the token that the saved state has now. Returns 0, or an error that leaves *ret_token unchanged. */
 int join_read_token(const struct join *j, struct token *ret_token, struct problem *p);
 /* Saves another list of members. Returns 0 or an error. */

@@ -77,6 +77,7 @@ int command_cluster_invite(struct cli *cli)
 	if (rc == 0) {
 		say("run this command on the new machine; it is secret, works once and expires at %s",
 		    task_text(call.json, "expires"));
+		say("with the Debian package, run it as root and add --install, so that the worker starts at every boot");
 		output_printf(stdout, "dtss-agent --join '%s#%s", cli->url, task_text(call.json, "token"));
 		printf("%s'\n", ca); /* It may be too long for output_printf(). */
 	}
