@@ -227,8 +227,8 @@ def production() -> None:
         terminal.expect(f"PATH={programs}:$PATH")
         local = {"localhost/dtss": f"127.0.0.1:{(database.dir / 'port').read_text().strip()}/dtss", "808?.pid": "*.pid",
                  "dtss-agent ": "dtss-agent --allow-root ", **free_ports(6380, 8081, 8082, 8083, 8091)}
-        # tests/proof/ageing runs the section on the CA.
-        Reader({"": terminal}, PRODUCTION, local, UPDATE).follow("production", (*PRODUCTION_SERVICES, "Replace the CA"))
+        omit = (*PRODUCTION_SERVICES, "Replace the CA")  # tests/proof/ageing runs the section on the CA.
+        Reader({"": terminal}, PRODUCTION, local, UPDATE).follow("production", omit)
 
 
 CHAPTERS = {
