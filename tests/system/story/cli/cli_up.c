@@ -109,6 +109,7 @@ START_TEST(one_command_starts_and_one_ends_and_nothing_is_held_open)
 	ck_assert_uint_eq(mode_of(home.dir), 0700);
 	ck_assert_uint_eq(mode_of(home.token_file), 0600);
 	ck_assert_uint_eq(mode_of(home.scheduler.log), 0600);
+	shell("grep 'is ignored' state/dtss/dtssd.log", 1); /* No option overrides a line of up.conf. */
 	shell("dtss run -- echo hello", 0);
 	ck_assert_str_eq(run.out, "hello\n");
 	ck_assert_str_eq(run.err, "");

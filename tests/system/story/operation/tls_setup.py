@@ -229,6 +229,7 @@ def two_machines(site: Installation) -> None:
             output = site.run(f"{machines[name].user} {command}").stdout.strip()
     require(output == "worker" != socket.gethostname(), output)
     require("clear text" not in read("sched/.local/state/dtss/dtssd.log"), "a warning despite TLS")
+    require("is ignored" not in read("sched/.local/state/dtss/dtssd.log"), "--start overrides its own configuration")
     site.start(f"exec {worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token --store memory 2>plain.log")
     until(lambda: "TLS is off, so tokens and tasks cross the network in clear text" in read("plain.log"),
           "the warning")
