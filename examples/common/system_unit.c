@@ -61,15 +61,22 @@ static char *last_assignment(char *text, const char *key)
 	return value;
 }
 
-static int check_drop_in(const char *path, struct problem *p)
+/* Checks the setting User if user is not NULL, else ExecStart. */
+static int check_drop_in(const char *path, const char *user, struct problem *p)
 {
+	const char *value;
 	char *text;
 	size_t len;
 	int rc = saved_read(path, CONFIG_BYTES_MAX, &text, &len, p);
 
 	if (rc != 0)
 		return rc;
-	if (last_assignment(text, "ExecStart"))
+	value = last_assignment(text, user ? "User" : "ExecStart");
+	if (value && user && strcmp(value, user) != 0)
+		rc = problem_set(p, DTSS_E_CONFLICT,
+				 "%s sets User=%s, but these options need User=%s; remove that line", path, value,
+				 user);
+	else if (value && !user)
 		rc = problem_set(p, DTSS_E_CONFLICT,
 				 "%s replaces the service's command line, so --install cannot tell its settings; "
 				 "keep configuring the service by hand, or remove the ExecStart lines",
@@ -78,7 +85,7 @@ static int check_drop_in(const char *path, struct problem *p)
 	return rc;
 }
 
-static int check_drop_ins(const char *name, struct problem *p)
+static int check_drop_ins(const char *name, const char *user, struct problem *p)
 {
 	char paths[TOOL_OUTPUT_MAX], own[PATH_LEN_MAX], *rest = property(name, "DropInPaths", paths);
 	const char *path;
@@ -87,7 +94,7 @@ static int check_drop_ins(const char *name, struct problem *p)
 	snprintf(own, sizeof own, SYSTEM_UNIT_DROP_IN, name);
 	while (rc == 0 && (path = strsep(&rest, " ")))
 		if (path[0] && strcmp(path, own) != 0)
-			rc = check_drop_in(path, p);
+			rc = check_drop_in(path, user, p);
 	return rc;
 }
 
@@ -117,7 +124,12 @@ int system_unit_check(const char *name, struct problem *p)
 		return problem_set(p, DTSS_E_CONFLICT,
 				   "--install needs the package's %s.service, but %.200s replaces or masks it", name,
 				   path);
-	return check_drop_ins(name, p);
+	return check_drop_ins(name, NULL, p);
+}
+
+int system_unit_check_user(const char *name, const char *user, struct problem *p)
+{
+	return check_drop_ins(name, user, p);
 }
 
 int system_unit_options(const char *name, char **ret, struct problem *p)
@@ -211,6 +223,11 @@ static pid_t main_pid(const char *name)
 	char value[TOOL_OUTPUT_MAX];
 
 	return (pid_t)strtol(property(name, "MainPID", value), NULL, 10);
+}
+
+int system_unit_is_running(const char *name)
+{
+	return main_pid(name) != 0;
 }
 
 int system_unit_start(struct system_unit_start *ret, const char *name, int restart, struct problem *p)

@@ -21,6 +21,10 @@
 /* Checks that the caller is root, that systemd runs, that it has the package's unit, and that no other drop-in replaces the
  * unit's command line. It changes no file. */
 int system_unit_check(const char *name, struct problem *p);
+/* Checks that no other drop-in sets a different user for the service. */
+int system_unit_check_user(const char *name, const char *user, struct problem *p);
+/* Returns 1 if the service has a main process, else 0. */
+int system_unit_is_running(const char *name);
 /* Reads the value of OPTIONS in /etc/default/NAME, without its quotes; "" if it is not set. The caller frees *ret. */
 int system_unit_options(const char *name, char **ret, struct problem *p);
 /* Returns 1 if the drop-in of an earlier installation exists, else 0. */

@@ -80,13 +80,14 @@ static void leave_environment(void)
 static int find_account(const struct settings *s, struct account *account)
 {
 	const char *name = SERVICE_USER;
+	struct problem p = { 0 };
 
 	for (const struct service_option *o = s->given; o; o = o->next)
 		if (o->def->flags & SERVICE_OPTION_ROOT)
 			name = "root";
 	if (account_find(account, name) != 0)
 		return fail("cannot find the user %s; reinstall the package dtss", name);
-	return 0;
+	return system_unit_check_user(SERVICE_NAME, name, &p) != 0 ? fail("%s", p.sentence) : 0;
 }
 
 /* systemd hands its state directory to the service's user at each start. Another directory may hold other people's files. */
@@ -189,13 +190,12 @@ static int start_service(const struct settings *s, const struct installation *in
 {
 	struct system_unit_start start;
 	struct problem p = { 0 };
-	const int was_installed = system_unit_is_installed(SERVICE_NAME);
 	const int changed = service_files_write(s, in->account.uid == 0, &p);
 	const int restarts = changed > 0 || in->is_redeemed;
 
 	if (changed < 0)
 		return fail("%s", p.sentence);
-	if (was_installed && restarts)
+	if (restarts && system_unit_is_running(SERVICE_NAME))
 		fprintf(stderr,
 			SERVICE_NAME ": restarting the service with the new %s; unfinished tasks return to the "
 				     "scheduler\n",

@@ -59,6 +59,9 @@ bad_options() {
 	sed -i 's/^OPTIONS=.*/OPTIONS="--tags blue"/' /etc/default/dtss-agent
 	refuses 'OPTIONS in /etc/default/dtss-agent' --join "$line"
 	sed -i 's/^OPTIONS=.*/OPTIONS=""/' /etc/default/dtss-agent
+	mkdir "${drop_in%/*}" && printf '[Service]\nUser=root\n' >"${drop_in%/*}/override.conf"
+	refuses 'sets User=root' --join "$line"
+	rm -r "${drop_in%/*}"
 	expect 'files after the refusals' '' "$(ls -d $work /root/work $drop_in /etc/dtss/agent.env 2>/dev/null)"
 	expect 'the unit after the refusals' disabled "$(systemctl is-enabled dtss-agent)"
 }
@@ -91,6 +94,7 @@ changed_user() {
 	installs --join "$line" --user nobody --grace 100
 	expect 'the users with --user' 'root nobody root' "$(agent_user) $(task_user) $(stat -c %U $work/join.json)"
 	expect 'the time to stop' 4min "$(systemctl show --property TimeoutStopUSec --value dtss-agent)"
+	grep -q 'restarting the service' /log || wrong 'the restart is not announced'
 	systemctl reload dtss-agent
 	expect 'a task after a reload' ok "$(dtss run --no-env -- sh -c 'echo >"$DTSS_RESULT" 1 && echo ok')"
 	installs

@@ -31,6 +31,7 @@ static const char *const scripts[] = {
 	"tls_setup.py advertise",
 	"tls_setup.py mistakes",
 	"tls_setup.py invite",
+	"tls_setup.py agent_install_refusals",
 	"tls_setup.py rotate_joined",
 	"tls_setup.py two_machines",
 	"tls_setup.py ipv6_name",

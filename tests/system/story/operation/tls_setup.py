@@ -140,6 +140,25 @@ def invite(site: Installation) -> None:
     site.run("dtss token ls | grep -c invitation", "1\n")  # The agent that distrusted the server has not used it.
 
 
+def agent_install_refusals(site: Installation) -> None:
+    """The agent never runs as root here, so it cannot install anything. tests/proof/packages/install_agent.sh has the rest."""
+    start(site)
+    invitation = site.run("dtss cluster invite one")
+    require("--install" in invitation.stderr and "--install" not in invitation.stdout, invitation)
+    line = invitation.stdout.split("'")[1]
+    with open(BUILD / "dtss-agent", "rb") as program:  # Another user may be unable to reach the build directory.
+        for options, status, message in [([], 1, "--install needs root"),
+                                         (["--token-file", "token"], 2, "remove --token-file"),
+                                         (["--work-dir", "a\nUser=root"], 2, "without control characters"),
+                                         (["--secrets-dir", b"\xff"], 2, "expected UTF-8"),
+                                         (["--slots", "0"], 2, "--slots: expected a number")]:
+            result = subprocess.run([f"/proc/self/fd/{program.fileno()}", "--join", line, "--install", *options],
+                                    pass_fds=[program.fileno()], user=NOBODY if os.geteuid() == 0 else None,
+                                    capture_output=True, text=True, check=False)
+            require(result.returncode == status and message in result.stderr, result)
+    site.run("dtss token ls | grep -c invitation", "1\n")
+
+
 def rotate_joined(site: Installation) -> None:
     """Follow "Rotating the token" in dtss-agent(8) while a task runs."""
     start(site)
