@@ -21,35 +21,7 @@ end() {
 trap end EXIT && trap 'exit 130' INT TERM HUP
 mkdir "$group"
 
-# What runs in the container, from its first process on, is below $group, and sees nothing above it.
-cat >"$dir/enter" <<'END'
-set -e
-echo 0 >"$2/cgroup.procs"
-exec unshare --mount --pid --net --uts --ipc --cgroup --fork sh -ec '
-	mount -t tmpfs tmpfs "$3"
-	mkdir "$3/up" "$3/work" "$3/root"
-	mount -t overlay overlay -o "lowerdir=$1,upperdir=$3/up,workdir=$3/work" "$3/root"
-	cd "$3/root"
-	mkdir debs old
-	mount --bind "$4" debs
-	cp "$5" trial
-	hostname box
-	mount -t proc proc proc
-	mount -t sysfs sysfs sys
-	mount -t cgroup2 cgroup2 sys/fs/cgroup
-	mount -t tmpfs tmpfs run
-	mount -t tmpfs tmpfs dev
-	mkdir dev/shm dev/pts
-	for d in null zero full random urandom tty; do touch dev/$d; mount --bind /dev/$d dev/$d; done
-	ln -s /proc/self/fd dev/fd
-	mount -t devpts devpts dev/pts
-	ln -s pts/ptmx dev/ptmx
-	pivot_root . old
-	umount -l old
-	exec env -i container=proof PATH=/usr/sbin:/usr/bin:/sbin:/bin /lib/systemd/systemd --log-target=journal
-' sh "$@"
-END
-sh "$dir/enter" "$root" "$group" "$dir" "$debs" "$script" </dev/null >/dev/null 2>"$dir/log" &
+SCRIPT=$script sh "$(dirname "$0")/start.sh" "$root" "$group" "$dir" "$debs" box 'cp "$SCRIPT" trial' </dev/null >/dev/null 2>"$dir/log" &
 entering=$!
 within() { nsenter -t "$init" -m -u -i -n -p -C env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 "$@"; }
 for tries in $(seq 100); do
