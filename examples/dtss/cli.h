@@ -135,6 +135,7 @@ struct cli {
 	struct {
 		uint32_t port; /* 0: not given */
 		int start;
+		const char *files;
 	} init; /* of cluster init */
 	struct {
 		const char *args, *steps; /* The other changes are in task and set. */

@@ -10,6 +10,7 @@
 #include "common/json/json_token.h"
 #include "common/task_filters.h"
 #include "common/units.h"
+#include "dtss/cluster/install.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/run/each.h"
 #include "dtss/tasks/columns.h"
@@ -397,6 +398,15 @@ static const struct option_def options[] = {
 	  .expected = "expected a port from 1 to 65535", .commands = "cluster.init" },
 	{ "start", NULL, "also start the scheduler in the background; dtss down stops it", FLAG(init.start),
 	  .commands = "cluster.init" },
+	{ "install", NULL, "also enable and start the Debian package's service, and wait for it; needs root",
+	  FLAG(install), .commands = "cluster.init", .release = "0.9" },
+	{ "store", "STORE",
+	  "with --install, keep tasks in STORE, such as postgres://USER@HOST/DB, with the password in $PGPASSWORD "
+	  "(default: SQLite in /var/lib/dtssd)",
+	  .set = install_set_store, OPTION_AT(struct cli, store), .commands = "cluster.init", .release = "0.9" },
+	{ "files", "LOCATION",
+	  "with --install, keep uploads and artifacts in a directory or in s3://BUCKET/PREFIX (default: beside a SQLite store)",
+	  .set = install_set_files, OPTION_AT(struct cli, init.files), .commands = "cluster.init", .release = "0.9" },
 	{ "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR", TEXT(store),
 	  .commands = "store.backup store.restore" },
 	{ "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)", TEXT(store_schema),

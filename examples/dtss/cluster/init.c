@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-/* dtss cluster init creates the files of the profile that are missing, and never changes an existing one. */
+/* dtss cluster init creates the files of the profile that are missing, and never replaces an existing one. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +15,7 @@
 #include "common/saved.h"
 #include "common/token_secret.h"
 #include "dtss/cluster/certificate.h"
+#include "dtss/cluster/install.h"
 #include "dtss/cluster/profile.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/up/up.h"
@@ -26,23 +27,21 @@
 #define LABEL_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 #define PORT_DEFAULT 8443
 #define CA_DAYS 3650
-#define SERVICE_USER "dtss" /* of the systemd unit */
-/* A scheduler that has the token already joins an existing cluster, whose shared settings it must not change. */
-#define NEW_CLUSTER_SETTINGS                                                                                           \
-	"\n# Small tasks may overtake a large one for this long; see dtss_fairness(7).\nreserve_ms = 60000\n"          \
-	"# An attempt that has run for this long outlives a network outage of up to away_ms.\nlong_job_ms = 60000\n"
+#define SHARED_STORE_HINT "\n# For several schedulers, see dtss_cluster(7) and set:\n# store = postgres:CONNINFO\n"
 
 static struct {
 	const char *hosts[HOSTS_MAX];
 	size_t host_count;
 	int64_t port; /* 0: not given */
-	int start;
+	int start, install;
 } given;
 
 struct plan {
 	struct profile profile;
 	int exists[PROFILE_FILES];
 	char *texts[PROFILE_FILES]; /* of the files to create */
+	char url[URL_LEN_MAX];      /* of this scheduler */
+	struct install install;
 };
 
 /* ---- options ---- */
@@ -208,11 +207,21 @@ static int needs_ipv6(const char *host)
 	return !has_ipv4;
 }
 
+/* --install adds the store and the settings of a new cluster itself, because the service may have some already. */
+static const char *optional_settings(const struct plan *plan)
+{
+	if (given.install)
+		return "";
+	if (plan->exists[PROFILE_TOKEN])
+		return SHARED_STORE_HINT;
+	return "\n" NEW_CLUSTER_RESERVE NEW_CLUSTER_LONG_JOB SHARED_STORE_HINT;
+}
+
 static int make_texts(struct plan *plan)
 {
 	const struct profile *profile = &plan->profile;
 	const char *host = given.hosts[0];
-	char token[TOKEN_SECRET_CAP], url_host[HOST_LEN_MAX + sizeof "[]"], url[URL_LEN_MAX];
+	char token[TOKEN_SECRET_CAP], url_host[HOST_LEN_MAX + sizeof "[]"], *url = plan->url;
 	int port = given.port ? (int)given.port : PORT_DEFAULT, ipv6 = 0;
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
 	struct problem p;
@@ -224,28 +233,31 @@ static int make_texts(struct plan *plan)
 	for (size_t i = 0; i < given.host_count && !ipv6 && !plan->exists[PROFILE_CONFIG]; i++)
 		ipv6 = needs_ipv6(given.hosts[i]);
 	snprintf(url_host, sizeof url_host, is_ipv6(host) ? "[%s]" : "%s", host);
-	snprintf(url, sizeof url, "https://%s:%d", url_host, port);
+	snprintf(url, sizeof plan->url, "https://%s:%d", url_host, port);
 	if (asprintf(&plan->texts[PROFILE_TOKEN], "%s\n", token) >= 0 &&
 	    asprintf(&plan->texts[PROFILE_URL], "%s\n", url) >= 0 &&
-	    asprintf(&plan->texts[PROFILE_CONFIG],
-		     "# Created by dtss cluster init; see dtssd.conf(5).\n"
-		     "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n%s\n"
-		     "# For several schedulers, see dtss_cluster(7) and set:\n"
-		     "# store = postgres:CONNINFO\n"
-		     "# Clients are then redirected to this host. To choose the port too, set a URL instead.\n"
-		     "advertise = %s\n# advertise = %s\n",
-		     ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER],
-		     profile->paths[PROFILE_SERVER_KEY], profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN],
-		     plan->exists[PROFILE_TOKEN] ? "" : NEW_CLUSTER_SETTINGS, url_host, url) >= 0)
+	    asprintf(
+		    &plan->texts[PROFILE_CONFIG],
+		    "# Created by dtss cluster init; see dtssd.conf(5).\n"
+		    "listen = %s:%d\ntls-cert = \"%s\"\ntls-key = \"%s\"\ntls-ca = \"%s\"\ntoken-file = \"%s\"\n%s"
+		    "# On a shared store, clients are redirected to this host. To choose the port too, set a URL instead.\n"
+		    "advertise = %s\n# advertise = %s\n",
+		    ipv6 ? "[::]" : "0.0.0.0", port, profile->paths[PROFILE_SERVER], profile->paths[PROFILE_SERVER_KEY],
+		    profile->paths[PROFILE_CA], profile->paths[PROFILE_TOKEN], optional_settings(plan), url_host,
+		    url) >= 0)
 		return 0;
 	return out_of_memory();
+}
+
+static int is_system_profile(const struct plan *plan)
+{
+	return geteuid() == 0 && strcmp(plan->profile.dir, PROFILE_SYSTEM_DIR) == 0;
 }
 
 /* The systemd unit runs dtssd as a user of its own, who must be able to read these two secrets. */
 static uid_t owner_of(const struct plan *plan, enum profile_file file)
 {
-	int shared = (file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN) && geteuid() == 0 &&
-		     strcmp(plan->profile.dir, PROFILE_SYSTEM_DIR) == 0;
+	int shared = (file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN) && is_system_profile(plan);
 	const struct passwd *user = shared ? getpwnam(SERVICE_USER) : NULL;
 
 	return user ? user->pw_uid : geteuid();
@@ -309,27 +321,80 @@ static int create_all(const struct plan *plan)
 	return -1;
 }
 
-static int carry_out(struct cli *cli, struct plan *plan)
-{
-	const char *config = plan->profile.paths[PROFILE_CONFIG];
+/* ---- copied files ---- */
 
+/* Gives the service access to a file that root has copied from another scheduler. A link may lead anywhere, so it stays. */
+static void adopt(const struct plan *plan, enum profile_file file)
+{
+	const char *path = plan->profile.paths[file];
+	const uid_t owner = owner_of(plan, file);
+	struct stat st;
+	int rc = 0;
+
+	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return;
+	if (file == PROFILE_CA && !(st.st_mode & S_IROTH)) {
+		if ((rc = chmod(path, (st.st_mode & ALLPERMS) | S_IRGRP | S_IROTH)) == 0)
+			say("made %s readable by all users", path);
+	} else if (st.st_uid == 0 && owner != 0) {
+		if ((rc = lchown(path, owner, (gid_t)-1)) == 0)
+			say("gave %s to the user " SERVICE_USER ", who runs the service", path);
+	}
+	if (rc != 0)
+		say("warning: cannot give the user " SERVICE_USER " access to %s: %s", path, strerror(errno));
+}
+
+/* ---- the command ---- */
+
+static int make_plan(const struct cli *cli, struct plan *plan)
+{
 	for (int i = 0; i < PROFILE_FILES; i++)
 		plan->exists[i] = access(plan->profile.paths[i], F_OK) == 0;
 	if (check_pairs(plan) != 0 || (plan->exists[PROFILE_CONFIG] && check_config(plan) != 0) ||
-	    make_texts(plan) != 0 ||
-	    (plan->exists[PROFILE_SERVER] ? check_server(plan) : make_certificates(plan)) != 0 || create_all(plan) != 0)
+	    make_texts(plan) != 0)
+		return -1;
+	if ((plan->exists[PROFILE_SERVER] ? check_server(plan) : make_certificates(plan)) != 0)
+		return -1;
+	if (!given.install)
+		return 0;
+	plan->install.profile = &plan->profile;
+	plan->install.store = cli->store;
+	plan->install.files = cli->init.files;
+	plan->install.new_config = plan->exists[PROFILE_CONFIG] ? NULL : plan->texts[PROFILE_CONFIG];
+	plan->install.has_token = plan->exists[PROFILE_TOKEN];
+	return install_plan(&plan->install);
+}
+
+static int start_or_advise(struct cli *cli, const struct plan *plan)
+{
+	if (given.install)
+		return install_apply(cli, &plan->install, plan->url);
+	if (given.start)
+		return up_start_cluster(cli, &plan->profile);
+	if (plan->exists[PROFILE_CONFIG] && !plan->exists[PROFILE_SERVER])
+		puts("If the scheduler is running, send it SIGHUP to load the new certificate.");
+	else
+		output_printf(stdout, "To start the scheduler, run: dtssd --config %s\n",
+			      plan->profile.paths[PROFILE_CONFIG]);
+	return 0;
+}
+
+static int carry_out(struct cli *cli, struct plan *plan)
+{
+	if (make_plan(cli, plan) != 0 || create_all(plan) != 0)
 		return -1;
 	for (int i = 0; i < PROFILE_FILES; i++)
 		if (plan->exists[i] || is_new(plan, i))
 			output_printf(stdout, "%-7s %s\n", plan->exists[i] ? "kept" : "created",
 				      plan->profile.paths[i]);
 	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
-	if (given.start && up_start_cluster(cli, &plan->profile) != 0)
+	if (is_system_profile(plan)) {
+		adopt(plan, PROFILE_CA);
+		adopt(plan, PROFILE_SERVER_KEY);
+		adopt(plan, PROFILE_TOKEN);
+	}
+	if (start_or_advise(cli, plan) != 0)
 		return -1;
-	if (!given.start && plan->exists[PROFILE_CONFIG] && !plan->exists[PROFILE_SERVER])
-		puts("If the scheduler is running, send it SIGHUP to load the new certificate.");
-	else if (!given.start)
-		output_printf(stdout, "To start the scheduler, run: dtssd --config %s\n", config);
 	puts("To add a machine, run: dtss cluster invite");
 	return 0;
 }
@@ -341,10 +406,19 @@ int command_cluster_init(struct cli *cli)
 
 	given.port = cli->init.port;
 	given.start = cli->init.start;
+	given.install = cli->install;
 	if (given.host_count == 0)
 		return options_refuse(
 			"dtss cluster init",
 			"missing --host NAME, the name or address at which other machines reach this one");
+	if (given.start && given.install)
+		return options_refuse("dtss cluster init", "--install starts the service itself, so leave out --start");
+	if (!given.install && (cli->store || cli->init.files))
+		return options_refuse("dtss cluster init",
+				      "--%s needs --install; without it, set the value in dtssd.conf",
+				      cli->store ? "store" : "files");
+	if (given.install && install_check_machine() != 0)
+		return CLI_FAILED;
 	if (profile_find(&plan.profile) != 0) {
 		say("neither XDG_CONFIG_HOME nor HOME is set to an absolute path; set one of them");
 		return CLI_FAILED;
@@ -357,5 +431,6 @@ int command_cluster_init(struct cli *cli)
 	rc = carry_out(cli, &plan);
 	for (int i = 0; i < PROFILE_FILES; i++)
 		free(plan.texts[i]);
+	install_free(&plan.install);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
