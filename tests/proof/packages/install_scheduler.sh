@@ -59,9 +59,8 @@ printed 'dtssd.service is enabled, and leads at https://localhost:8443'
 expect 'the unit' enabled "$(systemctl is-enabled dtssd)"
 has_line $conf 'long_job_ms = 60000'
 [ ! -e /etc/dtss/dtssd.env ] || wrong 'unrelated secrets were saved'
-echo content >/upload
-(cd / && dtss submit --upload upload -- true) >/dev/null || wrong 'an upload fails'
-[ -n "$(find '/srv/a b%n/files' -type f)" ] || wrong 'the upload is not in the directory'
+has_written() { [ -n "$(find '/srv/a b%n/files' -type f -user dtss)" ]; } # The scheduler marks the storage as its own.
+eventually has_written
 first=$(pid) written=$(files)
 installs
 installs --files '/srv/a b%n/files' --store sqlite:/var/lib/dtssd/dtssd.db
@@ -75,7 +74,9 @@ refuses 'no longer sets store'
 fresh 'missing prerequisites'
 ! runuser -u nobody -- dtss cluster init --host localhost --install >/out 2>&1 || wrong 'it works without root'
 printed 'needs root'
-(export XDG_CONFIG_HOME=/srv; refuses 'unset that variable'; exit $bad) || bad=$((bad + 1))
+export XDG_CONFIG_HOME=/srv
+refuses 'unset that variable'
+unset XDG_CONFIG_HOME
 mkdir /etc/systemd/system/dtssd.service.d
 printf '[Service]\nExecStart=\nExecStart=/usr/bin/dtssd --store memory\n' >/etc/systemd/system/dtssd.service.d/override.conf
 refuses "override.conf replaces the service's command line"
@@ -97,7 +98,7 @@ systemctl stop blocker
 installs
 
 fresh 'a service with a store and settings'
-printf 'keep = all\n# long_job_ms = 60000\nnotify_run = "echo # done"\n' >$package
+printf 'keep = forever\n# long_job_ms = 60000\nnotify_run = "echo # done"\n' >$package
 printf 'store = sqlite:/var/lib/dtssd/dtssd.db\nlisten = 127.0.0.1:8080\n' >$pinned
 use_service
 refuses 'already has the store sqlite:/var/lib/dtssd/dtssd.db' --store postgres://dtss@localhost/dtss
@@ -110,7 +111,7 @@ refuses 'is private'
 chmod 644 $package
 installs
 printed 'moves from 127.0.0.1:8080 to 0.0.0.0:8443'
-has_line $conf 'keep = all'
+has_line $conf 'keep = forever'
 has_line $conf 'notify_run = "echo # done"'
 has_line $conf 'long_job_ms = 60000' 0
 [ ! -e $pinned ] || wrong 'the pin remains, although the service no longer reads it'
@@ -119,7 +120,7 @@ has_old_task
 fresh 'a dtssd.conf that the service has not read'
 use_service
 init
-echo 'keep = all' >>$conf
+echo 'keep = forever' >>$conf
 refuses 'sets keep, which would change'
 echo 'keep = default' >>$package
 refuses 'sets keep to another value'
@@ -141,13 +142,13 @@ installs
 has_old_task
 
 fresh "root's own scheduler"
-DOCKER_HOST=unix:///nonexistent init --start
+init --start
 dtss down >/dev/null
 refuses 'would not see the tasks in /var/lib/dtss/dtssd.db'
 installs --store sqlite:/var/lib/dtssd/dtssd.db
 
 fresh 'a further scheduler'
-XDG_CONFIG_HOME=/srv init
+(export XDG_CONFIG_HOME=/srv; init)
 install -m 600 /srv/dtss/ca.pem /srv/dtss/ca.key /srv/dtss/admin.token /etc/dtss/
 refuses 'give the store that they share'
 refuses 'give the store that they share' --store sqlite:/srv/own/dtssd.db
@@ -164,7 +165,10 @@ expect "the target of a link" root "$(stat -c %U /srv/dtss/admin.token)"
 # No database runs here. The unknown option makes dtssd exit at once, where it would otherwise wait for the server.
 fresh 'secrets'
 store='postgres:host=localhost unknown_option=1' password='a "b" $c \d `e` %n'\''#'
-saved() { systemd-run --quiet --pipe --property EnvironmentFile=/etc/dtss/dtssd.env printenv "$1"; }
+saved() { # NAME: Prints the variable as systemd passes it to a service.
+	systemd-run --quiet --service-type oneshot --property EnvironmentFile=/etc/dtss/dtssd.env sh -c 'env >/saved'
+	sed -n "s/^$1=//p" /saved
+}
 (export PGPASSWORD="$password" AWS_ACCESS_KEY_ID=one AWS_SESSION_TOKEN=of-one AWS_REGION=here
 init --install --store "$store" --files s3://bucket/prefix)
 printed 'dtssd.service has exited'

@@ -30,6 +30,7 @@ static const char *const scripts[] = {
 	"tls_setup.py second_scheduler",
 	"tls_setup.py advertise",
 	"tls_setup.py mistakes",
+	"tls_setup.py install_mistakes",
 	"tls_setup.py invite",
 	"tls_setup.py agent_install_refusals",
 	"tls_setup.py rotate_joined",

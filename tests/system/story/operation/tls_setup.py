@@ -126,6 +126,33 @@ def mistakes(site: Installation) -> None:
     require("does not support a scheduler with TLS" in result.stderr, result)
 
 
+def install_mistakes(site: Installation) -> None:
+    """The options are checked first. None of these cases gets as far as installing a service on this machine."""
+    for store in ("postgres://u:hunter2@db/x", "postgresql://u:hunter2/?@db", "postgres://db/x?password=hunter2",
+                  "postgres://db/x?%70assword=hunter2", "postgres:host=db password = hunter2",
+                  "postgres:sslpassword=hunter2", "redis://:hunter2@db", "redis+unix://:hunter2@/run/redis"):
+        error = site.run(f"dtss cluster init --install --store '{store}'", "", 2).stderr
+        require("contains a password" in error and "hunter2" not in error, error)
+    for options, message in [("--store postgres://u@db:5432/x?user=a@b", "missing --host"),
+                             ("--store postgres://db:5432/x?user=a@b", "missing --host"),
+                             ("--store redis://db?password_file=/etc/dtss/redis", "missing --host"),
+                             ("--store sqlite:/srv/password=1/db --files /homework", "missing --host"),
+                             ("--store memory", "must start with"),
+                             ("--store sqlite:db", "expected an absolute path"),
+                             ("--store raft:/tmp/raft", "cannot see home directories"),
+                             ("--files files", "expected an absolute path or s3://"),
+                             ("--files /home", "cannot see home directories"),
+                             ("--files '/srv/a\nkeep = 1s'", "one line")]:
+        error = site.run(f"dtss cluster init --install {options}", "", 2).stderr
+        require(message in error, error)
+    for options, message in [("--store postgres://db/x", "--store needs --install"),
+                             ("--files /srv/files", "--files needs --install"),
+                             ("--install --start", "leave out --start")]:
+        error = site.run(f"dtss cluster init --host a {options}", "", 2).stderr
+        require(message in error, error)
+    require(not os.path.exists(PROFILE), "a failed command created files")
+
+
 def invite(site: Installation) -> None:
     start(site)
     line = site.run("dtss cluster invite one --queue a --queue b --expires 5m").stdout.strip()
