@@ -118,7 +118,7 @@ static void print_drop_in(FILE *out, const struct settings *s, int as_root)
 		"RuntimeDirectory=" SERVICE_NAME "\n"
 		"Environment=" ONLINE_VARIABLE "=" SERVICE_ONLINE_FILE "\n"
 		"TimeoutStopSec=%llu\n",
-		(unsigned long long)(2 * s->grace_ms / 1000 + STOP_MARGIN_S));
+		2ULL * s->grace_ms / 1000 + STOP_MARGIN_S);
 	/* systemd sets the mode again at every reload, and other users' tasks must still reach their directories. */
 	if (as_root)
 		fputs("User=root\nGroup=root\nStateDirectoryMode=0711\n", out);

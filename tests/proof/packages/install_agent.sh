@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # install_agent.sh VERSION: within a booted Debian, tests dtss-agent --install. It prints what is wrong.
+# shellcheck disable=SC2016 # Quoted dollar signs are for other shells, or are test data.
 set -u
 version=$1 bad=0
 work=/var/lib/dtss-agent drop_in=/etc/systemd/system/dtss-agent.service.d/50-install.conf
@@ -71,7 +72,7 @@ first_installation() {
 	dtss workers | grep -q '^w1 *online\|^w1.online' || wrong 'the worker is not online when --install returns'
 	expect 'the unit' enabled "$(systemctl is-enabled dtss-agent)"
 	expect 'the users of service and task' 'dtss-agent dtss-agent' "$(agent_user) $(task_user --tag blue)"
-	expect 'the private files' 'root 600 dtss-agent 600' "$(echo $(stat -c '%U %a' /etc/dtss/agent.env $work/join.json))"
+	expect 'the private files' 'root 600 dtss-agent 600' "$(stat -c '%U %a' /etc/dtss/agent.env $work/join.json | xargs)"
 	! grep -qF "${line#*#}" /etc/dtss/agent.env $drop_in || wrong 'the invitation is kept in the options'
 }
 
