@@ -51,18 +51,17 @@ int store_has_replica(const char *address)
 /* Returns 1 for a URL such as postgres://USER:PASSWORD@HOST, even if the password has a / or a ? that should be encoded. */
 static int has_password_before_host(const char *address)
 {
-	const char *user = strstr(address, "://"), *colon, *at_sign, *path;
+	const char *user = strstr(address, "://"), *rest;
 
 	if (!user)
 		return 0;
 	user += strlen("://");
-	colon = user + strcspn(user, ":/");
-	at_sign = strchr(colon, '@');
-	if (*colon != ':' || !at_sign)
+	rest = user + strcspn(user, ":/");
+	if (*rest++ != ':' || !strchr(rest, '@'))
 		return 0;
-	path = memchr(colon, '/', (size_t)(at_sign - colon));
-	return !path ||
-	       !memchr(path, '?', (size_t)(at_sign - path)); /* An @ in a parameter is no sign of a password. */
+	if (rest[strcspn(rest, "@/")] == '@')
+		return 1;
+	return !strchr("/,", rest[strspn(rest, "0123456789")]); /* After a port, the @ belongs to a parameter. */
 }
 
 /* Returns the next character of a URL, in which %41 stands for A, and advances *at. */

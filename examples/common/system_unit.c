@@ -16,7 +16,6 @@
 
 #define TOOL_S 180 /* A restart first waits for the service to stop, which systemd limits to 90 seconds. */
 #define TOOL_OUTPUT_MAX 8192
-#define LOG_LINES "15"
 #define PUBLIC_FILE 0644
 #define PUBLIC_DIRECTORY 0755
 
@@ -257,10 +256,8 @@ int system_unit_has_exited(const struct system_unit_start *start)
 void system_unit_print_log(const struct system_unit_start *start)
 {
 	char since[64], output[TOOL_OUTPUT_MAX], *rest = output;
-	const char *const args[] = {
-		"journalctl", "--quiet",   "--no-pager", "--output=cat", "--lines=" LOG_LINES, since,
-		"--unit",     start->name, NULL
-	};
+	const char *const args[] = { "journalctl", "--quiet",   "--no-pager", "--output=cat", "--lines=15", since,
+				     "--unit",     start->name, NULL };
 	const char *line;
 
 	snprintf(since, sizeof since, "--since=@%lld.%06ld", (long long)start->since.tv_sec,

@@ -54,7 +54,7 @@ DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends install /debs/
 cp $package /package.conf
 
 fresh 'a first installation, twice'
-(umask 077; export PGPASSWORD=unrelated AWS_ACCESS_KEY_ID=unrelated; init --install --files '/srv/a b%n/files')
+(umask 077; PGPASSWORD=unrelated AWS_ACCESS_KEY_ID=unrelated init --install --files '/srv/a b%n/files')
 printed 'dtssd.service is enabled, and leads at https://localhost:8443'
 expect 'the unit' enabled "$(systemctl is-enabled dtssd)"
 has_line $conf 'long_job_ms = 60000'
@@ -148,7 +148,7 @@ refuses 'would not see the tasks in /var/lib/dtss/dtssd.db'
 installs --store sqlite:/var/lib/dtssd/dtssd.db
 
 fresh 'a further scheduler'
-(export XDG_CONFIG_HOME=/srv; init)
+(XDG_CONFIG_HOME=/srv init)
 install -m 600 /srv/dtss/ca.pem /srv/dtss/ca.key /srv/dtss/admin.token /etc/dtss/
 refuses 'give the store that they share'
 refuses 'give the store that they share' --store sqlite:/srv/own/dtssd.db
@@ -164,16 +164,17 @@ expect "the target of a link" root "$(stat -c %U /srv/dtss/admin.token)"
 
 # No database runs here. The unknown option makes dtssd exit at once, where it would otherwise wait for the server.
 fresh 'secrets'
+# shellcheck disable=SC2016 # The password is plain text.
 store='postgres:host=localhost unknown_option=1' password='a "b" $c \d `e` %n'\''#'
 saved() { # NAME: Prints the variable as systemd passes it to a service.
 	systemd-run --quiet --service-type oneshot --property EnvironmentFile=/etc/dtss/dtssd.env sh -c 'env >/saved'
 	sed -n "s/^$1=//p" /saved
 }
-(export PGPASSWORD="$password" AWS_ACCESS_KEY_ID=one AWS_SESSION_TOKEN=of-one AWS_REGION=here
-init --install --store "$store" --files s3://bucket/prefix)
+(PGPASSWORD=$password AWS_ACCESS_KEY_ID=one AWS_SESSION_TOKEN=of-one AWS_REGION=here \
+	init --install --store "$store" --files s3://bucket/prefix)
 printed 'dtssd.service has exited'
 expect 'the private file' 'root 600' "$(stat -c '%U %a' /etc/dtss/dtssd.env)"
-(export AWS_ACCESS_KEY_ID=two; init --install)
+(AWS_ACCESS_KEY_ID=two init --install)
 expect 'the saved variables' "$password|two||here" \
 	"$(saved PGPASSWORD)|$(saved AWS_ACCESS_KEY_ID)|$(saved AWS_SESSION_TOKEN)|$(saved AWS_REGION)"
 ! grep -qF '"b"' $conf $drop_in /out || wrong 'the password is not private'
