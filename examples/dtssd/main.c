@@ -238,7 +238,7 @@ static int open_node(struct dtssd *d)
 	if (rc == 0 && !in_memory(d) && !d->server.membership)
 		d->committer = committer_open(&config.store);
 	if (rc == 0)
-		rc = metrics_open(&d->server.metrics, &config.store, store_name(d));
+		rc = metrics_open(&d->server.metrics, &config.store, store_name(d), store_type_of(d->settings.store));
 	if (rc != 0)
 		return rc;
 	machine_check_store(config.store, d->file);

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include <dtss.h>
+#include "common/store_address.h"
 #include "dtssd/grpc/status.h"
 
 struct route;
@@ -44,6 +45,6 @@ void metrics_request(struct metrics *metrics, const struct route *route, unsigne
 void metrics_call(struct metrics *metrics, const char *method, enum grpc_code code);
 /* In place of *store comes one that does the same, and counts commits; the metrics last as long as it. DTSS_E_NOMEM: then the
  * store is closed. The log calls the store by name, which is borrowed and must not contain a password. */
-int metrics_open(struct metrics **ret_metrics, struct dtss_store **store, const char *name);
+int metrics_open(struct metrics **ret_metrics, struct dtss_store **store, const char *name, enum store_type type);
 
 #endif
