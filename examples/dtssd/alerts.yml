@@ -136,7 +136,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The 95th percentile of store commit time is {{ $value | humanizeDuration }} on {{ $labels.instance }}
-          description: Every task submission waits for a commit. Check for other processes that write to the same disk.
+          description: Every task submission waits for a commit. Check the store's disk, and the network to a remote store.
       - alert: DtssFileStorageNearlyFull
         expr: dtss_files_bytes / dtss_files_bytes_max > 0.9
         for: 10m
@@ -168,7 +168,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} expires in {{ $value | humanize }} days"
-          description: Renew the certificate and send SIGHUP to dtssd. Clients and agents reject an expired certificate.
+          description: Clients reject an expired certificate. Renew it, or replace the CA if dtss cluster status says so.
       - alert: DtssNoWorkers
         expr: sum by (instance) (dtss_tasks{state="ready"}) > 0 and on (instance) dtss_worker_slots == 0
         for: 2m

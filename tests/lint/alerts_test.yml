@@ -162,7 +162,7 @@ tests:
           - exp_labels: { severity: warning, instance: "a:8080" }
             exp_annotations:
               summary: "The 95th percentile of store commit time is 950ms on a:8080"
-              description: "Every task submission waits for a commit. Check for other processes that write to the same disk."
+              description: "Every task submission waits for a commit. Check the store's disk, and the network to a remote store."
   - name: a certificate expires soon
     interval: 1m
     input_series:
@@ -175,7 +175,7 @@ tests:
           - exp_labels: { severity: warning, job: dtss, instance: "a:8443" }
             exp_annotations:
               summary: "The TLS certificate of a:8443 expires in 12 days"
-              description: "Renew the certificate and send SIGHUP to dtssd. Clients and agents reject an expired certificate."
+              description: "Clients reject an expired certificate. Renew it, or replace the CA if dtss cluster status says so."
   - name: no worker is online
     interval: 1m
     input_series:

@@ -187,6 +187,33 @@ static const char *cells_warning(const struct server *s, char text[SHORTAGE_CAP]
 	return NULL;
 }
 
+/* Names the limit at which the leader refuses every new task, or returns NULL. */
+static const char *backlog_warning(const struct server *s, char text[SHORTAGE_CAP])
+{
+	const struct dtss_sched *sched = dtss_node_sched(s->node);
+	struct dtss_stats stats = { .size = sizeof stats };
+	uint64_t unfinished = 0, limit = s->sched->tasks_max ? s->sched->tasks_max : DTSS_TASKS_MAX_DEFAULT;
+	const char *setting = "tasks_max";
+
+	if (!sched || s->standby)
+		return NULL;
+	dtss_sched_stats(sched, &stats);
+	for (uint32_t state = 1; state < DTSS_TASK_SUCCEEDED; state++)
+		unfinished += stats.live[state];
+	if (dtss_node_tasks_bytes(s->node) >= s->tasks_bytes_max) {
+		setting = "tasks_bytes_max";
+		limit = s->tasks_bytes_max;
+	} else if (unfinished < limit) {
+		return NULL;
+	}
+	snprintf(
+		text, SHORTAGE_CAP,
+		"the backlog is full, so new tasks are refused: the unfinished tasks have reached %s = %llu; add workers, "
+		"cancel tasks, or raise that setting; see dtssd.conf(5)",
+		setting, (unsigned long long)limit);
+	return text;
+}
+
 static void add_warning(struct shown_cluster *shown, const char **warnings, const char *text)
 {
 	if (text && text[0])
@@ -208,10 +235,7 @@ static void add_shortages(struct shown_cluster *shown, const char **warnings, co
 		 expiring == 1 ? "token has expired or expires" : "tokens have expired or expire");
 	add_warning(shown, warnings, missing ? texts[0] : NULL);
 	add_warning(shown, warnings, expiring ? texts[1] : NULL);
-	if (s->tls && tls_days_left(s->tls) < TLS_RENEW_DAYS)
-		add_warning(
-			shown, warnings,
-			"the responding scheduler's TLS certificate expires within 30 days; renew it and send SIGHUP");
+	add_warning(shown, warnings, tls_renewal_warning(s->tls, s->now.wall_ns / NS_PER_S));
 	add_warning(shown, warnings, s->files ? file_service_full_warning(s->files, texts[2], SHORTAGE_CAP) : NULL);
 	add_warning(shown, warnings, s->files && !s->standby ? s->files->cleanup_warning : NULL);
 }
@@ -224,9 +248,9 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[18];
+	const char *warnings[19];
 	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP], cells[SHORTAGE_CAP];
-	char upgrade[DTSS_MEMBER_URL_MAX + 250];
+	char upgrade[DTSS_MEMBER_URL_MAX + 250], backlog[SHORTAGE_CAP];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -256,6 +280,7 @@ void api_cluster_get(struct exchange *x)
 	}
 	add_warning(&shown, warnings, x->server->files ? x->server->files->check.warning : NULL);
 	add_warning(&shown, warnings, info.state == DTSS_NODE_LEADING ? cells_warning(x->server, cells) : NULL);
+	add_warning(&shown, warnings, backlog_warning(x->server, backlog));
 	add_shortages(&shown, warnings, x->server, shortages);
 	if ((!shown.problem || !shown.problem[0]) &&
 	    (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING)))

@@ -367,6 +367,29 @@ int tls_reload(struct tls *tls, const struct credential_files *files, struct pro
 	return 0;
 }
 
+/* A certificate that dtss cluster renew has issued ends with its CA at the latest. */
+static int ca_expires_first(const struct tls *tls)
+{
+	return tls->ca_expiry_s <= credentials_expiry(tls->credentials);
+}
+
+static double ca_days_left(const struct tls *tls, int64_t now_s)
+{
+	return (double)(tls->ca_expiry_s - now_s) / S_PER_DAY;
+}
+
+const char *tls_renewal_warning(const struct tls *tls, int64_t now_s)
+{
+	if (!tls)
+		return NULL;
+	if (ca_expires_first(tls) && ca_days_left(tls, now_s) < TLS_RENEW_DAYS)
+		return "the responding scheduler's CA expires within 30 days, and renewing the certificate does not help; "
+		       "see \"Replacing the CA\" in dtss-cluster(1)";
+	if (tls_days_left(tls) < TLS_RENEW_DAYS)
+		return "the responding scheduler's TLS certificate expires within 30 days; renew it and send SIGHUP";
+	return NULL;
+}
+
 /* An unusable certificate is tried again at each check, because its key may follow, or it may not be valid yet. */
 void tls_watch(struct tls *tls, const struct credential_files *files, int64_t now_s)
 {
@@ -381,8 +404,8 @@ void tls_watch(struct tls *tls, const struct credential_files *files, int64_t no
 	tls->seen_stamp = stamp;
 	tls->watched_s = now_s;
 
-	const int is_ca = tls->ca_expiry_s <= credentials_expiry(tls->credentials);
-	const double days = is_ca ? (double)(tls->ca_expiry_s - now_s) / S_PER_DAY : tls_days_left(tls);
+	const int is_ca = ca_expires_first(tls);
+	const double days = is_ca ? ca_days_left(tls, now_s) : tls_days_left(tls);
 	char *text = tls->server->expiry_warning;
 
 	snprintf(text, sizeof tls->server->expiry_warning, "the scheduler's %s %s %.1f days%s; %s in dtss-cluster(1)",

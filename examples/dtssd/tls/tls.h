@@ -30,6 +30,8 @@ void tls_close(struct tls *tls); /* after libmicrohttpd has stopped */
 /* The options that MHD_USE_TLS needs. */
 const struct MHD_OptionItem *tls_options(const struct tls *tls);
 double tls_days_left(const struct tls *tls);
+/* Returns a constant text with the remedy if the certificate or its CA expires within TLS_RENEW_DAYS, or else NULL. */
+const char *tls_renewal_warning(const struct tls *tls, int64_t now_s);
 /* Returns 1 if the certificate is valid for this host of a URL. */
 int tls_covers(const struct tls *tls, const char *host);
 

@@ -146,6 +146,7 @@ def warnings(site: Installation) -> None:
     same(travel(SERVER_DAYS - 27.9, 2), "")
     same(travel(SERVER_DAYS - 13, 3), "dtss: warning: the scheduler's certificate expires in 13.0 days; "
                                       "see cluster renew in dtss-cluster(1)")
+    has(site.run("dtss cluster status").stderr, "certificate expires within 30 days; renew it")
     site.run("dtss cluster renew")
     same(travel(SERVER_DAYS - 12, 3), "")
     clock.set(CA_DAYS - 100)
@@ -153,7 +154,11 @@ def warnings(site: Installation) -> None:
     clock.set(CA_DAYS - 99)
     until(lambda: served(site) == read(CERT), "the last certificate")
     count = process.log().count("the scheduler's")
+    same(site.run("dtss cluster status").stderr, "")
     has(travel(CA_DAYS - 5, count + 1), "CA expires in 5.0 days", "Replacing the CA")
+    advice = site.run("dtss cluster status").stderr
+    has(advice, "CA expires within 30 days", "Replacing the CA")
+    require("renew it" not in advice, advice)
 
 
 def agents(site: Installation) -> None:
