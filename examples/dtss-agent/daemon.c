@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss-agent/daemon.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/signalfd.h>
@@ -258,6 +259,26 @@ static void daemon_renew_token(struct agent_daemon *d)
 		log_line(LOG_INFO, "reread the token from its file");
 }
 
+/*
+ * Records a reason for the current failure of the connection. Returns 1 if it differs from all earlier ones, of which there must
+ * be one. Digits do not count, because libcurl's messages contain durations.
+ */
+static int daemon_reason_changed(struct agent_daemon *d, long status, const char *why)
+{
+	uint64_t hash = text_hash(TEXT_HASH, &status, sizeof status);
+
+	for (; *why; why++)
+		if (!isdigit((unsigned char)*why))
+			hash = text_hash(hash, why, 1);
+	for (size_t i = 0; i < d->reason_count; i++)
+		if (d->reasons[i] == hash)
+			return 0;
+	if (d->reason_count == LINK_REASONS_MAX)
+		return 0;
+	d->reasons[d->reason_count++] = hash;
+	return d->reason_count > 1;
+}
+
 /* Each change once, and what to do about it. */
 static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 {
@@ -265,6 +286,7 @@ static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 	long status = 0;
 	enum agent_link link = agent_transport_link(d->transport, &status, &why);
 	int tls = link == AGENT_LINK_DOWN && status == AGENT_STATUS_TLS;
+	int has_new_reason;
 
 	if (tls && !d->was_up && !d->settings->retries_tls && finder_tls_failed(&d->finder)) {
 		log_line(LOG_ERROR, "cannot connect to the scheduler at %s: %s", server, why);
@@ -277,8 +299,19 @@ static void daemon_link(struct agent_daemon *d, struct dtss_time now)
 		log_line(LOG_WARNING, "the scheduler at %s has been unreachable for %d s: %s", server, RESTART_S, why);
 		d->outage_ns = 0;
 	}
-	if ((int)link == d->link && tls <= d->link_tls)
+	if ((int)link != d->link)
+		d->reason_count = 0;
+	has_new_reason = (link == AGENT_LINK_DOWN || link == AGENT_LINK_REFUSED) &&
+			 daemon_reason_changed(d, status, why);
+	if ((int)link == d->link && tls <= d->link_tls) {
+		const int may_be_restart = link == AGENT_LINK_DOWN && d->was_up && !tls && d->outage_ns;
+
+		if (has_new_reason)
+			log_line(may_be_restart ? LOG_INFO : LOG_WARNING,
+				 "requests to the scheduler at %s now fail for another reason: %s; retrying", server,
+				 why);
 		return;
+	}
 	d->link_tls = tls;
 	d->link = (int)link;
 	if (link == AGENT_LINK_UP) {

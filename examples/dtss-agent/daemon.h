@@ -9,6 +9,7 @@
 #include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/boot.h"
 #include "dtss-agent/container/containers.h"
+#include "dtss-agent/limits.h"
 #include "dtss-agent/machine.h"
 #include "dtss-agent/net/finder.h"
 #include "dtss-agent/exec/orphan_guard.h"
@@ -90,10 +91,12 @@ struct agent_daemon {
 	uint64_t notice_number; /* the first heartbeat that has announced the shutdown; 0: none */
 	int stale;
 	int over;
-	int status;           /* what to exit with */
-	int link;             /* enum agent_link, as it was told last */
-	uint64_t token_stamp; /* of the token's file, when it was last read after a rejection */
-	int link_tls;         /* 1: it was told with the cause of a TLS failure */
+	int status;                         /* what to exit with */
+	int link;                           /* enum agent_link, as it was told last */
+	uint64_t token_stamp;               /* of the token's file, when it was last read after a rejection */
+	int link_tls;                       /* 1: it was told with the cause of a TLS failure */
+	uint64_t reasons[LINK_REASONS_MAX]; /* hashes of the reasons that were logged since link changed */
+	size_t reason_count;
 	int was_up;
 	uint64_t outage_ns; /* when the lost link deserves a warning; 0: none is due */
 	int disk_full;      /* 1: the scheduler has reported that, and it was logged */

@@ -114,6 +114,7 @@
 #define LINK_SILENCE_SHARE 6   /* a link is dead after this part of a lease without an answer: a poll still renews it */
 #define LINK_SILENCE_MS_MAX 3000 /* well within DTSS_AGENT_ASK_MS, for an agent that wakes up with a dead link */
 #define LINK_SLOW_SHARE 4        /* A link to a scheduler that is merely slow is kept for this part of a lease. */
+#define LINK_REASONS_MAX 8       /* different reasons that are logged for one outage */
 #define LINK_AGAIN_MS_MIN 500
 #define LINK_AGAIN_MS_MAX 60000 /* a proxy that passes no upgrade is asked about once a minute */
 #define FAREWELL_MS 1000        /* for the guard to tell the scheduler, well within JOURNAL_LOCK_MS */
