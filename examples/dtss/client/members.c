@@ -121,6 +121,11 @@ const char *members_listed(size_t index)
 	return index < members.listed ? members.all[index].url : NULL;
 }
 
+void members_select(size_t index)
+{
+	members.current = index;
+}
+
 int members_have_tls(void)
 {
 	for (size_t i = 0; i < members.count; i++)
@@ -190,10 +195,15 @@ void members_confirm(void)
 }
 
 /* A token that was sent over TLS must not follow a redirect into plain HTTP. */
-static int is_trustworthy(const char *url)
+int members_may_follow(const char *from, const char *url)
 {
 	return strlen(url) < URL_MEMBER_MAX && is_url(url) &&
-	       (starts_with(url, "https://") || !starts_with(members_url(), "https://"));
+	       (starts_with(url, "https://") || !starts_with(from, "https://"));
+}
+
+static int is_trustworthy(const char *url)
+{
+	return members_may_follow(members_url(), url);
 }
 
 /* Replaces the learned members with those that the current scheduler names. A failure leaves the list as it is. */

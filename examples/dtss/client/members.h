@@ -6,7 +6,7 @@
 
 /*
  * The schedulers that a command may contact: those that the user listed, and those that a listed one named as members of its
- * cluster. No other address receives a request or the token. Requests go to the current one. A round tries each of them once.
+ * cluster. No other address receives the token. Requests go to the current one. A round tries each of them once.
  */
 
 /* Takes a comma-separated list of URLs. source names its origin. Returns 0, or -1 after printing an error. */
@@ -15,6 +15,10 @@ int members_set(const char *list, const char *source);
 int members_set_link(const char *list, const char *source);
 /* The URL of an address that the user listed, or NULL after the last one. */
 const char *members_listed(size_t index);
+/* Makes a listed address the current one. Call it only before the first request. */
+void members_select(size_t index);
+/* Returns 1 if url, which the scheduler at from has named, is a valid address and does not give up TLS. */
+int members_may_follow(const char *from, const char *url);
 /* Returns 1 if one of the addresses uses TLS. */
 int members_have_tls(void);
 /* Records that the current scheduler has failed with a cause from dtss_tls_explain(), or has not (""). */

@@ -4,6 +4,7 @@
 #include "dtss/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/cluster/survey.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/view.h"
 
@@ -136,14 +137,17 @@ static int diagnose(const json_t *cluster)
 	return leader ? CLI_OK : CLI_FAILED;
 }
 
-/* Only the leader knows the state of the file storage. A standby redirects the first request, so the leader gets the second. */
+/*
+ * Only the leader knows the state of the backlog and of the file storage. A standby redirects the first request, so the leader
+ * gets the second.
+ */
 static void print_leader_warnings(const struct cli *cli, const json_t *known)
 {
 	struct call call = { .timeout_ms = PROBE_SILENCE_MS };
 	const json_t *warning;
 	size_t i, j;
 
-	if (call_round(cli, &call, "GET", "/files", CALL_JSON, NULL) == 0 && call_succeeded(&call))
+	if (call_round(cli, &call, "GET", "/whoami", CALL_JSON, NULL) == 0 && call_succeeded(&call))
 		(void)call_round(cli, &call, "GET", "/cluster", CALL_JSON, NULL);
 	json_array_foreach (json_object_get(call.json, "warnings"), i, warning) {
 		for (j = 0; j < json_array_size(known) && !json_equal(json_array_get(known, j), warning);)
@@ -156,9 +160,12 @@ static void print_leader_warnings(const struct cli *cli, const json_t *known)
 
 int command_cluster_status(struct cli *cli)
 {
+	struct survey *survey = survey_run(cli);
 	struct call call = { 0 };
 	int status = CLI_FAILED;
 
+	if (!survey)
+		return CLI_FAILED;
 	if (call_ask(cli, &call, "GET", "/cluster", NULL) == 0) {
 		if (cli->json)
 			print_json(call.json);
@@ -170,6 +177,9 @@ int command_cluster_status(struct cli *cli)
 		    !json_is_true(json_object_get(json_array_get(json_object_get(call.json, "members"), 0), "leader")))
 			print_leader_warnings(cli, json_object_get(call.json, "warnings"));
 	}
+	if (survey_report_split(survey))
+		status = CLI_FAILED;
+	survey_free(survey);
 	call_fini(&call);
 	return status;
 }
