@@ -165,7 +165,7 @@ static int check_data_settings_stay(const struct service *s)
 		if (!conf_file_get(&s->config, data_keys[i]) || conf_file_get(&s->package, data_keys[i]))
 			continue;
 		say("%s sets %s, which would change where the service keeps its data, or for how long; "
-		    "remove that line, or confirm it by adding it to " PACKAGE_FILE " too",
+		    "if that is intended, add the same line to " PACKAGE_FILE ", and otherwise remove it",
 		    s->config.path, data_keys[i]);
 		return -1;
 	}
