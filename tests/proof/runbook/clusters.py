@@ -1,16 +1,16 @@
 # SPDX-License-Identifier: MIT
 """The clusters that the guide builds, and the steps that several scenarios share."""
-from harness import same
+from harness import has, require, same
 from ledger import Ledger
-from runbook import Runbook, steps_of
+from runbook import Hooks, Runbook, steps_of
 
 WORKERS = ("node1", "node2")
 
 
-def add_workers(book: Runbook, *names: str) -> None:
+def add_workers(book: Runbook, *names: str, rename: dict[str, str] | None = None) -> None:
     book.install_package(*names)
     for name in names:
-        book.follow("cluster", "Add a worker", {"node1": name})
+        book.follow("cluster", "Add a worker", {"node1": name, **(rename or {})})
         book.follow("cluster", "Run a first task", {"node1": name})
 
 
@@ -46,3 +46,31 @@ def reboot(book: Runbook, name: str) -> None:
     machine = book.machine(name)
     machine.reboot()
     same(machine.run("systemctl --failed --no-legend"), "")
+
+
+def check_all(ledgers: list[Ledger], *workers: str) -> None:
+    for ledger in ledgers:
+        ledger.check(*workers)
+
+
+def back_up_and_restore(book: Runbook, heading: str, ledger: Ledger, before: Hooks | None = None) -> None:
+    """Follow a section of production.md. Only the task that is submitted after the backup may be gone afterwards."""
+    later = []
+
+    def submit_after_the_backup() -> None:
+        later.append(ledger.submit())
+        ledger.dtss(f"wait {later[0][0]}")
+
+    def check_the_pause() -> None:
+        task, word = ledger.submit()
+        has(ledger.dtss(f"why {task}"), "paused")
+        ledger.finished[task] = word
+
+    book.follow("production", heading, before={
+        "systemctl stop": submit_after_the_backup,
+        "dtss ls": ledger.wait_for_a_leader,  # systemctl returns before dtssd listens, but a person types slowly.
+        "cluster resume": check_the_pause,
+        **(before or {})})
+    ledger.check()
+    listed = ledger.dtss("ls --columns id").split()
+    require(later[0][0] not in listed and set(ledger.finished) <= set(listed), f"after the restore: {listed}")

@@ -202,8 +202,8 @@ class Lab:
     def machines(self) -> list[Machine]:
         return [Machine(self, path.name) for path in sorted((self.path / "machines").iterdir())]
 
-    def add(self, name: str) -> Machine:
-        """Boot a new machine, without the package dtss."""
+    def add(self, name: str, user: str = "you") -> Machine:
+        """Boot a new machine, without the package dtss. The user may use sudo."""
         others = self.machines()
         require(re.fullmatch(r"[a-z][a-z0-9-]{0,30}", name), f"{name}: expected a host name without dots")
         require(len(others) < MACHINES_MAX, f"a lab has at most {MACHINES_MAX} machines")
@@ -218,8 +218,8 @@ class Lab:
             if other.init:
                 other.write("/etc/hosts", (self.path / "hosts").read_bytes())
         machine.boot()
-        machine.add_user("you")
-        machine.write("/etc/sudoers.d/you", b"you ALL=(ALL:ALL) NOPASSWD: ALL\n", mode="440")
+        machine.add_user(user)
+        machine.write(f"/etc/sudoers.d/{user}", f"{user} ALL=(ALL:ALL) NOPASSWD: ALL\n".encode(), mode="440")
         return machine
 
     @staticmethod

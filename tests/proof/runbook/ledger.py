@@ -14,11 +14,14 @@ class Ledger:
 
     def __init__(self, machine: Machine, user: str = "root", has_files: bool = True):
         self.machine, self.user, self.has_files = machine, user, has_files
-        self.finished: dict[str, str] = {}  # by ID, the word that the task has printed
+        self.finished: dict[str, str] = {}  # by ID, the word that the task prints
         self.held: dict[str, str] = {}      # likewise, for the tasks that are still running
 
     def dtss(self, arguments: str) -> str:
         return self.machine.run(f"dtss {arguments}", self.user)
+
+    def wait_for_a_leader(self) -> None:
+        self.machine.wait_for("dtss stats", self.user)
 
     def submit(self, script: str = ":", options: str = "") -> tuple[str, str]:
         """Return the ID and the word of a new task, which runs the script and then prints the word."""
@@ -34,10 +37,10 @@ class Ledger:
 
     def check(self, *workers: str) -> None:
         """Check that a new task runs, on each of the workers or on any, and that no accepted task is missing."""
-        self.machine.wait_for("dtss stats", self.user)
+        self.wait_for_a_leader()
         tasks = dict(self.submit(options=f"--on {name}" if name else "") for name in workers or [""])
-        self.dtss("wait " + " ".join(tasks))
         self.finished.update(tasks)
+        self.dtss("wait " + " ".join(self.finished))
         for task, word in self.finished.items():
             same((task, self.show(task)["state"], self.dtss(f"logs {task}")), (task, "succeeded", word))
             if self.has_files:

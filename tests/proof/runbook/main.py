@@ -31,19 +31,20 @@ def run_scenario(name: str) -> bool:
     is_kept = bool(os.environ.get("KEEP"))
     path = Path(tempfile.gettempdir(), f"dtss-runbook-{os.getpid()}-{name}").resolve()
     lab = Lab.create(path, Path(os.environ["ROOT"]), Path(os.environ["DEBS"]), outlives_caller=is_kept)
-    has_failed = False
+    book, has_failed = Runbook(lab), False
     try:
-        importlib.import_module(f"scenarios.{name}").run(Runbook(lab))
+        importlib.import_module(f"scenarios.{name}").run(book)
     except Exception:
         has_failed = True
         show_journals(lab)
         traceback.print_exc(file=sys.stdout)
     finally:
+        print(*book.differences, sep="\n", end="")
         if has_failed and is_kept:
             print(f"runbook: the machines stay until you run: sh tests/proof/runbook.sh stop {path}")
         else:
             lab.close()
-    return not has_failed
+    return not has_failed and not book.differences
 
 
 def run_script(path: Path) -> bool:

@@ -25,6 +25,7 @@ from reader import BLOCK, COLUMNS, COMMAND, matches, replace
 
 PEOPLE = ("ann", "bob", "cho")
 INVITATION = re.compile(r"--join '([^']+)'")
+Hooks = dict[str, Callable[[], object]]
 
 
 @dataclass
@@ -75,6 +76,7 @@ class Runbook:
         self.lab = lab
         self.supplied: dict[str, str] = {}  # the addresses and secrets of the page, and their replacements
         self.invitation = ""  # the one that was printed last
+        self.differences: list[str] = []  # Unexpected output fails the scenario only at its end.
         self.terminals: dict[tuple[str, str], Terminal] = {}
         self.start = time.monotonic()
 
@@ -84,7 +86,7 @@ class Runbook:
     def machine(self, name: str) -> Machine:
         """Return the machine of this name, and boot it if it is new."""
         if name not in [machine.name for machine in self.lab.machines()]:
-            self.lab.add(name).add_user(self.user_of(name))
+            self.lab.add(name, self.user_of(name))
         return Machine(self.lab, name)
 
     @staticmethod
@@ -99,7 +101,7 @@ class Runbook:
         return self.terminals[key]
 
     def follow(self, chapter: str, heading: str, rename: dict[str, str] | None = None,
-               before: dict[str, Callable[[], object]] | None = None) -> None:
+               before: Hooks | None = None) -> None:
         """Run a section. rename replaces text in its prompts, commands and output, as in {"node1": "node2"}.
 
         Each function of before is called once, before the first command that contains its key.
@@ -122,18 +124,25 @@ class Runbook:
             self.scp(prompt, command)
             return ""
         command = INVITATION.sub(lambda _: f"--join '{self.invitation}'", replace(command, self.supplied))
+        if " --enforce" in command and not self.can_enforce(prompt):
+            self.log("  skipped: --enforce, because this kernel's control groups of version 2 lack memory or cpu")
+            command = command.replace(" --enforce", "")
         status, screen = self.terminal(prompt).type(command)
         shows_error = re.fullmatch(r"dtss: .*\n", shown)
         require(bool(status) == bool(shows_error), f"[{prompt}]$ {command}\nexited with {status}:\n{screen}")
-        require(matches(shown, screen), f"[{prompt}]$ {command}\nthe page shows:\n{shown}but it printed:\n{screen}")
+        if not matches(shown, screen):
+            self.differences.append(f"[{prompt}]$ {command}\nthe page shows:\n{shown}but it printed:\n{screen}")
         if "cluster invite" in command:
             self.invitation = INVITATION.search(screen)[1]
         return screen
 
+    def can_enforce(self, name: str) -> bool:
+        return {"memory", "cpu"} <= set(self.machine(name).run("cat /sys/fs/cgroup/cgroup.controllers").split())
+
     def scp(self, prompt: str, command: str) -> None:
         *sources, destination = shlex.split(command)[1:]
         user, name, target = re.fullmatch(rf"(?:(\w+)@)?([\w-]+)\.{DOMAIN}:(.*)", destination).groups()
-        to, user = self.machine(name), user or "you"
+        to, user = self.machine(name), user or self.user_of(name)
         for source in sources:
             if prompt == "build":
                 path, = self.lab.debs.glob(source.removeprefix("build/deb/").replace("*", os.environ["VERSION"] + "_*"))
