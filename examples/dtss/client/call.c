@@ -10,6 +10,7 @@
 #include "common/curl_http.h"
 #include "common/curl_stale.h"
 #include "common/memory.h"
+#include "common/system_unit.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
@@ -500,6 +501,8 @@ void call_tell(const struct cli *cli, const struct call *call)
 	else if (call->status == 0 && call_met_silence(call))
 		say("the scheduler at %s " CALL_SILENCE "; check whether its disk is slow or its process is stopped",
 		    cli->url);
+	else if (call->status == 0 && !cli->named && members_have_tls() && system_unit_is_installed("dtssd"))
+		say("no scheduler is running at %s; check the service with `systemctl status dtssd`", cli->url);
 	else if (call->status == 0 && !cli->named && members_have_tls()) /* The address is from dtss cluster init. */
 		say("no scheduler is running at %s; start its service, or repeat `dtss cluster init` there with --start",
 		    cli->url);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "common/conf_line.h"
 #include "common/saved.h"
+#include "common/system_unit.h"
 #include "common/token_secret.h"
 #include "dtss/cluster/certificate.h"
 #include "dtss/cluster/install.h"
@@ -426,6 +427,10 @@ int command_cluster_init(struct cli *cli)
 	if (strpbrk(plan.profile.dir, "\"\r\n")) {
 		say("dtssd.conf cannot name files in %s, which contains a quote or a line break; set XDG_CONFIG_HOME",
 		    plan.profile.dir);
+		return CLI_FAILED;
+	}
+	if (given.start && is_system_profile(&plan) && system_unit_is_installed(SERVICE_NAME)) {
+		say("--start would open the service's store as root; run systemctl start " SERVICE_NAME " instead");
 		return CLI_FAILED;
 	}
 	rc = carry_out(cli, &plan);

@@ -68,6 +68,11 @@ expect 'the process' "$first" "$(pid)"
 expect 'the files' "$written" "$(files)"
 refuses 'never changes it' --store postgres://dtss@localhost/dtss
 refuses 'never changes it' --files /srv/other
+systemctl stop dtssd
+! dtss ls >/out 2>&1 || wrong 'a stopped service responds'
+printed 'systemctl status dtssd'
+! init --start || wrong '--start opens the store of the service'
+printed 'run systemctl start dtssd instead'
 sed -i '/^store/d' $conf
 refuses 'no longer sets store'
 
