@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: MIT
 """The clusters that the guide builds, and the steps that several scenarios share."""
-from harness import has, require, same
+from harness import has, require, same, until
+from lab import WAIT_S, Machine
 from ledger import Ledger
 from runbook import Hooks, Runbook, steps_of
 
+SCHEDULERS = ("sched", "sched2")
+URLS = {name: f"https://{name}.example.org:8443" for name in SCHEDULERS}
 WORKERS = ("node1", "node2")
 
 
@@ -39,6 +42,24 @@ def build_on_sqlite(book: Runbook, *workers: str) -> Ledger:
     ledger = Ledger(book.machine("sched"))
     ledger.check(*workers)
     return ledger
+
+
+def find_leader(book: Runbook) -> Machine:
+    """Wait until one scheduler leads and the other stands by, and return the leader."""
+    def leader() -> str:
+        lines = book.machine("sched").attempt("dtss cluster status | cut -f 1,2").stdout.splitlines()
+        states = {name: state for name in SCHEDULERS for state in ("leading", "standby")
+                  if f"{URLS[name]}\t{state}" in lines}
+        return sorted(states.values()) == ["leading", "standby"] and min(states, key=states.get)
+
+    return book.machine(until(leader, "there is a leader and a standby", WAIT_S))
+
+
+def install_schedulers(book: Runbook, before: Hooks | None = None) -> None:
+    """Install sched and sched2 on PostgreSQL and S3."""
+    # The leader learns a moment later that the new member has finished loading.
+    book.follow("production", "Install the schedulers",
+                before={"cluster status": lambda: find_leader(book), **(before or {})})
 
 
 def reboot(book: Runbook, name: str) -> None:

@@ -145,7 +145,7 @@ class Machine:
         return subprocess.check_output(self.enter("root", "cat", path), timeout=WAIT_S)
 
     def write(self, path: str, data: bytes, user: str = "root", mode: str = "644") -> None:
-        """Create a file and its directory, as the user."""
+        """Create a file and its directory, as the user. A relative path starts in the user's home directory."""
         subprocess.run(self.enter(user, "sh", "-ec", 'mkdir -p "$(dirname "$1")"; cat >"$1"; chmod "$2" "$1"', "sh",
                                   path, mode), input=data, check=True, timeout=WAIT_S)
 
@@ -193,7 +193,8 @@ class Lab:
         group = Path(groups[1], f"dtss-lab-{holder.pid}")
         group.mkdir()
         (path / "group").symlink_to(group)
-        (path / "pid").write_text(str(child_of(holder.pid)))
+        for file in group / "cgroup.procs", path / "pid":
+            file.write_text(str(child_of(holder.pid)))
         return cls(path)
 
     def enter(self, *command: object) -> list[str]:
@@ -234,7 +235,7 @@ class Lab:
     def close(self) -> None:
         # If the lab has ended, as with a reboot of this machine, its process ID may belong to another process.
         with contextlib.suppress(OSError):
-            if f" {self.path}/machines/" in Path(f"/proc/{self.pid}/mounts").read_text() or not self.machines():
+            if str(self.pid) in (self.group / "cgroup.procs").read_text().split():
                 os.kill(self.pid, signal.SIGKILL)
         self.remove_groups(self.group)
         shutil.rmtree(self.path)

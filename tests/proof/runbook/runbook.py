@@ -3,6 +3,7 @@
 
 "[sched]$" is the user "you" on the machine sched, and "[ann]$" is Ann on her own machine. A machine boots when it is
 first named. Two commands are not typed: scp, whose copy is made here, and "make deb", which has already run.
+The option --enforce is omitted.
 """
 from __future__ import annotations
 
@@ -124,8 +125,8 @@ class Runbook:
             self.scp(prompt, command)
             return ""
         command = INVITATION.sub(lambda _: f"--join '{self.invitation}'", replace(command, self.supplied))
-        if " --enforce" in command and not self.can_enforce(prompt):
-            self.log("  skipped: --enforce, because this kernel's control groups of version 2 lack memory or cpu")
+        if " --enforce" in command:
+            self.log("  skipped: --enforce, because the machines' control groups have no controllers")
             command = command.replace(" --enforce", "")
         status, screen = self.terminal(prompt).type(command)
         shows_error = re.fullmatch(r"dtss: .*\n", shown)
@@ -135,9 +136,6 @@ class Runbook:
         if "cluster invite" in command:
             self.invitation = INVITATION.search(screen)[1]
         return screen
-
-    def can_enforce(self, name: str) -> bool:
-        return {"memory", "cpu"} <= set(self.machine(name).run("cat /sys/fs/cgroup/cgroup.controllers").split())
 
     def scp(self, prompt: str, command: str) -> None:
         *sources, destination = shlex.split(command)[1:]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The servers that production.md expects: a mirror's PostgreSQL packages, and an S3 bucket."""
+"""The servers that production.md expects: the packages of the databases, and an S3 bucket."""
 import os
 import shutil
 import subprocess
@@ -15,13 +15,17 @@ S3_IDENTITIES = b"""{"identities": [{"name": "dtss", "actions": ["Read", "Write"
 
 
 def offer_postgresql(machine: Machine) -> None:
-    """Fill apt's cache on a machine, so that it can install PostgreSQL without a mirror."""
+    offer_package(machine, "postgresql")
+
+
+def offer_package(machine: Machine, name: str) -> None:
+    """Fill apt's cache on a machine, so that it can install the package without a mirror."""
     root = machine.lab.root.resolve()
-    cache = Path(os.environ["BUILD"], "proof/runbook/apt").resolve()
+    cache = Path(os.environ["BUILD"], "proof/runbook/apt", name).resolve()
     (cache / "archives/partial").mkdir(parents=True, exist_ok=True)
     options = f"Dir={root}", f"Dir::State::status={root}/var/lib/dpkg/status", f"Dir::Cache={cache}", \
         "Debug::NoLocking=1", "APT::Sandbox::User=root", "APT::Install-Recommends=false"
-    subprocess.run(["apt-get", "install", "-qq", "--download-only", "postgresql", *(f"-o{text}" for text in options)],
+    subprocess.run(["apt-get", "install", "-qq", "--download-only", name, *(f"-o{text}" for text in options)],
                    check=True)
     for package in cache.glob("archives/*.deb"):
         machine.write(f"/var/cache/apt/archives/{package.name}", package.read_bytes())

@@ -4,6 +4,8 @@
 
 has_chromium = command -v chromedriver && { python3 -c 'import selenium' || /usr/bin/python3 -c 'import selenium'; }
 installs_chromium := deps-web
+has_debootstrap = command -v debootstrap
+installs_debootstrap := deps-proof
 has_django = ls $(django_versions:%=$(TOOLS)/django-%/bin/python)
 installs_django := deps-django
 has_faketime = command -v faketime

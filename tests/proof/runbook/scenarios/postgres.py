@@ -1,26 +1,14 @@
 # SPDX-License-Identifier: MIT
 """Two schedulers on PostgreSQL with S3: the loss of the leader, a reboot of every machine, and a restore."""
-from clusters import WORKERS, add_people, add_workers, back_up_and_restore, check_all, reboot
-from harness import has, same, until
-from lab import WAIT_S, Machine
+from clusters import (SCHEDULERS, URLS, WORKERS, add_people, add_workers, back_up_and_restore, check_all, find_leader,
+                      install_schedulers, reboot)
+from harness import has, same
+from lab import Machine
 from ledger import Ledger
 from runbook import Runbook
 from servers import offer_postgresql, start_s3
 
-SCHEDULERS = ("sched", "sched2")
-URLS = {name: f"https://{name}.example.org:8443" for name in SCHEDULERS}
 SECRETS = "-e my-db-password -e my-secret-key"
-
-
-def find_leader(book: Runbook) -> Machine:
-    """Wait until one scheduler leads and the other stands by, and return the leader."""
-    def leader() -> str:
-        lines = book.machine("sched").attempt("dtss cluster status | cut -f 1,2").stdout.splitlines()
-        states = {name: state for name in SCHEDULERS for state in ("leading", "standby")
-                  if f"{URLS[name]}\t{state}" in lines}
-        return sorted(states.values()) == ["leading", "standby"] and min(states, key=states.get)
-
-    return book.machine(until(leader, "there is a leader and a standby", WAIT_S))
 
 
 def check_the_installation(machine: Machine) -> None:
@@ -35,8 +23,7 @@ def run(book: Runbook) -> None:
     offer_postgresql(book.machine("db"))
     book.install_package(*SCHEDULERS)
     book.follow("production", "Prepare the database")
-    # The leader learns a moment later that the new member has finished loading.
-    book.follow("production", "Install the schedulers", before={"cluster status": lambda: find_leader(book)})
+    install_schedulers(book)
     both = {URLS["sched"]: ",".join(URLS.values())}
     add_workers(book, *WORKERS, rename=both)
     admin = Ledger(book.machine("sched"))
