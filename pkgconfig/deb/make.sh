@@ -80,7 +80,7 @@ done
 notice=debian/dtss/usr/share/dtss/web-licences.txt # Releases before 0.3 lack it.
 [ ! -f $notice ] || { echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright
 { echo && cat "$here/../libc-notice.txt" && echo "See /usr/share/common-licenses/LGPL-2.1."; } >>debian/dtss/usr/share/doc/dtss/copyright
-for script in postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
+for script in preinst postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
 for name in "" -app -sqlite -sim; do echo "libdtss$name ${version%%.*} libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
 for package in ${libraries#libdtss0}; do echo "${package%0} ${version%%.*} $package (>= $version)" >"debian/$package/DEBIAN/shlibs"; done
 for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package/DEBIAN/triggers"; done

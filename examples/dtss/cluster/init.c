@@ -335,7 +335,7 @@ static void adopt(const struct plan *plan, enum profile_file file)
 	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
 		return;
 	if (file == PROFILE_CA && !(st.st_mode & S_IROTH)) {
-		if ((rc = chmod(path, (st.st_mode & ALLPERMS) | S_IRGRP | S_IROTH)) == 0)
+		if ((rc = chmod(path, (st.st_mode & ~(mode_t)S_IFMT) | S_IRGRP | S_IROTH)) == 0)
 			say("made %s readable by all users", path);
 	} else if (st.st_uid == 0 && owner != 0) {
 		if ((rc = lchown(path, owner, (gid_t)-1)) == 0)

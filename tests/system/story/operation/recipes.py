@@ -22,7 +22,8 @@ BLOCKS = {
     "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
                      "$ dtss run --gpus": "story/agent_gpu_tasks", "[Service]": "not run: it needs systemd",
                      "install dtss-agent": "not run: it needs systemd", "dtss token rotate": "tls_setup.py",
-                     "$ dtss-agent --name": "command_pages.py", "$ dtss drain": "command_pages.py"},
+                     "$ dtss-agent --name": "command_pages.py", "$ dtss drain": "command_pages.py",
+                     "dtss-agent --join": "tests/proof/packages/install_agent.sh"},
     "dtssd.conf.5": {"# ": "settings"},
 }
 
