@@ -248,6 +248,11 @@ int system_unit_start(struct system_unit_start *ret, const char *name, int resta
 	return 0;
 }
 
+int system_unit_stop(const char *name, struct problem *p)
+{
+	return systemctl("stop", name, p) != 0 ? p->code : systemctl("disable", name, p);
+}
+
 int system_unit_has_exited(const struct system_unit_start *start)
 {
 	return start->pid == 0 || kill(start->pid, 0) != 0;

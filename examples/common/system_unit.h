@@ -44,6 +44,8 @@ struct system_unit_start {
 
 /* Reloads the units, enables the service and starts it. A service that runs already is restarted only if restart is set. */
 int system_unit_start(struct system_unit_start *ret, const char *name, int restart, struct problem *p);
+/* Stops and disables the service. */
+int system_unit_stop(const char *name, struct problem *p);
 /* Returns 1 if the process of this start has exited, even if systemd has started another one since, else 0. */
 int system_unit_has_exited(const struct system_unit_start *start);
 /* Prints the last lines that the service has logged since this start on stderr, indented. */

@@ -20,6 +20,7 @@
 #include "dtss/client/pool.h"
 #include "dtss/client/probe.h"
 #include "dtss/client/queues.h"
+#include "dtss/cluster/profile.h"
 #include "dtss/tasks/view.h"
 #include "dtss/output/warn.h"
 
@@ -506,6 +507,8 @@ void call_tell(const struct cli *cli, const struct call *call)
 	else if (call->status == 0 && !cli->named && members_have_tls()) /* The address is from dtss cluster init. */
 		say("no scheduler is running at %s; start its service, or repeat `dtss cluster init` there with --start",
 		    cli->url);
+	else if (call->status == 0 && !cli->named && profile_needs_root())
+		say("no scheduler is running at %s; " PROFILE_SUDO_ADVICE, cli->url);
 	else if (call->status == 0 && !cli->named)
 		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
 	else if (call->status == 0)

@@ -153,6 +153,19 @@ static int prepare_directory(const char *dir)
 	return 0;
 }
 
+/* The cluster's first scheduler has left a mark in its file storage, so a shared directory is never empty. */
+static void warn_of_unshared_files(const struct install *in)
+{
+	const char *dir = conf_file_get(&in->config, "files");
+
+	if (!in->joins || !dir || dir[0] != '/')
+		return;
+	if (access(dir, F_OK) != 0 || is_empty(dir))
+		say("warning: %s is missing or empty, so it is not the other schedulers' directory; mount that one here, "
+		    "or use S3, or this scheduler refuses uploads and artifacts when it leads",
+		    dir);
+}
+
 /* Appending keeps the file's owner, its mode and a link to it. Returns 1, 0 if there is nothing to add, or -1. */
 static int append_settings(const struct install *in)
 {
@@ -209,6 +222,7 @@ int install_apply(struct cli *cli, const struct install *in, const char *url)
 	int (*const writers[])(const struct install *) = { append_settings, write_environment, write_drop_in };
 	int has_changed = 0;
 
+	warn_of_unshared_files(in);
 	for (size_t i = 0; i < in->dir_count; i++)
 		if (prepare_directory(in->dirs[i]) != 0)
 			return -1;
@@ -224,8 +238,8 @@ int install_apply(struct cli *cli, const struct install *in, const char *url)
 		output_printf(stdout, "%-7s %s\n", "removed", SERVICE_PINNED_FILE);
 	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
 	if (in->old_listen)
-		say("the service moves from %s to %s, with TLS and tokens; give its clients the address %s, and invite "
-		    "its agents again",
+		say("the service's address changes from %s to %s; any client or agent that used the old one now needs "
+		    "%s, the CA and a token",
 		    in->old_listen, conf_file_get(&in->config, "listen"), url);
 	return install_start(cli, in, url, has_changed);
 }

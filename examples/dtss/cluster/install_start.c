@@ -12,6 +12,7 @@
 #include "dtss/tasks/view.h"
 
 #define STATUS_TIMEOUT_MS 3000
+#define HTTP_UNAUTHORIZED 401
 #define POLL_US 100000
 #define URL_LIST_MAX ((size_t)DTSS_MEMBERS_MAX * URL_LEN_MAX)
 
@@ -29,6 +30,11 @@ static void request_status(const struct cli *cli, const struct install *in, stru
 	(void)curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, &routes);
 	call_end(call, curl_easy_perform(call->easy));
 	(void)curl_easy_setopt(call->easy, CURLOPT_CONNECT_TO, NULL);
+}
+
+static int is_https(const char *url)
+{
+	return strncmp(url, "https://", strlen("https://")) == 0;
 }
 
 /* The responding scheduler lists itself first. */
@@ -80,6 +86,50 @@ static int wait_until_ready(const struct cli *cli, const struct install *in, con
 	return -1;
 }
 
+/* Returns 1 if the leader has another CA or admin token than this machine. reason then receives the error. */
+static int has_foreign_leader(const struct cli *cli, const char *leader, char reason[CURL_ERROR_SIZE])
+{
+	struct call call = { .timeout_ms = STATUS_TIMEOUT_MS };
+	char url[URL_LEN_MAX + sizeof "/api/v2/cluster"];
+	int is_foreign = 0;
+
+	snprintf(url, sizeof url, "%s/api/v2/cluster", leader);
+	if (is_https(leader) && call_begin(cli, &call, "GET", "/cluster", CALL_JSON, NULL) == 0 &&
+	    curl_easy_setopt(call.easy, CURLOPT_URL, url) == CURLE_OK) {
+		call_end(&call, curl_easy_perform(call.easy));
+		is_foreign = call.result == CURLE_PEER_FAILED_VERIFICATION || call.status == HTTP_UNAUTHORIZED;
+		snprintf(reason, CURL_ERROR_SIZE, "%s",
+			 call.status ? "it rejects this admin token" : "this CA does not verify its certificate");
+	}
+	call_fini(&call);
+	return is_foreign;
+}
+
+/*
+ * A standby with keys of its own looks healthy, but once it leads, no client or agent accepts it. So a service that this command
+ * has started is stopped again. One that ran before may be the cluster's rightful member.
+ */
+static int check_leader(const struct cli *cli, const struct system_unit_start *start, const struct call *call)
+{
+	const char *leader = task_text(call->json, "leader_url");
+	char reason[CURL_ERROR_SIZE];
+	struct problem p;
+
+	if (is_leading(call) || !has_foreign_leader(cli, leader, reason))
+		return 0;
+	say("this machine lacks the keys of the store's leader, %s: %s", leader, reason);
+	if (start->since.tv_sec == 0)
+		return -1;
+	if (system_unit_stop(SERVICE_NAME, &p) != 0)
+		say("%s", p.sentence);
+	else
+		say(SERVICE_NAME
+		    ".service was stopped and disabled, because clients could not use it after a failover");
+	say("copy the leader's ca.pem, ca.key and admin.token into " PROFILE_SYSTEM_DIR
+	    ", remove server.pem and server.key there, and run this command again");
+	return -1;
+}
+
 static int is_listed(const char *list, const char *url)
 {
 	for (size_t len; *list; list += len + strspn(list + len, ", ")) {
@@ -104,7 +154,7 @@ static int record_members(const struct install *in, const json_t *members)
 	len = old_len = strlen(list);
 	json_array_foreach (members, i, member) {
 		const char *url = task_text(member, "url");
-		const int is_other = i > 0 && strncmp(url, "https://", strlen("https://")) == 0;
+		const int is_other = i > 0 && is_https(url);
 
 		if (is_other && !is_listed(list, url) && len + strlen(url) + sizeof ",\n" < sizeof list)
 			len += (size_t)snprintf(list + len, sizeof list - len, ",%s", url);
@@ -156,7 +206,11 @@ int install_start(struct cli *cli, const struct install *in, const char *url, in
 	rc = system_unit_start(&start, SERVICE_NAME, has_changed || !is_ready(&call), &p);
 	if (rc != 0)
 		say("%s", p.sentence);
-	else if ((rc = wait_until_ready(cli, in, &start, &call)) == 0)
+	if (rc == 0)
+		rc = wait_until_ready(cli, in, &start, &call);
+	if (rc == 0)
+		rc = check_leader(cli, &start, &call);
+	if (rc == 0)
 		rc = report(in, url, &call);
 	call_fini(&call);
 	return rc == 0 ? 0 : -1;

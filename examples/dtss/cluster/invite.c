@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/cluster/profile.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/tasks/view.h"
 
@@ -65,8 +66,8 @@ int command_cluster_invite(struct cli *cli)
 	int rc;
 
 	if (strncmp(cli->url, SCHEME, strlen(SCHEME)) != 0) {
-		say("an invitation needs the scheduler's https:// URL, not %s; set up TLS with dtss cluster init, or give --url",
-		    cli->url);
+		say("an invitation needs the scheduler's https:// URL, not %s; %s", cli->url,
+		    profile_needs_root() ? PROFILE_SUDO_ADVICE : "set up TLS with dtss cluster init, or give --url");
 		return CLI_FAILED;
 	}
 	if (cli->operand_count > 0 && json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)

@@ -36,6 +36,11 @@ int profile_find(struct profile *ret)
 	return 0;
 }
 
+int profile_needs_root(void)
+{
+	return geteuid() != 0 && access(PROFILE_SYSTEM_DIR "/url", F_OK) == 0;
+}
+
 int profile_url(const struct profile *profile, char *url, size_t cap)
 {
 	const char *path = profile->paths[PROFILE_URL];

@@ -88,14 +88,14 @@ static int classify(struct pg_conn *conn)
 	if (PQconnectionNeedsPassword(db))
 		return pg_fail(
 			conn, DTSS_E_INVALID,
-			"PostgreSQL requires a password for user \"%s\"; put it in the file that PGPASSFILE names, "
-			"with mode 0600",
+			"PostgreSQL requires a password for user \"%s\"; set PGPASSWORD, or put it in the file that "
+			"PGPASSFILE names, with mode 0600",
 			PQuser(db));
 	if (mentions(db, " 28P01: ") || mentions(db, "authentication failed"))
-		return pg_fail(
-			conn, DTSS_E_INVALID,
-			"PostgreSQL rejected the password of user \"%s\"; check PGPASSFILE or the connection string",
-			PQuser(db));
+		return pg_fail(conn, DTSS_E_INVALID,
+			       "PostgreSQL rejected the password of user \"%s\"; check PGPASSWORD, PGPASSFILE or the "
+			       "connection string",
+			       PQuser(db));
 	if (mentions(db, " 3D000: ") || mentions(db, "no such database"))
 		return pg_fail(conn, DTSS_E_NOT_FOUND,
 			       "PostgreSQL database \"%s\" does not exist; create it with createdb", PQdb(db));

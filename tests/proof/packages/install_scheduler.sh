@@ -68,6 +68,11 @@ expect 'the process' "$first" "$(pid)"
 expect 'the files' "$written" "$(files)"
 refuses 'never changes it' --store postgres://dtss@localhost/dtss
 refuses 'never changes it' --files /srv/other
+for command in workers 'cluster invite'; do
+	# shellcheck disable=SC2086 # A command may have two words.
+	! runuser -u nobody -- dtss $command >/out 2>&1 || wrong "dtss $command works without root"
+	printed 'with sudo'
+done
 systemctl stop dtssd
 ! dtss ls >/out 2>&1 || wrong 'a stopped service responds'
 printed 'systemctl status dtssd'
@@ -115,7 +120,7 @@ chmod 640 $package
 refuses 'is private'
 chmod 644 $package
 installs
-printed 'moves from 127.0.0.1:8080 to 0.0.0.0:8443'
+printed 'address changes from 127.0.0.1:8080 to 0.0.0.0:8443'
 has_line $conf 'keep = forever'
 has_line $conf 'notify_run = "echo # done"'
 has_line $conf 'long_job_ms = 60000' 0
@@ -143,7 +148,7 @@ refuses 'never changes the store'
 ! grep -q hunter2 /out || wrong 'the refusal shows the password'
 sed -i '/^store/d' $conf
 installs
-! grep -q 'moves from' /out || wrong 'it names a change of the address, which has stayed'
+! grep -q 'address changes' /out || wrong 'it names a change of the address, which has stayed'
 has_old_task
 
 fresh "root's own scheduler"

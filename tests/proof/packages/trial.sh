@@ -98,6 +98,7 @@ pin
 packages remove dtss
 expect 'what runs after the removal' '' "$(pgrep -l dtss)"
 packages install /debs/dtss_"$version"_*.deb
+expect 'notes about the stopped services' 2 "$(grep -c 'is enabled but not running' /log)"
 expect 'the pinned settings after a removal and an installation' '' "$(pinned)"
 systemctl start dtssd dtss-agent
 eventually ready || exit 1
