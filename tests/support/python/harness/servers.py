@@ -14,7 +14,9 @@ from .process import SOURCE, cleanup
 def postgres(command, *arguments, input=None, prefix=()):
     """Run a command of postgres.sh, which must succeed, and return its output."""
     words = [*prefix, "bash", SOURCE / "examples/demo/postgres.sh", command, *arguments]
-    done = subprocess.run(list(map(str, words)), input=input or "", capture_output=True, text=True,
+    # PostgreSQL does not start with AddressSanitizer's runtime, which the sanitized suites preload into Python.
+    env = {name: value for name, value in os.environ.items() if name != "LD_PRELOAD"}
+    done = subprocess.run(list(map(str, words)), input=input or "", capture_output=True, text=True, env=env,
                           timeout=2 * wait_limit())
     assert done.returncode == 0, f"postgres.sh {command}: {done.stdout}{done.stderr}"
     return done.stdout
