@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# layers.sh: includes and calls follow the module order in lib/README.md, programs use only public headers, no directory
-# has more than 40 C files, and tests/unit mirrors the source directories.
+# layers.sh: includes and calls follow the module order in lib/README.md and the programs' orders in examples/README.md,
+# programs use only public headers, no directory has more than 40 C files, and tests/unit mirrors the source directories.
 set -u
 build=${BUILD:-build}
 
@@ -12,17 +12,21 @@ node_order='kernel ops,client,trace access,forecast,server,worker cells .'
 # The same for some directories of lib/node/ops. The others may use each other.
 ops_order='run deps rerun,remove'
 
+# examples/README.md has a heading "### `PROGRAM/`" for each of these, and under it a table with a row "| `FOLDER/` | ..." for
+# each folder, from the bottom up. The program's own directory comes last. A subfolder counts as a part of its folder.
+programs='dtss dtssd dtss-agent'
+
 # Both functions print lines of the form "SOURCE_FILE USED_PATH".
 includes() {
 	grep -rHE --include='*.[ch]' '^#[[:space:]]*include' lib examples |
 		sed -nE 's/^([^:]*):[^"<]*("([^"]*)"|<([^>]*\.\.[^>]*)>).*/\1 \3\4/p'
 }
-calls() {
-	find lib -name '*.c' | sed "s|\(.*\)c$|$build/\1o|" | while read -r object; do
+calls() { # DIRECTORY: only the calls within it, because the programs may have functions of the same name
+	find "$1" -name '*.c' | sed "s|\(.*\)c$|$build/\1o|" | while read -r object; do
 		[ ! -e "$object" ] || echo "$object" # A backend is not built if its package is missing.
-	done | xargs nm -Ag | sed "s|^$build/||; s/[.]o:/.c /" | awk '
+	done | xargs -r nm -Ag | sed "s|^$build/||; s/[.]o:/.c /" | awk '
 		$(NF - 1) == "U" { used[$1 " " $NF]; next }
-		{ home[$NF] = substr($1, length("lib/") + 1) }
+		{ home[$NF] = substr($1, index($1, "/") + 1) }
 		END { for (use in used) { split(use, part); if (part[2] in home) print part[1], home[part[2]] ":" part[2] } }'
 }
 
@@ -49,8 +53,34 @@ check_order() {
 		used == "core" && user != "core" && $2 ~ /[.]h$/ && $2 != "core/driver.h" { reject("include core/driver.h instead") }'
 }
 
+check_program_order() { # PROGRAM
+	find "examples/$1" -mindepth 1 -maxdepth 1 -type d | sed 's|.*/||' | xargs | {
+		read -r folders
+		{ includes | grep "^examples/$1/"; calls "examples/$1"; } | awk -v program="$1" -v folders="$folders" '
+			function folder_of(path) { sub("^(examples/)?" program "/", "", path); return sub("/.*", "", path) ? path "/" : "" }
+			function name_of(folder) { return folder == "" ? "the top directory" : folder }
+			FILENAME != "-" {
+				if (/^#/) is_in_table = $0 == "### `" program "/`"
+				if (is_in_table && /^[|] `[^`]*[/]` [|]/) rank[substr($2, 2, length($2) - 2)] = ++count
+				next
+			}
+			!count || index($2, program "/") != 1 { next }
+			{ user = folder_of($1); used = folder_of($2); rank[""] = count + 1 }
+			(user in rank) && (used in rank) && rank[used] > rank[user] {
+				print $1 " uses " $2 ": " user " may not depend on " name_of(used) "; see examples/README.md"
+			}
+			END {
+				if (!count) exit
+				for (i = split(folders, name); i; i--) exists[name[i] "/"]
+				for (folder in exists) if (!(folder in rank)) print "examples/README.md lacks a row for " program "/" folder
+				for (folder in rank) if (folder != "" && !(folder in exists)) print "examples/README.md lists " program "/" folder ", which does not exist"
+			}' examples/README.md -
+	}
+}
+
 {
-	{ includes; calls; } | check_order
+	{ includes; calls lib; } | check_order
+	for program in $programs; do check_program_order "$program"; done
 	find lib examples tests -name '*.c' | sed 's|/[^/]*$||' | sort | uniq -c |
 		awk '$1 > 40 { print $2 " has " $1 " C files; the limit is 40, so group them by topic" }'
 	find tests/unit -name '*.c' | sed 's|^tests/unit||; s|/[^/]*$||' | sort -u | while read -r directory; do

@@ -18,7 +18,7 @@ lint-engine: amalgamation $(BUILD)/libdtss.a
 lint-glibc lint-go: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
 lint-html: html
 lint-install: all $(workflow_schema)
-lint-layers: $(patsubst %,$(BUILD)/private/%.a,libdtss $(extra_libraries))
+lint-layers: $(patsubst %,$(BUILD)/private/%.a,libdtss $(extra_libraries)) $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
 lint-musl lint-tidy: $(if $(grpc),$(proto_build)/all.desc)
 lint-python: $(filter %.py %.typed,$(python_files))
 lint-programs: all stage for-amalgamation python html $(BUILD)/core.o $(workflow_schema)
