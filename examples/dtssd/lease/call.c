@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: MIT */
+/* A call of the lease API: carries out its actions, and writes the response. */
+#include "dtssd/lease/call.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include "dtssd/cells/headers.h"
+#include "dtssd/lease/api_lease.h"
+
+/* ---- responses ---- */
+
+struct shown {
+	const char *lease, *reason;
+	const struct problem *problem;
+	dtss_task_id id;
+	uint32_t attempt, stop;
+	uint64_t expires_in_ms, extended_lease_ms;
+};
+#define SHOWN(member) JSON_MEMBER(struct shown, member)
+
+static const struct json_field ended_fields[] = {
+	{ SHOWN(id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
+	{ SHOWN(attempt), .kind = &kind_number, .max = DTSS_ATTEMPTS_MAX, .flags = JSON_THERE },
+};
+const struct json_shape api_lease_ended = { JSON_SHAPE("LeaseEnded", ended_fields, struct shown), .tolerant = 1 };
+
+static const struct json_field status_fields[] = {
+	{ SHOWN(stop), .kind = &kind_truth, .flags = JSON_THERE, .about = "Stop the handler, and then fail the lease" },
+	{ SHOWN(reason), .kind = &kind_text, .about = "Why to stop: cancel or timeout" },
+	{ SHOWN(expires_in_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .flags = JSON_THERE },
+	{ SHOWN(extended_lease_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .since = "0.7",
+	  .about = "How long the scheduler waits for the job, from the sending of this request" },
+};
+const struct json_shape api_lease_status = { JSON_SHAPE("LeaseStatus", status_fields, struct shown), .tolerant = 1 };
+
+static const struct json_field completed_fields[] = {
+	{ SHOWN(lease), .kind = &kind_text, .flags = JSON_THERE },
+	{ .kind = &kind_members, JSON_AT(struct shown, problem), .of = &json_error_brief },
+};
+static const struct json_shape completed = { JSON_SHAPE("LeaseCompleted", completed_fields, struct shown),
+					     .tolerant = 1 };
+
+static const struct json_field page_fields[] = {
+	{ .name = "leases", .kind = &kind_objects, .flags = JSON_THERE, .of = &api_lease },
+	{ .name = "completed", .kind = &kind_objects, .flags = JSON_THERE, .of = &completed },
+	{ .name = "recall",
+	  .kind = &kind_truth,
+	  .since = "0.8",
+	  .about = "Return the prefetched leases whose jobs have not started" },
+};
+const struct json_shape api_lease_page = { JSON_SHAPE("LeasePage", page_fields, struct shown), .tolerant = 1 };
+
+/* Returns p, or NULL if the action has succeeded. */
+static const struct problem *action_problem(const struct action *a, struct problem *p)
+{
+	if (a->code == DTSS_E_FENCED)
+		problem_set(p, a->code, "the lease has ended: %s", dtss_reason_text(a->reason));
+	else if (a->code == DTSS_E_DENIED)
+		problem_set(p, a->code, "permission denied: another token has taken this lease");
+	else
+		problem_set(p, a->code, "there is no such lease: expected the member \"lease\" from POST /leases");
+	p->reason = a->code == DTSS_E_FENCED ? a->reason : DTSS_REASON_NONE;
+	return a->code ? p : NULL;
+}
+
+static void call_end_grants(struct lease_call *c, const struct dtss_attempt_facts *facts)
+{
+	for (struct grant *g; (g = c->demand.grants); grant_end(c->demand.x->server, g, facts))
+		c->demand.grants = g->next;
+}
+
+static void page_reply(struct exchange *x)
+{
+	struct lease_call *c = x->state;
+	struct text t = { 0 };
+	struct problem p;
+
+	if (x->status)
+		return;
+	text_open(&t, '{');
+	text_put_open(&t, "leases", '[');
+	if (c->delivery.leases.len > 0)
+		text_json(&t, c->delivery.leases.bytes, c->delivery.leases.len);
+	text_close(&t, ']');
+	text_put_open(&t, "completed", '[');
+	for (const struct action *a = c->actions; a < c->actions + c->count && !a->is_return; a++)
+		json_write(&t, &completed, &(struct shown){ .lease = a->lease, .problem = action_problem(a, &p) });
+	text_close(&t, ']');
+	if (c->demand.is_recalled) {
+		text_key(&t, "recall");
+		text_json(&t, "true", strlen("true"));
+	}
+	text_close(&t, '}');
+	if (c->delivery.leases.failed)
+		text_string(&t, NULL);
+	if (c->demand.grants)
+		call_end_grants(c, t.failed || exchange_left(x) ? &grant_undelivered : NULL);
+	reply_written(x, MHD_HTTP_OK, &t);
+}
+
+/* ---- a call ---- */
+
+static void call_withdraw(struct lease_call *c)
+{
+	demand_withdraw(&c->demand);
+	for (size_t i = 0; i < c->count; i++)
+		report_withdraw(&c->actions[i].report);
+}
+
+static void call_free(void *state)
+{
+	struct lease_call *c = state;
+
+	call_withdraw(c);
+	call_end_grants(c, &grant_undelivered);
+	delivery_fini(&c->delivery);
+	for (size_t i = 0; i < c->count; i++)
+		free(c->actions[i].lease);
+	free(c);
+}
+
+void lease_call_advance(struct exchange *x, int error)
+{
+	struct lease_call *c = x->state;
+	const struct action *a = c->actions;
+	struct problem p;
+
+	if (error && !x->status)
+		reply_because(x, error == DTSS_E_STALE ? DTSS_E_CONFLICT : error,
+			      error == DTSS_E_FULL ? DTSS_REASON_TOO_MANY_WORKERS : DTSS_REASON_NONE,
+			      "cannot process the request: %s",
+			      error == DTSS_E_FULL ? "workers_max workers are still in use" : dtss_strerror(error));
+	if (x->status)
+		call_withdraw(c);
+	if (x->status || c->demand.blockers > 0 || c->demand.proxy || c->is_delivering)
+		return;
+	c->is_delivering = 1;
+	exchange_wait_end(x);
+	if (x->route->handle == api_leases_take)
+		delivery_run(&c->delivery);
+	else if (a->code)
+		reply_problem(x, action_problem(a, &p));
+	else
+		reply_object(x, MHD_HTTP_OK, x->route->gives,
+			     &(struct shown){ NULL, dtss_reason_code(a->stop), NULL, a->report.task, a->report.attempt,
+					      a->stop != 0, leases_period_ms(x->server), a->extended_lease_ms });
+}
+
+/* At a shutdown this is called early. The proxy then ends the wait, and reports may still be committed. */
+static void call_due(struct exchange *x)
+{
+	const uint64_t now_ns = x->server->now.mono_ns;
+
+	if (x->deadline_ns > now_ns)
+		exchange_wait(x, (x->deadline_ns - now_ns) / NS_PER_MS, call_due);
+	else
+		lease_call_advance(x, DTSS_E_UNKNOWN);
+}
+
+/* code is 0 with the attempt's reason, or an error. */
+static void action_end(struct action *a, int code, uint32_t reason)
+{
+	struct exchange *x = a->ask.exchange;
+	struct lease_call *c = x->state;
+	const int is_own = code == 0 || code == DTSS_E_FENCED || code == DTSS_E_DENIED || code == DTSS_E_NOT_FOUND;
+
+	a->code = code == 0 && reason != a->wanted ? DTSS_E_FENCED : code;
+	a->reason = reason;
+	c->demand.blockers--;
+	proxy_touch(c->demand.proxy);
+	lease_call_advance(x, is_own ? 0 : code);
+}
+
+static uint32_t reason_of(uint32_t cause, int32_t exit_code)
+{
+	return cause == DTSS_CAUSE_EXIT && exit_code == 0 ? DTSS_REASON_SUCCEEDED : cause;
+}
+
+static void action_ask(struct action *a, struct dtss_request *request)
+{
+	const int rc = exchange_put(a->ask.exchange, &a->ask, request);
+
+	if (rc != 0)
+		action_end(a, rc == DTSS_E_FULL ? DTSS_E_AGAIN : rc, 0);
+}
+
+/* The stored attempt answers an extension, and an outcome that is late or repeated. */
+static void action_look_up(struct action *a)
+{
+	action_ask(a, &(struct dtss_request){ .type = DTSS_REQUEST_GET, .u.task = a->report.task });
+}
+
+static void action_judge(struct action *a, const struct dtss_task_view *task)
+{
+	for (size_t i = 0; i < task->attempt_count; i++) {
+		const struct dtss_attempt_view *attempt = &task->attempts[i];
+		const struct dtss_worker_view worker = { .name = attempt->worker };
+
+		if (attempt->fence != a->report.fence ||
+		    !dtss_principal_may_worker(a->ask.exchange->principal, DTSS_RIGHT_WORK, &worker))
+			continue;
+		a->report.attempt = attempt->attempt;
+		if (a->stop != DTSS_CAUSE_TIMEOUT) /* After a timeout, the engine may end the attempt at any renewal. */
+			a->extended_lease_ms =
+				leases_extended_ms(a->ask.exchange->server, attempt->worker, attempt->fence);
+		if (attempt->state == DTSS_ATTEMPT_ENDED)
+			action_end(a, 0, reason_of(attempt->outcome.cause, attempt->outcome.exit_code));
+		else
+			action_end(a, a->is_extended ? 0 : DTSS_E_AGAIN, DTSS_REASON_RUNNING);
+		return;
+	}
+	action_end(a, 0, DTSS_REASON_LOST);
+}
+
+static void action_reported(struct report *report, int result)
+{
+	struct action *a = (struct action *)report;
+
+	if (result == DTSS_E_FENCED)
+		action_look_up(a);
+	else
+		action_end(a, result, reason_of(report->outcome.cause, report->outcome.exit_code));
+}
+
+static void action_answered(struct exchange *x, const struct dtss_answer *answer)
+{
+	struct action *a = &((struct lease_call *)x->state)->actions[x->answer_index];
+
+	if (answer->type == DTSS_REQUEST_GET && answer->result == 0) {
+		action_judge(a, answer->u.task);
+	} else if (answer->type == DTSS_REQUEST_GET) {
+		action_end(a, answer->result == DTSS_E_NOT_FOUND ? 0 : answer->result, DTSS_REASON_LOST);
+	} else if (answer->result == 0) { /* The result is stored. */
+		a->report.is_storing = 0;
+		proxy_touch(a->report.proxy);
+	} else if (answer->result == DTSS_E_FENCED) {
+		report_withdraw(&a->report);
+		action_look_up(a);
+	} else if (!x->status) {
+		reply_refusal(x, answer, NULL);
+		call_withdraw(x->state);
+	}
+}
+
+static struct dtss_request append_of(const struct action *a, uint32_t stream, const char *data, size_t len)
+{
+	return (struct dtss_request){ .size = sizeof(struct dtss_request),
+				      .type = DTSS_REQUEST_LOG_APPEND,
+				      .u.log_append = { a->report.task,
+							{ a->report.fence, stream, 0, 0, data, len } } };
+}
+
+/* The release of an expired lease shows that the job has not killed its worker, so the engine stops counting the loss. */
+static const struct dtss_attempt_facts survived = { .cause = DTSS_CAUSE_LOST,
+						    .message = "the worker returned after its lease had expired" };
+
+void lease_action_begin(struct action *a, struct job_bytes output, const struct dtss_attempt_facts *facts)
+{
+	struct exchange *x = a->ask.exchange;
+	const int rc = a->lease ? lease_parse(x, a->lease, &a->report.task, &a->report.fence) : DTSS_E_NOMEM;
+	const int succeeds = a->wanted == DTSS_REASON_SUCCEEDED, releases = a->wanted == DTSS_REASON_RELEASED;
+	struct dtss_request append = append_of(a,
+					       succeeds ? DTSS_LOG_RESULT :
+					       facts    ? DTSS_LOG_STDERR :
+							  DTSS_LOG_PROGRESS,
+					       output.data, output.len);
+	struct dtss_attempt_facts all;
+	struct holding h;
+	struct problem p;
+
+	if (rc == DTSS_E_NOT_LEADER) {
+		problem_set(&p, rc, "the lease belongs to cell %u, but this scheduler serves cell %u",
+			    (unsigned)DTSS_TASK_CELL(a->report.task.v), (unsigned)x->server->sched->cell);
+		cell_send_elsewhere(x, MHD_HTTP_SERVICE_UNAVAILABLE, &p);
+	}
+	if (rc != 0) {
+		action_end(a, rc, DTSS_REASON_LOST);
+		return;
+	}
+	if (!proxy_find(x, a->report.task, a->report.fence, &h) ||
+	    !(h.is_live || (succeeds && h.is_last) || releases)) {
+		action_look_up(a);
+		return;
+	}
+	a->stop = h.stop;
+	a->report.attempt = h.attempt;
+	if (output.data && !succeeds) /* A failure to store it must not delay the outcome. */
+		(void)dtss_node_request(x->server->node, x->server->now, &append);
+	if (!facts) {
+		a->is_extended = 1;
+		proxy_extend(h.proxy, a->report.fence);
+		action_look_up(a);
+		return;
+	}
+	a->report.done = action_reported;
+	if (a->is_return && h.is_live) {
+		proxy_return(h.proxy, &a->report);
+		return;
+	}
+	all = releases && !h.is_live ? survived : *facts;
+	all.size = sizeof all;
+	all.stop = h.stop;
+	a->report.is_storing = succeeds && output.data && !h.stop;
+	proxy_report(h.proxy, &a->report, &all);
+	if (a->report.is_storing)
+		action_ask(a, &append);
+}
+
+struct lease_call *lease_call_begin(struct exchange *x, size_t count, uint64_t wait_ms)
+{
+	struct lease_call *c = NULL;
+
+	if (!leases_identity(x->server))
+		reply_error(x, DTSS_E_NOT_LEADER, "the scheduler is not ready; try again later");
+	else
+		c = exchange_state(x, sizeof *c + count * sizeof *c->actions, call_free);
+	if (!c)
+		return NULL;
+	c->demand = (struct demand){ .x = x, .done = lease_call_advance, .blockers = count };
+	c->demand.until_ns = x->server->now.mono_ns + wait_ms * NS_PER_MS;
+	c->delivery = (struct delivery){ .x = x, .done = page_reply, .next = &c->demand.grants };
+	for (; c->count < count; c->count++)
+		c->actions[c->count].ask = (struct ask){ x, c->count };
+	x->delegated = 1; /* The right to act as the attempt's worker is checked here. */
+	x->answered = action_answered;
+	exchange_wait(x, wait_ms + POLL_ANSWER_MS, call_due);
+	return c;
+}
