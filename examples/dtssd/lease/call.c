@@ -242,6 +242,13 @@ static void action_answered(struct exchange *x, const struct dtss_answer *answer
 	}
 }
 
+static uint32_t output_stream(const struct action *a, const struct dtss_attempt_facts *facts)
+{
+	if (a->wanted == DTSS_REASON_SUCCEEDED)
+		return DTSS_LOG_RESULT;
+	return facts ? DTSS_LOG_STDERR : DTSS_LOG_PROGRESS;
+}
+
 static struct dtss_request append_of(const struct action *a, uint32_t stream, const char *data, size_t len)
 {
 	return (struct dtss_request){ .size = sizeof(struct dtss_request),
@@ -259,11 +266,7 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 	struct exchange *x = a->ask.exchange;
 	const int rc = a->lease ? lease_parse(x, a->lease, &a->report.task, &a->report.fence) : DTSS_E_NOMEM;
 	const int succeeds = a->wanted == DTSS_REASON_SUCCEEDED, releases = a->wanted == DTSS_REASON_RELEASED;
-	struct dtss_request append = append_of(a,
-					       succeeds ? DTSS_LOG_RESULT :
-					       facts    ? DTSS_LOG_STDERR :
-							  DTSS_LOG_PROGRESS,
-					       output.data, output.len);
+	struct dtss_request append = append_of(a, output_stream(a, facts), output.data, output.len);
 	struct dtss_attempt_facts all;
 	struct holding h;
 	struct problem p;

@@ -71,16 +71,24 @@ int lease_parse(const struct exchange *x, const char *text, dtss_task_id *ret_ta
 
 static void put_base64(struct text *t, const uint8_t *bytes, size_t len)
 {
-	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=";
+	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 	text_add(t, "\"", 1);
 	for (size_t i = 0; i < len; i += 3) {
-		const unsigned bits = (unsigned)bytes[i] << 16 | (i + 1 < len ? (unsigned)bytes[i + 1] << 8 : 0) |
-				      (i + 2 < len ? bytes[i + 2] : 0U);
-		const char group[] = { digits[bits >> 18], digits[bits >> 12 & 63],
-				       digits[i + 1 < len ? bits >> 6 & 63 : 64],
-				       digits[i + 2 < len ? bits & 63 : 64] };
+		const int has_second = i + 1 < len, has_third = i + 2 < len;
+		unsigned bits = (unsigned)bytes[i] << 16;
+		char group[] = { '=', '=', '=', '=' };
 
+		if (has_second)
+			bits |= (unsigned)bytes[i + 1] << 8;
+		if (has_third)
+			bits |= bytes[i + 2];
+		group[0] = digits[bits >> 18];
+		group[1] = digits[bits >> 12 & 63];
+		if (has_second)
+			group[2] = digits[bits >> 6 & 63];
+		if (has_third)
+			group[3] = digits[bits & 63];
 		text_add(t, group, sizeof group);
 	}
 	text_add(t, "\"", 1);

@@ -168,10 +168,16 @@ int holding_find(struct leases *all, const struct dtss_principal *principal, dts
 	snprintf(name, sizeof name, "%s", attempt.worker);
 	*ret = (struct holding){ .attempt = attempt.attempt, .is_live = attempt.state != DTSS_ATTEMPT_ENDED };
 	ret->is_last = at == task.attempt_count - 1;
-	if ((fence && attempt.fence != fence) || (!ret->is_live && attempt.outcome.cause != DTSS_CAUSE_LOST) ||
-	    dtss_sched_worker_get(sched, name, &worker) != 0 || !worker_is_proxy(&worker) ||
-	    !dtss_principal_may_worker(principal, DTSS_RIGHT_WORK, &worker) ||
-	    !(ret->proxy = proxy_get(all, name, &worker)))
+	if (fence && attempt.fence != fence)
+		return 0;
+	if (!ret->is_live && attempt.outcome.cause != DTSS_CAUSE_LOST)
+		return 0;
+	if (dtss_sched_worker_get(sched, name, &worker) != 0 || !worker_is_proxy(&worker))
+		return 0;
+	if (!dtss_principal_may_worker(principal, DTSS_RIGHT_WORK, &worker))
+		return 0;
+	ret->proxy = proxy_get(all, name, &worker);
+	if (!ret->proxy)
 		return 0;
 	if (!ret->is_live)
 		return 1;

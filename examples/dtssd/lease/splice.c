@@ -79,6 +79,16 @@ static int take_scalar(struct scanner *s)
 	return take_many(s, DIGITS);
 }
 
+/* Returns the matching closing bracket, or NULL if no array or object starts here. */
+static const char *take_opening_bracket(struct scanner *s)
+{
+	if (take_token(s, "["))
+		return "]";
+	if (take_token(s, "{"))
+		return "}";
+	return NULL;
+}
+
 /* The stack has the closing bracket of each open array and object. */
 static int take_value(struct scanner *s, struct text *stack)
 {
@@ -88,7 +98,7 @@ static int take_value(struct scanner *s, struct text *stack)
 
 		if (is_member && !(take_token(s, "\"") && take_string(s) && take_token(s, ":")))
 			return 0;
-		closer = take_token(s, "[") ? "]" : take_token(s, "{") ? "}" : NULL;
+		closer = take_opening_bracket(s);
 		if (closer && !take_token(s, closer)) {
 			text_add(stack, closer, 1);
 			continue;

@@ -64,15 +64,24 @@ static void take_assignment(struct proxy *p, const struct dtss_message_assign *m
 	grant_place(p, g);
 }
 
+static uint64_t message_incarnation(const struct dtss_message *m)
+{
+	switch (m->type) {
+	case DTSS_MESSAGE_ANSWER:
+		return m->u.answer.incarnation;
+	case DTSS_MESSAGE_ASSIGN:
+		return m->u.assign.incarnation;
+	default:
+		return m->u.stop.incarnation;
+	}
+}
+
 static int leases_send(struct dtss_transport *transport, const char *peer, const struct dtss_message *m)
 {
 	struct leases *all = (struct leases *)transport;
 	struct proxy *p = *proxy_link(all, peer);
-	const uint64_t incarnation = m->type == DTSS_MESSAGE_ANSWER ? m->u.answer.incarnation :
-				     m->type == DTSS_MESSAGE_ASSIGN ? m->u.assign.incarnation :
-								      m->u.stop.incarnation;
 
-	if (!p || p->incarnation != incarnation)
+	if (!p || p->incarnation != message_incarnation(m))
 		return all->agents->ops->send(all->agents, peer, m);
 	if (m->type == DTSS_MESSAGE_ANSWER)
 		take_answer(p, &m->u.answer);
