@@ -183,8 +183,9 @@ static const char *restore_fields(struct wire_in *in, struct agent_attempt *to)
 	to->spec_len = wire_get_count(in, WIRE_TEXT_MAX, 1);
 	to->token_size = wire_get_count(in, WIRE_TEXT_MAX, 1);
 	spec = wire_get_bytes(in, to->spec_len + to->token_size);
-	if (to->state == AGENT_NONE || to->state > AGENT_GONE || to->fence == 0 ||
-	    (spec != NULL && to->token_size > 0 && spec[to->spec_len + to->token_size - 1] != '\0'))
+	if (to->state == AGENT_NONE || to->state > AGENT_GONE || to->fence == 0)
+		in->failed = 1;
+	if (spec != NULL && to->token_size > 0 && spec[to->spec_len + to->token_size - 1] != '\0')
 		in->failed = 1;
 	return spec;
 }

@@ -15,7 +15,9 @@ static inline const char *principal_actor(const struct dtss_principal *p)
 /* Returns the name under which the client appears in messages and in the audit log. */
 static inline const char *principal_client(const struct dtss_principal *p)
 {
-	return principal_actor(p) != NULL ? p->actor : p != NULL ? p->name : NULL;
+	if (p == NULL)
+		return NULL;
+	return principal_actor(p) != NULL ? p->actor : p->name;
 }
 
 /* Returns the name of the token that this one acts for, or NULL. */

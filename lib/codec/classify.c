@@ -15,9 +15,13 @@ static int facts_are_valid(const struct dtss_attempt_facts *f)
 				   f->stop == DTSS_CAUSE_LOST || f->stop == DTSS_CAUSE_CANCEL;
 	const int takes_delay = f->control == DTSS_CONTROL_RETRY || f->control == DTSS_CONTROL_SNOOZE;
 
-	return f->cause <= DTSS_CAUSE_CANCEL && has_known_stop && f->control <= DTSS_CONTROL_SNOOZE &&
-	       (f->delay_ms == 0 || takes_delay) && (f->outage == 0 || outcome_is_outage(f->outage)) &&
-	       memcmp(f->reserved, "\0\0\0\0", sizeof f->reserved) == 0;
+	if (f->cause > DTSS_CAUSE_CANCEL || !has_known_stop || f->control > DTSS_CONTROL_SNOOZE)
+		return 0;
+	if (f->delay_ms != 0 && !takes_delay)
+		return 0;
+	if (f->outage != 0 && !outcome_is_outage(f->outage))
+		return 0;
+	return memcmp(f->reserved, "\0\0\0\0", sizeof f->reserved) == 0;
 }
 
 /* Returns an outcome that uses no retry. */

@@ -89,11 +89,17 @@ static int container_check_volumes(const struct dtss_task_spec *spec, struct dts
 
 static int container_check_absent(const struct dtss_task_spec *spec, struct dtss_problem *ret)
 {
-	const char *field = spec->volume_count > 0 ? "volumes" : spec->network != 0 ? "network" : "pull";
+	const char *field;
 
 	if (spec->entrypoint != NULL)
 		field = "entrypoint";
-	else if (spec->volume_count == 0 && spec->network == 0 && spec->pull == 0)
+	else if (spec->volume_count > 0)
+		field = "volumes";
+	else if (spec->network != 0)
+		field = "network";
+	else if (spec->pull != 0)
+		field = "pull";
+	else
 		return DTSS_OK;
 	return problem_say(ret, DTSS_E_INVALID, field,
 			   "a task with an image, because this field applies only to containers", 0);

@@ -31,9 +31,11 @@ static inline int request_cells_valid(const struct dtss_request *r)
 {
 	const uint32_t where = r->cell_flags & ~(uint32_t)(DTSS_CELLS_PARTIAL | DTSS_CELLS_REPEATED);
 
-	return (where == DTSS_CELLS_ONE ? r->cell < DTSS_CELLS_MAX :
-					  r->cell == 0 && (where == 0 || where == DTSS_CELLS_HERE)) &&
-	       (r->cursor == NULL || strlen(r->cursor) <= DTSS_CELL_CURSOR_MAX);
+	if (r->cursor != NULL && strlen(r->cursor) > DTSS_CELL_CURSOR_MAX)
+		return 0;
+	if (where == DTSS_CELLS_ONE)
+		return r->cell < DTSS_CELLS_MAX;
+	return r->cell == 0 && (where == 0 || where == DTSS_CELLS_HERE);
 }
 
 /* --- forward.c: extension fields. query is NULL unless the request has one. --- */

@@ -72,8 +72,11 @@ static inline enum hints_verdict hints_task_verdict(const struct dtss_task_query
 	const int may_be_retried = links.successor != 0 ||
 				   (end.state != DTSS_TASK_SUCCEEDED && !(q->flags & DTSS_FIND_NO_INDICES));
 
-	if ((q->flags & DTSS_FIND_NOT_RETRIED && links.successor != 0) ||
-	    (q->flags & DTSS_FIND_RETRIED && !may_be_retried) || (q->flags & DTSS_FIND_UNMET && !links.unmet))
+	if (q->flags & DTSS_FIND_NOT_RETRIED && links.successor != 0)
+		return HINTS_FAILS;
+	if (q->flags & DTSS_FIND_RETRIED && !may_be_retried)
+		return HINTS_FAILS;
+	if (q->flags & DTSS_FIND_UNMET && !links.unmet)
 		return HINTS_FAILS;
 	return q->flags & DTSS_FIND_WARNINGS && !record_may_warn(&links) ? HINTS_NEEDS_WARNING : HINTS_PASSES;
 }

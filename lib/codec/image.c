@@ -44,7 +44,12 @@ static const char *skip_words(const char *at, const char *letters, const char *j
 		at += len;
 		if (*at == '\0' || strchr(joints, *at) == NULL)
 			return at;
-		at += *at == '-' ? span(at, "-") : strncmp(at, "__", 2) == 0 ? 2 : 1;
+		if (*at == '-')
+			at += span(at, "-");
+		else if (strncmp(at, "__", 2) == 0)
+			at += 2;
+		else
+			at++;
 	}
 }
 

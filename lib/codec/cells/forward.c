@@ -91,10 +91,15 @@ void forward_get_origin(struct pass *p, struct dtss_request *r, struct dtss_task
 uint32_t forward_answer_news(const struct answer_held *held)
 {
 	const struct dtss_answer_cells *cells = &held->cells;
-	const int has_cells = cells->missing_count > 0 || cells->cursor != NULL || cells->item_count > 0;
+	uint32_t news = 0;
 
-	return (has_cells ? LINKS_NEWS_CELLS : 0) | (held->has_zone ? LINKS_NEWS_ZONE : 0) |
-	       (held->infos != NULL && held->answer.u.events.count > 0 ? LINKS_NEWS_INFOS : 0);
+	if (cells->missing_count > 0 || cells->cursor != NULL || cells->item_count > 0)
+		news |= LINKS_NEWS_CELLS;
+	if (held->has_zone)
+		news |= LINKS_NEWS_ZONE;
+	if (held->infos != NULL && held->answer.u.events.count > 0)
+		news |= LINKS_NEWS_INFOS;
+	return news;
 }
 
 void forward_put_answer_news(struct wire_out *out, const struct answer_held *held)

@@ -336,17 +336,22 @@ void forward_get_owners(struct pass *p, struct dtss_answer *a)
 /* For a structure that has grown by this member. */
 #define BODY_IS_KNOWN_UP_TO(object, type, member) (BODY_IS_KNOWN(object) || (object)->size == offsetof(type, member))
 
+static int body_principal_fits(const struct dtss_principal *who)
+{
+	if (!BODY_IS_KNOWN_UP_TO(who, struct dtss_principal, actor))
+		return 0;
+	return (who->queue_count == 0 || who->queues != NULL) && (who->user_count == 0 || who->users != NULL);
+}
+
 static int body_tokens_fit(const struct dtss_token_request *request)
 {
-	const struct dtss_principal *who;
-
-	if (!BODY_IS_KNOWN(request) ||
-	    (request->token != NULL && !BODY_IS_KNOWN_UP_TO(request->token, struct dtss_token, owner)))
+	if (!BODY_IS_KNOWN(request))
 		return 0;
-	who = request->token != NULL ? request->token->principal : NULL;
-	return who == NULL ||
-	       (BODY_IS_KNOWN_UP_TO(who, struct dtss_principal, actor) &&
-		(who->queue_count == 0 || who->queues != NULL) && (who->user_count == 0 || who->users != NULL));
+	if (request->token == NULL)
+		return 1;
+	if (!BODY_IS_KNOWN_UP_TO(request->token, struct dtss_token, owner))
+		return 0;
+	return request->token->principal == NULL || body_principal_fits(request->token->principal);
 }
 
 static int body_what_if_fits(const struct dtss_what_if *change)

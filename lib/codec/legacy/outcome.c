@@ -100,14 +100,20 @@ static inline void packer_number(struct packer *p, uint64_t number, const char *
 	packer_add(p, unit);
 }
 
+static int32_t pack_delay(const struct dtss_typed_outcome *o)
+{
+	if (o->delay_in_seconds || o->delay_ms >= PACKED_SECONDS)
+		return (int32_t)(PACKED_SECONDS | (o->delay_ms + 999) / 1000);
+	return (int32_t)o->delay_ms;
+}
+
 int32_t outcome_pack_err(const struct dtss_typed_outcome *o)
 {
-	const int in_seconds = o->delay_in_seconds || o->delay_ms >= PACKED_SECONDS;
-
-	if (o->circumstance != DTSS_CIRCUMSTANCE_DELAY)
-		return o->circumstance != DTSS_CIRCUMSTANCE_NONE ? packed_errs[o->circumstance] : o->err;
-	return PACKED_DELAY | (o->has_stored ? PACKED_STORED : 0) |
-	       (int32_t)(in_seconds ? PACKED_SECONDS | (o->delay_ms + 999) / 1000 : o->delay_ms);
+	if (o->circumstance == DTSS_CIRCUMSTANCE_NONE)
+		return o->err;
+	if (o->circumstance == DTSS_CIRCUMSTANCE_DELAY)
+		return PACKED_DELAY | (o->has_stored ? PACKED_STORED : 0) | pack_delay(o);
+	return packed_errs[o->circumstance];
 }
 
 static size_t warning_bare_len(const struct dtss_outcome_warning *w)
@@ -173,14 +179,32 @@ struct dtss_outcome outcome_pack(const struct dtss_typed_outcome *o, char text[O
 				      has_detail ? pack_detail(o, text) : NULL };
 }
 
+/* The packed err holds either an errno value or a circumstance, and only a delay has further bits. */
+static int pack_err_is_valid(const struct dtss_typed_outcome *o)
+{
+	const int has_delay_fields = o->delay_ms || o->has_stored || o->delay_in_seconds;
+
+	if (o->circumstance >= PACKED_ERR_COUNT || (o->circumstance && o->err))
+		return 0;
+	return o->circumstance == DTSS_CIRCUMSTANCE_DELAY || !has_delay_fields;
+}
+
+static int pack_detail_is_valid(const struct dtss_typed_outcome *o)
+{
+	if (!o->has_usage && (o->peak_kib || o->cpu_ms))
+		return 0;
+	if (!o->has_duration && o->duration_ms)
+		return 0;
+	if (o->image_digest == NULL)
+		return 1;
+	return image_is_digest(o->image_digest) && (o->has_usage || !o->has_duration);
+}
+
 int dtss_outcome_pack(const struct dtss_typed_outcome *typed, struct dtss_outcome *ret_outcome, char *text)
 {
 	struct dtss_typed_outcome o;
 
-	if (size_import(&o, sizeof o, typed) != 0 || o.circumstance >= PACKED_ERR_COUNT || (o.circumstance && o.err) ||
-	    (o.circumstance != DTSS_CIRCUMSTANCE_DELAY && (o.delay_ms || o.has_stored || o.delay_in_seconds)) ||
-	    (!o.has_usage && (o.peak_kib || o.cpu_ms)) || (!o.has_duration && o.duration_ms) ||
-	    (o.image_digest && (!image_is_digest(o.image_digest) || (o.has_duration && !o.has_usage))))
+	if (size_import(&o, sizeof o, typed) != 0 || !pack_err_is_valid(&o) || !pack_detail_is_valid(&o))
 		return DTSS_E_INVALID;
 	for (size_t i = 0; i < o.warning_count; i++)
 		if (i == DTSS_OUTCOME_WARNINGS_MAX || dtss_warning_bit(o.warnings[i].reason) == 0)
@@ -252,12 +276,15 @@ static int unpack_warning(const char *detail, const char **rest, struct dtss_typ
 	struct dtss_outcome_warning w = { 0 };
 	char code[PACKED_CODE_LEN_MAX + 1];
 
-	while (end != NULL && *end != '\0' && *end != ';')
+	if (at == NULL || o->warning_count == DTSS_OUTCOME_WARNINGS_MAX)
+		return 0;
+	while (*end != '\0' && *end != ';')
 		end++;
 	for (argument = at; argument != end && *argument != '(';)
 		argument++;
-	if (at == NULL || o->warning_count == DTSS_OUTCOME_WARNINGS_MAX || end - detail >= OUTCOME_TEXT_SIZE ||
-	    argument - at > PACKED_CODE_LEN_MAX || (argument != end && (end[-1] != ')' || end - argument < 3)))
+	if (end - detail >= OUTCOME_TEXT_SIZE || argument - at > PACKED_CODE_LEN_MAX)
+		return 0;
+	if (argument != end && (end[-1] != ')' || end - argument < 3))
 		return 0;
 	w.reason = dtss_reason_parse(unpack_copy(code, at, (size_t)(argument - at)));
 	if (dtss_warning_bit(w.reason) == 0 || !unpack_part_ends(end, rest))
@@ -350,9 +377,10 @@ uint32_t outcome_control(const struct dtss_typed_outcome *o, uint64_t *ret_delay
 {
 	const int failed = o->cause == DTSS_CAUSE_EXIT && o->exit_code != 0;
 	const int waits = o->circumstance == DTSS_CIRCUMSTANCE_DELAY && (failed || o->cause == DTSS_CAUSE_RELEASED);
+	const uint64_t capped_ms = o->delay_ms < DTSS_DURATION_MS_MAX ? o->delay_ms : DTSS_DURATION_MS_MAX;
 
 	if (ret_delay_ms != NULL)
-		*ret_delay_ms = !waits ? 0 : o->delay_ms < DTSS_DURATION_MS_MAX ? o->delay_ms : DTSS_DURATION_MS_MAX;
+		*ret_delay_ms = waits ? capped_ms : 0;
 	if (waits)
 		return failed ? DTSS_CONTROL_RETRY : DTSS_CONTROL_SNOOZE;
 	return failed && o->circumstance == DTSS_CIRCUMSTANCE_PERMANENT ? DTSS_CONTROL_FATAL : DTSS_CONTROL_NONE;
@@ -377,8 +405,14 @@ int dtss_outcome_set_control(struct dtss_outcome *outcome, uint32_t control, uin
 		return DTSS_E_INVALID;
 	if (delay_ms > DTSS_DURATION_MS_MAX)
 		return DTSS_E_TOO_BIG;
-	outcome->cause = snoozes ? DTSS_CAUSE_RELEASED : DTSS_CAUSE_EXIT;
-	outcome->exit_code = snoozes ? 0 : outcome->exit_code != 0 ? outcome->exit_code : 1;
+	if (snoozes) {
+		outcome->cause = DTSS_CAUSE_RELEASED;
+		outcome->exit_code = 0;
+	} else {
+		outcome->cause = DTSS_CAUSE_EXIT;
+		if (outcome->exit_code == 0)
+			outcome->exit_code = 1;
+	}
 	outcome->signal = 0;
 	outcome->err = outcome_pack_err(&o);
 	return 0;

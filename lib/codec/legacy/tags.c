@@ -41,9 +41,15 @@ static int legacy_has_tag(const char *const *tags, size_t count, const char *tag
 
 uint8_t legacy_takes(const char *const *tags, size_t count)
 {
-	return (uint8_t)((legacy_has_tag(tags, count, DTSS_TAG_TAKES_COMMANDS) ? TAKES_COMMAND : 0) |
-			 (legacy_has_tag(tags, count, DTSS_TAG_TAKES_PAYLOADS) ? TAKES_UNTAGGED | TAKES_TAGGED : 0) |
-			 (legacy_has_tag(tags, count, DTSS_TAG_TAKES_TAGGED) ? TAKES_TAGGED : 0));
+	uint8_t takes = 0;
+
+	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_COMMANDS))
+		takes |= TAKES_COMMAND;
+	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_PAYLOADS))
+		takes |= TAKES_UNTAGGED | TAKES_TAGGED;
+	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_TAGGED))
+		takes |= TAKES_TAGGED;
+	return takes;
 }
 
 int legacy_has_spare_slot(const char *const *tags, size_t count)

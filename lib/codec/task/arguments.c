@@ -62,6 +62,17 @@ static uint32_t arguments_escape(struct arguments_text *s)
 	return 0x10000 + ((point & 0x3ff) << 10 | (arguments_hex(s) & 0x3ff));
 }
 
+static size_t arguments_utf8_len(uint32_t point)
+{
+	if (point < 0x80)
+		return 1;
+	if (point < 0x800)
+		return 2;
+	if (point < 0x10000)
+		return 3;
+	return 4;
+}
+
 /* Takes one byte or escape of a string, and returns the length of its UTF-8. */
 static size_t arguments_character(struct arguments_text *s, unsigned char ret_bytes[4])
 {
@@ -72,7 +83,7 @@ static size_t arguments_character(struct arguments_text *s, unsigned char ret_by
 	if (ret_bytes[0] != '\\' || s->at == s->end)
 		return 1;
 	point = arguments_escape(s);
-	len = point < 0x80 ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
+	len = arguments_utf8_len(point);
 	for (size_t i = len - 1; i > 0; i--, point >>= 6)
 		ret_bytes[i] = (unsigned char)(0x80 | (point & 0x3f));
 	ret_bytes[0] = (unsigned char)(len > 1 ? 0xff00 >> len | point : point);

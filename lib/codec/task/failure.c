@@ -32,8 +32,10 @@ static int failure_is_digit(char c)
 
 static int failure_is_word(char c)
 {
-	return failure_is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-' ||
-	       (unsigned char)c >= 0x80;
+	const int is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+	const int is_non_ascii = (unsigned char)c >= 0x80;
+
+	return failure_is_digit(c) || is_letter || c == '_' || c == '-' || is_non_ascii;
 }
 
 static int failure_is_one_of(char c, const char *set)

@@ -60,7 +60,9 @@ static const struct dtss_task_spec *graph_task(const struct dtss_task_spec *spec
 
 static size_t graph_edges(const struct dtss_task_spec *spec)
 {
-	return spec->after == NULL ? 0 : spec->after_count < DTSS_AFTER_MAX ? spec->after_count : DTSS_AFTER_MAX;
+	if (spec->after == NULL)
+		return 0;
+	return spec->after_count < DTSS_AFTER_MAX ? spec->after_count : DTSS_AFTER_MAX;
 }
 
 static int graph_refuse(struct dtss_graph_problem *ret, uint32_t rule, size_t task, size_t dependency)
@@ -174,6 +176,25 @@ static int graph_check_edges(const struct dtss_task_spec *specs, size_t at, uint
 	return 0;
 }
 
+static uint8_t graph_traits(const struct dtss_task_spec *spec)
+{
+	uint8_t traits = 0;
+
+	if (spec_has_text(spec->array))
+		traits |= GRAPH_ARRAY;
+	if (spec_is_command(spec))
+		traits |= GRAPH_COMMAND;
+	if (spec_has_condition(spec))
+		traits |= GRAPH_CONDITION;
+	if (spec->allow_failure)
+		traits |= GRAPH_OPTIONAL;
+	if (spec_has_text(spec->notify_run))
+		traits |= GRAPH_WATCHED;
+	if (spec_has_text(spec->after_group))
+		traits |= GRAPH_AWAITS_GROUP;
+	return traits;
+}
+
 int dtss_graph_check(const struct dtss_task_spec *specs, size_t count, uint32_t flags, struct dtss_graph_node *nodes,
 		     struct dtss_graph_problem *ret_problem)
 {
@@ -187,12 +208,7 @@ int dtss_graph_check(const struct dtss_task_spec *specs, size_t count, uint32_t 
 		    specs->size < offsetof(struct dtss_task_spec, labels))
 			return graph_refuse(ret_problem, 0, i, 0);
 		memset(&nodes[i], 0, sizeof *nodes);
-		nodes[i].traits = (uint8_t)((spec_has_text(spec.array) ? GRAPH_ARRAY : 0) |
-					    (spec_is_command(&spec) ? GRAPH_COMMAND : 0) |
-					    (spec_has_condition(&spec) ? GRAPH_CONDITION : 0) |
-					    (spec.allow_failure ? GRAPH_OPTIONAL : 0) |
-					    (spec_has_text(spec.notify_run) ? GRAPH_WATCHED : 0) |
-					    (spec_has_text(spec.after_group) ? GRAPH_AWAITS_GROUP : 0));
+		nodes[i].traits = graph_traits(&spec);
 	}
 	error = graph_order(specs, count, nodes, ret_problem);
 	for (size_t n = count; error == 0 && n-- > 0;)

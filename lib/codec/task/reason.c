@@ -133,14 +133,15 @@ static uint32_t reason_infer(const struct dtss_task_view *task, const struct dts
 	const int only_waited = task->attempt_count == 0 && spec_has_text(spec->after_run);
 	const int has_checked = spec->check_every_ms != 0 && (!spec_has_condition(spec) || links->snoozes > 0);
 	const int is_unmarked = slot_label(spec, DTSS_LABEL_MARKED) == NULL;
+	const int is_whole_array = spec_has_text(spec->array) && spec->array_of == 0;
 	struct record_links likely = { .array.count = links->indices.count };
 
 	if (task->state == DTSS_TASK_SUCCEEDED && is_unmarked && links->retried_by.v != 0 &&
-	    (only_waited || (spec_has_text(spec->array) && spec->array_of == 0)))
+	    (only_waited || is_whole_array))
 		return DTSS_REASON_SUCCEEDED; /* It may have been marked, or run again later. */
 	if (task->cause == DTSS_CAUSE_TIMEOUT && (only_waited || has_checked))
 		likely.flow = (uint64_t)VERDICT_GAVE_UP * FLOW_VERDICT;
-	else if (is_unmarked && likely.array.count == 0 && spec_has_text(spec->array) && spec->array_of == 0)
+	else if (is_unmarked && likely.array.count == 0 && is_whole_array)
 		likely.flow = (uint64_t)VERDICT_ITEMS * FLOW_VERDICT;
 	else if (is_unmarked && only_waited && !spec_is_command(spec))
 		likely.flow = (uint64_t)VERDICT_RUN_SUCCEEDED * FLOW_VERDICT;

@@ -47,12 +47,27 @@ static int diff_amount(const void *a, const void *b)
 	return ((const struct dtss_resource *)a)->amount != ((const struct dtss_resource *)b)->amount;
 }
 
+static uint64_t diff_effective_burst(const struct dtss_rate *rate)
+{
+	return rate->burst > 0 ? rate->burst : 1;
+}
+
 static int diff_rate(const void *left, const void *right)
 {
 	const struct dtss_rate *a = left, *b = right;
 
 	return a->count != b->count || a->period_ms != b->period_ms ||
-	       (a->burst > 0 ? a->burst : 1) != (b->burst > 0 ? b->burst : 1);
+	       diff_effective_burst(a) != diff_effective_burst(b);
+}
+
+/* Like strcmp(), but NULL stands for the end of a set and sorts last. */
+static int diff_compare_names(const char *a, const char *b)
+{
+	if (a == NULL)
+		return 1;
+	if (b == NULL)
+		return -1;
+	return strcmp(a, b);
 }
 
 /* value_differs is NULL for plain strings, which may be repeated. Otherwise the first name that differs is reported. */
@@ -67,14 +82,15 @@ static void diff_sets(struct diff *d, const char *field, struct diff_set a, stru
 	while (i < a.count || k < b.count) {
 		const char *x = i < a.count ? order_name(a.elements, stride, a_order[i]) : NULL;
 		const char *y = k < b.count ? order_name(b.elements, stride, b_order[k]) : NULL;
-		const int order = x == NULL ? 1 : y == NULL ? -1 : strcmp(x, y);
+		const int order = diff_compare_names(x, y);
+		const char *first = order <= 0 ? x : y;
 
-		if (value_differs == diff_pair && text_same(order <= 0 ? x : y, QUEUE_DEFAULTS_LABEL)) {
+		if (value_differs == diff_pair && text_same(first, QUEUE_DEFAULTS_LABEL)) {
 			x = QUEUE_DEFAULTS_LABEL; /* It only repeats other fields, so it is skipped. */
 		} else if (order != 0 ||
 			   (value_differs != NULL && value_differs((const char *)a.elements + a_order[i] * stride,
 								   (const char *)b.elements + b_order[k] * stride))) {
-			diff_note(d, 1, field, value_differs == NULL ? NULL : order <= 0 ? x : y);
+			diff_note(d, 1, field, value_differs == NULL ? NULL : first);
 			return;
 		}
 		while (i < a.count && text_same(order_name(a.elements, stride, a_order[i]), x))

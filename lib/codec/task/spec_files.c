@@ -17,9 +17,12 @@ const char *spec_upload_sender(const char *uploads)
 
 static int artifact_is_inside(const char *pattern)
 {
-	for (const char *at = pattern; *at != '\0'; at++)
-		if ((at == pattern || at[-1] == '/') && at[0] == '.' && at[1] == '.' && (at[2] == '/' || at[2] == '\0'))
+	for (const char *at = pattern; *at != '\0'; at++) {
+		const int starts_component = at == pattern || at[-1] == '/';
+
+		if (starts_component && at[0] == '.' && at[1] == '.' && (at[2] == '/' || at[2] == '\0'))
 			return 0;
+	}
 	return pattern[0] != '/';
 }
 

@@ -127,8 +127,12 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 	for (const char *at = has_daemon ? WARNING_DAEMON_TEXT : wording.text; (one[0] = *at) != '\0'; at++) {
 		if (*at == '^')
 			warning_advise_artifacts(&out, argument);
+		else if (*at == '@')
+			sentence_add(&out, argument);
+		else if (*at == '~')
+			sentence_add(&out, fate);
 		else
-			sentence_add(&out, *at == '@' ? argument : *at == '~' ? fate : one);
+			sentence_add(&out, one);
 	}
 	return w;
 }
