@@ -56,16 +56,25 @@ static void skips_keep_part(struct skips *skips, const struct timetable *t, stru
 		skips_insert(skips, skip);
 }
 
+/* Returns 1 if removing the span deletes the skip or a part of it. Only a current skip can be cut into parts. */
+static int skip_is_removed_by(const struct dtss_skip *skip, const struct timetable *t, struct span span)
+{
+	const int overlaps = skip->last_ns >= span.first_ns && skip->first_ns <= span.last_ns;
+	const int is_within = skip->first_ns >= span.first_ns && skip->last_ns <= span.last_ns;
+
+	if (skip->flags & DTSS_SKIP_SIGNAL || !overlaps)
+		return 0;
+	return is_within || (skip_is_current(skip, t) && timetable_has(t, span.first_ns));
+}
+
 int skips_remove(struct skips *skips, const struct timetable *t, struct span span)
 {
 	int has_changed = 0;
 
 	for (uint32_t at = 0; at < skips->count;) {
 		const struct dtss_skip old = skips->at[at];
-		const int is_within = old.first_ns >= span.first_ns && old.last_ns <= span.last_ns;
 
-		if (old.flags & DTSS_SKIP_SIGNAL || old.last_ns < span.first_ns || old.first_ns > span.last_ns ||
-		    (!is_within && !(skip_is_current(&old, t) && timetable_has(t, span.first_ns)))) {
+		if (!skip_is_removed_by(&old, t, span)) {
 			at++;
 			continue;
 		}

@@ -17,7 +17,11 @@ static const char *line_next(const char *line)
 
 static size_t placeholder_len(const char *at)
 {
-	return strncmp(at, "{}", 2) == 0 ? 2 : strncmp(at, "{.}", 3) == 0 ? 3 : 0;
+	if (strncmp(at, "{}", 2) == 0)
+		return 2;
+	if (strncmp(at, "{.}", 3) == 0)
+		return 3;
+	return 0;
 }
 
 /* The dots at the start of a file's name, as in .profile, do not begin an extension. */
@@ -87,13 +91,17 @@ void array_items_expand(const struct dtss_task_spec *array, struct item_cursor *
 	for (size_t i = 0; i < array->argc; i++) {
 		argv[i] = out;
 		for (at = array->argv[i]; *at;) {
-			const size_t skip = placeholder_len(at), part = !skip        ? 1 :
-									at[1] == '.' ? stem_len(text, len) :
-										       len;
+			const size_t skip = placeholder_len(at);
 
-			memcpy(out, skip ? text : at, part);
-			out += part;
-			at += skip ? skip : 1;
+			if (skip == 0) {
+				*out++ = *at++;
+			} else {
+				const size_t part = at[1] == '.' ? stem_len(text, len) : len;
+
+				memcpy(out, text, part);
+				out += part;
+				at += skip;
+			}
 		}
 		*out++ = '\0';
 	}

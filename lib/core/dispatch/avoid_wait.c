@@ -28,7 +28,8 @@ void avoid_begin(struct dtss_sched *s, struct dtss_time now, struct task *t)
 {
 	const uint64_t alone_ms = isolate_ms(s, t), retry_ms = retry_wait_ms(t),
 		       decline_ms = decline_wait_ms(s, now, t);
-	const uint64_t wait_ms = alone_ms ? alone_ms : retry_ms > decline_ms ? retry_ms : decline_ms;
+	const uint64_t other_worker_ms = retry_ms > decline_ms ? retry_ms : decline_ms;
+	const uint64_t wait_ms = alone_ms ? alone_ms : other_worker_ms;
 
 	DTSS_ASSERT(t->state == DTSS_TASK_READY && !avoid_waits(t));
 	if (wait_ms == 0 || !sched_since(s, RULES_0_4))
@@ -66,8 +67,9 @@ static int avoiders_equal(const void *item, const void *key)
 	const struct task *a = (const struct task *)ready_head(&((const struct avoiders *)item)->ready), *b = key;
 
 	if (a->lane != b->lane || a->ready.aged != b->ready.aged || a->attempt_count != b->attempt_count ||
-	    avoid_has_expired(a) != avoid_has_expired(b) || a->lost_count != b->lost_count ||
-	    (a->lost_count && a->policy != b->policy))
+	    avoid_has_expired(a) != avoid_has_expired(b))
+		return 0;
+	if (a->lost_count != b->lost_count || (a->lost_count && a->policy != b->policy))
 		return 0;
 	if (decline_by_same_workers(a,
 				    b)) /* Otherwise each order of a large fleet's declines would have its own group. */

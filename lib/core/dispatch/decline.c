@@ -109,10 +109,14 @@ static int is_free_for(const struct worker *w, const struct task *t)
 static int has_other_worker(const struct dtss_sched *s, const struct task *t, const struct worker *except,
 			    int must_be_free)
 {
-	for (const struct worker *w = s->first_worker; w; w = w->next)
-		if (w != except && w->status == DTSS_WORKER_ONLINE && health_could_run(w, t) &&
-		    avoid_worker_rank(t, w) < AVOID_UNABLE && (!must_be_free || is_free_for(w, t)))
+	for (const struct worker *w = s->first_worker; w; w = w->next) {
+		if (w == except || w->status != DTSS_WORKER_ONLINE)
+			continue;
+		if (!health_could_run(w, t) || avoid_worker_rank(t, w) >= AVOID_UNABLE)
+			continue;
+		if (!must_be_free || is_free_for(w, t))
 			return 1;
+	}
 	return 0;
 }
 

@@ -22,9 +22,12 @@ static int is_contested(const struct rotation *r, const struct party *p)
 
 int fair_snapshot_needed(const struct dtss_sched *s, const struct task *t)
 {
-	return is_active(t) && (starve_watched(s) || t->ready.starved || t->queue->fair.by_owner ||
-				is_contested(&s->fair.shares, fair_share(s, t->queue)) ||
-				is_contested(&t->queue->fair.tenants, &t->lane->tenant->party));
+	if (!is_active(t))
+		return 0;
+	if (starve_watched(s) || t->ready.starved || t->queue->fair.by_owner)
+		return 1;
+	return is_contested(&s->fair.shares, fair_share(s, t->queue)) ||
+	       is_contested(&t->queue->fair.tenants, &t->lane->tenant->party);
 }
 
 static void put_turns(struct wire_out *out, const struct rotation *r, const struct party *p)
@@ -48,6 +51,17 @@ static void put_owner_share(struct wire_out *out, const struct owner_queue *all,
 	wire_put64(out, own->rank);
 }
 
+static uint8_t fair_marks_of(const struct task *t)
+{
+	uint8_t marks = 0;
+
+	if (t->ready.aged)
+		marks |= FAIR_AGED;
+	if (t->ready.starved)
+		marks |= FAIR_STARVED;
+	return marks;
+}
+
 void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const struct task *t)
 {
 	const struct worker *w = t->ready.starved ? reserve_find(s, t) : NULL;
@@ -57,7 +71,7 @@ void fair_snapshot_put(struct wire_out *out, const struct dtss_sched *s, const s
 	if (t->queue->fair.by_owner)
 		put_owner_share(out, &t->queue->fair.owners, t->lane->tenant->owner);
 	wire_put32(out, t->state == DTSS_TASK_READY && starve_watched(s) ? t->ready_ms : 0);
-	wire_put8(out, (t->ready.aged ? FAIR_AGED : 0) | (t->ready.starved ? FAIR_STARVED : 0));
+	wire_put8(out, fair_marks_of(t));
 	for (; w != NULL && w->reserved_for == t; w = w->next_reserved)
 		wire_put32(out, w->entry.slot + 1);
 	wire_put32(out, 0);

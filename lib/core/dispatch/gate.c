@@ -9,9 +9,13 @@ int gate_closed(const struct dtss_sched *s, struct dtss_time now, const struct t
 	(void)now;
 	if (barrier_selects(s, t) || (avoid_applies(s, t) && avoid_awaited(s, t)))
 		return 1;
-	return fair_hides(t->queue, t->lane->requirement) ||
-	       (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */ ||
-	       (t->limits != NULL && (limit_closed(t) || (s->fair.starved && limit_kept(s, t)))) /* S16, L4 */;
+	if (fair_hides(t->queue, t->lane->requirement))
+		return 1;
+	if (t->kin != NULL && array_gate(s, t) != GATE_OPEN) /* S35 */
+		return 1;
+	if (t->limits == NULL)
+		return 0;
+	return limit_closed(t) || (s->fair.starved && limit_kept(s, t)); /* S16, L4 */
 }
 
 int gate_divert(struct dtss_sched *s, struct dtss_time now, struct task *t)

@@ -147,8 +147,10 @@ static int prefetch_suits(const struct dtss_sched *s, const struct task *t)
 		return 0;
 	if (task_kin(t)->group && sched_since(s, RULES_0_5)) /* An assignment ends its wait for the group for good. */
 		return 0;
-	return (t->attempt_count == 0 || prefetch_returned(t)) && t->policy->retry.lost_max > 1 &&
-	       t->deadline_ns == DTSS_NEVER && !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR)) && !loss_is_fatal(t);
+	if (t->attempt_count != 0 && !prefetch_returned(t))
+		return 0;
+	return t->policy->retry.lost_max > 1 && t->deadline_ns == DTSS_NEVER &&
+	       !(flow_of(t) & (FLOW_CONDITION | FLOW_SENSOR)) && !loss_is_fatal(t);
 }
 
 /*
@@ -228,8 +230,11 @@ static const struct task *prefetch_misplaced(struct dtss_sched *s, struct worker
 			continue;
 		if (is_open && next && next->ready.priority < t->ready.priority)
 			w->prefetch.pace = 0;
-		if (!is_open || !prefetch_unconstrained(s, t) || (next && next->ready.priority != t->ready.priority) ||
-		    (n != busy && pool_best(s->pool, &n->pool)))
+		if (!is_open || !prefetch_unconstrained(s, t))
+			return t;
+		if (next && next->ready.priority != t->ready.priority)
+			return t;
+		if (n != busy && pool_best(s->pool, &n->pool))
 			return t;
 		busy = n;
 	}
@@ -280,14 +285,19 @@ int prefetch_recall(struct dtss_sched *s, struct dtss_time now, dtss_task_id id)
 	return 0;
 }
 
+/* Returns 1 if the worker must no longer start this prefetched task. */
+static int prefetch_is_stopped(const struct dtss_sched *s, const struct worker *w, const struct task *t)
+{
+	return t->state != DTSS_TASK_LEASED || w->cordoned || w->draining || !prefetch_unconstrained(s, t);
+}
+
 int prefetch_any_stopped(const struct dtss_sched *s, uint64_t now_ns)
 {
 	for (const struct worker *w = s->first_worker; w; w = w->next)
 		for (const struct task *t = w->prefetch.count ? w->live : NULL; t; t = t->tries->next_live)
 			if (prefetch_unstarted(task_live(t)) &&
 			    now_ns < t->tries->phase_ns + PREFETCH_RECALL_MS * NS_PER_MS &&
-			    (t->state != DTSS_TASK_LEASED || w->cordoned || w->draining ||
-			     !prefetch_unconstrained(s, t)))
+			    prefetch_is_stopped(s, w, t))
 				return 1;
 	return 0;
 }

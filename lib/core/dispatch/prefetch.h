@@ -21,9 +21,11 @@ static inline int prefetch_returned(const struct task *t)
 /* Like prefetch_returned(), and also 1 if the attempt was lost or rejected before its start was reported. */
 static inline int prefetch_void(const struct dtss_sched *s, const struct task *t)
 {
-	return t->attempt_count == 1 && !t->free_count && prefetch_unstarted(t->tries->at) &&
-	       t->tries->at->state == DTSS_ATTEMPT_ENDED && !t->lost_count &&
-	       (t->tries->at->cause == DTSS_CAUSE_RELEASED || sched_since(s, RULES_0_5));
+	if (t->attempt_count != 1 || t->free_count || t->lost_count)
+		return 0;
+	if (!prefetch_unstarted(t->tries->at) || t->tries->at->state != DTSS_ATTEMPT_ENDED)
+		return 0;
+	return t->tries->at->cause == DTSS_CAUSE_RELEASED || sched_since(s, RULES_0_5);
 }
 
 /* Returns how many attempts the worker's speed and distance justify, running ones included. Its maximum applies too. */

@@ -177,8 +177,9 @@ static struct task *overtaken_owner(const struct order *o, const struct task *t)
 		for (const struct lane *each = lane; each != NULL; each = each->aged) {
 			struct task *large = line_next_tenant(each->line);
 
-			if (large != NULL && !fair_hides(t->queue, lane->requirement) && order_by_tenant(large, t) &&
-			    (best == NULL || ready_earlier(&large->ready, &best->ready)) && is_overtaken(o, large))
+			if (large == NULL || fair_hides(t->queue, lane->requirement) || !order_by_tenant(large, t))
+				continue;
+			if ((best == NULL || ready_earlier(&large->ready, &best->ready)) && is_overtaken(o, large))
 				best = large;
 		}
 	}

@@ -139,15 +139,28 @@ static int pending_take_items(struct dtss_sched *s, struct dtss_time now, struct
 	return 0;
 }
 
+static int verdict_is_of_run(uint32_t verdict)
+{
+	return verdict == VERDICT_RUN_SUCCEEDED || verdict == VERDICT_GAVE_UP;
+}
+
+/* A task that waits for a run accepts a verdict about that run. An array accepts one about its items. */
+static int pending_accepts(const struct task *t, uint32_t verdict)
+{
+	if (verdict == 0 || verdict >= VERDICT_END)
+		return 0;
+	if (flow_of(t) & FLOW_NEEDS_RUN)
+		return verdict_is_of_run(verdict);
+	return !verdict_is_of_run(verdict) && array_own(t);
+}
+
 int pending_put(struct dtss_sched *s, struct dtss_time now, const char *name, const uint8_t *data, size_t len)
 {
 	struct task *t = pending_find(s, name);
 	const uint32_t verdict = len > 0 ? data[0] : 0;
-	const int is_of_run = verdict == VERDICT_RUN_SUCCEEDED || verdict == VERDICT_GAVE_UP;
 
 	DTSS_ASSERT(s->epoch > 0);
-	if (!t || !verdict || verdict >= VERDICT_END || is_of_run != ((flow_of(t) & FLOW_NEEDS_RUN) != 0) ||
-	    (!is_of_run && !array_own(t)))
+	if (!t || !pending_accepts(t, verdict))
 		return sched_problem(s, DTSS_E_STATE, "state", "a task that waits for this verdict", 0);
 	if (batch_reserve(s, 3, (size_t)3 * BATCH_BYTES + VALUE_BYTES + len) != 0 ||
 	    sched_grow(s, (void **)&s->open.values, &s->open.value_cap, s->open.value_count + group_room(s) + 1,
@@ -155,7 +168,7 @@ int pending_put(struct dtss_sched *s, struct dtss_time now, const char *name, co
 		return DTSS_E_NOMEM;
 	if (verdict > VERDICT_NO_RESULT)
 		pending_end(s, now, t, verdict);
-	else if (is_of_run)
+	else if (verdict_is_of_run(verdict))
 		pending_take_run(s, now, t);
 	else
 		return pending_take_items(s, now, t, data, len);

@@ -21,8 +21,11 @@ static int caps_is_resource(int rule)
 
 static const struct queue *caps_queue(const struct dtss_sched *s, const struct dtss_task_spec *spec)
 {
-	const struct queue *q = s->limits.policies ? queue_find(s, spec->queue ? spec->queue : "default") : NULL;
+	const struct queue *q;
 
+	if (!s->limits.policies)
+		return NULL;
+	q = queue_find(s, spec->queue ? spec->queue : "default");
 	return q && q->policy.set ? q : NULL;
 }
 
@@ -85,7 +88,7 @@ static void caps_write(struct sentence *out, int rule, int64_t value)
 {
 	static const char sizes[][8] = { " bytes", "K", "M", "G", "T" }, times[][4] = { "ms", "s", "m", "h", "d" };
 	static const uint64_t steps[] = { 1000, 60, 60, 24 };
-	const int is_size = rule == DTSS_QUEUE_DEFAULT_MEMORY, is_time = rule == DTSS_QUEUE_DEFAULT_TIMEOUT;
+	const char *suffix = "";
 	uint64_t n = (uint64_t)(value < 0 ? -value : value);
 	size_t unit = 0;
 
@@ -97,11 +100,18 @@ static void caps_write(struct sentence *out, int rule, int64_t value)
 		sentence_add(out, n == CAPS_ONE_CPU ? " CPU" : " CPUs");
 		return;
 	}
-	for (; (is_size || is_time) && unit < 4 && n % (is_size ? 1024 : steps[unit]) == 0; unit++)
-		n /= is_size ? 1024 : steps[unit];
+	if (rule == DTSS_QUEUE_DEFAULT_MEMORY) {
+		for (; unit < 4 && n % 1024 == 0; unit++)
+			n /= 1024;
+		suffix = sizes[unit];
+	} else if (rule == DTSS_QUEUE_DEFAULT_TIMEOUT) {
+		for (; unit < 4 && n % steps[unit] == 0; unit++)
+			n /= steps[unit];
+		suffix = times[unit];
+	}
 	sentence_add(out, value < 0 ? "-" : "");
 	sentence_number(out, n);
-	sentence_add(out, is_size ? sizes[unit] : is_time ? times[unit] : "");
+	sentence_add(out, suffix);
 }
 
 /* Returns NULL, or what was expected instead of the value. */

@@ -85,9 +85,13 @@ static void explain_holders(const struct dtss_sched *s, const struct limiter *g,
 		for (const struct task *t = w->live; t && named < most; t = t->tries->next_live) {
 			if (!limiter_held_by(g, t) || !explain_may_name(s, t))
 				continue;
-			sentence_add(out, named ? ", " : g->running == 1 ? "task " : "tasks ");
-			if (!named++)
+			if (named == 0) {
+				sentence_add(out, g->running == 1 ? "task " : "tasks ");
 				e->task.v = t->ready.id;
+			} else {
+				sentence_add(out, ", ");
+			}
+			named++;
 			sentence_number(out, t->ready.id);
 			sentence_add(out, dtss_task_state_terminal(t->state) ? " (stopping)" : "");
 		}
@@ -225,7 +229,8 @@ static int explain_lower_claim(const struct dtss_sched *s, const struct dtss_tas
 {
 	const struct limit_name name = { LIMIT_KEY, key, spec->owner ? spec->owner : "", NULL };
 	const struct limit *l = limit_find(s, &name);
-	const struct limiter *g = l ? &l->limiters[wanted.period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY] : NULL;
+	const enum limiter_kind kind = wanted.period_ms ? LIMITER_RATE : LIMITER_CONCURRENCY;
+	const struct limiter *g = l ? &l->limiters[kind] : NULL;
 	const struct claim *c = g && !limiter_overridden(g) ? g->claims : NULL;
 
 	/* Another burst, or another spelling of the same rate, does not count. */

@@ -93,9 +93,11 @@ static int limit_wanted(const struct limit *l, const struct dtss_limit_query *q)
 		return 0;
 	if (!l->configured && !l->limiters[LIMITER_CONCURRENCY].tasks && !l->limiters[LIMITER_RATE].tasks)
 		return 0;
-	return (!q->key || strcmp(l->name, q->key) == 0) &&
-	       (!q->owner || l->shared || strcmp(l->owner, q->owner) == 0) &&
-	       (!q->after_key || limit_compare(l, q->after_key, q->after_owner ? q->after_owner : "") > 0);
+	if (q->key && strcmp(l->name, q->key) != 0)
+		return 0;
+	if (q->owner && !l->shared && strcmp(l->owner, q->owner) != 0)
+		return 0;
+	return !q->after_key || limit_compare(l, q->after_key, q->after_owner ? q->after_owner : "") > 0;
 }
 
 /* Sorts the list and keeps at most `most` entries. Returns the last one that is kept. */
@@ -140,8 +142,10 @@ static struct dtss_limit_view limit_describe(const struct limit *l, struct dtss_
 	const struct limiter *slots = &l->limiters[LIMITER_CONCURRENCY], *rate = &l->limiters[LIMITER_RATE];
 	struct dtss_limit_view v = { .size = sizeof v, .key = l->name, .owner = l->owner[0] ? l->owner : NULL };
 
-	v.overridden = (limiter_overridden(slots) ? DTSS_SHARE_CONCURRENCY : 0) |
-		       (limiter_overridden(rate) ? DTSS_SHARE_RATE : 0);
+	if (limiter_overridden(slots))
+		v.overridden |= DTSS_SHARE_CONCURRENCY;
+	if (limiter_overridden(rate))
+		v.overridden |= DTSS_SHARE_RATE;
 	v.shared = l->shared;
 	/* An override is not in force if all tasks name the key as the other kind. */
 	if (slots->tasks || !rate->tasks)

@@ -26,13 +26,23 @@ struct limit *limit_find(const struct dtss_sched *s, const struct limit_name *na
 	return map_find(&s->limits.table, limit_hash(s, name), limit_equal, name);
 }
 
+static int limit_claimed_by_other(const struct limit *l, const char *owner)
+{
+	const int is_claimed = l->limiters[LIMITER_CONCURRENCY].claims || l->limiters[LIMITER_RATE].claims;
+
+	return is_claimed && strcmp(l->owner, owner ? owner : "") != 0;
+}
+
 int limit_has_other_owner(const struct dtss_sched *s, const char *key, const char *owner)
 {
 	const struct limit *root = limit_find(s, &(struct limit_name){ LIMIT_KEY, key, "", NULL });
 
-	for (const struct limit *l = root; l && !root->shared; l = l == root ? root->members : l->next_member)
-		if ((l->limiters[LIMITER_CONCURRENCY].claims || l->limiters[LIMITER_RATE].claims) &&
-		    strcmp(l->owner, owner ? owner : "") != 0)
+	if (!root || root->shared)
+		return 0;
+	if (limit_claimed_by_other(root, owner))
+		return 1;
+	for (const struct limit *m = root->members; m; m = m->next_member)
+		if (limit_claimed_by_other(m, owner))
 			return 1;
 	return 0;
 }

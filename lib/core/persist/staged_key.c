@@ -58,8 +58,9 @@ static int staged_key_duplicate(const void *item, const void *other)
 {
 	const struct key *a = item, *b = other;
 
-	return a != b && a->queue == b->queue && strcmp(a->text, b->text) == 0 && a->is_unique == b->is_unique &&
-	       (!a->is_unique || a->spec_hash == b->spec_hash);
+	if (a == b || a->queue != b->queue || strcmp(a->text, b->text) != 0)
+		return 0;
+	return a->is_unique == b->is_unique && (!a->is_unique || a->spec_hash == b->spec_hash);
 }
 
 /* Slots are visited in order and no key is read, so both tables are walked almost sequentially. */

@@ -287,9 +287,12 @@ int explain_avoid(const struct dtss_sched *s, struct dtss_time now, const struct
 			paused = paused->next_paused;
 		sentence_quoted(out, "the retry avoids paused workers, such as ", paused->name->text, ", and waits");
 	} else {
-		sentence_add(out, isolate_waits(s, t) ? "the task must run alone after repeated crashes" :
-				  decline_any(t)      ? "the task avoids the workers that have declined it" :
-							"the retry avoids the workers on which the task failed");
+		if (isolate_waits(s, t))
+			sentence_add(out, "the task must run alone after repeated crashes");
+		else if (decline_any(t))
+			sentence_add(out, "the task avoids the workers that have declined it");
+		else
+			sentence_add(out, "the retry avoids the workers on which the task failed");
 		sentence_add(out, ", and waits up to ");
 		sentence_span(out,
 			      t->tries->avoid_ns > now.mono_ns ? (t->tries->avoid_ns - now.mono_ns) / NS_PER_MS : 0);

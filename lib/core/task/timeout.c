@@ -80,7 +80,10 @@ static void timeout_apply(struct dtss_sched *s, struct dtss_time now, struct tas
 		const uint64_t longest_ms = timeout_longest_ms(t);
 
 		changed->granted_ms = timeout_granted_ms(t);
-		changed->longest_ms = longest_ms == 0 ? DTSS_NEVER : longest_ms > timeout_ms ? longest_ms : timeout_ms;
+		if (longest_ms == 0)
+			changed->longest_ms = DTSS_NEVER;
+		else
+			changed->longest_ms = longest_ms > timeout_ms ? longest_ms : timeout_ms;
 	}
 	changed->ms = timeout_ms;
 	batch_mark_task(s, t, MARK_TASK);
