@@ -54,8 +54,9 @@ static int schedules_uses(const struct dtss_schedule *def, const char *queue, co
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		const struct dtss_task_spec *task = &def->task[i];
 
-		if ((queue == NULL || strcmp(access_queue(task), queue) == 0) &&
-		    (user == NULL || user[0] == '\0' || (task->user != NULL && strcmp(task->user, user) == 0)))
+		if (queue != NULL && strcmp(access_queue(task), queue) != 0)
+			continue;
+		if (user == NULL || user[0] == '\0' || (task->user != NULL && strcmp(task->user, user) == 0))
 			return 1;
 	}
 	return 0;
@@ -138,6 +139,18 @@ static void schedules_pass_user(struct dtss_node *n, struct node_request *r, con
 			tasks[i].user = to->principal->users[0];
 }
 
+/* Returns the reason why the token cannot own a schedule, or NULL if it can. */
+static const char *schedules_owner_problem(const struct dtss_token *token, struct dtss_time now)
+{
+	if (token_is_dead(token, now))
+		return "is revoked or expired";
+	if (token->owner != NULL)
+		return "acts for another owner";
+	if (token->principal->role > DTSS_ROLE_SUBMITTER)
+		return "has another role";
+	return NULL;
+}
+
 /* The new owner gets the output of every run, so it needs the rights to create this schedule itself. */
 static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       struct dtss_schedule *def, const struct dtss_schedule *old, const char *name)
@@ -145,20 +158,18 @@ static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct
 	char expected[sizeof r->expected], given[49];
 	const struct dtss_token *token = NULL;
 	const int rc = token_get(n->sched, name, &r->keep, &token);
+	const char *problem;
 
 	if (rc < 0 && rc != DTSS_E_NOT_FOUND) {
 		node_answer(n, r, rc, 0);
 		return 1;
 	}
-	if (rc < 0 || token_is_dead(token, now) || token->principal->role > DTSS_ROLE_SUBMITTER ||
-	    token->owner != NULL) {
+	problem = rc < 0 ? "does not exist" : schedules_owner_problem(token, now);
+	if (problem != NULL) {
 		cut_text(given, sizeof given, name);
 		(void)snprintf(expected, sizeof expected,
 			       "the name of an active admin, operator or submitter token, but \"%s\" %s", given,
-			       rc < 0                    ? "does not exist" :
-			       token_is_dead(token, now) ? "is revoked or expired" :
-			       token->owner != NULL      ? "acts for another owner" :
-							   "has another role");
+			       problem);
 		node_answer_invalid(n, r, "owner", expected);
 		return 1;
 	}

@@ -175,8 +175,13 @@ int cell_map_decode(const void *data, size_t len, struct keep *k, struct cell_ma
 	const void *bytes = keep_bytes(k, data, len);
 	struct wire_in in;
 	uint32_t kind, flags;
-	int rc = k->failed ? DTSS_E_NOMEM : bytes == NULL ? DTSS_E_CORRUPT : wire_open(&in, bytes, len, &kind, &flags);
+	int rc;
 
+	if (k->failed)
+		return DTSS_E_NOMEM;
+	if (bytes == NULL)
+		return DTSS_E_CORRUPT;
+	rc = wire_open(&in, bytes, len, &kind, &flags);
 	if (rc < 0)
 		return rc;
 	if (kind != WIRE_CELL_MAP || flags != 0)

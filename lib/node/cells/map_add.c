@@ -77,21 +77,27 @@ void map_join(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 
 	if (rc == 0 || rc == DTSS_E_NOT_FOUND)
 		rc = cell_map_decode(request->copy, request->copy_len, &r->keep, &theirs);
-	problem = rc == 0 ? join_problem(n, joined ? &ours : NULL, &theirs, request->flags) : NULL;
-	is_ahead = rc == 0 && joined && map_is_ahead(&ours, &theirs, self);
-	if (rc == 0 && problem == NULL && !joined)
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return;
+	}
+	problem = join_problem(n, joined ? &ours : NULL, &theirs, request->flags);
+	if (problem != NULL) {
+		map_refuse(n, r, DTSS_E_CONFLICT, "it is cell %u, and %s", (unsigned)self, problem);
+		return;
+	}
+	is_ahead = joined && map_is_ahead(&ours, &theirs, self);
+	if (!joined)
 		rc = cell_map_put(n, now, &theirs);
-	if (rc == 0 && problem == NULL && n->map->is_copy)
+	if (rc == 0 && n->map->is_copy)
 		rc = cell_site_accept(n, now);
 	/* A cell that was removed or restored may have missed a new secret. */
-	if (rc == 0 && problem == NULL && joined && self != 0 && !is_ahead &&
+	if (rc == 0 && joined && self != 0 && !is_ahead &&
 	    memcmp(ours.secrets, theirs.secrets, sizeof ours.secrets) != 0) {
 		memcpy(ours.secrets, theirs.secrets, sizeof ours.secrets);
 		rc = cell_map_put(n, now, &ours);
 	}
-	if (problem != NULL)
-		map_refuse(n, r, DTSS_E_CONFLICT, "it is cell %u, and %s", (unsigned)self, problem);
-	else if (rc < 0)
+	if (rc < 0)
 		node_answer(n, r, rc, 0);
 	else
 		map_respond_status(n, r, NULL, is_ahead);

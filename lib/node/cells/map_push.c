@@ -219,12 +219,12 @@ int map_refuses_missing(struct dtss_node *n, struct node_request *r, const char 
 static void token_pushed(struct dtss_node *n, struct dtss_time now, struct node_request *r)
 {
 	const struct map_change *c = r->cell.route;
+	const char *done = NULL;
 
 	(void)now;
-	if (map_refuses_missing(n, r,
-				!c->revokes                   ? NULL :
-				c->result->answer.result == 0 ? "the token is revoked" :
-								"the name is unknown in cell 0"))
+	if (c->revokes)
+		done = c->result->answer.result == 0 ? "the token is revoked" : "the name is unknown in cell 0";
+	if (map_refuses_missing(n, r, done))
 		return;
 	r->answer.u = c->result->answer.u;
 	r->answer.problem = c->result->answer.problem;

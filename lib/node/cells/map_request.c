@@ -97,6 +97,11 @@ static int status_uses_queue(const struct plan *plan, const char *queue)
 	return 0;
 }
 
+static int status_has_keys(const struct dtss_node *n, const char *queue)
+{
+	return queue != NULL && (queue_has_keys(n->sched, queue) || place_claims_queue(n, queue));
+}
+
 static void status_view(struct dtss_node *n, const char *queue, struct dtss_cell_view *view)
 {
 	struct dtss_stats stats = { .size = sizeof stats };
@@ -112,8 +117,7 @@ static void status_view(struct dtss_node *n, const char *queue, struct dtss_cell
 					 .version = cell_map(n) != NULL ? cell_map(n)->version : 0,
 					 .unfinished = status_unfinished(n->sched, queue),
 					 .workers = stats.workers[DTSS_WORKER_ONLINE],
-					 .keys = queue != NULL &&
-						 (queue_has_keys(n->sched, queue) || place_claims_queue(n, queue)),
+					 .keys = status_has_keys(n, queue),
 					 .key_ttl_ms = config.key_ttl_ms };
 	memcpy(view->identity, n->store_info.identity, sizeof view->identity);
 	for (size_t i = 0; i < n->ops->schedules.count; i++)

@@ -39,9 +39,11 @@ static const char *peer_problem(const struct cell_peer *peer)
 		return why;
 	if (error == DTSS_E_NOT_LEADER)
 		return "no leader responds";
-	return error == 0             ? "no connection yet" :
-	       error == DTSS_E_CLOSED ? "the connection was closed" :
-					dtss_strerror(error);
+	if (error == DTSS_E_CLOSED)
+		return "the connection was closed";
+	if (error == 0)
+		return "no connection yet";
+	return dtss_strerror(error);
 }
 
 int cell_peer_has_new_secret(const struct dtss_node *n, uint32_t cell)

@@ -4,14 +4,20 @@
 
 /* Hands a DTSS_REQUEST_RELAY to the program that serves the node. */
 
+static int relay_allows_kind(const struct node_request *r, uint32_t kind)
+{
+	if (kind == RELAY_AWAIT || kind == RELAY_AWAIT_ANEW)
+		return r->sender.guest != NULL && r->principal == NULL;
+	return kind == RELAY_SERVER;
+}
+
 void node_op_relay(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		   const struct dtss_request *request)
 {
 	const uint32_t kind = request->u.relay.kind;
 
 	(void)now;
-	if (kind > RELAY_AWAIT_ANEW || (kind != RELAY_SERVER && (r->sender.guest == NULL || r->principal != NULL)) ||
-	    (request->u.relay.data == NULL && request->u.relay.len > 0)) {
+	if (!relay_allows_kind(r, kind) || (request->u.relay.data == NULL && request->u.relay.len > 0)) {
 		node_answer_invalid(n, r, "relay", "kind 0 and a pointer to the data");
 		return;
 	}

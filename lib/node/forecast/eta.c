@@ -103,8 +103,11 @@ static int64_t eta_remaining(const struct forecast *f, const struct forecast_tas
 
 	if (h->count < DTSS_ETA_SAMPLES_MIN)
 		return run == ETA_SHORT ? 0 : FORECAST_NEVER;
-	if (count == 0)
-		return run == ETA_SHORT ? 0 : run == ETA_TYPICAL ? elapsed_ns / 4 : elapsed_ns;
+	if (count == 0) { /* The attempt has outlasted every sample. */
+		if (run == ETA_SHORT)
+			return 0;
+		return run == ETA_TYPICAL ? elapsed_ns / 4 : elapsed_ns;
+	}
 	if (run != ETA_TYPICAL)
 		return h->samples[run == ETA_SHORT ? first + count / 10 : h->count - 1 - count / 10] - elapsed_ns;
 	if (t == f->target)

@@ -119,6 +119,12 @@ static void what_if_attempts(struct forecast *f, struct forecast_task *t, const 
 	}
 }
 
+static int what_if_may_have_been_delayed(const struct dtss_task_spec *spec, const struct record_links *links)
+{
+	return spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL ||
+	       links->snoozes != 0 || spec->after_run != NULL;
+}
+
 static int what_if_take(struct forecast *f, const struct dtss_task_view *view, const struct record_links *links)
 {
 	const struct dtss_task_spec *spec = view->spec;
@@ -128,8 +134,7 @@ static int what_if_take(struct forecast *f, const struct dtss_task_view *view, c
 	if ((view->created_ns >= w->result.until_ns && spec->array_of == 0) || (t = forecast_add(f, view)) == NULL)
 		return 0;
 	/* A task does not record when its hold, signal, debounce or snooze ended, so its start stands in for that time. */
-	if (spec->flags & DTSS_SPEC_HELD || links->hold != 0 || spec->awaits != NULL || spec->debounce != NULL ||
-	    links->snoozes != 0 || spec->after_run != NULL)
+	if (what_if_may_have_been_delayed(spec, links))
 		t->earliest_ns = view->attempt_count > 0 ? view->attempts[0].granted_ns : view->started_ns;
 	if (forecast_is_array(spec)) {
 		if (view->created_ns >= f->begin_ns && spec_array_origin(spec) == 0)
@@ -207,10 +212,14 @@ static void what_if_collect(struct forecast *f, uint32_t run)
 	what_if_utilisation(s, w->busy_us);
 	for (size_t i = 0; i < w->result.queue_count; i++) {
 		struct dtss_queue_waits *q = w->queues[i]->result;
+		const struct dtss_waits waits = what_if_waits(w->queues[i]);
 
-		*(run == WHAT_IF_RECORDED ? &q->recorded :
-		  run == WHAT_IF_BEFORE   ? &q->before :
-					    &q->after) = what_if_waits(w->queues[i]);
+		if (run == WHAT_IF_RECORDED)
+			q->recorded = waits;
+		else if (run == WHAT_IF_BEFORE)
+			q->before = waits;
+		else
+			q->after = waits;
 	}
 	w->first_ns = w->last_ns = 0;
 	w->busy_us = 0;

@@ -24,10 +24,20 @@ void access_wrong_role(char *ret, size_t cap, const struct dtss_principal *p, co
 void access_not_listed(char *ret, size_t cap, const struct dtss_principal *p, enum access_list list, const char *value)
 {
 	static const char *const verbs[] = { "use the queue", "run tasks as the user", "act as the worker" };
-	const char *const *allowed = list == ACCESS_QUEUES ? p->queues : list == ACCESS_USERS ? p->users : &p->name;
-	const size_t count = list == ACCESS_QUEUES ? p->queue_count : list == ACCESS_USERS ? p->user_count : 1;
+	const char *const *allowed;
+	size_t count;
 	char name[49], given[49];
 
+	if (list == ACCESS_QUEUES) {
+		allowed = p->queues;
+		count = p->queue_count;
+	} else if (list == ACCESS_USERS) {
+		allowed = p->users;
+		count = p->user_count;
+	} else {
+		allowed = &p->name;
+		count = 1;
+	}
 	cut_text(name, sizeof name, principal_client(p));
 	cut_text(given, sizeof given, value);
 	(void)snprintf(ret, cap, "\"%s\" may not %s \"%s\"; its token allows %s", name, verbs[list], given,

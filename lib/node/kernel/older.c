@@ -40,9 +40,19 @@ int node_older_assign(struct dtss_node *n, const char *peer, int local, const st
 	return 1;
 }
 
+/* Returns the first release that knows the schedule's own fields, regardless of the fields of its tasks. */
+static uint32_t older_schedule_release(const struct dtss_schedule *def)
+{
+	if (def->expect_ms != 0 || def->max_active_runs != 0)
+		return 5;
+	if (def->task_count > 0)
+		return 3;
+	return 2;
+}
+
 uint32_t node_older_drops(const struct node_request *r, const struct dtss_schedule *old)
 {
-	uint32_t release = old->expect_ms != 0 || old->max_active_runs != 0 ? 5 : old->task_count > 0 ? 3 : 2;
+	uint32_t release = older_schedule_release(old);
 
 	for (size_t i = 0; r->sender.older_release != 0 && i < plan_task_count(old); i++) {
 		struct dtss_task_spec task = old->task[i];

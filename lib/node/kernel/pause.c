@@ -25,10 +25,20 @@
 /* The types of node_engine_put() and node_engine_attach(). */
 typedef int pause_writer(struct dtss_node *n, struct dtss_time now, const char *name, const void *data, size_t len);
 
+static uint8_t pause_encode(uint32_t reasons)
+{
+	uint8_t stored = 0;
+
+	if (reasons & DTSS_PAUSE_OPERATOR)
+		stored |= PAUSE_OPERATOR;
+	if (reasons & DTSS_PAUSE_RESTORE)
+		stored |= PAUSE_RESTORE;
+	return stored;
+}
+
 static int pause_store(struct dtss_node *n, struct dtss_time now, uint32_t reasons, pause_writer *write)
 {
-	const uint8_t byte = (reasons & DTSS_PAUSE_OPERATOR ? PAUSE_OPERATOR : 0) |
-			     (reasons & DTSS_PAUSE_RESTORE ? PAUSE_RESTORE : 0);
+	const uint8_t byte = pause_encode(reasons);
 	int rc = 0;
 
 	if (reasons == n->pause.reasons)
@@ -49,8 +59,13 @@ static int pause_store(struct dtss_node *n, struct dtss_time now, uint32_t reaso
 static uint32_t pause_read(const struct dtss_sched *s)
 {
 	const uint32_t stored = pause_reasons(s);
+	uint32_t reasons = 0;
 
-	return (stored & PAUSE_OPERATOR ? DTSS_PAUSE_OPERATOR : 0) | (stored & PAUSE_RESTORE ? DTSS_PAUSE_RESTORE : 0);
+	if (stored & PAUSE_OPERATOR)
+		reasons |= DTSS_PAUSE_OPERATOR;
+	if (stored & PAUSE_RESTORE)
+		reasons |= DTSS_PAUSE_RESTORE;
+	return reasons;
 }
 
 /* An agent that never receives the response goes on calling, but it stops its attempts after a lease, as a silent one does. */

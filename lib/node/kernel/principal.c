@@ -27,11 +27,15 @@ int access_is_valid(const struct dtss_principal *p)
 {
 	struct dtss_principal known;
 
-	return p->size >= offsetof(struct dtss_principal, actor) && size_import(&known, sizeof known, p) == 0 &&
-	       p->role < DTSS_ROLE_END &&
-	       (known.actor == NULL || (access_is_name(known.actor, DTSS_OWNER_LEN_MAX) &&
-					(p->role == DTSS_ROLE_SUBMITTER || p->role == DTSS_ROLE_READER))) &&
-	       access_is_name(p->name, DTSS_OWNER_LEN_MAX) &&
+	if (p->size < offsetof(struct dtss_principal, actor) || size_import(&known, sizeof known, p) != 0)
+		return 0;
+	if (p->role >= DTSS_ROLE_END)
+		return 0;
+	if (known.actor != NULL && !access_is_name(known.actor, DTSS_OWNER_LEN_MAX))
+		return 0;
+	if (known.actor != NULL && p->role != DTSS_ROLE_SUBMITTER && p->role != DTSS_ROLE_READER)
+		return 0;
+	return access_is_name(p->name, DTSS_OWNER_LEN_MAX) &&
 	       access_are_names(p->queues, p->queue_count, DTSS_PRINCIPAL_QUEUES_MAX) &&
 	       access_are_names(p->users, p->user_count, DTSS_PRINCIPAL_USERS_MAX);
 }
@@ -73,8 +77,11 @@ int access_excludes(const struct dtss_principal *p, const char *owner)
 /* An admin or operator has every right, except that only an admin's own token can act as a worker. */
 static int access_manager_may(const struct dtss_principal *p, uint32_t right)
 {
-	return p == NULL || right == DTSS_RIGHT_READ || right == DTSS_RIGHT_CONTROL ||
-	       (right == DTSS_RIGHT_WORK && p->role == DTSS_ROLE_ADMIN && p->task.v == 0);
+	if (p == NULL)
+		return 1;
+	if (right == DTSS_RIGHT_WORK)
+		return p->role == DTSS_ROLE_ADMIN && p->task.v == 0;
+	return right == DTSS_RIGHT_READ || right == DTSS_RIGHT_CONTROL;
 }
 
 int access_owns(const struct dtss_principal *p, const struct dtss_task_spec *spec)

@@ -91,7 +91,9 @@ static int merge_recent_compare(const struct merge *m, struct merge_item a, stru
 	const int order = merge_group_is_idle(a) - merge_group_is_idle(b);
 
 	(void)m;
-	return order != 0 ? order : a.index < b.index ? -1 : 1;
+	if (order != 0)
+		return order;
+	return a.index < b.index ? -1 : 1;
 }
 
 static void merge_recent_done(struct dtss_node *n, struct dtss_time now, struct node_request *r)

@@ -169,21 +169,35 @@ static int merge_queue_differs(const struct dtss_queue_view *a, const struct dts
 	       memcmp(&a->policy, &b->policy, sizeof a->policy) != 0;
 }
 
+/* An override that is not in force is shown as 0. */
+static int merge_concurrency_differs(const struct dtss_limit_view *a, const struct dtss_limit_view *b)
+{
+	if (!(a->overridden & DTSS_SHARE_CONCURRENCY) || a->concurrency == 0 || b->concurrency == 0)
+		return 0;
+	return a->concurrency != b->concurrency;
+}
+
+/* Likewise, a rate that is not in force has a count of 0. */
+static int merge_rate_differs(const struct dtss_limit_view *a, const struct dtss_limit_view *b)
+{
+	if (!(a->overridden & DTSS_SHARE_RATE) || a->rate_count == 0 || b->rate_count == 0)
+		return 0;
+	return a->rate_count != b->rate_count || a->rate_period_ms != b->rate_period_ms ||
+	       a->rate_burst != b->rate_burst;
+}
+
 static int merge_limit_differs(const struct dtss_limit_view *a, const struct dtss_limit_view *b)
 {
 	const struct dtss_limit_view *one = a != NULL ? a : b;
 
+	if (one == NULL)
+		return 0;
 	/* An owner's key inherits the override for all owners, and is then listed only in the cells that have its tasks. */
 	if (a == NULL || b == NULL)
-		return one != NULL && (one->overridden != 0 || one->shared) &&
+		return (one->overridden != 0 || one->shared) &&
 		       (one->owner == NULL || one->waiting + one->running == 0);
-	/* An override that is not in force is shown as 0. */
-	return a->overridden != b->overridden || a->shared != b->shared ||
-	       ((a->overridden & DTSS_SHARE_CONCURRENCY) && a->concurrency != 0 && b->concurrency != 0 &&
-		a->concurrency != b->concurrency) ||
-	       ((a->overridden & DTSS_SHARE_RATE) && a->rate_count != 0 && b->rate_count != 0 &&
-		(a->rate_count != b->rate_count || a->rate_period_ms != b->rate_period_ms ||
-		 a->rate_burst != b->rate_burst));
+	return a->overridden != b->overridden || a->shared != b->shared || merge_concurrency_differs(a, b) ||
+	       merge_rate_differs(a, b);
 }
 
 /* The items from begin to end have one name. Returns a cell whose settings differ from those of the first cell, or 0. */

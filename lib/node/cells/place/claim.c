@@ -118,10 +118,12 @@ static void claim_checked(struct dtss_node *n, struct dtss_time now, struct node
 	size_t len;
 
 	(void)whole;
-	if (c == NULL || n->sched == NULL || n->cells == NULL || n->quiet ||
-	    (cell_set_has(&n->cells->members, cell) && !place_lookup_denies(&part->answer)) ||
-	    value_get(n->sched, c->name, &data, &len) != 0 || memcmp(data, c->bytes, CLAIM_NAMES) != 0)
+	if (c == NULL || n->sched == NULL || n->cells == NULL || n->quiet)
 		return;
+	if (cell_set_has(&n->cells->members, cell) && !place_lookup_denies(&part->answer))
+		return;
+	if (value_get(n->sched, c->name, &data, &len) != 0 || memcmp(data, c->bytes, CLAIM_NAMES) != 0)
+		return; /* The claim was removed or has changed meanwhile. */
 	c->bytes[CLAIM_CELLS + cell / 8] &= (uint8_t) ~(1U << cell % 8);
 	(void)wire_add64(c->bytes, 0); /* The next cell is due at once. */
 	if (claim_next(c, 0) == PLACE_NOWHERE && strcmp(n->cells->swept, c->name) == 0)

@@ -193,10 +193,13 @@ static int lookup_needs_names(const struct dtss_node *n, const struct place_plan
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct place_task *task = &plan->tasks[i];
 
-		if ((lookup_would_create(n, task, solved) || place_awaited(plan, i) != NULL) &&
-		    (lookup_lacks_name(plan, i) ||
-		     (place_group(&plan->specs[i]) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE) ||
-		     (place_worker(plan, i) != NULL && task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE)))
+		if (!lookup_would_create(n, task, solved) && place_awaited(plan, i) == NULL)
+			continue;
+		if (lookup_lacks_name(plan, i))
+			return 1;
+		if (place_group(&plan->specs[i]) != NULL && task->found[PLACE_ITS_GROUP] == PLACE_NOWHERE)
+			return 1;
+		if (place_worker(plan, i) != NULL && task->found[PLACE_ONLINE_WORKER] == PLACE_NOWHERE)
 			return 1;
 	}
 	return 0;

@@ -149,7 +149,10 @@ static void place_join(struct place_task *tasks, size_t a, size_t b)
 {
 	const uint32_t x = place_unit(tasks, a), y = place_unit(tasks, b);
 
-	tasks[x > y ? x : y].unit = x > y ? y : x;
+	if (x > y)
+		tasks[x].unit = y;
+	else
+		tasks[y].unit = x;
 }
 
 /* The table holds the first task of each group, plus 1. Returns the slot for a name. */
@@ -299,10 +302,13 @@ static int place_tie_task(struct place_plan *plan, size_t i)
 		    !place_tie(plan, i, (struct place_tie){ PLACE_TASK, (uint32_t)DTSS_TASK_CELL(id), NULL, id }))
 			return 0;
 	}
-	if (!place_tie_group(plan, i, spec->after_group, task->found[PLACE_AWAITED_GROUP]) ||
-	    !place_tie_group(plan, i, group, task->found[PLACE_ITS_GROUP]) ||
-	    (spec->singleton && !place_tie_name(plan, i, PLACE_SINGLETON, spec->name != NULL ? spec->name : "")) ||
-	    (spec->debounce != NULL && !place_tie_name(plan, i, PLACE_DEBOUNCE, spec->debounce)))
+	if (!place_tie_group(plan, i, spec->after_group, task->found[PLACE_AWAITED_GROUP]))
+		return 0;
+	if (!place_tie_group(plan, i, group, task->found[PLACE_ITS_GROUP]))
+		return 0;
+	if (spec->singleton && !place_tie_name(plan, i, PLACE_SINGLETON, spec->name != NULL ? spec->name : ""))
+		return 0;
+	if (spec->debounce != NULL && !place_tie_name(plan, i, PLACE_DEBOUNCE, spec->debounce))
 		return 0;
 	return worker == NULL || place_tie_worker(plan, i, worker);
 }

@@ -263,8 +263,9 @@ static int place_is_plainly_here(const struct dtss_node *n, const struct node_re
 	const struct cell_placement *placement = cell_map_placement(cell_map(n), spec->queue);
 	struct cell_set cells;
 
-	if (spec->after_count > 0 || spec->after_group != NULL || spec->singleton || spec->debounce != NULL ||
-	    (spec->label_count > 0 && spec->labels == NULL) || spec->label_count > DTSS_LABELS_MAX)
+	if (spec->after_count > 0 || spec->after_group != NULL || spec->singleton || spec->debounce != NULL)
+		return 0;
+	if ((spec->label_count > 0 && spec->labels == NULL) || spec->label_count > DTSS_LABELS_MAX)
 		return 0;
 	for (size_t i = 0; i < spec->label_count; i++)
 		if (spec->labels[i].name == NULL || strcmp(spec->labels[i].name, DTSS_LABEL_GROUP) == 0)
@@ -286,11 +287,14 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 
 	if (specs == NULL || request->u.submit.count > DTSS_SUBMIT_MANY_MAX)
 		return 0; /* The request is rejected as without cells. */
-	for (size_t i = 0; i < request->u.submit.count; i++)
-		if (specs->size != sizeof *specs || cell_is_lookup(r) || place_has_own_once(r) ||
-		    !place_is_plainly_here(n, r, &specs[i]) ||
-		    (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0)))
+	for (size_t i = 0; i < request->u.submit.count; i++) {
+		if (specs->size != sizeof *specs || cell_is_lookup(r) || place_has_own_once(r))
 			return 1;
+		if (!place_is_plainly_here(n, r, &specs[i]))
+			return 1;
+		if (has_default && (specs[i].queue == NULL || strcmp(specs[i].queue, "default") == 0))
+			return 1;
+	}
 	return 0;
 }
 

@@ -61,6 +61,11 @@ static int skew_in_majority(const struct dtss_cluster *view, const struct dtss_m
 	return dtss_cluster_skew(view, m, &seconds) && skew_size(seconds) <= DTSS_CLOCK_SKEW_S_MAX;
 }
 
+static int skew_can_resign(const struct dtss_node *n)
+{
+	return n->state == DTSS_NODE_LEADING && !n->leaving && node_grace_has_standby(n) && node_grace_settled(n);
+}
+
 /* Without a majority the last verdict stands, so that two survivors of three members still know which clock is wrong. */
 void node_skew_check(struct dtss_node *n, struct dtss_time now)
 {
@@ -76,8 +81,7 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now)
 	if (has_majority)
 		k->wrong = !skew_in_majority(&c->view, c->self);
 	k->vacant = has_leader ? 0 : k->vacant + 1;
-	if (((has_majority && k->wrong) || node_storage_elsewhere(c, 1)) && n->state == DTSS_NODE_LEADING &&
-	    !n->leaving && node_grace_has_standby(n) && node_grace_settled(n))
+	if (((has_majority && k->wrong) || node_storage_elsewhere(c, 1)) && skew_can_resign(n))
 		k->outvoted++;
 	else
 		k->outvoted = 0;

@@ -15,10 +15,12 @@
 uint32_t node_storage_release(struct dtss_node *n)
 {
 	struct node_cluster *c = n->cluster;
-	const struct dtss_sched *s = n->sched != NULL ? n->sched : c->standby.loaded ? c->standby.sched : NULL;
+	const struct dtss_sched *s = n->sched;
 	const void *data;
 	size_t len;
 
+	if (s == NULL && c->standby.loaded)
+		s = c->standby.sched;
 	if (s != NULL)
 		c->storage.is_gate_open = value_get(s, RECORD_VALUE_RELEASE_5, &data, &len) == 0;
 	return DTSS_RELEASE | (c->storage.is_here && c->storage.is_gate_open ? STORAGE_FEATURE : 0);

@@ -117,8 +117,11 @@ const char *names_worker(struct dtss_node *n, uint64_t number, struct keep *copy
 	const struct names_worker key = { number, NULL };
 	const struct names_worker *found =
 		c->worker_count > 0 ? bsearch(&key, c->workers, c->worker_count, sizeof key, names_compare) : NULL;
-	const char *name = found == NULL ? NULL : copy != NULL ? keep_string(copy, found->name) : found->name;
+	const char *name;
 
+	if (found == NULL)
+		return "";
+	name = copy != NULL ? keep_string(copy, found->name) : found->name;
 	return name != NULL ? name : "";
 }
 

@@ -150,8 +150,11 @@ int after_run_includes(const struct dtss_node *n, const struct run_window *windo
 	struct window_clock task = { run->scheduled_ns, NULL, window->former_s }, own = { 0 };
 	int64_t ns;
 
-	if (window->clock == WINDOW_INSTANTS || one == NULL || (has_instant && times.first_ns == times.last_ns) ||
-	    run->local_time == NULL || !window_parse(&own, run->local_time))
+	if (window->clock == WINDOW_INSTANTS || one == NULL)
+		return has_instant;
+	if (has_instant && times.first_ns == times.last_ns)
+		return 1;
+	if (run->local_time == NULL || !window_parse(&own, run->local_time))
 		return has_instant;
 	if (window->clock == WINDOW_IN_ZONE)
 		task.zone = schedule_timetable(one).zone;

@@ -88,10 +88,13 @@ static int removal_is_pruning(const struct node_request *r)
 /* The retry of a group repeats only its unsuccessful tasks, so such a task keeps the succeeded ones. */
 static int removal_waits_for_retry(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
-	return OP_REMOVE(r).expiry != NULL &&
-	       (OP_REMOVE(r).expiry->reason == EXPIRY_AGE || (removal_is_pruning(r) && n->ops->prune.keeps_failures)) &&
-	       OP_REMOVE(r).removal->group != NULL && OP_REMOVE(r).removal->state == DTSS_TASK_SUCCEEDED &&
-	       removal_group_may_keep(n, now, r);
+	const struct node_removal *m = OP_REMOVE(r).removal;
+
+	if (OP_REMOVE(r).expiry == NULL || m->group == NULL || m->state != DTSS_TASK_SUCCEEDED)
+		return 0;
+	if (OP_REMOVE(r).expiry->reason == EXPIRY_AGE || (removal_is_pruning(r) && n->ops->prune.keeps_failures))
+		return removal_group_may_keep(n, now, r);
+	return 0;
 }
 
 static void removal_name(struct node_removal *m, uint64_t id)
@@ -238,6 +241,16 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 	}
 }
 
+/* Returns 1 if a limit on the number of tasks must spare a succeeded index, because its array has not succeeded. */
+static int removal_limit_spares_index(const struct dtss_node *n, const struct node_request *r, uint32_t array_state)
+{
+	if (OP_REMOVE(r).expiry->reason != EXPIRY_LIMIT)
+		return 0;
+	if (OP_REMOVE(r).expiry->rule == 0 && !n->ops->prune.keeps_failures)
+		return 0;
+	return OP_REMOVE(r).removal->state == DTSS_TASK_SUCCEEDED && array_state != DTSS_TASK_SUCCEEDED;
+}
+
 /* Returns 1 if it has declined the removal. r->task is the latest try of the array; found is NULL if the store lacks it. */
 static int removal_array_keeps(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct node_found *found)
@@ -250,12 +263,14 @@ static int removal_array_keeps(struct dtss_node *n, struct dtss_time now, struct
 	struct record_links links;
 	const int is_live = retry_links(n->sched, r->task, &links) ||
 			    (found != NULL && !dtss_task_state_terminal(found->view->state));
-	const int64_t ended_ns = is_live ? now.wall_ns : found != NULL ? found->view->finished_ns : INT64_MIN;
+	int64_t ended_ns = INT64_MIN;
 
+	if (is_live)
+		ended_ns = now.wall_ns;
+	else if (found != NULL)
+		ended_ns = found->view->finished_ns;
 	OP_REMOVE(r).removal->array = r->task;
-	if (!is_live && OP_REMOVE(r).expiry->reason == EXPIRY_LIMIT &&
-	    (OP_REMOVE(r).expiry->rule != 0 || n->ops->prune.keeps_failures) && m->state == DTSS_TASK_SUCCEEDED &&
-	    state != DTSS_TASK_SUCCEEDED) {
+	if (!is_live && removal_limit_spares_index(n, r, state)) {
 		OP_REMOVE(r).expiry->is_kept = 1; /* This may last for weeks, so it does not hasten the next pass. */
 		node_answer(n, r, 0, 0);
 		return 1;

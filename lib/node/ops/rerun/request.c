@@ -161,9 +161,11 @@ static int runs_cancel(struct dtss_node *n, struct dtss_time now, const struct n
 		    (rc = dtss_sched_task_get(n->sched, (dtss_task_id){ spot.id }, &view)) < 0)
 			continue;
 		max--;
-		if (view.spec->array_of != 0 || !access_same_owner(view.spec, one->plan.def.task) ||
-		    (spares_finals && group_is_final(view.spec)) ||
-		    (q->group == NULL && workflow_run_of_label(view.spec) != 0))
+		if (view.spec->array_of != 0 || !access_same_owner(view.spec, one->plan.def.task))
+			continue;
+		if (spares_finals && group_is_final(view.spec))
+			continue;
+		if (q->group == NULL && workflow_run_of_label(view.spec) != 0)
 			continue;
 		rc = node_engine_cancel(n, now, view.id, NULL);
 		count++;
@@ -225,8 +227,12 @@ static void runs_stop_backfill(struct dtss_node *n, struct dtss_time now, struct
 	const struct node_schedule *one = schedule_find(n, stop->schedule, &(size_t){ 0 });
 	const int is_visible = one != NULL &&
 			       dtss_principal_may_schedule(r->principal, DTSS_RIGHT_READ, &one->plan.def);
-	const int rc = n->quiet ? DTSS_E_NOSPC : is_visible ? runs_stop_slice(n, now, stop, one) : 0;
+	int rc = 0;
 
+	if (n->quiet)
+		rc = DTSS_E_NOSPC;
+	else if (is_visible)
+		rc = runs_stop_slice(n, now, stop, one);
 	r->seq = node_engine_seq(n);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
@@ -245,6 +251,18 @@ static int runs_is_name(const char *name)
 	return name == NULL || (name[0] != '\0' && strlen(name) <= DTSS_NAME_LEN_MAX);
 }
 
+static uint32_t runs_allowed_flags(uint32_t op)
+{
+	switch (op) {
+	case DTSS_RUNS_RERUN:
+		return RUNS_RERUN_FLAGS;
+	case DTSS_RUNS_LIST:
+		return DTSS_RERUN_STALE;
+	default:
+		return 0;
+	}
+}
+
 /* Returns the member that does not fit the operation, or NULL. */
 static const char *runs_misfit(const struct node_request *r, const struct dtss_run_request *q)
 {
@@ -257,7 +275,7 @@ static const char *runs_misfit(const struct node_request *r, const struct dtss_r
 		return "name";
 	if (!runs_is_name(q->schedule) || (q->op != DTSS_RUNS_LIST && (q->name == NULL) == (q->schedule == NULL)))
 		return "schedule";
-	if (q->flags & ~(is_rerun ? RUNS_RERUN_FLAGS : q->op == DTSS_RUNS_LIST ? DTSS_RERUN_STALE : 0U))
+	if (q->flags & ~runs_allowed_flags(q->op))
 		return "flags";
 	if (q->allow & ~(is_rerun ? WARNINGS_KNOWN : 0))
 		return "allow";

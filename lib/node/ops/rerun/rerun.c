@@ -38,8 +38,10 @@ static struct dtss_task_spec rerun_resolve(struct keep *k, const struct rerun_pl
 
 		if (view != NULL) {
 			after[i] = rerun_after(view, keep_links(view));
-			after[i].outcome |= (view->state != DTSS_TASK_SUCCEEDED ? SPEC_OUTCOME_SAME_GROUP : 0) |
-					    (view->spec->artifact_count > 0 ? SPEC_OUTCOME_ARTIFACTS : 0);
+			if (view->state != DTSS_TASK_SUCCEEDED)
+				after[i].outcome |= SPEC_OUTCOME_SAME_GROUP;
+			if (view->spec->artifact_count > 0)
+				after[i].outcome |= SPEC_OUTCOME_ARTIFACTS;
 		} else if (dependency != NULL) {
 			after[i].task.v = DTSS_TASK_SIBLING + base + dependency->position - 1;
 		}
@@ -56,10 +58,12 @@ static void rerun_blame(struct dtss_node *n, struct dtss_time now, const struct 
 	(void)retry_links(n->sched, id, &links);
 	for (size_t i = 0; links.culprit != 0 && i < task->spec.after_count; i++) {
 		const struct dtss_task_view *view = rerun_kept_try(plan, &task->spec.after[i]);
-		const dtss_task_id cause = { view != NULL         ? keep_links(view)->culprit :
-					     task->causes != NULL ? task->causes[i] :
-								    0 };
+		dtss_task_id cause = { 0 };
 
+		if (view != NULL)
+			cause.v = keep_links(view)->culprit;
+		else if (task->causes != NULL)
+			cause.v = task->causes[i];
 		if (spec->after[i].task.v == links.culprit && cause.v != 0)
 			(void)node_engine_blame(n, now, id, &(struct node_bytes){ NULL, 0 }, cause);
 	}
@@ -77,12 +81,20 @@ static int rerun_replace_indices(struct dtss_node *n, struct dtss_time now, cons
 	return node_array_replaced(n, now, origin != 0 ? origin : old->id.v, far->next, id, 1);
 }
 
+static int rerun_retry_flags(const struct rerun_task *task)
+{
+	int flags = RETRY_HOLDS;
+
+	if (task->reevaluates)
+		flags |= RETRY_REEVALUATES;
+	flags |= task->is_dropped ? RETRY_SKIPS : RETRY_FOLLOW_SKIPPED;
+	return flags;
+}
+
 static int rerun_create_task(struct dtss_node *n, struct dtss_time now, const struct rerun_plan *plan,
 			     const struct rerun_task *task, const struct dtss_task_spec *spec, dtss_task_id *ret_id)
 {
-	struct retry_from from = { .spec = spec,
-				   .follows = RETRY_HOLDS | (task->reevaluates ? RETRY_REEVALUATES : 0) |
-					      (task->is_dropped ? RETRY_SKIPS : RETRY_FOLLOW_SKIPPED) };
+	struct retry_from from = { .spec = spec, .follows = rerun_retry_flags(task) };
 	struct group_state group;
 	uint8_t known;
 	int rc;
@@ -393,6 +405,7 @@ static void rerun_reduced(struct dtss_node *n, struct dtss_time now, struct node
 static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, const struct rerun_plan *plan)
 {
 	const char *changed = NULL;
+	const char *text;
 
 	if (plan->read->history->behind != NULL) {
 		(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run,
@@ -403,17 +416,15 @@ static void rerun_refuse_empty(struct dtss_node *n, struct node_request *r, cons
 		return;
 	}
 	for (size_t i = 0; i < plan->count && changed == NULL; i++)
-		changed = rerun_leaves_alone(&plan->tasks[i]) || plan->tasks[i].has_new_script ?
-				  plan->tasks[i].spec.name :
-				  NULL;
-	(void)rerun_refuse(
-		n, r, DTSS_E_STATE, &plan->run,
-		r->runs.rerun->query.flags & DTSS_RERUN_STALE ?
-			"has no stale task" :
-		changed != NULL ?
-			"has no failed, cancelled or stale task; TASK has changed, but is left alone unless you name it with --task" :
-			"has no failed, cancelled or stale task",
-		changed);
+		if (rerun_leaves_alone(&plan->tasks[i]) || plan->tasks[i].has_new_script)
+			changed = plan->tasks[i].spec.name;
+	if (r->runs.rerun->query.flags & DTSS_RERUN_STALE)
+		text = "has no stale task";
+	else if (changed != NULL)
+		text = "has no failed, cancelled or stale task; TASK has changed, but is left alone unless you name it with --task";
+	else
+		text = "has no failed, cancelled or stale task";
+	(void)rerun_refuse(n, r, DTSS_E_STATE, &plan->run, text, changed);
 }
 
 /* Returns 1 for a run that needs no repair, or is stale but has lost its tasks. The response names the latter. */

@@ -77,7 +77,9 @@ static int match_dependencies(const struct rerun_plan *plan, const struct rerun_
 
 static const char *match_condition(const struct dtss_task_spec *spec)
 {
-	return spec_has_text(spec->run_if) ? spec->run_if : spec->run_unless != NULL ? spec->run_unless : "";
+	if (spec_has_text(spec->run_if))
+		return spec->run_if;
+	return spec->run_unless != NULL ? spec->run_unless : "";
 }
 
 int rerun_condition_reads(const struct dtss_task_spec *spec, const char *variable)
@@ -177,6 +179,18 @@ static void match_variables(struct rerun_task *task, const struct dtss_task_spec
 	}
 }
 
+/* Returns the word that the report uses for a changed field of a specification. */
+static const char *match_change_name(const char *field)
+{
+	if (strcmp(field, "argv") == 0)
+		return "command";
+	if (strcmp(field, "env") == 0)
+		return "environment";
+	if (strcmp(field, "uploads") == 0)
+		return "upload";
+	return "definition";
+}
+
 void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_task *task)
 {
 	const struct dtss_task_spec old = match_essence(k, *task->past->base->view->spec),
@@ -195,10 +209,7 @@ void rerun_compare(struct keep *k, const struct rerun_plan *plan, struct rerun_t
 	if (task->is_edited || task->is_rewired)
 		task->change = task->is_edited ? "condition" : "list of dependencies";
 	else if (dtss_spec_diff(&old, &now, DTSS_DIFF_KEY, &first, 1) > 0)
-		task->change = strcmp(first.field, "argv") == 0    ? "command" :
-			       strcmp(first.field, "env") == 0     ? "environment" :
-			       strcmp(first.field, "uploads") == 0 ? "upload" :
-								     "definition";
+		task->change = match_change_name(first.field);
 }
 
 /* ---- identity ---- */

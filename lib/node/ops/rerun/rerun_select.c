@@ -20,7 +20,9 @@ enum select_mark {
 /* Failure handlers wait for the ordinary tasks, and the other final tasks wait for both. */
 static int plan_rank(const struct rerun_task *task)
 {
-	return !group_is_final(&task->spec) ? 0 : task->spec.on_failure ? 1 : 2;
+	if (!group_is_final(&task->spec))
+		return 0;
+	return task->spec.on_failure ? 1 : 2;
 }
 
 /* Returns 1 if the task was not selected before. The first reason stays. */
@@ -130,8 +132,9 @@ static void select_spread(const struct rerun_plan *plan, uint8_t mark)
 						  *to = mark == SELECT_OWN ? task : dependency;
 				const uint32_t when = spec_when(&task->spec, i);
 
-				if (dependency == NULL || !(from->marks & mark) || to->marks != 0 ||
-				    (mark != SELECT_UPSTREAM && (when == DTSS_AFTER_JOIN || when == DTSS_AFTER_ANY)))
+				if (dependency == NULL || !(from->marks & mark) || to->marks != 0)
+					continue;
+				if (mark != SELECT_UPSTREAM && (when == DTSS_AFTER_JOIN || when == DTSS_AFTER_ANY))
 					continue;
 				to->marks = mark;
 				more = 1;
@@ -194,6 +197,13 @@ static int select_is_doubtful(const struct rerun_task *task)
 	       !(keep_links(task->latest->view)->flow & (FLOW_LEFT | FLOW_UNJOINED));
 }
 
+/* Returns 1 if an ordinary task runs again with an unchanged condition that has passed before. */
+static int select_repeats_passed_condition(const struct rerun_task *task)
+{
+	return task->is_selected && !task->is_dropped && !task->is_edited && !group_is_final(&task->spec) &&
+	       select_has_passed(task);
+}
+
 /*
  * An unchanged condition that has passed may be wrong to keep, since it may read what has changed. It may also be wrong to
  * evaluate, since it may mistake partial output for finished work. A repair keeps a mere test for a file, such as
@@ -209,8 +219,7 @@ static int select_protect(struct dtss_node *n, struct node_request *r, const str
 	const int stays_out = query->flags & DTSS_RERUN_FAILED && select_is_doubtful(task);
 	char text[DTSS_WARNING_LEN_MAX + 1], name[65];
 
-	if (!stays_out && (!task->is_selected || task->is_dropped || task->is_edited || group_is_final(&task->spec) ||
-			   !select_has_passed(task)))
+	if (!stays_out && !select_repeats_passed_condition(task))
 		return 0;
 	cut_text(name, sizeof name, task->spec.name);
 	if (!task->reevaluates) {
@@ -255,8 +264,11 @@ static int select_branches(const struct rerun_plan *plan, struct rerun_task *tas
 	struct rerun_task *first = plan->tasks;
 	int more = 0;
 
-	if (task->has_branches || task->is_dropped || (!spec_has_condition(&task->spec) && !task->is_edited) ||
-	    (!task->reevaluates && select_has_passed(task)))
+	if (task->has_branches || task->is_dropped)
+		return 0;
+	if (!spec_has_condition(&task->spec) && !task->is_edited)
+		return 0;
+	if (!task->reevaluates && select_has_passed(task))
 		return 0;
 	task->has_branches = 1;
 	while (!select_is_open(plan, task, first)) /* The search is costly, and every task may have a condition. */

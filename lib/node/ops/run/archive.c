@@ -64,11 +64,16 @@ int run_archive(struct dtss_node *n, struct dtss_time now, const struct node_run
 		rc = run_archive_success(n, now, &record.run, 1);
 	for (size_t i = record.run.schedule == NULL; rc == 0 && i < sizeof indexes / sizeof indexes[0]; i++) {
 		const int is_whole = indexes[i] == RUN_BY_NAME;
+		const void *value = entry->is_deleted ? NULL : bytes;
+		size_t len;
 
 		record.run.parameter_count = is_whole ? entry->record.run.parameter_count : 0;
 		run_key(key, indexes[i], is_whole ? record.run.name : index, record.run.scheduled_ns, record.run.id);
-		rc = (is_whole ? node_engine_put : node_engine_attach)(n, now, key, entry->is_deleted ? NULL : bytes,
-								       run_record_encode(&record, bytes, cap));
+		len = run_record_encode(&record, bytes, cap);
+		if (is_whole)
+			rc = node_engine_put(n, now, key, value, len);
+		else
+			rc = node_engine_attach(n, now, key, value, len);
 	}
 	n->mem.release(n->mem.ctx, bytes, cap);
 	return rc;
@@ -167,7 +172,9 @@ int run_has_task_in_engine(const struct dtss_node *n, const char *name)
 	struct dtss_task_view view;
 	const int rc = dtss_sched_task_next(n->sched, &filter, &view);
 
-	return rc == DTSS_E_NOT_FOUND ? 0 : rc < 0 ? rc : 1;
+	if (rc == DTSS_E_NOT_FOUND)
+		return 0;
+	return rc < 0 ? rc : 1;
 }
 
 /* An array can have a million indices, so the search continues after its block of IDs. */

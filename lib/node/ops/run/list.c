@@ -19,13 +19,18 @@ static uint32_t run_list_scan_limit(const struct node_request *r)
 		       l->query.limit + 1;
 }
 
+static enum run_index run_list_index(const struct dtss_run_request *q)
+{
+	if (q->op == RUN_LIST_SUCCESSES)
+		return RUN_BY_SUCCESS;
+	return q->schedule != NULL ? RUN_BY_SCHEDULE : RUN_BY_TIME;
+}
+
 static void run_list_scan(struct dtss_node *n, struct node_request *r)
 {
 	const struct run_list *l = r->runs.list;
 	const struct dtss_run_request *q = &l->query;
-	const enum run_index index = q->op == RUN_LIST_SUCCESSES ? RUN_BY_SUCCESS :
-				     q->schedule != NULL         ? RUN_BY_SCHEDULE :
-								   RUN_BY_TIME;
+	const enum run_index index = run_list_index(q);
 	const int64_t to_ns = q->to_ns != 0 ? q->to_ns : INT64_MAX;
 	const char *name = schedule_name_index(n, q->schedule, UINT64_MAX);
 	char from[RUN_KEY_MAX], to[RUN_KEY_MAX];
@@ -36,6 +41,13 @@ static void run_list_scan(struct dtss_node *n, struct node_request *r)
 	else
 		run_key(to, index, name, to_ns, 0);
 	run_scan(n, r, &(struct dtss_scan){ from, to, run_list_scan_limit(r), DTSS_ORDER_NEWEST }, run_list_resume);
+}
+
+static int run_list_has_wanted_state(const struct dtss_run_request *q, const struct dtss_run *run)
+{
+	if (q->flags & DTSS_RERUN_STALE && !(run->flags & RUN_MAY_BE_STALE))
+		return 0;
+	return q->states == 0 || q->states >> run->state & 1;
 }
 
 /* Returns 1 if the run belongs on the next page. */
@@ -49,8 +61,7 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 
 	if (l->query.op != RUN_LIST_SUCCESSES)
 		run_refresh(n, run);
-	is_wanted = !is_superseded && (!(l->query.flags & DTSS_RERUN_STALE) || run->flags & RUN_MAY_BE_STALE) &&
-		    (l->query.states == 0 || l->query.states >> run->state & 1) && is_own;
+	is_wanted = is_own && !is_superseded && run_list_has_wanted_state(&l->query, run);
 	if (is_wanted && l->visit != NULL) {
 		l->visit(r, run);
 	} else if (is_wanted && run_is_visible(r->principal, run)) {

@@ -58,15 +58,30 @@ static int repair_refuse_index(struct dtss_node *n, struct node_request *r)
 	return 1;
 }
 
+/* Returns 1 if the task may have an older definition than the schedule of its run has now. */
+static int repair_keeps_old_definition(const struct dtss_node *n, const struct dtss_run *run,
+				       const struct dtss_task_spec *spec)
+{
+	const struct node_schedule *one = run->schedule != NULL ? schedule_find(n, run->schedule, &(size_t){ 0 }) :
+								  NULL;
+	const char *try = slot_label(spec, DTSS_LABEL_TRY);
+	char latest[16];
+
+	if (one == NULL || one->plan.def.task_count == 0 || run->version == 0 ||
+	    !access_same_owner(one->plan.def.task, spec))
+		return 0;
+	if (run->version != workflow_version(one))
+		return 1;
+	/* In a run that mixes versions, only the tasks of the latest try are known to be current. */
+	(void)snprintf(latest, sizeof latest, "%lu", (unsigned long)run->tries);
+	return run->flags & DTSS_RUN_MIXED && (try == NULL || strcmp(try, latest) != 0);
+}
+
 /* Unlike a rerun, a retry or mark keeps definitions and finished waits. h may be NULL. Returns as node_warn() does. */
 static int repair_warn(struct dtss_node *n, struct node_request *r, const struct dtss_run *run,
 		       const struct run_history *h)
 {
-	const struct node_schedule *one = run->schedule != NULL ? schedule_find(n, run->schedule, &(size_t){ 0 }) :
-								  NULL;
 	const struct dtss_task_spec lenient = { .size = sizeof lenient, .allow = r->deps.specs->allow };
-	const char *try = slot_label(r->deps.specs, DTSS_LABEL_TRY);
-	char latest[16];
 
 	if (OP_RETRY(r).cause != NODE_RETRY_REQUESTED || r->warnings != NULL || r->keep.failed)
 		return 0;
@@ -77,11 +92,7 @@ static int repair_warn(struct dtss_node *n, struct node_request *r, const struct
 			    "a run that this run has waited for is active again or has failed since, so its output may be "
 			    "partial; a retry or mark does not wait for it, but dtss rerun does"))
 			return 1;
-	(void)snprintf(latest, sizeof latest, "%lu", (unsigned long)run->tries);
-	return one != NULL && one->plan.def.task_count > 0 && run->version != 0 &&
-	       access_same_owner(one->plan.def.task, r->deps.specs) &&
-	       (run->version != workflow_version(one) ||
-		(run->flags & DTSS_RUN_MIXED && (try == NULL || strcmp(try, latest) != 0))) &&
+	return repair_keeps_old_definition(n, run, r->deps.specs) &&
 	       node_warn(n, r, &lenient, 0, DTSS_WARNING_OLD_DEFINITION,
 			 "the schedule has changed, but after a retry or mark, the task and its dependents keep the "
 			 "definitions of their last tries; use dtss rerun --latest --task for the current ones");

@@ -63,8 +63,10 @@ static void tries_add(struct run_history *h, struct run_try *try)
 	const struct dtss_task_view *view = try->view;
 	const uint64_t first = keep_links(view)->first != 0 ? keep_links(view)->first : view->retry_of.v;
 	const uint64_t array = view->spec->array_of;
-	struct run_task *task = first != 0 ? run_history_find(h, array != 0 ? array : first) : NULL;
+	struct run_task *task = NULL;
 
+	if (first != 0)
+		task = run_history_find(h, array != 0 ? array : first);
 	if (array == 0) {
 		if (task != NULL) {
 			tries_extend(task, try);
@@ -90,10 +92,13 @@ int run_task_has_inputs(const struct run_task *task)
 {
 	const struct dtss_task_view *view = task->latest->view;
 
-	return dtss_task_state_terminal(view->state) && !tries_is_marked(view) &&
-	       slot_label(view->spec, DTSS_LABEL_DROPPED) == NULL &&
-	       (view->state != DTSS_TASK_SKIPPED || flow_is_left_out(view->state, view->cause) ||
-		(view->spec->array != NULL && task->latest != task->basis));
+	if (!dtss_task_state_terminal(view->state) || tries_is_marked(view))
+		return 0;
+	if (slot_label(view->spec, DTSS_LABEL_DROPPED) != NULL)
+		return 0;
+	if (view->state != DTSS_TASK_SKIPPED || flow_is_left_out(view->state, view->cause))
+		return 1;
+	return view->spec->array != NULL && task->latest != task->basis;
 }
 
 /* A continuation only counts the retries of indices. The mark of a waiting task only says why that task has succeeded. */

@@ -178,8 +178,10 @@ int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_requ
 			OP_SUBMIT(r).outcome_at = OP_SUBMIT(r).warn_at = i;
 			return -1;
 		}
-		if ((id == 0 && submit_warn_limits(n, r, &spec, i)) || submit_warn_unique(n, r, &spec, i) ||
-		    submit_warn_forgotten(n, r, &spec, i) || submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
+		if (id == 0 && submit_warn_limits(n, r, &spec, i))
+			return 1;
+		if (submit_warn_unique(n, r, &spec, i) || submit_warn_forgotten(n, r, &spec, i) ||
+		    submit_warn_unkeyed(n, r, specs, count, &spec, i) ||
 		    submit_warn_debounced(n, r, specs, count, &spec, i) || submit_warn_merged(n, now, r, &spec, i))
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)

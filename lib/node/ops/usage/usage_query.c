@@ -66,15 +66,22 @@ static int usage_is_visible(const struct dtss_principal *p, const struct dtss_us
 	return dtss_principal_may_queue(p, DTSS_RIGHT_READ, part->queue) && !access_excludes(p, part->owner);
 }
 
+static int usage_matches_query(const struct dtss_usage_query *q, const struct dtss_usage *row)
+{
+	if (row->day < q->since_day || (q->until_day != 0 && row->day >= q->until_day))
+		return 0;
+	if (q->owner != NULL && strcmp(row->owner, q->owner) != 0)
+		return 0;
+	return q->queue == NULL || strcmp(row->queue, q->queue) == 0;
+}
+
 static int usage_take(void *search, const struct dtss_usage *part)
 {
 	struct usage_search *s = search;
 	const struct dtss_usage_query *q = s->query;
 	struct dtss_usage row = *part;
 
-	if (row.day < q->since_day || (q->until_day != 0 && row.day >= q->until_day) ||
-	    (q->owner != NULL && strcmp(row.owner, q->owner) != 0) ||
-	    (q->queue != NULL && strcmp(row.queue, q->queue) != 0) || !usage_is_visible(s->principal, part))
+	if (!usage_matches_query(q, part) || !usage_is_visible(s->principal, part))
 		return 0;
 	row.day = q->by & DTSS_USAGE_BY_DAY ? row.day : 0;
 	row.owner = q->by & DTSS_USAGE_BY_OWNER ? row.owner : "";
