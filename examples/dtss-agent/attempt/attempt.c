@@ -9,11 +9,11 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/container.h"
-#include "dtss-agent/limits.h"
-#include "dtss-agent/machine.h"
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
+#include "dtss-agent/machine/machine.h"
 
 struct attempt *attempt_find(const struct attempts *all, uint64_t fence)
 {

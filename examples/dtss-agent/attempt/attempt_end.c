@@ -7,8 +7,8 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/utf8.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/container.h"
-#include "dtss-agent/limits.h"
 
 /* What is said of an attempt's end, when all are gone and what they left was delivered. */
 

@@ -2,7 +2,7 @@
 #include "dtss-agent/attempt/attempt.h"
 
 #include <unistd.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /*
  * A shutdown signals the agent and its tasks in no particular order, and an exit status does not name the sender of a signal.

@@ -15,7 +15,7 @@
 #include "common/place.h"
 #include "common/utf8.h"
 #include "dtss-agent/container/init/protocol.h"
-#include "dtss-agent/machine.h"
+#include "dtss-agent/machine/machine.h"
 
 /*
  *	prepare ──► intent ──► directory, group ──► fork ──► pid in the journal ──► exec

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "common/limits.h"
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/net/denied.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "common/limits.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/denied.h"
 
 void input_init(struct input *in)

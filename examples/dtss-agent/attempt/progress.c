@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/limits.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 const char *progress_note(struct progress_feed *p, const char *text, size_t len)
 {

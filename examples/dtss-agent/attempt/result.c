@@ -10,8 +10,8 @@
 #include <unistd.h>
 #include "common/limits.h"
 #include "common/utf8.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/fault.h"
-#include "dtss-agent/limits.h"
 #include "dtss-agent/net/denied.h"
 
 void result_fini(struct result *r, struct post_client *client)

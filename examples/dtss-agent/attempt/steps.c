@@ -14,8 +14,8 @@
 #include "common/limits.h"
 #include "common/step.h"
 #include "common/unix_path.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/files/child.h"
-#include "dtss-agent/limits.h"
 #include "dtss-agent/net/denied.h"
 
 enum client_state {

@@ -7,9 +7,9 @@
 #include <dtss.h>
 #include "dtss-agent/attempt/progress.h"
 #include "dtss-agent/attempt/warnings.h"
+#include "dtss-agent/base/state.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/net/post.h"
-#include "dtss-agent/reexec/state.h"
 #include "dtss-agent/secret/secrets.h"
 
 /*
@@ -69,7 +69,7 @@ int steps_detach(struct steps *s);
 /* Records that fd is the task's stdout (stream 0) or stderr (stream 1). */
 void steps_note_output(struct steps *s, int stream, int fd);
 void steps_fini(struct steps *s, struct post_client *client);
-/* Saves or restores the steps and their connections; see reexec/state.h. */
+/* Saves or restores the steps and their connections; see base/state.h. */
 void steps_transfer(struct steps *s, int epoll_fd, struct state state);
 /* Marks those to whom somebody has something to say. */
 void steps_look(int epoll_fd);

@@ -13,7 +13,7 @@
 #include "common/limits.h"
 #include "common/saved.h"
 #include "common/utf8.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 void stream_init(struct stream *s, const char *name)
 {

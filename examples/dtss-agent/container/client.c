@@ -10,7 +10,7 @@
 #include <dtss.h>
 #include "common/memory.h"
 #include "common/utf8.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define EVENTS_MAX 64 /* per step; the descriptor stays readable if there are more */
 

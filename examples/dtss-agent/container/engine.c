@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include "common/json/json.h"
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define UNIX_SCHEME "unix://"
 

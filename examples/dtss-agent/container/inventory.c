@@ -8,7 +8,7 @@
 #include <sys/random.h>
 #include <dtss.h>
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define NAME_PREFIX "dtss-"
 /* The filter is {"label":["dtss.agent"]}. Comparing the values here avoids the engines' rules for quoting. */

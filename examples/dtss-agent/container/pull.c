@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/registry_auth.h"
-#include "dtss-agent/limits.h"
 
 #define REASON_MAX 1024
 #define IMAGE_SHOWN_MAX 120

@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/saved.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define HUB_SERVER "https://index.docker.io/v1/"
 #define HEADER_NAME "X-Registry-Auth: "

@@ -4,8 +4,8 @@
 
 #include <sys/types.h>
 #include <dtss.h>
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/account.h"
-#include "dtss-agent/limits.h"
 
 /* The host paths of --allow-volume, with their symbolic links resolved. */
 struct volume_roots {

@@ -6,7 +6,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 #include "common/cgroup_limit.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /*
  * One control group per attempt, where this machine lets us make one: no process gets out of it, so killing is exact.

@@ -3,7 +3,7 @@
 
 #include <pthread.h>
 #include <unistd.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /* The thread lives only while descriptors wait, so an idle agent has none and nobody has to stop it. */
 static struct {

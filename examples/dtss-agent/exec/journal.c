@@ -18,8 +18,8 @@
 #include "common/log.h"
 #include "common/memory.h"
 #include "common/text.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/cgroup.h"
-#include "dtss-agent/limits.h"
 
 #define JOURNAL_CONTAINER "container" /* in place of the control group, whose path is absolute */
 

@@ -4,8 +4,8 @@
 
 #include <stdint.h>
 #include <sys/types.h>
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/cgroup.h"
-#include "dtss-agent/limits.h"
 
 /*
  * All processes of one attempt, however they got away from each other: those of its cgroup, of its session, with its

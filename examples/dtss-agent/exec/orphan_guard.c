@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "common/descriptors.h"
 #include "common/files.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /* It keeps nothing open but the pipe and the lock: a new agent waits for the lock until all is cleared up. */
 static void guard_close_others(int life_fd, int lock_fd)

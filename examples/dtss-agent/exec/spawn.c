@@ -10,7 +10,7 @@
 #include "common/limits.h"
 #include "common/shared_env.h"
 #include "common/utf8.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define SPAWN_NAME_MAX 150 /* bytes of a name or path in a sentence */
 #define SPAWN_UMASK 022    /* unless the task has its caller's environment */

@@ -15,8 +15,8 @@
 #include <dtss.h>
 #include "common/descriptors.h"
 #include "common/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/kernel.h"
-#include "dtss-agent/limits.h"
 
 static int tool_find(const char *name, char path[PATH_LEN_MAX])
 {

@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/descriptors.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/closer.h"
 #include "dtss-agent/exec/kin.h"
-#include "dtss-agent/limits.h"
 
 /* Each level takes a descriptor, so a directory below TREE_DEPTH_MAX is moved to the top, where another pass finds it. */
 struct walk {

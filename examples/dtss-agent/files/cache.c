@@ -9,7 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include "common/memory.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 struct cached {
 	int64_t used_ns;

@@ -15,10 +15,10 @@
 #include "common/bundle/courier.h"
 #include "common/curl_http.h"
 #include "common/log.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/init/protocol.h"
 #include "dtss-agent/exec/account.h"
 #include "dtss-agent/files/cache.h"
-#include "dtss-agent/limits.h"
 #include "dtss-agent/net/post.h"
 
 /* The process does one job, and exits without freeing anything. */

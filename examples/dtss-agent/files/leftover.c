@@ -11,7 +11,7 @@
 #include "common/bundle/pattern.h"
 #include "common/bundle/scan.h"
 #include "common/memory.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 _Static_assert(DTSS_ARTIFACTS_MAX <= 64, "a set of patterns must fit into 64 bits");
 

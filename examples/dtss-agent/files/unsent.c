@@ -12,8 +12,8 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/log.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/exec/tree.h"
-#include "dtss-agent/limits.h"
 
 #define MARK ".unsent"
 #define UNSENT_PATH_CAP (PATH_LEN_MAX + 512)

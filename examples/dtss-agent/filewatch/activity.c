@@ -2,7 +2,7 @@
 #include "dtss-agent/filewatch/activity.h"
 
 #include <sys/inotify.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 void activity_event(struct activity *a, uint32_t mask, int grew)
 {

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/limits.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define SHORT_LINE 17 /* the ID */
 #define LONG_LINE 43  /* the ID, the schedule and its runs */

@@ -13,7 +13,7 @@
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/text.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/filewatch/watch_rights.h"
 
 static uint64_t string_hash(uint64_t hash, const char *text)

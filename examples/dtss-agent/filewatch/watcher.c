@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/filewatch/watch_dir.h"
 #include "dtss-agent/filewatch/watch_rights.h"
 

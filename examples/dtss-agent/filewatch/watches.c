@@ -10,7 +10,7 @@
 #include "common/away.h"
 #include "common/file_pattern.h"
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/denied.h"
 
 #define RETRY_NS (UINT64_C(1) * 1000000000)

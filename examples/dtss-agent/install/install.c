@@ -13,9 +13,9 @@
 #include "common/log.h"
 #include "common/output.h"
 #include "common/system_unit.h"
+#include "dtss-agent/base/limits.h"
+#include "dtss-agent/daemon/credentials.h"
 #include "dtss-agent/install/service_files.h"
-#include "dtss-agent/limits.h"
-#include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/join.h"
 
 #define ONLINE_POLL_MS 100

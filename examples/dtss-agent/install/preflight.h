@@ -2,7 +2,7 @@
 #ifndef AGENT_PREFLIGHT_H
 #define AGENT_PREFLIGHT_H
 
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 /* The checks of a normal start that need neither the work directory nor the credentials. Returns 0 or an exit status. */
 typedef int preflight_options_fn(struct settings *s);

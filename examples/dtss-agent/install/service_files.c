@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "common/system_unit.h"
-#include "dtss-agent/install/online.h"
+#include "dtss-agent/daemon/online.h"
 
 #define STOP_MARGIN_S 40 /* A shutdown takes two grace periods, and then reports the outcomes. */
 

@@ -3,7 +3,7 @@
 #define AGENT_SERVICE_FILES_H
 
 #include "common/options.h"
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 /* The two files that --install writes for systemd: the private file with the options, and the unit's drop-in. */
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 static int url_is_tls(const char *url)
 {

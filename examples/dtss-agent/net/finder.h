@@ -3,8 +3,8 @@
 #define AGENT_FINDER_H
 
 #include <dtss.h>
+#include "dtss-agent/base/state.h"
 #include "dtss-agent/net/addresses.h"
-#include "dtss-agent/reexec/state.h"
 
 /*
  * Finds the leader of a cluster. While the transport has lost its scheduler, every known address is probed with GET /readyz,
@@ -42,7 +42,7 @@ void finder_step(struct finder *f, struct dtss_time now);
 int finder_tls_failed(const struct finder *f);
 /* Names the members that have prevented the renewal of leases. */
 void finder_log_silent(const struct finder *f, uint64_t now_ns);
-/* Saves or restores the addresses; see reexec/state.h. */
+/* Saves or restores the addresses; see base/state.h. */
 void finder_transfer(struct finder *f, struct state s);
 uint64_t finder_next_ns(const struct finder *f); /* when to call finder_step() at the latest; DTSS_NEVER */
 

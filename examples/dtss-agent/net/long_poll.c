@@ -6,7 +6,7 @@
 #include <string.h>
 #include "common/away.h"
 #include "common/json/json.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /* With the accepted poll and the link, that is 11 connections: a prime, so a round robin does not return to one cell. */
 #define JOINS_MAX 9

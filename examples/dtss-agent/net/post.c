@@ -13,7 +13,7 @@
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/memory.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 static int post_header(struct curl_slist **list, const char *line)
 {

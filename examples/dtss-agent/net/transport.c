@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include "common/limits.h"
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/long_poll.h"
 #include "dtss-agent/net/uplink.h"
 

@@ -3,7 +3,7 @@
 #define AGENT_TRANSPORT_H
 
 #include <dtss.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/post.h"
 
 /*

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/limits.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 void upgrade_close(struct upgrade *u, const char *why)
 {

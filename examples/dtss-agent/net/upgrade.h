@@ -3,7 +3,7 @@
 #define AGENT_UPGRADE_H
 
 #include "common/text.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/post.h"
 
 /*

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/upgrade.h"
 
 #define FRAME_HEADER 12

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "common/files.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define BEGIN "-----BEGIN CERTIFICATE-----"
 #define END "-----END CERTIFICATE-----"

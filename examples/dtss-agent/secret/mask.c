@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define MASK_LEN (sizeof MASK_TEXT - 1)
 /* The output is longest if every other byte is a secret. */

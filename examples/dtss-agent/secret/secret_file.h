@@ -3,7 +3,7 @@
 #define AGENT_SECRET_FILE_H
 
 #include <dtss.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 /*
  * The secrets directory. A secret is the first of these files that exists:

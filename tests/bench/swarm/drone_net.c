@@ -13,7 +13,7 @@
 #include "bench/support/web.h"
 #include "common/json/json.h"
 #include "common/limits.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define FRAME_HEADER 12

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/json/json.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/net/addresses.h"
 
 Suite *suite_unit_agent_address_list(void);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss-agent/machine.h"
+#include "dtss-agent/machine/machine.h"
 #include "support/stand_in.h"
 
 Suite *suite_unit_agent_gpus(void);

@@ -2,7 +2,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/secret/mask.h"
 
 Suite *suite_unit_agent_mask(void);

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/mount.h>
 #include <unistd.h>
-#include "dtss-agent/machine.h"
+#include "dtss-agent/machine/machine.h"
 #include "support/files.h"
 
 Suite *suite_unit_agent_quota(void);

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/registry_auth.h"
-#include "dtss-agent/limits.h"
 #include "support/stand_in.h"
 
 Suite *suite_unit_agent_registry_auth(void);

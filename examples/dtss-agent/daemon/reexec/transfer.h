@@ -3,7 +3,7 @@
 #define AGENT_REEXEC_TRANSFER_H
 
 #include "dtss-agent/attempt/attempt.h"
-#include "dtss-agent/reexec/state.h"
+#include "dtss-agent/base/state.h"
 
 /* Returns the number of attempts that cannot be saved yet, such as those that are still starting. */
 size_t attempts_unsettled(const struct attempts *all);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/reexec/state.h"
+#include "dtss-agent/base/state.h"
 
 #include <dirent.h>
 #include <errno.h>

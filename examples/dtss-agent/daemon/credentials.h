@@ -2,7 +2,7 @@
 #ifndef AGENT_CREDENTIALS_H
 #define AGENT_CREDENTIALS_H
 
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 /* These two functions return 0, or an exit status after printing an error. The work directory must exist. */
 

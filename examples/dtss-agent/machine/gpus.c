@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/gpus.h"
+#include "dtss-agent/machine/gpus.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/net/farewell.h"
+#include "dtss-agent/daemon/farewell.h"
 
 #include <stdio.h>
 #include <sys/time.h>
-#include "dtss-agent/daemon.h"
-#include "dtss-agent/limits.h"
-#include "dtss-agent/net/credentials.h"
+#include "dtss-agent/base/limits.h"
+#include "dtss-agent/daemon/credentials.h"
+#include "dtss-agent/daemon/daemon.h"
 #include "dtss-agent/net/long_poll.h"
 
 /* The agent's own client has sockets that the guard closed, and its token may have changed since the fork. */

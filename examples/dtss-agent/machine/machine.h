@@ -3,7 +3,7 @@
 #define AGENT_MACHINE_H
 
 #include <dtss.h>
-#include "dtss-agent/gpus.h"
+#include "dtss-agent/machine/gpus.h"
 
 /*
  * What tasks can ask this machine for: "cpu", in thousandths of a processor, and "memory", in bytes, are found, as far as

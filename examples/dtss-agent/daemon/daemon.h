@@ -7,14 +7,14 @@
 #include <dtss.h>
 #include "common/files.h"
 #include "dtss-agent/attempt/attempt.h"
-#include "dtss-agent/boot.h"
+#include "dtss-agent/base/limits.h"
 #include "dtss-agent/container/containers.h"
-#include "dtss-agent/limits.h"
-#include "dtss-agent/machine.h"
-#include "dtss-agent/net/finder.h"
+#include "dtss-agent/daemon/boot.h"
+#include "dtss-agent/daemon/reexec/reexec.h"
 #include "dtss-agent/exec/orphan_guard.h"
 #include "dtss-agent/filewatch/watches.h"
-#include "dtss-agent/reexec/reexec.h"
+#include "dtss-agent/machine/machine.h"
+#include "dtss-agent/net/finder.h"
 
 /* What the command line said. */
 struct settings {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/reexec/transfer.h"
+#include "dtss-agent/daemon/reexec/transfer.h"
 
 #include <errno.h>
 #include <stdio.h>

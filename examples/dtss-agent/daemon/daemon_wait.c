@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/memory.h"
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 #include <unistd.h>
 #include "dtss-agent/net/transport.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/net/last.h"
+#include "dtss-agent/daemon/last.h"
 
 #include <errno.h>
 #include <fcntl.h>

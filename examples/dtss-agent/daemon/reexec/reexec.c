@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/reexec/reexec.h"
+#include "dtss-agent/daemon/reexec/reexec.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -9,9 +9,9 @@
 #include <unistd.h>
 #include "common/descriptors.h"
 #include "common/log.h"
-#include "dtss-agent/daemon.h"
-#include "dtss-agent/reexec/legacy.h"
-#include "dtss-agent/reexec/transfer.h"
+#include "dtss-agent/daemon/daemon.h"
+#include "dtss-agent/daemon/reexec/legacy.h"
+#include "dtss-agent/daemon/reexec/transfer.h"
 
 int command_line_copy(struct command_line *line, int argc, char **argv)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/boot.h"
+#include "dtss-agent/daemon/boot.h"
 
 #include <stdio.h>
 #include <stdlib.h>

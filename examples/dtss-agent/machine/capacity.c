@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/capacity.h"
+#include "dtss-agent/machine/capacity.h"
 
 #include <errno.h>
 #include "common/log.h"
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 void capacity_init(struct capacity *c, uint32_t wanted)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -12,15 +12,15 @@
 #include <unistd.h>
 #include "common/legacy.h"
 #include "common/log.h"
-#include "dtss-agent/net/credentials.h"
-#include "dtss-agent/net/farewell.h"
-#include "dtss-agent/net/last.h"
-#include "dtss-agent/limits.h"
-#include "dtss-agent/net/transport.h"
+#include "dtss-agent/base/limits.h"
+#include "dtss-agent/daemon/credentials.h"
+#include "dtss-agent/daemon/farewell.h"
+#include "dtss-agent/daemon/last.h"
 #include "dtss-agent/exec/kernel.h"
 #include "dtss-agent/exec/tree.h"
 #include "dtss-agent/files/child.h"
 #include "dtss-agent/files/unsent.h"
+#include "dtss-agent/net/transport.h"
 #include "dtss-agent/secret/ca_copy.h"
 
 /* The agent empties this directory, so it must not adopt one that somebody else has filled. Call it before the lock is created. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/install/online.h"
+#include "dtss-agent/daemon/online.h"
 
 #include <errno.h>
 #include <string.h>

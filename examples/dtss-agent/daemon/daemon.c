@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/daemon.h"
+#include "dtss-agent/daemon/daemon.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -10,12 +10,12 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "dtss-agent/base/limits.h"
+#include "dtss-agent/daemon/credentials.h"
+#include "dtss-agent/daemon/last.h"
+#include "dtss-agent/daemon/online.h"
 #include "dtss-agent/files/unsent.h"
-#include "dtss-agent/install/online.h"
-#include "dtss-agent/net/credentials.h"
 #include "dtss-agent/net/join.h"
-#include "dtss-agent/net/last.h"
-#include "dtss-agent/limits.h"
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/secret/ca_copy.h"
 

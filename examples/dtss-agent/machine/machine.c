@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/machine.h"
+#include "dtss-agent/machine/machine.h"
 
 #include <limits.h>
 #include <sched.h>

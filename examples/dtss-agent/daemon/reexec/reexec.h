@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <dtss.h>
 #include "common/limits.h"
+#include "dtss-agent/base/state.h"
 #include "dtss-agent/exec/tool.h"
-#include "dtss-agent/gpus.h"
-#include "dtss-agent/reexec/state.h"
+#include "dtss-agent/machine/gpus.h"
 
 /*
  * SIGUSR2 replaces the agent's program. The process stays, so the tasks remain its children and their pipes remain open:

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss-agent/reexec/reexec.h"
+#include "dtss-agent/daemon/reexec/reexec.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
-#include "dtss-agent/daemon.h"
-#include "dtss-agent/reexec/transfer.h"
+#include "dtss-agent/daemon/daemon.h"
+#include "dtss-agent/daemon/reexec/transfer.h"
 
 /* The daemon's own part of the state; transfer.c has the attempts. */
 

@@ -3,7 +3,7 @@
 #define AGENT_GPUS_H
 
 #include <dtss.h>
-#include "dtss-agent/limits.h"
+#include "dtss-agent/base/limits.h"
 
 #define GPUS_RESOURCE "gpu"
 #define GPUS_VARIABLE "CUDA_VISIBLE_DEVICES"
