@@ -13,7 +13,7 @@
 #include "common/files.h"
 #include "common/memory.h"
 #include "common/names.h"
-#include "dtss-agent/container/init/protocol.h"
+#include "dtss-agent/base/container_paths.h"
 #include "dtss-agent/exec/cgroup.h"
 
 /* One row of /proc. */

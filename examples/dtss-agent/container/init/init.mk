@@ -9,7 +9,8 @@ init_sources := $(wildcard $(init_dir)/*.c) examples/dtss-agent/exec/usage.c \
 static_libc := $(if $(filter no,$(WITH_CONTAINERS)),,$(filter /%,$(shell $(CC) -print-file-name=libc.a)))
 init_build := $(BUILD)/$(init_dir)/$(if $(static_libc),static,none)
 
-$(init_build)/dtss-init: $(init_sources) $(wildcard $(init_dir)/*.h $(init_sources:.c=.h)) | $(staged_headers)
+$(init_build)/dtss-init: $(init_sources) $(wildcard $(init_dir)/*.h $(init_sources:.c=.h)) \
+		examples/dtss-agent/base/container_paths.h | $(staged_headers)
 	@mkdir -p $(@D) && rm -rf $(filter-out $(@D),$(wildcard $(BUILD)/$(init_dir)/*))
 	$(call say,CC $(init_dir))
 	$(quiet)$(if $(static_libc),$(CC) $(C11) -Os -fstack-protector-strong -static -s -Wl$(comma)--gc-sections \

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 #include "common/interpreter.h"
+#include "dtss-agent/base/container_paths.h"
 #include "dtss-agent/exec/usage.h"
 
 /*
@@ -20,14 +21,6 @@
  * dtss-init also exits when the connection closes, so no task outlives its agent. After SIGUSR2 the agent can be newer than a
  * running dtss-init, so a change to this protocol needs a new STATE_FORMAT.
  */
-
-/* Paths in the container. */
-#define INIT_ROOT "/.dtss"
-#define INIT_BIN INIT_ROOT "/bin"    /* dtss-init, and a link to it named dtss */
-#define INIT_PLACE INIT_ROOT "/task" /* the attempt's results and sockets */
-#define INIT_FILES INIT_ROOT "/files"
-#define INIT_NAME "dtss-init"
-#define INIT_SOCKET "control" /* in INIT_PLACE; SOCK_SEQPACKET */
 
 #define INIT_SETTLE_MS 500 /* after a success, for background processes to exit; it also applies on the host */
 
