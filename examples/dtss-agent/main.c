@@ -503,7 +503,7 @@ static int complete(struct settings *s)
 	return credentials_resolve(s);
 }
 
-/* The running agent starts its next program in this mode first; see reexec/reexec.h. */
+/* The running agent starts its next program in this mode first; see daemon/reexec/reexec.h. */
 static int check(struct settings *s)
 {
 	int rc;

@@ -44,7 +44,7 @@ enum attempt_state {
 struct container;
 struct containers;
 
-/* A field that matters after the start also needs a line in reexec/transfer.c. So does a field of the attempt's parts. */
+/* A field that matters after the start also needs a line in daemon/reexec/transfer.c. So does a field of the attempt's parts. */
 struct attempt {
 	struct attempt *next;
 	struct kin kin;
