@@ -3,14 +3,18 @@
 
 /* S16: which task a debounced submission replaces, when it may start, and that it never runs beside its predecessor. */
 
+static int debounce_shares_key(const struct judge_task *u, const struct judge_task *t)
+{
+	return u->keys.debounce_ms && u->keys.owned == t->keys.owned && strcmp(u->queue, t->queue) == 0;
+}
+
 /* Returns the newest task below the ID that has the same debounce key as t and has not really ended; or 0. */
 static uint64_t debounce_below(const struct sim_judge *j, const struct judge_task *t, uint64_t id)
 {
 	while (t->keys.debounce_ms && (id = judge_previous(j, id)) > j->id_base) {
 		const struct judge_task *u = &j->tasks[JUDGE_AT(id)];
 
-		if (u->keys.debounce_ms && !u->keys.replaced_by && u->keys.owned == t->keys.owned &&
-		    strcmp(u->queue, t->queue) == 0 && (u->live || u->state < DTSS_TASK_SUCCEEDED))
+		if (debounce_shares_key(u, t) && !u->keys.replaced_by && (u->live || u->state < DTSS_TASK_SUCCEEDED))
 			return id;
 	}
 	return 0;

@@ -157,8 +157,9 @@ static int limit_may_throttle(const struct judge_limits *all, const struct judge
 	for (uint32_t i = 0; i < JUDGE_LIMITERS; i++) {
 		const struct judge_limiter *l = &all->limiters[i];
 
-		if (sets.rate >> i & 1 && l->rate.interval_ns && l->started_ns &&
-		    (!all->now_ns || l->started_ns == DTSS_NEVER || all->now_ns < l->started_ns + l->rate.interval_ns))
+		if (!(sets.rate >> i & 1) || !l->rate.interval_ns || !l->started_ns)
+			continue;
+		if (!all->now_ns || l->started_ns == DTSS_NEVER || all->now_ns < l->started_ns + l->rate.interval_ns)
 			return 1;
 	}
 	return 0;
@@ -208,9 +209,16 @@ static void limit_charge(struct sim *s, struct judge_limiter *l, const struct dt
 
 	if (now_ns && l->paid_ns > now_ns + (l->rate.burst - 1) * l->rate.interval_ns)
 		sim_violate(s, "S16", "a rate limit was exceeded", e->task, (l->paid_ns - now_ns) / NS_PER_MS);
-	l->debt_ns = now_ns ? (l->paid_ns > now_ns ? l->paid_ns - now_ns : 0) + l->rate.interval_ns : 0;
+	if (now_ns) {
+		const uint64_t unpaid_ns = l->paid_ns > now_ns ? l->paid_ns - now_ns : 0;
+
+		l->debt_ns = unpaid_ns + l->rate.interval_ns;
+		l->started_ns = now_ns;
+	} else {
+		l->debt_ns = 0;
+		l->started_ns = DTSS_NEVER;
+	}
 	l->paid_ns = now_ns + l->debt_ns;
-	l->started_ns = now_ns ? now_ns : DTSS_NEVER;
 	l->started_wall = e->wall_ns;
 }
 

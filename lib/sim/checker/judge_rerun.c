@@ -154,9 +154,9 @@ static void replied_runs(struct sim *s, const struct sim_call *call, const struc
 	}
 	for (size_t at = 0; call->more == RUN_LIST && page->next == 0 && at < JUDGE_TASKS_MAX; at++) {
 		const struct judge_run *run = &s->judge.runs[at];
+		const int is_asked_for = !request.schedule || run->name[0] == 's';
 
-		if (!run->now.state || run->changed_seq > seq || run->forgotten || is_listed[at] ||
-		    (request.schedule && run->name[0] != 's'))
+		if (!is_asked_for || !run->now.state || run->changed_seq > seq || run->forgotten || is_listed[at])
 			continue;
 		if (request.flags & DTSS_RERUN_STALE)
 			judge_stale_replied(s, run, &(struct dtss_run){ 0 }, seq);

@@ -61,22 +61,33 @@ int client_item_count(uint64_t fence)
 	return (int)(fence % 7) - 1;
 }
 
-/* Each item is "FENCE.INDEX", so that it shows which attempt has listed it. */
-size_t client_items(uint64_t fence, char ret_text[SIM_RESULT_MAX])
+static size_t items_as_lines(uint64_t fence, int count, char ret_text[SIM_RESULT_MAX])
 {
-	const int count = client_item_count(fence), is_json = count <= 0 || fence % 3 == 0;
 	size_t len = 0;
 
 	for (int i = 0; i < count; i++)
-		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len, is_json ? "%s\"%u.%d\"" : "%s%u.%d\n",
-					!is_json ? "" :
-					i        ? "," :
-						   "[",
-					(unsigned)fence, i);
-	if (is_json)
-		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len,
-					count < 0 ? "[\"cut" :
-					count     ? "]" :
-						    "[]");
+		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len, "%u.%d\n", (unsigned)fence, i);
 	return len;
+}
+
+static size_t items_as_json(uint64_t fence, int count, char ret_text[SIM_RESULT_MAX])
+{
+	size_t len = (size_t)snprintf(ret_text, SIM_RESULT_MAX, "[");
+
+	for (int i = 0; i < count; i++)
+		len += (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len, "%s\"%u.%d\"", i > 0 ? "," : "",
+					(unsigned)fence, i);
+	return len + (size_t)snprintf(ret_text + len, SIM_RESULT_MAX - len, "]");
+}
+
+/* Each item is "FENCE.INDEX", so that it shows which attempt has listed it. */
+size_t client_items(uint64_t fence, char ret_text[SIM_RESULT_MAX])
+{
+	const int count = client_item_count(fence);
+
+	if (count < 0)
+		return (size_t)snprintf(ret_text, SIM_RESULT_MAX, "[\"cut");
+	if (count == 0 || fence % 3 == 0)
+		return items_as_json(fence, count, ret_text);
+	return items_as_lines(fence, count, ret_text);
 }

@@ -28,11 +28,13 @@ void client_limit_spec(uint32_t number, int debounces, struct dtss_task_spec *sp
 								     { { "k0", 2 }, { "k1", 2 } },
 								     { { "k1", 2 }, { "k0", 3 } } };
 	static const struct dtss_rate rates[SIM_LIMIT_KEYS] = { { "k1", 2, 3000, 3 }, { "k0", 1, 700, 0 } };
+	static const uint8_t concurrency_counts[7] = { 0, 0, 1, 1, 1, 2, 2 };
+	static const uint8_t rate_counts[5] = { 1, 1, 2, 0, 0 };
 
 	spec->concurrency = keys[number % 3];
-	spec->concurrency_count = number % 7 < 2 ? 0 : number % 7 < 5 ? 1 : 2;
+	spec->concurrency_count = concurrency_counts[number % 7];
 	spec->rates = &rates[number % 5 == 1];
-	spec->rate_count = number % 5 < 2 ? 1 : number % 5 == 2 ? 2 : 0;
+	spec->rate_count = rate_counts[number % 5];
 	if (!debounces || spec->on_failure || spec->after_count || spec->after_group || spec->awaits)
 		return;
 	spec->debounce = "d";

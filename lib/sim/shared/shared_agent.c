@@ -107,9 +107,14 @@ static void agent_question(struct sim *s, const struct sim_item *item)
 
 	if (listens && sc->paused_ns > s->true_ns)
 		return;
-	q.response = !listens ? SIM_REFUSES : dtss_node_sched(sc->node) != NULL ? SIM_LEADS : SIM_STANDS_BY;
-	if (q.response == SIM_STANDS_BY)
+	if (!listens) {
+		q.response = SIM_REFUSES;
+	} else if (dtss_node_sched(sc->node) != NULL) {
+		q.response = SIM_LEADS;
+	} else {
+		q.response = SIM_STANDS_BY;
 		agent_name_leader(s, q.address.scheduler, &q);
+	}
 	net_question(s, SIM_ITEM_VERDICT, item->to, item->from, &q);
 }
 

@@ -40,9 +40,11 @@ void judge_check_started(struct sim *s, uint64_t fence, const struct dtss_task_s
 
 static int check_is_negative(const struct judge_task *t, const struct dtss_outcome *o)
 {
-	return t->flow.every_ms && !t->flow.needs_condition && o->err != JUDGE_PERMANENT &&
-	       (o->cause == DTSS_CAUSE_TIMEOUT || o->cause == DTSS_CAUSE_SIGNAL ||
-		(o->cause == DTSS_CAUSE_EXIT && o->exit_code && o->exit_code != 126 && o->exit_code != 127));
+	if (!t->flow.every_ms || t->flow.needs_condition || o->err == JUDGE_PERMANENT)
+		return 0;
+	if (o->cause == DTSS_CAUSE_EXIT)
+		return o->exit_code != 0 && o->exit_code != 126 && o->exit_code != 127;
+	return o->cause == DTSS_CAUSE_TIMEOUT || o->cause == DTSS_CAUSE_SIGNAL;
 }
 
 /* A check after which the task goes on is stored as a snooze, and one that leaves it out as status 0. */

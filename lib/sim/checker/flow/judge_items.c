@@ -30,31 +30,49 @@ void judge_item_begins(struct sim *s, uint64_t id)
 		sim_violate(s, "S47", "an index has no item, or one of another result", id, t->flow.items_fence);
 }
 
+/* Returns the number of items in an attempt's result, or -1 if they cannot be read. The fence 0 has none. */
+static int items_in_result(struct sim *s, uint64_t fence)
+{
+	if (!fence)
+		return 0;
+	return hand_is_large(s, fence) ? -1 : client_item_count(fence);
+}
+
+static uint32_t items_expected_state(int count, int is_refused)
+{
+	if (count < 0 || is_refused)
+		return DTSS_TASK_FAILED;
+	return count > 0 ? DTSS_TASK_DELAYED : DTSS_TASK_SUCCEEDED;
+}
+
+static enum sim_probe items_probe(const struct judge_array *a, uint32_t state)
+{
+	if (state == DTSS_TASK_SUCCEEDED)
+		return SIM_PROBE_ITEMS_NONE;
+	if (state == DTSS_TASK_FAILED)
+		return SIM_PROBE_ITEMS_BAD;
+	return a->all ? SIM_PROBE_ITEMS_RETRIED : SIM_PROBE_ITEMS;
+}
+
 /* The array leaves the state blocked, to run, to succeed without items, or to fail. */
 void judge_items_read(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	const struct judge_task *source = judge_task(s, t->flow.source);
 	const uint64_t fence = source->state == DTSS_TASK_SUCCEEDED && !source->marked ? source->fence : 0;
 	const struct judge_fence *f = judge_fence(s, fence);
-	const int count = !fence ? 0 : hand_is_large(s, fence) ? -1 : client_item_count(fence);
+	const int count = items_in_result(s, fence);
 	const int is_refused = t->warnings.is_strict && source->state == DTSS_TASK_SUCCEEDED && source->marked;
-	const uint32_t to = count < 0 || is_refused ? DTSS_TASK_FAILED :
-			    count                   ? DTSS_TASK_DELAYED :
-						      DTSS_TASK_SUCCEEDED;
+	const uint32_t to = items_expected_state(count, is_refused);
 	struct judge_array *a = &s->judge.arrays[t->array - 1];
 	/* Older agents store no result, and a power failure loses it. A retry of some indices cannot do without it. */
-	const int is_missing =
-		(!f || !f->left_ns) &&
-		e->to == (a->all || (t->warnings.is_strict && fence) ? DTSS_TASK_FAILED : DTSS_TASK_SUCCEEDED);
+	const int needs_result = a->all || (t->warnings.is_strict && fence);
+	const int is_missing = (!f || !f->left_ns) && e->to == (needs_result ? DTSS_TASK_FAILED : DTSS_TASK_SUCCEEDED);
 
 	if (is_refused && e->to != DTSS_TASK_FAILED)
 		sim_violate(s, "S66", "a strict array did not fail although its source has no result", e->task, e->to);
 	if (e->to != to && !is_missing && !(source->removed && e->to == DTSS_TASK_FAILED))
 		sim_violate(s, "S47", "an array does not match the result of its source", e->task, e->to);
-	SOMETIMES(s, e->to == DTSS_TASK_SUCCEEDED ? SIM_PROBE_ITEMS_NONE :
-		     e->to == DTSS_TASK_FAILED    ? SIM_PROBE_ITEMS_BAD :
-		     a->all                       ? SIM_PROBE_ITEMS_RETRIED :
-						    SIM_PROBE_ITEMS);
+	SOMETIMES(s, items_probe(a, e->to));
 	t->flow.needs_items = 0;
 	if (e->to != DTSS_TASK_DELAYED || count <= 0)
 		return;

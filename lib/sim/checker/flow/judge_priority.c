@@ -8,11 +8,13 @@ void judge_priority_spec(struct sim *s, uint64_t id, const struct dtss_task_spec
 {
 	struct judge_task *t = judge_task(s, id);
 	const struct judge_task *old = t->retry_of && spec->name[0] == 'j' ? judge_task(s, t->retry_of) : NULL;
-	const int32_t inherited = !old ? 0 : old->said_priority ? old->said_priority : old->priority;
+	int32_t inherited;
 
 	t->priority = spec->priority;
-	if (old && t->priority != inherited &&
-	    (abs(inherited) == SIM_NEW_PRIORITY || abs(t->priority) == SIM_NEW_PRIORITY))
+	if (!old)
+		return;
+	inherited = old->said_priority ? old->said_priority : old->priority;
+	if (t->priority != inherited && (abs(inherited) == SIM_NEW_PRIORITY || abs(t->priority) == SIM_NEW_PRIORITY))
 		sim_violate(s, "S21", "a retry does not have the changed priority of its original", id, t->retry_of);
 }
 

@@ -90,12 +90,20 @@ static uint32_t select_reach(const uint32_t *edges, uint32_t set, int is_down, u
 	return set;
 }
 
+/* Returns the tasks with run_unless for a task with run_if, and the reverse. A task without a condition has no opposites. */
+static uint32_t select_opposites(const struct selection *m, uint32_t bit)
+{
+	if (bit & m->conditions[0])
+		return 0;
+	return bit & m->conditions[1] ? m->conditions[2] : m->conditions[1];
+}
+
 /* Returns the conditions that are evaluated again together with that of a task. All conditions have the same command. */
 static uint32_t select_branches(const struct selection *m, uint32_t bit)
 {
 	const uint32_t own = select_reach(m->needed, bit, 1, 0), related = own | select_reach(m->inputs, bit, 0, 0);
 	const int chooses_again = (bit & m->named & m->left_out) != 0;
-	const uint32_t opposite = bit & m->conditions[0] ? 0 : m->conditions[bit & m->conditions[1] ? 2 : 1] & ~related;
+	const uint32_t opposite = select_opposites(m, bit) & ~related;
 	uint32_t others = 0, merged = 0;
 
 	for (uint32_t i = 0; i < MEMBERS; i++) {
@@ -107,9 +115,17 @@ static uint32_t select_branches(const struct selection *m, uint32_t bit)
 	return others | (bit & m->edited ? opposite | (select_reach(m->needed, merged, 0, related) & m->edited) : 0);
 }
 
+/* Returns the tasks that the request itself asks for, before any that follow from them. */
+static uint32_t select_requested(const struct selection *m, uint32_t shape, uint32_t stale)
+{
+	if (m->named)
+		return m->named;
+	return m->repairs ? m->failed | stale : shape;
+}
+
 static uint32_t select_tasks(const struct selection *m, uint32_t shape, uint32_t stale, uint32_t waiting)
 {
-	uint32_t selected = m->named ? m->named : m->repairs ? m->failed | stale : shape;
+	uint32_t selected = select_requested(m, shape, stale);
 	uint32_t anew = (~m->existing | (m->named ? 0 : waiting & m->may_wait) |
 			 ((m->edited | m->rewired) & ~m->succeeded)) &
 			shape,
@@ -164,9 +180,14 @@ static void select_take_run(struct sim *s, struct selection *m, const struct jud
 	const struct judge_task *head = judge_task(s, first);
 	const char *name = r->request.task;
 
-	for (const struct judge_task *t = judge_task(s, head->run); t < s->judge.tasks + JUDGE_TASKS_MAX; t++)
-		if (t->run == head->run && !t->dropped && (t < head ? !t->successor && !t->superseded : t->is_rerun))
-			(t < head ? m->old : m->made)[select_member(s, t)] = t;
+	for (const struct judge_task *t = judge_task(s, head->run); t < s->judge.tasks + JUDGE_TASKS_MAX; t++) {
+		if (t->run != head->run || t->dropped)
+			continue;
+		if (t < head && !t->successor && !t->superseded)
+			m->old[select_member(s, t)] = t;
+		else if (t >= head && t->is_rerun)
+			m->made[select_member(s, t)] = t;
+	}
 	for (uint32_t i = 0; i < MEMBERS && !m->sample; i++)
 		m->sample = m->made[i];
 	for (uint32_t i = 0; i < MEMBERS; i++) {
@@ -191,8 +212,11 @@ int judge_selects(struct sim *s, const struct judge_rerun *r, uint64_t first, ui
 	select_take_run(s, &m, r, first, is_latest ? shape : ~0U);
 	if (m.named & (m.named - 1) && strchr(r->request.task, '['))
 		return 0; /* The indices of an ambiguous name are refused. */
-	if ((r->request.task && !m.named) || (r->request.flags & DTSS_RERUN_STALE && !m.stale.may && !m.may_wait) ||
-	    (m.edited && !is_latest))
+	if (r->request.task && !m.named)
+		return 0;
+	if (r->request.flags & DTSS_RERUN_STALE && !m.stale.may && !m.may_wait)
+		return 0;
+	if (m.edited && !is_latest)
 		return 0;
 	for (uint32_t i = 0; i < MEMBERS; i++)
 		if (m.made[i] && m.made[i]->array && !select_has_indices(s, &m, r, i))

@@ -41,11 +41,14 @@ static uint32_t stale_redone(struct sim *s, const struct judge_task *t, const st
 {
 	uint32_t indices = 0;
 
-	while (++p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)])
-		if (p->home == t->home && (p->array || p->array_of) && stale_first(s, p) == stale_first(s, t))
-			indices |= p->array_of                          ? 1U << p->array_index :
-				   s->judge.arrays[p->array - 1].origin ? 0 :
-									  s->judge.arrays[p->array - 1].all;
+	while (++p <= &s->judge.tasks[JUDGE_AT(s->judge.last_id)]) {
+		if (p->home != t->home || (!p->array && !p->array_of) || stale_first(s, p) != stale_first(s, t))
+			continue;
+		if (p->array_of)
+			indices |= 1U << p->array_index;
+		else if (!s->judge.arrays[p->array - 1].origin)
+			indices |= s->judge.arrays[p->array - 1].all;
+	}
 	return indices;
 }
 
@@ -146,8 +149,9 @@ static struct judge_stale stale_marked(struct sim *s, const struct judge_task *t
 /* Returns the try that has read the inputs of t, or NULL if t has used none. */
 static const struct judge_task *stale_basis(struct sim *s, const struct judge_task *t)
 {
-	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark ||
-	    (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t) && !(t->array && stale_keeps_output(s, t))))
+	if (t->state < DTSS_TASK_SUCCEEDED || t->flow.is_mark)
+		return NULL;
+	if (t->state == DTSS_TASK_SKIPPED && !judge_is_left_out(t) && !(t->array && stale_keeps_output(s, t)))
 		return NULL;
 	while (stale_keeps_output(s, t))
 		t = judge_task(s, t->retry_of);

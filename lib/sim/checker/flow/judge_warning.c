@@ -8,9 +8,15 @@
 
 static uint64_t warnings_in(const char *detail)
 {
-	return (detail && strstr(detail, "warn=left_files") ? DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES) : 0) |
-	       (detail && strstr(detail, "warn=killed_processes") ? DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES) :
-								    0);
+	uint64_t warnings = 0;
+
+	if (!detail)
+		return 0;
+	if (strstr(detail, "warn=left_files"))
+		warnings |= DTSS_WARNING_BIT(DTSS_WARNING_LEFT_FILES);
+	if (strstr(detail, "warn=killed_processes"))
+		warnings |= DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES);
+	return warnings;
 }
 
 static struct judge_task *warning_first_try(struct sim *s, uint64_t id)

@@ -34,6 +34,11 @@ static uint64_t owed_ms(struct sim *s, const struct judge_fence *f, const struct
 	return is_late ? f->measured_ms : (uint64_t)e->wall_ns / NS_PER_MS - (uint64_t)f->granted_wall / NS_PER_MS;
 }
 
+static int owed_wall_clock_may_jump(const struct sim *s)
+{
+	return s->wild || s->scheduler_count > 1 || s->judge.clocks[0].count > 1;
+}
+
 void judge_usage_ended(struct sim *s, struct judge_task *t, const struct dtss_event *e)
 {
 	const struct judge_fence *f = judge_fence(s, t->fence);
@@ -42,8 +47,7 @@ void judge_usage_ended(struct sim *s, struct judge_task *t, const struct dtss_ev
 
 	/* The last record of an overwritten attempt does not show whether the wall clock has moved its start. */
 	if (!f || ms / DTSS_USAGE_DAY_MS >= DTSS_USAGE_ATTEMPT_DAYS ||
-	    (f->record_state != DTSS_ATTEMPT_ENDED &&
-	     (s->wild || s->scheduler_count > 1 || s->judge.clocks[0].count > 1)))
+	    (f->record_state != DTSS_ATTEMPT_ENDED && owed_wall_clock_may_jump(s)))
 		s->judge.usage.is_vague = 1;
 	owed_add(s, &(struct judge_amounts){ !t->is_counted, 1, ms, ms * gpus }, owed_hash(t->queue));
 	t->is_counted = 1;

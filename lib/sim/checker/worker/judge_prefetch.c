@@ -18,8 +18,9 @@ static int prefetch_is_forbidden(const struct sim_judge *j, const struct judge_t
 	for (uint32_t i = 0; i < SIM_LIMIT_KEYS; i++)
 		if (t->keys.concurrency[i] || t->keys.rates[i].interval_ns)
 			return 1;
-	return t->attempts > t->returned || t->policy.lost_max == 1 || t->deadline_ms || t->container ||
-	       t->no_requeue || (a && (a->max_active || a->max_failed));
+	if (a && (a->max_active || a->max_failed))
+		return 1;
+	return t->attempts > t->returned || t->policy.lost_max == 1 || t->deadline_ms || t->container || t->no_requeue;
 }
 
 /* The checks of every grant cover the order, as if the worker had a free slot for this task's requirement. */
