@@ -129,8 +129,9 @@ void conform_submit_batch(struct conform *c, struct dtss_batch batch)
 
 static int conform_same_key(const struct dtss_record *a, const struct dtss_record *b)
 {
-	return a->kind == b->kind && a->id == b->id && a->sub == b->sub && a->key_len == b->key_len &&
-	       (a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0);
+	if (a->kind != b->kind || a->id != b->id || a->sub != b->sub || a->key_len != b->key_len)
+		return 0;
+	return a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0;
 }
 
 void conform_accept(struct conform *c, struct dtss_batch batch)

@@ -101,9 +101,12 @@ static uint64_t evict_neighbour(const struct memory_rows *m, uint64_t id, int la
 
 	if (t == NULL || t->task == NULL || t->task->len < WIRE_HEADER + 8 + RECORD_TASK_VALUE)
 		return 0;
-	other = later ? record_links(t->task->data, t->task->len).successor :
-			wire_load64(t->task->data + WIRE_HEADER + 8);
-	return (later ? other > id : other < id) ? other : 0;
+	if (later) {
+		other = record_links(t->task->data, t->task->len).successor;
+		return other > id ? other : 0;
+	}
+	other = wire_load64(t->task->data + WIRE_HEADER + 8);
+	return other < id ? other : 0;
 }
 
 /* A dependency stands for its retries, and the retry of an array also for the indices that had succeeded before it. */
@@ -157,7 +160,12 @@ static int evict_find_list(const struct memory_store *m, const struct memory_tas
 			keeper = evict_keeper(&m->rows, t, spec->array_of != 0 ? spec_array_origin(spec) : t->id);
 		dtss_spec_free(spec, m->mem);
 	}
-	*ret_list = pin != NULL ? &pin->spared : keeper != NULL ? &keeper->indices : NULL;
+	if (pin != NULL)
+		*ret_list = &pin->spared;
+	else if (keeper != NULL)
+		*ret_list = &keeper->indices;
+	else
+		*ret_list = NULL;
 	return DTSS_OK;
 }
 

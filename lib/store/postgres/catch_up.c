@@ -11,14 +11,19 @@
 #define BEHIND_MS_MAX 1000
 #define PRUNE_IDLE_MS 3000 /* Batches also grow old while nothing is committed. */
 
+static uint64_t apply_delay_ms(const struct pg_store *s)
+{
+	if (s->backlog < BUSY_BYTES)
+		return APPLY_DELAY_MS;
+	return s->backlog < PG_APPLY_BYTES ? BUSY_DELAY_MS : 0;
+}
+
 uint64_t pg_apply_due_ms(const struct pg_store *s)
 {
-	uint64_t delay_ms = s->backlog < BUSY_BYTES ? APPLY_DELAY_MS : s->backlog < PG_APPLY_BYTES ? BUSY_DELAY_MS : 0;
-
 	if (s->base.fatal != 0)
 		return 0;
 	if (s->behind_ms != 0)
-		return s->behind_ms + delay_ms;
+		return s->behind_ms + apply_delay_ms(s);
 	return s->leading ? s->applied_ms + PRUNE_IDLE_MS : 0;
 }
 

@@ -26,8 +26,11 @@ static uint32_t row_kind(const struct dtss_record *r)
 
 static int same_row(const struct dtss_record *a, const struct dtss_record *b)
 {
-	return a->id == b->id && row_kind(a) == row_kind(b) && (row_kind(a) == DTSS_RECORD_TASK || a->sub == b->sub) &&
-	       a->key_len == b->key_len && (a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0);
+	if (a->id != b->id || row_kind(a) != row_kind(b))
+		return 0;
+	if (row_kind(a) != DTSS_RECORD_TASK && a->sub != b->sub)
+		return 0;
+	return a->key_len == b->key_len && (a->key_len == 0 || memcmp(a->key, b->key, a->key_len) == 0);
 }
 
 static uint32_t *slot_of(const struct changes *c, const struct dtss_record *r)

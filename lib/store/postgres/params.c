@@ -20,18 +20,45 @@ static void add_number(struct buffer *buf, uint64_t value, size_t len)
 
 /* ---- text ---- */
 
+/* The length of a UTF-8 character that starts with this byte, or 0 if none does. */
+static size_t announced_len(unsigned char first)
+{
+	if (first < 0x80)
+		return 1;
+	if (first < 0xc2)
+		return 0;
+	if (first < 0xe0)
+		return 2;
+	if (first < 0xf0)
+		return 3;
+	return first < 0xf5 ? 4 : 0;
+}
+
+static int second_byte_is_allowed(const unsigned char *p)
+{
+	switch (p[0]) {
+	case 0xe0:
+		return p[1] >= 0xa0; /* not overlong */
+	case 0xed:
+		return p[1] <= 0x9f; /* not a surrogate */
+	case 0xf0:
+		return p[1] >= 0x90; /* not overlong */
+	case 0xf4:
+		return p[1] <= 0x8f; /* at most U+10FFFF */
+	default:
+		return 1;
+	}
+}
+
 /* The length of the valid UTF-8 character at p (RFC 3629), or 0. */
 static size_t character_len(const unsigned char *p)
 {
-	size_t len = *p < 0x80 ? 1 : *p < 0xc2 ? 0 : *p < 0xe0 ? 2 : *p < 0xf0 ? 3 : *p < 0xf5 ? 4 : 0;
+	size_t len = announced_len(*p);
 
 	for (size_t i = 1; i < len; i++)
 		if ((p[i] & 0xc0) != 0x80)
 			return 0;
-	if ((*p == 0xe0 && p[1] < 0xa0) || (*p == 0xed && p[1] > 0x9f) || (*p == 0xf0 && p[1] < 0x90) ||
-	    (*p == 0xf4 && p[1] > 0x8f))
-		return 0;
-	return len;
+	return second_byte_is_allowed(p) ? len : 0;
 }
 
 static void add_escaped(struct buffer *buf, const char *text)
@@ -120,9 +147,21 @@ void pg_array_init(struct pg_param *array, enum pg_type element)
 		add_number(&array->buf, header[i], 4);
 }
 
+static Oid array_type_of(enum pg_type element)
+{
+	switch (element) {
+	case PG_BYTEA:
+		return 1001; /* bytea[] */
+	case PG_INT8:
+		return 1016; /* int8[] */
+	default:
+		return 1009; /* text[] */
+	}
+}
+
 struct pg_param *pg_array(struct pg_params *params, enum pg_type element)
 {
-	struct pg_param *array = add_param(params, element == PG_BYTEA ? 1001 : element == PG_INT8 ? 1016 : 1009);
+	struct pg_param *array = add_param(params, array_type_of(element));
 
 	pg_array_init(array, element);
 	return array;

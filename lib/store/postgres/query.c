@@ -61,6 +61,17 @@ static int is_conflict(const struct pg_conn *conn)
 	       state_is(conn, "42P07") || state_is(conn, "42710");
 }
 
+static int error_of_sqlstate(const struct pg_conn *conn)
+{
+	if (state_is(conn, "53100")) /* disk_full */
+		return DTSS_E_NOSPC;
+	if (state_is(conn, "XX001") || state_is(conn, "XX002")) /* data_corrupted, index_corrupted */
+		return DTSS_E_CORRUPT;
+	if (state_is(conn, PG_STATE_IMPORTING))
+		return DTSS_E_STATE;
+	return DTSS_E_AGAIN;
+}
+
 /* Conflicts leave the connection open. After any other error, a new connection checks the server and the schema again. */
 static int statement_failed(struct pg_conn *conn, const PGresult *result)
 {
@@ -71,10 +82,7 @@ static int statement_failed(struct pg_conn *conn, const PGresult *result)
 	if (state == NULL || text == NULL)
 		return connection_lost(conn);
 	(void)snprintf(conn->sqlstate, sizeof conn->sqlstate, "%s", state);
-	error = state_is(conn, "53100")                            ? DTSS_E_NOSPC :
-		state_is(conn, "XX001") || state_is(conn, "XX002") ? DTSS_E_CORRUPT :
-		state_is(conn, PG_STATE_IMPORTING)                 ? DTSS_E_STATE :
-								     DTSS_E_AGAIN;
+	error = error_of_sqlstate(conn);
 	conn->suspect |= state_is(conn, "25006");
 	(void)pg_fail(conn, error, "PostgreSQL: %s", text);
 	if (!is_conflict(conn) || PQtransactionStatus(conn->db) != PQTRANS_IDLE)
@@ -238,6 +246,7 @@ static int exec_without_timeout(struct pg_conn *conn, const char *sql, struct pg
 int pg_call(struct pg_conn *conn, const char *sql, struct pg_params *params, PGresult **ret_result)
 {
 	struct pg_params none;
+	struct pg_params *arguments = params != NULL ? params : &none;
 	int error = DTSS_E_AGAIN, failures = 0, timed_out = 0;
 
 	none.count = 0;
@@ -249,8 +258,10 @@ int pg_call(struct pg_conn *conn, const char *sql, struct pg_params *params, PGr
 			break;
 		if (failures > 0 && params != NULL && params->resent != NULL && !params->resent->buf.failed)
 			params->resent->buf.data[7] = 1;
-		error = (timed_out ? exec_without_timeout : pg_exec)(conn, sql, params != NULL ? params : &none,
-								     ret_result);
+		if (timed_out)
+			error = exec_without_timeout(conn, sql, arguments, ret_result);
+		else
+			error = pg_exec(conn, sql, arguments, ret_result);
 		timed_out |= pg_timed_out(conn);
 		failures += error == DTSS_E_AGAIN;
 	}

@@ -53,13 +53,14 @@ static int may_join(const struct lane_op *first, struct lane_op *o, uint64_t wri
 int pg_read_together(struct pg_lane *lane, struct lane_op *first)
 {
 	const int scans = first->op.type == DTSS_STORE_SCAN;
+	const int array_count = scans ? 2 : 4;
 	struct lane_op *ops[TOGETHER_MAX] = { first };
 	struct pg_params params = { 0 };
 	size_t count = 1, bytes;
 	PGresult *result = NULL;
 	int error;
 
-	while (params.count < (scans ? 2 : 4))
+	while (params.count < array_count)
 		(void)pg_array(&params, scans ? PG_BYTEA : PG_INT8);
 	bytes = add_arguments(params.list, &first->op);
 	(void)pthread_mutex_lock(&lane->store->base.lock);

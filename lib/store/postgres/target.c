@@ -35,7 +35,9 @@ static enum syntax syntax_of(const char *conninfo, int is_url)
 		has_password |= option->val != NULL && option->dispchar[0] == '*';
 	}
 	PQconninfoFree(options);
-	return !valid ? SYNTAX_INVALID : has_password ? SYNTAX_HAS_PASSWORD : SYNTAX_VALID;
+	if (!valid)
+		return SYNTAX_INVALID;
+	return has_password ? SYNTAX_HAS_PASSWORD : SYNTAX_VALID;
 }
 
 /* Returns the parameters of a URL, or "" if its question mark may be a part of the password. */

@@ -50,6 +50,18 @@ int rs_damaged(const struct rs *s, char problem[DTSS_STORE_PROBLEM_MAX], const c
 		s->dir, detail);
 }
 
+static int error_of_status(int status)
+{
+	switch (status) {
+	case RAFT_NOSPACE:
+		return DTSS_E_NOSPC;
+	case RAFT_NOMEM:
+		return DTSS_E_NOMEM;
+	default:
+		return DTSS_E_IO;
+	}
+}
+
 int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	const char *detail = s->io.errmsg[0] != '\0' ? s->io.errmsg : raft_strerror(status);
@@ -57,11 +69,7 @@ int rs_disk_error(const struct rs *s, int status, char problem[DTSS_STORE_PROBLE
 	/* libraft reports a truncated file as an I/O error. */
 	if (status == RAFT_CORRUPT || status == RAFT_MALFORMED || strstr(detail, "short read") != NULL)
 		return rs_damaged(s, problem, "%s", detail);
-	return rs_problem(problem,
-			  status == RAFT_NOSPACE ? DTSS_E_NOSPC :
-			  status == RAFT_NOMEM   ? DTSS_E_NOMEM :
-						   DTSS_E_IO,
-			  "cannot use the Raft log in %s: %s", s->dir, detail);
+	return rs_problem(problem, error_of_status(status), "cannot use the Raft log in %s: %s", s->dir, detail);
 }
 
 /* io.data stays NULL, or the backend would call into libraft's older interface. */

@@ -56,7 +56,11 @@ int rs_rename(const char *dir, const char *from, const char *to)
 {
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	return fd < 0 ? -1 : close_with(fd, renameat(fd, from, fd, to) == 0 ? fsync(fd) : -1);
+	if (fd < 0)
+		return -1;
+	if (renameat(fd, from, fd, to) != 0)
+		return close_with(fd, -1);
+	return close_with(fd, fsync(fd));
 }
 
 /* Each new directory is made durable in its parent. */
@@ -82,12 +86,27 @@ int rs_make_dir(const char *dir)
 	return 0;
 }
 
+static int error_of_errno(int number)
+{
+	switch (number) {
+	case ENOSPC:
+	case EDQUOT:
+		return DTSS_E_NOSPC;
+	case ENOMEM:
+		return DTSS_E_NOMEM;
+	case ECANCELED:
+	case EMFILE:
+	case ENFILE:
+		return DTSS_E_AGAIN;
+	default:
+		return DTSS_E_IO;
+	}
+}
+
 int rs_file_problem(char problem[DTSS_STORE_PROBLEM_MAX], const char *action, const char *path)
 {
-	int error = errno == ENOSPC || errno == EDQUOT ? DTSS_E_NOSPC : errno == ENOMEM ? DTSS_E_NOMEM : DTSS_E_IO;
+	int error = error_of_errno(errno);
 
-	if (errno == ECANCELED || errno == EMFILE || errno == ENFILE)
-		error = DTSS_E_AGAIN;
 	return rs_problem(problem, error, "cannot %s %s: %s", action, path, strerror(errno));
 }
 
@@ -117,6 +136,14 @@ static int file_read(struct rs_source *source, void *buffer, size_t len)
 	return got >= 0 && (size_t)got == len ? 0 : -1;
 }
 
+/* Appends to a file that has the given size so far, and flushes it at each multiple of SYNC_BYTES. */
+static int file_append(int fd, uint64_t size, const void *data, size_t len)
+{
+	if (rs_write_all(fd, data, len) != 0)
+		return -1;
+	return (size + len) % SYNC_BYTES == 0 ? fdatasync(fd) : 0;
+}
+
 static int file_copy(struct rs *s, struct rs_source *source, uint64_t size, int to, uint64_t *ret_checksum)
 {
 	void *buffer = malloc(COPY_BYTES);
@@ -128,8 +155,7 @@ static int file_copy(struct rs *s, struct rs_source *source, uint64_t size, int 
 
 		errno = ECANCELED;
 		if (s->interrupted || source->read(source, buffer, len) != 0 ||
-		    (to >= 0 &&
-		     (rs_write_all(to, buffer, len) != 0 || ((done + len) % SYNC_BYTES == 0 && fdatasync(to) != 0))))
+		    (to >= 0 && file_append(to, done, buffer, len) != 0))
 			rc = -1;
 		else
 			*ret_checksum = rs_checksum(*ret_checksum, buffer, len);
@@ -142,7 +168,11 @@ int rs_file_create(struct rs *s, struct rs_file *ret, uint64_t size, struct rs_s
 {
 	int fd = rs_path(ret->path, s->log_dir, UNFINISHED "XXXXXX") == 0 ? mkostemp(ret->path, O_CLOEXEC) : -1;
 
-	return fd < 0 ? -1 : close_with(fd, file_copy(s, source, size, fd, &ret->checksum) == 0 ? fsync(fd) : -1);
+	if (fd < 0)
+		return -1;
+	if (file_copy(s, source, size, fd, &ret->checksum) != 0)
+		return close_with(fd, -1);
+	return close_with(fd, fsync(fd));
 }
 
 int rs_file_import(struct rs *s, struct rs_file *ret, uint64_t size, int from)

@@ -73,6 +73,11 @@ raft_id rs_successor(struct rs *s)
 	return best;
 }
 
+static int scheduler_can_lead(const struct rs *s)
+{
+	return rs_is_ready(s) || (!s->closing && rs_lease_is_held(s, s->lease.grant.index));
+}
+
 /*
  * A leader whose scheduler has resigned, hangs or is still loading would leave the cluster without a scheduler. So would one
  * whose disk hangs, so the entries need not be on that disk.
@@ -83,7 +88,7 @@ void rs_hand_over(struct rs *s)
 	raft_index match;
 
 	if (!rs_leads(s) || raft_transferee(&s->raft) != 0 || s->committed < rs_entries_last(&s->entries) ||
-	    rs_is_ready(s) || (!s->closing && rs_lease_is_held(s, s->lease.grant.index)))
+	    scheduler_can_lead(s))
 		return;
 	event.transfer.server_id = rs_successor(s);
 	/* libraft gives a successor that lacks entries its signal too early, and then waits for an election timeout. */

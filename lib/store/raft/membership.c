@@ -73,13 +73,21 @@ static int has_verified(const struct rs_peer *peer)
 	return peer != NULL && (peer->traits == 0 || (peer->traits & RS_TRAIT_VERIFIED));
 }
 
+/* Returns the URL that a member itself reports, or "" if it is offline. */
+static const char *reported_url(const struct rs *s, raft_id id, const struct rs_peer *peer)
+{
+	if (id == s->identity.id)
+		return s->url;
+	return rs_peer_is_online(peer) ? peer->url : "";
+}
+
 /* A member has caught up if it has everything that was committed one tick ago, and is heard directly. */
 void rs_membership_tick(struct rs *s)
 {
 	for (unsigned i = 0; may_change(s) && i < s->raft.configuration.n; i++) {
 		const struct raft_server *server = &s->raft.configuration.servers[i];
 		const struct rs_peer *peer = rs_peer_find(s, server->id);
-		const char *url = server->id == s->identity.id ? s->url : rs_peer_is_online(peer) ? peer->url : "";
+		const char *url = reported_url(s, server->id, peer);
 		raft_index match;
 
 		if (url[0] != '\0' && server_at(s, url) == NULL)
@@ -201,6 +209,20 @@ int dtss_raft_remove(struct dtss_store *store, uint64_t id, char *message, size_
 	return rs_report(s != NULL ? rs_run(s, &j.job) : DTSS_E_UNSUPPORTED, j.job.problem, message, message_cap);
 }
 
+static enum dtss_raft_role listed_role(const struct raft_server *server, raft_id leader)
+{
+	if (server->role != RAFT_VOTER)
+		return DTSS_RAFT_JOINING;
+	return server->id == leader ? DTSS_RAFT_LEADER : DTSS_RAFT_VOTER;
+}
+
+static const char *listed_url(const struct rs *s, const struct raft_server *server, const struct rs_peer *peer)
+{
+	if (server->id == s->identity.id)
+		return s->url;
+	return peer != NULL ? peer->url : server->address;
+}
+
 static int run_list(struct rs *s, struct rs_job *job)
 {
 	struct list_job *j = (struct list_job *)job;
@@ -214,14 +236,9 @@ static int run_list(struct rs *s, struct rs_job *job)
 		int self = server->id == s->identity.id;
 
 		*member = (struct dtss_raft_member){ .id = server->id, .online = self || rs_peer_is_online(peer) };
-		member->role = server->role != RAFT_VOTER ? DTSS_RAFT_JOINING :
-			       server->id == leader       ? DTSS_RAFT_LEADER :
-							    DTSS_RAFT_VOTER;
+		member->role = listed_role(server, leader);
 		member->behind = peer != NULL && peer->head < head ? head - peer->head : 0;
-		snprintf(member->url, sizeof member->url, "%s",
-			 self         ? s->url :
-			 peer != NULL ? peer->url :
-					server->address);
+		snprintf(member->url, sizeof member->url, "%s", listed_url(s, server, peer));
 		if (peer != NULL && peer->sender != NULL)
 			rs_sender_problem(peer->sender, member->problem);
 	}

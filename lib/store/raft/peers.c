@@ -146,6 +146,17 @@ static int is_verified(const struct rs *s)
 	       s->replica_index <= rs_entries_state(&s->entries, s->applied)->position.index;
 }
 
+static uint64_t own_traits(const struct rs *s)
+{
+	uint64_t traits = RS_TRAITS_KNOWN;
+
+	if (is_verified(s))
+		traits |= RS_TRAIT_VERIFIED;
+	if (rs_is_backlogged(s))
+		traits |= RS_TRAIT_BACKLOGGED;
+	return traits;
+}
+
 /*
  * libraft's own heartbeats wait behind the entries. This one follows the index 0, so it fits every log and changes none.
  * Its fifth value is the last index that the peer has acknowledged in this term. Release 0.3 sends 0, and ignores the value.
@@ -168,8 +179,7 @@ void rs_peers_tick(struct rs *s)
 			    [STATUS_HEAD] = rs_entries_state(&s->entries, s->applied)->position.index,
 			    [STATUS_SINCE] = s->identity.since,
 			    [STATUS_WALL_US] = rs_wall_us(),
-			    [STATUS_TRAITS] = RS_TRAITS_KNOWN | (is_verified(s) ? RS_TRAIT_VERIFIED : 0) |
-					      (rs_is_backlogged(s) ? RS_TRAIT_BACKLOGGED : 0) }
+			    [STATUS_TRAITS] = own_traits(s) },
 	};
 
 	if (s->url[0] == '\0')

@@ -137,6 +137,13 @@ static void sender_free(struct rs_sender *sender)
 	free(sender);
 }
 
+static int reconnect_delay_ms(const struct rs_sender *sender, int error)
+{
+	if (error != DTSS_E_AGAIN)
+		return REJECTED_MS;
+	return sender->file >= 0 ? TRANSFER_GAP_MS : REDIAL_MS;
+}
+
 static void *sender_run(void *arg)
 {
 	struct rs_sender *sender = arg;
@@ -150,9 +157,7 @@ static void *sender_run(void *arg)
 		if (rc == 0)
 			continue;
 		rs_channel_close(&sender->channel);
-		(void)rs_pause(&s->network, rc != DTSS_E_AGAIN ? REJECTED_MS :
-					    sender->file >= 0  ? TRANSFER_GAP_MS :
-								 REDIAL_MS);
+		(void)rs_pause(&s->network, reconnect_delay_ms(sender, rc));
 		pthread_mutex_lock(&s->mutex);
 		sender->finished = 1;
 		pthread_mutex_unlock(&s->mutex);

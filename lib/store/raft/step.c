@@ -141,7 +141,9 @@ int rs_submit(struct rs *s, struct rs_entry *entry, struct rs_proposal *ret)
 	if (status == 0)
 		*ret = (struct rs_proposal){ raft_last_index(&s->raft), entry->term };
 	rs_entry_release(entry);
-	return status == 0 ? 0 : status == RAFT_NOTLEADER ? DTSS_E_NOT_LEADER : DTSS_E_AGAIN;
+	if (status == RAFT_NOTLEADER)
+		return DTSS_E_NOT_LEADER;
+	return status == 0 ? 0 : DTSS_E_AGAIN;
 }
 
 int rs_outcome(const struct rs *s, const struct rs_proposal *proposal)

@@ -62,6 +62,15 @@ static int witness_write(const struct rs_witness *w, int syncs)
 	return pwrite(w->fd, bytes, sizeof bytes, 0) == sizeof bytes && (!syncs || fdatasync(w->fd) == 0) ? 0 : -1;
 }
 
+static int has_lost_term_or_vote(const struct rs_loaded *loaded, const struct rs_witness *w)
+{
+	if (loaded->term < w->term)
+		return 1;
+	if (loaded->term == w->term && w->vote != 0 && loaded->voted_for != w->vote)
+		return 1;
+	return loaded->count > 0 && loaded->term < loaded->entries[loaded->count - 1].term;
+}
+
 int rs_witness_check(struct rs *s, const struct rs_loaded *loaded, char problem[DTSS_STORE_PROBLEM_MAX])
 {
 	const struct rs_witness *w = &s->witness;
@@ -70,8 +79,7 @@ int rs_witness_check(struct rs *s, const struct rs_loaded *loaded, char problem[
 	witness_read(s);
 	if (last < w->index)
 		return rs_damaged(s, problem, "it has lost %llu of %llu entries", w->index - last, w->index);
-	if (loaded->term < w->term || (loaded->term == w->term && w->vote != 0 && loaded->voted_for != w->vote) ||
-	    (loaded->count > 0 && loaded->term < loaded->entries[loaded->count - 1].term))
+	if (has_lost_term_or_vote(loaded, w))
 		return rs_damaged(s, problem, "it has lost its latest term or vote");
 	return 0;
 }

@@ -94,14 +94,24 @@ static int explain_word(struct rd_conn *conn, const char *word, const char *deta
 	return explain_foreign(conn);
 }
 
+static int reply_type_of(char letter)
+{
+	switch (letter) {
+	case 'i':
+		return REDIS_REPLY_INTEGER;
+	case 's':
+		return REDIS_REPLY_STRING;
+	default:
+		return REDIS_REPLY_ARRAY;
+	}
+}
+
 static int has_shape(const redisReply *reply, const char *shape)
 {
 	if (reply->elements != strlen(shape) + 1)
 		return 0;
 	for (size_t i = 0; shape[i] != '\0'; i++)
-		if (reply->element[i + 1]->type != (shape[i] == 'i' ? REDIS_REPLY_INTEGER :
-						    shape[i] == 's' ? REDIS_REPLY_STRING :
-								      REDIS_REPLY_ARRAY))
+		if (reply->element[i + 1]->type != reply_type_of(shape[i]))
 			return 0;
 	return 1;
 }

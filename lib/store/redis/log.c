@@ -143,12 +143,14 @@ static int log_append(struct replicated_log *base, struct replicated_call *call,
 {
 	struct rd_lane *lane = rd_lane_begin(base, call);
 	struct rd_log *log = lane->server.log;
-	int counts, error;
+	const char *mode = "publish";
+	int error;
 
 	(void)pthread_mutex_lock(&log->lock);
-	counts = append->batch != NULL && log->sees_listeners && lane->listeners >= 0;
+	if (append->batch != NULL && log->sees_listeners && lane->listeners >= 0)
+		mode = lane->listeners > 0 ? "count" : "omit";
 	(void)pthread_mutex_unlock(&log->lock);
-	error = send_append(lane, append, !counts ? "publish" : lane->listeners > 0 ? "count" : "omit");
+	error = send_append(lane, append, mode);
 	if (error == DTSS_OK && rd_number(lane, 0) == 0)
 		error = send_append(lane, append, "publish");
 	if (error == DTSS_OK)

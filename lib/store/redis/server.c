@@ -173,7 +173,8 @@ static int check_command(struct rd_conn *conn, const char *const *words, enum rd
 	for (size_t i = 0; words[i] != NULL; i++) {
 		int named = strcmp(words[i], "K") == 0 || strcmp(words[i], "C") == 0;
 
-		object = named ? conn->log->keys[words[i][0] == 'K' ? key : RD_CHANNEL] : object;
+		if (named)
+			object = conn->log->keys[words[i][0] == 'K' ? key : RD_CHANNEL];
 		rd_add_text(&args, named ? object : words[i]);
 	}
 	reply = rd_send(conn, &args);

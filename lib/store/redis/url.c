@@ -120,7 +120,10 @@ static int parse_address(const struct parser *p, char *host)
 		return reject(p, "the host is missing; use redis://HOST:PORT, or redis+unix:///PATH for a Unix socket");
 	if (strlen(host) > RD_HOST_LEN_MAX || host[strspn(host, bracketed ? ALPHANUMERIC ".:" : ALPHANUMERIC ".-_")])
 		return reject(p, "\"%.64s\" is not a host name or an IP address", host);
-	address->port = port != NULL ? number(port, PORT_MAX) : p->form & FORM_SENTINEL ? SENTINEL_PORT : SERVER_PORT;
+	if (port != NULL)
+		address->port = number(port, PORT_MAX);
+	else
+		address->port = p->form & FORM_SENTINEL ? SENTINEL_PORT : SERVER_PORT;
 	/* Without its @HOST, USER:PASSWORD looks like an address, so the port is not quoted. */
 	if (address->port <= 0)
 		return reject(p, "the port of \"%.64s\" must be a number from 1 to %d", host, PORT_MAX);

@@ -65,9 +65,10 @@ static int apply_commit(struct applying *a, struct repl_change *c, const struct 
 		a->error = dtss_batch_decode(data, len, dtss_mem_libc(), &decoded);
 		op.u.commit = decoded;
 	}
-	c->replica->db->event_bytes = head->importing           ? UINT64_MAX / 2 :
-				      head->event_bytes < share ? head->event_bytes :
-								  share;
+	if (head->importing)
+		c->replica->db->event_bytes = UINT64_MAX / 2;
+	else
+		c->replica->db->event_bytes = head->event_bytes < share ? head->event_bytes : share;
 	if (a->error == DTSS_OK)
 		rc = delegate(c, &op, &(struct sqlite_op){ 0 });
 	if (rc == SQLITE_OK && head->seq != seq) {

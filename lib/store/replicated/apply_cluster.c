@@ -48,10 +48,12 @@ static int read_counters(struct sqlite_store *db, struct dtss_meta_record *ret_m
 		const void *data = sqlite3_column_blob(st, 0);
 		int error = dtss_record_decode(data, (size_t)sqlite3_column_bytes(st, 0), dtss_mem_libc(), &body);
 
-		rc = error == DTSS_OK ? SQLITE_OK : error == DTSS_E_NOMEM ? SQLITE_NOMEM : SQLITE_CORRUPT;
 		if (error == DTSS_OK) {
 			*ret_meta = body->u.meta;
 			dtss_record_free(body, dtss_mem_libc());
+			rc = SQLITE_OK;
+		} else {
+			rc = error == DTSS_E_NOMEM ? SQLITE_NOMEM : SQLITE_CORRUPT;
 		}
 	}
 	(void)sqlite3_reset(st); /* It repeats the error of the step. */
@@ -82,6 +84,13 @@ static int fork_log(struct repl_change *c, uint64_t epoch)
 	return rc == SQLITE_OK ? sqlite_run(db, STATEMENT_META_PUT) : rc;
 }
 
+static uint64_t event_bytes_to_keep(uint64_t wanted)
+{
+	if (wanted == 0)
+		return DTSS_SQLITE_EVENT_BYTES_DEFAULT;
+	return wanted < DTSS_EVENT_BYTES_MIN ? DTSS_EVENT_BYTES_MIN : wanted;
+}
+
 int repl_apply_lead(struct repl_change *c)
 {
 	struct replica *r = c->replica;
@@ -102,9 +111,7 @@ int repl_apply_lead(struct repl_change *c)
 	r->head.leads = 1;
 	r->head.term = c->lock.term;
 	r->head.timeline = c->lock.timeline;
-	r->head.event_bytes = event_bytes == 0                   ? DTSS_SQLITE_EVENT_BYTES_DEFAULT :
-			      event_bytes < DTSS_EVENT_BYTES_MIN ? DTSS_EVENT_BYTES_MIN :
-								   event_bytes;
+	r->head.event_bytes = event_bytes_to_keep(event_bytes);
 	c->done->u.epoch = epoch;
 	if (rc == SQLITE_OK)
 		rc = replica_exec(r, "INSERT OR REPLACE INTO meta VALUES('holder', %Q)", holder);

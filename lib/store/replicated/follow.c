@@ -117,6 +117,14 @@ static int read_status(struct repl_lane *lane, const struct replica_head *before
 	return DTSS_OK;
 }
 
+/* With the lock held: returns 1 if the store has no connection yet, and has not failed to make one. */
+static int is_connecting(const struct repl_store *s)
+{
+	if (s->connected || s->base.closing || s->base.fatal != 0)
+		return 0;
+	return !s->base.tried || s->lanes[REPLICATED_LANE_FOLLOW].problem[0] == '\0';
+}
+
 int repl_status(struct repl_lane *lane, struct replicated_status *ret_status)
 {
 	struct repl_store *s = lane->store;
@@ -125,8 +133,7 @@ int repl_status(struct repl_lane *lane, struct replicated_status *ret_status)
 	int connected;
 
 	(void)pthread_mutex_lock(&s->base.lock);
-	while (!s->connected && !s->base.closing && s->base.fatal == 0 && lanes_now_ms() < until_ms &&
-	       (!s->base.tried || s->lanes[REPLICATED_LANE_FOLLOW].problem[0] == '\0'))
+	while (is_connecting(s) && lanes_now_ms() < until_ms)
 		lanes_wait(&s->base, &s->base.changed, until_ms);
 	connected = s->connected;
 	lane->call.snapshot_interval = s->head.importing ? 0 : repl_snapshot_interval(s); /* An import cannot pause. */
@@ -269,5 +276,7 @@ int repl_follow(struct repl_lane *lane)
 		repl_verify(s);
 	if (!connected)
 		return connect_log(lane);
-	return rebuilds ? rebuild(lane) : pull(lane, after, has_term ? 0 : READ_WAIT_MS);
+	if (rebuilds)
+		return rebuild(lane);
+	return pull(lane, after, has_term ? 0 : READ_WAIT_MS);
 }

@@ -67,10 +67,12 @@ static int respond(struct repl_lane *lane, struct lane_op *o, const struct repli
 {
 	struct contract_cluster *response = keep_take(&o->keep, sizeof *response);
 	struct replica *r = &lane->store->replica;
-	int rc, error = r->damaged ? DTSS_E_AGAIN : response == NULL ? DTSS_E_NOMEM : DTSS_OK;
+	int rc, error;
 
-	if (error < 0)
-		return error;
+	if (r->damaged)
+		return DTSS_E_AGAIN;
+	if (response == NULL)
+		return DTSS_E_NOMEM;
 	error = sqlite_ready(r->db);
 	if (error < 0)
 		return repl_replica_failed(lane, replica_fail(r, error));

@@ -137,7 +137,12 @@ int replica_head_read(sqlite3 *db, struct replica_head *ret_head)
 		}
 		for (size_t i = 0; i < HEAD_FIELDS && in.left > 0; i++)
 			*(uint64_t *)(void *)((char *)ret_head + head_fields[i]) = wire_get64(&in);
-		result = in.failed ? DTSS_E_CORRUPT : in.left > 0 ? DTSS_E_VERSION : 1;
+		if (in.failed)
+			result = DTSS_E_CORRUPT;
+		else if (in.left > 0)
+			result = DTSS_E_VERSION;
+		else
+			result = 1;
 	}
 	if (rc == SQLITE_OK)
 		rc = sqlite3_finalize(st);

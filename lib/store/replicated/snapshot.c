@@ -115,9 +115,11 @@ uint64_t repl_snapshot_interval(const struct repl_store *s)
 
 int repl_snapshot_is_due(const struct repl_store *s)
 {
-	return repl_is_current(s) && (s->leading || s->log->ops->local_copies) &&
-	       (s->wants_snapshot || s->head.log_bytes >= repl_snapshot_interval(s) || frees_server(s)) &&
-	       s->head.index > s->snapshot_index;
+	const int may_store = s->leading || s->log->ops->local_copies;
+
+	if (!repl_is_current(s) || !may_store || s->head.index <= s->snapshot_index)
+		return 0;
+	return s->wants_snapshot || s->head.log_bytes >= repl_snapshot_interval(s) || frees_server(s);
 }
 
 /*
@@ -138,10 +140,10 @@ static int copy_file(struct sqlite_snapshot *from, void *ctx)
 	sql = sqlite3_mprintf("COMMIT; PRAGMA synchronous=OFF; VACUUM INTO %Q", snapshot->path);
 	rc = sql != NULL ? sqlite3_exec(from->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
 	sqlite3_free(sql);
-	return rc == SQLITE_OK ? DTSS_OK :
-				 sqlite_say(from->message, sqlite_error(from->db, rc),
-					    "cannot copy the replica for a snapshot: %s",
-					    rc == SQLITE_NOMEM ? sqlite3_errstr(rc) : sqlite3_errmsg(from->db));
+	if (rc == SQLITE_OK)
+		return DTSS_OK;
+	return sqlite_say(from->message, sqlite_error(from->db, rc), "cannot copy the replica for a snapshot: %s",
+			  rc == SQLITE_NOMEM ? sqlite3_errstr(rc) : sqlite3_errmsg(from->db));
 }
 
 /*

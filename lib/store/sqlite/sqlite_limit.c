@@ -101,8 +101,9 @@ uint64_t sqlite_limit_disk_free(struct sqlite_store *s)
 	if (s->limit.has_room || fstatvfs(s->lock_fd, &disk) < 0 || disk.f_blocks == 0)
 		return UINT64_MAX;
 	s->limit.has_room = (uint64_t)disk.f_bavail * disk.f_frsize > LIMIT_DISK_AMPLE_BYTES;
-	return s->limit.has_room ? UINT64_MAX :
-				   (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
+	if (s->limit.has_room)
+		return UINT64_MAX;
+	return (uint64_t)(geteuid() == 0 ? disk.f_bfree : disk.f_bavail) * disk.f_frsize;
 }
 
 int sqlite_limit_reserve(struct sqlite_store *s, const struct dtss_store_op *op)

@@ -181,6 +181,18 @@ static int restore_keep(const char *path, const char *kept)
 	return sqlite_file_sync_directory(path);
 }
 
+/* Removes the WAL of a store durably, if there is one. Returns 0, or -1 with errno set. */
+static int restore_remove_wal(const char *path)
+{
+	char wal[SQLITE_NAME_MAX];
+
+	if (snprintf(wal, sizeof wal, "%s-wal", path) < 0)
+		return -1;
+	if (unlink(wal) < 0 && errno != ENOENT)
+		return -1;
+	return sqlite_file_sync_directory(path);
+}
+
 /*
  * After a crash at any point, the path names either the whole old store or the new one. The old WAL is removed last: the new
  * file is not in WAL mode yet, by which sqlite_file_settle() recognizes a WAL that does not belong to it. The outbox
@@ -191,7 +203,7 @@ static int restore_keep(const char *path, const char *kept)
  */
 static int restore_place(const struct sqlite_message *store, struct restore *r)
 {
-	char wal[SQLITE_NAME_MAX], *kept = r->summary->kept;
+	char *kept = r->summary->kept;
 
 	if (restore_any_exists(store->path, "") &&
 	    (restore_choose_name(store->path, kept, sizeof r->summary->kept) < 0 ||
@@ -200,8 +212,7 @@ static int restore_place(const struct sqlite_message *store, struct restore *r)
 	if (!restore_part_exists(store->path, kept, 0) || kept[0] == '\0')
 		kept[0] = '\0';
 	if (sqlite_outbox_place(store->path, &r->outboxes) < 0 || rename(r->copy.path, store->path) < 0 ||
-	    sqlite_file_sync_directory(store->path) < 0 || snprintf(wal, sizeof wal, "%s-wal", store->path) < 0 ||
-	    (unlink(wal) < 0 && errno != ENOENT) || sqlite_file_sync_directory(store->path) < 0)
+	    sqlite_file_sync_directory(store->path) < 0 || restore_remove_wal(store->path) < 0)
 		return sqlite_file_say(store, "cannot replace the store");
 	return DTSS_OK;
 }
