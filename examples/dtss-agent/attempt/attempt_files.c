@@ -96,9 +96,11 @@ int attempt_files_receive(struct attempts *all, struct attempt *a)
 
 static int has_output(const struct attempt *a)
 {
-	return (a->container ? a->container->started : a->kin.pid != 0) &&
-	       a->outcome.cause != DTSS_CAUSE_START_FAILED && a->outcome.cause != DTSS_CAUSE_REJECTED &&
-	       !a->files.is_condition && !a->streams[0].held;
+	const int has_started = a->container ? a->container->started : a->kin.pid != 0;
+
+	if (!has_started || a->outcome.cause == DTSS_CAUSE_START_FAILED || a->outcome.cause == DTSS_CAUSE_REJECTED)
+		return 0;
+	return !a->files.is_condition && !a->streams[0].held;
 }
 
 /* Safe to delete: the scheduler still has the checkpoint, of which the directory holds at most a part. */

@@ -153,20 +153,42 @@ size_t state_count(struct state list)
 
 /* ---- fields ---- */
 
+static int64_t number_load(const void *field, size_t size)
+{
+	int64_t wide;
+	int32_t word;
+
+	if (size == sizeof wide) {
+		memcpy(&wide, field, size);
+		return wide;
+	}
+	if (size == sizeof word) {
+		memcpy(&word, field, size);
+		return word;
+	}
+	return *(const uint8_t *)field;
+}
+
+static void number_store(void *field, size_t size, int64_t wide)
+{
+	const int32_t word = (int32_t)wide;
+
+	if (size == sizeof wide)
+		memcpy(field, &wide, size);
+	else if (size == sizeof word)
+		memcpy(field, &word, size);
+	else
+		*(uint8_t *)field = (uint8_t)wide;
+}
+
 void state_number(struct state s, const char *key, void *field, size_t size)
 {
 	const json_t *saved = json_object_get(s.json, key);
-	int64_t wide = json_integer_value(saved);
-	int32_t word = (int32_t)wide;
-	uint8_t byte = (uint8_t)wide;
-	void *value = size == sizeof wide ? (void *)&wide : size == sizeof word ? (void *)&word : &byte;
 
-	if (state_saving(s)) {
-		memcpy(value, field, size);
-		state_set(s, key, json_integer(size == sizeof wide ? wide : size == sizeof word ? word : byte));
-	} else if (saved) {
-		memcpy(field, value, size);
-	}
+	if (state_saving(s))
+		state_set(s, key, json_integer(number_load(field, size)));
+	else if (saved)
+		number_store(field, size, json_integer_value(saved));
 }
 
 int state_flag(struct state s, const char *key, int condition)

@@ -26,7 +26,10 @@ static int client_watch(CURL *easy, curl_socket_t fd, int what, void *ctx, void 
 
 	(void)easy;
 	(void)socket_ctx;
-	event.events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0);
+	if (what & CURL_POLL_IN)
+		event.events |= EPOLLIN;
+	if (what & CURL_POLL_OUT)
+		event.events |= EPOLLOUT;
 	if (what == CURL_POLL_REMOVE)
 		(void)epoll_ctl(client->fd, EPOLL_CTL_DEL, fd, NULL);
 	else if (epoll_ctl(client->fd, EPOLL_CTL_ADD, fd, &event) < 0 && errno == EEXIST)
@@ -201,12 +204,21 @@ static int request_add_header(struct engine_request *request, const char *line)
 static int request_set_body(struct engine_request *request, const struct engine_call *call)
 {
 	char *text = call->body ? json_dumps(call->body, JSON_COMPACT) : NULL;
-	const int ok = (text || !call->body) && SET(request, CURLOPT_COPYPOSTFIELDS, text ? text : "") &&
-		       request_add_header(request, "Content-Type: application/json") &&
-		       request_add_header(request, "Expect:");
+	int ok;
 
+	if (call->body && !text)
+		return 0;
+	ok = SET(request, CURLOPT_COPYPOSTFIELDS, text ? text : "") &&
+	     request_add_header(request, "Content-Type: application/json") && request_add_header(request, "Expect:");
 	free(text);
 	return ok;
+}
+
+static int request_set_method(struct engine_request *request, const struct engine_call *call)
+{
+	if (strcmp(call->method, "POST") == 0)
+		return request_set_body(request, call);
+	return SET(request, CURLOPT_CUSTOMREQUEST, call->method);
 }
 
 static int request_set_url(struct engine_request *request, const struct engine_client *client, const char *path)
@@ -227,11 +239,11 @@ static int request_set_up(struct engine_request *request, const struct engine_cl
 			  const struct engine_call *call)
 {
 	request->easy = curl_easy_init();
-	return request->easy && request_set_url(request, client, call->path) &&
-	       (strcmp(call->method, "POST") == 0 ? request_set_body(request, call) :
-						    SET(request, CURLOPT_CUSTOMREQUEST, call->method)) &&
-	       (!call->header || request_add_header(request, call->header)) &&
-	       SET(request, CURLOPT_HTTPHEADER, request->headers) && SET(request, CURLOPT_PRIVATE, request) &&
+	if (!request->easy || !request_set_url(request, client, call->path) || !request_set_method(request, call))
+		return 0;
+	if (call->header && !request_add_header(request, call->header))
+		return 0;
+	return SET(request, CURLOPT_HTTPHEADER, request->headers) && SET(request, CURLOPT_PRIVATE, request) &&
 	       SET(request, CURLOPT_WRITEFUNCTION, request_receive) && SET(request, CURLOPT_WRITEDATA, request) &&
 	       SET(request, CURLOPT_NOSIGNAL, 1L) && SET(request, CURLOPT_FORBID_REUSE, 1L) &&
 	       SET(request, CURLOPT_TIMEOUT_MS, (long)call->timeout_ms);

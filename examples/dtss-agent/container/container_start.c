@@ -288,6 +288,14 @@ static void start_look_up(struct container *c, uint64_t now_ns)
 
 /* ---- dtss-init ---- */
 
+/* Returns the command's working directory, or NULL for the image's. */
+static const char *start_directory(const struct container *c)
+{
+	if (c->spec->cwd && c->spec->cwd[0])
+		return c->spec->cwd;
+	return c->task.files ? INIT_FILES : NULL;
+}
+
 /* As for a process, the journal has the PID before the command runs. The guard can then wait until the container is dead. */
 static int start_hand_over(struct container *c, pid_t pid)
 {
@@ -304,7 +312,7 @@ static int start_hand_over(struct container *c, pid_t pid)
 	if (c->kin.pid)
 		err = -journal_pid(c->all->journal, c->kin.fence, c->kin.pid, c->kin.start);
 	spawn.argv = c->argv;
-	spawn.cwd = c->spec->cwd && c->spec->cwd[0] ? c->spec->cwd : c->task.files ? INIT_FILES : NULL;
+	spawn.cwd = start_directory(c);
 	return err ? err : control_run(&c->control, &spawn, &c->volumes, &login);
 }
 

@@ -106,9 +106,12 @@ int containers_fd(const struct containers *all)
 /* Tells the scheduler which container tasks the agent can run now. */
 static void containers_advertise(struct containers *all, struct dtss_time now)
 {
-	const uint32_t flags = DTSS_CONTAINERS_RUN | (all->options->host_network ? DTSS_CONTAINERS_HOST_NETWORK : 0) |
-			       (all->options->volume_roots.count > 0 ? DTSS_CONTAINERS_VOLUMES : 0);
+	uint32_t flags = DTSS_CONTAINERS_RUN;
 
+	if (all->options->host_network)
+		flags |= DTSS_CONTAINERS_HOST_NETWORK;
+	if (all->options->volume_roots.count > 0)
+		flags |= DTSS_CONTAINERS_VOLUMES;
 	if (dtss_agent_containers(all->agent, now, container_engine_is_up(&all->engine) ? flags : 0) == 0 ||
 	    all->refused)
 		return;

@@ -35,7 +35,9 @@ int control_listen(struct control *control, const char *place, const struct acco
 	}
 	control->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (control->fd < 0 || fchmod(control->fd, 0600) < 0 || unix_bind(control->fd, control->path) < 0 ||
-	    listen(control->fd, 1) < 0 || (account->drop && lchown(control->path, account->uid, account->gid) < 0))
+	    listen(control->fd, 1) < 0)
+		return errno;
+	if (account->drop && lchown(control->path, account->uid, account->gid) < 0)
 		return errno;
 	return control_watch(control);
 }

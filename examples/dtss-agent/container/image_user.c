@@ -74,7 +74,9 @@ const char *image_user_read_group(struct image_user *u, char *tar, size_t len)
 			u->groups[u->account.group_count++] = parse_id(fields[2]);
 		}
 	}
-	return u->account.uid == NO_ID ? "is not in the image's /etc/passwd" :
-	       u->account.gid == NO_ID ? "has a group that is not in the image's /etc/group" :
-					 NULL;
+	if (u->account.uid == NO_ID)
+		return "is not in the image's /etc/passwd";
+	if (u->account.gid == NO_ID)
+		return "has a group that is not in the image's /etc/group";
+	return NULL;
 }

@@ -133,7 +133,9 @@ static void sweep_step(struct inventory *inventory, uint64_t now_ns, uint64_t *r
 	}
 	if (inventory->sweep.state == ENGINE_DONE) {
 		sweep_finish(inventory);
-		*pause_ms = *pause_ms == 0 ? SWEEP_MS_MIN : *pause_ms * 2 < SWEEP_MS_MAX ? *pause_ms * 2 : SWEEP_MS_MAX;
+		*pause_ms = *pause_ms == 0 ? SWEEP_MS_MIN : *pause_ms * 2;
+		if (*pause_ms > SWEEP_MS_MAX)
+			*pause_ms = SWEEP_MS_MAX;
 		inventory->sweep_ns = now_ns + *pause_ms * NS_PER_MS;
 	}
 	if (inventory->sweep.state == ENGINE_IDLE && now_ns >= inventory->sweep_ns)

@@ -149,7 +149,9 @@ static void pull_download(struct pull *pull)
 	tag = strchr(slash ? slash : name, ':');
 	if (tag)
 		*tag++ = '\0';
-	snprintf(path, sizeof path, "/images/create?fromImage=%s&tag=%s", name, digest ? digest : tag ? tag : "latest");
+	if (digest)
+		tag = digest;
+	snprintf(path, sizeof path, "/images/create?fromImage=%s&tag=%s", name, tag ? tag : "latest");
 	engine_request_begin(pull->client, &pull->request,
 			     &(struct engine_call){ .method = "POST",
 						    .path = path,
@@ -221,9 +223,12 @@ static void pull_pinging(struct pull *pull)
 {
 	if (pull->request.state != ENGINE_DONE)
 		return;
-	if (pull->request.status != 200)
+	if (pull->request.status != 200) {
 		pull_set_reason(pull, "the container engine does not respond");
-	pull_end(pull, pull->request.status != 200 ? PULL_ENGINE_LOST : pull->timed_out ? PULL_TIMED_OUT : PULL_FAILED);
+		pull_end(pull, PULL_ENGINE_LOST);
+		return;
+	}
+	pull_end(pull, pull->timed_out ? PULL_TIMED_OUT : PULL_FAILED);
 }
 
 /* Docker would look for sha256:ID on Docker Hub. */

@@ -126,9 +126,12 @@ static void auth_encode(const unsigned char *in, size_t len, char *out)
 	static const char digits[] = BASE62 "-_=";
 
 	for (size_t i = 0; i < len; i += 3) {
-		uint32_t group = (uint32_t)in[i] << 16 | (i + 1 < len ? in[i + 1] << 8 : 0) |
-				 (i + 2 < len ? in[i + 2] : 0);
+		uint32_t group = (uint32_t)in[i] << 16;
 
+		if (i + 1 < len)
+			group |= (uint32_t)in[i + 1] << 8;
+		if (i + 2 < len)
+			group |= in[i + 2];
 		for (size_t k = 0; k < 4; k++)
 			*out++ = digits[i + k <= len ? group >> (18 - 6 * k) & 63 : 64];
 	}

@@ -25,11 +25,14 @@ static int credentials_exchange(struct join *j, const struct settings *s, const 
 	const char *name = s->name ? s->name : host_name;
 	struct dtss_tls_config tls = s->tls;
 	struct problem p = { 0 };
-	/* --install has made its own checks, as the service's user, and the service may still hold the journal. */
-	int rc = s->installs ? 0 : agent_daemon_check(s, saved > 0 ? j->name : name);
 
-	if (rc != 0)
-		return rc;
+	/* --install has made its own checks, as the service's user, and the service may still hold the journal. */
+	if (!s->installs) {
+		const int rc = agent_daemon_check(s, saved > 0 ? j->name : name);
+
+		if (rc != 0)
+			return rc;
+	}
 	if (join_has_ca(s->join))
 		tls.ca = ""; /* The line's CA replaces DTSS_CA. */
 	if (dtss_tls_resolve(&tls, p.sentence, sizeof p.sentence) < 0)

@@ -44,7 +44,11 @@ enum fault fault_of_engine(const char *message)
 	};
 	/* clang-format on */
 
-	return mentions(message, of_worker) ? FAULT_WORKER : mentions(message, outages) ? FAULT_TRANSIENT : FAULT_TASK;
+	if (mentions(message, of_worker))
+		return FAULT_WORKER;
+	if (mentions(message, outages))
+		return FAULT_TRANSIENT;
+	return FAULT_TASK;
 }
 
 struct dtss_typed_outcome fault_outcome(enum fault fault, int err)

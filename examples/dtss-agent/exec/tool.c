@@ -114,7 +114,9 @@ static size_t tool_size(int fd)
 {
 	struct stat st;
 
-	return fstat(fd, &st) < 0 ? 0 : st.st_size > TOOL_OUTPUT_MAX ? TOOL_OUTPUT_MAX + 1 : (size_t)st.st_size;
+	if (fstat(fd, &st) < 0)
+		return 0;
+	return st.st_size > TOOL_OUTPUT_MAX ? TOOL_OUTPUT_MAX + 1 : (size_t)st.st_size;
 }
 
 static char *tool_read(int fd)

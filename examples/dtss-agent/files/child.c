@@ -118,8 +118,9 @@ static int repeats(void *ctx, uint64_t failing_ms)
 	const int is_unreachable = status < 400 || status == 401 || (status != 503 && away_of(status) != AWAY_NOT);
 
 	(void)ctx;
-	return !child.is_batch && classify(DTSS_E_STATE) == CHILD_UNAVAILABLE && status != 410 &&
-	       (failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS));
+	if (child.is_batch || classify(DTSS_E_STATE) != CHILD_UNAVAILABLE || status == 410)
+		return 0;
+	return failing_ms < child.patience_ms || (is_unreachable && failing_ms < TRANSFER_RETRY_MS);
 }
 
 static size_t read_header(char *line, size_t size, size_t count, void *ctx)

@@ -104,6 +104,14 @@ static int match_suffix(const char *path, int is_kept)
 	return 0;
 }
 
+/* Near misses rank highest, then the task's own files by size, and copies lowest. */
+static uint64_t leftover_rank(const struct stat *st, int is_near_miss, int is_original)
+{
+	if (is_near_miss)
+		return UINT64_MAX;
+	return is_original ? (uint64_t)st->st_size + 1 : 0;
+}
+
 /* Equal ranks are ordered by name, so that the message does not depend on the order of the directory. */
 static void add_leftover(struct leftovers *found, const char *path, uint64_t rank)
 {
@@ -154,7 +162,7 @@ static int visit(const char *full, const char *base, const struct stat *st)
 		return 0;
 	search.found->near_misses += (size_t)is_near_miss;
 	search.found->copies += (size_t)(!is_near_miss && !is_original);
-	add_leftover(search.found, path, is_near_miss ? UINT64_MAX : is_original ? (uint64_t)st->st_size + 1 : 0);
+	add_leftover(search.found, path, leftover_rank(st, is_near_miss, is_original));
 	return 0;
 }
 

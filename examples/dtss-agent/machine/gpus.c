@@ -31,6 +31,15 @@ static uint32_t gpus_count_lines(const char *text)
 	return count;
 }
 
+static const char *gpus_reason_for_none(const struct tool *tool)
+{
+	if (tool->out[0])
+		return tool->out;
+	if (tool->err[0])
+		return tool->err;
+	return "it listed no device";
+}
+
 static void gpus_warn(const char *reason)
 {
 	reason += strspn(reason, BLANKS);
@@ -62,7 +71,7 @@ int gpus_detect_poll(struct tool *tool, int wait_ms, uint32_t *ret_count)
 	else if (state != TOOL_EXITED)
 		gpus_warn("its output is too long");
 	else if ((*ret_count = gpus_count_lines(tool->out)) == 0)
-		gpus_warn(tool->out[0] ? tool->out : tool->err[0] ? tool->err : "it listed no device");
+		gpus_warn(gpus_reason_for_none(tool));
 	tool_fini(tool);
 	return 1;
 }

@@ -193,7 +193,11 @@ static uint64_t finder_pause_ns(const struct finder *f, const struct address *a)
 	uint64_t ms = a->probed_ns > f->since_ns ? (a->probed_ns - f->since_ns) / NS_PER_MS : 0;
 
 	ms = (ms < f->lease_ms ? ms : f->lease_ms) / PROBE_SHARE;
-	return (ms < PROBE_MS_MIN ? PROBE_MS_MIN : ms < PROBE_MS_MAX ? ms : PROBE_MS_MAX) * NS_PER_MS;
+	if (ms < PROBE_MS_MIN)
+		ms = PROBE_MS_MIN;
+	if (ms > PROBE_MS_MAX)
+		ms = PROBE_MS_MAX;
+	return ms * NS_PER_MS;
 }
 
 /* A new member is probed while all is well, so that its refusals count later. */

@@ -101,7 +101,12 @@ static void join_add_pem(struct text *pem, const char *base64url, size_t len)
 	for (size_t i = 0; i < len; i++) {
 		if (i % PEM_WIDTH == 0)
 			text_add(pem, "\n", 1);
-		text_add(pem, base64url[i] == '-' ? "+" : base64url[i] == '_' ? "/" : &base64url[i], 1);
+		if (base64url[i] == '-')
+			text_add(pem, "+", 1);
+		else if (base64url[i] == '_')
+			text_add(pem, "/", 1);
+		else
+			text_add(pem, &base64url[i], 1);
 	}
 	text_add(pem, "===", (4 - len % 4) % 4);
 	text_add(pem, end, strlen(end));

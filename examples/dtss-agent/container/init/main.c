@@ -38,6 +38,13 @@ static int run_step(char **args)
 	return name && *args ? step_command(name, args, keep) : usage("expected a step name and a command");
 }
 
+static int run_progress(int count, char **args)
+{
+	if (count != 2 && count != 3)
+		return usage("expected two numbers and an optional message");
+	return step_progress(args[0], args[1], count == 3 ? args[2] : "");
+}
+
 int main(int argc, char **argv)
 {
 	int status;
@@ -45,8 +52,7 @@ int main(int argc, char **argv)
 	if (argc == 1 && strcmp(argv[0], INIT_BIN "/" INIT_NAME) == 0)
 		return init_supervise();
 	if (argc > 1 && strcmp(argv[1], "progress") == 0)
-		return argc == 4 || argc == 5 ? step_progress(argv[2], argv[3], argc == 5 ? argv[4] : "") :
-						usage("expected two numbers and an optional message");
+		return run_progress(argc - 2, argv + 2);
 	if (argc < 2 || strcmp(argv[1], "step") != 0)
 		return usage(
 			"only dtss step and dtss progress are available in this container; for other commands, add dtss to the image");

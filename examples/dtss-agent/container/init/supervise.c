@@ -99,15 +99,18 @@ static int extend_path(void)
 	const char *path = getenv("PATH");
 	char *variable;
 
-	return asprintf(&variable, "PATH=%s:" INIT_BIN, path && path[0] ? path : PATH_DEFAULT) < 0 ? -1 :
-												     putenv(variable);
+	if (asprintf(&variable, "PATH=%s:" INIT_BIN, path && path[0] ? path : PATH_DEFAULT) < 0)
+		return -1;
+	return putenv(variable);
 }
 
 static int default_user(const char *name)
 {
 	const char *user = getenv("USER");
 
-	return setenv("LOGNAME", user ? user : name, 0) < 0 ? -1 : setenv("USER", name, 0);
+	if (setenv("LOGNAME", user ? user : name, 0) < 0)
+		return -1;
+	return setenv("USER", name, 0);
 }
 
 /* The engine takes HOME from the image's /etc/passwd, which seldom lists the task's user. It then sets "/". */
@@ -121,6 +124,21 @@ static int default_home(const char *fallback)
 	return mkdir(fallback, 0700) < 0 ? -1 : setenv("HOME", fallback, 1);
 }
 
+/* Returns 0, also for a record that does not concern the environment. A failure sets errno. */
+static int apply_to_environment(char *record)
+{
+	switch (record[0]) {
+	case INIT_VARIABLE:
+		return putenv(record + 1);
+	case INIT_USER:
+		return default_user(record + 1);
+	case INIT_HOME:
+		return default_home(record + 1);
+	default:
+		return 0;
+	}
+}
+
 static _Noreturn void child_exec(char *records, size_t size, int failures)
 {
 	char **argv = calloc(size / 2 + 1, sizeof *argv); /* Each record has at least two bytes. */
@@ -131,9 +149,7 @@ static _Noreturn void child_exec(char *records, size_t size, int failures)
 	for (char *at = records; at < records + size; at += strlen(at) + 1) {
 		if (at[0] == INIT_ARGUMENT)
 			argv[argc++] = at + 1;
-		else if ((at[0] == INIT_VARIABLE && putenv(at + 1) != 0) ||
-			 (at[0] == INIT_USER && default_user(at + 1) != 0) ||
-			 (at[0] == INIT_HOME && default_home(at + 1) != 0))
+		else if (apply_to_environment(at) != 0)
 			child_fail(failures, INIT_NO_SETUP, errno);
 		else if (at[0] == INIT_DIRECTORY && chdir(at + 1) < 0)
 			child_fail(failures, INIT_NO_DIRECTORY, errno);

@@ -91,10 +91,14 @@ static void check_begin(struct agent_daemon *d, struct dtss_time now)
 {
 	const struct command_line *line = &d->settings->command;
 	const char **argv = calloc((size_t)line->argc + 2, sizeof *argv);
-	int err = !argv ? ENOMEM : stat(reexec_program(d), &d->reexec.checked) < 0 ? errno : 0;
+	int err;
 
 	d->reexec.checked_need = current_need(d);
-	if (argv && !err) {
+	if (!argv) {
+		err = ENOMEM;
+	} else if (stat(reexec_program(d), &d->reexec.checked) < 0) {
+		err = errno;
+	} else {
 		argv[0] = reexec_program(d);
 		argv[1] = checks[d->reexec.checked_need].option;
 		memcpy(argv + 2, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
