@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef AGENT_REEXEC_STATE_H
-#define AGENT_REEXEC_STATE_H
+#ifndef AGENT_STATE_H
+#define AGENT_STATE_H
 
 #include <jansson.h>
 #include <stddef.h>
