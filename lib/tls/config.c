@@ -168,7 +168,9 @@ int dtss_tls_curl(void *easy, const struct dtss_tls_config *cfg)
 		rc = curl_easy_setopt(easy, CURLOPT_SSLKEY, cfg->key);
 	if (rc == CURLE_OK && cfg->cert != NULL) /* OpenSSL would prompt for the password of an encrypted key. */
 		rc = curl_easy_setopt(easy, CURLOPT_KEYPASSWD, "");
-	return rc == CURLE_OK ? 0 : rc == CURLE_OUT_OF_MEMORY ? DTSS_E_NOMEM : DTSS_E_UNSUPPORTED;
+	if (rc == CURLE_OK)
+		return 0;
+	return rc == CURLE_OUT_OF_MEMORY ? DTSS_E_NOMEM : DTSS_E_UNSUPPORTED;
 }
 
 int dtss_tls_explain(const struct dtss_tls_config *cfg, int curl_code, const char *curl_error, char *message,

@@ -37,9 +37,11 @@ static int deadlock_runs_here(struct deadlock *d, const struct dtss_task_spec *s
 		if (!text_listed(d->app->tags, d->app->tag_count, spec->tags[i]))
 			return 0;
 	d->has_tags |= spec->tag_count > 0;
-	return spec->argc == 0 && spec->image == NULL && spec->resource_count == 0 && spec->name != NULL &&
-	       app_handler_find(d->app, spec->name) != NULL &&
-	       dtss_tags_serve(queues->tags, queues->count, spec->queue != NULL ? spec->queue : "default");
+	if (spec->argc > 0 || spec->image != NULL || spec->resource_count > 0)
+		return 0;
+	if (spec->name == NULL || app_handler_find(d->app, spec->name) == NULL)
+		return 0;
+	return dtss_tags_serve(queues->tags, queues->count, spec->queue != NULL ? spec->queue : "default");
 }
 
 struct deadlock_runner {

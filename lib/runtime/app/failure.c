@@ -59,9 +59,11 @@ int app_failure_check(struct dtss_app *app)
 		if (app_call_writes(call) && call->event.error < 0 &&
 		    (call->phase == APP_SUBMIT || call->reason != DTSS_REASON_TASK_FINISHED) && count++ == 0)
 			first = &call->event;
-	rc = first == NULL ? app->failure :
-			     app_fail(first->error, "%zu non-blocking call%s failed, with unread events; the first: %s",
-				      count, count == 1 ? "" : "s", first->message);
+	if (first == NULL)
+		rc = app->failure;
+	else
+		rc = app_fail(first->error, "%zu non-blocking call%s failed, with unread events; the first: %s", count,
+			      count == 1 ? "" : "s", first->message);
 	pthread_mutex_unlock(&app->lock);
 	return count > 0 ? rc : app_refused(app, rc, 0, "");
 }

@@ -48,15 +48,19 @@ const char *dtss_job_name(const struct dtss_job *job)
 	return job_work(job)->name;
 }
 
+/* Fetches job->entry unless the job has it. Returns 1 if it is available. The caller holds job->lock. */
+static int job_load_entry(struct dtss_job *job)
+{
+	return job->entry != NULL || hub_describe(job->app->hub, job->work->task, &job->entry) == 0;
+}
+
 /* The scheduler also numbers the attempts that do not count. If it cannot be asked, its number stands. */
 static void job_renumber(struct dtss_job *job)
 {
 	struct hub_work *work = job->work;
 
 	pthread_mutex_lock(&job->lock);
-	if (!job->is_renumbered && work->attempt > 1 &&
-	    (job->entry != NULL || hub_describe(job->app->hub, work->task, &job->entry) == 0) &&
-	    job->entry->runs < work->attempt)
+	if (!job->is_renumbered && work->attempt > 1 && job_load_entry(job) && job->entry->runs < work->attempt)
 		work->attempt = job->entry->runs > 0 ? job->entry->runs : 1;
 	job->is_renumbered = 1;
 	pthread_mutex_unlock(&job->lock);

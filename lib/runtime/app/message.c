@@ -70,6 +70,20 @@ int app_refused(struct dtss_app *app, int error, uint64_t task, const char *mess
 			   app_fail(app_job_note(app_current_job(app), error), "%s", text));
 }
 
+/* Returns the word before the name of a terminal state, as in "has expired" and "was cancelled". */
+static const char *app_auxiliary_verb(const struct hub_task *task)
+{
+	switch (task->state) {
+	case DTSS_TASK_SUCCEEDED:
+	case DTSS_TASK_FAILED:
+		return "";
+	case DTSS_TASK_EXPIRED:
+		return "has ";
+	default:
+		return "was ";
+	}
+}
+
 void app_describe_job(const struct hub_task *task, const char *name, char *ret_text)
 {
 	const size_t len = (size_t)snprintf(ret_text, DTSS_APP_ERROR_MAX, "job %" PRIu64 " (%s) ", task->id,
@@ -92,11 +106,7 @@ void app_describe_job(const struct hub_task *task, const char *name, char *ret_t
 			       task->lost, task->lost == 1 ? "" : "s",
 			       colon[0] != '\0' ? task->detail : "another job may have caused that");
 	else
-		(void)snprintf(rest, cap, "%s%s%s%s%s%s",
-			       has_failed || task->state == DTSS_TASK_SUCCEEDED ? "" :
-			       task->state == DTSS_TASK_EXPIRED                 ? "has " :
-										  "was ",
-			       dtss_task_state_name(task->state), is_plain ? "" : ": ",
-			       is_plain ? "" : dtss_reason_text((uint32_t)task->reason), has_failed ? colon : "",
-			       has_failed ? task->detail : "");
+		(void)snprintf(rest, cap, "%s%s%s%s%s%s", app_auxiliary_verb(task), dtss_task_state_name(task->state),
+			       is_plain ? "" : ": ", is_plain ? "" : dtss_reason_text((uint32_t)task->reason),
+			       has_failed ? colon : "", has_failed ? task->detail : "");
 }

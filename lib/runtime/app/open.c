@@ -248,10 +248,19 @@ static int app_stop_workers(struct dtss_app *app, uint64_t deadline_ns)
 	return 0;
 }
 
-static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
+/* Limits the caller's deadline to the shortest and the longest time for a flush. */
+static uint64_t app_flush_deadline_ns(uint64_t deadline_ns)
 {
 	const uint64_t least_ns = app_deadline_ns(APP_FLUSH_MS), most_ns = app_deadline_ns(DTSS_LINK_PATIENCE_MS);
-	const uint64_t until_ns = deadline_ns < least_ns ? least_ns : deadline_ns < most_ns ? deadline_ns : most_ns;
+
+	if (deadline_ns < least_ns)
+		return least_ns;
+	return deadline_ns < most_ns ? deadline_ns : most_ns;
+}
+
+static int app_flush(struct dtss_app *app, uint64_t deadline_ns)
+{
+	const uint64_t until_ns = app_flush_deadline_ns(deadline_ns);
 	const int outcomes = hub_flush(app->hub, app_remaining_ms(until_ns));
 	const int is_marked = app->is_alone && ((const struct host *)app->wire)->mark_fd >= 0;
 	size_t submissions;

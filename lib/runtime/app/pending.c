@@ -175,8 +175,11 @@ static void pending_keep(struct hub_ask *ask, const struct dtss_answer *answer)
 /* The next five functions return the list to which the call moves, or NULL if it is done. */
 static struct app_calls *pending_after_get(struct dtss_app *app, struct app_call *call)
 {
-	if (!dtss_task_state_terminal(call->state))
-		return !call->watching ? &app->queued : call->wants_progress ? &app->polled : &app->parked;
+	if (!dtss_task_state_terminal(call->state)) {
+		if (!call->watching)
+			return &app->queued;
+		return call->wants_progress ? &app->polled : &app->parked;
+	}
 	pending_unwatch(call);
 	if (call->retried_by != 0 && !call->has_no_result) {
 		call->task = call->retried_by;

@@ -185,10 +185,17 @@ static void app_report(struct dtss_job *job, struct dtss_attempt_facts facts)
 	const int is_plain_success = facts.cause == DTSS_CAUSE_EXIT && facts.exit_code == 0 && !facts.has_stalled;
 	const int has_succeeded = is_plain_success || hub_classify(hub, work->fence, &facts, &outcome) == 1;
 
-	while ((has_succeeded ? hub_finish(hub, work->task, work->fence, job->result, job->result_len) :
-				hub_fail(hub, work->task, work->fence, &outcome, len > 0 ? job->message : NULL, len)) ==
-	       DTSS_E_NOMEM)
+	for (;;) {
+		int rc;
+
+		if (has_succeeded)
+			rc = hub_finish(hub, work->task, work->fence, job->result, job->result_len);
+		else
+			rc = hub_fail(hub, work->task, work->fence, &outcome, len > 0 ? job->message : NULL, len);
+		if (rc != DTSS_E_NOMEM)
+			return;
 		(void)poll(NULL, 0, WORKER_RETRY_MS);
+	}
 }
 
 /* A snooze adds no record to the full store. It grows, so that the newer jobs, which free the room, get their turn. */

@@ -58,11 +58,16 @@ void host_client_drop(struct host_client *client, struct dtss_time now)
 short host_client_events(const struct host_client *client)
 {
 	size_t len = 0;
+	short events = 0;
 
 	if (client->guest == NULL)
 		return POLLIN;
 	(void)dtss_guest_data(client->guest, &len);
-	return (short)((dtss_guest_full(client->guest) ? 0 : POLLIN) | (len > 0 ? POLLOUT : 0));
+	if (!dtss_guest_full(client->guest))
+		events |= POLLIN;
+	if (len > 0)
+		events |= POLLOUT;
+	return events;
 }
 
 /* Returns the number of bytes, 0 if there are none now, or -1 if the connection has ended. */

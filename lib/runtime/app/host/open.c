@@ -53,10 +53,11 @@ static int host_probe_store(struct dtss_store *store, uint32_t type, const char 
 		host_pause(store);
 	} while (rc == 0 && (dtss_now().mono_ns - start_ns) / NS_PER_MS <
 				    (problem[0] != '\0' ? HOST_PROBLEM_MS : DTSS_NODE_WAIT_MS));
-	return app_fail(rc < 0 ? rc : DTSS_E_IO, "cannot open the store: %s",
-			problem[0] != '\0' ? problem :
-			rc < 0             ? dtss_strerror(rc) :
-					     "it does not respond");
+	if (problem[0] != '\0')
+		return app_fail(rc < 0 ? rc : DTSS_E_IO, "cannot open the store: %s", problem);
+	if (rc < 0)
+		return app_fail(rc, "cannot open the store: %s", dtss_strerror(rc));
+	return app_fail(DTSS_E_IO, "cannot open the store: it does not respond");
 }
 
 /* The node owns the store and the transport from here on, also if it fails. */
