@@ -10,6 +10,15 @@
 #define SEPARATORS ";&|(\n"
 #define PREFIXES " exec sh bash python python3 perl ruby node "
 
+static int is_missing(const char *dir, const char *name, size_t name_len)
+{
+	char path[PATH_MAX];
+
+	if (snprintf(path, sizeof path, "%s/%.*s", dir, (int)name_len, name) >= (int)sizeof path)
+		return 0;
+	return access(path, F_OK) < 0 && errno == ENOENT;
+}
+
 int script_lacks_program(const char *dir, const char *script)
 {
 	char word[PATH_MAX];
@@ -27,9 +36,7 @@ int script_lacks_program(const char *dir, const char *script)
 			script += len;
 			continue;
 		}
-		if (is_literal && (is_script || memchr(script, '/', len)) &&
-		    snprintf(word, sizeof word, "%s/%.*s", dir, (int)len, script) < (int)sizeof word &&
-		    access(word, F_OK) < 0 && errno == ENOENT)
+		if (is_literal && (is_script || memchr(script, '/', len)) && is_missing(dir, script, len))
 			return 1;
 		is_script = 0;
 		script += strcspn(script, SEPARATORS);

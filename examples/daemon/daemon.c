@@ -113,17 +113,26 @@ static void on_event(struct dtss_app *app, const struct dtss_app_event *event)
 	free(event->result);
 }
 
-int main(int argc, char **argv)
+/* Registers the handlers and the schedule, and starts running jobs. */
+static int start_jobs(struct dtss_app *app)
 {
 	static const uint64_t days = 29;
+
+	if (dtss_app_handle(app, "count", count, NULL) < 0 || dtss_app_handle(app, "sum", sum, NULL) < 0)
+		return -1;
+	if (dtss_app_schedule(app, "0 0 29 2 *", "count", &days, sizeof days, NULL) < 0)
+		return -1;
+	return dtss_app_start(app, 2);
+}
+
+int main(int argc, char **argv)
+{
 	struct pollfd fds[] = { { .fd = 0, .events = POLLIN }, { .events = POLLIN } };
 	struct dtss_app_event event;
 	struct dtss_app *app;
 	char line[256];
 
-	if (dtss_app_open(&app, argc > 1 ? argv[1] : "jobs.db", NULL) < 0 ||
-	    dtss_app_handle(app, "count", count, NULL) < 0 || dtss_app_handle(app, "sum", sum, NULL) < 0 ||
-	    dtss_app_schedule(app, "0 0 29 2 *", "count", &days, sizeof days, NULL) < 0 || dtss_app_start(app, 2) < 0) {
+	if (dtss_app_open(&app, argc > 1 ? argv[1] : "jobs.db", NULL) < 0 || start_jobs(app) < 0) {
 		fprintf(stderr, "%s\n", dtss_app_error());
 		dtss_app_close(app, 0);
 		return 1;

@@ -83,7 +83,9 @@ static const char *time_value(const struct job *job, enum job_field field, const
 	case JOB_LIMIT_MINUTES:
 		return limit ? number_text(limit / 60) : "UNLIMITED";
 	case JOB_LEFT:
-		return limit ? duration_text(limit > elapsed ? limit - elapsed : 0, d) : "UNLIMITED";
+		if (!limit)
+			return "UNLIMITED";
+		return duration_text(limit > elapsed ? limit - elapsed : 0, d);
 	default:
 		return limit ? duration_text(limit, d) : "UNLIMITED";
 	}
@@ -93,16 +95,25 @@ static const char *time_value(const struct job *job, enum job_field field, const
 static const char *size_text(long long kib, const char *usual)
 {
 	const char *unit = given("units") && kib > 0 ? strcasestr(SIZE_UNITS, given("units")) : NULL;
-	const long long divisor = unit ? 1LL << 10 * (strlen(SIZE_UNITS) - strlen(unit)) : 1;
+	long long divisor;
 
-	return unit ? text_of("%.*f%c", kib % divisor ? 2 : 0, (double)kib / (double)divisor, *unit) : usual;
+	if (!unit)
+		return usual;
+	divisor = 1LL << 10 * (strlen(SIZE_UNITS) - strlen(unit));
+	return text_of("%.*f%c", kib % divisor ? 2 : 0, (double)kib / (double)divisor, *unit);
+}
+
+static const char *mib_text(long long mib)
+{
+	if (!mib)
+		return "0";
+	return mib % 1024 ? text_of("%lldM", mib) : text_of("%lldG", mib / 1024);
 }
 
 static const char *resource_value(const struct job *job, enum job_field field)
 {
 	const long long mib = (amount(job, "memory") + MIB - 1) / MIB, gpus = amount(job, "gpu");
-	const char *usual = !mib ? "0" : mib % 1024 ? text_of("%lldM", mib) : text_of("%lldG", mib / 1024);
-	const char *memory = size_text(mib * 1024, usual);
+	const char *memory = size_text(mib * 1024, mib_text(mib));
 	const long long peak = task_number(job_attempt(job), "peak_memory");
 
 	switch (field) {
@@ -149,15 +160,22 @@ static const char *reason_of(const struct job *job)
 	}
 }
 
+/* Returns the number after the colon of an exit code. */
+static long long shown_signal(const struct job *job, const struct dialect *d)
+{
+	if (job->state == OUT_OF_MEMORY)
+		return 125;
+	/* Slurm's accounting has the signal of a stopped job only in the line of its script. */
+	if (job->state == FAILED || job->is_step || d->foresees)
+		return task_number(job_attempt(job), "signal");
+	return 0;
+}
+
 static const char *state_value(const struct job *job, enum job_field field, const struct dialect *d)
 {
 	const char *node = task_text(job_attempt(job), "worker");
 	const size_t attempts = json_array_size(json_object_get(job->task, "attempts"));
-	/* Slurm's accounting has the signal of a stopped job only in the line of its script. */
-	const int shows_signal = job->state == FAILED || job->is_step || d->foresees;
-	const long long signal = job->state == OUT_OF_MEMORY ? 125 :
-				 shows_signal                ? task_number(job_attempt(job), "signal") :
-							       0;
+	const long long signal = shown_signal(job, d);
 	const int has_reason = job->state == PENDING || job->state == FAILED || job->state == TIMEOUT;
 
 	switch (field) {

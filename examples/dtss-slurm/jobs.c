@@ -59,7 +59,9 @@ enum job_state job_state_of(const json_t *task)
 	case DTSS_TASK_QUARANTINED:
 		if (cause == DTSS_CAUSE_LOST || cause == DTSS_CAUSE_RELEASED || cause == DTSS_CAUSE_LOST_MAX)
 			return NODE_FAIL;
-		return cause == DTSS_CAUSE_TIMEOUT ? TIMEOUT : cause == DTSS_CAUSE_OOM ? OUT_OF_MEMORY : FAILED;
+		if (cause == DTSS_CAUSE_TIMEOUT)
+			return TIMEOUT;
+		return cause == DTSS_CAUSE_OOM ? OUT_OF_MEMORY : FAILED;
 	default:
 		return PENDING;
 	}

@@ -49,7 +49,8 @@ const char *launch_file_name(const char *pattern, const struct pattern_values *v
 		const size_t digits = strspn(at + 1, "0123456789");
 		const char *value = *at == '%' && !is_literal ? pattern_value(at[1 + digits], values) : NULL;
 		const long width = value && strchr("AajJnst", at[1 + digits]) ? strtol(at + 1, NULL, 10) : 0;
-		const int zeros = value ? (int)(width < PAD_MAX ? width : PAD_MAX) - (int)strcspn(value, ".") : 0;
+		const int capped_width = (int)(width < PAD_MAX ? width : PAD_MAX);
+		const int zeros = value ? capped_width - (int)strcspn(value, ".") : 0;
 
 		if (value)
 			name = text_of("%s%.*s%s", name, zeros > 0 ? zeros : 0, "0000000000", value);

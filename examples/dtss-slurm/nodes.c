@@ -59,20 +59,26 @@ static int is_usable(const json_t *worker)
 /* Returns the three spellings of a node's state. */
 static const char *const *state_of(const json_t *worker)
 {
-	static const char *const names[][3] = { { "idle", "idle", "IDLE" },
-						{ "mix", "mixed", "MIXED" },
-						{ "alloc", "allocated", "ALLOCATED" },
-						{ "drain", "drained", "IDLE+DRAIN" },
-						{ "drng", "draining", "MIXED+DRAIN" },
-						{ "down*", "down*", "DOWN" },
-						{ "n/a", "n/a", "UNKNOWN" } };
+	static const char *const idle[] = { "idle", "idle", "IDLE" };
+	static const char *const mixed[] = { "mix", "mixed", "MIXED" };
+	static const char *const allocated[] = { "alloc", "allocated", "ALLOCATED" };
+	static const char *const drained[] = { "drain", "drained", "IDLE+DRAIN" };
+	static const char *const draining[] = { "drng", "draining", "MIXED+DRAIN" };
+	static const char *const down[] = { "down*", "down*", "DOWN" };
+	static const char *const unknown[] = { "n/a", "n/a", "UNKNOWN" };
 	const json_int_t leased = task_number(worker, "leased");
 	const int is_full = leased >= task_number(worker, "max_tasks") ||
 			    task_number(worker, "cpu_allocated") >= capacity(worker, "cpu");
 
-	if (!worker || strcmp(task_text(worker, "status"), "offline") == 0)
-		return names[worker ? 5 : 6];
-	return names[!is_usable(worker) ? 3 + (leased > 0) : leased > 0 ? 1 + is_full : 0];
+	if (!worker)
+		return unknown;
+	if (strcmp(task_text(worker, "status"), "offline") == 0)
+		return down;
+	if (!is_usable(worker))
+		return leased > 0 ? draining : drained;
+	if (leased > 0)
+		return is_full ? allocated : mixed;
+	return idle;
 }
 
 static const char *features_of(const json_t *worker)
@@ -185,7 +191,10 @@ static void row_add(struct node_row *row, const json_t *worker)
 	if (list_has(row->names, task_text(worker, "name"))) /* The row covers several partitions. */
 		return;
 	row->names = text_of("%s%s%s", row->names, row->names[0] ? "," : "", task_text(worker, "name"));
-	row->nodes[task_number(worker, "leased") > 0 ? ALLOCATED : is_usable(worker) ? IDLE : OTHER]++;
+	if (task_number(worker, "leased") > 0)
+		row->nodes[ALLOCATED]++;
+	else
+		row->nodes[is_usable(worker) ? IDLE : OTHER]++;
 	row->nodes[TOTAL]++;
 	row->cpus[ALLOCATED] += allocated;
 	row->cpus[is_usable(worker) ? IDLE : OTHER] += cpus - allocated;

@@ -300,7 +300,7 @@ static void add_dependency(json_t *task, char *text)
 static void add_start(json_t *task)
 {
 	const char *list = given("dependency"), *nice = given("nice");
-	const char *priority = !nice ? given_or("priority", "0") : nice[0] ? nice : "100";
+	const char *priority = given_or("priority", "0");
 	char instant[RFC3339_LEN];
 	int64_t number;
 
@@ -310,6 +310,8 @@ static void add_start(json_t *task)
 		else
 			add_dependency(task, condition);
 	}
+	if (nice)
+		priority = nice[0] ? nice : "100";
 	if (option_number(priority, -INT32_MAX, INT32_MAX, &number) != 0)
 		fail("--%s: expected an integer, not \"%s\"", nice ? "nice" : "priority", priority);
 	if (number != 0)
@@ -358,8 +360,10 @@ json_t *request_words(const char *text, const char *separators)
 		for (; *text && (quote || !strchr(separators, *text)); text++) {
 			if (!quote && is_attached_comment(text, separators))
 				break;
-			if (quote ? *text == quote : *text == '"' || *text == '\'')
-				quote = (char)(quote ? 0 : *text);
+			if (!quote && (*text == '"' || *text == '\''))
+				quote = *text;
+			else if (*text == quote)
+				quote = 0;
 			else
 				*end++ = *text;
 		}
@@ -445,6 +449,7 @@ static json_t *job_environment(const char *here)
 
 static json_t *job_command(const char *mode, char **words, int count)
 {
+	const char *omitted = strcmp(mode, "job") == 0 ? SUBMIT_ONLY ",wait" : SUBMIT_ONLY;
 	json_t *argv = json_pack("[s, s]", "dtss-slurm", mode), *value;
 	const char *name;
 
@@ -453,8 +458,7 @@ static json_t *job_command(const char *mode, char **words, int count)
 
 		while (strcmp(o->name, name) != 0 || (o->only && strcmp(o->only, command_name) != 0))
 			o++;
-		if (o->effect == MAPPED &&
-		    !list_has(strcmp(mode, "job") == 0 ? SUBMIT_ONLY ",wait" : SUBMIT_ONLY, name))
+		if (o->effect == MAPPED && !list_has(omitted, name))
 			json_array_append_new(argv, json_sprintf(o->argument == FLAG ? "--%s" : "--%s=%s", name,
 								 json_string_value(value)));
 	}
@@ -470,7 +474,9 @@ static const char *job_directory(const char *here)
 
 	if (path[0] && access(path, F_OK) != 0)
 		caution("--chdir: \"%s\" does not exist here; the job waits until a worker has it", path);
-	return path[0] == '/' ? path : path[0] && strcmp(path, ".") != 0 ? text_of("%s/%s", here, path) : here;
+	if (!path[0] || strcmp(path, ".") == 0)
+		return here;
+	return path[0] == '/' ? path : text_of("%s/%s", here, path);
 }
 
 json_t *request_task(const char *mode, char **words, int count)

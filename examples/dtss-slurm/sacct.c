@@ -90,9 +90,16 @@ static const struct slurm_column *column_of(const char *name)
 	return layout_column(layout_with_blanks(columns, blank_fields), name);
 }
 
+static const char *default_format(void)
+{
+	if (given("brief"))
+		return FORMAT_BRIEF;
+	return given("long") ? FORMAT_LONG : FORMAT;
+}
+
 static struct layout_cell *given_layout(void)
 {
-	const char *list = given_or("format", given("brief") ? FORMAT_BRIEF : given("long") ? FORMAT_LONG : FORMAT);
+	const char *list = given_or("format", default_format());
 	struct layout_cell *cells = lasting((strlen(list) + 1) * sizeof *cells), *cell = cells;
 
 	for (char *rest; (rest = list_next(&list)); cell++) {

@@ -80,7 +80,9 @@ static json_int_t target_of(const struct job *job, const struct job_query *query
 	const int is_whole = job->array && !given("state") && !query->nodes &&
 			     list_has(query->ids, text_of("%lld", (long long)job->array));
 
-	return is_whole ? job->array : json_object_get(job->task, "indices") ? 0 : job->raw_id;
+	if (is_whole)
+		return job->array;
+	return json_object_get(job->task, "indices") ? 0 : job->raw_id;
 }
 
 /* Returns 1 if the jobs are all unfinished indices of the array, so that the array itself can be cancelled. */

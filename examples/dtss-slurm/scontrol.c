@@ -139,12 +139,14 @@ static void hold(const char *id, int is_hold)
 /* The text is "TIME", or "+TIME" or "-TIME" to change the current limit. */
 static void update_limit(json_int_t id, const char *text)
 {
-	const int sign = text[0] == '+' ? 1 : text[0] == '-' ? -1 : 0;
-	const int64_t ms = limit_read("TimeLimit", text + (sign != 0)) * 1000;
+	const int is_relative = text[0] == '+' || text[0] == '-';
+	const int64_t ms = limit_read("TimeLimit", is_relative ? text + 1 : text) * 1000;
 	const int64_t old = task_number(scheduler_get(text_of("/tasks/%lld", (long long)id)), "timeout_ms");
-	const long long limit = !sign ? ms : old > 0 ? old + sign * ms : 0;
+	long long limit = ms;
 
-	if (limit <= 0)
+	if (is_relative)
+		limit = text[0] == '+' ? old + ms : old - ms;
+	if (limit <= 0 || (is_relative && old <= 0))
 		fail("TimeLimit: \"%s\" would leave no limit; specify one from a minute to 365 days", text);
 	(void)operate(id, "timeout", text_of("{\"timeout_ms\":%lld}", limit));
 }

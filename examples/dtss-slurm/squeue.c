@@ -154,14 +154,20 @@ static int is_brief(const struct layout_cell *layout, const char *order)
 	return !layout->column && !order[strspn(order, BRIEF_LETTERS "+-,")];
 }
 
+static const char *default_format(void)
+{
+	if (given("start"))
+		return FORMAT_START;
+	return given("long") ? FORMAT_LONG : FORMAT;
+}
+
 static const struct layout_cell *given_layout(void)
 {
 	const struct slurm_column *columns = layout_with_blanks(queue_columns, blank_fields);
-	const char *usual = given("start") ? FORMAT_START : given("long") ? FORMAT_LONG : FORMAT;
 
 	if (given("Format"))
 		return layout_of_list(columns, given("Format"));
-	return layout_of_format(columns, given_or("format", usual));
+	return layout_of_format(columns, given_or("format", default_format()));
 }
 
 int squeue_main(int argc, char **argv)

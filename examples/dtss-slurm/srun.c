@@ -98,19 +98,32 @@ static void describe_claims(const struct claim *cpus, const struct claim *gpus, 
 	}
 }
 
+/* Returns the list of GPUs from which the step takes its own. */
+static const char *gpu_pool(const char *of_job, int tasks, int64_t parent)
+{
+	const char *visible = getenv(GPUS_VARIABLE);
+
+	if (!of_job)
+		return "";
+	/* An enclosing step, or a script that sets the variable for a single task, has chosen among the job's GPUs. */
+	if (visible && (tasks == 1 || parent >= 0))
+		return visible;
+	return of_job;
+}
+
 /* Takes CPUs and GPUs from the job or the enclosing step. A step that is a job of its own takes all. */
 static void claim_resources(int tasks, int is_job)
 {
 	const int64_t parent = variable_number("SLURM_STEP_ID", -1);
-	const char *of_job = env_value("SLURM_JOB_GPUS"), *visible = getenv(GPUS_VARIABLE);
-	/* An enclosing step, or a script that sets the variable for a single task, has chosen among the job's GPUs. */
-	const char *pool = !of_job ? "" : visible && (tasks == 1 || parent >= 0) ? visible : of_job;
+	const char *of_job = env_value("SLURM_JOB_GPUS");
+	const char *pool = gpu_pool(of_job, tasks, parent);
 	const json_t *ids = request_words(pool, ",");
 	const int shares_pool = !is_job && of_job && (parent >= 0 || strcmp(pool, of_job) == 0);
 	const int is_exact = given("exclusive") || given("exact"), has_slurms_rule = request_step_rule() != NULL;
 	/* In release 0.6, a step that was larger than its job started at once. */
 	const int fits = given_count("cpus-per-task", 1) <= variable_number("SLURM_CPUS_ON_NODE", 1);
-	const int waits = ((is_exact && fits) || has_slurms_rule) && !given("overlap") && parent < 0 && !is_job;
+	const int needs_own_cpus = ((is_exact && fits) || has_slurms_rule) && !given("overlap");
+	const int waits = needs_own_cpus && parent < 0 && !is_job;
 	struct claim claims[CLAIM_KINDS] = { { .total = variable_number("SLURM_CPUS_ON_NODE", 1) },
 					     { .total = (int64_t)json_array_size(ids) } };
 	struct claim *cpus = &claims[CLAIM_CPUS], *gpus = &claims[CLAIM_GPUS];
@@ -132,12 +145,17 @@ static void bind_gpus(int rank, size_t tasks)
 	const char *value = strchr(rule, ':') ? strchr(rule, ':') + 1 : "";
 	const json_t *map = request_words(value, ",");
 	const size_t number = strtoul(value, NULL, 10);
-	const size_t per_task = !rule[0] ? (size_t)request_gpus_per_task() : strstr(rule, "per_task:") ? number : 0;
-	const size_t sharers = !rule[0]                ? (tasks == total * per_gpu ? per_gpu : 0) :
-			       strstr(rule, "single:") ? number :
-							 0;
+	size_t per_task = 0, sharers = 0;
 	size_t first = 0, count = total;
 
+	if (!rule[0]) {
+		per_task = (size_t)request_gpus_per_task();
+		sharers = tasks == total * per_gpu ? per_gpu : 0;
+	} else if (strstr(rule, "per_task:")) {
+		per_task = number;
+	} else if (strstr(rule, "single:")) {
+		sharers = number;
+	}
 	if (per_task) {
 		first = (size_t)rank * per_task;
 		count = per_task;

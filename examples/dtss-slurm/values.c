@@ -81,9 +81,11 @@ static int offset_read(const char *at, int64_t *ret_s)
 		{ "seconds", 1 }, { "minutes", 60 }, { "hours", 3600 }, { "days", DAY_S }, { "weeks", 7 * DAY_S }
 	};
 	const int sign = skip(&at, '-') ? -1 : skip(&at, '+');
-	const int64_t number = sign ? number_next(&at) : *at ? -1 : 0;
+	const int64_t number = sign ? number_next(&at) : 0;
 
-	for (size_t i = 0; number >= 0 && i < LENGTH(units); i++) {
+	if (number < 0 || (!sign && *at))
+		return -1;
+	for (size_t i = 0; i < LENGTH(units); i++) {
 		if (strncasecmp(at, units[i].name, strlen(at)) == 0) {
 			*ret_s = sign * number * units[i].seconds;
 			return 0;

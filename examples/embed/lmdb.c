@@ -85,7 +85,11 @@ static void *allocate(struct lmdb *s, const void *from, size_t len)
 {
 	void *to = malloc(len + 1);
 
-	return ok(s, to ? 0 : ENOMEM) && from ? memcpy(to, from, len) : to;
+	if (to == NULL)
+		ok(s, ENOMEM);
+	else if (from != NULL)
+		memcpy(to, from, len);
+	return to;
 }
 
 /* Converts to or from big-endian, in which LMDB's order of bytes is the order of the numbers. */
@@ -409,8 +413,9 @@ static int lmdb_submit(struct dtss_store *store, const struct dtss_store_op *op,
 	struct lmdb *s = (struct lmdb *)store;
 	struct completion *c;
 
-	if (op->size < sizeof *op || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_EVENTS ||
-	    (op->type == DTSS_STORE_LIST && (op->u.list.limit < 1 || op->u.list.limit > DTSS_LIST_MAX)))
+	if (op->size < sizeof *op || op->type < DTSS_STORE_LEAD || op->type > DTSS_STORE_EVENTS)
+		return DTSS_E_INVALID;
+	if (op->type == DTSS_STORE_LIST && (op->u.list.limit < 1 || op->u.list.limit > DTSS_LIST_MAX))
 		return DTSS_E_INVALID;
 	if (op->type == DTSS_STORE_LOG_APPEND && op->u.log.len > CHUNK_BYTES_MAX(op->u.log.stream))
 		return DTSS_E_TOO_BIG;
@@ -493,6 +498,19 @@ static void lmdb_close(struct dtss_store *store)
 	free(s);
 }
 
+/* LMDB itself lets several processes take turns at writing, which would give the store two leaders. */
+static int lock_file(struct lmdb *s, const char *path)
+{
+	s->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	return ok(s, s->lock < 0 || flock(s->lock, LOCK_EX | LOCK_NB) < 0 ? errno : 0);
+}
+
+static int open_environment(struct lmdb *s, const char *path, size_t bytes_max)
+{
+	return ok(s, mdb_env_create(&s->env)) && ok(s, mdb_env_set_mapsize(s->env, bytes_max)) &&
+	       ok(s, mdb_env_set_maxdbs(s->env, 1)) && ok(s, mdb_env_open(s->env, path, MDB_NOSUBDIR, 0600));
+}
+
 /*
  * Opens or creates a store in the file at path. When it reaches bytes_max, writes fail with DTSS_E_NOSPC until it is opened
  * with a higher limit. Returns 0, or an error for mdb_strerror(): EWOULDBLOCK if the store is in use.
@@ -507,11 +525,7 @@ static int lmdb_open(struct dtss_store **ret_store, const char *path, size_t byt
 	if (s == NULL)
 		return ENOMEM;
 	*s = (struct lmdb){ .base = { &ops }, .whole_after = UINT64_MAX, .loading = { LIVE, 0, 0 } };
-	/* LMDB itself lets several processes take turns at writing, which would give the store two leaders. */
-	s->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-	if (ok(s, s->lock < 0 || flock(s->lock, LOCK_EX | LOCK_NB) < 0 ? errno : 0) && ok(s, mdb_env_create(&s->env)) &&
-	    ok(s, mdb_env_set_mapsize(s->env, bytes_max)) && ok(s, mdb_env_set_maxdbs(s->env, 1)) &&
-	    ok(s, mdb_env_open(s->env, path, MDB_NOSUBDIR, 0600))) {
+	if (lock_file(s, path) && open_environment(s, path, bytes_max)) {
 		if (!begin(s) && ok(s, getentropy(s->state.identity, DTSS_IDENTITY_LEN) < 0 ? errno : 0))
 			put(s, (struct key){ STATE, 0, 0 }, &s->state, sizeof s->state);
 		finish(s, 0);

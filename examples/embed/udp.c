@@ -167,11 +167,24 @@ static void udp_close(struct dtss_transport *transport)
 	free(u);
 }
 
+/* Sets the socket's options, and binds or connects it. Returns -1 and sets errno on failure. */
+static int udp_set_up(const struct udp *u, const struct sockaddr_in *address)
+{
+	const int buffer_bytes = 4 * MESSAGE_BYTES_MAX;
+
+	if (fcntl(u->fd, F_SETFL, O_NONBLOCK) < 0 ||
+	    setsockopt(u->fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes) < 0 ||
+	    setsockopt(u->fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes) < 0)
+		return -1;
+	if (u->is_scheduler)
+		return bind(u->fd, (const struct sockaddr *)address, sizeof *address);
+	return connect(u->fd, (const struct sockaddr *)address, sizeof *address);
+}
+
 /* Opens the scheduler's end at an address, or a worker's end that sends to it. Returns NULL and sets errno on failure. */
 static struct dtss_transport *udp_open(struct sockaddr_in address, int is_scheduler)
 {
 	static const struct dtss_transport_ops ops = { sizeof ops, "udp", udp_send, udp_poll, udp_fd, udp_close };
-	const int buffer_bytes = 4 * MESSAGE_BYTES_MAX;
 	struct udp *u = calloc(1, sizeof *u);
 
 	if (u == NULL)
@@ -179,10 +192,7 @@ static struct dtss_transport *udp_open(struct sockaddr_in address, int is_schedu
 	u->base.ops = &ops;
 	u->is_scheduler = is_scheduler;
 	u->fd = socket(AF_INET, SOCK_DGRAM, 0);
-	if (u->fd < 0 || fcntl(u->fd, F_SETFL, O_NONBLOCK) < 0 ||
-	    setsockopt(u->fd, SOL_SOCKET, SO_SNDBUF, &buffer_bytes, sizeof buffer_bytes) < 0 ||
-	    setsockopt(u->fd, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes) < 0 ||
-	    (is_scheduler ? bind : connect)(u->fd, (const struct sockaddr *)&address, sizeof address) < 0) {
+	if (u->fd < 0 || udp_set_up(u, &address) < 0) {
 		udp_close(&u->base);
 		return NULL;
 	}

@@ -25,8 +25,16 @@ static int no_memory(struct courier *c)
 
 int bundle_read_error(int err)
 {
-	return err == EIO || err == ENOMEM || err == EMFILE || err == ENFILE || err == ESTALE ? DTSS_E_IO :
-												DTSS_E_INVALID;
+	switch (err) {
+	case EIO:
+	case ENOMEM:
+	case EMFILE:
+	case ENFILE:
+	case ESTALE:
+		return DTSS_E_IO;
+	default:
+		return DTSS_E_INVALID;
+	}
 }
 
 static int courier_open(struct courier *c)
@@ -185,6 +193,13 @@ static int may_have_arrived(const struct parcel *p, long status)
 	return !p->is_manifest && p->body_len >= OFFER_MIN && (status == 0 || away_of(status) == AWAY_MAYBE);
 }
 
+static int should_repeat(const struct courier *c, int is_temporary, uint64_t failing_ms)
+{
+	if (c->repeats)
+		return c->repeats(c->ctx, failing_ms);
+	return is_temporary && failing_ms <= c->retry_ms;
+}
+
 static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 {
 	struct courier_state *s = c->state;
@@ -218,9 +233,9 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 	is_refused = !is_temporary && (c->status >= 500 || c->status == 413);
 	parcel_explain(c, p, is_temporary ? DTSS_E_AGAIN : DTSS_E_STATE, result);
 	s->failing_ms = s->failing_ms ? s->failing_ms : now_ms;
-	if (!(c->repeats ? c->repeats(c->ctx, now_ms - s->failing_ms) :
-			   is_temporary && now_ms - s->failing_ms <= c->retry_ms) ||
-	    (c->status != 429 && c->recover && c->recover(c->ctx, p->easy, result) != 0))
+	if (!should_repeat(c, is_temporary, now_ms - s->failing_ms))
+		return c->problem.code;
+	if (c->status != 429 && c->recover && c->recover(c->ctx, p->easy, result) != 0)
 		return c->problem.code;
 	p->due_ms = now_ms + (BACKOFF_MS_MIN << p->failures);
 	p->failures += p->failures < (is_refused ? DOUBLINGS_REFUSED_MAX : DOUBLINGS_MAX);

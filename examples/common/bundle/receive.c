@@ -161,9 +161,15 @@ static int is_obstructed(struct receiving *r, char *path)
 	return found;
 }
 
+static mode_t file_type(const struct manifest_record *e)
+{
+	if (e->target)
+		return S_IFLNK;
+	return e->type == RECORD_DIRECTORY ? S_IFDIR : S_IFREG;
+}
+
 static int create(struct receiving *r, const struct manifest_record *e, const char *as, const char *path)
 {
-	const mode_t type = e->target ? S_IFLNK : e->type == RECORD_DIRECTORY ? S_IFDIR : S_IFREG;
 	struct archive_entry *entry = libarchive.entry_new();
 	int rc, fd;
 
@@ -171,7 +177,7 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 		return cannot_write(r, path, ENOMEM);
 	libarchive.entry_copy_pathname(entry, as);
 	libarchive.entry_copy_symlink(entry, e->target);
-	libarchive.entry_set_mode(entry, type | (e->type == RECORD_FILE ? 0666 : 0777));
+	libarchive.entry_set_mode(entry, file_type(e) | (e->type == RECORD_FILE ? 0666 : 0777));
 	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? 0 : cannot_write(r, path, 0);
 	/* NFS may report a full disk only from close(). libarchive ignores that, but a second descriptor gets the error too. */
 	fd = rc == 0 && e->size > 0 ? open(as, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;

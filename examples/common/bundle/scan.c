@@ -170,6 +170,11 @@ static int add_tree(struct walk *w)
 
 static int match(struct walk *w, const char *pattern, enum follow follow);
 
+static int may_leave_directory(const char *link_target)
+{
+	return link_target[0] == '/' || strstr(link_target, "..");
+}
+
 /* Continues at w->path. rest is "" at the end of the pattern, and otherwise starts with a slash. */
 static int visit(struct walk *w, const char *rest, enum follow follow)
 {
@@ -181,7 +186,7 @@ static int visit(struct walk *w, const char *rest, enum follow follow)
 	if (lstat(w->path, &st) != 0 || (S_ISLNK(st.st_mode) && readlink(w->path, target, sizeof target - 1) < 0))
 		return errno == ENOENT ? 0 : unreadable(w, w->path, errno, NULL);
 	leaves = target[0] && follow == FOLLOW_WILD && resolve_path(&w->roots, w->path, real) != 0;
-	if (target[0] && follow != FOLLOW_NONE && (rest[0] || (!leaves && (target[0] == '/' || strstr(target, "..")))))
+	if (target[0] && follow != FOLLOW_NONE && (rest[0] || (!leaves && may_leave_directory(target))))
 		(void)stat(w->path, &st); /* A dangling link stays a link. */
 	if (rest[0] && !S_ISDIR(st.st_mode))
 		return 0;
@@ -190,8 +195,10 @@ static int visit(struct walk *w, const char *rest, enum follow follow)
 		rc = rc == 0 && target[0] && w->matches > before ? add_entry(w, w->path, &st, NULL) : rc;
 	} else {
 		w->matches++;
-		rc = S_ISDIR(st.st_mode) ? add_tree(w) :
-					   add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
+		if (S_ISDIR(st.st_mode))
+			rc = add_tree(w);
+		else
+			rc = add_entry(w, w->path, &st, S_ISLNK(st.st_mode) ? target : NULL);
 	}
 	if (leaves && rest[0] && w->matches > before && w->courier->left_tree)
 		w->courier->left_tree(w->courier->ctx, shown(w->path));
@@ -292,8 +299,11 @@ static int is_intact(const struct walk *w, const struct scanned *link, const cha
 	while (len > 0 && path[len - 1] == '/')
 		path[--len] = '\0';
 	entry = bsearch(&(struct scanned){ .record.name = path }, w->scan->entries, sorted, sizeof *entry, compare);
-	return (entry || !target[0]) && (!real || (resolve_path(&w->roots, entry ? entry->source : path, found) == 0 &&
-						   strcmp(found, real) == 0));
+	if (!entry && target[0])
+		return 0;
+	if (!real)
+		return 1;
+	return resolve_path(&w->roots, entry ? entry->source : path, found) == 0 && strcmp(found, real) == 0;
 }
 
 /*
@@ -326,11 +336,16 @@ static int settle_links(struct walk *w)
 /* A relative link may also reach an entry through other links. In an upload, a link that dangles already is no mistake. */
 static int is_loose(struct walk *w, const struct scanned *e)
 {
-	return e->record.target && (!(w->flags & BUNDLE_FOLLOW) || access(e->source, F_OK) == 0) &&
-	       !is_intact(w, e, NULL, w->scan->count) &&
-	       (e->record.target[0] == '/' || resolve_path(&w->roots, e->source, w->path) != 0 ||
-		!bsearch(&(struct scanned){ .record.name = shown(w->path) }, w->scan->entries, w->scan->count,
-			 sizeof *e, compare));
+	if (!e->record.target)
+		return 0;
+	if ((w->flags & BUNDLE_FOLLOW) && access(e->source, F_OK) != 0)
+		return 0;
+	if (is_intact(w, e, NULL, w->scan->count))
+		return 0;
+	if (e->record.target[0] == '/' || resolve_path(&w->roots, e->source, w->path) != 0)
+		return 1;
+	return !bsearch(&(struct scanned){ .record.name = shown(w->path) }, w->scan->entries, w->scan->count, sizeof *e,
+			compare);
 }
 
 static int is_dangling(struct walk *w, const struct scanned *e)

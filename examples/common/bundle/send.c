@@ -74,7 +74,9 @@ static int read_file(struct sending *s, const struct scanned *file, int fd)
 		ssize_t n;
 
 		p->body = p->body ? p->body : malloc(BLOCK_BYTES_MAX);
-		n = p->body ? read(fd, p->body + s->filled, left < room ? (size_t)left : room) : -1;
+		if (!p->body)
+			return cannot_read(s, file, errno);
+		n = read(fd, p->body + s->filled, left < room ? (size_t)left : room);
 		if (n <= 0 || !is_unchanged(fd, file))
 			return cannot_read(s, file, n < 0 ? errno : 0);
 		left -= (uint64_t)n;

@@ -70,9 +70,9 @@ static const char *rule_parse(const struct json_field *field, const char *text, 
 	default:
 		if (option_number(text, field->min, field->max, ret) == 0)
 			return NULL;
-		return field->min < 0 ? "a 32-bit integer" :
-		       field->min     ? "a positive integer" :
-					"0, a positive integer";
+		if (field->min < 0)
+			return "a 32-bit integer";
+		return field->min > 0 ? "a positive integer" : "0, a positive integer";
 	}
 }
 
