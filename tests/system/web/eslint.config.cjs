@@ -9,6 +9,7 @@ module.exports = [configs.recommended, {
   rules: {
     eqeqeq: ["error", "smart"],
     "no-eval": "error",
+    "no-nested-ternary": "error",
     "no-var": "error",
     "prefer-const": "error",
     "max-lines-per-function": ["error", 70],

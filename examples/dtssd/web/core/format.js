@@ -120,7 +120,10 @@ export function millis(time) {
 export function clock(time) {
   const [then, now] = [wallClock(time), wallClock(Date.now())];
   const agree = (/** @type {number} */ length) => then.slice(0, length) === now.slice(0, length);
-  return (agree(10) ? formats.today : agree(4) ? formats.thisYear : formats.complete).format(new Date(time));
+  const date = new Date(time);
+  if (agree(10)) return formats.today.format(date);
+  if (agree(4)) return formats.thisYear.format(date);
+  return formats.complete.format(date);
 }
 
 /**
@@ -132,6 +135,18 @@ export function fullTime(time) {
 }
 
 /**
+ * The unit in which to show a distance in time: its length in seconds, and its symbol.
+ * @param {number} seconds
+ * @returns {[number, string]}
+ */
+function relativeUnit(seconds) {
+  if (seconds < 60) return [1, "s"];
+  if (seconds < 3600) return [60, "m"];
+  if (seconds < 172800) return [3600, "h"];
+  return [86400, "d"];
+}
+
+/**
  * "5m ago", "in 2h"
  * @param {string | number} time
  */
@@ -139,7 +154,7 @@ export function relative(time) {
   const ms = Date.now() - millis(time);
   const s = Math.floor(Math.abs(ms) / 1000);
   if (s < 1 || (ms > 0 && s < 5)) return "just now";
-  const [size, unit] = s < 60 ? [1, "s"] : s < 3600 ? [60, "m"] : s < 172800 ? [3600, "h"] : [86400, "d"];
+  const [size, unit] = relativeUnit(s);
   const amount = `${ms > 0 ? Math.floor(s / size) : Math.round(s / size)}${unit}`;
   return ms > 0 ? `${amount} ago` : `in ${amount}`;
 }

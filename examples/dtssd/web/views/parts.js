@@ -56,7 +56,8 @@ export function overallBadge(counts) {
   const state = overallState(counts);
   const failing = state === "failed" && total(counts, [...WAITING, ...ACTIVE]) > 0;
   const { tone, text } = look({ state });
-  return badge(tone, state, failing ? "Failing" : state === "ready" ? "Waiting" : text);
+  if (failing) return badge(tone, state, "Failing");
+  return badge(tone, state, state === "ready" ? "Waiting" : text);
 }
 
 /** @param {Counts} counts @param {string} state */

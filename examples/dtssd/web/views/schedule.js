@@ -60,12 +60,15 @@ function lastFailure([run]) {
 }
 
 /** @param {Schedule} schedule @param {string[]} times */
+function nextRunsNote(schedule, times) {
+  if (schedule.paused) return "The schedule is paused. Its runs are skipped until it is resumed.";
+  if (schedule.signal) return `${signalText(schedule.signal)}.`;
+  return times.length === 0 && "No further run is scheduled.";
+}
+
+/** @param {Schedule} schedule @param {string[]} times */
 function nextRuns(schedule, times) {
-  const note = schedule.paused
-    ? "The schedule is paused. Its runs are skipped until it is resumed."
-    : schedule.signal
-      ? `${signalText(schedule.signal)}.`
-      : times.length === 0 && "No further run is scheduled.";
+  const note = nextRunsNote(schedule, times);
   return card(
     "Next runs",
     { flush: true },
@@ -198,7 +201,8 @@ async function loadTimes(page, { name, next = "", paused, end }) {
   const from = next < TIME_LIMIT ? next : "";
   /** @type {{description?: string, times: string[]}} */
   const { description, times } = await page.get(`${schedulePath(name)}/times`, { from, limit: NEXT_SHOWN });
-  const coming = paused || !next ? [] : from ? times : [next];
+  if (paused || !next) return { description, times: [] };
+  const coming = from ? times : [next];
   return { description, times: coming.filter((time) => !end || millis(time) < millis(end)) };
 }
 

@@ -126,6 +126,13 @@ async function plan(schedule, period) {
   return { missing, existing: times.length - missing.length, exact, removed };
 }
 
+/** @param {Schedule} schedule */
+function overlapText({ max_active_runs, overlap }) {
+  if (max_active_runs) return `At most ${plural(max_active_runs, "run")} will be active at once, oldest first.`;
+  if (overlap === "allow") return "The runs may overlap.";
+  return "The runs start one after another, oldest first.";
+}
+
 /** @param {Schedule} schedule @param {Exclude<Awaited<ReturnType<typeof plan>>, string>} runs */
 function askToStart(schedule, { missing, existing, exact, removed }) {
   const runs = `${exact ? "" : "up to "}${plural(missing.length, "run")}`;
@@ -139,16 +146,7 @@ function askToStart(schedule, { missing, existing, exact, removed }) {
         ["Tasks", !schedule.each && number(missing.length * (schedule.tasks || [schedule.task]).length)],
         ["Left out", existing > 0 && `${plural(existing, "time")} that already ran`],
       ]),
-      missing.length > 1 &&
-        h(
-          "p",
-          null,
-          schedule.max_active_runs
-            ? `At most ${plural(schedule.max_active_runs, "run")} will be active at once, oldest first.`
-            : schedule.overlap === "allow"
-              ? "The runs may overlap."
-              : "The runs start one after another, oldest first.",
-        ),
+      missing.length > 1 && h("p", null, overlapText(schedule)),
       removed &&
         notice(
           "warn",

@@ -81,25 +81,26 @@ export function runMark(run, tabindex) {
   const { record, tasks } = run;
   const counts = record ? runCounts(record) : countStates(tasks);
   const shown = record || (tasks.length === 1 ? tasks[0] : { state: overallState(counts) });
-  const summary = record
-    ? `${capitalize(record.state)} (${countsText(counts)}${record.removed ? "; tasks removed" : ""})`
-    : look(shown).icon === "marked"
-      ? look(shown).text
-      : countsText(counts);
+  let summary;
+  if (record) summary = `${capitalize(record.state)} (${countsText(counts)}${record.removed ? "; tasks removed" : ""})`;
+  else if (look(shown).icon === "marked") summary = look(shown).text;
+  else summary = countsText(counts);
   const label = [`Run of ${clock(run.slot)}: ${summary}`, ...warningCodes(shown)].join("; warning: ");
   return stateMark(shown, runLink(run), label, tabindex);
 }
 
 /** @param {Schedule} schedule */
+function submissionText(schedule) {
+  if (schedule.tasks) return `its workflow of ${plural(schedule.tasks.length, "task")}`;
+  if (schedule.each) return `its task for each worker with the tag ${schedule.each}`;
+  return "its task";
+}
+
+/** @param {Schedule} schedule */
 async function fire(schedule) {
-  const what = schedule.tasks
-    ? `its workflow of ${plural(schedule.tasks.length, "task")}`
-    : schedule.each
-      ? `its task for each worker with the tag ${schedule.each}`
-      : "its task";
   const { parameters = [] } = await loadWorkflow(schedule);
   const body = [
-    h("p", null, `The schedule submits ${what} once, in addition to its regular runs.`),
+    h("p", null, `The schedule submits ${submissionText(schedule)} once, in addition to its regular runs.`),
     parameterFields(parameters),
   ];
   const values = await confirm({ title: `Run ${schedule.name} now?`, body, action: "Run now" });

@@ -136,22 +136,26 @@ function specification(form) {
   return task;
 }
 
+/** @param {string} name @param {boolean} invalid */
+function formControl(name, invalid) {
+  const { example, rows, choices } = INPUTS[name];
+  const options = name === "queue" ? principal.queues : choices && ["", ...choices];
+  if (options)
+    return h(
+      "select",
+      { name, "aria-invalid": invalid },
+      options.map((value) => h("option", { value }, value || "(default)")),
+    );
+  const props = { name, placeholder: example, "aria-invalid": invalid, spellcheck: "false", autocapitalize: "off" };
+  return rows ? h("textarea.mono", { ...props, rows }) : h("input", props);
+}
+
 /** @param {string} name @param {Problem} problem */
 function input(name, problem) {
-  const { label, hint, example, rows, choices } = INPUTS[name];
+  const { label, hint } = INPUTS[name];
   const invalid = problem.field === name;
-  const props = { name, placeholder: example, "aria-invalid": invalid, spellcheck: "false", autocapitalize: "off" };
-  const options = name === "queue" ? principal.queues : choices && ["", ...choices];
-  const control = options
-    ? h(
-        "select",
-        { name, "aria-invalid": invalid },
-        options.map((value) => h("option", { value }, value || "(default)")),
-      )
-    : rows
-      ? h("textarea.mono", { ...props, rows })
-      : h("input", props);
-  return field(label, control, invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint);
+  const note = invalid ? h("span.toned.tone-bad", { role: "alert" }, problem.text) : hint;
+  return field(label, formControl(name, invalid), note);
 }
 
 /** @param {Problem} problem @param {(event: Event) => void} onsubmit */

@@ -35,10 +35,16 @@ const RELATED_SHOWN = 20;
 /** Progress causes no event, so the page asks for it. */
 const IDLE_MS = 3000;
 
+/** @param {Task} task */
+function primaryOperation(task) {
+  if (task.state === "held") return "release";
+  return FAILURES.includes(task.state) ? "retry" : "";
+}
+
 /** @param {Page} page @param {Task} task @param {boolean} inRun */
 function header(page, task, inRun) {
   const { group } = task.labels || {};
-  const primary = task.state === "held" ? "release" : FAILURES.includes(task.state) ? "retry" : "";
+  const primary = primaryOperation(task);
   return pageHeader(h("bdi", null, taskName(task)), {
     parent: ["Tasks", href.tasks()],
     badge: stateBadge(task),

@@ -61,7 +61,8 @@ function attemptState(attempt) {
   if (attempt.state !== "ended") return "running";
   if (attempt.control === "snooze") return "delayed";
   if (attempt.cause === "released" && !attempt.started_at) return "info";
-  return hasFailed(attempt) ? "failed" : attempt.cause === "cancel" ? "cancelled" : "succeeded";
+  if (hasFailed(attempt)) return "failed";
+  return attempt.cause === "cancel" ? "cancelled" : "succeeded";
 }
 
 /** @param {Attempt} attempt */
@@ -75,6 +76,12 @@ function usageText({ peak_memory: memory, cpu_ms: cpu }) {
 function controlText({ control, delay_ms: delay = 0 }) {
   if (control === "fatal") return "The handler ruled out further attempts.";
   return control && `The handler asked to run again after ${duration(delay)}.`;
+}
+
+/** @param {Task} task @param {Attempt} attempt */
+function attemptStatus(task, attempt) {
+  if (hasRaised(task, attempt)) return "Failed";
+  return attempt.state === "ended" ? outcome(attempt) : capitalize(attempt.state);
 }
 
 /**
@@ -97,7 +104,7 @@ function attemptMoment(page, task, attempt, readySince) {
     [
       h("a", { href: page.href({ attempt: attempt.attempt }), onclick: showOutput }, `Attempt ${attempt.attempt}`),
       ": ",
-      hasRaised(task, attempt) ? "Failed" : ended ? outcome(attempt) : capitalize(attempt.state),
+      attemptStatus(task, attempt),
     ],
     began,
     h(

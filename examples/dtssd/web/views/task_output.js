@@ -49,6 +49,14 @@ function controls(page, { id, attempts = [], one_output: merged }, { attempt, st
   ];
 }
 
+/** @param {Shown["log"]} log */
+function statusText(log) {
+  if (log.detached) return "Newer output is not shown.";
+  if (!log.ended) return "Following live output.";
+  if (log.start > 0) return `Showing the end of ${bytes(log.size)}.`;
+  return "";
+}
+
 /** @param {Shown} shown @param {() => void} redraw */
 function content({ log, stream }, redraw) {
   const run = (/** @type {Promise<void>} */ action) => action.then(redraw, (error) => toast(errorText(error), "bad"));
@@ -58,13 +66,7 @@ function content({ log, stream }, redraw) {
       null,
       log.ended ? `This attempt wrote nothing to ${stream}.` : `No output on ${stream} yet.`,
     );
-  const status = log.detached
-    ? "Newer output is not shown."
-    : !log.ended
-      ? "Following live output."
-      : log.start > 0
-        ? `Showing the end of ${bytes(log.size)}.`
-        : "";
+  const status = statusText(log);
   return [
     log.node,
     status &&

@@ -98,7 +98,9 @@ export function diagnoser(page) {
     const ownIndices = task.culprit ? null : await loadFailedIndices(page, task);
     const via = ownIndices ? [] : await chainOf(own);
     const id = via.pop();
-    const root = ownIndices ? ownIndices.tasks[0] : id ? await optional(page.get(`/tasks/${id}`)) : null;
+    let root = null;
+    if (ownIndices) root = ownIndices.tasks[0];
+    else if (id) root = await optional(page.get(`/tasks/${id}`));
     const indices = ownIndices || (await loadFailedIndices(page, root));
     return { own, root: root ? await examine(root) : null, via, indices };
   };

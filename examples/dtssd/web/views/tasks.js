@@ -290,11 +290,9 @@ function nothing(page, list) {
 
 /** @param {Page} page @param {TaskList} list @param {boolean} pinned */
 function footer(page, list, pinned) {
-  const note = !list.complete
-    ? "Searching for more…"
-    : pinned
-      ? "New tasks are hidden while you work with this list."
-      : "";
+  let note = "";
+  if (!list.complete) note = "Searching for more…";
+  else if (pinned) note = "New tasks are hidden while you work with this list.";
   const hidden = list.filters.retried === "no" ? "Retried tasks are hidden. " : "";
   return h(
     "div.list-footer",

@@ -196,9 +196,11 @@ export class Graph {
   /** The index of the first failure, or else of a running task, or else of the leftmost task. */
   mostRelevant() {
     const { places } = /** @type {Layout} */ (this.layout);
-    const costs = this.nodes.map(
-      (node, i) => (hasFailed(node) ? 0 : node.state === "running" ? 1e7 : 2e7) + places[i].x,
-    );
+    const costs = this.nodes.map((node, i) => {
+      const { x } = places[i];
+      if (hasFailed(node)) return x;
+      return x + (node.state === "running" ? 1e7 : 2e7);
+    });
     return costs.indexOf(Math.min(...costs));
   }
 
