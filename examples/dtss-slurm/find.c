@@ -5,8 +5,8 @@
 #include <string.h>
 #include "common/array_list.h"
 #include "common/rfc3339.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/filter.h"
 
 /* Lists the tasks of a query, and turns them into jobs. The scheduler applies each filter that has one value. */
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
+#include "dtss/base/interrupt.h"
 #include "dtss/client/cells.h"
-#include "dtss/interrupt.h"
 
 static const struct {
 	const char *name;

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/filter.h"
 
 enum use { ALLOCATED, IDLE, OTHER, TOTAL };
 

@@ -3,7 +3,7 @@
 #define SLURM_SLURM_H
 
 #include "dtss/client/again.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * Slurm's commands, as an adapter to the HTTP API; see dtss-slurm(1). A job is a task with the label JOB_LABEL. Its command is

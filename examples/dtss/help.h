@@ -2,7 +2,7 @@
 #ifndef DTSS_HELP_H
 #define DTSS_HELP_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* The whole text of dtss --help. */
 extern const char help_brief[];

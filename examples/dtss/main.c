@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,20 +8,20 @@
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/log.h"
+#include "dtss/base/interrupt.h"
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pool.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/files/files.h"
 #include "dtss/help.h"
-#include "dtss/interrupt.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/tasks/warnings.h"
 #include "dtss/run/each.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/workflow/group.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
+#include "dtss/tasks/warnings.h"
+#include "dtss/view/flow.h"
 #include "dtss/workflow/rehearse.h"
 
 /* The operands are gathered in front of argv, so that options may stand behind them; but not where one is a command. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* The options of all commands. Those that describe an object, such as a task, come from the table of its fields. */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -10,11 +10,11 @@
 #include "common/json/json_token.h"
 #include "common/task_filters.h"
 #include "common/units.h"
-#include "dtss/cluster/install.h"
+#include "dtss/client/filter.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/install/install.h"
 #include "dtss/run/each.h"
 #include "dtss/tasks/columns.h"
-#include "dtss/tasks/filter.h"
 #include "dtss/tasks/retry_change.h"
 #include "dtss/up/up.h"
 

@@ -6,15 +6,15 @@
 #include "common/saved.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
-#include "dtss/run/needs.h"
 #include "dtss/schedule/moved.h"
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/spec/needs.h"
+#include "dtss/view/view.h"
 
 /* ---- requests ---- */
 

@@ -6,7 +6,7 @@
 #include "common/json/json_container.h"
 #include "common/names.h"
 #include "dtss/files/files.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* The differences between two definitions. They end up in CI logs, so a value is printed only if it cannot be confidential. */
 #define PREFIX_SIZE (DTSS_NAME_LEN_MAX + 16)

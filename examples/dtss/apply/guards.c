@@ -4,11 +4,11 @@
 #include <stdarg.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/tree.h"
 
 /* Finds changes that the scheduler would accept, but that are probably accidents. */

@@ -8,7 +8,7 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * The scheduler checks after_run in each request. If a schedule is stored after all that it waits for, directly or not,

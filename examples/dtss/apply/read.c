@@ -7,7 +7,7 @@
 #include "common/saved.h"
 #include "dtss/files/files.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
 /* Turns one file into a definition that does not depend on the checkout or on this machine. */

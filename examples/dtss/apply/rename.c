@@ -2,7 +2,7 @@
 #include "dtss/apply/apply.h"
 
 #include <string.h>
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Workflows with renamed_from. The scheduler renames them; the rest of dtss apply sees an update of the new name. */
 

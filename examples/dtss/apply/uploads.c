@@ -5,7 +5,7 @@
 #include "common/bundle/pattern.h"
 #include "dtss/files/files.h"
 #include "dtss/files/transfer.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Uploads are compared by their hashes, so the sender makes no difference. */
 

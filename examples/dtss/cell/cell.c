@@ -6,7 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define NUMBER_CAP 24
 #define CHANGE_TIMEOUT_MS 60000 /* A change waits several times for a cell that has just become unreachable. */

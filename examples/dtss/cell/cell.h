@@ -2,7 +2,7 @@
 #ifndef DTSS_CLI_CELL_H
 #define DTSS_CLI_CELL_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* dtss cell, and the option --cells of dtss queue set. */
 int command_cell_add(struct cli *cli);

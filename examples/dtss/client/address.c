@@ -12,8 +12,8 @@
 #include "dtss/client/again.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
-#include "dtss/cluster/profile.h"
-#include "dtss/up/home.h"
+#include "dtss/home/home.h"
+#include "dtss/home/profile.h"
 
 #define URL_DEFAULT "http://127.0.0.1:8080"
 

@@ -12,7 +12,7 @@
 #include "dtss/client/old_delay.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/client/probe.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define HTTP_MISDIRECTED 421
 #define REDIALS_MAX 100 /* in a row; enough for a load balancer that chooses among ten cells at random */

@@ -20,9 +20,9 @@
 #include "dtss/client/pool.h"
 #include "dtss/client/probe.h"
 #include "dtss/client/queues.h"
-#include "dtss/cluster/profile.h"
-#include "dtss/tasks/view.h"
+#include "dtss/home/profile.h"
 #include "dtss/output/warn.h"
+#include "dtss/view/view.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
 static uint64_t stale_ms;           /* when a request last timed out; see curl_avoid_stale() */

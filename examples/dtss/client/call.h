@@ -4,7 +4,7 @@
 
 #include "common/limits.h"
 #include "common/text.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* One question to the scheduler, and its answer. A zeroed one may be asked; it may be asked again. */
 struct call {

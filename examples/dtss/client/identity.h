@@ -2,7 +2,7 @@
 #ifndef DTSS_IDENTITY_H
 #define DTSS_IDENTITY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * Task IDs have a meaning only within one store. A command therefore stays with the store that responds first: every later

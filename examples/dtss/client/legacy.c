@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 void legacy_complete_error(json_t *body)
 {

@@ -7,7 +7,7 @@
 #include <strings.h>
 #include "dtss/client/call.h"
 #include "dtss/client/pool.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define LINK_SCHEME "dtss://"
 #define LINK_TLS_SCHEME "dtsss://"

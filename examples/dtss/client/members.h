@@ -2,7 +2,7 @@
 #ifndef DTSS_MEMBERS_H
 #define DTSS_MEMBERS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * The schedulers that a command may contact: those that the user listed, and those that a listed one named as members of its

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/client/filter.h"
+#include "dtss/view/view.h"
 
 /* Returns 1 if the caller can also use the larger response that it gets without this parameter. */
 static int is_optional(const char *parameter)

@@ -2,7 +2,7 @@
 #ifndef DTSS_PAGES_H
 #define DTSS_PAGES_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Only the first order is by ID. The others interleave the tasks of several cells by their submission time. */
 enum pages_order { PAGES_OLDEST, PAGES_NEWEST, PAGES_EARLIEST };

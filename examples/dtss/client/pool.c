@@ -2,7 +2,7 @@
 #include "dtss/client/pool.h"
 
 #include <unistd.h>
-#include "dtss/bounds.h"
+#include "dtss/base/bounds.h"
 
 static CURLM *multi;
 static pid_t owner;

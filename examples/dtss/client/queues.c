@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 #include "dtss/client/again.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 json_t *queues_fetch(const struct cli *cli)
 {

@@ -2,7 +2,7 @@
 #ifndef DTSS_QUEUES_H
 #define DTSS_QUEUES_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #define QUEUE_FAILING_TEXT_MAX (DTSS_NAME_LEN_MAX + 160)
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/client/filter.h"
+#include "dtss/view/view.h"
 
 static int lacks_route(const struct call *call)
 {

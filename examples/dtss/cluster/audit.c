@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <stdlib.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss audit: prints the pages of the audit trail as they arrive. */
 struct report {

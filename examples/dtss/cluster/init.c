@@ -16,9 +16,9 @@
 #include "common/system_unit.h"
 #include "common/token_secret.h"
 #include "dtss/cluster/certificate.h"
-#include "dtss/cluster/install.h"
-#include "dtss/cluster/profile.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/home/profile.h"
+#include "dtss/install/install.h"
 #include "dtss/up/up.h"
 
 #define HOSTS_MAX 32

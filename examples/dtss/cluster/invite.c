@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/cluster/profile.h"
 #include "dtss/cluster/setup.h"
-#include "dtss/tasks/view.h"
+#include "dtss/home/profile.h"
+#include "dtss/view/view.h"
 
 #define CA_TEXT_MAX 8192 /* what an agent accepts */
 #define CA_FILE_MAX 1048576

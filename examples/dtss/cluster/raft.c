@@ -6,7 +6,7 @@
 #include "common/store_address.h"
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 static const json_t *find_member(const json_t *members, const char *name)
 {

@@ -9,8 +9,8 @@
 #include <unistd.h>
 #include "common/saved.h"
 #include "dtss/cluster/certificate.h"
-#include "dtss/cluster/profile.h"
 #include "dtss/cluster/setup.h"
+#include "dtss/home/profile.h"
 
 #define RENEW_DAYS 60
 #define PEM_BEGIN "-----BEGIN CERTIFICATE-----"

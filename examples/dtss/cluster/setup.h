@@ -2,7 +2,7 @@
 #ifndef DTSS_SETUP_H
 #define DTSS_SETUP_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 const char *cluster_init_set_host(const struct option_arg *arg);
 int command_cluster_init(struct cli *cli);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/cluster/survey.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 static void seconds_text(char text[32], json_int_t ms)
 {

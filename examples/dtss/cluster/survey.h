@@ -2,7 +2,7 @@
 #ifndef DTSS_CLUSTER_SURVEY_H
 #define DTSS_CLUSTER_SURVEY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Finds out whether the addresses that the user listed lead to one cluster, or to unrelated stores. */
 struct survey;

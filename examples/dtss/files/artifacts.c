@@ -12,15 +12,15 @@
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/files/transfer.h"
-#include "dtss/run/parting.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/tasks/view.h"
-#include "dtss/workflow/group.h"
+#include "dtss/output/parting.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /* Lists and downloads the artifacts of a task, an array or a run. */
 #define SUBDIR_SIZE (DTSS_NAME_LEN_MAX + 64)

@@ -2,7 +2,7 @@
 #ifndef DTSS_FILES_FILES_H
 #define DTSS_FILES_FILES_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * Uploads and artifacts; see dtss_files(7). A task's member "uploads" is an array of patterns until uploads_resolve() replaces

@@ -2,7 +2,7 @@
 #include "dtss/files/files.h"
 
 #include "common/bundle/manifest.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 
 int task_has_files(const json_t *task)

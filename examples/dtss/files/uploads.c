@@ -6,7 +6,7 @@
 #include "dtss/client/prefetch.h"
 #include "dtss/files/transfer.h"
 #include "dtss/output/warn.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 struct uploading {
 	struct transfer transfer;

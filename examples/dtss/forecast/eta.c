@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/client/again.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/client/filter.h"
+#include "dtss/view/view.h"
 
 /* dtss eta */
 

@@ -4,10 +4,10 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/utf8.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss what-if */
 #define LABEL_WIDTH 20

@@ -9,13 +9,13 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/units.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/queues.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss top. It changes the mode of the terminal only while it waits between two screens. */
 #define NUMBER_MAX 24

@@ -4,9 +4,9 @@
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss usage */
 #define HOUR_MS 3600000

@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
-#include "dtss/tasks/task_set.h"
+#include "dtss/base/task_set.h"
 
 #define PACE_SAMPLES 32
 

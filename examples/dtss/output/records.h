@@ -2,7 +2,7 @@
 #ifndef DTSS_RECORDS_H
 #define DTSS_RECORDS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #define RECORD_TEXT_MAX 8192 /* Even with six bytes for each, a record is shorter than MERGE_LINE_MAX. */
 

@@ -2,7 +2,7 @@
 #ifndef DTSS_TABLE_H
 #define DTSS_TABLE_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* On a terminal with a head and aligned columns; elsewhere lines of fields with tabs between them, for other programs. */
 struct table {

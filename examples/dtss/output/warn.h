@@ -2,7 +2,7 @@
 #ifndef DTSS_WARN_H
 #define DTSS_WARN_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * Prints a warning about a mistake that only the command line can see, unless task has its code in "allow". task is a task's

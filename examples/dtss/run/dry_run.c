@@ -7,11 +7,11 @@
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
-#include "dtss/run/caller.h"
-#include "dtss/run/jobs.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
-#include "dtss/workflow/group.h"
+#include "dtss/select/group.h"
+#include "dtss/spec/caller.h"
+#include "dtss/spec/jobs.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 
 /* ---- one task ---- */

@@ -2,7 +2,7 @@
 #ifndef DTSS_DRY_RUN_H
 #define DTSS_DRY_RUN_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Runs dtss submit --dry-run, which prints the tasks and does not contact a scheduler. Returns the exit status. */
 int submit_dry_run(struct cli *cli);

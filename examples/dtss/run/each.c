@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <unistd.h>
 #include "common/saved.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"

@@ -2,7 +2,7 @@
 #ifndef DTSS_RUN_EACH_H
 #define DTSS_RUN_EACH_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* The option --each, which makes cli->task an array with items. Functions that return -1 have printed an error. */
 

@@ -4,16 +4,16 @@
 
 #include <signal.h>
 #include <unistd.h>
+#include "dtss/base/interrupt.h"
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
-#include "dtss/interrupt.h"
 #include "dtss/output/live.h"
-#include "dtss/tasks/deadlock.h"
-#include "dtss/tasks/indices.h"
+#include "dtss/select/indices.h"
 #include "dtss/tasks/logs.h"
-#include "dtss/tasks/view.h"
 #include "dtss/tasks/wait.h"
 #include "dtss/tasks/warnings.h"
+#include "dtss/view/deadlock.h"
+#include "dtss/view/view.h"
 
 struct batch {
 	struct cli *cli;

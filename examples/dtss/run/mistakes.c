@@ -12,7 +12,7 @@
 #include "common/script.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
 #define PART_MAX 200

@@ -2,7 +2,7 @@
 #ifndef DTSS_MISTAKES_H
 #define DTSS_MISTAKES_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Returns 1 if word is a program in one of dirs, which has the format of PATH or is NULL. */
 int mistakes_in_path(const char *dirs, const char *word);

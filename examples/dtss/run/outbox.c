@@ -7,7 +7,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/call.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 static int list_outboxes(struct cli *cli, struct call *call)
 {

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdlib.h>
 #include "dtss/files/files.h"
-#include "dtss/run/caller.h"
+#include "dtss/follow/input.h"
+#include "dtss/follow/watch.h"
 #include "dtss/run/each.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/run/input.h"
-#include "dtss/run/needs.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/select/indices.h"
+#include "dtss/spec/caller.h"
+#include "dtss/spec/needs.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
-#include "dtss/run/watch.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 int command_run(struct cli *cli)
 {

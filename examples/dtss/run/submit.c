@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: MIT */
 #include "common/token_secret.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/files/files.h"
+#include "dtss/follow/input.h"
+#include "dtss/output/parting.h"
 #include "dtss/output/warn.h"
-#include "dtss/run/caller.h"
 #include "dtss/run/dry_run.h"
-#include "dtss/run/input.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/run/jobs.h"
-#include "dtss/run/parting.h"
-#include "dtss/tasks/view.h"
-#include "dtss/tasks/wait.h"
-#include "dtss/workflow/workflow.h"
 #include "dtss/run/mistakes.h"
-#include "dtss/run/needs.h"
+#include "dtss/select/indices.h"
+#include "dtss/spec/caller.h"
+#include "dtss/spec/jobs.h"
+#include "dtss/spec/needs.h"
+#include "dtss/tasks/wait.h"
+#include "dtss/view/view.h"
+#include "dtss/workflow/workflow.h"
 
 /* What a submit of many tasks has come to. */
 struct progress {

@@ -9,12 +9,12 @@
 #include "common/slots.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
-#include "dtss/tasks/filter.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/period.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * dtss schedule backfill: the slots of a span, less the excluded days, less those that have a run, are fired in their order.

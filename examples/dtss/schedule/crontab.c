@@ -9,8 +9,8 @@
 #include <strings.h>
 #include "common/saved.h"
 #include "common/text.h"
-#include "dtss/run/shell_text.h"
 #include "dtss/schedule/crontab_command.h"
+#include "dtss/spec/shell_text.h"
 
 uint64_t crontab_hash(uint64_t hash, const char *text)
 {

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-#include "dtss/run/shell_text.h"
+#include "dtss/spec/shell_text.h"
 
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
 #define SCRIPTS_MAX 16 /* the command itself, and the sh -c scripts and substitutions in it that are inspected */

@@ -10,7 +10,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * A workflow's tasks can have a "cwd" from the file, so the value of --cwd is also stored in "here". The lack of

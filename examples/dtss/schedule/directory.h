@@ -2,7 +2,7 @@
 #ifndef DTSS_SCHEDULE_DIRECTORY_H
 #define DTSS_SCHEDULE_DIRECTORY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* The working directory of a schedule, which survives a new workflow file. */
 

@@ -3,7 +3,7 @@
 #define DTSS_IMPORT_H
 
 #include <limits.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/schedule/crontab.h"
 #include "dtss/schedule/crontab_command.h"
 

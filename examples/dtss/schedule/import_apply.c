@@ -7,7 +7,7 @@
 #include "dtss/client/again.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * A line is matched with the schedule of an earlier import by its contents, not by its name: names shift when one of

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /*
  * A crontab line has no identity, so a line whose command was edited is recognized by resemblance. It must have the same

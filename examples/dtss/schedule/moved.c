@@ -5,7 +5,7 @@
 #include <time.h>
 #include "common/slots.h"
 #include "dtss/schedule/period.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define DAY_NS (86400 * NS_PER_S)
 

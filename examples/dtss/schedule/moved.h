@@ -2,7 +2,7 @@
 #ifndef DTSS_SCHEDULE_MOVED_H
 #define DTSS_SCHEDULE_MOVED_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * Prints a note with the remedy if a new time makes a daily, weekly or monthly schedule skip its current period, or run it

@@ -8,7 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define FREQUENT_RUNS 100
 

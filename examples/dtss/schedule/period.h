@@ -3,7 +3,7 @@
 #define DTSS_PERIOD_H
 
 #include "common/zoneinfo.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #define PERIOD_TEXT_LEN 40
 #define WALL_LEN (sizeof "2027-01-05T03:00:00" - 1)

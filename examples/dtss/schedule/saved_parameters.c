@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include "dtss/output/warn.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define VARIABLE "DTSS_PARAMETERS"
 

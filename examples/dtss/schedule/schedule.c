@@ -14,13 +14,13 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
+#include "dtss/follow/input.h"
 #include "dtss/output/warn.h"
-#include "dtss/run/caller.h"
-#include "dtss/run/input.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/schedule/directory.h"
-#include "dtss/tasks/view.h"
-#include "dtss/run/needs.h"
+#include "dtss/spec/caller.h"
+#include "dtss/spec/needs.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
 /* dtss schedule add, and dtss signal. */

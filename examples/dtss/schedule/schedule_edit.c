@@ -6,12 +6,12 @@
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/moved.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss schedule edit: the definition that the scheduler has, less the options that were given empty, plus the others. */
 

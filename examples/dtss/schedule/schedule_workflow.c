@@ -6,11 +6,11 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/client/runs.h"
-#include "dtss/run/jobs.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/saved_parameters.h"
-#include "dtss/tasks/view.h"
-#include "dtss/workflow/group.h"
+#include "dtss/select/group.h"
+#include "dtss/spec/jobs.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/timing.h"
 
 /* Schedules that run a workflow. The file is read here, once; the scheduler stores the resulting list of tasks. */

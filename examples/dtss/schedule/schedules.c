@@ -6,16 +6,16 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/output/table.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/skipped.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
 #include "dtss/tasks/warnings.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 #define CLOCK_SLACK_NS INT64_C(60000000000) /* by which the clocks of this machine and the scheduler may differ */
 

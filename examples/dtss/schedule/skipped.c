@@ -8,7 +8,7 @@
 #include "common/memory.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define SUMMARY_RECORDS 10
 

@@ -9,10 +9,10 @@
 #include "dtss/cell/cell.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/queues.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define NUMBER_CAP 24
 

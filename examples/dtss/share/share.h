@@ -2,7 +2,7 @@
 #ifndef DTSS_CLI_SHARE_H
 #define DTSS_CLI_SHARE_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* dtss queue and dtss limit. The options of the two set commands are collected in cli->task. */
 int command_queue_ls(struct cli *cli);

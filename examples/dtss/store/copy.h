@@ -3,7 +3,7 @@
 #define DTSS_COPY_H
 
 #include <dtss.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * dtss store copy. The source is read through the store interface and imported into the target. Then the target is read

@@ -3,7 +3,7 @@
 
 #include <poll.h>
 #include <signal.h>
-#include "dtss/interrupt.h"
+#include "dtss/base/interrupt.h"
 
 #define OPERATION_TIMEOUT_S 300
 #define POLL_MS 100

@@ -6,7 +6,7 @@
 #include "common/units.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Uploads and artifacts are outside the store, and only a running scheduler manages them. */
 #define GC_TIMEOUT_MS 3600000

@@ -7,8 +7,8 @@
 #include "common/conf_line.h"
 #include "common/saved.h"
 #include "common/store_address.h"
+#include "dtss/home/home.h"
 #include "dtss/up/chosen.h"
-#include "dtss/up/home.h"
 #include "dtss/up/up.h"
 
 #define SQLITE_SCHEME "sqlite:"

@@ -2,7 +2,7 @@
 #ifndef DTSS_LOCATE_H
 #define DTSS_LOCATE_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 struct located {
 	char path[PATH_LEN_MAX + 16];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <signal.h>
 #include <stdio.h>

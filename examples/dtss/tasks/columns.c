@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/queues.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/select/indices.h"
 #include "dtss/tasks/warnings.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /* ---- what is shown ---- */
 

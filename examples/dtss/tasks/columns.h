@@ -2,7 +2,7 @@
 #ifndef DTSS_COLUMNS_H
 #define DTSS_COLUMNS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* What a list of tasks can show, and be sorted by. */
 struct column {

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 struct search {
 	const char *parent;

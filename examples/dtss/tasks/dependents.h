@@ -2,7 +2,7 @@
 #ifndef DTSS_DEPENDENTS_H
 #define DTSS_DEPENDENTS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * A dependent with the condition "any" has run in spite of a failure, and a retry does not repeat it. These functions serve

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <string.h>
 #include <unistd.h>
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define DRAIN_LOOK_MS 100
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* dtss errors. The scheduler groups the tasks; this only prints the groups. */
 #define VARIANTS_MAX 10 /* The scheduler counts no further. */

@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "dtss/tasks/filter.h"
-#include "dtss/workflow/group.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/view.h"
+#include "dtss/select/group.h"
 #include "dtss/tasks/wait.h"
+#include "dtss/view/view.h"
 
 static int has_id(const json_t *ids, json_int_t id)
 {

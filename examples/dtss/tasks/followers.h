@@ -2,7 +2,7 @@
 #ifndef DTSS_FOLLOWERS_H
 #define DTSS_FOLLOWERS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * The scheduler answers a retry first, and then submits again what was skipped because of the retried tasks. No answer

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,14 +8,14 @@
 #include "common/json/json_payload.h"
 #include "common/names.h"
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/prefetch.h"
-#include "dtss/tasks/filter.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/columns.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 static const char *number_text(char *buf, size_t cap, json_int_t number)
 {

@@ -6,19 +6,19 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/prefetch.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/indices.h"
+#include "dtss/follow/follow.h"
+#include "dtss/follow/merge.h"
+#include "dtss/follow/watch.h"
 #include "dtss/output/live.h"
-#include "dtss/output/merge.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
-#include "dtss/run/watch.h"
-#include "dtss/run/follow.h"
+#include "dtss/output/records.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
 #include "dtss/tasks/logs_array.h"
 #include "dtss/tasks/logs_new.h"
-#include "dtss/output/records.h"
-#include "dtss/workflow/group.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 #define OFFSET_BEYOND_END (UINT64_C(1) << 52)
 #define LOG_PATH_MAX 128

@@ -2,7 +2,7 @@
 #ifndef DTSS_TASKS_LOGS_H
 #define DTSS_TASKS_LOGS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * Copies the stdout and stderr of a task's last attempt to ours. Returns 0, 1 if a part of stdout was not stored, or -1 after

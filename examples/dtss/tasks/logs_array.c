@@ -3,13 +3,13 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include "dtss/base/task_set.h"
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/output/merge.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/task_set.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/follow/merge.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 struct selection {
 	struct cli *cli;

@@ -2,7 +2,7 @@
 #ifndef DTSS_LOGS_ARRAY_H
 #define DTSS_LOGS_ARRAY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /*
  * An array creates its indices as it goes, so one listing does not show them all. If the filters select an array or its

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include "common/rfc3339.h"
 #include "common/units.h"
+#include "dtss/base/task_set.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/output/merge.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/task_set.h"
-#include "dtss/tasks/view.h"
+#include "dtss/follow/merge.h"
+#include "dtss/view/view.h"
 
 /*
  * A task that has started since the last search is running or has finished since then, or else it will run again. So each search

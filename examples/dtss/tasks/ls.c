@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <dtss.h>
-#include "dtss/tasks/columns.h"
-#include "dtss/tasks/filter.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
-#include "dtss/tasks/rows.h"
 #include "dtss/output/table.h"
+#include "dtss/tasks/columns.h"
+#include "dtss/tasks/rows.h"
 
 /*
  * Who reads everything gets each task as it comes, the oldest first. To be sorted they are all gathered first. Otherwise the

@@ -5,17 +5,17 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/schedule/retry_hint.h"
-#include "dtss/tasks/dependents.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/followers.h"
-#include "dtss/workflow/group.h"
-#include "dtss/tasks/indices.h"
 #include "dtss/output/live.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
+#include "dtss/tasks/dependents.h"
+#include "dtss/tasks/followers.h"
+#include "dtss/tasks/rerun_hint.h"
 #include "dtss/tasks/retry_change.h"
-#include "dtss/tasks/view.h"
-#include "dtss/workflow/rerun_hint.h"
+#include "dtss/tasks/retry_hint.h"
+#include "dtss/view/view.h"
 
 /*
  * The scheduler works through the tasks, and answers in between, so that a person sees how far it is and no proxy loses its

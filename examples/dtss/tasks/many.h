@@ -2,7 +2,7 @@
 #ifndef DTSS_MANY_H
 #define DTSS_MANY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* An operation that a command applies to tasks. */
 struct task_operation {

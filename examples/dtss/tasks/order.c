@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include "dtss/client/again.h"
 #include "dtss/client/prefetch.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Finds the start of the task's lineage. Returns 1 if the task has dependencies. Errors are left to the operation itself. */
 static int look_up(const struct cli *cli, struct ordered_task *task)

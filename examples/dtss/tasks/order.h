@@ -2,7 +2,7 @@
 #ifndef DTSS_CLI_ORDER_H
 #define DTSS_CLI_ORDER_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 struct ordered_task {
 	json_int_t id;    /* 0: the operand is invalid, which has been reported. */

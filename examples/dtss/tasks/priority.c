@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* dtss priority. The scheduler checks each task's state and its queue's cap. */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include "dtss/client/again.h"
-#include "dtss/tasks/filter.h"
+#include "dtss/client/filter.h"
 #include "dtss/tasks/many.h"
 
 static int tell_refusal(const struct cli *cli, const struct call *call)

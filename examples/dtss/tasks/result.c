@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/run/parting.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/tasks/view.h"
+#include "dtss/output/parting.h"
+#include "dtss/select/indices.h"
+#include "dtss/view/view.h"
 
 /* 1: its task has not ended, and we have only waited for a part of the time. */
 static int not_yet(const struct call *call)

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 const char *retry_set_args(const struct option_arg *arg)
 {

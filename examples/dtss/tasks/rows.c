@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/memory.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 const char *row_next(const char *text)
 {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/tasks/filter.h"
+#include "dtss/client/filter.h"
 
 #include <stdlib.h>
-#include "dtss/workflow/group.h"
-#include "dtss/tasks/indices.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/view.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
+#include "dtss/view/view.h"
 
 /* Commands that read tasks one by one know ids only. Filters are turned into ids before such a command runs. */
 

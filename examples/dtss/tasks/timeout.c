@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /* dtss timeout. The scheduler checks the task's state, its worker and its queue's cap. */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -1,20 +1,20 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/tasks/dependents.h"
-#include "dtss/tasks/filter.h"
 #include "dtss/tasks/many.h"
 #include "dtss/tasks/order.h"
+#include "dtss/tasks/rerun_hint.h"
 #include "dtss/tasks/retry_change.h"
-#include "dtss/tasks/view.h"
 #include "dtss/tasks/why.h"
-#include "dtss/workflow/rerun_hint.h"
+#include "dtss/view/view.h"
 
 /* dtss why prints details of the task after its explanation. */
 static void prefetch_details(const struct cli *cli, json_int_t id, const char *path, const struct call *response)

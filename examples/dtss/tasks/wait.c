@@ -7,18 +7,18 @@
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
-#include "dtss/client/prefetch.h"
 #include "dtss/client/cells.h"
-#include "dtss/tasks/deadlock.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/indices.h"
+#include "dtss/client/filter.h"
+#include "dtss/client/prefetch.h"
 #include "dtss/output/live.h"
 #include "dtss/output/pace.h"
-#include "dtss/run/parting.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/output/parting.h"
+#include "dtss/select/indices.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"
+#include "dtss/view/deadlock.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /*
  * First each task is looked at. Then a few are looked at again and again; of many the events tell, which cost the scheduler

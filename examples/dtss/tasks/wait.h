@@ -2,8 +2,8 @@
 #ifndef DTSS_WAIT_H
 #define DTSS_WAIT_H
 
-#include "dtss/cli.h"
-#include "dtss/tasks/task_set.h"
+#include "dtss/base/cli.h"
+#include "dtss/base/task_set.h"
 
 /* Waits until all of them have ended, and tells what failed. The set need not be sorted, nor know any state; it is emptied.
  * CLI_OK: all succeeded. */

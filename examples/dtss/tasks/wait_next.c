@@ -3,9 +3,9 @@
 
 #include <string.h>
 #include "dtss/client/again.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
-#include "dtss/workflow/group.h"
+#include "dtss/select/group.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /* The scheduler does not reconsider a skip whose cause is a success, as under a notok condition. */
 static int failure_was_retried(const struct cli *cli, json_int_t id)

@@ -5,8 +5,8 @@
 #include <string.h>
 #include "common/names.h"
 #include "common/rfc3339.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/client/filter.h"
+#include "dtss/view/view.h"
 
 static void put(json_t *words, const char *option, const char *value)
 {

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "dtss/tasks/filter.h"
-#include "dtss/workflow/group.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
-#include "dtss/tasks/view.h"
-#include "dtss/tasks/warnings.h"
+#include "dtss/select/group.h"
 #include "dtss/tasks/wait.h"
+#include "dtss/tasks/warnings.h"
+#include "dtss/view/view.h"
 
 /* dtss wait: which tasks those are. */
 

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* The warnings that are stored with tasks. Those about a request are in output/warn.c. */
 #define WARNINGS_INDICES_MAX 10000 /* No more indices are read once this many tasks are noted. */

@@ -2,7 +2,7 @@
 #ifndef DTSS_TASK_WARNINGS_H
 #define DTSS_TASK_WARNINGS_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Keeps the warnings of a finished task for warnings_print(), once for each task. For an array, it reads its indices. */
 void warnings_note(const struct cli *cli, const json_t *task);

@@ -9,11 +9,11 @@
 #include "common/utf8.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
-#include "dtss/monitor/event_cells.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/client/filter.h"
+#include "dtss/events/event_cells.h"
 #include "dtss/tasks/warnings.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /* Returns the last line that is neither blank nor a note of the agent. Most programs report their error there. */
 static const char *last_line(char *text)

@@ -2,7 +2,7 @@
 #ifndef DTSS_WHY_H
 #define DTSS_WHY_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Appends to the sentence from task_status() which task replaced a debounced one, or why the items are invalid. */
 void why_add_reason(const struct cli *cli, const json_t *task, char *sentence, size_t cap);

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define SCHEDULES_NAMED_MAX 8
 #define SCHEDULE_NAME_SHOWN 40

@@ -6,8 +6,8 @@
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/output/table.h"
-#include "dtss/tasks/view.h"
 #include "dtss/token/owned.h"
+#include "dtss/view/view.h"
 
 #define NAMES_TEXT_MAX ((size_t)DTSS_PRINCIPAL_QUEUES_MAX * (DTSS_NAME_LEN_MAX + 1))
 #define TOKEN_PATH_CAP (3 * DTSS_OWNER_LEN_MAX + 32)

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #define ENDS_MAX 128 /* two for each connection; further connections wait */
 #define BUFFER_LEN 16384

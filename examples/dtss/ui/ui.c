@@ -7,8 +7,8 @@
 #include <unistd.h>
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"
-#include "dtss/tasks/view.h"
 #include "dtss/ui/relay.h"
+#include "dtss/view/view.h"
 
 #define CODE_LEN_MAX 64
 

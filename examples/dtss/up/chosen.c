@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/up/up.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 static void chosen_file(const struct home *h, const char *suffix, char path[PATH_LEN_MAX + 32])
 {

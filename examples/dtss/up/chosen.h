@@ -2,7 +2,7 @@
 #ifndef DTSS_CHOSEN_H
 #define DTSS_CHOSEN_H
 
-#include "dtss/up/home.h"
+#include "dtss/home/home.h"
 
 struct cli;
 

@@ -11,7 +11,7 @@
 #include "common/text.h"
 #include "common/tool.h"
 #include "common/utf8.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 #define SCHEDULER_UNIT "dtss-up-scheduler.service"
 #define AGENT_UNIT "dtss-up-agent.service"

@@ -2,7 +2,7 @@
 #ifndef DTSS_UP_UNITS_H
 #define DTSS_UP_UNITS_H
 
-#include "dtss/up/home.h"
+#include "dtss/home/home.h"
 
 /*
  * The systemd user units of dtss up --install, one for each service. A unit runs dtss up with UNIT_VARIABLE set to the program

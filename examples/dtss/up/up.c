@@ -14,12 +14,12 @@
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"
-#include "dtss/cluster/grow.h"
-#include "dtss/cluster/profile.h"
+#include "dtss/home/home.h"
+#include "dtss/home/profile.h"
 #include "dtss/up/chosen.h"
-#include "dtss/up/home.h"
+#include "dtss/up/grow.h"
 #include "dtss/up/units.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 #define ARGS_MAX (2 * UP_OPTIONS_MAX + 28)
 #define HOST "127.0.0.1"

@@ -2,7 +2,7 @@
 #ifndef DTSS_UP_H
 #define DTSS_UP_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* The flags of an option that dtss up passes on. They share option_def.flags with enum command_flag. */
 enum up_flag {

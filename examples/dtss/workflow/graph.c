@@ -7,16 +7,16 @@
 #include <unistd.h>
 #include "common/utf8.h"
 #include "dtss/client/again.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/workflow/group.h"
-#include "dtss/tasks/indices.h"
-#include "dtss/run/caller.h"
-#include "dtss/run/jobs.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/view.h"
+#include "dtss/select/group.h"
+#include "dtss/select/indices.h"
+#include "dtss/spec/caller.h"
+#include "dtss/spec/jobs.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 
 /* A workflow as a picture: from its file, or as the scheduler has it. */

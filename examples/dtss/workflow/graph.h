@@ -2,7 +2,7 @@
 #ifndef DTSS_GRAPH_H
 #define DTSS_GRAPH_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 /* Tasks and whom they wait for, from a file or from the scheduler. */
 struct graph_edge {

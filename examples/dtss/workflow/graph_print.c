@@ -6,7 +6,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "common/utf8.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Lists the keys of dtss_flow(7) that no edge shows, as in "if, allow_failure". */
 static void flow_text(const json_t *task, char *buf, size_t cap)

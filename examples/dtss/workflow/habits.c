@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/tasks/flow.h"
+#include "dtss/view/flow.h"
 
 /* Warnings about text that is valid here, but means something else in other workflow tools. */
 

@@ -13,8 +13,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "dtss/files/files.h"
-#include "dtss/run/jobs.h"
 #include "dtss/output/live.h"
+#include "dtss/spec/jobs.h"
 
 #define CHECKS_MAX 100           /* of one sensor in one run */
 #define CHECK_PAUSE_MS_MAX 60000 /* The clock skips a pause only while no task runs. */

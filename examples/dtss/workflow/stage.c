@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include "common/files.h"
 #include "common/group_outcome.h"
-#include "dtss/interrupt.h"
+#include "dtss/base/interrupt.h"
 
 /* Ctrl-C ends all processes, and takes the copies away. */
 static volatile sig_atomic_t stopped;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/saved.h"
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/workflow/typography.h"
 
 /* The nodes of a tree, and the rules and limits that YAML and JSON share. */

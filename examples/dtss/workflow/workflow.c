@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/output/warn.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/timing.h"
 #include "dtss/workflow/typography.h"
 

@@ -2,7 +2,7 @@
 #ifndef DTSS_WORKFLOW_H
 #define DTSS_WORKFLOW_H
 
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/workflow/tree.h"
 
 /*

@@ -5,7 +5,7 @@
 #include <string.h>
 #include "common/nearest.h"
 #include "dtss/files/files.h"
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 /* Turns the dependencies in a file into those of a request, and finds the line of a problem that the library reports. */
 #define WHEN(name, value, text) text,

@@ -5,18 +5,18 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include "dtss/base/task_set.h"
 #include "dtss/client/again.h"
+#include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
-#include "dtss/workflow/group.h"
-#include "dtss/run/jobs.h"
-#include "dtss/run/needs.h"
-#include "dtss/run/parting.h"
-#include "dtss/tasks/filter.h"
-#include "dtss/tasks/flow.h"
-#include "dtss/tasks/task_set.h"
-#include "dtss/tasks/view.h"
+#include "dtss/output/parting.h"
+#include "dtss/select/group.h"
+#include "dtss/spec/jobs.h"
+#include "dtss/spec/needs.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 
 /*
  * A workflow is submitted as a group of its own, whole or not at all. Its name and the key of the submit name the group and,

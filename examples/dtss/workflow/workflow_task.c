@@ -7,9 +7,9 @@
 #include "common/group_outcome.h"
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
-#include "dtss/run/shared.h"
-#include "dtss/tasks/view.h"
-#include "dtss/tasks/flow.h"
+#include "dtss/spec/shared.h"
+#include "dtss/view/flow.h"
+#include "dtss/view/view.h"
 #include "dtss/workflow/timing.h"
 
 /* Combines the keys of a mapping into settings, and the settings of the file and of a task into a task. */

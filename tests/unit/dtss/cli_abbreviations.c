@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 
 Suite *suite_unit_cli_abbreviations(void);
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/cli.h"
+#include "dtss/base/cli.h"
 #include "dtss/tasks/columns.h"
 #include "support/dtssd.h"
 #include "support/page.h"

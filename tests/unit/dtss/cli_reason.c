@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <dtss.h>
-#include "dtss/tasks/view.h"
+#include "dtss/view/view.h"
 
 Suite *suite_unit_cli_reason(void);
 

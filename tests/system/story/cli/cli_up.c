@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "dtss/up/home.h"
+#include "dtss/home/home.h"
 #include "dtss/up/up.h"
 #include "support/cli.h"
 #include "support/root.h"

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSS_CALLER_H
+#define DTSS_CALLER_H
+
+#include "dtss/base/cli.h"
+
+/* Adds to cli->task where dtss was called, for a worker that has the same directory; and makes what --cwd says absolute. 0,
+ * or -1, which was told. */
+int caller_place(struct cli *cli);
+/* Likewise, that what the task writes to stderr goes with its stdout, if ours go to the same file. */
+int caller_output(struct cli *cli);
+/* Likewise, in which environment, for a worker that can look it up here. */
+int caller_env(struct cli *cli);
+/*
+ * Moves the scheduled time of the caller's run from its environment into the variables of a single task, so that the runs of a
+ * schedule share one saved environment. Call it before caller_env(). Returns 0, or -1 after an error message.
+ */
+int caller_slot(struct cli *cli);
+/* Likewise, on which machine, for a task that has the caller's directory but no saved environment. */
+int caller_machine(struct cli *cli);
+/* Sets the task's cwd to the relative path cwd under here, which is NULL if it is unknown. Returns as caller_place() does. */
+int caller_absolute(json_t *task, const char *cwd, const char *here);
+
+#endif
