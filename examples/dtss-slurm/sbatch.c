@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "dtss-slurm/jobs.h"
+#include "dtss/client/key.h"
 
 #define SCRIPT_BYTES_MAX 131000 /* encoded; Linux limits an environment variable to 128 KiB */
 #define DIRECTIVE "#SBATCH"

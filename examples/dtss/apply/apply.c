@@ -8,12 +8,14 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/moved.h"
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/spec/needs.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 /* ---- requests ---- */

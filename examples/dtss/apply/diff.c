@@ -5,8 +5,9 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "common/names.h"
-#include "dtss/files/files.h"
+#include "dtss/output/span.h"
 #include "dtss/view/view.h"
+#include "dtss/workflow/workflow.h"
 
 /* The differences between two definitions. They end up in CI logs, so a value is printed only if it cannot be confidential. */
 #define PREFIX_SIZE (DTSS_NAME_LEN_MAX + 16)
@@ -140,7 +141,7 @@ void apply_print_differences(json_t *before, json_t *after)
 
 void apply_print_directories(const json_t *definition)
 {
-	json_t *shown = json_object(), *fresh = files_fresh_tasks(json_object_get(definition, "tasks")), *task;
+	json_t *shown = json_object(), *fresh = workflow_fresh_tasks(json_object_get(definition, "tasks")), *task;
 	size_t i;
 
 	json_array_foreach (json_object_get(definition, "tasks"), i, task) {

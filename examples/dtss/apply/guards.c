@@ -8,6 +8,7 @@
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/tree.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 #include "common/json/json_container.h"
 #include "common/saved.h"
-#include "dtss/files/files.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
+#include "dtss/workflow/workflow.h"
 
 /* Turns one file into a definition that does not depend on the checkout or on this machine. */
 
@@ -67,7 +67,7 @@ static int define(struct deployment *d, const struct cli *cli, const struct work
 	if (json_object_set_new_nocheck(d->wanted, w->name, definition) != 0 ||
 	    json_object_set_new_nocheck(d->paths, w->name, json_string_nocheck(w->path)) != 0)
 		return out_of_memory();
-	fresh = files_fresh_tasks(w->tasks);
+	fresh = workflow_fresh_tasks(w->tasks);
 	rc = check_directories(w, fresh);
 	json_decref(fresh);
 	if (rc != 0 || schedule_define(cli, w, definition) != 0)

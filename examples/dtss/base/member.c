@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/view/view.h"
+#include "dtss/base/member.h"
 
+#include <dtss.h>
 #include "common/rfc3339.h"
-
-/* These are apart from view.c so that the workflow reader links without the HTTP client. */
 
 const char *task_text(const json_t *object, const char *name)
 {

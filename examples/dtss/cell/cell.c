@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/output/span.h"
 #include "dtss/output/table.h"
 #include "dtss/view/view.h"
 

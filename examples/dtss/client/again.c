@@ -6,13 +6,13 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "common/problem.h"
+#include "dtss/base/member.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/client/old_delay.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/client/probe.h"
-#include "dtss/view/view.h"
 
 #define HTTP_MISDIRECTED 421
 #define REDIALS_MAX 100 /* in a row; enough for a load balancer that chooses among ten cells at random */

@@ -11,10 +11,12 @@
 #include "common/curl_stale.h"
 #include "common/memory.h"
 #include "common/system_unit.h"
+#include "dtss/base/member.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
+#include "dtss/client/key.h"
 #include "dtss/client/legacy.h"
 #include "dtss/client/members.h"
 #include "dtss/client/pool.h"
@@ -22,7 +24,6 @@
 #include "dtss/client/queues.h"
 #include "dtss/home/profile.h"
 #include "dtss/output/warn.h"
-#include "dtss/view/view.h"
 
 static const long keepalive_s = 10; /* a peer that vanished is noticed, however quiet a task is */
 static uint64_t stale_ms;           /* when a request last timed out; see curl_avoid_stale() */

@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtss/base/member.h"
 #include "dtss/client/again.h"
-#include "dtss/view/view.h"
 
 const char *filter_set(struct cli *cli, const char *name, const char *value)
 {

@@ -3,7 +3,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtss/view/view.h"
+#include <dtss.h>
+#include "dtss/base/cli.h"
+#include "dtss/base/member.h"
 
 void legacy_complete_error(json_t *body)
 {

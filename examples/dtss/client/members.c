@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "dtss/base/member.h"
 #include "dtss/client/call.h"
 #include "dtss/client/pool.h"
-#include "dtss/view/view.h"
 
 #define LINK_SCHEME "dtss://"
 #define LINK_TLS_SCHEME "dtsss://"

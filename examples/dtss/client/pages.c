@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtss/base/member.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
-#include "dtss/view/view.h"
 
 /* Returns 1 if the caller can also use the larger response that it gets without this parameter. */
 static int is_optional(const char *parameter)

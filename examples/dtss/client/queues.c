@@ -2,8 +2,9 @@
 #include "dtss/client/queues.h"
 
 #include <stdio.h>
+#include "dtss/base/member.h"
 #include "dtss/client/again.h"
-#include "dtss/view/view.h"
+#include "dtss/output/span.h"
 
 json_t *queues_fetch(const struct cli *cli)
 {

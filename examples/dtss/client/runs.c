@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/rfc3339.h"
+#include "dtss/base/member.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
-#include "dtss/view/view.h"
 
 static int lacks_route(const struct call *call)
 {

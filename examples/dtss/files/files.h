@@ -13,9 +13,6 @@
 int task_has_files(const json_t *task);
 /* Returns 1 if it has notify_run, which needs the submitter's directory even if the task does not. */
 int task_notifies(const json_t *task);
-/* Returns an object whose keys name the tasks of a workflow that run in a fresh directory because of files.
- * The value is false if that directory starts empty. */
-json_t *files_fresh_tasks(const json_t *tasks);
 /* Returns a new reference to the task, or to a copy with a placeholder ID, which can be checked before anything is sent. */
 json_t *files_checkable(const json_t *task);
 

@@ -7,6 +7,7 @@
 #include "dtss/follow/input.h"
 #include "dtss/output/parting.h"
 #include "dtss/output/records.h"
+#include "dtss/spec/plain.h"
 #include "dtss/view/deadlock.h"
 #include "dtss/view/flow.h"
 #include "dtss/view/view.h"

@@ -5,6 +5,7 @@
 #include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
+#include "dtss/output/span.h"
 #include "dtss/view/view.h"
 
 /* dtss eta */

@@ -7,6 +7,7 @@
 #include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/output/span.h"
 #include "dtss/view/view.h"
 
 /* dtss what-if */

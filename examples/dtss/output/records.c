@@ -5,7 +5,7 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "common/utf8.h"
-#include "dtss/view/view.h"
+#include "dtss/base/member.h"
 
 #define UTF8_LEN_MAX 4
 

@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 #include <string.h>
-#include "dtss/view/view.h"
+#include "dtss/base/member.h"
 
 #define WARN_REMEMBERED_MAX 1000
 

@@ -7,7 +7,7 @@
 #include "common/json/json_container.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
-#include "dtss/schedule/schedules.h"
+#include "dtss/run/complete.h"
 #include "dtss/select/group.h"
 #include "dtss/spec/caller.h"
 #include "dtss/spec/jobs.h"
@@ -149,7 +149,7 @@ static int show_workflow(struct cli *cli, char *text, size_t len, const char *ke
 	if (rc == 0)
 		rc = uploads_resolve(cli, w.tasks, w.path, UPLOADS_CHECK);
 	if (rc == 0 && !cli->json)
-		schedule_print_heading(&w, "#");
+		workflow_print_heading(&w, "#");
 	json_array_foreach (rc == 0 ? w.tasks : NULL, i, task) {
 		int is_final = !cli->json && group_is_last(task);
 

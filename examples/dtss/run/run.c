@@ -5,6 +5,7 @@
 #include "dtss/files/files.h"
 #include "dtss/follow/input.h"
 #include "dtss/follow/watch.h"
+#include "dtss/run/complete.h"
 #include "dtss/run/each.h"
 #include "dtss/select/indices.h"
 #include "dtss/spec/caller.h"

@@ -9,6 +9,7 @@
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"

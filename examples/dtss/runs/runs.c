@@ -8,6 +8,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/output/table.h"
 #include "dtss/schedule/period.h"
 #include "dtss/schedule/schedules.h"

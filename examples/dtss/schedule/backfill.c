@@ -12,6 +12,7 @@
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/period.h"
 #include "dtss/view/view.h"

@@ -11,6 +11,7 @@
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/view/view.h"
+#include "dtss/workflow/workflow.h"
 
 /*
  * A workflow's tasks can have a "cwd" from the file, so the value of --cwd is also stored in "here". The lack of
@@ -28,7 +29,7 @@ void schedule_directory_forget(json_t *task)
 
 static const json_t *first_host_task(const json_t *definition)
 {
-	json_t *fresh = files_fresh_tasks(json_object_get(definition, "tasks"));
+	json_t *fresh = workflow_fresh_tasks(json_object_get(definition, "tasks"));
 	const json_t *found = NULL;
 
 	for (size_t i = 0; !found && i < json_schedule_task_count(definition); i++) {

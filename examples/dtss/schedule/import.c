@@ -14,6 +14,7 @@
 #include "common/zoneinfo.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/view/schedule.h"
 
 /*
  * dtss schedule import: each line of a crontab is a schedule, and keeps cron's meaning.

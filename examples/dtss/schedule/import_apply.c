@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtss/client/again.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 /*

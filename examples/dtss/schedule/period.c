@@ -7,6 +7,7 @@
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/schedule/schedules.h"
 #include "dtss/view/view.h"
 

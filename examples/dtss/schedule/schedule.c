@@ -12,63 +12,23 @@
 #include "common/step.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/key.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/files/files.h"
 #include "dtss/follow/input.h"
 #include "dtss/output/warn.h"
+#include "dtss/run/complete.h"
 #include "dtss/run/mistakes.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/spec/caller.h"
 #include "dtss/spec/needs.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
 
 /* dtss schedule add, and dtss signal. */
-#define FILE_LEN (sizeof DTSS_SIGNAL_FILE - 1)
 #define ON_LEN (sizeof DTSS_TAG_ON - 1)
-
-char *schedule_path(const char *name, const char *rest)
-{
-	char *escaped = curl_easy_escape(NULL, name, 0), *path = NULL;
-
-	if (!escaped || asprintf(&path, "/schedules/%s%s", escaped, rest) < 0) {
-		say("out of memory");
-		path = NULL;
-	}
-	curl_free(escaped);
-	return path;
-}
-
-void schedule_words(const json_t *schedule, char *buf, size_t cap)
-{
-	const char *when = task_text(schedule, "cron"), *zone = task_text(schedule, "tz");
-	const char *signal = task_text(schedule, "signal");
-	struct dtss_cron cron;
-	size_t len = 0;
-
-	if (strncmp(signal, DTSS_SIGNAL_FILE "/", FILE_LEN + 1) == 0) /* It has no worker yet. */
-		len = (size_t)snprintf(buf, cap, "for each file %s%s", signal + FILE_LEN, when[0] ? "; and " : "");
-	else if (strncmp(signal, DTSS_SIGNAL_FILE, FILE_LEN) == 0 && strchr(signal, '/'))
-		len = (size_t)snprintf(buf, cap, "for each file %s on %.*s%s", strchr(signal, '/'),
-				       (int)strcspn(signal + FILE_LEN, ":"), signal + FILE_LEN,
-				       when[0] ? "; and " : "");
-	else if (strncmp(signal, SCHEDULE_BOOT, strlen(SCHEDULE_BOOT)) == 0)
-		len = (size_t)snprintf(buf, cap, "when %s boots%s", signal + strlen(SCHEDULE_BOOT),
-				       when[0] ? "; and " : "");
-	else if (signal[0])
-		len = (size_t)snprintf(buf, cap, "on signal %s%s", signal, when[0] ? "; and " : "");
-	if (!when[0] || len >= cap)
-		return;
-	buf += len;
-	cap -= len;
-	if (dtss_cron_parse(&cron, when, NULL) != 0) { /* of a newer release */
-		snprintf(buf, cap, "%s", when);
-		return;
-	}
-	len = (size_t)dtss_cron_words(&cron, buf, cap);
-	if (len < cap && strncmp(when, "@every", 6) != 0)
-		snprintf(buf + len, cap - len, ", %s", zone[0] ? zone : "UTC");
-}
 
 json_t *schedule_definition(const json_t *view)
 {

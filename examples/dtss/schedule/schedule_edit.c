@@ -7,10 +7,13 @@
 #include "common/json/json_schedule.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
+#include "dtss/run/complete.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/moved.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 /* dtss schedule edit: the definition that the scheduler has, less the options that were given empty, plus the others. */

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/saved_parameters.h"
 #include "dtss/select/group.h"
@@ -294,20 +295,6 @@ void schedule_select_last_run(struct cli *cli)
 }
 
 /* ---- output ---- */
-
-void schedule_print_heading(const struct workflow *w, const char *prefix)
-{
-	char words[SENTENCE_MAX];
-
-	for (const char *line = json_string_value(w->description); line && *line; line += strspn(line, "\n")) {
-		output_printf(stdout, "%s %.*s\n", prefix, (int)strcspn(line, "\n"), line);
-		line += strcspn(line, "\n");
-	}
-	if (!w->schedule)
-		return;
-	schedule_words(w->schedule, words, sizeof words);
-	output_printf(stdout, "%s schedule: %s\n", prefix, words);
-}
 
 void schedule_print_run(const json_t *schedule)
 {

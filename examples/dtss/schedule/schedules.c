@@ -9,12 +9,14 @@
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/output/table.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/directory.h"
 #include "dtss/schedule/skipped.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/view/flow.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 #define CLOCK_SLACK_NS INT64_C(60000000000) /* by which the clocks of this machine and the scheduler may differ */
@@ -153,14 +155,6 @@ static void result_text(const struct cli *cli, json_t *schedule, char *buf, size
 			warn_of_pile(cli, schedule);
 	}
 	call_fini(&call);
-}
-
-/* A schedule's owner is the owner of its tasks. */
-const char *schedule_owner(const json_t *schedule)
-{
-	const json_t *task = json_object_get(schedule, "task");
-
-	return task_text(task ? task : json_array_get(json_object_get(schedule, "tasks"), 0), "owner");
 }
 
 /* On a terminal the result stands beside the time; programs have it behind what they knew before. */

@@ -4,15 +4,8 @@
 
 #include "dtss/client/call.h"
 
-#define SCHEDULE_BOOT "boot:" /* then a host: the signal that its agent sends when it has started */
-
-/* "/schedules/NAME" and what follows, for call_ask(); NULL: told. To be freed. */
-char *schedule_path(const char *name, const char *rest);
-/* "every weekday at 02:30, Europe/Berlin". */
-void schedule_words(const json_t *schedule, char *buf, size_t cap);
 /* Narrows a range that begins with a scheduled time to the first part that one backfill can run. to_ns is exclusive. */
 void schedule_backfill_clip(const struct cli *cli, const json_t *schedule, int64_t *from_ns, int64_t *to_ns);
-const char *schedule_owner(const json_t *schedule); /* "": it has none */
 /* Of every schedule there is. take gives 0, or -1 to end it. 0, or -1. */
 int schedules_each(struct cli *cli, int (*take)(void *ctx, const json_t *schedule), void *ctx);
 /* Makes it, or puts it in place of that of its name. 0, or -1: told. */
@@ -38,10 +31,6 @@ int schedule_take_times(const struct cli *cli, json_t *definition);
 /* Prints what the scheduler has answered to a put. */
 void schedule_told(const struct cli *cli, const json_t *schedule);
 
-/* schedule_watcher.c: warns and returns 1 if no known worker can report the file or the reboot that triggers a schedule.
- * Returns -1 if it refuses the schedule instead. */
-int schedule_warn_unwatched(const struct cli *cli, const json_t *schedule, int even_without_workers);
-
 /* schedule_workflow.c */
 /* Rejects the options that do not fit the presence or absence of a workflow. CLI_OK or CLI_USAGE. */
 int schedule_check_options(const struct cli *cli, int has_workflow, int has_command);
@@ -62,8 +51,6 @@ size_t schedule_count_queued(const struct cli *cli, const char *name, size_t *re
 void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */
 void schedule_select_last_run(struct cli *cli);
-/* Prints the description and the schedule, if the file has them, as lines that start with the prefix. */
-void schedule_print_heading(const struct workflow *w, const char *prefix);
 /* Prints a line with the group of the most recent run, or with the ID of its task. */
 void schedule_print_run(const json_t *schedule);
 /* Writes the command of a schedule, or a summary of its workflow. */

@@ -6,7 +6,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/runs.h"
-#include "dtss/schedule/schedules.h"
+#include "dtss/client/schedule_path.h"
 
 /* The name of a group in place of a task ID, as in "dtss wait etl-x7k2qm", means the same as --group. */
 

@@ -5,8 +5,9 @@
 #include <string.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
-#include "dtss/schedule/schedules.h"
+#include "dtss/client/schedule_path.h"
 #include "dtss/select/indices.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 /* 0: told. */

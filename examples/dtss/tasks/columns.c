@@ -7,6 +7,7 @@
 #include "common/nearest.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/queues.h"
+#include "dtss/output/span.h"
 #include "dtss/select/indices.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/view/flow.h"

@@ -10,6 +10,7 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 #include "dtss/client/prefetch.h"
+#include "dtss/output/span.h"
 #include "dtss/output/table.h"
 #include "dtss/tasks/columns.h"
 #include "dtss/tasks/warnings.h"

@@ -13,6 +13,7 @@
 #include "dtss/output/live.h"
 #include "dtss/output/pace.h"
 #include "dtss/output/parting.h"
+#include "dtss/output/span.h"
 #include "dtss/select/indices.h"
 #include "dtss/tasks/warnings.h"
 #include "dtss/tasks/why.h"

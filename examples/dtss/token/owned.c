@@ -7,6 +7,7 @@
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/view/schedule.h"
 #include "dtss/view/view.h"
 
 #define SCHEDULES_NAMED_MAX 8

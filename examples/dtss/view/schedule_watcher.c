@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtss/schedule/schedules.h"
+#include "dtss/view/schedule.h"
 
 #include <stdio.h>
 #include <string.h>

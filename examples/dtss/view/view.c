@@ -4,16 +4,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 #include <dtss.h>
 #include "common/json/json_container.h"
 #include "common/rfc3339.h"
 #include "common/utf8.h"
-#include "dtss/files/files.h"
-#include "dtss/run/each.h"
-#include "dtss/run/mistakes.h"
-#include "dtss/spec/needs.h"
+#include "dtss/output/span.h"
 
 static const json_t *last_attempt(const json_t *task)
 {
@@ -285,22 +281,6 @@ int64_t task_runtime_ns(const json_t *task)
 	return task_span_ns(task, "started_at", "finished_at");
 }
 
-void span_text(int64_t ns, char *buf, size_t cap)
-{
-	int64_t s = ns / 1000000000;
-
-	if (s < 1)
-		snprintf(buf, cap, "%dms", (int)(ns / 1000000));
-	else if (s < 60)
-		snprintf(buf, cap, "%d.%ds", (int)s, (int)(ns / 100000000 % 10));
-	else if (s < 3600)
-		snprintf(buf, cap, "%dm%02ds", (int)(s / 60), (int)(s % 60));
-	else if (s < 86400)
-		snprintf(buf, cap, "%dh%02dm", (int)(s / 3600), (int)(s / 60 % 60));
-	else
-		snprintf(buf, cap, "%lldd%02dh", (long long)(s / 86400), (int)(s / 3600 % 24));
-}
-
 void task_span(const json_t *object, const char *from, const char *to, char *buf, size_t cap)
 {
 	int64_t span_ns = task_span_ns(object, from, to);
@@ -331,25 +311,6 @@ void task_when(const json_t *object, const char *member, char *buf, size_t cap)
 	else if (then.tm_year == now.tm_year)
 		format = "%b %e %H:%M";
 	(void)strftime(buf, cap, format, &then);
-}
-
-int task_new_key(char key[TASK_KEY_LEN])
-{
-	uint64_t noise[2];
-
-	if (getrandom(noise, sizeof noise, 0) != sizeof noise)
-		return -1;
-	snprintf(key, TASK_KEY_LEN, "dtss-%016llx%016llx", (unsigned long long)noise[0], (unsigned long long)noise[1]);
-	return 0;
-}
-
-static int task_give_key(json_t *task)
-{
-	char key[TASK_KEY_LEN];
-
-	if (json_object_get(task, "key"))
-		return 0;
-	return task_new_key(key) == 0 ? json_object_set_new(task, "key", json_string(key)) : -1;
 }
 
 int tell_waiting(const json_t *explanation)
@@ -395,48 +356,6 @@ int tell_again(json_int_t id, const json_t *attempt)
 	say("task %lld: attempt %lld ended with %s; retrying", (long long)id,
 	    (long long)task_number(attempt, "attempt"), end);
 	return 0;
-}
-
-char *task_plain(struct cli *cli, const struct call *call)
-{
-	int fewer = 0;
-
-	if (call_reason(call) != DTSS_REASON_UNKNOWN_FIELD || task_has_files(cli->task) ||
-	    json_object_get(cli->task, "shared_env"))
-		return NULL;
-	for (size_t i = 0; i < json_task.count; i++)
-		fewer |= (json_task.fields[i].flags & JSON_CALLED) &&
-			 json_object_del(cli->task, json_task.fields[i].name) == 0;
-	return fewer ? json_dumps(cli->task, JSON_COMPACT) : NULL;
-}
-
-int task_take_command(struct cli *cli, char **words, int count)
-{
-	json_t *argv = json_array();
-
-	for (int i = 0; i < count; i++) {
-		if (json_array_append_new(argv, json_string(words[i])) != 0) {
-			say("argument %d of the command is not valid UTF-8", i + 1);
-			json_decref(argv);
-			return -1;
-		}
-	}
-	return json_object_set_new(cli->task, "argv", argv) == 0 ? mistakes_check(cli, words, count) : out_of_memory();
-}
-
-int task_complete(struct cli *cli, char **ret_body)
-{
-	if (needs_note(cli->task) != 0 || (!cli->dry_run && needs_refuse(cli) != 0))
-		return -1;
-	if (cli->operand_count > 0 &&
-	    (task_take_command(cli, cli->operands, cli->operand_count) != 0 || each_complete(cli->task) != 0))
-		return -1;
-	if (mistakes_check_programs(cli->task, cli->task, 0) != 0 ||
-	    uploads_resolve(cli, cli->task, NULL, cli->dry_run ? UPLOADS_CHECK : UPLOADS_SEND) != 0)
-		return -1;
-	if (task_give_key(cli->task) == 0)
-		*ret_body = json_dumps(cli->task, JSON_COMPACT);
-	return *ret_body ? 0 : out_of_memory();
 }
 
 int worker_serves(const json_t *worker, const char *queue)

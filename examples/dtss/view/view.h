@@ -2,15 +2,11 @@
 #ifndef DTSS_VIEW_H
 #define DTSS_VIEW_H
 
+#include "dtss/base/member.h"
 #include "dtss/client/call.h"
 
 /* Tasks as the API shows them. */
 
-/* A member that is a string, or ""; a member that is an integer, or -1. */
-const char *task_text(const json_t *object, const char *name);
-int64_t task_time(const json_t *object, const char *name); /* in nanoseconds; 0 if it has no such time */
-json_int_t task_number(const json_t *object, const char *name);
-int task_is_final(const json_t *task);
 /* A shell's status for a task that has ended; and a sentence on it when it is not the command's own, else "". */
 int task_status(const json_t *task, char *sentence, size_t cap);
 /* Returns the enum dtss_reason of a task, an attempt or an event. */
@@ -31,8 +27,6 @@ const char *task_words(const json_t *task);
 void task_remark(const json_t *task, char *buf, size_t cap);
 /* Its arguments, as a shell would take them. */
 void task_command(const json_t *task, char *buf, size_t cap);
-/* "340ms", "12.3s", "5m12s", "3h05m", "4d03h". */
-void span_text(int64_t ns, char *buf, size_t cap);
 /* From one time to another, in ns; no second: now. -1: there is no first. */
 int64_t task_span_ns(const json_t *object, const char *from, const char *to);
 /* The same as a text; "" when there is no first. */
@@ -42,20 +36,10 @@ int64_t task_runtime_ns(const json_t *task);
 /* A time as people here say it: "14:05:33", "Thu 23:10", "Dec  9 23:10" or "2025-12-09"; "" when there is none. */
 void task_when(const json_t *object, const char *member, char *buf, size_t cap);
 
-/* Makes up a key that nobody else has. 0, or -1. */
-int task_new_key(char key[TASK_KEY_LEN]);
-/* Makes the words the command of cli's task. 0, or -1: told. */
-int task_take_command(struct cli *cli, char **words, int count);
-/* Completes cli->task from the operands, and sends its uploads.
- * Gives it a key, so that it may be submitted again when an answer is lost. */
-int task_complete(struct cli *cli, char **ret_body);
 /* Says why a task waits, if that is worth a word: not what is on its way to a worker. 1: it was. */
 int tell_waiting(const json_t *explanation);
 /* Says why a task starts again, after this attempt. 1: for want of its worker, so that it may have to wait for another. */
 int tell_again(json_int_t id, const json_t *attempt);
-/* A scheduler of an older release has refused it. The same without what we say by ourselves, such as where we were called,
- * which is for comfort alone; to be freed. NULL: that was not the reason. */
-char *task_plain(struct cli *cli, const struct call *call);
 
 int worker_serves(const json_t *worker, const char *queue); /* "" is the queue "default". */
 

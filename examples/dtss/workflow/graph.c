@@ -10,7 +10,7 @@
 #include "dtss/client/filter.h"
 #include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
-#include "dtss/schedule/schedules.h"
+#include "dtss/output/span.h"
 #include "dtss/select/group.h"
 #include "dtss/select/indices.h"
 #include "dtss/spec/caller.h"
@@ -91,7 +91,7 @@ static int graph_file(struct cli *cli, const char *path)
 		workflow_fini(&w);
 		return CLI_FAILED;
 	}
-	schedule_print_heading(&w, cli->dot ? "//" : "#");
+	workflow_print_heading(&w, cli->dot ? "//" : "#");
 	tasks = w.ordered;
 	index = json_object();
 	for (size_t i = 0; i < json_array_size(tasks); i++)

@@ -53,6 +53,13 @@ int workflow_wrong(const struct workflow *w, const struct node *at, const char *
 /* parameters.c: returns the parameters as the HTTP API takes them, or NULL if they exceed its limits. */
 json_t *workflow_parameters(const struct workflow *w);
 
+/* heading.c: prints the description and the schedule, if the file has them, as lines that start with the prefix. */
+void workflow_print_heading(const struct workflow *w, const char *prefix);
+
+/* fresh_tasks.c: returns an object whose keys name the tasks of a workflow that run in a fresh directory because of files.
+ * The value is false if that directory starts empty. */
+json_t *workflow_fresh_tasks(const json_t *tasks);
+
 /* workflow_after.c: resolves the names of dependencies, has the library check the graph, and sets w->ordered. */
 int workflow_after(struct workflow *w);
 /* Returns the name in an element of after, without its condition. */

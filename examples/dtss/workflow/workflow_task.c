@@ -290,7 +290,7 @@ static void inherit_files(const struct workflow *w, const json_t *own, json_t *t
 
 void workflow_detach_tasks(const struct workflow *w, int keeps_env)
 {
-	json_t *fresh = files_fresh_tasks(w->tasks), *task;
+	json_t *fresh = workflow_fresh_tasks(w->tasks), *task;
 	size_t i;
 
 	json_array_foreach (w->tasks, i, task) {
@@ -312,7 +312,7 @@ static int has_key(const struct workflow *w, size_t task, const char *key)
 
 int workflow_share_tasks(const struct workflow *w, const struct cli *cli)
 {
-	json_t *fresh = files_fresh_tasks(w->tasks), *task;
+	json_t *fresh = workflow_fresh_tasks(w->tasks), *task;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && (task = json_array_get(w->tasks, i)); i++) {
