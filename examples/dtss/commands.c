@@ -92,7 +92,7 @@ const struct command commands[] = {
 	{ "artifacts", "[ID|RUN]",
 	  "List or download the files that a task or a workflow run has produced.\n"
 	  "Each task of a run and each index of an array has its own subdirectory. A schedule's name selects its latest run.",
-	  0, 1, .run = command_artifacts, .flags = COMMAND_LAST_RUN },
+	  0, 1, .run = command_artifacts, .flags = COMMAND_LAST_RUN | COMMAND_TAKES_RUN },
 	{ "step", "NAME -- CMD [ARGUMENT]...",
 	  "Mark a step in a task's script, so that a retry does not repeat it.\n"
 	  "Run CMD, or skip it if it succeeded in an earlier attempt of the same task.",
@@ -113,7 +113,7 @@ const struct command commands[] = {
 	  "Estimate when tasks start and finish.\nThe estimate uses the durations of earlier tasks "
 	  "with the same name; see dtss_planning(7). Select tasks by ID or with filters. In place "
 	  "of an ID, a schedule's name selects its latest task.",
-	  0, INT_MAX, .run = command_eta, .flags = COMMAND_SELECTS },
+	  0, INT_MAX, .run = command_eta, .flags = COMMAND_SELECTS | COMMAND_SERIAL },
 	{ "cancel", "[ID]...",
 	  "Cancel tasks and stop their processes.\n"
 	  "Select tasks by ID, with filters or with --all.",
@@ -148,7 +148,8 @@ const struct command commands[] = {
 	  "Change the priority of waiting tasks.\n"
 	  "A higher N runs first, and N may be negative. For an array, all unfinished indices change. "
 	  "Select tasks by ID, with filters or with --all.",
-	  1, INT_MAX, .run = command_priority, .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS },
+	  1, INT_MAX, .run = command_priority,
+	  .flags = COMMAND_SELECTS | COMMAND_CHANGES_TASKS | COMMAND_SETS_PRIORITY },
 	{ "timeout", "ID DURATION",
 	  "Change the time limit of a waiting or running task.\n"
 	  "DURATION, such as 90m or 3d, counts from the start of each attempt. For an array, all unfinished indices change.",

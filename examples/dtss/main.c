@@ -319,9 +319,12 @@ static int run_command(struct cli *cli)
 
 int main(int argc, char **argv)
 {
-	struct cli cli = {
-		.task = json_object(), .schedule = json_object(), .set = json_object(), .given = json_object()
-	};
+	static const struct command_table table = { command_find, command_options, command_field };
+	struct cli cli = { .table = &table,
+			   .task = json_object(),
+			   .schedule = json_object(),
+			   .set = json_object(),
+			   .given = json_object() };
 	int status, at, rc;
 
 	if (!cli.task || !cli.schedule || !cli.set || !cli.given || curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {

@@ -38,6 +38,7 @@ struct columns {
 /* What one command line says. Strings are those of argv and of the environment. */
 struct cli {
 	const struct command *command;
+	const struct command_table *table;
 	char program[32];  /* "dtss schedule add", for messages */
 	const char *url;   /* the address or list, for messages; requests go to members_url() */
 	const char *named; /* what says so: an option or a variable; NULL: nothing does */
@@ -161,7 +162,10 @@ enum command_flag {
 	COMMAND_CHECKS_STORE = 1024,   /* It only verifies a store, which its operand may name. */
 	COMMAND_RESTORES_STORE = 2048, /* It replaces a store, whose directory it creates if necessary. */
 	COMMAND_NEEDS_ID = 4096,       /* It takes no schedule's name in place of an ID. */
-	COMMAND_DEPLOYS = 8192         /* Its tasks take nothing from the caller's directory or environment. */
+	COMMAND_DEPLOYS = 8192,        /* Its tasks take nothing from the caller's directory or environment. */
+	COMMAND_SETS_PRIORITY = 16384, /* Its last operand is a priority, and the others cannot name groups. */
+	COMMAND_TAKES_RUN = 32768,     /* Its operand may name a run in place of a task. */
+	COMMAND_SERIAL = 65536         /* It asks about one task at a time. */
 };
 
 struct command {
@@ -195,6 +199,18 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 const struct json_field *command_field(const struct cli *cli, const char *option, json_t **ret_object);
 /* Calls an option's setter, and rejects a value that would silently replace that of an earlier option. */
 const char *option_set_once(const struct option_arg *arg);
+
+/*
+ * The tables of commands and options are in the top directory, because they refer to all folders. Code in a folder reads them
+ * through cli->table, which main() sets. The lookups have no side effects, and what they return is static.
+ */
+struct command_table {
+	const struct command *(*find)(const char *name); /* command_find() */
+	size_t (*options)(const struct command *command,
+			  struct option_def defs[COMMAND_OPTIONS_MAX]); /* command_options() */
+	const struct json_field *(*field)(const struct cli *cli, const char *option,
+					  json_t **ret_object); /* command_field() */
+};
 
 int command_run(struct cli *cli);
 int command_submit(struct cli *cli);

@@ -124,7 +124,7 @@ static int check_stray(const struct cli *cli, const char *word, int has_dashes)
 		return 0;
 	json_object_foreach (is_listed(UNITS, word, strlen(word)) ? cli->given : NULL, option, value) {
 		const char *number = task_text(cli->given, option);
-		const struct json_field *field = command_field(cli, option, &value);
+		const struct json_field *field = cli->table->field(cli, option, &value);
 
 		if (field && number[0] && !number[strspn(number, "0123456789")] &&
 		    is_listed(" DURATION SIZE ", field->option.value, strlen(field->option.value)))
@@ -161,7 +161,7 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 {
 	const char *program = basename(words[0]);
 	struct option_def defs[COMMAND_OPTIONS_MAX];
-	const size_t def_count = command_options(cli->command, defs);
+	const size_t def_count = cli->table->options(cli->command, defs);
 	char problem[PART_MAX], fix[PART_MAX];
 
 	for (int i = 1; i < end && !is_listed(SIMILAR_PROGRAMS, program, strlen(program)); i++) {

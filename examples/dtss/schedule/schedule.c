@@ -212,7 +212,7 @@ static int command_after_options(const struct cli *cli)
 {
 	static const char *const triggers[] = { "cron", "every", "on-signal", "on-file" };
 	struct option_def defs[COMMAND_OPTIONS_MAX];
-	const size_t count = command_options(cli->command, defs);
+	const size_t count = cli->table->options(cli->command, defs);
 	int at = 1, names_trigger = 0;
 
 	while (at < cli->operand_count && strncmp(cli->operands[at], "--", 2) == 0) {

@@ -55,7 +55,7 @@ static const char *option_member(const char *option)
 static void unset(struct cli *cli, json_t *definition, const char *option)
 {
 	json_t *said;
-	const char *field = command_field(cli, option, &said)->name, *member = option_member(option);
+	const char *field = cli->table->field(cli, option, &said)->name, *member = option_member(option);
 	json_t *object = said == cli->task ? json_object_get(definition, "task") : definition;
 
 	if (strcmp(field, "tags") == 0)
@@ -85,7 +85,7 @@ static int warn_replaced(const struct cli *cli, const json_t *task)
 	size_t k;
 
 	for (size_t i = 0; i < LENGTH(options); i++) {
-		const char *field = command_field(cli, options[i], &value)->name;
+		const char *field = cli->table->field(cli, options[i], &value)->name;
 
 		json_array_foreach (json_object_get(cli->given, options[i]) ? json_object_get(task, field) : NULL, k,
 				    value)

@@ -24,7 +24,7 @@ static int has_task_options(const struct cli *cli)
 	json_t *value, *object;
 
 	json_object_foreach (cli->unset, option, value)
-		if (strcmp(option, "cwd") != 0 && command_field(cli, option, &object) && object == cli->task)
+		if (strcmp(option, "cwd") != 0 && cli->table->field(cli, option, &object) && object == cli->task)
 			return 1;
 	json_object_foreach (cli->task, option, value)
 		if (strcmp(option, "name") != 0 && strcmp(option, "cwd") != 0 &&

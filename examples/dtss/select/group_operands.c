@@ -103,7 +103,8 @@ static int run_for_ids(struct cli *cli, int id_count)
 
 int group_run_command(struct cli *cli)
 {
-	const int takes_groups = cli->command->flags & COMMAND_SELECTS && cli->command->run != command_priority;
+	const int takes_groups = cli->command->flags & COMMAND_SELECTS &&
+				 !(cli->command->flags & COMMAND_SETS_PRIORITY);
 	int count = takes_groups ? cli->operand_count : 0;
 	int ids = 0, groups = 0, status = CLI_OK;
 	char **names = calloc((size_t)count + 1, sizeof *names);
@@ -120,7 +121,7 @@ int group_run_command(struct cli *cli)
 			cli->operands[ids++] = cli->operands[i];
 	}
 	cli->operand_count -= groups;
-	if (cli->command->run == command_priority)
+	if (cli->command->flags & COMMAND_SETS_PRIORITY)
 		ids = cli->operand_count - 1;
 	if (status == CLI_OK && (groups == 0 || ids > 0))
 		status = ids > 0 ? run_for_ids(cli, ids) : cli->command->run(cli);

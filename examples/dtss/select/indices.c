@@ -103,7 +103,7 @@ static void report_missing(struct cli *cli, const char *text, long long array)
 	say("array index %.64s does not exist%s; see dtss why %lld", text,
 	    is_active ? ": an array creates each index only when --max-active and the queue leave room for it" : "",
 	    array);
-	if (is_active && cli->command->run == command_priority)
+	if (is_active && cli->command->flags & COMMAND_SETS_PRIORITY)
 		say("change the whole array with dtss priority %lld N, or submit the urgent item separately with --priority "
 		    "(the array will run it too)",
 		    array);

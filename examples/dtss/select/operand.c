@@ -25,7 +25,7 @@ static json_int_t last_of_schedule(struct cli *cli, const char *name)
 		id = 0;
 	} else if (rc == 0 && id <= 0)
 		say("schedule %s has not run yet", name);
-	else if (call.status == 404 && cli->command->run == command_artifacts)
+	else if (call.status == 404 && cli->command->flags & COMMAND_TAKES_RUN)
 		say("\"%.64s\" is not a task ID, a run or a schedule; see dtss ls and dtss runs", name);
 	else if (call.status == 404)
 		say("\"%.64s\" is not a task ID or the name of a schedule; select tasks with --name or --group", name);

@@ -84,9 +84,9 @@ static int read_config(const char *config, struct located *ret)
 	return rc;
 }
 
-static int locate_own(struct home *home, int create, struct located *ret)
+static int locate_own(const struct cli *cli, struct home *home, int create, struct located *ret)
 {
-	struct cli saved = { 0 };
+	struct cli saved = { .table = cli->table };
 	struct problem p = { 0 };
 	char *text = NULL;
 	int rc;
@@ -106,9 +106,9 @@ static int locate_own(struct home *home, int create, struct located *ret)
 }
 
 /* After dtss down, the last address still stands for this store, unless another program has taken its port. */
-static int is_own_url(struct home *home, const char *url)
+static int is_own_url(const struct cli *cli, struct home *home, const char *url)
 {
-	struct cli saved = { 0 };
+	struct cli saved = { .table = cli->table };
 	char own_url[URL_LEN_MAX], *text = NULL;
 	int rc;
 
@@ -140,7 +140,7 @@ int locate_store(const struct cli *cli, int create, struct located *ret)
 		say("there is no state directory, because HOME is not set; name the store with --path FILE");
 		return -1;
 	}
-	if (url && !is_own_url(&home, url))
+	if (url && !is_own_url(cli, &home, url))
 		return refuse_address(cli->url ? "--url" : "DTSS_URL", url);
-	return locate_own(&home, create, ret);
+	return locate_own(cli, &home, create, ret);
 }

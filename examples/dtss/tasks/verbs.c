@@ -30,7 +30,7 @@ int each_task(struct cli *cli, const char *method, const char *verb,
 {
 	struct call call = { .once = strcmp(method, "GET") != 0 };
 	/* The scheduler refuses more than DTSS_ETA_REQUESTS_MAX estimates at a time, from all clients together. */
-	const int is_parallel = !call.once && cli->command->run != command_eta;
+	const int is_parallel = !call.once && !(cli->command->flags & COMMAND_SERIAL);
 	int status = CLI_OK;
 	char path[96];
 

@@ -30,8 +30,9 @@ static int is_given(const struct cli *cli, const char *option)
 static int chosen_add(struct cli *cli, struct home *h, const char *option, const char *value)
 {
 	struct option_def defs[COMMAND_OPTIONS_MAX];
-	size_t count =
-		strncmp(option, "--", 2) == 0 && !is_given(cli, option) ? command_options(command_find("up"), defs) : 0;
+	size_t count = strncmp(option, "--", 2) == 0 && !is_given(cli, option) ?
+			       cli->table->options(cli->table->find("up"), defs) :
+			       0;
 
 	if (strcmp(option, "--path") == 0)
 		snprintf(h->path, sizeof h->path, "%s", value);

@@ -13,7 +13,8 @@ struct cli;
  *	                 the directory of dtss cluster init, once that has taken over the scheduler
  */
 
-/* Adds to cli->up what earlier calls chose and this one does not say. 0, or -1: told. *ret_text holds it, to be freed. */
+/* Adds to cli->up what earlier calls chose and this one does not say. 0, or -1: told. *ret_text holds it, to be freed.
+ * It needs cli->table. */
 int chosen_read(struct cli *cli, struct home *h, char **ret_text);
 /* Returns 1 if dtss up has ever succeeded in this state directory, else 0. */
 int chosen_exist(const struct home *h);

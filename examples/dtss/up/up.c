@@ -120,7 +120,7 @@ static int takes_any_port(const struct cli *cli)
 /* The unit runs another dtss up, which needs the lock and reads the saved options. Options that fail do not stay saved. */
 static int start_unit(const struct cli *cli, struct home *h, const struct service *s)
 {
-	struct cli old = { 0 };
+	struct cli old = { .table = cli->table };
 	struct home old_home = *h;
 	char *text = NULL;
 	int rc = chosen_read(&old, &old_home, &text) == 0 ? chosen_write(cli, h) : -1;
