@@ -29,7 +29,13 @@ static void compare(const char *prefix, json_t *before, json_t *after, differenc
 
 static void print_name(const char *prefix, const char *name, json_t *before, json_t *after)
 {
-	output_printf(stdout, "  %s%s: %s\n", prefix, name, !before ? "added" : !after ? "removed" : "changed");
+	const char *change = "changed";
+
+	if (!before)
+		change = "added";
+	else if (!after)
+		change = "removed";
+	output_printf(stdout, "  %s%s: %s\n", prefix, name, change);
 }
 
 static void print_values(const char *prefix, const char *name, json_t *before, json_t *after)
@@ -76,8 +82,26 @@ static int is_public(const char *name, const json_t *value)
 	return names_include(names, LENGTH(names), name) || json_is_number(value) || json_is_boolean(value);
 }
 
+static int has_public_members(const char *name)
+{
+	return is_public(name, NULL) || strcmp(name, "retry") == 0;
+}
+
+static void print_plain_member(const char *prefix, const char *name, json_t *before, json_t *after)
+{
+	const char *label = strcmp(name, "here") == 0 ? "directory" : name;
+
+	if (strncmp(name, "here_", strlen("here_")) == 0)
+		return; /* Fingerprints mean nothing to a reader. */
+	if (is_public(name, after ? after : before))
+		print_values(prefix, label, before, after);
+	else
+		print_name(prefix, label, before, after);
+}
+
 static void print_task_member(const char *prefix, const char *name, json_t *before, json_t *after)
 {
+	const json_t *value = after ? after : before;
 	char inner[2 * PREFIX_SIZE];
 
 	snprintf(inner, sizeof inner, "%s%s.", prefix, name);
@@ -89,12 +113,10 @@ static void print_task_member(const char *prefix, const char *name, json_t *befo
 		print_texts(prefix, "give_up", duration_value(before), duration_value(after));
 	else if (strcmp(name, "check_every_ms") == 0)
 		print_texts(prefix, "every", duration_value(before), duration_value(after));
-	else if (json_is_object(after ? after : before))
-		compare(inner, before, after,
-			is_public(name, NULL) || strcmp(name, "retry") == 0 ? print_values : print_name);
-	else if (strncmp(name, "here_", strlen("here_")) != 0) /* Fingerprints mean nothing to a reader. */
-		(is_public(name, after ? after : before) ? print_values : print_name)(
-			prefix, strcmp(name, "here") == 0 ? "directory" : name, before, after);
+	else if (json_is_object(value))
+		compare(inner, before, after, has_public_members(name) ? print_values : print_name);
+	else
+		print_plain_member(prefix, name, before, after);
 }
 
 static void print_task(const char *prefix, const char *name, json_t *before, json_t *after)

@@ -68,7 +68,8 @@ static const char *member_add(const char *text, size_t len, int is_link)
 	const int is_tls = members.count > 0 ? members_have_tls() : starts_with(text, LINK_TLS_SCHEME);
 	const char *link_scheme = is_tls ? LINK_TLS_SCHEME : LINK_SCHEME;
 	size_t skip = is_link && starts_with(text, link_scheme) ? strlen(link_scheme) : 0;
-	const char *scheme = !is_link ? "" : is_tls ? "https://" : "http://";
+	const char *http_scheme = is_tls ? "https://" : "http://";
+	const char *scheme = is_link ? http_scheme : ""; /* Other addresses have their scheme already. */
 	char *url = members.all[members.count].url;
 
 	if (members.count == DTSS_MEMBERS_MAX)

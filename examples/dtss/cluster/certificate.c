@@ -78,18 +78,20 @@ static int pair_export(const struct pair *pair, struct certificate *ret)
 	return rc ? rc : take_text(&ret->key, &pem);
 }
 
+static int add_name(gnutls_x509_crt_t cert, gnutls_x509_subject_alt_name_t type, const void *name, size_t len)
+{
+	return gnutls_x509_crt_set_subject_alt_name(cert, type, name, (unsigned)len, GNUTLS_FSAN_APPEND);
+}
+
 static int add_host(gnutls_x509_crt_t cert, const char *host)
 {
 	unsigned char address[sizeof(struct in6_addr)];
-	unsigned len = inet_pton(AF_INET, host, address) == 1  ? sizeof(struct in_addr) :
-		       inet_pton(AF_INET6, host, address) == 1 ? sizeof(struct in6_addr) :
-								 0;
 
-	if (len)
-		return gnutls_x509_crt_set_subject_alt_name(cert, GNUTLS_SAN_IPADDRESS, address, len,
-							    GNUTLS_FSAN_APPEND);
-	return gnutls_x509_crt_set_subject_alt_name(cert, GNUTLS_SAN_DNSNAME, host, (unsigned)strlen(host),
-						    GNUTLS_FSAN_APPEND);
+	if (inet_pton(AF_INET, host, address) == 1)
+		return add_name(cert, GNUTLS_SAN_IPADDRESS, address, sizeof(struct in_addr));
+	if (inet_pton(AF_INET6, host, address) == 1)
+		return add_name(cert, GNUTLS_SAN_IPADDRESS, address, sizeof(struct in6_addr));
+	return add_name(cert, GNUTLS_SAN_DNSNAME, host, strlen(host));
 }
 
 static int set_use(gnutls_x509_crt_t cert, const struct certificate_request *r)
@@ -148,19 +150,24 @@ static int issue(struct pair *made, const struct certificate_request *r, const s
 {
 	gnutls_x509_crt_t cert = made->cert;
 	int64_t limit_s = issuer == made ? r->until_s : gnutls_x509_crt_get_expiration_time(issuer->cert);
+	int64_t until_s = r->until_s < limit_s ? r->until_s : limit_s;
 	/* A timer may renew while the clock is far ahead. The result must stay valid once the clock is corrected. */
 	int64_t from_s = r->old ? gnutls_x509_crt_get_activation_time(issuer->cert) : r->from_s;
 	const unsigned curve = GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1);
 	int rc = r->old ? inherit(made, r->old, issuer) :
 			  gnutls_x509_privkey_generate(made->key, GNUTLS_PK_ECDSA, curve, 0);
 
-	rc = rc ? rc : limit_s <= time(NULL) ? GNUTLS_E_EXPIRED : gnutls_x509_crt_set_version(cert, 3);
+	if (rc)
+		return rc;
+	if (limit_s <= time(NULL))
+		return GNUTLS_E_EXPIRED;
+	rc = gnutls_x509_crt_set_version(cert, 3);
 	rc = rc ? rc : gnutls_x509_crt_set_key(cert, made->key);
 	rc = rc ? rc :
 		  gnutls_x509_crt_set_dn_by_oid(cert, GNUTLS_OID_X520_COMMON_NAME, 0, r->name,
 						(unsigned)strlen(r->name));
 	rc = rc ? rc : gnutls_x509_crt_set_activation_time(cert, (time_t)from_s);
-	rc = rc ? rc : gnutls_x509_crt_set_expiration_time(cert, (time_t)(r->until_s < limit_s ? r->until_s : limit_s));
+	rc = rc ? rc : gnutls_x509_crt_set_expiration_time(cert, (time_t)until_s);
 	rc = rc ? rc : set_use(cert, r);
 	rc = rc ? rc : set_identifiers(cert, issuer->cert);
 	return rc ? rc : gnutls_x509_crt_sign2(cert, issuer->cert, issuer->key, GNUTLS_DIG_SHA256, 0);
@@ -170,11 +177,12 @@ int certificate_create(struct certificate *ret, const struct certificate_request
 		       const struct certificate *issuer, struct problem *p)
 {
 	struct pair made = { 0 }, ca = { 0 };
+	const struct pair *signer = issuer ? &ca : &made;
 	int rc = issuer ? pair_import(&ca, issuer) : 0, bad_issuer = rc != 0;
 
 	*ret = (struct certificate){ 0 };
 	rc = rc ? rc : pair_init(&made);
-	rc = rc ? rc : issue(&made, request, issuer ? &ca : &made);
+	rc = rc ? rc : issue(&made, request, signer);
 	rc = rc ? rc : pair_export(&made, ret);
 	pair_fini(&made);
 	pair_fini(&ca);

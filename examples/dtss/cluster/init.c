@@ -264,23 +264,37 @@ static uid_t owner_of(const struct plan *plan, enum profile_file file)
 	return user ? user->pw_uid : geteuid();
 }
 
+/* Gives a new file its text, its mode and its owner. Returns 0, or -1 and sets errno. */
+static int fill(int fd, const struct plan *plan, enum profile_file file)
+{
+	const char *text = plan->texts[file];
+	const int is_secret = file == PROFILE_CA_KEY || file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN;
+
+	errno = ENOSPC; /* A short write sets none. */
+	if (write(fd, text, strlen(text)) != (ssize_t)strlen(text))
+		return -1;
+	if (!is_secret && fchmod(fd, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH) != 0)
+		return -1;
+	if (fchown(fd, owner_of(plan, file), (gid_t)-1) != 0)
+		return -1;
+	return fsync(fd);
+}
+
 static int create(const struct plan *plan, enum profile_file file)
 {
-	const char *path = plan->profile.paths[file], *text = plan->texts[file];
-	int secret = file == PROFILE_CA_KEY || file == PROFILE_SERVER_KEY || file == PROFILE_TOKEN;
-	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR), good;
+	const char *path = plan->profile.paths[file];
+	const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
 
-	errno = fd < 0 ? errno : ENOSPC; /* A short write sets none. */
-	good = fd >= 0 && write(fd, text, strlen(text)) == (ssize_t)strlen(text) &&
-	       (secret || fchmod(fd, S_IRUSR | S_IWUSR | S_IRGRP | S_IROTH) == 0) &&
-	       fchown(fd, owner_of(plan, file), (gid_t)-1) == 0 && fsync(fd) == 0;
-	if (!good)
-		say("cannot create %s: %s", path, strerror(errno));
-	if (fd >= 0)
+	if (fd >= 0 && fill(fd, plan, file) == 0) {
 		close(fd);
-	if (fd >= 0 && !good)
+		return 0;
+	}
+	say("cannot create %s: %s", path, strerror(errno));
+	if (fd >= 0) {
+		close(fd);
 		(void)unlink(path); /* Safe to delete: this call has created it with O_EXCL. */
-	return good ? 0 : -1;
+	}
+	return -1;
 }
 
 /* The service user must be able to enter it, whatever the umask. Its parent may be a missing ~/.config. */

@@ -19,6 +19,15 @@
 #define BEGIN "-----BEGIN CERTIFICATE-----"
 #define SCHEME "https://"
 
+static char to_base64url(char base64)
+{
+	if (base64 == '+')
+		return '-';
+	if (base64 == '/')
+		return '_';
+	return base64;
+}
+
 /* Only certificates are copied, because the file may hold a key too. Returns the length that they need. */
 static size_t encode_certificates(const char *pem, char text[CA_TEXT_MAX + 1])
 {
@@ -28,7 +37,7 @@ static size_t encode_certificates(const char *pem, char text[CA_TEXT_MAX + 1])
 		text[len < CA_TEXT_MAX ? len : CA_TEXT_MAX] = separator;
 		len++;
 		for (pem += strlen(BEGIN); *pem && *pem != '-'; pem++) {
-			char c = (char)(*pem == '+' ? '-' : *pem == '/' ? '_' : *pem);
+			char c = to_base64url(*pem);
 
 			if (!isalnum((unsigned char)c) && c != '-' && c != '_')
 				continue;

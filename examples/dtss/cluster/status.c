@@ -71,8 +71,13 @@ static void print_cluster(const struct cli *cli, const json_t *cluster)
 
 	if (cli->terminal) /* Programs count on the released columns, and get the release with --json. */
 		t.heads[t.columns++] = "VERSION";
-	json_array_foreach (raft ? raft : json_object_get(cluster, "members"), i, one)
-		add_member(&t, cli, raft ? member_at(cluster, task_text(one, "url")) : one, raft ? one : NULL);
+	if (raft) {
+		json_array_foreach (raft, i, one)
+			add_member(&t, cli, member_at(cluster, task_text(one, "url")), one);
+	} else {
+		json_array_foreach (json_object_get(cluster, "members"), i, one)
+			add_member(&t, cli, one, NULL);
+	}
 	table_print(&t);
 	if (!cli->terminal)
 		return;

@@ -176,10 +176,11 @@ static int prepare_query(struct reader *r)
 static enum outcome old_scheduler(struct reader *r, int64_t after)
 {
 	const json_int_t latest = read_latest(r);
-	const enum outcome outcome = latest < 0 ? READ_FAILED :
-				     after >= 0 ? read_range(r, after, latest, NULL) :
-						  print_tail(r, latest);
+	enum outcome outcome;
 
+	if (latest < 0)
+		return READ_FAILED;
+	outcome = after >= 0 ? read_range(r, after, latest, NULL) : print_tail(r, latest);
 	if (outcome == READ_GONE)
 		call_tell(r->cli, &r->call);
 	if (outcome == READ_OK && r->cli->follow)

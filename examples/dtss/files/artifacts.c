@@ -472,7 +472,7 @@ int command_artifacts(struct cli *cli)
 	const char *operand = cli->operand_count > 0 ? cli->operands[0] : NULL;
 	const char *own_task = getenv("DTSS_TASK"), *own_attempt = getenv("DTSS_ATTEMPT");
 	int64_t id = 0, attempt = 0;
-	int is_run;
+	int is_run, rc;
 
 	if (!cli->previous && !operand)
 		return options_refuse(cli->program, "missing argument: expected ID|RUN");
@@ -491,8 +491,15 @@ int command_artifacts(struct cli *cli)
 	transfer_init(&c.transfer, cli);
 	c.names = json_object();
 	is_run = operand ? group_is_operand(cli, operand) : 0;
-	if (is_run < 0 || (operand ? (is_run ? collect_run : collect_task)(&c, operand) :
-				     restore_previous(&c, (uint64_t)id, (uint64_t)attempt)) != 0)
+	if (is_run < 0)
+		rc = -1;
+	else if (is_run)
+		rc = collect_run(&c, operand);
+	else if (operand)
+		rc = collect_task(&c, operand);
+	else
+		rc = restore_previous(&c, (uint64_t)id, (uint64_t)attempt);
+	if (rc != 0)
 		c.failed = 1;
 	if (operand && !c.failed && c.files == 0) {
 		if (!c.has_earlier)

@@ -254,8 +254,11 @@ int submit_check_set(const struct cli *cli)
 
 int submit_dry_run(struct cli *cli)
 {
+	int rc;
+
 	if (cli->wait || cli->on)
 		return options_refuse("dtss submit", "--dry-run cannot be combined with %s, which needs a scheduler",
 				      cli->wait ? "--wait" : "--on-each");
-	return (submit_has_command(cli) ? show_command(cli) : show_file(cli)) == 0 ? CLI_OK : CLI_FAILED;
+	rc = submit_has_command(cli) ? show_command(cli) : show_file(cli);
+	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

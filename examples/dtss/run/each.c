@@ -147,7 +147,11 @@ static size_t base_placeholder_len(const char *word, const char *at)
 {
 	if (at > word && at[-1] == '$')
 		return 0; /* It has always been plain text there. */
-	return strncmp(at, "{/}", 3) == 0 ? 3 : strncmp(at, "{/.}", 4) == 0 ? 4 : 0;
+	if (strncmp(at, "{/}", 3) == 0)
+		return 3;
+	if (strncmp(at, "{/.}", 4) == 0)
+		return 4;
+	return 0;
 }
 
 static int has_base_placeholder(const char *word)
@@ -158,7 +162,15 @@ static int has_base_placeholder(const char *word)
 	return 0;
 }
 
-/* Finds the others of GNU parallel. A number in braces is also common in ${1}, HEAD@{1}, [a-z]{2} and "{0} {1}". */
+/* A digit in braces is also common in HEAD@{1}, [a-z]{2} and "{0} {1}". before is the character in front of the braces. */
+static int is_numbered_placeholder(const char *word, int before, char digit)
+{
+	if (strstr(word, "{0}") || strchr(word, '\\'))
+		return 0;
+	return digit == '1' ? !strchr("@])", before) : before == '/';
+}
+
+/* Finds the other placeholders of GNU parallel. ${1} is not one of them. */
 static int has_foreign_placeholder(const char *word)
 {
 	for (const char *at = word; (at = strchr(at, '{')); at++) {
@@ -168,8 +180,7 @@ static int has_foreign_placeholder(const char *word)
 		if (at[1 + digits + marks] != '}' || before == '$' || strncmp(at, "{.}", 3) == 0 ||
 		    base_placeholder_len(word, at))
 			continue;
-		if (marks > 0 || (digits == 1 && !strstr(word, "{0}") && !strchr(word, '\\') &&
-				  (at[1] == '1' ? !strchr("@])", before) : before == '/')))
+		if (marks > 0 || (digits == 1 && is_numbered_placeholder(word, before, at[1])))
 			return 1;
 	}
 	return 0;
@@ -203,7 +214,9 @@ static int check_items(const json_t *task)
 /* Returns the quote that is open after this character of code, or 0. */
 static int quote_after(int quote, int c)
 {
-	return c == quote ? 0 : !quote && (c == '\'' || c == '"') ? c : quote;
+	if (quote)
+		return c == quote ? 0 : quote;
+	return c == '\'' || c == '"' ? c : 0;
 }
 
 /* Returns 1 if this line of the items ends the string around it or, outside a string, leaves one open or adds a statement. */

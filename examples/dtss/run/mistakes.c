@@ -82,9 +82,14 @@ static int is_shell_command(const char *word)
 {
 	char first[PATH_LEN_MAX];
 
+	if (access(word, F_OK) == 0)
+		return 0;
+	if (strpbrk(word, "|&;<>") || strstr(word, " -") || strstr(word, " /"))
+		return 1;
+	if (!strchr(word, ' '))
+		return 0;
 	snprintf(first, sizeof first, "%.*s", (int)strcspn(word, " "), word);
-	return access(word, F_OK) != 0 && (strpbrk(word, "|&;<>") || strstr(word, " -") || strstr(word, " /") ||
-					   (strchr(word, ' ') && (!strchr(first, '/') || is_file(first, X_OK))));
+	return !strchr(first, '/') || is_file(first, X_OK);
 }
 
 static int is_variable(const char *word)
@@ -215,11 +220,17 @@ static int has_parallel_items(char **words, int count)
 	return 0;
 }
 
+static int is_workflow_file(const char *word)
+{
+	const char *type = extension(word);
+
+	return is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(word, X_OK);
+}
+
 int mistakes_check(const struct cli *cli, char **words, int count)
 {
 	/* In a container, the words may be the arguments of an entrypoint. */
 	const int is_program = !json_task_has_image(cli->task);
-	const char *type = extension(words[0]);
 	int64_t start_ns;
 	int end = 0;
 
@@ -243,7 +254,7 @@ int mistakes_check(const struct cli *cli, char **words, int count)
 			       "no shell reads the command, so all of it is taken as "
 			       "the name of a program",
 			       strpbrk(words[0], "|;") ? " -- bash -eo pipefail -c" : " -- sh -c", words, 1);
-	if (is_program && is_listed(" .yaml .yml ", type, strlen(type)) && !is_file(words[0], X_OK) && count == 1)
+	if (is_program && is_workflow_file(words[0]) && count == 1)
 		return warn_request(cli->task, DTSS_WARNING_MISPLACED_ARGUMENT,
 				    "%.64s is run as a program, not as a workflow; you probably meant: %s%s -f %s",
 				    words[0], cli->command->flags & COMMAND_WRAPS ? "dtss submit --wait" : cli->program,

@@ -153,6 +153,16 @@ static int tell_still_stale(const struct cli *cli, const struct period *period)
 	return is_found;
 }
 
+/* Completes the sentence "no runs ...". */
+static const char *selection_words(const struct cli *cli)
+{
+	if (cli->stale)
+		return "are stale";
+	if (cli->failed)
+		return "need a repair";
+	return "match";
+}
+
 /* Scripts rely on three columns, so the reasons go to stderr unless stdout is a terminal. */
 static void print_plan(const struct cli *cli, const struct period *period, const json_t *runs, const json_t *plan)
 {
@@ -186,9 +196,7 @@ static void print_plan(const struct cli *cli, const struct period *period, const
 	if (i == 0 && plan)
 		say("nothing runs again");
 	else if (i == 0 && !(cli->stale && tell_still_stale(cli, period)))
-		say("no runs that you may read %s; use dtss runs to list the runs", cli->stale  ? "are stale" :
-										    cli->failed ? "need a repair" :
-												  "match");
+		say("no runs that you may read %s; use dtss runs to list the runs", selection_words(cli));
 	else if (tasks > 0) /* The response to a repeated request does not list them. */
 		say("%s %zu %s in %zu %s", cli->dry_run ? "would rerun" : "rerunning", tasks,
 		    tasks == 1 ? "task" : "tasks", i, i == 1 ? "run" : "runs");

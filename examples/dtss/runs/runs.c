@@ -48,14 +48,25 @@ static void count_tasks(const struct cli *cli, const json_t *run, char counts[TA
 			 allowed == 1 ? "failure" : "failures");
 }
 
+/* Returns the most important note about a run apart from its stale tasks, or "". */
+static const char *other_note(const json_t *run)
+{
+	const size_t stale_warnings = task_number(run, "stale") > 0 ? 1 : 0;
+
+	if (json_is_true(json_object_get(run, "removed")))
+		return "tasks removed";
+	if (json_is_true(json_object_get(run, "incomplete")))
+		return "incomplete";
+	if (json_array_size(json_object_get(run, "warnings")) > stale_warnings)
+		return "warnings";
+	return "";
+}
+
 static void add_row(struct table *t, const struct period *period, const json_t *run)
 {
 	char scheduled[PERIOD_TEXT_LEN], tries[24], runtime[32], counts[TABLE_CELL_MAX], brief[32], note[80] = "";
 	const long long stale = task_number(run, "stale");
-	const char *other = json_is_true(json_object_get(run, "removed"))                   ? "tasks removed" :
-			    json_is_true(json_object_get(run, "incomplete"))                ? "incomplete" :
-			    json_array_size(json_object_get(run, "warnings")) > (stale > 0) ? "warnings" :
-											      "";
+	const char *other = other_note(run);
 	const char *commit = task_text(run, "commit");
 
 	snprintf(brief, sizeof brief, "%.12s%s", commit, strlen(commit) > 12 ? strchrnul(commit + 12, '-') : "");
@@ -92,10 +103,17 @@ static void print_runs(const struct cli *cli, const struct period *period, const
 	table_print(&t);
 }
 
+/* Skipped times follow only a table that a person reads, and that no option has narrowed to some states. */
+static int shows_skipped_times(const struct cli *cli)
+{
+	return cli->terminal && !cli->json && !cli->stale && !filter_value(cli, "state");
+}
+
 /* The records outlive their schedule, so schedule may be NULL although name is not. */
 static int list(struct cli *cli, const char *name, const json_t *schedule)
 {
-	const uint64_t limit = cli->limit ? cli->limit : cli->cron.from ? 0 : LIST_PAGE_SHOWN;
+	const uint64_t default_limit = cli->cron.from ? 0 : LIST_PAGE_SHOWN;
+	const uint64_t limit = cli->limit ? cli->limit : default_limit;
 	struct runs_query query = { name, filter_value(cli, "state"), .limit = limit ? limit + !cli->limit : 0,
 				    .stale = cli->stale };
 	struct call call = { .quiet = 1 };
@@ -122,12 +140,21 @@ static int list(struct cli *cli, const char *name, const json_t *schedule)
 		say("schedule %s runs a single task, so it has no run records; use dtss ls --label schedule=%s", name,
 		    name);
 	}
-	if (rc == 0 && cli->terminal && !cli->json && !cli->stale && !filter_value(cli, "state") && (schedule || !name))
+	if (rc == 0 && shows_skipped_times(cli) && (schedule || !name))
 		rc = skipped_print(cli, schedule, &period);
 	period_close(&period);
 	json_decref(runs);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
+}
+
+static const char *parameter_note(const json_t *parameter)
+{
+	if (json_is_true(json_object_get(parameter, "set")))
+		return " (overridden)";
+	if (json_is_true(json_object_get(parameter, "fixed")))
+		return " (fixed)";
+	return "";
 }
 
 static int show(const struct cli *cli, json_t *run)
@@ -158,10 +185,7 @@ static int show(const struct cli *cli, json_t *run)
 	json_decref(stale);
 	json_array_foreach (parameters, i, parameter)
 		output_printf(stdout, "%-18s%s=%s%s\n", "parameter", task_text(parameter, "name"),
-			      task_text(parameter, "value"),
-			      json_is_true(json_object_get(parameter, "set"))   ? " (overridden)" :
-			      json_is_true(json_object_get(parameter, "fixed")) ? " (fixed)" :
-										  "");
+			      task_text(parameter, "value"), parameter_note(parameter));
 	json_decref(parameters);
 	return CLI_OK;
 }

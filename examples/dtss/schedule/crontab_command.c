@@ -32,12 +32,15 @@ static const char *const privileged[] = { "sudo", "su",    "doas", "pkexec",   "
 					  "at",   "mailx", "mail", "sendmail", NULL };
 static const char *const detaching[] = { "daemon", "daemonize", "screen", "setsid", "start-stop-daemon", "tmux", NULL };
 
+/* The word of the highest rank is reported as the program of a command. */
+enum rank { RANK_NONE, RANK_PREPARATION, RANK_WRAPPER, RANK_PROGRAM };
+
 struct scan {
 	struct crontab_command *facts;
 	struct shell_token scripts[SCRIPTS_MAX];
 	size_t script_count;
-	int rank;  /* of facts->program: 1 for a preparation, 2 for a wrapper, 3 for the real program */
-	int names; /* The current script may provide the name. */
+	enum rank rank; /* of facts->program */
+	int names;      /* The current script may provide the name. */
 	/* The state of the current simple command: */
 	const struct wrapper *wrapper;
 	int operands, skip_next, script_next, has_program, follows_dtss;
@@ -71,7 +74,8 @@ static void add_script(struct scan *s, enum shell_kind kind, const char *start, 
 static void take_program(struct scan *s, const char *word, size_t len)
 {
 	char name[CRONTAB_PROGRAM_MAX];
-	int quoted = word[0] == '"' || word[0] == '\'', rank;
+	int quoted = word[0] == '"' || word[0] == '\'';
+	enum rank rank = RANK_PROGRAM;
 
 	crontab_command_name(word + quoted, len - (size_t)quoted, name);
 	s->wrapper = NULL;
@@ -80,8 +84,11 @@ static void take_program(struct scan *s, const char *word, size_t len)
 			s->wrapper = &wrappers[i];
 	s->operands = s->wrapper ? s->wrapper->operands : 0;
 	s->has_program = !s->wrapper;
-	rank = s->wrapper ? 2 : find(preparations, name, strlen(name)) ? 1 : 3;
-	if (s->names && (rank > s->rank || (rank == s->rank && rank < 3 && strcmp(name, "job") != 0))) {
+	if (s->wrapper)
+		rank = RANK_WRAPPER;
+	else if (find(preparations, name, strlen(name)))
+		rank = RANK_PREPARATION;
+	if (s->names && (rank > s->rank || (rank == s->rank && rank < RANK_PROGRAM && strcmp(name, "job") != 0))) {
 		memcpy(s->facts->program, name, sizeof name);
 		s->rank = rank;
 	}
@@ -107,17 +114,29 @@ static void take_option(struct scan *s, const char *word, size_t len)
 		s->skip_next = strchr(s->wrapper->with_value, last) != NULL;
 }
 
+/* Returns the start of the command in a word's $(...) or backticks, or NULL if it has none. */
+static const char *find_substitution(const char *word, size_t len)
+{
+	const char *dollar = memmem(word, len, "$(", 2), *tick = memchr(word, '`', len);
+
+	if (word[0] == '\'')
+		return NULL;
+	if (dollar)
+		return dollar[2] == '(' ? NULL : dollar + 2; /* $((...)) is arithmetic. */
+	return tick ? tick + 1 : NULL;
+}
+
 static void take_word(struct scan *s, const struct shell_token *t)
 {
 	const char *word = t->start;
 	size_t len = (size_t)(t->end - word), name_len = strspn(word, LETTERS);
-	const char *dollar = memmem(word, len, "$(", 2), *tick = memchr(word, '`', len);
+	const char *substitution = find_substitution(word, len);
 	int quoted = word[0] == '"' || word[0] == '\'';
 
 	s->facts->starts_dtss |= s->follows_dtss && len == 2 && strncmp(word, "up", 2) == 0;
 	s->follows_dtss = 0;
-	if (word[0] != '\'' && (dollar || tick) && !(dollar && dollar[2] == '('))
-		add_script(s, SHELL_END, dollar ? dollar + 2 : tick + 1, t->end - 1);
+	if (substitution)
+		add_script(s, SHELL_END, substitution, t->end - 1);
 	if (s->skip_next) {
 		s->skip_next = 0;
 	} else if (s->script_next) {

@@ -52,6 +52,17 @@ static json_t *chosen_directory(const json_t *definition, const json_t *task)
 	return json_object_get(task, "here_env") ? NULL : json_object_get(task, "here");
 }
 
+static int warn_moved(const struct cli *cli, const json_t *old, const char *here)
+{
+	const int has_new_policy = json_object_get(cli->task, "strict") || json_object_get(cli->task, "allow");
+
+	return warn_request(
+		has_new_policy ? cli->task : old, DTSS_WARNING_REPLACED_LIST,
+		"the schedule now runs in the current directory instead of %s, so relative paths refer to other files; "
+		"to keep the directory, repeat the edit with --cwd '%s'",
+		here, here);
+}
+
 static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 {
 	json_t *chosen = chosen_directory(definition, old);
@@ -62,13 +73,7 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 	free(current);
 	if (chosen)
 		return json_object_set(cli->task, "cwd", chosen);
-	if (!cli->file && here[0] && !is_current &&
-	    warn_request(
-		    json_object_get(cli->task, "strict") || json_object_get(cli->task, "allow") ? cli->task : old,
-		    DTSS_WARNING_REPLACED_LIST,
-		    "the schedule now runs in the current directory instead of %s, so relative paths refer to other files; "
-		    "to keep the directory, repeat the edit with --cwd '%s'",
-		    here, here) != 0)
+	if (!cli->file && here[0] && !is_current && warn_moved(cli, old, here) != 0)
 		return -1;
 	if (!cli->file) /* Deploy scripts for release 0.2 rely on this, to run the ./program of the new directory. */
 		return schedule_place(cli);

@@ -17,19 +17,22 @@ static int64_t unit_number(const struct dtss_zone *zone, int64_t ns, enum unit u
 	const time_t local = (time_t)(ns / NS_PER_S + dtss_zone_offset(zone, ns));
 	struct tm tm = { 0 };
 
+	if (unit == UNIT_DAY)
+		return local / 86400;
+	if (unit == UNIT_WEEK)
+		return (local / 86400 + 3) / 7;
 	gmtime_r(&local, &tm);
-	return unit == UNIT_DAY  ? local / 86400 :
-	       unit == UNIT_WEEK ? (local / 86400 + 3) / 7 :
-				   tm.tm_year * 12 + tm.tm_mon;
+	return tm.tm_year * 12 + tm.tm_mon;
 }
 
 /* Returns the schedule's only time in a period near now, or 0 if it has none or several. */
 static int64_t only_time(const json_t *schedule, const struct dtss_zone *zone, enum unit unit, int64_t number,
 			 int64_t now_ns)
 {
+	static const int days_back[UNITS] = { [UNIT_DAY] = 2, [UNIT_WEEK] = 8, [UNIT_MONTH] = 32 };
 	const struct dtss_schedule days = { .except = task_text(schedule, "except") };
 	const int64_t end_ns = task_time(schedule, "end");
-	int64_t at = now_ns - (unit == UNIT_DAY ? 2 : unit == UNIT_WEEK ? 8 : 32) * DAY_NS, found = 0, own;
+	int64_t at = now_ns - days_back[unit] * DAY_NS, found = 0, own;
 	struct dtss_cron cron;
 
 	if (strstr(task_text(schedule, "cron"), "@every") ||

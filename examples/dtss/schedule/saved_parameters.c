@@ -67,7 +67,9 @@ int saved_parameters_store(const struct cli *cli, const struct workflow *w)
 		if (!json_object_get(given, name))
 			say("keeping the earlier --set value of %s", name);
 	(void)json_object_update(saved, given);
-	return saved || given ? store(json_array_get(w->tasks, 0), saved ? saved : given) : 0;
+	if (!saved && !given)
+		return 0;
+	return store(json_array_get(w->tasks, 0), saved ? saved : given);
 }
 
 /* The values may be confidential, so the message has only the name. */

@@ -105,6 +105,15 @@ static const char *reason_words(const char *reason)
 	return reason;
 }
 
+static const char *record_kind(const json_t *record)
+{
+	if (json_is_true(json_object_get(record, "signal")))
+		return "signal";
+	if (json_is_true(json_object_get(record, "partial")))
+		return "partial";
+	return "time";
+}
+
 static void print_record(const struct skipped *s, const json_t *record)
 {
 	const int for_people = s->cli->terminal || !s->cli->skipped;
@@ -120,10 +129,7 @@ static void print_record(const struct skipped *s, const json_t *record)
 	if (!for_people) {
 		table_add(&(struct table){ .cli = s->cli, .columns = 7 },
 			  (const char *[]){ task_text(record, "schedule"), first, last, count,
-					    task_text(record, "reason"),
-					    is_signal  ? "signal" :
-					    is_partial ? "partial" :
-							 "time",
+					    task_text(record, "reason"), record_kind(record),
 					    task_text(record, "backfill") });
 		return;
 	}
@@ -140,7 +146,8 @@ static void print_record(const struct skipped *s, const json_t *record)
 
 int skipped_print(struct cli *cli, const json_t *schedule, const struct period *period)
 {
-	const size_t limit = cli->limit ? cli->limit : cli->skipped ? SIZE_MAX : SUMMARY_RECORDS;
+	const size_t default_limit = cli->skipped ? SIZE_MAX : SUMMARY_RECORDS;
+	const size_t limit = cli->limit ? cli->limit : default_limit;
 	struct skipped s = { .cli = cli, .period = period };
 	const int rc = schedule ? collect_records(&s, schedule) : schedules_each(cli, collect_records, &s);
 	const size_t first = s.count > limit ? s.count - limit : 0;

@@ -15,6 +15,7 @@
 #include "dtss/view/view.h"
 
 #define NUMBER_CAP 24
+#define OVERRIDDEN_CAP (sizeof "concurrency (unused),rate (unused)")
 
 /* Queues and keys are listed and changed in the same way. */
 struct kind {
@@ -58,17 +59,23 @@ static void add_queue(struct kind *kind, const json_t *queue)
 				    number_text(queue, "weight", numbers[5]), policy });
 }
 
+static void append_override(char list[OVERRIDDEN_CAP], const char *name, int is_used)
+{
+	const size_t len = strlen(list);
+
+	snprintf(list + len, OVERRIDDEN_CAP - len, "%s%s%s", len > 0 ? "," : "", name, is_used ? "" : " (unused)");
+}
+
 static void add_limit(struct kind *kind, const json_t *limit)
 {
-	const int concurrency = json_lists(limit, "overridden", "concurrency"),
-		  rate = json_lists(limit, "overridden", "rate");
-	char numbers[3][NUMBER_CAP], overridden[sizeof "concurrency (unused),rate (unused)"];
-	const int no_concurrency = !json_integer_value(json_object_get(limit, "concurrency")),
-		  no_rate = !json_is_string(json_object_get(limit, "rate"));
+	const int has_concurrency = json_integer_value(json_object_get(limit, "concurrency")) != 0;
+	const int has_rate = json_is_string(json_object_get(limit, "rate"));
+	char numbers[3][NUMBER_CAP], overridden[OVERRIDDEN_CAP] = "";
 
-	snprintf(overridden, sizeof overridden, "%s%s%s%s%s", concurrency ? "concurrency" : "",
-		 concurrency && no_concurrency ? " (unused)" : "", concurrency && rate ? "," : "", rate ? "rate" : "",
-		 rate && no_rate ? " (unused)" : "");
+	if (json_lists(limit, "overridden", "concurrency"))
+		append_override(overridden, "concurrency", has_concurrency);
+	if (json_lists(limit, "overridden", "rate"))
+		append_override(overridden, "rate", has_rate);
 	table_add(&kind->table,
 		  (const char *[]){
 			  task_text(limit, "key"),

@@ -35,8 +35,14 @@ static const char *skip_word(const char *at, const char *end)
 
 static const char *skip_space(const char *at, const char *end)
 {
-	while (at < end && (*at == ' ' || *at == '\t' || (*at == '\\' && at + 1 < end && at[1] == '\n')))
-		at += *at == '\\' ? 2 : 1;
+	while (at < end) {
+		if (*at == ' ' || *at == '\t')
+			at++;
+		else if (*at == '\\' && at + 1 < end && at[1] == '\n')
+			at += 2;
+		else
+			break;
+	}
 	if (at < end && *at == '#')
 		while (at < end && *at != '\n')
 			at++;

@@ -63,6 +63,15 @@ static const json_t *find_try(const struct search *s, json_int_t number)
 	return json_object_get(s->tries, id);
 }
 
+/* Returns 1 if the run overrides the parameter, but a task's environment has another value for it. */
+static int has_earlier_value(const json_t *env, const json_t *parameter)
+{
+	const char *name = task_text(parameter, "name");
+
+	return json_is_true(json_object_get(parameter, "set")) && json_object_get(env, name) &&
+	       strcmp(task_text(env, name), task_text(parameter, "value")) != 0;
+}
+
 /* Warns if a retry or a mark has kept something that the run has superseded. */
 static void check_replacement(const struct search *s, const json_t *task, const char *name)
 {
@@ -70,15 +79,16 @@ static void check_replacement(const struct search *s, const json_t *task, const 
 	const json_t *try = find_try(s, task_number(task, "retry_of")), *env = json_object_get(task, "env"), *p;
 	size_t i;
 
-	json_array_foreach (try ? s->parameters : NULL, i, p)
-		if (json_is_true(json_object_get(p, "set")) && json_object_get(env, task_text(p, "name")) &&
-		    strcmp(task_text(env, task_text(p, "name")), task_text(p, "value")) != 0)
-			(void)warn_request(
-				task, DTSS_WARNING_OLD_DEFINITION,
-				is_marked ?
-					"the dependents of %s may keep their earlier value of %s; dtss rerun uses the run's value" :
-					"the retry of %s keeps its earlier value of %s; dtss rerun uses the run's value",
-				name, task_text(p, "name"));
+	json_array_foreach (try ? s->parameters : NULL, i, p) {
+		if (!has_earlier_value(env, p))
+			continue;
+		(void)warn_request(
+			task, DTSS_WARNING_OLD_DEFINITION,
+			is_marked ?
+				"the dependents of %s may keep their earlier value of %s; dtss rerun uses the run's value" :
+				"the retry of %s keeps its earlier value of %s; dtss rerun uses the run's value",
+			name, task_text(p, "name"));
+	}
 	/* Only a try of some indices has this variable. If it has more than had failed, it repeats succeeded ones. */
 	while (is_marked && json_object_get(json_object_get(try, "env"), "DTSS_ARRAY_COUNT")) {
 		const json_int_t count = task_number(json_object_get(try, "indices"), "count");

@@ -263,9 +263,11 @@ int units_install(const struct home *h)
 	char dtss[PATH_LEN_MAX];
 
 	program_beside("dtss", dtss);
-	if (check_characters(dtss) != 0 || check_characters(h->dir) != 0 || (docker && check_characters(docker) != 0) ||
-	    check_owner(h, SCHEDULER_UNIT) != 0 || check_owner(h, AGENT_UNIT) != 0 ||
-	    unit_write(h, &h->scheduler, dtss) != 0 || unit_write(h, &h->agent, dtss) != 0)
+	if (check_characters(dtss) != 0 || check_characters(h->dir) != 0 || (docker && check_characters(docker) != 0))
+		return -1;
+	if (check_owner(h, SCHEDULER_UNIT) != 0 || check_owner(h, AGENT_UNIT) != 0)
+		return -1;
+	if (unit_write(h, &h->scheduler, dtss) != 0 || unit_write(h, &h->agent, dtss) != 0)
 		return -1;
 	return units_control("enable", NULL); /* This also reloads the units. */
 }

@@ -80,7 +80,11 @@ const char *task_state_text(const json_t *task)
 {
 	if (task_is_allowed_failure(task))
 		return task_gave_up(task) ? "gave up (allowed)" : "failed (allowed)";
-	return task_is_left_out(task) ? "left out" : task_gave_up(task) ? "gave up" : task_text(task, "state");
+	if (task_is_left_out(task))
+		return "left out";
+	if (task_gave_up(task))
+		return "gave up";
+	return task_text(task, "state");
 }
 
 const char *task_item(const json_t *task)

@@ -141,10 +141,13 @@ int flow_resolve(struct workflow *w, const struct node *definition, const struct
 	const int is_sensor = command == given(definition, "until");
 	const int has_command = command != definition || json_task_has_image(task);
 
-	if ((is_final && check_final(w, definition, json_string_value(json_object_get(task, "name"))) != 0) ||
-	    check_keys(w, definition, is_sensor, has_command) != 0 ||
-	    (is_sensor && check_expression(w, command, "until") != 0) ||
-	    resolve_condition(w, definition, "if", task) != 0 || resolve_condition(w, definition, "unless", task) != 0)
+	if (is_final && check_final(w, definition, json_string_value(json_object_get(task, "name"))) != 0)
+		return -1;
+	if (check_keys(w, definition, is_sensor, has_command) != 0)
+		return -1;
+	if (is_sensor && check_expression(w, command, "until") != 0)
+		return -1;
+	if (resolve_condition(w, definition, "if", task) != 0 || resolve_condition(w, definition, "unless", task) != 0)
 		return -1;
 	if (is_sensor && !json_object_get(task, "check_every_ms"))
 		json_object_set_new(task, "check_every_ms", json_integer(EVERY_MS_DEFAULT));

@@ -55,11 +55,12 @@ static void check_placeholders(struct workflow *w, const struct node *n, enum te
 {
 	for (const char *at = n->text; (at = strstr(at, "{{")); at += 2) {
 		const char *start = at + 2 + strspn(at + 2, " -");
+		const int is_our_parameter = at > n->text && at[-1] == '$';
+		const int is_escaped_brace = use == TEXT_PROGRAM && start == at + 2;
 		size_t len = placeholder_name(start);
 		char name[SHOWN_MAX];
 
-		if (len == 0 || (at > n->text && at[-1] == '$') || (use == TEXT_PROGRAM && start == at + 2) ||
-		    is_sed_pattern(n->text, at))
+		if (len == 0 || is_our_parameter || is_escaped_brace || is_sed_pattern(n->text, at))
 			continue;
 		snprintf(name, sizeof name, "%.*s", (int)len, start);
 		warn_placeholder(w, n, name, use);

@@ -65,9 +65,14 @@ static int is_indirect(const char *member)
 	return names_include(members, LENGTH(members), member);
 }
 
+static int is_word_separator(char c)
+{
+	return c == '-' || c == '_';
+}
+
 int workflow_key_equal(const char *a, const char *b)
 {
-	while (*a && (*a == *b || (*a == '-' && *b == '_') || (*a == '_' && *b == '-')))
+	while (*a && (*a == *b || (is_word_separator(*a) && is_word_separator(*b))))
 		a++, b++;
 	return !*a && !*b;
 }
@@ -95,17 +100,23 @@ static struct workflow_key *entry(struct workflow_key *keys, const char *name, e
 	return &keys[i];
 }
 
+static enum key_type type_of_option(const struct json_option *option)
+{
+	if (!option->value)
+		return KEY_FLAG;
+	return strstr(option->help, "(repeatable)") ? KEY_REPEATED : KEY_SINGLE;
+}
+
 static void add_options(struct workflow_key *keys, const struct json_shape *shape)
 {
 	for (const struct json_field *field = shape->fields; field < shape->fields + shape->count; field++) {
 		const struct json_option *option = &field->option;
-		enum key_type type;
+		const char *name;
 
 		if (!option->name)
 			continue;
-		type = !option->value ? KEY_FLAG : strstr(option->help, "(repeatable)") ? KEY_REPEATED : KEY_SINGLE;
-		entry(keys, strcmp(option->name, "check-every") == 0 ? "every" : option->name, type, option->help)
-			->option = field;
+		name = strcmp(option->name, "check-every") == 0 ? "every" : option->name;
+		entry(keys, name, type_of_option(option), option->help)->option = field;
 	}
 }
 
@@ -241,5 +252,7 @@ const char *workflow_key_hint(const char *name, unsigned scope, char *buf, size_
 		snprintf(buf, cap, " (did you mean %s?)", near.best);
 	else
 		snprintf(buf, cap, "%s", workflow_key_is_extension(name) ? "; x- keys belong at the top level" : "");
-	return hint == foreign[0].hint ? "tasks" : !hint && near.best ? near.best : "";
+	if (hint)
+		return hint == foreign[0].hint ? "tasks" : "";
+	return near.best ? near.best : "";
 }

@@ -301,11 +301,14 @@ json_t *script_command(struct workflow *w, const struct node *script, const json
 {
 	const char *text = script->text, *first = text + strspn(text, BLANKS), *rest = first + strcspn(first, "\n");
 	int shebang = script_has_shebang(text);
-	json_t *words = shebang ? script_words(first + 2, (size_t)(rest - first) - 2) :
-			shell   ? json_incref((json_t *)shell) :
-				  json_pack("[s]", "/bin/sh");
-	json_t *checked = NULL, *argv = NULL;
+	json_t *words, *checked = NULL, *argv = NULL;
 
+	if (shebang)
+		words = script_words(first + 2, (size_t)(rest - first) - 2);
+	else if (shell)
+		words = json_incref((json_t *)shell);
+	else
+		words = json_pack("[s]", "/bin/sh");
 	if (shebang && (json_array_size(words) == 0 || !rest[strspn(rest, BLANKS)]))
 		(void)workflow_wrong(w, script,
 				     "expected an interpreter after #! and commands on the following lines; "

@@ -39,10 +39,12 @@ static int skip(struct reader *r, char expected)
 
 static struct node *refuse(struct reader *r, const char *expected)
 {
-	const char *found = r->at[0] == '#' || r->at[0] == '/' ? "; JSON has no comments" :
-			    r->at[0]                           ? "" :
-								 " before the end of the file";
+	const char *found = "";
 
+	if (r->at[0] == '#' || r->at[0] == '/')
+		found = "; JSON has no comments";
+	else if (r->at[0] == '\0')
+		found = " before the end of the file";
 	return tree_refuse(r->tree, r->line, "invalid JSON: expected %s%s", expected, found);
 }
 
@@ -122,10 +124,21 @@ static struct node *read_items(struct reader *r, struct node *n)
 	return map ? tree_close_map(r->tree, n) : n;
 }
 
+static enum node_kind kind_starting_with(char first)
+{
+	switch (first) {
+	case '{':
+		return NODE_MAP;
+	case '[':
+		return NODE_LIST;
+	default:
+		return NODE_TEXT;
+	}
+}
+
 static struct node *read_node(struct reader *r)
 {
-	char first = peek(r);
-	enum node_kind kind = first == '{' ? NODE_MAP : first == '[' ? NODE_LIST : NODE_TEXT;
+	enum node_kind kind = kind_starting_with(peek(r));
 	struct node *n = tree_node(r->tree, kind, r->line, r->depth);
 
 	if (!n)

@@ -146,23 +146,39 @@ static struct node *apply_tag(struct reader *r, struct node *n, const char *tag)
 			   type ? "!!" : "", type ? type : tag);
 }
 
+/* The properties that libyaml keeps in a different member for each kind of node. */
+struct node_start {
+	enum node_kind kind;
+	const yaml_char_t *tag;
+	const yaml_char_t *anchor;
+};
+
+static struct node_start node_start_of(const yaml_event_t *event)
+{
+	switch (event->type) {
+	case YAML_SCALAR_EVENT:
+		return (struct node_start){ NODE_TEXT, event->data.scalar.tag, event->data.scalar.anchor };
+	case YAML_MAPPING_START_EVENT:
+		return (struct node_start){ NODE_MAP, event->data.mapping_start.tag, event->data.mapping_start.anchor };
+	default:
+		return (struct node_start){ NODE_LIST, event->data.sequence_start.tag,
+					    event->data.sequence_start.anchor };
+	}
+}
+
 static struct node *read_value(struct reader *r, const yaml_event_t *event)
 {
-	int scalar = event->type == YAML_SCALAR_EVENT, map = event->type == YAML_MAPPING_START_EVENT;
-	const yaml_char_t *tag = scalar ? event->data.scalar.tag :
-				 map    ? event->data.mapping_start.tag :
-					  event->data.sequence_start.tag;
-	enum node_kind kind = scalar ? NODE_TEXT : map ? NODE_MAP : NODE_LIST;
-	struct node *n = tree_node(r->tree, kind, event->start_mark.line + 1, r->depth);
+	const struct node_start start = node_start_of(event);
+	struct node *n = tree_node(r->tree, start.kind, event->start_mark.line + 1, r->depth);
 
-	if (!n || (tag && !apply_tag(r, n, (const char *)tag)))
+	if (!n || (start.tag && !apply_tag(r, n, (const char *)start.tag)))
 		return NULL;
-	if (scalar) {
+	if (start.kind == NODE_TEXT) {
 		n->quoted |= event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE;
 		return tree_scalar(r->tree, n, (const char *)event->data.scalar.value, event->data.scalar.length);
 	}
 	r->depth++;
-	n = read_items(r, n, map ? YAML_MAPPING_END_EVENT : YAML_SEQUENCE_END_EVENT);
+	n = read_items(r, n, start.kind == NODE_MAP ? YAML_MAPPING_END_EVENT : YAML_SEQUENCE_END_EVENT);
 	r->depth--;
 	return n;
 }
@@ -212,9 +228,7 @@ static struct node *read_node(struct reader *r, const yaml_event_t *event)
 
 	if (event->type == YAML_ALIAS_EVENT)
 		return read_alias(r, event);
-	anchor = event->type == YAML_SCALAR_EVENT        ? event->data.scalar.anchor :
-		 event->type == YAML_MAPPING_START_EVENT ? event->data.mapping_start.anchor :
-							   event->data.sequence_start.anchor;
+	anchor = node_start_of(event).anchor;
 	return anchor ? read_anchored(r, event, (const char *)anchor) : read_value(r, event);
 }
 

@@ -12,16 +12,16 @@
 
 #define SHOWN_MAX 40 /* A longer value would hide the rest of an error message. */
 
+static const char *const kind_names[] = { [NODE_LIST] = "a list", [NODE_MAP] = "a mapping", [NODE_NULL] = "null" };
+
 static json_t *refuse(const struct workflow *w, const struct node *at, const char *expected)
 {
-	if (at->kind == NODE_TEXT && strlen(at->text) < SHOWN_MAX)
+	if (at->kind != NODE_TEXT)
+		(void)workflow_wrong(w, at, "expected %s, not %s", expected, kind_names[at->kind]);
+	else if (strlen(at->text) < SHOWN_MAX)
 		(void)workflow_wrong(w, at, "expected %s, not \"%s\"", expected, at->text);
 	else
-		(void)workflow_wrong(w, at, "expected %s%s", expected,
-				     at->kind == NODE_LIST ? ", not a list" :
-				     at->kind == NODE_MAP  ? ", not a mapping" :
-				     at->kind == NODE_NULL ? ", not null" :
-							     "");
+		(void)workflow_wrong(w, at, "expected %s", expected);
 	return NULL;
 }
 
@@ -272,9 +272,7 @@ static json_t *text_of_option(struct workflow *w, const struct workflow_key *key
 	if (n->kind == NODE_TEXT)
 		return string_of(w, n, key->type == KEY_SCRIPT ? TEXT_SCRIPT : TEXT_VALUE);
 	(void)workflow_wrong(w, n, "%s: expected %s, not %s", key->name, key->option->option.value,
-			     n->kind == NODE_MAP  ? "a mapping" :
-			     n->kind == NODE_LIST ? "a list" :
-						    "null");
+			     kind_names[n->kind]);
 	return NULL;
 }
 
@@ -471,7 +469,11 @@ static json_t *condition_of(const struct workflow *w, const struct node *value)
 
 static json_t *parse_match(const char *text)
 {
-	return strcmp(text, "time") == 0 ? json_true() : strcmp(text, "day") == 0 ? json_false() : NULL;
+	if (strcmp(text, "time") == 0)
+		return json_true();
+	if (strcmp(text, "day") == 0)
+		return json_false();
+	return NULL;
 }
 
 static json_t *parse_offset(const char *text)
