@@ -2,7 +2,7 @@
 #include "dtssd/tell.h"
 
 #include "common/log.h"
-#include "dtssd/leave.h"
+#include "dtssd/agents/leave.h"
 
 #define CELL_LOOK_MS 1000
 #define CELL_MISSES 3 /* A link that is just being opened is not worth a warning. */

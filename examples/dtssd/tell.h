@@ -2,7 +2,7 @@
 #ifndef DTSSD_TELL_H
 #define DTSSD_TELL_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* How things stood with the node when its log was told last. */
 struct told {

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 #include "common/log.h"
-#include "dtssd/api/listing.h"
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/listing.h"
+#include "dtssd/lists/merged.h"
 
 #define LOG_NAME(name, value, text) [value] = (text),
 static const char *const log_names[] = { DTSS_AUDIT_LOGS(LOG_NAME) };

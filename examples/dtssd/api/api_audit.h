@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_AUDIT_H
 #define DTSSD_API_AUDIT_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 extern const struct json_shape api_audit_query, api_audit_page;
 

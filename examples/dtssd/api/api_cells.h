@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_CELLS_H
 #define DTSSD_API_CELLS_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The routes that list and change the cell map. */
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "dtssd/events/feed.h"
 #include "dtssd/events/line.h"
 #include "dtssd/http/relay.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 #define AFTER_NONE UINT64_MAX
 

@@ -2,7 +2,7 @@
 #include "dtssd/api/api_forecast.h"
 
 #include <stdio.h>
-#include "dtssd/api/listing.h"
+#include "dtssd/lists/listing.h"
 
 /* GET /tasks/{id}/eta and POST /what-if. The node does the work; see dtss_planning(7). */
 

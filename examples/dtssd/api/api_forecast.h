@@ -3,7 +3,7 @@
 #define DTSSD_API_FORECAST_H
 
 #include "common/json/json_forecast.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 void api_task_eta(struct exchange *x);
 void api_what_if(struct exchange *x);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <string.h>
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/merged.h"
 #include "dtssd/summary/summary.h"
 
 #define GROUP(member) JSON_MEMBER(struct dtss_group, member), .flags = JSON_THERE

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include <strings.h>
-#include "dtssd/cells/headers.h"
-#include "dtssd/http/listen.h"
-#include "dtssd/leave.h"
+#include "dtssd/http/cell_headers.h"
+#include "dtssd/base/listen.h"
+#include "dtssd/agents/leave.h"
 #include "dtssd/link/links.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 #include "dtssd/tls/stream.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 
 /* A program goes on in frames over the connection that began as this request: see dtss_link(7). */
 #define LINK_PROTOCOL "dtss"

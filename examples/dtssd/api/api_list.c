@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/listing.h"
+#include "dtssd/lists/listing.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/merged.h"
 
 /* Lists of tasks. What is asked for lives as long as the exchange. */
 

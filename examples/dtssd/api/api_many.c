@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/api/listing.h"
+#include "dtssd/lists/listing.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_warning.h"
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/merged.h"
 
 /*
  * A verb on all tasks that filters let through. The node answers in between, so that nobody waits for long; then "next" is to

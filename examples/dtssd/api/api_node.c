@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/events/cell_page.h"
 #include "dtssd/events/merged.h"
-#include "dtssd/leave.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/agents/leave.h"
+#include "dtssd/http/cell_members.h"
 
 static const char *durability_name(uint32_t durability)
 {

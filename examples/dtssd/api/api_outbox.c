@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/api_audit.h"
-#include "dtssd/store/outbox.h"
-#include "dtssd/store/outbox_table.h"
-#include "dtssd/store/sql_outbox.h"
+#include "dtssd/outbox/outbox.h"
+#include "dtssd/outbox/outbox_table.h"
+#include "dtssd/outbox/sql_outbox.h"
 
 struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;

@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_OUTBOX_H
 #define DTSSD_API_OUTBOX_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 extern const struct json_shape api_outbox_page, api_outbox_row;
 

@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_OUTCOME_H
 #define DTSSD_API_OUTCOME_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* Replies with one line of JSON: the environment variables that describe the group's outcome. */
 void api_outcome_reply(struct exchange *x, const char *group);

@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_RETRY_H
 #define DTSSD_API_RETRY_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The routes that replace one task, and the one that shows the arguments which such a request can change. */
 void api_task_retry(struct exchange *x);

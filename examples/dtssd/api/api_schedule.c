@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +8,8 @@
 #include "common/saved.h"
 #include "common/zoneinfo.h"
 #include "dtssd/api/job.h"
-#include "dtssd/api/merged.h"
-#include "dtssd/http/mail.h"
+#include "dtssd/lists/merged.h"
+#include "dtssd/agents/mail.h"
 #include "dtssd/runs/parameters.h"
 
 struct schedules {

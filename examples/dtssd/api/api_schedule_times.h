@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_SCHEDULE_TIMES_H
 #define DTSSD_API_SCHEDULE_TIMES_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* GET /schedules/{name}/times evaluates a schedule's cron expression, so that a client needs no cron parser. */
 void api_schedule_times(struct exchange *x);

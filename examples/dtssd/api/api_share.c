@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/merged.h"
 
 /* Reads the body into settings, which the request points to, and makes the request. */
 static void ask_to_set(struct exchange *x, struct dtss_request *request, void *settings, uint64_t *fields,

@@ -3,7 +3,7 @@
 #define DTSSD_API_SHARE_H
 
 #include "common/json/json_share.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The routes that change queue settings and key overrides, that list keys, and that check a wait. GET /queues
  * is in summary/queues.c. */

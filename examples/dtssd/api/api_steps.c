@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* What attempts of a task have done: its agent asks once, when the first `dtss step` of an attempt asks it. */
 

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/conflict.h"
 #include "dtssd/api/job.h"
-#include "dtssd/api/warnings.h"
+#include "dtssd/http/warnings.h"
 #include "dtssd/relay/tunnel.h"
 #include "dtssd/runs/api_run.h"
 #include "dtssd/runs/parameters.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/recent.h"
+#include "dtssd/agents/recent.h"
 #include "dtssd/relay/proxy.h"
 
 /*

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/past.h"
 #include "dtssd/relay/proxy.h"
-#include "dtssd/api/warnings.h"
+#include "dtssd/http/warnings.h"
 
 /* ---- one task ---- */
 

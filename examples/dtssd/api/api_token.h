@@ -3,7 +3,7 @@
 #define DTSSD_API_TOKEN_H
 
 #include "common/json/json_token.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 void api_token_create(struct exchange *x);
 void api_tokens_list(struct exchange *x);

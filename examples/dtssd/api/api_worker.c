@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include "common/names.h"
-#include "dtssd/http/mail.h"
-#include "dtssd/api/merged.h"
+#include "dtssd/agents/mail.h"
+#include "dtssd/lists/merged.h"
 #include "dtssd/api/pass.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/lease/proxy.h"
 #include "dtssd/relay/tunnel.h"
 

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/server.h"
-#include "dtssd/api/recent.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/server.h"
+#include "dtssd/agents/recent.h"
+#include "dtssd/http/cell_members.h"
 
 #define NOBODY_FOLLOWS "no client is following this output"
 

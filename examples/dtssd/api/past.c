@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /*
  *	loop ── past_explain() ──► thread: replays, explains ── eventfd ──► loop: past_answer() ──► reply

@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_SESSION_H
 #define DTSSD_API_SESSION_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 extern const struct json_shape api_sign_in_request, api_session, api_session_code;
 

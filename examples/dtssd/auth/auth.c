@@ -7,8 +7,8 @@
 #include "common/log.h"
 #include "common/options.h"
 #include "common/token_secret.h"
-#include "dtssd/http/listen.h"
-#include "dtssd/server.h"
+#include "dtssd/base/listen.h"
+#include "dtssd/http/server.h"
 
 /* The stored tokens as dtssd sees them, and the conditions under which it may serve the store. */
 

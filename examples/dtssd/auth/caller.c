@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/token_secret.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 static const char *copy_text(char **at, const char *text)
 {

@@ -8,10 +8,10 @@
 #include "common/token_secret.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/auth/session.h"
-#include "dtssd/link/file_owner.h"
-#include "dtssd/server.h"
+#include "dtssd/base/file_owner.h"
+#include "dtssd/http/server.h"
 
 /* Finds the caller of a new request or link. The order of precedence is token, cookie, certificate and Unix user. */
 #define REASON_CAP 256

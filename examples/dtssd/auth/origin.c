@@ -6,8 +6,8 @@
 #include <strings.h>
 #include <sys/socket.h>
 #include "dtssd/cluster/cluster.h"
-#include "dtssd/server.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/server.h"
+#include "dtssd/http/tls.h"
 
 static int equals(const char *text, const char *expected)
 {

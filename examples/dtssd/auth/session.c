@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtssd/auth/auth.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #define NAME_PREFIX "dtss_session_"
 #define NAME_CAP (sizeof NAME_PREFIX + (size_t)2 * DTSS_IDENTITY_LEN)

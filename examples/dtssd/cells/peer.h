@@ -2,7 +2,7 @@
 #ifndef DTSSD_CELLS_PEER_H
 #define DTSSD_CELLS_PEER_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* Another cell opens a link with the cell secret as its bearer token. No other route accepts that secret. */
 

@@ -6,8 +6,8 @@
 #include "dtssd/cluster/pause.h"
 #include "dtssd/files/files.h"
 #include "dtssd/raft/raft.h"
-#include "dtssd/server.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/server.h"
+#include "dtssd/http/tls.h"
 
 #define SHORTAGE_CAP (PROBLEM_SENTENCE_MAX + 64)
 

@@ -8,16 +8,16 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/text.h"
-#include "dtssd/api/recent.h"
+#include "dtssd/agents/recent.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/token_check.h"
 #include "dtssd/config/settings.h"
-#include "dtssd/http/mail.h"
-#include "dtssd/leave.h"
+#include "dtssd/agents/mail.h"
+#include "dtssd/agents/leave.h"
 #include "dtssd/link/links.h"
 #include "dtssd/raft/raft.h"
-#include "dtssd/server.h"
-#include "dtssd/store/site.h"
+#include "dtssd/http/server.h"
+#include "dtssd/config/site.h"
 
 #define TWIN_FRESH_MS 2000   /* a running member registers every second */
 #define TWIN_SIGNS 6         /* the entry of a predecessor that has just exited is fresh in fewer readings */

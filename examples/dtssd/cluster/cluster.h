@@ -3,9 +3,9 @@
 #define DTSSD_CLUSTER_H
 
 #include <dtss.h>
-#include "dtssd/cluster/advertise.h"
-#include "dtssd/cluster/clock_watch.h"
-#include "dtssd/cluster/store_watch.h"
+#include "dtssd/member/advertise.h"
+#include "dtssd/member/clock_watch.h"
+#include "dtssd/member/store_watch.h"
 
 struct exchange;
 struct raft_port;

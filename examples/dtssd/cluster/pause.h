@@ -2,7 +2,7 @@
 #ifndef DTSSD_CLUSTER_PAUSE_H
 #define DTSSD_CLUSTER_PAUSE_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #define PAUSE_OPERATOR_TEXT                                                                                            \
 	"the scheduler is paused (dtssd --paused): it starts no tasks, runs no schedules and removes nothing; run dtss cluster resume"

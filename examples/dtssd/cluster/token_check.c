@@ -10,7 +10,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 #include "common/limits.h"
-#include "dtssd/cluster/advertise.h"
+#include "dtssd/member/advertise.h"
 
 #define SCHEME "http://"
 #define ACCEPTED "HTTP/1.1 200"

@@ -12,8 +12,8 @@
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "common/conf_line.h"
-#include "dtssd/cluster/advertise.h"
-#include "dtssd/http/listen.h"
+#include "dtssd/member/advertise.h"
+#include "dtssd/base/listen.h"
 #include "dtssd/config/retention.h"
 
 #define LENGTH(array) (sizeof(array) / sizeof((array)[0]))

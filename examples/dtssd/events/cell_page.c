@@ -7,7 +7,7 @@
 #include "dtssd/events/cursor.h"
 #include "dtssd/events/line.h"
 #include "dtssd/events/merged.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 #define CURSOR_LATEST "latest"
 #define STORE_DIGITS 8

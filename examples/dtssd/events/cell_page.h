@@ -3,7 +3,7 @@
 #define DTSSD_EVENTS_CELL_PAGE_H
 
 #include "dtssd/events/filter.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 struct event_query {
 	uint64_t after;

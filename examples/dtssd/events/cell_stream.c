@@ -8,7 +8,7 @@
 #include "dtssd/events/merged.h"
 #include "dtssd/events/message.h"
 #include "dtssd/events/stream.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 #include "dtssd/relay/tunnel.h"
 
 /*

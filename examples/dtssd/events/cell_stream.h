@@ -2,7 +2,7 @@
 #ifndef DTSSD_EVENTS_CELL_STREAM_H
 #define DTSSD_EVENTS_CELL_STREAM_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* Replies with one stream of the events of several cells. last_id is NULL, or passes cursor_is_stream_id(). */
 void cell_stream_open(struct exchange *x, const char *last_id);

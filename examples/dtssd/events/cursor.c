@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 /* Reads one "CELL:POSITION". Returns the character after it, or NULL if it is malformed. */
 static const char *read_entry(const char *at, uint32_t *ret_cell, char ret[CURSOR_POSITION_MAX])

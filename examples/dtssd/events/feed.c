@@ -5,7 +5,7 @@
 #include "dtssd/events/pages.h"
 #include "dtssd/events/stream.h"
 #include "dtssd/http/relay.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 /*
  * Serves all event streams. Each stream has a position in the event log and advances at its own pace, so live events and

@@ -4,7 +4,7 @@
 
 #include "dtssd/events/filter.h"
 #include "dtssd/events/id.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* Replies with a stream of the events after a position. The filter's strings must live as long as the connection. */
 void feed_open(struct exchange *x, const struct event_filter *filter, int coalesce, const struct event_id *after);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/events/line.h"
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The JSON of an event. A member that does not apply is left out. */
 struct line {

@@ -5,7 +5,7 @@
 #include <string.h>
 #include "common/limits.h"
 #include "common/token_secret.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 #define NUMBER_MIN (UINT64_C(1) << 48) /* A cell's own numbers are lower. */
 #define START_RANGE (UINT64_C(1) << 52)

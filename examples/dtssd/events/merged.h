@@ -3,7 +3,7 @@
 #define DTSSD_EVENTS_MERGED_H
 
 #include "common/text.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /*
  * Gives the events of all cells one sequence of numbers, for clients that remember a single number. The sequence exists only

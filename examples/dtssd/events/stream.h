@@ -4,7 +4,7 @@
 
 #include "dtssd/events/filter.h"
 #include "dtssd/events/id.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 enum stream_change { CHANGE_TASKS, CHANGE_WORKERS, CHANGE_OTHER, CHANGES };
 enum stream_gap { GAP_EVICTED, GAP_REPLACED };

@@ -2,7 +2,7 @@
 #ifndef DTSSD_FILES_API_FILES_H
 #define DTSSD_FILES_API_FILES_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 extern const struct json_shape api_files_query, api_files_usage, api_files_id, api_files_gc_query, api_files_cleaned;
 extern const struct json_shape api_artifacts_query, api_artifact_list, api_task_files_query, api_worker_files_query;

@@ -5,7 +5,7 @@
 #include "dtssd/files/cells.h"
 #include "dtssd/files/ownership.h"
 #include "dtssd/files/sweep.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The scheduler's side of uploads and artifacts; see dtss_files(7). */
 #define FILES_BYTES_DEFAULT (UINT64_C(100) << 30)

@@ -4,7 +4,7 @@
 
 #include "common/store_address.h"
 #include "dtssd/files/pool.h"
-#include "dtssd/store/site.h"
+#include "dtssd/config/site.h"
 
 /*
  * Decides whether this store owns the subdirectory of its identity. A copy has the same identity and may have the same bytes,

@@ -2,7 +2,7 @@
 /* The only file of this directory in a build without gRPC. */
 #include "common/log.h"
 #include "dtssd/grpc/grpc.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 int grpc_adopt(struct server *s, struct connection *c)
 {

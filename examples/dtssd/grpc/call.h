@@ -3,8 +3,8 @@
 #define DTSSD_GRPC_CALL_H
 
 #include <protobuf-c/protobuf-c.h>
-#include "dtssd/grpc/status.h"
-#include "dtssd/server.h"
+#include "dtssd/http/grpc_status.h"
+#include "dtssd/http/server.h"
 
 /*
  * What a gRPC method sees of the transport. The method runs the handlers of HTTP routes, one after another and with the

@@ -4,7 +4,7 @@
 
 #include <nghttp2/nghttp2.h>
 #include "dtssd/grpc/call.h"
-#include "dtssd/ring.h"
+#include "dtssd/base/ring.h"
 
 /*
  * The private side of the transport. A session is an HTTP/2 connection, and each of its streams is one call.

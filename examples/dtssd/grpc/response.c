@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/utf8.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/grpc/h2.h"
 

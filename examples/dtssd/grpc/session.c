@@ -9,9 +9,9 @@
 #include "common/log.h"
 #include "dtssd/metrics/metrics.h"
 #include "dtssd/grpc/h2.h"
-#include "dtssd/http/listen.h"
+#include "dtssd/base/listen.h"
 #include "dtssd/tls/stream.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 
 #define IO_BYTES 65536  /* of one read or write */
 #define KEPT_BYTES 2048 /* An empty output buffer of up to this size is reused. */

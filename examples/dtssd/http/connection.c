@@ -11,7 +11,7 @@
 #include "common/limits.h"
 #include "common/log.h"
 #include "dtssd/tls/stream.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 
 #define CLOSE_WAIT 8 /* TCP_CLOSE_WAIT, which <linux/tcp.h> leaves out: the peer has said its last */
 

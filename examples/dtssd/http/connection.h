@@ -6,8 +6,8 @@
 #include <stdint.h>
 #include <microhttpd.h>
 #include <dtss.h>
-#include "dtssd/auth/users.h"
-#include "dtssd/ring.h"
+#include "dtssd/base/users.h"
+#include "dtssd/base/ring.h"
 
 /*
  * How long each connection has been at what it does. libmicrohttpd reads and writes, and knows one deadline: for a client

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/api/warnings.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/warnings.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/http/relay.h"
 
 unsigned reply_status_of(int code)

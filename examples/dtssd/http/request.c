@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <strings.h>
 #include "dtssd/http/relay.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The headers and the query of a request, whether it came over HTTP/1 or from a gRPC call. */
 

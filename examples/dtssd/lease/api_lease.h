@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_LEASE_H
 #define DTSSD_API_LEASE_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The handlers of /leases, and what they take and give. */
 void api_leases_take(struct exchange *x);

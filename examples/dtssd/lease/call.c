@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/lease/api_lease.h"
 
 /* ---- responses ---- */

@@ -3,7 +3,7 @@
 #define DTSSD_LEASE_PROXY_H
 
 #include <dtss/classify.h>
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /*
  * A proxy is the worker that the engine sees for one worker name of the lease API. It sends ordinary heartbeats.

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/unix_path.h"
-#include "dtssd/link/file_owner.h"
+#include "dtssd/base/file_owner.h"
 
 #define FILE_SOCKET_BACKLOG 4096
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 #include <strings.h>
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 #define DIGITS ((size_t)2 * DTSS_IDENTITY_LEN)
 

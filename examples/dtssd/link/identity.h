@@ -2,7 +2,7 @@
 #ifndef DTSSD_IDENTITY_H
 #define DTSSD_IDENTITY_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The header Dtss-Store, with which an HTTP client learns the store's identity and makes a request conditional on it. */
 

@@ -14,7 +14,7 @@
 #include "common/descriptors.h"
 #include "common/log.h"
 #include "common/unix_path.h"
-#include "dtssd/link/file_owner.h"
+#include "dtssd/base/file_owner.h"
 
 #define OTHERS_MS 20 /* between two looks at whoever has the file */
 

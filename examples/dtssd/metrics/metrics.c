@@ -8,8 +8,8 @@
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/files/files.h"
-#include "dtssd/server.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/server.h"
+#include "dtssd/http/tls.h"
 
 /*
  * GET /metrics, in the text format 0.0.4 of Prometheus. Everything is counted when it happens, so that a look costs the

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <dtss.h>
 #include "common/store_address.h"
-#include "dtssd/grpc/status.h"
+#include "dtssd/http/grpc_status.h"
 
 struct route;
 

@@ -19,7 +19,7 @@
 #include "common/log.h"
 #include "common/store_address.h"
 #include "dtssd/config/settings.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 
 #define LISTEN_MS 3000 /* A member pauses for at most 2 s between two attempts to connect. */
 #define DRAIN_MS 500   /* for the requests that are open at the end */

@@ -6,7 +6,7 @@
 #include <string.h>
 #include "common/log.h"
 #include "dtssd/api/api_audit.h"
-#include "dtssd/cluster/advertise.h"
+#include "dtssd/member/advertise.h"
 #include "dtssd/raft/raft.h"
 
 #define CHANGE_MS 10000 /* for a change to be committed */

@@ -12,7 +12,7 @@
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/tls/layer.h"
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 
 struct peer_connection {
 	struct peer_connection *next;

@@ -2,7 +2,7 @@
 #ifndef DTSSD_RAFT_H
 #define DTSSD_RAFT_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 struct peer_connection;
 struct settings;

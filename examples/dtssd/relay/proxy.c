@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/http/relay.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 #include "dtssd/relay/tunnel.h"
 
 static void proxy_step(struct exchange *x);

@@ -2,7 +2,7 @@
 #ifndef DTSSD_RELAY_PROXY_H
 #define DTSSD_RELAY_PROXY_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* Has the cell respond to the exchange. host.c lists the possible routes. */
 void proxy_cell(struct exchange *x, uint32_t cell);

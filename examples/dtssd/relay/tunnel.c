@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtssd/http/relay.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 
 static struct dtss_request request_of(uint32_t cell, const struct text *frame)
 {

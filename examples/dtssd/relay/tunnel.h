@@ -3,7 +3,7 @@
 #define DTSSD_RELAY_TUNNEL_H
 
 #include "dtssd/relay/frame.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /*
  * Runs an exchange's route in a given cell, with the caller's rights, and reads the response:

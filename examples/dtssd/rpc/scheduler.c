@@ -8,7 +8,7 @@
 #include "dtssd/api/api_retry.h"
 #include "dtssd/lease/api_lease.h"
 #include "dtssd/rpc/cell_map.h"
-#include "dtssd/relay/members.h"
+#include "dtssd/http/cell_members.h"
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"

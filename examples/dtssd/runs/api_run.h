@@ -2,7 +2,7 @@
 #ifndef DTSSD_API_RUN_H
 #define DTSSD_API_RUN_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The routes for workflow runs, and what other routes share with them. */
 

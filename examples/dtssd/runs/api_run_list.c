@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/json/json_warning.h"
-#include "dtssd/api/listing.h"
+#include "dtssd/lists/listing.h"
 #include "dtssd/runs/parameters.h"
 #include "dtssd/summary/scan.h"
 

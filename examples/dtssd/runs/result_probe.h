@@ -2,7 +2,7 @@
 #ifndef DTSSD_RESULT_PROBE_H
 #define DTSSD_RESULT_PROBE_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* A search for any result among the indices of an array. The exchange's state must begin with it. */
 struct result_probe {

@@ -3,8 +3,8 @@
 #include <string.h>
 #include "common/json/json_payload.h"
 #include "common/json/json_reason.h"
-#include "dtssd/api/listing.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/lists/listing.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/summary/scan.h"
 
 /* GET /errors. It reads the finished tasks and then the waiting ones, because a time range selects only finished tasks. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "common/json/json_reason.h"
-#include "dtssd/api/listing.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/lists/listing.h"
+#include "dtssd/http/cell_headers.h"
 #include "dtssd/summary/scan.h"
 
 /* GET /failures */

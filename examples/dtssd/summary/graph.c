@@ -3,7 +3,7 @@
 
 #include "common/json/json_reason.h"
 #include "common/json/json_warning.h"
-#include "dtssd/cells/headers.h"
+#include "dtssd/http/cell_headers.h"
 
 /* GET /groups/{name}/graph */
 #define GRAPH_TRIES_MAX ((size_t)4 * SCAN_TASKS_MAX) /* tasks, including those that were retried */

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include "common/json/json_share.h"
-#include "dtssd/api/merged.h"
+#include "dtssd/lists/merged.h"
 
 /* GET /queues */
 

@@ -2,7 +2,7 @@
 #ifndef DTSSD_SUMMARY_H
 #define DTSSD_SUMMARY_H
 
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 /* The routes that condense a lot of data into a small response, for dashboards. Each does a bounded amount of work. */
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "common/units.h"
-#include "dtssd/api/listing.h"
+#include "dtssd/lists/listing.h"
 #include "dtssd/summary/summary.h"
 
 /* GET /api/v2/usage */

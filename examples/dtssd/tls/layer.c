@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "dtssd/tls/tls.h"
+#include "dtssd/http/tls.h"
 #ifdef WITH_GNUTLS
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>

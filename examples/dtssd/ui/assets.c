@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/cluster/cluster.h"
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 
 #define PREFIX "/ui/"
 

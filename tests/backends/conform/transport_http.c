@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include "backends/conform/transport.h"
 #include "dtss-agent/net/long_poll.h"
-#include "dtssd/http/listen.h"
-#include "dtssd/http/mail.h"
+#include "dtssd/base/listen.h"
+#include "dtssd/agents/mail.h"
 
 /* The programs' transport: the daemon's end behind a real HTTP server, the agent's end with a real client. */
 

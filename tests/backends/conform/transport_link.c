@@ -7,7 +7,7 @@
 #include <unistd.h>
 #include "backends/conform/transport.h"
 #include "dtss-agent/net/uplink.h"
-#include "dtssd/http/listen.h"
+#include "dtssd/base/listen.h"
 #include "link/stream.h"
 
 /* The agent's end of a link. The real other end is a node, which is no transport, so a bare socket stands in for it. */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <signal.h>
-#include "dtssd/incidents.h"
+#include "dtssd/http/incidents.h"
 #include "support/fixture/cli.h"
 
 Suite *suite_story_incidents(void);

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "dtssd/cluster/advertise.h"
+#include "dtssd/member/advertise.h"
 
 Suite *suite_unit_advertise(void);
 

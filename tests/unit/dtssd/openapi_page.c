@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 #include "support/page.h"
 
 Suite *suite_unit_openapi_page(void);

@@ -4,7 +4,7 @@
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/http/mail.h"
+#include "dtssd/agents/mail.h"
 
 #define ROUND_NS UINT64_C(100000000)
 #define ROUNDS_STOP 100 /* 10 s: longer than any request waits, but one that follows a log */

@@ -3,7 +3,7 @@
 #define TESTS_FUZZ_SUPPORT_HTTP_H
 
 #include <jansson.h>
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 #include "faults/fuzz/support/fuzz.h"
 
 /*

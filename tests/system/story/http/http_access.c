@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "dtssd/server.h"
+#include "dtssd/http/server.h"
 #include "support/fixture/http.h"
 #include "support/tls.h"
 #include "support/tokens.h"

@@ -1,0 +1,437 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/outbox/outbox.h"
+
+#include <limits.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "common/limits.h"
+#include "common/log.h"
+#include "common/text.h"
+#include "dtssd/outbox/outbox_list.h"
+#include "dtssd/outbox/outbox_table.h"
+
+#define OUTBOX_MS 50 /* between two looks at the tables */
+#define JULIAN_1970 2440587.5
+#define DELAY_TOLERANCE_S 60
+#define OUTBOX_START_NS UINT64_C(300000000) /* A start spends so long on waiting rows; the thread does the rest. */
+
+/* One application's file. */
+struct outbox {
+	struct outbox *next;
+	struct outbox_table table;
+	char stalled[PROBLEM_SENTENCE_MAX]; /* why rows are left waiting, or "" */
+	struct outbox_status status;        /* a copy for the main thread */
+	char client[32];                    /* under which the store keeps its receipt */
+	char path[];
+};
+
+struct outboxes {
+	pthread_t thread;
+	int begun; /* there is one */
+	atomic_int stop;
+	struct dtss_node *node;
+	const struct dtss_principal *principal; /* during the start; afterwards the link has it */
+	struct dtss_wire *wire;
+	const struct dtss_wire_ops *way; /* how it dials while the store is served */
+	struct dtss_wire_ops ops;
+	pthread_mutex_t lock; /* The main thread holds it to read list and status; the outbox thread, to change them. */
+	struct outbox *list;
+	struct outbox_batch batch;
+	struct outbox_ledger ledger;
+	struct stat listed; /* the list's file when it was read */
+	int unreadable;     /* The last attempt to read the list failed. */
+	atomic_int removed; /* An outbox was removed after the list was read. */
+	char file[PATH_LEN_MAX];
+	char paths[PATH_LEN_MAX + 16]; /* FILE.outboxes: a path a line */
+};
+
+/* ---- one file ---- */
+
+static int refused_for_good(int result)
+{
+	return result == DTSS_E_INVALID || result == DTSS_E_TOO_BIG || result == DTSS_E_CONFLICT ||
+	       result == DTSS_E_NOT_FOUND || result == DTSS_E_DENIED;
+}
+
+/* Waits for the response no longer than the scheduler keeps running. */
+static int ask(struct outboxes *o, struct dtss_request *request, struct dtss_answer *ret_answer)
+{
+	int rc;
+
+	*ret_answer = (struct dtss_answer){ .size = sizeof *ret_answer };
+	request->principal = o->principal;
+	rc = dtss_node_request(o->node, dtss_now(), request);
+	while (rc == 0 && dtss_node_answer(o->node, ret_answer) != 1) {
+		if (atomic_load(&o->stop))
+			return DTSS_E_AGAIN;
+		(void)dtss_node_run(o->node, OUTBOX_MS); /* A node that fails says so in the answer. */
+	}
+	return rc == 0 ? ret_answer->result : rc;
+}
+
+/* Submits the first rows of the batch. */
+static int submit(struct outboxes *o, const struct outbox *box, size_t count, struct dtss_answer *ret_answer)
+{
+	struct dtss_once receipt = { sizeof receipt, .key = o->batch.rows[0].key, .client = box->client,
+				     .part = UINT64_MAX };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .once = &receipt };
+
+	request.u.submit.specs = o->batch.specs;
+	request.u.submit.count = count;
+	return ask(o, &request, ret_answer);
+}
+
+/*
+ * A relative delay gives each row another not_before, although the rows describe the same task. If the task that has the first
+ * row's key was delayed by as much as that row, the row takes over its time. Only rows of read-only outboxes have an age.
+ */
+static int submit_with_known_delay(struct outboxes *o, const struct outbox *box, struct dtss_answer *answer)
+{
+	struct dtss_request get = { .size = sizeof get, .type = DTSS_REQUEST_GET, .u.task = answer->u.submit.conflict };
+	struct dtss_task_spec *spec = &o->batch.specs[0];
+	double delay_s = (double)spec->not_before_ns / 1e9 - (o->batch.names[0].created - JULIAN_1970) * 86400;
+	int rc = ask(o, &get, answer);
+
+	if (rc != 0 && rc != DTSS_E_NOT_FOUND)
+		return DTSS_E_AGAIN;
+	if (rc == 0 && answer->u.task->spec->not_before_ns != 0) {
+		int64_t known_ns = answer->u.task->spec->not_before_ns;
+		double off_s = ((double)known_ns - (double)answer->u.task->created_ns) / 1e9 - delay_s;
+
+		if (-DELAY_TOLERANCE_S <= off_s && off_s <= DELAY_TOLERANCE_S)
+			spec->not_before_ns = known_ns;
+	}
+	return submit(o, box, 1, answer);
+}
+
+static void stall(struct outbox *box, const struct outbox_batch *batch)
+{
+	const char *queue = batch->specs[0].queue ? batch->specs[0].queue : "default";
+	struct problem p;
+
+	problem_set(&p, DTSS_E_FULL, "the outbox rows for queue \"%s\" are waiting because a limit was reached (%s)",
+		    queue, batch->problem.sentence);
+	snprintf(box->stalled, sizeof box->stalled, "%s", p.sentence);
+	if (outbox_stall_add(&box->table.stall, queue))
+		log_line(LOG_WARNING, "outbox %s: %s", box->path, box->stalled);
+}
+
+/* A submit is all or nothing, so a refused batch is halved until it fits or its first row is to blame. */
+static int take_batch(struct outboxes *o, struct outbox *box)
+{
+	struct dtss_answer answer;
+	const struct dtss_problem *why = &answer.problem;
+	size_t count = o->batch.count;
+	int rc = outbox_table_prepare(&box->table, &o->batch);
+
+	if (rc != 0)
+		return rc;
+	do
+		rc = submit(o, box, count, &answer);
+	while ((refused_for_good(rc) || rc == DTSS_E_FULL) && (count /= 2) > 0);
+	if (rc == DTSS_E_CONFLICT && box->table.read_only && o->batch.specs[0].not_before_ns != 0)
+		rc = submit_with_known_delay(o, box, &answer);
+	if (rc == 0) {
+		outbox_log_warnings(o->node, &answer);
+		o->batch.last &= answer.u.submit.count >= o->batch.count;
+		return outbox_table_accept(&box->table, &o->batch, answer.u.submit.ids, answer.u.submit.count);
+	}
+	o->batch.last = 0;
+	if (rc == DTSS_E_CONFLICT)
+		problem_set(&o->batch.problem, rc,
+			    "key: \"%s\" already belongs to task %llu, which is a different task",
+			    o->batch.specs[0].key, (unsigned long long)answer.u.submit.conflict.v);
+	else if (why->field && why->field[0])
+		problem_set(&o->batch.problem, rc, "%s: %s%s", rc == DTSS_E_DENIED ? "permission denied" : why->field,
+			    rc == DTSS_E_DENIED ? "" : "expected ", why->expected);
+	else
+		problem_set(&o->batch.problem, rc, "%s", dtss_strerror(rc));
+	if (rc != DTSS_E_FULL)
+		return rc;
+	stall(box, &o->batch);
+	return 0;
+}
+
+/* Processes one batch of an open file. Returns 1 if more rows may be ready. */
+static int advance(struct outboxes *o, struct outbox *box)
+{
+	struct outbox_table *table = &box->table;
+	int rc = outbox_table_read(table, &o->batch);
+
+	if (atomic_load(&o->removed)) /* The rows may have been committed after this outbox was removed. */
+		return 1;
+	if (rc == 0 && o->batch.count > 0)
+		rc = take_batch(o, box);
+	if (refused_for_good(rc))
+		rc = outbox_table_reject(table, &o->batch);
+	if (rc != 0)
+		return 0;
+	outbox_file_recovered(&table->file);
+	if (!o->batch.last)
+		return 1;
+	if (table->stall.count == 0)
+		box->stalled[0] = '\0';
+	if (outbox_stall_due(&table->stall)) {
+		outbox_table_rewind(table);
+		return 1;
+	}
+	outbox_file_idle(&table->file);
+	return 0;
+}
+
+static void publish(struct outboxes *o, struct outbox *box)
+{
+	const char *error = box->table.file.error;
+
+	pthread_mutex_lock(&o->lock);
+	box->status.processed = box->table.processed;
+	snprintf(box->status.problem, sizeof box->status.problem, "%s", error[0] ? error : box->stalled);
+	pthread_mutex_unlock(&o->lock);
+}
+
+/* Returns 1 if more rows may be ready. */
+static int look(struct outboxes *o, struct outbox *box)
+{
+	int more;
+
+	if (!outbox_file_changed(&box->table.file) && !outbox_stall_due(&box->table.stall))
+		return 0;
+	more = outbox_file_open(&box->table.file) == 0 && advance(o, box);
+	outbox_batch_clear(&o->batch);
+	outbox_file_close(&box->table.file);
+	publish(o, box);
+	return more;
+}
+
+/* ---- all of them ---- */
+
+static struct outbox *find(const struct outboxes *o, const char *path)
+{
+	struct outbox *box = o->list;
+
+	while (box && strcmp(box->path, path) != 0)
+		box = box->next;
+	return box;
+}
+
+static void remember(struct outboxes *o, const char *path)
+{
+	struct outbox *box = find(o, path) ? NULL : calloc(1, sizeof *box + strlen(path) + 1);
+
+	if (!box)
+		return;
+	strcpy(box->path, path);
+	box->table.file.path = box->path;
+	box->table.ledger = &o->ledger;
+	snprintf(box->client, sizeof box->client, "outbox-%016llx",
+		 (unsigned long long)text_hash(TEXT_HASH, path, strlen(path)));
+	box->next = o->list;
+	o->list = box;
+	log_line(LOG_INFO, "watching the outbox in %s", path);
+}
+
+static void forget_unlisted(struct outboxes *o, const struct outbox_list *list)
+{
+	for (struct outbox **link = &o->list, *box; (box = *link);) {
+		if (outbox_list_find(list, box->path) < list->count) {
+			link = &box->next;
+			continue;
+		}
+		log_line(LOG_INFO, "no longer watching the outbox in %s", box->path);
+		*link = box->next;
+		free(box);
+	}
+}
+
+static void read_list(struct outboxes *o)
+{
+	int removed = atomic_exchange(&o->removed, 0), rc;
+	struct outbox_list list;
+	struct problem p;
+	struct stat st;
+
+	if (stat(o->paths, &st) != 0 || (!removed && st.st_size == o->listed.st_size && st.st_ino == o->listed.st_ino))
+		return;
+	rc = outbox_list_read(&list, o->paths, &p);
+	if (rc != 0 && !o->unreadable)
+		log_line(LOG_ERROR, "cannot read the list of outboxes, so their rows are waiting: %s", p.sentence);
+	o->unreadable = rc != 0;
+	pthread_mutex_lock(&o->lock);
+	if (rc == 0) {
+		forget_unlisted(o, &list);
+		o->listed = st;
+	}
+	for (size_t i = 0; i < list.count; i++)
+		remember(o, list.paths[i]);
+	pthread_mutex_unlock(&o->lock);
+	outbox_list_clear(&list);
+}
+
+/* Each file has one batch taken, so that a long backlog holds up no other. Returns 1 when more may wait. */
+static int look_at_all(struct outboxes *o)
+{
+	int more = 0;
+
+	read_list(o);
+	for (struct outbox *box = o->list; box && !atomic_load(&o->stop); box = box->next)
+		more |= look(o, box);
+	return more;
+}
+
+/* Once the scheduler goes, nobody else is to be begun. */
+static int dial(struct dtss_wire *wire, struct dtss_time now)
+{
+	struct outboxes *o = (void *)((char *)(uintptr_t)wire->ops - offsetof(struct outboxes, ops));
+
+	return atomic_load(&o->stop) ? DTSS_E_IO : o->way->dial(wire, now);
+}
+
+static void *run(void *ctx)
+{
+	struct dtss_node_config config = { .size = sizeof config };
+	struct outboxes *o = ctx;
+
+	config.wire = o->wire;
+	if (dtss_node_open(&o->node, &config, dtss_now()) != 0) {
+		if (!atomic_load(&o->stop))
+			log_line(LOG_ERROR, "cannot process outboxes: the store's socket does not respond");
+		return NULL;
+	}
+	while (!atomic_load(&o->stop))
+		if (!look_at_all(o))
+			(void)dtss_node_run(o->node, OUTBOX_MS);
+	dtss_node_close(o->node);
+	return NULL;
+}
+
+/* A thread that looks after them, when there are any. Signals are for the main thread. */
+static int begin(struct outboxes *o)
+{
+	sigset_t all, before;
+	int rc;
+
+	if (o->begun || access(o->paths, F_OK) != 0)
+		return 0;
+	rc = dtss_wire_open(&o->wire, o->file, "", NULL);
+	if (rc != 0)
+		return rc;
+	o->way = o->wire->ops;
+	o->ops = *o->way;
+	o->ops.dial = dial;
+	o->wire->ops = &o->ops;
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &before);
+	o->begun = pthread_create(&o->thread, NULL, run, o) == 0;
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (o->begun)
+		return 0;
+	o->wire->ops->close(o->wire);
+	return DTSS_E_NOMEM;
+}
+
+int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const struct dtss_principal *principal,
+		  const char *file)
+{
+	uint64_t until_ns = dtss_now().mono_ns + OUTBOX_START_NS;
+	struct outboxes *o = calloc(1, sizeof *o);
+
+	if (!o)
+		return DTSS_E_NOMEM;
+	snprintf(o->file, sizeof o->file, "%s", file);
+	snprintf(o->paths, sizeof o->paths, "%s.outboxes", file);
+	snprintf(o->ledger.path, sizeof o->ledger.path, "%s.outboxes.db", file);
+	pthread_mutex_init(&o->lock, NULL);
+	*ret_outboxes = o;
+	o->node = node;
+	o->principal = principal;
+	while (look_at_all(o) && dtss_now().mono_ns < until_ns)
+		;
+	o->node = NULL;
+	o->principal = NULL;
+	return begin(o);
+}
+
+void outboxes_status(struct outboxes *o, const char *path, struct outbox_status *ret_status)
+{
+	const struct outbox *box;
+
+	pthread_mutex_lock(&o->lock);
+	box = find(o, path);
+	*ret_status = box ? box->status : (struct outbox_status){ 0 };
+	pthread_mutex_unlock(&o->lock);
+}
+
+int outboxes_add(struct outboxes *o, const char *path, struct outbox_status *ret_status, struct problem *p)
+{
+	char real[PATH_MAX];
+	struct stat st;
+	int rc;
+
+	if (path[0] != '/' || strpbrk(path, "\r\n"))
+		return problem_set(p, DTSS_E_INVALID, "%s: expected the absolute path of a SQLite file", path);
+	rc = outbox_file_check(realpath(path, real) ? real : path, p);
+	if (rc != 0)
+		return rc;
+	if (!realpath(path, real) || stat(real, &st) != 0 || !S_ISREG(st.st_mode) || strcmp(real, o->file) == 0 ||
+	    strcmp(real, o->ledger.path) == 0)
+		return problem_set(
+			p, DTSS_E_INVALID,
+			"%s: expected the application's SQLite file, not a special file or the scheduler's store",
+			path);
+	rc = outbox_list_add(o->paths, real, p);
+	if (rc != 0)
+		return rc;
+	outboxes_status(o, real, ret_status);
+	rc = begin(o);
+	return rc == 0 ? 0 : problem_set(p, rc, "%s", dtss_strerror(rc));
+}
+
+/* The file itself may be gone, so the path is first tried as it is. */
+int outboxes_remove(struct outboxes *o, const char *path, struct problem *p)
+{
+	char real[PATH_MAX];
+	int rc = outbox_list_remove(o->paths, path, p);
+
+	if (rc == DTSS_E_NOT_FOUND && path[0] == '/' && realpath(path, real))
+		rc = outbox_list_remove(o->paths, real, p);
+	if (rc == 0)
+		atomic_store(&o->removed, 1);
+	return rc;
+}
+
+int outboxes_list(const struct outboxes *o, struct outbox_list *ret_list, struct problem *p)
+{
+	return outbox_list_read(ret_list, o->paths, p);
+}
+
+int outboxes_outcome(const struct outboxes *o, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p)
+{
+	return outbox_ledger_outcome(o->ledger.path, ref, ret_outcome, p);
+}
+
+void outboxes_stop(struct outboxes *o)
+{
+	if (o)
+		atomic_store(&o->stop, 1);
+}
+
+void outboxes_close(struct outboxes *o)
+{
+	if (!o)
+		return;
+	if (o->begun)
+		pthread_join(o->thread, NULL);
+	for (struct outbox *box = o->list, *next; box; box = next) {
+		next = box->next;
+		free(box);
+	}
+	outbox_ledger_close(&o->ledger);
+	pthread_mutex_destroy(&o->lock);
+	free(o);
+}

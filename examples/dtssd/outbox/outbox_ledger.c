@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/outbox/outbox_ledger.h"
+
+#include <sqlite3.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+#include "dtssd/base/file_owner.h"
+
+#define LOCKED_MS 100
+
+/*
+ * The next submit replaces the store's receipt, so every commit must survive a power cut. A restore creates the same tables in
+ * the library's sqlite_outbox.c.
+ */
+static const char schema[] =
+	"PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE;"
+	"CREATE TABLE IF NOT EXISTS outboxes(number INTEGER PRIMARY KEY, path TEXT NOT NULL UNIQUE, "
+	"position INTEGER NOT NULL DEFAULT 0, forgotten_id INTEGER NOT NULL DEFAULT 0, "
+	"forgotten_created REAL NOT NULL DEFAULT 0);"
+	"CREATE TABLE IF NOT EXISTS entries(ref TEXT NOT NULL, id INTEGER NOT NULL, outbox INTEGER NOT NULL, "
+	"created REAL NOT NULL, task_id INTEGER, error TEXT, task TEXT, payload BLOB, UNIQUE(ref, id));"
+	"CREATE INDEX IF NOT EXISTS entries_by_outbox ON entries(outbox, id); COMMIT";
+
+/* Runs and frees a statement from sqlite3_mprintf(). */
+static int run(struct outbox_ledger *ledger, char *sql)
+{
+	int rc = sql && sqlite3_exec(ledger->db, sql, NULL, NULL, NULL) == SQLITE_OK ? 0 : -1;
+
+	sqlite3_free(sql);
+	return rc;
+}
+
+void outbox_ledger_close(struct outbox_ledger *ledger)
+{
+	sqlite3_finalize(ledger->find);
+	sqlite3_finalize(ledger->task);
+	sqlite3_finalize(ledger->add);
+	sqlite3_close(ledger->db);
+	ledger->find = ledger->task = ledger->add = NULL;
+	ledger->db = NULL;
+}
+
+static int ledger_open(struct outbox_ledger *ledger)
+{
+	static const char find[] = "SELECT 1 FROM entries WHERE ref = ? AND id = ?";
+	static const char task[] = "SELECT task_id FROM entries WHERE ref = lower(?)";
+	static const char add[] = "INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?, ?, ?, ?, ?)";
+	int rc;
+
+	if (ledger->add)
+		return 0;
+	outbox_ledger_close(ledger);
+	file_owner_enter();
+	rc = sqlite3_open(ledger->path, &ledger->db);
+	file_owner_leave();
+	if (rc != SQLITE_OK || sqlite3_busy_timeout(ledger->db, LOCKED_MS) != SQLITE_OK ||
+	    sqlite3_exec(ledger->db, schema, NULL, NULL, NULL) != SQLITE_OK ||
+	    sqlite3_prepare_v2(ledger->db, find, -1, &ledger->find, NULL) != SQLITE_OK ||
+	    sqlite3_prepare_v2(ledger->db, task, -1, &ledger->task, NULL) != SQLITE_OK ||
+	    sqlite3_prepare_v2(ledger->db, add, -1, &ledger->add, NULL) != SQLITE_OK)
+		return -1;
+	return 0;
+}
+
+int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct outbox_account *ret_account)
+{
+	static const char sql[] =
+		"SELECT number, position, forgotten_id, forgotten_created FROM outboxes WHERE path = ?";
+	sqlite3_stmt *select;
+	int found;
+
+	if (ledger_open(ledger) != 0 ||
+	    run(ledger, sqlite3_mprintf("INSERT OR IGNORE INTO outboxes(path) VALUES (%Q)", path)) != 0 ||
+	    sqlite3_prepare_v2(ledger->db, sql, -1, &select, NULL) != SQLITE_OK)
+		return -1;
+	sqlite3_bind_text(select, 1, path, -1, SQLITE_STATIC);
+	found = sqlite3_step(select) == SQLITE_ROW;
+	if (found)
+		*ret_account =
+			(struct outbox_account){ sqlite3_column_int64(select, 0), sqlite3_column_int64(select, 1),
+						 sqlite3_column_int64(select, 2), sqlite3_column_double(select, 3) };
+	sqlite3_finalize(select);
+	return found ? 0 : -1;
+}
+
+int outbox_ledger_set_position(struct outbox_ledger *ledger, struct outbox_account *account, int64_t position)
+{
+	if (account->position != position &&
+	    run(ledger, sqlite3_mprintf("UPDATE outboxes SET position = %lld WHERE number = %lld", (long long)position,
+					(long long)account->number)) != 0)
+		return -1;
+	account->position = position;
+	return 0;
+}
+
+int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account *account,
+		      const struct outbox_row_name *row)
+{
+	int rc;
+
+	if (row->id <= account->forgotten_id && row->created <= account->forgotten_created)
+		return 1;
+	sqlite3_bind_text(ledger->find, 1, row->ref, -1, SQLITE_STATIC);
+	sqlite3_bind_int64(ledger->find, 2, row->id);
+	rc = sqlite3_step(ledger->find);
+	sqlite3_reset(ledger->find);
+	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
+}
+
+int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *ret_task)
+{
+	int rc;
+
+	sqlite3_bind_text(ledger->task, 1, ref, -1, SQLITE_STATIC);
+	rc = sqlite3_step(ledger->task);
+	*ret_task = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(ledger->task, 0) : 0;
+	sqlite3_reset(ledger->task);
+	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
+}
+
+/* The caller has bound the outcome. */
+static int add_entry(struct outbox_ledger *ledger, const struct outbox_account *account,
+		     const struct outbox_row_name *row)
+{
+	int rc;
+
+	sqlite3_bind_text(ledger->add, 1, row->ref, -1, SQLITE_STATIC);
+	sqlite3_bind_int64(ledger->add, 2, row->id);
+	sqlite3_bind_int64(ledger->add, 3, account->number);
+	sqlite3_bind_double(ledger->add, 4, row->created);
+	rc = sqlite3_step(ledger->add);
+	sqlite3_reset(ledger->add);
+	sqlite3_clear_bindings(ledger->add);
+	return rc == SQLITE_DONE ? 0 : -1;
+}
+
+/* Safe to delete: keep_from is at most the table's oldest row, so these rows are gone and cannot be submitted again. */
+static int forget(struct outbox_ledger *ledger, int64_t number, int64_t keep_from)
+{
+	return run(ledger,
+		   sqlite3_mprintf(
+			   "UPDATE outboxes SET (forgotten_id, forgotten_created) = (SELECT "
+			   "max(forgotten_id, ifnull(max(id), 0)), max(forgotten_created, ifnull(max(created), 0)) "
+			   "FROM entries WHERE outbox = number AND id < %lld) WHERE number = %lld;"
+			   "DELETE FROM entries WHERE id < %lld AND outbox = %lld",
+			   (long long)keep_from, (long long)number, (long long)keep_from, (long long)number));
+}
+
+int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *account,
+			 const struct outbox_row_name *rows, const dtss_task_id *ids, size_t count, int64_t keep_from)
+{
+	int rc = run(ledger, sqlite3_mprintf("BEGIN IMMEDIATE"));
+
+	for (size_t i = 0; i < count && rc == 0; i++) {
+		sqlite3_bind_int64(ledger->add, 5, (int64_t)ids[i].v);
+		rc = add_entry(ledger, account, &rows[i]);
+	}
+	if (rc == 0 && keep_from > 0)
+		rc = forget(ledger, account->number, keep_from);
+	if (rc == 0)
+		rc = run(ledger, sqlite3_mprintf("COMMIT"));
+	if (keep_from > 0)
+		account->number = 0; /* Its limits may have moved, so it must be loaded again. */
+	return rc;
+}
+
+int outbox_ledger_reject(struct outbox_ledger *ledger, const struct outbox_account *account,
+			 const struct outbox_row_name *row, const char *reason, const struct sqlite3_value *task,
+			 const struct sqlite3_value *payload)
+{
+	sqlite3_bind_text(ledger->add, 6, reason, -1, SQLITE_STATIC);
+	sqlite3_bind_value(ledger->add, 7, task);
+	sqlite3_bind_value(ledger->add, 8, payload);
+	return add_entry(ledger, account, row);
+}
+
+int outbox_ledger_outcome(const char *path, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p)
+{
+	static const char sql[] = "SELECT task_id, ifnull(error, '') FROM entries WHERE ref = lower(?)";
+	sqlite3_stmt *select = NULL;
+	sqlite3 *db;
+	int rc;
+
+	memset(ret_outcome, 0, sizeof *ret_outcome);
+	if (access(path, F_OK) != 0)
+		return 0;
+	if (sqlite3_open_v2(path, &db, SQLITE_OPEN_READWRITE, NULL) == SQLITE_OK &&
+	    sqlite3_busy_timeout(db, LOCKED_MS) == SQLITE_OK &&
+	    sqlite3_prepare_v2(db, sql, -1, &select, NULL) == SQLITE_OK &&
+	    sqlite3_bind_text(select, 1, ref, -1, SQLITE_STATIC) == SQLITE_OK && sqlite3_step(select) == SQLITE_ROW) {
+		ret_outcome->task_id = (uint64_t)sqlite3_column_int64(select, 0);
+		(void)snprintf(ret_outcome->error, sizeof ret_outcome->error, "%s", sqlite3_column_text(select, 1));
+	}
+	rc = sqlite3_errcode(db);
+	/* A ledger that is locked or has no tables is still being created. */
+	if (rc == SQLITE_ROW || rc == SQLITE_DONE || rc == SQLITE_OK || rc == SQLITE_BUSY || rc == SQLITE_ERROR)
+		rc = 0;
+	else
+		rc = problem_set(p, DTSS_E_IO, "%s: %s", path, sqlite3_errmsg(db));
+	sqlite3_finalize(select);
+	sqlite3_close(db);
+	return rc;
+}

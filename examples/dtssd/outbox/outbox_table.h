@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: MIT */
+#ifndef DTSSD_OUTBOX_TABLE_H
+#define DTSSD_OUTBOX_TABLE_H
+
+#include "dtssd/outbox/outbox_file.h"
+#include "dtssd/outbox/outbox_ledger.h"
+#include "dtssd/outbox/outbox_stall.h"
+#include "dtssd/outbox/outbox_task.h"
+
+/*
+ * The table dtss_outbox in the SQLite file of one application. The outcome of a row is written to the row itself in a
+ * write-back outbox, and to the ledger for a read-only outbox, which has no column task_id.
+ */
+#define OUTBOX_WAITS "task_id IS NULL AND error IS NULL"
+#define OUTBOX_CREATE                                                                                                  \
+	"CREATE TABLE IF NOT EXISTS dtss_outbox(id INTEGER PRIMARY KEY AUTOINCREMENT, task TEXT NOT NULL, "            \
+	"payload BLOB, ref BLOB NOT NULL DEFAULT (randomblob(16)), "
+#define OUTBOX_SQL                                                                                                     \
+	OUTBOX_CREATE "task_id INTEGER, error TEXT); "                                                                 \
+		      "CREATE INDEX IF NOT EXISTS dtss_outbox_waits ON dtss_outbox(id) WHERE " OUTBOX_WAITS ";"
+#define OUTBOX_READ_ONLY_SQL OUTBOX_CREATE "created REAL NOT NULL DEFAULT (julianday('now')));"
+#define OUTBOX_REF_SQL "substr(lower(hex(ref)), 1, 32)"
+#define OUTBOX_BATCH_ROWS 1000
+
+struct outbox_table {
+	struct outbox_file file;
+	struct outbox_ledger *ledger;
+	struct outbox_account account;
+	struct outbox_stall stall;
+	int resumed; /* The pass that the last scheduler had begun was taken up. */
+	int read_only;
+	int64_t oldest; /* the lowest ID in the table */
+	int64_t from;   /* After it has skipped a row, the pass continues at this ID. */
+	/* In a read-only outbox, this row and all rows before it have been processed. Its ID is 0 if there is none. */
+	struct outbox_row_name processed;
+};
+
+struct outbox_row {
+	struct outbox_task task;
+	struct sqlite3_value *text, *payload;
+	char key[48];
+};
+
+/* The next rows to submit. Their IDs have no gaps, so that a receipt names them by the first and their count. */
+struct outbox_batch {
+	size_t count;
+	int last;               /* No row follows the batch. */
+	struct problem problem; /* why the first row is rejected */
+	struct dtss_task_spec specs[OUTBOX_BATCH_ROWS];
+	struct outbox_row_name names[OUTBOX_BATCH_ROWS];
+	struct outbox_row rows[OUTBOX_BATCH_ROWS];
+};
+
+/*
+ * Returns 0, also for an empty batch, or DTSS_E_AGAIN if the table cannot be read now. Any other error is the reason why the
+ * batch's only row is not a task. The file must be open.
+ */
+int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch);
+void outbox_batch_clear(struct outbox_batch *batch);
+/* Call this before submitting a batch. It and the next two return 0 or DTSS_E_AGAIN. */
+int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *batch);
+/* These record the outcome of the first rows of the batch. */
+int outbox_table_accept(struct outbox_table *table, const struct outbox_batch *batch, const dtss_task_id *ids,
+			size_t count);
+int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *batch);
+/* Starts a new pass at the oldest waiting row. The outcome of the last submit must have been recorded. */
+void outbox_table_rewind(struct outbox_table *table);
+
+#endif

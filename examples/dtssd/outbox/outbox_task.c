@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/outbox/outbox_task.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <dtss/warning.h>
+#include "common/clock.h"
+#include "common/json/json_container.h"
+#include "common/log.h"
+#include "common/names.h"
+
+#define INPUTS_TAG "dtss:inputs"
+#define ROW_START "{\"$row\":"
+#define REFERENCE_GROWTH 3 /* {"$job":ID} is less than this many times as long as {"$row":N}. */
+
+/* Moves the entries of "after_refs" to the end of "after". */
+static int resolve_refs(struct outbox_task *task, const struct outbox_refs *refs)
+{
+	const json_t *list = json_object_get(task->json, "after_refs");
+	json_t *after = json_object_get(task->json, "after");
+
+	if (!list)
+		return 0;
+	if (!json_is_array(list) || (after && !json_is_array(after)))
+		return problem_field(&task->reader.problem, DTSS_E_INVALID, "after_refs", "an array, like after");
+	if (!after && json_object_set_new(task->json, "after", after = json_array()) != 0)
+		return DTSS_E_NOMEM;
+	task->first_ref = json_array_size(after);
+	for (task->ref_count = 0; task->ref_count < json_array_size(list); task->ref_count++) {
+		const char *ref = json_string_value(json_array_get(list, task->ref_count));
+		uint64_t id = 0;
+		int rc = refs && ref ? refs->find(refs->ctx, ref, &id) : DTSS_E_NOT_FOUND;
+
+		if (rc == DTSS_E_NOT_FOUND)
+			return problem_set(&task->reader.problem, DTSS_E_INVALID,
+					   "after_refs: a row that this one depends on was rejected or does not exist");
+		if (rc != 0)
+			return rc;
+		if (json_array_append_new(after, json_integer((json_int_t)id)) != 0)
+			return DTSS_E_NOMEM;
+	}
+	return json_object_del(task->json, "after_refs");
+}
+
+/* Returns the length of the {"$row":N} that starts the text, and sets *ret_number. Returns 0 if there is none. */
+static size_t row_reference(const char *text, size_t len, size_t *ret_number)
+{
+	size_t at = strlen(ROW_START);
+
+	if (len <= at || memcmp(text, ROW_START, at) != 0)
+		return 0;
+	for (*ret_number = 0; at < len && text[at] >= '0' && text[at] <= '9' && *ret_number <= DTSS_AFTER_MAX; at++)
+		*ret_number = *ret_number * 10 + (size_t)(text[at] - '0');
+	return at < len && text[at] == '}' ? at + 1 : 0;
+}
+
+int outbox_task_link(struct outbox_task *task, struct dtss_task_spec *spec)
+{
+	const char *payload = spec->payload;
+	size_t len = 0;
+	char *linked;
+
+	if (task->ref_count == 0 || !names_include(spec->tags, spec->tag_count, INPUTS_TAG) || spec->payload_len == 0)
+		return 0;
+	linked = json_reader_alloc(&task->reader, spec->payload_len + 1, REFERENCE_GROWTH);
+	if (!linked)
+		return DTSS_E_NOMEM;
+	for (size_t at = 0; at < spec->payload_len;) {
+		size_t number = 0, used = row_reference(payload + at, spec->payload_len - at, &number);
+
+		if (used > 0 && number >= 1 && number <= task->ref_count) {
+			len += (size_t)sprintf(linked + len, "{\"$job\":%llu}",
+					       (unsigned long long)spec->after[task->first_ref + number - 1].task.v);
+			at += used;
+		} else {
+			linked[len++] = payload[at++];
+		}
+	}
+	spec->payload = linked;
+	spec->payload_len = len;
+	return 0;
+}
+
+/* The HTTP API requires a command. A row with a payload needs none, so it has a stand-in while it is checked. */
+int outbox_task_read(struct outbox_task *task, const char *text, size_t len, int has_payload,
+		     const struct outbox_refs *refs, struct dtss_task_spec *ret_spec)
+{
+	int for_program, rc;
+
+	task->json = json_read_text(&task->reader, text, len);
+	if (!task->json)
+		return task->reader.problem.code;
+	if (json_object_get(task->json, "owner"))
+		return problem_field(&task->reader.problem, DTSS_E_INVALID, "owner",
+				     "none, because a row cannot choose its owner");
+	rc = resolve_refs(task, refs);
+	if (rc != 0)
+		return rc;
+	for_program = has_payload && json_is_object(task->json) && !json_task_is_command(task->json);
+	if (for_program && json_object_set_new(task->json, "argv", json_pack("[s]", "-")) != 0)
+		return DTSS_E_NOMEM;
+	rc = json_read_task(&task->reader, task->json, ret_spec);
+	if (rc == 0 && for_program) {
+		ret_spec->argv = NULL;
+		ret_spec->argc = 0;
+	}
+	return rc;
+}
+
+void outbox_task_clear(struct outbox_task *task)
+{
+	json_reader_fini(&task->reader);
+	json_decref(task->json);
+	*task = (struct outbox_task){ .json = NULL };
+}
+
+void outbox_log_warnings(struct dtss_node *node, const struct dtss_answer *answer)
+{
+	static _Atomic uint64_t quiet_until_ns;
+	const struct dtss_warning *w;
+
+	if (answer->result != 0 || dtss_now().mono_ns < quiet_until_ns)
+		return;
+	for (size_t i = 0; (w = dtss_node_answer_warning(node, i)) != NULL && w->index < answer->u.submit.count; i++) {
+		quiet_until_ns = dtss_now().mono_ns + 10 * NS_PER_S;
+		log_about(LOG_WARNING, answer->u.submit.ids[w->index].v, NULL, "task %llu from an outbox: %s",
+			  (unsigned long long)answer->u.submit.ids[w->index].v, w->message);
+	}
+}

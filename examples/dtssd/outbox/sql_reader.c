@@ -1,0 +1,351 @@
+/* SPDX-License-Identifier: MIT */
+#include "dtssd/outbox/sql_reader.h"
+
+#ifdef WITH_POSTGRES
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "common/clock.h"
+#include "common/log.h"
+#include "dtssd/outbox/outbox_stall.h"
+#include "dtssd/outbox/outbox_task.h"
+
+/*
+ * Each submit asks for a receipt whose key lists its rows. The receipt is stored in the batch that holds the tasks, and the
+ * store marks the listed rows in the transaction that commits that batch. A row is therefore waiting exactly as long as it
+ * has no task. The next page is read only after the outcome of the last submit is known, or in a new epoch.
+ */
+#define CLIENT "dtss.submit" /* lib/store/postgres/outbox.c knows the receipt by this name. */
+#define IDLE_MS 40
+#define FAILED_MS 250
+#define PRUNE_MS 10000
+#define REJECTION_LOG_MS 10000
+#define FULL_MS 100         /* The rows of full queues are retried after this time, ... */
+#define FULL_READ_FACTOR 10 /* ... or after a multiple of the time that it took to skip them. */
+
+struct sql_reader {
+	struct sql_table table;
+	struct sql_position position;
+	uint64_t submits; /* makes each key unique in its epoch */
+	uint64_t prune_ns;
+	uint64_t quiet_until_ns; /* No rejection is logged before this time. */
+	int failed;              /* The last failure was logged. */
+
+	struct outbox_stall stall;
+	struct text full_queues;           /* the elements of a bytea[] literal */
+	struct sql_position full_position; /* before the first skipped row */
+	uint64_t full_ns;                  /* when a queue was last found full */
+	uint64_t slowest_read_ns;
+
+	struct sql_page page;
+	struct outbox_task tasks[SQL_PAGE_ROWS]; /* one for each row */
+	struct dtss_task_spec specs[SQL_PAGE_ROWS];
+	uint64_t ids[SQL_PAGE_ROWS]; /* the row of each specification */
+	size_t spec_count;
+	struct text rejections; /* an unfinished JSON object that maps row IDs to messages */
+};
+
+/* ---- rows that are not accepted ---- */
+
+static void reject(struct sql_reader *r, uint64_t id, const struct problem *p)
+{
+	char name[24];
+
+	(void)snprintf(name, sizeof name, "%" PRIu64, id);
+	if (dtss_now().mono_ns >= r->quiet_until_ns) {
+		r->quiet_until_ns = dtss_now().mono_ns + REJECTION_LOG_MS * NS_PER_MS;
+		log_line(LOG_WARNING,
+			 "rejected a task from %s.submit(): %s; the view %s.submission_states lists all rejections",
+			 r->table.schema, p->sentence, r->table.schema);
+	}
+	if (r->rejections.len == 0)
+		text_open(&r->rejections, '{');
+	text_put_string(&r->rejections, name, p->sentence);
+}
+
+static int write_rejections(struct sql_reader *r)
+{
+	int rc = 0;
+
+	if (r->rejections.len > 0) {
+		text_add(&r->rejections, "}", sizeof "}");
+		rc = r->rejections.failed ? DTSS_E_NOMEM : sql_table_reject(&r->table, r->rejections.bytes);
+	}
+	text_fini(&r->rejections);
+	return rc;
+}
+
+/* Further reads leave out the queue's rows, so that they stay in order and hold up no other queue. */
+static void skip_queue(struct sql_reader *r, const char *queue, const struct problem *p)
+{
+	const char *start = r->stall.count == 0 ? "\\\\x" : ",\\\\x";
+	char hex[3];
+
+	if (r->stall.count == 0)
+		r->full_position = r->position;
+	text_add(&r->full_queues, start, strlen(start));
+	for (const char *c = queue; *c; c++) {
+		(void)snprintf(hex, sizeof hex, "%02x", (unsigned char)*c);
+		text_add(&r->full_queues, hex, 2);
+	}
+	r->full_ns = dtss_now().mono_ns;
+	if (outbox_stall_add(&r->stall, queue))
+		log_line(LOG_WARNING, "tasks from %s.submit() for queue \"%s\" are waiting: %s", r->table.schema, queue,
+			 p->sentence);
+}
+
+static void retry_full_queues(struct sql_reader *r)
+{
+	if (r->stall.count > 0)
+		r->position = r->full_position;
+	r->stall.count = 0;
+	r->slowest_read_ns = 0;
+	text_fini(&r->full_queues);
+}
+
+/* ---- one page ---- */
+
+static int read_page(struct sql_reader *r)
+{
+	uint64_t begun_ns = dtss_now().mono_ns, took_ns;
+	char *queues;
+	int rc;
+
+	if (r->full_queues.failed ||
+	    asprintf(&queues, "{%.*s}", (int)r->full_queues.len, r->full_queues.len ? r->full_queues.bytes : "") < 0)
+		return DTSS_E_NOMEM;
+	rc = sql_table_read(&r->table, r->position, queues, &r->page);
+	free(queues);
+	if (rc != 0)
+		return rc;
+	r->position = r->page.next;
+	took_ns = dtss_now().mono_ns - begun_ns;
+	if (r->stall.count > 0 && took_ns > r->slowest_read_ns)
+		r->slowest_read_ns = took_ns;
+	return 0;
+}
+
+static int parse_page(struct sql_reader *r)
+{
+	r->spec_count = 0;
+	for (size_t i = 0; i < r->page.count; i++) {
+		const struct sql_row *row = &r->page.rows[i];
+		struct dtss_task_spec *spec = &r->specs[r->spec_count];
+		int rc = outbox_task_read(&r->tasks[i], row->task, row->task_len, row->payload != NULL, NULL, spec);
+
+		if (rc == DTSS_E_NOMEM)
+			return rc;
+		if (rc != 0) {
+			reject(r, row->id, &r->tasks[i].reader.problem);
+			continue;
+		}
+		spec->queue = spec->queue ? spec->queue : "default";
+		spec->payload = row->payload_len > 0 ? row->payload : NULL;
+		spec->payload_len = row->payload_len;
+		r->ids[r->spec_count++] = row->id;
+	}
+	return 0;
+}
+
+/* Writes the key that outbox_mark() reads, and returns how many of the rows fit into it. */
+static size_t write_key(struct sql_reader *r, const uint64_t *ids, size_t count, char key[DTSS_NAME_LEN_MAX + 1])
+{
+	size_t len = (size_t)sprintf(key, "%" PRIu64 ".%" PRIu64 " %" PRIu64, r->table.epoch, ++r->submits, ids[0]);
+	size_t listed = 0;
+
+	while (listed < count) {
+		size_t last = listed, added;
+		char range[48];
+
+		while (last + 1 < count && ids[last + 1] == ids[last] + 1)
+			last++;
+		added = (size_t)sprintf(range, "%c%" PRIu64 "-%" PRIu64, listed ? ',' : ' ', ids[listed] - ids[0],
+					ids[last] - ids[0]);
+		if (len + added > DTSS_NAME_LEN_MAX)
+			break;
+		memcpy(key + len, range, added + 1);
+		len += added;
+		listed = last + 1;
+	}
+	return listed;
+}
+
+/* Submits at most *count specifications, and sets *count to the number that it tried. */
+static int submit(struct sql_reader *r, size_t first, size_t *count, struct problem *ret_problem)
+{
+	char key[DTSS_NAME_LEN_MAX + 1];
+	const struct dtss_once receipt = { sizeof receipt, .key = key, .client = CLIENT, .part = UINT64_MAX };
+	struct dtss_request request = { .size = sizeof request, .type = DTSS_REQUEST_SUBMIT, .once = &receipt };
+
+	request.actor = CLIENT;
+	request.u.submit.specs = &r->specs[first];
+	request.u.submit.count = *count = write_key(r, &r->ids[first], *count, key);
+	return r->table.leader.submit(r->table.leader.ctx, r->table.epoch, &request, ret_problem);
+}
+
+static int is_about_the_task(int result)
+{
+	return result == DTSS_E_INVALID || result == DTSS_E_TOO_BIG || result == DTSS_E_CONFLICT ||
+	       result == DTSS_E_NOT_FOUND || result == DTSS_E_STATE || result == DTSS_E_FULL ||
+	       result == DTSS_E_DENIED || result == DTSS_E_UNSUPPORTED;
+}
+
+/* A submit is all or nothing, so a refused one is halved until it is accepted or has one row. */
+static int submit_page(struct sql_reader *r)
+{
+	size_t done = 0, count = r->spec_count;
+
+	while (done < r->spec_count) {
+		struct problem p;
+		int rc;
+
+		count = count < r->spec_count - done ? count : r->spec_count - done;
+		rc = submit(r, done, &count, &p);
+		if (rc == 0) {
+			done += count;
+			count *= 2;
+		} else if (!is_about_the_task(rc)) {
+			return DTSS_E_NOT_LEADER;
+		} else if (count > 1) {
+			count /= 2;
+		} else if (rc == DTSS_E_FULL || rc == DTSS_E_UNSUPPORTED) { /* The latter ends with the upgrade. */
+			skip_queue(r, r->specs[done].queue, &p);
+			break;
+		} else {
+			reject(r, r->ids[done++], &p);
+		}
+	}
+	return 0;
+}
+
+/* Returns 1 if it found rows, 0 if not, or an error. */
+static int take_page(struct sql_reader *r)
+{
+	int rc = read_page(r), written;
+
+	if (rc != 0)
+		return rc;
+	rc = parse_page(r);
+	if (rc == 0)
+		rc = submit_page(r);
+	written = write_rejections(r);
+	for (size_t i = 0; i < r->page.count; i++)
+		outbox_task_clear(&r->tasks[i]);
+	return rc != 0 ? rc : written != 0 ? written : r->page.count > 0;
+}
+
+/* ---- the reader ---- */
+
+/* After a failure the connection may lead to another server, whose transaction IDs differ. */
+static void start_over(struct sql_reader *r)
+{
+	retry_full_queues(r);
+	r->position = (struct sql_position){ 0 };
+}
+
+static int work(struct sql_reader *r)
+{
+	uint64_t now_ns = dtss_now().mono_ns, full_for_ns = now_ns - r->full_ns;
+	int found, deleted;
+
+	if (full_for_ns >= FULL_MS * NS_PER_MS && full_for_ns >= FULL_READ_FACTOR * r->slowest_read_ns)
+		retry_full_queues(r);
+	found = r->stall.count < OUTBOX_STALLED_MAX ? take_page(r) : 0;
+	if (found < 0 || now_ns < r->prune_ns)
+		return found;
+	deleted = sql_table_prune(&r->table);
+	if (deleted < SQL_PRUNE_ROWS / 2)
+		r->prune_ns = now_ns + PRUNE_MS * NS_PER_MS;
+	return deleted != 0 ? deleted : found;
+}
+
+unsigned sql_reader_work(struct sql_reader *r, uint64_t epoch)
+{
+	int rc;
+
+	if (epoch != r->table.epoch) {
+		sql_table_disconnect(&r->table);
+		start_over(r);
+		r->table.epoch = epoch;
+	}
+	rc = epoch ? work(r) : 0;
+	if (rc >= 0) {
+		if (r->failed && epoch)
+			log_line(LOG_INFO, "reading tasks from %s.submit() again", r->table.schema);
+		r->failed = 0;
+		return rc > 0 ? 0 : IDLE_MS;
+	}
+	start_over(r);
+	if (rc != DTSS_E_NOT_LEADER && !r->failed && r->table.leader.leads(r->table.leader.ctx, epoch)) {
+		log_line(LOG_WARNING, "cannot read tasks from %s.submit(), retrying: %s", r->table.schema,
+			 rc == DTSS_E_AGAIN ? r->table.problem.sentence : dtss_strerror(rc));
+		r->failed = 1;
+	}
+	return FAILED_MS;
+}
+
+struct sql_reader *sql_reader_open(const char *conninfo, const char *schema, const struct sql_leader *leader)
+{
+	struct sql_reader *r = calloc(1, sizeof *r);
+
+	if (!r)
+		return NULL;
+	r->table = (struct sql_table){ .conninfo = strdup(conninfo), .schema = strdup(schema), .leader = *leader };
+	if (r->table.conninfo && r->table.schema)
+		return r;
+	sql_reader_close(r);
+	return NULL;
+}
+
+void sql_reader_close(struct sql_reader *r)
+{
+	if (!r)
+		return;
+	sql_table_disconnect(&r->table);
+	text_fini(&r->full_queues);
+	free(r->table.conninfo);
+	free(r->table.schema);
+	free(r);
+}
+
+int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
+{
+	const int rc = r->table.conn ? sql_table_find(&r->table, row) : DTSS_E_AGAIN;
+
+	if (rc != 0)
+		start_over(r);
+	return rc;
+}
+
+#else /* Without libpq there is no PostgreSQL store, and so no reader. */
+
+struct sql_reader *sql_reader_open(const char *conninfo, const char *schema, const struct sql_leader *leader)
+{
+	(void)conninfo;
+	(void)schema;
+	(void)leader;
+	return NULL;
+}
+
+void sql_reader_close(struct sql_reader *r)
+{
+	(void)r;
+}
+
+unsigned sql_reader_work(struct sql_reader *r, uint64_t epoch)
+{
+	(void)r;
+	(void)epoch;
+	return 0;
+}
+
+int sql_reader_find(struct sql_reader *r, struct sql_lookup *row)
+{
+	(void)r;
+	(void)row;
+	return DTSS_E_AGAIN;
+}
+
+#endif
