@@ -7,8 +7,8 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/config/settings.h"
+#include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/http/server.h"
 

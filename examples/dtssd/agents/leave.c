@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/agents/leave.h"
 
-#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include "common/clock.h"
 #include "common/log.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/agents/mail.h"
+#include "dtssd/member/membership.h"
 
 /* Without the file, as in some containers, the address alone has to do. */
 uint64_t leave_door(const char *where)
@@ -23,24 +21,6 @@ uint64_t leave_door(const char *where)
 		(void)fclose(file);
 	hash = text_hash(text_hash(TEXT_HASH, machine, strlen(machine)), where, strlen(where));
 	return hash ? hash : 1;
-}
-
-void leave_tell_address(struct exchange *x)
-{
-	const union MHD_ConnectionInfo *info =
-		MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
-	char host[NI_MAXHOST], port[NI_MAXSERV], text[NI_MAXHOST + NI_MAXSERV];
-	struct sockaddr_storage here;
-	socklen_t len = sizeof here;
-	int mapped;
-
-	if (!info || getsockname(info->connect_fd, (struct sockaddr *)&here, &len) != 0 ||
-	    getnameinfo((struct sockaddr *)&here, len, host, sizeof host, port, sizeof port,
-			NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-		return;
-	mapped = strncmp(host, "::ffff:", 7) == 0; /* a socket for both families */
-	snprintf(text, sizeof text, "%s %s", host + (mapped ? 7 : 0), port);
-	MHD_add_response_header(x->response, HTTP_ADDRESS, text);
 }
 
 unsigned long long leave_running(const struct server *s)

@@ -8,9 +8,6 @@
 
 /* A number for this address on this machine: agents that are refused there know that nobody leads. */
 uint64_t leave_door(const char *where);
-/* With the answer to an agent goes where its connection came in. When that is where it connected to, there is no proxy between
- * them that could refuse in place of a scheduler which leads. */
-void leave_tell_address(struct exchange *x);
 unsigned long long leave_running(const struct server *s); /* tasks that workers have */
 /* It goes in good order: agents that have work are told that they may keep it for so long. */
 void leave_begin(struct server *s, uint64_t away_ms);

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/token_secret.h"
-#include "dtssd/cluster/cluster.h"
+#include "dtssd/member/membership.h"
 
 #define NUMBERS_EXPECTED "an array of 1 to 256 cell numbers from 0 to 255"
 

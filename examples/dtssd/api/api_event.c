@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/http/server.h"
 
-#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 #include "dtssd/events/cell_page.h"
@@ -9,7 +8,6 @@
 #include "dtssd/events/cursor.h"
 #include "dtssd/events/feed.h"
 #include "dtssd/events/line.h"
-#include "dtssd/http/relay.h"
 #include "dtssd/http/cell_members.h"
 
 #define AFTER_NONE UINT64_MAX
@@ -71,16 +69,11 @@ static const struct json_field query_fields[] = {
 };
 const struct json_shape api_event_query = { JSON_SHAPE("EventQuery", query_fields, struct event_query) };
 
-static int is_from_cell(const struct exchange *x)
-{
-	return x->relay && x->relay->from_cell;
-}
-
 static int needs_other_cells(const struct exchange *x)
 {
 	const int selects_other = (x->cell_flags & DTSS_CELLS_ONE) && x->cell != x->server->sched->cell;
 
-	return !is_from_cell(x) && (selects_other || members_are_many(x->server));
+	return !exchange_is_from_cell(x) && (selects_other || members_are_many(x->server));
 }
 
 /* A browser repeats the whole URL when it reconnects, so the header takes precedence over the parameter. */
@@ -133,21 +126,4 @@ void api_events(struct exchange *x)
 		request.describe = query.names || event_filter_is_set(&query.filter);
 		exchange_ask(x, &request, events_answered);
 	}
-}
-
-const char *exchange_actor(const struct exchange *x, char *text, size_t cap)
-{
-	const union MHD_ConnectionInfo *info =
-		x->connection && !is_from_cell(x) ?
-			MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS) :
-			NULL;
-	const struct sockaddr *address = info ? info->client_addr : NULL;
-
-	if (address && address->sa_family == AF_INET)
-		return inet_ntop(AF_INET, &((const struct sockaddr_in *)(const void *)address)->sin_addr, text,
-				 (socklen_t)cap);
-	if (address && address->sa_family == AF_INET6)
-		return inet_ntop(AF_INET6, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, text,
-				 (socklen_t)cap);
-	return NULL;
 }

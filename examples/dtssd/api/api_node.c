@@ -3,11 +3,12 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/events/cell_page.h"
 #include "dtssd/events/merged.h"
 #include "dtssd/agents/leave.h"
 #include "dtssd/http/cell_members.h"
+#include "dtssd/http/standby.h"
+#include "dtssd/member/membership.h"
 
 static const char *durability_name(uint32_t durability)
 {
@@ -38,21 +39,6 @@ void api_stats_get(struct exchange *x)
 		cell_page_survey(x, stats_ask);
 	else
 		stats_ask(x);
-}
-
-void api_openapi_get(struct exchange *x)
-{
-	json_t *document = openapi_document();
-	char *bytes = json_dumps(document, JSON_COMPACT);
-	struct text t = { 0 };
-
-	if (bytes)
-		text_add(&t, bytes, strlen(bytes));
-	else
-		text_string(&t, NULL);
-	reply_written(x, MHD_HTTP_OK, &t);
-	free(bytes);
-	json_decref(document);
 }
 
 /* Agents find the leader by its readiness, so a removed cell stays ready while its tasks run. */

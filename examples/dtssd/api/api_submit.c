@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtssd/api/conflict.h"
 #include "dtssd/api/job.h"
+#include "dtssd/api/pass.h"
 #include "dtssd/http/warnings.h"
 #include "dtssd/relay/tunnel.h"
 #include "dtssd/runs/api_run.h"

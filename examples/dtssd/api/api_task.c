@@ -39,15 +39,6 @@ void refuse_task(struct exchange *x, const struct dtss_answer *answer)
 	reply_problem(x, &p);
 }
 
-struct json_shown shown_task(const struct exchange *x, const struct dtss_task_view *task, size_t of_answer)
-{
-	struct json_shown shown = { .task = task, .links = { .size = sizeof shown.links } };
-
-	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
-	shown.links.reason = task ? dtss_task_reason(task, &shown.links) : DTSS_REASON_NONE;
-	return shown;
-}
-
 void reply_task(struct exchange *x, unsigned status, const struct dtss_answer *answer)
 {
 	struct json_shown shown = shown_task(x, answer->result == 0 ? answer->u.task : NULL, 0);

@@ -5,10 +5,10 @@
 #include <string.h>
 #include "common/names.h"
 #include "dtssd/agents/mail.h"
+#include "dtssd/base/proxy_worker.h"
 #include "dtssd/lists/merged.h"
 #include "dtssd/api/pass.h"
 #include "dtssd/http/cell_headers.h"
-#include "dtssd/lease/proxy.h"
 #include "dtssd/relay/tunnel.h"
 
 struct page {

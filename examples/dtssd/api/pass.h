@@ -38,19 +38,6 @@ struct pass {
 	int is_early; /* No follower was there or expected when it arrived. */
 };
 
-/*
- * The tasks whose submitters have announced that they will follow the first attempt. The task can start before the submitter
- * even knows its ID, so output that is not stored has to wait for that client.
- */
-struct expected {
-	struct expected_task {
-		uint64_t task;
-		uint64_t until_ns; /* 0 until output has begun to wait */
-		uint32_t streams;  /* 1 << stream for each that has had no follower yet */
-	} all[FOLLOW_EXPECT_MAX];
-	size_t next;
-};
-
 void follower_expect(struct server *s, uint64_t task);
 void follower_add(struct server *s, struct follower *f);
 void follower_remove(struct server *s, struct follower *f);

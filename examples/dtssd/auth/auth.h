@@ -60,9 +60,6 @@ enum auth_verdict {
 	AUTH_UNKNOWN /* This scheduler cannot tell now. */
 };
 
-/* caller.c: the name of the client's token, for messages. NULL stays NULL. */
-const char *auth_client_name(const struct dtss_principal *principal);
-
 /* identify.c. Sets x->caller and x->principal if the verdict is AUTH_VALID. */
 enum auth_verdict auth_request(struct exchange *x);
 void auth_request_end(struct exchange *x);

@@ -57,11 +57,6 @@ const struct dtss_principal *caller_principal(const struct caller *c)
 	return c && c->kind != CALLER_UNRESTRICTED && c->kind != CALLER_INVITATION ? &c->principal : NULL;
 }
 
-const char *auth_client_name(const struct dtss_principal *principal)
-{
-	return !principal ? NULL : principal->actor ? principal->actor : principal->name;
-}
-
 /* A revoked token still limits the rows, because revoking it must not give them more rights. */
 const struct dtss_principal *caller_of_outbox(const struct auth *a)
 {

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/http/server.h"
 #include "dtssd/http/tls.h"
+#include "dtssd/member/membership.h"
 
 static int equals(const char *text, const char *expected)
 {

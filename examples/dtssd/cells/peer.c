@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtssd/auth/auth.h"
-#include "dtssd/cluster/cluster.h"
+#include "dtssd/http/standby.h"
 
 #define DEPLOYMENT_DIGITS 16
 #define GENERATION_DIGITS 8

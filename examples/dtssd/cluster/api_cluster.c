@@ -3,8 +3,8 @@
 #include <string.h>
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
-#include "dtssd/cluster/pause.h"
 #include "dtssd/files/files.h"
+#include "dtssd/member/pause_text.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/http/server.h"
 #include "dtssd/http/tls.h"

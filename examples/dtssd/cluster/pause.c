@@ -3,6 +3,7 @@
 
 #include "common/log.h"
 #include "dtssd/api/api_audit.h"
+#include "dtssd/member/pause_text.h"
 
 void pause_log(const struct server *s, uint32_t *logged)
 {

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/nearest.h"
+#include "dtssd/http/standby.h"
 #include "dtssd/lists/listing.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/origin.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/cells/peer.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/link/identity.h"
 #include "dtssd/ui/assets.h"

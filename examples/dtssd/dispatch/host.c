@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/api/api_tail.h"
+#include "dtssd/api/pass.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/http/relay.h"

@@ -2,6 +2,7 @@
 #include "dtssd/http/server.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 #include "common/bundle/manifest.h"
 #include "common/json/json_warning.h"
@@ -448,4 +449,19 @@ json_t *openapi_document(void)
 			 "3.0.3", "info", "title", "dtssd", "version", dtss_version(), "servers", "url", "/",
 			 "security", "token", "paths", paths, "components", "schemas", schemas_of_routes(),
 			 "securitySchemes", "token", "type", "http", "scheme", "bearer");
+}
+
+void api_openapi_get(struct exchange *x)
+{
+	json_t *document = openapi_document();
+	char *bytes = json_dumps(document, JSON_COMPACT);
+	struct text t = { 0 };
+
+	if (bytes)
+		text_add(&t, bytes, strlen(bytes));
+	else
+		text_string(&t, NULL);
+	reply_written(x, MHD_HTTP_OK, &t);
+	free(bytes);
+	json_decref(document);
 }

@@ -3,9 +3,9 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/log.h"
-#include "dtssd/cluster/pause.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
+#include "dtssd/member/pause_text.h"
 #include "dtssd/relay/proxy.h"
 
 /*

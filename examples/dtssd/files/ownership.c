@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "common/log.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/files/files.h"
+#include "dtssd/member/membership.h"
 
 #define RETRY_MS 10000
 #define STOP_RECORD_MS 2000

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/grpc/h2.h"
 #include "dtssd/http/relay.h"
+#include "dtssd/http/standby.h"
 
 /*
  * Runs the handlers of HTTP routes for a call. Each request gets its own exchange, because the node may still have to

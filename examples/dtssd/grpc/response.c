@@ -5,8 +5,8 @@
 #include <string.h>
 #include "common/utf8.h"
 #include "dtssd/http/cell_headers.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/grpc/h2.h"
+#include "dtssd/member/membership.h"
 
 /* The response of a call: headers, messages, and trailers with the status. An early error has only the trailers. */
 #define ESCAPED_CAP(bytes) (9 * (bytes)) /* Each byte may become U+FFFD, with its three bytes escaped. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdlib.h>
 #include "dtssd/metrics/metrics.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/grpc/h2.h"
 #include "dtssd/http/relay.h"
 

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/files/api_files.h"
-#include "dtssd/agents/leave.h"
 #include "dtssd/http/cell_members.h"
 #include "dtssd/summary/summary.h"
 

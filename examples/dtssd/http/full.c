@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "dtssd/cluster/cluster.h"
+#include "dtssd/member/membership.h"
 
 static uint64_t or_default(uint64_t set, uint64_t otherwise)
 {

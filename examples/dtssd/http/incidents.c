@@ -6,8 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "common/log.h"
-#include "dtssd/auth/auth.h"
-#include "dtssd/lease/proxy.h"
+#include "dtssd/base/proxy_worker.h"
 #include "dtssd/http/server.h"
 
 #define WINDOW_NS (INCIDENT_WINDOW_S * UINT64_C(1000000000))

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/http/server.h"
 
+#include <netdb.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include "dtssd/http/warnings.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/http/relay.h"
@@ -179,4 +181,31 @@ void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const c
 	if (answer->result == DTSS_E_NOT_FOUND && what && strcmp(p.field, DTSS_CELL_FIELD) != 0)
 		problem_set(&p, answer->result, "there is no %s", what);
 	reply_problem(x, &p);
+}
+
+struct json_shown shown_task(const struct exchange *x, const struct dtss_task_view *task, size_t of_answer)
+{
+	struct json_shown shown = { .task = task, .links = { .size = sizeof shown.links } };
+
+	(void)dtss_node_answer_links(x->server->node, of_answer, &shown.links); /* else it has none */
+	shown.links.reason = task ? dtss_task_reason(task, &shown.links) : DTSS_REASON_NONE;
+	return shown;
+}
+
+void leave_tell_address(struct exchange *x)
+{
+	const union MHD_ConnectionInfo *info =
+		MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD);
+	char host[NI_MAXHOST], port[NI_MAXSERV], text[NI_MAXHOST + NI_MAXSERV];
+	struct sockaddr_storage here;
+	socklen_t len = sizeof here;
+	int mapped;
+
+	if (!info || getsockname(info->connect_fd, (struct sockaddr *)&here, &len) != 0 ||
+	    getnameinfo((struct sockaddr *)&here, len, host, sizeof host, port, sizeof port,
+			NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+		return;
+	mapped = strncmp(host, "::ffff:", 7) == 0; /* a socket for both families */
+	snprintf(text, sizeof text, "%s %s", host + (mapped ? 7 : 0), port);
+	MHD_add_response_header(x->response, HTTP_ADDRESS, text);
 }

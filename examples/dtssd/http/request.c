@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: MIT */
+#include <arpa/inet.h>
 #include <strings.h>
 #include "dtssd/http/relay.h"
 #include "dtssd/http/server.h"
 
-/* The headers and the query of a request, whether it came over HTTP/1 or from a gRPC call. */
+/* The headers, the query and the sender of a request, whether it came over HTTP/1 or from a gRPC call. */
 
 static const char *const *relayed(const struct exchange *x, enum MHD_ValueKind kind)
 {
@@ -43,4 +44,31 @@ void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyVal
 	for (const char *const *pair = relayed(x, kind); pair && pair[0]; pair += 2)
 		if (visit(cls, kind, pair[0], pair[1]) == MHD_NO)
 			return;
+}
+
+int exchange_is_from_cell(const struct exchange *x)
+{
+	return x->relay && x->relay->from_cell;
+}
+
+const char *exchange_actor(const struct exchange *x, char *text, size_t cap)
+{
+	const union MHD_ConnectionInfo *info =
+		x->connection && !exchange_is_from_cell(x) ?
+			MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS) :
+			NULL;
+	const struct sockaddr *address = info ? info->client_addr : NULL;
+
+	if (address && address->sa_family == AF_INET)
+		return inet_ntop(AF_INET, &((const struct sockaddr_in *)(const void *)address)->sin_addr, text,
+				 (socklen_t)cap);
+	if (address && address->sa_family == AF_INET6)
+		return inet_ntop(AF_INET6, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, text,
+				 (socklen_t)cap);
+	return NULL;
+}
+
+const char *auth_client_name(const struct dtss_principal *principal)
+{
+	return !principal ? NULL : principal->actor ? principal->actor : principal->name;
 }

@@ -9,7 +9,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/json/json.h"
-#include "dtssd/api/pass.h"
+#include "common/limits.h"
 #include "dtssd/http/connection.h"
 #include "dtssd/http/incidents.h"
 
@@ -33,6 +33,19 @@ struct past;
 struct relay;
 struct series;
 struct sql_outbox;
+
+/*
+ * The tasks whose submitters have announced that they will follow the first attempt. The task can start before the submitter
+ * even knows its ID, so output that is not stored has to wait for that client.
+ */
+struct expected {
+	struct expected_task {
+		uint64_t task;
+		uint64_t until_ns; /* 0 until output has begun to wait */
+		uint32_t streams;  /* 1 << stream for each that has had no follower yet */
+	} all[FOLLOW_EXPECT_MAX];
+	size_t next;
+};
 
 /*
  *	socket ── libmicrohttpd ──► exchange_handle() ──► a route's handler ──► reply_*()      at once, or
@@ -238,6 +251,10 @@ void admit_route(struct exchange *x);
 const char *exchange_header(const struct exchange *x, const char *name);
 const char *exchange_parameter(const struct exchange *x, const char *name);
 void exchange_each(const struct exchange *x, enum MHD_ValueKind kind, MHD_KeyValueIterator visit, void *cls);
+/* Returns 1 if another cell has relayed the request. */
+int exchange_is_from_cell(const struct exchange *x);
+/* The name of the client's token, for messages. NULL stays NULL. */
+const char *auth_client_name(const struct dtss_principal *principal);
 
 /* Returns NULL if there is no memory. */
 struct exchange *exchange_create(struct server *s, struct connection *peer, const char *target);
@@ -267,6 +284,8 @@ const char *exchange_actor(const struct exchange *x, char *text, size_t cap);
 void exchange_ask(struct exchange *x, struct dtss_request *request, answered_fn *answered);
 /* The same, but a refusal becomes the error response, so succeeded() gets only an answer whose result is 0. */
 void exchange_fetch(struct exchange *x, struct dtss_request *request, answered_fn *succeeded);
+/* Passes the node's response to the question with this index to x->answered(). It may free the exchange. */
+void exchange_take_answer(struct exchange *x, size_t index, const struct dtss_answer *answer);
 /* Ends work for which the caller has incremented x->asked. It frees an exchange whose client has left. */
 void exchange_release(struct exchange *x);
 /* due() is called in ms, on the grid; again replaces. */
@@ -318,6 +337,9 @@ void problem_of_answer(struct problem *p, const struct server *s, const struct d
 int problem_is_about_run(const struct dtss_answer *answer);
 /* An answer with result < 0: what, for example "task 17", goes into the sentence of NOT_FOUND. */
 void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const char *what);
+/* With the answer to an agent goes where its connection came in. When that is where it connected to, there is no proxy between
+ * them that could refuse in place of a scheduler which leads. */
+void leave_tell_address(struct exchange *x);
 /* Returns 1 if the request path is under /api/v1/. */
 int reply_is_v1(const struct exchange *x);
 /* The HTTP status of an error. */

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: MIT */
+#include "dtssd/http/standby.h"
+
 #include <stdio.h>
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/http/server.h"
+#include "dtssd/member/membership.h"
 
 #define LOCATION_MAX (DTSS_MEMBER_URL_MAX + 3 * HTTP_TARGET_MAX + 1)
 

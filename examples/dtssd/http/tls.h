@@ -9,9 +9,6 @@
 #define TLS_ROUND_HANDSHAKES 16 /* steps per round and phase, each about 1 ms with ECDSA; renewals wait for them */
 #define TLS_RENEW_DAYS 30       /* a certificate that expires sooner is logged as a warning */
 #define TLS_LINK_FILES 3        /* descriptors of a link: its socket, and libmicrohttpd's socket pair */
-#define TLS_PRIORITIES                                                                                                 \
-	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"         \
-	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:-GROUP-DH-ALL"
 
 /* The TLS side of the port: see dtssd(8). Wherever a tls or a session is NULL, the port is plain and nothing happens. */
 struct tls;

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include "dtssd/api/job.h"
+#include "dtssd/base/proxy_worker.h"
 #include "dtssd/lease/call.h"
 
 #define WAIT_MS_MAX 60000

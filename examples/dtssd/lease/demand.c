@@ -4,6 +4,7 @@
 
 #include <string.h>
 #include <sys/epoll.h>
+#include "dtssd/base/proxy_worker.h"
 
 #define DECLINE_NS (1000 * NS_PER_MS) /* So long after its deadline, a call looks behind the jobs that it declines. */
 

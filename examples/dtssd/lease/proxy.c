@@ -5,18 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include "common/legacy.h"
-#include "common/names.h"
+#include "dtssd/base/proxy_worker.h"
 
 #define START_NS (20 * NS_PER_MS) /* A shorter job needs no commit for its start, which its end implies. */
 
 uint64_t leases_period_ms(const struct server *s)
 {
 	return s->sched->lease_ms ? s->sched->lease_ms : DTSS_LEASE_MS_DEFAULT;
-}
-
-int worker_is_proxy(const struct dtss_worker_view *worker)
-{
-	return names_include(worker->tags, worker->tag_count, LEASE_TAG);
 }
 
 void proxy_touch(struct proxy *p)

@@ -18,9 +18,8 @@
  * A client that states its slots can prefetch. The engine then decides what it holds, as for any other worker, and the proxy
  * reports the start of a prefetched attempt only when the client has.
  */
-#define LEASE_TAG "dtss:leases" /* marks the workers that are proxies */
-#define LEASES_MAX 1000         /* of one call, and of one worker */
-#define LEASE_CALLS_MAX 10000   /* that wait at a time */
+#define LEASES_MAX 1000       /* of one call, and of one worker */
+#define LEASE_CALLS_MAX 10000 /* that wait at a time */
 
 struct proxy;
 
@@ -93,7 +92,6 @@ void leases_notice_closed(struct server *s);
 /* Returns the identity of the store, or NULL unless the node leads. The functions below require that it leads. */
 const uint8_t *leases_identity(struct server *s);
 uint64_t leases_period_ms(const struct server *s);
-int worker_is_proxy(const struct dtss_worker_view *worker);
 
 /* Lets the demand wait as that worker. tags and handlers are lists of NUL-terminated strings, which it may exchange for others.
  * Returns 0, or the code of the problem. */

@@ -4,8 +4,8 @@
 #include <unistd.h>
 #include "common/log.h"
 #include "common/store_address.h"
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/config/settings.h"
+#include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/tls/layer.h"
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "dtssd/auth/auth.h"
-#include "dtssd/cluster/cluster.h"
+#include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/tls/layer.h"
 #include "dtssd/http/tls.h"

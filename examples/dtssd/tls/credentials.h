@@ -6,6 +6,9 @@
 #include "common/problem.h"
 
 #define CREDENTIALS_SUBJECT_MAX 256 /* bytes of a common name: X.509 allows 64 characters */
+#define TLS_PRIORITIES                                                                                                 \
+	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"         \
+	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:-GROUP-DH-ALL"
 
 struct credential_files {
 	char *cert;

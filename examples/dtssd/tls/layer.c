@@ -8,10 +8,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "dtssd/http/tls.h"
 #ifdef WITH_GNUTLS
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
+#include "dtssd/tls/credentials.h"
 #endif
 
 struct layer {

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/cluster/cluster.h"
 #include "dtssd/http/server.h"
+#include "dtssd/member/membership.h"
 
 #define PREFIX "/ui/"
 
