@@ -9,8 +9,15 @@
 #include <unistd.h>
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/server.h"
+#include "dtssd/rpc/services.h"
 #include "dtssd/tls/stream.h"
 #include "dtssd/http/tls.h"
+
+#ifdef WITH_GRPC
+#define GRPC_SERVICES rpc_services
+#else
+#define GRPC_SERVICES NULL
+#endif
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 #define TLS_RECORD_HANDSHAKE 0x16
@@ -58,7 +65,7 @@ static enum protocol detect(const struct connection *c)
 /* The connection is suspended. */
 static void hand_over(struct server *s, struct connection *c, enum protocol protocol)
 {
-	if (protocol == PROTOCOL_HTTP2 && grpc_adopt(s, c) == 0)
+	if (protocol == PROTOCOL_HTTP2 && grpc_adopt(s, c, GRPC_SERVICES) == 0)
 		return;
 	if (c->http2)
 		tls_stream_shutdown(tls_session_gnutls(c->tls), c->fd);

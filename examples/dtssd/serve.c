@@ -73,6 +73,7 @@ static struct MHD_Daemon *start_daemon(struct server *s, int listen_fd, const st
 /* A daemon with TLS would expect it on the file socket too. */
 int server_open(struct server *s, int listen_fd, const struct http_limits *limits)
 {
+	s->route_table = &route_table;
 	connections_init(&s->connections, limits, &s->now);
 	s->connections.users = s->users;
 	s->connections.tls = s->tls;

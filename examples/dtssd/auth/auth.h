@@ -62,7 +62,6 @@ enum auth_verdict {
 
 /* identify.c. Sets x->caller and x->principal if the verdict is AUTH_VALID. */
 enum auth_verdict auth_request(struct exchange *x);
-void auth_request_end(struct exchange *x);
 const char *auth_bearer(const struct exchange *x); /* NULL: there is no Authorization header. "": another scheme. */
 /* Whether this is a token that a client could send as its bearer token. */
 enum auth_verdict auth_check_token(const struct exchange *x, const char *token);

@@ -150,13 +150,27 @@ static int by_cookie(const struct exchange *x, struct caller **ret_caller)
 {
 	struct token token;
 
-	return !(x->route && x->route->handle == api_link) && session_token(x, &token) &&
+	return !(x->route && (x->route->flags & ROUTE_LINK)) && session_token(x, &token) &&
 	       by_token(x, token.text, ret_caller) == AUTH_VALID;
 }
 
 static enum caller_proof proof_of(const struct exchange *x, const struct caller *c, const char *bearer)
 {
 	return bearer && (c->kind != CALLER_UNRESTRICTED || is_file_token(x, bearer)) ? PROOF_BEARER : PROOF_NONE;
+}
+
+static void auth_request_end(struct exchange *x)
+{
+	struct caller *c = x->caller;
+
+	if (c && x->server->auth) {
+		*(c->prev ? &c->prev->next : &x->server->auth->open) = c->next;
+		if (c->next)
+			c->next->prev = c->prev;
+	}
+	free(c);
+	x->caller = NULL;
+	x->principal = NULL;
 }
 
 enum auth_verdict auth_request(struct exchange *x)
@@ -180,6 +194,7 @@ enum auth_verdict auth_request(struct exchange *x)
 	auth_request_end(x);
 	c->proof = has_session ? PROOF_COOKIE : proof_of(x, c, bearer);
 	x->caller = c;
+	x->release_caller = auth_request_end;
 	x->principal = caller_principal(c);
 	c->exchange = x;
 	if (a && (c->next = a->open))
@@ -187,20 +202,6 @@ enum auth_verdict auth_request(struct exchange *x)
 	if (a)
 		a->open = c;
 	return AUTH_VALID;
-}
-
-void auth_request_end(struct exchange *x)
-{
-	struct caller *c = x->caller;
-
-	if (c && x->server->auth) {
-		*(c->prev ? &c->prev->next : &x->server->auth->open) = c->next;
-		if (c->next)
-			c->next->prev = c->prev;
-	}
-	free(c);
-	x->caller = NULL;
-	x->principal = NULL;
 }
 
 /* The web UI asks for its session before it shows the sign-in form. Without a credential, that is no attempt to get in. */
@@ -300,7 +301,7 @@ void auth_reject(struct exchange *x)
 	} else if (x->relay) {
 		auth_reply_unauthorized(x, DTSS_REASON_NONE, reason, reason);
 	} else { /* The client dials again, and a load balancer may then lead it to the right cell. */
-		is_link = x->route && x->route->handle == api_link;
+		is_link = x->route && (x->route->flags & ROUTE_LINK);
 		problem_set(&p, is_link ? DTSS_E_NOT_LEADER : DTSS_E_INVALID, "%s", reason);
 		cell_send_elsewhere(x, is_link ? MHD_HTTP_SERVICE_UNAVAILABLE : MHD_HTTP_MISDIRECTED_REQUEST, &p);
 	}

@@ -156,7 +156,7 @@ static enum MHD_Result send_reply(struct exchange *x)
 	identity_report(x);
 	leader_report(x);
 	origin_report(x);
-	metrics_request(x->server->metrics, x->route, x->status);
+	metrics_request(x->server, x->route, x->status);
 	result = MHD_queue_response(x->connection, x->status, x->response);
 	MHD_destroy_response(x->response);
 	x->response = NULL;

@@ -151,8 +151,8 @@ const struct route routes[] = {
 	      "Store a block under its SHA-256", NULL, &api_files_id),
 	ROUTE("POST", V2 "/files/uploads", WRITER, api_files_upload, ROUTE_FILES, NULL,
 	      "Store the manifest of an upload, and get its ID", NULL, &api_files_id),
-	ROUTE("POST", V2 "/files/gc", ADMIN, api_files_gc, ROUTE_BULK, &api_files_gc_query, "Remove unused files", NULL,
-	      &api_files_cleaned),
+	ROUTE("POST", V2 "/files/gc", ADMIN, api_files_gc, ROUTE_BULK | ROUTE_ANY_CELL, &api_files_gc_query,
+	      "Remove unused files", NULL, &api_files_cleaned),
 	ROUTE("POST", V2 "/schedules", NODE, api_schedules_put, ROUTE_COMMIT | ROUTE_ONCE, &api_schedule_put_query,
 	      "Create or replace a schedule", &api_schedule_definition, &json_schedule_view),
 	ROUTE("GET", V2 "/schedules", NODE, api_schedules_list, 0, &api_schedule_page_query,
@@ -192,7 +192,7 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/runs/{name}", NODE, api_run_get, 0, NULL, "Get a workflow run", NULL, &api_run),
 	ROUTE("POST", V2 "/runs/{name}/rerun", NODE, api_run_rerun, ROUTE_COMMIT | ROUTE_ONCE, NULL,
 	      "Rerun a finished run, or a part of it", &api_rerun, &api_run_page),
-	ROUTE("POST", V2 "/signals/{name}", NODE, api_signal, ROUTE_COMMIT | ROUTE_ONCE, NULL,
+	ROUTE("POST", V2 "/signals/{name}", NODE, api_signal, ROUTE_COMMIT | ROUTE_ONCE | ROUTE_SIGNAL, NULL,
 	      "Send a signal to schedules and waiting tasks; the body is the payload", NULL, &api_signal_sent),
 	ROUTE("GET", V2 "/groups", NODE, api_groups_list, 0, &api_group_page_query, "List groups", NULL,
 	      &api_group_page),
@@ -234,7 +234,7 @@ const struct route routes[] = {
 	      "Create a single-use code that signs a browser in with the caller's token", NULL, &api_session_code),
 	ROUTE("POST", V2 "/signout", ANY, api_sign_out, 0, NULL, "Sign out: remove the session cookie", NULL,
 	      &api_session),
-	ROUTE("GET", V2 "/link", ANY, api_link, 0, NULL,
+	ROUTE("GET", V2 "/link", ANY, api_link, ROUTE_LINK, NULL,
 	      "Upgrade the connection to the link protocol, see dtss_link(7)", NULL, NULL),
 	ROUTE("GET", V2 "/events", NODE, api_events, 0, &api_event_query,
 	      "List events as NDJSON, or stream them as server-sent events", NULL, &api_event),
@@ -243,7 +243,7 @@ const struct route routes[] = {
 	ROUTE("GET", V2 "/usage", NODE, api_usage, 0, &api_usage_query, "Get the resource usage by day, owner or queue",
 	      NULL, &api_usage_report),
 	ROUTE("GET", V2 "/stats", NODE, api_stats_get, 0, NULL, "Get scheduler statistics", NULL, &json_stats),
-	ROUTE("GET", V2 "/stats/series", ALL_QUEUES, api_series_get, 0, &api_series_query,
+	ROUTE("GET", V2 "/stats/series", ALL_QUEUES, api_series_get, ROUTE_ANY_CELL, &api_series_query,
 	      "Get throughput and waiting time over the last hour or day", NULL, &api_series),
 	ROUTE("GET", V2 "/queues", NODE, api_queues_list, 0, &api_queue_page_query,
 	      "List queues with their settings and task counts, sorted by name", NULL, &api_queue_page),
@@ -294,6 +294,7 @@ const struct route routes[] = {
 	      "Check that the scheduler is the leader and its store accepts writes", NULL, &api_readiness),
 };
 const size_t route_count = sizeof routes / sizeof routes[0];
+const struct route_table route_table = { routes, sizeof routes / sizeof routes[0], route_find };
 _Static_assert(sizeof routes / sizeof routes[0] < METRICS_ROUTES_MAX, "each route needs its own counters");
 
 /* %XX as the byte; that each is one, and none a NUL, was seen to in the head. */

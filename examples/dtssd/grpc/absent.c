@@ -4,12 +4,13 @@
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/server.h"
 
-int grpc_adopt(struct server *s, struct connection *c)
+int grpc_adopt(struct server *s, struct connection *c, const struct grpc_method *const *services)
 {
 	static int reported;
 
 	(void)s;
 	(void)c;
+	(void)services;
 	if (!reported)
 		log_line(LOG_WARNING, "rejected an HTTP/2 connection, because this build has no gRPC; install "
 				      "libnghttp2-dev, libprotobuf-c-dev, protobuf-c-compiler and libprotobuf-dev, "

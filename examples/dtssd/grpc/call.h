@@ -44,7 +44,7 @@ struct grpc_method {
 };
 
 /* Each table ends with an entry whose path is NULL. */
-extern const struct grpc_method scheduler_methods[], titan_methods[], health_methods[], reflection_methods[];
+extern const struct grpc_method health_methods[], reflection_methods[];
 
 /* The response of a route's handler. It is valid until the callback returns or forwards again. */
 struct forward_reply {

@@ -5,12 +5,16 @@
 #include <stdint.h>
 
 struct connection;
+struct grpc_method;
 struct server;
 
 /* gRPC as the event loop sees it. A build without nghttp2 or protobuf-c has absent.c in place of this directory. */
 
-/* Takes a suspended connection that uses HTTP/2, and resumes it when it has to be closed. Returns 0, or -1. */
-int grpc_adopt(struct server *s, struct connection *c);
+/*
+ * Takes a suspended connection that uses HTTP/2, and resumes it when it has to be closed. Returns 0, or -1. services has a
+ * table of methods for each service, and ends with NULL. It is the same for all connections, and must stay until grpc_close().
+ */
+int grpc_adopt(struct server *s, struct connection *c, const struct grpc_method *const *services);
 /* Once a round, before the node's step: reads requests, and responds to those that need no commit. */
 void grpc_read(struct server *s);
 /* Once a round, after the node's responses: applies the time limits and continues the calls. */

@@ -20,6 +20,7 @@
 
 struct grpc {
 	struct server *server;
+	const struct grpc_method *const *services; /* see grpc_adopt() */
 	int epoll;
 	nghttp2_session_callbacks *callbacks;
 	nghttp2_option *option;
@@ -150,8 +151,8 @@ void h2_fail_memory(struct h2_stream *stream);
 void h2_reject_http(struct h2_stream *stream, const char *status, const char *text);
 
 /* method.c: all methods in turn, from index 0. Returns NULL after the last one. */
-const struct grpc_method *h2_method_at(size_t index);
-const struct grpc_method *h2_method_find(const char *path);
-int h2_service_exists(const char *name);
+const struct grpc_method *h2_method_at(const struct grpc *grpc, size_t index);
+const struct grpc_method *h2_method_find(const struct grpc *grpc, const char *path);
+int h2_service_exists(const struct grpc *grpc, const char *name);
 
 #endif

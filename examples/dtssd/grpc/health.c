@@ -18,9 +18,9 @@ static const char *service_of(const struct call *call)
 	return ((const Grpc__Health__V1__HealthCheckRequest *)call->request)->service;
 }
 
-static int is_known(const struct call *call)
+static int is_known(struct call *call)
 {
-	return !service_of(call)[0] || h2_service_exists(service_of(call));
+	return !service_of(call)[0] || h2_service_exists(h2_stream_of(call)->session->grpc, service_of(call));
 }
 
 static void send_status(struct call *call, serving_status status)

@@ -184,11 +184,12 @@ static int grpc_open(struct server *s)
 	return -1;
 }
 
-int grpc_adopt(struct server *s, struct connection *c)
+int grpc_adopt(struct server *s, struct connection *c, const struct grpc_method *const *services)
 {
 	c->http2 = 1;
 	if (s->stopping || (!s->grpc && grpc_open(s) != 0))
 		return -1;
+	s->grpc->services = services;
 	return h2_session_create(s->grpc, c);
 }
 

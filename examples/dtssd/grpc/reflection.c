@@ -154,10 +154,11 @@ static void send_services(struct call *call)
 	Grpc__Reflection__V1__ListServiceResponse list = GRPC__REFLECTION__V1__LIST_SERVICE_RESPONSE__INIT;
 	Grpc__Reflection__V1__ServiceResponse services[SERVICES_MAX], *pointers[SERVICES_MAX];
 	char names[SERVICES_MAX][H2_PATH_CAP];
+	const struct grpc *grpc = h2_stream_of(call)->session->grpc;
 	const struct grpc_method *method;
 	size_t count = 0;
 
-	for (size_t i = 0; count < SERVICES_MAX && (method = h2_method_at(i)); i++) {
+	for (size_t i = 0; count < SERVICES_MAX && (method = h2_method_at(grpc, i)); i++) {
 		(void)snprintf(names[count], H2_PATH_CAP, "%.*s", (int)strcspn(method->path + 1, "/"),
 			       method->path + 1);
 		if (count > 0 && strcmp(names[count], names[count - 1]) == 0)

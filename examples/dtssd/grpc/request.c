@@ -128,7 +128,7 @@ void h2_request_admit(struct h2_stream *stream)
 	const char **pair = stream->metadata;
 
 	stream->phase = H2_BODY;
-	stream->method = h2_method_find(stream->path);
+	stream->method = h2_method_find(stream->session->grpc, stream->path);
 	pair = add_pair(pair, MHD_HTTP_HEADER_AUTHORIZATION, stream->authorization);
 	pair = add_pair(pair, ONCE_HEADER, stream->once_key);
 	pair = add_pair(pair, CELL_HEADER, stream->cell);

@@ -4,9 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/files/api_files.h"
 #include "dtssd/http/cell_members.h"
-#include "dtssd/summary/summary.h"
 
 static int refuse(struct exchange *x, const char *header, const char *expected)
 {
@@ -28,8 +26,8 @@ static int refuse_unknown_cell(struct exchange *x)
 int cell_route_is_local(const struct route *route)
 {
 	if (route->rule == ROUTE_RULE_ANY)
-		return route->flags & ROUTE_STANDBY || route->handle == api_link;
-	return route->rule != ROUTE_RULE_NODE && route->handle != api_series_get && route->handle != api_files_gc;
+		return (route->flags & (ROUTE_STANDBY | ROUTE_LINK)) != 0;
+	return route->rule != ROUTE_RULE_NODE && !(route->flags & ROUTE_ANY_CELL);
 }
 
 int cell_headers_refuse(struct exchange *x)

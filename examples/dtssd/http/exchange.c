@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/auth/auth.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/http/relay.h"
 #include "dtssd/http/warnings.h"
@@ -174,7 +173,8 @@ static void exchange_free(struct exchange *x)
 	exchange_wait_end(x); /* The last response of the node may have started another wait. */
 	if (x->release)
 		x->release(x->state);
-	auth_request_end(x);
+	if (x->caller)
+		x->release_caller(x);
 	if (x->response)
 		MHD_destroy_response(x->response);
 	x->server->open--;

@@ -226,7 +226,7 @@ void incidents_denied(const struct exchange *x, const char *reason)
 /* An agent cannot know the name of its token, so it offers the boot signal of its host too, and expects a denial. */
 static int is_boot_report(const struct exchange *x)
 {
-	return x->principal && x->principal->role == DTSS_ROLE_WORKER && x->route && x->route->handle == api_signal &&
+	return x->principal && x->principal->role == DTSS_ROLE_WORKER && x->route && (x->route->flags & ROUTE_SIGNAL) &&
 	       strncmp(x->segment, "boot:", strlen("boot:")) == 0;
 }
 

@@ -31,6 +31,7 @@ struct pass;
 struct metrics;
 struct past;
 struct relay;
+struct route_table;
 struct series;
 struct sql_outbox;
 
@@ -57,10 +58,11 @@ struct expected {
  */
 struct server {
 	struct MHD_Daemon *daemon;
-	struct MHD_Daemon *plain; /* serves the file socket if the port uses TLS; otherwise NULL */
-	char expiry_warning[128]; /* not empty if the certificate or its CA expires soon */
-	struct tls *tls;          /* NULL: the port is plain */
-	struct grpc *grpc;        /* NULL: no client has used HTTP/2 yet */
+	struct MHD_Daemon *plain;              /* serves the file socket if the port uses TLS; otherwise NULL */
+	char expiry_warning[128];              /* not empty if the certificate or its CA expires soon */
+	struct tls *tls;                       /* NULL: the port is plain */
+	struct grpc *grpc;                     /* NULL: no client has used HTTP/2 yet */
+	const struct route_table *route_table; /* set by server_open() */
 	const struct dtss_mem *mem;
 	struct dtss_node *node;
 	struct outboxes *outboxes;     /* of applications; NULL: the store is in memory */
@@ -89,6 +91,7 @@ struct server {
 	int standby;                   /* the store is shared, and this scheduler is not its leader */
 	struct connections connections;
 	struct incidents incidents;
+	uint64_t warning_totals[64];                 /* in responses, by reason - DTSS_WARNING_FIRST */
 	struct dtss_time now;                        /* of this round of the loop */
 	uint64_t round;                              /* its number, above 0 */
 	size_t requests;                             /* that have come in it */
@@ -140,8 +143,9 @@ struct exchange {
 	const struct dtss_principal
 		*principal;    /* whose rights apply; NULL: the store has no tokens, or the route is open */
 	struct caller *caller; /* holds the principal and its credential */
-	const char *target;    /* the path and the query as they were sent; NULL unless the store is shared */
-	const char *segment;   /* the {} of the route: into path */
+	void (*release_caller)(struct exchange *x); /* set with caller; it frees that when the exchange ends */
+	const char *target;  /* the path and the query as they were sent; NULL unless the store is shared */
+	const char *segment; /* the {} of the route: into path */
 	char *body;
 	size_t body_len;
 	size_t body_cap;
@@ -179,14 +183,17 @@ struct exchange {
 };
 
 enum route_flag {
-	ROUTE_OPEN = 1,     /* no token needed */
-	ROUTE_V1 = 2,       /* as lenient as the Go scheduler */
-	ROUTE_COMMIT = 4,   /* it asks the node, and needs its connection for nothing but the reply */
-	ROUTE_ONCE = 8,     /* an Idempotency-Key has a meaning */
-	ROUTE_STANDBY = 16, /* a scheduler that is not the leader serves it too */
-	ROUTE_JOIN = 32,    /* It accepts an invitation, and no other credential. */
-	ROUTE_FILES = 64,   /* It receives files; see api_files_admit(). */
-	ROUTE_BULK = 128    /* It changes many objects, and reads no body; see exchange_refuses_body(). */
+	ROUTE_OPEN = 1,       /* no token needed */
+	ROUTE_V1 = 2,         /* as lenient as the Go scheduler */
+	ROUTE_COMMIT = 4,     /* it asks the node, and needs its connection for nothing but the reply */
+	ROUTE_ONCE = 8,       /* an Idempotency-Key has a meaning */
+	ROUTE_STANDBY = 16,   /* a scheduler that is not the leader serves it too */
+	ROUTE_JOIN = 32,      /* It accepts an invitation, and no other credential. */
+	ROUTE_FILES = 64,     /* It receives files; see api_files_admit(). */
+	ROUTE_BULK = 128,     /* It changes many objects, and reads no body; see exchange_refuses_body(). */
+	ROUTE_LINK = 256,     /* It upgrades the connection to the link protocol. */
+	ROUTE_SIGNAL = 512,   /* It sends the signal that the path names. */
+	ROUTE_ANY_CELL = 1024 /* Its handler can run in another cell, although its rule is not ROUTE_RULE_NODE. */
 };
 
 /* Who may call a route when the store has tokens. */
@@ -219,6 +226,16 @@ extern const size_t route_count;
 /* The route of path and method, whose path is cut behind its segment. Else NULL with the methods that the path knows in
  * allow ("" for none). */
 const struct route *route_find(const char *method, char *path, const char **ret_segment, char *allow, size_t cap);
+
+/* The table names the handlers of all folders, so the folders below dispatch/ reach it only through server.route_table. */
+struct route_table {
+	const struct route *routes; /* Every route that an exchange is counted for points into this array. */
+	size_t count;
+	/* As route_find(). */
+	const struct route *(*find)(const char *method, char *path, const char **ret_segment, char *allow, size_t cap);
+};
+
+extern const struct route_table route_table;
 
 /* serve.c: serves at a socket that listens, with the memory that is set. 0, or -1; limits must stay. */
 int server_open(struct server *s, int listen_fd, const struct http_limits *limits);

@@ -3,15 +3,14 @@
 
 #include <stdlib.h>
 #include "common/json/json_warning.h"
-#include "dtssd/metrics/metrics.h"
 
 void warnings_collect(struct exchange *x, size_t first)
 {
 	const struct dtss_warning *w;
 
 	for (size_t i = 0; (w = dtss_node_answer_warning(x->server->node, i)) != NULL; i++) {
-		if (x->server->metrics && dtss_warning_bit(w->reason) != 0)
-			x->server->metrics->warnings[w->reason - DTSS_WARNING_FIRST] += w->count;
+		if (dtss_warning_bit(w->reason) != 0)
+			x->server->warning_totals[w->reason - DTSS_WARNING_FIRST] += w->count;
 		if (!x->warnings)
 			x->warnings = malloc(DTSS_WARNINGS_MAX * sizeof *x->warnings);
 		if (!x->warnings || x->warning_count == DTSS_WARNINGS_MAX)

@@ -277,7 +277,7 @@ static int input_fetch(struct delivery *d)
 	*relay = (struct relay){ .wake = input_fetched, .ctx = d };
 	relay->query = d->fetched >= (*d->next)->spec->after_count ? first : NULL;
 	fetch->relay = relay;
-	fetch->route = route_find("GET", fetch->path, &fetch->segment, allow, sizeof allow);
+	fetch->route = fetch->server->route_table->find("GET", fetch->path, &fetch->segment, allow, sizeof allow);
 	fetch->delegated = 1;
 	fetch->asked++;
 	d->x->asked++;

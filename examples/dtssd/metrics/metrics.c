@@ -38,9 +38,10 @@ uint64_t metrics_round_max_ns(const struct metrics *metrics)
 	return metrics->rounds_max_ns[metrics->rounds_max_ns[1] > metrics->rounds_max_ns[0]];
 }
 
-void metrics_request(struct metrics *metrics, const struct route *route, unsigned status)
+void metrics_request(const struct server *s, const struct route *route, unsigned status)
 {
-	size_t i = route ? (size_t)(route - routes) : METRICS_ROUTES_MAX;
+	struct metrics *metrics = s->metrics;
+	size_t i = route ? (size_t)(route - s->route_table->routes) : METRICS_ROUTES_MAX;
 	unsigned code = status - METRICS_CODES_FROM;
 
 	if (!metrics)
@@ -357,11 +358,11 @@ static void expiring_tokens(FILE *out, const struct server *server)
 #undef ROLE_SAMPLE
 }
 
-static void requests(FILE *out, const struct metrics *m)
+static void requests(FILE *out, const struct metrics *m, const struct route_table *table)
 {
 	family(out, "http_requests_total", "counter", "HTTP responses by method, route and status code.");
 	for (size_t i = 0; i < METRICS_ROUTES_MAX; i++) {
-		const struct route *route = i < route_count ? &routes[i] : NULL;
+		const struct route *route = i < table->count ? &table->routes[i] : NULL;
 
 		for (unsigned code = 0; code < METRICS_CODES; code++)
 			if (m->requests[i][code])
@@ -388,18 +389,18 @@ static void calls(FILE *out, const struct metrics *m)
 	single(out, "grpc_connections", "gauge", "Open gRPC connections.", m->grpc_connections);
 }
 
-static void warnings(FILE *out, const struct metrics *m, const struct dtss_sched *sched)
+static void warnings(FILE *out, const struct server *s, const struct dtss_sched *sched)
 {
 	struct dtss_attempt_stats stats = { .size = sizeof stats };
 
 	if (sched)
 		dtss_sched_attempt_stats(sched, &stats);
 	family(out, "warnings_total", "counter", "Warnings of finished tasks and of responses, by code.");
-	for (uint32_t i = 0; i < sizeof m->warnings / sizeof m->warnings[0]; i++)
+	for (uint32_t i = 0; i < sizeof s->warning_totals / sizeof s->warning_totals[0]; i++)
 		if (dtss_warning_bit(DTSS_WARNING_FIRST + i) != 0)
 			fprintf(out, "dtss_warnings_total{code=\"%s\"} %llu\n",
 				dtss_reason_code(DTSS_WARNING_FIRST + i),
-				(unsigned long long)m->warnings[i] + stats.warnings[i]);
+				(unsigned long long)s->warning_totals[i] + stats.warnings[i]);
 }
 
 static void rejections(FILE *out, const struct incidents *incidents)
@@ -509,9 +510,9 @@ static void all(FILE *out, const struct server *server)
 	commits(out, server->metrics);
 	file_storage(out, server->files);
 	expiring_tokens(out, server);
-	requests(out, server->metrics);
+	requests(out, server->metrics, server->route_table);
 	calls(out, server->metrics);
-	warnings(out, server->metrics, sched);
+	warnings(out, server, sched);
 	rejections(out, &server->incidents);
 }
 

@@ -8,6 +8,7 @@
 #include "dtssd/http/grpc_status.h"
 
 struct route;
+struct server;
 
 #define METRICS_ROUTES_MAX 128 /* what has none counts as the last */
 #define METRICS_METHODS_MAX 32 /* of gRPC; the first entry counts the calls of unknown methods */
@@ -31,7 +32,6 @@ struct metrics {
 	uint64_t commits_failed;
 	uint64_t commits_full;     /* those of them that found the disk full */
 	uint64_t started_s;        /* by the wall clock */
-	uint64_t warnings[64];     /* in responses, by reason - DTSS_WARNING_FIRST */
 	uint64_t round_minute;     /* of the monotonic clock, in which the last round ended */
 	uint64_t rounds_max_ns[2]; /* in that minute, and in the one before */
 };
@@ -39,8 +39,8 @@ struct metrics {
 /* Records one round of the event loop. */
 void metrics_round(struct metrics *metrics, uint64_t began_ns, uint64_t ended_ns);
 uint64_t metrics_round_max_ns(const struct metrics *metrics);
-/* route NULL: there is none of that path and method. metrics NULL: nobody counts. */
-void metrics_request(struct metrics *metrics, const struct route *route, unsigned status);
+/* route NULL: there is none of that path and method. s->metrics NULL: nobody counts. */
+void metrics_request(const struct server *s, const struct route *route, unsigned status);
 /* method must stay, and is compared by its address. NULL: it is unknown. */
 void metrics_call(struct metrics *metrics, const char *method, enum grpc_code code);
 /* In place of *store comes one that does the same, and counts commits; the metrics last as long as it. DTSS_E_NOMEM: then the

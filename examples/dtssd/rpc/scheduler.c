@@ -12,6 +12,7 @@
 #include "dtssd/rpc/direct.h"
 #include "dtssd/rpc/gateway.h"
 #include "dtssd/rpc/index.h"
+#include "dtssd/rpc/methods.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 #include "dtssd/rpc/share.h"

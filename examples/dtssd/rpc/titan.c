@@ -8,6 +8,7 @@
 #include "common/utf8.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/rpc/gateway.h"
+#include "dtssd/rpc/methods.h"
 #include "dtssd/rpc/request.h"
 #include "dtssd/rpc/response.h"
 

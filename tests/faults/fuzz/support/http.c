@@ -20,6 +20,7 @@ void http_open(void)
 
 	memset(&server, 0, sizeof server);
 	server.mem = dtss_mem_libc();
+	server.route_table = &route_table;
 	server.token = &no_token;
 	server.sched = &no_settings;
 	server.due_ns = DTSS_NEVER;
