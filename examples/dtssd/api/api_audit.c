@@ -139,6 +139,13 @@ int api_audit_configure(struct server *s, uint64_t bytes_max)
 	return rc;
 }
 
+static const char *actor_name(const struct dtss_principal *principal, const char *address)
+{
+	if (principal)
+		return principal->name;
+	return address ? address : "local";
+}
+
 void api_audit_add(const struct exchange *x, const char *action, const char *object)
 {
 	char text[DTSS_ACTOR_LEN_MAX + 1];
@@ -147,9 +154,5 @@ void api_audit_add(const struct exchange *x, const char *action, const char *obj
 
 	if (rc != 0)
 		log_line(LOG_WARNING, "cannot record in the audit trail (%s): %s by %s of %s", dtss_strerror(rc),
-			 action,
-			 x->principal ? x->principal->name :
-			 address      ? address :
-					"local",
-			 object);
+			 action, actor_name(x->principal, address), object);
 }

@@ -16,16 +16,21 @@ struct creation {
 	char name[DTSS_OWNER_LEN_MAX + 1];
 };
 
+static const char *token_state(const struct dtss_token *token, struct dtss_time now)
+{
+	if (token->flags & DTSS_TOKEN_REVOKED)
+		return "revoked";
+	if (token->flags & DTSS_TOKEN_SUSPENDED)
+		return "suspended";
+	if (!auth_is_current(token, now))
+		return "expired";
+	return token->flags & DTSS_TOKEN_INVITATION ? "invitation" : "active";
+}
+
 static struct json_token shown_token(const struct exchange *x, const struct dtss_token *token)
 {
-	const char *state = token->flags & DTSS_TOKEN_REVOKED       ? "revoked" :
-			    token->flags & DTSS_TOKEN_SUSPENDED     ? "suspended" :
-			    !auth_is_current(token, x->server->now) ? "expired" :
-			    token->flags & DTSS_TOKEN_INVITATION    ? "invitation" :
-								      "active";
-
 	return (struct json_token){ .principal = token->principal,
-				    .state = state,
+				    .state = token_state(token, x->server->now),
 				    .owner = token->owner,
 				    .user = token->flags & DTSS_TOKEN_DEFAULT_USER && token->principal->user_count > 0 ?
 						    token->principal->users[0] :
@@ -129,13 +134,22 @@ static int put_user_first(struct json_reader *r, struct dtss_principal *who, con
 	return 0;
 }
 
+static int read_wanted(struct json_reader *r, json_t *body, const struct json_shape *shape,
+		       struct json_token_wanted *wanted)
+{
+	const int rc = json_read(r, body, shape, wanted);
+
+	if (rc != 0 || !wanted->user)
+		return rc;
+	return put_user_first(r, &wanted->principal, wanted->user);
+}
+
 static void create(struct exchange *x, struct json_token_wanted wanted, uint32_t flags)
 {
 	struct json_reader r = { 0 };
 	json_t *body = json_read_text(&r, x->body ? x->body : "", x->body_len);
 
-	if (!body || json_read(&r, body, x->route->takes, &wanted) != 0 ||
-	    (wanted.user && put_user_first(&r, &wanted.principal, wanted.user) != 0) ||
+	if (!body || read_wanted(&r, body, x->route->takes, &wanted) != 0 ||
 	    ask_to_create(x, &wanted, wanted.user ? DTSS_TOKEN_DEFAULT_USER : flags, &r.problem) != 0)
 		reply_problem(x, &r.problem);
 	json_reader_fini(&r);

@@ -63,9 +63,12 @@ const struct dtss_principal *caller_of_outbox(const struct auth *a)
 	static const struct dtss_principal all_queues = { .size = sizeof all_queues,
 							  .name = DTSS_TOKEN_OUTBOX,
 							  .role = DTSS_ROLE_SUBMITTER };
-	const struct dtss_token *token = auth_in_use(a) ? auth_by_name(a, DTSS_TOKEN_OUTBOX) : NULL;
+	const struct dtss_token *token;
 
-	return token ? token->principal : auth_in_use(a) ? &all_queues : NULL;
+	if (!auth_in_use(a))
+		return NULL;
+	token = auth_by_name(a, DTSS_TOKEN_OUTBOX);
+	return token ? token->principal : &all_queues;
 }
 
 /* A certificate can stand in only for a stored token, whatever name it has. Returns 1 if the name has rights now. */
@@ -120,7 +123,9 @@ static enum auth_verdict check_lease(const struct auth *a, dtss_task_id task, ui
 {
 	struct dtss_sched *sched = dtss_node_sched(a->server->node);
 
-	return !sched ? AUTH_UNKNOWN : dtss_sched_fence_live(sched, task, fence) ? AUTH_VALID : AUTH_INVALID;
+	if (!sched)
+		return AUTH_UNKNOWN;
+	return dtss_sched_fence_live(sched, task, fence) ? AUTH_VALID : AUTH_INVALID;
 }
 
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence, struct caller **ret_caller)

@@ -25,12 +25,18 @@ const char *auth_bearer(const struct exchange *x)
 {
 	const char *header = exchange_header(x, MHD_HTTP_HEADER_AUTHORIZATION);
 
-	return !header ? NULL : strncasecmp(header, "Bearer ", 7) == 0 ? header + 7 : "";
+	if (!header)
+		return NULL;
+	return strncasecmp(header, "Bearer ", 7) == 0 ? header + 7 : "";
 }
 
 static const char *admin_name(uid_t uid)
 {
-	return uid == 0 ? CALLER_ROOT : uid == geteuid() ? CALLER_DAEMON : NULL;
+	if (uid == 0)
+		return CALLER_ROOT;
+	if (uid == geteuid())
+		return CALLER_DAEMON;
+	return NULL;
 }
 
 /* When root serves another user's file, that user could change the tokens in it anyway. */
@@ -228,6 +234,13 @@ void auth_reply_invalid(struct exchange *x, const char *reason)
 				reason);
 }
 
+static const char *why_token_is_invalid(const struct dtss_token *token)
+{
+	if (!token)
+		return "does not exist";
+	return token->flags & DTSS_TOKEN_REVOKED ? "was revoked" : "has expired";
+}
+
 /* Returns 1 if the client may learn the reason, which is so unless the attempt has ended. */
 static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t fence, char ret[REASON_CAP])
 {
@@ -255,10 +268,7 @@ static int explain_attempt(const struct server *s, dtss_task_id task, uint64_t f
 	snprintf(ret, REASON_CAP,
 		 "this task cannot use the scheduler, because the token of its owner \"%.64s\" %s; "
 		 "if a schedule created the task, an admin can give it another owner with dtss schedule edit --owner",
-		 view.spec->owner,
-		 !token                            ? "does not exist" :
-		 token->flags & DTSS_TOKEN_REVOKED ? "was revoked" :
-						     "has expired");
+		 view.spec->owner, why_token_is_invalid(token));
 	return 1;
 }
 

@@ -113,6 +113,19 @@ static int is_local_program(const struct exchange *x)
 	       len <= sizeof peer.ss_family;
 }
 
+static int is_own_name(const struct exchange *x, const char *host, size_t len)
+{
+	const struct server *s = x->server;
+
+	if (names_have("localhost", host, len))
+		return 1;
+	if (s->hosts && names_have(s->hosts, host, len))
+		return 1;
+	if (s->membership && names_have(s->membership->advertise.host, host, len))
+		return 1;
+	return is_in_certificate(x, host, len);
+}
+
 /* A page could point its own host name at this scheduler (DNS rebinding), and would then have the same origin. */
 unsigned origin_check_host(const struct exchange *x, struct problem *p)
 {
@@ -124,8 +137,7 @@ unsigned origin_check_host(const struct exchange *x, struct problem *p)
 		return 0;
 	if (s->token->text[0] && is_local_program(x)) /* Such a client could send any Host to release 0.2. */
 		return 0;
-	if (names_have("localhost", host, len) || (s->hosts && names_have(s->hosts, host, len)) ||
-	    (s->membership && names_have(s->membership->advertise.host, host, len)) || is_in_certificate(x, host, len))
+	if (is_own_name(x, host, len))
 		return 0;
 	problem_set(p, DTSS_E_INVALID,
 		    "Host: expected an IP address, localhost, or a name that is listed in the setting "

@@ -59,7 +59,10 @@ int file_owner_become(const char *file)
 	if (geteuid() != 0 || stat(file, &st) != 0 || st.st_uid == 0)
 		return 0;
 	user = getpwuid(st.st_uid);
-	group = user ? user->pw_gid : st.st_gid ? st.st_gid : NO_GROUP;
+	if (user)
+		group = user->pw_gid;
+	else
+		group = st.st_gid ? st.st_gid : NO_GROUP;
 	if ((user ? initgroups(user->pw_name, group) : setgroups(0, NULL)) != 0 || setresgid(group, -1, -1) != 0 ||
 	    setresuid(st.st_uid, -1, -1) != 0)
 		return 0;   /* Some containers do not allow root to change its user. */

@@ -106,8 +106,9 @@ static void update_problem(struct membership *m, struct dtss_node *self, const s
 	int rc = m->store->ops->info(m->store, &info);
 
 	if (node->state == DTSS_NODE_FAILED || (rc != 0 && !info.problem[0])) {
-		log_line(LOG_ERROR, "cannot use the store: %s",
-			 info.problem[0] ? info.problem : dtss_strerror(rc != 0 ? rc : node->error));
+		const int error = rc != 0 ? rc : node->error;
+
+		log_line(LOG_ERROR, "cannot use the store: %s", info.problem[0] ? info.problem : dtss_strerror(error));
 		m->exit_status = EXIT_FAILURE;
 		return;
 	}

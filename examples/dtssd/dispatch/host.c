@@ -125,9 +125,12 @@ static void session_fill(struct session *session)
 		const size_t at = (size_t)session->sent + session->body.len, left = x->relay->len - at;
 		const size_t room = RELAY_WINDOW_BYTES - session->body.len;
 
-		if (x->relay->text)
+		if (x->relay->text) {
 			text_add(&session->body, x->relay->text + at, left < room ? left : room);
-		session->state = !x->relay->text ? FRAME_CUT : left > room ? FRAME_MORE : FRAME_END;
+			session->state = left > room ? FRAME_MORE : FRAME_END;
+		} else {
+			session->state = FRAME_CUT;
+		}
 	}
 	while (x->status && session->state == FRAME_MORE && !x->suspended && session->body.len < RELAY_WINDOW_BYTES) {
 		const ssize_t len = x->relay->read(x->relay->read_cls, 0, chunk, sizeof chunk);
@@ -162,13 +165,17 @@ static void session_hold(const struct server *s, struct session *session, uint64
 	session_woken(session);
 }
 
+static int is_relayed(const struct route *r)
+{
+	return r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
+	       r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get ||
+	       r->handle == api_files_gc;
+}
+
 static const struct route *route_relayed(const char *path)
 {
 	for (const struct route *r = routes; r < routes + route_count; r++)
-		if (strcmp(r->path, path) == 0 &&
-		    (r->handle == api_task_log || r->handle == api_task_tail || r->handle == api_task_result ||
-		     r->handle == api_task_explain || r->handle == api_events || r->handle == api_series_get ||
-		     r->handle == api_files_gc))
+		if (strcmp(r->path, path) == 0 && is_relayed(r))
 			return r;
 	return NULL;
 }
@@ -306,6 +313,14 @@ static void host_take(struct server *s, const struct dtss_relayed *request)
 	dtss_node_relay_answer(s->node, request->ticket, rc, NULL, 0);
 }
 
+/* Returns 1 if a part of the body, its end or the head of the response is ready to be sent. */
+static int session_has_output(const struct session *session)
+{
+	if (session->body.len > 0 || session->state != FRAME_MORE)
+		return 1;
+	return session->exchange->status && !session->head_sent;
+}
+
 /* Returns 0 if the session is over. */
 static int session_step(struct server *s, struct session *session)
 {
@@ -317,8 +332,7 @@ static int session_step(struct server *s, struct session *session)
 		session->is_woken = 0;
 		session_fill(session);
 	}
-	if (session->ticket && (is_due || session->body.len > 0 || session->state != FRAME_MORE ||
-				(session->exchange->status && !session->head_sent)))
+	if (session->ticket && (is_due || session_has_output(session)))
 		session_respond(s, session);
 	if (session->due_ns < session->host->due_ns)
 		session->host->due_ns = session->due_ns;

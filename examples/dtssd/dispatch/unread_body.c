@@ -116,6 +116,14 @@ static int refuses_member(struct exchange *x, const char *name, const char *text
 	return 1;
 }
 
+/* Returns a string or a Boolean as a query would spell it. */
+static const char *as_parameter(json_t *value)
+{
+	if (json_is_boolean(value))
+		return json_is_true(value) ? "yes" : "no";
+	return json_text_of(value);
+}
+
 static int refuses_object(struct exchange *x, json_t *object)
 {
 	const json_int_t id = json_integer_value(json_object_get(object, "id"));
@@ -125,7 +133,7 @@ static int refuses_object(struct exchange *x, json_t *object)
 	json_t *value;
 
 	json_object_foreach (object, name, value) {
-		const char *text = json_is_boolean(value) ? json_is_true(value) ? "yes" : "no" : json_text_of(value);
+		const char *text = as_parameter(value);
 		const int is_empty = json_is_false(value) || (text && !text[0]) ||
 				     (json_is_array(value) && json_array_size(value) == 0);
 
@@ -172,7 +180,11 @@ static int may_hide_selection(const struct exchange *x, int is_json)
 	const int is_id_list = start[strspn(start, "0123456789, \r\n\"")] == '\0';
 	const int is_malformed = !is_json && type && strstr(type, "json");
 
-	return is_utf16 || (start[0] && (start[0] == '{' || start[0] == '[' || is_id_list || is_malformed));
+	if (is_utf16)
+		return 1;
+	if (!start[0])
+		return 0;
+	return start[0] == '{' || start[0] == '[' || is_id_list || is_malformed;
 }
 
 int exchange_refuses_body(struct exchange *x)

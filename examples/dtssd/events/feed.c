@@ -61,7 +61,11 @@ static unsigned change_of(const struct dtss_event *event)
 {
 	if (event->type == DTSS_EVENT_RETIRED || event->type == DTSS_EVENT_KEY)
 		return 0;
-	return 1U << (event->task ? CHANGE_TASKS : event->type == DTSS_EVENT_WORKER ? CHANGE_WORKERS : CHANGE_OTHER);
+	if (event->task)
+		return 1U << CHANGE_TASKS;
+	if (event->type == DTSS_EVENT_WORKER)
+		return 1U << CHANGE_WORKERS;
+	return 1U << CHANGE_OTHER;
 }
 
 static void feed_note(struct feed *f, unsigned changes, uint64_t seq)

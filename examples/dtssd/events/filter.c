@@ -16,6 +16,8 @@ int event_filter_is_set(const struct event_filter *f)
 int event_filter_matches(const struct event_filter *f, const struct dtss_event *event,
 			 const struct dtss_event_info *info)
 {
-	return (!f->task || f->task == event->task || f->task == info->array) && same(f->group, info->group) &&
-	       same(f->queue, info->queue) && same(f->schedule, info->schedule) && same(f->worker, info->worker);
+	if (f->task && f->task != event->task && f->task != info->array)
+		return 0;
+	return same(f->group, info->group) && same(f->queue, info->queue) && same(f->schedule, info->schedule) &&
+	       same(f->worker, info->worker);
 }

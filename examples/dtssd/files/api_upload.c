@@ -175,7 +175,10 @@ void api_files_admit(struct exchange *x)
 	if (!in)
 		return;
 	in->exchange = x;
-	in->len = x->route->method[0] == 'G' ? 0 : length ? (size_t)strtoull(length, NULL, 10) : HTTP_BODY_MAX;
+	if (x->route->method[0] == 'G')
+		in->len = 0;
+	else
+		in->len = length ? (size_t)strtoull(length, NULL, 10) : HTTP_BODY_MAX;
 	snprintf(in->sender, sizeof in->sender, "%s", x->principal ? x->principal->name : "");
 	if (length &&
 	    !x->relay) /* Only then is a part of the body sure to arrive, at which the request is suspended. */
@@ -256,13 +259,16 @@ void api_files_upload(struct exchange *x)
 /* As with a result, a lost attempt can still succeed while the task has no newer one. */
 static int may_store(const struct exchange *x, const struct dtss_task_view *task, uint64_t fence)
 {
-	const struct dtss_attempt_view *last = task->attempt_count > 0 ? &task->attempts[task->attempt_count - 1] :
-									 NULL;
+	const struct dtss_attempt_view *last;
 
-	return last && last->fence == fence && strcmp(last->worker, x->segment) == 0 &&
-	       task->spec->artifact_count > 0 &&
-	       (last->state != DTSS_ATTEMPT_ENDED ||
-		(last->outcome.cause == DTSS_CAUSE_LOST && !dtss_task_state_terminal(task->state)));
+	if (task->attempt_count == 0)
+		return 0;
+	last = &task->attempts[task->attempt_count - 1];
+	if (last->fence != fence || strcmp(last->worker, x->segment) != 0 || task->spec->artifact_count == 0)
+		return 0;
+	if (last->state != DTSS_ATTEMPT_ENDED)
+		return 1;
+	return last->outcome.cause == DTSS_CAUSE_LOST && !dtss_task_state_terminal(task->state);
 }
 
 static int copy_patterns(struct incoming *in, const struct dtss_task_spec *spec)

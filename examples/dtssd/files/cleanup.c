@@ -64,12 +64,27 @@ static void report_duplicate(struct file_cleanup *c)
 		log_line(LOG_WARNING, "%s", f->cleanup_warning);
 }
 
+/* Returns NULL if the cleanup has succeeded. */
+static const struct problem *cleanup_problem(const struct file_cleanup *c)
+{
+	if (c->failure.code)
+		return &c->failure;
+	return c->job.result ? &c->job.problem : NULL;
+}
+
+static uint64_t next_cleanup_ms(const struct file_service *f, int has_transient_problem)
+{
+	if (f->is_bare)
+		return BARE_AGAIN_MS;
+	return has_transient_problem ? CLEANUP_AGAIN_MS : CLEANUP_MS;
+}
+
 static void finished(struct file_job *job)
 {
 	struct file_cleanup *c = (struct file_cleanup *)job;
 	const struct cleaned cleaned = { c->sweep.removed, c->sweep.removed_bytes,
 					 (uint64_t)c->files->repository.bytes };
-	const struct problem *p = c->failure.code ? &c->failure : job->result ? &job->problem : NULL;
+	const struct problem *p = cleanup_problem(c);
 	const int is_transient = p && p->code == DTSS_E_AGAIN;
 	const char *prefix = p ? "cannot remove unused files: " : "";
 	struct file_service *f = c->files;
@@ -78,10 +93,7 @@ static void finished(struct file_job *job)
 	c->early_ns =
 		c->files->server->now.mono_ns + (c->is_early && !cleaned.removed ? CLEANUP_AGAIN_MS * NS_PER_MS : 0);
 	f->is_bare &= is_transient;
-	c->due_ns = f->server->now.mono_ns + (f->is_bare   ? BARE_AGAIN_MS :
-					      is_transient ? CLEANUP_AGAIN_MS :
-							     CLEANUP_MS) *
-						     NS_PER_MS;
+	c->due_ns = f->server->now.mono_ns + next_cleanup_ms(f, is_transient) * NS_PER_MS;
 	if (p && (!f->is_bare || c->is_first))
 		log_line(LOG_WARNING, "cannot remove unused files: %s (files = %s)", p->sentence, c->files->location);
 	else if (cleaned.removed > 0)
@@ -258,6 +270,12 @@ static int run_begin(struct file_job *job, struct file_session *session)
 	return sweep_begin(&((struct file_cleanup *)job)->sweep, session);
 }
 
+/* Only a directory that the operator has chosen can be a mount point. */
+static int may_be_mount_point(const struct file_service *f)
+{
+	return !f->is_default && f->pool.prototype.storage.ops == &storage_directory;
+}
+
 static void begun(struct file_job *job)
 {
 	struct file_cleanup *c = (struct file_cleanup *)job;
@@ -276,7 +294,7 @@ static void begun(struct file_job *job)
 	c->needs_files = 0;
 	c->files->is_bare &= job->result != 0;
 	c->may_be_bare = job->result > 0 && (c->is_first || c->files->is_bare) && !c->sweep.takes_over &&
-			 !c->files->is_default && c->files->pool.prototype.storage.ops == &storage_directory;
+			 may_be_mount_point(c->files);
 	if (job->result > 0 && (c->client || c->is_first || c->may_be_bare))
 		return;
 	c->sweep.live.is_incomplete = job->result != 0;

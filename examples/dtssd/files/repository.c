@@ -94,7 +94,9 @@ static int search_store(void *ctx, const struct storage_object *store)
 	const int rc =
 		storage->ops->get(storage, repository_key(key, store->name, search->dir, search->name), search->found);
 
-	return rc == 0 ? 1 : rc == DTSS_E_NOT_FOUND ? 0 : rc;
+	if (rc == DTSS_E_NOT_FOUND)
+		return 0;
+	return rc == 0 ? 1 : rc;
 }
 
 static int find(struct file_session *s, const char *dir, const char *name, struct text *ret)
@@ -104,7 +106,9 @@ static int find(struct file_session *s, const char *dir, const char *name, struc
 
 	if (rc == 0)
 		rc = s->storage.ops->list(&s->storage, "stores/", search_store, &search);
-	return rc == 1 ? 0 : rc == 0 ? DTSS_E_NOT_FOUND : rc;
+	if (rc == 0) /* No store has it. */
+		return DTSS_E_NOT_FOUND;
+	return rc == 1 ? 0 : rc;
 }
 
 int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret)
@@ -358,13 +362,17 @@ int repository_adopt(struct file_session *s, const char *ref)
 		if (rc != DTSS_E_NOT_FOUND)
 			continue;
 		rc = repository_get_block(s, hash, 1, &t);
-		rc = rc != 0 ? rc : store_block(s, hash, t.bytes, t.len);
+		if (rc == 0)
+			rc = store_block(s, hash, t.bytes, t.len);
 		rc = rc < 0 ? rc : 0;
 	}
 	t.len = 0;
-	rc = rc != 0 ? rc : repository_set_previous(s, ref, repository_previous(s, ref));
-	rc = rc != 0 ? rc : repository_add_times(s, &t);
-	rc = rc != 0 ? rc : store_times(s, ref, &s->manifest, t.len > 0 && !t.failed ? t.bytes : NULL);
+	if (rc == 0)
+		rc = repository_set_previous(s, ref, repository_previous(s, ref));
+	if (rc == 0)
+		rc = repository_add_times(s, &t);
+	if (rc == 0)
+		rc = store_times(s, ref, &s->manifest, t.len > 0 && !t.failed ? t.bytes : NULL);
 	text_fini(&t);
 	return rc != 0 || *s->storage.is_stopping ? rc : store_bundle(s, ref, &s->manifest);
 }

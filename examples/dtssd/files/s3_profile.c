@@ -246,10 +246,11 @@ static void reload(const struct storage *s)
 	if (profile_load(&p, &cache.problem) == 0 &&
 	    (p.keys.id[0] || process_load(s, &p, &expiry, &cache.problem) == 0)) {
 		const time_t half = (expiry - time(NULL)) / 2;
+		const time_t margin = half < EARLY_S ? half : EARLY_S;
 
 		cache.keys = p.keys;
 		cache.expires_at = expiry;
-		cache.renew_at = expiry ? expiry - (half < EARLY_S ? half : EARLY_S) : 0;
+		cache.renew_at = expiry ? expiry - margin : 0;
 		cache.is_rejected = 0;
 	}
 	cache.reload_ms = p.keys.id[0] ? 0 : clock_ms() + RELOAD_GAP_MS;

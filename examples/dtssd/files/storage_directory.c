@@ -19,14 +19,26 @@ static char *path_of(char path[PATH_LEN_MAX], const struct storage *s, const cha
 	return path;
 }
 
+static int code_of_errno(int err)
+{
+	switch (err) {
+	case ENOENT:
+		return DTSS_E_NOT_FOUND;
+	case ENOSPC:
+	case EDQUOT:
+		return DTSS_E_NOSPC;
+	case EMFILE:
+	case ENOMEM:
+	case ESTALE:
+		return DTSS_E_AGAIN;
+	default:
+		return DTSS_E_IO;
+	}
+}
+
 static int fail(struct storage *s, const char *verb, int err)
 {
-	const int code = err == ENOENT                                   ? DTSS_E_NOT_FOUND :
-			 err == ENOSPC || err == EDQUOT                  ? DTSS_E_NOSPC :
-			 err == EMFILE || err == ENOMEM || err == ESTALE ? DTSS_E_AGAIN :
-									   DTSS_E_IO;
-
-	return problem_set(&s->problem, code, "cannot %s the file storage: %s", verb, strerror(err));
+	return problem_set(&s->problem, code_of_errno(err), "cannot %s the file storage: %s", verb, strerror(err));
 }
 
 /*
@@ -59,7 +71,10 @@ static int make_parents(const struct storage *s, char *path)
 
 	for (char *slash = path + strlen(s->location); slash && !err; slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
-		err = mkdir(path, 0700) == 0 ? sync_parent(path) : errno == EEXIST ? 0 : errno;
+		if (mkdir(path, 0700) == 0)
+			err = sync_parent(path);
+		else if (errno != EEXIST)
+			err = errno;
 		*slash = '/';
 	}
 	return err;

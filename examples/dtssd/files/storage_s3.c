@@ -119,6 +119,21 @@ static int page_check(struct storage *s, struct page *p, const struct text *xml)
 	return 0;
 }
 
+/* The arguments are escaped. start_after applies only if token is empty. Returns NULL if there is no memory. */
+static char *list_query(const char *token, const char *prefix, const char *start_after)
+{
+	char *query;
+	int len;
+
+	if (token[0])
+		len = asprintf(&query, "?continuation-token=%s&list-type=2&prefix=%s", token, prefix);
+	else if (start_after[0])
+		len = asprintf(&query, "?list-type=2&prefix=%s&start-after=%s", prefix, start_after);
+	else
+		len = asprintf(&query, "?list-type=2&prefix=%s", prefix);
+	return len < 0 ? NULL : query;
+}
+
 /*
  * Returns the query for the page after p, which the caller frees, or NULL. libcurl 7.88 signs a query as it is, so it must be
  * sorted and escaped. A service that gives no token is asked for the keys after the last one.
@@ -130,10 +145,8 @@ static char *next_query(const struct page *p)
 			    curl_easy_escape(NULL, after, 0) };
 	char *query = NULL;
 
-	if (escaped[0] && escaped[1] && escaped[2] &&
-	    asprintf(&query, "?%s%s%slist-type=2&prefix=%s%s%s", p->token[0] ? "continuation-token=" : "", escaped[0],
-		     p->token[0] ? "&" : "", escaped[1], after[0] ? "&start-after=" : "", escaped[2]) < 0)
-		query = NULL;
+	if (escaped[0] && escaped[1] && escaped[2])
+		query = list_query(escaped[0], escaped[1], escaped[2]);
 	for (size_t i = 0; i < sizeof escaped / sizeof *escaped; i++)
 		curl_free(escaped[i]);
 	return query;
@@ -196,12 +209,20 @@ static int is_due_to_curl(const struct request *r)
 	       (strcmp(r->code, "SignatureDoesNotMatch") == 0 || strcmp(r->code, "AccessDenied") == 0);
 }
 
+static int code_of_status(const struct request *r, long status)
+{
+	if (status == 507)
+		return DTSS_E_NOSPC;
+	if (status >= 500 || status == 429 || status == 409 || status == 408)
+		return DTSS_E_AGAIN;
+	if (status == 404 && !r->body && !r->page)
+		return DTSS_E_NOT_FOUND;
+	return DTSS_E_IO;
+}
+
 static int classify(struct storage *s, struct request *r, long status)
 {
-	int result = status == 507                                                    ? DTSS_E_NOSPC :
-		     status >= 500 || status == 429 || status == 409 || status == 408 ? DTSS_E_AGAIN :
-		     status == 404 && !r->body && !r->page                            ? DTSS_E_NOT_FOUND :
-											DTSS_E_IO;
+	int result = code_of_status(r, status);
 
 	r->code[0] = r->message[0] = '\0';
 	r->is_rejected = 0;

@@ -162,7 +162,9 @@ int grpc_fd(const struct server *s)
 
 uint64_t grpc_next_ns(const struct server *s)
 {
-	return !s->grpc ? DTSS_NEVER : ring_is_empty(&s->grpc->woken) ? s->grpc->due_ns : 0;
+	if (!s->grpc)
+		return DTSS_NEVER;
+	return ring_is_empty(&s->grpc->woken) ? s->grpc->due_ns : 0;
 }
 
 /* ---- opening and closing ---- */

@@ -66,8 +66,9 @@ static void escape(char *out, const char *text, size_t max)
 	utf8_repair(sound, cut);
 	for (const char *at = sound; *at; at++) {
 		const unsigned char byte = (unsigned char)*at;
+		const int is_outer_space = byte == ' ' && (at == sound || !at[1]);
 
-		if (byte < ' ' || byte > '~' || byte == '%' || (byte == ' ' && (at == sound || !at[1])))
+		if (byte < ' ' || byte > '~' || byte == '%' || is_outer_space)
 			out += snprintf(out, sizeof "%00", "%%%02X", byte);
 		else
 			*out++ = *at;

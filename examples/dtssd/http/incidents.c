@@ -118,6 +118,15 @@ static struct dtss_worker_view worker_of(const struct server *s, uint64_t number
 								     (struct dtss_worker_view){ .name = "(unknown)" };
 }
 
+static const char *offline_cause(const struct dtss_worker_view *w)
+{
+	if (w->stopping)
+		return "exited";
+	if (w->last_seen_ns == 0)
+		return "not connected to this scheduler";
+	return worker_is_proxy(w) ? "stopped asking for jobs" : "stopped sending heartbeats";
+}
+
 /*
  * A scheduler does not know why a worker has left before its own start, and a worker with leases just stops asking. A lost
  * attempt has its own warning.
@@ -128,13 +137,9 @@ static void worker_went_offline(struct server *s, uint64_t number)
 	const int is_proxy = worker_is_proxy(&w);
 	const enum incident_kind kind = w.stopping || w.last_seen_ns == 0 || is_proxy ? INCIDENT_EXITED :
 											INCIDENT_OFFLINE;
-	const char *cause = w.last_seen_ns == 0 ? "not connected to this scheduler" :
-			    is_proxy            ? "stopped asking for jobs" :
-						  "stopped sending heartbeats";
 
 	if (within_limit(s, kind))
-		log_about(level_of(kind), 0, w.name, "worker %s is offline: it has %s", w.name,
-			  w.stopping ? "exited" : cause);
+		log_about(level_of(kind), 0, w.name, "worker %s is offline: it has %s", w.name, offline_cause(&w));
 }
 
 static void worker_changed(struct server *s, const struct dtss_event *e)

@@ -70,5 +70,7 @@ const char *exchange_actor(const struct exchange *x, char *text, size_t cap)
 
 const char *auth_client_name(const struct dtss_principal *principal)
 {
-	return !principal ? NULL : principal->actor ? principal->actor : principal->name;
+	if (!principal)
+		return NULL;
+	return principal->actor ? principal->actor : principal->name;
 }

@@ -43,9 +43,19 @@ static const char *check_rest(const char *rest)
 	return strcmp(rest, "") == 0 || strcmp(rest, "/") == 0 ? NULL : FORM;
 }
 
+/* Returns 0 if the URL is neither HTTP nor HTTPS. */
+static size_t scheme_len(const char *url)
+{
+	if (strncmp(url, "http://", 7) == 0)
+		return 7;
+	if (strncmp(url, "https://", 8) == 0)
+		return 8;
+	return 0;
+}
+
 const char *advertise_parse(struct advertise *ret, const char *text)
 {
-	size_t scheme = strncmp(text, "http://", 7) == 0 ? 7 : strncmp(text, "https://", 8) == 0 ? 8 : 0;
+	size_t scheme = scheme_len(text);
 	const char *host = text + scheme, *bracket = strchr(host, ']');
 	size_t len = host[0] == '[' && bracket ? (size_t)(bracket + 1 - host) : strspn(host, NAME_CHARACTERS);
 	struct in6_addr v6;

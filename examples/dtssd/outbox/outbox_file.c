@@ -34,18 +34,19 @@ static int explain_access(struct problem *p, const char *path, const char *direc
 {
 	int home = is_below(directory, "/home") || is_below(directory, "/root") || is_below(directory, "/run/user");
 	int hidden = home || is_below(directory, "/tmp") || is_below(directory, "/var/tmp");
+	const char *directive = "ReadWritePaths";
 
 	if (error != EROFS && !(hidden && getenv("INVOCATION_ID")))
 		return problem_set(p, DTSS_E_INVALID, "cannot access %s on the scheduler's machine: %s", path,
 				   strerror(error));
+	if (home)
+		directive = "ProtectHome=tmpfs and BindPaths";
+	else if (hidden)
+		directive = "BindPaths";
 	return problem_set(
 		p, DTSS_E_INVALID,
 		"cannot access %s: %s; under systemd, run \"systemctl edit dtssd\", add %s=%s to [Service] and restart dtssd",
-		path, strerror(error),
-		home   ? "ProtectHome=tmpfs and BindPaths" :
-		hidden ? "BindPaths" :
-			 "ReadWritePaths",
-		directory);
+		path, strerror(error), directive, directory);
 }
 
 int outbox_file_check(const char *path, struct problem *p)

@@ -94,6 +94,14 @@ int outbox_ledger_set_position(struct outbox_ledger *ledger, struct outbox_accou
 	return 0;
 }
 
+/* Translates the result of sqlite3_step(): 1 for a row, 0 for none, and -1 for an error. */
+static int row_found(int rc)
+{
+	if (rc == SQLITE_ROW)
+		return 1;
+	return rc == SQLITE_DONE ? 0 : -1;
+}
+
 int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account *account,
 		      const struct outbox_row_name *row)
 {
@@ -105,7 +113,7 @@ int outbox_ledger_has(struct outbox_ledger *ledger, const struct outbox_account 
 	sqlite3_bind_int64(ledger->find, 2, row->id);
 	rc = sqlite3_step(ledger->find);
 	sqlite3_reset(ledger->find);
-	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
+	return row_found(rc);
 }
 
 int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *ret_task)
@@ -116,7 +124,7 @@ int outbox_ledger_task(struct outbox_ledger *ledger, const char *ref, uint64_t *
 	rc = sqlite3_step(ledger->task);
 	*ret_task = rc == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(ledger->task, 0) : 0;
 	sqlite3_reset(ledger->task);
-	return rc == SQLITE_ROW ? 1 : rc == SQLITE_DONE ? 0 : -1;
+	return row_found(rc);
 }
 
 /* The caller has bound the outcome. */

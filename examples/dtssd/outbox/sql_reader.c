@@ -233,7 +233,11 @@ static int take_page(struct sql_reader *r)
 	written = write_rejections(r);
 	for (size_t i = 0; i < r->page.count; i++)
 		outbox_task_clear(&r->tasks[i]);
-	return rc != 0 ? rc : written != 0 ? written : r->page.count > 0;
+	if (rc != 0)
+		return rc;
+	if (written != 0)
+		return written;
+	return r->page.count > 0;
 }
 
 /* ---- the reader ---- */

@@ -73,10 +73,16 @@ static const char *copy_command(struct scan *scan, const struct dtss_task_spec *
 	return scan_copy(scan, utf8_cut(cut, sizeof cut, text));
 }
 
+static int runs_for_each_item(const struct dtss_task_spec *spec)
+{
+	return spec->after_when && memchr(spec->after_when, DTSS_AFTER_ITEMS, spec->after_count);
+}
+
 static void copy_task(struct scan *scan, const struct json_shown *shown)
 {
 	const struct dtss_task_view *view = shown->task;
 	const char *name = scan_copy(scan, view->spec->name);
+	const char *queue = view->spec->queue ? view->spec->queue : "default";
 	const char *marked = task_spec_label(view->spec, DTSS_LABEL_MARKED);
 	struct brief *task = &scan->tasks[scan->count++];
 
@@ -84,7 +90,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.id = view->id.v,
 		.name = name ? name : "",
 		.command = name ? NULL : copy_command(scan, view->spec),
-		.queue = scan_copy(scan, view->spec->queue ? view->spec->queue : "default"),
+		.queue = scan_copy(scan, queue),
 		.group = scan_copy(scan, task_spec_label(view->spec, DTSS_LABEL_GROUP)),
 		.slot = scan_copy(scan, task_spec_label(view->spec, "slot")),
 		.marked = marked && !marked[0] ? "" : scan_copy(scan, marked),
@@ -97,8 +103,7 @@ static void copy_task(struct scan *scan, const struct json_shown *shown)
 		.allow_failure = view->spec->allow_failure,
 		.check_every_ms = view->spec->check_every_ms,
 		.after_run = scan_copy(scan, view->spec->after_run),
-		.for_each = view->spec->after_when &&
-			    memchr(view->spec->after_when, DTSS_AFTER_ITEMS, view->spec->after_count),
+		.for_each = runs_for_each_item(view->spec),
 		.created_ns = view->created_ns,
 		.started_ns = view->started_ns,
 		.finished_ns = view->finished_ns,
@@ -148,7 +153,13 @@ static int take_page(struct exchange *x, struct scan *scan, const struct dtss_an
 /* A short page has usually ended in the indices of an array, which the node reads and drops. Small pages waste less. */
 static uint32_t next_limit(size_t count)
 {
-	return count * 4 < PAGE_MIN ? PAGE_MIN : count * 4 > DTSS_LIST_MAX ? DTSS_LIST_MAX : (uint32_t)count * 4;
+	const size_t limit = count * 4;
+
+	if (limit < PAGE_MIN)
+		return PAGE_MIN;
+	if (limit > DTSS_LIST_MAX)
+		return DTSS_LIST_MAX;
+	return (uint32_t)limit;
 }
 
 int scan_is_over(const struct exchange *x)

@@ -109,7 +109,14 @@ static int read_day(struct exchange *x, const char *field, const char *text, uin
 
 static const char *key_name(uint32_t bit)
 {
-	return 1U << bit == DTSS_USAGE_BY_DAY ? "day" : 1U << bit == DTSS_USAGE_BY_OWNER ? "owner" : "queue";
+	switch (1U << bit) {
+	case DTSS_USAGE_BY_DAY:
+		return "day";
+	case DTSS_USAGE_BY_OWNER:
+		return "owner";
+	default:
+		return "queue";
+	}
 }
 
 void api_usage(struct exchange *x)
