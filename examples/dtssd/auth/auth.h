@@ -10,7 +10,7 @@
  *
  *	node ──► auth.c: the stored tokens ──► caller.c: a credential's principal, and whether it is still valid
  *	                                          ▲                        ▲
- *	                      identify.c: new requests and links     revoke.c: open ones, every second
+ *	                      identify.c: new requests and links     dispatch/revoke.c: open ones, every second
  */
 #define AUTH_SWEEP_MS 1000
 #define AUTH_ADDRESS_CAP 272
@@ -74,7 +74,7 @@ void auth_reject(struct exchange *x);
 /* The caller of a link on the file socket, which sends no token; free() it. NULL: close the connection. */
 struct caller *auth_socket(struct auth *a, int fd);
 
-/* revoke.c: once a round. Ends the requests and links whose credentials are no longer valid. */
+/* dispatch/revoke.c: once a round. Ends the requests and links whose credentials are no longer valid. */
 void auth_sweep(struct auth *a);
 
 #endif

@@ -257,7 +257,7 @@ void server_completed(void *cls, struct MHD_Connection *connection, void **con_c
 struct flaw framing_of_target(const char *target);
 struct flaw framing_of_head(struct MHD_Connection *connection, const char *method, const char *version);
 
-/* admit.c: everything that the head alone decides. Leaves a status when it refuses. */
+/* dispatch/admit.c: everything that the head alone decides. Leaves a status when it refuses. */
 void admit(struct exchange *x, const char *method, const char *version);
 
 /* The two parts of it that also apply to gRPC. The first returns 1 after it has replied; the second needs x->route. */
