@@ -1,5 +1,6 @@
 #!/bin/sh
 # python.sh: flake8 finds nothing in examples/python, and the types of the package are whole, for Python 3.8 too.
+# No function of the package has a McCabe complexity above 12; its tests have no such limit.
 set -u
 code=0
 for tool in flake8 mypy; do
@@ -7,6 +8,8 @@ for tool in flake8 mypy; do
 done
 cache=$(mktemp -d) && trap 'rm -rf "$cache"' EXIT
 flake8 --max-line-length 120 --extend-ignore E301,E302,E305,E306,E701,E704,F403,F405 examples/python man/site tests/lint/declarations.py tests/lint/dense.py tests/lint/growth.py tests/lint/history.py tests/lint/legacy.py tests/lint/packed.py tests/lint/links.py tests/lint/suites.py tests/support/python tests/support/runner tests/system/app tests/compat/release tests/compat/released tests/system/story/clients/cli_earlier.py tests/system/story/operation/diagnosis.py tests/system/story/grpc/jobs.py tests/system/story/http/http_bulk.py tests/system/story/http/http_prefetch.py tests/system/story/http/http_clients.py tests/system/story/grpc/leases.py tests/faults/chaos tests/proof/ageing tests/proof/runbook tests/proof/what_if.py tests/proof/systemd.py tests/system/story/guides/one_story.py tests/system/story/guides/command_pages.py tests/system/story/guides/http_chapter.py tests/bench/programs/launch.py tests/bench/programs/cost.py tests/bench/programs/repeats.py tests/bench/programs/errors.py tests/bench/programs/distance.py tests/bench/programs/busy_slots.py tests/system/story/distance tests/bench/steady tests/system/slurm/compare*.py tests/system/slurm/options.py tests/system/slurm/real.py tests/system/slurm/tools tests/system/story/shell tests/system/web tests/system/containers tests/backends/raft tests/faults/damage tests/backends/udp tests/system/files tests/faults/disruptions tests/system/alerts tests/system/sharing tests/clients/openapi tests/clients/roundtrip tests/faults/repairs tests/compat/commands tests/clients/telemetry tests/clients/django tests/system/slurm/commands.py tests/system/slurm/steps.py |
+	sed 's/^/python: /' | grep . && code=1
+flake8 --select C901 --max-complexity 12 --extend-exclude examples/python/tests examples/python |
 	sed 's/^/python: /' | grep . && code=1
 for version in 3.8 3.11; do
 	(cd "${BUILD:-build}/python" && mypy --strict --python-version $version --cache-dir "$cache" --no-error-summary dtss) |

@@ -141,6 +141,11 @@ def encode(value: Any) -> Any:
         if len(data) < len(value):
             raise ValueError("two keys of a dict have the same JSON form")
         return data
+    return _encode_record(value, kind)
+
+
+def _encode_record(value: Any, kind: type) -> Any:
+    """Encode a dataclass or a Pydantic model, and reject an object of any other class."""
     if dataclasses.is_dataclass(kind):
         return encode(_fields(value))
     if is_model(kind):
@@ -190,17 +195,26 @@ def decode(data: Any, annotation: Any, reading: Optional[Reading] = None) -> Any
     origin = data.origin if isinstance(data, Returned) else Origin.ARGUMENT
     if isinstance(data, Returned):
         if data.exact and _is_record(type(data.value)) and _is_record(kind):
-            if not isinstance(data.value, kind):
-                raise ValueError(f"expected {kind.__name__}, not {type(data.value).__name__}")
-            return data.value
-        if data.origin in (Origin.ARGUMENT, Origin.RESULT) and _is_record(kind):
-            data = Returned(_foreign.adapt(data.value, annotation, is_model(kind), kind.__name__), data.origin)
-        data = _parts(data)
+            return _expect_instance(data.value, kind)
+        data = _parts(_adapted(data, annotation, kind))
     try:
         data = untyped(data) if type(data) in (Number, Unset) else data
         return _decode_class(data, kind, arguments, origin, reading)
     except UnknownField as error:  # With these two origins, the cause is not a deploy.
         raise (ValueError(error) if origin in (Origin.EXACT, Origin.INEXACT) else error) from None
+
+
+def _expect_instance(value: Any, kind: type) -> Any:
+    if not isinstance(value, kind):
+        raise ValueError(f"expected {kind.__name__}, not {type(value).__name__}")
+    return value
+
+
+def _adapted(data: Returned, annotation: Any, kind: type) -> Returned:
+    """If another program has written a record, convert its JSON to the form that Python writes."""
+    if data.origin in (Origin.ARGUMENT, Origin.RESULT) and _is_record(kind):
+        return Returned(_foreign.adapt(data.value, annotation, is_model(kind), kind.__name__), data.origin)
+    return data
 
 
 def _decode_class(data: Any, kind: type, arguments: Tuple[Any, ...], origin: Origin, reading: Reading) -> Any:

@@ -75,8 +75,9 @@ def _replace(value: Any, refer: Callable[[Job[Any]], Any]) -> Any:
     return value
 
 
-def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
-    """Pack a call whose arguments contain jobs or need conversion. Until link(), {"$row":N} is its Nth dependency."""
+def _replace_jobs(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any],
+                  options: Options) -> Tuple[Tuple[Any, ...], Dict[str, Any], List[Any], int]:
+    """Return the arguments with references in place of jobs, all dependencies, and the number of references."""
     shape, raw = task.shape, isinstance(task.shape, RawShape)
     after, uses = list(options.after), 0
 
@@ -94,6 +95,13 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
 
     with suppress(RecursionError):  # Shape.pack() names the argument.
         args, kwargs = _replace(args, refer), _replace(kwargs, refer)
+    return args, kwargs, after, uses
+
+
+def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], options: Options) -> Packed:
+    """Pack a call whose arguments contain jobs or need conversion. Until link(), {"$row":N} is its Nth dependency."""
+    shape = task.shape
+    args, kwargs, after, uses = _replace_jobs(task, args, kwargs, options)
     typed: Dict[str, str] = {}
     found: Findings = []
     tag, payload = shape.pack(args, kwargs, typed, found)
@@ -108,19 +116,26 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
         tags.append(TYPED_TAG)
     if converted and shape.name not in task.queue.tasks:
         payload = _legacy.mark_text(payload, [args, kwargs], encode([args, kwargs]))
+    options = options._replace(after=after, tags=[*options.tags, *tags])
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
-        headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
-        if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
-            headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
-        if any(shape.names_a_class(name, is_model) for name in converted):
-            derives_key = options.unique and options.key is None and not after
-            if derives_key and sets_a_default([args, kwargs], encode([args, kwargs])):
-                options = options._replace(key=unique_key(shape, payload, _legacy.key_marks(payload)))
-            payload, headers[UNSET_HEADER] = _legacy.detach(payload)
-        if found and VALUE_CHANGED not in options.allow and has_room(headers):
-            headers[CHANGED_HEADER] = found[0].subject
-        options = options._replace(headers=headers, inherited=False)
-    return Packed(tag, payload, options._replace(after=after, tags=[*options.tags, *tags]))
+        payload, options = _add_conversion_headers(shape, [args, kwargs], payload, options, converted, found)
+    return Packed(tag, payload, options)
+
+
+def _add_conversion_headers(shape: Shape, arguments: List[Any], payload: bytes, options: Options,
+                            converted: List[str], found: Findings) -> Tuple[bytes, Options]:
+    """Describe the converted arguments to the worker. A model's unset fields move from the payload to a header."""
+    headers = {**options.headers, CONVERTED_HEADER: ",".join(converted)}
+    if stamps := {stamp for name in converted for stamp in shape.stamps(name)}:
+        headers[ORDER_HEADER] = " ".join(map(str, sorted(stamps)))
+    if any(shape.names_a_class(name, is_model) for name in converted):
+        derives_key = options.unique and options.key is None and not options.after
+        if derives_key and sets_a_default(arguments, encode(arguments)):
+            options = options._replace(key=unique_key(shape, payload, _legacy.key_marks(payload)))
+        payload, headers[UNSET_HEADER] = _legacy.detach(payload)
+    if found and VALUE_CHANGED not in options.allow and has_room(headers):
+        headers[CHANGED_HEADER] = found[0].subject
+    return payload, options._replace(headers=headers, inherited=False)
 
 
 def link(name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:

@@ -467,6 +467,11 @@ async def _in_django(function: Callable[..., Any], *args: Any) -> Any:
 
 
 def decorate(step: Step) -> Callable[..., Any]:
+    wrapper = _async_wrapper(step) if inspect.iscoroutinefunction(step.function) else _sync_wrapper(step)
+    return functools.wraps(step.function)(wrapper)
+
+
+def _sync_wrapper(step: Step) -> Callable[..., Any]:
     function = step.function
 
     def call_step(*args: Any, **kwargs: Any) -> Any:
@@ -487,6 +492,12 @@ def decorate(step: Step) -> Callable[..., Any]:
             steps.watch_unrecorded(call, before)
             raise
         return step.unpack(attempt, steps.complete(call, before, *step.pack(attempt, call, result)))
+
+    return call_step
+
+
+def _async_wrapper(step: Step) -> Callable[..., Any]:
+    function = step.function
 
     async def await_step(*args: Any, **kwargs: Any) -> Any:
         attempt = step.attempt()
@@ -510,4 +521,4 @@ def decorate(step: Step) -> Callable[..., Any]:
             return step.unpack(attempt, await _in_django(steps.complete, call, before, *packed))
         return step.unpack(attempt, await aside(steps.record, *packed))
 
-    return functools.wraps(function)(await_step if inspect.iscoroutinefunction(function) else call_step)
+    return await_step
