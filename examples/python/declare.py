@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Writes the declarations of _native.py from the headers: declare.py include/dtss HEADER... >_declared.py"""
+"""Writes the declarations of _library.py from the headers: declare.py include/dtss HEADER... >_declared.py"""
 import re
 import sys
 from pathlib import Path

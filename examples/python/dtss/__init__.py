@@ -24,11 +24,12 @@ from . import _declared, _job, _task
 from ._attempt import Attempt, current, progress
 from ._control import Fatal, Retry, Snooze, SoftTimeout
 from ._convert import register_type
+from ._exceptions import Error, Refused, Stopped, Unavailable
 from ._info import Eta, Incomplete, JobInfo, JobProgress, TimeRange, WorkerInfo
 from ._job import Failed, Job, Jobs, Progress
 from ._limits import LimitInfo, QueueInfo
 from ._middleware import Call
-from ._native import PATIENCE_S, Error, Refused, Stopped, Unavailable
+from ._native import PATIENCE_S
 from ._postgres import Uncommitted
 from ._queue import Queue
 from ._schedule import When

@@ -10,8 +10,8 @@ from __future__ import annotations
 import sys
 from typing import Any, Callable, Tuple, TypeVar, cast
 
+from ._exceptions import BadTransaction
 from ._interrupt import aside
-from ._native import BadTransaction
 from ._postgres import IN_TRANSACTION, Draft
 from ._step_tx import note_submit, note_write, outside_steps
 

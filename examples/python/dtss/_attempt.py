@@ -21,13 +21,15 @@ from . import _declared as c
 from . import _findings, _inputs, _loop, _options, _schedule
 from ._control import Fatal, Retry, Snooze
 from ._errors import message_of, trace_of
+from ._exceptions import Error, Outage, Refused, Stopped, StopReason, Unstorable, outages
 from ._findings import Action, Finding, Findings, Policy
 from ._history import attempts_of
 from ._interrupt import deadline, holding
+from ._library import cut
 from ._middleware import Call
 from ._models import UnknownField
-from ._native import (DECLINED, SUCCEEDED, Error, Hub, Outage, Outcome, Refused, Stopped, StopReason, Unstorable, Work,
-                      cut, outages)
+from ._native import Hub
+from ._records import DECLINED, SUCCEEDED, Outcome, Work
 from ._safe_points import interruptible
 from ._spec import (CHANGED_HEADER, CONVERTED_HEADER, DEFAULTS_HEADER, EXPIRES_HEADER, NIL_HEADER, ORDER_HEADER,
                     PER_CALL_HEADER, UNSET_HEADER)

@@ -17,10 +17,11 @@ from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._escape import escaped
+from ._exceptions import Error, Unstorable
 from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
 from ._legacy import Form, form_of
 from ._models import UnknownField
-from ._native import Error, Unstorable, tag_prefix
+from ._records import tag_prefix
 from ._warnings import caller
 
 _encode = json.JSONEncoder(allow_nan=False, separators=(",", ":")).encode

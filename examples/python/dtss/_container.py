@@ -4,7 +4,7 @@ import ctypes
 from typing import Any, Mapping, Optional, Sequence
 
 from . import _declared as c
-from ._native import strings
+from ._library import strings
 from ._options import text, texts
 
 # The position of each word is its number in the specification.

@@ -4,7 +4,7 @@ from datetime import timedelta
 from typing import Any, Union
 
 from . import _declared as c
-from ._native import Error
+from ._exceptions import Error
 from ._options import seconds
 
 

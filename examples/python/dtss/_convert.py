@@ -19,9 +19,9 @@ from uuid import UUID
 
 from . import _foreign, _models, _numbers
 from ._annotations import DICTS, LISTS, SETS, UNIONS, fields_of, is_model, split
+from ._exceptions import Error
 from ._json import Number, Reference, Unset
 from ._models import Opaque, UnknownField
-from ._native import Error
 
 T = TypeVar("T")
 SCALARS: Dict[Any, Tuple[type, ...]] = {str: (str,), int: (int, bool), float: (float, int), bool: (bool,),

@@ -4,7 +4,9 @@ import ctypes
 from typing import List, NamedTuple
 
 from . import _declared as c
-from ._native import Hub, _lib, _ok
+from ._exceptions import _ok
+from ._library import _lib
+from ._native import Hub
 
 FIRST_GUESS = 4  # attempts
 

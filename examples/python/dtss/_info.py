@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, NamedTuple
 
 from . import _declared as c
 from . import _options
-from ._native import Hub, Refused, T, lacks_cell, view_of
+from ._exceptions import Refused, lacks_cell
+from ._native import Hub, T
+from ._records import view_of
 from ._spec import CHANGED_HEADER, PER_CALL_HEADER, pairs_of, texts_of
 from ._warnings import DtssWarning, listed
 

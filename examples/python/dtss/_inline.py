@@ -19,8 +19,11 @@ from . import _declared as c
 from . import _loop
 from ._access import Files
 from ._attempt import Attempt, current
+from ._exceptions import Error, Refused, StopReason
 from ._info import STATES
-from ._native import Error, Hub, Outcome, Refused, StopReason, View, Work, cut
+from ._library import cut
+from ._native import Hub
+from ._records import Outcome, View, Work
 from ._spec import AFTER_WHEN, pairs_of, payload_of, spec_from, texts_of
 from ._warnings import NUMBERS
 

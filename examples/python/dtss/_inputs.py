@@ -24,13 +24,14 @@ from ._annotations import is_model
 from ._call import RawShape, Shape, code_of, from_json, is_json, to_json, unchecked
 from ._control import Fatal
 from ._convert import Origin, Returned, encode, untyped
+from ._exceptions import Error, Outage, Refused
 from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import JobInfo, info_of
 from ._interrupt import deadline
 from ._legacy import Form, form_of
 from ._models import UnknownField, pairs, sets_a_default
-from ._native import Error, Outage, Refused, Work
 from ._options import Options
+from ._records import Work
 from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed,
                     dependency_id, has_room, unique_key)
 from ._splice import REFERENCE

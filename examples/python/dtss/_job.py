@@ -14,12 +14,14 @@ from . import _declared as c
 from . import _findings, _info, _inputs, _loop, _options, _read_ahead, _results
 from ._attempt import current, log, running, waiter
 from ._call import Shape, from_json
+from ._exceptions import NOT_FOUND, Error, Refused, Stopped, because, lacks_cell
 from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import Eta, JobInfo
 from ._interrupt import aside, deadline, time_left
 from ._legacy import Form, form_of
-from ._native import NOT_FOUND, OVERRUN_S, PATIENCE_S, Error, Refused, Stopped, View, because, lacks_cell, tag_prefix
+from ._native import OVERRUN_S, PATIENCE_S
 from ._postgres import Lookup, Row
+from ._records import View, tag_prefix
 from ._safe_points import checkpoint, interruptible
 from ._typing import R, T, Duration
 from ._warnings import codes_in, relayed, warn

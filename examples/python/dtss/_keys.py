@@ -15,9 +15,11 @@ from . import _declared as c
 from ._access import is_remote
 from ._annotations import is_model
 from ._call import Shape
+from ._exceptions import Refused
 from ._info import STATES, JobInfo, info_of
 from ._interrupt import deadline
-from ._native import Refused, strings, tag_prefix
+from ._library import strings
+from ._records import tag_prefix
 from ._spec import CONVERTED_HEADER, UNSET_HEADER, Packed, payload_of, spec_from, texts_of, unique_key
 
 UNFINISHED = sum(1 << state for state in STATES.values() if state < c.DTSS_TASK_SUCCEEDED)

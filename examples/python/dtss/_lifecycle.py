@@ -8,7 +8,7 @@ from typing import Any, Callable, ContextManager, List, Optional
 
 from . import _loop
 from ._attempt import log
-from ._native import Error
+from ._exceptions import Error
 
 Hook = Callable[[], Any]
 

@@ -9,7 +9,7 @@ import re
 from typing import Any, Callable, Dict, List, Mapping, Optional, Sequence, Tuple
 
 from ._annotations import signature_of
-from ._native import Error
+from ._exceptions import Error
 from ._options import NOTHING, Options, pairs
 from ._safe_points import interruptible
 

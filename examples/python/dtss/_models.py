@@ -10,8 +10,8 @@ from contextlib import suppress
 from typing import Any, Dict, Iterator, List, Optional, Set, Tuple
 
 from ._annotations import is_model, parts_of
+from ._exceptions import Error
 from ._json import Unset
-from ._native import Error
 from ._numbers import is_special, spell
 
 

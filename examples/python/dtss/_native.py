@@ -1,315 +1,33 @@
 # SPDX-License-Identifier: MIT
-"""The library, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
+"""The hub, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
 import asyncio
 import ctypes
-import functools
 import itertools
 import os
 import time
 import weakref
-from contextlib import contextmanager, suppress
-from pathlib import Path
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Literal, NamedTuple, Optional, Tuple, Type, TypeVar
+from contextlib import suppress
+from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
+from ._exceptions import Refused, Unavailable, _ok, _refused, _with_reason
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
-from ._stall import watching
+from ._library import _brief, _here, _lib, cut, message_buffer, strings
+from ._records import FACTS, SUCCEEDED, Outcome, View, Work, _detailed_view, _result_of, _success_view, _work, view_of
 from ._warnings import NUMBERS, listed, warn
 
-_here = Path(__file__).parent
-if "DTSSD" not in os.environ and (_here / "dtssd").exists():
-    os.environ["DTSSD"] = str(_here / "dtssd")
-_lib = ctypes.CDLL(str(_here / "libhub.so"))
-c.declare(_lib)
-_brief = ctypes.PyDLL(_lib._name)  # These calls keep the interpreter lock, because a thread switch costs far more.
-c.declare(_brief)
+# Earlier releases defined these names here. Pickles still refer to the exceptions through this module.
+from ._exceptions import (NOT_FOUND, BadTransaction, Code, Error, Outage, Rejected, Stopped, StopReason,  # noqa: F401
+                          Unstorable, _rebuild, because, lacks_cell, outages)
+from ._records import DECLINED, RELEASED, tag_prefix  # noqa: F401
+
 T = TypeVar("T")
-StopReason = Literal["cancel", "timeout", "shutdown"]
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
 DIRECT_MS = 20  # A thread waits this long for a response itself, without hearing Ctrl-C. Then a helper thread waits.
 PATIENCE_S = c.DTSS_LINK_PATIENCE_MS / 1000
 OVERRUN_S = 1  # After a timeout, the hub has this long to report the outcome of a request.
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
-NOT_FOUND = ("it does not exist, or it belongs to another owner (if the scheduler uses tokens, a job that was "
-             "submitted in a transaction belongs to the token dtss:outbox)")
-
-
-class Error(Exception):
-    """Base class of the exceptions that this package defines."""
-
-    def __reduce__(self) -> Tuple[Any, ...]:
-        """Pickle would call the constructor with the message, which is not what the subclasses take."""
-        return _rebuild, (type(self), self.args), self.__dict__
-
-
-def _rebuild(kind: Type[Error], args: Tuple[Any, ...]) -> Error:
-    error = kind.__new__(kind)
-    error.args = args
-    return error
-
-
-class Unstorable(Error):
-    """A function has returned a value that cannot be stored. Its job fails without further retries."""
-
-
-class Rejected(Error):
-    """The scheduler has rejected a job after its transaction had committed."""
-
-
-class BadTransaction(Error):
-    """The transaction that was passed as tx cannot hold a job."""
-
-    def __init__(self, problem: str) -> None:
-        super().__init__(f"tx: {problem}")
-        self._problem = problem
-
-
-class Stopped(BaseException):
-    """
-    Raised in a job that times out, is cancelled or loses its lease; in a thread, only while it waits for a job.
-
-    `reason` is "timeout", "shutdown" after the worker's stop timeout, or "cancel", which includes a lost lease.
-    """
-
-    reason: StopReason = "cancel"
-
-    def __init__(self, *args: object, reason: Optional[StopReason] = None) -> None:
-        super().__init__(*args)
-        if reason:  # A subclass may have its own member of this name.
-            vars(self)["reason"] = reason
-
-
-class Code(int):
-    """An error code with the code of its reason, which thus reaches every exception that is made from it."""
-
-    reason = ""
-
-
-def because(code: int, reason: str) -> Code:
-    failure = Code(code)
-    failure.reason = reason
-    return failure
-
-
-def _with_reason(code: int, reason: int) -> Code:
-    """reason is an enum dtss_reason, or 0 for the general one."""
-    _lib.hub_reason_code(code, reason, text := Hub._message())
-    return because(code, text.value.decode())
-
-
-class Refused(Error):
-    """The library rejected the request. For `code`, see the man page dtss_errname(3); for `reason`, dtss_reasons(7)."""
-
-    _from_cell = False  # Another cell has caused the error, and not the scheduler that this client is connected to.
-    _is_down = False  # No scheduler has accepted the connection.
-
-    def __init__(self, code: int, message: str = "") -> None:
-        super().__init__(message or c.ERRORS.get(code, f"error {code}"))
-        self.code: int = code
-        self.reason = (code if isinstance(code, Code) else _with_reason(code, 0)).reason
-        self._detail = message
-        self._job = 0  # after a conflict: the job that has the idempotency key
-
-    def _is_outage(self) -> bool:
-        return self._is_down or bool(_lib.hub_is_outage(self.code))
-
-
-class Outage(Refused):
-    """The worker cannot read or store a job's own data for now. The job waits, and uses no retry."""
-
-
-@contextmanager
-def outages(action: str) -> Iterator[None]:
-    """Raise Outage if the scheduler or its store is at fault."""
-    try:
-        with watching():
-            yield
-    except Refused as error:
-        if error._is_outage():
-            raise Outage(error.code, f"cannot {action}: {error}") from None
-        raise
-
-
-class Unavailable(Refused):
-    """
-    submit() got no response from the scheduler within the queue's submit_timeout.
-
-    If `maybe_accepted` is False, the job was not submitted and never will be. Otherwise the job may exist.
-    """
-
-    def __init__(self, path: Optional[str], reason: str = "", maybe_accepted: bool = False) -> None:
-        problem = f"no response from {path}" if maybe_accepted else f"cannot connect to {path}"
-        outcome = ("the job may have been accepted, so repeat the call only if the job has a key" if maybe_accepted
-                   else "the job was not submitted")
-        super().__init__(c.DTSS_E_UNKNOWN if maybe_accepted else c.DTSS_E_NOT_LEADER,
-                         f"{problem}{reason and f' ({reason})'}; {outcome}")
-        self.maybe_accepted = maybe_accepted
-
-
-def _refused(code: int, message: bytes, from_cell: bool) -> Refused:
-    error = Refused(code, message.decode(errors="replace"))
-    error._from_cell = from_cell
-    return error
-
-
-def lacks_cell(error: Refused) -> bool:
-    """Return True if the request had no effect because a cell is unreachable."""
-    return error._from_cell and error.code == c.DTSS_E_NOT_LEADER
-
-
-def _ok(code: int, message: Any = None) -> int:
-    if code < 0:
-        raise Refused(code, message.value.decode(errors="replace") if message else "")
-    return code
-
-
-class Work(NamedTuple):
-    task: int
-    fence: int
-    attempt: int
-    name: str
-    payload: bytes
-    tag: str = ""  # the tag that names the function and its arguments
-    timeout_ms: int = 0
-    state: int = 0  # only in lists
-    allow: int = 0  # the bits of the warnings that the job allows
-    is_strict: bool = False
-    has_alternative: bool = False  # If this worker declines the job, another one gets it.
-    attempts_max: int = 1
-    schedule: str = ""
-    scheduled: str = ""
-    owner: str = ""
-    token: str = ""  # lets the attempt act for the job's owner
-    queue: str = "default"
-    tags: Tuple[str, ...] = ()  # the other required tags
-    headers: Tuple[Tuple[str, str], ...] = ()
-
-
-class Outcome(NamedTuple):
-    """How an attempt ended: its result, its stderr, and the facts from which dtss_attempt_classify(3) decides."""
-
-    result: Optional[bytes] = None
-    trace: str = ""  # the attempt's stderr
-    trace_offset: int = 0  # The attempt has already stored this many bytes of stderr.
-    detail: str = ""
-    is_signalled: bool = False  # The job failed because a signal that a shutdown sends killed its subprocess.
-    warnings: Tuple[Tuple[str, str], ...] = ()  # the code and the detail of each warning to store
-    # The rest are the fields of struct dtss_attempt_facts with the same names.
-    cause: int = c.DTSS_CAUSE_EXIT
-    exit_code: int = 0
-    signal: int = 0
-    control: int = 0
-    delay_ms: int = 0
-    outage: int = 0
-    has_stalled: bool = False
-    is_declined: bool = False
-    is_permanent: bool = False
-    is_interrupted: bool = False
-    is_aborted: bool = False
-    keeps_record: bool = False
-
-    @property
-    def succeeded(self) -> bool:
-        return self.exit_code == 0 and self.cause == c.DTSS_CAUSE_EXIT and not self.is_interrupted
-
-
-FACTS = Outcome._fields[Outcome._fields.index("cause"):]
-SUCCEEDED = Outcome()
-RELEASED = Outcome(cause=c.DTSS_CAUSE_RELEASED)  # The job is for another worker, and has not failed.
-DECLINED = RELEASED._replace(is_declined=True)  # The scheduler tries the other workers first.
-
-
-class View(NamedTuple):
-    state: str
-    ended: bool
-    cause: str
-    attempts: int
-    detail: str
-    id: int = 0
-    retried_by: int = 0
-    lost: int = 0
-    created_ns: int = 0
-    not_before_ns: int = 0
-    culprit: int = 0
-    owner: str = ""
-    image_digest: str = ""
-    result: Optional[bytes] = None  # only from task_with_result()
-    down_since: float = 0  # If set, the job's cell has been unreachable since this monotonic time; `detail` says why.
-    has_no_result: bool = False  # only from task_with_result()
-    reason: str = ""
-    control: int = 0  # of the last attempt
-    has_warnings: bool = False
-
-
-def view_of(got: Any) -> View:
-    """Convert a struct hub_task."""
-    state, ended = c.STATES[got.state], got.state >= c.DTSS_TASK_SUCCEEDED
-    return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
-                got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
-                got.owner.decode(errors="replace"), got.image_digest.decode(), reason=c.REASONS[got.reason],
-                control=got.control, has_warnings=bool(got.has_warnings))
-
-
-def _result_of(pointer: Any) -> bytes:
-    """Copy and free a struct hub_work that holds a result."""
-    try:
-        return ctypes.string_at(pointer.contents.payload, pointer.contents.len)
-    finally:
-        _brief.hub_free(pointer)
-
-
-def _success_view(reply: Any, task: int) -> View:
-    """Convert a reply of hub_call_success() that has found a success."""
-    return View("succeeded", True, "", 0, "", task, created_ns=reply.task.created_ns, result=reply.data,
-                has_no_result=not reply.result_attempt)
-
-
-def _detailed_view(reply: Any) -> View:
-    """Convert the reply of hub_call_result(). Its result may be that of an earlier attempt."""
-    view = view_of(reply.task)
-    is_final = view.state == "succeeded" and reply.result_attempt == max(1, view.attempts)
-    return view._replace(result=reply.data) if is_final else view
-
-
-def cut(text: str, limit: int) -> bytes:
-    """Return a C string of at most `limit` bytes of UTF-8."""
-    return text.replace("\0", "\\x00").encode(errors="replace")[:limit].decode(errors="ignore").encode()
-
-
-def tag_prefix(tag: str) -> str:
-    """Return the part of a call's tag that remains if the tag is too long and ends in a digest."""
-    return tag.encode()[:c.DTSS_TAG_LEN_MAX - 11].decode(errors="ignore")
-
-
-@functools.lru_cache(maxsize=64)
-def _texts(block: bytes, headers_len: int) -> Tuple[str, str, Tuple[Any, ...]]:
-    """Return the name, the tag and the last fields of a Work. Most jobs of a task have the same ones."""
-    end = len(block) - headers_len
-    name, queue, schedule, scheduled, owner, token, *tags, _ = block[:end].decode(errors="replace").split("\0")
-    headers, prefix, call = block[end:].decode(errors="replace").split("\0"), tag_prefix(name + "("), ""
-    for tag in tags:
-        if tag.startswith(prefix):
-            call = tags.pop(tags.index(tag))
-            break
-    return name, call, (schedule, scheduled, owner, token, queue, tuple(tags), tuple(zip(headers[::2], headers[1::2])))
-
-
-def _work(pointer: Any) -> Work:
-    """Copy and free a struct hub_work."""
-    got = pointer.contents
-    start, size, headers_len = got.payload, got.len, got.headers_len
-    data = ctypes.string_at(start, got.headers + headers_len - start)
-    name, call, rest = _texts(data[size + 1:], headers_len)
-    work = Work(got.task, got.fence, got.attempt, name, data[:size], call, got.timeout_ms, got.state, got.allow,
-                got.is_strict != 0, got.has_alternative != 0, got.attempts_max, *rest)
-    _brief.hub_free(pointer)
-    return work
-
-
-def strings(texts: Iterable[str]) -> Any:
-    encoded = [text.encode() for text in texts]
-    return (ctypes.c_char_p * len(encoded))(*encoded)
 
 
 def _converted(first: Any, convert: Callable[[Any], T], free: Callable[[Any], None]) -> List[T]:
@@ -353,7 +71,7 @@ class Hub:
                               worker and worker.encode(),
                               _tls_wire(path, token, files) if path and uses_tls(path) else None)
         self._readers: weakref.WeakSet[asyncio.AbstractEventLoop] = weakref.WeakSet()
-        self._hub, message = ctypes.c_void_p(), self._message()
+        self._hub, message = ctypes.c_void_p(), message_buffer()
         self._path, self._linked, self._closed = path, path is not None, False
         config.reason = ctypes.pointer(reason := ctypes.c_uint32())
         finished = itertools.count()  # If the caller gives up, whoever finishes second closes the hub.
@@ -391,7 +109,7 @@ class Hub:
         """Call this in the thread that has made the request."""
         if not code or code > 0:  # A void function returns None.
             return code
-        code = _with_reason(code, _lib.hub_failure(code, message := self._message()))
+        code = _with_reason(code, _lib.hub_failure(code, message := message_buffer()))
         if code in UNREACHABLE and message.value:
             raise _refused(code, message.value, True)
         return code
@@ -425,13 +143,9 @@ class Hub:
 
     def link_problem(self) -> str:
         """Return why the link is down if waiting is unlikely to fix it, such as a revoked token."""
-        message = self._message()
+        message = message_buffer()
         _lib.hub_link_problem(self._hub, message)
         return str(message.value.decode(errors="replace"))
-
-    @staticmethod
-    def _message() -> Any:
-        return ctypes.create_string_buffer(c.HUB_MESSAGE_MAX)
 
     def flush(self, timeout_ms: int) -> int:
         return _ok(self._ask(_lib.hub_flush, timeout_ms))
@@ -477,7 +191,7 @@ class Hub:
                 raise _refused(code, reply.message, bool(reply.is_cell_problem))
             _warn(reply.warnings)
             return [reply.task.id]
-        ids, message, warnings = (ctypes.c_uint64 * count)(), self._message(), WarningsPointer()
+        ids, message, warnings = (ctypes.c_uint64 * count)(), message_buffer(), WarningsPointer()
         code = self._ask(_lib.hub_submit, specs, count, timeout_ms, ids, message, ctypes.byref(warnings))
         if code == c.DTSS_E_CONFLICT and ids[0]:
             conflict = Refused(code, f"{message.value.decode(errors='replace')}; job {ids[0]} has this key")
@@ -489,7 +203,7 @@ class Hub:
 
     @staticmethod
     def check(spec: Any) -> None:
-        message = Hub._message()
+        message = message_buffer()
         _ok(_lib.hub_check(spec, message), message)
 
     def task(self, task: int, wait_ms: int = 0) -> View:
@@ -545,7 +259,7 @@ class Hub:
         return _converted(first, convert, _lib.hub_entries_free)
 
     def _request(self, function: Callable[..., int], argument: Any, *outputs: Any) -> int:
-        message = self._message()
+        message = message_buffer()
         return _ok(self._ask(function, argument, message, *outputs), message)
 
     def _shares(self, function: Callable[..., int], query: Any, missing: Any,
@@ -619,15 +333,15 @@ class Hub:
         return self._text(_lib.hub_wait_check, task, waiter, fence)[1].decode(errors="replace")
 
     def cancel(self, task: int) -> None:
-        message = self._message()
+        message = message_buffer()
         _ok(self._ask(_lib.hub_cancel, task, message), message)
 
     def promote(self, task: int) -> None:
-        message = self._message()
+        message = message_buffer()
         _ok(self._ask(_lib.hub_promote, task, message), message)
 
     def retry(self, task: int) -> int:
-        id, message = ctypes.c_uint64(), self._message()
+        id, message = ctypes.c_uint64(), message_buffer()
         _ok(self._ask(_lib.hub_retry, task, ctypes.byref(id), message), message)
         return id.value
 

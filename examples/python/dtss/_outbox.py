@@ -18,8 +18,9 @@ from urllib.parse import quote
 from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
 from ._declared import DTSS_E_DENIED
+from ._exceptions import BadTransaction, Error, Refused, Rejected, Unavailable
 from ._interrupt import time_left
-from ._native import PATIENCE_S, BadTransaction, Error, Refused, Rejected, Unavailable
+from ._native import PATIENCE_S
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
 from ._safe_points import abandonable
 from ._spec import pairs_of

@@ -15,7 +15,9 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, ContextManager, Iterator
 
 from . import _declared as c
-from ._native import Hub, Outcome, Refused, Work
+from ._exceptions import Refused
+from ._native import Hub
+from ._records import Outcome, Work
 
 BYTES_MAX = c.DTSS_LOG_CHUNK_MAX  # of each stream of an attempt
 NOTICE = b"\n[dtss: the output exceeds 1 MiB; the rest is only in the worker's output]\n"

@@ -14,7 +14,7 @@ from collections import deque
 from contextlib import closing, contextmanager, suppress
 from typing import Any, Callable, Deque, Dict, Iterator, Optional, Set, Tuple
 
-from ._native import BadTransaction, Error, Rejected
+from ._exceptions import BadTransaction, Error, Rejected
 from ._safe_points import abandonable
 
 IDLE, ACTIVE, IN_TRANSACTION = 0, 1, 2  # libpq's PGTransactionStatusType

@@ -28,10 +28,12 @@ from . import _attempt, _loop, _safe_points, _signals, _stall
 from . import _declared as c
 from ._attempt import Attempt, failure_level, log
 from ._control import SoftTimeout
+from ._exceptions import Error, Refused, Stopped, StopReason
 from ._fork import Inheritance
 from ._interrupt import interruptibly, time_left
-from ._native import RELEASED, Error, Hub, Outcome, Refused, Stopped, StopReason, Work
+from ._native import Hub
 from ._output import Output
+from ._records import RELEASED, Outcome, Work
 from ._worker import GRACE_S, Worker, log_return
 
 POLL_MS = 50  # how often a running job is checked for a timeout, a cancellation or a dead process

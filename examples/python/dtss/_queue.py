@@ -20,6 +20,7 @@ from . import _container, _info, _inputs, _limits, _options, _schedule, _steps
 from ._access import Files, is_remote, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
+from ._exceptions import Error, Refused, Unavailable
 from ._info import JobInfo, WorkerInfo
 from ._inline import InlineHub
 from ._interrupt import deadline, holding
@@ -27,7 +28,7 @@ from ._job import Job, _aside
 from ._lifecycle import Lifecycle
 from ._limits import KEEP, LimitInfo, QueueInfo
 from ._middleware import Call, Hooks, require_async, trace_context
-from ._native import PATIENCE_S, Error, Hub, Refused, Unavailable
+from ._native import PATIENCE_S, Hub
 from ._options import Options
 from ._outbox import Outboxes
 from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres

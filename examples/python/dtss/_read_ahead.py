@@ -12,7 +12,8 @@ from contextlib import nullcontext
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, ContextManager, Dict, Iterable, Optional
 
-from ._native import Hub, View
+from ._native import Hub
+from ._records import View
 
 if TYPE_CHECKING:
     from . import Queue

@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import Any, Callable, List, Optional
 
 from ._attempt import log
-from ._native import Rejected
+from ._exceptions import Rejected
 from ._warnings import DtssWarning, caller
 
 ROWS_MAX = 32  # Rows beyond these are not checked, which bounds the load.

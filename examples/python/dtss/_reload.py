@@ -15,7 +15,7 @@ from multiprocessing.connection import Pipe
 from typing import Dict, List, Tuple
 
 from . import _process, _signals
-from ._native import Error
+from ._exceptions import Error
 
 MARK = "DTSS_RELOAD_CHILD"
 POLL_S = 0.25

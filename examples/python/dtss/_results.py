@@ -6,8 +6,8 @@ from . import _convert, _legacy, _order
 from ._annotations import parts_of
 from ._attempt import log
 from ._call import code_of, unchecked
+from ._exceptions import Error
 from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
-from ._native import Error
 
 
 def convert(result: bytes, kind: Any, what: str, found: Findings) -> Any:

@@ -19,7 +19,9 @@ from . import _declared as c
 from . import _inputs, _legacy, _options
 from ._attempt import log
 from ._escape import escaped
-from ._native import Error, Hub, Refused, Work
+from ._exceptions import Error, Refused
+from ._native import Hub
+from ._records import Work
 from ._slots import PREFERRED_MAX, Offer
 
 if TYPE_CHECKING:

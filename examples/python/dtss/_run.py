@@ -15,7 +15,8 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optio
 from . import _declared as c
 from . import _signals
 from ._attempt import log
-from ._native import Error, Hub, Refused
+from ._exceptions import Error, Refused
+from ._native import Hub
 from ._routes import needs_process
 from ._slots import Slots
 from ._worker import Runner, ThreadRunner, Worker

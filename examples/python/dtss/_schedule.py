@@ -9,8 +9,10 @@ from datetime import datetime, timedelta, tzinfo
 from typing import TYPE_CHECKING, Any, Dict, List, Literal, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from . import _declared as c
-from ._native import Error, Hub, Refused, Work
+from ._exceptions import Error, Refused
+from ._native import Hub
 from ._options import seconds, text, texts
+from ._records import Work
 from ._spec import use_start_times
 from ._typing import Duration
 

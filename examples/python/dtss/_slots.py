@@ -10,7 +10,7 @@ from __future__ import annotations
 import time
 from typing import Counter, Dict, List, NamedTuple, Optional, Set, Tuple
 
-from ._native import Work
+from ._records import Work
 
 PREFERRED_MAX = 16  # awaited jobs that a worker asks for at a time
 RESERVE_S = 1.0

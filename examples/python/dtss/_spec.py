@@ -10,7 +10,7 @@ from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tup
 from . import _declared as c
 from ._call import Shape
 from ._container import json_members
-from ._native import strings
+from ._library import strings
 from ._options import FACTOR_DEFAULT, WHEN, Options, Rate
 from ._postgres import Uncommitted
 from ._warnings import BITS, codes_in

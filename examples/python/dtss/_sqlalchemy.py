@@ -4,7 +4,7 @@ import sys
 from typing import Any
 
 from ._async_tx import is_async
-from ._native import BadTransaction
+from ._exceptions import BadTransaction
 from ._step_tx import note_submit, note_write
 
 

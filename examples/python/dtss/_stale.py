@@ -12,9 +12,11 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Dict, List, Tuple
 
 from ._attempt import log
+from ._exceptions import Error
 from ._interrupt import deadline
-from ._native import Error, Hub, Work
+from ._native import Hub
 from ._options import Options
+from ._records import Work
 from ._spec import NIL_HEADER, PER_CALL_HEADER, as_json, base_spec, has_room
 
 if TYPE_CHECKING:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 from typing import Any, Callable, Dict, List, Optional, Tuple
 
-from ._native import Unstorable
+from ._exceptions import Unstorable
 
 IN_ERROR = 3  # libpq's PQTRANS_INERROR
 Marks = Dict[Any, Tuple[int, int]]  # for each connection, its numbers of uses and of on_commit() calls

@@ -15,7 +15,7 @@ import weakref
 from contextlib import contextmanager, suppress
 from typing import Any, Callable, Dict, Iterator, List, Set, Tuple
 
-from ._native import Unstorable
+from ._exceptions import Unstorable
 from ._postgres import IN_TRANSACTION, driver_of
 from ._step_django import marks
 

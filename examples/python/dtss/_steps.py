@@ -32,11 +32,11 @@ from . import _declared as c
 from . import _legacy, _numbers, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
+from ._exceptions import Error, Refused, Unstorable, outages
 from ._findings import Findings
 from ._interrupt import aside
 from ._legacy import unpack_step
 from ._models import UnknownField
-from ._native import Error, Refused, Unstorable, outages
 from ._safe_points import interruptible
 
 Key = Union[None, bool, str, Callable[..., Any]]

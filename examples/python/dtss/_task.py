@@ -13,9 +13,9 @@ from . import _declared as c
 from . import _async_tx, _inputs, _keys, _stale, _steps, _unique
 from ._attempt import current, log
 from ._call import RawShape, Shape
+from ._exceptions import Error, Refused, because
 from ._findings import Policy
 from ._job import Job, Jobs
-from ._native import Error, Refused, because
 from ._options import Options
 from ._outbox import CELL_SHIFT
 from ._safe_points import interruptible

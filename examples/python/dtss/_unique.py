@@ -8,7 +8,8 @@ from typing import Any, TypeVar, cast
 
 from . import _declared as c
 from ._attempt import current, log
-from ._native import Refused, tag_prefix
+from ._exceptions import Refused
+from ._records import tag_prefix
 from ._spec import Packed
 
 J = TypeVar("J")

@@ -18,7 +18,9 @@ from . import _declared as c
 from . import _signals
 from ._attempt import Attempt, failure_level, log
 from ._escape import escaped
-from ._native import DECLINED, RELEASED, Hub, Outcome, Refused, StopReason, Work
+from ._exceptions import Refused, StopReason
+from ._native import Hub
+from ._records import DECLINED, RELEASED, Outcome, Work
 from ._routes import NEEDS_PROCESS, SLOW_S, WARNINGS_MAX, Routes
 from ._slots import PREFERRED_MAX, Offer, Slots
 from ._stale import StaleOptions

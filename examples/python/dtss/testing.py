@@ -30,9 +30,10 @@ import pytest
 
 from . import Queue, Task, Uncommitted
 from . import _async_tx, _loop
+from ._exceptions import Error
 from ._inline import InlineHub, Run
-from ._native import Error, Work
 from ._postgres import REF_LABEL, Row, _Reader, commit_probe, driver_of
+from ._records import Work
 from ._row_check import check_row
 from ._spec import Packed
 

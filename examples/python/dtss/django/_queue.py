@@ -18,7 +18,7 @@ from django.db import DEFAULT_DB_ALIAS, connections, transaction
 from django.utils.module_loading import autodiscover_modules
 
 from .. import Error, Queue, Uncommitted
-from .._native import BadTransaction
+from .._exceptions import BadTransaction
 from .._access import is_remote
 from .._attempt import log
 from .._declared import DTSS_LABELS_MAX

@@ -28,8 +28,9 @@ from django.utils.module_loading import autodiscover_modules
 from .. import Attempt, Refused, current
 from .. import _declared as c
 from .._call import Shape
+from .._exceptions import NOT_FOUND
 from .._history import PastAttempt, attempts_of, stderr_of
-from .._native import NOT_FOUND, Hub
+from .._native import Hub
 from .._spec import as_json, payload_of
 from . import _keys
 from ._queue import Postponed, project_queue
