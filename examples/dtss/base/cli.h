@@ -147,7 +147,7 @@ struct cli {
 	int operand_count;
 };
 
-/* The properties of a command that shared code acts on. */
+/* The properties of a command that shared code acts on. The bits from 1 << 24 belong to enum up_flag. */
 enum command_flag {
 	COMMAND_LOCAL = 1,             /* It needs no scheduler's address. */
 	COMMAND_ADDS_WORK = 2,         /* It may create the store that --path names. */

@@ -6,8 +6,8 @@
 
 /* The flags of an option that dtss up passes on. They share option_def.flags with enum command_flag. */
 enum up_flag {
-	UP_AGENT = 1 << 16, /* It goes to the agent instead of the scheduler. */
-	UP_PATH = 1 << 17   /* Its value is a path, which is made absolute. */
+	UP_AGENT = 1 << 24, /* It goes to the agent instead of the scheduler. */
+	UP_PATH = 1 << 25   /* Its value is a path, which is made absolute. */
 };
 
 /* These record an option to pass on: from the command line, and from any source. They return NULL, or an error message. */
