@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Report dense statements in the product's C and C++ files, except for those in exempt.txt. Arguments select other files."""
+"""Report dense statements in the given files, or in the product's C and C++ files that exempt.txt does not list."""
 from __future__ import annotations
 
 import re
@@ -24,7 +24,7 @@ def statements(source: str) -> Iterator[tuple[int, str]]:
 
 def nests_conditionals(statement: str) -> bool:
     """Return whether one operand holds two conditional operators. Separate arguments of a call may each have one."""
-    # For each open bracket: whether its current operand has a conditional operator, and whether any of its operands has.
+    # For each open bracket: whether its current operand has a conditional operator, and whether an earlier one has.
     current, earlier = [False], [False]
     for token in re.findall(r"[?,()\[\]]", statement):
         has_conditional = token == "?"

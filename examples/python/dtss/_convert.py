@@ -137,24 +137,26 @@ def encode(value: Any) -> Any:
     if isinstance(value, (set, frozenset)):  # An idempotency key compares payloads, so the order must be stable.
         return sorted(map(encode, value), key=json.dumps)
     if isinstance(value, dict):
-        data = {_text(encode(key)): encode(item) for key, item in value.items()}
-        if len(data) < len(value):
-            raise ValueError("two keys of a dict have the same JSON form")
-        return data
-    return _encode_record(value, kind)
-
-
-def _encode_record(value: Any, kind: type) -> Any:
-    """Encode a dataclass or a Pydantic model, and reject an object of any other class."""
+        return _with_all_keys({_text(encode(key)): encode(item) for key, item in value.items()}, value)
     if dataclasses.is_dataclass(kind):
         return encode(_fields(value))
     if is_model(kind):
         return _models.encode(value)
+    raise _unsupported(kind)
+
+
+def _with_all_keys(data: Dict[str, Any], original: Dict[Any, Any]) -> Dict[str, Any]:
+    if len(data) < len(original):
+        raise ValueError("two keys of a dict have the same JSON form")
+    return data
+
+
+def _unsupported(kind: type) -> ValueError:
     for method, call in ("to_dicts", "()"), ("tolist", "()"), ("to_list", "()"), ("to_dict", '("records")'):
         if hasattr(kind, method) and hasattr(kind, "shape"):  # an array or a table of numpy, pandas or Polars
-            raise ValueError(f"{kind.__name__} is not a supported type; use its .{method}{call}, or save it to a file "
-                             "and pass the path")
-    raise ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
+            return ValueError(f"{kind.__name__} is not a supported type; use its .{method}{call}, or save it to a file "
+                              "and pass the path")
+    return ValueError(f"{kind.__name__} is not a supported type; see dtss.register_type()")
 
 
 def _dumps(data: Any) -> str:
