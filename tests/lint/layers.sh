@@ -67,7 +67,8 @@ check_program_order() { # PROGRAM
 			!count || index($2, program "/") != 1 { next }
 			{ user = folder_of($1); used = folder_of($2); rank[""] = count + 1 }
 			(user in rank) && (used in rank) && rank[used] > rank[user] {
-				print $1 " uses " $2 ": " user " may not depend on " name_of(used) "; see examples/README.md"
+				print $1 " uses " $2 ": " user " may not depend on " name_of(used) \
+					"; move the shared code down, as the order in examples/README.md requires"
 			}
 			END {
 				if (!count) exit
