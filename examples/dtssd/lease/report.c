@@ -11,9 +11,11 @@ const struct dtss_attempt_facts grant_undelivered = { .size = sizeof grant_undel
 
 static void report_send(struct proxy *p, struct report *r)
 {
+	struct dtss_sched *sched = dtss_node_sched(p->all->server->node);
 	struct lease *l = lease_find(p, r->fence);
 
-	r->is_late = !l;
+	/* A lease that the engine has just ended stays in the list until the proxy's next sweep. */
+	r->is_late = !l || (sched && !dtss_sched_fence_live(sched, r->task, r->fence));
 	r->proxy = p;
 	r->next = p->reports;
 	p->reports = r;

@@ -179,7 +179,8 @@ def a_late_success_precedes_new_leases():
     server = Server("memory", SHORT_LEASE)
     task = submit(server)
     late = one(server)
-    until(lambda: causes(server, task) == ["lost"])
+    # The report follows the loss without a pause, so that it usually arrives before the proxy has noticed the loss.
+    until(lambda: any(causes(server, task) == ["lost"] for _ in range(1000)))
     same(server.call("/leases", asking(complete=[{"lease": late["lease"], "result": 1}])),
          {"leases": [], "completed": [{"lease": late["lease"]}]})
     same(server.request(f"/tasks/{task}/result").text, "1")
