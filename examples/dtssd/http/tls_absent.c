@@ -35,6 +35,11 @@ double tls_days_left(const struct tls *tls)
 	return 0;
 }
 
+const char *tls_renewal_warning(const struct tls *tls, int64_t now_s)
+{
+	return NULL;
+}
+
 int tls_covers(const struct tls *tls, const char *host)
 {
 	return 0;
