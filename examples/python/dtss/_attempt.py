@@ -2,13 +2,11 @@
 """One call of a job's function."""
 from __future__ import annotations
 
-import asyncio
 import contextvars
 import functools
 import logging
 import os
 import signal
-import subprocess
 import sys
 import threading
 import time
@@ -109,6 +107,7 @@ def waiter() -> Optional[Attempt]:
 
 def _is_signalled(error: Optional[BaseException]) -> bool:
     """Whether the error, or one that led to it, reports a subprocess that a shutdown may have killed."""
+    import subprocess
     for _ in range(CHAIN_MAX):
         if isinstance(error, subprocess.CalledProcessError):
             return error.returncode in SHUTDOWN_CODES
@@ -392,6 +391,7 @@ class Attempt:
                                     "in its dtss.Task too (the default key is the name)", self.job, task.name, name)
 
     def _failure(self, error: BaseException) -> Outcome:
+        import asyncio
         if isinstance(error, (Stopped, asyncio.CancelledError)) and self.stopping:
             self._was_async = isinstance(error, asyncio.CancelledError)
             return Outcome(cause=c.DTSS_CAUSE_CANCEL, trace=trace_of(error))
@@ -468,6 +468,7 @@ class Attempt:
 
     @asynccontextmanager
     async def _awaiting(self, queue: Queue, job: int) -> AsyncIterator[None]:
+        import asyncio
         job, finished = self._begin_wait(queue, job), False
         try:
             yield

@@ -2,7 +2,6 @@
 """Runs each job when it is submitted, for dtss.open(inline=True) and for the pytest fixture dtss_inline."""
 from __future__ import annotations
 
-import asyncio
 import ctypes
 import hashlib
 import importlib
@@ -179,6 +178,7 @@ class InlineHub:
             attempt += 1
 
     def _drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
+        import asyncio
         if "django.db" in sys.modules and asyncio._get_running_loop() is None:
             return _drive_for_django(coroutine, job, stopping)
         return _loop.run(coroutine, job, stopping)

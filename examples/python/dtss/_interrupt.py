@@ -7,7 +7,6 @@ Under gevent, such a call would block all greenlets, so a native thread of geven
 """
 from __future__ import annotations
 
-import asyncio
 import importlib
 import os
 import sys
@@ -17,10 +16,13 @@ import weakref
 from contextlib import contextmanager, suppress
 from contextvars import Context, ContextVar
 from queue import Empty, SimpleQueue
-from typing import Any, Callable, Iterator, List, Optional, Tuple, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Callable, Iterator, List, Optional, Tuple, TypeVar, cast
 
 from ._safe_points import abandonable
 from ._signals import start_thread
+
+if TYPE_CHECKING:
+    import asyncio
 
 R = TypeVar("R")
 Outcome = Tuple[Any, Optional[BaseException]]
@@ -135,6 +137,7 @@ def interruptibly(function: Callable[..., R], *arguments: Any) -> R:
 
 async def aside(function: Callable[..., R], *arguments: Any) -> R:
     """The loop's own executor will not do: asyncio.run() waits for its threads, even after Ctrl-C."""
+    import asyncio
     loop = asyncio.get_running_loop()
     done: asyncio.Future[Tuple[R, Optional[BaseException]]] = loop.create_future()
 

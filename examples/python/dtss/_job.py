@@ -2,7 +2,6 @@
 """The handles of submitted jobs."""
 from __future__ import annotations
 
-import asyncio
 import contextvars
 import threading
 import time
@@ -299,6 +298,7 @@ class Job(Generic[R]):
         return self._wait().__await__()
 
     async def _wait(self) -> R:
+        import asyncio
         view, attempt = await _aside(lambda: self._poll(self.id, None)), waiter()
         while not view.ended:
             async with AsyncExitStack() as stack:

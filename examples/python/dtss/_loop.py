@@ -2,7 +2,6 @@
 """The event loop that the async jobs of one process share, so that connections and locks can outlive a job."""
 from __future__ import annotations
 
-import asyncio
 import os
 import threading
 from contextlib import contextmanager, suppress
@@ -21,6 +20,7 @@ class Loop(threading.Thread):
     """The thread runs job code, so it inherits the signal mask of the first job instead of blocking all signals."""
 
     def __init__(self) -> None:
+        import asyncio
         super().__init__(name="dtss-async", daemon=True)
         self.loop = asyncio.new_event_loop()
         self.jobs: Set[int] = set()  # the jobs that have started on this loop
@@ -30,6 +30,7 @@ class Loop(threading.Thread):
         self.start()
 
     def run(self) -> None:
+        import asyncio
         asyncio.set_event_loop(self.loop)
         while True:
             with suppress(SystemExit, KeyboardInterrupt):  # One job must not end the loop of the others.
@@ -51,6 +52,7 @@ class Loop(threading.Thread):
 
     def pump(self) -> None:
         """Run the loop for a moment from inside the callback that is blocking it."""
+        import asyncio
         loop: Any = self.loop
         tasks: Any = asyncio.tasks
         task, backlog = asyncio.current_task(loop), len(loop._ready)
@@ -115,6 +117,7 @@ def blocking(waiter: int = 0) -> Iterator[Optional[Loop]]:
 
 def run(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
     """Run the coroutine on the shared loop and return its result. Cancel it once stopping() is true."""
+    import asyncio
     # Not a SimpleQueue: its get() can block forever if a signal handler or the system delays it past its timeout.
     done: Queue[Outcome] = Queue()
     claim = threading.Lock()

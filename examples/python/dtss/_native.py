@@ -1,13 +1,12 @@
 # SPDX-License-Identifier: MIT
 """The hub, called by ctypes: each call lets go of the interpreter lock, and the hub's thread keeps the leases."""
-import asyncio
 import ctypes
 import itertools
 import os
 import time
 import weakref
 from contextlib import suppress
-from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Tuple, TypeVar
 
 from . import _declared as c
 from ._access import Files, uses_tls
@@ -21,6 +20,9 @@ from ._warnings import NUMBERS, listed, warn
 from ._exceptions import (NOT_FOUND, BadTransaction, Code, Error, Outage, Rejected, Stopped, StopReason,  # noqa: F401
                           Unstorable, _rebuild, because, lacks_cell, outages)
 from ._records import DECLINED, RELEASED, tag_prefix  # noqa: F401
+
+if TYPE_CHECKING:
+    import asyncio
 
 T = TypeVar("T")
 WarningsPointer = ctypes.POINTER(c.hub_warnings)
@@ -157,7 +159,7 @@ class Hub:
             self._ask(_lib.hub_close)
             weakref.finalize(self, _lib.hub_destroy, self._hub).atexit = False
 
-    def add_reader(self, loop: asyncio.AbstractEventLoop, callback: Callable[["Hub"], None]) -> None:
+    def add_reader(self, loop: "asyncio.AbstractEventLoop", callback: Callable[["Hub"], None]) -> None:
         loop.add_reader(self.watch_fd(), callback, self)
         self._readers.add(loop)
 

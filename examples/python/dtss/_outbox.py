@@ -3,18 +3,17 @@
 from __future__ import annotations
 
 import functools
-import http.client
 import json
 import os
 import re
-import socket
 import sqlite3
 import time
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar
+from typing import TYPE_CHECKING, Any, Callable, Dict, List, Optional, Tuple, TypeVar
 from urllib.parse import quote
 
+from . import _deferred
 from ._access import Files, hosts, is_remote, uses_tls
 from ._attempt import log
 from ._declared import DTSS_E_DENIED
@@ -24,6 +23,9 @@ from ._native import PATIENCE_S
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
 from ._safe_points import abandonable
 from ._spec import pairs_of
+
+if TYPE_CHECKING:
+    import http.client
 
 T = TypeVar("T")
 SILENT_S = 3.0  # After this time without a response, the next address of a list is tried.
@@ -89,7 +91,7 @@ class Outboxes:
         """An outbox creates jobs only in its own cell, and would reject any other job after the commit."""
         expiry, own, cells = self._cells.get(spec.queue, (0.0, 0, []))
         if self.store and (time.monotonic() >= expiry or (cells and _cell_obstacle(spec, own, cells))):
-            with suppress(OSError, http.client.HTTPException, ValueError, KeyError, Refused):  # absent, or too old
+            with suppress(OSError, ValueError, KeyError, Refused):  # absent, or too old
                 found = self._request("GET", f"/queues/{quote(spec.queue or b'default', safe='')}/cells", None,
                                       CELLS_WAIT_S)
                 own, cells = found["cell"], found["queues"][0]["cells"] if found["version"] else []
@@ -139,7 +141,7 @@ class Outboxes:
                 raise Error(f"{self.store} cannot look up the job: {entry['error']}")
             if not (entry["task_id"] or entry["rejected"] or entry.get("pending")):
                 entry = {} if entry.get("missing") else self._find_in_files(ref)
-        except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+        except OSError:  # The scheduler is restarting.
             return None
         if not entry:
             raise Uncommitted("cannot find the job: its transaction has not been committed yet or was rolled back, "
@@ -174,7 +176,7 @@ class Outboxes:
             except (sqlite3.Error, ValueError) as error:
                 if _is_locked(error):  # With any other error, the scheduler cannot read the file either.
                     return True
-            except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+            except OSError:  # The scheduler is restarting.
                 return True
         return self.sql.waiting(self.queue)
 
@@ -212,7 +214,7 @@ class Outboxes:
                 if tx.in_transaction:
                     raise Uncommitted() from None
             return None
-        except (OSError, http.client.HTTPException):  # The scheduler is restarting.
+        except OSError:  # The scheduler is restarting.
             return None
         if rejected:
             raise Rejected(f"the scheduler rejected the job: {rejected}")
@@ -240,7 +242,7 @@ class Outboxes:
     def _register(self, file: str) -> Dict[str, str]:
         """Register the file on first use and whenever pruning is due. Return the response, if there is one."""
         if file in self._tables:
-            with suppress(OSError, http.client.HTTPException, ValueError):  # An outbox works without a scheduler.
+            with suppress(OSError, ValueError):  # An outbox works without a scheduler.
                 if self._tables[file].prune_is_due():
                     renewal = self._request("POST", "/outboxes", os.fsencode(file), PRUNE_WAIT_S)
                     if renewal.get("code") == "UNSUPPORTED":  # The store has moved to PostgreSQL.
@@ -260,7 +262,7 @@ class Outboxes:
         while True:
             try:
                 return request()
-            except (OSError, http.client.HTTPException) as error:
+            except OSError as error:
                 if time.monotonic() >= until:
                     raise Unavailable(self.store, str(error)) from None
                 abandonable(time.sleep, 0.05)
@@ -281,7 +283,7 @@ class Outboxes:
             identity = response.getheader("Dtss-Store")
             if identity is None and response.status >= 500:
                 raise ConnectionError(f"HTTP {response.status}")
-        except (OSError, http.client.HTTPException, ValueError) as error:
+        except (OSError, ValueError) as error:
             self._identify_at = time.monotonic() + IDENTIFY_AGAIN_S
             log.warning("dtss: cannot ask %s which store it uses (%s); jobs wait in the transaction's database until "
                         "a scheduler reads them", self.store, error)
@@ -296,7 +298,7 @@ class Outboxes:
 
     def _exchange(self, method: str, path: str, body: Optional[bytes], timeout: float,
                   headers: Dict[str, str]) -> Tuple[http.client.HTTPResponse, bytes]:
-        """Try each address until one responds that is not a standby."""
+        """Try each address until one responds that is not a standby. Raise OSError if there is none."""
         token = os.environ.get("DTSS_TOKEN", "").strip() if self.token is None else self.token
         if token:
             headers = {**headers, "Authorization": f"Bearer {token}"}
@@ -312,17 +314,21 @@ class Outboxes:
                                                      "expired or revoked")
                     if response.status not in (307, 503) or response.getheader("Dtss-Leader") is None:
                         return response, response.read()
-            except (OSError, http.client.HTTPException) as error:
+            except OSError as error:
                 failure = error
+            except _deferred.load("http.client").HTTPException as error:
+                failure = ConnectionError(str(error))
         raise failure
 
-    def _connect(self, address: str, timeout: float) -> http.client.HTTPConnection:
+    def _connect(self, address: str, timeout: float) -> Any:
+        """Return an http.client.HTTPConnection."""
+        client, socket = _deferred.load("http.client"), _deferred.load("socket")
         timeout = time_left(timeout)
         if uses_tls(self.store):
-            return http.client.HTTPSConnection(address, timeout=timeout, context=self.files.context())
+            return client.HTTPSConnection(address, timeout=timeout, context=self.files.context())
         if is_remote(self.store):
-            return http.client.HTTPConnection(address, timeout=timeout)
-        server = http.client.HTTPConnection("localhost")
+            return client.HTTPConnection(address, timeout=timeout)
+        server = client.HTTPConnection("localhost")
         place = os.open(self.store + ".sock", os.O_PATH)  # Its path may be too long for a socket's address.
         try:
             server.sock = socket.socket(socket.AF_UNIX)

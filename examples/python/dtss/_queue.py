@@ -2,9 +2,7 @@
 """A queue: its connection, its tasks and its settings."""
 from __future__ import annotations
 
-import asyncio
 import functools
-import http.client
 import itertools
 import os
 import threading
@@ -42,6 +40,8 @@ from ._typing import P, R, Duration, Exceptions
 from ._warnings import BITS
 
 if TYPE_CHECKING:
+    import asyncio
+
     from ._access import File
     from ._task import _Decorator
 
@@ -214,12 +214,13 @@ class Queue:
         if is_postgres(tx):
             return True
         if not self._takes_delays and self.path is not None:
-            with suppress(OSError, http.client.HTTPException, ValueError):
+            with suppress(OSError, ValueError):
                 self._takes_delays = "outboxes" in self._outboxes._request("GET", "/outboxes")
         return self._takes_delays
 
     def _watch(self, id: int) -> asyncio.Future[None]:
         """Done when that job may have ended."""
+        import asyncio
         hub, loop = self._hub, asyncio.get_running_loop()
         ended = loop.create_future()
         with self._lock:

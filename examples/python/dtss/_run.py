@@ -13,7 +13,7 @@ from contextlib import contextmanager, suppress
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, List, Optional, Sequence
 
 from . import _declared as c
-from . import _signals
+from . import _deferred, _signals
 from ._attempt import log
 from ._exceptions import Error, Refused
 from ._native import Hub
@@ -39,6 +39,7 @@ def work(queue: Queue, threads: int, processes: int, prefetch: Optional[int], un
     names = _queue_names(queues)
     if not processes:
         _check_timeouts(queue, names)
+    _deferred.load_all()
     hub = queue._join()
     runner: Callable[[Worker], Runner] = ThreadRunner
     if processes:

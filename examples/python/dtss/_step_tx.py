@@ -6,7 +6,6 @@ SQLAlchemy has no hook that runs after a connection's commit, so the record cann
 """
 from __future__ import annotations
 
-import asyncio
 import contextvars
 import re
 import sys
@@ -30,8 +29,8 @@ _lock = threading.RLock()
 
 def _user() -> int:
     """Identify the asyncio task or the thread, because a SQLAlchemy session is used by only one."""
-    with suppress(RuntimeError):
-        return id(asyncio.current_task())
+    with suppress(KeyError, AttributeError, RuntimeError):  # No task can run until asyncio is completely imported.
+        return id(sys.modules["asyncio"].current_task())
     return threading.get_ident()
 
 
