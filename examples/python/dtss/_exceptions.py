@@ -110,15 +110,16 @@ def outages(action: str) -> Iterator[None]:
 
 class Unavailable(Refused):
     """
-    submit() got no response from the scheduler within the queue's submit_timeout.
+    A call such as submit() got no response from the scheduler within the queue's submit_timeout.
 
-    If `maybe_accepted` is False, the job was not submitted and never will be. Otherwise the job may exist.
+    If `maybe_accepted` is False, the call has had no effect and never will. Otherwise the job or the change may exist.
     """
 
-    def __init__(self, path: Optional[str], reason: str = "", maybe_accepted: bool = False) -> None:
+    def __init__(self, path: Optional[str], reason: str = "", maybe_accepted: bool = False, *,
+                 outcome: str = "") -> None:
         problem = f"no response from {path}" if maybe_accepted else f"cannot connect to {path}"
-        outcome = ("the job may have been accepted, so repeat the call only if the job has a key" if maybe_accepted
-                   else "the job was not submitted")
+        outcome = outcome or ("the job may have been accepted, so repeat the call only if the job has a key"
+                              if maybe_accepted else "the job was not submitted")
         super().__init__(c.DTSS_E_UNKNOWN if maybe_accepted else c.DTSS_E_NOT_LEADER,
                          f"{problem}{reason and f' ({reason})'}; {outcome}")
         self.maybe_accepted = maybe_accepted

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import ctypes
 from datetime import datetime, timezone
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, NamedTuple, Optional, Sequence, Union
+from typing import (TYPE_CHECKING, Any, Callable, ContextManager, Dict, List, Mapping, NamedTuple, Optional, Sequence,
+                    Union)
 
 from . import _declared as c
 from . import _options
@@ -161,9 +162,10 @@ def workers(hub: Hub) -> List[WorkerInfo]:
     return from_all_cells(lambda missing: hub.worker_list(missing, _worker), "workers")
 
 
-def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str], name: Optional[str],
-         labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
+def find(connect: Callable[[], ContextManager[Hub]], state: Union[str, Sequence[str], None], queue: Optional[str],
+         name: Optional[str], labels: Optional[Mapping[str, str]], before: Optional[int], limit: int,
          cell: Optional[int], retried: Optional[bool]) -> List[JobInfo]:
+    """Each page has its own connect(), so that a long listing that makes progress does not time out."""
     """The scheduler filters by one label, and this function by the others."""
     query = c.dtss_task_query(ctypes.sizeof(c.dtss_task_query), order=c.DTSS_ORDER_NEWEST)
     for each in [] if state is None else [state] if isinstance(state, str) else list(state) or [""]:
@@ -190,7 +192,8 @@ def find(hub: Hub, state: Union[str, Sequence[str], None], queue: Optional[str],
         query.after = before or 0
         while len(found) < limit:
             query.limit = c.DTSS_LIST_MAX if len(wanted) > 1 else min(limit - len(found), c.DTSS_LIST_MAX)
-            page = hub.find(query, -1 if cell is None else cell, missing, info_of)
+            with connect() as hub:
+                page = hub.find(query, -1 if cell is None else cell, missing, info_of)
             found += [job for job in page if wanted <= job.labels.items()]
             if not query.after:
                 break

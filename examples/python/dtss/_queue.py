@@ -8,10 +8,10 @@ import os
 import threading
 import time
 import weakref
-from contextlib import suppress
+from contextlib import contextmanager, nullcontext, suppress
 from datetime import timedelta
-from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, List, Mapping, Optional, Sequence,
-                    Tuple, TypeVar, Union, cast, overload)
+from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, Iterator, List, Mapping,
+                    Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
 from . import _container, _info, _inputs, _limits, _options, _schedule, _steps
@@ -161,15 +161,33 @@ class Queue:
     def _submit_deadline(self) -> deadline:
         return deadline(None if self.path is None else time.monotonic() + self.submit_timeout)
 
-    def _hub_to_submit(self) -> Hub:
+    def _hub_to_submit(self, outcome: str = "") -> Hub:
         try:
             return self._hub
         except TimeoutError:
-            raise Unavailable(self.path, f"no response within {self.submit_timeout:g} s") from None
+            raise Unavailable(self.path, f"no response within {self.submit_timeout:g} s", outcome=outcome) from None
         except Refused as error:
             if error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_NOT_LEADER, c.DTSS_E_CLOSED):
                 raise
-            raise Unavailable(self.path, error._detail) from None
+            raise Unavailable(self.path, error._detail, outcome=outcome) from None
+
+    @contextmanager
+    def _bounded_hub(self, is_change: bool = False) -> Iterator[Hub]:
+        """Yield the hub for a request that raises Unavailable after submit_timeout. The request is not withdrawn."""
+        no_effect = "nothing was changed" if is_change else "nothing was read"
+        outcome = "the change may still take effect" if is_change else no_effect
+        with self._submit_deadline():
+            hub = self._hub_to_submit(no_effect)
+            try:
+                yield hub
+            except TimeoutError:
+                raise Unavailable(self.path, f"waited for {self.submit_timeout:g} s", is_change,
+                                  outcome=outcome) from None
+            except Refused as error:  # The link's own timeout can be the shorter one.
+                is_link_down = error.code in (c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN) and not error._from_cell
+                if type(error) is not Refused or not is_link_down:
+                    raise
+                raise Unavailable(self.path, error._detail, is_change, outcome=outcome) from None
 
     def _submit(self, made: Any) -> List[int]:
         with self._submit_deadline():
@@ -373,7 +391,8 @@ class Queue:
 
     def unschedule(self, name: str) -> bool:
         """Remove a schedule, and return whether it existed. The jobs that it has submitted stay."""
-        return _schedule.remove(self._hub, _options.text("name", name))
+        with self._bounded_hub(is_change=True) as hub:
+            return _schedule.remove(hub, _options.text("name", name))
 
     def declare_schedules(self) -> None:
         """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
@@ -468,7 +487,8 @@ class Queue:
     def _id_of(self, ref: str) -> Optional[int]:
         if ref.startswith("row-") and self.path is not None:
             return self._outboxes.find(ref[4:])
-        for job in self.jobs(labels={REF_LABEL: ref}, limit=1):
+        # The caller's deadline applies, such as the timeout of result().
+        for job in _info.find(lambda: nullcontext(self._hub), None, None, None, {REF_LABEL: ref}, None, 1, None, None):
             return job.id
         raise Uncommitted()
 
@@ -490,7 +510,7 @@ class Queue:
         If a cell is unreachable, this raises Incomplete, which has the jobs of the other cells.
         """
         name = task.name if isinstance(task, Task) else task
-        return _info.find(self._hub, state, queue, name, labels, before, limit, cell, retried)
+        return _info.find(self._bounded_hub, state, queue, name, labels, before, limit, cell, retried)
 
     def queues(self) -> List[QueueInfo]:
         """Return the settings and job counts of all queues, sorted by name."""
@@ -498,7 +518,8 @@ class Queue:
 
     def workers(self) -> List[WorkerInfo]:
         """Return the state and load of the workers, sorted by name."""
-        return _info.workers(self._hub)
+        with self._bounded_hub() as hub:
+            return _info.workers(hub)
 
     def pause(self, queue: Optional[str] = None) -> None:
         """Start no more jobs of a queue (default: this queue). Running jobs continue, and submitting still works."""

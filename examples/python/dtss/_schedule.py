@@ -87,7 +87,9 @@ def put_dynamic(queue: Queue, name: str, when: Union[str, timedelta, When], task
     if name in queue._schedules:
         raise Error(f"{name}: every() declares a schedule with this name, and each worker would restore it")
     times = when if isinstance(when, When) else When(expression("schedule", when))
-    Schedule(text("name", name), times._expression, task, {**times._fields, "dynamic": 1}, args, kwargs).put(queue._hub)
+    schedule = Schedule(text("name", name), times._expression, task, {**times._fields, "dynamic": 1}, args, kwargs)
+    with queue._bounded_hub(is_change=True) as hub:
+        schedule.put(hub)
 
 
 def remove(hub: Hub, name: str) -> bool:

@@ -85,3 +85,32 @@ def test_waits_let_other_greenlets_run(place, python_with):
     """)
     done = subprocess.run([python_with("gevent"), "green.py"], capture_output=True, text=True, timeout=60)
     assert (done.stdout, done.stderr) == ("timeout\n210\n", "")
+
+
+def management_calls(task):
+    """Return each call, and whether it changes something."""
+    q = task.queue
+    return [(lambda: q.schedule("s", "@yearly", task), True), (lambda: q.unschedule("s"), True),
+            (q.workers, False), (q.jobs, False)]
+
+
+@pytest.mark.parametrize("outage", ["freeze", "kill"])
+def test_management_calls_give_up(server, outage):
+    task = task_of(server.address, 30)
+    task.queue.jobs()
+    getattr(server, outage)()
+    task.queue.submit_timeout = 0.1
+    for call, is_change in management_calls(task):
+        error = unavailable(call)
+        assert error.maybe_accepted == is_change == ("may still take effect" in str(error))
+        assert "the job" not in str(error)
+    (server.thaw if outage == "freeze" else server.launch)()
+    task.queue.submit_timeout = 30
+    assert task.queue.jobs() == []
+
+
+def test_the_timeout_covers_the_first_connection_of_a_management_call():
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        for call, _ in management_calls(task_of(f"dtss://127.0.0.1:{silent.getsockname()[1]}", 0.1)):
+            error = unavailable(call)
+            assert not error.maybe_accepted and "the job" not in str(error)
