@@ -9,10 +9,12 @@ from datetime import datetime, timedelta
 from typing import (Any, Callable, Dict, Iterable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Type,
                     Union)
 
+from . import _declared as c
 from ._annotations import signature_of
 from ._warnings import BITS
 
 NUMBER_MAX = 2 ** 31 - 1  # ctypes would silently truncate a greater number.
+RETRIES_MAX = c.DTSS_ATTEMPTS_MAX - 1
 FACTOR_DEFAULT, FACTOR_MAX = 2, 1000  # the scheduler's values for the growth of a backoff
 UNITS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 RATE = re.compile(r"([0-9]+)/([0-9]*)(ms|s|m|h|d)(?::([0-9]+))?")
@@ -69,6 +71,17 @@ def number(kind: type, least: float) -> Check:
             raise ValueError(f"{option}={given!r}: expected {expected} from {least} to {NUMBER_MAX}")
         return value
     return check
+
+
+def bad_retries(value: Any) -> str:
+    return f"retries={value!r}: expected int from 0 to {RETRIES_MAX}"
+
+
+def _retries(option: str, value: Any) -> int:
+    """Only a submission enforces RETRIES_MAX, so that a module with such a task can still be imported."""
+    if not isinstance(value, int) or not 0 <= value <= NUMBER_MAX:
+        raise ValueError(bad_retries(value))
+    return value
 
 
 def _time(option: str, value: Any) -> datetime:
@@ -162,7 +175,7 @@ def soft_timeout(value: Any, timeout: Optional[float], function: Callable[..., A
 pairs = _mapping(text)
 CHECKS: Dict[str, Check] = {
     "at": _optional(_time), "expires": _optional(_expires), "when": _when, "unique": _flag,
-    "retries": number(int, 0), "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
+    "retries": _retries, "backoff": number(float, 0), "timeout": _optional(number(float, 0)),
     "backoff_max": _optional(number(float, 0.001)), "backoff_factor": _factor,
     "priority": number(int, -NUMBER_MAX), "delay": number(float, -NUMBER_MAX), "key": _optional(text),
     "after": _jobs, "tx": lambda option, value: value, "queue": _optional(text), "tags": texts, "prefer_tags": texts,

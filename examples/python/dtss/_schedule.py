@@ -5,7 +5,7 @@ from __future__ import annotations
 import ctypes
 import importlib
 from contextlib import suppress
-from datetime import datetime, timedelta, tzinfo
+from datetime import datetime, timedelta, timezone, tzinfo
 from typing import TYPE_CHECKING, Any, Dict, List, Literal, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
 from . import _declared as c
@@ -134,9 +134,14 @@ def fields(options: Dict[str, Any]) -> Dict[str, Any]:
         if name not in OPTIONS:
             raise TypeError(f"{name}: unknown option; the options of every() are {', '.join(OPTIONS)}")
         if value is not None:
-            made.update(_field(name, getattr(value, "key", value) if name == "tz" else value))
+            made.update(_field(name, _zone_name(value) if name == "tz" else value))
     made["rules"] = made.pop("dst_gap", 0) | made.pop("dst_fold", 0) << 1
     return made
+
+
+def _zone_name(zone: Any) -> Any:
+    """Return the name of a ZoneInfo or of fixed UTC, and leave any other value to the caller's check."""
+    return "UTC" if isinstance(zone, timezone) and zone == timezone.utc else getattr(zone, "key", zone)
 
 
 def _field(name: str, value: Any) -> Dict[str, Any]:

@@ -10,8 +10,9 @@ from typing import Any, Dict, List, Mapping, NamedTuple, Optional, Sequence, Tup
 from . import _declared as c
 from ._call import Shape
 from ._container import json_members
+from ._exceptions import Refused
 from ._library import strings
-from ._options import FACTOR_DEFAULT, WHEN, Options, Rate
+from ._options import FACTOR_DEFAULT, RETRIES_MAX, WHEN, Options, Rate, bad_retries
 from ._postgres import Uncommitted
 from ._warnings import BITS, codes_in
 
@@ -213,6 +214,8 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec.priority = options.priority
     headers = _set_times(spec, options)
     spec.timeout_ms = 0 if options.timeout is None else max(1, round(options.timeout * 1000))
+    if options.retries > RETRIES_MAX:  # The scheduler's message would count attempts.
+        raise Refused(c.DTSS_E_INVALID, bad_retries(options.retries))
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, round(options.backoff * 1000))
     spec.retry.backoff_ms_max = round((options.backoff_max or 0) * 1000) or max(spec.retry.backoff_ms_min, 300000)

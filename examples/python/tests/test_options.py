@@ -158,3 +158,12 @@ def test_each_listed_job_has_its_own_data(any_store):
     assert [(job.key, job.labels["customer"], customer.encode() in job.payload[-5:])
             for job, customer in zip(any_store.jobs(), "cba")] == [(f"key-{each}", each, True) for each in "cba"]
     assert [job.id for job in any_store.jobs(labels={"customer": "b", "kind": "bill"})] == [2]
+
+
+def test_the_limit_on_retries_is_reported_in_its_own_terms(memory):
+    task = memory.task(name="f", retries=1000)(lambda: None)
+    with pytest.raises(dtss.Refused, match="retries=1000: expected int from 0 to 999"):
+        task.submit()
+    with pytest.raises(ValueError, match="retries=-1: expected int from 0 to 999"):
+        task.options(retries=-1)
+    assert task.options(retries=999).submit().state == "ready"

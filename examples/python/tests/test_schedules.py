@@ -4,7 +4,7 @@ import json
 import sys
 import threading
 import warnings
-from datetime import timedelta
+from datetime import timedelta, timezone
 
 import dtss
 import pytest
@@ -33,6 +33,13 @@ def test_a_schedule_passes_its_arguments_and_causes_no_warning(place, on_file, c
     assert (q.unschedule("s"), q.unschedule("s")) == (True, False)
     q.work(until_idle=True)
     assert calls == [(1, "n", "w", "t", "z")] * 2 and "does not declare" not in caplog.text
+
+
+def test_the_time_zone_can_be_fixed_utc(place, on_file):
+    on_file.schedule("s", dtss.When("@yearly", tz=timezone.utc), on_file.task(name="app.tick")(lambda: None))
+    assert show(place, "s")["tz"] == "UTC"
+    with pytest.raises(ValueError, match="tz=.*expected a time zone name"):
+        dtss.When("@yearly", tz=timezone(timedelta(hours=2)))
 
 
 def test_pruning_spares_only_marked_schedules(server):
