@@ -66,7 +66,10 @@ class Schedule(NamedTuple):
     def put(self, hub: Hub) -> None:
         made = c.dtss_schedule(ctypes.sizeof(c.dtss_schedule), when=self.when.encode(),
                                **{**self.fields, "name": self.name.encode()})
-        call = self.task.options(unique=False)._pack(self.args, dict(self.kwargs), hooks=False)
+        task = self.task.options(unique=False)
+        if made.dynamic:  # The worker must not report the options that the caller has replaced; see _stale.py.
+            task._options = task._announced
+        call = task._pack(self.args, dict(self.kwargs), hooks=False)
         made.task = specs = self.task._specs([call])
         try:
             hub.schedule(made)

@@ -67,3 +67,19 @@ def test_the_header_gives_way_to_those_that_the_job_needs(on_file):
     job = count.options(retries=1, headers=headers, expires=datetime.now(timezone.utc) + timedelta(1)).submit(Point(1))
     on_file.work(until_idle=True)
     assert job.result() == len(headers)
+
+
+def test_a_schedule_with_old_options_is_reported_once(place, on_file, caplog):
+    task = on_file.task(name="f", retries=2)(lambda: None)
+    on_file.schedule("current", "@yearly", task)
+    on_file.schedule("own", "@yearly", task.options(retries=7))
+    with closing(dtss.open(on_file.path)) as earlier:
+        old = earlier.task(name="f", retries=1)(lambda: None)
+        old.submit()  # The warning about this job must not hide the one about the schedule.
+        for name in "old", "older":
+            earlier.schedule(name, "@yearly", old)
+    for name in "current", "own", "old", "older":
+        place.dtss("schedule", "fire", name)
+    on_file.work(until_idle=True)
+    report, = [message for message in caplog.messages if "q.schedule()" in message]
+    assert "schedule old submitted" in report and "now: retries;" in report and len(reports(caplog)) == 1
