@@ -191,7 +191,14 @@ class Queue:
 
     def _submit(self, made: Any) -> List[int]:
         with self._submit_deadline():
-            return self._hub_to_submit().submit(made, len(made))
+            hub = self._hub_to_submit()
+            try:
+                return hub.submit(made, len(made))
+            except Refused as error:
+                attempt = waiter()
+                if error.reason != "store_full" or attempt is None or not attempt._task.queue._has_store_of(self):
+                    raise
+            return hub.submit(made, len(made), is_follow_up=True)  # A running job may exceed the limit to finish.
 
     def _link(self, name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
         if not call.options.after and call.options.when == "succeeded":
