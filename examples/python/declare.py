@@ -7,7 +7,7 @@ from pathlib import Path
 STRUCTS = """dtss_pair dtss_resource dtss_rate dtss_after dtss_retry_rule dtss_retry dtss_task_spec dtss_schedule
     dtss_outcome_warning dtss_typed_outcome dtss_step dtss_tls_config dtss_task_query dtss_time_range dtss_eta
     dtss_attempt_facts dtss_queue_policy dtss_queue_settings dtss_queue_health dtss_queue_view
-    dtss_limit_settings dtss_limit_view dtss_limit_query dtss_worker_view hub_share
+    dtss_limit_settings dtss_limit_view dtss_limit_query dtss_worker_view hub_share hub_schedule_entry
     dtss_warning hub_warnings hub_config hub_work hub_task hub_entry hub_text hub_attempt hub_reply""".split()
 NUMBERS = {"int": "c_int", "size_t": "c_size_t", "dtss_task_id": "c_uint64", "char": "c_char"}
 MAPS = {"ERRORS": "DTSS_ERROR_MAP", "STATES": "DTSS_TASK_STATE_MAP", "CAUSES": "DTSS_CAUSE_MAP",
@@ -21,6 +21,7 @@ LIMITS = """DTSS_TAG_LEN_MAX DTSS_DETAIL_LEN_MAX DTSS_RESULT_LEN_MAX DTSS_STEP_V
     DTSS_PROGRESS_MAX DTSS_PROGRESS_MESSAGE_LEN_MAX DTSS_SNOOZES_MAX
     DTSS_CONTROL_FATAL DTSS_CONTROL_RETRY DTSS_CONTROL_SNOOZE DTSS_ORDER_NEWEST DTSS_LOG_STDOUT DTSS_LOG_STDERR
     DTSS_SHARE_PAUSED DTSS_SHARE_CONCURRENCY DTSS_SHARE_RATE DTSS_SHARE_MAX_WAITING DTSS_SHARE_WEIGHT DTSS_SHARE_SHARED
+    DTSS_SCHEDULE_LIST DTSS_SCHEDULE_GET DTSS_SCHEDULE_PAUSE DTSS_SCHEDULE_RESUME DTSS_SCHEDULE_FIRE
     DTSS_SPEC_UNIQUE DTSS_LABELS_MAX DTSS_SPEC_SMALL_MAX HUB_MESSAGE_MAX DTSS_WARNING_FIRST DTSS_WARNING_LEN_MAX
     DTSS_WARNINGS_MAX DTSS_HEADERS_MAX DTSS_FIND_RETRIED DTSS_FIND_NOT_RETRIED""".split()
 

@@ -107,6 +107,20 @@ struct hub_share {
 	struct hub_share *next;
 };
 
+/* A stored schedule; see struct dtss_schedule_view. */
+struct hub_schedule_entry {
+	const char *name;
+	const char *when;            /* NULL: only a signal starts it */
+	const char *zone;            /* NULL: UTC */
+	struct dtss_task_spec *spec; /* NULL: it submits a workflow, or a task for each worker */
+	uint32_t is_paused;
+	uint32_t is_dynamic;
+	int64_t next_ns;
+	int64_t last_ns;
+	uint64_t last_task;
+	struct hub_schedule_entry *next;
+};
+
 struct hub_text {
 	size_t len;
 	char text[65536];
@@ -187,6 +201,17 @@ int hub_worker_list(struct hub *hub, char *missing, char *message, struct hub_sh
 void hub_shares_free(struct hub_share *list);
 int hub_queue_set(struct hub *hub, const struct dtss_queue_settings *settings, char *message);
 int hub_limit_set(struct hub *hub, const struct dtss_limit_settings *settings, char *message);
+
+/* ---- stored schedules: schedules.c ---- */
+
+/*
+ * what is DTSS_SCHEDULE_GET, _PAUSE, _RESUME or _FIRE, and the list then has the schedule with that name. After _FIRE, its
+ * last_task is the new task. With DTSS_SCHEDULE_LIST, the list is the page after name, which may be NULL.
+ * Returns 1 if another page follows, 0, or an error. The caller frees the list, which is NULL after an error.
+ */
+int hub_schedule_request(struct hub *hub, const char *name, char *message, uint32_t what,
+			 struct hub_schedule_entry **ret_list);
+void hub_schedule_entries_free(struct hub_schedule_entry *list);
 
 /* ---- finding work: list.c ---- */
 

@@ -33,6 +33,7 @@ from ._native import PATIENCE_S
 from ._postgres import Uncommitted
 from ._queue import Queue
 from ._schedule import When
+from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import Duration
 from ._warnings import DtssWarning
@@ -43,7 +44,7 @@ if TYPE_CHECKING:
 __all__ = ["open", "Queue", "Task", "AsyncTask", "Job", "Jobs", "Progress", "Attempt", "current", "progress", "Error",
            "Refused", "Failed", "Stopped", "Uncommitted", "Fatal", "Retry", "Snooze", "Call", "JobInfo", "JobProgress",
            "QueueInfo", "LimitInfo", "Eta", "TimeRange", "Incomplete", "Unavailable", "register_type", "DtssWarning",
-           "SoftTimeout", "When", "WorkerInfo"]
+           "SoftTimeout", "When", "WorkerInfo", "ScheduleInfo"]
 __version__: str = _declared.DTSS_VERSION
 
 for _public in Failed, Job, Jobs, Progress, Queue, Task:

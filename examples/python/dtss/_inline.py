@@ -20,6 +20,7 @@ from ._access import Files
 from ._attempt import Attempt, current
 from ._exceptions import Error, Refused, StopReason
 from ._info import STATES
+from ._inline_schedules import InlineSchedules
 from ._library import cut
 from ._native import Hub
 from ._records import Outcome, View, Work
@@ -88,9 +89,11 @@ class InlineHub:
         self._keys: WeakValueDictionary[Tuple[Any, ...], Run] = WeakValueDictionary()
         self._running: WeakValueDictionary[int, Run] = WeakValueDictionary()  # by fencing token
         self._ids, self._fences, self._lock = itertools.count(1), itertools.count(1), threading.RLock()
+        schedules = InlineSchedules(submitter, self.submit)
+        self.schedule, self.unschedule, self.schedule_request = schedules.put, schedules.remove, schedules.request
 
     def __getattr__(self, name: str) -> Any:
-        """A temporary scheduler in memory checks the other calls, such as those for schedules, which have no effect."""
+        """A temporary scheduler in memory checks the other calls, such as those for limits, which have no effect."""
         method = getattr(Hub, name)
 
         def call(*arguments: Any) -> Any:
@@ -153,7 +156,8 @@ class InlineHub:
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
                     headers=tuple(pairs_of(spec.headers, spec.header_count).items()), allow=spec.allow,
-                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max)
+                    is_strict=bool(spec.strict), attempts_max=spec.retry.attempts_max,
+                    schedule=run.labels.get("schedule", ""), scheduled=run.labels.get("slot", ""))
         while True:
             run.killed, fence = False, next(self._fences)
             self._running[fence] = run
@@ -215,9 +219,6 @@ class InlineHub:
         self._run(id)
 
     promote = cancel
-
-    def unschedule(self, name: str) -> None:
-        pass
 
     def retry(self, id: int) -> int:
         run = self._run(id)

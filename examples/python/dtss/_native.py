@@ -358,6 +358,12 @@ class Hub:
             found += page
         return {task.payload.decode(errors="replace"): task for task in found}
 
+    def schedule_request(self, what: int, name: Optional[bytes], convert: Callable[[Any], T]) -> Tuple[List[T], bool]:
+        """Return the converted schedules of the response, and whether another page follows."""
+        first = ctypes.POINTER(c.hub_schedule_entry)()
+        more = self._request(_lib.hub_schedule_request, name, what, ctypes.byref(first))
+        return _converted(first, convert, _lib.hub_schedule_entries_free), bool(more)
+
     def schedule_is_dynamic(self, name: str) -> bool:
         return bool(self._request(_lib.hub_schedule_is_dynamic, name.encode()))
 

@@ -14,7 +14,7 @@ from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iter
                     Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
 
 from . import _declared as c
-from . import _container, _info, _inputs, _limits, _options, _schedule, _steps
+from . import _container, _info, _inputs, _limits, _options, _schedule, _steps, _stored_schedules
 from ._access import Files, is_remote, uses_tls
 from ._attempt import current, log, waiter
 from ._call import RawShape, Shape, is_interactive, name_of
@@ -35,6 +35,7 @@ from ._row_check import check_row
 from ._run import declare, work
 from ._spec import Packed, as_json, base_spec, drop_inherited_headers, payload_of, use_start_times
 from ._sqlalchemy import unwrap_sqlalchemy
+from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
 from ._typing import P, R, Duration, Exceptions
 from ._warnings import BITS
@@ -400,6 +401,26 @@ class Queue:
         """Remove a schedule, and return whether it existed. The jobs that it has submitted stay."""
         with self._bounded_hub(is_change=True) as hub:
             return _schedule.remove(hub, _options.text("name", name))
+
+    def list_schedules(self) -> List[ScheduleInfo]:
+        """Return the stored schedules that this token may read, sorted by name. Their last_outcome is None."""
+        return _stored_schedules.list_all(self)
+
+    def schedule_info(self, name: str) -> Optional[ScheduleInfo]:
+        """Return a stored schedule with the outcome of its last job, or None if it does not exist."""
+        return _stored_schedules.read(self, name)
+
+    def pause_schedule(self, name: str) -> None:
+        """Skip the times of a schedule until resume_schedule(). The jobs that it has submitted are not affected."""
+        _stored_schedules.request(self, c.DTSS_SCHEDULE_PAUSE, name)
+
+    def resume_schedule(self, name: str) -> None:
+        """Undo pause_schedule(). The skipped times do not run."""
+        _stored_schedules.request(self, c.DTSS_SCHEDULE_RESUME, name)
+
+    def run_schedule(self, name: str) -> Job[Any]:
+        """Submit the job of a schedule now, even if the schedule is paused, and return the job."""
+        return _stored_schedules.run(self, name)
 
     def declare_schedules(self) -> None:
         """Create or update the schedules of every() without running jobs. Their jobs belong to this token."""
