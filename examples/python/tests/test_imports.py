@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """The modules that a producer and a worker load. Each program starts with -S, because site hooks can load anything."""
+import sys
 import textwrap
 
 # Together, these modules would add about half to the time of `import dtss`.
@@ -27,6 +28,8 @@ def test_a_producer_loads_no_costly_module(place):
         add.submit(1, 2).info()
         print(*sys.modules)
     """).split())
+    if sys.version_info < (3, 9):
+        loaded.discard("subprocess")  # The module uuid loads it.
     assert "dtss" in loaded and not loaded & COSTLY
 
 
@@ -66,6 +69,6 @@ def test_a_deferred_module_stays_usable_when_python_can_no_longer_import(place):
             add.submit(1, 2, tx=db)
         sys.modules.update({"http.client": None, "socket": None})  # The interpreter does this when it shuts down.
         with sqlite3.connect("other.db") as db:
-            job = add.submit(3, 4, tx=db)
-        print(job.id > 0)
-    """) == "True\n"
+            add.submit(3, 4, tx=db)
+        print(db.execute("SELECT count(*) FROM dtss_outbox").fetchone()[0])
+    """) == "1\n"
