@@ -3,23 +3,23 @@
 from __future__ import annotations
 
 import ctypes
+import functools
 import hashlib
-import importlib
 import itertools
-import sys
 import threading
 import time
 from collections import deque
 from contextlib import closing
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Dict, List, MutableSequence, Optional, Set, Tuple, cast
+from typing import (TYPE_CHECKING, Any, Callable, Container, Coroutine, Dict, List, MutableSequence, Optional, Set,
+                    Tuple, cast)
 from weakref import WeakValueDictionary
 
 from . import _declared as c
-from . import _loop
 from ._access import Files
-from ._attempt import Attempt, current
-from ._exceptions import Error, Refused, StopReason
+from ._attempt import Attempt, current, log
+from ._exceptions import Error, Refused, StopReason, because
 from ._info import STATES
+from ._inline_context import Loops, job_context
 from ._inline_schedules import InlineSchedules
 from ._library import cut
 from ._native import Hub
@@ -30,10 +30,22 @@ from ._warnings import NUMBERS
 if TYPE_CHECKING:
     from . import Queue
 
+Dependency = Tuple[int, str]  # the ID of a job, and one of AFTER_WHEN
 SNOOZES_MAX = 10_000
 REASONS = {code: number for number, code in c.REASONS.items()}
 KEPT_MAX = 10_000  # finished jobs of a queue
 DEPTH_MAX = 50  # jobs that have submitted each other and share one stack
+DEEP_JOBS_MAX = 10_000  # jobs that one outermost submit() runs beyond that depth
+CONDITIONS = {"succeeded": "ok", "failed": "notok"}  # the condition of a dependency that each state meets
+CANCELLED = View("cancelled", True, "cancel", 0, "", reason="cancel")
+
+
+class Backlog:
+    """The jobs that were too deep for the stack of one outermost submit(), which runs them before it returns."""
+
+    def __init__(self) -> None:
+        self.waiting: deque[Run] = deque()
+        self.submitted = 0  # all jobs under that submit()
 
 
 class Run:
@@ -43,17 +55,44 @@ class Run:
         self.id, self.queue, self.spec, self.labels = id, queue, spec, pairs_of(spec.labels, spec.label_count)
         self.created_ns, self.snoozes, self.failures = time.time_ns(), 0, 0
         self.progress: List[Tuple[int, int, bytes]] = []
-        self.view, self.result = View("running", False, "none", 0, ""), None  # type: View, Optional[bytes]
+        self.view = View("ready", False, "none", 0, "", reason="waiting_for_slot")
+        self.result: Optional[bytes] = None
         self.steps: Dict[str, bytes] = {}
         self.done: Set[str] = set()  # steps whose first kill is over
         self.killed, self.depth = False, 1
         self.warnings: Tuple[Tuple[str, str], ...] = ()  # as in an Outcome
+        self.backlog, self.is_cancelled = Backlog(), False
+        self.started_ns = self.finished_ns = 0
+        self.not_before_ns: int = self.created_ns + spec.delay_ms * 10 ** 6 if spec.delay_ms else spec.not_before_ns
+        self.after = [(spec.after[i].task, AFTER_WHEN[spec.after_when[i] if spec.after_when else 0])
+                      for i in range(spec.after_count)]
+
+    @property
+    def is_early(self) -> bool:
+        """Whether a scheduler would still delay the job."""
+        return self.not_before_ns > time.time_ns()
+
+    def finish(self, view: View) -> None:
+        self.finished_ns = time.time_ns()
+        self.view = view
+
+    def settle(self, outcome: Outcome) -> None:
+        """Finish the job with the outcome of its last attempt."""
+        attempts = self.view.attempts
+        view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempts, outcome.detail,
+                    reason="succeeded" if outcome.succeeded else "exit", control=outcome.control)
+        if outcome.succeeded and outcome.warnings and self.spec.strict:
+            view = View("failed", True, "exit", attempts, "", reason="strict")
+        self.result, self.warnings = outcome.result, outcome.warnings
+        self.finish(view._replace(has_warnings=bool(outcome.warnings)))
 
     def entry(self) -> Any:
         """Return the job as a struct hub_entry."""
         task = c.hub_task(id=self.id, state=STATES[self.view.state], attempts=self.view.attempts, snoozes=self.snoozes,
                           detail=cut(self.view.detail, c.DTSS_DETAIL_LEN_MAX), retried_by=self.view.retried_by,
-                          created_ns=self.created_ns, reason=REASONS[self.view.reason or "running"])
+                          created_ns=self.created_ns, reason=REASONS[self.view.reason or "running"],
+                          not_before_ns=0 if self.started_ns else self.not_before_ns,
+                          started_ns=self.started_ns, finished_ns=self.finished_ns)
         if self.progress and not self.view.ended:
             task.has_progress, (task.done, task.total, task.progress) = 1, self.progress[-1]
         stored = c.hub_warnings(len(self.warnings))
@@ -69,7 +108,11 @@ class Run:
                     and (not query.after or self.id < query.after))
 
 
-class InterruptibleAttempt(Attempt):
+class InlineAttempt(Attempt):
+    def _invoke(self, args: Tuple[Any, ...], kwargs: Dict[str, Any], drive: Callable[[Any], Any]) -> Any:
+        """As on a worker, the middleware and the function neither see nor change the submitter's context variables."""
+        return job_context(self).run(super()._invoke, args, kwargs, drive)
+
     def _failure(self, error: BaseException) -> Outcome:
         if isinstance(error, KeyboardInterrupt) and self._task.queue._is_inline:
             raise error  # Ctrl-C is meant for the program that has submitted the job.
@@ -83,6 +126,7 @@ class InlineHub:
 
     def __init__(self, submitter: Callable[[], Queue]) -> None:
         self.hooks, self._submitter = True, submitter
+        self._loops = Loops()
         self._started: List[Queue] = []  # Their start hooks have run.
         self.runs: MutableSequence[Run] = deque(maxlen=KEPT_MAX)  # A finished job exists while it is in here.
         self._runs: WeakValueDictionary[int, Run] = WeakValueDictionary()  # by ID
@@ -107,12 +151,14 @@ class InlineHub:
             Hub.check(spec)
         if self.hooks and queue not in self._started:
             self._started.append(queue)  # A hook may submit a job.
+            self._loops.choose(queue._lifecycle)
             try:
-                queue._lifecycle.start(self._drive)
+                queue._for_inline(queue._lifecycle.start)(self._drive)
             except Error:
                 self._started.remove(queue)
                 raise
-        return [self._submit(queue, spec) for spec in specs]
+        # Nested jobs share one stack, and unlike a comprehension, map() adds no frame to it.
+        return list(map(queue._for_inline(functools.partial(self._submit, queue)), specs))
 
     def _submit(self, queue: Queue, spec: Any) -> int:
         if spec.image:
@@ -124,7 +170,7 @@ class InlineHub:
         with self._lock:
             if (known := self._keys.get(key)) and not (unique and known.view.ended):
                 _check_repeated(known, spec)
-                return known.id
+                return self._latest(known.id).id
             run = self._add(queue, spec)
             if spec.key:
                 self._keys[key] = run
@@ -136,22 +182,68 @@ class InlineHub:
             return self._runs.setdefault(id := next(self._ids), Run(id, queue, spec))
 
     def _dispatch(self, run: Run) -> None:
-        if (parent := current()) and parent._host is self:
-            run.depth += self._run(parent.job).depth
-        if run.depth > DEPTH_MAX:
-            raise Error(f"inline jobs cannot submit each other more than {DEPTH_MAX} levels deep")
-        if not all(self._run(after.task).view.ended for after in run.spec.after[:run.spec.after_count]):
+        attempt = current()
+        parent = self._run(attempt.job) if attempt and attempt._host is self else None
+        if parent:
+            run.depth, run.backlog = parent.depth + 1, parent.backlog
+        if run.depth > DEPTH_MAX and (run.spec.delay_ms or run.is_early):
+            raise Error(f"delayed inline jobs cannot submit each other more than {DEPTH_MAX} levels deep")
+        run.after = self._dependencies(run)
+        unfinished = [self._run(id) for id, _ in run.after if not self._run(id).view.ended]
+        if not all(each in run.backlog.waiting for each in unfinished):
             raise Error("an inline job cannot depend on a job that is still running, such as the one that submits it")
-        self._start(run, run.queue, run.spec)
+        run.backlog.submitted += 1
+        if run.depth > DEPTH_MAX or unfinished:
+            run.backlog.waiting.append(run)
+            return
+        try:
+            self._start(run, run.queue, run.spec)
+            if parent is None:
+                self._drain(run.backlog)
+        finally:
+            while parent is None and run.backlog.waiting:
+                self.runs.append(dropped := run.backlog.waiting.popleft())
+                dropped.finish(CANCELLED)
+            if run.view.ended:
+                self.runs.append(run)
+
+    def _drain(self, backlog: Backlog) -> None:
+        """Run the jobs that were too deep. Each of them starts a new stack."""
+        most = backlog.submitted - len(backlog.waiting) + DEEP_JOBS_MAX
+        while backlog.waiting:
+            if backlog.submitted - len(backlog.waiting) >= most:
+                raise Error(f"inline jobs have submitted more than {DEEP_JOBS_MAX} jobs beyond {DEPTH_MAX} levels; "
+                            "mock the condition that ends the chain")
+            run = backlog.waiting.popleft()
+            run.depth = 1
+            self._start_waiting(run)
+
+    def _start_waiting(self, run: Run) -> None:
+        if not run.view.ended:  # It may have been cancelled.
+            self._start(run, run.queue, run.spec)
         self.runs.append(run)
 
+    def _latest(self, id: int, final: Container[str] = ()) -> Run:
+        """Follow a job to its newest manual retry, or to the first one that is in a final state."""
+        run = self._run(id)
+        while run.view.state not in final and run.view.retried_by in self._runs:
+            run = self._run(run.view.retried_by)
+        return run
+
+    def _dependencies(self, run: Run) -> List[Dependency]:
+        """Return the job's dependencies. A retry replaces one that has neither succeeded nor met its condition."""
+        return [(self._latest(id, ("succeeded", "failed") if when == "notok" else ("succeeded",)).id, when)
+                for id, when in run.after]
+
+    def _obstacles(self, after: List[Dependency]) -> List[Run]:
+        """Return the dependencies that do not meet their conditions."""
+        return [self._run(id) for id, when in after if when not in ("any", CONDITIONS.get(self._run(id).view.state))]
+
     def _start(self, run: Run, queue: Queue, spec: Any) -> None:
-        for index, after in enumerate(spec.after[:spec.after_count]):
-            dependency, when = queue.job(after.task)._view(), spec.after_when[index] if spec.after_when else 0
-            if AFTER_WHEN[when] != "any" and dependency.state != ("failed" if when else "succeeded"):
-                run.view = View("skipped", True, "dependency", 0, "", culprit=dependency.culprit or dependency.id,
-                                reason="dependency")
-                return
+        if obstacles := self._obstacles(run.after):
+            run.finish(View("skipped", True, "dependency", 0, "", reason="dependency",
+                            culprit=obstacles[0].view.culprit or obstacles[0].id))
+            return
         task, attempt = queue.tasks[spec.name.decode()], 1
         work = Work(run.id, run.id, 1, task.name, ctypes.string_at(spec.payload, spec.payload_len),
                     queue=spec.queue.decode(), tags=tuple(texts_of(spec.tags, spec.tag_count)),
@@ -161,7 +253,11 @@ class InlineHub:
         while True:
             run.killed, fence = False, next(self._fences)
             self._running[fence] = run
-            outcome = InterruptibleAttempt(self, task, work._replace(fence=fence, attempt=attempt))._run(self._drive)
+            run.view, run.started_ns = View("running", False, "none", attempt, ""), time.time_ns()
+            outcome = InlineAttempt(self, task, work._replace(fence=fence, attempt=attempt))._run(self._drive)
+            if run.is_cancelled:
+                run.finish(CANCELLED._replace(attempts=attempt))
+                return
             if outcome.control == c.DTSS_CONTROL_SNOOZE:
                 run.snoozes += 1
                 if run.snoozes < SNOOZES_MAX:
@@ -171,21 +267,12 @@ class InlineHub:
             run.failures += not (run.killed or outcome.succeeded)
             is_fatal = outcome.is_permanent or outcome.control == c.DTSS_CONTROL_FATAL
             if outcome.succeeded or (not run.killed and (is_fatal or run.failures >= spec.retry.attempts_max)):
-                run.view = View("succeeded" if outcome.succeeded else "failed", True, "exit", attempt, outcome.detail,
-                                reason="succeeded" if outcome.succeeded else "exit", control=outcome.control)
-                if outcome.succeeded and outcome.warnings and spec.strict:
-                    run.view = View("failed", True, "exit", attempt, "", reason="strict")
-                run.view = run.view._replace(has_warnings=bool(outcome.warnings))
-                run.result, run.warnings = outcome.result, outcome.warnings
+                run.settle(outcome)
                 return
-            run.view = View("running", False, "none", attempt, "")
             attempt += 1
 
     def _drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
-        import asyncio
-        if "django.db" in sys.modules and asyncio._get_running_loop() is None:
-            return _drive_for_django(coroutine, job, stopping)
-        return _loop.run(coroutine, job, stopping)
+        return self._loops.drive(coroutine, job, stopping, self._run(job).depth == 1 if job else False)
 
     def close(self) -> None:
         while self._started:
@@ -210,19 +297,60 @@ class InlineHub:
         return f"the task has ended: {self._run(id).view.state}", ""
 
     def wait_conflict(self, id: int, waiter: int, fence: int) -> str:
+        """A job at the greatest depth can still wait for one that it has submitted, which then runs at once."""
+        run = self._run(id)
+        is_ready = run in run.backlog.waiting and all(self._run(each).view.ended for each, _ in run.after)
+        if is_ready and self._running[fence].depth <= DEPTH_MAX:
+            run.backlog.waiting.remove(run)
+            run.queue._for_inline(self._start_waiting)(run)
+            return ""
         return f"{self._name} cannot let job {waiter} wait for job {id}, which has not finished"
 
     def eta(self, id: int) -> Any:
         raise Error(f"{self._name} makes no estimates; use an in-memory queue, dtss.open(), in this test")
 
     def cancel(self, id: int) -> None:
-        self._run(id)
+        run = self._run(id)
+        if run.view.state == "running":
+            run.is_cancelled = True
+        elif not run.view.ended:
+            run.finish(CANCELLED)
+        elif run.is_early:  # The call works in production, so it must not fail here.
+            log.warning("dtss: job %d cannot be cancelled, because %s has run it without its delay", id, self._name)
+        else:
+            raise Refused(because(c.DTSS_E_NOT_FOUND, "task_finished"))
 
-    promote = cancel
+    def promote(self, id: int) -> None:
+        self._run(id)
 
     def retry(self, id: int) -> int:
         run = self._run(id)
+        if run.view.retried_by:
+            return self._latest(run.view.retried_by).id
+        return run.queue._for_inline(self._retry_with_dependents)(run)
+
+    def _retry_with_dependents(self, run: Run) -> int:
+        """Retry the job, and then the jobs that were skipped after it, one level of dependents at a time."""
+        with self._lock:
+            skipped = [each for each in self._runs.values() if each.view.state == "skipped"]
+        retries = {self._retry(run)}
+        while followers := [each for each in skipped if self._follows(each, retries)]:
+            retries.update(map(self._retry, followers))
+        return run.view.retried_by
+
+    def _follows(self, run: Run, retries: Set[int]) -> bool:
+        """Whether a skipped job runs again: the cause was retried, and only these retries can still stop the job."""
+        needed = [run.view.culprit, *(id for id, _ in run.after)]
+        if run.view.retried_by or not all(id in self._runs for id in needed):
+            return False
+        after = self._dependencies(run)
+        return (bool(self._run(run.view.culprit).view.retried_by) and any(id in retries for id, _ in after)
+                and all(each.id in retries for each in self._obstacles(after)))
+
+    def _retry(self, run: Run) -> int:
         new = self._add(run.queue, run.spec)
+        new.not_before_ns = 0
+        new.after = [] if run.started_ns else run.after  # A job that has run has met its dependencies.
         run.view = run.view._replace(retried_by=new.id)
         self._dispatch(new)
         return new.id
@@ -254,10 +382,13 @@ class InlineHub:
     def connection(self) -> Hub:
         return cast(Hub, self)
 
-    def stopping(self, job: object) -> bool:
-        return False
+    def stopping(self, work: Work) -> bool:
+        return self._run(work.task).is_cancelled
 
-    must_stop = lacks_worker = stopping
+    must_stop = stopping
+
+    def lacks_worker(self, job: object) -> bool:
+        return False
 
     def stop_reason(self, work: Work) -> StopReason:
         return "cancel"
@@ -290,13 +421,3 @@ def _check_repeated(run: Run, spec: Any) -> None:
                 hub.submit(made, 1)
             except Refused as error:
                 raise Refused(error.code, f"key: job {run.id} has this key, but other arguments or options") from None
-
-
-def _drive_for_django(coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool]) -> Any:
-    """Under async_to_sync(), the job's queries run in the test's thread, and so in the test's transaction."""
-    async def run() -> Any:
-        # Before 3.8, asgiref cannot find the test's thread from the shared loop.
-        if _loop.current() or tuple(map(int, sys.modules["asgiref"].__version__.split(".")[:2])) < (3, 8):
-            return await coroutine
-        return _loop.run(coroutine, job, stopping)
-    return importlib.import_module("asgiref.sync").async_to_sync(run)()

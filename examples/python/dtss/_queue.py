@@ -21,6 +21,7 @@ from ._call import RawShape, Shape, is_interactive, name_of
 from ._exceptions import Error, Refused, Unavailable
 from ._info import JobInfo, WorkerInfo
 from ._inline import InlineHub
+from ._inline_context import note_awaiting_loop
 from ._interrupt import deadline, holding
 from ._job import Job, _aside
 from ._lifecycle import Lifecycle
@@ -233,7 +234,13 @@ class Queue:
         return row
 
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
+        if self._is_inline:
+            note_awaiting_loop()
         return await _aside(submit)
+
+    def _for_inline(self, function: Callable[[Any], R]) -> Callable[[Any], R]:
+        """Wrap a function that runs inline jobs. Only dtss.django moves them to another thread."""
+        return function
 
     def _outboxes_take_delays(self, tx: Any) -> bool:
         """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""

@@ -89,6 +89,11 @@ class Inline(InlineHub):
             self._loop.close()
             self._loop = None
 
+    def cancel(self, id: int) -> None:
+        """Existing tests cancel jobs that the fixture has already run, so that is not an error."""
+        if not self._run(id).view.ended:
+            super().cancel(id)
+
     def queue_list(self, *arguments: Any) -> Any:
         raise Error("dtss_inline has no queue settings or limits; use an in-memory queue, dtss.open(), in this test")
 

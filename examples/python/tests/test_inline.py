@@ -205,3 +205,35 @@ def test_refusals(q):
         q.task(name="other", remote=True)(lambda: None).submit()
     with pytest.raises(ValueError, match="inline='no': expected True or False"):
         dtss.open(inline="no")
+
+
+def test_an_endless_chain_fails_its_outermost_submit(q, monkeypatch):
+    monkeypatch.setattr(dtss._inline, "DEEP_JOBS_MAX", 100)
+    again = q.task(name="again")(lambda: again.submit().id)
+    with pytest.raises(dtss.Error, match="more than 100 jobs beyond 50 levels"):
+        again.submit()
+    assert len(q.jobs(state="succeeded", limit=1000)) == 150 and len(q.jobs(state="cancelled")) == 1
+
+
+def test_an_async_start_hook_connects_on_the_loop_of_the_application(q):
+    loops = []  # A connection works only on the loop that has opened it.
+
+    @q.on_start
+    async def connect():
+        loops.append(asyncio.get_running_loop())
+
+    @q.task
+    async def query():
+        return loops[-1] is asyncio.get_running_loop()
+
+    async def view():
+        return await (await query.asubmit()), await query()
+
+    assert asyncio.run(view()) == (True, True) and len(loops) == 1
+    assert query.submit().result() and query.submit().result() and len(loops) == 2
+
+
+def test_the_fixture_lets_a_test_cancel_a_finished_job(dtss_inline):
+    job = dtss.open().task(name="one")(lambda: 1).submit()
+    job.cancel()
+    assert job.result() == 1

@@ -6,6 +6,7 @@ import django
 import pytest
 
 TASKS = """
+    import asyncio
     from dtss.django import q
     from shop.models import Order
 
@@ -32,6 +33,26 @@ TASKS = """
     @q.task
     async def count():
         return await Order.objects.acount()
+
+    loops = []
+
+    @q.on_start
+    async def connect():
+        loops.append(asyncio.get_running_loop())
+
+    @q.task
+    async def is_connected():
+        return loops[-1] is asyncio.get_running_loop()
+
+    @q.task
+    def count_with_a_loop():
+        asyncio.run(asyncio.sleep(0))
+        return Order.objects.count()
+
+    @q.task
+    async def create_and_count():
+        create.submit().result()
+        return count.submit().result()
 """
 TESTS = """
     from unittest import mock
@@ -53,6 +74,14 @@ TESTS = """
         async def test_async(self):
             await create.asubmit()
             assert await (await count.asubmit()) == 1
+            assert await (await is_connected.asubmit()) and await is_connected()
+
+        async def test_an_async_view_calls_submit(self):
+            await Order.objects.acreate()
+            job = create.submit()
+            assert job.result() and count_with_a_loop.submit().result() == 2
+            assert job.retry().result() and count.submit().result() == 3
+            assert create_and_count.submit().result() == 4
 
         def test_a_retry_replays_a_step(self):
             with mock.patch("shop.tasks.address", side_effect=[OSError, None]):
@@ -75,7 +104,7 @@ def test_a_test_case_sees_the_effects_at_once(project, setting):
     project.write("shop/tasks.py", TASKS)
     project.write("shop/tests.py", TESTS)
     output = project.spawn(sys.executable, "-W", "error::UserWarning", "manage.py", "test", "shop").finish()[1]
-    assert "Ran 5 tests" in output and output.count("not durable") == 1
+    assert "Ran 6 tests" in output and output.count("not durable") == 1
     assert not list(project.path.glob("jobs.db*"))
 
 

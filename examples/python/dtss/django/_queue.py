@@ -22,6 +22,7 @@ from .._exceptions import BadTransaction
 from .._access import is_remote
 from .._attempt import log
 from .._declared import DTSS_LABELS_MAX
+from .._inline_context import note_awaiting_loop, outside_event_loop
 from .._options import _flag
 from .._postgres import REF_LABEL, Row
 from .._row_check import check_row
@@ -175,9 +176,14 @@ class ProjectQueue(Queue):
             return f"the database is PostgreSQL, but {self.path} is a SQLite store"
         return None
 
+    def _for_inline(self, function: Callable[[Any], R]) -> Callable[[Any], R]:
+        return outside_event_loop(function)
+
     async def _submit_aside(self, submit: Callable[[], R]) -> R:
         """A transaction belongs to the thread in which Django runs the caller's synchronous code."""
-        if not self._is_inline:
+        if self._is_inline:
+            note_awaiting_loop()
+        else:
             _warn_of_hidden_transaction()
         return cast(R, await sync_to_async(submit)())
 

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: MIT
+"""Chooses the context, the thread and the event loop in which an inline job runs."""
+from __future__ import annotations
+
+import importlib
+import inspect
+import sys
+from contextlib import contextmanager
+from contextvars import Context, ContextVar, copy_context
+from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterator, List, Optional, cast
+
+from . import _loop
+from ._attempt import Attempt, _attempt
+from ._interrupt import Outcome, unwrap
+from ._lifecycle import Lifecycle
+from ._typing import R, T
+
+if TYPE_CHECKING:
+    import asyncio
+
+_awaiting: ContextVar[Optional[asyncio.AbstractEventLoop]] = ContextVar("dtss.awaiting", default=None)
+_blocked: List[Optional[asyncio.AbstractEventLoop]] = []  # the loops whose threads wait for an inline job
+
+
+def note_awaiting_loop() -> None:
+    """Tell the helper thread of asubmit() which event loop awaits it."""
+    import asyncio
+    _awaiting.set(asyncio.get_running_loop())
+
+
+@contextmanager
+def _blocking_own_loop() -> Iterator[None]:
+    import asyncio
+    _blocked.append(loop := asyncio._get_running_loop())
+    try:
+        yield
+    finally:
+        _blocked.remove(loop)
+
+
+def _is_free(loop: asyncio.AbstractEventLoop) -> bool:
+    import asyncio
+    return loop.is_running() and loop not in _blocked and loop is not asyncio._get_running_loop()
+
+
+def job_context(attempt: Attempt) -> Context:
+    """Return an empty context, apart from the attempt and asgiref's route to the thread with the test's transaction."""
+    context = Context()
+    context.run(_attempt.set, attempt)
+    if asgiref := sys.modules.get("asgiref.sync"):
+        executors = asgiref.AsyncToSync.executors
+        if executor := getattr(executors, "current", None):
+            context.run(setattr, executors, "current", executor)
+    return context
+
+
+def outside_event_loop(function: Callable[[T], R]) -> Callable[[T], R]:
+    """
+    Return a function that calls this one in the thread where Django runs the caller's synchronous code.
+
+    The caller blocks its own event loop, so a helper thread awaits sync_to_async(). The helper needs the caller's
+    context, because any other thread than the test's would find the test's tables locked.
+    """
+    import asyncio
+    from concurrent.futures import ThreadPoolExecutor
+    if asyncio._get_running_loop() is None:
+        return function
+    asgiref = importlib.import_module("asgiref.sync")
+    served = getattr(asgiref.SyncToAsync.threadlocal, "main_event_loop", None)
+    if served is not None and served.is_running() and served is not asyncio.get_running_loop():
+        return function  # Synchronous code has called asyncio.run() in that very thread, which cannot wait for itself.
+
+    def hand_over(argument: T) -> R:
+        with _blocking_own_loop(), _loop.blocking(), ThreadPoolExecutor(1, "dtss-inline") as helper:
+            call = asgiref.sync_to_async(function)(argument)
+            context = copy_context()
+            return cast(R, helper.submit(lambda: context.run(asyncio.run, call)).result())
+    return hand_over
+
+
+class Loops:
+    """
+    Runs the coroutines of an inline queue, normally on the package's event loop.
+
+    An async start hook may replace a connection that the application uses too, and a connection belongs to one loop.
+    So if asubmit() starts such a hook, the hook and the async jobs run on the application's loop.
+    """
+
+    def __init__(self) -> None:
+        self._home: Optional[asyncio.AbstractEventLoop] = None  # the application's loop
+        self._async_hooks = Lifecycle()
+
+    def choose(self, lifecycle: Lifecycle) -> None:
+        """Choose the loop, just before the start hooks run."""
+        self._async_hooks.on_start = list(filter(inspect.iscoroutinefunction, lifecycle.on_start))
+        loop = _awaiting.get()
+        self._home = loop if self._async_hooks and loop and _is_free(loop) else None
+
+    def drive(self, coroutine: Coroutine[Any, Any, Any], job: int, stopping: Callable[[], bool],
+              may_move: bool = False) -> Any:
+        """If the application's loop is closed or blocked, may_move repeats the async hooks on the package's loop."""
+        import asyncio
+        home = self._home if self._home and _is_free(self._home) else None
+        if self._home and not home and may_move:
+            self._home = None
+            self._async_hooks.start(self.drive)
+
+        def wait() -> Any:
+            if home:
+                return unwrap(asyncio.run_coroutine_threadsafe(_outcome_of(coroutine), home).result())
+            return _loop.run(coroutine, job, stopping)
+
+        async def run() -> Any:
+            # Before 3.8, asgiref cannot find the test's thread from the shared loop.
+            is_old = tuple(map(int, sys.modules["asgiref"].__version__.split(".")[:2])) < (3, 8)
+            is_right_loop = asyncio.get_running_loop() is home if home else _loop.current()
+            return await coroutine if is_right_loop or is_old else wait()
+
+        if "django.db" in sys.modules and asyncio._get_running_loop() is None:
+            # Under async_to_sync(), the job's queries run in the test's thread, and so in the test's transaction.
+            return importlib.import_module("asgiref.sync").async_to_sync(run)()
+        with _blocking_own_loop():
+            return wait()
+
+
+async def _outcome_of(coroutine: Coroutine[Any, Any, Any]) -> Outcome:
+    """Return any exception as a value, because a job's SystemExit must not end the application's loop."""
+    try:
+        return await coroutine, None
+    except BaseException as error:
+        return None, error
