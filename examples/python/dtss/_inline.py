@@ -343,9 +343,10 @@ class InlineHub:
         needed = [run.view.culprit, *(id for id, _ in run.after)]
         if run.view.retried_by or not all(id in self._runs for id in needed):
             return False
-        after = self._dependencies(run)
-        return (bool(self._run(run.view.culprit).view.retried_by) and any(id in retries for id, _ in after)
-                and all(each.id in retries for each in self._obstacles(after)))
+        cause, after = self._run(run.view.culprit).view, self._dependencies(run)
+        if not cause.retried_by or cause.state == "succeeded":
+            return False
+        return any(id in retries for id, _ in after) and all(each.id in retries for each in self._obstacles(after))
 
     def _retry(self, run: Run) -> int:
         new = self._add(run.queue, run.spec)

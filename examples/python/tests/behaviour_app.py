@@ -45,7 +45,8 @@ def define(q):
     @q.task(name="cancel_itself", retries=2, backoff=0.001)
     def cancel_itself():
         q.job(dtss.current().job).cancel()
-        while not dtss.current().stopping:
+        until = time.monotonic() + 30
+        while not dtss.current().stopping and time.monotonic() < until:
             time.sleep(0.005)
 
     @q.task(name="page")

@@ -7,6 +7,8 @@ import behaviour_app
 import dtss
 import pytest
 
+FINISHED = ("succeeded", "failed", "cancelled", "skipped")
+
 
 @pytest.fixture(params=["inline", "memory", "process"])
 def app(request, place):
@@ -19,7 +21,7 @@ def app(request, place):
         def settle():
             if mode == "memory":
                 contextvars.Context().run(q.work, until_idle=True)
-            place.until(lambda: all(job.finished for job in q.jobs(limit=1000)))
+            place.until(lambda: all(job.state in FINISHED for job in q.jobs(limit=1000)))
 
         made.settle = settle
         yield made

@@ -9,6 +9,7 @@ import dtss
 import pytest
 
 CALLS = 25
+RARE_SEEDS = [16, 34, 46, 107, 204]  # They reach the unusual rules for retrying skipped jobs.
 
 
 def describe(job):
@@ -66,7 +67,7 @@ def history(seed, inline, directory):
 
 
 @pytest.mark.filterwarnings("ignore::dtss.DtssWarning")
-@pytest.mark.parametrize("seed", range(int(os.environ.get("INLINE_SEEDS", 10))))
+@pytest.mark.parametrize("seed", [*range(int(os.environ.get("INLINE_SEEDS", 10))), *RARE_SEEDS])
 def test_inline_agrees_with_a_real_queue(seed, tmp_path, monkeypatch):
     monkeypatch.setattr(dtss._job, "REVIVAL_POLLS", 0)  # The queue is idle, so no skipped job is about to be retried.
     for inline, real in zip(history(seed, True, tmp_path / "inline"), history(seed, False, tmp_path / "real")):
