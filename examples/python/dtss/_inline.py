@@ -17,7 +17,7 @@ from weakref import WeakValueDictionary
 from . import _declared as c
 from ._access import Files
 from ._attempt import Attempt, current, log
-from ._exceptions import Error, Refused, StopReason, because
+from ._exceptions import Error, Refused, StopReason
 from ._info import STATES
 from ._inline_context import Loops, job_context
 from ._inline_schedules import InlineSchedules
@@ -315,10 +315,8 @@ class InlineHub:
             run.is_cancelled = True
         elif not run.view.ended:
             run.finish(CANCELLED)
-        elif run.is_early:  # The call works in production, so it must not fail here.
-            log.warning("dtss: job %d cannot be cancelled, because %s has run it without its delay", id, self._name)
-        else:
-            raise Refused(because(c.DTSS_E_NOT_FOUND, "task_finished"))
+        else:  # A scheduler would refuse, but there the job might still be waiting, so the call must not fail here.
+            log.warning("dtss: job %d cannot be cancelled, because %s has already finished it", id, self._name)
 
     def promote(self, id: int) -> None:
         self._run(id)

@@ -90,7 +90,7 @@ class Inline(InlineHub):
             self._loop = None
 
     def cancel(self, id: int) -> None:
-        """Existing tests cancel jobs that the fixture has already run, so that is not an error."""
+        """Existing tests cancel jobs that the fixture has already run, so it logs no warning."""
         if not self._run(id).view.ended:
             super().cancel(id)
 

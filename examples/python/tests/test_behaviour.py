@@ -23,7 +23,7 @@ def app(request, place):
                 contextvars.Context().run(q.work, until_idle=True)
             place.until(lambda: all(job.state in FINISHED for job in q.jobs(limit=1000)))
 
-        made.settle = settle
+        made.settle, made.mode = settle, mode
         yield made
 
 
@@ -55,12 +55,16 @@ def test_a_job_is_replaced_only_once(app):
     assert job.retry().id == new.id == job.info().retried_by and len(app.q.jobs()) == 2
 
 
-def test_a_finished_job_cannot_be_cancelled(app):
+def test_a_finished_job_cannot_be_cancelled(app, caplog):
     job = app.flaky.submit(0)
     app.settle()
-    with pytest.raises(dtss.Refused, match="has already finished") as refusal:
+    if app.mode == "inline":  # This is one of the documented differences.
         job.cancel()
-    assert (refusal.value.reason, job.state) == ("task_finished", "succeeded")
+        assert f"job {job.id} cannot be cancelled" in caplog.text
+    else:
+        with pytest.raises(dtss.Refused, match="has already finished"):
+            job.cancel()
+    assert job.state == "succeeded"
 
 
 def test_cancelling_a_delayed_job_is_not_an_error(app):

@@ -45,6 +45,8 @@ def call(app, rng, jobs, directory):
             return name, rng.choice(jobs).cancel()
         job = rng.choice(jobs).retry() if name == "retry" else submit(app, rng, jobs, directory)
     except dtss.Refused as error:
+        if name == "cancel" and error.reason == "task_finished":
+            return name, None  # Inline, this is only a warning, as documented.
         return name, (int(error.code), error.reason)
     ids = [each.id for each in jobs]
     if job.id in ids:
