@@ -214,8 +214,9 @@ def base_spec(name: str, queue: str, options: Options, group: Optional[str], tag
     spec.priority = options.priority
     headers = _set_times(spec, options)
     spec.timeout_ms = 0 if options.timeout is None else max(1, round(options.timeout * 1000))
-    if options.retries > RETRIES_MAX:  # The scheduler's message would count attempts.
-        raise Refused(c.DTSS_E_INVALID, bad_retries(options.retries))
+    if options.retries > RETRIES_MAX:  # The scheduler's own message, which programs may look for, counts attempts.
+        raise Refused(c.DTSS_E_INVALID, f"{bad_retries(options.retries)}; the scheduler also counts the first attempt "
+                                        f"(retry.attempts_max: expected 1..{c.DTSS_ATTEMPTS_MAX})")
     spec.retry.attempts_max = options.retries + 1
     spec.retry.backoff_ms_min = max(1, round(options.backoff * 1000))
     spec.retry.backoff_ms_max = round((options.backoff_max or 0) * 1000) or max(spec.retry.backoff_ms_min, 300000)

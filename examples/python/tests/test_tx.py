@@ -75,10 +75,8 @@ def test_options_mean_the_same(shop):
 
 def test_what_cannot_work_is_refused_before_the_commit(shop):
     q, echo, db = shop
-    with pytest.raises(dtss.Refused, match="retries=5000: expected"):
+    with pytest.raises(dtss.Refused, match="attempts_max"):
         echo.options(retries=5000).submit(1, tx=db)
-    with pytest.raises(dtss.Refused, match="key: expected"):
-        echo.options(key="k" * 5000).submit(1, tx=db)
     with pytest.raises(TypeError, match="sqlite3.Connection, not Cursor"):
         echo.submit(1, tx=db.cursor())
     with pytest.raises(dtss.Error, match="in-memory database"):

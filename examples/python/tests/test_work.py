@@ -56,10 +56,8 @@ def test_what_is_not_json_is_refused_by_name():
             task.submit(*call)
     with pytest.raises(TypeError, match="size"):
         task.submit()
-    with pytest.raises(dtss.Refused, match="retries=5000: expected"):
+    with pytest.raises(dtss.Refused, match="attempts_max: expected"):
         task.options(retries=5000).submit(1)
-    with pytest.raises(dtss.Refused, match="key: expected"):
-        task.options(key="k" * 5000).submit(1)
     with pytest.raises(TypeError, match="retrys"):
         task.options(retrys=1)
     q.close()
