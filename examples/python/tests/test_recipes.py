@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Runs the recipes of the guide's tables for Celery, RQ, huey and dramatiq."""
 import json
+import os
 import re
 import sys
 from datetime import datetime, timedelta, timezone
@@ -212,9 +213,16 @@ def test_every_recipe_has_a_check(tool):
     assert set(rows(tool)) == set(CHECKS[tool])
 
 
+def skip_if_unsafe(code):
+    """Apply the rule of pytest_runtest_setup() to code that is not in the test's own source."""
+    if "libasan" in os.environ.get("LD_PRELOAD", "") and "processes" in code:
+        pytest.skip("forks, which is not safe under AddressSanitizer")
+
+
 @pytest.mark.parametrize("tool, left", [(tool, left) for tool in CHECKS for left in CHECKS[tool]])
 def test_recipe(names, tool, left):
     spans = rows(tool)[left]
     code, uses = re.subn(r"CELL(\d?)", lambda found: spans[int(found[1] or 1) - 1], dedent(CHECKS[tool][left]))
     assert uses > 0
+    skip_if_unsafe(code)
     exec(code, names)
