@@ -416,7 +416,7 @@ static int carry_out(struct cli *cli, struct plan *plan)
 
 int command_cluster_init(struct cli *cli)
 {
-	struct plan plan = { 0 };
+	static struct plan plan; /* After --install, cli points into it. */
 	int rc;
 
 	given.port = cli->init.port;
