@@ -163,7 +163,7 @@ class Queue:
     def _submit_deadline(self) -> deadline:
         return deadline(None if self.path is None else time.monotonic() + self.submit_timeout)
 
-    def _hub_to_submit(self, outcome: str = "") -> Hub:
+    def _hub_to_submit(self, outcome: str = "", keeps_code: bool = False) -> Hub:
         try:
             return self._hub
         except TimeoutError:
@@ -171,15 +171,22 @@ class Queue:
         except Refused as error:
             if error.code not in (c.DTSS_E_NOT_FOUND, c.DTSS_E_NOT_LEADER, c.DTSS_E_CLOSED):
                 raise
-            raise Unavailable(self.path, error._detail, outcome=outcome) from None
+            unavailable = Unavailable(self.path, error._detail, outcome=outcome)
+            if keeps_code:
+                unavailable.code = error.code
+            raise unavailable from None
 
     @contextmanager
     def _bounded_hub(self, is_change: bool = False) -> Iterator[Hub]:
-        """Yield the hub for a request that raises Unavailable after submit_timeout. The request is not withdrawn."""
+        """
+        Yield the hub for a request that raises Unavailable after submit_timeout. The request is not withdrawn.
+
+        If the link itself fails, Unavailable has the code of that error, which callers may test.
+        """
         no_effect = "nothing was changed" if is_change else "nothing was read"
         outcome = "the change may still take effect" if is_change else no_effect
         with self._submit_deadline():
-            hub = self._hub_to_submit(no_effect)
+            hub = self._hub_to_submit(no_effect, keeps_code=True)
             try:
                 yield hub
             except TimeoutError:
@@ -189,7 +196,9 @@ class Queue:
                 is_link_down = error.code in (c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN) and not error._from_cell
                 if type(error) is not Refused or not is_link_down:
                     raise
-                raise Unavailable(self.path, error._detail, is_change, outcome=outcome) from None
+                unavailable = Unavailable(self.path, error._detail, is_change, outcome=outcome)
+                unavailable.code = error.code
+                raise unavailable from None
 
     def _submit(self, made: Any) -> List[int]:
         with self._submit_deadline():

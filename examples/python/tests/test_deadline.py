@@ -114,3 +114,16 @@ def test_the_timeout_covers_the_first_connection_of_a_management_call():
         for call, _ in management_calls(task_of(f"dtss://127.0.0.1:{silent.getsockname()[1]}", 0.1)):
             error = unavailable(call)
             assert not error.maybe_accepted and "the job" not in str(error)
+
+
+@pytest.mark.parametrize("call", ["workers", "jobs"])
+def test_a_refused_connection_keeps_its_error_code(call):
+    """queues() reports the link's own error."""
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        q = dtss.open(f"dtss://127.0.0.1:{unused.getsockname()[1]}")
+        with pytest.raises(dtss.Refused) as plain:
+            q.queues()
+        with pytest.raises(dtss.Unavailable) as bounded:
+            getattr(q, call)()
+    assert bounded.value.code == plain.value.code
