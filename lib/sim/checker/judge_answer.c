@@ -439,7 +439,6 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 		replied_explain(s, call, a, asked);
 	else if (call->ask == ASK_WORKERS)
 		judge_view_workers(s, a, asked->rest && asked->seq == s->judge.last_seq);
-	else if (call->ask == ASK_STATS && a->type == DTSS_REQUEST_STATS && asked->rest &&
-		 asked->seq == s->judge.last_seq)
+	else if (call->ask == ASK_STATS && asked->rest && asked->seq == s->judge.last_seq)
 		judge_view_stats(s, a->u.stats);
 }

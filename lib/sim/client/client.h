@@ -67,6 +67,7 @@ enum sim_ask {
 	ASK_FORK,
 	ASK_LIMIT,
 	ASK_RUN,
+	ASK_DESCRIBE, /* about a worker */
 	SIM_ASKS
 };
 

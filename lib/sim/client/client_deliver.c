@@ -192,12 +192,6 @@ static int deliver_description(struct sim *s, uint32_t scheduler, const struct s
 	return deliver(s, scheduler, &r);
 }
 
-/* In some runs, descriptions of workers replace the requests for statistics. */
-static int describes_workers(const struct sim *s)
-{
-	return s->sched_cfg.seed % 19 < 8;
-}
-
 static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)
 {
 	char queue[4];
@@ -231,9 +225,9 @@ static int deliver_other(struct sim *s, uint32_t scheduler, const struct sim_cal
 	case ASK_WORKERS:
 		r->type = DTSS_REQUEST_WORKERS;
 		break;
+	case ASK_DESCRIBE:
+		return deliver_description(s, scheduler, call, *r);
 	case ASK_STATS:
-		if (describes_workers(s))
-			return deliver_description(s, scheduler, call, *r);
 		r->type = DTSS_REQUEST_STATS;
 		break;
 	case ASK_SCHEDULE:

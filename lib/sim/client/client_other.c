@@ -66,6 +66,15 @@ static void other_placement(struct sim *s, uint32_t index, uint32_t ask)
 	client_ask(s, index, ask, about, 0, more, kind);
 }
 
+/*
+ * In some runs, the first client describes workers, and the others request the statistics. This draws nothing, so the seeds
+ * that tests name keep their choices.
+ */
+static int describes_workers(const struct sim *s, uint32_t index)
+{
+	return index == 0 && s->sched_cfg.seed % 19 < 8;
+}
+
 void client_other(struct sim *s, uint32_t index)
 {
 	static const struct {
@@ -92,6 +101,8 @@ void client_other(struct sim *s, uint32_t index)
 		other_list(s, index);
 	} else if (ask == ASK_PLACE || ask == ASK_PLACEMENT) {
 		other_placement(s, index, ask);
+	} else if (ask == ASK_STATS && describes_workers(s, index)) {
+		client_ask(s, index, ASK_DESCRIBE, (uint32_t)sim_choose(s, s->worker_count), 0, 0, 0);
 	} else {
 		s->counts.drains += ask <= ASK_CORDON;
 		client_ask(s, index, ask, (uint32_t)sim_choose(s, s->worker_count), 0, 0, 0);
