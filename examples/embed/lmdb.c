@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 /*
- * A store on LMDB with only the required operations of dtss_store(3), and a program that runs jobs on it.
+ * A store on LMDB with only the required operations of dtss_store_writing(7), and a program that runs jobs on it.
  *
  *      cc lmdb.c -o lmdb $(pkg-config --cflags --libs libdtss-app lmdb) && ./lmdb jobs.lmdb Ada Grace
  *

@@ -6,7 +6,7 @@
 #include "core/worker/capable.h"
 #include "base/sentence.h"
 
-/* Every invariant of the engine, by the identifier it has in dtss_failure_model(7). since: 0.1 */
+/* Every invariant of the engine, by the identifier it has in dtss_invariants(7). since: 0.1 */
 struct verify {
 	struct dtss_violation *at;
 	size_t cap, count;

@@ -38,7 +38,7 @@ extra:
       C scheduler engine: dtss_sched_*.3
       C agent engine: dtss_agent_*.3
       C simulation and traces: dtss_sim_*.3 dtss_trace*.3 dtss_replay_*.3
-      C stores and transports: dtss_store*.3 dtss_transport.3 dtss_sqlite_*.3 dtss_raft_*.3 dtss_tls_*.3 dtss_*_open.3
+      C stores and transports: dtss_store.3 dtss_store_writing.7 dtss_store*.3 dtss_transport.3 dtss_sqlite_*.3 dtss_raft_*.3 dtss_tls_*.3 dtss_*_open.3
       C encodings and utilities: dtss_*.3
     Internals:
-      For maintainers: architecture.md programs.md dtss_hacking.7 dtss_testing.7 dtss_link.7
+      For maintainers: architecture.md programs.md dtss_hacking.7 dtss_testing.7 dtss_invariants.7 dtss_link.7

@@ -13,7 +13,7 @@
 #include "sim/shared/shared.h"
 
 /*
- * The judge: what dtss_failure_model(7) promises, each under its identifier, from what can be seen from outside alone.
+ * The judge: what dtss_invariants(7) promises, each under its identifier, from what can be seen from outside alone.
  *
  *      batches that are durable ──► events, records ─┐
  *      heartbeats that a leader got ─────────────────┼──► a model of the tasks, attempts, workers and keys, folded

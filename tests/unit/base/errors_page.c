@@ -73,7 +73,7 @@ END_TEST
 /* Every identifier in quotes: "S13". */
 START_TEST(the_failure_model_has_each_invariant_that_the_engine_verifies)
 {
-	char *page = page_read("man/dtss_failure_model.7"), *source = page_read("lib/core/verify.c"), item[32];
+	char *page = page_read("man/dtss_invariants.7"), *source = page_read("lib/core/verify.c"), item[32];
 	const char *at = source;
 	size_t count = 0;
 

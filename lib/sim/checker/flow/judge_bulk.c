@@ -3,7 +3,7 @@
 
 /* A barrier excuses a ready task from starting, and a promotion is the only reason for a wait to end early (S12, S18). */
 
-#define JUDGE_BARRIER_NS (3000 * NS_PER_MS) /* as dtss_failure_model(7) states it */
+#define JUDGE_BARRIER_NS (3000 * NS_PER_MS) /* as dtss_invariants(7) states it */
 
 void judge_bulk_asked(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t id)
 {
