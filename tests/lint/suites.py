@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Checks the table of suites against the makefiles, and its runner against a mock make."""
+"""Checks the table of suites against the makefiles, its runner against a mock make, and the parts in design.md."""
 import os
 import re
 import subprocess
@@ -9,6 +9,8 @@ from pathlib import Path
 
 TESTS = Path("tests")
 ROWS = [line.split() for line in (TESTS / "suites.txt").read_text().splitlines() if line and not line.startswith("#")]
+DESIGN = Path("man/guide/design.md").read_text()
+DESIGN_WORDS_LIMIT = 3000
 MOCK_TABLE = """short . all 1 1 name - short
 broken . all 2 1 - - broken
 long . all 9 2 name - long
@@ -45,7 +47,7 @@ def the_readme_names_at_most_ten_folders():
 
 def make(*arguments):
     return subprocess.run([os.environ.get("MAKE", "make"), "--no-print-directory", *arguments],
-                          env={**os.environ, "MAKEFLAGS": ""}, capture_output=True, text=True, check=True).stdout
+                          env={**os.environ, "MAKEFLAGS": ""}, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
 def paths_select_suites():
@@ -58,6 +60,22 @@ def paths_select_suites():
 def make_deps_installs_for_the_selected_suites_only():
     plan = make("--dry-run", "deps", "SUITES=files sqlite unit/map")
     assert "seaweedfs=" in plan and "deps-raft.sh" in plan and "libsqlite" in plan and "chromium" not in plan
+
+
+def the_design_names_real_folders_and_suites() -> None:
+    parts = re.findall(r"^\| (\d+)\. .* \| (.*) \| (`.*`) \| (`.*`) \|$", DESIGN, re.M)
+    assert len(parts) >= 10 and [int(part[0]) for part in parts] == list(range(1, len(parts) + 1)), parts
+    for number, needs, folders, _ in parts:
+        assert all(int(need) < int(number) for need in re.findall(r"\d+", needs)), f"part {number} needs a later part"
+        for folder in re.findall(r"`(.*?)`", folders):
+            assert Path(folder).is_dir(), f"design.md: the folder {folder} of part {number} does not exist"
+    suites = [name for part in parts for name in re.findall(r"`(.*?)`", part[3])]
+    make("--eval=show: ; @:", "show", f"SUITES={' '.join(suites)}")  # make rejects an unknown suite.
+
+
+def the_design_stays_short() -> None:
+    words = len(DESIGN.split())
+    assert words < DESIGN_WORDS_LIMIT, f"design.md has {words} words, but must stay under {DESIGN_WORDS_LIMIT}"
 
 
 def run_mock(*arguments):
@@ -88,6 +106,7 @@ def a_selection_that_cannot_apply_is_refused():
 
 for test in (each_row_is_complete, the_table_has_every_check, each_row_has_its_folder_and_known_needs,
              the_readme_names_at_most_ten_folders, paths_select_suites, make_deps_installs_for_the_selected_suites_only,
+             the_design_names_real_folders_and_suites, the_design_stays_short,
              the_longest_suites_start_first_within_the_budget, a_failure_stops_no_other_suite_and_is_printed_last,
              a_selection_that_cannot_apply_is_refused):
     test()
