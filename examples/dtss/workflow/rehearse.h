@@ -73,6 +73,7 @@ struct stage {
 	struct seen *seen;
 	size_t seen_count;
 	uint32_t *states; /* how each task ended */
+	json_t *items;    /* the item of each for_each index that has started, by its task ID */
 	json_t *outcome;  /* the variables for the final task that is being started; else NULL */
 };
 

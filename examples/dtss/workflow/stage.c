@@ -81,8 +81,9 @@ static int submit(struct stage *s, const struct dtss_task_spec *specs, size_t co
 	s->ids = calloc(count, sizeof *s->ids);
 	s->specs = specs;
 	s->states = calloc(count, sizeof *s->states);
+	s->items = json_object();
 	s->count = count;
-	if (!s->ids || !s->states)
+	if (!s->ids || !s->states || !s->items)
 		abort();
 	if (ask(s, &request, &answer) != 0)
 		return -1;
@@ -412,5 +413,6 @@ void stage_fini(struct stage *s)
 	free(s->seen);
 	free(s->ids);
 	free(s->states);
+	json_decref(s->items);
 	dtss_node_close(s->node);
 }

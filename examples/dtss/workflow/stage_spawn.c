@@ -136,6 +136,32 @@ static int link_indices(const struct stage *s, size_t parent, const char *dir)
 	return s->states[parent] > DTSS_TASK_SUCCEEDED && rmdir(dir) == 0 ? -1 : 0;
 }
 
+/* Returns NULL unless the task is an index of a for_each task. */
+static const char *item_of(const struct dtss_task_spec *spec)
+{
+	return spec->array_of && task_spec_has_items(spec) ? task_spec_variable(spec, "DTSS_ITEM") : NULL;
+}
+
+static void remember_item(const struct stage *s, uint64_t id, const char *item)
+{
+	char key[24];
+
+	snprintf(key, sizeof key, "%" PRIu64, id);
+	if (item && json_object_set_new(s->items, key, json_string_nocheck(item)) != 0)
+		abort();
+}
+
+/* As in a real run, an index gets no result from an index that had another item. */
+static int has_other_item(const struct stage *s, uint64_t id, const char *item)
+{
+	char key[24];
+
+	snprintf(key, sizeof key, "%" PRIu64, id);
+	const char *other = json_string_value(json_object_get(s->items, key));
+
+	return item && other && strcmp(item, other) != 0;
+}
+
 /* Of those that it waited for: a file called by its id, and a link by its name. Of an array, an index gets its counterpart's. */
 static void link_results(const struct stage *s, const struct process *p, const struct dtss_task_spec *spec)
 {
@@ -150,6 +176,8 @@ static void link_results(const struct stage *s, const struct process *p, const s
 		snprintf(from, sizeof from, "%s/results/%" PRIu64, p->place, id);
 		if (spec->array_of && s->specs[parent].array)
 			id = DTSS_ARRAY_TASK(s->ids[parent].v, strtoull(spec->array, NULL, 10));
+		if (has_other_item(s, id, item_of(spec)))
+			continue;
 		if ((gathers ? link_indices(s, parent, from) : link_result(s, parent, id, from)) != 0)
 			continue;
 		snprintf(to, sizeof to, "%s/results/%s", p->place, s->specs[parent].name);
@@ -168,6 +196,7 @@ static int make_place(const struct stage *s, struct process *p, const struct dts
 	snprintf(path, sizeof path, "%s/results", p->place);
 	if (mkdir(p->place, 0700) < 0 || mkdir(path, 0700) < 0 || steps_serve(p) != 0)
 		return -1;
+	remember_item(s, p->id, item_of(spec));
 	link_results(s, p, spec);
 	return 0;
 }

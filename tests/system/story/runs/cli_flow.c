@@ -279,6 +279,22 @@ START_TEST(a_rehearsal_follows_the_control_flow)
 }
 END_TEST
 
+START_TEST(a_rehearsal_never_passes_the_result_of_another_item)
+{
+	cluster_write(&c, "w",
+		      "tasks:\n"
+		      "  first: seq 2 >$DTSS_RESULT\n"
+		      "  second: seq 1 2 3 >$DTSS_RESULT\n"
+		      "  a: {for_each: first, run: echo $DTSS_ITEM >$DTSS_RESULT}\n"
+		      "  b: {for_each: second, after: each:a, run: echo $DTSS_ITEM $(cat $DTSS_RESULTS/a) >>$PAIRS}\n");
+	expect("mkdir d; cd d; PAIRS=$PWD/../pairs dtss rehearse -f ../w >/dev/null; echo $?; sort -u ../pairs", "0\n"
+														 "1 1\n"
+														 "3\n");
+	expect("PAIRS=real dtss submit -f w --wait >/dev/null 2>&1; sort real", "1 1\n"
+										"3\n");
+}
+END_TEST
+
 START_TEST(mistakes_are_reported_with_their_line)
 {
 	static const char *const cases[][2] = {
@@ -367,6 +383,7 @@ Suite *suite_story_cli_flow(void)
 	tcase_add_test(tcase, a_mark_waits_for_the_running_check);
 	tcase_add_test(tcase, a_queued_run_waits_for_another_run);
 	tcase_add_test(tcase, a_rehearsal_follows_the_control_flow);
+	tcase_add_test(tcase, a_rehearsal_never_passes_the_result_of_another_item);
 	tcase_add_test(tcase, mistakes_are_reported_with_their_line);
 	tcase_add_test(tcase, keys_become_members_and_names_stay_names);
 	suite_add_tcase(s, tcase);
