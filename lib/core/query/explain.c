@@ -42,6 +42,31 @@ static size_t edit_distance(const char *a, const char *b)
 	return rows[la % 3][lb];
 }
 
+static size_t count_digits(const char *text)
+{
+	size_t count = 0;
+
+	while (text[count] >= '0' && text[count] <= '9')
+		count++;
+	return count;
+}
+
+/* Returns 1 if the tags differ only in their numbers, as "node7" and "node12" do. That is rarely a typing mistake. */
+static int same_but_for_numbers(const char *a, const char *b)
+{
+	while (*a || *b) {
+		const size_t digits_a = count_digits(a), digits_b = count_digits(b);
+
+		if (digits_a > 0 && digits_b > 0) {
+			a += digits_a;
+			b += digits_b;
+		} else if (*a++ != *b++) {
+			return 0;
+		}
+	}
+	return 1;
+}
+
 static int anybody_has_tag(const struct dtss_sched *s, uint32_t number)
 {
 	const struct worker *w;
@@ -79,7 +104,7 @@ static const char *nearest_tag(const struct dtss_sched *s, const char *tag, size
 		const struct intern *have = s->tags.at[i];
 		size_t d;
 
-		if (!have)
+		if (!have || same_but_for_numbers(tag, have->text))
 			continue;
 		d = edit_distance(tag, have->text);
 		if (d > best || (d == best && (!near || strcmp(have->text, near) >= 0)))

@@ -71,6 +71,19 @@ START_TEST(a_slip_of_the_finger_is_noticed)
 }
 END_TEST
 
+START_TEST(a_tag_with_another_number_is_not_proposed)
+{
+	engine_join(&e, "a", 1, "host10");
+	expect(submit_tags("host600", NULL), DTSS_WHY_NO_TAG, "no worker has tag \"host600\"");
+	expect(submit_tags("host1", NULL), DTSS_WHY_NO_TAG, "no worker has tag \"host1\"");
+	expect(submit_tags("hots10", NULL), DTSS_WHY_NO_TAG, "no worker has tag \"hots10\" (did you mean \"host10\"?)");
+	expect(submit_tags("host", NULL), DTSS_WHY_NO_TAG, "no worker has tag \"host\" (did you mean \"host10\"?)");
+	engine_join(&e, "b", 1, "host-11");
+	expect(submit_tags("host11", NULL), DTSS_WHY_NO_TAG,
+	       "no worker has tag \"host11\" (did you mean \"host-11\"?)");
+}
+END_TEST
+
 START_TEST(a_tag_that_left_with_its_worker_is_not_proposed)
 {
 	struct engine_agent *w = engine_join(&e, "w", 1, "gpus");
@@ -302,6 +315,7 @@ Suite *suite_unit_explain(void)
 	tcase_add_checked_fixture(c, setup, engine_teardown);
 	tcase_add_test(c, nobody_is_there);
 	tcase_add_test(c, a_slip_of_the_finger_is_noticed);
+	tcase_add_test(c, a_tag_with_another_number_is_not_proposed);
 	tcase_add_test(c, a_tag_that_left_with_its_worker_is_not_proposed);
 	tcase_add_test(c, the_tags_exist_but_not_together);
 	tcase_add_test(c, nobody_has_that_much);
