@@ -186,10 +186,11 @@ int node_submit_warn(struct dtss_node *n, struct dtss_time now, struct node_requ
 			return 1;
 		if (id == 0 || !(SUBMIT_UNSUCCESSFUL >> state & 1) || spec.allow_failure || spec.debounce != NULL)
 			continue;
-		(void)snprintf(text, sizeof text,
-			       "the key belongs to task %llu, which ended as %s and does not run again; "
-			       "you probably meant: dtss retry %llu",
-			       id, dtss_task_state_name(state), id);
+		(void)snprintf(
+			text, sizeof text,
+			"the key belongs to task %llu, which ended as %s and does not run again; "
+			"use another key if that task has been removed, or else you probably meant: dtss retry %llu",
+			id, dtss_task_state_name(state), id);
 		if (node_warn(n, r, &spec, i, DTSS_WARNING_KEY_FAILED, text))
 			return 1;
 	}

@@ -8,6 +8,7 @@ Suite *suite_story_command_mistakes(void);
 static const char *const scenarios[] = {
 	"a_mistaken_command_is_corrected",
 	"strict_refuses_and_allow_silences",
+	"the_key_of_a_removed_task_needs_another_key",
 	"the_key_of_a_failed_task_warns_also_after_a_restart",
 	"expired_keys_warn",
 	"a_limit_of_another_owner_warns_those_who_may_see_it",

@@ -105,6 +105,12 @@ def strict_refuses_and_allow_silences():
         require("warning" not in text, f"{command}: {text}")
 
 
+def the_key_of_a_removed_task_needs_another_key():
+    connect(Scheduler())
+    err("dtss submit --hold --key k true; dtss cancel 1; dtss rm 1")
+    has(err("dtss submit --hold --key k true"), "use another key if that task has been removed")
+
+
 def the_key_of_a_failed_task_warns_also_after_a_restart():
     server = connect(Scheduler())
     server.agent("w")
