@@ -70,7 +70,7 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	c := j.newCall(kind, frame)
 	if len(c.frame) > frameMax {
 		j.mu.Unlock()
-		return nil, fail(-3, "the request is too large (%d bytes)", len(c.frame))
+		return nil, fail(-3, "the request is too large (%d bytes); the limit is %d", len(c.frame), frameMax)
 	}
 	if j.worker != nil && j.worker.announced {
 		j.worker.accompany()

@@ -97,6 +97,7 @@ int main(void)
 	NUMBER(askedMax, DTSS_LINK_ASKED_MAX);
 	NUMBER(streamResult, DTSS_LOG_RESULT);
 	NUMBER(resultMax, DTSS_RESULT_LEN_MAX);
+	NUMBER(payloadMax, DTSS_PAYLOAD_LEN_MAX);
 	NUMBER(release, DTSS_RELEASE);
 	NUMBER(streamSteps, DTSS_LOG_STEPS);
 	NUMBER(stepsMax, DTSS_STEPS_BYTES_MAX);

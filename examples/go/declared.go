@@ -329,6 +329,7 @@ const (
 	askedMax           = 500                   // DTSS_LINK_ASKED_MAX
 	streamResult       = 7                     // DTSS_LOG_RESULT
 	resultMax          = 2097152               // DTSS_RESULT_LEN_MAX
+	payloadMax         = 1048576               // DTSS_PAYLOAD_LEN_MAX
 	release            = 9                     // DTSS_RELEASE
 	streamSteps        = 8                     // DTSS_LOG_STEPS
 	stepsMax           = 1048576               // DTSS_STEPS_BYTES_MAX

@@ -317,6 +317,7 @@ func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]Submission, error) {
 		}
 	})
 	if err != nil {
+		addPayloadSize(err, tasks)
 		return nil, err
 	}
 	submissions := make([]Submission, 0, len(tasks))
@@ -331,6 +332,20 @@ func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]Submission, error) {
 	}
 	j.reportWarnings(ctx, r)
 	return submissions, nil
+}
+
+// addPayloadSize extends the rejection of an oversized payload, which names only the limit.
+func addPayloadSize(err error, tasks []Task) {
+	var e *Error
+	if !errors.As(err, &e) || e.Code != ErrTooBig.Code {
+		return
+	}
+	for i := range tasks {
+		if size := len(tasks[i].Payload); size > payloadMax {
+			e.About += fmt.Sprintf("; the payload has %d bytes", size)
+			return
+		}
+	}
 }
 
 // A State is the state of a task. Succeeded and all greater values are terminal states.

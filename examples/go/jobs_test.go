@@ -49,6 +49,8 @@ func TestRefusalsSayWhat(t *testing.T) {
 	}{
 		{Task{Name: "b", Key: "k"}, ErrConflict, ""},
 		{Task{Payload: make([]byte, 1<<20+1)}, ErrTooBig, "payload"},
+		{Task{Payload: make([]byte, 1<<20+1)}, ErrTooBig, "at most 1048576 bytes; the payload has 1048577 bytes"},
+		{Task{Payload: make([]byte, frameMax)}, ErrTooBig, "the limit is 67108864; the payload has 67108864 bytes"},
 		{Task{Attempts: 5000}, ErrTooBig, "retry.attempts_max"},
 		{Task{Attempts: -1}, ErrInvalid, "Attempts"},
 		{Task{Timeout: -1}, ErrInvalid, "Timeout"},

@@ -112,6 +112,14 @@ static int job_refuse(struct json_reader *r, const char *field, const char *expe
 	return json_expected(r, DTSS_E_INVALID, expected);
 }
 
+static int job_refuse_size(struct json_reader *r, const struct job *job)
+{
+	char expected[64];
+
+	snprintf(expected, sizeof expected, "a payload of at most 1 MiB, not %zu bytes", job->payload.len);
+	return job_refuse(r, job->base64 ? "args_base64" : "args", expected);
+}
+
 int job_decode(struct json_reader *r, const char *field, const char *base64, struct job_bytes *bytes)
 {
 	static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -241,7 +249,7 @@ static int job_rewrite(struct json_reader *r, json_t *task, const char *text, st
 		rc = job->base64 ? job_decode(r, "args_base64", job->base64, &job->payload) :
 				   job_compact(r, args, &job->payload);
 	if (rc == 0 && job->payload.len > DTSS_PAYLOAD_LEN_MAX)
-		rc = job_refuse(r, job->base64 ? "args_base64" : "args", "a payload of at most 1 MiB");
+		rc = job_refuse_size(r, job);
 	if (rc == 0 && job->handler && job->payload.len == 0 && is_given(task, "after_run"))
 		rc = job_refuse(r, "args", "a value, because a task with after_run and no payload only waits");
 	if (rc == 0 && job->python)

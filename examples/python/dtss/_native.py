@@ -184,6 +184,9 @@ class Hub:
         except TimeoutError:
             raise Unavailable(self._path, maybe_accepted=True) from None
         except Refused as error:
+            size = max(specs[i].payload_len for i in range(count)) if error.code == c.DTSS_E_TOO_BIG and count else 0
+            if size > c.DTSS_PAYLOAD_LEN_MAX:
+                raise Refused(error.code, f"{error}; the payload has {size} bytes") from None
             if error._from_cell or error.code not in (c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN) or not self._linked:
                 raise
             raise Unavailable(self._path, self.link_problem(), error.code == c.DTSS_E_UNKNOWN) from None

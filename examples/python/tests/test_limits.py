@@ -112,3 +112,12 @@ def test_limits_are_listed_and_overridden(any_store):
     query.submit_many((f"key{number:04}",) for number in range(1100))
     assert q.limits("db") == [("db", None, False, 3, None, [], 1, 0)]
     assert [limit.key for limit in q.limits()][1:] == [f"key{number:04}" for number in range(1100)]
+
+
+def test_an_oversized_payload_is_reported_with_its_size(on_file):
+    task = on_file.task(name="large")(lambda text: None)
+    text = "x" * (2 ** 20 + 1 - len('{"text":""}'))
+    for submit in (lambda: task.submit(text), lambda: task.submit_many([("small",), (text,)])):
+        with pytest.raises(dtss.Refused, match="at most 1048576 bytes; the payload has 1048577 bytes$") as caught:
+            submit()
+        assert caught.value.reason == "TOO_BIG"

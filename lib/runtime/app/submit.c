@@ -91,6 +91,9 @@ int app_spec_make(struct app_spec *ret, const struct dtss_job_request *job)
 	if ((rc = submit_apply(ret, job, &options)) < 0)
 		return rc;
 	rc = dtss_spec_check(&ret->spec, &problem);
+	if (rc == DTSS_E_TOO_BIG && strcmp(problem.field, "payload") == 0)
+		return app_fail(rc, "payload: expected %s; the payload has %zu bytes", problem.expected,
+				ret->spec.payload_len);
 	if (rc < 0)
 		return app_fail(rc, "%s: expected %s", problem.field[0] != '\0' ? problem.field : "payload and options",
 				problem.expected);

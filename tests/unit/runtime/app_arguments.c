@@ -129,6 +129,8 @@ START_TEST(an_invalid_job_is_not_submitted)
 	BAD_JOB(DTSS_E_INVALID, "payload", .name = "echo", .payload_len = 1);
 	BAD_JOB(DTSS_E_TOO_BIG, "payload", .name = "echo", .payload = big, .payload_len = sizeof big);
 	BAD_JOB(DTSS_E_TOO_BIG, "payload", .name = "echo", .payload = big, .payload_len = SIZE_MAX);
+	BAD_JOB(DTSS_E_TOO_BIG, "at most 1048576 bytes; the payload has 1048577 bytes", .name = "echo", .payload = big,
+		.payload_len = DTSS_PAYLOAD_LEN_MAX + 1);
 	BAD_JOB(DTSS_E_INVALID, "size", .name = "echo", .options = &(struct dtss_job_options){ .retries = 1 });
 	BAD_OPTIONS(DTSS_E_INVALID, "queue", .queue = "");
 	BAD_OPTIONS(DTSS_E_TOO_BIG, "queue", .queue = text_of_length(DTSS_NAME_LEN_MAX + 1));

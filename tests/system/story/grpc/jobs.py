@@ -201,6 +201,7 @@ def conflicts_name_the_field():
         for body, prefix in (task, ""), ([{"handler": "h"}, task], "[1]."):
             status, error = server.probe("/tasks", body)
             same((status, error["field"]), (400, prefix + field))
+    has(server.request("/tasks", {"handler": "h", "args": "x" * (1 << 20)}).text, "at most 1 MiB, not 1048578 bytes")
     submit = server.stub().Submit
     invalid("tasks[0].args", "one JSON value", submit, tasks=[{"handler": "h", "args": '1,"hold":true'}])
     invalid("tasks[0].argv", "handler", submit, tasks=[{"handler": "h", "argv": ["a"]}])
