@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Compare the C declarations in man/*.3 with the headers, so that the manual can be used without them.
 
-Each public struct is declared on exactly one page. The list after the declaration describes its fields, in the same
-order. A union has an item for each member, such as u.submit, whose text names the fields of that member.
+Each public struct is declared on exactly one page. The list after the declaration describes each field once, in the same
+order. Several fields may share an item, which stands at the position of the first. An item for one field must say more than
+its name. A union has an item for each member, such as u.submit, whose text names the fields of that member.
 The pages of the application API also declare all that a binding needs.
 """
 from __future__ import annotations
@@ -19,6 +20,8 @@ BORROWED = {"dtss_task_id", "dtss_task_state", "dtss_progress", "dtss_warning", 
 BLOCK = re.compile(r"^\.Bd -literal[^\n]*\n((?:#define|typedef|(?:struct|enum) dtss_\w+ \{).*?)^\.Ed$", re.M | re.S)
 OPENING = re.compile(r"\b(struct|enum) (dtss_\w+) \{")
 MARKER = "end_of_headers"
+# These words add nothing to the name of a field, as in "The ID of the task." or "The size of the structure in bytes."
+FILLER = set("a an the of in its this s name id number task struct structure table bytes".split())
 
 
 def preprocess(text: str) -> tuple[str, str]:
@@ -71,21 +74,38 @@ def fields_of(members: list[str]) -> dict[str, list[str]]:
     return fields
 
 
-def items_after(text: str) -> dict[str, str]:
-    """Return the text of each item of the first list, by the names in its head. Nested lists are part of that text."""
-    items: dict[str, str] = {}
-    names: list[str] = []
+def items_after(text: str) -> list[tuple[list[str], str]]:
+    """Return the names in the head of each item of the first list, and its text. Nested lists are part of that text."""
+    items: list[tuple[list[str], str]] = []
     depth = 0
     for line in text.splitlines():
         depth += line.startswith(".Bl") - (line == ".El")
         if line == ".El" and depth == 0:
             break
         if depth == 1 and line.startswith(".It "):
-            names = re.findall(r"\b[a-z][\w.]*", line)
-            items.update(dict.fromkeys(names, ""))
-        else:
-            items.update({name: f"{items[name]}{line}\n" for name in names})
+            items.append((re.findall(r"\b[a-z][\w.]*", line), ""))
+        elif items:
+            items[-1] = (items[-1][0], f"{items[-1][1]}{line}\n")
     return items
+
+
+def only_repeats(names: str, text: str) -> bool:
+    """Whether the text has no words but filler and those of the names."""
+    return set(re.findall(r"[a-z0-9]+", text.lower())) <= FILLER | set(re.findall(r"[a-z0-9]+", names))
+
+
+def check_items(struct: str, fields: dict[str, list[str]], items: list[tuple[list[str], str]]) -> Iterator[str]:
+    firsts = [names[0] for names, _ in items if names]
+    is_complete = sorted(name for names, _ in items for name in names) == sorted(fields)
+    if not is_complete or firsts != [field for field in fields if field in firsts]:
+        yield f"the list after struct {struct} must describe: {', '.join(fields)}"
+        return
+    for names, text in items:
+        missing = [nested for name in names for nested in fields[name] if not re.search(rf"\b{nested}\b", text)]
+        if missing or not text.strip():
+            yield f"the item {', '.join(names)} of struct {struct} must describe: {', '.join(missing or names)}"
+        elif len(names) == 1 and only_repeats(f"{struct} {names[0]}", text):
+            yield f"the item {names[0]} of struct {struct} only repeats its name; give a unit, range or default, or group it"
 
 
 def check_descriptions(page: Path) -> Iterator[str]:
@@ -93,16 +113,11 @@ def check_descriptions(page: Path) -> Iterator[str]:
     for block in BLOCK.finditer(text):
         items = items_after(text[block.end():])
         for name, members in re.findall(r"^struct (\w+) \{(.*)", block[1], re.M | re.S):
-            fields = fields_of(list(outer_parts(members, ";")))
             if len(re.findall(r"^struct \w+ \{", block[1], re.M)) > 1:
                 yield f"{page}: the block with struct {name} must declare no other struct"
-            elif list(items) != list(fields):
-                yield f"{page}: the list after struct {name} must describe: {', '.join(fields)}"
             else:
-                for field, nested in fields.items():
-                    missing = [each for each in nested if not re.search(rf"\b{each}\b", items[field])]
-                    if missing or not items[field].strip():
-                        yield f"{page}: the item {field} of struct {name} must describe: {', '.join(missing) or field}"
+                fields = fields_of(list(outer_parts(members, ";")))
+                yield from (f"{page}: {problem}" for problem in check_items(name, fields, items))
 
 
 def check_pages() -> Iterator[str]:
