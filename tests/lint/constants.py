@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Compare the values that man/*.3 give for constants with the headers, so that a binding can be written from the manual.
+"""Compare the values that man/*.3 give for constants with the headers, so that a binding can rely on the manual.
 
 A page gives a value as "NAME (value)" or in a declaration, and that of a limit also as "value (NAME)".
 A number may have a unit, as in "(2 MiB)", and a string is written as ".Pq Li text".
@@ -14,8 +14,9 @@ from typing import Iterator
 
 from declarations import declarations, preprocess
 
-ENGINE_HEADERS = "agent classify error graph limits message outcome policy record sched share task time version warning worker"
-ENGINE_PAGES = re.compile(r"dtss_(sched|agent|attempt|batch|cause|graph|message|now|outcome|queue|record|spec|task|worker)[_.]")
+ENGINE_HEADERS = """agent classify error graph limits message outcome policy record sched share task time version
+    warning worker""".split()
+ENGINE_PAGES = r"dtss_(agent|attempt|batch|cause|graph|message|now|outcome|queue|record|sched|spec|task|worker)[_.]"
 # The engine's events are declared in store.h.
 BORROWED_ENUMS = {"dtss_event_type"}
 # No argument, result or field of a call holds these enumerators.
@@ -24,7 +25,9 @@ INTERNAL = re.compile(r"DTSS_(SHAPE_\w+|OUTCOME_STATE|OUTCOME_BITS|AFTER_WHENS|(
 NAME = r"\bDTSS_[A-Z0-9_]*[A-Z0-9]\b"
 LIMIT = r"DTSS_\w+_(?:MAX|MIN|MS|LEN|DEFAULT)"
 DAY_MS = 86400000
-MILLISECONDS = {"ms": 1, "s": 1000, "second": 1000, "minute": 60000, "hour": 3600000, "day": DAY_MS, "year": 365 * DAY_MS}
+MILLISECONDS = {
+    "ms": 1, "s": 1000, "second": 1000, "minute": 60000, "hour": 3600000, "day": DAY_MS, "year": 365 * DAY_MS,
+}
 BYTES = {"KiB": 2**10, "MiB": 2**20, "GiB": 2**30}
 UNIT = "|".join([*MILLISECONDS, *BYTES])
 NUMBER = rf"(?:-?\d+(?:,\d{{3}})*(?:\^\d+(?: - 1)?)?|(?:an?|one)(?= (?:{UNIT})\b))(?: (?:{UNIT})s?\b)?"
@@ -47,7 +50,7 @@ def plain_text(page: Path) -> str:
     return " ".join(re.sub(r"[()]", r" \g<0> ", text).split())
 
 
-def number_of(name: str, text: str) -> int:
+def number_of(name: str, text: str) -> float:
     """Convert a match of NUMBER to the unit of the constant."""
     digits, _, unit = text.replace(" - 1", "").replace(",", "").partition(" ")
     base, _, exponent = digits.partition("^")
@@ -56,7 +59,7 @@ def number_of(name: str, text: str) -> int:
         return count * BYTES[unit]
     if unit:
         milliseconds = count * MILLISECONDS.get(unit, MILLISECONDS.get(unit[:-1], 0))
-        return milliseconds // 1000 if "S" in name.split("_") else milliseconds
+        return milliseconds / 1000 if "_S_" in name else milliseconds
     return count
 
 
@@ -83,12 +86,12 @@ def header_values(names: set[str]) -> tuple[dict[str, int | str], dict[str, list
 
 
 def required_names(texts: dict[Path, str], enums: dict[str, list[str]]) -> set[str]:
-    headers = "".join(Path(f"include/dtss/{header}.h").read_text() for header in ENGINE_HEADERS.split())
+    headers = "".join(Path(f"include/dtss/{header}.h").read_text() for header in ENGINE_HEADERS)
     engine_enums = BORROWED_ENUMS | set(re.findall(r"^enum (\w+) \{", headers, re.M))
     enumerators = {name for enum in engine_enums for name in enums[enum] if not INTERNAL.match(name)}
     macros = set(re.findall(rf"^#define ({NAME})\s", headers, re.M))
-    named = {name for page, text in texts.items() if ENGINE_PAGES.match(page.name) for name in re.findall(NAME, text)}
-    return enumerators | (macros & named)
+    pages = " ".join(text for page, text in texts.items() if re.match(ENGINE_PAGES, page.name))
+    return enumerators | (macros & set(re.findall(NAME, pages)))
 
 
 def check_pages() -> Iterator[str]:

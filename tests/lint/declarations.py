@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: MIT
 """Compare the C declarations in man/*.3 with the headers, so that the manual can be used without them.
 
-Each public struct is declared on exactly one page. The list after the declaration describes each field once, in the same
-order. Several fields may share an item, which stands at the position of the first. An item for one field must say more than
-its name. A union has an item for each member, such as u.submit, whose text names the fields of that member.
+Each public struct is declared on exactly one page. The list after the declaration describes each field once, in the
+same order. Several fields may share an item, which stands at the position of the first. An item for one field must say
+more than its name. A union has an item for each member, such as u.submit, whose text names the fields of that member.
 The pages of the application API also declare all that a binding needs.
 """
 from __future__ import annotations
@@ -110,7 +110,7 @@ def check_items(struct: str, fields: dict[str, list[str]], items: list[tuple[lis
         if missing or not text.strip():
             yield f"the item {', '.join(names)} of struct {struct} must describe: {', '.join(missing or names)}"
         elif len(names) == 1 and struct not in NAME_ONLY_ALLOWED and only_repeats(f"{struct} {names[0]}", text):
-            yield f"the item {names[0]} of struct {struct} only repeats its name; give a unit, range or default, or group it"
+            yield f"the item {names[0]} of struct {struct} only repeats its name; group it, or say more"
 
 
 def check_descriptions(page: Path) -> Iterator[str]:
