@@ -15,7 +15,7 @@ PACKAGES_deps-proof := clang-format-14 clang-14 libclang-rt-14-dev gcc-12-multil
 	clang-tidy-14 shellcheck patch musl-tools tcc openssl golang-github-lib-pq-dev golang-github-jackc-pgx-v4-dev python3-psycopg2
 # Node.js runs only linters and tests. One that is already installed is used, wherever it came from.
 PACKAGES_deps-npm := $(if $(shell command -v npm),,npm)
-PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl $(PACKAGES_deps-npm)
+PACKAGES_deps-web := chromium chromium-driver python3-selenium openssl librsvg2-bin $(PACKAGES_deps-npm)
 PACKAGES_deps-typescript := jq ruby $(PACKAGES_deps-npm)
 PACKAGES_deps-html := mkdocs mkdocs-material
 PACKAGES_deps-proof += $(PACKAGES_deps-html)

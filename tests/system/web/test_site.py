@@ -37,3 +37,12 @@ def test_the_diagrams_are_whole_on_a_phone_and_the_menu_is_plain_text(page: Page
         page.driver.get((SITE / f"{name}.html").as_uri())
         page.find("article img")
         assert page.js("const e = document.querySelector('article img'); return e.naturalWidth > 0 && e.width < 375")
+
+
+def test_the_pages_for_maintainers_come_after_all_others(page: Page) -> None:
+    page.driver.get((SITE / "index.html").as_uri())
+    parts = page.js("return [...document.querySelectorAll('.md-nav--primary > ul > li')]"
+                    ".map((part) => [...part.querySelectorAll('a')].map((link) => link.pathname.split('/').pop()))")
+    last = ["architecture", "programs", "dtss_hacking.7", "dtss_testing.7", "dtss_invariants.7", "dtss_link.7"]
+    assert parts[-1] == [f"{name}.html" for name in last]
+    assert "dtss_store_writing.7.html" in parts[-2]
