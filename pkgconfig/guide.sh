@@ -1,16 +1,9 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# guide.sh NAME SUMMARY CHAPTER...: print chapters of the guide as the man page NAME(7).
+# guide.sh NAME SUMMARY PAGES CHAPTER...: print chapters of the guide as the man page NAME(7). guide.awk describes PAGES.
 set -eu
-name=$1 summary=$2
-shift 2
-{
-	printf '# NAME\n\n%s - %s\n' "$name" "$summary"
-	for chapter; do
-		echo
-		# Links lead nowhere in a man page, and the tables are too wide for one, so each row becomes a list item.
-		# shellcheck disable=SC2016  # The backquotes are Markdown's.
-		sed -E -e 's/\[([^][]+)\]\([^() ]+\)/\1/g; /^```./,/^```$/b' \
-			-e '/^\|---/d; /^\| /{s/^\| (.*) \|$/* \1/; s/ \| / \&mdash; /g;}' "$chapter"
-	done
-} | lowdown -s -tman --out-no-smarty -M "title=$(echo "$name" | tr '[:lower:]' '[:upper:]')" -M section=7
+name=$1 summary=$2 pages=$3
+shift 3
+text=$(for chapter; do echo && awk -v page="$name" -v pages="$pages" -f "${0%/*}/guide.awk" "$chapter" || exit; done)
+printf '# NAME\n\n%s - %s\n%s\n' "$name" "$summary" "$text" |
+	lowdown -s -tman --parse-no-intraemph --out-no-smarty -M "title=$(echo "$name" | tr '[:lower:]' '[:upper:]')" -M section=7

@@ -14,7 +14,15 @@ libraries := $(headers) $(found_by) $(foreach l,libdtss $(extra_libraries),$(cal
 workflow_schema := $(if $(filter dtss,$(built)),$(BUILD)/workflow.schema.json)
 # A page is installed under each name in its NAME section. Under the names other than its own, it is only a .so request.
 pages := $(wildcard man/*.[1-8])
-guide_pages := $(if $(shell command -v lowdown),$(patsubst %,$(BUILD)/man/dtss_%.7,tutorial admin migrating))
+guide_names := guide tutorial tutorial_c jobs admin migrating design
+guide_pages := $(if $(shell command -v lowdown),$(guide_names:%=$(BUILD)/man/dtss_%.7))
+# The guide, and the files that the manual refers to, keep the paths that they have in the source tree.
+# The examples of the engine need its amalgamation.
+engine_files := $(BUILD)/dtss-core.c $(BUILD)/dtss-core.h
+document_files := $(wildcard man/guide/*.md man/guide/*.svg examples/embed/*.* examples/go/shop/*.go) lib/README.md \
+	$(addprefix examples/,README.md daemon/daemon.c go/README.md python/web.py typescript/README.md \
+		dtssd/dtssd.service dtss-agent/dtss-agent.service)
+documents := $(foreach f,$(document_files),$(f):share/doc/dtss/$(f)) $(call in,share/doc/dtss/build,$(engine_files))
 manual = $(if $(pages),$(shell awk -f pkgconfig/manual.awk $(pages))) $(call in,share/man/man7,$(guide_pages))
 manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) $(slurm_manifest) \
 	$(if $(filter dtss,$(built)),examples/dtss/completion.bash:share/bash-completion/completions/dtss) \
@@ -22,7 +30,7 @@ manifest = $(libraries) $(call in,bin,$(addprefix $(BUILD)/,$(built))) $(slurm_m
 	$(if $(filter dtssd,$(built)),$(grpc_manifest)) \
 	$(call in,share/gocode/src/dtss,LICENSE examples/go/go.mod $(filter-out %_test.go,$(wildcard examples/go/*.go))) \
 	$(foreach d,dtsstest internal/offline,$(call in,share/gocode/src/dtss/$(d),$(filter-out %_test.go,$(wildcard examples/go/$(d)/*.go)))) \
-	$(manual)
+	$(documents) $(manual)
 
 source = $(firstword $(subst :, ,$(1)))
 destination = $(lastword $(subst :, ,$(1)))
@@ -51,21 +59,30 @@ cmake_place = sed -e 's|^set(dtss_prefix .*|set(dtss_prefix "$(call above,$${dts
 $(BUILD)/workflow.schema.json: $(BUILD)/dtss
 	@$< workflow schema >$@.new && mv $@.new $@
 
+summary_guide := contents of the guide
+chapters_guide := index
 summary_tutorial := from a first task to a scheduled workflow
+chapters_tutorial := first-steps cron workflows
+summary_tutorial_c := embed a job queue or the engine in a C or C++ program
+chapters_tutorial_c := embedding engine
+summary_jobs := background jobs in Python, Django, Go and any other language
+chapters_jobs := jobs http
 summary_admin := set up and operate a cluster
+chapters_admin := cluster slurm production
 summary_migrating := equivalents for Celery, BullMQ, Airflow, Slurm, pueue and other job runners
-$(BUILD)/man/dtss_tutorial.7: $(patsubst %,man/guide/%.md,first-steps cron workflows)
-$(BUILD)/man/dtss_admin.7: $(patsubst %,man/guide/%.md,cluster slurm production)
-$(BUILD)/man/dtss_migrating.7: man/guide/migrating.md
-$(BUILD)/man/dtss_%.7: pkgconfig/guide.sh
-	@mkdir -p $(@D) && sh $< dtss_$* '$(summary_$*)' $(filter %.md,$^) >$@.new && mv $@.new $@
+chapters_migrating := migrating
+summary_design := how libdtss works, and why it is built this way
+chapters_design := how-it-works design
+chapter_pages := $(foreach n,$(guide_names),$(chapters_$(n):%=%.md:dtss_$(n)))
+$(BUILD)/man/dtss_%.7: pkgconfig/guide.sh pkgconfig/guide.awk $(wildcard man/guide/*.md)
+	@mkdir -p $(@D) && sh $< dtss_$* '$(summary_$*)' '$(chapter_pages)' $(chapters_$*:%=man/guide/%.md) >$@.new && mv $@.new $@
 
 # make would split such a path, and then replace or remove the file that its first word names.
 refuse_spaces = $(foreach v,DESTDIR PREFIX BINDIR LIBDIR INCLUDEDIR DATADIR MANDIR,\
 	$(if $(word 2,<$($(v))>),$(error $(v) is "$($(v))", but must not contain a space; use a symbolic link to that directory)))
 
 # Refresh the loader's cache if it covers LIBDIR. ldconfig -vNX only lists the directories.
-install: all $(workflow_schema) $(guide_pages)
+install: all $(workflow_schema) $(guide_pages) $(engine_files)
 	@$(refuse_spaces) for m in $(installed); do \
 		from=$${m%%:*} to=$${m#*:}; [ -d "$${to%/*}" ] || mkdir -p "$${to%/*}" || exit 1; \
 		rm -f "$$to" || exit 1; \
@@ -88,6 +105,7 @@ uninstall:
 	@rmdir "$(DESTDIR)$(INCLUDEDIR)/dtss/v1" "$(DESTDIR)$(INCLUDEDIR)/dtss" "$(DESTDIR)$(LIBDIR)/cmake/dtss" \
 		$(foreach d,dtsstest internal/offline internal,"$(DESTDIR)$(DATADIR)/gocode/src/dtss/$(d)") "$(DESTDIR)$(DATADIR)/gocode/src/dtss" \
 		"$(DESTDIR)$(DATADIR)/dtss" "$(DESTDIR)$(PREFIX)/lib/dtss/slurm" "$(DESTDIR)$(PREFIX)/lib/dtss" 2>/dev/null || :
+	@find "$(DESTDIR)$(DATADIR)/doc/dtss" -depth -type d -exec rmdir {} + 2>/dev/null || :
 
 # ---- binary packages ----------------------------------------------------------------------------------------------
 
@@ -101,8 +119,8 @@ deb: all-packages all
 # These programs search their own directory for libraries first. RPATH, unlike RUNPATH, also covers indirect dependencies.
 movable := $(addprefix $(BUILD)/movable/,dtss dtssd dtss-agent dtss-slurm)
 $(movable): RPATH := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN'
-dist: all-packages slurm $(movable) $(guide_pages)
-	@BUILD=$(BUILD) GUIDE_PAGES='$(guide_pages)' sh pkgconfig/dist/make.sh $(movable)
+dist: all-packages slurm $(movable) $(guide_pages) $(engine_files)
+	@BUILD=$(BUILD) DOCUMENTS='$(documents) $(call in,share/man/man7,$(guide_pages))' sh pkgconfig/dist/make.sh $(movable)
 
 wheel: all-packages python $(web_notice)
 	@BUILD=$(BUILD) PATH="$$PATH:$(TOOLS)/auditwheel/bin" sh pkgconfig/dist/wheel.sh $(PACKAGE)

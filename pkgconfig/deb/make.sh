@@ -47,6 +47,8 @@ done
 move libdtss0 'usr/lib/*.so.*'
 move dtss 'usr/lib/dtss/*'
 move libdtss-dev 'usr/include/*' 'usr/lib/*' 'usr/share/gocode/*' 'usr/share/man/man3/*' 'usr/share/man/man7/dtss.7' 'usr/share/man/man7/dtss_threads.7'
+move libdtss-dev 'usr/share/man/man7/dtss_tutorial_c.7' 'usr/share/man/man7/dtss_store_writing.7' 'usr/share/doc/dtss/build/*' \
+	'usr/share/doc/dtss/examples/embed/*' 'usr/share/doc/dtss/examples/daemon/*' 'usr/share/doc/dtss/examples/go/*'
 move dtss '*'
 
 # A unit that belongs to the system, of one that was written to be copied. Its operator's options stand in a file of their own,
@@ -75,7 +77,7 @@ for package in $libraries libdtss-dev dtss; do
 	mkdir -p "$to/DEBIAN" "$to/usr/share/doc/$package"
 	{ printf 'License of libdtss and of these packages:\n\n'; cat "$source/LICENSE"; } >"$to/usr/share/doc/$package/copyright"
 	gzip -9nc debian/changelog >"$to/usr/share/doc/$package/changelog.gz"
-	find "$to" -path '*/man/*' -type f -exec gzip -9n {} +
+	find "$to" -path '*/usr/share/man/*' -type f -exec gzip -9n {} +
 done
 notice=debian/dtss/usr/share/dtss/web-licences.txt # Releases before 0.3 lack it.
 [ ! -f $notice ] || { echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright

@@ -34,7 +34,7 @@ awk -f pkgconfig/manual.awk man/*.[1578] | while IFS=: read -r page file; do
 	mkdir -p "$to/${file%/*}"
 	if [ "${file##*/}" = "${page##*/}" ]; then cat "$page"; else echo ".so man${page##*.}/${page##*/}"; fi >"$to/$file"
 done
-for page in ${GUIDE_PAGES:-}; do cp "$page" "$to/share/man/man7/"; done
+for pair in ${DOCUMENTS:-}; do install -D -m 644 "${pair%%:*}" "$to/${pair#*:}"; done # SOURCE:DESTINATION
 cp examples/dtss/completion.bash "$to/share/bash-completion/completions/dtss"
 mkdir -p "$to/share/dtss" && "$1" workflow schema >"$to/share/dtss/workflow.schema.json"
 cp examples/dtssd/grafana.json examples/dtssd/alerts.yml "$to/share/dtss/"

@@ -12,6 +12,7 @@ generate() {
 		${MAKE:-make} -s --no-print-directory BUILD="$1" -o "$1/private/libdtss.a" amalgamation "$1/libdtss.a" &&
 		rm "$1/libdtss.a" "$1/private/libdtss.a" &&
 		awk -f pkgconfig/manual.awk man/*.[1-8] >"$1/manual" &&
+		awk -v pages=cron.md:dtss_tutorial -f pkgconfig/guide.awk man/guide/*.md >"$1/guide" &&
 		sh pkgconfig/dist/libraries.sh "$(command -v ls)" >"$1/libraries" &&
 		sh tests/lint/core.sh "$build/core.o"
 }

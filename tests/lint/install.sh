@@ -1,6 +1,6 @@
 #!/bin/sh
 # install.sh: an installation serves pkg-config, for shared and for static programs, CMake and Meson, wherever LIBDIR is; it tells the loader
-# only of directories that the loader knows, and goes away without a trace.
+# only of directories that the loader knows, and goes away without a trace. It has all that its manual refers to.
 set -u
 tmp=$(mktemp -d) && trap 'rm -rf "$tmp"' EXIT
 code=0
@@ -44,8 +44,26 @@ served() { # DIRECTORY: what pkg-config finds there
 	project meson 'meson setup build && ninja -C build'
 }
 
+# Every installed C and C++ example links with the installed files alone. Those of the engine need its amalgamation.
+examples_build() { # DIRECTORY: the installed share/doc/dtss
+	${CC:-cc} -c "$1/build/dtss-core.c" -o "$tmp/core.o" || complain 'the installed dtss-core.c does not compile'
+	for example in examples/embed/*.c examples/embed/*.cpp examples/daemon/*.c; do
+		compiler=${CC:-cc} packages='libdtss-sim libdtss-app'
+		case $example in
+			*.cpp) compiler="${CXX:-c++} -std=c++17" ;;
+			*/libuv.c) packages="$packages libuv" ;;
+			*/lmdb.c) packages="$packages lmdb" ;;
+		esac
+		pkg-config --exists $packages || { [ -z "${CI:-}" ] || complain "$example needs $packages; run make deps-proof"; continue; }
+		flags="-pthread $(pkg-config --cflags --libs $packages)"
+		! grep -q '<dtss-core.h>' "$example" || flags="-Ibuild $tmp/core.o"
+		(cd "$1" && $compiler "$example" $flags -o "$tmp/a.out") || complain "the installed $example does not build"
+	done
+}
+
 quietly install DESTDIR="$tmp/root" PREFIX=/usr
 served "$tmp/root/usr/lib"
+examples_build "$tmp/root/usr/share/doc/dtss"
 # The linker finds the archives first, and the loader finds no library of ours.
 mkdir "$tmp/archives" && cp "$tmp"/root/usr/lib/*.a "$tmp/archives/"
 ${CC:-cc} tests/lint/locations.c -L"$tmp/archives" $(pkg-config --static --cflags --libs libdtss-app libdtss-tls libdtss-postgres) \
@@ -57,10 +75,12 @@ if command -v lowdown >/dev/null || [ -n "${CI:-}" ]; then
 	for page in dtss_tutorial dtss_admin dtss_migrating; do
 		mandoc -W error "$tmp/root/usr/share/man/man7/$page.7" | grep -q 'dtss submit' || complain "$page(7) is missing or empty"
 	done
+	python3 tests/lint/installed.py "$tmp/root/usr/share" || code=1
 fi
 quietly uninstall DESTDIR="$tmp/root" PREFIX=/usr
 gone "$tmp/root" /usr
 [ ! -e "$tmp/root/usr/share/gocode/src/dtss" ] || complain 'left behind: share/gocode/src/dtss'
+[ ! -e "$tmp/root/usr/share/doc/dtss" ] || complain 'left behind: share/doc/dtss'
 
 # A loader that knows one directory, and writes down when its cache is made anew.
 mkdir "$tmp/bin"
@@ -72,7 +92,8 @@ for target in install uninstall; do
 	${MAKE:-make} -s $target PREFIX="$tmp/notes 2" 2>&1 | grep -q 'must not contain a space' &&
 		[ "$(cat "$tmp/notes")" = precious ] || complain "make $target does not refuse a PREFIX with a space"
 done
-quietly install PREFIX="$tmp/other"
+quietly install PREFIX="$tmp/other" guide_pages= # as without lowdown
+python3 tests/lint/installed.py "$tmp/other/share" $(printf 'dtss_%s.7 ' guide tutorial tutorial_c jobs admin migrating design) || code=1
 grep -q "rpath,$tmp/other/lib" "$tmp/log" || complain "nobody says that the loader does not look in LIBDIR"
 LD_LIBRARY_PATH=
 builds hello $(PKG_CONFIG_PATH="$tmp/other/lib/pkgconfig" pkg-config --cflags --libs libdtss-app) "-Wl,-rpath,$tmp/other/lib"

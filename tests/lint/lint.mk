@@ -17,7 +17,7 @@ lint-core: $(BUILD)/core.o
 lint-engine: amalgamation $(BUILD)/libdtss.a
 lint-glibc lint-go: $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
 lint-html: html
-lint-install: all $(workflow_schema)
+lint-install: all $(workflow_schema) $(guide_pages) $(engine_files)
 lint-layers: $(patsubst %,$(BUILD)/private/%.a,libdtss $(extra_libraries)) $(addprefix $(BUILD)/,$(filter-out dtss-sim,$(built)))
 lint-musl lint-tidy: $(if $(grpc),$(proto_build)/all.desc)
 lint-python: $(filter %.py %.typed,$(python_files))

@@ -8,7 +8,7 @@ code=0
 complain() { echo "man: $*"; code=1; }
 
 # make install generates these pages from the guide.
-generated='Xr dtss_(tutorial|admin|migrating) 7'
+generated='Xr dtss_(guide|tutorial|tutorial_c|jobs|admin|migrating|design) 7'
 (cd man && mandoc -T lint -W style ./*.[1-8] 2>&1) | grep -vE "manual not found: $generated|outdated mandoc.db" | sed 's/^mandoc: /man: /' | grep . && code=1
 
 # These words are also macros, so mdoc drops them from the start of a heading, an item or a cell.
