@@ -264,6 +264,7 @@ struct task {
 	uint8_t state, cause;
 	uint8_t marks;          /* enum mark: records in the open batch */
 	uint8_t flags;          /* enum loaded, and what it waits for */
+	uint8_t ready_ms_high;  /* the next 8 bits of ready_ms, which only the health of its queue reads */
 	unsigned resolving : 1; /* ended, its children are still to be told */
 	unsigned done : 1;
 	unsigned barrier : 4; /* The ready task waits behind s->barriers[barrier - 1], or 0; see dispatch/barrier.c. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/owner/owner.h"
+#include "core/query/queue_health.h"
 
 /*
  * Turns, waiting times and reservations affect decisions but are not stored, so a trace needs them in its snapshot. Only an
@@ -116,7 +117,7 @@ static int get_wait(struct wire_in *in, struct dtss_sched *s, struct task *t)
 	if ((marks & ~allowed) != 0 || (slot != 0 && !(marks & FAIR_STARVED)))
 		return DTSS_E_CORRUPT;
 	if (starve_watched(s))
-		t->ready_ms = ready_ms;
+		queue_ready_backdate(t, t->ready_ms - ready_ms);
 	starve_mark(s, t, (marks & FAIR_AGED) != 0, (marks & FAIR_STARVED) != 0);
 	for (int count = 0; slot != 0; slot = wire_get32(in)) {
 		struct worker *w = (struct worker *)pool_at(s->pool, slot - 1);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "core/dispatch/fair.h"
 #include "core/driver.h"
+#include "core/query/queue_health.h"
 #include "core/task/delay.h"
 
 /*
@@ -92,7 +93,7 @@ void starve_lead(const struct dtss_sched *s, struct dtss_time now, struct task *
 	}
 	waited_ns = now.wall_ns > since_ns ? (uint64_t)now.wall_ns - (uint64_t)since_ns : 0;
 	waited_ns = waited_ns > backoff_ns ? waited_ns - backoff_ns : 0;
-	t->ready_ms -= (uint32_t)((waited_ns < max_ns ? waited_ns : max_ns) / NS_PER_MS);
+	queue_ready_backdate(t, (uint32_t)((waited_ns < max_ns ? waited_ns : max_ns) / NS_PER_MS));
 }
 
 int starve_get(const struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uint64_t *ret_waited_ms,
@@ -116,7 +117,7 @@ void starve_set(struct dtss_sched *s, struct dtss_time now, dtss_task_id id, uin
 
 	if (t == NULL || t->state != DTSS_TASK_READY)
 		return;
-	t->ready_ms -= (uint32_t)(waited_ms < DTSS_AGEING_MS_MAX ? waited_ms : DTSS_AGEING_MS_MAX);
+	queue_ready_backdate(t, (uint32_t)(waited_ms < DTSS_AGEING_MS_MAX ? waited_ms : DTSS_AGEING_MS_MAX));
 	starve_due(s, now, t);
 	task_arm(s, now, t);
 	if (w != NULL && w->reserved_for == NULL && t->ready.starved)

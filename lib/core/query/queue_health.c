@@ -15,11 +15,29 @@
 #define HEALTH_FAILURES_MIN 20 /* Fewer do not make a queue failing. */
 #define HEALTH_RECOVERY 5      /* successes in a row */
 #define HEALTH_EXPIRY_NS (NS_PER_MS * 1000 * 60 * 15)
+#define READY_MS_MASK ((UINT64_C(1) << 40) - 1) /* A task has room for 40 bits of its ready time, or 34 years. */
 
-void queue_ready_add(struct task *t)
+static uint64_t ready_since_ms(const struct task *t)
+{
+	return (uint64_t)t->ready_ms_high << 32 | t->ready_ms;
+}
+
+static void ready_set_since(struct task *t, uint64_t ms)
+{
+	t->ready_ms = (uint32_t)ms;
+	t->ready_ms_high = (uint8_t)(ms >> 32);
+}
+
+void queue_ready_backdate(struct task *t, uint32_t ms)
+{
+	ready_set_since(t, ready_since_ms(t) - ms);
+}
+
+void queue_ready_add(struct task *t, uint64_t now_ns)
 {
 	struct queue *q = t->queue;
 
+	ready_set_since(t, now_ns / NS_PER_MS);
 	t->older_ready = q->newest_ready;
 	t->newer_ready = NULL;
 	*(q->newest_ready ? &q->newest_ready->newer_ready : &q->oldest_ready) = t;
@@ -73,7 +91,7 @@ static struct dtss_queue_health health_of(const struct dtss_sched *s, struct dts
 		    !has_recovered;
 	if (q && q->oldest_ready) {
 		/* Loaded tasks are listed by ID, and ageing only estimates how long they waited under the last leader. */
-		const uint64_t waited_ms = starve_waited_ms(now, q->oldest_ready);
+		const uint64_t waited_ms = (now.mono_ns / NS_PER_MS - ready_since_ms(q->oldest_ready)) & READY_MS_MASK;
 		const uint64_t led_ms = now.mono_ns / NS_PER_MS - s->led_ns / NS_PER_MS;
 
 		h.oldest_ready_ms = waited_ms < led_ms ? waited_ms : led_ms;

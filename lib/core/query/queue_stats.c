@@ -74,10 +74,8 @@ void tally_loaded(struct task *t, uint64_t now_ns)
 	t->queue->counts[t->state]++;
 	if (!dtss_task_state_terminal(t->state))
 		t->queue->tally->stats.tasks[t->state]++;
-	if (t->state == DTSS_TASK_READY) {
-		t->ready_ms = tally_ms(now_ns);
-		queue_ready_add(t);
-	}
+	if (t->state == DTSS_TASK_READY)
+		queue_ready_add(t, now_ns);
 }
 
 void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to)
@@ -97,10 +95,8 @@ void tally_move(struct dtss_time now, struct task *t, uint32_t from, uint32_t to
 		tally_span(&stats->waits, (uint32_t)(tally_ms(now.mono_ns) - t->ready_ms) * NS_PER_MS);
 	if (from == DTSS_TASK_READY)
 		queue_ready_remove(t);
-	if (to == DTSS_TASK_READY) {
-		t->ready_ms = tally_ms(now.mono_ns);
-		queue_ready_add(t);
-	}
+	if (to == DTSS_TASK_READY)
+		queue_ready_add(t, now.mono_ns);
 }
 
 void tally_started(struct dtss_sched *s, struct dtss_time now, const struct task *t)

@@ -111,6 +111,25 @@ START_TEST(a_new_leader_counts_anew)
 }
 END_TEST
 
+/* 32 bits of milliseconds end after 49.7 days. The new leader's estimate of the wait reaches back across such a boundary. */
+START_TEST(the_age_does_not_wrap_after_49_days)
+{
+	const uint64_t day_ms = 86400000;
+
+	engine_close(&e);
+	engine_open(&e, &(struct dtss_config){ .size = sizeof(struct dtss_config), .ageing_ms = _i ? 1000 : 0 });
+	engine_pass(&e, 40 * day_ms);
+	submit_unplaceable();
+	engine_pass(&e, 20 * day_ms);
+	if (_i)
+		engine_takeover(&e);
+	for (uint64_t days = 10; days <= 400; days += 10) {
+		engine_pass(&e, 10 * day_ms);
+		ck_assert_uint_eq(health().oldest_ready_ms, (days + (_i ? 0 : 20)) * day_ms);
+	}
+}
+END_TEST
+
 START_TEST(it_takes_twenty_failures_and_a_majority)
 {
 	engine_join(&e, "w", 1, NULL);
@@ -221,6 +240,7 @@ Suite *suite_unit_queue_health(void)
 	tcase_add_test(c, the_oldest_task_need_not_be_the_next);
 	tcase_add_test(c, a_task_that_returns_from_a_backoff_is_young);
 	tcase_add_loop_test(c, a_new_leader_counts_anew, 0, 2);
+	tcase_add_loop_test(c, the_age_does_not_wrap_after_49_days, 0, 2);
 	tcase_add_test(c, it_takes_twenty_failures_and_a_majority);
 	tcase_add_test(c, five_successes_are_a_recovery);
 	tcase_add_test(c, one_success_is_enough_if_no_task_is_left);
