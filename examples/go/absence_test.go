@@ -36,13 +36,17 @@ func startServer(t *testing.T, config string) (*exec.Cmd, string) {
 
 // startServerAt is like startServer, for a given directory and address.
 func startServerAt(t *testing.T, dir, listen, config string) (*exec.Cmd, string) {
+	return startServerOn(t, "sqlite:"+dir+"/s.db", dir, listen, config)
+}
+
+// startServerOn is like startServerAt, for a given store.
+func startServerOn(t *testing.T, store, dir, listen, config string) (*exec.Cmd, string) {
 	program := os.Getenv("DTSSD")
 	if program == "" {
 		program = "dtssd"
 	}
 	must(t, os.WriteFile(dir+"/conf", []byte(config), 0o600))
-	server := exec.Command(program, "--listen", listen, "--open-loopback", "--store", "sqlite:"+dir+"/s.db",
-		"--config", dir+"/conf")
+	server := exec.Command(program, "--listen", listen, "--open-loopback", "--store", store, "--config", dir+"/conf")
 	out, err := server.StdoutPipe()
 	must(t, err)
 	must(t, server.Start())

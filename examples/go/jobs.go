@@ -418,10 +418,16 @@ func (j *Jobs) wait(ctx context.Context, id uint64) (view, error) {
 
 // look returns the task's current state. If the task is unfinished and was not retried, look first waits for news of it.
 func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
-	news := j.listen(id)
+	if err := j.awaitWelcome(ctx); err != nil {
+		return view{Info: Info{ID: id}}, err
+	}
+	store, news := j.store(), j.listen(id)
 	defer j.leave(id)
 	v, err := j.latest(ctx, id)
-	if err == nil && v.ID == last.ID && !v.Created.Equal(last.Created) { // A new in-memory store has reused the ID.
+	v.store = store
+	// A new in-memory store reuses task IDs. Neither sign proves that alone: the creation time also changes when the
+	// scheduler's clock is set, and the store when the program moves to another cell.
+	if err == nil && v.ID == last.ID && !v.Created.Equal(last.Created) && j.store() != last.store {
 		return view{}, ErrReplaced
 	}
 	if err != nil || v.State >= Succeeded || v.ID != id {

@@ -73,6 +73,7 @@ type greeting struct {
 	incarnation uint64
 	heartbeat   time.Duration
 	grace       time.Duration // between a stop and its being too late
+	store       [16]byte      // The store's identity, even if the store is in memory.
 	provisional bool          // A success may be reported before its result is stored; see dtss_link(7).
 }
 
@@ -287,6 +288,7 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	g := greeting{release: r.u32()}
 	durable := r.u8() != 0
 	identity := append([]byte{}, r.take(16)...)
+	copy(g.store[:], identity)
 	r.u64() // epoch
 	g.incarnation = r.u64()
 	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
@@ -322,6 +324,13 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 		j.identity = identity
 	}
 	return nil
+}
+
+// store returns the identity of the store in the latest welcome.
+func (j *Jobs) store() [16]byte {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.greeting.store
 }
 
 // reportFailedStore logs once per failure, because a worker has no call that would return the error.
