@@ -310,6 +310,20 @@ def test_a_backfill_counts_runs_by_their_own_day(page, new_cluster):
     page.find("dialog button", "Start 2 runs")
 
 
+def test_a_backfill_skips_a_day_that_has_all_its_runs_at_other_times(page, new_cluster):
+    cluster = new_cluster(agents=())
+    define(cluster)
+    cluster.dtss("schedule", "edit", "etl", "--cron", "0 0,12 * * *", "--tz", "Asia/Tokyo")
+    cluster.dtss("schedule", "backfill", "etl", "--from", "2026-01-01", "--to", "2026-01-03T06:00")
+    cluster.dtss("schedule", "edit", "etl", "--cron", "0 6,9 * * *")
+    page.open(cluster, "#/schedules/etl")
+    page.click("button", "Backfill…")
+    count_runs(page, "2026-01-01T08:00", "2026-01-02T08:00")
+    page.find("dialog .notice", "has already run")
+    count_runs(page, "2026-01-01T00:00", "2026-01-03T08:00")  # The third day has only one of its two runs.
+    assert "4 times that already ran" in page.find("dialog", "Start 1 run of etl?").text
+
+
 def test_a_removed_run_shows_its_record_and_can_be_rerun(page, cluster):
     def keep(rule):
         (cluster.dir / "dtssd.conf").write_text(f"{SETTINGS}keep = {rule}\n")

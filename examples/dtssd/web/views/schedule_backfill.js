@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: MIT
 // Backfill: runs the scheduled times of a past period that have no run.
-// Unlike `dtss schedule backfill`, it does not skip a day that has all its runs at other times; see dtss_caveats(7).
 import { ApiError, get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { element, h, patch } from "../core/dom.js";
@@ -86,6 +85,37 @@ async function storedSlots(schedule, from) {
   return { slots, exact: false, removed: false };
 }
 
+/** @param {string | number} time */
+function dayOf(time) {
+  return wallClock(time).slice(0, 10);
+}
+
+/** @param {Iterable<string | number>} times */
+function countByDay(times) {
+  /** @type {Map<string, number>} */
+  const counts = new Map();
+  for (const day of [...times].map(dayOf)) counts.set(day, (counts.get(day) || 0) + 1);
+  return counts;
+}
+
+/**
+ * Finds the days that have as many runs as scheduled times, which `dtss schedule backfill` skips too. After an edit, a
+ * day can have all its runs although one of the new periods has none.
+ * @param {Schedule} schedule @param {string[]} times @param {number[]} ran
+ * @returns {Promise<(time: string) => boolean>} whether the day of a time is complete
+ */
+async function completeDays({ name }, times, ran) {
+  const all = new Set(times);
+  // The period may begin or end in the middle of a day, whose other times count too.
+  for (const edge of [times[0], times[times.length - 1]]) {
+    const [from, to] = [-2, 2].map((days) => new Date(millis(edge) + days * DAY_MS).toISOString());
+    const around = await get(`${schedulePath(name)}/times`, { from, to, limit: SLOTS_MAX });
+    for (const time of around.times) all.add(time);
+  }
+  const [scheduled, runs] = [countByDay(all), countByDay(ran)];
+  return (time) => runs.get(dayOf(time)) === scheduled.get(dayOf(time));
+}
+
 /**
  * Returns the runs to start, or a sentence that says why there are none.
  * @param {Schedule} schedule @param {Period} period
@@ -116,8 +146,10 @@ async function plan(schedule, period) {
     .filter(([slot]) => slot % 1000 === 0)
     .map(([slot, own]) => (isLocal && own && !own.startsWith(wallClock(slot)) ? fromWallClock(own.slice(0, 19)) : slot))
     .sort((a, b) => a - b);
+  const isComplete = isLocal ? await completeDays(schedule, times, ran) : () => false;
   let at = 0;
-  const missing = times.filter((_, i) => {
+  const missing = times.filter((time, i) => {
+    if (isComplete(time)) return false;
     while (ran[at] < millis(periods[i].from)) at++;
     return at === ran.length || ran[at] >= millis(periods[i].to);
   });
