@@ -18,7 +18,8 @@ READMES = {"architecture.md": MAN.parent / "lib/README.md", "programs.md": MAN.p
 SOURCES = {**MANUAL, **READMES, **{path.name: path for path in MAN.glob("guide/*.md")}}
 # The page for each name that man(1) knows. "make install" generates those with a chapter's name from the guide.
 TARGETS = {"dtss_tutorial(7)": "first-steps", "dtss_admin(7)": "cluster", "dtss_migrating(7)": "migrating",
-           "dtss_guide(7)": "index", "dtss_tutorial_c(7)": "embedding", "dtss_jobs(7)": "jobs", "dtss_design(7)": "how-it-works",
+           "dtss_guide(7)": "index", "dtss_tutorial_c(7)": "embedding", "dtss_jobs(7)": "jobs",
+           "dtss_design(7)": "how-it-works",
            **{f"{name}({page[-1]})": page for page, path in MANUAL.items()
               for name in re.findall(r"^\.Nm (\S+)", path.read_text().split("\n.Nd ")[0], re.M)},
            **{f"{page[:-2]}({page[-1]})": page for page in MANUAL}}
