@@ -16,9 +16,10 @@ ROOT = Path(__file__).resolve().parents[2]
 # The source distribution has the layout of the repository, and only the parts that `make python` reads.
 SOURCES = ["LICENSE", "Makefile", "include", "lib", "pkgconfig", "examples/programs.mk", "examples/common",
            "examples/dtss", "examples/dtss-agent", "examples/dtss-slurm", "examples/dtssd", "examples/python"]
-NEEDED = ("on Debian or Ubuntu, building dtss needs these packages: gcc libc6-dev make pkg-config libsqlite3-dev "
-          "libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev libgnutls28-dev; "
-          "on macOS, it needs Apple's command line tools")
+# The list of packages comes last, so that it can be copied up to the end of the line.
+NEEDED = ("on macOS, building dtss needs Apple's command line tools; "
+          "on Debian or Ubuntu, building dtss needs these packages: gcc libc6-dev make pkg-config libsqlite3-dev "
+          "libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev libgnutls28-dev")
 METADATA = """Metadata-Version: 2.1
 Name: dtss
 Version: {version}
