@@ -22,11 +22,6 @@ OPENING = re.compile(r"\b(struct|enum) (dtss_\w+) \{")
 MARKER = "end_of_headers"
 # These words add nothing to the name of a field, as in "The ID of the task." or "The size of the structure in bytes."
 FILLER = set("a an the of in its this s name id number task struct structure table bytes".split())
-# These structs of dtss_store(3) still have an item that only repeats a name. Do not add to them.
-NAME_ONLY_ALLOWED = {
-    "dtss_cluster", "dtss_ended", "dtss_import", "dtss_registration", "dtss_store_op", "dtss_store_ops", "dtss_sum",
-    "dtss_task_query",
-}
 
 
 def preprocess(text: str) -> tuple[str, str]:
@@ -109,7 +104,7 @@ def check_items(struct: str, fields: dict[str, list[str]], items: list[tuple[lis
         missing = [nested for name in names for nested in fields[name] if not re.search(rf"\b{nested}\b", text)]
         if missing or not text.strip():
             yield f"the item {', '.join(names)} of struct {struct} must describe: {', '.join(missing or names)}"
-        elif len(names) == 1 and struct not in NAME_ONLY_ALLOWED and only_repeats(f"{struct} {names[0]}", text):
+        elif len(names) == 1 and only_repeats(f"{struct} {names[0]}", text):
             yield f"the item {names[0]} of struct {struct} only repeats its name; group it, or say more"
 
 
