@@ -421,13 +421,13 @@ func (j *Jobs) look(ctx context.Context, id uint64, last view) (view, error) {
 	if err := j.awaitWelcome(ctx); err != nil {
 		return view{Info: Info{ID: id}}, err
 	}
-	store, news := j.store(), j.listen(id)
+	session, news := j.session(), j.listen(id)
 	defer j.leave(id)
 	v, err := j.latest(ctx, id)
-	v.store = store
-	// A new in-memory store reuses task IDs. Neither sign proves that alone: the creation time also changes when the
-	// scheduler's clock is set, and the store when the program moves to another cell.
-	if err == nil && v.ID == last.ID && !v.Created.Equal(last.Created) && j.store() != last.store {
+	v.session = session
+	// A new in-memory store or a copied backup reuses task IDs. The creation time also changes when the scheduler's clock
+	// is set, but another store needs a new session. A copy can have the same identity and even the same epoch.
+	if err == nil && v.ID == last.ID && !v.Created.Equal(last.Created) && j.session() != last.session {
 		return view{}, ErrReplaced
 	}
 	if err != nil || v.State >= Succeeded || v.ID != id {

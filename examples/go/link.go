@@ -73,7 +73,7 @@ type greeting struct {
 	incarnation uint64
 	heartbeat   time.Duration
 	grace       time.Duration // between a stop and its being too late
-	store       [16]byte      // The store's identity, even if the store is in memory.
+	session     uint64        // The number of welcomes so far, including this one.
 	provisional bool          // A success may be reported before its result is stored; see dtss_link(7).
 }
 
@@ -288,7 +288,6 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	g := greeting{release: r.u32()}
 	durable := r.u8() != 0
 	identity := append([]byte{}, r.take(16)...)
-	copy(g.store[:], identity)
 	r.u64() // epoch
 	g.incarnation = r.u64()
 	g.heartbeat = time.Duration(r.u64()) * time.Millisecond
@@ -318,6 +317,7 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	if moving && j.worker != nil { // It has started a worker meanwhile, which has the old cell's name.
 		return fail(ErrNotLeader.Code, "%s", j.path)
 	}
+	g.session = j.greeting.session + 1
 	j.client, j.name, j.greeting, j.failed = client, name, g, false
 	j.shared = j.cluster != nil && j.cluster.shared
 	if durable { // An in-memory store is new after every restart, and programs outlive that.
@@ -326,11 +326,11 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	return nil
 }
 
-// store returns the identity of the store in the latest welcome.
-func (j *Jobs) store() [16]byte {
+// session returns a number that changes with each new connection.
+func (j *Jobs) session() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.greeting.store
+	return j.greeting.session
 }
 
 // reportFailedStore logs once per failure, because a worker has no call that would return the error.

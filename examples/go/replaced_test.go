@@ -4,6 +4,8 @@ package dtss
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 )
@@ -43,4 +45,61 @@ func TestAWaitFailsIfANewStoreHasReusedTheID(t *testing.T) {
 		t.Fatalf("the new store has issued the ID %d instead of %d", other, id)
 	}
 	expectError(t, "the wait", errorOf(j.look(ctx, id, last)), ErrReplaced)
+}
+
+// Both schedulers start from the same file, so they have the same identity and the same epoch.
+func TestAWaitFailsIfACopiedBackupHasReusedTheID(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	server, _ := startServerAt(t, dir, "127.0.0.1:0", "")
+	stop := func() {
+		must(t, server.Process.Signal(os.Interrupt))
+		must(t, server.Wait())
+	}
+	stop()
+	backup, err := os.ReadFile(dir + "/s.db")
+	must(t, err)
+	server, address := startServerAt(t, dir, "127.0.0.1:0", "")
+	ctx, j := join(t, "dtss://"+address)
+	id := submit(ctx, t, j, Task{})
+	last := lookOnce(ctx, t, j, id)
+	stop()
+	must(t, os.WriteFile(dir+"/s.db", backup, 0o600))
+	startServerAt(t, dir, address, "")
+	if other := cancelled(ctx, t, j, Task{}); other != id {
+		t.Fatalf("the copy has issued the ID %d instead of %d", other, id)
+	}
+	expectError(t, "the wait", errorOf(j.look(ctx, id, last)), ErrReplaced)
+}
+
+// This test is not parallel, because it sets the environment for its scheduler.
+func TestAWaitSurvivesARealStepOfTheSchedulersClock(t *testing.T) {
+	libraries, _ := filepath.Glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+	if len(libraries) == 0 {
+		t.Skip("needs faketime; run make deps-proof")
+	}
+	clock := t.TempDir() + "/clock"
+	setClock := func(offset string) {
+		must(t, os.WriteFile(clock+".new", []byte(offset), 0o600))
+		must(t, os.Rename(clock+".new", clock))
+	}
+	setClock("+0\n")
+	t.Setenv("LD_PRELOAD", libraries[0])
+	t.Setenv("FAKETIME_TIMESTAMP_FILE", clock)
+	for _, name := range []string{"FAKETIME_NO_CACHE", "FAKETIME_DONT_FAKE_MONOTONIC", "NO_FAKE_STAT"} {
+		t.Setenv(name, "1")
+	}
+	_, address := startServer(t, "")
+	ctx, j := join(t, "dtss://"+address)
+	id := submit(ctx, t, j, Task{})
+	last := lookOnce(ctx, t, j, id)
+	setClock("-86400\n")
+	go j.Work(ctx, 1, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
+	_, err := j.Wait(ctx, id)
+	must(t, err)
+	v, err := j.look(ctx, id, last)
+	must(t, err)
+	if !v.Created.Before(last.Created) {
+		t.Errorf("the creation time has not moved back: it was %v and is %v", last.Created, v.Created)
+	}
 }

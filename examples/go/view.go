@@ -21,7 +21,7 @@ type view struct {
 	culprit  uint64 // for a skipped task, the failed dependency
 	declines int    // attempts that were declined
 
-	store [16]byte // for a wait, the identity of the store just before the view was requested
+	session uint64 // for a wait, the client's session just before the view was requested
 }
 
 func (j *Jobs) view(ctx context.Context, id uint64) (view, error) {

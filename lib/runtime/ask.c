@@ -253,6 +253,7 @@ void hub_task_of(struct hub *h, const struct dtss_task_view *view, size_t index,
 	task->cause = view->cause;
 	task->attempts = (uint32_t)view->attempt_count;
 	snprintf(task->owner, sizeof task->owner, "%s", view->spec->owner != NULL ? view->spec->owner : "");
+	task->session = dtss_private_session(h->node);
 	task->created_ns = view->created_ns;
 	task->started_ns = view->started_ns;
 	task->finished_ns = view->finished_ns;

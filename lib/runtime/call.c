@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include "base/units.h"
 #include "node/ops/log/result.h"
+#include "node/worker/tune.h"
 #include "runtime/impl.h"
 
 /*
@@ -69,9 +70,11 @@ static void call_keep_result(struct hub_ask *ask, const struct dtss_answer *answ
 
 static void call_keep_success(struct hub_ask *ask, const struct dtss_answer *answer)
 {
-	struct hub_reply *reply = &((struct hub_call *)ask->owner)->reply;
+	struct hub_call *call = ask->owner;
+	struct hub_reply *reply = &call->reply;
 
 	call_keep_result(ask, answer);
+	reply->task.session = dtss_private_session(call->hub->node);
 	reply->task.state = answer->u.log.ended ? DTSS_TASK_SUCCEEDED : DTSS_TASK_NEW;
 	reply->task.created_ns = (int64_t)answer->u.log.offset;
 }

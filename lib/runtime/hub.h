@@ -84,6 +84,7 @@ struct hub_task {
 	uint64_t reason;        /* enum dtss_reason */
 	uint64_t control;       /* enum dtss_control, of the last attempt */
 	uint64_t has_warnings;  /* hub_describe() returns them. */
+	uint64_t session;       /* It changes with each new connection of the hub. */
 };
 
 /* A task with its specification. Free a list of these with hub_entries_free(). */

@@ -5,9 +5,10 @@ from __future__ import annotations
 import contextvars
 import threading
 import time
+import weakref
 from contextlib import AsyncExitStack, nullcontext, suppress
 from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable, Iterator, List, NamedTuple, Optional,
-                    Set, Type, Union, cast)
+                    Set, Tuple, Type, Union, cast)
 
 from . import _declared as c
 from . import _findings, _info, _inputs, _loop, _options, _read_ahead, _results
@@ -91,7 +92,7 @@ class Job(Generic[R]):
         self._ref = id.ref if isinstance(id, Row) else None
         self._debounced, self._unique = debounced, unique
         self._policy = policy  # of the call that has submitted the job, for reading its result
-        self._seen = (0, 0)  # The ID and creation time of the job that was last looked up.
+        self._seen: Tuple[int, int, object] = (0, 0, None)  # The ID, creation time and session of the last lookup.
         self._has_retried = False
 
     def __repr__(self) -> str:
@@ -355,10 +356,13 @@ class Job(Generic[R]):
             if error.code != c.DTSS_E_NOT_FOUND:
                 raise
             raise Refused(error.code, f"job {id} was not found: {NOT_FOUND}") from None
-        seen_id, created_ns = self._seen
-        if seen_id == id and created_ns != view.created_ns:  # A new in-memory store has reused the ID.
+        # A new in-memory store or a copied backup reuses IDs. The creation time also changes when the scheduler's
+        # clock is set, but another store needs a new session. A copy can have the same identity and epoch.
+        seen_id, created_ns, seen_session = self._seen
+        session = (weakref.ref(hub), view.session)
+        if seen_id == id and created_ns != view.created_ns and session != seen_session:
             raise Refused(c.DTSS_E_REPLACED)
-        self._seen = (id, view.created_ns)
+        self._seen = (id, view.created_ns, session)
         try:
             while view.ended and view.state != "succeeded":
                 if not view.retried_by:  # A skipped job is retried shortly after its failed dependency.

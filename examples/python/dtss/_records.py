@@ -84,6 +84,7 @@ class View(NamedTuple):
     reason: str = ""
     control: int = 0  # of the last attempt
     has_warnings: bool = False
+    session: int = 0  # of the hub, when the response arrived
 
 
 def view_of(got: Any) -> View:
@@ -92,7 +93,7 @@ def view_of(got: Any) -> View:
     return View(state, ended, c.CAUSES[got.cause], got.attempts, got.detail.decode(errors="replace"), got.id,
                 got.retried_by, got.lost, got.created_ns, got.not_before_ns, got.culprit,
                 got.owner.decode(errors="replace"), got.image_digest.decode(), reason=c.REASONS[got.reason],
-                control=got.control, has_warnings=bool(got.has_warnings))
+                control=got.control, has_warnings=bool(got.has_warnings), session=got.session)
 
 
 def _result_of(pointer: Any) -> bytes:
@@ -106,7 +107,7 @@ def _result_of(pointer: Any) -> bytes:
 def _success_view(reply: Any, task: int) -> View:
     """Convert a reply of hub_call_success() that has found a success."""
     return View("succeeded", True, "", 0, "", task, created_ns=reply.task.created_ns, result=reply.data,
-                has_no_result=not reply.result_attempt)
+                has_no_result=not reply.result_attempt, session=reply.task.session)
 
 
 def _detailed_view(reply: Any) -> View:

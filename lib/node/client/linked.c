@@ -119,6 +119,7 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 	memcpy(l->worker, w->worker, strlen(w->worker) + 1);
 	memcpy(l->store, w->store, strlen(w->store) + 1);
 	l->release = w->release;
+	l->session++;
 	l->incarnation = w->incarnation;
 	l->heartbeat_ms = w->heartbeat_ms;
 	l->kill_grace_ms = w->kill_grace_ms;

@@ -57,6 +57,7 @@ struct node_linked {
 	char worker[DTSS_NAME_LEN_MAX + 1];
 	char store[DTSS_NAME_LEN_MAX + 1];
 	uint32_t release; /* of the scheduler */
+	uint64_t session; /* the number of welcomes so far */
 	uint64_t incarnation;
 	uint64_t heartbeat_ms;
 	uint64_t kill_grace_ms;

@@ -86,6 +86,11 @@ const char *dtss_private_link_problem(const struct dtss_node *n)
 												    "";
 }
 
+uint64_t dtss_private_session(const struct dtss_node *n)
+{
+	return n->linked->session;
+}
+
 void dtss_private_withdraw(struct dtss_node *n, uint64_t token)
 {
 	if (n->cfg.wire != NULL)
