@@ -213,6 +213,7 @@ struct sqlite_store {
 	struct sqlite_op **last;
 	size_t op_count;
 	struct sqlite_known *known; /* by id % SQLITE_KNOWN_MAX */
+	uint64_t spec_at;           /* the row on which STATEMENT_SPECS_FROM stands; 0: none */
 	struct sqlite_index *index; /* sqlite_index.c */
 	struct sqlite_tallies tallies;
 	const struct dtss_record *pending; /* an ATTEMPT that goes into the row of the TASK that follows */
@@ -385,6 +386,8 @@ void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *reco
 /* The row of a finished task, with its columns. first: the record of its first attempt; NULL: that which is stored.
  * With one, the row may wait in its list. */
 int sqlite_history_put(struct sqlite_store *s, const struct dtss_record *task, const struct dtss_record *first);
+/* Must follow a series of sqlite_history_put(), also after an error, before the transaction ends. */
+void sqlite_history_end(struct sqlite_store *s);
 
 /* ---- sqlite_index.c: what the history is found by, beside its own columns ---- */
 

@@ -115,6 +115,33 @@ void sqlite_history_learn(struct sqlite_store *s, const struct dtss_record *reco
 	known->spec.queue = known->text + known->spec.name_len;
 }
 
+void sqlite_history_end(struct sqlite_store *s)
+{
+	(void)sqlite3_reset(s->statements[STATEMENT_SPECS_FROM]); /* Its error has been returned before. */
+	s->spec_at = 0;
+}
+
+/*
+ * Moves STATEMENT_SPECS_FROM to a task's specification, and returns SQLITE_ROW, or SQLITE_DONE if there is none. The tasks of a
+ * backlog finish in order, and a step to the next row costs far less than a search.
+ */
+static int sqlite_spec_find(struct sqlite_store *s, uint64_t id)
+{
+	sqlite3_stmt *st = s->statements[STATEMENT_SPECS_FROM];
+	int rc;
+
+	if (s->spec_at != 0 && id == s->spec_at + 1) {
+		rc = sqlite3_step(st);
+	} else {
+		sqlite_history_end(s);
+		rc = sqlite_ask(s, STATEMENT_SPECS_FROM, id);
+	}
+	if (rc == SQLITE_ROW && (uint64_t)sqlite3_column_int64(st, 1) != id)
+		rc = SQLITE_DONE;
+	s->spec_at = rc == SQLITE_ROW ? id : 0;
+	return rc;
+}
+
 /* ---- the row ---- */
 
 static int sqlite_finished_put(struct sqlite_store *s, const struct sqlite_finished *f, const struct sqlite_spec *spec)
@@ -139,13 +166,13 @@ static int sqlite_finished_put(struct sqlite_store *s, const struct sqlite_finis
 /* With what its specification says. */
 static int sqlite_finished_ask(struct sqlite_store *s, const struct sqlite_finished *f)
 {
-	sqlite3_stmt *st = s->statements[STATEMENT_SPEC_OF];
+	sqlite3_stmt *st = s->statements[STATEMENT_SPECS_FROM];
 	struct sqlite_spec spec = { .name = "", .queue = "" };
 	struct words_spec words;
 	int rc = sqlite_rows_write(s, SQLITE_LIST_SPEC);
 
 	if (rc == SQLITE_OK)
-		rc = sqlite_ask(s, STATEMENT_SPEC_OF, f->task->id);
+		rc = sqlite_spec_find(s, f->task->id);
 	if (rc == SQLITE_ROW) {
 		const void *data = sqlite3_column_blob(st, 0);
 		size_t len = (size_t)sqlite3_column_bytes(st, 0);
@@ -156,10 +183,7 @@ static int sqlite_finished_ask(struct sqlite_store *s, const struct sqlite_finis
 		}
 	}
 	s->early |= rc == SQLITE_DONE;
-	if (rc == SQLITE_ROW || rc == SQLITE_DONE)
-		rc = sqlite_finished_put(s, f, &spec);
-	(void)sqlite3_reset(st); /* says the same again */
-	return rc;
+	return rc == SQLITE_ROW || rc == SQLITE_DONE ? sqlite_finished_put(s, f, &spec) : rc;
 }
 
 static int sqlite_finished_name(struct sqlite_store *s, const struct sqlite_finished *f)

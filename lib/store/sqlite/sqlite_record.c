@@ -240,5 +240,8 @@ int sqlite_records_write(struct sqlite_store *s, const struct dtss_batch *batch)
 	}
 	if (rc == SQLITE_OK)
 		rc = sqlite_catch_up(s);
-	return rc == SQLITE_OK ? sqlite_early_put(s, batch) : rc;
+	if (rc == SQLITE_OK)
+		rc = sqlite_early_put(s, batch);
+	sqlite_history_end(s);
+	return rc;
 }

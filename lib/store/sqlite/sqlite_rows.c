@@ -180,6 +180,17 @@ int sqlite_rows_open(struct sqlite_store *s)
 				 SQLITE_NOMEM;
 }
 
+/* A task's row without a first attempt must keep the stored one. If no row is like that, SQLite need not read the old rows. */
+static int rows_statement(const struct sqlite_rows *rows, enum sqlite_list list)
+{
+	if (list != SQLITE_LIST_TASK)
+		return rows_statements[list];
+	for (const struct sqlite_row *row = rows->at; row != rows->end; row++)
+		if (row->first == NULL)
+			return rows_statements[list];
+	return STATEMENT_TASK_REPLACE;
+}
+
 int sqlite_rows_write(struct sqlite_store *s, enum sqlite_list list)
 {
 	struct sqlite_rows *rows = s->rows;
@@ -189,7 +200,7 @@ int sqlite_rows_write(struct sqlite_store *s, enum sqlite_list list)
 	rows->at = rows->lists[list];
 	rows->end = rows->at + rows->counts[list];
 	rows->counts[list] = 0;
-	return sqlite_run(s, rows_statements[list]);
+	return sqlite_run(s, rows_statement(rows, list));
 }
 
 int sqlite_rows_write_all(struct sqlite_store *s)

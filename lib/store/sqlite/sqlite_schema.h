@@ -75,6 +75,7 @@
 	X(TASK_PUT, W,                                                                                                 \
 	  "INSERT INTO task SELECT id, data, first FROM waiting WHERE 1 ON CONFLICT(id) DO UPDATE SET"                 \
 	  " data = excluded.data, first = coalesce(excluded.first, first)")                                            \
+	X(TASK_REPLACE, W, "INSERT OR REPLACE INTO task SELECT id, data, first FROM waiting")                          \
 	X(TASK_FIRST, W, "UPDATE task SET first = ?2 WHERE id = ?1")                                                   \
 	X(TASK_DROP, W, "DELETE FROM task WHERE id = ?1")                                                              \
 	X(TASKS_DROP, W, "DELETE FROM task WHERE id BETWEEN ?1 AND ?2")                                                \
@@ -102,6 +103,7 @@
 	  " ON CONFLICT(queue, state) DO UPDATE SET count = count + ?3, size = size + ?4")                             \
 	X(TALLY_DROP, W, "DELETE FROM tally WHERE queue = ?1 AND state = ?2 AND count = 0")                            \
 	X(SPEC_OF, W, "SELECT unpacked(data) FROM spec WHERE id = ?1")                                                 \
+	X(SPECS_FROM, W, "SELECT unpacked(data), id FROM spec WHERE id >= ?1 ORDER BY id")                             \
 	X(FIRST_OF, W,                                                                                                 \
 	  "SELECT unpacked(first) FROM task WHERE id = ?1"                                                             \
 	  " UNION ALL SELECT unpacked(first) FROM history WHERE id = ?1 LIMIT 1")                                      \

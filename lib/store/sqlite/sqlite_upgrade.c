@@ -118,6 +118,7 @@ static int sqlite_upgrade_history(struct sqlite_store *s)
 		if (rc != SQLITE_OK)
 			break;
 	}
+	sqlite_history_end(s);
 	(void)sqlite3_finalize(st); /* says the same again */
 	return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }

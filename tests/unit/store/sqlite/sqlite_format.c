@@ -213,6 +213,46 @@ START_TEST(a_first_attempt_goes_into_the_history_with_its_task)
 }
 END_TEST
 
+/* A reopened store remembers no specification, so it reads each one. That of task 4 arrives after the task has finished. */
+START_TEST(tasks_that_finish_in_any_order_get_their_own_names)
+{
+	static const uint64_t order[] = { 1, 2, 3, 4, 5, 8, 7, 6, 9 };
+	static const char *const names[] = { "1", "2", "3", "4", "5", "6", "7", "8", "9" };
+
+	for (uint64_t id = 1; id <= 9; id++) {
+		kit_task(&k, id, DTSS_TASK_READY, 0);
+		if (id != 4)
+			kit_spec(&k, id, "q", names[id - 1], NULL);
+	}
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	kit_reopen(&k);
+	ck_assert_int_eq(kit_lead(&k), DTSS_OK);
+	for (size_t i = 0; i < sizeof order / sizeof *order; i++) {
+		kit_attempt(&k, order[i], 1, 10 * order[i]);
+		kit_task(&k, order[i], DTSS_TASK_FAILED, DTSS_RECORD_DONE);
+	}
+	kit_spec(&k, 4, "q", names[3], NULL);
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	ck_assert_int_eq(ask("SELECT count(*) FROM history WHERE name = CAST(id AS TEXT)"), 9);
+}
+END_TEST
+
+START_TEST(a_task_without_its_first_attempt_keeps_the_stored_one)
+{
+	kit_attempt(&k, 1, 1, 10);
+	kit_task(&k, 1, DTSS_TASK_RUNNING, 0);
+	kit_spec(&k, 1, "q", "x", NULL);
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	kit_attempt(&k, 2, 1, 20);
+	kit_task(&k, 2, DTSS_TASK_RUNNING, 0);
+	kit_spec(&k, 2, "q", "x", NULL);
+	kit_task(&k, 1, DTSS_TASK_READY, 0);
+	ck_assert_int_eq(kit_commit(&k), DTSS_OK);
+	check_attempts(1, 1, 10);
+	check_attempts(2, 1, 20);
+}
+END_TEST
+
 START_TEST(a_first_attempt_can_be_dropped)
 {
 	kit_attempt(&k, 1, 1, 10);
@@ -375,6 +415,8 @@ Suite *suite_unit_sqlite_format(void)
 	tcase_add_test(tc, a_newer_format_is_refused_wherever_it_stands);
 	tcase_add_test(tc, a_first_attempt_is_found_wherever_its_batch_had_it);
 	tcase_add_test(tc, a_first_attempt_goes_into_the_history_with_its_task);
+	tcase_add_test(tc, tasks_that_finish_in_any_order_get_their_own_names);
+	tcase_add_test(tc, a_task_without_its_first_attempt_keeps_the_stored_one);
 	tcase_add_test(tc, a_first_attempt_can_be_dropped);
 	tcase_add_loop_test(tc, a_record_that_is_not_that_of_its_row_is_found, 0, 9);
 	tcase_add_test(tc, removing_a_task_whose_fence_is_damaged_leaves_the_output_of_others);
