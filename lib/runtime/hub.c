@@ -257,6 +257,7 @@ struct timespec hub_until(int ms)
 void hub_destroy(struct hub *h)
 {
 	dtss_node_close(h->node);
+	hub_recycler_clear(&h->recycler);
 	hub_attempt_warnings_free(h->attempt_warnings);
 	for (struct hub_end *end = h->ends, *next; end != NULL; end = next) {
 		next = end->next;
@@ -280,10 +281,12 @@ void hub_destroy(struct hub *h)
 
 int hub_open_node(struct hub *h, const struct hub_config *cfg, struct dtss_node **ret_node, char *message)
 {
+	const struct dtss_mem mem = hub_recycler_mem(&h->recycler);
 	struct dtss_node_config node = { .size = sizeof node };
 	int rc;
 
 	node.wire = cfg->wire;
+	node.mem = cfg->wire != NULL ? &mem : NULL;
 	node.path = cfg->wire == NULL ? cfg->path : NULL;
 	node.token = cfg->token;
 	node.worker = cfg->worker;

@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 #include "runtime/hub.h"
+#include "runtime/recycle.h"
 
 #ifdef __APPLE__
 #define HUB_CLOCK CLOCK_REALTIME /* conditions have no other there */
@@ -108,6 +109,7 @@ struct hub {
 	pthread_cond_t stored; /* an end */
 	pthread_t thread;
 	struct dtss_node *node;
+	struct recycler recycler; /* the memory of a node that has a wire */
 	int wake[2];
 	uint64_t fd_serial; /* what the thread waits for, ... */
 	uint64_t until_ns;  /* ... and how long */
