@@ -198,6 +198,7 @@ struct dtss_agent {
 	uint32_t prefetched;
 	uint64_t prefetch_from; /* No prefetched attempt has a lower fencing token. */
 	int has_offered;        /* 1: prefetch_max is or was above 0. */
+	int has_spare_slot;     /* 1: the tags offer a slot for notifications. */
 
 	/* The last short specification that was fully checked, and whose queue the current tags serve. */
 	uint8_t checked[512];

@@ -169,8 +169,8 @@ static int agent_assign_is_spare(struct dtss_agent *a, const struct dtss_message
 	struct dtss_task_spec *spec;
 	int result;
 
-	if (a->max_tasks == 0 || !legacy_has_spare_slot(a->tags, a->tag_count) ||
-	    agent_used(a) > a->max_tasks + a->prefetched || !wire_whole(m->spec, m->spec_len))
+	if (a->max_tasks == 0 || !a->has_spare_slot || agent_used(a) > a->max_tasks + a->prefetched ||
+	    !wire_whole(m->spec, m->spec_len))
 		return 0;
 	result = spec_decode(m->spec, m->spec_len, &a->mem, &spec);
 	if (result < 0)

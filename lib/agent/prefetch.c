@@ -15,6 +15,7 @@ void agent_prefetch_configure(struct dtss_agent *a)
 {
 	a->prefetch_max = legacy_prefetch(a->tags, a->tag_count, DTSS_PREFETCH_AUTO);
 	a->has_offered |= a->prefetch_max > 0;
+	a->has_spare_slot = legacy_has_spare_slot(a->tags, a->tag_count);
 	if (a->prefetched > a->prefetch_max)
 		agent_prefetch_return(a, 0);
 }

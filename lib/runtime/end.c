@@ -70,10 +70,8 @@ static int end_go_on(struct hub *h, struct hub_end *end, struct dtss_time now)
 	if (end->again_ns > now.mono_ns)
 		return 0;
 	end->again_ns = 0;
-	if (end->state == HUB_END_REPORTED && dtss_private_end_is_pending(h->node, end->fence)) {
-		hub_turn_events(h);
+	if (end->state == HUB_END_REPORTED && dtss_private_end_is_pending(h->node, end->fence))
 		return 0;
-	}
 	if (end->state == HUB_END_NEW && end->has_result)
 		end_append(h, end, now);
 	if (end->state == HUB_END_RESULT) {

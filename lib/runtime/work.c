@@ -156,7 +156,7 @@ struct hub_work *hub_take_prefetched(struct hub *h)
 
 int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 {
-	struct timespec until = hub_until(timeout_ms);
+	struct timespec until;
 	int rc = 0;
 
 	if (hub_enter(h) < 0)
@@ -166,6 +166,7 @@ int hub_take(struct hub *h, int timeout_ms, struct hub_work **ret_work)
 		pthread_mutex_unlock(&h->lock);
 		return 1;
 	}
+	until = hub_until(timeout_ms);
 	h->taking++;
 	if (h->takes == 0)
 		hub_turn(h);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "codec/spec.h"
-#include "base/hash.h"
 #include "node/worker/local.h"
 
 /*
@@ -14,9 +13,15 @@ static int taken_has_fence(const void *item, const void *fence)
 	return ((const struct node_taken *)item)->fence == *(const uint64_t *)fence;
 }
 
+/* Fibonacci hashing: fencing tokens that follow each other, as most of a worker's do, hardly ever collide. */
+static uint64_t taken_hash(uint64_t fence)
+{
+	return fence * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+}
+
 struct node_taken *node_taken_find(const struct dtss_node *n, uint64_t fence)
 {
-	return map_find(&n->local->by_fence, hash_word(fence), taken_has_fence, &fence);
+	return map_find(&n->local->by_fence, taken_hash(fence), taken_has_fence, &fence);
 }
 
 static void taken_append(struct node_local *l, struct node_taken *taken)
@@ -26,7 +31,7 @@ static void taken_append(struct node_local *l, struct node_taken *taken)
 	l->last = taken;
 	if (l->fresh == NULL)
 		l->fresh = taken;
-	map_insert(&l->by_fence, hash_word(taken->fence), taken);
+	map_insert(&l->by_fence, taken_hash(taken->fence), taken);
 }
 
 /* One block has the attempt, its specification and the bytes that this points into. The agent has checked them. */
@@ -111,7 +116,7 @@ void node_taken_free(struct dtss_node *n, struct node_taken *taken)
 	if (l->fresh == taken)
 		l->fresh = taken->next;
 	l->stops -= taken->stop == NODE_STOP_UNTOLD;
-	map_remove(&l->by_fence, hash_word(taken->fence), taken);
+	map_remove(&l->by_fence, taken_hash(taken->fence), taken);
 	node_progress_free(n, taken);
 	node_book_fini(n, &taken->book);
 	block_free(taken, &n->mem);
