@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 """The part "beside" of make bench-steady: dtssd's CPU time for a job of a C backlog, beside unrelated waiting work."""
-import ctypes
 import json
 import os
 import socket
@@ -13,6 +12,7 @@ from typing import Any, Callable, Dict, List, NamedTuple, Optional, Tuple
 import ledger
 from harness import Scheduler, Site, same, until
 from systems import Tree, c_driver
+from workloads import cpu_clock
 
 RUNS = 9
 WARM_UP_JOBS, JOBS_MAX = 1000, 10000
@@ -65,13 +65,6 @@ STATES = {"hosts": State("300 jobs for absent hosts", 300),
           "fair-alone": State("nothing, with fair keys", tenants=TENANTS),
           "fair": State("10,000 tag sets, with fair keys", 10000, tenants=TENANTS)}
 Results = Dict[Tuple[str, str], List[float]]  # microseconds per job in each run, by tree and state
-
-
-def cpu_clock(pid: int) -> int:
-    """Return the clock of all threads of a process. The times in /proc are too coarse for a short backlog."""
-    clock = ctypes.c_int()
-    same(ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)), 0)
-    return clock.value
 
 
 class Bench:

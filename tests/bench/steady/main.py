@@ -5,6 +5,7 @@ Measure job queues whose producers and workers are separate processes. dtss_perf
 A figure is the median of the runs, followed by their range. A ratio is computed within each run.
 Latency is the time from the call that submits a job until the job starts; "result ms" lasts until its result arrives.
 "KB/job" is what the server writes during a job's whole life; "disk KB/job" rounds that to whole pages.
+"worker us" is the C worker's CPU time for a job of a backlog; "both us" adds dtssd's while that worker runs.
 """
 import argparse
 import os
@@ -42,10 +43,12 @@ class Target(NamedTuple):
 
 
 TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
-           Target("jobs/s", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1.2),
+           # These two limits are relative to release 0.8.
+           Target("worker us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 0.85, "at most"),
+           Target("both us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 0.95, "at most"),
            Target("jobs/s", Case("backlog", "c-512"), Case("backlog", "redis-batch"), 0.44),
            *(Target("jobs/s", Case(name, system), Case(name, system, "baseline"), 1) for system in LIBDTSS
-             for name in ("backlog", "stream", "producers") if (name, system) != ("backlog", "c")),
+             for name in ("backlog", "stream", "producers")),
            *(Target("jobs/s", Case("backlog", name), Case("backlog", "redis"), 3) for name in ("c", "go")),
            *(Target("jobs/s", Case("backlog", "python"), Case("backlog", name), 6) for name in ("huey", "celery")),
            *(Target("jobs/s", Case(name, "typescript"), Case(name, "bullmq"), limit)

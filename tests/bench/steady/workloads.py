@@ -2,16 +2,18 @@
 """The workloads of make bench-steady, and one measurement of one of them."""
 import bisect
 import contextlib
+import ctypes
 import math
 import os
 import signal
 import statistics
+import time
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any, Dict, List, NamedTuple
 
 import ledger
-from harness import DelayingProxy, Process, Site, until
+from harness import DelayingProxy, Process, Site, same, until
 from systems import LIBDTSS, SYSTEMS
 
 Figures = Dict[str, float]
@@ -46,6 +48,17 @@ def written_kb(pid: int) -> Figures:
     """Return what the process has passed to write calls, and the whole pages that this has made the kernel write."""
     counts = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
     return {"KB/job": int(counts["wchar"]) / 1000, "disk KB/job": int(counts["write_bytes"]) / 1000}
+
+
+def cpu_clock(pid: int) -> int:
+    """Return the clock of all threads of a process. The times in /proc are too coarse for a short backlog."""
+    clock = ctypes.c_int()
+    same(ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)), 0)
+    return clock.value
+
+
+def cpu_us(pid: int) -> float:
+    return time.clock_gettime_ns(cpu_clock(pid)) / 1000
 
 
 def distant(address: str, round_trip_ms: int, site: Site) -> str:
@@ -83,6 +96,7 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
     before = written_kb(store.pid) if store.pid else {}
     if not workload.producers:
         start("fill").finish()
+    server_us = cpu_us(store.pid) if store.pid else 0
     running.append(start("work"))
     if workload.producers:
         start("produce").finish()
@@ -90,6 +104,10 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
     count = bisect.bisect(entries, False, key=lambda job: not job.submitted)
     until(lambda: are_running() and entries[count - 1].ended and store.unfinished() == workload.waiters
           and all(job.ended for job in entries[:count]), f"{system} finishes all jobs")
+    cpu_figures = {}
+    if store.pid and system == "c" and workload == WORKLOADS["backlog"]:  # Other workers take long to start.
+        worker_us = cpu_us(running[-1].pid)
+        cpu_figures = {"worker us": worker_us / count, "both us": (worker_us + cpu_us(store.pid) - server_us) / count}
     assert all(job.runs == bool(job.submitted) for job in entries), f"{system} did not run every job exactly once"
     if workload.producers:
         figures = stream_figures(entries[1:count], workload, system in LIBDTSS)
@@ -97,7 +115,7 @@ def measure(site: Site, system: str, driver: List[str], workload: Workload, thre
         figures = backlog_figures(entries, workload, threads)
     if store.pid and not workload.pause_us:
         figures.update({name: (kb - before[name]) / count for name, kb in written_kb(store.pid).items()})
-    return figures
+    return {**figures, **cpu_figures}
 
 
 def backlog_figures(jobs: Any, workload: Workload, threads: int) -> Figures:
