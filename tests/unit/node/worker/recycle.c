@@ -6,7 +6,7 @@
 
 Suite *suite_unit_recycle(void);
 
-#define SIZES ((RECYCLE_LISTS + 1) * RECYCLE_STEP)
+#define SIZES ((size_t)(RECYCLE_LISTS + 1) * RECYCLE_STEP)
 
 /* Each block is released with one size, and may come back for another one. */
 START_TEST(blocks_do_not_overlap_and_few_are_kept)
