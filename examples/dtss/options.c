@@ -311,6 +311,8 @@ static const struct option_def options[] = {
 	{ "stale", NULL, "select only the runs that have stale tasks", FLAG(stale), .commands = "runs" },
 	{ "stale", NULL, "like --failed, but only in the runs that have stale tasks", FLAG(stale),
 	  .commands = "rerun" },
+	{ "upstream", NULL, "with --stale, also repair upstream runs that a retry made stale", FLAG(upstream),
+	  .commands = "rerun", .release = "0.9" },
 	{ "failed", NULL, "run only the failed, stale and new tasks, and everything downstream", FLAG(failed),
 	  .commands = "rerun" },
 	{ "latest", NULL, "use the schedule's current definition, with the same scheduled time", FLAG(latest),

@@ -177,7 +177,9 @@ enum dtss_rerun_flag {
 	DTSS_RERUN_LATEST = 2, /* Use the schedule's current definition. */
 	DTSS_RERUN_DRY = 4,    /* Only check the request, and report what it selects. */
 	DTSS_RERUN_STRICT = 8, /* Since 0.5: a warning refuses the request, and the new tasks are strict. */
-	DTSS_RERUN_STALE = 16  /* Since 0.5. LIST, RERUN: only runs with stale tasks. In a rerun, it implies FAILED. */
+	DTSS_RERUN_STALE = 16, /* Since 0.5. LIST, RERUN: only runs with stale tasks. In a rerun, it implies FAILED. */
+	/* Since 0.9. RERUN with STALE: also repair an awaited run that is stale only because its own tasks were retried. */
+	DTSS_RERUN_UPSTREAM = 32
 };
 
 /* The argument of DTSS_REQUEST_RUNS. A zero field matches every run. */

@@ -104,6 +104,7 @@ struct cli {
 	int stale;   /* of runs and rerun */
 	int failed;  /* of rerun, as the next */
 	int latest;
+	int upstream;
 	int cancel; /* of schedule backfill */
 	int prune;  /* of schedule import, as the next two */
 	int system;

@@ -32,6 +32,8 @@ static int check_usage(const struct cli *cli)
 	if ((cli->failed || cli->stale) && filter_value(cli, "task"))
 		return options_refuse(cli->program, "--%s cannot be combined with --task",
 				      cli->failed ? "failed" : "stale");
+	if (cli->upstream && !cli->stale)
+		return options_refuse(cli->program, "--upstream requires --stale");
 	if (cli->dry_run && cli->wait)
 		return options_refuse(cli->program, "--dry-run cannot be combined with --wait");
 	return CLI_OK;
@@ -52,6 +54,8 @@ static json_t *make_body(const struct cli *cli, const struct period *period)
 		rc |= json_object_set_new(body, "task", json_string(task));
 	if (cli->stale)
 		rc |= json_object_set_new(body, "stale", json_true());
+	if (cli->upstream)
+		rc |= json_object_set_new(body, "upstream", json_true());
 	if (filter_value(cli, "schedule"))
 		rc |= json_object_set_new(body, "from", json_string(from)) |
 		      json_object_set_new(body, "to", json_string(to));
@@ -221,6 +225,14 @@ static int wait_for_runs(const struct cli *cli, const json_t *runs)
 	return status;
 }
 
+/* An older scheduler does not know the field. An older cell gets the request as flags, and rejects those. */
+static int lacks_upstream(const struct call *call)
+{
+	const char *field = task_text(call->json, "field");
+
+	return strcmp(field, "upstream") == 0 || strcmp(field, "flags") == 0;
+}
+
 static int rerun(const struct cli *cli, const char *path, const struct period *period)
 {
 	struct call call = { .once = !cli->dry_run, .quiet = 1 };
@@ -239,6 +251,8 @@ static int rerun(const struct cli *cli, const char *path, const struct period *p
 		json_array_foreach (json_object_get(call.json, "plan"), i, step)
 			if (strcmp(task_text(step, "reason"), "removed") == 0)
 				status = CLI_FAILED; /* That run stays stale. */
+	} else if (cli->upstream && lacks_upstream(&call)) {
+		say("--upstream requires release 0.9 of the scheduler that has the runs; upgrade it, or omit the option");
 	} else {
 		(void)runs_tell(cli, &call);
 	}

@@ -70,6 +70,8 @@ static const struct json_field rerun_fields[] = {
 	  .about = "Run only the failed, stale and new tasks, and everything downstream of them" },
 	{ RERUN("stale", flags), .kind = &kind_truth, .bit = DTSS_RERUN_STALE, .since = "0.5",
 	  .about = "As failed, but only in runs that have stale tasks, and in the stale runs upstream of them" },
+	{ RERUN("upstream", flags), .kind = &kind_truth, .bit = DTSS_RERUN_UPSTREAM, .since = "0.9",
+	  .about = "With stale: also repair an upstream run that is stale only because its own tasks were retried" },
 	{ RERUN("latest", flags), .kind = &kind_truth, .bit = DTSS_RERUN_LATEST,
 	  .about = "Use the schedule's current definition, with the same scheduled time" },
 	{ RERUN("dry_run", flags), .kind = &kind_truth, .bit = DTSS_RERUN_DRY,

@@ -136,6 +136,8 @@ static const char *audit_rerun_detail(struct node_request *r, const struct dtss_
 			   (q->flags & DTSS_RERUN_FAILED) != 0);
 	audit_append_names(text, sizeof text, "; ", &(const char *){ "stale runs" },
 			   (q->flags & DTSS_RERUN_STALE) != 0);
+	audit_append_names(text, sizeof text, "; ", &(const char *){ "all stale upstream runs" },
+			   (q->flags & DTSS_RERUN_UPSTREAM) != 0);
 	audit_append_names(text, sizeof text, "; task ", &q->task, q->task != NULL);
 	return keep_string(&r->keep, text + strspn(text, "; "));
 }

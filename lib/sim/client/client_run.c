@@ -193,6 +193,8 @@ void client_run_request(const struct sim *s, const struct sim_call *call, struct
 		ret->task = run_task_name(t, call->index);
 	if (ret->flags & DTSS_RERUN_FAILED && (draw_is_chained(s) ? call->index % 3 != 0 : call->index % 3 == 1))
 		ret->flags ^= DTSS_RERUN_FAILED | DTSS_RERUN_STALE;
+	if (ret->flags & DTSS_RERUN_STALE && call->index % 2)
+		ret->flags |= DTSS_RERUN_UPSTREAM;
 }
 
 int client_run_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The dialogs that rerun runs. The scheduler selects the tasks, and a dry run shows its choice before anything starts.
-import { get, post } from "../core/api.js";
+import { ApiError, get, post } from "../core/api.js";
 import { act, confirm } from "../core/dialog.js";
 import { h } from "../core/dom.js";
 import { dated, fromWallClock, number, plural, wallClock } from "../core/format.js";
@@ -100,13 +100,26 @@ function selectedRuns(runs) {
 }
 
 /**
+ * A repair of stale runs includes all stale runs upstream, unless they are in a cell that is too old and rejects that flag.
+ * @param {string} path @param {object & Choice} body
+ */
+async function postRerun(path, body) {
+  try {
+    return await post(`${path}/rerun`, { body: { ...body, upstream: body.stale } });
+  } catch (error) {
+    if (body.stale && error instanceof ApiError && error.field === "flags") return post(`${path}/rerun`, { body });
+    throw error;
+  }
+}
+
+/**
  * Asks, with a preview that follows the form, and then reruns. Resolves to the runs, or to null if the reader declines.
  * @param {string} path @param {{title: string, body: import("../core/dom.js").Child}} question
  * @param {(values: Record<string, string>) => object} requestOf
  * @param {(runs: RunRecord[]) => import("../core/dom.js").Child} describe @returns {Promise<RunRecord[] | null>}
  */
 async function askAndRerun(path, question, requestOf, describe) {
-  const send = (/** @type {object} */ body) => post(`${path}/rerun`, { body });
+  const send = (/** @type {object} */ body) => postRerun(path, body);
   const values = await confirm({
     ...question,
     action: "Rerun",

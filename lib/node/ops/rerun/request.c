@@ -11,7 +11,9 @@
 #define RUNS_CANCEL_SLICE 256 /* tasks that one step cancels, unless a run has more */
 #define RUNS_CANCEL_COST 12   /* The records of a run cost as much as so many tasks. */
 #define RUNS_TRIES_MAX 20000  /* A page ends early once so many tries have been read to assess its runs. */
-#define RUNS_RERUN_FLAGS (DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT | DTSS_RERUN_STALE)
+#define RUNS_RERUN_FLAGS                                                                                               \
+	(DTSS_RERUN_FAILED | DTSS_RERUN_LATEST | DTSS_RERUN_DRY | DTSS_RERUN_STRICT | DTSS_RERUN_STALE |               \
+	 DTSS_RERUN_UPSTREAM)
 #define RUNS_STATES ((1U << DTSS_RUN_STATE_END) - (1U << DTSS_RUN_QUEUED))
 
 static void runs_answer(struct dtss_node *n, struct node_request *r, struct dtss_run_page page)
@@ -277,6 +279,8 @@ static const char *runs_misfit(const struct node_request *r, const struct dtss_r
 		return "schedule";
 	if (q->flags & ~runs_allowed_flags(q->op))
 		return "flags";
+	if (q->flags & DTSS_RERUN_UPSTREAM && !(q->flags & DTSS_RERUN_STALE))
+		return "upstream";
 	if (q->allow & ~(is_rerun ? WARNINGS_KNOWN : 0))
 		return "allow";
 	if (!runs_is_name(q->task) ||
@@ -297,6 +301,8 @@ static const char *runs_expected(const char *misfit, const struct dtss_run_reque
 {
 	if (strcmp(misfit, "to") == 0)
 		return "a time after from, in a list or a rerun of a schedule";
+	if (strcmp(misfit, "upstream") == 0)
+		return "this option only together with stale";
 	if (strcmp(misfit, "task") == 0) /* A problem with this field is a whole sentence. */
 		return "a task name has 1 to 255 bytes, and applies only to a rerun that does not select the failed tasks";
 	if ((strcmp(misfit, "name") == 0 && !runs_is_name(q->name)) ||

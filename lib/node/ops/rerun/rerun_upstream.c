@@ -22,8 +22,8 @@ static int upstream_is_repairable(const struct dtss_node *n, const struct node_r
 }
 
 /*
- * Returns 1 if the awaited run has a newer success, and is stale only because of its own tasks, as after a retry. Release 0.5
- * repairs only the waiting run then, and its users may rely on that.
+ * Returns 1 if the awaited run has a newer success, and is stale only because of its own tasks, as after a retry. Without
+ * DTSS_RERUN_UPSTREAM, only the waiting run is repaired then, because scripts for release 0.5 may rely on that.
  */
 static int upstream_was_retried(const struct run_awaited *one)
 {
@@ -44,7 +44,7 @@ static void upstream_insert(struct rerun *all, const struct dtss_run *run)
 }
 
 /* Returns 0 or an error. The limit on the runs of a rerun bounds the recursion. */
-static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_history *h, int is_requested)
+static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_history *h, int skips_retried)
 {
 	struct rerun *all = r->runs.rerun;
 	int rc = 0;
@@ -56,7 +56,7 @@ static int upstream_add(struct dtss_node *n, struct node_request *r, struct run_
 			continue;
 		h->needs_tries |= one->upstream->is_planned;
 		/* After edits, a chain can return to the requested schedule, whose runs must not get a second plan. */
-		if (one->upstream->is_planned || (is_requested && upstream_was_retried(one)) ||
+		if (one->upstream->is_planned || (skips_retried && upstream_was_retried(one)) ||
 		    text_same(read->run->schedule, all->plans[all->count - 1].run.schedule) ||
 		    !upstream_is_repairable(n, r, read->run))
 			continue;
@@ -82,10 +82,11 @@ int rerun_add_upstream(struct dtss_node *n, struct node_request *r)
 	struct rerun *all = r->runs.rerun;
 	const size_t at = all->at, count = all->count;
 	const struct run_read *read = all->plans[at].read;
+	const int skips_retried = !all->plans[at].is_upstream && !(all->query.flags & DTSS_RERUN_UPSTREAM);
 	int rc = 0;
 
 	if (all->query.flags & DTSS_RERUN_STALE && run_is_intact(read->run) && !run_is_active(read->run))
-		rc = upstream_add(n, r, read->history, !all->plans[at].is_upstream);
+		rc = upstream_add(n, r, read->history, skips_retried);
 	all->at = at;
 	return rc < 0 ? rc : all->count > count;
 }

@@ -30,6 +30,7 @@ static const char *const scenarios[] = {
 	"a_retry_or_mark_warns_about_outdated_inputs",
 	"a_wait_across_midnight_gets_a_warning",
 	"one_rerun_repairs_a_chain_in_order",
+	"upstream_repairs_a_retried_run_in_the_same_rerun",
 	"a_chain_follows_a_repair_that_has_not_finished",
 	"a_chain_names_a_run_that_it_cannot_repair",
 	"a_marked_wait_becomes_stale",

@@ -439,6 +439,25 @@ def one_rerun_repairs_a_chain_in_order():
     same(site.dtss("runs", "--stale"), "")
 
 
+def upstream_repairs_a_retried_run_in_the_same_rerun() -> None:
+    site = Site()
+    site.deploy({"get": logs("get"), "load": logs("load", after="get")})
+    site.deploy({"w": {"after_run": "etl"}, "sum": logs("sum", after="w")}, "report")
+    etl, report = site.backfill(), site.backfill("report")
+    for selection in [report], ["--schedule", "report"]:
+        same((site.retry(site.id("get")), site.stale(etl), site.stale(report)), (["get"], {"load": "get"}, {"w": etl}))
+        same(site.rerun(*selection, "--stale", "--upstream"), ["load", "sum"])
+        same((site.stale(etl), site.stale(report)), ({}, {}))
+    has(site.dtss("audit"), "stale runs; all stale upstream runs")
+
+    site.retry(site.id("get"))
+    has(site.dtss("rerun", report, "--upstream", status=2), "--upstream requires --stale")
+    status, error = site.probe(f"/runs/{report}/rerun", {"upstream": True})
+    same((status, error["field"]), (400, "upstream"))
+    same((site.rerun(report, "--stale"), site.stale(report)), (["sum"], {"w": etl}))
+    same((site.rerun(report, "--stale"), site.stale(report)), (["load", "sum"], {}))
+
+
 def a_chain_follows_a_repair_that_has_not_finished():
     site, hourly, _, _ = three_levels()
     site.dtss("queue", "pause", "default")
