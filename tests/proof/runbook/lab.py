@@ -223,6 +223,13 @@ class Lab:
         machine.write(f"/etc/sudoers.d/{user}", f"{user} ALL=(ALL:ALL) NOPASSWD: ALL\n".encode(), mode="440")
         return machine
 
+    def lose(self, machine: Machine) -> None:
+        """Cut a machine's power for good. A new machine can then take its name, and gets another address."""
+        machine.cut_power()
+        machine.path.rename(machine.path.with_name(f"lost-{machine.number}"))  # It still counts for add().
+        hosts = self.path / "hosts"
+        hosts.write_text(hosts.read_text().replace(f"{machine.address} {machine.host} {machine.name}\n", ""))
+
     @staticmethod
     def remove_groups(group: Path) -> None:
         def remove() -> bool:
