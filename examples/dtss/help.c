@@ -153,7 +153,7 @@ const struct option_group help_event_groups[] = {
 };
 
 const struct option_group help_rerun_groups[] = {
-	{ "Runs of a period", "schedule from to state stale" },
+	{ "Runs of a period", "schedule from to state stale upstream" },
 	{ "Tasks (default: all)", "task failed" },
 	{ "Definition", "latest set" },
 	{ "Warnings", "strict allow" },
