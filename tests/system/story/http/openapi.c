@@ -537,6 +537,9 @@ static void call_stale_routes(struct described *d, struct http_reply *reply, con
 	described_call(d, reply, run, "POST", path, "{\"stale\":true,\"dry_run\":true}");
 	described_call(d, reply, run, "POST", SCHEDULES "/y/rerun", "{" PERIOD ",\"stale\":true,\"dry_run\":true}");
 	ck_assert_msg(strstr(reply->body, "downstream of b"), "%s", reply->body);
+	described_call(d, reply, run, "POST", path, "{\"stale\":true,\"upstream\":true,\"dry_run\":true}");
+	described_call(d, reply, run, "POST", SCHEDULES "/y/rerun",
+		       "{" PERIOD ",\"stale\":true,\"upstream\":true,\"dry_run\":true}");
 	described_call(d, reply, run, "POST", SCHEDULES,
 		       "{\"name\":\"y\",\"cron\":\"@yearly\",\"tasks\":[{\"name\":\"a\",\"argv\":[\"new\"]},"
 		       "{\"name\":\"b\",\"argv\":[\"b\"]}]}");
