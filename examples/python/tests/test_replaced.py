@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A handle notices that another job has its ID, and does not mistake a change of the scheduler's clock for that."""
+import os
 import shutil
 from contextlib import closing
 
@@ -23,6 +24,8 @@ def assert_replaced(job):
 def test_a_handle_survives_a_change_of_the_schedulers_clock(server, store):
     if not shutil.which("faketime"):
         pytest.skip("needs faketime; run make deps-proof")
+    if "libasan" in os.environ.get("LD_PRELOAD", ""):
+        pytest.skip("AddressSanitizer and faketime both need to be loaded first")
     clock = MovingClock(server.site.path / "clock")
     server.stop()
     server.store, server.env = store, clock.env
