@@ -61,6 +61,18 @@ static int skew_in_majority(const struct dtss_cluster *view, const struct dtss_m
 	return dtss_cluster_skew(view, m, &seconds) && skew_size(seconds) <= DTSS_CLOCK_SKEW_S_MAX;
 }
 
+/* One clock can agree with two others that disagree with each other. If it counted as a majority, all standbys could defer. */
+static int skew_has_majority(const struct dtss_cluster *view)
+{
+	size_t known = 0, agreeing = 0;
+
+	for (size_t i = 0; i < view->member_count; i++) {
+		known += (size_t)skew_counts(&view->members[i]);
+		agreeing += (size_t)skew_in_majority(view, &view->members[i]);
+	}
+	return agreeing > known / 2;
+}
+
 static int skew_can_resign(const struct dtss_node *n)
 {
 	return n->state == DTSS_NODE_LEADING && !n->leaving && node_grace_has_standby(n) && node_grace_settled(n);
@@ -71,13 +83,12 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_cluster *c = n->cluster;
 	struct node_skew *k = &c->skew;
-	int has_majority = 0, has_leader = 0;
+	const int has_majority = skew_counts(c->self) && skew_has_majority(&c->view);
+	int has_leader = 0;
 	size_t i;
 
-	for (i = 0; i < c->view.member_count; i++) {
-		has_majority |= skew_counts(c->self) && skew_in_majority(&c->view, &c->members[i]);
+	for (i = 0; i < c->view.member_count; i++)
 		has_leader |= c->members[i].leader && c->members[i].age_ms < SKEW_FRESH_MS;
-	}
 	if (has_majority)
 		k->wrong = !skew_in_majority(&c->view, c->self);
 	k->vacant = has_leader ? 0 : k->vacant + 1;

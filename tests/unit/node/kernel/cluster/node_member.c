@@ -338,6 +338,27 @@ START_TEST(a_leader_resigns_once_most_others_disagree_with_its_clock)
 }
 END_TEST
 
+/* The entry of a's dead predecessor agrees with the clocks of a and b, which disagree with each other. */
+START_TEST(one_clock_between_two_others_does_not_delay_a_failover)
+{
+	const uint64_t epoch = peer_info(a).epoch;
+	struct peer *c = peers_start(&p, 2);
+
+	a->ahead_s = 4;
+	b->ahead_s = 8;
+	c->ahead_s = 600;
+	peers_pass(&p, 3000);
+	a->store->down = 1;
+	peers_close(a);
+	a = peers_open(&p, 0);
+	a->ahead_s = 0;
+	peers_pass(&p, DTSS_LEAD_MS_DEFAULT + 2000);
+	ck_assert_uint_eq(view_of(b, NULL).member_count, 4);
+	ck_assert_uint_eq(view_of(b, NULL).epoch, epoch + 1);
+	ck_assert_uint_eq(peer_info(c).state, DTSS_NODE_STANDBY);
+}
+END_TEST
+
 START_TEST(a_member_of_the_last_release_has_no_known_clock)
 {
 	const struct dtss_member members[] = { { .reserved = 0 }, { .reserved = 1700000000 } };
@@ -361,6 +382,7 @@ Suite *suite_unit_node_member(void)
 	tcase_add_test(tc, a_member_that_leaves_removes_only_its_silent_predecessor);
 	tcase_add_test(tc, a_dead_member_ages_although_the_clock_of_the_store_was_set_back);
 	tcase_add_test(tc, a_leader_resigns_once_most_others_disagree_with_its_clock);
+	tcase_add_test(tc, one_clock_between_two_others_does_not_delay_a_failover);
 	tcase_add_test(tc, a_member_of_the_last_release_has_no_known_clock);
 	tcase_add_loop_test(tc, a_member_with_a_wrong_clock_lets_another_lead, 0, 4);
 	tcase_add_loop_test(tc, a_member_with_a_wrong_clock_leads_if_no_other_can, 0, 2);
