@@ -11,7 +11,7 @@ fail() { echo "wheel: $*" >&2; exit 1; }
 [ "$(id -u)" = 0 ] || fail 'run this part as root'
 command -v debootstrap >/dev/null || fail 'debootstrap is missing; run make deps-proof'
 ${MAKE:-make} -s --no-print-directory BUILD="$BUILD" wheel >/dev/null
-tag=$(auditwheel show "$BUILD"/wheel/*.whl | grep -o -m1 '"manylinux_[^"]*"' | tr -d '"')
+tag=$(auditwheel show "$BUILD"/wheel/*.whl | grep -o '"manylinux_[^"]*"' | sed -n '1s/"//gp')
 ls "$BUILD"/wheel/dtss-*-py3-none-"$tag".whl >/dev/null || fail "auditwheel does not confirm the tag of the wheel: '$tag'"
 twine check --strict "$BUILD"/wheel/* >/dev/null || fail 'twine rejects the metadata'
 
