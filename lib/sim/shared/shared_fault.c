@@ -102,7 +102,7 @@ static void shared_prolong(struct sim *s, uint64_t ns)
 			if (!p->end_ns || p->end_ns >= s->true_ns + ns || p->term_ns || !sim_choose(s, 2))
 				continue;
 			p->end_ns += ns;
-			if (s->longest_job_ns < p->end_ns - s->true_ns)
+			if (s->true_ns + s->longest_job_ns < p->end_ns) /* On a paused worker, end_ns can be past. */
 				s->longest_job_ns = p->end_ns - s->true_ns;
 		}
 }
