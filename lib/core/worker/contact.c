@@ -10,7 +10,7 @@ uint64_t contact_skipped_fences(const struct dtss_sched *s)
 int contact_is_missing(const struct dtss_sched *s, uint64_t since_ns)
 {
 	for (const struct worker *w = s->first_worker; w; w = w->next)
-		if (w->kind == DTSS_WORKER_AGENT && w->follows_ns <= since_ns)
+		if (w->kind == DTSS_WORKER_AGENT && (w->follows_ns <= since_ns || w->foreign > 0))
 			return 1;
 	return 0;
 }

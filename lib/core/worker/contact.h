@@ -9,8 +9,8 @@
 /* Returns how many fencing tokens were skipped. Only a restore, or a failover of the store's server, changes that number. */
 uint64_t contact_skipped_fences(const struct dtss_sched *s);
 /*
- * Returns 1 if an agent has not acknowledged this leader after since_ns. An offline agent counts too: it may have returned
- * after a backup was made, or an earlier leader may have marked it offline while waiting for it.
+ * Returns 1 if an agent has not acknowledged this leader after since_ns, or last reported attempts that this leader does not
+ * know. An offline agent counts too: it may have returned after a backup was made, or have been marked offline during the wait.
  */
 int contact_is_missing(const struct dtss_sched *s, uint64_t since_ns);
 /* Returns 1 if an online agent runs attempts that this leader does not know. */

@@ -130,6 +130,18 @@ START_TEST(a_silent_agent_is_awaited_for_one_lease)
 }
 END_TEST
 
+/* S60: it is marked offline before a lease has passed. */
+START_TEST(an_agent_that_falls_silent_with_unknown_attempts_is_awaited_for_one_lease)
+{
+	restore();
+	beat(2, 1);
+	rig_pass(&r, DTSS_OFFLINE_MS_DEFAULT + 1000);
+	ck_assert_uint_eq(dtss_node_paused(r.node), DTSS_PAUSE_RESTORE);
+	rig_pass(&r, DTSS_LEASE_MS_DEFAULT - DTSS_OFFLINE_MS_DEFAULT);
+	ck_assert_uint_eq(dtss_node_paused(r.node), 0);
+}
+END_TEST
+
 #define AWAY_MS 90000
 #define EXTENDED_MS (AWAY_MS + AWAY_MS / 9 + DTSS_LEASE_MS_DEFAULT)
 
@@ -371,6 +383,7 @@ Suite *suite_unit_node_pause(void)
 	tcase_add_test(tc, an_ordinary_restart_does_not_wait);
 	tcase_add_test(tc, a_restored_leader_waits_for_unknown_attempts);
 	tcase_add_test(tc, a_silent_agent_is_awaited_for_one_lease);
+	tcase_add_test(tc, an_agent_that_falls_silent_with_unknown_attempts_is_awaited_for_one_lease);
 	tcase_add_loop_test(tc, an_offline_agent_is_awaited_for_the_longest_lease, 0, OFFLINE_CASES);
 	tcase_add_test(tc, the_wait_ends_when_an_offline_agent_reports);
 	tcase_add_test(tc, an_agent_that_cannot_hear_is_awaited_for_one_lease);
