@@ -48,6 +48,15 @@ void judge_signal_record(struct sim *s, const struct dtss_value_record *r, uint3
 	}
 }
 
+/* A node that took over at the end of its step delivers the stored signals in the next one, which is due at once. */
+static int signal_awaits_first_round(struct sim *s)
+{
+	const struct judge_reign *r = &s->judge.reign;
+
+	return r->event_true == s->true_ns &&
+	       s->schedulers[r->scheduler].asked_ns <= judge_now(s, r->scheduler).mono_ns;
+}
+
 /* S17: at rest a signal is stored only while a subscriber owes it a run, because its queue or the store is full, or for S61. */
 void judge_signals_rest(struct sim *s)
 {
@@ -62,6 +71,8 @@ void judge_signals_rest(struct sim *s)
 		    s->judge.schedules[i].subscribes && s->judge.schedules[i].was.signal < followed)
 			followed = s->judge.schedules[i].was.signal;
 	disk->was_full = disk->percent >= 100;
+	if (signal_awaits_first_round(s))
+		return;
 	for (i = 0; i < all->count; i++) {
 		SOMETIMES(s, SIM_PROBE_SIGNAL_OWED);
 		if (all->stored[i] <= followed)
