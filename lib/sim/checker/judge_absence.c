@@ -108,9 +108,18 @@ uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w)
 	return w->away ? s->judge.reign.away_ns : 0;
 }
 
+/* Of two processes with one name, the older one relies on the grace period until it has acknowledged this leader itself. */
+static int absence_twin_relies(const struct sim *s, const struct judge_worker *w, uint64_t incarnation)
+{
+	const struct judge_heard *h = &w->heard[s->judge.reign.scheduler];
+	const int has_acknowledged = h->epoch >= s->judge.reign.epoch && h->epoch_incarnation == incarnation;
+
+	return incarnation < w->now.incarnation && !has_acknowledged;
+}
+
 uint64_t judge_absence_owed_ns(const struct sim *s, const struct judge_worker *w, uint64_t incarnation)
 {
-	return w->excepted || (w->twinned && incarnation >= w->now.incarnation) ? 0 : judge_absence_ns(s, w);
+	return w->excepted || (w->twinned && !absence_twin_relies(s, w, incarnation)) ? 0 : judge_absence_ns(s, w);
 }
 
 /* The next leader will wait for nobody, so each worker must have heard from this one or have had its time. */
