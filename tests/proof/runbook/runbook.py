@@ -20,7 +20,7 @@ import tty
 from dataclasses import dataclass
 from typing import Callable
 
-from harness import SOURCE, require
+from harness import SOURCE, require, until
 from lab import DOMAIN, WAIT_S, Lab, Machine
 from reader import BLOCK, COLUMNS, COMMAND, matches, replace
 
@@ -128,6 +128,9 @@ class Runbook:
         if " --enforce" in command:
             self.log("  skipped: --enforce, because the machines' control groups have no controllers")
             command = command.replace(" --enforce", "")
+        if "cluster status" in command:  # A scheduler that has just started is loading for a moment.
+            terminal = self.terminal(prompt)
+            until(lambda: "loading" not in terminal.type(command)[1].split(), "every member has loaded", WAIT_S)
         status, screen = self.terminal(prompt).type(command)
         shows_error = re.fullmatch(r"dtss: .*\n", shown)
         require(bool(status) == bool(shows_error), f"[{prompt}]$ {command}\nexited with {status}:\n{screen}")
