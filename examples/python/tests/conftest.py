@@ -33,9 +33,13 @@ APP = """
 
 def pytest_runtest_setup(item):
     """The AddressSanitizer of GCC 12 does not lock its allocator around fork(), so a child can hang."""
-    if "libasan" in os.environ.get("LD_PRELOAD", "") and "threads=" not in item.name:
-        if re.search(r'processes[="]|fork|preexec_fn', inspect.getsource(item.function)):
-            pytest.skip("forks, which is not safe under AddressSanitizer")
+    if "libasan" not in os.environ.get("LD_PRELOAD", ""):
+        return
+    source = inspect.getsource(item.function)
+    has_worker_processes = "threads=" not in item.name and re.search(r'processes[="]', source)
+    forks_itself = re.search(r"fork|preexec_fn|gevent\.monkey", source)  # With gevent, subprocess calls os.fork().
+    if has_worker_processes or forks_itself:
+        pytest.skip("forks, which is not safe under AddressSanitizer")
 
 
 class Place(Site):
