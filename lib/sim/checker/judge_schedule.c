@@ -321,13 +321,16 @@ static void schedule_settle(struct sim *s, uint32_t which)
 	struct judge_schedule *sch = &s->judge.schedules[which];
 	int64_t every = interval_ns(which), was = sch->was.decided_ns, now = sch->now.decided_ns;
 	uint64_t told = sch->made + sch->now.skips - sch->was.skips + sch->now.queued - sch->was.queued;
-	uint64_t slots;
+	/* A schedule for each worker may begin a slot in this batch, and create its first task in the next one. */
+	const int has_slot_without_task = sch->now.is_under_way && sch->now.open_ns > sch->made_ns;
+	uint64_t begun, slots;
 	int accounted;
 
 	told -= sch->now.signals - sch->was.signals;
-	slots = schedule_due(sch, every, now, told);
-	if (schedule_due(sch, every, schedule_furthest(sch), told) == told)
-		slots = told;
+	begun = told + has_slot_without_task;
+	slots = schedule_due(sch, every, now, begun);
+	if (schedule_due(sch, every, schedule_furthest(sch), begun) == begun)
+		slots = begun;
 	accounted = slots == told;
 	if (client_schedule_on_each(s, which)) { /* The limit on counted skips applies to all batches of the slot. */
 		accounted = judge_each_accounts(s, slots, told);
