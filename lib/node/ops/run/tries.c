@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdlib.h>
 #include "codec/array_labels.h"
 #include "codec/spec_flow.h"
 #include "node/ops/run/stale.h"
@@ -36,6 +37,14 @@ static int tries_is_marked(const struct dtss_task_view *view)
 	return slot_label(view->spec, DTSS_LABEL_MARKED) != NULL;
 }
 
+/* Returns 1 if a retry of the unsuccessful indices of an array has all of its indices. */
+static int tries_has_all_indices(const struct dtss_task_spec *spec)
+{
+	const char *count = run_variable(spec, SPEC_ARRAY_ENV "COUNT");
+
+	return spec_array_origin(spec) == 0 && count != NULL && strtoull(count, NULL, 10) == indices_count(spec->array);
+}
+
 /* A retry keeps the definition and a passed condition. Any try of only some indices keeps the output of the others. */
 static void tries_extend(struct run_task *task, const struct run_try *try)
 {
@@ -46,14 +55,15 @@ static void tries_extend(struct run_task *task, const struct run_try *try)
 			       (view->retry_of.v == before->id.v && run_is_partial_array(view->spec) &&
 				run_variable(view->spec, SPEC_ARRAY_ENV "MIN") != NULL &&
 				!run_is_partial_array(task->base->view->spec));
+	const int follows_only_failures = keep_links(before)->array.succeeded == 0 &&
+					  (task->latest == task->basis || task->since == before->id.v);
 
 	if (!is_retry && !is_partial)
 		task->base = try;
 	if (!is_partial && !(is_retry && keep_links(before)->flow & FLOW_PASSED)) {
 		task->basis = try;
 		task->since = 0;
-	} else if (is_partial && keep_links(before)->array.succeeded == 0 &&
-		   (task->latest == task->basis || task->since == before->id.v)) {
+	} else if (is_partial && (follows_only_failures || tries_has_all_indices(view->spec))) {
 		task->since = view->id.v;
 	}
 }

@@ -237,6 +237,30 @@ START_TEST(an_array_is_not_stale_if_its_failed_index_has_the_new_input)
 }
 END_TEST
 
+/* S67: the only successful index fails when it is retried. The next retry of the array therefore has all indices. */
+START_TEST(an_array_is_not_stale_after_a_retry_of_all_its_indices)
+{
+	const int fails_again = _i;
+	uint64_t continuation, input;
+
+	etl_tasks[ETL_LOAD].array = "0-1";
+	etl_put(DTSS_OVERLAP_SKIP, ETL_LOAD + 1);
+	etl_backfill(1, NULL, 0);
+	etl_work("1");
+	continuation = etl_task(etl_retry(DTSS_ARRAY_TASK(2, 0), NULL, 0))->spec->array_of;
+	ck_assert_str_eq(etl_work("load"), "etl@1: load");
+	input = etl_retry(1, NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+	ck_assert_str_eq(etl_task(etl_retry(continuation, NULL, 0))->spec->array, "0-1");
+	ck_assert_str_eq(etl_work(fails_again ? "load" : ""), "etl@1: load load");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 0);
+	etl_retry(input, NULL, 0);
+	etl_work("");
+	ck_assert_uint_eq(etl_get("etl@1")->stale_count, 1);
+}
+END_TEST
+
 /* S67: both indices of load are retried as one array. The one that report follows fails again, and the other may succeed. */
 START_TEST(indices_that_are_retried_together_count_as_new_together)
 {
@@ -277,6 +301,7 @@ Suite *suite_unit_node_run_arrays(void)
 	tcase_add_loop_test(tcase, arrays_that_are_cancelled_together_leave_the_engine, 0, 2);
 	tcase_add_loop_test(tcase, an_array_is_stale_while_a_failed_index_has_an_old_input, 0, 2);
 	tcase_add_test(tcase, an_array_is_not_stale_if_its_failed_index_has_the_new_input);
+	tcase_add_loop_test(tcase, an_array_is_not_stale_after_a_retry_of_all_its_indices, 0, 2);
 	tcase_add_loop_test(tcase, indices_that_are_retried_together_count_as_new_together, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
