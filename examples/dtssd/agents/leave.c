@@ -55,7 +55,7 @@ void leave_begin(struct server *s, uint64_t away_ms)
 		return;
 	/* A worker may get its own signal a moment later. Without its stop deadline, the next scheduler waits for all of away_ms. */
 	s->listen_ns = s->now.mono_ns + LEAVE_LISTEN_MS * NS_PER_MS;
-	log_line(LOG_INFO, "%llu %s keep running without a scheduler until about %s at the latest", tasks,
+	log_line(LOG_INFO, "%llu %s keep running without a scheduler until about %s", tasks,
 		 tasks == 1 ? "task can" : "tasks can",
 		 clock_text(s->now, s->now.mono_ns + away_ms * NS_PER_MS, until));
 }
