@@ -76,7 +76,7 @@ CASES = [
             "The step's --ntasks overrides the job's --ntasks-per-gpu.", "0,1\n"),
     differs(job("--gpus=1", "srun --gres=none printenv CUDA_VISIBLE_DEVICES"),
             "The variable is empty, because nothing else hides the GPUs from the step.", "\n"),
-    differs(job("", "srun sh -c 'trap \"exit 5\" TERM; touch up; sleep 600 & wait' & "
+    differs(job("", "srun sh -c 'trap \"exit 5\" TERM; : >up; sleep 600 & wait' & "
                     "until [ -e up ]; do sleep 0.1; done; kill $!; wait $!; echo $?"),
             "srun passes SIGTERM on. Slurm's srun kills the tasks.", "5\n"),
 ]

@@ -84,7 +84,8 @@ def test_a_step_ends_as_its_worst_task(lab):
 
 
 def test_a_signal_to_srun_reaches_every_task(lab):
-    lab.write("catch", "trap 'echo caught; exit 0' USR1; touch ready$SLURM_PROCID; sleep 600 & wait")
+    # The signal goes to the process group. If it killed a foreground command such as touch, sh would report that.
+    lab.write("catch", "trap 'echo caught; exit 0' USR1; : >ready$SLURM_PROCID; sleep 600 & wait")
     script = "srun sh catch & until [ -e ready0 -a -e ready1 ]; do sleep 0.05; done; kill -USR1 $!; wait $!"
     assert job(lab, "-n2", script) == "caught\ncaught\n"
 
