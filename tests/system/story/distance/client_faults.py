@@ -13,12 +13,12 @@ LINES = 40000
 class Line(Proxy):
     """Breaks each connection after cut_bytes of responses, or refuses the first request with certain bytes.
 
-    The cut is exact, because the sizes of reads depend on the machine's load. api_clients leaves out the connection
-    with which dtss probes a scheduler whose first response takes a second.
+    The cut is exact, because the sizes of reads depend on the machine's load. api_clients has the first request of each
+    connection, except the one with which dtss probes a scheduler whose first response takes a second.
     """
 
     def __init__(self, target, cut_bytes=None, refuses=None):
-        self.cut_bytes, self.refuses, self.received, self.api_clients = cut_bytes, refuses, {}, set()
+        self.cut_bytes, self.refuses, self.received, self.api_clients = cut_bytes, refuses, {}, {}
         super().__init__(target)
 
     def allows(self, data, client, is_request):
@@ -28,7 +28,7 @@ class Line(Proxy):
             return False
         if is_request:
             if b" /api/" in data:
-                self.api_clients.add(client)
+                self.api_clients.setdefault(client, data.partition(b" HTTP/")[0])
             return True
         before = self.received.get(client, 0)
         if self.cut_bytes and before + len(data) > self.cut_bytes:
@@ -96,14 +96,14 @@ def parallel_reads_print_the_same():
     scripts = ["echo out", "true", "echo error >&2", "echo both; echo both >&2; exit 1", "seq 1000"] * 2
     ids = [scheduler.submit(argv=["sh", "-c", script]) for script in scripts]
     scheduler.dtss("wait", *ids, status=1)
-    ids += [scheduler.submit(queue="unserved"), 999, ids[0]]
+    ids += [scheduler.submit(tags=["nobody"]), 999, ids[0]]
     for command in ["logs"], ["logs", "--stderr"], ["logs", "--json"], ["logs", "--attempt", 1], ["show", "--json"]:
         line = Line(scheduler)
         out, err = Client(line.url).spawn(*command, *ids).finish(1)
         same(out, "".join(scheduler.spawn(*command, task).finish(None)[0] for task in ids))
         same(err.count("there is no task 999"), 1)
         same(err.count("task 3 wrote to stderr"), int("--stderr" not in command and "--json" not in command))
-        assert 1 < len(line.api_clients) <= 8, f"{command} used {len(line.api_clients)} connections"
+        assert 1 < len(line.api_clients) <= 8, f"the connections of {command}: {list(line.api_clients.values())}"
 
 
 def a_failed_prefetch_is_repeated():
