@@ -15,8 +15,13 @@ MOCK_TABLE = """short . all 1 1 name - short
 broken . all 2 1 - - broken
 long . all 9 2 name - long
 middle . all 5 2 name - middle
+noisy . all 3 1 - - noisy
 """
-MOCK_MAKE = 'echo "start $1" >>events; echo "2 passed, by $1"; echo "end $1" >>events; [ "$1" != broken ]'
+MOCK_MAKE = """
+echo "start $1" >>events; echo "2 passed, by $1"; echo "end $1" >>events
+[ "$1" != noisy ] || { printf 'failed: a.c:1: Traceback\\n  File "a.py"\\nAssertionError: 9\\n'; seq 200; exit 1; }
+[ "$1" != broken ]
+"""
 
 
 def each_row_is_complete():
@@ -99,6 +104,12 @@ def a_failure_stops_no_other_suite_and_is_printed_last():
     assert done.stdout.endswith("2 passed, by broken\nfailed suites: broken\n") and "by short" not in done.stdout, done
 
 
+def the_failed_tests_are_listed_at_the_end():
+    done, _ = run_mock("--cpus", "1", "noisy", "broken")
+    expected = "noisy: failed: a.c:1: Traceback\nnoisy: AssertionError: 9\nfailed suites: noisy broken\n"
+    assert done.stdout.endswith(expected), done
+
+
 def a_selection_that_cannot_apply_is_refused():
     done, events = run_mock("--tests", "word", "short", "broken")
     assert (done.returncode, events) == (2, []) and "broken" in done.stderr, done
@@ -108,5 +119,5 @@ for test in (each_row_is_complete, the_table_has_every_check, each_row_has_its_f
              the_readme_names_at_most_ten_folders, paths_select_suites, make_deps_installs_for_the_selected_suites_only,
              the_design_names_real_folders_and_suites, the_design_stays_short,
              the_longest_suites_start_first_within_the_budget, a_failure_stops_no_other_suite_and_is_printed_last,
-             a_selection_that_cannot_apply_is_refused):
+             the_failed_tests_are_listed_at_the_end, a_selection_that_cannot_apply_is_refused):
     test()

@@ -2,7 +2,8 @@
 """Runs suites of tests/suites.txt, each in a make of its own. It exits with 1 if any fails, and 2 for a wrong request.
 
 Without --cpus, the suites run in turn and print their output. With it, they run side by side, longest first, while the
-sum of their CPUs is within the budget. Each then prints one line, and the output of those that failed comes last.
+sum of their CPUs is within the budget. Each then prints one line. The output of those that failed follows, and a short
+list of their failed tests comes last.
 """
 import argparse
 import os
@@ -17,6 +18,10 @@ from typing import NamedTuple
 # The table has averages, so an exact budget would leave CPUs idle whenever the suites happen to wait together.
 OVERBOOKING = 1.25
 FAILURE_LINES = 150
+# A failed test of Check, pytest or Node.js, or the last line of a Python traceback.
+FAILED_TEST = re.compile(r"^(?:failed: |FAILED |ERROR | *not ok |✖ |[\w.]+Error: ).*", re.M)
+LISTED_LINES = 6
+LISTED_CHARACTERS = 400
 # The summaries of Check, pytest and Node.js.
 TEST_COUNT = re.compile(r"^\d+%: Checks: (\d+)|\b(\d+) passed\b|^[#ℹ] pass (\d+)", re.M)
 
@@ -67,6 +72,12 @@ def report(run: Run, cpu_s: float) -> None:
         print(f"{run.suite.name}: {line}")
 
 
+def list_failed_tests(run: Run) -> None:
+    lines = dict.fromkeys(FAILED_TEST.findall(run.log.read_text(errors="replace")))
+    for line in list(lines)[-LISTED_LINES:]:
+        print(f"{run.suite.name}: {line[:LISTED_CHARACTERS]}")
+
+
 def run_side_by_side(make: list[str], suites: list[Suite], cpus: int, logs: Path) -> list[str]:
     """Returns the names of the suites that failed. A suite that exceeds the budget by itself runs alone."""
     waiting = sorted(suites, key=lambda suite: -suite.seconds)
@@ -89,6 +100,8 @@ def run_side_by_side(make: list[str], suites: list[Suite], cpus: int, logs: Path
     for run in failed:
         print(f"\n==== the end of {run.log} ====")
         print(*run.log.read_text(errors="replace").splitlines()[-FAILURE_LINES:], sep="\n")
+    for run in failed:
+        list_failed_tests(run)
     return [run.suite.name for run in failed]
 
 
