@@ -5,6 +5,7 @@ import socket
 import sqlite3
 import subprocess
 import time
+from contextlib import ExitStack, closing
 from datetime import timedelta
 
 import pytest
@@ -12,8 +13,14 @@ import pytest
 import dtss
 
 
-def task_of(address, timeout=timedelta(milliseconds=300)):
-    return dtss.open(address, submit_timeout=timeout).task(name="nothing")(lambda n=0: None)
+@pytest.fixture
+def task_of():
+    """Close the queues, which would keep trying to connect, and reach another test's server on a reused port."""
+    with ExitStack() as queues:
+        def define(address, timeout=timedelta(milliseconds=300)):
+            q = queues.enter_context(closing(dtss.open(address, submit_timeout=timeout)))
+            return q.task(name="nothing")(lambda n=0: None)
+        yield define
 
 
 def unavailable(call):
@@ -24,7 +31,7 @@ def unavailable(call):
     return pickle.loads(pickle.dumps(raised.value))
 
 
-def test_a_job_that_was_not_sent_is_never_submitted(server):
+def test_a_job_that_was_not_sent_is_never_submitted(server, task_of):
     task = task_of(server.address, 30)
     task.submit(1)
     server.kill()
@@ -40,7 +47,7 @@ def test_a_job_that_was_not_sent_is_never_submitted(server):
     assert [job.payload for job in task.queue.jobs()] == [b'{"n":3}', b'{"n":1}']
 
 
-def test_a_job_that_was_sent_may_have_been_accepted(server):
+def test_a_job_that_was_sent_may_have_been_accepted(server, task_of):
     task = task_of(server.address, 30).options(key="once")
     task.queue.jobs()
     server.freeze()
@@ -52,7 +59,7 @@ def test_a_job_that_was_sent_may_have_been_accepted(server):
     assert [task.submit().id] == [job.id for job in task.queue.jobs()]
 
 
-def test_the_timeout_covers_the_first_connection(tmp_path):
+def test_the_timeout_covers_the_first_connection(tmp_path, task_of):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         task = task_of(f"dtss://127.0.0.1:{silent.getsockname()[1]}")
         assert not unavailable(task.submit).maybe_accepted
@@ -96,7 +103,7 @@ def management_calls(task):
 
 
 @pytest.mark.parametrize("outage", ["freeze", "kill"])
-def test_management_calls_give_up(server, outage):
+def test_management_calls_give_up(server, task_of, outage):
     task = task_of(server.address, 30)
     task.queue.jobs()
     getattr(server, outage)()
@@ -110,7 +117,7 @@ def test_management_calls_give_up(server, outage):
     assert task.queue.jobs() == []
 
 
-def test_the_timeout_covers_the_first_connection_of_a_management_call():
+def test_the_timeout_covers_the_first_connection_of_a_management_call(task_of):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         for call, _ in management_calls(task_of(f"dtss://127.0.0.1:{silent.getsockname()[1]}", 0.1)):
             error = unavailable(call)
@@ -122,9 +129,9 @@ def test_a_refused_connection_keeps_its_error_code(call):
     """queues() reports the link's own error."""
     with socket.socket() as unused:
         unused.bind(("127.0.0.1", 0))
-        q = dtss.open(f"dtss://127.0.0.1:{unused.getsockname()[1]}")
-        with pytest.raises(dtss.Refused) as plain:
-            q.queues()
-        with pytest.raises(dtss.Unavailable) as bounded:
-            getattr(q, call)()
+        with closing(dtss.open(f"dtss://127.0.0.1:{unused.getsockname()[1]}")) as q:
+            with pytest.raises(dtss.Refused) as plain:
+                q.queues()
+            with pytest.raises(dtss.Unavailable) as bounded:
+                getattr(q, call)()
     assert bounded.value.code == plain.value.code
