@@ -136,6 +136,7 @@ harness := $(CURDIR)/tests/support/python
 # for blocks in its thread cache.
 test_environment := export MALLOC_PERTURB_=165 GLIBC_TUNABLES=glibc.malloc.tcache_count=0 DTSS_BUILD=$(abspath $(BUILD)) \
 	DTSS_STAGE=$(abspath $(STAGE)) DTSS_SOURCE=$(CURDIR) DTSS_PYTHON=$(abspath $(PACKAGE)) PYTHONPATH=$(harness) \
+	DTSS_LAST=$(abspath $(BUILD))/last \
 	PATH="$(abspath $(BUILD))/bin:$$PATH:$(TOOLS)" CHECK_JOBS=$(JOBS) CHECK_TESTS='$(TESTS)' $(if $(SANITIZE),CHECK_STDERR=1);
 supervise := $(abspath $(BUILD))/supervise
 # runner_of SET and run_suites SET: the target that builds, and the command that runs, the suites in SUITES, or else those in SET.

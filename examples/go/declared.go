@@ -330,7 +330,7 @@ const (
 	streamResult       = 7                     // DTSS_LOG_RESULT
 	resultMax          = 2097152               // DTSS_RESULT_LEN_MAX
 	payloadMax         = 1048576               // DTSS_PAYLOAD_LEN_MAX
-	release            = 9                     // DTSS_RELEASE
+	release            = 10                    // DTSS_RELEASE
 	streamSteps        = 8                     // DTSS_LOG_STEPS
 	stepsMax           = 1048576               // DTSS_STEPS_BYTES_MAX
 	stepMax            = 4096                  // DTSS_STEP_VALUE_LEN_MAX

@@ -4,12 +4,12 @@
 
 /* The one home of the version: the Makefile, the .pc files and --version read it from here. */
 #define DTSS_VERSION_MAJOR 0
-#define DTSS_VERSION_MINOR 9
+#define DTSS_VERSION_MINOR 10
 #define DTSS_VERSION_PATCH 0
-#define DTSS_VERSION "0.9.0"
+#define DTSS_VERSION "0.10.0"
 
-/* Grows with each release in which schedulers and agents learned to say something new. 1 was 0.1. */
-#define DTSS_RELEASE 9
+/* The protocol release, which schedulers, workers and clients announce to each other. It is the minor version. */
+#define DTSS_RELEASE 10
 
 /* Every function that a program may call carries this mark; all other symbols stay inside the shared library. A vendored copy
  * may define it as empty, and so export nothing under -fvisibility=hidden. */
@@ -31,7 +31,7 @@
 extern "C" {
 #endif
 
-/* The version of the library that is running, for example "0.9.0"; static storage. */
+/* The version of the library that is running, for example "0.10.0"; static storage. */
 DTSS_API const char *dtss_version(void);
 
 #ifdef __cplusplus

@@ -25,6 +25,7 @@ void batch_get_event(struct wire_in *in, struct dtss_event *event);
 #define RECORD_VALUE_RELEASE_7 "release/7"
 #define RECORD_VALUE_RELEASE_8 "release/8"
 #define RECORD_VALUE_RELEASE_9 "release/9"
+#define RECORD_VALUE_RELEASE_10 "release/10"
 /* A value with this prefix is written as an ARCHIVE record, and the engine forgets it when its batch is closed. */
 #define RECORD_VALUE_ARCHIVE "archive/"
 /* The values with this prefix stand for task keys of other cells. Like keys, they do not count towards DTSS_VALUES_MAX. */
@@ -48,6 +49,8 @@ static inline uint32_t record_value_news(const char *name)
 		return VALUE_NEWS_RELEASE_8;
 	if (strcmp(name, RECORD_VALUE_RELEASE_9) == 0)
 		return VALUE_NEWS_RELEASE_9;
+	if (strcmp(name, RECORD_VALUE_RELEASE_10) == 0)
+		return VALUE_NEWS_RELEASE_10;
 	return strcmp(name, RECORD_VALUE_TOKENS) == 0 ? VALUE_NEWS_TOKENS : 0;
 }
 

@@ -143,7 +143,8 @@ enum value_news {
 	VALUE_NEWS_RELEASE_6 = 32,
 	VALUE_NEWS_RELEASE_7 = 64,
 	VALUE_NEWS_RELEASE_8 = 128,
-	VALUE_NEWS_RELEASE_9 = 256
+	VALUE_NEWS_RELEASE_9 = 256,
+	VALUE_NEWS_RELEASE_10 = 512
 };
 enum links_news {
 	LINKS_NEWS_INDICES = 1,      /* of an answer: how many arrays it has links of, and of each which, and how far */

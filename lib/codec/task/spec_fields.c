@@ -57,7 +57,7 @@ SPEC_REQUIRE(DTSS_SPEC_RELEASE_must_be_that_of_the_newest_field,
 
 static const char *const spec_worker_tags[] = { DTSS_TAG_RELEASE_2,   DTSS_TAG_RELEASE_3,   DTSS_TAG_RELEASE_4,
 						DTSS_TAG_RELEASE "5", DTSS_TAG_RELEASE "6", DTSS_TAG_RELEASE "7",
-						DTSS_TAG_RELEASE "8", DTSS_TAG_RELEASE "9" };
+						DTSS_TAG_RELEASE "8", DTSS_TAG_RELEASE "9", DTSS_TAG_RELEASE "10" };
 SPEC_REQUIRE(the_new_release_needs_a_worker_tag,
 	     sizeof spec_worker_tags / sizeof spec_worker_tags[0] >= DTSS_RELEASE - 1);
 

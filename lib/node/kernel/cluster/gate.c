@@ -19,9 +19,10 @@ static const struct gate {
 	const char *if_settling; /* and after the last one has left */
 } gates[] = { GATE(RECORD_VALUE_RELEASE_4, "0.4"), GATE(RECORD_VALUE_RELEASE_5, "0.5"),
 	      GATE(RECORD_VALUE_RELEASE_6, "0.6"), GATE(RECORD_VALUE_RELEASE_7, "0.7"),
-	      GATE(RECORD_VALUE_RELEASE_8, "0.8"), GATE(RECORD_VALUE_RELEASE_9, "0.9") };
+	      GATE(RECORD_VALUE_RELEASE_8, "0.8"), GATE(RECORD_VALUE_RELEASE_9, "0.9"),
+	      GATE(RECORD_VALUE_RELEASE_10, "0.10") };
 
-#if DTSS_RELEASE != 9
+#if DTSS_RELEASE != 10
 #error "add a row for the new release to gates"
 #endif
 
