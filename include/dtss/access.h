@@ -36,7 +36,7 @@ struct dtss_principal {
 	/* An attempt that acts for its task's owner: the principal is valid only while this attempt holds its lease. */
 	dtss_task_id task; /* 0: not an attempt */
 	uint64_t fence;
-	const char *actor; /* since 0.6; the client's own name, if it acts for the owner in name; otherwise NULL */
+	const char *actor; /* the client's own name, if it acts for the owner in name; otherwise NULL */
 };
 
 enum dtss_right {

@@ -28,7 +28,7 @@ enum dtss_agent_flag {
 	                            it can always reach the agent, a heartbeat follows at once when none is unanswered */
 };
 
-/* The container tasks that an agent can run. Since 0.3. */
+/* The container tasks that an agent can run. */
 enum dtss_containers_flag {
 	DTSS_CONTAINERS_RUN = 1, /* its container engine works; the other flags have no effect without this one */
 	DTSS_CONTAINERS_HOST_NETWORK = 2, /* it allows the host's network */
@@ -119,7 +119,7 @@ DTSS_API void dtss_agent_destroy(struct dtss_agent *a); /* NULL is fine */
  * DTSS_E_INVALID (not a message for agents). */
 DTSS_API int dtss_agent_message(struct dtss_agent *a, struct dtss_time now, const struct dtss_message *message);
 /* The token with which the attempt acts for its task's owner, or NULL. It is valid as long as the specification in the
- * attempt's START action. Do not journal or log it. Since 0.3. */
+ * attempt's START action. Do not journal or log it. */
 DTSS_API const char *dtss_agent_token(const struct dtss_agent *a, uint64_t fence);
 /* The driver did start it. DTSS_E_NOT_FOUND: there is no such attempt (any more). */
 DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint64_t fence);
@@ -128,32 +128,32 @@ DTSS_API int dtss_agent_started(struct dtss_agent *a, struct dtss_time now, uint
  * Only an outage outranks a timeout. Errors: DTSS_E_NOT_FOUND, DTSS_E_STATE (it has already ended), DTSS_E_INVALID. */
 DTSS_API int dtss_agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence,
 			      const struct dtss_outcome *outcome);
-/* Cancels the run timeout of an attempt whose work has finished, but whose output is still being delivered. Since 0.3. */
+/* Cancels the run timeout of an attempt whose work has finished, but whose output is still being delivered. */
 DTSS_API void dtss_agent_work_done(struct dtss_agent *a, uint64_t fence);
 /* Call this just before dtss_agent_ended() if the work had finished before a STOP could reach it. The outcome then stands,
- * unless the reason for stopping was CANCEL or TIMEOUT. Since 0.3. */
+ * unless the reason for stopping was CANCEL or TIMEOUT. */
 DTSS_API void dtss_agent_not_interrupted(struct dtss_agent *a, uint64_t fence);
 /* Takes no more work; what still runs after grace_ms is stopped and reported as released. 0: at once. A later call may
  * shorten the grace, and never lengthens it. */
 DTSS_API int dtss_agent_drain(struct dtss_agent *a, struct dtss_time now, uint64_t grace_ms);
 /* Another number of slots, at once; 0 takes no work; running attempts are not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_agent_resize(struct dtss_agent *a, struct dtss_time now, uint32_t max_tasks);
-/* Replaces the offered resources. Running attempts continue. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM. Since 0.4. */
+/* Replaces the offered resources. Running attempts continue. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM. */
 DTSS_API int dtss_agent_resources(struct dtss_agent *a, struct dtss_time now, const struct dtss_resource *resources,
 				  size_t count);
 /* Sets which container tasks the agent accepts from now on: enum dtss_containers_flag. A new agent accepts none. Running
- * attempts continue. DTSS_E_INVALID; DTSS_E_TOO_BIG: the agent has too many other tags. Since 0.3. */
+ * attempts continue. DTSS_E_INVALID; DTSS_E_TOO_BIG: the agent has too many other tags. */
 DTSS_API int dtss_agent_containers(struct dtss_agent *a, struct dtss_time now, uint32_t flags);
 /* Records the digest of the attempt's image, such as "sha256:" and 64 digits. Call it before dtss_agent_started().
- * DTSS_E_INVALID, DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has started or ended). Since 0.3. */
+ * DTSS_E_INVALID, DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt has started or ended). */
 DTSS_API int dtss_agent_image(struct dtss_agent *a, uint64_t fence, const char *digest);
 /* Records the attempt's peak memory and CPU time. Call it before dtss_agent_ended(). DTSS_E_NOT_FOUND, DTSS_E_STATE (the attempt
- * has ended). Since 0.3. */
+ * has ended). */
 DTSS_API int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, uint64_t cpu_ms);
-/* Encodes the agent's state for dtss_agent_restore(), and returns the length, which may exceed cap. Since 0.3. */
+/* Encodes the agent's state for dtss_agent_restore(), and returns the length, which may exceed cap. */
 DTSS_API size_t dtss_agent_save(const struct dtss_agent *a, void *buf, size_t cap);
 /* Like dtss_agent_create(), but continues a saved agent with the same name and incarnation. Further errors: DTSS_E_CORRUPT,
- * DTSS_E_VERSION. Since 0.3. */
+ * DTSS_E_VERSION. */
 DTSS_API int dtss_agent_restore(struct dtss_agent **ret_agent, const struct dtss_agent_config *cfg,
 				const struct dtss_mem *mem, const void *data, size_t len);
 /* There is a new connection: what was said over the one before may be lost, and is said again at once. */
@@ -173,14 +173,14 @@ DTSS_API uint64_t dtss_agent_stood_ns(const struct dtss_agent *a);
  * there may be one; that counts if the last answer allowed it. 0: none was. */
 DTSS_API uint64_t dtss_agent_alone(struct dtss_agent *a, struct dtss_time now, uint64_t refused_ns);
 /* The URL of member i of the cluster, as the leader has listed it; NULL after the last one. Valid until the next
- * dtss_agent_message(). Since 0.3. */
+ * dtss_agent_message(). */
 DTSS_API const char *dtss_agent_member(const struct dtss_agent *a, size_t i);
 /* The member at this URL refused a connection, or responded that it knows no leader. asked_ns is when that request began. Once
  * every member has done so, leases are renewed from the oldest of these requests, for at most the leader's grace_ms. A URL
- * that is not a member's has no effect. Since 0.3. */
+ * that is not a member's has no effect. */
 DTSS_API void dtss_agent_not_leader(struct dtss_agent *a, struct dtss_time now, const char *url, uint64_t asked_ns);
 /* Likewise for a member that responded that it does not lead, and named leader_url as the leader; NULL: it knows none. A named
- * leader must itself respond that it does not lead, because a firewall can refuse connections in its place. Since 0.4. */
+ * leader must itself respond that it does not lead, because a firewall can refuse connections in its place. */
 DTSS_API void dtss_agent_standby(struct dtss_agent *a, struct dtss_time now, const char *url, const char *leader_url,
 				 uint64_t asked_ns);
 /* For a driver that ends, when all processes have, before everything is acknowledged: the next incarnation reports what stands

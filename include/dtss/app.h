@@ -80,13 +80,13 @@ struct dtss_app_options {
 	const struct dtss_config *scheduler;
 	/* For PostgreSQL: the term of the leader's lease, and so the time until a failover. The default is 5000. */
 	uint64_t lead_ms;
-	/* Since 0.5. The stack size of each worker thread, from 128 KiB to 1 GiB. The default is libc's, but at least 1 MiB. */
+	/* The stack size of each worker thread, from 128 KiB to 1 GiB. The default is libc's, but at least 1 MiB. */
 	uint64_t stack_bytes;
-	/* Since 0.5. If it is not NULL, the app produces DTSS_APP_FAILED events, with this pointer as their user. */
+	/* If it is not NULL, the app produces DTSS_APP_FAILED events, with this pointer as their user. */
 	void *failure_user;
-	/* Since 0.5. Limits a file with its write-ahead log, or the store in memory; at least 1 MiB. A file keeps its limit. */
+	/* Limits a file with its write-ahead log, or the store in memory; at least 1 MiB. A file keeps its limit. */
 	uint64_t store_bytes_max;
-	/* Since 0.5. The most short jobs that the worker holds in advance. The default is 128, and -1 turns prefetching off. */
+	/* The most short jobs that the worker holds in advance. The default is 128, and -1 turns prefetching off. */
 	int64_t prefetch;
 };
 
@@ -108,9 +108,9 @@ struct dtss_job_options {
 	const struct dtss_task_spec *spec;
 	/* 1: the key matches only while its job is unfinished, and then whatever the payload and the other options are. */
 	uint64_t unique;
-	uint64_t strict; /* Since 0.5. 1: a warning refuses or fails the job; see dtss_warnings(7). */
-	uint64_t allow;  /* Since 0.5. The warnings to omit, as a set of DTSS_WARNING_BIT(). */
-	/* Since 0.5. The job is quarantined after this many lost attempts, as in crashes. At most 1000; the default is 3. */
+	uint64_t strict; /* 1: a warning refuses or fails the job; see dtss_warnings(7). */
+	uint64_t allow;  /* The warnings to omit, as a set of DTSS_WARNING_BIT(). */
+	/* The job is quarantined after this many lost attempts, as in crashes. At most 1000; the default is 3. */
 	uint64_t lost_max;
 };
 
@@ -163,7 +163,7 @@ struct dtss_job_info {
 	const struct dtss_task_spec *spec; /* All settings of the job, including its dependencies. */
 };
 
-/* Since 0.5. A snapshot of a schedule. Free it with dtss_app_schedules_free(). No string is NULL. */
+/* A snapshot of a schedule. Free it with dtss_app_schedules_free(). No string is NULL. */
 struct dtss_schedule_info {
 	struct dtss_schedule_info *next; /* The next schedule of the list, or NULL. */
 	const char *name;
@@ -178,7 +178,7 @@ struct dtss_schedule_info {
 	uint64_t skips; /* The number of times that were skipped. */
 };
 
-/* Since 0.5. The jobs of a queue. Finished jobs count until they are removed. */
+/* The jobs of a queue. Finished jobs count until they are removed. */
 struct dtss_job_counts {
 	uint64_t paused;  /* 1 after dtss_app_pause(). */
 	uint64_t waiting; /* Jobs that are blocked, held, delayed or ready. */
@@ -189,10 +189,9 @@ struct dtss_job_counts {
 enum dtss_app_event_type {
 	DTSS_APP_SUBMITTED = 1, /* The event of dtss_app_submit_async(): the job is stored, unless error is set. */
 	DTSS_APP_FINISHED = 2,  /* The event of dtss_app_watch(): the job has succeeded, unless error is set. */
-	DTSS_APP_FAILED = 3,    /* Since 0.5. The app cannot run jobs; error is set. Needs options.failure_user. */
-	DTSS_APP_CANCELLED =
-		4,            /* Since 0.5. The event of dtss_app_cancel_async(): it is stored, unless error is set. */
-	DTSS_APP_PROGRESS = 5 /* Since 0.5. A job has reported progress; see dtss_app_watch_progress(). */
+	DTSS_APP_FAILED = 3,    /* The app cannot run jobs; error is set. Needs options.failure_user. */
+	DTSS_APP_CANCELLED = 4, /* The event of dtss_app_cancel_async(): it is stored, unless error is set. */
+	DTSS_APP_PROGRESS = 5   /* A job has reported progress; see dtss_app_watch_progress(). */
 };
 
 /* The completion of a non-blocking call. */
@@ -239,10 +238,10 @@ DTSS_API int dtss_app_close(struct dtss_app *app, int grace_ms);
 
 /* Describes the calling thread's last error. The text is valid until another call fails in that thread. */
 DTSS_API const char *dtss_app_error(void);
-/* Since 0.5. Returns the enum dtss_reason for that error, or for the failed event that this thread has read since. */
+/* Returns the enum dtss_reason for that error, or for the failed event that this thread has read since. */
 DTSS_API uint32_t dtss_app_reason(void);
 /*
- * Since 0.5. Returns the i-th warning about this thread's last submission or schedule, or NULL. Call it after a success.
+ * Returns the i-th warning about this thread's last submission or schedule, or NULL. Call it after a success.
  * Reading a DTSS_APP_SUBMITTED event counts as a submission. The warning is valid until the thread's next submission.
  */
 DTSS_API const struct dtss_warning *dtss_app_warning(size_t i);
@@ -276,9 +275,9 @@ DTSS_API int dtss_app_schedule(struct dtss_app *app, const char *cron, const cha
 /* Removes a schedule. The jobs that it has already submitted remain. */
 DTSS_API int dtss_app_unschedule(struct dtss_app *app, const char *name);
 
-/* Since 0.5. Lists all schedules by name, and returns their number. The list is NULL if there is none. */
+/* Lists all schedules by name, and returns their number. The list is NULL if there is none. */
 DTSS_API int dtss_app_schedules(struct dtss_app *app, struct dtss_schedule_info **ret_list);
-/* Since 0.5. Frees a list of schedules. NULL is allowed. */
+/* Frees a list of schedules. NULL is allowed. */
 DTSS_API void dtss_app_schedules_free(struct dtss_schedule_info *list);
 
 /* ---- Inspecting and controlling jobs ---- */
@@ -303,9 +302,9 @@ DTSS_API int dtss_app_get(struct dtss_app *app, dtss_task_id id, struct dtss_job
 /* Lists jobs, newest first. Returns their number. The list is NULL if no job matches. */
 DTSS_API int dtss_app_list(struct dtss_app *app, const struct dtss_job_filter *filter, struct dtss_job_info **ret_list);
 
-/* Since 0.5. Returns the enum dtss_reason for the state in a job's snapshot; see dtss_reasons(7). */
+/* Returns the enum dtss_reason for the state in a job's snapshot; see dtss_reasons(7). */
 DTSS_API uint32_t dtss_job_info_reason(const struct dtss_job_info *info);
-/* Since 0.5. Returns the i-th stored warning of a job, or NULL. It is valid as long as the snapshot. */
+/* Returns the i-th stored warning of a job, or NULL. It is valid as long as the snapshot. */
 DTSS_API const struct dtss_warning *dtss_job_info_warning(const struct dtss_job_info *info, size_t i);
 
 /* Frees a job's snapshot and the rest of its list. NULL is allowed. */
@@ -321,16 +320,16 @@ DTSS_API int dtss_app_cancel(struct dtss_app *app, dtss_task_id id);
 DTSS_API int dtss_app_retry(struct dtss_app *app, dtss_task_id id, dtss_task_id *ret_id);
 
 /*
- * Since 0.5. Deletes a finished job with its payload, result and steps. Returns DTSS_E_STATE if it has not finished, and
+ * Deletes a finished job with its payload, result and steps. Returns DTSS_E_STATE if it has not finished, and
  * DTSS_E_CONFLICT if another job still needs it.
  */
 DTSS_API int dtss_app_remove(struct dtss_app *app, dtss_task_id id);
 
-/* Since 0.5. No job of a paused queue starts, even after a restart. Running jobs continue, and submissions are accepted. */
+/* No job of a paused queue starts, even after a restart. Running jobs continue, and submissions are accepted. */
 DTSS_API int dtss_app_pause(struct dtss_app *app, const char *queue);
 DTSS_API int dtss_app_resume(struct dtss_app *app, const char *queue);
 
-/* Since 0.5. Counts the jobs of a queue. All counts of an unused queue are 0. */
+/* Counts the jobs of a queue. All counts of an unused queue are 0. */
 DTSS_API int dtss_app_counts(struct dtss_app *app, const char *queue, struct dtss_job_counts *ret_counts);
 
 /* ---- Event loops: these functions never wait for the disk or the network ---- */
@@ -345,13 +344,13 @@ DTSS_API int dtss_app_submit_async(struct dtss_app *app, const char *name, const
 /* Begins to wait for a job, which may have finished already. If this returns 0, exactly one DTSS_APP_FINISHED event follows. */
 DTSS_API int dtss_app_watch(struct dtss_app *app, dtss_task_id id, void *user);
 
-/* Since 0.5. Like dtss_app_watch(), but DTSS_APP_PROGRESS events precede the last event, up to four a second. */
+/* Like dtss_app_watch(), but DTSS_APP_PROGRESS events precede the last event, up to four a second. */
 DTSS_API int dtss_app_watch_progress(struct dtss_app *app, dtss_task_id id, void *user);
 
-/* Since 0.5. Returns the report in a DTSS_APP_PROGRESS event, or else zeros and "". Its message points into the event. */
+/* Returns the report in a DTSS_APP_PROGRESS event, or else zeros and "". Its message points into the event. */
 DTSS_API struct dtss_progress dtss_app_event_progress(const struct dtss_app_event *event);
 
-/* Since 0.5. Begins to cancel a job. If this returns 0, exactly one DTSS_APP_CANCELLED event follows. */
+/* Begins to cancel a job. If this returns 0, exactly one DTSS_APP_CANCELLED event follows. */
 DTSS_API int dtss_app_cancel_async(struct dtss_app *app, dtss_task_id id, void *user);
 
 /* Returns 1 and the oldest unread event, or 0 if there is none. */
@@ -363,7 +362,7 @@ DTSS_API int dtss_app_next_event(struct dtss_app *app, struct dtss_app_event *re
 DTSS_API const void *dtss_job_payload(const struct dtss_job *job, size_t *ret_len);
 
 /*
- * Since 0.5. Returns 1 and the result of the dependency options.after[i], followed by a NUL byte, or 0 if the job has no such
+ * Returns 1 and the result of the dependency options.after[i], followed by a NUL byte, or 0 if the job has no such
  * dependency. Free the result with free(). ret_len may be NULL. Unlike dtss_app_result(), this works while the app is closing.
  */
 DTSS_API int dtss_job_input(struct dtss_job *job, size_t i, void **ret_result, size_t *ret_len);
@@ -377,7 +376,7 @@ DTSS_API const char *dtss_job_name(const struct dtss_job *job);
 /* Returns 1 plus the number of earlier attempts that failed or were lost. Snoozes and clean stops do not count. */
 DTSS_API uint32_t dtss_job_attempt(const struct dtss_job *job);
 
-/* Since 0.8. Returns the number of earlier attempts that used a retry, or an error. It may have to ask the scheduler. */
+/* Returns the number of earlier attempts that used a retry, or an error. It may have to ask the scheduler. */
 DTSS_API int dtss_job_failures(struct dtss_job *job);
 
 /* Returns the attempt's fencing token, which is greater than that of any earlier attempt. */
@@ -399,7 +398,7 @@ DTSS_API int dtss_job_set_result(struct dtss_job *job, const void *result, size_
 DTSS_API int dtss_job_progress(struct dtss_job *job, uint64_t done, uint64_t total, const char *message);
 
 /*
- * Since 0.7. Stores a warning with the attempt's outcome, such as DTSS_WARNING_IGNORED_FIELD; see dtss_warnings(7). detail names
+ * Stores a warning with the attempt's outcome, such as DTSS_WARNING_IGNORED_FIELD; see dtss_warnings(7). detail names
  * the field or parameter, and may be NULL. The first detail of a reason counts. DTSS_E_FULL: the attempt has four other warnings.
  */
 DTSS_API int dtss_job_warn(struct dtss_job *job, uint32_t reason, const char *detail);

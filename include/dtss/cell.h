@@ -8,7 +8,7 @@
 
 /*
  * Cells: independent clusters that share a map. A node forwards each request to the cell that it belongs to, once its server
- * has called dtss_node_cells(). See dtss_cells(7). Since 0.3.
+ * has called dtss_node_cells(). See dtss_cells(7).
  */
 struct dtss_node;
 

@@ -7,7 +7,7 @@
 #include <dtss/message.h>
 #include <dtss/share.h>
 
-/* DTSS_REQUEST_CELLS lists and changes the cell map. See dtss_node_cell_map(3) and dtss_cells(7). Since 0.3. */
+/* DTSS_REQUEST_CELLS lists and changes the cell map. See dtss_node_cell_map(3) and dtss_cells(7). */
 struct dtss_node;
 
 #define DTSS_CELL_SECRET_LEN 32

@@ -4,7 +4,7 @@
 
 #include <dtss/outcome.h>
 
-/* What a worker has observed of an ended attempt. All zeros are a success. Since 0.6, as is this header. */
+/* What a worker has observed of an ended attempt. All zeros are a success. */
 struct dtss_attempt_facts {
 	size_t size;
 	uint32_t cause; /* enum dtss_cause: how the work ended by itself; 0: EXIT. RELEASED: the worker returns it. */

@@ -5,7 +5,7 @@
 #include <dtss/limits.h>
 #include <dtss/task.h>
 
-/* Since 0.7. The error of a task, and the fingerprint by which similar errors are grouped; see dtss_task_failure(3). */
+/* The error of a task, and the fingerprint by which similar errors are grouped; see dtss_task_failure(3). */
 
 #define DTSS_FAILURE_LEN_MAX 639
 #define DTSS_FINGERPRINT_MAX UINT64_C(0xffffffffffff) /* 12 hexadecimal digits */

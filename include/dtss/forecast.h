@@ -8,7 +8,7 @@
 
 /*
  * The structures of DTSS_REQUEST_ETA and DTSS_REQUEST_WHAT_IF; see dtss_planning(7). Both requests run a private engine in
- * virtual time, and change nothing. Since 0.3.
+ * virtual time, and change nothing.
  */
 
 /* How much of an estimate is known. X(enumerator, value, name) */

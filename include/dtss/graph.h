@@ -2,7 +2,7 @@
 #ifndef DTSS_GRAPH_H
 #define DTSS_GRAPH_H
 
-/* The check of the dependencies among tasks that are submitted together. Since 0.5; see dtss_graph_check(3). */
+/* The check of the dependencies among tasks that are submitted together. See dtss_graph_check(3). */
 #include <stddef.h>
 #include <stdint.h>
 #include <dtss/task.h>

@@ -45,7 +45,7 @@
 #define DTSS_RULES_MAX 16
 #define DTSS_PAYLOAD_LEN_MAX 1048576
 #define DTSS_SPEC_BYTES_MAX 1310720 /* the whole encoded specification, payload included */
-/* The same without the payload. With it, this limits arrays, scheduled tasks, and releases before 0.4. */
+/* The same without the payload. With it, this limits arrays and scheduled tasks. */
 #define DTSS_SPEC_SMALL_MAX 262144
 #define DTSS_SUBMIT_MANY_MAX 10000
 #define DTSS_AGEING_MS_MAX 2592000000    /* 30 days, for ageing_ms and reserve_ms */
@@ -139,7 +139,7 @@
 #define DTSS_AGENT_REPORT_AGAIN_MS 1000 /* a report that was not acknowledged is not repeated sooner */
 #define DTSS_AGENT_SENT_MAX 64          /* heartbeats whose sending time is remembered; later answers renew nothing */
 
-/* Since 0.4: tasks that a worker holds beyond its slots. */
+/* Tasks that a worker holds beyond its slots. */
 #define DTSS_PREFETCH_DEFAULT 32 /* of dtss-agent */
 #define DTSS_PREFETCH_AUTO 128   /* the default of the libraries */
 #define DTSS_PREFETCH_MAX 10000
@@ -151,7 +151,7 @@
 #define DTSS_LOG_TAIL_MAX 65536                          /* kept from the end beyond that */
 #define DTSS_LOG_NOTICE_MAX 256                          /* the sentence between the two */
 #define DTSS_RESULT_LEN_MAX 2097152                      /* the result of an attempt */
-#define DTSS_RESULT_SMALL_MAX 65536                      /* the same in releases before 0.4 */
+#define DTSS_RESULT_SMALL_MAX 65536                      /* A larger result is stored in another format. */
 #define DTSS_RESULT_CHUNK_MAX 2097156                    /* a result and its header, which a store gets at once */
 #define DTSS_STEP_VALUE_LEN_MAX 4096                     /* what a step leaves for the attempts after it */
 #define DTSS_STEPS_BYTES_MAX 1048576                     /* of all steps of a task: what one append may bring */

@@ -46,13 +46,13 @@ struct dtss_wire_ops {
 	/* A sentence about why dial failed last; "": nothing to say */
 	const char *(*why)(struct dtss_wire *wire);
 	void (*close)(struct dtss_wire *wire);
-	/* Since 0.3; may be NULL. Returns 1 if the next dial may reach another scheduler of the same store. The node then hangs up
+	/* May be NULL. Returns 1 if the next dial may reach another scheduler of the same store. The node then hangs up
 	 * when the connection is silent for 3 s or the scheduler has stopped leading, and repeats its requests. */
 	int (*can_fail_over)(struct dtss_wire *wire);
-	/* Since 0.3; may be NULL. Called between dials with the URLs of the cluster's schedulers, which dial may then try. Sets
+	/* May be NULL. Called between dials with the URLs of the cluster's schedulers, which dial may then try. Sets
 	 * ret_denied_ns[i] to the start of the last request to which urls[i] denied being the leader, or to 0. */
 	void (*members)(struct dtss_wire *wire, const char *const *urls, size_t count, uint64_t *ret_denied_ns);
-	/* Since 0.5; may be NULL. Returns the enum dtss_reason with which a scheduler rejected the last dial, or 0. */
+	/* May be NULL. Returns the enum dtss_reason with which a scheduler rejected the last dial, or 0. */
 	uint32_t (*reason)(struct dtss_wire *wire);
 };
 
@@ -63,8 +63,8 @@ struct dtss_guest_config {
 	size_t size;
 	const char *actor; /* who it is, for the log of events: at most DTSS_ACTOR_LEN_MAX bytes; NULL: not told */
 	void *ctx;         /* what dtss_guest_next() gives back */
-	const struct dtss_principal *principal; /* since 0.3; copied. NULL: no restriction */
-	uint64_t peer; /* Since 0.3. 1: it has shown the cell secret, and may act for any principal. */
+	const struct dtss_principal *principal; /* copied. NULL: no restriction */
+	uint64_t peer;                          /* 1: it has shown the cell secret, and may act for any principal. */
 };
 
 enum dtss_guest_end {

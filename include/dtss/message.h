@@ -32,7 +32,7 @@ struct dtss_message_heartbeat {
 	size_t report_count;
 };
 
-/* Acknowledges a report, which the agent need not send again. Since 0.4, an entry with task 0 and the result DTSS_E_STALE
+/* Acknowledges a report, which the agent need not send again. An entry with task 0 and the result DTSS_E_STALE
  * warns the agent that it has taken the name of a worker that may still be running. */
 struct dtss_ack {
 	dtss_task_id task;
@@ -41,7 +41,7 @@ struct dtss_ack {
 	int32_t result; /* DTSS_OK, or DTSS_E_FENCED: refused as stale */
 };
 
-/* Since 0.7. The stored terms of a running attempt that differ from those of its assignment. */
+/* The stored terms of a running attempt that differ from those of its assignment. */
 struct dtss_terms {
 	uint64_t fence;
 	uint64_t lease_ms;   /* its extended lease, counted from the sending of the heartbeat; 0: it has none */
@@ -67,12 +67,12 @@ struct dtss_message_answer {
 		orphan_ms; /* while its address refuses connections nobody leads, and work may go on for so long; 0: that
 	                       proves nothing */
 	uint64_t watched;  /* another number whenever the schedules change that wait for files; 0: none does */
-	/* Since 0.3, only from a shared store, and only to a worker with the tag DTSS_TAG_RELEASE_3. See dtss_agent_member(3). */
+	/* Only from a shared store, and only to a worker with the tag DTSS_TAG_RELEASE_3. See dtss_agent_member(3). */
 	const char *members;      /* the URLs of the cluster's schedulers, separated by commas; NULL: no list */
 	uint64_t members_version; /* from 1; within one epoch, it grows whenever the list or grace_ms changes */
 	uint64_t grace_ms;        /* how long attempts may continue while none of these members leads */
 	const struct dtss_terms
-		*terms; /* since 0.7, only to a worker of that release: for attempts that the heartbeat lists */
+		*terms; /* only to a worker with the tag "dtss:7": for attempts that the heartbeat lists */
 	size_t term_count;
 };
 
@@ -88,8 +88,8 @@ struct dtss_message_assign {
 	size_t spec_len;
 	uint64_t heartbeat; /* the newest of that worker when lease_ms was left: the agent counts from when it sent that
 	                       one, however long this was under way. 0: from receipt */
-	const char *token;  /* since 0.3: lets the attempt act for its task's owner until it ends; NULL: none */
-	/* Since 0.7, only for a worker of that release. 1: if the worker declines the task, another one gets it. */
+	const char *token;  /* lets the attempt act for its task's owner until it ends; NULL: none */
+	/* Only for a worker with the tag "dtss:7". 1: if the worker declines the task, another one gets it. */
 	uint64_t has_alternative;
 };
 
@@ -115,7 +115,7 @@ struct dtss_message {
 };
 
 /*
- * Since 0.7, of a heartbeat to a scheduler of that release. The worker stops its attempts within this time; 0: it has no deadline.
+ * In a heartbeat: the worker stops its attempts within this time; 0: it has no deadline.
  * The value is here because neither this structure nor the heartbeat can grow.
  */
 #define DTSS_MESSAGE_STOP_MS(message) ((message)->reserved)
@@ -136,12 +136,12 @@ DTSS_API size_t dtss_spec_encode(const struct dtss_task_spec *spec, void *buf, s
  * DTSS_E_CORRUPT, DTSS_E_VERSION, DTSS_E_NOMEM. */
 DTSS_API int dtss_spec_decode(const void *data, size_t len, const struct dtss_mem *mem,
 			      struct dtss_task_spec **ret_spec);
-/* Like dtss_spec_decode(), but the block also holds a copy of data, so data may be freed at once. Since 0.4. */
+/* Like dtss_spec_decode(), but the block also holds a copy of data, so data may be freed at once. */
 DTSS_API int dtss_spec_decode_copy(const void *data, size_t len, const struct dtss_mem *mem,
 				   struct dtss_task_spec **ret_spec);
 DTSS_API void dtss_spec_free(struct dtss_task_spec *spec, const struct dtss_mem *mem); /* NULL is fine */
 
-/* A field in which two specifications differ. Since 0.4. */
+/* A field in which two specifications differ. */
 struct dtss_difference {
 	const char *field;  /* its name in the HTTP API, such as "env"; static */
 	const char *member; /* the first part of it that differs, such as "PATH", or NULL; static or borrowed */
@@ -151,7 +151,7 @@ enum dtss_diff_flag { DTSS_DIFF_KEY = 1 /* compare only the fields that an idemp
 
 /*
  * Compares the canonical forms of two specifications that have passed dtss_spec_check(). Returns the number of fields that
- * differ, of which at most cap are stored. Since 0.4.
+ * differ, of which at most cap are stored.
  */
 DTSS_API size_t dtss_spec_diff(const struct dtss_task_spec *a, const struct dtss_task_spec *b, uint32_t flags,
 			       struct dtss_difference *ret_differences, size_t cap);

@@ -67,16 +67,14 @@ struct dtss_node_config {
 	uint64_t
 		lead_ms; /* the term of the leader lease; 0: DTSS_LEAD_MS_DEFAULT, or lease_ms if the store is not shared */
 	const char *advertise; /* the URL at which clients and agents reach this scheduler; NULL: none */
-	uint32_t release;      /* 3: the program gets no task that is too large for release 0.3; 0: DTSS_RELEASE */
+	uint32_t release;      /* the protocol release that a link client announces, at least 8; 0: DTSS_RELEASE */
 	uint32_t accounting;   /* 1: keep usage totals; 0: only if the store already has some */
-	uint64_t paused;       /* since 0.5. 1: set DTSS_PAUSE_OPERATOR when the node begins to lead */
-	uint32_t *
-		reason; /* since 0.5. Receives the enum dtss_reason with which a scheduler rejects the link; may be NULL */
-	const char *
-		own_agent; /* since 0.8. The name of an agent on this machine; see dtss_node_extend_leases(). NULL: none */
+	uint64_t paused;       /* 1: set DTSS_PAUSE_OPERATOR when the node begins to lead */
+	uint32_t *reason;      /* Receives the enum dtss_reason with which a scheduler rejects the link; may be NULL */
+	const char *own_agent; /* The name of an agent on this machine; see dtss_node_extend_leases(). NULL: none */
 };
 
-/* Since 0.5. Why a leader assigns no task. The reasons are stored, so they outlast a restart or a failover. */
+/* Why a leader assigns no task. The reasons are stored, so they outlast a restart or a failover. */
 enum dtss_pause {
 	DTSS_PAUSE_OPERATOR = 1, /* Schedules and retention are also paused, until dtss_node_resume(). */
 	DTSS_PAUSE_RESTORE = 2   /* The store was restored, and the leader waits for its agents. */
@@ -110,7 +108,7 @@ struct dtss_retention {
 	size_t size;
 	const struct dtss_retention_rule *rules;
 	size_t rule_count; /* at most DTSS_RETENTION_RULES_MAX */
-	/* Since 0.4. The record of a workflow run outlives its tasks. These limits apply only if there is a rule. */
+	/* The record of a workflow run outlives its tasks. These limits apply only if there is a rule. */
 	uint64_t run_age_ms;    /* since the run finished; 0: DTSS_RUN_AGE_MS_DEFAULT */
 	uint64_t run_count_max; /* 0: DTSS_RUN_COUNT_DEFAULT */
 };
@@ -147,8 +145,8 @@ enum dtss_request_type {
 	DTSS_REQUEST_FIND = 19,     /* u.find, answered as LIST is */
 	DTSS_REQUEST_REMOVE = 20,   /* u.task: a finished one, with all its records and its output */
 	DTSS_REQUEST_MANY = 21,     /* u.many: one of these verbs, on all tasks that a query finds */
-	DTSS_REQUEST_ETA = 22,      /* u.task; since 0.3 */
-	DTSS_REQUEST_WHAT_IF = 23,  /* u.what_if; since 0.3, not over a link */
+	DTSS_REQUEST_ETA = 22,      /* u.task */
+	DTSS_REQUEST_WHAT_IF = 23,  /* u.what_if; not over a link */
 	DTSS_REQUEST_SCHEDULE = 24, /* u.schedule */
 	DTSS_REQUEST_GROUP = 25,    /* u.group */
 	DTSS_REQUEST_GROUPS = 26,   /* u.groups: as they came */
@@ -162,20 +160,19 @@ enum dtss_request_type {
 	DTSS_REQUEST_WAIT_CHECK = 34,    /* u.wait_check: may a running attempt wait for a task? */
 	DTSS_REQUEST_CELLS = 35,         /* u.cells */
 	DTSS_REQUEST_RELAY = 36,    /* u.relay, for another cell's server; the response is u.log; not over a link */
-	DTSS_REQUEST_FORGET = 37,   /* u.worker: declares it dead; since 0.4 */
-	DTSS_REQUEST_RUNS = 38,     /* u.runs; since 0.4 */
-	DTSS_REQUEST_USAGE = 39,    /* u.usage; since 0.4, not over a link */
-	DTSS_REQUEST_CHECK = 40,    /* u.submit: validates one task without creating it; since 0.5 */
-	DTSS_REQUEST_PRIORITY = 41, /* u.priority; since 0.5 */
-	DTSS_REQUEST_PROMOTE = 42,  /* u.task: ends its delay or backoff; since 0.6 */
-	DTSS_REQUEST_TIMEOUT = 43,  /* u.timeout; since 0.7 */
-	DTSS_REQUEST_DESCRIBE_WORKER = 44 /* u.description; since 0.9 */
+	DTSS_REQUEST_FORGET = 37,   /* u.worker: declares it dead */
+	DTSS_REQUEST_RUNS = 38,     /* u.runs */
+	DTSS_REQUEST_USAGE = 39,    /* u.usage; not over a link */
+	DTSS_REQUEST_CHECK = 40,    /* u.submit: validates one task without creating it */
+	DTSS_REQUEST_PRIORITY = 41, /* u.priority */
+	DTSS_REQUEST_PROMOTE = 42,  /* u.task: ends its delay or backoff */
+	DTSS_REQUEST_TIMEOUT = 43,  /* u.timeout */
+	DTSS_REQUEST_DESCRIBE_WORKER = 44 /* u.description */
 };
 
 enum dtss_many_flag {
-	DTSS_MANY_COUNT = 1, /* only how many those are */
-	DTSS_MANY_KEEP_BARRIER =
-		2 /* since 0.6: the barrier of a cancel or hold outlasts the last page, until it expires */
+	DTSS_MANY_COUNT = 1,       /* only how many those are */
+	DTSS_MANY_KEEP_BARRIER = 2 /* the barrier of a cancel or hold outlasts the last page, until it expires */
 };
 
 /*
@@ -184,13 +181,13 @@ enum dtss_many_flag {
  */
 struct dtss_many {
 	size_t size;
-	uint32_t verb;  /* DTSS_REQUEST_CANCEL, RETRY, HOLD, RELEASE or REMOVE; since 0.6, PROMOTE or PRIORITY */
+	uint32_t verb;  /* DTSS_REQUEST_CANCEL, RETRY, HOLD, RELEASE or REMOVE; PROMOTE or PRIORITY */
 	uint32_t flags; /* enum dtss_many_flag */
 	/* The oldest first; its limit is not used. Without states: those that the verb can change, and of RETRY those that
 	 * ended badly by themselves. */
 	const struct dtss_task_query *query;
 	uint64_t below;   /* only ids below this one; 0: those of all tasks that there are */
-	int32_t priority; /* since 0.6: the new one, for PRIORITY; otherwise 0 */
+	int32_t priority; /* the new one, for PRIORITY; otherwise 0 */
 	uint32_t reserved;
 };
 
@@ -204,7 +201,7 @@ struct dtss_many_done {
 	uint64_t below;   /* as it was asked for */
 	uint32_t more;    /* 1: there may be more */
 	uint32_t reserved;
-	uint64_t started; /* since 0.6: tasks that had started before a CANCEL, HOLD or PRIORITY reached them */
+	uint64_t started; /* tasks that had started before a CANCEL, HOLD or PRIORITY reached them */
 };
 
 /* The tasks of a queue that are unfinished, or finished and still stored. */
@@ -217,7 +214,7 @@ struct dtss_queue_counts {
 /* Whether a retry skips the steps that its task has completed. By default it does, unless the task has succeeded. */
 enum dtss_steps_choice { DTSS_STEPS_DEFAULT = 0, DTSS_STEPS_KEEP = 1, DTSS_STEPS_REPEAT = 2 };
 
-/* Since 0.7. How a retry differs from its task. A member that is 0 or NULL keeps the task's value. */
+/* How a retry differs from its task. A member that is 0 or NULL keeps the task's value. */
 struct dtss_retry_change {
 	size_t size;
 	const void *payload; /* Only the task's owner or an admin may replace it. A unique key is then dropped. */
@@ -306,20 +303,20 @@ struct dtss_request {
 	/* Of a verb, such as SUBMIT or DRAIN: it is done once, however often it comes, and the answer is that of the first
 	 * time. NULL: each time anew. */
 	const struct dtss_once *once;
-	/* Since 0.3: the client whose rights apply; a request beyond them fails with DTSS_E_DENIED. NULL: no restriction. */
+	/* The client whose rights apply; a request beyond them fails with DTSS_E_DENIED. NULL: no restriction. */
 	const struct dtss_principal *principal;
-	/* Since 0.3. 1: EVENTS also looks up names, for dtss_node_answer_event(); not over a link. */
+	/* 1: EVENTS also looks up names, for dtss_node_answer_event(); not over a link. */
 	uint64_t describe;
-	/* Since 0.3; see dtss_node_cells(3). */
+	/* See dtss_node_cells(3). */
 	uint32_t cell_flags; /* enum dtss_cell_flag */
 	uint32_t cell;       /* with DTSS_CELLS_ONE; otherwise 0 */
 	const char *cursor;  /* the position of a list in every cell; "": its start; NULL: it is paged by after */
-	/* Since 0.4, for SUBMIT, SCHEDULE and RUNS; see struct dtss_workflow. NULL: none. */
+	/* For SUBMIT, SCHEDULE and RUNS; see struct dtss_workflow. NULL: none. */
 	const struct dtss_workflow *workflow;
-	/* Since 0.4, for RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs.
+	/* For RETRY: the new task succeeds without running, for this reason, which may be "". NULL: it runs.
 	 * For DRAIN and CORDON: the reason to show with the worker; "" removes it, and NULL keeps it. */
 	const char *mark;
-	/* Since 0.7, for RETRY, and not over a link. It fails if the task has been retried before. NULL: nothing changes. */
+	/* For RETRY, and not over a link. It fails if the task has been retried before. NULL: nothing changes. */
 	const struct dtss_retry_change *change;
 };
 
@@ -357,8 +354,8 @@ struct dtss_answer {
 		struct {
 			const struct dtss_worker_view *workers;
 			size_t count;
-			const struct dtss_worker_health *health;     /* since 0.4: of each worker; NULL: all zero */
-			const struct dtss_worker_process *processes; /* since 0.9: likewise */
+			const struct dtss_worker_health *health;     /* of each worker; NULL: all zero */
+			const struct dtss_worker_process *processes; /* likewise */
 		} workers;
 		const struct dtss_stats *stats;
 		struct {
@@ -427,11 +424,9 @@ struct dtss_task_links {
 	dtss_task_id culprit;    /* of a skipped task: the first one because of whose end it was; 0: none */
 	uint64_t known;          /* RETRY: 1 when it had been retried before, and u.retry is the newest in its place */
 	struct dtss_indices indices;
-	/* since 0.3 */
 	uint64_t snoozes;              /* how often the task has snoozed */
 	struct dtss_progress progress; /* of its live attempt; message is NULL if there is no progress */
-	/* since 0.5 */
-	uint64_t reason; /* GET, LIST and FIND: an enum dtss_reason, or 0; see dtss_task_reason() */
+	uint64_t reason;               /* GET, LIST and FIND: an enum dtss_reason, or 0; see dtss_task_reason() */
 	uint64_t
 		warnings; /* likewise: the set of its own warnings and those of its indices; see dtss_task_warnings() */
 };
@@ -485,11 +480,11 @@ DTSS_API int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct
  * last step. Unlike take it hands out nothing. DTSS_E_NOT_FOUND: no such attempt was taken here, or it was finished. */
 DTSS_API int dtss_node_stopping(const struct dtss_node *node, uint64_t fence);
 /* Call this when the work has finished, before you store its result. Waiting for the scheduler then does not count against
- * the task's timeout, and a lost lease does not turn a success into an interruption. Since 0.3. */
+ * the task's timeout, and a lost lease does not turn a success into an interruption. */
 DTSS_API void dtss_node_work_done(struct dtss_node *node, uint64_t fence);
 /* The token with which a taken attempt acts for its task's owner, valid until the next call on the node; or NULL. */
 DTSS_API const char *dtss_node_work_token(const struct dtss_node *node, uint64_t fence);
-/* Since 0.7. Returns 1 if another worker would get the task if this taken attempt were declined, and otherwise 0. */
+/* Returns 1 if another worker would get the task if this taken attempt were declined, and otherwise 0. */
 DTSS_API int dtss_node_work_has_alternative(const struct dtss_node *node, uint64_t fence);
 /* Before it is finished with success: what it leaves for others, at most DTSS_RESULT_LEN_MAX bytes. Returns when that is
  * durable. The first one counts: DTSS_E_STATE: there is one. DTSS_E_TOO_BIG; else as finish, and it may be called again. */
@@ -504,7 +499,7 @@ DTSS_API int dtss_node_recall(struct dtss_node *node, struct dtss_time now, uint
 DTSS_API int dtss_node_record(struct dtss_node *node, struct dtss_time now, uint64_t fence, const char *name,
 			      const void *value, size_t len);
 /* Reports how far a taken attempt is. It never waits and causes no commit. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOT_FOUND,
- * DTSS_E_NOMEM; DTSS_E_VERSION: the scheduler is older than 0.3. Since 0.3. */
+ * DTSS_E_NOMEM. */
 DTSS_API int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fence,
 				const struct dtss_progress *progress);
 /* outcome NULL: exit code 0, success. Returns when it is durable. DTSS_E_FENCED: refused, somebody else has the task;
@@ -517,14 +512,14 @@ DTSS_API int dtss_node_end(struct dtss_node *node, struct dtss_time now, uint64_
 /* Another number than cfg.slots, from now on; 0: it is given nothing. What was taken is not touched. DTSS_E_TOO_BIG. */
 DTSS_API int dtss_node_slots(struct dtss_node *node, struct dtss_time now, uint32_t slots);
 /*
- * Since 0.7. Tells the scheduler that this worker stops its attempts within stop_ms, so that no leader waits for them for more
+ * Tells the scheduler that this worker stops its attempts within stop_ms, so that no leader waits for them for more
  * than another lease. The worker enforces that: from then on, only heartbeats renew its leases. A later call can only shorten
  * the time. Returns 0, DTSS_E_FORKED, or DTSS_E_TOO_BIG for more than a year.
  */
 DTSS_API int dtss_node_stop_by(struct dtss_node *node, struct dtss_time now, uint64_t stop_ms);
-/* Since 0.5. A worker has this tag while all its handlers wait for other tasks, so that workers can detect a deadlock. */
+/* A worker has this tag while all its handlers wait for other tasks, so that workers can detect a deadlock. */
 #define DTSS_TAG_STUCK "dtss:app:stuck"
-/* Since 0.5. Adds that tag to the worker in this process, or removes it. DTSS_E_FULL: it has too many tags; DTSS_E_NOMEM. */
+/* Adds that tag to the worker in this process, or removes it. DTSS_E_FULL: it has too many tags; DTSS_E_NOMEM. */
 DTSS_API int dtss_node_stuck(struct dtss_node *node, struct dtss_time now, int is_stuck);
 
 /* 0: there will be exactly one answer. DTSS_E_FULL, DTSS_E_NOMEM, DTSS_E_INVALID: not begun. */
@@ -547,7 +542,7 @@ DTSS_API int dtss_node_authorize_heartbeat(struct dtss_node *node, const struct 
 					   struct dtss_problem *ret_problem);
 /* 1 and a durable change, or 0. A program that never asks misses nothing: they are dropped at each step. */
 DTSS_API int dtss_node_event(struct dtss_node *node, struct dtss_event *ret_event);
-/* Since 0.5. Returns 1 and a task that has finished since you read it, or 0. The ID 0 means: read all your tasks again.
+/* Returns 1 and a task that has finished since you read it, or 0. The ID 0 means: read all your tasks again.
  * DTSS_E_STATE: this client uses dtss_node_event(). */
 DTSS_API int dtss_node_completion(struct dtss_node *node, dtss_task_id *ret_task);
 DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_info);
@@ -556,7 +551,7 @@ DTSS_API void dtss_node_info(const struct dtss_node *node, struct dtss_node_info
 DTSS_API int dtss_node_cluster(struct dtss_node *node, struct dtss_cluster *ret_cluster,
 			       const struct dtss_member **ret_self);
 /* How far a member's wall clock is ahead of those of most other members; negative: behind. Returns 1, or 0 if that is unknown.
- * A member that is off by more than DTSS_CLOCK_SKEW_S_MAX lets the others lead. Since 0.4. */
+ * A member that is off by more than DTSS_CLOCK_SKEW_S_MAX lets the others lead. */
 #define DTSS_CLOCK_SKEW_S_MAX 5
 DTSS_API int dtss_cluster_skew(const struct dtss_cluster *cluster, const struct dtss_member *member,
 			       int64_t *ret_seconds);
@@ -576,7 +571,7 @@ DTSS_API uint64_t dtss_node_stood_ns(const struct dtss_node *node);
  * for as long as there is time. 0: all know; close it. DTSS_E_TOO_BIG, DTSS_E_NOMEM: nothing has changed. */
 DTSS_API int dtss_node_leave(struct dtss_node *node, struct dtss_time now, uint64_t away_ms);
 /*
- * Since 0.7. From now on, this node grants extended leases while it leads, so that an attempt outlives a silence of away_ms.
+ * From now on, this node grants extended leases while it leads, so that an attempt outlives a silence of away_ms.
  * An attempt gets one once it has run for long_job_ms, unless that is 0, and at its start if its task has no_requeue.
  * Unless the store is shared, an attempt of dtss_node_config.own_agent gets one after five seconds.
  * With away_ms 0, which is the default, it grants none. Earlier grants stay. Returns 0, or DTSS_E_TOO_BIG for more than a year.
@@ -585,40 +580,40 @@ DTSS_API int dtss_node_extend_leases(struct dtss_node *node, uint64_t long_job_m
 /* From now on; until then, and with NULL, everything is kept. It is copied. DTSS_E_INVALID, DTSS_E_TOO_BIG, DTSS_E_NOMEM:
  * what was said before stays. */
 DTSS_API int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention);
-/* Since 0.9. Returns 1 once the node has received a submission or a worker's heartbeat. Reads and schedules do not count. */
+/* Returns 1 once the node has received a submission or a worker's heartbeat. Reads and schedules do not count. */
 DTSS_API int dtss_node_has_activity(const struct dtss_node *node);
-/* Since 0.8. Refuses new tasks while dtss_node_tasks_bytes() is at least bytes_max. 0, the default, removes the limit.
+/* Refuses new tasks while dtss_node_tasks_bytes() is at least bytes_max. 0, the default, removes the limit.
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_limit_tasks_bytes(struct dtss_node *node, uint64_t bytes_max);
-/* Since 0.8. Returns about how much memory the unfinished tasks take, or 0 unless the node leads. */
+/* Returns about how much memory the unfinished tasks take, or 0 unless the node leads. */
 DTSS_API uint64_t dtss_node_tasks_bytes(const struct dtss_node *node);
 /* For a server that stores files. NULL lets the node accept tasks with uploads or artifacts. Any other text, which is copied,
- * says what is expected first. DTSS_E_UNSUPPORTED: the node is a client of another. Since 0.4. */
+ * says what is expected first. DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);
-/* Since 0.5. Returns 1 if the member has no file storage although another one of its cluster has, else 0. member is one from
+/* Returns 1 if the member has no file storage although another one of its cluster has, else 0. member is one from
  * the last dtss_node_cluster(), or NULL for this node. Such a member leads only while no other can. */
 DTSS_API int dtss_node_lacks_files(const struct dtss_node *node, const struct dtss_member *member);
-/* Since 0.5. Returns the newest release whose data the node's cluster may store, or 0 unless the node leads a cluster. */
+/* Returns the newest release whose data the node's cluster may store, or 0 unless the node leads a cluster. */
 DTSS_API uint32_t dtss_node_cluster_release(const struct dtss_node *node);
-/* Since 0.5. Returns a set of enum dtss_pause. It is 0 for a client, and while the store is not loaded. */
+/* Returns a set of enum dtss_pause. It is 0 for a client, and while the store is not loaded. */
 DTSS_API uint32_t dtss_node_paused(const struct dtss_node *node);
-/* Since 0.5. Ends DTSS_PAUSE_OPERATOR. Returns 0 if that is durable, and 1 if you must step and call it again.
+/* Ends DTSS_PAUSE_OPERATOR. Returns 0 if that is durable, and 1 if you must step and call it again.
  * DTSS_E_NOT_LEADER, DTSS_E_NOSPC, DTSS_E_NOMEM; DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_resume(struct dtss_node *node, struct dtss_time now);
-/* Since 0.5. Returns how many scheduled times and signals this node has skipped for that enum dtss_slot. */
+/* Returns how many scheduled times and signals this node has skipped for that enum dtss_slot. */
 DTSS_API uint64_t dtss_node_skipped(const struct dtss_node *node, uint32_t reason);
-/* Since 0.5. Returns the latest time among the schedules whose last skip had that reason, or 0. Only a leader knows it. */
+/* Returns the latest time among the schedules whose last skip had that reason, or 0. Only a leader knows it. */
 DTSS_API int64_t dtss_node_last_skip(const struct dtss_node *node, uint32_t reason);
-/* Since 0.5. For a log: returns 1 and a warning, once for each schedule that has begun to skip or is overdue, and for
+/* For a log: returns 1 and a warning, once for each schedule that has begun to skip or is overdue, and for
  * undelivered notifications, and then 0. */
 DTSS_API int dtss_node_skipping(struct dtss_node *node, struct dtss_warning *ret_warning);
-/* Since 0.5. Returns the number of overdue schedules, which is 0 unless the node leads. */
+/* Returns the number of overdue schedules, which is 0 unless the node leads. */
 DTSS_API uint64_t dtss_node_overdue(const struct dtss_node *node);
-/* Since 0.5. Copies the notification command for schedules that have none; NULL or "" removes it. DTSS_E_TOO_BIG;
+/* Copies the notification command for schedules that have none; NULL or "" removes it. DTSS_E_TOO_BIG;
  * DTSS_E_UNSUPPORTED: the node is a client of another. */
 DTSS_API int dtss_node_notify_default(struct dtss_node *node, const char *command);
 #define DTSS_NOTIFY_DEFAULT_LEN_MAX 2047
-/* Since 0.4. Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
+/* Iterates over the usage, by owner and queue, of the attempts that have ended under this leader. Pass NULL for the
  * first row. Returns NULL after the last. A row is valid until any other call on the node. */
 DTSS_API const struct dtss_usage *dtss_node_usage(const struct dtss_node *node, const struct dtss_usage *previous);
 /* Starts the audit trail, or changes its configuration; NULL: the defaults. DTSS_E_INVALID, DTSS_E_NOMEM;

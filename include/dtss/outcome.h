@@ -4,7 +4,7 @@
 
 #include <dtss/policy.h>
 
-/* What the scheduler must know about an outcome besides its cause; see dtss_outcome_pack(3). Since 0.5, as is this header. */
+/* What the scheduler must know about an outcome besides its cause; see dtss_outcome_pack(3). */
 enum dtss_circumstance {
 	DTSS_CIRCUMSTANCE_NONE = 0,
 	DTSS_CIRCUMSTANCE_PERMANENT = 1,     /* Another attempt would fail in the same way. */

@@ -41,10 +41,10 @@ struct dtss_outcome {
 	const char *detail; /* a sentence for people, at most DTSS_DETAIL_LEN_MAX; NULL: none */
 };
 
-/* Since 0.4. The err of a condition or a sensor's check that has stored no output, steps or result; see dtss_flow(7). */
+/* The err of a condition or a sensor's check that has stored no output, steps or result; see dtss_flow(7). */
 #define DTSS_ERR_SILENT_CHECK 65538
 
-/* A handler's own decision about the next attempt; see dtss_outcome_control(3). Since 0.3. */
+/* A handler's own decision about the next attempt; see dtss_outcome_control(3). */
 enum dtss_control {
 	DTSS_CONTROL_NONE = 0,  /* The retry policy decides. */
 	DTSS_CONTROL_FATAL = 1, /* The task fails without further attempts. */
@@ -96,14 +96,14 @@ DTSS_API const char *dtss_cause_name(uint32_t cause);
 DTSS_API int dtss_cause_parse(const char *name);
 /* The detail of a container task's attempt starts with "image_digest=DIGEST". This function copies the digest, or "" if there is
  * none, to ret_digest, which is NULL or has DTSS_IMAGE_DIGEST_LEN_MAX + 1 bytes. It returns the message, without the digest and
- * the usage, or NULL if there is none. Since 0.3. */
+ * the usage, or NULL if there is none. */
 DTSS_API const char *dtss_outcome_image(const struct dtss_outcome *outcome, char *ret_digest);
 /* Turns an outcome into a failure or a snooze with that enum dtss_control. It keeps the detail and a failure's exit code.
- * DTSS_E_INVALID; DTSS_E_TOO_BIG: delay_ms exceeds DTSS_DURATION_MS_MAX. Since 0.3, as is the next function. */
+ * DTSS_E_INVALID; DTSS_E_TOO_BIG: delay_ms exceeds DTSS_DURATION_MS_MAX. */
 DTSS_API int dtss_outcome_set_control(struct dtss_outcome *outcome, uint32_t control, uint64_t delay_ms);
 /* Returns the outcome's enum dtss_control, and its delay unless ret_delay_ms is NULL. */
 DTSS_API uint32_t dtss_outcome_control(const struct dtss_outcome *outcome, uint64_t *ret_delay_ms);
-/* Gets the peak memory and the CPU time of an ended attempt. Returns 1, or 0 if its worker did not measure them. Since 0.3. */
+/* Gets the peak memory and the CPU time of an ended attempt. Returns 1, or 0 if its worker did not measure them. */
 DTSS_API int dtss_outcome_usage(const struct dtss_outcome *outcome, uint64_t *ret_peak_bytes, uint64_t *ret_cpu_ms);
 
 #ifdef __cplusplus

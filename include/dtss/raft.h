@@ -22,7 +22,7 @@ struct dtss_raft_config {
 	/* Returns a new TLS client, or NULL without memory. Any thread may call it. NULL: https URLs are not supported. */
 	struct dtss_layer *(*new_layer)(void *ctx);
 	void *ctx;
-	/* Since 0.4. Reports damage that the member has repaired. Any thread may call it. May be NULL. */
+	/* Reports damage that the member has repaired. Any thread may call it. May be NULL. */
 	void (*warn)(void *ctx, const char *message);
 };
 

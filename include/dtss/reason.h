@@ -7,7 +7,7 @@
 #include <dtss/task.h>
 
 /*
- * The reasons for a task's state, for an attempt's end, an error and a warning; see dtss_reasons(7). Since 0.5.
+ * The reasons for a task's state, for an attempt's end, an error and a warning; see dtss_reasons(7).
  * X(enumerator, value, code, wording). A published value and its code never change, but the wording may.
  */
 #define DTSS_REASON_MAP(X) DTSS_TASK_REASON_MAP(X) DTSS_ERROR_REASON_MAP(X) DTSS_WARNING_MAP(X)

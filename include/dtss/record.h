@@ -36,7 +36,7 @@ enum dtss_record_shape {
 	X(DTSS_RECORD_ONCE, 7, once, DTSS_SHAPE_NAMED)        /* of a request that was done; its key */                \
 	X(DTSS_RECORD_ABSENCE, 8, absence, DTSS_SHAPE_NAMED)  /* there is one */                                       \
 	X(DTSS_RECORD_VALUE, 9, value, DTSS_SHAPE_NAMED)      /* what the node keeps beside tasks; its name */         \
-	X(DTSS_RECORD_ARCHIVE, 10, archive, DTSS_SHAPE_NAMED) /* since 0.4: not loaded; see DTSS_STORE_SCAN */
+	X(DTSS_RECORD_ARCHIVE, 10, archive, DTSS_SHAPE_NAMED) /* not loaded; see DTSS_STORE_SCAN */
 
 enum dtss_record_kind {
 #define DTSS_RECORD_ENUM(kind, value, name, shape) kind = value,

@@ -4,7 +4,7 @@
 
 /*
  * Workflow runs. Each submitted workflow, and each firing of a schedule that runs one, has a stored record. A run's tasks
- * form the group of the same name. Since 0.4; see dtss_runs(7) and dtss_node_runs(3).
+ * form the group of the same name. See dtss_runs(7) and dtss_node_runs(3).
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -23,12 +23,12 @@
 #define DTSS_LABEL_MARKED "dtss:marked" /* The task did not run: it was marked as succeeded. The value is the reason. */
 #define DTSS_LABEL_DROPPED "dtss:dropped" /* The task did not run: the latest definition of its workflow lacks it. */
 #define DTSS_LABEL_TRY "dtss:try"         /* The try of the run in which a rerun created the task or its predecessor. */
-/* Since 0.7. The retry of the task with this ID does not inherit its completed steps. */
+/* The retry of the task with this ID does not inherit its completed steps. */
 #define DTSS_LABEL_REPEATS_STEPS "dtss:repeats_steps"
-/* Since 0.5. A task of a schedule may have this label, with its former names separated by commas. */
+/* A task of a schedule may have this label, with its former names separated by commas. */
 #define DTSS_LABEL_RENAMED_FROM "dtss:renamed_from"
 /*
- * Since 0.5. If a dependency has run under a former name, a rerun gives its dependent a variable with the current name. The
+ * If a dependency has run under a former name, a rerun gives its dependent a variable with the current name. The
  * variable's name is this prefix and the position of the dependency, from 0.
  */
 #define DTSS_INPUT_NAME_ENV "DTSS_INPUT_NAME_"
@@ -50,7 +50,7 @@
 	X(DTSS_TRIGGER_SIGNAL, 5, "signal")                                                                            \
 	X(DTSS_TRIGGER_FILE, 6, "file")
 
-/* X(enumerator, value, name, wording): why a rerun selects a task, or does not. The subject follows the wording. Since 0.5. */
+/* X(enumerator, value, name, wording): why a rerun selects a task, or does not. The subject follows the wording. */
 #define DTSS_REPAIR_MAP(X)                                                                                             \
 	X(DTSS_REPAIR_REQUESTED, 1, "requested", "requested")                                                          \
 	X(DTSS_REPAIR_FAILED, 2, "failed", "failed")                                                                   \
@@ -72,7 +72,7 @@
 enum dtss_repair_reason { DTSS_REPAIR_MAP(DTSS_REPAIR_ENUM) DTSS_REPAIR_END = 15 };
 #undef DTSS_REPAIR_ENUM
 
-/* A stale task, or a step in the plan of a rerun. Since 0.5. This struct never grows. */
+/* A stale task, or a step in the plan of a rerun. This struct never grows. */
 struct dtss_repair {
 	const char *run;
 	const char *task;    /* its name */
@@ -119,15 +119,15 @@ struct dtss_workflow {
 
 enum dtss_run_flag {
 	DTSS_RUN_REMOVED = 1,    /* Retention has removed its tasks. */
-	DTSS_RUN_INCOMPLETE = 2, /* A user or release 0.3 has removed tasks from it, so its state may be wrong. */
-	DTSS_RUN_UPGRADED = 4,   /* It got its record after it had been submitted, in the upgrade from release 0.3. */
+	DTSS_RUN_INCOMPLETE = 2, /* Tasks have been removed from it, so its state may be wrong. */
+	DTSS_RUN_UPGRADED = 4,   /* data 0.3: it was submitted without a record, and got one in an upgrade. */
 	DTSS_RUN_MIXED = 8,      /* Only some of its tasks have run with the definition that version names. */
-	DTSS_RUN_WARNINGS = 16,  /* Since 0.5: a task has a warning; see task_warnings in dtss_warnings(7). */
-	/* Since 0.5. Only a run with one of these two flags can have stale tasks. */
+	DTSS_RUN_WARNINGS = 16,  /* A task has a warning; see task_warnings in dtss_warnings(7). */
+	/* Only a run with one of these two flags can have stale tasks. */
 	DTSS_RUN_UNVERIFIED =
 		32, /* It has had a retry or mark since its last repair, or depends on tasks outside it. */
 	DTSS_RUN_HAS_INPUTS = 64, /* The store has records of its inputs, such as the runs that it has waited for. */
-	DTSS_RUN_PAUSED = 128     /* Since 0.5: it was queued when its schedule was paused, and waits for the resume. */
+	DTSS_RUN_PAUSED = 128     /* It was queued when its schedule was paused, and waits for the resume. */
 };
 
 /* A try lasts from when a run becomes active until it has finished. Times are 0 if they have not happened yet. */
@@ -160,7 +160,7 @@ struct dtss_run {
 	size_t selected_count;
 	uint64_t allowed;                /* tasks whose failure was allowed; tasks counts them as succeeded */
 	const char *commit;              /* of the definition that version names; NULL: unknown */
-	const struct dtss_repair *stale; /* Since 0.5. LIST, GET: its stale tasks */
+	const struct dtss_repair *stale; /* LIST, GET: its stale tasks */
 	size_t stale_count;
 };
 
@@ -176,9 +176,9 @@ enum dtss_rerun_flag {
 	DTSS_RERUN_FAILED = 1, /* Only the failed, stale and new tasks, and everything downstream of them. */
 	DTSS_RERUN_LATEST = 2, /* Use the schedule's current definition. */
 	DTSS_RERUN_DRY = 4,    /* Only check the request, and report what it selects. */
-	DTSS_RERUN_STRICT = 8, /* Since 0.5: a warning refuses the request, and the new tasks are strict. */
-	DTSS_RERUN_STALE = 16, /* Since 0.5. LIST, RERUN: only runs with stale tasks. In a rerun, it implies FAILED. */
-	/* Since 0.9. RERUN with STALE: also repair an awaited run that is stale only because its own tasks were retried. */
+	DTSS_RERUN_STRICT = 8, /* A warning refuses the request, and the new tasks are strict. */
+	DTSS_RERUN_STALE = 16, /* LIST, RERUN: only runs with stale tasks. In a rerun, it implies FAILED. */
+	/* RERUN with STALE: also repair an awaited run that is stale only because its own tasks were retried. */
 	DTSS_RERUN_UPSTREAM = 32
 };
 
@@ -196,7 +196,7 @@ struct dtss_run_request {
 	uint32_t limit;   /* LIST: 1 to DTSS_LIST_MAX */
 	int64_t after_ns; /* LIST: next_ns and next of the previous page */
 	uint64_t after;
-	uint64_t allow; /* Since 0.5. RERUN: the warnings to omit for the request and the new tasks */
+	uint64_t allow; /* RERUN: the warnings to omit for the request and the new tasks */
 };
 
 struct dtss_run_page {
@@ -208,7 +208,7 @@ struct dtss_run_page {
 	uint64_t cancelled; /* STOP_BACKFILL: the number of runs or tasks. If next is not 0, repeat the request. */
 	uint64_t version;   /* DEFINITION: as in struct dtss_run */
 	const struct dtss_workflow *workflow; /* DEFINITION; NULL: the schedule was defined without it */
-	const struct dtss_repair *plan; /* Since 0.5. RERUN: the selected tasks, and the changed ones that do not run */
+	const struct dtss_repair *plan;       /* RERUN: the selected tasks, and the changed ones that do not run */
 	size_t plan_count;
 };
 

@@ -50,7 +50,7 @@ struct dtss_config {
 	uint64_t ageing_ms;    /* a task that has been ready for so long competes with the highest priority; 0: never */
 	uint64_t reserve_ms;   /* a large task that has been ready for so long may reserve a worker; 0: never */
 	uint64_t cell;         /* below DTSS_CELLS_MAX; it becomes bits 40 to 47 of every task ID */
-	uint64_t local_id_max; /* since 0.6: a command without tags, up to this ID, requires DTSS_TAG_LOCAL */
+	uint64_t local_id_max; /* a command without tags, up to this ID, requires DTSS_TAG_LOCAL */
 };
 
 /* A request that is to be done once, however often it arrives. */
@@ -109,7 +109,7 @@ enum dtss_why {
 	DTSS_WHY_DISPATCHING = 13, /* nothing: it goes out with the next tick */
 	DTSS_WHY_SIGNAL = 14,      /* waits for a signal, and for no task */
 	DTSS_WHY_GROUP = 15,       /* waits for the end of a group, and for nothing else */
-	/* Since 0.3. subject is the key or the queue, count is the task's position, and task is a holder. */
+	/* subject is the key or the queue, count is the task's position, and task is a holder. */
 	DTSS_WHY_CONCURRENCY = 16, /* a concurrency key is full */
 	DTSS_WHY_RATE = 17,        /* a rate key allows no start yet */
 	DTSS_WHY_DEBOUNCE = 18,    /* an earlier task with the same debounce key has not ended */
@@ -168,7 +168,7 @@ struct dtss_queue_stats {
 	uint64_t tasks
 		[DTSS_TASK_STATES]; /* unfinished ones by state; how many reached each terminal one; [0]: submitted */
 	struct dtss_spans waits;    /* from being ready to being given to a worker */
-	uint64_t attempts_succeeded, attempts_failed; /* since 0.6; a lost, released or snoozed attempt is neither */
+	uint64_t attempts_succeeded, attempts_failed; /* a lost, released or snoozed attempt is neither */
 };
 
 /* Of attempts, since the engine was made. */
@@ -177,7 +177,7 @@ struct dtss_attempt_stats {
 	uint64_t succeeded;
 	uint64_t others[DTSS_CAUSE_ENUM_END]; /* by enum dtss_cause */
 	struct dtss_spans starts;             /* from being given to a worker to its word that it runs */
-	uint64_t warnings[64]; /* since 0.5: the tasks that have finished with each, by reason - DTSS_WARNING_FIRST */
+	uint64_t warnings[64]; /* the tasks that have finished with each, by reason - DTSS_WARNING_FIRST */
 };
 
 /* All tasks that have the label "group" with its name as the value. Those that were retried count no more. */
@@ -198,7 +198,7 @@ struct dtss_snapshot {
 	const void *next;
 };
 
-/* Since 0.7, for dtss_sched_answer(). Only size, acks and ack_cap are required. */
+/* For dtss_sched_answer(). Only size, acks and ack_cap are required. */
 struct dtss_answer_config {
 	size_t size;
 	struct dtss_ack *acks;   /* room for the acknowledgements, to which the response points */
@@ -256,7 +256,7 @@ DTSS_API int dtss_sched_retry(struct dtss_sched *s, struct dtss_time now, dtss_t
 /* Keeps a task that waits from running, and lets it go again. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
 DTSS_API int dtss_sched_hold(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 DTSS_API int dtss_sched_release(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
-/* Since 0.6: ends the delay or backoff of a delayed task. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
+/* Ends the delay or backoff of a delayed task. DTSS_E_NOT_FOUND, DTSS_E_STATE. */
 DTSS_API int dtss_sched_promote(struct dtss_sched *s, struct dtss_time now, dtss_task_id id);
 /* Releases the tasks that await that signal, some at a time. 1: call it again with the same cursor; 0: all have heard it.
  * DTSS_E_INVALID, DTSS_E_TOO_BIG. */
@@ -271,7 +271,7 @@ DTSS_API int dtss_sched_remove(struct dtss_sched *s, struct dtss_time now, dtss_
 DTSS_API int dtss_sched_heartbeat(struct dtss_sched *s, struct dtss_time now, const struct dtss_heartbeat *hb);
 /* DTSS_E_INVALID, DTSS_E_FENCED: a stale fence, or a task that the engine does not hold; counted, nothing changed. */
 DTSS_API int dtss_sched_report(struct dtss_sched *s, struct dtss_time now, const struct dtss_report *rep);
-/* Since 0.7. Applies a HEARTBEAT message with its reports, and builds the response, also to a rejected heartbeat. Send it once
+/* Applies a HEARTBEAT message with its reports, and builds the response, also to a rejected heartbeat. Send it once
  * event *ret_seq is stored. DTSS_E_INVALID: the message is no heartbeat, or cfg is incomplete. */
 DTSS_API int dtss_sched_answer(struct dtss_sched *s, struct dtss_time now, const struct dtss_message *message,
 			       const struct dtss_answer_config *cfg, struct dtss_message *ret_answer,
@@ -326,12 +326,12 @@ DTSS_API int dtss_sched_task_next(struct dtss_sched *s, const struct dtss_task_f
 DTSS_API int dtss_sched_worker_get(struct dtss_sched *s, const char *name, struct dtss_worker_view *ret_view);
 /* The worker with the smallest name (byte by byte) above after; NULL: the first. DTSS_E_NOT_FOUND: none. */
 DTSS_API int dtss_sched_worker_next(struct dtss_sched *s, const char *after, struct dtss_worker_view *ret_view);
-/* DTSS_E_NOT_FOUND. Since 0.4. */
+/* DTSS_E_NOT_FOUND. */
 DTSS_API int dtss_sched_worker_health(const struct dtss_sched *s, const char *name,
 				      struct dtss_worker_health *ret_health);
 /* 1 when the attempt with this fence is live or stopping, else 0. */
 DTSS_API int dtss_sched_fence_live(const struct dtss_sched *s, dtss_task_id id, uint64_t fence);
-/* Returns the highest fencing token that has been granted. Since 0.5. */
+/* Returns the highest fencing token that has been granted. */
 DTSS_API uint64_t dtss_sched_fence_last(const struct dtss_sched *s);
 /* Why it does not run. DTSS_E_NOT_FOUND, DTSS_E_NOT_LEADER. */
 DTSS_API int dtss_sched_explain(struct dtss_sched *s, struct dtss_time now, dtss_task_id id,

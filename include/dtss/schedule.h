@@ -70,12 +70,12 @@ struct dtss_skip {
 	uint32_t flags;  /* enum dtss_skip_flag */
 };
 
-/* More about a schedule as it stands. Since 0.5. */
+/* More about a schedule as it stands. */
 struct dtss_schedule_status {
 	size_t size;
 	const struct dtss_skip *skips; /* oldest first */
 	size_t skip_count;
-	uint64_t unlisted; /* skips whose records were dropped, or which an earlier release made */
+	uint64_t unlisted; /* skips whose records were dropped, or never written */
 	const struct dtss_warning *warnings;
 	size_t warning_count;
 };
@@ -104,12 +104,12 @@ struct dtss_schedule {
 	 * DTSS_SCHEDULE_GET. It is not part of the definition. */
 	const void *zone_data;
 	size_t zone_len;
-	/* Since 0.5. It is set in a view and is not part of the definition. NULL: there is nothing to report. */
+	/* It is set in a view and is not part of the definition. NULL: there is nothing to report. */
 	const struct dtss_schedule_status *status;
-	uint64_t expect_ms; /* Since 0.5. It is overdue after this long without a success, at most a year. 0: never */
-	uint64_t max_active_runs; /* Since 0.5. So many runs of a workflow may execute at once. 0: as overlap implies */
-	const char *renamed_from; /* Since 0.5. The schedule's former name; NULL: none */
-	uint64_t dynamic;         /* Since 0.8. 1: A program has created it at run time, so --prune leaves it alone. */
+	uint64_t expect_ms;       /* It is overdue after this long without a success, at most a year. 0: never */
+	uint64_t max_active_runs; /* So many runs of a workflow may execute at once. 0: as overlap implies */
+	const char *renamed_from; /* The schedule's former name; NULL: none */
+	uint64_t dynamic;         /* 1: A program has created it at run time, so --prune leaves it alone. */
 };
 
 /* A schedule as it stands. */
@@ -140,7 +140,7 @@ enum dtss_schedule_verb {
 	DTSS_SCHEDULE_ADD = 8,    /* schedule: DTSS_E_CONFLICT if there is one of its name */
 	DTSS_SCHEDULE_FILE =
 		10, /* name, and if slot_ns is set, created then: a file has come for it, whose path is payload */
-	DTSS_SCHEDULE_CHECK = 11 /* Since 0.4. Makes the checks of PUT that involve no other schedule. */
+	DTSS_SCHEDULE_CHECK = 11 /* Makes the checks of PUT that involve no other schedule. */
 };
 
 struct dtss_schedule_request {

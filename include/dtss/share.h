@@ -8,7 +8,7 @@
 
 /*
  * Queue settings and key overrides. Both are durable, and a change applies at once to the tasks that are already waiting.
- * Running attempts are never stopped by a change. See dtss_limits(7). Since 0.3.
+ * Running attempts are never stopped by a change. See dtss_limits(7).
  */
 
 /* Selects the members that a call changes. The other members keep their values. */
@@ -20,10 +20,10 @@ enum dtss_share_field {
 	DTSS_SHARE_WEIGHT = 16,     /* queues only */
 	DTSS_SHARE_SHARED = 32,     /* keys only */
 	DTSS_SHARE_REMOVE = 64,     /* A selected concurrency, rate, max_waiting or weight that is 0 is removed. */
-	DTSS_SHARE_POLICY = 128     /* queues only; since 0.4 */
+	DTSS_SHARE_POLICY = 128     /* queues only */
 };
 
-/* The rules of a queue's policy. Defaults and caps apply when a task is submitted. Since 0.4. */
+/* The rules of a queue's policy. Defaults and caps apply when a task is submitted. */
 enum dtss_queue_rule {
 	DTSS_QUEUE_DEFAULT_CPU = 0, /* in thousandths of a CPU */
 	DTSS_QUEUE_MAX_CPU = 1,
@@ -36,7 +36,7 @@ enum dtss_queue_rule {
 	DTSS_QUEUE_DEFAULT_PRIORITY = 8,
 	DTSS_QUEUE_MAX_PRIORITY = 9,
 	DTSS_QUEUE_FAIR_BY_OWNER = 10,  /* Its only value is 1; see dtss_fairness(7). */
-	DTSS_QUEUE_DEFAULT_RETRIES = 11 /* for a task whose retry.attempts_max is 0 or 1; since 0.5 */
+	DTSS_QUEUE_DEFAULT_RETRIES = 11 /* for a task whose retry.attempts_max is 0 or 1 */
 };
 
 /* Both masks have a bit 1 << enum dtss_queue_rule for each rule. A change keeps the rules that are in neither. */
@@ -50,18 +50,18 @@ struct dtss_queue_policy {
 struct dtss_queue_settings {
 	size_t size;
 	const char *queue;
-	uint64_t fields;                 /* enum dtss_share_field; at least one */
-	uint64_t paused;                 /* 1: no task of the queue starts */
-	uint64_t concurrency;            /* attempts at a time, including stopping ones; at most DTSS_LIMIT_MAX */
-	uint64_t rate_count;             /* starts per period; at most DTSS_LIMIT_MAX */
-	uint64_t rate_period_ms;         /* 1 to DTSS_DURATION_MS_MAX if rate_count is set */
-	uint64_t rate_burst;             /* at most DTSS_LIMIT_MAX; 0: 1 */
-	uint64_t max_waiting;            /* a submission beyond this many waiting tasks fails with DTSS_E_FULL */
-	uint64_t weight;                 /* at most DTSS_WEIGHT_MAX; see dtss_fairness(7) */
-	struct dtss_queue_policy policy; /* since 0.4 */
+	uint64_t fields;         /* enum dtss_share_field; at least one */
+	uint64_t paused;         /* 1: no task of the queue starts */
+	uint64_t concurrency;    /* attempts at a time, including stopping ones; at most DTSS_LIMIT_MAX */
+	uint64_t rate_count;     /* starts per period; at most DTSS_LIMIT_MAX */
+	uint64_t rate_period_ms; /* 1 to DTSS_DURATION_MS_MAX if rate_count is set */
+	uint64_t rate_burst;     /* at most DTSS_LIMIT_MAX; 0: 1 */
+	uint64_t max_waiting;    /* a submission beyond this many waiting tasks fails with DTSS_E_FULL */
+	uint64_t weight;         /* at most DTSS_WEIGHT_MAX; see dtss_fairness(7) */
+	struct dtss_queue_policy policy;
 };
 
-/* Whether a queue keeps up and its attempts succeed; see dtss_sched_queue_stats(3). This struct never grows. Since 0.6. */
+/* Whether a queue keeps up and its attempts succeed; see dtss_sched_queue_stats(3). This struct never grows. */
 struct dtss_queue_health {
 	uint64_t oldest_ready_ms; /* the longest time for which a task has been in the state ready */
 	uint64_t recent_attempts; /* the latest attempts that have succeeded or failed */
@@ -81,9 +81,9 @@ struct dtss_queue_view {
 	uint64_t weight;
 	uint64_t waiting; /* tasks that are blocked, held, delayed or ready */
 	uint64_t ready;
-	uint64_t running;                /* attempts that are leased, running or stopping */
-	struct dtss_queue_policy policy; /* since 0.4 */
-	struct dtss_queue_health health; /* since 0.6; zero except in the response to DTSS_REQUEST_QUEUES */
+	uint64_t running; /* attempts that are leased, running or stopping */
+	struct dtss_queue_policy policy;
+	struct dtss_queue_health health; /* zero except in the response to DTSS_REQUEST_QUEUES */
 };
 
 /*
@@ -143,7 +143,7 @@ DTSS_API int dtss_sched_queue_set(struct dtss_sched *s, struct dtss_time now,
 DTSS_API int dtss_sched_queue_get(struct dtss_sched *s, const char *queue, struct dtss_queue_view *ret_view);
 /* Returns the queue with the smallest name above after, or the first queue if after is NULL. DTSS_E_NOT_FOUND: none. */
 DTSS_API int dtss_sched_queue_next(struct dtss_sched *s, const char *after, struct dtss_queue_view *ret_view);
-/* An unknown queue gets zeros. NULL combines the queues beyond DTSS_QUEUE_STATS_MAX. Since 0.6. */
+/* An unknown queue gets zeros. NULL combines the queues beyond DTSS_QUEUE_STATS_MAX. */
 DTSS_API void dtss_sched_queue_health(const struct dtss_sched *s, struct dtss_time now, const char *queue,
 				      struct dtss_queue_health *ret_health);
 

@@ -95,7 +95,7 @@ enum dtss_sim_flag {
 	DTSS_SIM_TIMELINE = 1, /* what each node did is kept, for dtss_sim_timeline() */
 	DTSS_SIM_RECORD = 2,   /* every choice is kept, for dtss_sim_choices() */
 	DTSS_SIM_CALM = 4,     /* the seed draws the cluster alone: what happens in it is the tamest */
-	DTSS_SIM_SHARED = 8    /* Always simulate a shared store, with schedulers_max schedulers. Since 0.3. */
+	DTSS_SIM_SHARED = 8    /* Always simulate a shared store, with schedulers_max schedulers. */
 };
 
 #define DTSS_SIM_SCHEDULERS_MAX 3 /* one leads, one takes over, one is the third opinion */

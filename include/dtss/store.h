@@ -20,7 +20,7 @@
 	X(DTSS_EVENT_REMOVED, 9, "removed") /* a finished task left the store; from: how it had ended */               \
 	X(DTSS_EVENT_VALUE, 10, "value")    /* a value was put, or removed: to is 0 */                                 \
 	X(DTSS_EVENT_HEARD, 11, "heard")    /* the signal came that a task awaits, which still waits for others */     \
-	X(DTSS_EVENT_PRIORITY, 12, "priority") /* the priority of a task was changed; since 0.5 */
+	X(DTSS_EVENT_PRIORITY, 12, "priority") /* the priority of a task was changed */
 
 enum dtss_event_type {
 #define DTSS_EVENT_ENUM(name, value, text) name = value,
@@ -85,11 +85,11 @@ enum dtss_durability {
 
 enum dtss_store_feature {
 	DTSS_STORE_HAS_ARCHIVE = 1, /* It supports SCAN. Without this, workflow runs have no records. */
-	/* Since 0.8. A read can cost a round trip, so a node asks for more at a time, and lets some reads overtake. */
+	/* A read can cost a round trip, so a node asks for more at a time, and lets some reads overtake. */
 	DTSS_STORE_HAS_REMOTE_READS = 2
 };
 
-/* Since 0.8. Only a store with DTSS_STORE_HAS_REMOTE_READS gets these flags, and it may ignore them. */
+/* Only a store with DTSS_STORE_HAS_REMOTE_READS gets these flags, and it may ignore them. */
 enum dtss_store_op_flag { DTSS_STORE_MAY_OVERTAKE = 1 /* for GET and LOG_READ */ };
 
 struct dtss_store_info {
@@ -99,7 +99,7 @@ struct dtss_store_info {
 	uint32_t lead_expires; /* 1: leadership ends unless it is renewed within its ttl_ms; 0: it ends with the
 	                                        process, or by another LEAD */
 	uint32_t shared;       /* 1: it supports LOAD and MEMBER. Its identity is zero until it has first connected */
-	uint32_t reserved;     /* since 0.4: enum dtss_store_feature */
+	uint32_t reserved;     /* enum dtss_store_feature */
 	char problem[DTSS_STORE_PROBLEM_MAX]; /* why a shared store is unavailable, without secrets; "": it works */
 	uint64_t bytes;                       /* the size of a store that has a limit */
 	uint64_t bytes_max; /* 0: no limit. Near it a node prunes history; at it, it rejects new tasks */
@@ -116,7 +116,7 @@ struct dtss_member {
 	uint32_t release;   /* its DTSS_RELEASE */
 	uint32_t state;     /* enum dtss_node_state; 0 in a request: remove the member */
 	uint32_t leader;    /* in a response: 1 if it holds an unexpired leader lease */
-	uint32_t reserved;  /* since 0.4: its wall clock when it last registered, in seconds since 1970; 0: unknown */
+	uint32_t reserved;  /* its wall clock when it last registered, in seconds since 1970; 0: unknown */
 };
 
 /* A setting that all schedulers of a shared store have in common. The store does not interpret it. */
@@ -177,7 +177,7 @@ enum dtss_store_op_type {
 	DTSS_STORE_MEMBER = 15,  /* u.registration -> u.cluster */
 	DTSS_STORE_STREAMS = 16, /* the output streams after u.log.fence and u.log.stream (0: all) -> u.streams */
 	DTSS_STORE_IMPORT = 17,  /* u.import; see enum dtss_import_step */
-	DTSS_STORE_SCAN = 18     /* u.scan -> u.rows: ARCHIVE records, of which only data and len are set; since 0.4 */
+	DTSS_STORE_SCAN = 18     /* u.scan -> u.rows: ARCHIVE records, of which only data and len are set */
 };
 
 /* Filling an empty store with a copy of another. Between the steps, the caller uses COMMIT and LOG_APPEND. */
@@ -220,7 +220,7 @@ enum dtss_log_stream {
 	DTSS_LOG_RESULT = 7, /* what an attempt leaves for others: in one piece, and kept as long as its task */
 	DTSS_LOG_STEPS = 8   /* what need not be done again, kept likewise: as dtss_step_encode() */
 };
-/* Since 0.3, an append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
+/* An append to this stream replaces the attempt's progress; see dtss_node_progress(3). It never reaches a store. */
 #define DTSS_LOG_PROGRESS 9
 
 enum dtss_task_order { DTSS_ORDER_OLDEST = 0, DTSS_ORDER_NEWEST = 1 /* first */ };
@@ -230,7 +230,7 @@ enum dtss_find_flag {
 	DTSS_FIND_NOT_RETRIED = 2, /* none of them */
 	DTSS_FIND_NO_INDICES = 4,  /* an array is one task: none of its indices */
 	DTSS_FIND_UNMET = 8,       /* only tasks skipped because a dependency outside their group did not succeed */
-	DTSS_FIND_WARNINGS = 16    /* since 0.5: only tasks that have a warning, or whose indices have one */
+	DTSS_FIND_WARNINGS = 16    /* only tasks that have a warning, or whose indices have one */
 };
 
 /*
@@ -256,17 +256,17 @@ struct dtss_task_query {
 	const char *label_value; /* with label_name; NULL: any value */
 	const char *worker;      /* one of its attempts is or was there */
 	const char *group;       /* it has this value of the label "group" */
-	const char *owner;       /* since 0.3, in a DTSS_REQUEST_FIND or MANY; a store is asked with NULL */
-	/* Since 0.3; a link carries only the key. A store may ignore the next three, because the node checks them again. */
+	const char *owner;       /* in a DTSS_REQUEST_FIND or MANY; a store is asked with NULL */
+	/* A link carries only the key. A store may ignore the next three, because the node checks them again. */
 	const char *search;      /* the name, or else the command, contains this text; ASCII case is ignored */
 	const char *key;         /* the task was submitted with this key */
 	dtss_task_id depends_on; /* the task's after list contains this ID */
 	const dtss_task_id *ids; /* only these tasks; not with a time range. A store is asked with NULL */
 	size_t id_count;         /* at most DTSS_QUERY_IDS_MAX */
-	/* Since 0.4: further labels that the task must have; a NULL value matches any. A store is asked with none. */
+	/* Further labels that the task must have; a NULL value matches any. A store is asked with none. */
 	const struct dtss_pair *labels;
 	size_t label_count; /* at most DTSS_LABELS_MAX */
-	/* Since 0.7; see dtss_task_failure(3). A store is asked without these three. */
+	/* See dtss_task_failure(3). A store is asked without these three. */
 	const char *error;    /* the task's error message contains this text; ASCII case is ignored */
 	const char *arg;      /* VALUE or NAME=VALUE: the task has this argument */
 	uint64_t fingerprint; /* that of the task's error */
@@ -292,8 +292,8 @@ struct dtss_sum {
 };
 
 enum dtss_sums_flag {
-	DTSS_SUMS_KEPT = 1,      /* an older release made the store, which promised to keep all of it */
-	DTSS_SUMS_CONFIGURED = 2 /* Since 0.9. The store has the mark of dtss_sqlite_mark_retention(). */
+	DTSS_SUMS_KEPT = 1,      /* data 0.1: the release that made the store promised to keep all of it */
+	DTSS_SUMS_CONFIGURED = 2 /* The store has the mark of dtss_sqlite_mark_retention(). */
 };
 
 struct dtss_log_chunk {
@@ -356,7 +356,7 @@ struct dtss_store_op {
 	 * has lost that batch, it renews its identity. */
 	uint64_t seen_epoch;
 	uint64_t seen_seq;
-	uint64_t flags; /* since 0.8: enum dtss_store_op_flag */
+	uint64_t flags; /* enum dtss_store_op_flag */
 };
 
 /* A completion. What it points to is valid until the next call on the store. */
@@ -459,14 +459,14 @@ DTSS_API int dtss_memory_open(struct dtss_store **ret_store, const struct dtss_m
  * DTSS_E_BUSY, DTSS_E_NOT_OURS, DTSS_E_VERSION, DTSS_E_CORRUPT, DTSS_E_IO, DTSS_E_NOSPC, DTSS_E_NOMEM.
  */
 DTSS_API int dtss_sqlite_open(struct dtss_store **ret_store, const char *path, char *message, size_t message_cap);
-/* Since 0.5. Returns 1 if this process has the store at path open, which explains DTSS_E_BUSY; otherwise 0. */
+/* Returns 1 if this process has the store at path open, which explains DTSS_E_BUSY; otherwise 0. */
 DTSS_API int dtss_sqlite_is_open(const char *path);
 #define DTSS_STORE_BYTES_MIN 1048576
-/* Since 0.5. Saves a size limit in the store at path, which it creates if necessary; UINT64_MAX removes the limit. It fails
+/* Saves a size limit in the store at path, which it creates if necessary; UINT64_MAX removes the limit. It fails
  * like dtss_sqlite_open(), but with DTSS_E_BUSY only if the store is in use with another limit. */
 DTSS_API int dtss_sqlite_limit(const char *path, uint64_t bytes_max, char *message, size_t message_cap);
 /*
- * Since 0.9. Durably records whether the store's owner has configured retention. A scheduler that starts automatically applies
+ * Durably records whether the store's owner has configured retention. A scheduler that starts automatically applies
  * no retention to a marked store. A store with DTSS_SUMS_KEPT is left unchanged. Returns 0, DTSS_E_UNSUPPORTED if the store is
  * not from dtss_sqlite_open(), or the error of a failed write.
  */

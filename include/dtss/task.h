@@ -44,7 +44,7 @@ struct dtss_resource {
 	uint64_t amount; /* 1 to DTSS_RESOURCE_AMOUNT_MAX, in whatever unit the name means */
 };
 
-/* A rate limit: tasks with this key start at most count times in each period. Since 0.3. */
+/* A rate limit: tasks with this key start at most count times in each period. */
 struct dtss_rate {
 	const char *key;
 	uint64_t count;     /* 1 to DTSS_LIMIT_MAX */
@@ -60,7 +60,7 @@ struct dtss_rate {
 	X(DTSS_AFTER_EXCEPT, 3, "except")   /* what it ran on failed it: see DTSS_OUTCOME_EXCEPT */                    \
 	X(DTSS_AFTER_STARTED, 4, "started") /* it has begun to run */                                                  \
 	X(DTSS_AFTER_EACH, 5, "each")       /* of an array, each index in that of the other one: it succeeded */       \
-	X(DTSS_AFTER_JOIN, 6, "join")       /* Since 0.4: it succeeded or was left out; one of these must succeed. */  \
+	X(DTSS_AFTER_JOIN, 6, "join")       /* It succeeded or was left out; one of these must succeed. */             \
 	X(DTSS_AFTER_ELSE, 7, "else")       /* As notok, but its success leaves the dependent out. */                  \
 	X(DTSS_AFTER_ITEMS, 8, "items")     /* As ok, and its result lists the items of the dependent array. */
 
@@ -77,7 +77,7 @@ enum dtss_outcome_flag {
 	DTSS_OUTCOME_RAN = 16,    /* it had begun to run */
 	DTSS_OUTCOME_EXCEPT = 32, /* it ended as start_failed, lost_max or attempts, without an end of its own */
 	DTSS_OUTCOME_BITS = 63,
-	DTSS_OUTCOME_HARMLESS = 64 /* Since 0.4. It was left out, or its failure is allowed. */
+	DTSS_OUTCOME_HARMLESS = 64 /* It was left out, or its failure is allowed. */
 };
 
 /* In place of an id in dtss_after: this number and the index of another specification of the same submit. */
@@ -91,25 +91,25 @@ struct dtss_after {
 };
 
 #define DTSS_LABEL_GROUP "group" /* the label by which tasks belong together: its value is the name of their group */
-/* Since 0.7. A task with this label relies on its submitted time limit, which cannot be changed. The value is the reason. */
+/* A task with this label relies on its submitted time limit, which cannot be changed. The value is the reason. */
 #define DTSS_LABEL_FIXED_TIMEOUT "fixed_timeout"
-/* Since 0.7. A cancellation or a timeout gives a task with this label 30 seconds to stop. The value is the reason. */
+/* A cancellation or a timeout gives a task with this label 30 seconds to stop. The value is the reason. */
 #define DTSS_LABEL_LONG_GRACE "long_grace"
 
 enum dtss_spec_flag {
 	DTSS_SPEC_HELD = 1, /* starts as held */
-	/* Since 0.4. The key matches only while the task is unfinished, and only the name is compared. */
+	/* The key matches only while the task is unfinished, and only the name is compared. */
 	DTSS_SPEC_UNIQUE = 2
 };
 
-/* When the agent pulls the image of a container task. Since 0.3. */
+/* When the agent pulls the image of a container task. */
 enum dtss_pull {
 	DTSS_PULL_MISSING = 0, /* only if the container engine does not have the image */
 	DTSS_PULL_ALWAYS = 1,  /* before every attempt */
 	DTSS_PULL_NEVER = 2
 };
 
-/* The network of a container task. Since 0.3. */
+/* The network of a container task. */
 enum dtss_network {
 	DTSS_NETWORK_DEFAULT = 0, /* the container engine's default, which is normally a bridge */
 	DTSS_NETWORK_NONE = 1,
@@ -147,7 +147,7 @@ struct dtss_task_spec {
 	uint64_t start_deadline_ms; /* from submit to first start; 0: none */
 	uint64_t timeout_ms;        /* of one run; 0: none */
 	struct dtss_retry retry;
-	/* since release 2; an agent of release 1 is given no task that sets one of these */
+	/* A task that sets one of these requires a worker with DTSS_TAG_RELEASE_2. */
 	uint64_t output_max; /* bytes kept of each stream of an attempt, at most DTSS_LOG_STREAM_MAX; 0: that many */
 	/* How a client was called, which it adds by itself: a key does not compare it. Older agents do without, but for
 	 * input_min. */
@@ -175,9 +175,9 @@ struct dtss_task_spec {
 	uint64_t max_failed;     /* so many may fail, then no further one begins; 0: all */
 	const char *after_group; /* it is blocked until that group has ended, however its tasks did; its own: until all
 	                            others in it have, and then the group is closed. NULL: none */
-	/* since release 3 */
+
 	/* 1: a failure handler, whose after_group must be its own group. It runs if a task of the group has failed, expired or
-	 * been quarantined, and is skipped otherwise. It requires an agent of release 3. */
+	 * been quarantined, and is skipped otherwise. It requires an agent with DTSS_TAG_RELEASE_3. */
 	uint64_t on_failure;
 	/* The task starts no earlier than this long after its submission. The scheduler stores it as not_before_ns, which
 	 * must be 0 here; an idempotency key compares the delay. 0: none */
@@ -217,7 +217,7 @@ struct dtss_task_spec {
 	/* Metadata for the handler, such as a W3C traceparent. An idempotency key does not compare it. */
 	const struct dtss_pair *headers;
 	size_t header_count; /* at most DTSS_HEADERS_MAX */
-	/* Since release 4; see dtss_flow(7). A task that sets one of these requires a worker of release 4. */
+	/* See dtss_flow(7). A task that sets one of these requires a worker with DTSS_TAG_RELEASE_4. */
 	const char *run_if;      /* A command for /bin/sh. Status 1 leaves the task out. NULL: none */
 	const char *run_unless;  /* Likewise, but status 0 leaves it out. */
 	uint64_t allow_failure;  /* 1: its dependents and its group treat a failure as a success. */
@@ -227,18 +227,18 @@ struct dtss_task_spec {
 	const char *after_run;
 	uint64_t after_run_same_time; /* 1: the run of the same scheduled time instead */
 	int64_t after_run_offset_ms;  /* added to the task's own scheduled time before the comparison */
-	/* Since release 4; see dtss_files(7). A task that sets one of these requires an agent with DTSS_TAG_FILES. */
+	/* See dtss_files(7). A task that sets one of these requires an agent with DTSS_TAG_FILES. */
 	const char *uploads;          /* the ID of an upload, as dtssd returned it; NULL: none */
 	const char *const *artifacts; /* patterns of the files to keep, relative to the task's directory */
 	size_t artifact_count;        /* at most DTSS_ARTIFACTS_MAX */
-	/* Since release 5; see dtss_warnings(7). */
+	/* See dtss_warnings(7). */
 	uint64_t
-		strict; /* 1: a warning refuses the submission or fails the attempt. It requires a worker of release 5. */
+		strict; /* 1: a warning refuses the submission or fails the attempt. It requires the worker tag "dtss:5". */
 	uint64_t allow; /* the warnings to omit, as a set of DTSS_WARNING_BIT() */
 	/* The items of an array, one per line, from index 0; \n stands for a newline and \\ for a backslash. An index gets its
 	 * item in DTSS_ITEM, and in place of {} in argv; {.} is the item without its extension. */
 	const char *items;
-	/* Since release 6. A task that sets one of these requires a worker of release 6. */
+	/* A task that sets one of these requires a worker with the tag "dtss:6". */
 	/* The submitter's environment, for a task whose cwd is on a shared file system. env and the worker's own variables
 	 * override it, and an idempotency key does not compare it. */
 	const struct dtss_pair *shared_env;
@@ -246,10 +246,10 @@ struct dtss_task_spec {
 	uint64_t no_requeue;     /* 1: the task fails if an attempt that may have started is lost or released. */
 };
 
-/* The newest release that has added a field to a task. Since 0.5. */
+/* The newest release that has added a field to a task. */
 #define DTSS_SPEC_RELEASE 6
 
-/* A task that was left out by a condition is skipped with this cause. Since 0.4, as are the next two. */
+/* A task that was left out by a condition is skipped with this cause. */
 #define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE
 #define DTSS_ITEMS_ARRAY "0-9999"     /* The array of a task with DTSS_AFTER_ITEMS: DTSS_ITEMS_MAX possible indices. */
 #define DTSS_LABEL_FINAL "dtss:final" /* The indices of an array that waits for its own group have this label. */
@@ -280,7 +280,7 @@ struct dtss_attempt_view {
 	struct dtss_outcome outcome; /* of an ended one */
 };
 
-/* How far a running attempt is. The scheduler keeps it in memory only. Since 0.3. */
+/* How far a running attempt is. The scheduler keeps it in memory only. */
 struct dtss_progress {
 	uint64_t done;       /* at most total, unless that is 0 */
 	uint64_t total;      /* 0: unknown */

@@ -24,8 +24,8 @@ enum dtss_token_flag {
 	DTSS_TOKEN_REVOKED = 2,       /* Only its name is remembered, because it may own tasks. */
 	DTSS_TOKEN_SUCCESSOR = 4,     /* It replaced a revoked or expired token of the same name, and owns its tasks. */
 	DTSS_TOKEN_ROTATED = 8,       /* previous_hash and overlap_end_ns are set. */
-	DTSS_TOKEN_DEFAULT_USER = 16, /* Commands without a user run as the first of its users. Since 0.4. */
-	DTSS_TOKEN_SUSPENDED = 32     /* The token of its owner leaves it no rights. Since 0.6. */
+	DTSS_TOKEN_DEFAULT_USER = 16, /* Commands without a user run as the first of its users. */
+	DTSS_TOKEN_SUSPENDED = 32     /* The token of its owner leaves it no rights. */
 };
 
 struct dtss_token {
@@ -38,7 +38,7 @@ struct dtss_token {
 	uint32_t reserved;
 	uint8_t previous_hash[DTSS_TOKEN_HASH_LEN]; /* of the token before the last rotation */
 	int64_t overlap_end_ns;                     /* That token is valid until this time. */
-	const char *owner;                          /* since 0.6; the token that it acts for, or NULL */
+	const char *owner;                          /* the token that it acts for, or NULL */
 };
 
 enum dtss_token_op {

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Accounting: daily totals of the attempts of each owner and queue. See dtss_node_usage(3). Since 0.4. */
+/* Accounting: daily totals of the attempts of each owner and queue. See dtss_node_usage(3). */
 
 #define DTSS_USAGE_DAY_MS 86400000
 #define DTSS_USAGE_ROWS_MAX 100000  /* stored totals; the leader holds them in memory, and deletes the oldest days */

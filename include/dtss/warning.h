@@ -2,7 +2,7 @@
 #ifndef DTSS_WARNING_H
 #define DTSS_WARNING_H
 
-/* Warnings about work that was probably lost or misunderstood. Since 0.5; see dtss_warnings(7) and dtss_task_warnings(3). */
+/* Warnings about work that was probably lost or misunderstood. See dtss_warnings(7) and dtss_task_warnings(3). */
 #include <dtss/reason.h>
 
 #define DTSS_WARNINGS_MAX 16     /* of one task or one response */

@@ -26,9 +26,8 @@ enum dtss_worker_kind {
 };
 
 /*
- * An agent whose program honours all that a specification of release 2 can say has this tag by itself, and one of release 3
- * has "dtss:3" too. A task that uses something of release 2 requires it, so it is never given to an agent that
- * would ignore half of it.
+ * An agent has one tag for each protocol release that its program implements, from "dtss:2" on. A task requires the tag
+ * of the newest feature that it uses, so it is never given to an agent that would ignore a part of it.
  */
 #define DTSS_TAG_RELEASE "dtss:"
 #define DTSS_TAG_RELEASE_2 "dtss:2"
@@ -36,23 +35,22 @@ enum dtss_worker_kind {
 #define DTSS_TAG_RELEASE_4 "dtss:4" /* A task of more than DTSS_SPEC_SMALL_MAX bytes requires it. */
 #define DTSS_TAG_ON "dtss:on:"      /* then its name, or that of its host: for tasks that belong to one */
 #define DTSS_TAG_USER "dtss:user:"  /* then the name of a user as whom it runs tasks: a task with a user requires it */
-#define DTSS_TAG_SECRETS "dtss:secrets" /* since 0.3: the worker resolves secrets; a task with secrets requires it */
-#define DTSS_TAG_ENFORCE                                                                                               \
-	"dtss:enforce" /* since 0.3: the worker limits tasks to the memory and CPUs that they request */
+#define DTSS_TAG_SECRETS "dtss:secrets" /* the worker resolves secrets; a task with secrets requires it */
+#define DTSS_TAG_ENFORCE "dtss:enforce" /* the worker limits tasks to the memory and CPUs that they request */
 
-#define DTSS_TAG_FILES "dtss:files" /* since 0.4: it transfers files, as tasks with uploads or artifacts require */
-#define DTSS_TAG_PREFETCH "dtss:prefetch:" /* since 0.4: then the number of tasks that it may hold beyond its slots */
-#define DTSS_TAG_PREFETCH_AUTO "dtss:prefetch:auto" /* since 0.5: offers DTSS_PREFETCH_AUTO; older leaders ignore it */
-#define DTSS_TAG_SPARE_SLOT "dtss:spare-slot"       /* since 0.5: it starts one notification beyond its slots */
-#define DTSS_TAG_LOCAL "dtss:local"                 /* since 0.6: see local_id_max in struct dtss_config */
+#define DTSS_TAG_FILES "dtss:files"                 /* it transfers files, as tasks with uploads or artifacts require */
+#define DTSS_TAG_PREFETCH "dtss:prefetch:"          /* then the number of tasks that it may hold beyond its slots */
+#define DTSS_TAG_PREFETCH_AUTO "dtss:prefetch:auto" /* offers DTSS_PREFETCH_AUTO */
+#define DTSS_TAG_SPARE_SLOT "dtss:spare-slot"       /* it starts one notification beyond its slots */
+#define DTSS_TAG_LOCAL "dtss:local"                 /* see local_id_max in struct dtss_config */
 
-/* Since 0.7. Only the agent enforces this worker's time limits, so the limit of an assigned task can be changed. */
-#define DTSS_TAG_TIMEOUTS "dtss:7:timeouts" /* Older schedulers hide it too, because it starts like a release tag. */
+/* Only the agent enforces this worker's time limits, so the limit of an assigned task can be changed. */
+#define DTSS_TAG_TIMEOUTS "dtss:7:timeouts" /* It is hidden, because it starts like a release tag. */
 
-/* Since 0.4. The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
+/* The number of an earlier incarnation follows: the agent knows that all processes of that one have exited. */
 #define DTSS_TAG_REPLACES "dtss:replaces:"
 
-/* Since 0.3. An agent has these tags only while its container engine works; see dtss_agent_containers(3). */
+/* An agent has these tags only while its container engine works; see dtss_agent_containers(3). */
 #define DTSS_TAG_CONTAINERS "dtss:containers"                /* a task with an image requires it */
 #define DTSS_TAG_HOST_NETWORK "dtss:containers:host-network" /* a task with DTSS_NETWORK_HOST requires it */
 #define DTSS_TAG_VOLUMES "dtss:containers:volumes"           /* a task with volumes requires it */
@@ -67,7 +65,7 @@ enum dtss_worker_kind {
 #define DTSS_TAG_TAKES_TAGGED "dtss:takes:tagged"     /* tasks without argv that require at least one tag */
 
 /*
- * Since 0.3, a worker with queue tags is given only tasks of the queues that they name. A worker without any serves all queues.
+ * A worker with queue tags is given only tasks of the queues that they name. A worker without any serves all queues.
  * A short name follows this prefix, and a long name takes several tags; see dtss_queue_tags_make(3).
  */
 #define DTSS_TAG_QUEUE "dtss:queue:"
@@ -90,12 +88,12 @@ struct dtss_held {
 
 enum dtss_heartbeat_flag {
 	DTSS_HEARTBEAT_STOPPING = 1, /* the agent takes no more work */
-	/* since 0.7: the worker would not use an extended lease, so it is granted none */
+	/* the worker would not use an extended lease, so it is granted none */
 	DTSS_HEARTBEAT_NO_EXTENSION = 2,
-	/* since 0.8: the assignments so far have reached the worker. Unlike fence_seen, this only measures its lag. */
+	/* the assignments so far have reached the worker. Unlike fence_seen, this only measures its lag. */
 	DTSS_HEARTBEAT_RECEIVED = 4
 };
-/* Since 0.3, the upper 24 bits of the flags acknowledge a member list: they repeat dtss_message_answer.members_version. */
+/* The upper 24 bits of the flags acknowledge a member list: they repeat dtss_message_answer.members_version. */
 #define DTSS_HEARTBEAT_MEMBERS_SHIFT 8
 #define DTSS_MEMBERS_VERSION_MAX 16777215
 
@@ -155,7 +153,7 @@ struct dtss_worker_view {
 	int64_t skew_ns;      /* its clock minus ours, at the last heartbeat that told */
 };
 
-/* Why a worker is out of service; all zero for a worker in service. Since 0.4. */
+/* Why a worker is out of service; all zero for a worker in service. */
 struct dtss_worker_health {
 	uint32_t pauses; /* how many times in a row the scheduler has paused it; 0: it is not paused */
 	uint32_t reserved;
@@ -164,14 +162,14 @@ struct dtss_worker_health {
 	const char *reason; /* the operator's reason for a drain or cordon; NULL: none */
 };
 
-/* The process in which a worker runs, as the worker has reported it; all zero if it has not. Since 0.9. */
+/* The process in which a worker runs, as the worker has reported it; all zero if it has not. */
 struct dtss_worker_process {
 	const char *host;   /* the name of its machine or container: 1 to DTSS_NAME_LEN_MAX bytes */
 	uint64_t pid;       /* its process ID on that host; 0: not reported */
 	int64_t started_ns; /* when the worker started, by its own wall clock; 0: not reported */
 };
 
-/* The argument of DTSS_REQUEST_DESCRIBE_WORKER. The leader keeps it in memory only. Since 0.9. */
+/* The argument of DTSS_REQUEST_DESCRIBE_WORKER. The leader keeps it in memory only. */
 struct dtss_worker_description {
 	size_t size;
 	const char *worker;   /* the name in its heartbeats */
@@ -185,7 +183,7 @@ extern "C" {
 
 /* "online"; for a number that is no status "?". Static storage. */
 DTSS_API const char *dtss_worker_status_name(uint32_t status);
-/* Makes the tags that restrict a worker to these queues. DTSS_E_INVALID, DTSS_E_TOO_BIG. Since 0.3, as are the next three. */
+/* Makes the tags that restrict a worker to these queues. DTSS_E_INVALID, DTSS_E_TOO_BIG. */
 DTSS_API int dtss_queue_tags_make(struct dtss_queue_tags *ret_tags, const char *const *queues, size_t count);
 /* Returns 1 if the tag restricts a worker's queues, else 0. */
 DTSS_API int dtss_tag_is_queue(const char *tag);
