@@ -28,4 +28,4 @@ $(lint_checks): lint-%:
 		PACKAGE_CFLAGS='$(examples_cflags) $(grpc_cflags)' sh tests/lint/$*.sh
 
 format:
-	$(firstword $(shell command -v clang-format-14 clang-format)) -i $(shell find include lib examples tests -path 'tests/compat/release/[0-9]*' -prune -o -name '*.[ch]' -print)
+	$(firstword $(shell command -v clang-format-14 clang-format)) -i $(shell find include lib examples tests \( -path tests/compat/data -o -path tests/compat/last \) -prune -o -name '*.[ch]' -print)

@@ -13,7 +13,7 @@ find .ci include lib examples man pkgconfig tests -type f | sort >"$tmp/all"
 comm -13 "$tmp/all" "$tmp/exempt" | sed 's|.*|tidy: & does not exist; update its line in tests/lint/exempt.txt|' | grep . && code=1
 comm -23 "$tmp/all" "$tmp/exempt" >"$tmp/new"
 
-for release in tests/compat/release/*/commit; do commit=$(cat "$release"); done
+commit=$(cat tests/compat/last/commit)
 if [ -z "${LINT_ALL:-}" ] && git cat-file -e "$commit" 2>/dev/null; then
 	# A file that was only moved has not changed.
 	{ git diff --name-status --find-renames -l0 --relative "$commit" | awk '$1 != "R100" { print $NF }' &&

@@ -29,7 +29,7 @@ if [ "$name" = facts.txt ]; then
 	check_facts
 	exit
 fi
-for file in "$releases"/[0-9]*/"$name"; do
+for file in "$releases"/../data/*/"$name"; do
 	case $name in
 	*.c | *.cpp) # a binary from the release must still run, and its source must still compile
 		check_output "$file"

@@ -158,7 +158,7 @@ static inline void recorded_each(const char *name, void (*check)(const char *rel
 	char pattern[512];
 	glob_t found;
 
-	(void)snprintf(pattern, sizeof pattern, "%s/tests/compat/release/*/%s", source ? source : ".", name);
+	(void)snprintf(pattern, sizeof pattern, "%s/tests/compat/data/*/%s", source ? source : ".", name);
 	ck_assert_msg(glob(pattern, 0, NULL, &found) == 0, "no file matches %s", pattern);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		char *release = found.gl_pathv[i];

@@ -14,7 +14,7 @@ run() {
 	name=$1
 	shift
 	$CC -std=c99 -pedantic -Wall -Wextra -Werror -Wno-misleading-indentation "$source/tests/lint/omit/program.c" "$@" -lsqlite3 -pthread -o program
-	rm -rf store && mkdir store && tar -xf "$source/tests/compat/release/0.3.0/sqlite.tar.xz" -C store
+	rm -rf store && mkdir store && tar -xf "$source/tests/compat/data/0.3.0/sqlite.tar.xz" -C store
 	./program store/store.db
 	echo "omit: passed without $name"
 }

@@ -12,4 +12,4 @@ check-sqlite: $(call runner_of,sqlite)
 	@$(call refuse_lacking,sqlite)
 	@echo "check-sqlite: SQLite $$(cat $(newest_sqlite)/version)"
 	@$(test_environment) LD_LIBRARY_PATH=$(newest_sqlite) DTSS_TEST_SQLITE=$$(cat $(newest_sqlite)/version) \
-		DTSS_TEST_RELEASE=$(lastword $(sort $(notdir $(wildcard tests/compat/release/[0-9]*)))) $(call run_suites,sqlite)
+		DTSS_TEST_RELEASE=$$(ls tests/compat/data | sort -V | tail -n 1) $(call run_suites,sqlite)

@@ -76,7 +76,7 @@ def a_bad_cell_number_is_rejected():
 
 
 def an_older_agent_is_rejected():
-    heartbeat = json.loads((SOURCE / "tests/compat/release/0.1.0/heartbeat.json").read_text())
+    heartbeat = json.loads((SOURCE / "tests/compat/data/0.1.0/heartbeat.json").read_text())
     path = f"/workers/{heartbeat['name']}/poll"
     Cell(0, store="memory").call(path, heartbeat)
     response = Cell(1, store="memory").request(path, heartbeat)

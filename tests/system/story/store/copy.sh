@@ -20,7 +20,7 @@ sqlite() {
 }
 
 release_store() {
-	cp "$DTSS_SOURCE/tests/compat/release/${1:-0.2.0}/store.db" jobs.db
+	cp "$DTSS_SOURCE/tests/compat/data/${1:-0.2.0}/store.db" jobs.db
 }
 
 # start STORE [SETTING]

@@ -53,7 +53,7 @@ metric() {
 # ---- copies ----
 
 a_store_survives_a_round_trip() {
-	cp "$DTSS_SOURCE/tests/compat/release/0.2.0/store.db" jobs.db
+	cp "$DTSS_SOURCE/tests/compat/data/0.2.0/store.db" jobs.db
 	ok dtss store copy jobs.db "$(address a)"
 	has out 'verified 22 unfinished and 10 finished'
 	[ -z "${REDIS:-}" ] || has out 'remove replica.db'
@@ -75,7 +75,7 @@ store_bytes_max = 50000000'
 }
 
 a_failed_copy_is_refused_and_can_be_repeated() {
-	cp "$DTSS_SOURCE/tests/compat/release/0.2.0/store.db" jobs.db
+	cp "$DTSS_SOURCE/tests/compat/data/0.2.0/store.db" jobs.db
 	cp jobs.db damaged.db
 	sqlite damaged.db 'DELETE FROM spec WHERE id = (SELECT max(id) FROM history)'
 	refused 1 'the copy is incomplete' dtss store copy damaged.db "$(address a)"
@@ -146,7 +146,7 @@ a_restore_warns_of_tokens_only_if_it_succeeds() {
 
 # A failover of the server raises the epoch to the time in microseconds.
 a_backup_after_a_failover_has_a_checksum() {
-	cp "$DTSS_SOURCE/tests/compat/release/0.2.0/store.db" jobs.db
+	cp "$DTSS_SOURCE/tests/compat/data/0.2.0/store.db" jobs.db
 	sqlite jobs.db "UPDATE meta SET value = 1798000000000000 WHERE key = 'epoch'"
 	ok dtss store copy jobs.db "$(address a)"
 	ok dtss store backup --store "$(address a)" backup.db

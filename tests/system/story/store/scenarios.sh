@@ -156,10 +156,10 @@ numbers_move_forward_whatever_became_of_the_store() {
 }
 
 stores_of_earlier_releases_work() {
-	cp "$DTSS_SOURCE/tests/compat/release/$1/store.db" old.db
+	cp "$DTSS_SOURCE/tests/compat/data/$1/store.db" old.db
 	ok dtss store check old.db
 	ok dtss store backup --path old.db copy
-	cmp old.db "$DTSS_SOURCE/tests/compat/release/$1/store.db" || exit
+	cmp old.db "$DTSS_SOURCE/tests/compat/data/$1/store.db" || exit
 	ok dtss store restore copy
 	same "$(dtss ls --columns id,name)" "$(dtss ls --path old.db --columns id,name)"
 	[ "$(add new)" -gt 100000000 ] || fail "the IDs have not moved"
@@ -517,7 +517,7 @@ root_does_not_lock_the_owner_out() {
 	mkdir home
 	chown 65534:65534 home
 	DTSS_PATH=$PWD/home/jobs.db
-	ok dtss store restore "$DTSS_SOURCE/tests/compat/release/0.1.0/store.db"
+	ok dtss store restore "$DTSS_SOURCE/tests/compat/data/0.1.0/store.db"
 	touch home/jobs.db.log
 	ok add by-root
 	ok dtss store check
@@ -534,7 +534,7 @@ a_root_scheduler_serves_the_owner() {
 	chown 65534:65534 "$1"
 	DTSS_PATH=$PWD/$1/jobs.db
 	export store="sqlite:$DTSS_PATH"
-	ok dtss store restore "$DTSS_SOURCE/tests/compat/release/0.1.0/store.db"
+	ok dtss store restore "$DTSS_SOURCE/tests/compat/data/0.1.0/store.db"
 	serve
 	ok as_owner submit --name by-owner -- true
 	register app.db --read-only

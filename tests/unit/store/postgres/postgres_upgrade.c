@@ -26,7 +26,7 @@ static void create_database(int released)
 {
 	postgres_database(&pg);
 	if (released)
-		postgres_restore(&pg, "tests/compat/release/0.3.0/postgres.sql");
+		postgres_restore(&pg, "tests/compat/data/0.3.0/postgres.sql");
 	admin = postgres_admin(&pg);
 	postgres_sql(admin, "SET client_min_messages = error");
 }
