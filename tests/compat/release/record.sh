@@ -19,7 +19,7 @@ set -u
 [ $# = 1 ] || { echo 'usage: record.sh SOURCE' >&2; exit 2; }
 source=$(cd "$1" && pwd) && here=$(cd "${0%/*}" && pwd) || exit 1
 build=$source/build stage=$source/build/stage python=$source/build/python
-export PYTHONPATH="$here/../../support/python"
+export PYTHONPATH="$here/../../support/python:$here/../mixed"
 # shellcheck source=tests/compat/release/common.sh
 . "$here/common.sh"
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$source/include/dtss/version.h")

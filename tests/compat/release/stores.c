@@ -15,10 +15,12 @@ START_TEST(stores_of_each_release_open_whole_and_continue)
 {
 	char command[512];
 
-	(void)snprintf(command, sizeof command,
-		       "cd \"$DTSS_SOURCE/tests/compat/release\" && for file in ../data/${DTSS_TEST_RELEASE:-*}/%s.tar.xz; do "
-		       "python3 -B stores.py check \"$DTSS_BUILD\" \"${file%%/*}\" %s || exit; done",
-		       kinds[_i], kinds[_i]);
+	(void)snprintf(
+		command, sizeof command,
+		"cd \"$DTSS_SOURCE/tests/compat/release\" && for file in ../data/${DTSS_TEST_RELEASE:-*}/%s.tar.xz; do "
+		"PYTHONPATH=\"$PYTHONPATH:../mixed\" "
+		"python3 -B stores.py check \"$DTSS_BUILD\" \"${file%%/*}\" %s || exit; done",
+		kinds[_i], kinds[_i]);
 	outside_ok(command, "");
 }
 END_TEST
@@ -31,6 +33,7 @@ START_TEST(files_of_each_release_are_read_and_kept)
 	(void)snprintf(
 		command, sizeof command,
 		"cd \"$DTSS_SOURCE/tests/compat/release\" && for file in ../data/${DTSS_TEST_RELEASE:-*}/files-%s.tar.xz; do "
+		"PYTHONPATH=\"$PYTHONPATH:../mixed\" "
 		"python3 -B files.py check \"$DTSS_BUILD\" \"${file%%/*}\" %s || exit; done",
 		kind, kind);
 	outside_ok(command, "");

@@ -13,6 +13,9 @@ from pathlib import Path
 import pytest
 from harness import BUILD, WAIT_S, Scheduler, Site, fake_clock
 
+LAST_BUILD = Path(os.environ["DTSS_LAST"]).resolve() / "build"
+LAST_DTSSD = LAST_BUILD / "dtssd"
+BOTH_SCHEDULERS = [pytest.param(BUILD / "dtssd", id="today"), pytest.param(LAST_DTSSD, id="last")]
 NAME = "jobs.db"
 OLD_JOBS = 3  # They have the IDs 1 to 3. Job 4 has finished yesterday.
 COMMANDS = {

@@ -1,20 +1,24 @@
 # SPDX-License-Identifier: MIT
-"""A Go worker describes its process to each scheduler that takes its file, and still works for one of release 0.8."""
+"""A Go worker describes its process to each scheduler that takes its file."""
 import subprocess
 
 from conftest import OLD_JOBS
 from harness import until
 
 
-def test_a_go_worker_outlives_an_upgrade(store):
-    old = store.owner(program="dtssd-0.8")
+def listed_processes(server):
+    return [listed.get("pid") for listed in server.call("/workers")["workers"]]
+
+
+def test_a_go_worker_describes_itself_again_after_a_restart(store):
+    server = store.owner()
     worker = store.spawn("go", "work", 1, stdin=subprocess.PIPE)
     store.submit("go")
-    until(lambda: old.call(f"/tasks/{OLD_JOBS + 2}")["attempts"], "the worker gets the job")
-    assert [listed.get("pid") for listed in old.call("/workers")["workers"]] == [None]
+    until(lambda: server.call(f"/tasks/{OLD_JOBS + 2}")["attempts"], "the worker gets the job")
+    until(lambda: listed_processes(server) == [worker.pid], "the first description")
 
-    old.stop()
-    new = store.owner()
-    until(lambda: [listed.get("pid") for listed in new.call("/workers")["workers"]] == [worker.pid], "the description")
+    server.stop()
+    server.start()
+    until(lambda: listed_processes(server) == [worker.pid], "the second description")
     worker.stdin.close()
     assert worker.finish() == ("", "")

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import pytest
-from conftest import NAME, Store, environment
+from conftest import LAST_DTSSD, NAME, Store, environment
 from harness import BUILD, Site, until
 
 ADVICE = "keep the store in a volume, or connect to its scheduler by address"
@@ -159,16 +159,16 @@ def test_a_folder_that_was_copied_while_in_use_opens(request, store, tmp_path_fa
 
 
 @pytest.mark.parametrize("how", ["stop", "kill"])
-def test_release_0_8_opens_the_file_afterwards(store, how):
+def test_the_last_release_opens_the_file_afterwards(store, how):
     server = store.owner()
     job = server.submit()
     getattr(server, how)()
     assert store.site.read(f"{NAME}.lock") == ""  # An embedded scheduler gives the size a meaning.
-    store.owner(program="dtssd-0.8")
+    store.owner(program=LAST_DTSSD)
     assert sorted(store.jobs()) == JOBS + [int(job)]
 
 
-@pytest.mark.parametrize("first, second", [("dtssd", "dtssd-0.8"), ("dtssd-0.8", "dtssd")])
+@pytest.mark.parametrize("first, second", [("dtssd", LAST_DTSSD), (LAST_DTSSD, "dtssd")], ids=["today", "last"])
 def test_schedulers_of_two_releases_exclude_each_other(store, first, second):
     server = store.owner(program=first)
     assert "the store is in use by another process" in store.owner(program=second, start=False).fails()

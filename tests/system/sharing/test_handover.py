@@ -5,7 +5,7 @@ import subprocess
 import sys
 
 import pytest
-from conftest import NAME, OLD_JOBS
+from conftest import BOTH_SCHEDULERS, NAME, OLD_JOBS
 from harness import BUILD, until
 
 RESTARTS = 5
@@ -35,10 +35,10 @@ def start_job(store):
     return OLD_JOBS + 2
 
 
-@pytest.mark.parametrize("automatic", ["dtssd", "dtssd-0.8"])
+@pytest.mark.parametrize("automatic", BOTH_SCHEDULERS)
 @pytest.mark.parametrize("how", ["stop", "kill"])
 def test_a_restart_keeps_the_running_job_the_clients_and_the_old_jobs(store, automatic, how):
-    store.site.env["DTSSD"] = str(BUILD / automatic)
+    store.site.env["DTSSD"] = str(automatic)
     server = store.owner("keep = forever\n")
     job = start_job(store)
     clients = [store.spawn(client, "result", job) for client in ("python", "go", "c")]
@@ -90,7 +90,7 @@ def test_invalid_settings_leave_the_automatic_scheduler_alone(store, config):
     assert pid and store.automatic_pid() == pid
 
 
-@pytest.mark.parametrize("program", ["dtssd", "dtssd-0.8"])
+@pytest.mark.parametrize("program", BOTH_SCHEDULERS)
 def test_a_scheduler_that_was_started_by_hand_keeps_the_file(store, program):
     first = store.owner(program=program)
     assert IN_USE in store.owner(start=False).fails()

@@ -1,29 +1,18 @@
 # SPDX-License-Identifier: MIT
-"""Today's Python package with schedulers of release 0.8."""
+"""Today's Python package with a cell of the last release."""
 import os
 import sys
 from contextlib import closing
 
 import pytest
+from conftest import BOTH_SCHEDULERS
 from harness import Scheduler, Site, until
 
 sys.path.insert(0, os.environ["DTSS_PYTHON"])
 import dtss  # noqa: E402
 
 
-def test_release_0_8_refuses_to_find_a_job_by_key_but_removes_it(tmp_path):
-    with Site(tmp_path) as site:
-        server = Scheduler("sqlite:s.db", "", "--open-loopback", site=site, program="dtssd-0.8")
-        with closing(dtss.open(server.link)) as q:
-            job = q.task(name="f", key="k")(lambda: 0).submit()
-            with pytest.raises(dtss.Refused, match="needs a scheduler of release 0.9"):
-                q.find_job("k")
-            job.cancel()
-            job.remove()
-            assert q.jobs() == []
-
-
-@pytest.mark.parametrize("release", ["dtssd", "dtssd-0.8"])
+@pytest.mark.parametrize("release", BOTH_SCHEDULERS)
 def test_a_job_of_another_cell_is_found_and_removed(tmp_path, release):
     with Site(tmp_path) as site:
         entry, home = (Scheduler(f"sqlite:{cell}.db", "", "--open-loopback", "--cell", cell, site=site, program=program)

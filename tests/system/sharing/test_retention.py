@@ -4,7 +4,7 @@ import signal
 import subprocess
 
 import pytest
-from conftest import NAME, OLD_JOBS
+from conftest import LAST_DTSSD, NAME, OLD_JOBS
 from harness import BUILD, fake_clock, until
 
 FOREVER = "keep = forever\n"
@@ -132,13 +132,13 @@ def test_a_copy_has_the_same_mark(store, command):
     assert store.mark() == 2
 
 
-def test_release_0_8_opens_a_marked_file_and_keeps_its_jobs(store):
+def test_the_last_release_opens_a_marked_file_and_keeps_its_jobs(store):
     store.owner(FOREVER).stop()
-    store.site.env["DTSSD"] = str(BUILD / "dtssd-0.8")
+    store.site.env["DTSSD"] = str(LAST_DTSSD)
     store.submit("dtss")
     assert_kept(store)
     store.stop_automatic()
 
-    store.owner(program="dtssd-0.8").submit()
+    store.owner(program=LAST_DTSSD).submit()
     assert_kept(store)
     assert store.mark() == 2
