@@ -120,12 +120,6 @@ START_TEST(the_downgrade_recipe_keeps_tasks)
 }
 END_TEST
 
-START_TEST(the_steps_before_a_downgrade_to_0_6_work)
-{
-	run_script("recipes.py prepare_for_0_6");
-}
-END_TEST
-
 START_TEST(the_first_examples_of_dtssd_work)
 {
 	run_script("recipes.py first_steps");
@@ -185,7 +179,6 @@ Suite *suite_story_operation(void)
 	tcase_add_test(t, the_upgrade_recipe_works_on_a_busy_and_on_an_idle_agent);
 	tcase_add_test(t, the_upgrade_recipe_for_dtss_up_keeps_tasks);
 	tcase_add_test(t, the_downgrade_recipe_keeps_tasks);
-	tcase_add_test(t, the_steps_before_a_downgrade_to_0_6_work);
 	tcase_add_test(t, the_first_examples_of_dtssd_work);
 	tcase_add_test(t, the_recipes_for_a_token_and_for_agents_work);
 	if (tls_available())

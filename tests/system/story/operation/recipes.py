@@ -13,8 +13,7 @@ from installation import AWAIT_GO, Installation, need_program, read, until
 
 # The start of each literal block, and where it is tested. A new block fails the test until it is listed here.
 BLOCKS = {
-    "dtss_versions.7": {"dtss drain --wait NAME": "upgrade_agent", "systemctl stop": "downgrade",
-                        "dtss drain --wait $(": "prepare_for_0_6", "dtss audit": "prepare_for_0_6"},
+    "dtss_versions.7": {"dtss drain --wait NAME": "upgrade_agent", "systemctl stop": "downgrade"},
     "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask 077; head": "remote_access",
                 "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system",
@@ -81,7 +80,7 @@ def upgrade_local(site: Installation) -> None:
 
 
 def downgrade(site: Installation) -> None:
-    """Other tests open the store with an older release. This one checks that the steps lose no task."""
+    """Other tests open the store with the last release. This one checks that the steps lose no task."""
     scheduler, agent = site.scheduler(), site.agent()
     site.run("dtss submit --hold -- echo kept")
     recipe = site.start(SYSTEMCTL + APT + recipes("dtss_versions.7", "systemctl stop")[0])
@@ -93,23 +92,6 @@ def downgrade(site: Installation) -> None:
     site.scheduler()
     site.agent()
     site.run("dtss release 1; dtss wait 1; dtss logs 1", "kept\n")
-
-
-def prepare_for_0_6(site: Installation) -> None:
-    drain, changed = (recipes("dtss_versions.7", start)[0].strip() for start in ("dtss drain --wait $(", "dtss audit"))
-    site.scheduler()
-    site.agent()
-    site.run(f"dtss submit --no-requeue -- sh -c '{AWAIT_GO}' && dtss submit --hold true && dtss submit --hold true")
-    site.until("dtss why 1 | grep -q running")
-    site.run("dtss timeout 1 1h && dtss timeout 3 1h && dtss timeout 1 2h")
-    draining = site.start(drain)
-    site.until("dtss workers | grep -q draining")
-    Path("go").touch()
-    require(draining.wait() == 0, "the drain failed")
-    site.run("dtss ls --columns state", "succeeded\nheld\nheld\n")
-    site.run(changed, "1\n3\n")
-    site.run(f"dtss cancel 3 && dtss rm $({changed})")
-    site.run("dtss ls --columns id", "2\n")
 
 
 def first_steps(site: Installation) -> None:
