@@ -53,8 +53,7 @@ size_t link_bye_encode(void *buf, size_t cap);
 /* Asks for the events after that one, and is answered like a request for them, but not before there is one. LINK_WATCH_NOW: only
  * which is the last, at once. */
 #define LINK_WATCH_NOW UINT64_MAX
-#define LINK_WATCH_OWN                                                                                                 \
-	1 /* A flag: report only the completions of the tasks that were read. Releases before 0.5 ignore it. */
+#define LINK_WATCH_OWN 1 /* A flag: report only the completions of the tasks that were read. */
 size_t link_watch_encode(uint64_t token, uint64_t after, uint32_t flags, void *buf, size_t cap);
 int link_watch_decode(const void *data, size_t len, uint64_t *ret_token, uint64_t *ret_after, uint32_t *ret_flags);
 /* Strings point into the bytes. DTSS_E_CORRUPT, DTSS_E_VERSION. */

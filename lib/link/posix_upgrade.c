@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include "link/legacy.h"
 #include "link/posix_wire.h"
 #include <dtss/error.h>
 
@@ -109,8 +108,7 @@ static int upgrade_refused(struct posix_wire *wire, int status)
 	(void)upgrade_read_body(wire); /* dtssd sends the body together with the head. */
 	upgrade_member(wire->head, "\"error\":\"", message);
 	upgrade_member(wire->head, "\"reason\":\"", code);
-	reason = dtss_reason_parse(code) != DTSS_REASON_NONE ? dtss_reason_parse(code) :
-							       link_legacy_dial_reason(message);
+	reason = dtss_reason_parse(code);
 	if (status == 401 && reason != DTSS_REASON_INVALID_OWNER)
 		reason = DTSS_REASON_INVALID_TOKEN;
 	wire->rejected |= status == 401 || status == 403;

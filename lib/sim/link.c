@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "node/server/guest.h"
-#include "node/server/tune.h"
 #include "sim/sim.h"
 
 /*
@@ -30,17 +29,12 @@ static int link_dial(struct dtss_wire *wire, struct dtss_time now)
 {
 	struct sim_link *l = (struct sim_link *)wire;
 	struct dtss_guest_config cfg;
-	int error;
 
 	(void)now;
 	memset(&cfg, 0, sizeof cfg);
 	cfg.size = sizeof cfg;
 	cfg.ctx = l;
-	error = dtss_guest_open(&l->guest, l->sim->schedulers[l->scheduler].node, &cfg);
-	/* Only runs with allocation failures send reasons. In the others, clients infer them, as with a scheduler of 0.4. */
-	if (error == 0 && !l->sim->faults.rate[DTSS_SIM_FAULT_NOMEM])
-		dtss_private_omit_reasons(l->guest);
-	return error;
+	return dtss_guest_open(&l->guest, l->sim->schedulers[l->scheduler].node, &cfg);
 }
 
 /* How many of so many bytes pass; 0: it breaks. */

@@ -3,7 +3,6 @@
 #include "codec/answer.h"
 #include "codec/request.h"
 #include "codec/wire.h"
-#include "link/legacy.h"
 #include "node/client/linked.h"
 
 /* The requests of a node that is linked to another. */
@@ -119,8 +118,6 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	}
 	r->link.token = asked.token = ++n->serial;
 	r->link.queued_ns = now.mono_ns;
-	if (n->linked->release < 5)
-		asked.reserved = 0;
 	n->linked->submitted |= asked.type == DTSS_REQUEST_SUBMIT;
 	linked_once(n->linked, now, &asked, &once, key);
 	room = link_stream_room(&n->linked->out, 1, &cap);
@@ -216,8 +213,7 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	token = r->answer.token;
 	r->answer = r->link.response->answer;
 	r->answer.token = token;
-	r->reason = dtss_reason_code(r->link.response->reason)[0] != '\0' ? r->link.response->reason :
-									    link_legacy_reason(&r->answer);
+	r->reason = dtss_reason_code(r->link.response->reason)[0] != '\0' ? r->link.response->reason : DTSS_REASON_NONE;
 	if (r->link.sent > 1 && linked_may_have_acted(r))
 		r->answer.result = DTSS_E_UNKNOWN;
 	node_answer(n, r, r->answer.result, 0);

@@ -1,21 +1,20 @@
 /* SPDX-License-Identifier: MIT */
 #include "agent/tune.h"
 #include "codec/wire.h"
-#include "link/legacy.h"
 #include "link/tcp_state.h"
 #include "node/client/linked.h"
 
 /*
  * Detects a connection that stays open although it is useless: its leader is frozen or unreachable, or a NAT has forgotten it.
- * That matters if another scheduler can take over, or if the program has leases to lose. The probe is a watch frame that every
- * scheduler since 0.2 answers at once. Its token is 0, which no request has, so the response is dropped.
+ * That matters if another scheduler can take over, or if the program has leases to lose. The probe is a watch frame that the
+ * scheduler answers at once. Its token is 0, which no request has, so the response is dropped.
  */
 
 #define LINKED_SILENCE_SHARE 4    /* A worker dials again after this part of a lease, and probes after half of that. */
 #define LINKED_BYTES_PER_MS_MIN 1 /* The slowest line that counts as working; dtssd has the same limit for HTTP. */
 #define LINKED_RECHECK_MS 100     /* between two checks of a connection that may still be sending */
 
-/* A wire that was written for 0.2 has a shorter table. */
+/* The table of a program's own wire may end before the optional operations. */
 #define LINKED_HAS(ops, name)                                                                                          \
 	((ops)->size >= offsetof(struct dtss_wire_ops, name) + sizeof(ops)->name && (ops)->name != NULL)
 
@@ -23,8 +22,7 @@ uint32_t node_linked_reason(const struct node_linked *l)
 {
 	if (l->wire == NULL || l->state == LINKED_HERE)
 		return DTSS_REASON_NONE;
-	return LINKED_HAS(l->wire->ops, reason) ? l->wire->ops->reason(l->wire) :
-						  link_legacy_dial_reason(node_linked_why(l));
+	return LINKED_HAS(l->wire->ops, reason) ? l->wire->ops->reason(l->wire) : DTSS_REASON_NONE;
 }
 
 int node_linked_can_fail_over(const struct node_linked *l)

@@ -7,7 +7,6 @@
 #include "node/kernel/warn.h"
 #include "node/kernel/older.h"
 #include "node/server/guest.h"
-#include "node/server/tune.h"
 
 #define GUEST_ANSWER_MIN 512 /* most need no more room */
 
@@ -268,11 +267,9 @@ static int guest_put(struct dtss_node *n, struct dtss_guest *guest, struct node_
 		links[i].size = sizeof links[i];
 		if (node_answer_links(n, r, i, &links[i]) < 0)
 			count = i;
-		else if (guest->omit_reasons)
-			links[i].reason = DTSS_REASON_NONE;
 	}
 	held.answer = r->answer;
-	held.reason = guest->omit_reasons ? DTSS_REASON_NONE : r->reason;
+	held.reason = r->reason;
 	held.link_count = count;
 	held.cells = node_answer_cells(r);
 	held.infos = node_answer_infos(r);
@@ -355,9 +352,4 @@ int node_guest_send(struct dtss_guest *guest, const struct dtss_message *message
 	link_stream_added(&guest->out, len);
 	node_guest_ready(guest);
 	return 0;
-}
-
-void dtss_private_omit_reasons(struct dtss_guest *guest)
-{
-	guest->omit_reasons = 1;
 }

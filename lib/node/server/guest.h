@@ -70,7 +70,6 @@ struct dtss_guest {
 	uint8_t filter;       /* enum guest_filter */
 	uint8_t watches;      /* 1: it has sent a WATCH on this connection */
 	uint8_t agent;        /* 1: it began with a heartbeat, see guest_agent.c */
-	uint8_t omit_reasons; /* see tune.h */
 	uint8_t peer;         /* 1: it is another cell */
 	uint8_t ready;        /* 1: it is among those that have something to write */
 	uint8_t closed;       /* 1: nobody is there any more, but requests of it are under way */

@@ -130,9 +130,9 @@ static int wire_can_fail_over(struct dtss_wire *wire)
 	return 1;
 }
 
-static const char *wire_why(struct dtss_wire *wire)
+static uint32_t wire_reason(struct dtss_wire *wire)
 {
-	return ((struct net_wire *)wire)->is_replaced ? "the cell secret was replaced" : "";
+	return ((struct net_wire *)wire)->is_replaced ? DTSS_REASON_CELL_SECRET_REPLACED : DTSS_REASON_NONE;
 }
 
 static const struct dtss_wire_ops wire_ops = { .size = sizeof wire_ops,
@@ -144,7 +144,7 @@ static const struct dtss_wire_ops wire_ops = { .size = sizeof wire_ops,
 					       .fd = wire_fd,
 					       .wait = wire_wait,
 					       .close = wire_close,
-					       .why = wire_why,
+					       .reason = wire_reason,
 					       .can_fail_over = wire_can_fail_over };
 
 static struct net_wire *wire_new(struct cell_net *net, uint32_t from, uint32_t to)

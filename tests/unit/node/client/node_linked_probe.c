@@ -103,7 +103,7 @@ START_TEST(a_single_scheduler_is_never_left)
 	if (_i == 0)
 		is_cluster = 0;
 	else
-		ops.size = offsetof(struct dtss_wire_ops, can_fail_over); /* a wire that was built for 0.2 */
+		ops.size = offsetof(struct dtss_wire_ops, can_fail_over); /* a table without the optional operations */
 	is_frozen = 1;
 	pass(20000);
 	ck_assert_int_eq(program.dials, 1);
