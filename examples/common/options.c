@@ -220,24 +220,43 @@ static void help(const struct options *o)
 		print_option(o, &builtins[i]);
 }
 
+static const char *name_at(const struct options *o, size_t i)
+{
+	return i < o->count ? o->defs[i].name : builtins[i - o->count].name;
+}
+
+/* Lists the options whose names start with the prefix, and returns their number. A list that is too long is cut. */
+static size_t list_completions(const struct options *o, const char *prefix, char ret_list[HELP_TEXT_MAX])
+{
+	size_t count = 0;
+
+	ret_list[0] = '\0';
+	for (size_t i = 0; i < o->count + BUILTINS; i++) {
+		const size_t len = strlen(ret_list);
+
+		if (strncmp(name_at(o, i), prefix, strlen(prefix)) == 0)
+			snprintf(ret_list + len, HELP_TEXT_MAX - len, "%s--%s", count++ ? ", " : "", name_at(o, i));
+	}
+	return count;
+}
+
 static int unknown(const struct options *o, const char *word)
 {
 	const char *name = word + strspn(word, "-");
 	int len = (int)strcspn(word, "="); /* The value may be a password. */
-	char bare[64];
+	char bare[64], completions[HELP_TEXT_MAX];
 	struct nearest near = { bare, NULL, 0 };
 
 	snprintf(bare, sizeof bare, "%.*s", len, word);
 	if (o->advise && o->advise(bare))
 		return options_refuse(o->program, "unknown option %s (%s)", bare, o->advise(bare));
 	snprintf(bare, sizeof bare, "%.*s", (int)strcspn(name, "="), name);
+	if (name == word + 2 && bare[0] && list_completions(o, bare, completions) > 1)
+		return options_refuse(o->program, "option --%s is ambiguous (it matches %s)", bare, completions);
 	if (name == word + 1 && name[0] && !name[1 + strspn(name + 1, "0123456789")])
 		bare[1] = '\0'; /* -j2 is the option -j with a value. */
-	for (size_t i = 0; i < o->count + BUILTINS; i++) {
-		const char *known = i < o->count ? o->defs[i].name : builtins[i - o->count].name;
-
-		nearest_try_typed(&near, known);
-	}
+	for (size_t i = 0; i < o->count + BUILTINS; i++)
+		nearest_try_typed(&near, name_at(o, i));
 	if (near.best)
 		return options_refuse(o->program, "unknown option %.*s (did you mean --%s?)", len, word, near.best);
 	return options_refuse(o->program, "unknown option %.*s", len, word);
@@ -320,45 +339,6 @@ static int apply(const struct options *o, int found, const char *word)
 	return refusal ? -1 - refuse_value(o, def, refusal) : 0;
 }
 
-static int has_option(const struct options *o, const char *name)
-{
-	for (size_t i = 0; i < o->count; i++)
-		if (strcmp(o->defs[i].name, name) == 0)
-			return 1;
-	return 0;
-}
-
-/* Release 0.5 had no --no-requeue, so "--no-" abbreviated --no-env unless the command also had --no-input. */
-static char *released_spelling(const struct options *o, char *word)
-{
-	const int means_no_env = strcmp(word, "--no-") == 0 && has_option(o, "no-env") && !has_option(o, "no-input");
-
-	return means_no_env ? (char *)"--no-env" : word;
-}
-
-/* Releases up to 0.6 count as one, because their options did not record a release. */
-static long release_rank(const struct option_def *def)
-{
-	const long minor = def->release ? strtol(def->release + strlen("0."), NULL, 10) : 0;
-
-	return minor > 6 ? minor : 0;
-}
-
-/* Returns 1 if the word abbreviates an option that is older than def, and does not spell out def. */
-static int abbreviates_older(const struct options *o, const struct option_def *def, const char *word)
-{
-	const char *name = word + strspn(word, "-");
-	const size_t len = strcspn(name, "=");
-
-	for (size_t i = 0; len < strlen(def->name) && release_rank(def) > 0 && i < o->count + BUILTINS; i++) {
-		const struct option_def *other = i < o->count ? &o->defs[i] : &builtins[i - o->count];
-
-		if (release_rank(other) < release_rank(def) && strncmp(other->name, name, len) == 0)
-			return 1;
-	}
-	return 0;
-}
-
 int options_parse(const struct options *o, int argc, char **argv)
 {
 	struct option table[OPTIONS_MAX + 3] = { { 0 } };
@@ -382,11 +362,6 @@ int options_parse(const struct options *o, int argc, char **argv)
 
 		if (o->negative_operands && at < argc && argv[at][0] == '-' && strspn(argv[at] + 1, "0123456789") > 0)
 			return at;
-		if (at < argc)
-			argv[at] = released_spelling(o, argv[at]);
-		for (size_t i = 0; at < argc && i < o->count;
-		     i++) /* An empty name hides an option from getopt_long(). */
-			table[i].name = abbreviates_older(o, &o->defs[i], argv[at]) ? "" : o->defs[i].name;
 		found = getopt_long(argc, argv, letters, table, NULL);
 		if (found == -1)
 			return optind;

@@ -30,9 +30,6 @@ struct option_def {
 	size_t offset, size;  /* of the destination in ctx */
 	int64_t min, max;     /* of a number */
 	const char *expected; /* the error message for an empty text or a bad number; NULL: a text may be empty */
-	/* The first release in which the command has the option, such as "0.7". Set it in each new row: an abbreviation that
-	 * fits options of several releases then keeps meaning the older option. */
-	const char *release;
 	/* The parser ignores these two. A program uses them to select and classify its rows. */
 	const char *commands;
 	unsigned flags;

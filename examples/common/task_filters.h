@@ -8,53 +8,52 @@
  *      parameter   its name in an HTTP query and in the gRPC message ListRequest
  *      reader      TEXT(member), NUMBER(member, min, max), WORD(member, words) or SET(member, words): where dtssd stores
  *                  it in struct listing
- *      release     the first release that has it; NULL: 0.1
  *      about       its description in OpenAPI, or NULL
  *      option      OPTION(name, value, help) of every dtss command that selects tasks, or NO_OPTION. The option has the name
  *                  of the parameter, with "-" for "_".
  */
 /* clang-format off */
 #define TASK_FILTERS(X) \
-	X(state, SET(state, listing_states), NULL, "Only tasks in one of these states", \
+	X(state, SET(state, listing_states), "Only tasks in one of these states", \
 	  OPTION("state", "STATE,STATE", "select tasks in one of these states, such as running,failed")) \
-	X(cause, SET(cause, listing_causes), NULL, "Only tasks with one of these causes", \
+	X(cause, SET(cause, listing_causes), "Only tasks with one of these causes", \
 	  OPTION("cause", "CAUSE,CAUSE", "select tasks by the reason for their state, such as timeout or out_of_memory")) \
-	X(queue, TEXT(query.queue), NULL, NULL, OPTION("queue", "QUEUE", "select tasks in this queue")) \
-	X(name, TEXT(query.name), NULL, NULL, OPTION("name", "NAME", "select tasks with this name")) \
-	X(label, TEXT(label), NULL, "Label, as NAME or NAME=VALUE; repeat to require several", \
+	X(queue, TEXT(query.queue), NULL, OPTION("queue", "QUEUE", "select tasks in this queue")) \
+	X(name, TEXT(query.name), NULL, OPTION("name", "NAME", "select tasks with this name")) \
+	X(label, TEXT(label), "Label, as NAME or NAME=VALUE; repeat to require several", \
 	  OPTION("label", "NAME[=VALUE]", "select tasks with this label (repeatable)")) \
-	X(worker, TEXT(query.worker), NULL, "Only tasks that have or had an attempt on this worker", \
+	X(worker, TEXT(query.worker), "Only tasks that have or had an attempt on this worker", \
 	  OPTION("worker", "WORKER", "select tasks that are or were assigned to this worker")) \
-	X(owner, TEXT(query.owner), "0.3", "Only tasks with this owner", \
+	X(owner, TEXT(query.owner), "Only tasks with this owner", \
 	  OPTION("owner", "NAME", "select tasks that were submitted with the token NAME")) \
-	X(search, TEXT(query.search), "0.3", "Only tasks whose name contains this text, in any ASCII case", \
+	X(search, TEXT(query.search), "Only tasks whose name contains this text, in any ASCII case", \
 	  OPTION("search", "TEXT", "select tasks whose name, or else command, contains TEXT, ignoring case")) \
-	X(key, TEXT(query.key), "0.3", "Only tasks with this key", \
+	X(key, TEXT(query.key), "Only tasks with this key", \
 	  OPTION("key", "KEY", "select tasks that were submitted with this idempotency key")) \
-	X(error, TEXT(query.error), "0.7", "Only tasks whose error message contains this text, in any ASCII case", \
+	X(error, TEXT(query.error), "Only tasks whose error message contains this text, in any ASCII case", \
 	  OPTION("error", "TEXT", "select tasks whose error contains TEXT, ignoring case")) \
-	X(fingerprint, TEXT(fingerprint), "0.7", "Only tasks whose error has this fingerprint", \
+	X(fingerprint, TEXT(fingerprint), "Only tasks whose error has this fingerprint", \
 	  OPTION("fingerprint", "HEX", "select the tasks of one group that dtss errors has listed")) \
-	X(arg, TEXT(query.arg), "0.7", "Only tasks that have this argument, as NAME=VALUE or VALUE", \
+	X(arg, TEXT(query.arg), "Only tasks that have this argument, as NAME=VALUE or VALUE", \
 	  OPTION("arg", "[NAME=]VALUE", "select tasks whose argument NAME, or any argument, has this value")) \
-	X(ids, TEXT(id_list), "0.3", "Comma-separated list of at most 500 task IDs", NO_OPTION) \
-	X(depends_on, NUMBER(query.depends_on.v, 1, DTSS_TASK_ID_MAX), "0.3", \
+	X(ids, TEXT(id_list), "Comma-separated list of at most 500 task IDs", NO_OPTION) \
+	X(depends_on, NUMBER(query.depends_on.v, 1, DTSS_TASK_ID_MAX), \
 	  "Only tasks that have this task as a dependency", NO_OPTION) \
-	X(warnings, WORD(warnings, listing_warnings), "0.5", \
+	X(warnings, WORD(warnings, listing_warnings), \
 	  "yes: only tasks that have a warning, or whose indices have one", NO_OPTION) \
-	X(array, NUMBER(array, 0, DTSS_TASK_ID_MAX), "0.2", "Only the indices of this task array", \
+	X(array, NUMBER(array, 0, DTSS_TASK_ID_MAX), "Only the indices of this task array", \
 	  OPTION("array", "ID", "select the indices of this array")) \
-	X(group, TEXT(query.group), "0.2", "Only tasks in this group", OPTION("group", "GROUP", "select tasks in this group"))
+	X(group, TEXT(query.group), "Only tasks in this group", OPTION("group", "GROUP", "select tasks in this group"))
 
 /* The bulk operations on unfinished tasks do not take these. */
 #define TASK_FILTERS_FINISHED(X) \
-	X(since, TEXT(since), NULL, "Only tasks finished at or after this time or age, e.g. 12h", OPTION("since", "TIME", \
+	X(since, TEXT(since), "Only tasks finished at or after this time or age, e.g. 12h", OPTION("since", "TIME", \
 	  "select tasks that finished at or after TIME, which is an RFC 3339 time or an age such as 12h")) \
-	X(until, TEXT(until), NULL, "Only tasks finished before this time or age", \
+	X(until, TEXT(until), "Only tasks finished before this time or age", \
 	  OPTION("until", "TIME", "select tasks that finished before TIME")) \
-	X(retried, WORD(retried, listing_retried), "0.2", \
+	X(retried, WORD(retried, listing_retried), \
 	  "yes: only tasks replaced by a retry; no: exclude those tasks", NO_OPTION) \
-	X(indices, WORD(indices, listing_indices), "0.2", \
+	X(indices, WORD(indices, listing_indices), \
 	  "no: list each task array as one task, without its indices", NO_OPTION)
 /* clang-format on */
 

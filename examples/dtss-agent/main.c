@@ -318,7 +318,7 @@ static const struct option_def defs[] = {
 	{ "install", NULL,
 	  "run the agent with the other options as the Debian package's service, now and at every boot; return once "
 	  "the worker is online (needs root)",
-	  FLAG(installs), .release = "0.9", .flags = SERVICE_OPTION_OMITTED },
+	  FLAG(installs), .flags = SERVICE_OPTION_OMITTED },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)",
 	  FILE_NAME(tls.ca), .flags = SERVICE_OPTION_PATH },
 	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)",
@@ -326,7 +326,7 @@ static const struct option_def defs[] = {
 	{ "client-key", "FILE", "read the client certificate's key from FILE (default: $DTSS_CLIENT_KEY)",
 	  FILE_NAME(tls.key), .flags = SERVICE_OPTION_PATH },
 	{ "retry-tls", NULL, "keep trying after a certificate error at the start, instead of exiting",
-	  FLAG(retries_tls), .release = "0.8", .flags = SERVICE_OPTION_OMITTED },
+	  FLAG(retries_tls), .flags = SERVICE_OPTION_OMITTED },
 	{ "poll", NULL, "poll for work over HTTP instead of keeping a persistent connection", FLAG(poll_only) },
 	{ "grace", "SECONDS",
 	  "give a task this long to exit after SIGTERM, then send SIGKILL (default: 10). When the agent "

@@ -127,7 +127,7 @@ const struct option_group help_task_groups[] = {
 };
 
 /* A filter that no group names comes last among the filters. */
-#define FILTER(parameter, reader, release, about, option) FILTER_##option
+#define FILTER(parameter, reader, about, option) FILTER_##option
 #define FILTER_OPTION(name, value, help) " " name
 #define FILTER_NO_OPTION
 

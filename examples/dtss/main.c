@@ -60,23 +60,6 @@ static int parse_operands(struct cli *cli, const struct options *o, int argc, ch
 	return 0;
 }
 
-/* In release 0.5, dtss priority had no filters, so --u, --s and --se were unambiguous abbreviations of its URL option. */
-static void expand_url_abbreviation(int argc, char **argv)
-{
-	static char *word; /* It replaces an argument, so it lives as long as the process. */
-
-	for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
-		const size_t len = strcspn(argv[i], "=");
-		const int is_abbreviation = (len == 3 && strncmp(argv[i], "--u", len) == 0) ||
-					    (len >= 3 && len <= 4 && strncmp(argv[i], "--se", len) == 0);
-
-		if (is_abbreviation && asprintf(&word, "--url%s", argv[i] + len) > 0) {
-			argv[i] = word;
-			return;
-		}
-	}
-}
-
 /* As options_parse(), and 0 when the command may run. */
 static int parse_command(struct cli *cli, int argc, char **argv)
 {
@@ -99,8 +82,6 @@ static int parse_command(struct cli *cli, int argc, char **argv)
 	int rc;
 
 	snprintf(cli->program, sizeof cli->program, "dtss %s", command->name);
-	if (command->run == command_priority)
-		expand_url_abbreviation(argc, argv);
 	rc = parse_operands(cli, &o, argc, argv);
 	if (rc != 0)
 		return rc;

@@ -127,10 +127,9 @@ static const char *set_dst_fold(const struct option_arg *arg)
 #define TEXT(member) OPTION_TEXT(struct cli, member)
 #define COUNT(member, max) OPTION_UINT(struct cli, member, 1, max), .expected = "expected a positive integer"
 /* clang-format off */
-#define FILTER(parameter, reader, first, about, option) FILTER_##option(first)
-#define FILTER_OPTION(name, value, help) { name, value, help, .set = set_filter, .flags = COMMAND_SELECTS, FILTER_END
-#define FILTER_END(first) .release = (first) },
-#define FILTER_NO_OPTION(first)
+#define FILTER(parameter, reader, about, option) FILTER_##option
+#define FILTER_OPTION(name, value, help) { name, value, help, .set = set_filter, .flags = COMMAND_SELECTS },
+#define FILTER_NO_OPTION
 /* clang-format on */
 
 /*
@@ -202,20 +201,19 @@ static const struct option_def options[] = {
 	{ "yes", NULL, "do not ask for confirmation on a terminal (-y)", FLAG(yes), .commands = "cancel rm" },
 	{ "set", "NAME=VALUE",
 	  "change an argument of a function job; VALUE is JSON unless the old value is a string (repeatable)",
-	  .set = set_parameter, .commands = "retry", .release = "0.7" },
+	  .set = set_parameter, .commands = "retry" },
 	{ "set-args", "JSON", "replace all arguments of a function job", .set = retry_set_args,
-	  OPTION_AT(struct cli, retry.args), .commands = "retry", .release = "0.7" },
+	  OPTION_AT(struct cli, retry.args), .commands = "retry" },
 	{ "steps", "keep|repeat",
 	  "keep or repeat the completed steps; required if a job with such steps gets new arguments",
-	  .set = retry_set_steps, OPTION_AT(struct cli, retry.steps), .commands = "retry", .release = "0.7" },
+	  .set = retry_set_steps, OPTION_AT(struct cli, retry.steps), .commands = "retry" },
 	{ "limit", "NUMBER", "list at most NUMBER tasks (default: 100 on a terminal, otherwise all)",
 	  COUNT(limit, DTSS_TASKS_MAX_DEFAULT), .commands = "ls" },
 	{ "sort", "COLUMN,COLUMN", "sort by these columns; write -COLUMN for descending order", .set = set_sort,
 	  .commands = "ls" },
 	{ "columns", "COLUMN,COLUMN", "show these columns, such as id,state,name,runtime", .set = set_columns,
 	  .commands = "ls" },
-	{ "args", NULL, "print only the arguments of a function job, in full", FLAG(args), .commands = "show",
-	  .release = "0.7" },
+	{ "args", NULL, "print only the arguments of a function job, in full", FLAG(args), .commands = "show" },
 	{ "jsonl", NULL, "print each task as one line of JSON", .set = set_jsonl, .commands = "ls" },
 	{ "file", "FILE",
 	  "read a workflow (see dtss_workflow(5)) or JSON tasks from FILE: one object, an array, or one object per "
@@ -312,7 +310,7 @@ static const struct option_def options[] = {
 	{ "stale", NULL, "like --failed, but only in the runs that have stale tasks", FLAG(stale),
 	  .commands = "rerun" },
 	{ "upstream", NULL, "with --stale, also repair upstream runs that a retry made stale", FLAG(upstream),
-	  .commands = "rerun", .release = "0.9" },
+	  .commands = "rerun" },
 	{ "failed", NULL, "run only the failed, stale and new tasks, and everything downstream", FLAG(failed),
 	  .commands = "rerun" },
 	{ "latest", NULL, "use the schedule's current definition, with the same scheduled time", FLAG(latest),
@@ -378,7 +376,7 @@ static const struct option_def options[] = {
 	{ "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)",
 	  .set = cluster_init_set_host, .commands = "cluster.init" },
 	{ "force", NULL, "renew the certificate even if 60 days or more remain", FLAG(force),
-	  .commands = "cluster.renew", .release = "0.8" },
+	  .commands = "cluster.renew" },
 	{ "yes", NULL, "recover the member, instead of only inspecting it (-y)", FLAG(yes),
 	  .commands = "cluster.recover" },
 	{ "cells", "N,N",
@@ -401,14 +399,14 @@ static const struct option_def options[] = {
 	{ "start", NULL, "also start the scheduler in the background; dtss down stops it", FLAG(init.start),
 	  .commands = "cluster.init" },
 	{ "install", NULL, "also enable and start the Debian package's service, and wait for it; needs root",
-	  FLAG(install), .commands = "cluster.init", .release = "0.9" },
+	  FLAG(install), .commands = "cluster.init" },
 	{ "store", "STORE",
 	  "with --install, keep tasks in STORE, such as postgres://USER@HOST/DB, with the password in $PGPASSWORD "
 	  "(default: SQLite in /var/lib/dtssd)",
-	  .set = install_set_store, OPTION_AT(struct cli, store), .commands = "cluster.init", .release = "0.9" },
+	  .set = install_set_store, OPTION_AT(struct cli, store), .commands = "cluster.init" },
 	{ "files", "LOCATION",
 	  "with --install, keep uploads and artifacts in a directory or in s3://BUCKET/PREFIX (default: beside a SQLite store)",
-	  .set = install_set_files, OPTION_AT(struct cli, init.files), .commands = "cluster.init", .release = "0.9" },
+	  .set = install_set_files, OPTION_AT(struct cli, init.files), .commands = "cluster.init" },
 	{ "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR", TEXT(store),
 	  .commands = "store.backup store.restore" },
 	{ "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)", TEXT(store_schema),
@@ -464,29 +462,28 @@ static const struct described {
 	const struct json_shape *shape;
 	size_t object; /* in struct cli */
 	const char *without;
-	const char *only;    /* NULL: all other options */
-	const char *release; /* see struct option_def */
+	const char *only; /* NULL: all other options */
 } described[] = {
-	{ "run", &json_task, offsetof(struct cli, task), "array", NULL, NULL },
-	{ "submit", &json_task, offsetof(struct cli, task), "", NULL, NULL },
-	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL, NULL },
-	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL, NULL },
-	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL, NULL },
-	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL, NULL },
-	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL, NULL },
-	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL, NULL },
-	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL, NULL },
-	{ "apply rerun schedule.backfill", &json_task, offsetof(struct cli, task), "", "strict allow", NULL },
-	{ "retry", &json_task, offsetof(struct cli, task), "", "timeout retries", "0.7" },
-	{ "retry", &json_task_asked, offsetof(struct cli, task), "", "cpus mem", "0.7" },
-	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env", NULL },
-	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow", NULL },
-	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL, NULL },
-	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL, NULL },
-	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL, NULL },
-	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key unique not-before after hold on-failure", NULL,
+	{ "run", &json_task, offsetof(struct cli, task), "array", NULL },
+	{ "submit", &json_task, offsetof(struct cli, task), "", NULL },
+	{ "token.create", &json_token_create, offsetof(struct cli, task), "", NULL },
+	{ "token.rotate", &json_token_rotate, offsetof(struct cli, task), "", NULL },
+	{ "cluster.invite", &json_token_invite, offsetof(struct cli, task), "", NULL },
+	{ "queue.set", &json_queue_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_settings, offsetof(struct cli, task), "", NULL },
+	{ "limit.set", &json_limit_asked, offsetof(struct cli, task), "", NULL },
+	{ "what-if", &json_what_if, offsetof(struct cli, task), "", NULL },
+	{ "apply rerun schedule.backfill", &json_task, offsetof(struct cli, task), "", "strict allow" },
+	{ "retry", &json_task, offsetof(struct cli, task), "", "timeout retries" },
+	{ "retry", &json_task_asked, offsetof(struct cli, task), "", "cpus mem" },
+	{ "rehearse", &json_task, offsetof(struct cli, task), "", "env" },
+	{ "schedule.import", &json_task, offsetof(struct cli, task), "", "strict allow" },
+	{ "run submit", &json_task_asked, offsetof(struct cli, task), "", NULL },
+	{ SCHEDULED, &json_schedule, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_schedule_asked, offsetof(struct cli, schedule), "", NULL },
+	{ SCHEDULED, &json_task, offsetof(struct cli, task), "key unique not-before after hold on-failure",
 	  NULL }, /* of one alone */
-	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL, NULL },
+	{ SCHEDULED, &json_task_asked, offsetof(struct cli, task), "at in", NULL },
 };
 
 /* The option of such an object after that of last, or the first; NULL: there is none. */
@@ -523,9 +520,8 @@ size_t command_options(const struct command *command, struct option_def defs[COM
 	size_t count = 0;
 
 	while ((field = field_option(command, field, &where)))
-		defs[count++] = (struct option_def){ field->option.name,          field->option.value,
-						     field->option.help,          .set = set_field,
-						     .commands = where->commands, .release = where->release };
+		defs[count++] = (struct option_def){ field->option.name, field->option.value, field->option.help,
+						     .set = set_field, .commands = where->commands };
 	for (const struct option_def *def = options; def < options + LENGTH(options); def++)
 		if (option_is_global(def) || (command && (def->flags & command->flags ||
 							  (def->commands && words_have(def->commands, command->name)))))

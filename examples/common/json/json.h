@@ -97,7 +97,6 @@ struct json_field {
 	const struct json_words *words; /* for numbers that are shown as words */
 	const struct json_shape *of;    /* for objects, and arrays of them */
 	const char *about;              /* for people who read openapi.json */
-	const char *since;              /* the release that brought it; NULL: the first */
 	struct json_option option;      /* of the commands that describe such an object; no name: none */
 };
 

@@ -100,7 +100,6 @@ static const struct json_field error_fields[] = {
 	{ .name = "reason",
 	  .kind = &kind_text,
 	  .write = reason_write,
-	  .since = "0.5",
 	  .about =
 		  "Stable code of the reason, listed in dtss_reasons(7); the same as code if no specific reason applies" },
 	{ .name = "field",
@@ -109,7 +108,7 @@ static const struct json_field error_fields[] = {
 	  .flags = JSON_WITHIN,
 	  .about = "Path of the invalid field, if the error concerns a single field" },
 	{ .name = "expected", .kind = &kind_text, JSON_AT(struct problem, expected), .flags = JSON_WITHIN },
-	{ JSON_MEMBER(struct problem, cell), .kind = &kind_number, .write = cell_write, .since = "0.5",
+	{ JSON_MEMBER(struct problem, cell), .kind = &kind_number, .write = cell_write,
 	  .about = "With the reason events_evicted: the cell whose events are no longer stored" },
 };
 const struct json_shape json_error = { JSON_SHAPE("Error", error_fields, struct problem), .tolerant = 1 };

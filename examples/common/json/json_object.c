@@ -52,9 +52,7 @@ static json_t *describe_field(const struct json_field *field)
 		json_object_set_new(schema, "nullable", json_true());
 	if (json_object_get(schema, "$ref") || !field->about)
 		return schema;
-	json_object_set_new(schema, "description",
-			    field->since ? json_sprintf("%s (since %s)", field->about, field->since) :
-					   json_string(field->about));
+	json_object_set_new(schema, "description", json_string(field->about));
 	return schema;
 }
 

@@ -8,13 +8,13 @@
 #define JSON_REASON_CODE(structure, member)                                                                            \
 	{                                                                                                              \
 		.name = "reason", .kind = &kind_text, .write = json_reason_code_write, JSON_AT(structure, member),     \
-		.since = "0.5", .about = "Stable code for what has happened, such as gave_up; see dtss_reasons(7)"     \
+		.about = "Stable code for what has happened, such as gave_up; see dtss_reasons(7)"                     \
 	}
 #define JSON_REASON(structure, member)                                                                                 \
 	JSON_REASON_CODE(structure, member),                                                                           \
 	{                                                                                                              \
 		.name = "reason_text", .kind = &kind_text, .write = json_reason_text_write,                            \
-		JSON_AT(structure, member), .since = "0.5", .about = "Standard wording of the reason, for people"      \
+		JSON_AT(structure, member), .about = "Standard wording of the reason, for people"                      \
 	}
 
 /* The two parts of the detail of the struct dtss_outcome at that offset. They are absent if it has no last line. */
@@ -23,10 +23,9 @@
 	  .kind = &kind_text,                                                                                          \
 	  .write = json_last_line_write,                                                                               \
 	  .offset = (at),                                                                                              \
-	  .since = "0.5",                                                                                              \
 	  .about = "The last line of stderr, if detail includes it" },                                                 \
 	{                                                                                                              \
-		.name = "remark", .kind = &kind_text, .write = json_remark_write, .offset = (at), .since = "0.5",      \
+		.name = "remark", .kind = &kind_text, .write = json_remark_write, .offset = (at),                      \
 		.about = "The rest of detail, if that includes a last line"                                            \
 	}
 

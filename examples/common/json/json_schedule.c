@@ -344,7 +344,6 @@ static const struct json_field schedule_fields[] = {
 	  .kind = &kind_number,
 	  AT(max_active_runs),
 	  .max = DTSS_MISSED_RUNS_MAX,
-	  .since = "0.5",
 	  .about =
 		  "Maximum number of runs of a workflow that execute at once; 0: as overlap implies (default: the stored value)",
 	  .option = { "max-active-runs", "NUMBER",
@@ -359,7 +358,6 @@ static const struct json_field schedule_fields[] = {
 	  .kind = &kind_ms,
 	  AT(expect_ms),
 	  .max = DTSS_DURATION_MS_MAX,
-	  .since = "0.5",
 	  .about =
 		  "The schedule is overdue, and notifies, after this long without a successful run; 0: never (default: the stored value)",
 	  .option = { "expect", "DURATION", "warn and notify if no run succeeds for DURATION, e.g. 26h" } },
@@ -381,12 +379,10 @@ static const struct json_field schedule_fields[] = {
 	{ .name = "renamed_from",
 	  .kind = &kind_text,
 	  AT(renamed_from),
-	  .since = "0.5",
 	  .about = "The former name of a workflow; if only that schedule exists, it is renamed and keeps its runs" },
 	{ .name = "dynamic",
 	  .kind = &kind_truth,
 	  AT(dynamic),
-	  .since = "0.8",
 	  .about = "A program has created it at run time, so --prune leaves it alone (default: the stored value)" },
 	{ .name = "task",
 	  .kind = &kind_task,
@@ -395,7 +391,6 @@ static const struct json_field schedule_fields[] = {
 	{ .name = "tasks",
 	  .kind = &kind_workflow,
 	  AT(task_count),
-	  .since = "0.3",
 	  .about = "A workflow of up to 1,000 named tasks, which each run submits as one group. They refer to each "
 		   "other by name in after, and to that group by the schedule's name in after_group." },
 };
@@ -445,13 +440,11 @@ static const struct json_field status_fields[] = {
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_schedule_status, skips, skip_count),
 	  .of = &skip_shape,
-	  .since = "0.5",
 	  .about = "The latest 100 records of times that were skipped and have not run since, oldest first" },
 	{ .name = "warnings",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct dtss_schedule_status, warnings, warning_count),
-	  .of = &json_warning,
-	  .since = "0.5" },
+	  .of = &json_warning },
 };
 static const struct json_shape status_shape = { JSON_SHAPE("ScheduleStatus", status_fields,
 							   struct dtss_schedule_status) };
@@ -477,7 +470,6 @@ static const struct json_field view_fields[] = {
 	{ .name = "last_group",
 	  .kind = &kind_text,
 	  .write = last_group_write,
-	  .since = "0.3",
 	  .about = "Group of the most recent run, if the schedule has a workflow" },
 	{ .name = "runs", .kind = &kind_number, VIEW(runs), .flags = JSON_THERE },
 	{ .name = "skips", .kind = &kind_number, VIEW(skips), .flags = JSON_THERE },
@@ -495,7 +487,6 @@ static const struct json_field view_fields[] = {
 	  .kind = &kind_number,
 	  .write = unlisted_write,
 	  VIEW(skips),
-	  .since = "0.5",
 	  .about = "Number of skips whose records were dropped, or which an earlier release made" },
 	{ .kind = &kind_members, VIEW(schedule), .of = &schedule_status },
 };

@@ -4,7 +4,7 @@
 
 #include "common/json/json.h"
 
-/* The schema of not_before has this member only in schedulers that accept a delay there. */
+/* compat 0.9: its dtss(1) sends a delay in not_before only if it finds this member in /openapi.json. */
 #define JSON_DELAY_MARK "x-accepts-delay"
 
 /* The start of a task: an RFC 3339 time (not_before_ns), or a delay such as "+1h" (delay_ms). */

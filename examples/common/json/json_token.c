@@ -37,7 +37,7 @@ static const struct json_field create_fields[] = {
 	  .about = "Account for the commands that do not specify a user; it is added to run_as",
 	  .option = { "user", "USER",
 		      "run the token's commands as USER unless they specify --user (default: the agent's choice)" } },
-	{ JSON_MEMBER(struct json_token_wanted, owner), .kind = &kind_text, .min = 1, .since = "0.6",
+	{ JSON_MEMBER(struct json_token_wanted, owner), .kind = &kind_text, .min = 1,
 	  .about = "Submitter token that this one acts for, and whose rights limit it",
 	  .option = { "owner", "NAME",
 		      "share the tasks and schedules of the submitter token NAME, within its rights" } },

@@ -122,13 +122,11 @@ static const struct json_field outcome_fields[] = {
 	  .write = control_write,
 	  JSON_AT(struct dtss_outcome, err),
 	  .words = &controls,
-	  .since = "0.3",
 	  .about = "The handler's decision about the next attempt" },
 	{ .name = "delay_ms",
 	  .kind = &kind_number,
 	  .write = delay_write,
 	  .max = DTSS_DURATION_MS_MAX,
-	  .since = "0.3",
 	  .about = "The delay that the handler chose for a retry or snooze" },
 	{ .name = "detail",
 	  .kind = &kind_text,
@@ -172,19 +170,16 @@ static const struct json_field attempt_fields[] = {
 	{ .name = "image_digest",
 	  .kind = &kind_text,
 	  .write = digest_write,
-	  .since = "0.3",
 	  .about = "Digest of the container image that the attempt used" },
 	{ .write = outcome_write, .of = &outcome },
 	JSON_REASON(struct shown_attempt, reason),
 	{ .name = "peak_memory",
 	  .kind = &kind_number,
 	  .write = peak_memory_write,
-	  .since = "0.3",
 	  .about = "Peak resident memory of the attempt's processes, in bytes" },
 	{ .name = "cpu_ms",
 	  .kind = &kind_number,
 	  .write = cpu_ms_write,
-	  .since = "0.3",
 	  .about = "User and system CPU time of the attempt's processes, in milliseconds" },
 	{ .name = "granted_at", .kind = &kind_time_ms, ATTEMPT(granted_ns), .flags = JSON_REQUIRED },
 	{ .name = "started_at", .kind = &kind_time_ms, ATTEMPT(started_ns) },
@@ -254,16 +249,14 @@ static const struct json_words task_states = WORDS(task_state_names, DTSS_TASK_B
 	{ .name = "retried_by",                                                                                        \
 	  .kind = &kind_number,                                                                                        \
 	  JSON_AT(structure, links.retried_by),                                                                        \
-	  .since = "0.2",                                                                                              \
 	  .about = "ID of the retry that replaced this task" },                                                        \
 		{ .name = "culprit",                                                                                   \
 		  .kind = &kind_number,                                                                                \
 		  JSON_AT(structure, links.culprit),                                                                   \
-		  .since = "0.2",                                                                                      \
 		  .about = "ID of the failed dependency that caused the skip" },                                       \
 	{                                                                                                              \
 		.name = "indices", .kind = &kind_indices, JSON_AT(structure, links.indices), .of = &json_indices,      \
-		.since = "0.2", .about = "Progress of a task array"                                                    \
+		.about = "Progress of a task array"                                                                    \
 	}
 
 static const struct json_field task_fields[] = {
@@ -279,7 +272,6 @@ static const struct json_field task_fields[] = {
 	{ .name = "left_out",
 	  .kind = &kind_truth,
 	  .write = left_out_write,
-	  .since = "0.4",
 	  .about = "True if the task was skipped because of a condition, which is not a failure" },
 	{ .name = "created_at", .kind = &kind_time_ms, TASK(created_ns), .flags = JSON_REQUIRED },
 	{ .name = "started_at", .kind = &kind_time_ms, TASK(started_ns), .about = "When the first attempt started" },
@@ -336,40 +328,33 @@ static const struct json_field task_view_fields[] = {
 	  .kind = &kind_objects,
 	  .write = json_task_warnings_write,
 	  .of = &json_warning,
-	  .since = "0.5",
 	  .about = "Warnings about the task and its attempts; the response to a submission adds its own" },
 	LINKS(struct json_shown),
 	{ .name = "snoozes",
 	  .kind = &kind_number,
 	  JSON_AT(struct json_shown, links.snoozes),
-	  .since = "0.3",
 	  .about = "Number of times that the task's handler has snoozed it" },
 	{ .name = "progress",
 	  .kind = &kind_object,
 	  .write = progress_write,
 	  JSON_AT(struct json_shown, links.progress),
 	  .of = &progress,
-	  .since = "0.3",
 	  .about = "The latest progress that the running attempt has reported" },
 	{ .name = "payload",
 	  .kind = &kind_text,
 	  .write = json_payload_write,
-	  .since = "0.3",
 	  .about = "First 4 KiB of the payload if it is text, such as the arguments of a Python job; not in lists" },
 	{ .name = "args_preview",
 	  .kind = &kind_text,
 	  .write = json_args_preview_write,
-	  .since = "0.7",
 	  .about = "First 200 bytes of a text payload, for people; also in lists" },
 	{ .name = "error_message",
 	  .kind = &kind_text,
 	  .write = json_task_error_write,
-	  .since = "0.7",
 	  .about = "Why the task or its last attempt has failed, such as a function's exception" },
 	{ .name = "fingerprint",
 	  .kind = &kind_text,
 	  .write = json_task_fingerprint_write,
-	  .since = "0.7",
 	  .about = "Identifies the group of that error; see GET /errors" },
 };
 const struct json_shape json_task_view = { JSON_SHAPE("Task", task_view_fields, struct json_shown), .tolerant = 1 };

@@ -42,8 +42,8 @@ static const char *const orders[] = { [DTSS_ORDER_OLDEST] = "oldest", [DTSS_ORDE
 static const struct json_words order_words = { orders, DTSS_ORDER_OLDEST, DTSS_ORDER_NEWEST + 1 };
 static const struct json_field query_fields[] = {
 	{ JSON_MEMBER(struct page_query, order), .kind = &kind_word, .words = &order_words,
-	  .about = "newest: groups with unfinished tasks first, then by when the last task finished (default: oldest)",
-	  .since = "0.3" },
+	  .about =
+		  "newest: groups with unfinished tasks first, then by when the last task finished (default: oldest)" },
 	{ JSON_MEMBER(struct page_query, after), .kind = &kind_text,
 	  .about = "The value of next from the previous page" },
 	{ JSON_MEMBER(struct page_query, limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,

@@ -166,7 +166,7 @@ static const struct json_field query_fields[] = {
 	{ QUERY(limit), .kind = &kind_number, .min = 1, .max = DTSS_LIST_MAX,
 	  .about = "Maximum number of tasks per page (default: 100)" },
 	MERGED_CURSOR_PARAMETER(struct listing),
-	{ JSON_MEMBER(struct listing, fields), .kind = &kind_text, .since = "0.7",
+	{ JSON_MEMBER(struct listing, fields), .kind = &kind_text,
 	  .about = "Return only these fields of each task, such as id,state; all others are absent, even required ones" },
 };
 /* clang-format on */

@@ -103,7 +103,7 @@ static const struct json_field done_fields[] = {
 	{ COUNT(done), .flags = JSON_THERE },
 	{ COUNT(left), .flags = JSON_THERE,
 	  .about = "Number of matching tasks left alone because their state had changed in the meantime" },
-	{ COUNT(started), .since = "0.6",
+	{ COUNT(started),
 	  .about = "Number of matching tasks that had already started when the operation reached them" },
 	{ .name = "next",
 	  .kind = &kind_text,
@@ -116,13 +116,11 @@ static const struct json_field done_fields[] = {
 	  .write = start_write,
 	  JSON_AT(struct dtss_many_done, below),
 	  .flags = JSON_REQUIRED,
-	  .about = "Pass this as the parameter after to start again, without the tasks that were submitted since",
-	  .since = "0.3" },
+	  .about = "Pass this as the parameter after to start again, without the tasks that were submitted since" },
 	{ .name = "warnings",
 	  .kind = &kind_objects,
 	  JSON_MANY(struct progress, warnings, warning_count),
-	  .of = &json_warning,
-	  .since = "0.5" },
+	  .of = &json_warning },
 };
 const struct json_shape api_many_done = { JSON_SHAPE("ManyDone", done_fields, struct progress), .tolerant = 1 };
 

@@ -64,10 +64,9 @@ static const struct json_field row_fields[] = {
 	  .about = "ID of the row's task; 0 if the row is unknown, still waiting or rejected" },
 	{ JSON_MEMBER(struct row, rejected), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Why the row was rejected; empty if it was not" },
-	{ JSON_MEMBER(struct row, pending), .kind = &kind_truth, .since = "0.5",
+	{ JSON_MEMBER(struct row, pending), .kind = &kind_truth,
 	  .about = "PostgreSQL: the outcome is not known yet, so ask again within 2 seconds" },
-	{ JSON_MEMBER(struct row, missing), .kind = &kind_truth, .since = "0.5",
-	  .about = "PostgreSQL: no committed row has this ref" },
+	{ JSON_MEMBER(struct row, missing), .kind = &kind_truth, .about = "PostgreSQL: no committed row has this ref" },
 };
 const struct json_shape api_outbox_row = { JSON_SHAPE("OutboxRow", row_fields, struct row), .tolerant = 1 };
 

@@ -95,7 +95,7 @@ struct result_query {
 static const struct json_field result_fields[] = {
 	{ JSON_MEMBER(struct result_query, wait_ms), .kind = &kind_number, .max = RESULT_WAIT_MS_MAX,
 	  .about = "How long to wait for the task to finish (default: 0)" },
-	{ JSON_MEMBER(struct result_query, first), .kind = &kind_number, .max = 1, .since = "0.5",
+	{ JSON_MEMBER(struct result_query, first), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to get the result of the first successful try from this task on, instead of the newest" },
 };
 const struct json_shape api_result_query = { JSON_SHAPE("ResultQuery", result_fields, struct result_query) };
@@ -662,9 +662,8 @@ static const struct json_field parent_fields[] = {
 	ATTEMPT_FIELDS(struct parent, task, fence),
 	{ JSON_MEMBER(struct parent, of), .kind = &kind_number, .min = 1, .max = DTSS_TASK_ID_MAX,
 	  .flags = JSON_REQUIRED,
-	  .about =
-		  "ID of the dependency whose result to fetch. Since 0.3, a task that waits for its own group can give its "
-		  "own ID to fetch the group's outcome." },
+	  .about = "ID of the dependency whose result to fetch. A task that waits for its own group can give its "
+		   "own ID to fetch the group's outcome." },
 	{ JSON_MEMBER(struct parent, page), .kind = &kind_number, .max = ARRAY_RESULTS_MAX / ARRAY_RESULTS_PAGE,
 	  .about = "Page number, if the dependency is a task array (default: 0)" },
 	{ JSON_MEMBER(struct parent, skip), .kind = &kind_number, .max = ARRAY_RESULTS_PAGE - 1,
@@ -685,7 +684,7 @@ static const struct json_field files_fields[] = {
 	  .about = "Number of a block, from 1 (default: the manifest)" },
 	{ JSON_MEMBER(struct parent, times), .kind = &kind_number, .max = 1,
 	  .about = "1: add the modification times to the manifest" },
-	{ JSON_MEMBER(struct parent, with_block), .kind = &kind_number, .max = 1, .since = "0.8",
+	{ JSON_MEMBER(struct parent, with_block), .kind = &kind_number, .max = 1,
 	  .about = "1: precede the manifest with a line that has a length, and that many bytes of a small sole block" },
 };
 const struct json_shape api_worker_files_query = { JSON_SHAPE("WorkerFilesQuery", files_fields, struct parent) };

@@ -41,7 +41,7 @@ static const struct json_field put_fields[] = {
 	  JSON_AT(struct put_query, is_new),
 	  .max = 1,
 	  .about = "Set to 1 to fail with status 409 instead of replacing a schedule with the same name" },
-	{ JSON_MEMBER(struct put_query, dry_run), .kind = &kind_number, .max = 1, .since = "0.4",
+	{ JSON_MEMBER(struct put_query, dry_run), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to check the definition and return it with its defaults, without storing it" },
 };
 const struct json_shape api_schedule_put_query = { JSON_SHAPE("SchedulePutQuery", put_fields, struct put_query) };
@@ -215,23 +215,19 @@ static const struct json_field definition_fields[] = {
 	{ .name = "source",
 	  .kind = &kind_text,
 	  JSON_AT(struct put, workflow.source),
-	  .since = "0.4",
 	  .about = "The source text of the workflow, at most 512 KiB; it is stored, but not parsed" },
 	PARAMETERS_FIELD(struct put),
 	{ .name = "description",
 	  .kind = &kind_text,
 	  JSON_AT(struct put, workflow.description),
-	  .since = "0.4",
 	  .about = "What the workflow does, in at most 4,096 bytes" },
 	{ .name = "project",
 	  .kind = &kind_text,
 	  JSON_AT(struct put, workflow.project),
-	  .since = "0.4",
 	  .about = "The project of dtss apply that manages the schedule" },
 	{ .name = "commit",
 	  .kind = &kind_text,
 	  JSON_AT(struct put, workflow.commit),
-	  .since = "0.4",
 	  .about = "Git commit of the workflow's file, followed by -dirty if the file differed from it" },
 };
 const struct json_shape api_schedule_definition = { JSON_SHAPE("Schedule", definition_fields, struct put) };

@@ -22,7 +22,7 @@ static const struct json_field query_fields[] = {
 	  .about = "End of the period, exclusive (default: no end)" },
 	{ JSON_MEMBER(struct times_query, limit), .kind = &kind_number, .min = 1, .max = SLOTS_MAX,
 	  .about = "Maximum number of times to return (default: 10)" },
-	{ JSON_MEMBER(struct times_query, periods), .kind = &kind_number, .max = 1, .since = "0.5",
+	{ JSON_MEMBER(struct times_query, periods), .kind = &kind_number, .max = 1,
 	  .about = "Set to 1 to also return the period of each time" },
 };
 const struct json_shape api_schedule_times_query = { JSON_SHAPE("ScheduleTimesQuery", query_fields,
@@ -69,7 +69,6 @@ static const struct json_field page_fields[] = {
 	  .kind = &kind_objects,
 	  JSON_MANY(struct times, periods, period_count),
 	  .of = &period_shape,
-	  .since = "0.5",
 	  .about = "For each time, the period in which a run makes its backfill unnecessary" },
 	{ .name = "next",
 	  .kind = &kind_time,

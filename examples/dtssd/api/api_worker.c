@@ -97,7 +97,6 @@ static const struct json_field reason_fields[] = {
 	{ .name = "reason",
 	  .kind = &kind_text,
 	  JSON_AT(struct dtss_request, mark),
-	  .since = "0.4",
 	  .about = "Why the worker is out of service, in at most 255 bytes; an empty string removes the reason" },
 };
 const struct json_shape api_worker_reason = { JSON_SHAPE("WorkerReason", reason_fields, struct dtss_request) };

@@ -91,15 +91,14 @@ static json_t *args_describe(const struct json_field *field)
 const struct json_kind kind_args = { args_skip, NULL, args_describe, NULL };
 
 static const struct json_field job_fields[] = {
-	{ JSON_MEMBER(struct job, handler), .kind = &kind_text, .min = 1, .since = "0.6",
+	{ JSON_MEMBER(struct job, handler), .kind = &kind_text, .min = 1,
 	  .about = "Name of the handler to call instead of a command" },
-	{ .name = "args", .kind = &kind_args, .since = "0.6", .about = "The handler's payload: any JSON value" },
+	{ .name = "args", .kind = &kind_args, .about = "The handler's payload: any JSON value" },
 	{ .name = "args_base64",
 	  .kind = &kind_text,
 	  JSON_AT(struct job, base64),
-	  .since = "0.6",
 	  .about = "A binary payload in Base64, instead of args" },
-	{ JSON_MEMBER(struct job, python), .kind = &kind_truth, .since = "0.6",
+	{ JSON_MEMBER(struct job, python), .kind = &kind_truth,
 	  .about = "The handler is a Python task, and args is an object of its keyword arguments" },
 	{ .kind = &kind_members, .of = &json_task },
 };

@@ -65,7 +65,7 @@ static const struct json_field list_fields[] = {
 	  .kind = &kind_objects,
 	  .of = &artifact,
 	  .flags = JSON_THERE },
-	{ JSON_MEMBER(struct artifact_list, previous), .kind = &kind_number, .since = "0.5",
+	{ JSON_MEMBER(struct artifact_list, previous), .kind = &kind_number,
 	  .about = "1: the attempt did not fetch the last checkpoint; 2: it resumed from that checkpoint" },
 };
 const struct json_shape api_artifact_list = { JSON_SHAPE("ArtifactList", list_fields, struct artifact_list) };

@@ -52,7 +52,7 @@ struct artifacts_query {
 };
 static const struct json_field artifacts_fields[] = {
 	ATTEMPT_FIELDS(struct artifacts_query, task, fence),
-	{ JSON_MEMBER(struct artifacts_query, previous), .kind = &kind_number, .max = PREVIOUS_RESTORED, .since = "0.5",
+	{ JSON_MEMBER(struct artifacts_query, previous), .kind = &kind_number, .max = PREVIOUS_RESTORED,
 	  .about = "As in the list of artifacts" },
 };
 const struct json_shape api_worker_artifacts_query = { JSON_SHAPE("WorkerArtifactsQuery", artifacts_fields,

@@ -34,7 +34,7 @@ struct body {
 /* The members that describe the worker's process. An extension has them too, because a busy worker asks for no jobs. */
 #define PROCESS(title, member, ...)                                                                                    \
 	{                                                                                                              \
-		.name = title, JSON_AT(struct body, process.member), .since = "0.9", __VA_ARGS__                       \
+		.name = title, JSON_AT(struct body, process.member), __VA_ARGS__                                       \
 	}
 #define PROCESS_HOST PROCESS("host", host, .kind = &kind_text, .min = 1, .about = "The worker's machine or container")
 #define PROCESS_PID PROCESS("pid", pid, .kind = &kind_number, .max = INT64_MAX, .about = "The worker's process ID")
@@ -47,7 +47,7 @@ static const struct json_field result_fields[] = {
 	  .flags = JSON_NULLABLE,
 	  .about = "The job's result: any JSON value of at most 2 MiB" },
 	{ BODY(result_base64), .kind = &kind_text, .about = "A binary result in Base64, instead of result" },
-	{ BODY(duration_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .since = "0.8",
+	{ BODY(duration_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
 	  .about = "How long the handler has run" },
 };
 static const struct json_shape completion = { JSON_SHAPE("LeaseCompletion", result_fields, struct body) };
@@ -63,16 +63,14 @@ static const struct json_field request_fields[] = {
 	{ BODY(wait_ms), .kind = &kind_number, .max = WAIT_MS_MAX, .about = "How long to wait for a job (default: 0)" },
 	{ LIST(complete, complete_count), .kind = &kind_objects, .of = &completion,
 	  .about = "Leases to complete first" },
-	{ BODY(extended_leases), .kind = &kind_truth, .since = "0.7",
+	{ BODY(extended_leases), .kind = &kind_truth,
 	  .about = "Ask for extended leases, with which long jobs outlast an outage" },
-	{ BODY(slots), .kind = &kind_number, .max = LEASES_MAX, .since = "0.8",
+	{ BODY(slots), .kind = &kind_number, .max = LEASES_MAX,
 	  .about = "Number of jobs that the whole worker runs at a time" },
-	{ BODY(prefetch), .kind = &kind_number, .max = LEASES_MAX, .since = "0.8",
+	{ BODY(prefetch), .kind = &kind_number, .max = LEASES_MAX,
 	  .about = "Most short jobs that the worker holds beyond its slots (default: 0)" },
-	{ LIST(started, started_count), .kind = &kind_texts, .since = "0.8",
-	  .about = "Prefetched leases whose jobs have started" },
-	{ LIST(returned, returned_count), .kind = &kind_texts, .since = "0.8",
-	  .about = "Prefetched leases whose jobs will not start" },
+	{ LIST(started, started_count), .kind = &kind_texts, .about = "Prefetched leases whose jobs have started" },
+	{ LIST(returned, returned_count), .kind = &kind_texts, .about = "Prefetched leases whose jobs will not start" },
 	PROCESS_HOST,
 	PROCESS_PID,
 	PROCESS_START,
@@ -95,7 +93,7 @@ const struct json_shape api_lease_extension = { JSON_SHAPE("LeaseExtension", ext
 
 #define REPORT_RETRY                                                                                                   \
 	{                                                                                                              \
-		BODY(report_retry), .kind = &kind_truth, .since = "0.9", .about = "Add will_retry to the response"     \
+		BODY(report_retry), .kind = &kind_truth, .about = "Add will_retry to the response"                     \
 	}
 
 static const struct json_field failure_fields[] = {

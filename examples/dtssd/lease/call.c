@@ -35,7 +35,6 @@ static const struct json_field ended_fields[] = {
 	{ .name = "will_retry",
 	  .kind = &kind_truth,
 	  .write = retry_write,
-	  .since = "0.9",
 	  .about = "With report_retry: whether the job runs again. An error with the status 409 has it too" },
 };
 const struct json_shape api_lease_ended = { JSON_SHAPE("LeaseEnded", ended_fields, struct shown), .tolerant = 1 };
@@ -50,7 +49,7 @@ static const struct json_field status_fields[] = {
 	{ SHOWN(stop), .kind = &kind_truth, .flags = JSON_THERE, .about = "Stop the handler, and then fail the lease" },
 	{ SHOWN(reason), .kind = &kind_text, .about = "Why to stop: cancel or timeout" },
 	{ SHOWN(expires_in_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .flags = JSON_THERE },
-	{ SHOWN(extended_lease_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX, .since = "0.7",
+	{ SHOWN(extended_lease_ms), .kind = &kind_number, .max = DTSS_DURATION_MS_MAX,
 	  .about = "How long the scheduler waits for the job, from the sending of this request" },
 };
 const struct json_shape api_lease_status = { JSON_SHAPE("LeaseStatus", status_fields, struct shown), .tolerant = 1 };
@@ -65,10 +64,7 @@ static const struct json_shape completed = { JSON_SHAPE("LeaseCompleted", comple
 static const struct json_field page_fields[] = {
 	{ .name = "leases", .kind = &kind_objects, .flags = JSON_THERE, .of = &api_lease },
 	{ .name = "completed", .kind = &kind_objects, .flags = JSON_THERE, .of = &completed },
-	{ .name = "recall",
-	  .kind = &kind_truth,
-	  .since = "0.8",
-	  .about = "Return the prefetched leases whose jobs have not started" },
+	{ .name = "recall", .kind = &kind_truth, .about = "Return the prefetched leases whose jobs have not started" },
 };
 const struct json_shape api_lease_page = { JSON_SHAPE("LeasePage", page_fields, struct shown), .tolerant = 1 };
 

@@ -159,8 +159,7 @@ static const struct json_field lease_fields[] = {
 	{ VIEW(lease), .kind = &kind_text, .flags = JSON_THERE | JSON_WITHIN, .about = "Opaque name of the lease" },
 	{ VIEW(id), .kind = &kind_number, .max = DTSS_TASK_ID_MAX, .flags = JSON_THERE },
 	{ VIEW(attempt), .kind = &kind_number, .max = DTSS_ATTEMPTS_MAX, .flags = JSON_THERE },
-	{ VIEW(fence), .kind = &kind_number, .max = INT64_MAX, .since = "0.7",
-	  .about = "Fencing token of the attempt" },
+	{ VIEW(fence), .kind = &kind_number, .max = INT64_MAX, .about = "Fencing token of the attempt" },
 	{ VIEW(handler), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(queue), .kind = &kind_text, .flags = JSON_THERE },
 	{ VIEW(args), .kind = &kind_args, .write = value_write, .about = "The payload; null if it is empty" },
@@ -177,8 +176,7 @@ static const struct json_field lease_fields[] = {
 	{ .name = "env", .kind = &kind_pairs, JSON_MANY(struct lease_view, env, env_count) },
 	{ VIEW(traceparent), .kind = &kind_text },
 	{ VIEW(token), .kind = &kind_text, .about = "Acts for the task's owner until the lease ends" },
-	{ VIEW(prefetched), .kind = &kind_truth, .since = "0.8",
-	  .about = "The job waits for a slot; report its start, or return it" },
+	{ VIEW(prefetched), .kind = &kind_truth, .about = "The job waits for a slot; report its start, or return it" },
 };
 const struct json_shape api_lease = { JSON_SHAPE("Lease", lease_fields, struct lease_view), .tolerant = 1 };
 

@@ -24,8 +24,7 @@ struct listing {
 extern const struct json_words listing_retried, listing_indices, listing_warnings, listing_states, listing_causes;
 
 /* Turns a row of task_filters.h into a field of a route's query, whose structure must start with a struct listing. */
-#define LISTING_FIELD(parameter, reader, release, text, option)                                                        \
-	{ .name = #parameter, LISTING_##reader, .since = (release), .about = (text) },
+#define LISTING_FIELD(parameter, reader, text, option) { .name = #parameter, LISTING_##reader, .about = (text) },
 #define LISTING_TEXT(member) .kind = &kind_text, JSON_AT(struct listing, member)
 #define LISTING_SET(member, choices) LISTING_TEXT(member), .words = &(choices)
 #define LISTING_NUMBER(member, low, high)                                                                              \

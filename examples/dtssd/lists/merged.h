@@ -8,12 +8,12 @@
 
 #define MERGED_CURSOR_PARAMETER(type)                                                                                  \
 	{                                                                                                              \
-		.name = "cursor", .kind = &kind_text, JSON_AT(type, cursor), .since = "0.3",                           \
+		.name = "cursor", .kind = &kind_text, JSON_AT(type, cursor),                                           \
 		.about = "Interleave all cells by time: start, or the value of cursor from the previous page"          \
 	}
 #define MERGED_CURSOR_MEMBER(type)                                                                                     \
 	{                                                                                                              \
-		.name = "cursor", .kind = &kind_text, JSON_AT(type, cursor), .since = "0.3",                           \
+		.name = "cursor", .kind = &kind_text, JSON_AT(type, cursor),                                           \
 		.about = "Present in place of next if an interleaved list continues; pass it as the parameter cursor"  \
 	}
 

@@ -14,7 +14,7 @@ extern const struct json_shape api_parameter_shown; /* the same, in a response *
 	{                                                                                                              \
 		.name = "parameters", .kind = &kind_objects,                                                           \
 		JSON_MANY(structure, workflow.parameters, workflow.parameter_count), .of = &api_parameter,             \
-		.since = "0.4", .about = "The parameters of the workflow, with the values that its tasks use"          \
+		.about = "The parameters of the workflow, with the values that its tasks use"                          \
 	}
 
 /* The member "set", which overrides parameters. */
@@ -22,7 +22,7 @@ int api_overrides_read(struct json_reader *r, const json_t *value, const struct 
 #define OVERRIDES_FIELD(structure)                                                                                     \
 	{                                                                                                              \
 		.name = "set", .kind = &kind_pairs, .read = api_overrides_read, JSON_AT(structure, workflow),          \
-		.since = "0.4", .about = "New values for parameters of the workflow, by name"                          \
+		.about = "New values for parameters of the workflow, by name"                                          \
 	}
 
 #endif

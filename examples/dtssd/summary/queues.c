@@ -7,7 +7,7 @@
 
 /* GET /queues */
 
-#define HEALTH(member) .name = #member, JSON_AT(struct dtss_queue_view, health.member), .since = "0.6"
+#define HEALTH(member) .name = #member, JSON_AT(struct dtss_queue_view, health.member)
 static const struct json_field health_fields[] = {
 	{ HEALTH(oldest_ready_ms), .kind = &kind_number, .about = "Longest time for which a task has been ready" },
 	{ HEALTH(recent_attempts), .kind = &kind_number, .about = "Latest attempts that have succeeded or failed" },

@@ -33,7 +33,6 @@ struct offer {
 	const char *name;
 	const char *type; /* in the table, or NULL */
 	size_t offset;
-	uint32_t release;
 	int has_grpc;
 };
 
@@ -46,9 +45,9 @@ static size_t list_offers(struct offer *offers)
 	size_t count = 0;
 
 #define C_ONLY
-#define HTTP_ONLY offers[count++] = (struct offer){ row->member, NULL, row->offset, row->release, 0 };
-#define NO_SQL offers[count++] = (struct offer){ row->member, NULL, row->offset, row->release, 1 };
-#define SQL(name, type) offers[count++] = (struct offer){ #name, #type, row->offset, row->release, 1 };
+#define HTTP_ONLY offers[count++] = (struct offer){ row->member, NULL, row->offset, 0 };
+#define NO_SQL offers[count++] = (struct offer){ row->member, NULL, row->offset, 1 };
+#define SQL(name, type) offers[count++] = (struct offer){ #name, #type, row->offset, 1 };
 #define OFFER(member, kind, count, bit, release, key, worker, access, limit, interfaces) interfaces row++;
 	SPEC_FIELDS(OFFER, OFFER)
 	return count;
@@ -190,10 +189,6 @@ START_TEST(the_json_members_are_those_of_the_table)
 			field++;
 		ck_assert_msg(field < end, "json_task.c lacks %s", offer->name);
 		ck_assert_msg(field->size == 0 || field->offset == offer->offset, "%s: another member", offer->name);
-		if (field->bit == 0) /* A flag may be newer than the member that holds it. */
-			ck_assert_msg((field->since ? strtoul(field->since + strlen("0."), NULL, 10) : 1) ==
-					      offer->release,
-				      "%s: another release", offer->name);
 	}
 	ck_assert_uint_eq(json_task.count, count);
 }

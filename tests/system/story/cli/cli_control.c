@@ -84,9 +84,6 @@ START_TEST(priority_takes_filters)
 	exits("dtss priority --queue mail 1 5", 2, "cannot be combined");
 	exits("dtss priority --dry-run 1 5", 2, "--dry-run needs a filter");
 	exits("dtss priority --queue mail", 2, "missing argument");
-	expect("dtss priority --u \"$DTSS_URL\" 3 4 && dtss priority --s \"$DTSS_URL\" 3 5 && "
-	       "dtss priority --se=\"$DTSS_URL\" 3 6 && dtss ls --queue other --columns priority",
-	       "task 3 now has priority 4\ntask 3 now has priority 5\ntask 3 now has priority 6\n6\n");
 }
 END_TEST
 

@@ -56,8 +56,6 @@ def a_mistaken_command_is_corrected():
     cleanup.write("output.sh", "#SBATCH --output=log\n")
     for arguments in "./job.sh", "--timeout 1h --cpus 1 --gpus 1 bash job.sh", "--strict sh output.sh":
         has(err(f"dtss submit --dry-run {arguments}"), "warning: the script's #SBATCH", "lib/dtss/slurm", "dtss-slurm(1)")
-    meaning = [cleanup.shell(f"dtss submit --dry-run {word} echo --no-").stdout for word in ("--no-", "--no-env")]
-    require(meaning[0] == meaning[1] and "echo --no-\n" in meaning[0], meaning)  # Release 0.5 took this abbreviation.
     for arguments in CORRECT:
         same((arguments, err(f"dtss submit --dry-run {arguments}")), (arguments, ""))
     has(err("dtss submit --hold 'a && b'"), "meant: dtss submit ... -- sh -c 'a && b'\n")

@@ -160,13 +160,6 @@ START_TEST(bad_input_is_refused)
 }
 END_TEST
 
-START_TEST(the_abbreviation_of_paused_still_works)
-{
-	shell("echo 'paused = no' >conf; start --p --store memory --config conf; stop; cat err", 0);
-	expect_output("the option --paused", 1);
-}
-END_TEST
-
 START_TEST(the_example_unit_yields_to_a_configuration_file)
 {
 	shell("printf 'listen = 127.0.0.2:0\\nstore = sqlite:config.db\\n' >conf\n"
@@ -191,7 +184,6 @@ Suite *suite_story_overrides(void)
 	tcase_add_test(tc, the_warning_is_logged_without_a_password);
 	tcase_add_test(tc, a_reload_warns_about_a_new_line);
 	tcase_add_loop_test(tc, bad_input_is_refused, 0, sizeof mistakes / sizeof mistakes[0]);
-	tcase_add_test(tc, the_abbreviation_of_paused_still_works);
 	tcase_add_test(tc, the_example_unit_yields_to_a_configuration_file);
 	suite_add_tcase(suite, tc);
 	return suite;
