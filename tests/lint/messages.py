@@ -8,7 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-LEGACY = {"examples/dtss/client/legacy.c", "examples/dtss-agent/daemon/reexec/legacy.h",
+LEGACY = {"examples/dtss-agent/daemon/reexec/legacy.h",
           "examples/dtssd/web/core/legacy.js", "examples/python/dtss/_legacy.py", "examples/go/legacy.go"}
 NOT_PRODUCT = re.compile(r"^lib/(sim|conform)/|^examples/dtss-sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''

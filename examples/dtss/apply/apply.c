@@ -42,7 +42,7 @@ static int report(const struct deployment *d, const char *name)
 	const char *subject = json_object_get(d->paths, name) ? task_text(d->paths, name) : name;
 
 	if (!is_refusal(&d->call))
-		return runs_tell(d->cli, &d->call);
+		return call_tell_quiet(d->cli, &d->call);
 	say("%s: %s", subject, task_text(d->call.json, "error"));
 	return -1;
 }
@@ -164,8 +164,6 @@ static int check(struct deployment *d)
 	json_t *definition;
 	int rc = 0;
 
-	if (call_ask(d->cli, &d->call, "GET", "/runs?limit=1", NULL) != 0) /* It identifies an older scheduler. */
-		return runs_tell(d->cli, &d->call);
 	if (schedules_each(d->cli, take_stored, d) != 0 || cells_missing_text()[0] || apply_take_renames(d) != 0)
 		return -1;
 	json_object_foreach (d->wanted, name, definition)

@@ -123,7 +123,7 @@ int apply_guard(struct deployment *d)
 	json_t *definition;
 
 	if (call_ask(d->cli, &d->call, "GET", "/whoami", NULL) != 0)
-		return runs_tell(d->cli, &d->call);
+		return call_tell_quiet(d->cli, &d->call);
 	g.caller = task_text(d->call.json, "name");
 	json_object_foreach (d->wanted, name, definition)
 		if (!json_object_get(d->stored, name))

@@ -53,7 +53,7 @@ static int check_cell(struct deployment *d, const char *name, const json_t *task
 
 		free(path);
 		if (rc != 0)
-			return runs_tell(d->cli, &d->call);
+			return call_tell_quiet(d->cli, &d->call);
 		other = cells_response_cell();
 	}
 	if (own < 0 || other < 0 || own == other)

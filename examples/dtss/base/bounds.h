@@ -20,6 +20,7 @@
 #define PROBE_SILENCE_MS 3000      /* Then it tries another member; the default leadership lease is 5 s. */
 #define PROBE_SLACK_MS 10          /* The timers of libcurl may fire this much early. */
 #define PROBE_BODY_MAX 2048        /* of the response of /healthz */
+#define RELEASE_QUERY_MS 10000     /* An error is printed without the hint to upgrade if the release takes longer. */
 #define SURVEY_MS 2500             /* cluster status warns of a silent address within 3 s of its start. */
 #define URL_MEMBER_MAX 2048        /* one address of a list, which may have the path prefix of a proxy */
 #define EXPLAIN_MS 300             /* what starts at once needs no explanation */

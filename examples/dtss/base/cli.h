@@ -47,6 +47,7 @@ struct cli {
 	struct near near; /* the server of that store */
 	const char *token_file;
 	struct token token;
+	int overrides_own_token;    /* 1: token is from DTSS_TOKEN, although the scheduler is that of dtss up */
 	struct dtss_tls_config tls; /* from the options; address_find() applies the environment */
 	struct curl_slist
 		*headers[3]; /* for a body of JSON, for NDJSON, for bytes; with only_cell, its header comes first */

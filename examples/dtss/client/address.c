@@ -8,8 +8,6 @@
 #include <unistd.h>
 #include "common/link_url.h"
 #include "common/saved.h"
-#include "common/token_secret.h"
-#include "dtss/client/again.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/home/home.h"
@@ -35,29 +33,6 @@ static void address_headers(struct cli *cli)
 	}
 }
 
-/*
- * Returns 1 if the scheduler of dtss up could accept the token in DTSS_TOKEN; cli has that scheduler's own token. Release 0.2
- * had no stored tokens, and let DTSS_TOKEN be meant for another scheduler. That still works until the first token is stored.
- */
-static int own_takes_token(struct cli *cli, const char *secret)
-{
-	const char *only_cell = cli->only_cell;
-	struct call call = { .advisory = 1 };
-	int has_tokens;
-
-	if (strcmp(secret, cli->token.text) == 0 || strncmp(secret, TOKEN_PREFIX, strlen(TOKEN_PREFIX)) == 0)
-		return 1;
-	cli->only_cell = NULL;
-	address_headers(cli);
-	cli->only_cell = only_cell;
-	has_tokens = call_round(cli, &call, "GET", "/tokens", CALL_JSON, NULL) == 0 &&
-		     json_array_size(json_object_get(call.json, "tokens")) > 0;
-	call_fini(&call);
-	if (!has_tokens)
-		say("note: DTSS_TOKEN is not a token of the scheduler that dtss up started; using that scheduler's own token");
-	return has_tokens;
-}
-
 /* The token of the user's own scheduler is sent only to that scheduler, and only while it runs, because another program may
  * have its port later. A task that was given an address and a token always uses that token. */
 static int address_token(struct cli *cli, const struct home *own)
@@ -73,12 +48,11 @@ static int address_token(struct cli *cli, const struct home *own)
 	secret = saved_trim(text);
 	if (cli->token_file)
 		rc = token_read(&cli->token, cli->token_file, &p);
+	else if (has_secret)
+		rc = token_set(&cli->token, secret, &p);
 	else if (is_up)
 		rc = token_read(&cli->token, from = own->token_file, &p);
-	if (rc == 0 && !cli->token_file && has_secret && (!is_up || own_takes_token(cli, secret))) {
-		from = "DTSS_TOKEN";
-		rc = token_set(&cli->token, secret, &p);
-	}
+	cli->overrides_own_token = is_up && has_secret && !cli->token_file;
 	if (rc != 0)
 		say("%s: %s", from, p.sentence);
 	return rc;

@@ -10,9 +10,9 @@
 #include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
-#include "dtss/client/old_delay.h"
 #include "dtss/client/prefetch.h"
 #include "dtss/client/probe.h"
+#include "dtss/client/too_old.h"
 
 #define HTTP_MISDIRECTED 421
 #define REDIALS_MAX 100 /* in a row; enough for a load balancer that chooses among ten cells at random */
@@ -132,6 +132,7 @@ static int try_members(const struct cli *cli, struct call *call, const char *met
 	} while (skipped || (untried && again_may(call)));
 	if (served)
 		members_confirm();
+	too_old_explain(cli, call->status, call->json);
 	return 0;
 }
 
@@ -163,13 +164,15 @@ static int again_refused(const struct cli *cli, const struct call *call)
 	return -1;
 }
 
-/* It may have been done, and must not be done twice. 1: the scheduler, once it is back, knows by the key whether it was;
- * then its description has the header. */
+/*
+ * The request may have been executed, and must not be executed twice. This waits for the scheduler, and returns 1 if the
+ * request may be repeated. An unsupported scheduler is not trusted to honour the idempotency key.
+ */
 static int again_knows_keys(const struct cli *cli, struct call *call)
 {
 	struct call ask = { .reached = 1, .quiet = 1 };
 
-	if (call_persist(cli, &ask, "GET", "/openapi.json", NULL) == 0 && strstr(ask.text, ONCE_HEADER))
+	if (call_persist(cli, &ask, "GET", TOO_OLD_DOCUMENT, NULL) == 0 && !too_old_is_unsupported(ask.json))
 		call->once = 0;
 	call_fini(&ask);
 	return !call->once;
@@ -223,12 +226,10 @@ static int again_loop(const struct cli *cli, struct call *call, const char *meth
 static int again_until(const struct cli *cli, struct call *call, const char *method, const char *path,
 		       enum call_type type, const char *body, uint64_t limit_ms)
 {
-	char *converted = strcmp(path, "/tasks") == 0 ? old_delay_convert(cli, body) : NULL;
-	int rc = again_loop(cli, call, method, path, type, converted ? converted : body, limit_ms);
+	int rc = again_loop(cli, call, method, path, type, body, limit_ms);
 
 	if (rc == 0 && !call->advisory && !cli->advisory)
 		cells_note_response();
-	free(converted);
 	return rc;
 }
 

@@ -17,7 +17,6 @@
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
 #include "dtss/client/key.h"
-#include "dtss/client/legacy.h"
 #include "dtss/client/members.h"
 #include "dtss/client/pool.h"
 #include "dtss/client/probe.h"
@@ -252,9 +251,7 @@ void call_end(struct call *call, CURLcode result)
 	if (call->len > 0)
 		call->json = call->unread && call->status == 201 ? json_null() :
 								   json_loadb(call->text, call->len, 0, NULL);
-	if (call->status >= 400)
-		legacy_complete_error(call->json);
-	else if (call->len > 0 && call->may_warn)
+	if (call->status < 400 && call->len > 0 && call->may_warn)
 		warn_response(call->text, call->len);
 }
 
@@ -319,10 +316,7 @@ static CURLcode call_attempt(const struct cli *cli, struct call *call)
 	return result;
 }
 
-/*
- * A handshake that fails for no known cause is repeated. A dtssd without TLS responds with an HTTP error, which shows the
- * cause. But before release 0.4, it closes the connection without a response for about one handshake in ten.
- */
+/* A handshake that fails for no known cause, such as a closed connection, is repeated to succeed or to learn the cause. */
 void call_perform(const struct cli *cli, struct call *call)
 {
 	CURLcode result;
@@ -435,11 +429,6 @@ static void tell_rejection(const struct cli *cli, const struct call *call)
 		tell_queue_full(cli, message);
 		return;
 	}
-	if (call_reason(call) == DTSS_REASON_UNKNOWN_FIELD && strstr(field, "shared_env")) {
-		say("scheduler at %s cannot run shared tasks (--shared, DTSS_SHARED); upgrade it to release 0.6",
-		    cli->url);
-		return;
-	}
 	(void)snprintf(option, sizeof option, "%s", field);
 	for (size_t i = 0; i < LENGTH(resources); i++)
 		if (strcmp(option, resources[i][0]) == 0)
@@ -468,6 +457,10 @@ static void tell_unauthorized(const struct cli *cli, const struct call *call, co
 		say("%s", error);
 	else if (is_attempt)
 		say("scheduler at %s rejected the token; it is the token of a task, and works only while that attempt runs",
+		    url);
+	else if (cli->overrides_own_token)
+		say("scheduler at %s rejected the token in DTSS_TOKEN; correct the variable, or unset it to use the "
+		    "token of `dtss up`",
 		    url);
 	else if (cli->token.text[0])
 		say("scheduler at %s rejected the token; it is wrong, expired or revoked, so ask an admin for a new one",
@@ -529,4 +522,11 @@ void call_tell(const struct cli *cli, const struct call *call)
 	else
 		say("server at %s does not look like a scheduler (HTTP %ld); %s", cli->url, call->status,
 		    cli->named ? "check --url or DTSS_URL" : "start one with `dtss up`");
+}
+
+int call_tell_quiet(const struct cli *cli, const struct call *call)
+{
+	if (call->status)
+		call_tell(cli, call);
+	return -1;
 }

@@ -15,7 +15,7 @@ struct call {
 	int tls_failed; /* 1: the request was not delivered, and error is from dtss_tls_explain() */
 	int reached;    /* by any of its questions: so what was asked may have been done */
 	int sent;       /* 1: the last request was sent, at least in part */
-	int once; /* set by who asks: to be done twice would be wrong, and a scheduler that knows no Idempotency-Key would */
+	int once; /* set by the caller: a second execution would be wrong, so only its Idempotency-Key allows a repetition */
 	unsigned number;       /* likewise, of what changes something: the same when the same is asked again */
 	struct curl_slist key; /* its Idempotency-Key, before the other headers */
 	char key_line[sizeof ONCE_HEADER + DTSS_NAME_LEN_MAX + 16];
@@ -90,5 +90,7 @@ int call_met_silence(const struct call *call);
 #define CALL_SILENCE "accepts connections but does not respond"
 /* On stderr: what went wrong and what to do, in a sentence. */
 void call_tell(const struct cli *cli, const struct call *call);
+/* Prints the error of a failed quiet call, unless it had no response and so has been printed already. Returns -1. */
+int call_tell_quiet(const struct cli *cli, const struct call *call);
 
 #endif

@@ -7,36 +7,6 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 
-/* Returns 1 if the caller can also use the larger response that it gets without this parameter. */
-static int is_optional(const char *parameter)
-{
-	return strcmp(parameter, "retried") == 0 || strcmp(parameter, "indices") == 0 ||
-	       strcmp(parameter, "fields") == 0;
-}
-
-/* Asked for a parameter that older releases do not have: 0, and it is asked without one that nobody gave. Everything else is
- * told. */
-static int refused(struct cli *cli, const struct call *call, char *cursor)
-{
-	const char *parameter = task_text(call->json, "field");
-
-	if (call_reason(call) == DTSS_REASON_UNKNOWN_PARAMETER) {
-		if (strcmp(parameter, "cursor") == 0 && cursor[0]) {
-			cursor[0] = '\0';
-			return 0;
-		}
-		if (strcmp(parameter, "order") == 0)
-			return PAGES_UNKNOWN;
-		if (is_optional(parameter) && filter_drop(cli, parameter))
-			return 0;
-		say("scheduler at %s is older than this dtss and does not support the filter \"%s\"", cli->url,
-		    parameter);
-	} else if (call->status) {
-		call_tell(cli, call);
-	}
-	return -1;
-}
-
 /* until_ms is 0, or the deadline of a hint. */
 static int read_pages(struct cli *cli, enum pages_order order, uint64_t until_ms, int (*take)(void *ctx, json_t *task),
 		      void *ctx)
@@ -48,7 +18,7 @@ static int read_pages(struct cli *cli, enum pages_order order, uint64_t until_ms
 	int rc = 0, over = 0;
 
 	(void)snprintf(cursor, sizeof cursor, "%s", order == PAGES_OLDEST ? "" : CURSOR_START);
-	while (rc == 0 && !over) {
+	while (!over) {
 		json_t *task, *next;
 		size_t i;
 
@@ -60,8 +30,8 @@ static int read_pages(struct cli *cli, enum pages_order order, uint64_t until_ms
 			 order == PAGES_NEWEST ? "&order=newest" : "", query, cursor[0] ? "&cursor=" : "", cursor);
 		rc = (cli->new_tasks ? call_persist : call_ask)(cli, &call, "GET", path, NULL);
 		if (rc != 0) {
-			rc = until_ms ? -1 : refused(cli, &call, cursor);
-			continue;
+			rc = until_ms ? -1 : call_tell_quiet(cli, &call);
+			break;
 		}
 		json_array_foreach (json_object_get(call.json, "tasks"), i, task)
 			if (!over)

@@ -7,10 +7,8 @@
 /* Only the first order is by ID. The others interleave the tasks of several cells by their submission time. */
 enum pages_order { PAGES_OLDEST, PAGES_NEWEST, PAGES_EARLIEST };
 
-#define PAGES_UNKNOWN 1 /* the scheduler is of a release that cannot begin with the newest */
-
 /* Hands over each task that cli's filters let through, from the oldest on or from the newest back. take: 0, or anything else
- * to end it. 0, PAGES_UNKNOWN, or -1: there was an error, which was told. */
+ * to end it. 0, or -1: there was an error, which was told. */
 int pages_each(struct cli *cli, enum pages_order order, int (*take)(void *ctx, json_t *task), void *ctx);
 /* Likewise, oldest first, but it prints no refusal and requests no page after until_ms. It sets cli->advisory. */
 void pages_each_for_hint(struct cli *cli, uint64_t until_ms, int (*take)(void *ctx, json_t *task), void *ctx);

@@ -8,28 +8,9 @@
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
 
-static int lacks_route(const struct call *call)
-{
-	return call->status == 404 &&
-	       (!task_text(call->json, "error")[0] || call_reason(call) == DTSS_REASON_UNKNOWN_PATH);
-}
-
 int runs_are_unavailable(const struct call *call)
 {
-	const char *field = call_reason(call) == DTSS_REASON_UNKNOWN_FIELD ? task_text(call->json, "field") : "";
-
-	return lacks_route(call) || strcmp(task_text(call->json, "code"), "UNSUPPORTED") == 0 ||
-	       strcmp(field, "source") == 0 || strcmp(field, "parameters") == 0;
-}
-
-int runs_tell(const struct cli *cli, const struct call *call)
-{
-	if (lacks_route(call) && call->json)
-		say("scheduler at %s is older than this dtss and does not record workflow runs; upgrade it to release 0.4",
-		    cli->url);
-	else if (call->status)
-		call_tell(cli, call);
-	return -1;
+	return strcmp(task_text(call->json, "code"), "UNSUPPORTED") == 0;
 }
 
 int runs_path(char path[CALL_PATH_MAX], const char *name, const char *rest)

@@ -15,10 +15,8 @@ struct runs_query {
 	int stale;      /* 1: only runs with stale tasks */
 };
 
-/* Returns 1 if the request failed because the scheduler is older than 0.4, or cannot record runs yet. */
+/* Returns 1 if the request failed because the store cannot record runs, or is still being upgraded. */
 int runs_are_unavailable(const struct call *call);
-/* Prints the error of a quiet request that needs runs. Returns -1. */
-int runs_tell(const struct cli *cli, const struct call *call);
 /* Writes "/runs/NAME" and the rest. Returns 0, or -1 after printing an error. */
 int runs_path(char path[CALL_PATH_MAX], const char *name, const char *rest);
 /* Returns a new reference to the record of a run, or NULL. A refusal is not printed. */

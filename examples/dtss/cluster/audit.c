@@ -49,14 +49,6 @@ static void print_entry(struct report *r, const json_t *entry)
 				    task_text(entry, "action"), task_text(entry, "object"), detail, cell });
 }
 
-static void report_failure(const struct cli *cli, const struct call *call)
-{
-	if (cells_is_plain_404(call))
-		say("scheduler at %s is older than this dtss and has no audit trail", cli->url);
-	else if (call->status)
-		call_tell(cli, call);
-}
-
 /* Returns 0, or -1 after reporting an error. */
 static int read_pages(struct report *r)
 {
@@ -72,7 +64,7 @@ static int read_pages(struct report *r)
 			 cursor[0] ? "&cursor=" : "", cursor);
 		rc = call_ask(r->cli, &call, "GET", path, NULL);
 		if (rc != 0) {
-			report_failure(r->cli, &call);
+			(void)call_tell_quiet(r->cli, &call);
 			break;
 		}
 		json_array_foreach (json_object_get(call.json, "entries"), i, one)

@@ -170,7 +170,7 @@ static void warn_if_unchecked(const struct survey *s, const struct target *t)
 	if (t->leader[0])
 		reason = "it names no leader that this client can use";
 	else if (t->status == HTTP_OK)
-		reason = "it does not name its store, like a scheduler before release 0.3";
+		reason = "it does not name its store";
 	say("warning: cannot tell whether %s belongs to this cluster: %s (HTTP %ld)", t->listed, reason, t->status);
 }
 

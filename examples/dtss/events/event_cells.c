@@ -11,7 +11,6 @@
 #include "dtss/view/view.h"
 
 #define DIGITS "0123456789"
-#define HTTP_BAD_REQUEST 400
 
 /* Reads ":STORE". Returns the text after it, or all of the text if it starts with something else. */
 static const char *parse_store(const char *text, struct event_cell *cell)
@@ -69,18 +68,11 @@ static void store_of(const json_t *event, char ret[EVENT_STORE_DIGITS + 1])
 
 int event_cells_find(struct event_cells *cells, struct reader *r)
 {
-	const char *const path = "/events?cursor=latest";
 	struct event_cell *cell;
 	int count = 0;
 
-	if ((r->cli->follow ? call_persist_lines(r->cli, &r->call, "GET", path, NULL) :
-			      call_fetch(r->cli, &r->call, path)) != 0) {
-		if (r->call.status == HTTP_BAD_REQUEST)
-			return 0; /* The scheduler does not know cursors. */
-		if (r->call.status)
-			call_tell(r->cli, &r->call);
+	if (reader_get(r, "/events?cursor=latest") != 0)
 		return -1;
-	}
 	for (char *rest = r->call.len ? r->call.text : NULL; rest;) {
 		json_t *event = next_event(cells, &rest, &cell);
 
@@ -97,7 +89,7 @@ int event_cells_find(struct event_cells *cells, struct reader *r)
 		count += cells->all[i].is_known;
 	}
 	cells->is_single = count == 1 && cells->all[0].is_known;
-	return count;
+	return count > 0 ? 0 : call_tell_quiet(r->cli, &r->call);
 }
 
 /* For messages. The text is valid until the next call. */

@@ -24,7 +24,7 @@ struct event_cells {
 
 /* Reads the value of --after: NUMBER[:STORE] for cell 0, or a list of CELL:NUMBER[:STORE]. Returns 0, or -1 if it is malformed. */
 int event_cells_parse(struct event_cells *cells, const char *text);
-/* Returns the number of cells, 0 if the scheduler is older than 0.3, or -1 after printing an error. */
+/* Finds the cells and their latest events. Returns 0, or -1 after printing an error. */
 int event_cells_find(struct event_cells *cells, struct reader *r);
 /* Prints the last events, or all those after the positions if has_after is 1. Then follows if the user asked for it. */
 enum outcome event_cells_print(struct event_cells *cells, struct reader *r, int has_after);

@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include "dtss/base/cli.h"
 #include "dtss/client/again.h"
 #include "dtss/client/filter.h"
@@ -23,17 +22,7 @@ int reader_get(struct reader *r, const char *path)
 	return rc;
 }
 
-/* Returns the number of the latest event, or -1 after printing an error. */
-static json_int_t read_latest(struct reader *r)
-{
-	json_int_t seq = reader_get(r, "/stats") == 0 ? task_number(r->call.json, "seq") : -1;
-
-	if (seq < 0 && call_succeeded(&r->call))
-		call_tell(r->cli, &r->call);
-	return seq;
-}
-
-/* Examines up to limit further events. Those to show are appended to found or, if that is NULL, printed. */
+/* Examines up to limit further events. Those to show are appended to found. */
 static enum outcome read_page(struct reader *r, json_int_t limit, json_t *found)
 {
 	char path[CALL_PATH_MAX + 96], *rest;
@@ -52,13 +41,11 @@ static enum outcome read_page(struct reader *r, json_int_t limit, json_t *found)
 			return READ_FAILED;
 		}
 		r->after = task_number(event, "seq");
-		if (event_is_shown(event) && !found)
-			event_print(r->cli, event);
-		else if (event_is_shown(event) && json_array_append(found, event) != 0)
+		if (event_is_shown(event) && json_array_append(found, event) != 0)
 			abort(); /* as in table_add() */
 		json_decref(event);
 	}
-	return fflush(stdout) == 0 ? READ_OK : READ_FAILED; /* main() reports write errors. */
+	return READ_OK;
 }
 
 static enum outcome read_range(struct reader *r, json_int_t after, json_int_t last, json_t *found)
@@ -113,47 +100,6 @@ enum outcome print_last(const struct cli *cli, const json_t *events)
 	return fflush(stdout) == 0 ? READ_OK : READ_FAILED;
 }
 
-static enum outcome print_tail(struct reader *r, json_int_t latest)
-{
-	json_t *all = json_array();
-	const enum outcome outcome = read_tail(r, latest, all) == READ_OK ? print_last(r->cli, all) : READ_FAILED;
-
-	json_decref(all);
-	if (outcome == READ_OK && r->searched_from > 0)
-		say("searched only the events after number %lld; use --after to start earlier",
-		    (long long)r->searched_from);
-	return outcome;
-}
-
-/* Returns only after an error. */
-static void follow(struct reader *r)
-{
-	for (;;) {
-		const json_int_t before = r->after;
-		const enum outcome outcome = read_page(r, DTSS_EVENTS_MAX, NULL);
-
-		if (outcome == READ_FAILED || (outcome == READ_GONE && (r->after = read_latest(r)) < 0))
-			return;
-		if (outcome == READ_GONE)
-			say("the events after number %lld are no longer stored; continuing after number %lld",
-			    (long long)before, (long long)r->after);
-		if (r->after - before < EVENTS_RANGE_MIN)
-			usleep(EVENTS_POLL_MS * 1000);
-	}
-}
-
-/* An older scheduler would ignore the filters. Returns 0, or -1 after printing an error. */
-static int check_filters(struct reader *r)
-{
-	if (reader_get(r, "/openapi.json") != 0)
-		return -1;
-	if (r->call.len > 0 && strstr(r->call.text, "\"worker_name\""))
-		return 0;
-	say("scheduler at %s is older than this dtss and cannot filter events; upgrade it, or omit the filters",
-	    r->cli->url);
-	return -1;
-}
-
 /* Returns 0, or -1 after printing an error. */
 static int prepare_query(struct reader *r)
 {
@@ -169,23 +115,7 @@ static int prepare_query(struct reader *r)
 		(void)filter_set(r->cli, "task", id_text);
 		r->call.cell = CALL_CELL(DTSS_TASK_CELL((uint64_t)id)); /* No other cell has events of this task. */
 	}
-	return r->cli->filter_count > 0 && check_filters(r) != 0 ? -1 : filter_query(r->cli, r->query);
-}
-
-/* A scheduler before release 0.3 has no cursors. */
-static enum outcome old_scheduler(struct reader *r, int64_t after)
-{
-	const json_int_t latest = read_latest(r);
-	enum outcome outcome;
-
-	if (latest < 0)
-		return READ_FAILED;
-	outcome = after >= 0 ? read_range(r, after, latest, NULL) : print_tail(r, latest);
-	if (outcome == READ_GONE)
-		call_tell(r->cli, &r->call);
-	if (outcome == READ_OK && r->cli->follow)
-		follow(r);
-	return outcome;
+	return filter_query(r->cli, r->query);
 }
 
 int command_events(struct cli *cli)
@@ -194,7 +124,6 @@ int command_events(struct cli *cli)
 	const char *after_text = filter_value(cli, "after");
 	enum outcome outcome = READ_FAILED;
 	struct event_cells cells = { 0 };
-	int count;
 
 	if (after_text && event_cells_parse(&cells, after_text) != 0)
 		return options_refuse("dtss events",
@@ -204,14 +133,8 @@ int command_events(struct cli *cli)
 	if (after_text && cli->tail)
 		return options_refuse("dtss events", "--tail cannot be combined with --after");
 	(void)filter_drop(cli, "after");
-	count = prepare_query(&r) == 0 ? event_cells_find(&cells, &r) : -1;
-	if (count > 0)
+	if (prepare_query(&r) == 0 && event_cells_find(&cells, &r) == 0)
 		outcome = event_cells_print(&cells, &r, after_text != NULL);
-	else if (count == 0 && after_text && !cells.is_number)
-		say("--after %s: scheduler at %s is older than this dtss and accepts only an event number", after_text,
-		    cli->url);
-	else if (count == 0)
-		outcome = old_scheduler(&r, after_text ? cells.all[0].after : -1);
 	call_fini(&r.call);
 	return outcome == READ_OK && !cli->follow ? CLI_OK : CLI_FAILED;
 }

@@ -7,7 +7,6 @@
 #include "common/bundle/previous.h"
 #include "common/step.h"
 #include "dtss/client/again.h"
-#include "dtss/client/cells.h"
 #include "dtss/client/identity.h"
 #include "dtss/client/members.h"
 #include "dtss/client/pool.h"
@@ -111,13 +110,9 @@ void transfer_outlast_outages(struct transfer *t)
 
 int transfer_check(const struct cli *cli)
 {
-	struct call call = { .quiet = 1 };
+	struct call call = { 0 };
 	const int rc = call_fetch(cli, &call, "/files?bytes=0&upload=1");
 
-	if (cells_is_plain_404(&call))
-		say("files need a scheduler of release 0.4 or later");
-	else if (rc != 0 && call.status)
-		call_tell(cli, &call);
 	call_fini(&call);
 	return rc;
 }
@@ -197,7 +192,7 @@ int transfer_receive(struct transfer *t, const char *path, const json_t *pattern
 	rc = is_prefetched ? 0 : bundle_manifest(&t->courier, path, &m);
 	if (rc == 0 && !m.text)
 		rc = problem_set(&t->courier.problem, DTSS_E_STATE, "the artifacts have been removed");
-	if (rc == 0) /* A scheduler of release 0.4 has stored any files that the worker sent. */
+	if (rc == 0) /* data 0.4: its scheduler stored any files that the worker sent. */
 		rc = manifest_check(&m, allowed, count, &t->courier.problem);
 	if (rc == 0 && t->is_restore)
 		rc = bundle_prune(&t->courier, &(struct bundle_source){ dir, allowed, count, BUNDLE_PARTIAL, NULL },

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/away.h"
 #include "dtss/client/again.h"
+#include "dtss/client/too_old.h"
 #include "dtss/output/records.h"
 #include "dtss/view/view.h"
 
@@ -60,11 +61,10 @@ static size_t follow_receive(char *data, size_t one, size_t count, void *ctx)
 
 int follow_begin(struct follow *f, const struct cli *cli, CURLM *multi, const char *query)
 {
-	static const char *const parameters[] = { "&recent=1", "&whole=1", "" }; /* releases 0.3, 0.2 and 0.1 */
 	char path[CALL_PATH_MAX];
 
 	snprintf(path, sizeof path, "%s&stream=%s&offset=%llu%s", query, f->stream, (unsigned long long)f->taken,
-		 parameters[f->unknown == 0 && !f->live ? 1 : f->unknown]);
+		 f->live ? "&recent=1" : "&whole=1");
 	f->gap_counted = 0;
 	f->error[0] = '\0';
 	if (call_prepare(cli, &f->easy, "GET", path) != 0)
@@ -88,7 +88,7 @@ void follow_end(struct follow *f, CURLM *multi)
 }
 
 /* 404: there was no such attempt, as the task ended without it, or even no task. A look at the task will tell. */
-const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
+const char *follow_done(struct follow *f, const struct cli *cli, CURLM *multi, CURLcode result)
 {
 	curl_off_t elapsed_us = 0, received = 0;
 	long status = 0;
@@ -108,14 +108,11 @@ const char *follow_done(struct follow *f, CURLM *multi, CURLcode result)
 	/* The scheduler also cuts the output of a removed task, so only the next request can show an outage. */
 	if (result == CURLE_PARTIAL_FILE && status == 200 && received > 0)
 		return NULL;
-	if (status == 400 && f->unknown < 2) {
-		f->unknown++;
-		return NULL;
-	}
 	f->refused = result == CURLE_OK && status != 404 && status >= 400 && status < 500 &&
 		     away_of(status) == AWAY_NOT;
 	if (f->refused)
-		say("cannot read the task's output: the scheduler returned HTTP %ld", status);
+		say("cannot read the task's output: the scheduler returned HTTP %ld%s", status,
+		    status == 400 ? too_old_hint(cli) : "");
 	if (f->ended)
 		return NULL;
 	return result == CURLE_OK ? "not ready to serve the task's output" :

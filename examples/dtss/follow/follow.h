@@ -24,7 +24,6 @@ struct follow {
 	int deaf;                /* nobody reads fd any more */
 	int ended;               /* all of the attempt was taken */
 	int refused;             /* it never will be */
-	int unknown;             /* how many of the newer query parameters the scheduler has rejected */
 	int live;                /* the request follows an attempt that may still be running */
 	int gap_counted;         /* taken includes left_out */
 	uint64_t left_out;       /* bytes that nobody has any more */
@@ -41,7 +40,7 @@ struct follow {
 /* query: the path and all that both streams have in common. 0, or -1, which was told. */
 int follow_begin(struct follow *f, const struct cli *cli, CURLM *multi, const char *query);
 /* Its request is over. NULL: the stream has ended; or why it must begin again. */
-const char *follow_done(struct follow *f, CURLM *multi, CURLcode result);
+const char *follow_done(struct follow *f, const struct cli *cli, CURLM *multi, CURLcode result);
 void follow_end(struct follow *f, CURLM *multi);
 /* Writes as much as there is room for. 0, or -1, once: nobody reads it. */
 int follow_flush(struct follow *f);

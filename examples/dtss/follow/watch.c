@@ -146,7 +146,7 @@ static void watch_step(struct watch *w)
 				watch_cancel(w);
 		} else if (owner != &w->call) {
 			struct follow *f = owner;
-			const char *reason = follow_done(f, w->multi, result);
+			const char *reason = follow_done(f, w->cli, w->multi, result);
 
 			w->left_out += f->left_out;
 			if (f->ended && f->live && !w->apart_ms)
@@ -202,7 +202,6 @@ static void watch_close(struct watch *w)
 {
 	watch_abandon(w);
 	call_fini(&w->call);
-	free(w->plain);
 	if (w->plan->input)
 		input_close(w->plan->input, w->multi);
 	if (w->multi)

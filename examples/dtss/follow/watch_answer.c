@@ -4,16 +4,17 @@
 #include <stdio.h>
 #include <string.h>
 #include "dtss/client/members.h"
+#include "dtss/client/too_old.h"
 #include "dtss/follow/input.h"
 #include "dtss/output/parting.h"
 #include "dtss/output/records.h"
-#include "dtss/spec/plain.h"
 #include "dtss/view/deadlock.h"
 #include "dtss/view/flow.h"
 #include "dtss/view/view.h"
 
 static void watch_fail(struct watch *w)
 {
+	too_old_explain(w->cli, w->call.status, w->call.json);
 	call_tell(w->cli, &w->call);
 	w->over = 1;
 }
@@ -94,8 +95,7 @@ void watch_ask(struct watch *w, enum question question)
 		snprintf(path, sizeof path, "/tasks/%lld%s", (long long)w->id, suffixes[question]);
 	w->call.number = question;
 	w->call.will_follow = submit;
-	if (call_begin(w->cli, &w->call, post ? "POST" : "GET", path, CALL_JSON,
-		       submit ? (w->plain ? w->plain : w->plan->body) : NULL) != 0 ||
+	if (call_begin(w->cli, &w->call, post ? "POST" : "GET", path, CALL_JSON, submit ? w->plan->body : NULL) != 0 ||
 	    curl_multi_add_handle(w->multi, w->call.easy) != CURLM_OK) {
 		w->over = 1;
 		return;
@@ -164,16 +164,6 @@ static void watch_looked(struct watch *w)
 	}
 }
 
-/* A scheduler of the first release gives tasks nothing to read. */
-static void watch_plain(struct watch *w)
-{
-	if (!w->plan->input)
-		return;
-	if (w->plan->input->len > 0)
-		say("the scheduler is too old to forward standard input; the command gets no input");
-	input_close(w->plan->input, w->multi);
-}
-
 void watch_answered(struct watch *w)
 {
 	enum question question = w->asking;
@@ -190,8 +180,6 @@ void watch_answered(struct watch *w)
 			return;
 		else if (again_may(&w->call))
 			watch_lost(w, w->call.error, w->call.retry_after_ms);
-		else if (question == ASK_SUBMIT && !w->plain && (w->plain = task_plain(w->cli, &w->call)))
-			watch_plain(w);
 		else
 			watch_fail(w);
 		return;

@@ -54,7 +54,6 @@ struct watch {
 	int over;
 	uint64_t left_out; /* bytes that came too late for */
 	json_t *task;      /* as it ended */
-	char *plain;       /* what is submitted to an older scheduler; NULL: it is none */
 };
 
 /* ---- watch.c ---- */

@@ -6,7 +6,6 @@
 #include "common/utf8.h"
 #include "dtss/base/cli.h"
 #include "dtss/client/again.h"
-#include "dtss/client/cells.h"
 #include "dtss/output/span.h"
 #include "dtss/view/view.h"
 
@@ -133,7 +132,7 @@ static void print_result(const json_t *result)
 
 int command_what_if(struct cli *cli)
 {
-	struct call call = { .quiet = 1, .timeout_ms = DTSS_WHAT_IF_MS_MAX + CALL_TIMEOUT_MS };
+	struct call call = { .timeout_ms = DTSS_WHAT_IF_MS_MAX + CALL_TIMEOUT_MS };
 	char *body = json_dumps(cli->task, JSON_COMPACT);
 	int rc;
 
@@ -144,10 +143,6 @@ int command_what_if(struct cli *cli)
 		print_json(call.json);
 	else if (rc == 0)
 		print_result(call.json);
-	else if (cells_is_plain_404(&call))
-		say("scheduler at %s is older than this dtss and does not support what-if", cli->url);
-	else if (call.status)
-		call_tell(cli, &call);
 	call_fini(&call);
 	free(body);
 	return rc == 0 ? CLI_OK : CLI_FAILED;

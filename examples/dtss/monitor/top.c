@@ -50,13 +50,8 @@ static json_int_t sum(const json_t *object, const char *names)
 /* Returns 0, or -1 after printing an error. */
 static int fetch(struct top *t, const char *path, json_t **value)
 {
-	if ((t->cli->terminal ? call_persist : call_ask)(t->cli, &t->call, "GET", path, NULL) != 0) {
-		if (cells_is_plain_404(&t->call))
-			say("scheduler at %s is older than this dtss and does not list its queues", t->cli->url);
-		else if (t->call.status)
-			call_tell(t->cli, &t->call);
-		return -1;
-	}
+	if ((t->cli->terminal ? call_persist : call_ask)(t->cli, &t->call, "GET", path, NULL) != 0)
+		return call_tell_quiet(t->cli, &t->call);
 	json_decref(*value);
 	*value = json_incref(t->call.json);
 	return 0;

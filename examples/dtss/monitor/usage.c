@@ -3,7 +3,6 @@
 #include <string.h>
 #include "common/rfc3339.h"
 #include "dtss/client/again.h"
-#include "dtss/client/cells.h"
 #include "dtss/client/filter.h"
 #include "dtss/output/table.h"
 #include "dtss/view/view.h"
@@ -77,7 +76,7 @@ static void note_rounding(const struct cli *cli, const char *option)
 int command_usage(struct cli *cli)
 {
 	char path[CALL_PATH_MAX + 16], query[CALL_PATH_MAX];
-	struct call call = { .quiet = 1 };
+	struct call call = { 0 };
 	int rc;
 
 	if (filter_query(cli, query) != 0)
@@ -94,10 +93,6 @@ int command_usage(struct cli *cli)
 		print_json(call.json);
 	else if (rc == 0)
 		print_report(cli, call.json);
-	else if (cells_is_plain_404(&call))
-		say("scheduler at %s is older than this dtss and keeps no usage totals", cli->url);
-	else if (call.status)
-		call_tell(cli, &call);
 	call_fini(&call);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }

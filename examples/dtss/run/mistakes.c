@@ -190,7 +190,7 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 	return 0;
 }
 
-/* Earlier releases accepted some of these scripts in strict mode, so the warning never refuses one. */
+/* Such a script may be correct without its directives, so the warning never refuses one, even in strict mode. */
 static void check_directives(const struct cli *cli, char **words, int count)
 {
 	const char *script = words[count > 1 && is_listed(" sh bash ", basename(words[0]), strlen(basename(words[0])))];

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/client/call.h"
+#include "dtss/client/too_old.h"
 #include "dtss/output/table.h"
 #include "dtss/view/view.h"
 
@@ -75,7 +76,7 @@ static int add_outbox(struct cli *cli, struct call *call)
 		return CLI_FAILED;
 	sql = task_text(call->json, cli->outbox.read_only ? "read_only_sql" : "sql");
 	if (sql[0] == '\0') {
-		say("--read-only needs a scheduler of release 0.3 or later");
+		say("the response has no SQL for this outbox%s", too_old_hint(cli));
 		return CLI_FAILED;
 	}
 	puts(sql);

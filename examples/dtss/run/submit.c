@@ -7,6 +7,7 @@
 #include <string.h>
 #include "dtss/client/again.h"
 #include "dtss/client/key.h"
+#include "dtss/client/too_old.h"
 #include "dtss/files/files.h"
 #include "dtss/follow/input.h"
 #include "dtss/output/parting.h"
@@ -18,7 +19,6 @@
 #include "dtss/spec/caller.h"
 #include "dtss/spec/jobs.h"
 #include "dtss/spec/needs.h"
-#include "dtss/spec/plain.h"
 #include "dtss/tasks/wait.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
@@ -46,15 +46,17 @@ static void print_submitted(const struct cli *cli, const json_t *task)
 /* ---- a file, each task for itself ---- */
 
 /* What holds for every further line too, is said once. */
-static void take_refusal(const json_t *outcome, json_int_t line, struct progress *progress)
+static void take_refusal(const struct cli *cli, json_t *outcome, json_int_t line, struct progress *progress)
 {
 	int full = strcmp(task_text(outcome, "code"), "FULL") == 0;
 
 	progress->refused++;
-	if (progress->refused <= JOBS_TOLD_MAX && !progress->full)
+	if (progress->refused <= JOBS_TOLD_MAX && !progress->full) {
+		too_old_explain(cli, 400, outcome); /* Each line has the body of an error, but no status. */
 		say("line %lld: %s", (long long)line,
 		    json_is_object(outcome) ? task_text(outcome, "error") :
 					      "the scheduler sent no response for this task");
+	}
 	progress->full |= full;
 }
 
@@ -66,11 +68,8 @@ static void take_outcome(const struct cli *cli, const struct jobs *jobs, size_t 
 	if (json_is_object(outcome) && !json_object_get(outcome, "error")) {
 		print_submitted(cli, outcome);
 		progress->taken++;
-	} else if (strcmp(task_text(outcome, "field"), "shared_env") == 0) { /* That holds for every further line. */
-		if (progress->refused++ == 0)
-			call_tell(cli, &(struct call){ .status = 400, .json = outcome });
 	} else {
-		take_refusal(outcome, (json_int_t)jobs_line(jobs, i), progress);
+		take_refusal(cli, outcome, (json_int_t)jobs_line(jobs, i), progress);
 	}
 	json_decref(outcome);
 }
@@ -320,7 +319,7 @@ static int submit_file(struct cli *cli, struct call *call)
 /* With its key it may be said again and again, until there is an answer. */
 static int submit_command(struct cli *cli, struct call *call)
 {
-	char *body = NULL, *plain = NULL;
+	char *body = NULL;
 	int rc = caller_place(cli);
 
 	if (rc == 0)
@@ -333,13 +332,10 @@ static int submit_command(struct cli *cli, struct call *call)
 	call->quiet = 1;
 	if (rc == 0)
 		rc = call_persist(cli, call, "POST", "/tasks", body);
-	if (rc != 0 && (plain = task_plain(cli, call)))
-		rc = call_persist(cli, call, "POST", "/tasks", plain);
 	if (rc == 0)
 		print_submitted(cli, call->json);
 	else if (call->status)
 		call_tell(cli, call);
-	free(plain);
 	free(body);
 	return rc == 0 ? CLI_OK : CLI_FAILED;
 }
@@ -371,7 +367,7 @@ static int choose_queue(struct cli *cli)
 
 	if (json_object_get(cli->task, "queue"))
 		return 0;
-	rc = call_ask(cli, &who, "GET", "/whoami", NULL); /* An older scheduler lacks this route. */
+	rc = call_ask(cli, &who, "GET", "/whoami", NULL); /* If this fails, the submit reports the cause. */
 	if (rc == 0 && json_array_size(json_object_get(who.json, "queues")) == 1)
 		queue = json_string_value(json_array_get(json_object_get(who.json, "queues"), 0));
 	if (rc == 0 && strncmp(cli->token.text, TOKEN_ATTEMPT_PREFIX, strlen(TOKEN_ATTEMPT_PREFIX)) == 0) {

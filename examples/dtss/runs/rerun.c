@@ -126,7 +126,7 @@ static void print_notices(const struct cli *cli, const json_t *plan)
 	json_decref(counts);
 }
 
-/* The plan has the selected tasks in the order of the runs. A scheduler of release 0.4 sends none. */
+/* The plan has the selected tasks in the order of the runs. */
 static const char *next_reason(const json_t *plan, size_t *at, char text[TABLE_CELL_MAX])
 {
 	const json_t *step;
@@ -225,14 +225,6 @@ static int wait_for_runs(const struct cli *cli, const json_t *runs)
 	return status;
 }
 
-/* An older scheduler does not know the field. An older cell gets the request as flags, and rejects those. */
-static int lacks_upstream(const struct call *call)
-{
-	const char *field = task_text(call->json, "field");
-
-	return strcmp(field, "upstream") == 0 || strcmp(field, "flags") == 0;
-}
-
 static int rerun(const struct cli *cli, const char *path, const struct period *period)
 {
 	struct call call = { .once = !cli->dry_run, .quiet = 1 };
@@ -251,10 +243,8 @@ static int rerun(const struct cli *cli, const char *path, const struct period *p
 		json_array_foreach (json_object_get(call.json, "plan"), i, step)
 			if (strcmp(task_text(step, "reason"), "removed") == 0)
 				status = CLI_FAILED; /* That run stays stale. */
-	} else if (cli->upstream && lacks_upstream(&call)) {
-		say("--upstream requires release 0.9 of the scheduler that has the runs; upgrade it, or omit the option");
 	} else {
-		(void)runs_tell(cli, &call);
+		(void)call_tell_quiet(cli, &call);
 	}
 	json_decref(body);
 	call_fini(&call);
@@ -270,7 +260,7 @@ static int rerun_period(const struct cli *cli, const char *schedule)
 	int status = CLI_FAILED;
 
 	if (!exists && call.status != 404) /* The runs outlive their schedule. */
-		(void)runs_tell(cli, &call);
+		(void)call_tell_quiet(cli, &call);
 	else if (period_open(&period, cli, exists ? call.json : NULL) == 0 &&
 		 period_follow_runs(&period, cli, schedule) == 0 && period_limit_to_past(&period) == 0)
 		status = rerun(cli, post, &period);
@@ -346,7 +336,7 @@ int command_mark(struct cli *cli)
 	if (!filter_value(cli, "reason"))
 		(void)json_object_del(body, "reason");
 	id = operand_id(cli, cli->operands[0]);
-	rc = id > 0 && post_mark(cli, &call, id, body) == 0 ? 0 : runs_tell(cli, &call);
+	rc = id > 0 && post_mark(cli, &call, id, body) == 0 ? 0 : call_tell_quiet(cli, &call);
 	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0)

@@ -127,7 +127,7 @@ static int list(struct cli *cli, const char *name, const json_t *schedule)
 	query.from_ns = period.from_ns;
 	query.to_ns = period.to_ns;
 	if (rc == 0 && runs_list(cli, &call, &query, runs) != 0)
-		rc = runs_tell(cli, &call);
+		rc = call_tell_quiet(cli, &call);
 	count = json_array_size(runs);
 	if (rc == 0)
 		print_runs(cli, &period, runs, limit && count > limit ? limit : count);
@@ -223,7 +223,7 @@ int command_runs(struct cli *cli)
 		status = run ? show(cli, run) : list(cli, name, NULL);
 		json_decref(run);
 	} else {
-		(void)runs_tell(cli, &call);
+		(void)call_tell_quiet(cli, &call);
 	}
 	free(path);
 	call_fini(&call);

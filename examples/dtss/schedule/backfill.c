@@ -275,7 +275,9 @@ static int warn_gap(const struct backfill *b, const json_t *task, const json_t *
 static int warn_about_history(const struct backfill *b, struct call *call, json_t *runs)
 {
 	const struct runs_query all = { .schedule = task_text(b->schedule, "name"), .limit = DTSS_LIST_MAX };
-	int rc = json_array_clear(runs) == 0 && runs_list(b->cli, call, &all, runs) == 0 ? 0 : runs_tell(b->cli, call);
+	int rc = json_array_clear(runs) == 0 && runs_list(b->cli, call, &all, runs) == 0 ?
+			 0 :
+			 call_tell_quiet(b->cli, call);
 	int is_known = json_array_size(runs) == all.limit;
 	const json_t *each;
 	size_t i;
@@ -303,7 +305,7 @@ static int drop_those_that_ran(struct backfill *b)
 	if (rc == 0)
 		rc = json_object_size(b->slots) > 0 ? warn_about_history(b, &call, runs) : 0;
 	else
-		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : runs_tell(b->cli, &call);
+		rc = !is_workflow || runs_are_unavailable(&call) ? drop_by_tasks(b) : call_tell_quiet(b->cli, &call);
 	json_decref(runs);
 	call_fini(&call);
 	return rc == 0 && drop_complete_days(b) == 0 ? warn_unreachable(b) : -1;
@@ -409,7 +411,7 @@ static int cancel(const struct cli *cli)
 	int rc;
 
 	do {
-		rc = path && call_ask(cli, &call, "POST", path, NULL) == 0 ? 0 : runs_tell(cli, &call);
+		rc = path && call_ask(cli, &call, "POST", path, NULL) == 0 ? 0 : call_tell_quiet(cli, &call);
 		count += json_integer_value(json_object_get(call.json, "cancelled"));
 	} while (rc == 0 && json_is_true(json_object_get(call.json, "more")));
 	if (rc == 0 && cli->json)

@@ -75,7 +75,7 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 		return json_object_set(cli->task, "cwd", chosen);
 	if (!cli->file && here[0] && !is_current && warn_moved(cli, old, here) != 0)
 		return -1;
-	if (!cli->file) /* Deploy scripts for release 0.2 rely on this, to run the ./program of the new directory. */
+	if (!cli->file) /* Deploy scripts rely on this, to run the ./program of the new directory. */
 		return schedule_place(cli);
 	if (here[0] && !is_current)
 		say("keeping the schedule's working directory %s; add --cwd DIR to change it", here);

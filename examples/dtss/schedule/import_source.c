@@ -56,7 +56,7 @@ int import_is_source(const struct import *im, const char *source)
 	       strcmp(real, im->resolved + host) == 0;
 }
 
-/* Release 0.2 stored the resolved path. Two releases usually differ in one directory, such as releases/41 and releases/42. */
+/* data 0.2: it stored the resolved path. Two deployments usually differ in one directory, such as releases/41 and releases/42. */
 int import_may_be_old_target(const struct import *im, const char *source)
 {
 	const char *ours = im->resolved;

@@ -13,7 +13,7 @@
 
 #define FREQUENT_RUNS 100
 
-/* Returns 0, or -1 if the scheduler did not provide the file, as release 0.2 does not. */
+/* Returns 0, or -1 if the scheduler did not provide the file. */
 static int open_stored_zone(const struct cli *cli, const json_t *schedule, struct zoneinfo *zone)
 {
 	char *path = schedule_path(task_text(schedule, "name"), "/zone");
@@ -148,7 +148,7 @@ static int move_bound(const struct period *p, const struct cli *cli, const char 
 			*ns = is_before ? run_ns + 1 : run_ns - 1;
 	}
 	if (rc != 0)
-		(void)runs_tell(cli, &call);
+		(void)call_tell_quiet(cli, &call);
 	json_decref(runs);
 	call_fini(&call);
 	return rc;

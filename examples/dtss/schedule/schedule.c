@@ -81,7 +81,7 @@ int schedule_put(struct cli *cli, struct call *call, json_t *schedule, int is_ne
 	call->quiet = 0;
 	too_big = call->status == 413 || strcmp(task_text(call->json, "code"), "TOO_BIG") == 0;
 	if (rc == 0 || (!too_big && !runs_are_unavailable(call)))
-		return rc == 0 ? 0 : runs_tell(cli, call);
+		return rc == 0 ? 0 : call_tell_quiet(cli, call);
 	(void)json_object_del(schedule, "source");
 	(void)json_object_del(schedule, "parameters");
 	if (!too_big)

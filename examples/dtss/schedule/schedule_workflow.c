@@ -207,7 +207,7 @@ static int check_overrides(const struct cli *cli, const json_t *parameters)
 	return 0;
 }
 
-/* An older scheduler would ignore the body and run with the stored values, so it is identified first. */
+/* The request for the workflow fails if the scheduler has no parameters, and so would ignore their new values. */
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 {
 	struct call call = { .quiet = 1 };
@@ -216,7 +216,7 @@ int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 	*ret_body = NULL;
 	if (json_object_size(cli->set) == 0)
 		return 0;
-	rc = ask_workflow(cli, &call, name) == 0 ? 0 : runs_tell(cli, &call);
+	rc = ask_workflow(cli, &call, name) == 0 ? 0 : call_tell_quiet(cli, &call);
 	if (rc == 0 && cli->dry_run)
 		rc = check_overrides(cli, json_object_get(call.json, "parameters"));
 	call_fini(&call);
@@ -228,7 +228,7 @@ int schedule_overrides(const struct cli *cli, const char *name, char **ret_body)
 
 /* ---- queued runs ---- */
 
-size_t schedule_count_queued(const struct cli *cli, const char *name, size_t *ret_paused)
+size_t schedule_count_queued(const struct cli *cli, const char *name)
 {
 	struct call call = { .quiet = 1, .advisory = 1 };
 	json_t *runs = json_array();
@@ -236,9 +236,6 @@ size_t schedule_count_queued(const struct cli *cli, const char *name, size_t *re
 
 	(void)runs_list(cli, &call, &(struct runs_query){ .schedule = name, .states = "queued" }, runs);
 	count = json_array_size(runs);
-	*ret_paused = 0;
-	for (size_t i = 0; i < count; i++)
-		*ret_paused += json_is_true(json_object_get(json_array_get(runs, i), "paused"));
 	json_decref(runs);
 	call_fini(&call);
 	return count;
@@ -248,9 +245,8 @@ void schedule_note_queued(const struct cli *cli, const json_t *before, const jso
 {
 	const json_t *tasks = json_object_get(before, "tasks");
 	const char *name = task_text(after, "name");
-	const size_t count = tasks && !json_equal(tasks, json_object_get(after, "tasks")) ?
-				     schedule_count_queued(cli, name, &(size_t){ 0 }) :
-				     0;
+	const size_t count =
+		tasks && !json_equal(tasks, json_object_get(after, "tasks")) ? schedule_count_queued(cli, name) : 0;
 
 	if (count > 0)
 		say("schedule %s: %zu queued %s the old definition; to use the new one, stop a backfill with "

@@ -355,8 +355,7 @@ int command_schedule_fire(struct cli *cli)
 static int paused(struct cli *cli, const json_t *schedule)
 {
 	const char *name = task_text(schedule, "name");
-	size_t count = 0;
-	const size_t queued = json_object_get(schedule, "tasks") ? schedule_count_queued(cli, name, &count) : 0;
+	const size_t count = json_object_get(schedule, "tasks") ? schedule_count_queued(cli, name) : 0;
 	char label[sizeof "dtss:backfill=" + DTSS_NAME_LEN_MAX];
 	struct cli asks = *cli;
 
@@ -368,10 +367,6 @@ static int paused(struct cli *cli, const json_t *schedule)
 	if (count > 0)
 		say("%zu queued %s until `dtss schedule resume %s`", count, count == 1 ? "run waits" : "runs wait",
 		    name);
-	else if (queued > 0)
-		say("warning: %zu queued %s will still start, because a pause holds runs only once every scheduler runs "
-		    "release 0.5; use `dtss cancel RUN` or `dtss schedule backfill %s --cancel`",
-		    queued, queued == 1 ? "run" : "runs", name);
 	else if (pages_first_id(&asks) > 0)
 		say("the tasks of a backfill continue; stop them with `dtss schedule backfill %s --cancel`", name);
 	return 0;

@@ -45,8 +45,8 @@ void schedule_keep_source(const struct cli *cli, json_t *definition);
 void schedule_add_origin(const struct cli *cli, json_t *view);
 /* Makes the body of a request to fire a schedule, or NULL without --set. 0, or -1 after an error message. */
 int schedule_overrides(const struct cli *cli, const char *name, char **ret_body);
-/* Returns the number of the schedule's queued runs, or 0 if the scheduler cannot tell. A pause holds *ret_paused of them. */
-size_t schedule_count_queued(const struct cli *cli, const char *name, size_t *ret_paused);
+/* Returns the number of the schedule's queued runs, or 0 if the scheduler cannot tell. */
+size_t schedule_count_queued(const struct cli *cli, const char *name);
 /* If the tasks differ between two stored definitions, prints how to move the queued runs to the new one. */
 void schedule_note_queued(const struct cli *cli, const json_t *before, const json_t *after);
 /* Replaces each operand that names a workflow schedule by the group of its most recent run. */

@@ -167,7 +167,7 @@ int skipped_print(struct cli *cli, const json_t *schedule, const struct period *
 	if (first > 0 && !cli->limit)
 		say("these are the latest %zu of %zu gaps; use dtss runs --skipped to list all", limit, s.count);
 	if (s.unlisted > 0 && (cli->skipped || (s.count > 0 && first == 0)))
-		say("%lld older skips are not listed; a schedule keeps its latest %d records, and releases before 0.5 kept none",
+		say("%lld older skips are not listed; a schedule keeps at most its latest %d records",
 		    (long long)s.unlisted, DTSS_SKIPS_MAX);
 	return rc;
 }

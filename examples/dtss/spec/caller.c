@@ -106,13 +106,9 @@ static int may_have_name(const struct cli *cli)
 /* Finds the name that will own the tasks, or "". Returns 0, or -1 after printing an error. */
 static int caller_owner(const struct cli *cli, char owner[DTSS_OWNER_LEN_MAX + 1])
 {
-	struct call call = { .quiet = 1 };
-	int rc = may_have_name(cli) ? call_persist(cli, &call, "GET", "/whoami", NULL) : 0;
+	struct call call = { 0 };
+	const int rc = may_have_name(cli) ? call_persist(cli, &call, "GET", "/whoami", NULL) : 0;
 
-	if (call.status == 404) /* The scheduler is older than 0.3. */
-		rc = 0;
-	else if (rc != 0 && call.status != 0)
-		call_tell(cli, &call);
 	snprintf(owner, DTSS_OWNER_LEN_MAX + 1, "%s", task_text(call.json, "name"));
 	call_fini(&call);
 	return rc;

@@ -82,10 +82,10 @@ static const char *after(const char *tag, const char *prefix)
 	return strncmp(tag, prefix, strlen(prefix)) == 0 ? tag + strlen(prefix) : NULL;
 }
 
-/* A scheduler before release 0.3 does not list the names, and no scheduler lists the other reserved tags. */
+/* The scheduler lists the names and the users of a worker, but not its other reserved tags. */
 static int has_tag(const json_t *worker, const char *tag)
 {
-	if (after(tag, DTSS_TAG_ON) && json_object_get(worker, "names"))
+	if (after(tag, DTSS_TAG_ON))
 		return json_lists(worker, "names", after(tag, DTSS_TAG_ON));
 	if (after(tag, DTSS_TAG_USER))
 		return json_lists(worker, "users", after(tag, DTSS_TAG_USER));
@@ -150,7 +150,8 @@ static size_t count_unmet(const json_t *worker, const json_t *need, char text[SE
 		}
 	}
 	if (json_object_get(need, "strict") && task_number(worker, "release") < STRICT_RELEASE) {
-		snprintf(text, SENTENCE_MAX, "is older than release 0.5, which a strict task needs");
+		snprintf(text, SENTENCE_MAX, "lacks the tag \"" DTSS_TAG_RELEASE "%d\", which a strict task needs",
+			 STRICT_RELEASE);
 		unmet++;
 	}
 	if (user[0] && !json_lists(worker, "users", user)) {

@@ -78,7 +78,8 @@ static int open_source(struct copy_store *source)
 	if (!store_hold(source->address) || open_file(source, source->address) != 0)
 		return -1;
 	if (!had_old_format && exists(source->address, ".format-2"))
-		say("%s was upgraded from release 0.1; the original is %s.format-2", source->name, source->name);
+		say("%s was upgraded from release 0.1; the original is %s.format-2", /* data 0.1 */
+		    source->name, source->name);
 	return 0;
 }
 

@@ -5,7 +5,6 @@
 #include <string.h>
 #include "common/units.h"
 #include "dtss/client/again.h"
-#include "dtss/client/cells.h"
 #include "dtss/view/view.h"
 
 /* Uploads and artifacts are outside the store, and only a running scheduler manages them. */
@@ -20,7 +19,7 @@ void store_print_files_note(const char *verb, const char *path)
 
 int command_store_gc(struct cli *cli)
 {
-	struct call call = { .quiet = 1, .timeout_ms = GC_TIMEOUT_MS };
+	struct call call = { .timeout_ms = GC_TIMEOUT_MS };
 	const char *age = cli->older_than;
 	char path[64] = "/files/gc";
 	int64_t ms = 0;
@@ -35,11 +34,7 @@ int command_store_gc(struct cli *cli)
 	if (cli->take_over)
 		snprintf(path + strlen(path), sizeof path - strlen(path), "%ctake_over=1", age ? '&' : '?');
 	rc = call_ask(cli, &call, "POST", path, NULL);
-	if (cells_is_plain_404(&call))
-		say("files need a scheduler of release 0.4 or later");
-	else if (rc != 0 && call.status)
-		call_tell(cli, &call);
-	else if (rc == 0 && cli->json)
+	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0)
 		printf("removed %lld bytes of unused files; %lld bytes remain\n",

@@ -61,19 +61,14 @@ static void print_groups(const struct cli *cli, const json_t *groups)
 int command_errors(struct cli *cli)
 {
 	char query[CALL_PATH_MAX], path[CALL_PATH_MAX + 16];
-	struct call call = { .quiet = 1 };
+	struct call call = { 0 };
 	int rc;
 
 	if (filter_query(cli, query) != 0)
 		return CLI_FAILED;
 	snprintf(path, sizeof path, "/errors%s%s", query[0] ? "?" : "", query + (query[0] == '&'));
 	rc = call_ask(cli, &call, "GET", path, NULL);
-	if (call_reason(&call) == DTSS_REASON_UNKNOWN_PATH)
-		say("scheduler at %s does not group errors; upgrade it to release 0.7, or use dtss ls --state failed",
-		    cli->url);
-	else if (rc != 0 && call.status)
-		call_tell(cli, &call);
-	else if (rc == 0 && cli->json)
+	if (rc == 0 && cli->json)
 		print_json(call.json);
 	else if (rc == 0)
 		print_groups(cli, json_object_get(call.json, "errors"));

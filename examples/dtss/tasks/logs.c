@@ -60,7 +60,7 @@ static uint64_t fetch_recent(struct cli *cli, struct call *call, json_int_t id, 
 	char path[LOG_PATH_MAX + 64];
 
 	snprintf(path, sizeof path, "%s&recent=1&offset=%" PRIu64, log, end);
-	if (call_fetch(cli, &recent, path) == 0) { /* Releases before 0.3 reject the request. */
+	if (call_fetch(cli, &recent, path) == 0) {
 		call->cap = call->len + FOLLOW_NOTICE_MAX + recent.len + 1;
 		call->text = realloc(call->text, call->cap);
 		if (!call->text)
@@ -86,14 +86,8 @@ static int fetch_log(struct cli *cli, struct call *call, json_int_t id, uint64_t
 
 	log_path(log, id, cli->from_stderr, attempt);
 	snprintf(path, sizeof path, "%s&whole=1", log);
-	call->quiet = 1;
-	rc = call_fetch(cli, call, path);
 	call->quiet = 0;
-	if (rc != 0 && call->status == 400) { /* a scheduler of release 0.1 does not know the last word */
-		rc = call_fetch(cli, call, log);
-	} else if (rc != 0 && call->status) {
-		call_tell(cli, call);
-	}
+	rc = call_fetch(cli, call, path);
 	tell_gap(id, call->left_out);
 	if (rc == 0 && !call->left_out)
 		*ret_end = fetch_recent(cli, call, id, log);

@@ -73,7 +73,7 @@ static void print_end(struct list *list, int sorted)
 
 /* ---- in ---- */
 
-/* Scripts store and search this output, and in no release has it contained a job's arguments. The caller frees the text. */
+/* Scripts store and search this output, so it must not contain a job's arguments. The caller frees the text. */
 static char *dump_task(json_t *task)
 {
 	json_t *shown = json_copy(task);
@@ -113,20 +113,6 @@ static int take(void *ctx, json_t *task)
 		print_cells(list, cells);
 	free(dump);
 	return list->gather && !list->rows.sort && list->until_ms == 0 && list->rows.count == list->rows.limit;
-}
-
-/* The newest first; a scheduler that cannot say them is asked for all. */
-static int read_newest(struct list *list)
-{
-	static struct columns newest;
-	char unused[PROBLEM_SENTENCE_MAX];
-	int rc = pages_each(list->cli, PAGES_NEWEST, take, list);
-
-	if (rc != PAGES_UNKNOWN)
-		return rc;
-	(void)columns_parse(&newest, "-id", 1, unused);
-	list->rows.sort = &newest;
-	return pages_each(list->cli, PAGES_OLDEST, take, list);
 }
 
 /* Elsewhere, as in dtss retry and --notify-on, "failed" covers these states too. */
@@ -169,7 +155,7 @@ int command_ls(struct cli *cli)
 	list.until_ms = cli->terminal && !cli->limit ? clock_ms() + LIST_COUNT_MS : 0;
 	list.gather = sorted || list.rows.limit > 0;
 	rc = sorted || !list.gather ? pages_each(cli, sorted ? PAGES_OLDEST : PAGES_EARLIEST, take, &list) :
-				      read_newest(&list);
+				      pages_each(cli, PAGES_NEWEST, take, &list);
 	if (rc == 0) {
 		print_rows(&list, !sorted);
 		print_end(&list, sorted);

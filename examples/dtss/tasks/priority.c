@@ -7,19 +7,10 @@
 #include "dtss/client/filter.h"
 #include "dtss/tasks/many.h"
 
-static int tell_refusal(const struct cli *cli, const struct call *call)
-{
-	if (call_reason(call) == DTSS_REASON_UNKNOWN_PATH)
-		say("scheduler at %s cannot change priorities; upgrade it to release 0.5", cli->url);
-	else if (call->status)
-		call_tell(cli, call);
-	return CLI_FAILED;
-}
-
 static int set_each(struct cli *cli, int64_t priority)
 {
 	json_t *body = json_pack("{s:I}", "priority", (json_int_t)priority);
-	struct call call = { .once = 1, .quiet = 1 };
+	struct call call = { .once = 1 };
 	int status = CLI_OK;
 
 	for (int i = 0; i < cli->operand_count; i++) {
@@ -27,10 +18,8 @@ static int set_each(struct cli *cli, int64_t priority)
 		char path[64];
 
 		snprintf(path, sizeof path, "/tasks/%lld/priority", (long long)id);
-		if (id == 0)
+		if (id == 0 || call_post(cli, &call, path, body) != 0)
 			status = CLI_FAILED;
-		else if (call_post(cli, &call, path, body) != 0)
-			status = tell_refusal(cli, &call);
 		else if (cli->json)
 			print_json(call.json);
 		else /* If N was forgotten, this shows that the last ID was taken for it. */

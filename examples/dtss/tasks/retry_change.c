@@ -57,9 +57,7 @@ static void tell_refusal(const struct cli *cli, const struct call *call, long lo
 {
 	const char *error = task_text(call->json, "error");
 
-	if (call_reason(call) == DTSS_REASON_UNKNOWN_PATH)
-		say("scheduler at %s cannot change a task in a retry; upgrade it to release 0.7", cli->url);
-	else if (call_reason(call) == DTSS_REASON_TASK_HAS_STEPS)
+	if (call_reason(call) == DTSS_REASON_TASK_HAS_STEPS)
 		say("%s with --steps keep or --steps repeat", error);
 	else if (!retry_cannot_continue(call))
 		say("task %lld was not retried: %s", id, error);

@@ -10,7 +10,7 @@
 static int set_timeout(struct cli *cli, json_int_t id, int64_t ms)
 {
 	json_t *body = json_pack("{s:I}", "timeout_ms", (json_int_t)ms);
-	struct call call = { .once = 1, .quiet = 1 };
+	struct call call = { .once = 1 };
 	char path[64];
 	int status;
 
@@ -20,10 +20,6 @@ static int set_timeout(struct cli *cli, json_int_t id, int64_t ms)
 		print_json(call.json);
 	else if (status == CLI_OK)
 		printf("task %s now has a time limit of %s\n", cli->operands[0], cli->operands[1]);
-	else if (call_reason(&call) == DTSS_REASON_UNKNOWN_PATH)
-		say("scheduler at %s cannot change time limits; upgrade it to release 0.7", cli->url);
-	else if (call.status)
-		call_tell(cli, &call);
 	json_decref(body);
 	call_fini(&call);
 	return status;

@@ -44,7 +44,6 @@ struct wait {
 	struct pace pace;
 	uint64_t begin_ms;
 	uint64_t look_ms; /* when all are to be looked at again */
-	int no_events;    /* the scheduler is of a release without them */
 	int stopping;     /* A cancelled task was still running. No event reports its state again, so it is polled. */
 	size_t told;      /* so many of the set, in its order */
 	size_t failed;
@@ -275,7 +274,6 @@ static int read_events(struct wait *w, unsigned cell)
 		if (cell_failed(w, cell))
 			return 0;
 		if (rc != 0) {
-			w->no_events |= w->call.status == 404;
 			w->look_ms = 0;
 			return w->call.status >= 400 && w->call.status < 500 ? 0 : -1;
 		}
@@ -304,11 +302,11 @@ static int refresh_tasks(struct wait *w)
 
 	if (task_set_live(w->set) <= WAIT_FEW)
 		return look_at_all(w);
-	if (!w->no_events && !w->stopping && begin_ms < w->look_ms)
+	if (!w->stopping && begin_ms < w->look_ms)
 		return each_cell(w, read_events);
 	w->stopping = 0;
 	w->look_ms = UINT64_MAX;
-	if ((!w->no_events && each_cell(w, events_from_here) != 0) || look_at_all(w) != 0)
+	if (each_cell(w, events_from_here) != 0 || look_at_all(w) != 0)
 		return -1;
 	if (w->look_ms != 0) /* Otherwise a cell was unreachable. */
 		w->look_ms = clock_ms() + WAIT_LOOK_MS + (clock_ms() - begin_ms) * WAIT_COST;
@@ -339,7 +337,7 @@ static int refresh(struct wait *w)
 	return rc;
 }
 
-/* Asks each cell for the tasks that have warnings. A scheduler before 0.5 has none, and rejects the filter. */
+/* Asks each cell for the tasks that have warnings. */
 static void look_for_warnings(struct wait *w)
 {
 	struct call call = { .quiet = 1, .advisory = 1, .skips_cells = 1 };
@@ -536,7 +534,7 @@ static void pause_after(const struct wait *w, uint64_t asked_ms)
 
 	pause_ms = pace_pause(&w->pace, now, shown_set(w, &indices), pause_ms);
 	pause_ms = pause_ms < WAIT_MS_MIN ? WAIT_MS_MIN : pause_ms > WAIT_MS_MAX ? WAIT_MS_MAX : pause_ms;
-	if ((w->no_events || w->stopping) && pause_ms < (now - asked_ms) * WAIT_COST)
+	if (w->stopping && pause_ms < (now - asked_ms) * WAIT_COST)
 		pause_ms = (now - asked_ms) * WAIT_COST;
 	usleep((useconds_t)pause_ms * 1000);
 }

@@ -82,9 +82,7 @@ static int fetch_code(const struct cli *cli, char code[CODE_LEN_MAX + 1])
 	int rc = call_round(cli, &call, "POST", "/session/code", CALL_JSON, "");
 	const char *text = task_text(call.json, "code");
 
-	if (rc == 0 && call.status == 404 && json_object_get(call.json, "error"))
-		say("the scheduler at %s has no web UI; upgrade dtssd", cli->url);
-	else if (rc == 0 && !call_succeeded(&call))
+	if (rc == 0 && !call_succeeded(&call))
 		call_tell(cli, &call);
 	snprintf(code, CODE_LEN_MAX + 1, "%.*s", (int)strspn(text, "0123456789abcdef"), text);
 	rc = rc == 0 && call_succeeded(&call) ? 0 : -1;

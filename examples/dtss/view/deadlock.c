@@ -18,7 +18,7 @@ int deadlock_check(const struct cli *cli, json_int_t awaited)
 		 strtoll(id, NULL, 10), strtoll(fence, NULL, 10));
 	if (call_persist(cli, &call, "GET", path, NULL) == 0)
 		conflict = json_string_value(json_object_get(call.json, "conflict"));
-	unlimited = !json_is_true(json_object_get(call.json, "limited")); /* An older scheduler has no limits. */
+	unlimited = !json_is_true(json_object_get(call.json, "limited"));
 	if (conflict)
 		say("%s", conflict);
 	call_fini(&call);

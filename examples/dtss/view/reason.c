@@ -21,7 +21,7 @@ static uint32_t cause_of(const json_t *object)
 	return cause > 0 ? (uint32_t)cause : DTSS_CAUSE_NONE;
 }
 
-/* Events, and schedulers before 0.5, have no reasons. The library infers one from the members that it needs for that. */
+/* An event has no reason, and that of a newer scheduler may be unknown. The library then infers one from these members. */
 static uint32_t infer(const json_t *object)
 {
 	const int is_event = json_object_get(object, "to") != NULL,

@@ -229,7 +229,7 @@ static int note_stale(const struct cli *cli, const char *name, const struct foun
 
 	if (rc == 0 && call_ask(cli, &call, "GET", path, NULL) != 0 && call.status != 404 && call.status != 403 &&
 	    !runs_are_unavailable(&call))
-		rc = runs_tell(cli, &call);
+		rc = call_tell_quiet(cli, &call);
 	json_array_foreach (json_object_get(call.json, "stale_tasks"), i, stale)
 		(void)json_object_set(json_array_get(found->tasks, by_id(found->index, json_object_get(stale, "id"))),
 				      "stale", json_object_get(stale, "message"));

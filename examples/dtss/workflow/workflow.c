@@ -284,7 +284,6 @@ static int read_file(struct cli *cli, const char *path, char *text, size_t len, 
 				.is_deployed = cli->command && cli->command->flags & COMMAND_DEPLOYS,
 				.tasks = json_array(),
 				.ordered = json_array(),
-				.tasks_0_2 = json_array(),
 				.parameters = json_object(),
 				.exported = json_object(),
 				.fixed = json_object(),
@@ -327,7 +326,6 @@ void workflow_fini(struct workflow *w)
 	json_decref(w->renamed_from);
 	json_decref(w->schedule);
 	json_decref(w->ordered);
-	json_decref(w->tasks_0_2);
 	json_decref(w->parameters);
 	json_decref(w->exported);
 	json_decref(w->fixed);

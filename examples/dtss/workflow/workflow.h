@@ -22,7 +22,6 @@ struct workflow {
 	json_t *ordered;          /* the same objects, each after its dependencies */
 	const struct node **said; /* the definition of each task */
 	int has_last;             /* the number of final tasks, such as finally */
-	json_t *tasks_0_2;        /* each task as release 0.2 resolved it, to match its idempotency key */
 	json_t *parameters;       /* their values, by name */
 	json_t *exported;         /* the parameters that are also environment variables */
 	json_t *fixed;            /* its names are the parameters that have a use besides their variable */

@@ -7,8 +7,6 @@
 #include <sys/random.h>
 #include "dtss/base/task_set.h"
 #include "dtss/client/again.h"
-#include "dtss/client/filter.h"
-#include "dtss/client/pages.h"
 #include "dtss/client/runs.h"
 #include "dtss/files/files.h"
 #include "dtss/output/parting.h"
@@ -24,7 +22,6 @@
  */
 
 #define GROUP_SIZE (DTSS_LABEL_VALUE_LEN_MAX + 1)
-#define OLD_KEYS_ROUNDS_MAX 16 /* requests that match idempotency keys of release 0.2 */
 
 /* Such a limit is often meant for the whole workflow, and then the general error about "array" is misleading. */
 static void explain_array_limit(const json_t *task, struct problem *p)
@@ -135,7 +132,7 @@ static void tell_refusal(const struct cli *cli, const struct call *call, const s
 	const char *member = "";
 	const size_t i = call_rejected_task(call, &member);
 
-	if (i < json_array_size(w->tasks) && strcmp(member, "shared_env") != 0)
+	if (i < json_array_size(w->tasks))
 		(void)workflow_wrong(w, w->said[i], "%s: %s: %s", task_text(json_array_get(w->tasks, i), "name"),
 				     member, call_field_message(call));
 	else
@@ -167,70 +164,6 @@ static int post_run(struct cli *cli, struct call *call, const struct workflow *w
 	json_decref(run);
 	return rc;
 }
-
-/* ---- idempotency keys of release 0.2 ---- */
-
-static int note_key(void *keys, json_t *task)
-{
-	return json_object_set_new(keys, task_text(task, "key"), json_true());
-}
-
-/* Gives task i the form that it had in release 0.2. Returns 1 if that changes the task. */
-static int use_old_form(const struct workflow *w, json_t *tasks, size_t i)
-{
-	static const char *const assigned[] = { "key", "labels", "after_group" };
-	json_t *task = json_array_get(tasks, i), *old = json_array_get(w->tasks_0_2, i);
-
-	for (size_t k = 0; task && k < sizeof assigned / sizeof assigned[0]; k++)
-		if (json_object_get(task, assigned[k]))
-			json_object_set(old, assigned[k], json_object_get(task, assigned[k]));
-	return task && !task_has_files(task) && !json_equal(task, old) && json_array_set(tasks, i, old) == 0;
-}
-
-static size_t conflicting_task(const struct call *call)
-{
-	const char *member;
-
-	if (strcmp(task_text(call->json, "code"), "CONFLICT") != 0)
-		return SIZE_MAX;
-	return strchr(task_text(call->json, "field"), '[') ? call_rejected_task(call, &member) : 0;
-}
-
-/*
- * Release 0.2 resolved some files into other tasks, for example without the parameters in the environment. After a conflict,
- * tasks whose keys are taken are sent in that form. All others keep theirs, so no task is ever created in the old form.
- * If the scheduler accepts that, returns 0 with its response in call->json.
- */
-static int post_old_forms(struct cli *cli, struct call *call, const struct workflow *w, const char *group)
-{
-	json_t *tasks = json_copy(w->tasks), *keys = json_object();
-	struct cli members = *cli;
-	struct call again = { 0 };
-	int rc = -1, changed = use_old_form(w, tasks, conflicting_task(call));
-
-	members.filter_count = 0;
-	members.advisory = 1;
-	if (changed && !filter_set(&members, "group", group) && !filter_set(&members, "indices", "no"))
-		changed = pages_each(&members, PAGES_OLDEST, note_key, keys) == 0;
-	for (size_t i = 0; changed && i < json_array_size(tasks); i++)
-		if (json_object_get(keys, task_text(json_array_get(tasks, i), "key")))
-			(void)use_old_form(w, tasks, i);
-	/* A key outlives a task that was removed, so the list may have missed some. */
-	for (int round = 0; changed && round < OLD_KEYS_ROUNDS_MAX; round++) {
-		rc = post(cli, &again, "/tasks", tasks);
-		changed = rc != 0 && use_old_form(w, tasks, conflicting_task(&again));
-	}
-	if (rc == 0) {
-		json_decref(call->json);
-		call->json = json_incref(again.json);
-	}
-	call_fini(&again);
-	json_decref(tasks);
-	json_decref(keys);
-	return rc;
-}
-
-/* ---- submitting ---- */
 
 /* reserve is the number of bytes that will still be added to each task. */
 static int prepare(const struct workflow *w, const char *key, size_t reserve, char group[GROUP_SIZE])
@@ -271,8 +204,6 @@ int workflow_submit(struct cli *cli, struct call *call, struct workflow *w, cons
 	rc = post_run(cli, call, w);
 	if (rc != 0 && runs_are_unavailable(call))
 		rc = post(cli, call, "/tasks", w->tasks);
-	if (rc != 0 && key)
-		rc = post_old_forms(cli, call, w, group);
 	if (rc != 0 && call->status)
 		tell_refusal(cli, call, w);
 	if (rc == 0)

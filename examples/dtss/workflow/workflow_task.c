@@ -404,7 +404,7 @@ static int make_handler(const json_t *own, json_t *task)
 	return json_object_set_new(task, "on_failure", json_true());
 }
 
-/* Older agents do not provide the group's outcome. They may still run a final task that shows no sign of needing it. */
+/* Only a worker with this tag provides the group's outcome. The tag is part of the task that an idempotency key identifies. */
 static void require_outcome(const struct workflow *w, json_t *task)
 {
 	const struct node *handler = tree_get(w->tree.top, "on_failure");
@@ -419,7 +419,7 @@ static void require_outcome(const struct workflow *w, json_t *task)
 	free(text);
 }
 
-/* Turns the members that exist only in settings into members of a task, and notes the task as release 0.2 had it. */
+/* Turns the members that exist only in settings into members of a task. */
 static int resolve(struct workflow *w, const struct node *definition, json_t *task)
 {
 	json_t *script = json_object_get(task, SETTING_SCRIPT), *worker = json_object_get(task, SETTING_WORKER);
@@ -429,16 +429,13 @@ static int resolve(struct workflow *w, const struct node *definition, json_t *ta
 
 	if (script && !argv)
 		return -1;
-	if (script)
-		json_object_set_new(task, "argv", json_pack("[s,s,O]", "/bin/sh", "-c", script));
+	if (argv)
+		json_object_set_new(task, "argv", argv);
 	if (worker && json_array_extend(json_object_get(task, "tags"), worker) != 0)
 		json_object_set(task, "tags", worker);
 	(void)json_object_del(task, SETTING_SCRIPT);
 	(void)json_object_del(task, SETTING_SHELL);
 	(void)json_object_del(task, SETTING_WORKER);
-	json_array_append_new(w->tasks_0_2, json_copy(task));
-	if (argv)
-		json_object_set_new(task, "argv", argv);
 	if (argv && json_task_bypass_entrypoint(task) != 0)
 		tree_out_of_memory();
 	return parameters_export(w, command_node(definition), task);

@@ -245,15 +245,15 @@ def test_waiting_jobs_are_printed_as_slurm_prints_them(idle):
 
 
 class WithoutFields(Proxy):
-    """Makes the scheduler reject the parameter fields, as release 0.6 does."""
+    """Removes the parameter fields from each request, so that the scheduler sends whole tasks."""
 
-    rejections = 0
+    removals = 0
 
     def copy(self, source, sink, client):
         with contextlib.suppress(OSError):
             while data := source.recv(self.chunk):
-                self.rejections += b"&fields=" in data
-                sink.sendall(data.replace(b"&fields=", b"&fieldz=").replace(b'"fieldz"', b'"fields"'))
+                self.removals += b"&fields=" in data
+                sink.sendall(re.sub(rb"&fields=[^& ]*", b"", data))
             sink.shutdown(socket.SHUT_WR)
 
 
@@ -273,10 +273,10 @@ def test_squeue_prints_the_same_from_selected_fields_as_from_whole_tasks(lab):
     queries = ["", "-l -h", "-r", "--start", "-A a", "-q high", "-w w1", "-p gpu,other", "-t CG", "-S '{Command}'"]
     queries += [f"-t all -O {name}:99" for name, letter in columns if not letter]
     queries += [f"-t all {option}" for letter in letters for option in (f"-o '%i %{letter}'", f"-o %i -S -{letter}")]
-    old = WithoutFields(lab.scheduler, lab)
+    whole = WithoutFields(lab.scheduler, lab)
     for query in queries:  # The elapsed time may advance between the two commands.
-        until(lambda: lab.out(f"squeue {query}") == lab.out(f"DTSS_URL={old.url} squeue {query}"), query)
-    assert old.rejections > 0
+        until(lambda: lab.out(f"squeue {query}") == lab.out(f"DTSS_URL={whole.url} squeue {query}"), query)
+    assert whole.removals > 0
     lab.shell("squeue -h -n none -S '?'; touch go", "")
 
 

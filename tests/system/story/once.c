@@ -78,7 +78,7 @@ START_TEST(each_verb_is_done_once)
 END_TEST
 
 /* Nobody can say whether it was done; so it is not asked for again. */
-START_TEST(a_scheduler_of_the_first_release_is_asked_once)
+START_TEST(a_scheduler_that_does_not_name_its_release_is_asked_once)
 {
 	cli(&c, &run, "submit", "true", NULL);
 	cli(&c, &run, "cancel", "1", NULL);
@@ -214,7 +214,7 @@ Suite *suite_story_once(void)
 	tcase_set_timeout(t, 120);
 	tcase_add_checked_fixture(t, open_all, close_all);
 	tcase_add_test(t, each_verb_is_done_once);
-	tcase_add_test(t, a_scheduler_of_the_first_release_is_asked_once);
+	tcase_add_test(t, a_scheduler_that_does_not_name_its_release_is_asked_once);
 	tcase_add_test(t, a_bulk_command_reports_that_it_may_have_acted);
 	suite_add_tcase(s, t);
 	t = tcase_create("header");

@@ -5,7 +5,7 @@
 
 Suite *suite_unit_cli_reason(void);
 
-/* Tasks, attempts and events as a scheduler of release 0.4 sends them, with ' for ". */
+/* Tasks, attempts and events without a reason, with ' for ". */
 static const char *const older[][2] = {
 	{ "no_items", "{'state':'succeeded','after':[1],'after_when':['items'],'attempts':[]}" },
 	{ "succeeded", "{'state':'succeeded','after':[1],'after_when':['items'],'retried_by':3,'attempts':[]}" },

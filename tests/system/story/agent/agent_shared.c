@@ -7,10 +7,8 @@
 
 Suite *suite_story_agent_shared(void);
 
-static const char *const scenarios[] = { "the_environment_travels", "every_form_shares",
-					 "the_default_yields",      "a_worker_lacks_the_directory",
-					 "tokens_stay_behind",      "another_user",
-					 "an_old_scheduler" };
+static const char *const scenarios[] = { "the_environment_travels",      "every_form_shares",  "the_default_yields",
+					 "a_worker_lacks_the_directory", "tokens_stay_behind", "another_user" };
 
 START_TEST(the_scenario_passes)
 {

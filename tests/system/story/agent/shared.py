@@ -3,8 +3,6 @@
 
 import json
 import os
-import threading
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from harness import BUILD, Scheduler, cleanup, has, main, require, same, until
@@ -157,31 +155,6 @@ def another_user():
     os.mkdir("mine", 0o700)
     has(sh("cd mine; dtss run true").stderr, "neither your environment nor your directory; use --shared")
     has(sh("cd mine; dtss run --strict true").stderr, "no permission to enter")
-
-
-def an_old_scheduler():
-    class Old(BaseHTTPRequestHandler):
-        def do_POST(self):
-            body = self.rfile.read(int(self.headers["Content-Length"]))
-            bodies.append(body)
-            field = "tasks[0].shared_env" if self.path.endswith("/runs") else "shared_env"
-            error = {"error": f'unknown field "{field}"', "code": "INVALID", "field": field, "reason": "unknown_field"}
-            self.send_response(200 if "ndjson" in self.headers["Content-Type"] else 400)
-            self.end_headers()
-            self.wfile.write(json.dumps(error).encode())
-
-        def log_message(self, *arguments):
-            pass
-
-    bodies, server = [], HTTPServer(("127.0.0.1", 0), Old)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    cleanup.env = dict(os.environ, DTSS_URL=f"http://127.0.0.1:{server.server_port}", DTSS_SHARED="1",
-                       XDG_STATE_HOME=f"{HERE}/state")
-    cleanup.write("lines", "true\n")
-    cleanup.write("flow.yaml", "tasks: {a: {run: x}}")
-    for command, status in ("run true", 125), ("submit true", 1), ("submit --lines lines", 1), ("submit -f flow.yaml", 1):
-        has(sh(f"{BUILD}/dtss {command}", status=status).stderr, "upgrade it to release 0.6")
-    require(all(b"shared_env" in body for body in bodies), "a task was sent without its environment")
 
 
 main(globals())

@@ -376,8 +376,11 @@ def dtss_up_honours_dtss_token():
 
     dtss("up", "--listen", "127.0.0.1:0")
     cleanup.callback(dtss, "down", token="of-another-scheduler")
-    has(dtss("ls", token="of-another-scheduler")[1], "DTSS_TOKEN is not a token of")  # as in release 0.2
-    has(dtss("ls", token="dtss_" + "0" * 64, status=1)[1], "rejected the token")
+    for token in "of-another-scheduler", "dtss_" + "0" * 64:
+        has(dtss("submit", "true", token=token, status=1)[1], "rejected the token in DTSS_TOKEN", "unset it")
+    same(dtss("ls"), ("", ""))
+    same(dtss("ls", token=Path("state/dtss/token").read_text()), ("", ""))
+    same(dtss("ls", "--token-file", "state/dtss/token", token="of-another-scheduler"), ("", ""))
     alice = dtss("token", "create", "alice", "--role", "submitter")[0]
     dtss("run", "--", "env", "-u", "DTSS_URL", BUILD / "dtss", "submit", "--hold", "true", token=alice)
     same(dtss("ls", "--columns", "owner"), ("alice\nalice\n", ""))

@@ -24,14 +24,6 @@ START_TEST(a_task_that_exits_with_0_when_its_agent_stops_it_runs_again)
 }
 END_TEST
 
-START_TEST(priority_reports_a_scheduler_that_is_too_old)
-{
-	exits("python3 $DTSS_SOURCE/tests/system/story/runs/without_runs.py old 'dtss priority 1 5'", 1,
-	      "upgrade it to release 0.5");
-	exits("dtss priority 1 5", 1, "task 1");
-}
-END_TEST
-
 START_TEST(timeout_changes_the_limit_of_a_waiting_task)
 {
 	expect("dtss queue set mail --max-timeout 2h >&2; dtss submit --queue mail --hold --key k --timeout 1m -- true; "
@@ -41,8 +33,6 @@ START_TEST(timeout_changes_the_limit_of_a_waiting_task)
 	exits("dtss timeout 1 0s", 2, "invalid duration");
 	exits("dtss timeout 1 90", 2, "with a unit");
 	exits("dtss timeout 1", 2, "missing argument");
-	exits("python3 $DTSS_SOURCE/tests/system/story/runs/without_runs.py old 'dtss timeout 1 5m'", 1,
-	      "upgrade it to release 0.7");
 	expect("dtss audit | grep -c 'task.timeout.*to 5400000 ms'; dtss cancel 1 >&2; dtss retry 1; "
 	       "for id in 1 2; do dtss show --json $id | grep -o '\"timeout_ms\":[0-9]*'; done",
 	       "1\n2\n\"timeout_ms\":5400000\n\"timeout_ms\":5400000\n");
@@ -177,7 +167,6 @@ Suite *suite_story_cli_control(void)
 
 	tcase_add_checked_fixture(tcase, cli_setup, cli_teardown);
 	tcase_add_test(tcase, a_task_that_exits_with_0_when_its_agent_stops_it_runs_again);
-	tcase_add_test(tcase, priority_reports_a_scheduler_that_is_too_old);
 	tcase_add_test(tcase, timeout_changes_the_limit_of_a_waiting_task);
 	tcase_add_test(tcase, timeout_reaches_a_running_command);
 	tcase_add_test(tcase, promote_ends_a_backoff_or_a_delay);

@@ -122,19 +122,6 @@ START_TEST(a_misplaced_or_conditional_handler_is_rejected)
 }
 END_TEST
 
-/* The JSON tasks are what release 0.2 sent for the file. */
-START_TEST(finally_keeps_its_key_from_the_previous_release)
-{
-	cluster_write(&c, "w",
-		      "[{\"name\":\"a\",\"key\":\"w-k/a\",\"argv\":[\"true\"],\"labels\":{\"group\":\"w-k\"}},"
-		      "{\"name\":\"finally\",\"key\":\"w-k/finally\",\"argv\":[\"printenv\",\"DTSS_GROUP_OUTCOME\"],"
-		      "\"labels\":{\"group\":\"w-k\"},\"after_group\":\"w-k\"}]");
-	expect("dtss submit -f w --wait; dtss logs 2", "1\n2\nsucceeded\n");
-	cluster_write(&c, "w", "tasks: {a: ['true']}\nfinally: [printenv, DTSS_GROUP_OUTCOME]\n");
-	expect("dtss submit -f w --key k --wait; dtss ls --columns id | wc -l", "w-k\n2\n");
-}
-END_TEST
-
 Suite *suite_story_cli_on_failure(void)
 {
 	Suite *s = suite_create("story/cli_on_failure");
@@ -152,7 +139,6 @@ Suite *suite_story_cli_on_failure(void)
 	tcase_add_test(tcase, a_handler_can_be_added_to_any_group);
 	tcase_add_test(tcase, a_rehearsal_provides_the_outcome);
 	tcase_add_test(tcase, a_misplaced_or_conditional_handler_is_rejected);
-	tcase_add_test(tcase, finally_keeps_its_key_from_the_previous_release);
 	suite_add_tcase(s, tcase);
 	return s;
 }

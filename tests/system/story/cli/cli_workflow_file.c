@@ -79,19 +79,13 @@ START_TEST(finally_runs_although_the_defaults_keep_the_others_from_starting)
 }
 END_TEST
 
-/* The JSON tasks are what release 0.2 sent for the file. */
-START_TEST(keys_of_a_workflow_from_the_previous_release_still_match)
+START_TEST(a_key_matches_only_unchanged_tasks)
 {
 	static const char file[] = "set: {day: mon}\nenv: {DAY: $day}\ntasks:\n  a: \"#!/bin/bash\\ntrue\"\n"
 				   "  b: {run: 'true', after: a}\n";
 	char longer[256];
 
 	cluster_open_with_agent(&c);
-	with_file("[{\"name\":\"a\",\"key\":\"w-k/a\",\"argv\":[\"/bin/sh\",\"-c\",\"#!/bin/bash\\ntrue\"],"
-		  "\"env\":{\"DAY\":\"mon\"},\"labels\":{\"group\":\"w-k\"}},"
-		  "{\"name\":\"b\",\"key\":\"w-k/b\",\"argv\":[\"/bin/sh\",\"-c\",\"true\"],\"after\":[\"a\"],"
-		  "\"env\":{\"DAY\":\"mon\"},\"labels\":{\"group\":\"w-k\"}}]",
-		  "dtss submit -f w --wait");
 	snprintf(longer, sizeof longer, "%s  c: echo \"$day\" >c\n", file);
 	with_file(longer, "dtss submit -f w --key k --wait; cat c");
 	expect("w-k\nmon\n");
@@ -271,7 +265,7 @@ Suite *suite_story_cli_workflow_file(void)
 	tcase_add_test(tcase, parameters_reach_scripts_and_values_unsplit);
 	tcase_add_test(tcase, a_script_runs_with_its_interpreter);
 	tcase_add_test(tcase, finally_runs_although_the_defaults_keep_the_others_from_starting);
-	tcase_add_test(tcase, keys_of_a_workflow_from_the_previous_release_still_match);
+	tcase_add_test(tcase, a_key_matches_only_unchanged_tasks);
 	tcase_add_test(tcase, errors_and_warnings_name_the_cause);
 	tcase_add_test(tcase, input_over_a_limit_is_rejected_with_the_limit);
 	tcase_add_test(tcase, a_dry_run_prints_the_tasks_and_submits_nothing);

@@ -76,7 +76,7 @@ def strict_refuses_and_allow_silences():
     server.call("/workers/old/poll?wait_ms=0",
                 {"name": "old", "incarnation": 1, "number": 1, "max_tasks": 1, "tags": ["dtss:4"]})
     until(lambda: server.call("/workers")["workers"], "the old worker is known")
-    has(err("dtss submit --strict true", 1), '"old", is older than release 0.5', "allow no_worker)")
+    has(err("dtss submit --strict true", 1), '"old", lacks the tag "dtss:5"', "allow no_worker)")
     server.agent("w")
     until(lambda: len(server.call("/workers")["workers"]) == 2, "the worker is known")
     write_files()

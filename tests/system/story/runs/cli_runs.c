@@ -412,7 +412,7 @@ START_TEST(a_definition_from_release_0_3_has_no_parameters_to_override)
 {
 	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
 	cluster_write(&c, "script", ADD);
-	expect(WITHOUT_RUNS "old 'sh script'; dtss wait $(dtss schedule fire w)", "");
+	expect(WITHOUT_RUNS "'sh script'; dtss wait $(dtss schedule fire w)", "");
 	exits("dtss schedule fire w --set v=y", 1, "0.3");
 	exits("dtss rerun w@1 --set v=y", 1, "0.3");
 	expect(EDIT "dtss rerun w@1 --latest --set v=y --wait; xargs <log", "w@1\nx y\n");
@@ -452,9 +452,8 @@ START_TEST(workflows_and_schedules_work_with_a_scheduler_that_has_no_runs)
 		      "for i in 1 2; do dtss schedule backfill w --from 2020-03-01 --to 2020-03-02 >&2; done; "
 		      "dtss wait w; dtss schedule ls | cut -f8; "
 		      "dtss schedule fire w --set v=y || dtss runs || dtss rerun w-k || dtss mark 1 succeeded");
-	expect(_i == 0 ? WITHOUT_RUNS "old 'sh script'" : WITHOUT_RUNS "upgrading 'sh script'",
-	       "w-k\nended\nsucceeded\n");
-	ck_assert_int_eq(cli_count(run.err, _i == 0 ? "older than this dtss" : "not available yet"), 4);
+	expect(WITHOUT_RUNS "'sh script'", "w-k\nended\nsucceeded\n");
+	ck_assert_int_eq(cli_count(run.err, "not available yet"), 4);
 	ck_assert_ptr_nonnull(strstr(run.err, "skipped 1 of 1"));
 	expect("xargs <log", "x x\n");
 }
@@ -519,7 +518,7 @@ Suite *suite_story_cli_runs(void)
 	tcase_add_test(tcase, a_definition_from_release_0_3_has_no_parameters_to_override);
 	tcase_add_loop_test(tcase, the_times_of_a_cancelled_backfill_can_be_backfilled_again, 0, 2);
 	tcase_add_test(tcase, a_schedule_keeps_its_source_unless_that_is_too_large);
-	tcase_add_loop_test(tcase, workflows_and_schedules_work_with_a_scheduler_that_has_no_runs, 0, 2);
+	tcase_add_test(tcase, workflows_and_schedules_work_with_a_scheduler_that_has_no_runs);
 	tcase_add_test(tcase, one_command_repairs_the_broken_days_of_a_month_after_retention);
 	suite_add_tcase(suite, tcase);
 	return suite;

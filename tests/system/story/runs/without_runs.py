@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Runs a shell script against a proxy of $DTSS_URL that refuses workflow runs.
 
-usage: without_runs.py old|upgrading SCRIPT
+usage: without_runs.py SCRIPT
 """
 import http.client
 import http.server
@@ -12,20 +12,14 @@ import subprocess
 import sys
 import threading
 
-ROUTES = re.compile(r"/api/v2/runs|.*/(workflow|rerun|mark|priority|timeout|backfill/cancel)$")
-OLD = sys.argv[1] == "old"
+ROUTES = re.compile(r"/api/v2/runs|.*/(workflow|rerun|mark|backfill/cancel)$")
 SCHEDULER = os.environ["DTSS_URL"].split("//")[1]
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):
     def refusal(self, body):
-        has_route, has_member = ROUTES.match(self.path), b'"source":' in body
-        if not OLD and (has_route or has_member):
-            return 400, {"code": "UNSUPPORTED", "error": "runs are not available yet"}
-        if has_route:
-            return 404, {"code": "NOT_FOUND", "error": "there is no path " + self.path}
-        if has_member:
-            return 400, {"code": "INVALID", "error": 'unknown field "source"'}
+        if ROUTES.match(self.path) or b'"source":' in body:
+            return 400, {"code": "UNSUPPORTED", "reason": "UNSUPPORTED", "error": "runs are not available yet"}
         return None
 
     def serve(self):
@@ -53,4 +47,4 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 os.environ["DTSS_URL"] = "http://127.0.0.1:%d" % server.server_port
-sys.exit(subprocess.call(sys.argv[2], shell=True))
+sys.exit(subprocess.call(sys.argv[1], shell=True))

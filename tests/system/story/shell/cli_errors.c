@@ -12,7 +12,6 @@ static const char *const scenarios[] = {
 	"a_retry_by_filter_reports_each_refusal",
 	"the_error_and_the_arguments_come_first",
 	"a_retry_names_finished_dependents",
-	"an_older_scheduler_changes_nothing",
 };
 
 START_TEST(the_scenario_passes)

@@ -3,12 +3,10 @@
 
 import contextlib
 import fcntl
-import http.server
 import json
 import os
 import struct
 import termios
-import threading
 
 from harness import cleanup, has, main, require, same, until
 from terminal import connect
@@ -195,41 +193,6 @@ def a_retry_names_finished_dependents():
         until(lambda: not out("ls --state ready,leased,running"), "the retry ends")
         same(err("retry --error ValueError --set n=1"), "")
     same(err(f"retry {job(server, 'alone')}"), "")
-
-
-def an_older_scheduler_changes_nothing():
-    requests = []
-
-    class Old(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            requests.append((self.command, self.path))
-            status, body = 404, {"error": "no such path", "reason": "unknown_path"}
-            if "error=" in self.path:
-                status, body = 400, {"error": "unknown parameter", "reason": "unknown_parameter", "field": "error"}
-            elif self.path.startswith("/api/v2/tasks?"):
-                status, body = 200, {"tasks": [{"id": 1}, {"id": 2}], "next": None}
-            self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            self.send_response(status)
-            self.end_headers()
-            self.wfile.write(json.dumps(body).encode())
-
-        do_POST = do_GET
-
-        def log_message(self, *arguments):
-            pass
-
-    connect()
-    old = http.server.HTTPServer(("127.0.0.1", 0), Old)
-    threading.Thread(target=old.serve_forever, daemon=True).start()
-    cleanup.env["DTSS_URL"] = f"http://127.0.0.1:{old.server_port}"
-    for command in ("errors", "retry 1 --mem 1G", "retry --all --set a=b"):
-        same(err(command, 1).count("upgrade it to release 0.7"), 1)
-    same([path for method, path in requests if method == "POST"], ["/api/v2/tasks/1/retry-with"] * 2)
-    requests.clear()
-    for command in ("ls", "retry", "retry --timeout 1m", "cancel", "rm"):
-        err(f"{command} --error KeyError", 1)
-    learns_epoch = ("GET", "/api/v2/whoami")
-    same([request for request in requests if "error=KeyError" not in request[1] and request != learns_epoch], [])
 
 
 if __name__ == "__main__":
