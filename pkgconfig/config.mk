@@ -17,8 +17,7 @@ PKG_CONFIG ?= pkg-config
 MAKEFLAGS += -r
 
 version := $(shell sed -n 's/^\#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)
-# The number in the names of the shared libraries. Raise it only if programs of the last release must be rebuilt.
-soversion := 0
+soversion := $(shell sed -n 's/^\#define DTSS_SOVERSION //p' lib/base/soversion.h)
 
 # taken FLAGS: the flags that the compiler accepts. They are probed together first, which saves time.
 # The output is a temporary file, because zig cc would replace /dev/null instead of writing to it.

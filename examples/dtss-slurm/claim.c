@@ -86,7 +86,7 @@ int64_t claim_units(struct claim claims[CLAIM_KINDS], int64_t parent)
 	int64_t step;
 
 	/* Steps may start at the same time, and an append gives each its own number. */
-	steps_fd = open(launch_steps_file(), O_RDWR | O_APPEND | O_CLOEXEC);
+	steps_fd = open(env_value(STEPS_VARIABLE), O_RDWR | O_APPEND | O_CLOEXEC);
 	if (steps_fd < 0 && claims[CLAIM_CPUS].waits)
 		fail("cannot wait for the job's CPUs: %s", strerror(errno));
 	step = write(steps_fd, "", 1) == 1 ? lseek(steps_fd, 0, SEEK_CUR) - 1 : 0;

@@ -91,7 +91,7 @@ const struct slurm_option job_options[] = {
 	{ "time-min", 0, VALUE, NO_EFFECT, NULL, NULL },
 	{ "tmp", 0, VALUE, NO_EFFECT, NULL, NULL },
 	{ "verbose", 'v', FLAG, NO_EFFECT, NULL, NULL },
-	{ "w", 0, VALUE, NO_EFFECT, NULL, RUN }, /* In 0.6, this was short for --wckey. */
+	{ "w", 0, VALUE, NO_EFFECT, NULL, RUN }, /* data 0.6: a queued script may use this for --wckey. */
 	{ "wait-all-nodes", 0, VALUE, NO_EFFECT, NULL, BATCH },
 	{ "wckey", 0, VALUE, NO_EFFECT, NULL, NULL },
 

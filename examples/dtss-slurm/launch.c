@@ -112,14 +112,6 @@ void launch_create_files(void)
 		(void)close(open_file(STDERR_FILENO, given("error")));
 }
 
-/* A job that release 0.6 has started has the path in the variable that now holds the rule. */
-const char *launch_steps_file(void)
-{
-	const char *old = env_value(RULE_VARIABLE);
-
-	return old && old[0] == '/' ? old : env_value(STEPS_VARIABLE);
-}
-
 /* stderr comes last, so that the errors of the others reach the task's own log. */
 void launch_redirect(const char *output)
 {

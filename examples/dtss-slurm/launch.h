@@ -29,8 +29,6 @@ const char *launch_default_output(int is_array);
 void launch_redirect(const char *output);
 /* Creates or truncates the files of --output and --error. */
 void launch_create_files(void);
-/* Returns the path of the steps file, or NULL outside a job. */
-const char *launch_steps_file(void);
 
 /* Sets each of the comma-separated variables, unless the value is NULL or the number is not positive. */
 void launch_set(const char *names, const char *value);

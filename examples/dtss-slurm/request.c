@@ -219,9 +219,9 @@ const char *request_step_rule(void)
 {
 	const char *rule = env_value(RULE_VARIABLE);
 
-	if (rule && rule[0] != '/' && strcmp(rule, "wait") != 0) /* See launch_steps_file() for the path. */
+	if (rule && strcmp(rule, "wait") != 0)
 		fail(RULE_VARIABLE ": expected \"wait\" or no value, not \"%s\"", rule);
-	return rule && rule[0] != '/' ? "wait" : NULL;
+	return rule;
 }
 
 static void add_resources(json_t *task)

@@ -25,7 +25,7 @@ static void inherit(const char *option, const char *variable)
 		given_set(option, env_value(variable));
 }
 
-/* Release 0.6 ignored some values, so an invalid one must not stop the step. */
+/* data 0.6: its queued scripts may have invalid values, which it ignored. They must not stop the step. */
 static void drop_if_invalid(const char *option, int64_t min)
 {
 	int64_t number;
@@ -120,7 +120,7 @@ static void claim_resources(int tasks, int is_job)
 	const json_t *ids = request_words(pool, ",");
 	const int shares_pool = !is_job && of_job && (parent >= 0 || strcmp(pool, of_job) == 0);
 	const int is_exact = given("exclusive") || given("exact"), has_slurms_rule = request_step_rule() != NULL;
-	/* In release 0.6, a step that was larger than its job started at once. */
+	/* A step that is larger than its job starts at once, because it could never get CPUs of its own. */
 	const int fits = given_count("cpus-per-task", 1) <= variable_number("SLURM_CPUS_ON_NODE", 1);
 	const int needs_own_cpus = ((is_exact && fits) || has_slurms_rule) && !given("overlap");
 	const int waits = needs_own_cpus && parent < 0 && !is_job;
@@ -289,13 +289,13 @@ int srun_main(int argc, char **argv)
 	inherit("kill-on-bad-exit", "SLURM_KILL_BAD_EXIT");
 	if (given_or("kill-on-bad-exit", "")[0])
 		drop_if_invalid("kill-on-bad-exit", 0);
-	if (launch_steps_file()) {
+	if (env_value(STEPS_VARIABLE)) {
 		drop_if_invalid("ntasks-per-gpu", 1);
 		drop_if_invalid("cpus-per-gpu", 1);
 		inherit_from_job();
 		return srun_step(argv + at, 0);
 	}
-	/* A worker of release 0.6 would start only one of the tasks. It rejects --wait. */
+	/* A worker that cannot start several tasks must not start only one. This makes it fail, because it lacks --wait. */
 	if (count_tasks() > 1 || given_number("wait"))
 		given_set("wait", text_of("%lld", (long long)given_number("wait")));
 	return srun_job(argv + at, argc - at);

@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# make.sh [SOURCE]: packs what `make install` of a checkout puts down, by default of this one, as the packages of
-# ./control in $OUT, by default $(BUILD)/deb. The units always come from this checkout, so pack an earlier release with its own script.
+# make.sh [SOURCE]: packs what `make install` puts down as the packages of ./control in $OUT, by default $(BUILD)/deb.
+# SOURCE is the checkout that this script belongs to, by default the current directory.
 set -eu
 here=$(cd "${0%/*}" && pwd) source=$(cd "${1:-.}" && pwd)
 : "${BUILD:=build}" "${OUT:=$BUILD/deb}"
@@ -13,6 +13,7 @@ umask 022
 
 command -v dpkg-shlibdeps >/dev/null || { echo 'make deb requires dpkg-dev; run make deps to install it' >&2; exit 1; }
 version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$source/include/dtss/version.h")
+soversion=$(sed -n 's/^#define DTSS_SOVERSION //p' "$source/lib/base/soversion.h")
 machine=$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 maintainer="${DEBFULLNAME:-libdtss contributors} <${DEBEMAIL:-libdtss@example.org}>"
 # The same bytes from the same commit, whenever and wherever it is packed.
@@ -40,7 +41,7 @@ for name in libdtss-postgres libdtss-raft libdtss-redis libdtss-tls; do
 	move "${name}0" "usr/lib/*/$name.so.*"
 	if [ -d "debian/${name}0" ]; then
 		libraries="$libraries ${name}0"
-	else # Releases before 0.3 lack it, and libraft is optional.
+	else # libraft is optional.
 		sed -i "s/ ${name}0 ([^)]*),//" debian/control
 	fi
 done
@@ -62,9 +63,8 @@ unit() { # NAME SED-EXPRESSION...
 		-e "s|^ExecStart=/usr/local\(.*\)|EnvironmentFile=/etc/default/$name\nExecStart=/usr\1 \$OPTIONS|" "$@" \
 		"$here/../../examples/$name/$name.service" >"debian/dtss/usr/lib/systemd/system/$name.service"
 }
-has_renew() { [ -e "$source/examples/dtss/cluster/renew.c" ]; } # Releases before 0.8 lack it, and --retry-tls too.
-unit dtss-agent -e "$(has_renew || echo 's| --retry-tls||')"
-! has_renew || install -m 644 "$here"/dtss-renew.* debian/dtss/usr/lib/systemd/system/
+unit dtss-agent
+install -m 644 "$here"/dtss-renew.* debian/dtss/usr/lib/systemd/system/
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|' \
 	-e 's|\(/usr/bin/dtssd\) \(.*\) \$OPTIONS|\1 --config /etc/dtss/package.conf \2 --pinned /etc/dtss/pinned.conf $OPTIONS|'
 
@@ -79,12 +79,12 @@ for package in $libraries libdtss-dev dtss; do
 	gzip -9nc debian/changelog >"$to/usr/share/doc/$package/changelog.gz"
 	find "$to" -path '*/usr/share/man/*' -type f -exec gzip -9n {} +
 done
-notice=debian/dtss/usr/share/dtss/web-licences.txt # Releases before 0.3 lack it.
+notice=debian/dtss/usr/share/dtss/web-licences.txt
 [ ! -f $notice ] || { echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright
 { echo && cat "$here/../libc-notice.txt" && echo "See /usr/share/common-licenses/LGPL-2.1."; } >>debian/dtss/usr/share/doc/dtss/copyright
 for script in preinst postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
-for name in "" -app -sqlite -sim; do echo "libdtss$name ${version%%.*} libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
-for package in ${libraries#libdtss0}; do echo "${package%0} ${version%%.*} $package (>= $version)" >"debian/$package/DEBIAN/shlibs"; done
+for name in "" -app -sqlite -sim; do echo "libdtss$name $soversion libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
+for package in ${libraries#libdtss0}; do echo "${package%0} $soversion $package (>= $version)" >"debian/$package/DEBIAN/shlibs"; done
 for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package/DEBIAN/triggers"; done
 
 for package in $libraries libdtss-dev dtss; do

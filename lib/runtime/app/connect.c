@@ -2,13 +2,14 @@
 #include <dlfcn.h>
 #include <stdio.h>
 #include <string.h>
+#include "base/soversion.h"
 #include "runtime/app/app.h"
 #include "runtime/app/host/host.h"
 
 /* Turns a location and its options into a connection to a scheduler. */
 
 #define CONNECT_TEXT(number) #number
-#define CONNECT_SUFFIX(major) ".so." CONNECT_TEXT(major)
+#define CONNECT_SUFFIX(number) ".so." CONNECT_TEXT(number)
 #define CONNECT_PATH_MAX 4096
 #define CONNECT_NOT_DTSSD "a scheduler in this process; with dtssd, "
 #define CONNECT_SHARED "shared:"
@@ -142,7 +143,7 @@ static __typeof__(dtss_postgres_open) connect_linked_postgres __attribute__((wea
  */
 static int connect_load(const char *library, const char *name, void *ret_function)
 {
-	static const char suffix[] = CONNECT_SUFFIX(DTSS_VERSION_MAJOR);
+	static const char suffix[] = CONNECT_SUFFIX(DTSS_SOVERSION);
 	void *function = dlsym(RTLD_DEFAULT, name), *handle = NULL;
 	const char *own_name = NULL;
 	char path[CONNECT_PATH_MAX];
@@ -160,7 +161,7 @@ static int connect_load(const char *library, const char *name, void *ret_functio
 		function = dlsym(handle, name);
 	if (function == NULL)
 		return app_fail(DTSS_E_UNSUPPORTED, "this location needs the library %s (package %s%d): %s", library,
-				library, DTSS_VERSION_MAJOR, dlerror());
+				library, DTSS_SOVERSION, dlerror());
 	memcpy(ret_function, &function, sizeof function);
 	return 0;
 }
