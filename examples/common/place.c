@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/files.h"
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/limits.h"
 #include "common/statx.h"
 #include "common/task_spec.h"
@@ -70,7 +70,7 @@ int place_of(const char *path, struct place *ret_place)
 
 int place_same(const struct place *a, const struct place *b)
 {
-	return (a->boot && a->boot == b->boot) || (a->host && b->host && legacy_host_has_directory(a->host, b->host));
+	return (a->boot && a->boot == b->boot) || (a->host && b->host && packed_host_has_directory(a->host, b->host));
 }
 
 /* Machines that were cloned from one image can share a machine ID, and containers often have none. */
@@ -94,13 +94,13 @@ static int submitted_on_this_machine(const struct dtss_task_spec *spec)
 	env = caller_env_find(spec->here_env, spec->owner, &(mode_t){ 0 }, &(int){ 0 });
 	found = env != NULL;
 	free(env);
-	return found || spec->here_env == place_machine() || legacy_host_has_machine(spec->here_host, place_machine());
+	return found || spec->here_env == place_machine() || packed_host_has_machine(spec->here_host, place_machine());
 }
 
 /* With --no-env, here_env is the fingerprint that here_host has too. */
 int place_wants_env(const struct dtss_task_spec *spec)
 {
-	return spec->here_env != 0 && !legacy_host_has_machine(spec->here_host, spec->here_env) &&
+	return spec->here_env != 0 && !packed_host_has_machine(spec->here_host, spec->here_env) &&
 	       !task_spec_label(spec, "schedule") && !task_spec_label(spec, "notice_of");
 }
 

@@ -3,7 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/names.h"
 
 #define WORKER(member) JSON_AT(struct dtss_worker_view, member)
@@ -46,7 +46,7 @@ int json_tag_is_own(const char *tag)
 {
 	return json_release_of(tag) > 0 || strncmp(tag, DTSS_TAG_ON, sizeof DTSS_TAG_ON - 1) == 0 || tag_is_user(tag) ||
 	       strcmp(tag, DTSS_TAG_SECRETS) == 0 || strcmp(tag, DTSS_TAG_FILES) == 0 ||
-	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag) || legacy_tag_is_setting(tag);
+	       strcmp(tag, DTSS_TAG_ENFORCE) == 0 || container_word(tag) || packed_tag_is_setting(tag);
 }
 
 /* Those that people gave it. */

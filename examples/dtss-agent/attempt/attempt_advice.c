@@ -4,7 +4,7 @@
 #include <fnmatch.h>
 #include <string.h>
 #include <unistd.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/log.h"
 #include "common/utf8.h"
 
@@ -61,14 +61,14 @@ static void list_leftovers(const struct attempt *a, const struct leftovers *foun
 			   char text[LOG_LINE_MAX])
 {
 	char first[DTSS_OUTCOME_ARGUMENT_LEN_MAX + 1];
-	const size_t cap = count > 1 ? LEGACY_FILES_LEN_MAX + 1 : sizeof first;
+	const size_t cap = count > 1 ? PACKED_FILES_LEN_MAX + 1 : sizeof first;
 	size_t i = 1;
 
 	text[0] = '\0';
-	legacy_files_add(text, utf8_cut(first, cap, masked_path(a, found->named[0].path)));
-	for (; i < count && i < LEFTOVERS_NAMED && legacy_files_fit(text, found->named[i].path); i++)
-		legacy_files_add(text, masked_path(a, found->named[i].path));
-	legacy_files_end(text, count - i);
+	packed_files_add(text, utf8_cut(first, cap, masked_path(a, found->named[0].path)));
+	for (; i < count && i < LEFTOVERS_NAMED && packed_files_fit(text, found->named[i].path); i++)
+		packed_files_add(text, masked_path(a, found->named[i].path));
+	packed_files_end(text, count - i);
 }
 
 /* A task with artifacts or a result has said what it wants to keep, so only a file that resembles them is probably a mistake. */

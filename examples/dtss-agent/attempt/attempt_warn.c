@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/place.h"
 #include "common/utf8.h"
 #include "dtss-agent/files/unsent.h"
@@ -115,7 +115,7 @@ void attempt_warn_of_daemons(const struct attempts *all, struct attempt *a, cons
 
 	if (left->daemons == 0 || a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_KILLED_PROCESSES))
 		return;
-	legacy_pack_daemon(text, sizeof text, left->in_session + left->daemons, left->daemon);
+	packed_daemon_argument(text, sizeof text, left->in_session + left->daemons, left->daemon);
 	if (!a->warnings.is_strict)
 		warnings_add(&a->warnings, &a->secrets, DTSS_WARNING_KILLED_PROCESSES, text);
 	else

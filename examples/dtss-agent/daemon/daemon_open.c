@@ -10,7 +10,7 @@
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/log.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/daemon/credentials.h"
@@ -223,7 +223,7 @@ size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WOR
 static void daemon_open_predecessors(struct agent_daemon *d)
 {
 	for (size_t i = 0; i < d->journal.ended_count; i++)
-		legacy_replaces_tag(d->replaces[i], d->journal.ended[i]);
+		packed_replaces_tag(d->replaces[i], d->journal.ended[i]);
 	d->capacity.provisional = journal_is_provisional(&d->journal);
 }
 
@@ -449,7 +449,7 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 		return 1;
 	}
 	d->machine = settings->machine;
-	legacy_prefetch_tag(d->prefetch_tag, settings->prefetch);
+	packed_prefetch_tag(d->prefetch_tag, settings->prefetch);
 	capacity_init(&d->capacity, settings->slots ? settings->slots : machine_slots());
 	if ((rc = kernel_check()) != 0 || (rc = daemon_open_accounts(d)) != 0 || (rc = daemon_open_cgroups(d)) != 0 ||
 	    (rc = daemon_open_journal(d, base, saved)) != 0 || (rc = daemon_open_dir(d, base, saved != NULL)) != 0)

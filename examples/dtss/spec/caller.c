@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/json/json_container.h"
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/place.h"
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
@@ -127,7 +127,7 @@ static int caller_saved_env(struct cli *cli, uint64_t number)
 	const uint64_t host = (uint64_t)json_integer_value(json_object_get(cli->task, "here_host"));
 
 	if (json_object_get(cli->task, "here") &&
-	    caller_set(cli, "here_host", json_integer((json_int_t)legacy_pack_host(place_machine(), host))) != 0)
+	    caller_set(cli, "here_host", json_integer((json_int_t)packed_host(place_machine(), host))) != 0)
 		return -1;
 	return caller_set(cli, "here_env", json_integer((json_int_t)number));
 }

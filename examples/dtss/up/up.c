@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include <dtss.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"
@@ -214,7 +214,7 @@ static int find_previous_agent(const struct cli *cli, const char *name, char tag
 	if (call_round(cli, &call, "GET", "/workers", CALL_JSON, NULL) == 0 && !members_can_fail_over())
 		json_array_foreach (json_object_get(call.json, "workers"), i, worker)
 			if (strcmp(task_text(worker, "name"), name) == 0 && !json_object_get(worker, "last_seen_at"))
-				legacy_replaces_tag(tag, (unsigned long long)task_number(worker, "incarnation"));
+				packed_replaces_tag(tag, (unsigned long long)task_number(worker, "incarnation"));
 	call_fini(&call);
 	return tag[0] != '\0';
 }

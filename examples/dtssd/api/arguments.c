@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "common/utf8.h"
 
 #define BLANKS " \t\r\n"
@@ -39,7 +39,7 @@ static int is_python_job(const struct dtss_task_spec *spec)
 
 static int has_unset_fields(const struct dtss_task_spec *spec)
 {
-	return is_python_job(spec) && legacy_has_unset_marks(spec);
+	return is_python_job(spec) && packed_has_unset_marks(spec);
 }
 
 /* Returns 1 if the value is or contains an object that is not empty. */

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 
 #define REVIEW_NS (20 * NS_PER_MS) /* The engine recalls prefetched attempts only in response to a heartbeat. */
 
@@ -133,7 +133,7 @@ void heartbeat_make(struct proxy *p, struct dtss_sched *sched)
 	if (p->wishes.prefetch && p->has_asked)
 		hb->flags |= DTSS_HEARTBEAT_RECEIVED;
 	if (p->wishes.prefetch && hb->tag_count < DTSS_WORKER_TAGS_MAX) {
-		legacy_prefetch_tag(all->prefetch_tag, p->wishes.prefetch);
+		packed_prefetch_tag(all->prefetch_tag, p->wishes.prefetch);
 		all->tags[hb->tag_count++] = all->prefetch_tag;
 	}
 	heartbeat_list(p, &all->message.u.heartbeat);

@@ -4,7 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "common/legacy.h"
+#include "common/packed.h"
 #include "dtssd/base/proxy_worker.h"
 
 #define START_NS (20 * NS_PER_MS) /* A shorter job needs no commit for its start, which its end implies. */
@@ -50,7 +50,7 @@ struct proxy *proxy_get(struct leases *all, const char *name, const struct dtss_
 	for (size_t i = 0; known && i < known->tag_count; i++) {
 		if (strcmp(known->tags[i], EXTENDED_TAG) == 0)
 			p->wishes.extended_leases = 1;
-		else if (!legacy_tag_is_prefetch(known->tags[i]))
+		else if (!packed_tag_is_prefetch(known->tags[i]))
 			text_add(&p->tags, known->tags[i], strlen(known->tags[i]) + 1);
 	}
 	if (p->tags.failed) {

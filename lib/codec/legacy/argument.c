@@ -3,7 +3,7 @@
 #include "codec/legacy/legacy.h"
 
 /*
- * A warning has one text argument. These two warnings have several values in it, which examples/common/legacy.h packs:
+ * A warning has one text argument. These two warnings have several values in it, which examples/common/packed.h packs:
  *
  *	left_files          "a, b" or "a, b, and 2 more". No name contains ", ".
  *	killed_processes    "3" or "3 (daemon NAME)"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef COMMON_LEGACY_H
-#define COMMON_LEGACY_H
+#ifndef COMMON_PACKED_H
+#define COMMON_PACKED_H
 
 #include <stdio.h>
 #include <string.h>
@@ -8,49 +8,49 @@
 
 /* The programs pack values into other fields only here. lib/codec/legacy describes the tags and the arguments of warnings. */
 
-/* The lower 26 bits of here_host identify a directory. The upper ones are those of its machine's fingerprint, since 0.5. */
-#define LEGACY_DIRECTORY_BITS ((UINT64_C(1) << 26) - 1)
+/* The lower 26 bits of here_host identify a directory. The upper ones are those of its machine's fingerprint. */
+#define PACKED_DIRECTORY_BITS ((UINT64_C(1) << 26) - 1)
 
-static inline uint64_t legacy_pack_host(uint64_t machine, uint64_t directory)
+static inline uint64_t packed_host(uint64_t machine, uint64_t directory)
 {
-	return (machine & ~LEGACY_DIRECTORY_BITS) | (directory & LEGACY_DIRECTORY_BITS);
+	return (machine & ~PACKED_DIRECTORY_BITS) | (directory & PACKED_DIRECTORY_BITS);
 }
 
-static inline int legacy_host_has_machine(uint64_t host, uint64_t machine)
+static inline int packed_host_has_machine(uint64_t host, uint64_t machine)
 {
-	return host == legacy_pack_host(machine, host);
+	return host == packed_host(machine, host);
 }
 
-static inline int legacy_host_has_directory(uint64_t host, uint64_t directory)
+static inline int packed_host_has_directory(uint64_t host, uint64_t directory)
 {
-	return host == legacy_pack_host(host, directory);
+	return host == packed_host(host, directory);
 }
 
-static inline int legacy_tag_is_prefetch(const char *tag)
+static inline int packed_tag_is_prefetch(const char *tag)
 {
 	return strncmp(tag, DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0;
 }
 
 /* Returns 1 if the tag is a setting for the scheduler, which no task requires. */
-static inline int legacy_tag_is_setting(const char *tag)
+static inline int packed_tag_is_setting(const char *tag)
 {
 	return strncmp(tag, DTSS_TAG_TAKES, sizeof DTSS_TAG_TAKES - 1) == 0 || dtss_tag_is_queue(tag) ||
-	       legacy_tag_is_prefetch(tag) || strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0 ||
+	       packed_tag_is_prefetch(tag) || strncmp(tag, DTSS_TAG_REPLACES, sizeof DTSS_TAG_REPLACES - 1) == 0 ||
 	       strcmp(tag, DTSS_TAG_SPARE_SLOT) == 0;
 }
 
-static inline void legacy_prefetch_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count)
+static inline void packed_prefetch_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count)
 {
 	snprintf(ret_tag, DTSS_TAG_LEN_MAX + 1, DTSS_TAG_PREFETCH "%u", count);
 }
 
-static inline void legacy_replaces_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], unsigned long long incarnation)
+static inline void packed_replaces_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], unsigned long long incarnation)
 {
 	snprintf(ret_tag, DTSS_TAG_LEN_MAX + 1, DTSS_TAG_REPLACES "%llu", incarnation);
 }
 
 /* Returns 1 if a Python job marks fields of its models as unset: in a header, or in white space after its JSON. */
-static inline int legacy_has_unset_marks(const struct dtss_task_spec *spec)
+static inline int packed_has_unset_marks(const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < spec->header_count; i++)
 		if (strcmp(spec->headers[i].name, "dtss-unset") == 0 && spec->headers[i].value[0] != '\0')
@@ -59,16 +59,16 @@ static inline int legacy_has_unset_marks(const struct dtss_task_spec *spec)
 }
 
 /* The names in a list of several files may take this many bytes, so that a count of the others still fits. */
-#define LEGACY_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
+#define PACKED_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
 
 /* Returns 1 if the list has room for this name, and also for the three bytes of a mask. */
-static inline int legacy_files_fit(const char *list, const char *name)
+static inline int packed_files_fit(const char *list, const char *name)
 {
-	return strlen(list) + strlen(", ***") + strlen(name) <= LEGACY_FILES_LEN_MAX;
+	return strlen(list) + strlen(", ***") + strlen(name) <= PACKED_FILES_LEN_MAX;
 }
 
 /* Appends a name that fits. The space of a ", " in it becomes a wildcard, so that the advice still matches the file. */
-static inline void legacy_files_add(char *list, const char *name)
+static inline void packed_files_add(char *list, const char *name)
 {
 	const char *separator = list[0] ? ", " : "";
 	char *at = list + strlen(list);
@@ -79,14 +79,14 @@ static inline void legacy_files_add(char *list, const char *name)
 }
 
 /* Ends the list with the number of files that it does not name. */
-static inline void legacy_files_end(char *list, size_t unnamed)
+static inline void packed_files_end(char *list, size_t unnamed)
 {
 	if (unnamed > 0)
 		sprintf(list + strlen(list), ", and %zu more", unnamed);
 }
 
 /* Writes the argument of killed_processes for count processes, one of which is this daemon. */
-static inline void legacy_pack_daemon(char *ret_argument, size_t cap, int count, const char *daemon)
+static inline void packed_daemon_argument(char *ret_argument, size_t cap, int count, const char *daemon)
 {
 	snprintf(ret_argument, cap, "%d (daemon %s)", count, daemon);
 }
