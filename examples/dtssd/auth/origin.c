@@ -135,7 +135,7 @@ unsigned origin_check_host(const struct exchange *x, struct problem *p)
 
 	if (!host || host[0] == '[' || (len > 0 && strspn(host, "0123456789.") == len))
 		return 0;
-	if (s->token->text[0] && is_local_program(x)) /* Such a client could send any Host to release 0.2. */
+	if (s->token->text[0] && is_local_program(x)) /* It needs the token, and is not a browser. */
 		return 0;
 	if (is_own_name(x, host, len))
 		return 0;

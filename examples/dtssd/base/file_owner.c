@@ -16,7 +16,7 @@
 
 static uid_t adopted; /* the owner of the store that root is serving, or 0 */
 
-/* Release 0.2 left these files to root. The owner may control the directory, so links are left alone. */
+/* data 0.2: it left these files to root. The owner may control the directory, so links are left alone. */
 static void return_files(const char *file, uid_t user, gid_t group)
 {
 	static const char *const suffixes[] = { ".lock", ".log", ".outboxes", ".outboxes.db" };

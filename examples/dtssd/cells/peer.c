@@ -39,7 +39,7 @@ void cell_peer_admit(struct exchange *x)
 	}
 	if (x->from_cell)
 		return;
-	if (secrets && was_replaced(auth_bearer(x), secrets)) /* Cells before 0.5 look for these words. */
+	if (secrets && was_replaced(auth_bearer(x), secrets))
 		reply_because(x, DTSS_E_DENIED, DTSS_REASON_CELL_SECRET_REPLACED, "the cell secret was replaced");
 	else
 		auth_reply_invalid(x, "the cell secret belongs to another cell map");

@@ -15,7 +15,7 @@ struct settings;
 
 /* Returns ret_site. file is the real path of a SQLite store, or "". A Raft member's directory need not exist yet. */
 char *site_of_store(char ret_site[SITE_LEN + 1], const struct settings *settings, const char *file);
-/* Returns 1 and the site, or 0 if the member runs a release before 0.5. */
+/* Returns 1 and the site, or 0 if the name of the member has none. */
 int site_of_member(char ret_site[SITE_LEN + 1], const struct dtss_member *member);
 
 #endif

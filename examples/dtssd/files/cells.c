@@ -35,7 +35,7 @@ char *removed_cell_key(char ret_key[STORAGE_KEY_CAP], const char *store, unsigne
 	return ret_key;
 }
 
-/* The leader of a cell writes the record of its ownership or, in release 0.4, a claim of its epoch. */
+/* The leader of a cell writes the record of its ownership. data 0.4: it wrote a claim of its epoch instead. */
 static int check_run(struct file_job *job, struct file_session *session)
 {
 	const struct other_cells *cells = &((struct cell_check *)job)->cells;

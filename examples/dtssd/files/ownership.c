@@ -51,7 +51,7 @@ static char *directory_of_copy(char ret[STORE_NAME_CAP], const char *identity, c
 
 /* ---- on a thread ---- */
 
-/* These two return 1 for an object from another history. Release 0.4 leaves a claim in each epoch instead of the record. */
+/* These two return 1 for an object from another history. data 0.4: it left a claim in each epoch instead of the record. */
 static int visit_ref(void *ctx, const struct storage_object *ref)
 {
 	const struct ownership *o = ctx;
@@ -221,7 +221,7 @@ static int check_run(struct file_job *job, struct file_session *s)
 	o->passed = rc == VERDICT_OWNER;
 	/*
 	 * Safe to overwrite: a record without sites stops every cleanup, also after this store has caught up. Without a record,
-	 * the original runs release 0.4 and has yet to create it, so the copy marks only itself. The next check repeats a failure.
+	 * the original has yet to create it (data 0.4), so the copy marks only itself. The next check repeats a failure.
 	 */
 	if (rc == VERDICT_OUTDATED)
 		(void)s->storage.ops->put(&s->storage, o->record[0] ? key : mark, record, strlen(record));

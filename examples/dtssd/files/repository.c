@@ -270,7 +270,7 @@ static int store_bundle(struct file_session *s, const char *ref, const struct ma
 }
 
 /*
- * The times are apart from the manifest, so that the ID of an upload does not depend on them, and release 0.4 can still read it.
+ * The times are apart from the manifest, so that the ID of an upload does not depend on them.
  * Safe to overwrite: only the same sender can replace them, and only for the same files.
  */
 static int store_times(struct file_session *s, const char *ref, const struct manifest *m, const char *times)

@@ -16,7 +16,7 @@
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
  *	STORE/previous/REF                    an attempt's enum previous, as a digit; it outlasts a superseded ref
  *	STORE/owner                           see ownership.h
- *	STORE/epochs/EPOCH.PROCESS            a process of release 0.4 that has led the store
+ *	STORE/epochs/EPOCH.PROCESS            data 0.4: a process that has led the store
  *	stores/STORE                          a store that has written here
  *	members/HASH                          see members.c
  *

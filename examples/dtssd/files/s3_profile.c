@@ -115,8 +115,7 @@ static int profile_load(struct profile *p, struct problem *problem)
 	*p = (struct profile){ 0 };
 	profile_read(p, "AWS_CONFIG_FILE", "config", "[profile ", name, profile_set);
 	profile_read(p, "AWS_SHARED_CREDENTIALS_FILE", "credentials", "[profile ", name, profile_set);
-	if (p->services[0] &&
-	    !p->settings.endpoint[0]) /* Release 0.5 has stored files at the profile's own endpoint. */
+	if (p->services[0] && !p->settings.endpoint[0]) /* data 0.5: it stored files at the profile's own endpoint. */
 		profile_read(p, "AWS_CONFIG_FILE", "config", "[services ", p->services, services_set);
 	if (env_value(
 		    "AWS_ACCESS_KEY_ID")) { /* The profile is then about another account, and maybe another service. */

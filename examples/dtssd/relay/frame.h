@@ -18,7 +18,7 @@
  *	touch TASK        the task has new input
  *	expect TASK       the task's submitter is about to follow its output
  */
-#define FRAME_REASON "Dtss-Reason" /* the NAME for the code of a specific reason; an older cell takes it for a header */
+#define FRAME_REASON "Dtss-Reason" /* the NAME for the code of a specific reason */
 
 enum frame_state {
 	FRAME_MORE,

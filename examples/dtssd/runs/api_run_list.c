@@ -162,7 +162,8 @@ static const struct json_field run_fields[] = {
 	{ AS("removed", flags), .kind = &kind_truth, .bit = DTSS_RUN_REMOVED,
 	  .about = "True if retention has removed its tasks" },
 	{ AS("incomplete", flags), .kind = &kind_truth, .bit = DTSS_RUN_INCOMPLETE,
-	  .about = "True if some of its tasks were removed by a user or by release 0.3, so its state may be wrong" },
+	  .about =
+		  "True if some of its tasks were removed by a user, or before the run had a record, so its state may be wrong" },
 	{ .name = "warnings",
 	  .kind = &kind_objects,
 	  .write = run_warnings_write,
