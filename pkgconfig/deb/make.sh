@@ -80,7 +80,7 @@ for package in $libraries libdtss-dev dtss; do
 	find "$to" -path '*/usr/share/man/*' -type f -exec gzip -9n {} +
 done
 notice=debian/dtss/usr/share/dtss/web-licences.txt
-[ ! -f $notice ] || { echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright
+{ echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright
 { echo && cat "$here/../libc-notice.txt" && echo "See /usr/share/common-licenses/LGPL-2.1."; } >>debian/dtss/usr/share/doc/dtss/copyright
 for script in preinst postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
 for name in "" -app -sqlite -sim; do echo "libdtss$name $soversion libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
