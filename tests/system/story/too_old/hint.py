@@ -63,7 +63,7 @@ def every_kind_of_request_gets_the_hint():
     cleanup.write("lines", "true\n")
     cleanup.write("flow.yaml", "tasks: {a: {run: x}}")
     commands = [(UNKNOWN_FIELD, "dtss submit true", "dtss run -n true", "dtss submit --lines lines",
-                 "dtss submit -f flow.yaml", "dtss rerun w@1 --upstream", "sbatch --wrap true"),
+                 "dtss submit -f flow.yaml", "dtss rerun w@1", "sbatch --wrap true"),
                 (UNKNOWN_PARAMETER, "dtss ls --error e", "dtss cancel --error e --yes", "dtss events", "squeue"),
                 (UNKNOWN_PATH, "dtss errors", "dtss priority 1 5", "dtss timeout 1 5m", "dtss retry 1 --mem 1G",
                  "dtss audit", "dtss usage", "dtss store gc", "dtss runs")]
