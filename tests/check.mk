@@ -165,11 +165,11 @@ $(BUILD)/wrapper-cpp: tests/system/story/wrapper.cpp $(wildcard tests/system/sto
 $(BUILD)/wrapper-python: tests/system/story/wrapper.py
 	@mkdir -p $(@D) && printf '#!/bin/sh\nPYTHONPATH=$$DTSS_PYTHON exec "%s" "%s" "$$@"\n' \
 		"$(if $(SANITIZE),python3,$(test_python))" $(abspath $<) >$@ && chmod +x $@
-# link_go DIR: a recipe that builds a Go program of one file in the module $(BUILD)/DIR.
+# link_go DIR[,SOURCE]: a recipe that builds a Go program of one file in the module $(BUILD)/DIR, with the package of a source tree.
 define link_go
 $(call say,GO $<)
 @mkdir -p $(BUILD)/$(1) && cp $< $(BUILD)/$(1)/main.go
-@printf 'module wrapper\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(CURDIR)/examples/go >$(BUILD)/$(1)/go.mod
+@printf 'module wrapper\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => %s\n' $(or $(2),$(CURDIR))/examples/go >$(BUILD)/$(1)/go.mod
 $(quiet)cd $(BUILD)/$(1) && GOFLAGS= GOPROXY=off GOCACHE=$(abspath $(BUILD))/go/cache go build -buildvcs=false -o $(abspath $@) .
 endef
 $(BUILD)/wrapper-go: tests/system/story/wrapper.go $(wildcard examples/go/*.go examples/go/internal/*/*.go)

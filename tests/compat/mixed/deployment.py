@@ -1,39 +1,24 @@
 # SPDX-License-Identifier: MIT
 """Schedulers and agents of any release on any kind of store, in a temporary directory."""
+import collections
 import contextlib
 import fcntl
 import os
 import pathlib
 import re
 import shutil
-import subprocess
-import tarfile
 import tempfile
 
-from harness import NO_RESPONSE, SOURCE, Client, Postgres, Scheduler, Site, redis, set_wait_limit, until
+from harness import NO_RESPONSE, Client, Postgres, Scheduler, Site, redis, set_wait_limit, until
 
 ADMIN = "0123456789abcdef0123456789abcdef"
 KINDS = ("sqlite", "postgres", "redis", "raft")
 set_wait_limit(120)
 
 
-def version_of(build: pathlib.Path) -> str:
-    return subprocess.check_output([build / "dtssd", "--version"], text=True).split()[-1]
-
-
-def release_of(build):
-    """Return 5 for the programs of 0.5."""
-    return int(version_of(build).split(".")[1])
-
-
 def protocol_of(build: pathlib.Path) -> int:
-    """Return DTSS_RELEASE, from the pinned headers or else today's. A version without new formats does not raise it."""
-    name, pinned = "include/dtss/version.h", SOURCE / "tests/compat/release" / version_of(build) / "include.tar.xz"
-    header = (SOURCE / name).read_bytes()
-    if pinned.exists():
-        with tarfile.open(pinned) as archive:
-            header = archive.extractfile(name).read()
-    return int(re.search(rb"#define DTSS_RELEASE (\d+)", header)[1])
+    """Return DTSS_RELEASE, from the staged headers. A version without new formats does not raise it."""
+    return int(re.search(r"#define DTSS_RELEASE (\d+)", (build / "stage/include/dtss/version.h").read_text())[1])
 
 
 class Deployment(Site):
@@ -47,7 +32,7 @@ class Deployment(Site):
         self.kind, self.config, self.store = kind, pathlib.Path(config), None
         self.redis_number = 100
 
-    def __enter__(self):
+    def claim_addresses(self):
         lock = os.open(f"/tmp/dtss-release-{self.kind}.lock", os.O_RDONLY | os.O_CREAT, 0o644)
         self.callback(os.close, lock)
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -55,6 +40,9 @@ class Deployment(Site):
         shutil.rmtree(self.fixed, ignore_errors=True)  # A killed run may have left it.
         self.fixed.mkdir(0o700)
         self.callback(shutil.rmtree, self.fixed)
+
+    def __enter__(self):
+        self.claim_addresses()
         self.dir = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory()))
         os.chdir(self.dir)
         self.callback(os.chdir, "/")
@@ -130,3 +118,13 @@ class Deployment(Site):
         """Run each line with the release's dtss in PATH. Return the output of the last one."""
         env = {"PATH": f"{build}:{self.env['PATH']}"}
         return [self.spawn("sh", "-c", line, env=env).finish()[0] for line in script.strip().splitlines()][-1]
+
+
+class PrivateDeployment(Deployment):
+    """For a store that is not recorded. It has ports of its own, so it waits for no other run."""
+
+    def claim_addresses(self):
+        self.ports = collections.defaultdict(self.reserve_port)
+
+    def address(self, number):
+        return f"127.0.0.1:{self.ports[number]}"

@@ -1,19 +1,53 @@
 # SPDX-License-Identifier: MIT
-"""Programs of the two releases take turns on one SQLite file."""
-from harness import Scheduler
+"""Programs of the two releases take turns on one SQLite file. Each runs the job that the one before has queued."""
+import os
+import signal
+import socket
+import struct
+from collections import Counter
+
+import pytest
+from harness import Scheduler, is_alive, until
+from ledgers import LANGUAGES, Commands, Program, runs
 from releases import NEW, OLD
 
+TURNS = [OLD, NEW, OLD, NEW, OLD]
 
-def test_each_scheduler_runs_what_the_one_before_has_queued(site):
-    turns = [OLD, NEW, OLD, NEW, OLD]
-    for turn, build in enumerate(turns):
+
+def stop_automatic_scheduler(site):
+    """It would outlive its clients for a while. A C program has its scheduler in its own process."""
+    with socket.socket(socket.AF_UNIX) as connection:
+        if connection.connect_ex(str(site.path / "jobs.db.sock")) != 0:
+            return
+        pid = struct.unpack("3i", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+    os.kill(pid, signal.SIGTERM)
+    until(lambda: not is_alive(pid), "the automatic scheduler exits")
+
+
+def test_schedulers_and_agents_take_turns(site):
+    tasks = {}
+    for turn, build in enumerate(TURNS):
         site.build = build
         server = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site)
-        task = server.submit(argv=["sh", "-c", f"echo {turn} | tee -a {site.path}/runs"], hold=True)
-        if turn > 0:
-            server.dtss("release", task - 1)
-            with server.agent("agent"):
-                server.dtss("wait", task - 1)
-        assert [server.dtss("logs", earlier) for earlier in range(1, task)] == [f"{n}\n" for n in range(turn)]
+        commands = Commands(site, build, "--url", server.url)
+        with server.agent("agent"):
+            assert [commands.result(task) for task in tasks.values()] == list(tasks)
+        assert runs(site) == Counter(list(tasks))
+        tasks[f"turn{turn}"] = commands.submit(f"turn{turn}")
         server.stop()
-    assert site.read("runs").split() == ["0", "1", "2", "3"]
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_programs_take_turns(site, language):
+    site.callback(stop_automatic_scheduler, site)
+    jobs = {}
+    for turn, build in enumerate(TURNS):
+        site.env = {**os.environ, "DTSSD": str(build / "dtssd")}
+        worker = Program(site, language, build, "jobs.db", "default", threads=1)
+        assert [worker.result(job) for job in jobs.values()] == list(jobs)
+        worker.close()
+        assert runs(site) == Counter(list(jobs))
+        client = Program(site, language, build, "jobs.db", "default", threads=0)
+        jobs[f"turn{turn}"] = client.submit(f"turn{turn}")
+        client.close()
+        stop_automatic_scheduler(site)

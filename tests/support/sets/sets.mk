@@ -42,12 +42,15 @@ check-rest: $(call runner_of,rest) $(if $(SUITES),,check-programs)
 # Everything that two suites would otherwise build at the same time.
 suite-programs: for-amalgamation runner-rest runner-cluster runner-sqlite runner-asan check-programs asan-programs
 
+# The last release is built once, before the suites that run it. Without the git history, they are skipped.
+history_programs = $(if $(filter history,$(call needs_of,$(filter-out $(call lacking,$(1)),$(1)))),last-release)
+
 # run_set SUITES,TARGETS: a recipe that builds the targets, and runs the suites side by side on CPUS processors.
 # A suite that this machine cannot run is skipped, except in CI.
 CPUS ?= $(shell nproc)
 define run_set
 @$(if $(TESTS),echo 'TESTS needs particular suites in SUITES' >&2; exit 2,$(if $(CI),$(call refuse_lacking,$(1)),:))
-@+$(submake) $(on_all_cpus) SUITES= suite-programs $(2)
+@+$(submake) $(on_all_cpus) SUITES= suite-programs $(call history_programs,$(1)) $(2)
 @+$(call run_table,--cpus $(CPUS) --logs $(BUILD)/logs,$(filter-out $(call lacking,$(1)),$(1))); status=$$?; \
 $(call report_lacks,skipped:,$(1)); exit $$status
 endef
