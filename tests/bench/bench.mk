@@ -95,10 +95,9 @@ bench-distance: $(addprefix $(BUILD)/,dtss dtssd dtss-agent slow_sync.so) python
 	@DTSS_BUILD=$(abspath $(BUILD)) PYTHONPATH=$(harness):$(abspath $(PACKAGE)):$(CURDIR)/tests/system/story/distance \
 		PATH="$$PATH:$(TOOLS)" python3 -B tests/bench/programs/distance.py $(NAME)
 
-# The last release is built from its pinned commit, unless BASELINE names a built source tree.
-last_release := $(lastword $(sort $(wildcard tests/compat/release/*/commit)))
+# The baseline is an optimized build of the last release, unless BASELINE names a built source tree.
 app_archives := $(addprefix private/libdtss,.a -app.a -sqlite.a)
-$(BUILD)/cost/release/built: $(last_release)
+$(BUILD)/cost/release/built: tests/compat/last/commit
 	rm -rf $(@D) && mkdir -p $(@D) && git archive $$(cat $<) | tar x -C $(@D)
 	$(MAKE) -s --no-print-directory -C $(@D) BUILD=build $(app_archives:%=build/%) python
 	@touch $@

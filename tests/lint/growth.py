@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Finds growth of a public struct that its size field cannot reveal; see dtss_hacking(7).
 
-A binary of an earlier release leaves the bytes that it does not know undefined. The library can only tell that from a
+A binary of the last release leaves the bytes that it does not know undefined. The library can only tell that from a
 size which ends before them.
 """
 import re
@@ -11,7 +11,7 @@ import tempfile
 from dataclasses import dataclass, field
 from pathlib import Path
 
-RELEASES = Path("tests/compat/release")
+LAST_HEADERS = Path("tests/compat/last/include.tar.xz")
 # The library writes the whole struct, and reads nothing but the token and the result of a program's copy.
 ONLY_WRITTEN = {"dtss_answer.u.workers.processes"}
 
@@ -48,9 +48,13 @@ def layouts(clang: str, include: Path) -> dict[str, Layout]:
     return found
 
 
-def released_layouts(clang: str, release: Path) -> dict[str, Layout]:
+def released_layouts(clang: str, planted: str = "") -> dict[str, Layout]:
+    """Return the structs of the last release. planted is a declaration that is added to struct dtss_message_answer."""
     with tempfile.TemporaryDirectory() as tmp:
-        subprocess.run(["tar", "-xJf", release / "include.tar.xz", "-C", tmp], check=True)
+        subprocess.run(["tar", "-xJf", LAST_HEADERS, "-C", tmp], check=True)
+        for header in Path(tmp).glob("include/dtss/*.h"):
+            start = "struct dtss_message_answer {"
+            header.write_text(header.read_text().replace(start, start + planted))
         return layouts(clang, Path(tmp, "include"))
 
 
@@ -84,13 +88,11 @@ def missed_samples() -> list[str]:
 
 
 def main(clang: str) -> int:
-    last = max(RELEASES.glob("[0-9]*"), key=lambda path: [int(part) for part in path.name.split(".")])
-    today = layouts(clang, Path("include"))
-    found = hidden_growth(released_layouts(clang, last), today) + missed_samples()
-    # Release 0.7 made this mistake.
-    if not any("dtss_message_answer.terms" in finding
-               for finding in hidden_growth(released_layouts(clang, RELEASES / "0.6.0"), today)):
-        found.append("the check misses the growth of struct dtss_message_answer since release 0.6")
+    last = released_layouts(clang)
+    found = hidden_growth(last, layouts(clang, Path("include"))) + missed_samples()
+    grown = released_layouts(clang, "int planted;")
+    if not any("dtss_message_answer.planted" in finding for finding in hidden_growth(last, grown)):
+        found.append("the check misses a new member of struct dtss_message_answer")
     for finding in found:
         print("growth:", finding)
     return 1 if found else 0

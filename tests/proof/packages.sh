@@ -1,7 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
 # packages.sh: what `make deb` and `make dist` make, where people install it: in fresh roots of Debian 12 and 13 with systemd,
-# upgraded from the packages of each earlier release while tasks wait and run, removed, purged; the archive in a root that has
+# upgraded from the packages of the last release while tasks wait and run, removed, purged; the archive in a root that has
 # a C library and little else; and the library within projects that fetch it. It needs root, and Debian's packages.
 # DEBIAN=bookworm tries that one alone.
 set -u
@@ -9,6 +9,7 @@ BUILD=${BUILD:-build} MAKE=${MAKE:-make}
 here=$(cd "${0%/*}/packages" && pwd) roots=$BUILD/proof/roots debs=$BUILD/proof/debs
 tried=0 upgrades=0 bad=0
 wrong() { echo "packages: $*"; bad=$((bad + 1)); }
+version_of() { sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' "$1/include/dtss/version.h"; }
 
 for tool in debootstrap lintian unshare nsenter; do
 	command -v $tool >/dev/null || { echo "packages needs $tool; make deps-proof installs it" >&2; exit 1; }
@@ -19,26 +20,19 @@ dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT && trap 'exit 130' INT TERM HUP
 # The packages must install on Debian 12 itself, which lacks libraft 0.22.
 export WITH_RAFT=no
 rm -rf "$debs"
-# Each release is packed by its own scripts. The first has none, and so takes those of the next.
-for release in $(printf '%s\n' tests/compat/release/[0-9]* | sort -r); do
-	before=$dir/${release##*/}
-	mkdir "$before"
-	git archive "$(cat "$release/commit")" | tar x -C "$before"
-	[ ! -e "$before/pkgconfig/deb/make.sh" ] || pack=$before/pkgconfig/deb/make.sh
-	BUILD=build OUT=$debs sh "${pack:-pkgconfig/deb/make.sh}" "$before" >"$dir/log" ||
-		{ tail -n 5 "$dir/log"; echo "packages: ${release##*/} is left out"; }
-done
+# The last release is packed by its own scripts.
+mkdir "$dir/last"
+git archive "$(cat tests/compat/last/commit)" | tar x -C "$dir/last" || exit 1
+BUILD=build OUT=$debs sh "$dir/last/pkgconfig/deb/make.sh" "$dir/last" >"$dir/log" || { tail -n 5 "$dir/log"; exit 1; }
 $MAKE -s --no-print-directory BUILD="$BUILD" deb dist >"$dir/log" || exit 1
 cp "$BUILD"/deb/*.deb "$debs/"
-version=$(sed -n 's/^#define DTSS_VERSION "\(.*\)"/\1/p' include/dtss/version.h)
+version=$(version_of .) last=$(version_of "$dir/last")
 lintian --allow-root --fail-on error "$debs"/*"_$version"_*.deb >"$dir/lintian" || { cat "$dir/lintian"; wrong 'lintian finds errors'; }
 
 # A root is made once, with all that the packages ask for, and each trial has a copy that goes with it.
 for suite in ${DEBIAN:-bookworm trixie}; do
 	sh "$here/root.sh" "$suite" "$roots/$suite" "$debs/dtss_${version}_"*.deb || exit 1
-	for before in "" $(cd tests/compat/release && ls -d [0-9]*); do
-		set -- "$debs"/dtss_"${before:-none}"_*.deb
-		[ -z "$before" ] || [ -e "$1" ] || continue
+	for before in "" "$last"; do
 		sh "$here/boot.sh" "$roots/$suite" "$here/trial.sh" "$debs" "$version" $before || wrong "$suite${before:+, from $before}"
 		tried=$((tried + 1))
 		[ -z "$before" ] || upgrades=$((upgrades + 1))

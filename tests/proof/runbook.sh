@@ -6,7 +6,7 @@
 # SCENARIOS  the files of runbook/scenarios and the install_* scripts to run, as names or patterns without extensions (default: all)
 # ROOT       a Debian root that an earlier run has created (default: create one in $BUILD/proof/roots, once)
 # DEBS       a directory with the packages (default: pack this build directory, in its current configuration)
-# OLD_DEBS   a directory with the packages of 0.8 (default: build them once, if a scenario asks)
+# OLD_DEBS   a directory with the packages of the last release (default: build them once, if a scenario asks)
 # KEEP       if set, the machines of a failed scenario keep running
 #
 # With arguments, it prepares the same and passes them to runbook/lab.py, which operates machines by hand; try --help.

@@ -43,9 +43,8 @@ class Target(NamedTuple):
 
 
 TARGETS = [Target("jobs/s", Case("stream", "c"), Case("stream", "redis")),
-           # These two limits are relative to release 0.8.
-           Target("worker us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 0.85, "at most"),
-           Target("both us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 0.95, "at most"),
+           Target("worker us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1, "at most"),
+           Target("both us", Case("backlog", "c"), Case("backlog", "c", "baseline"), 1, "at most"),
            Target("jobs/s", Case("backlog", "c-512"), Case("backlog", "redis-batch"), 0.44),
            *(Target("jobs/s", Case(name, system), Case(name, system, "baseline"), 1) for system in LIBDTSS
              for name in ("backlog", "stream", "producers")),

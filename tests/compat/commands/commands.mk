@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-# make check-commands: compare the output of dtss with the recordings of earlier releases. See run.py.
+# make check-commands: compare the output of dtss with the recording of the last release. See run.py.
 
 .PHONY: check-commands record-commands
 fixed_clock := $(BUILD)/fixed_clock.so

@@ -54,7 +54,7 @@ class Worker:
         self.attempts: Dict[int, Dict[str, int]] = {}
         self.specs: Dict[int, Dict[str, Any]] = {}
         self.beat = {"name": name, "incarnation": 1, "number": 0, "max_tasks": slots, **members,
-                     "tags": [*tags, *(f"dtss:{release}" for release in range(2, 9)), "dtss:7:timeouts", "dtss:files"]}
+                     "tags": [*tags, *(f"dtss:{release}" for release in range(2, 10)), "dtss:7:timeouts", "dtss:files"]}
         self.poll()
 
     def heartbeat(self) -> Dict[str, Any]:

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: MIT
-"""Compare the command line with that of earlier releases, on a store that they wrote and at a fixed time.
+"""Compare the command line with that of the last release, on a store that it wrote and at a fixed time.
 
-    run.py check                             make check-commands
-    run.py record BUILD [--age-from BUILD]   make record-commands RELEASE=BUILD
+    run.py check          make check-commands
+    run.py record BUILD   make record-commands RELEASE=BUILD
 
-A recording is a directory that is named after its release:
+The recording is in tests/compat/last/commands, and each release replaces it:
 
     store.tar.xz    the store, the file storage and the files that the commands read; see history.py
     release.json    the time, and the release's commands, options and columns; see gaps.py
@@ -12,9 +12,7 @@ A recording is a directory that is named after its release:
 
 Do not edit a recording. If a later release corrects a wrong result or rewords a sentence on standard output, add an
 entry to corrections.json: in each command that matches the regular expression "command", the text "was" is expected to
-be "is". An entry with numbers corrects the exit status. "release" names the recording, and "why" gives the reason.
-
-Release 0.5 was recorded with --age-from and a build of 0.4, so its own dtss fails the check.
+be "is". An entry with numbers corrects the exit status. "why" gives the reason. A new recording empties the file.
 """
 import argparse
 import contextlib
@@ -26,7 +24,7 @@ import sqlite3
 import sys
 import tarfile
 from pathlib import Path
-from typing import Any, Dict, Iterator, List, Optional
+from typing import Any, Dict, Iterator, List
 
 import history
 import script
@@ -36,13 +34,13 @@ from harness import BUILD
 from stage import Stage, new_stage
 
 HERE = Path(__file__).resolve().parent
-AGE_FIELD = 6  # in the default columns of dtss ls
+RECORDING, CORRECTIONS = HERE.parent / "last/commands", HERE / "corrections.json"
 
 
 @contextlib.contextmanager
-def opened(recording: Path, build: Path, now: str) -> Iterator[Stage]:
+def opened(build: Path, now: str) -> Iterator[Stage]:
     with new_stage(build, now) as stage:
-        with tarfile.open(recording / "store.tar.xz") as archive:
+        with tarfile.open(RECORDING / "store.tar.xz") as archive:
             archive.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # Python 3.12 warns without one.
             archive.extractall(stage.site.path)
         shutil.copy(stage.site.path / "pinned.db", stage.site.path / "store.db")
@@ -65,19 +63,18 @@ def corrected(results: List[Result], corrections: List[Dict[str, Any]]) -> List[
     return results
 
 
-def check(recording: Path, build: Path) -> List[str]:
-    """Replay a recording, and return its gaps and differences."""
-    release = json.loads((recording / "release.json").read_text())
-    steps = [json.loads(line) for line in (recording / "steps.jsonl").read_text().splitlines()]
-    corrections = [one for one in json.loads((HERE / "corrections.json").read_text())
-                   if one["release"] == recording.name]
+def check(build: Path) -> List[str]:
+    """Replay the recording, and return its gaps and differences."""
+    release = json.loads((RECORDING / "release.json").read_text())
+    steps = [json.loads(line) for line in (RECORDING / "steps.jsonl").read_text().splitlines()]
+    corrections = json.loads(CORRECTIONS.read_text())
     problems = gaps(release, [step for step in steps if "command" in step])
-    with opened(recording, build, release["now"]) as stage:
+    with opened(build, release["now"]) as stage:
         for step in corrected(steps, corrections):
             result = stage.play(step)
             if result and (found := differences(step, result)):
                 problems.append("\n    ".join([step["command"], *found[:4], *result["stderr"].splitlines()[:2]]))
-    print(f"commands: {recording.name}: {sum('command' in step for step in steps)} commands, {len(problems)} problems")
+    print(f"commands: {sum('command' in step for step in steps)} commands, {len(problems)} problems")
     return problems
 
 
@@ -86,72 +83,53 @@ def without_origin(file: tarfile.TarInfo) -> tarfile.TarInfo:
     return file
 
 
-def write_store(stage: Stage, to: Path) -> None:
+def write_store(stage: Stage) -> None:
     stage.dtssd.kill()  # A clean stop would wait for timers.
     path = stage.site.path
     with contextlib.closing(sqlite3.connect(path / "store.db")) as db:
         db.execute("VACUUM INTO ?", [str(path / "pinned.db")])
-    with tarfile.open(to / "store.tar.xz", "w:xz") as archive:
+    with tarfile.open(RECORDING / "store.tar.xz", "w:xz") as archive:
         for name in ("pinned.db", "files", "alice.token", "bob.token", "carol.token", "viewer.token", *history.FILES):
             archive.add(path / name, name, filter=without_origin)
 
 
-def local_names(recording: Path, names: List[str]) -> List[str]:
-    with tarfile.open(recording / "store.tar.xz") as archive:
+def local_names(names: List[str]) -> List[str]:
+    with tarfile.open(RECORDING / "store.tar.xz") as archive:
         data = b"".join(file.read() for file in map(archive.extractfile, archive) if file)
     # A short host name would match random bytes, so only runs of printable characters are searched.
-    data = b"\n".join([*re.findall(rb"[ -~]{8,}", data), (recording / "steps.jsonl").read_bytes()])
+    data = b"\n".join([*re.findall(rb"[ -~]{8,}", data), (RECORDING / "steps.jsonl").read_bytes()])
     return [f"the recording contains {name}" for name in names
             if re.search(rb"(?<![\w-])%s(?![\w-])" % re.escape(name.encode()), data)]
 
 
-def with_age_from(build: Path, stage: Stage, result: Result) -> Result:
-    """Take the AGE column and its order from the dtss of another release. In 0.5, AGE repeats RUNTIME."""
-    command = result["command"]
-    if re.search(r"(,|--sort -?)age$", command):
-        return stage.play(result, build) or result
-    if result["form"] != "table" or not command.startswith("dtss ls"):
-        return result
-    listed = stage.shell("dtss ls --indices --columns id,age", build).stdout
-    ages = dict(line.split("\t") for line in listed.splitlines())
-    rows = [line.split("\t") for line in result["stdout"].splitlines()]
-    return {**result, "stdout": "".join("\t".join([*row[:AGE_FIELD], ages[row[0]], *row[AGE_FIELD + 1:]]) + "\n"
-                                        for row in rows)}
-
-
-def record(build: Path, age_from: Optional[Path]) -> List[str]:
+def record(build: Path) -> List[str]:
     """Write the recording of a build, and return its problems."""
     interface = interface_of(build)
     with new_stage(build, history.BEGIN) as stage:
-        to, past = HERE / stage.version, history.History(stage)
+        past = history.History(stage)
         steps = past.write()
-        to.mkdir(exist_ok=True)
-        write_store(stage, to)
+        RECORDING.mkdir(exist_ok=True)
+        write_store(stage)
     local = [str(stage.site.path), str(build), str(HERE), socket.gethostname()]
-    (to / "release.json").write_text(json.dumps({"now": history.NOW, **interface}, indent=1) + "\n")
-    with opened(to, build, history.NOW) as stage, open(to / "steps.jsonl", "w") as file:
+    (RECORDING / "release.json").write_text(json.dumps({"now": history.NOW, **interface}, indent=1) + "\n")
+    with opened(build, history.NOW) as stage, open(RECORDING / "steps.jsonl", "w") as file:
         for step in steps + script.steps(past.ids, interface["columns"]):
             if result := stage.play(step):
-                step = with_age_from(age_from, stage, result) if age_from else result
+                step = result
                 del step["stderr"]
                 if step["form"] == "schema":  # Its indentation would double the size of the recording.
                     step["stdout"] = json.dumps(json.loads(step["stdout"]), separators=(",", ":"))
             print(json.dumps(step), file=file)
-    return local_names(to, local) + check(to, build)  # The replay shows that no output depends on the run.
+    CORRECTIONS.write_text("[]\n")
+    return local_names(local) + check(build)  # The replay shows that no output depends on the run.
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("action", choices=("check", "record"))
     parser.add_argument("build", nargs="?", type=Path, default=BUILD)
-    parser.add_argument("--age-from", type=Path, metavar="BUILD")
     options = parser.parse_args()
-    if options.action == "record":
-        problems = record(options.build.resolve(), options.age_from and options.age_from.resolve())
-    else:
-        recordings = sorted(HERE.glob("*/steps.jsonl"))
-        assert recordings, f"{HERE} has no recording"
-        problems = [problem for path in recordings for problem in check(path.parent, options.build.resolve())]
+    problems = (record if options.action == "record" else check)(options.build.resolve())
     sys.exit("\n".join(problems) or 0)
 
 

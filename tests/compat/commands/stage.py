@@ -21,7 +21,6 @@ class Stage:
 
     def __init__(self, site: Site, now: str) -> None:
         self.site = site
-        self.version = subprocess.check_output([site.build / "dtss", "--version"], text=True).split()[-1]
         with open(site.path / "clock", "w+b") as file:
             file.truncate(8)
             self.clock = site.enter_context(mmap.mmap(file.fileno(), 8))
@@ -59,15 +58,14 @@ class Stage:
         text = re.sub(r'"here_(boot|host|env)":(\d+|"[^"]*"),', "", text)  # These identify the machine.
         return re.sub(r'("holder":[^{}]*"release":)\d+', r'\1"<release>"', text)  # It grows with each release.
 
-    def shell(self, command: str, build: Optional[Path] = None) -> "subprocess.CompletedProcess[str]":
-        """Run a shell command. build replaces the directory in which it finds dtss."""
-        build = build or self.site.build
+    def shell(self, command: str) -> "subprocess.CompletedProcess[str]":
+        build = self.site.build
         env = {**self.site.env, **self.fixed, "PATH": f"{build}:{build}/slurm:/usr/bin:/bin",
                "DTSS_URL": self.dtssd.url, "DTSS_TOKEN": TOKEN}
         return subprocess.run(["/bin/sh", "-c", command], cwd=self.site.path, env=env, stdin=subprocess.DEVNULL,
                               capture_output=True, encoding="utf-8", timeout=WAIT_S)
 
-    def play(self, step: Dict[str, Any], build: Optional[Path] = None) -> Optional[Result]:
+    def play(self, step: Dict[str, Any]) -> Optional[Result]:
         """Do one step of a recording. Only a command has a result."""
         if "agent" in step:
             self.start_agent()
@@ -78,7 +76,7 @@ class Stage:
             assert reply.status < 300, f"{step}: {reply.text}"
             self.settle()
         else:
-            done = self.shell(step["command"], build)
+            done = self.shell(step["command"])
             if step["writes"]:
                 self.settle()
             return {**step, "status": done.returncode, "stdout": self.portable(done.stdout),

@@ -6,7 +6,7 @@ import pytest
 
 from compare import differences
 from gaps import gaps
-from run import HERE, corrected
+from run import RECORDING, corrected
 
 TASK = '{"id":1,"held":true,"tags":["a","b"],"attempts":[{"exit_code":3}]}\n'
 ROWS = "1\tready\n2\tfailed\n"
@@ -96,10 +96,10 @@ def test_a_correction_changes_only_what_it_names():
         corrected([other], [entry])
 
 
-@pytest.fixture(params=sorted(HERE.glob("*/steps.jsonl")), ids=lambda path: path.parent.name)
-def recording(request):
-    steps = map(json.loads, request.param.read_text().splitlines())
-    return json.loads((request.param.parent / "release.json").read_text()), [one for one in steps if "command" in one]
+@pytest.fixture
+def recording():
+    steps = map(json.loads, (RECORDING / "steps.jsonl").read_text().splitlines())
+    return json.loads((RECORDING / "release.json").read_text()), [one for one in steps if "command" in one]
 
 
 @pytest.mark.parametrize("words, gap", [

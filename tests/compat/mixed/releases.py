@@ -8,3 +8,4 @@ from harness import BUILD
 OLD_SOURCE = Path(os.environ["DTSS_LAST"]).resolve()
 OLD = OLD_SOURCE / "build"
 NEW = BUILD
+BUILDS = {"old": OLD, "new": NEW}

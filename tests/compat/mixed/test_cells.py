@@ -9,9 +9,7 @@ from typing import NamedTuple
 import pytest
 from harness import Scheduler, until
 from ledgers import SCRIPT, Commands, Program, runs
-from releases import NEW, OLD
-
-BUILDS = {"old": OLD, "new": NEW}
+from releases import BUILDS, OLD
 
 
 class Cells(NamedTuple):

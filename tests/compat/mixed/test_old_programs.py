@@ -6,16 +6,13 @@ from pathlib import Path
 import pytest
 from harness import Scheduler, until
 from ledgers import LANGUAGES, Commands, Program, runs
-from releases import NEW, OLD
+from releases import BUILDS, NEW, OLD
 
 
-@pytest.fixture
-def server(site):
-    return Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site)
-
-
-@pytest.mark.parametrize("agent, cli", [(OLD, OLD), (OLD, NEW), (NEW, OLD)], ids=["both", "agent", "cli"])
-def test_the_old_agent_and_cli_run_commands(site, server, agent, cli):
+@pytest.mark.parametrize("mixture", ["new-old-old", "new-old-new", "new-new-old", "old-old-new"])
+def test_each_supported_mixture_of_scheduler_agent_and_cli_runs_commands(site, mixture):
+    dtssd, agent, cli = map(BUILDS.get, mixture.split("-"))
+    server = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site, program=dtssd / "dtssd")
     server.agent("agent", "--slots", 2, program=agent / "dtss-agent")
     commands = Commands(site, cli, "--url", server.url)
 
@@ -38,12 +35,13 @@ def test_the_old_agent_and_cli_run_commands(site, server, agent, cli):
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_old_and_new_programs_run_each_others_jobs(site, server, language):
-    builds, names = {"old": OLD, "new": NEW}, []
-    for client_name, worker_name in itertools.product(builds, repeat=2):
+def test_old_and_new_programs_run_each_others_jobs(site, language):
+    server = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site)
+    names = []
+    for client_name, worker_name in itertools.product(BUILDS, repeat=2):
         name = f"from-{client_name}-to-{worker_name}"
-        client = Program(site, language, builds[client_name], server.link, name, threads=0)
-        worker = Program(site, language, builds[worker_name], server.link, name, threads=1)
+        client = Program(site, language, BUILDS[client_name], server.link, name, threads=0)
+        worker = Program(site, language, BUILDS[worker_name], server.link, name, threads=1)
         assert client.result(client.submit(name)) == name
         client.close()
         worker.close()

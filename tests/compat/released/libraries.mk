@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-# The libdtss-app of earlier releases, on today's libdtss.
+# The libdtss-app of the last release, on today's libdtss.
 
 .PHONY: released-libraries
 check-released: released-libraries
-released-libraries: stage $(BUILD)/supervise
+released-libraries: last-release stage $(BUILD)/supervise
 	@$(test_environment) CC='$(CC)' $(supervise) sh tests/compat/released/libraries.sh

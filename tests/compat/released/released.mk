@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: MIT
-# The Python, Go and TypeScript tests of the releases in RELEASED, on today's packages. RELEASED_TESTS selects files and suites.
+# The Python, Go and TypeScript tests of the last release, on today's packages. RELEASED_TESTS selects files and suites.
 
 .PHONY: check-released
-RELEASED ?= $(lastword $(sort $(notdir $(wildcard tests/compat/release/[0-9]*))))
 check-released: for-python stage $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise)
 	@$(test_environment) DTSS_TOOLS=$(abspath $(TOOLS)) \
-		$(supervise) python3 -B tests/compat/released/run.py --only '$(RELEASED_TESTS)' $(RELEASED)
+		$(supervise) python3 -B tests/compat/released/run.py --only '$(RELEASED_TESTS)'

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""run.py [--only PATTERN] RELEASE...: run the Python, Go and TypeScript tests of releases on today's packages.
+"""run.py [--only PATTERN]: run the Python, Go and TypeScript tests of the last release on today's packages.
 
 The tests are unchanged. Exactly those in accepted.txt must fail. See make check-released in dtss_testing(7).
 """
@@ -21,7 +21,7 @@ from xml.etree import ElementTree
 SOURCE = Path(__file__).resolve().parents[3]
 BUILD, STAGE = Path(os.environ["DTSS_BUILD"]), Path(os.environ["DTSS_STAGE"])
 ACCEPTED = Path(__file__).with_name("accepted.txt")
-ENTRY = re.compile(r"([0-9.,]+) +(?:wording|private|corrected|conflict) +(\S.*?) +# \S.*")
+ENTRY = re.compile(r"(?:wording|private|corrected|older|version) +(\S.*?) +# \S.*")
 GO_PRODUCT = "*.go", "dtsstest/*.go", "internal/*/*.go"  # The other directories hold programs of the release.
 # The name of each suite, its directory, its build tags, and a pattern for its tests.
 GO_SUITES = [("go", ".", "", "Test|Example"), ("go/dtsstest", "dtsstest", "", "Test|Example"),
@@ -50,16 +50,16 @@ def run(*command: object, cwd: Path, **variables: str) -> tuple[int, str]:
         return status, output.read()
 
 
-def extract(release: str) -> Path:
+def extract() -> Path:
     """Return a tree of the release, in which today's product replaces that of the release."""
-    commit = (SOURCE / "tests/compat/release" / release / "commit").read_text().strip()
-    tree = BUILD / "released" / release  # Go's cache depends on the path.
+    commit = (SOURCE / "tests/compat/last/commit").read_text().strip()
+    tree = BUILD / "released"  # Go's cache depends on the path.
     shutil.rmtree(tree, ignore_errors=True)
     tree.mkdir(parents=True)
     archive = subprocess.run(["git", "archive", commit, "--", ".", ":!lib", ":!include", ":!examples/python/dtss",
                               f":!{TYPESCRIPT}/src", ":!tests/fuzz"], cwd=SOURCE, stdout=subprocess.PIPE)
     if archive.returncode != 0:
-        raise Broken(f"commit {commit} of release {release} is not in this repository; run git fetch --unshallow")
+        raise Broken(f"commit {commit} of the last release is not in this repository; run git fetch --unshallow")
     subprocess.run(["tar", "x"], cwd=tree, input=archive.stdout, check=True)
     for name in "include", "lib", "examples/python/backend.py", "examples/python/pyproject.toml":
         (tree / name).unlink(missing_ok=True)
@@ -154,7 +154,7 @@ def run_typescript(package: Path) -> list[Outcome]:
 
 
 def jobs_of(tree: Path, only: str) -> Iterator[Callable[[], list[Outcome]]]:
-    if (tree / TYPESCRIPT).exists() and re.search(only, "typescript"):  # The package appeared in 0.6.
+    if re.search(only, "typescript"):
         yield partial(run_typescript, tree / TYPESCRIPT)
     files = sorted((tree / "examples/python/tests").glob("test_*.py"))
     if not files:
@@ -170,34 +170,33 @@ def jobs_of(tree: Path, only: str) -> Iterator[Callable[[], list[Outcome]]]:
             yield from (partial(run_go, suite, name, program, directory) for name in names.split())
 
 
-def accepted(release: str, only: str) -> set[str]:
+def accepted(only: str) -> set[str]:
     tests = set()
     for number, line in enumerate(ACCEPTED.read_text().splitlines(), 1):
         entry = ENTRY.fullmatch(line)
         if not entry and line and not line.startswith("#"):
-            raise Broken(f"{ACCEPTED}:{number}: expected RELEASES wording|private|corrected|conflict "
-                         "TEST # EXPLANATION")
-        if entry and release in entry[1].split(",") and re.search(only, entry[2].split("::")[0]):
-            tests.add(entry[2])
+            raise Broken(f"{ACCEPTED}:{number}: expected wording|private|corrected|older|version TEST # EXPLANATION")
+        if entry and re.search(only, entry[1].split("::")[0]):
+            tests.add(entry[1])
     return tests
 
 
-def check(release: str, only: str) -> int:
+def check(only: str) -> int:
     """Print the differences from accepted.txt, and return their number."""
-    expected = accepted(release, only)
+    expected = accepted(only)
     with ThreadPoolExecutor(int(os.environ.get("CHECK_JOBS") or 3)) as pool:
-        futures = [pool.submit(job) for job in jobs_of(extract(release), only)]
+        futures = [pool.submit(job) for job in jobs_of(extract(), only)]
     outcomes = [outcome for future in futures for outcome in future.result()]
     if not outcomes:
-        raise Broken(f"no suite of {release} matches {only}")
+        raise Broken(f"no suite matches {only}")
     failed = {outcome.test for outcome in outcomes if outcome.state == "failed"}
     for test, state, output in outcomes:
         if state == "skipped" or (state == "failed" and test not in expected):
-            print(f"released: {release}: {state}: {test}\n{output[-3000:]}")
+            print(f"released: {state}: {test}\n{output[-3000:]}")
     for test in sorted(expected - failed):
-        print(f"released: {release}: {test} does not fail, or does not exist; remove it from {ACCEPTED.name}")
+        print(f"released: {test} does not fail, or does not exist; remove it from {ACCEPTED.name}")
     passed = sum(outcome.state == "passed" for outcome in outcomes)
-    print(f"released: {release}: {passed} passed, {len(failed & expected)} failed as accepted, "
+    print(f"released: {passed} passed, {len(failed & expected)} failed as accepted, "
           f"{len(failed - expected)} failed", flush=True)
     return len(failed ^ expected)
 
@@ -205,15 +204,13 @@ def check(release: str, only: str) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", default="", help="select Python files and other suites by a regular expression")
-    parser.add_argument("releases", nargs="+")
     arguments = parser.parse_args()
     # With CI set, a test that lacks a module or a program fails instead of being skipped.
     os.environ.update(CI="true", LD_LIBRARY_PATH=f"{STAGE}/lib")
     try:
-        violations = sum(check(release, arguments.only) for release in arguments.releases)
+        violations = check(arguments.only)
     except (Broken, FileNotFoundError) as error:
         sys.exit(f"released: {error}")
-    print(f"released releases={','.join(arguments.releases)} violations={violations}")
     return int(violations > 0)
 
 

@@ -61,22 +61,20 @@ ended() {
 }
 
 pinned() { grep -sv '^#' /etc/dtss/pinned.conf | paste -s -d ';'; }
-old_values='listen = 127.0.0.1:8080;store = sqlite:/var/lib/dtssd/dtssd.db'
+pinned_values='listen = 127.0.0.1:8080;store = sqlite:/var/lib/dtssd/dtssd.db'
 
-# Only an upgrade from before 0.9 pins the store. Otherwise, the configuration file overrides the unit.
+# Neither an installation nor an upgrade from the last release pins the store, so the configuration file overrides the unit.
 pin() {
-	case $before in 0.[1-8].*) values=$old_values store=dtssd warnings=1 ;; *) values='' store=other warnings=0 ;; esac
-	expect 'the pinned settings' "$values" "$(pinned)"
+	expect 'the pinned settings' '' "$(pinned)"
 	expect 'warnings about overridden settings so far' 0 "$(journalctl -u dtssd | grep -c 'is ignored')"
 	echo 'store = sqlite:/var/lib/dtssd/other.db' >>/etc/dtss/package.conf
 	systemctl restart dtssd
 	eventually dtss stats
-	eventually logs "using the store sqlite:/var/lib/dtssd/$store.db"
-	expect 'warnings that name the pinned file' $warnings "$(journalctl -u dtssd | grep -c 'store is ignored.*/etc/dtss/pinned.conf')"
+	eventually logs "using the store sqlite:/var/lib/dtssd/other.db"
+	expect 'warnings that name the pinned file' 0 "$(journalctl -u dtssd | grep -c 'store is ignored.*/etc/dtss/pinned.conf')"
 	sed -i '/other\.db/d' /etc/dtss/package.conf
-	rm -f /etc/dtss/pinned.conf
 	packages install --reinstall /debs/dtss_"$version"_*.deb
-	expect 'the pinned settings after their deletion and a reinstallation' '' "$(pinned)"
+	expect 'the pinned settings after a reinstallation' '' "$(pinned)"
 }
 logs() { journalctl _SYSTEMD_INVOCATION_ID="$(systemctl show --property InvocationID --value dtssd)" | grep -qF "$1"; }
 
@@ -85,12 +83,8 @@ packages install /debs/dtss_"${before:-$version}"_*.deb /debs/libdtss0_"${before
 started
 packages install --reinstall /debs/dtss_"$version"_*.deb /debs/libdtss0_"$version"_*.deb
 expect 'the program that serves' /usr/bin/dtssd "$(readlink "/proc/$(pidof dtssd)/exe")" # "(deleted)": still the old one
-case $before in
-0.[12].*) expect 'an older agent keeps running' '/usr/bin/dtss-agent (deleted)' "$(agent_program)" ;;
-*) eventually agent_is_new || wrong 'the agent does not re-execute itself' ;;
-esac
-case $before in 0.[1-6].*) lines=0 ;; *) lines=1 ;; esac
-expect 'lines that set long_job_ms' $lines "$(grep -c '^long_job_ms = 60000$' /etc/dtss/package.conf)"
+eventually agent_is_new || wrong 'the agent does not re-execute itself'
+expect 'lines that set long_job_ms' 1 "$(grep -c '^long_job_ms = 60000$' /etc/dtss/package.conf)"
 units
 ended
 pin
@@ -109,7 +103,7 @@ packages purge dtss libdtss0
 expect 'links after the purge' '' "$(find /etc/systemd -name 'dtss*')"
 packages install /debs/dtss_"$version"_*.deb
 expect 'long_job_ms for the store from before the purge' '' "$(grep '^long_job_ms' /etc/dtss/package.conf)"
-expect 'the pinned settings for the store from before the purge' "$old_values" "$(pinned)"
+expect 'the pinned settings for the store from before the purge' "$pinned_values" "$(pinned)"
 systemctl start dtssd
 eventually dtss stats
 expect 'what was there before the purge' 'before after' "$(echo $(dtss logs "$runs"))"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of "On real machines" in the guide of 0.8, which were prose, and the upgrade of such an installation."""
+"""Services that are configured by hand in /etc/default, without --install, and the upgrade of such an installation."""
 from __future__ import annotations
 
 import os
@@ -19,6 +19,13 @@ USES_POSTGRES = "using a PostgreSQL store"
 
 def url_of(machine: Machine) -> str:
     return f"https://{machine.host}:8443"
+
+
+def install_pinned(machine: Machine, version: str) -> None:
+    """Install a package as on a machine that has had a scheduler before, so that it pins the store and the address."""
+    machine.run("mkdir /var/lib/dtssd")
+    machine.install(version)
+    machine.run(f"test -e {PINNED}")
 
 
 def create_profiles(first: Machine, *others: Machine) -> None:

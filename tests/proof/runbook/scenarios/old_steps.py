@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""The steps of the guide of 0.8 give the intended cluster with today's package: two schedulers on one store."""
+"""Today's package, configured in /etc/default, gives the intended cluster: two schedulers on one store."""
 import old_guide
 from ledger import Ledger
 from runbook import Runbook

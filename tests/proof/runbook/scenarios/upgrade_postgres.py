@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Upgrade two schedulers on PostgreSQL and their worker from 0.8 while a task runs.
+"""Upgrade two schedulers on PostgreSQL and their worker from the last release while a task runs.
 
-Their operator has put --store into OPTIONS, which 0.8 needed. That option overrides the pinned store too.
+Their operator has put --store into OPTIONS. That option overrides the pinned store.
 """
 import old_guide
 from harness import same
@@ -13,10 +13,10 @@ from runbook import Runbook, steps_of
 def run(book: Runbook) -> None:
     version = add_old_packages(book.lab)
     machines = sched, sched2, node = [book.machine(name) for name in ("sched", "sched2", "node1")]
-    for machine in machines:
-        machine.install(version)
+    for machine in sched, sched2:
+        old_guide.install_pinned(machine, version)
+    node.install(version)
     old_guide.create_profiles(sched, sched2)
-    sched2.run("chown dtss /etc/dtss/admin.token")  # The service of 0.8 could not read a copied token.
     old_guide.build_on_postgres(book, [sched, sched2], node, f"{old_guide.OPTIONS} --store {old_guide.POSTGRES}")
     ledger = Ledger(sched)
     ledger.check()

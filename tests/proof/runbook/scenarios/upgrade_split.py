@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Upgrade schedulers whose dtssd.conf the unit of 0.8 overrode. Each must stay on its own SQLite store."""
+"""Upgrade schedulers whose pinned settings override their dtssd.conf. Each must stay on its own SQLite store."""
 import old_guide
 from harness import require, same
 from lab import Machine
@@ -17,9 +17,9 @@ def expect_split(schedulers: list[Machine]) -> None:
 
 
 def keeps_its_address(book: Runbook, version: str) -> None:
-    """Without --listen in OPTIONS, the old unit also kept a scheduler on loopback."""
+    """Without --listen in OPTIONS, the pinned settings also keep a scheduler on loopback."""
     machine = book.machine("alone")
-    machine.install(version)
+    old_guide.install_pinned(machine, version)
     old_guide.create_profiles(machine)
     old_guide.start_scheduler(machine, "--config /etc/dtss/dtssd.conf")
     old_guide.log_of(machine, "listening on https://127.0.0.1:8080")
@@ -31,13 +31,14 @@ def run(book: Runbook) -> None:
     version = add_old_packages(book.lab)
     schedulers = [book.machine("sched"), book.machine("sched2")]
     workers = [book.machine("node1"), book.machine("node2")]
-    for machine in schedulers + workers:
+    for machine in schedulers:
+        old_guide.install_pinned(machine, version)
+    for machine in workers:
         machine.install(version)
     old_guide.create_profiles(*schedulers)
     # No scheduler may ever use this store, so the machine db does not exist.
     old_guide.configure(schedulers, f"store = {POSTGRES.replace('@', f':{PASSWORD}@')}\n")
     for machine in schedulers:
-        machine.run("chown dtss /etc/dtss/admin.token")  # The service of 0.8 could not read a copied token.
         old_guide.start_scheduler(machine)
         old_guide.log_of(machine, "listening on")
     for machine, worker in zip(schedulers, workers):
@@ -53,7 +54,7 @@ def run(book: Runbook) -> None:
             ledger.check(worker.name)
 
     check()
-    schedulers[0].run("dtss cluster status")  # 0.8 does not notice the split.
+    expect_split(schedulers)
     for machine, prompt in zip(schedulers + workers, ["sched", "sched2", "node1", "node1"]):
         old_guide.upgrade(book, machine, prompt)
         check()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
-"""Upgrade a scheduler on SQLite and its worker from 0.8 while a task runs, and then hand both over to --install."""
+"""Upgrade a pinned scheduler on SQLite and its worker while a task runs, and then hand both over to --install."""
 import old_guide
 from clusters import reboot
 from harness import same
@@ -12,8 +12,8 @@ from runbook import Runbook
 def run(book: Runbook) -> None:
     version = add_old_packages(book.lab)
     sched, node = book.machine("sched"), book.machine("node1")
-    for machine in sched, node:
-        machine.install(version)
+    old_guide.install_pinned(sched, version)
+    node.install(version)
     old_guide.create_profiles(sched)
     old_guide.start_scheduler(sched)
     old_guide.add_worker(sched, node)
