@@ -27,9 +27,6 @@ func refused(where, token string, response *http.Response) *Error {
 	if json.NewDecoder(io.LimitReader(response.Body, errorBytesMax)).Decode(&body) == nil && body.Error != "" {
 		reason = body.Error
 	}
-	if body.Reason == "" {
-		body.Reason = legacyDialReason(body.Error)
-	}
 	code := ErrIO.Code
 	switch status := response.StatusCode; {
 	case status == 401 && token == "":

@@ -87,7 +87,7 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 	select {
 	case r := <-c.answer:
 		r, err := answered(r)
-		return r, j.classify(ctx, err)
+		return r, j.classify(ctx, j.explainVersion(err))
 	case err := <-c.failed:
 		return nil, err
 	case <-ctx.Done():
@@ -169,7 +169,7 @@ func answered(r *reader) (*reader, error) {
 	err.index, err.subject, err.cell = r.u64(), r.u64(), cell
 	mask := r.u32()
 	if mask&linksError == 0 {
-		return nil, err.because(legacyErrorReason(err))
+		return nil, err
 	}
 	if mask&linksCells != 0 { // the missing cells, the cursor and the cell of each item
 		r.take(uint64(r.u32()))

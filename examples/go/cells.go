@@ -62,7 +62,7 @@ func (j *Jobs) checkCell(ctx context.Context, t *Task) error {
 	}
 	stored, _ := j.cells.Load(t.Queue)
 	known, _ := stored.(queueCells)
-	if !j.isOld() && (time.Now().After(known.expiry) || known.obstacle(t) != "") {
+	if time.Now().After(known.expiry) || known.obstacle(t) != "" {
 		if found, ok := j.askCells(ctx, t.Queue); ok { // A transaction also works while no scheduler responds.
 			known = found
 		}

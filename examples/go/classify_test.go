@@ -27,7 +27,7 @@ func TestThePortAgreesWithTheVectorsOfTheLibrary(t *testing.T) {
 			}
 			var o outcome
 			o.classify(f)
-			packed, detail := o.pack(release)
+			packed, detail := o.pack()
 			got = fmt.Sprintf("%d %d %d %q", o.cause, o.exitCode, packed, detail)
 		} else if line[0] == '#' {
 			continue

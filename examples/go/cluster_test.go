@@ -71,6 +71,11 @@ func TestAnErrorAboutACellStatesAnUnknownOutcomeOnce(t *testing.T) {
 		w.i32(ErrUnknown.Code)
 		w.text("cell")
 		w.text(text)
+		if suffix != "" {
+			w.b = append(w.b, make([]byte, 8+8)...) // index and subject
+			w.u32(linksError)
+			w.u32(218) // cell_unavailable
+		}
 		if _, err := answered(&reader{b: w.b}); err.Error() != text+suffix {
 			t.Error(err)
 		}

@@ -10,7 +10,7 @@ import "os"
 // Nothing waits for the response: a worker whose description is refused works just as well.
 func (w *worker) describe() {
 	j := w.j
-	if w.described || j.greeting.release < 9 {
+	if w.described {
 		return
 	}
 	w.described = true

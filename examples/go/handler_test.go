@@ -371,21 +371,6 @@ func TestSchedules(t *testing.T) {
 	}
 }
 
-func TestAnOlderSchedulerDoesNotIgnoreRetryControl(t *testing.T) {
-	ctx, j := working(t, Options{}, func(_ context.Context, a *Attempt) ([]byte, error) {
-		a.jobs.mu.Lock()
-		a.jobs.greeting.release = 2
-		a.jobs.mu.Unlock()
-		if err := a.Progress(1, 2, ""); !errors.Is(err, ErrVersion) {
-			return nil, err
-		}
-		return nil, Snooze(time.Hour)
-	})
-	if o, err := j.Wait(ctx, submit(ctx, t, j, Task{})); o.State != Failed || !strings.Contains(o.Detail, "release 0.3") {
-		t.Error(o, err)
-	}
-}
-
 func TestAnExpiredPythonJobDoesNotRun(t *testing.T) {
 	ctx, j := working(t, Options{}, func(context.Context, *Attempt) ([]byte, error) { return nil, nil })
 	for year, expired := range map[string]bool{"2001": true, "2190": false} {

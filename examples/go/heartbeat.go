@@ -15,6 +15,7 @@ func (w *worker) beat(now time.Time) {
 	if w.j.conn == nil {
 		return
 	}
+	w.reportOldScheduler()
 	w.number++
 	w.unlisted = 0
 	w.sent[w.number%sentMax] = now
@@ -45,7 +46,7 @@ func (w *worker) beat(now time.Time) {
 	w.j.send(o.seal(kindHeartbeat, format))
 }
 
-// encodeExtensions appends the extension fields that the scheduler understands, and returns the heartbeat's format.
+// encodeExtensions appends the extension fields, and returns the heartbeat's format.
 func (w *worker) encodeExtensions(o *writer, now time.Time) uint8 {
 	var fields writer
 	mask := uint32(0)
@@ -53,9 +54,8 @@ func (w *worker) encodeExtensions(o *writer, now time.Time) uint8 {
 		mask |= 1
 		fields.u32(w.members.version)
 	}
-	// An older scheduler rejects a stop deadline. One that takes over needs a new connection, which brings its greeting.
 	stopMs := latest(w.stopBy, now).Sub(now).Milliseconds() + 1
-	if !w.stopBy.IsZero() && stopMs <= math.MaxUint32 && w.j.greeting.release >= 7 {
+	if !w.stopBy.IsZero() && stopMs <= math.MaxUint32 {
 		mask |= 2
 		fields.u32(uint32(stopMs))
 	}
@@ -106,6 +106,9 @@ func (w *worker) encode(o *writer, held []*Attempt, used int, reports []byte, co
 	if w.orphans > 0 {
 		slots = 0 // another store may give the same fences
 	}
+	if w.awaitsUpgrade() {
+		slots = 0
+	}
 	if w.isStopping() {
 		slots, flags = 0, 1 // The scheduler stores the slots, so it still knows of the stop after a restart.
 	}
@@ -147,7 +150,7 @@ func (w *worker) report(o *writer, a *Attempt, now time.Time, count uint32) uint
 			o.u32(noText)
 			return
 		}
-		err, detail := a.pack(int(w.j.greeting.release))
+		err, detail := a.pack()
 		o.u8(a.cause)
 		o.i32(a.exitCode)
 		o.u32(0) // signal

@@ -294,18 +294,11 @@ func (j *Jobs) SubmitDetailed(ctx context.Context, tasks ...Task) ([]Submission,
 	if j, err = j.acting(ctx); err != nil {
 		return nil, err
 	}
-	for {
-		submissions, err := j.submit(ctx, tasks)
-		if err == nil {
-			return submissions, nil
-		}
-		if errors.Is(err, ErrVersion) && useStartTimes(tasks) {
-			continue
-		}
-		if err = j.resolveConflict(ctx, tasks, err); err != nil {
-			return nil, err
-		}
+	submissions, err := j.submit(ctx, tasks)
+	if err != nil {
+		return nil, j.explainConflict(ctx, tasks, err)
 	}
+	return submissions, nil
 }
 
 func (j *Jobs) submit(ctx context.Context, tasks []Task) ([]Submission, error) {

@@ -10,9 +10,6 @@ import (
 	"time"
 )
 
-// delayTolerance applies with a scheduler of release 0.2. It allows for clock skew and for the time that a submission takes.
-const delayTolerance = time.Minute
-
 // These bits announce extension fields in an encoded task specification; see dtss_link(7).
 const (
 	newsDelay   = 1 << 21
@@ -158,22 +155,8 @@ func (t *Task) appendSpec(w *writer) {
 	(&writer{b: w.b[start:]}).seal(kindSpec, format)
 }
 
-// useStartTimes replaces delays with start times, which a scheduler of release 0.2 understands, and reports whether there were
-// any.
-func useStartTimes(tasks []Task) (changed bool) {
-	now := time.Now()
-	for i := range tasks {
-		if t := &tasks[i]; t.sendsDelay() {
-			t.Start, changed = now.Add(t.Delay), true
-		}
-	}
-	return changed
-}
-
-// resolveConflict handles a Submit that failed because a key is taken. With a scheduler of release 0.2, a Delay gives a new
-// start time on every call, so if the stored task has the same delay, its start time is copied into tasks and the result is
-// nil: submit again. Otherwise the result is an error that names the stored task and the field that differs.
-func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) error {
+// explainConflict returns the error of a Submit. If a key is taken, it names the stored task and the field that differs.
+func (j *Jobs) explainConflict(ctx context.Context, tasks []Task, err error) error {
 	var conflict *Error
 	if !errors.As(err, &conflict) || conflict.Code != ErrConflict.Code || conflict.index >= uint64(len(tasks)) ||
 		conflict.subject == 0 {
@@ -184,16 +167,10 @@ func (j *Jobs) resolveConflict(ctx context.Context, tasks []Task, err error) err
 	if err != nil {
 		return fail(conflict.Code, "key %q belongs to task %d", t.Key, conflict.subject)
 	}
-	spec := stored.Task
 	if t.sendsDelay() {
 		t.Start = stored.Created.Add(time.Duration(ms(t.Delay)) * time.Millisecond) // only to name the field
-	} else if t.Delay > 0 && !spec.Start.IsZero() && !spec.Start.Equal(t.Start) {
-		if off := spec.Start.Sub(stored.Created) - t.Delay; -delayTolerance <= off && off <= delayTolerance {
-			t.Start = spec.Start
-			return nil
-		}
 	}
-	return fail(conflict.Code, "key %q belongs to task %d, which differs in %s", t.Key, conflict.subject, differing(t, spec))
+	return fail(conflict.Code, "key %q belongs to task %d, which differs in %s", t.Key, conflict.subject, differing(t, stored.Task))
 }
 
 // differing returns the first field in which t differs from a stored task.

@@ -137,12 +137,3 @@ func TestAStopDeadlineLimitsEveryGrant(t *testing.T) {
 		}
 	}
 }
-
-func TestAnOlderSchedulerGetsNoStopDeadline(t *testing.T) {
-	for release, want := range map[uint32]uint8{6: 1, 7: 2} {
-		w := &worker{j: &Jobs{greeting: greeting{release: release}}, stopBy: time.Now()}
-		if format := w.encodeExtensions(&writer{}, time.Now()); format != want {
-			t.Errorf("release %d gets format %d", release, format)
-		}
-	}
-}

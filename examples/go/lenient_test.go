@@ -16,7 +16,7 @@ import (
 	"dtss/dtsstest"
 )
 
-// A task that is not strict accepts whatever encoding/json accepts. These tests use only the API of release 0.4.
+// A task that is not strict accepts whatever encoding/json accepts.
 
 // serve returns a connection whose worker runs handle. A declined task fails, instead of waiting for another worker.
 func serve(t *testing.T, handle dtss.Handler) (context.Context, *dtss.Jobs) {

@@ -50,7 +50,7 @@ func (j *Jobs) checkWait(ctx context.Context, awaited uint64) error {
 		w.u64(a.Task)
 		w.u64(a.Fence)
 	})
-	if err != nil { // An older scheduler has no limits, and the wait itself reports other errors.
+	if err != nil { // The wait itself reports errors.
 		return nil
 	}
 	if conflict := r.text(); conflict != "" {

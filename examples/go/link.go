@@ -308,7 +308,10 @@ func (j *Jobs) greet(c *wire, moving bool) error {
 	if result < 0 {
 		return fail(result, "%s", j.path)
 	}
-	g.provisional = g.release >= 4 && r.text() == "sqlite"
+	if err := j.checkRelease(g); err != nil && !r.bad {
+		return err
+	}
+	g.provisional = r.text() == "sqlite"
 	if r.bad {
 		return fail(-13, "%s: the scheduler's welcome message is truncated", j.path)
 	}

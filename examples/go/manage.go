@@ -96,8 +96,8 @@ func (j *Jobs) List(ctx context.Context, f Filter) ([]Info, error) {
 	return j.find(ctx, f, "")
 }
 
-// Find returns the newest task that has this Task.Key and matches the filter, or ErrNotFound. It needs a scheduler of release
-// 0.9 or later. If cells are unreachable, it returns the match of the other cells, if any, together with an *IncompleteError.
+// Find returns the newest task that has this Task.Key and matches the filter, or ErrNotFound. If cells are unreachable,
+// it returns the match of the other cells, if any, together with an *IncompleteError.
 //
 // The scheduler searches its tasks from the newest on, so keep the ID of a task that you look up often.
 func (j *Jobs) Find(ctx context.Context, key string, f Filter) (Info, error) {
@@ -111,14 +111,11 @@ func (j *Jobs) Find(ctx context.Context, key string, f Filter) (Info, error) {
 		f.Limit = 1
 	}
 	found, err := j.find(ctx, f, key)
-	refusal, _ := err.(*Error)
 	switch {
 	case len(found) > 0:
 		return found[0], err
 	case err == nil:
 		return Info{}, fail(ErrNotFound.Code, "Find: task with the key %q", key)
-	case refusal != nil && refusal.Code == ErrVersion.Code && !refusal.cell:
-		return Info{}, fail(ErrVersion.Code, "Find needs a scheduler of release 0.9 or later; upgrade dtssd")
 	}
 	return Info{}, err
 }
@@ -143,7 +140,7 @@ func (j *Jobs) find(ctx context.Context, f Filter, key string) ([]Info, error) {
 // fromAllCells returns a list, with an *IncompleteError if it lacks cells. If missing is not nil, read must accept unreachable
 // cells and add them to it.
 func fromAllCells[T any](read func(missing map[int]bool) ([]T, error)) ([]T, error) {
-	// A scheduler of release 0.2 would reject a request that accepts missing cells.
+	// Only a request that needs all cells reports why one is missing.
 	found, err := read(nil)
 	cause, _ := err.(*Error)
 	if cause == nil || !cause.cell {
@@ -269,7 +266,7 @@ func (j *Jobs) Retry(ctx context.Context, id uint64) (uint64, error) {
 }
 
 // Promote ends the delay or backoff of a task, which keeps its ID and its remaining retries. It returns ErrState if the task
-// is not delayed. It needs a scheduler of release 0.6 or later.
+// is not delayed.
 func (j *Jobs) Promote(ctx context.Context, id uint64) error {
 	j, err := j.acting(ctx)
 	if err != nil {

@@ -46,7 +46,7 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	j.inheritTrace(ctx, t)
+	inheritTrace(ctx, t)
 	t.Strict = t.Strict || (j != nil && j.options.Strict)
 	if j != nil && len(j.options.OnSubmit) > 0 {
 		t.Headers, t.Labels = clone(t.Headers), clone(t.Labels)
@@ -56,7 +56,7 @@ func (j *Jobs) prepare(ctx context.Context, t *Task) error {
 			}
 		}
 	}
-	if err := j.checkPayload(t); err != nil {
+	if err := t.checkPayload(); err != nil {
 		return err
 	}
 	if err := t.labelGroup(); err != nil {
@@ -82,12 +82,12 @@ func clone[V any](m map[string]V) map[string]V {
 var traceparent = regexp.MustCompile(`^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$`)
 
 // inheritTrace continues the W3C trace of the submitting attempt, or else that of the process.
-func (j *Jobs) inheritTrace(ctx context.Context, t *Task) {
+func inheritTrace(ctx context.Context, t *Task) {
 	parent, state := os.Getenv("TRACEPARENT"), os.Getenv("TRACESTATE")
 	if a := Current(ctx); a != nil && a.Headers["traceparent"] != "" {
 		parent, state = a.Headers["traceparent"], a.Headers["tracestate"]
 	}
-	if parent == "" || t.Headers["traceparent"] != "" || !traceparent.MatchString(parent) || (j != nil && j.isOld()) {
+	if parent == "" || t.Headers["traceparent"] != "" || !traceparent.MatchString(parent) {
 		return
 	}
 	t.Headers = clone(t.Headers)
@@ -95,11 +95,4 @@ func (j *Jobs) inheritTrace(ctx context.Context, t *Task) {
 	if state != "" && len(state) <= headerValueMax {
 		t.Headers["tracestate"] = state
 	}
-}
-
-// isOld reports whether the scheduler is older than release 0.3.
-func (j *Jobs) isOld() bool {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.greeting.release < 3
 }

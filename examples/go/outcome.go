@@ -4,7 +4,7 @@ package dtss
 
 import "time"
 
-// An outcome tells how an attempt ended. legacy.go packs it.
+// An outcome tells how an attempt ended. packed.go packs it.
 type outcome struct {
 	cause        uint8
 	exitCode     int

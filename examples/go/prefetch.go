@@ -17,7 +17,7 @@ func (j *Jobs) prefetchLimit() int {
 	switch n := j.options.Prefetch; {
 	case n > 0:
 		return n
-	case n < 0 || j.greeting.release < 5: // An older scheduler shows prefetched tasks as running.
+	case n < 0:
 		return 0
 	}
 	return prefetchDefault

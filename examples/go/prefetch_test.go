@@ -175,12 +175,11 @@ func TestOnlyTheEndOfABriefAttemptWaitsForOtherReports(t *testing.T) {
 }
 
 func TestWhenAWorkerOffersToPrefetch(t *testing.T) {
-	for _, c := range []struct{ option, release, tags, want int }{
-		{0, 5, 0, prefetchDefault}, {0, 4, 0, 0}, {7, 4, 0, 7}, {-1, 5, 0, 0}, {0, 5, tagsMax - 1, 0},
+	for _, c := range []struct{ option, tags, want int }{
+		{0, 0, prefetchDefault}, {7, 0, 7}, {-1, 0, 0}, {0, tagsMax - 1, 0},
 	} {
 		var o writer
-		w := newWorker(&Jobs{options: Options{Prefetch: c.option, Tags: make([]string, c.tags)},
-			greeting: greeting{release: uint32(c.release)}})
+		w := newWorker(&Jobs{options: Options{Prefetch: c.option, Tags: make([]string, c.tags)}})
 		w.encode(&o, nil, 0, nil, 0)
 		if w.offered != (c.want > 0) || w.offered != bytes.Contains(o.b, []byte(fmt.Sprint(prefetchTag, c.want, "\x00"))) {
 			t.Error(c, w.offered)

@@ -33,9 +33,6 @@ func (a *Attempt) Progress(done, total int, message string) error {
 	}
 	a.jobs.mu.Lock()
 	defer a.jobs.mu.Unlock()
-	if a.jobs.greeting.release < 3 {
-		return fail(ErrVersion.Code, "Progress needs a scheduler of release 0.3 or later; upgrade dtssd")
-	}
 	a.progress = Progress{uint64(done), uint64(total), cut(message)}
 	if a.progressEvery != progressGap*time.Millisecond {
 		a.progressEvery = progressGap * time.Millisecond

@@ -30,7 +30,7 @@ func (j *Jobs) Schedule(ctx context.Context, s Schedule) error {
 		}
 	}
 	s.Task.Strict = s.Task.Strict || (j != nil && j.options.Strict)
-	if err := j.checkPayload(&s.Task); err != nil {
+	if err := s.Task.checkPayload(); err != nil {
 		return err
 	}
 	if err := s.Task.labelGroup(); err != nil {

@@ -43,8 +43,8 @@ func (j *Jobs) startOffline(ctx context.Context) (*wire, error) {
 		return w, err
 	}
 	log.Printf("dtss: cannot connect to a scheduler, retrying in the background: %v", err)
-	// Until the welcome, assume a current scheduler. The heartbeat limits the delay between attempts to connect.
-	j.why, j.greeting = err, greeting{release: release, heartbeat: againMax}
+	// Until the welcome, the heartbeat limits the delay between attempts to connect.
+	j.why, j.greeting = err, greeting{heartbeat: againMax}
 	return nil, nil
 }
 

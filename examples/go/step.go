@@ -98,8 +98,10 @@ func StepContext[T any](ctx context.Context, name string, f func(context.Context
 	return value, a.record(ctx, full, text)
 }
 
-// resume returns the stored value of a step, or nil. Release 0.2 stored a nested step under its own name alone. Such a value
-// goes to the first step that asks for it, and is stored again under that step's full name.
+// resume returns the stored value of a step, or nil.
+//
+// data 0.2: a nested step was stored under its own name alone. Such a value goes to the first step that asks for it, and is
+// stored again under that step's full name.
 func (a *Attempt) resume(ctx context.Context, full, name string) ([]byte, error) {
 	done, err := a.recall(ctx, full)
 	if err != nil || full == name {

@@ -24,7 +24,7 @@ func (j *Jobs) validate(ctx context.Context, t Task) error {
 		return err
 	}
 	j.mu.Lock()
-	available := j.greeting.release >= 5 && time.Since(j.checkMissed) > checkPause
+	available := time.Since(j.checkMissed) > checkPause
 	j.mu.Unlock()
 	if !available {
 		return nil

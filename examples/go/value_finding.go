@@ -12,7 +12,7 @@ import (
 // This file acts on the findings of value_encode.go and value_decode.go: in an attempt, in a reader, and at a submission.
 
 // changedHeader names a field that the payload has lost at its submission, so that the worker can store the warning. No key
-// compares headers, and older workers ignore this one.
+// compares headers.
 const changedHeader = "dtss-changed"
 
 // A finding is a part of a value that does not arrive intact.
@@ -83,13 +83,13 @@ func decodeResult(ctx context.Context, text []byte, into any, strict bool) error
 
 // checkPayload refuses a strict task whose payload has changed. Kind.Task cannot, if Options.Strict or a hook sets Strict
 // later. An ordinary task keeps the header only if that cannot make the scheduler reject the task.
-func (j *Jobs) checkPayload(t *Task) error {
+func (t *Task) checkPayload() error {
 	field, allowed := t.Headers[changedHeader], allows(t.Allow, codeValueChanged)
 	switch {
 	case field == "":
 	case t.Strict && !allowed:
 		return fail(ErrInvalid.Code, `payload: JSON would change %s, but the task is strict; see "Values" in dtss_go(7)`, field)
-	case allowed || len(t.Headers) > headersMax || (j != nil && j.isOld()):
+	case allowed || len(t.Headers) > headersMax:
 		t.Headers = clone(t.Headers)
 		delete(t.Headers, changedHeader)
 	}
@@ -97,7 +97,7 @@ func (j *Jobs) checkPayload(t *Task) error {
 }
 
 // warnOfChangedPayload turns the header into a warning. It hides the header, because a handler may copy its headers to
-// other tasks. A strict task can have the header only as such a copy, made by an older worker.
+// other tasks. A strict task can have the header only as such a copy, made by a worker that does not hide it.
 func (a *Attempt) warnOfChangedPayload() {
 	if field := a.Headers[changedHeader]; field != "" {
 		a.Headers = clone(a.Headers)

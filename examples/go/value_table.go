@@ -41,8 +41,7 @@ const (
 	actionFail
 )
 
-// actionFor decides what an attempt does about a finding. A task that allows the warning behaves as in release 0.6, which
-// had the checks for strict tasks.
+// actionFor decides what an attempt does about a finding. An ordinary task that allows the warning always runs.
 func actionFor(found findingKind, strict, allowed, hasAlternative bool) action {
 	switch {
 	case strict && found == changedValue:

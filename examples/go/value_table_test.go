@@ -367,10 +367,7 @@ func TestWarningsFitIntoTheDetail(t *testing.T) {
 	must(t, a.Warn(codeUnknownField, long))
 	must(t, a.Warn("repeated_step", ""))
 	a.message = "failed"
-	if _, detail := a.pack(release); detail != "warn=repeated_step; warn=ignored_field; warn=value_changed(amount); failed" {
-		t.Error(detail)
-	}
-	if _, detail := a.pack(4); detail != "failed" {
+	if _, detail := a.pack(); detail != "warn=repeated_step; warn=ignored_field; warn=value_changed(amount); failed" {
 		t.Error(detail)
 	}
 	must(t, a.Warn("left_files", ""))

@@ -67,7 +67,7 @@ func decodeView(r *reader) (v view) {
 	return v
 }
 
-// inferReason returns the code for a scheduler that sends none, or one that this package does not know.
+// inferReason returns the general code for a state and a cause. The scheduler's code replaces it, if this package knows that.
 func inferReason(o Outcome, cause uint8) string {
 	switch state := o.State; {
 	case state == Delayed && o.Attempts > 0:
@@ -97,7 +97,7 @@ func wording(code string) string {
 	return ""
 }
 
-// reasonOf returns the released value of Outcome.Reason. o.ReasonCode must come from inferReason.
+// reasonOf returns the value of Outcome.Reason. o.ReasonCode must come from inferReason.
 func reasonOf(o Outcome, cause uint8) string {
 	switch {
 	case o.State <= Succeeded || cause == 0 || cause == causeCancel || (cause == causeExit && o.Detail != ""):

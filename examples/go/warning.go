@@ -101,8 +101,7 @@ func decodeWarning(r *reader) Warning {
 
 // reportWarnings passes on the warnings that follow the body of a response.
 func (j *Jobs) reportWarnings(ctx context.Context, r *reader, own ...Warning) {
-	rest := *r // An older scheduler sends nothing more, which must not mark r as bad.
-	_, warnings := decodeLinks(&rest, nil)
+	_, warnings := decodeLinks(r, nil)
 	for _, w := range append(warnings, own...) {
 		if j.options.OnWarning != nil {
 			j.options.OnWarning(ctx, w)

@@ -55,7 +55,7 @@ func watchFrame(token, after uint64) []byte {
 	})
 }
 
-// ownWatchFrame asks only for the completions of the tasks that are read. A scheduler before 0.5 sends all events.
+// ownWatchFrame asks only for the completions of the tasks that are read.
 func ownWatchFrame(token, after uint64) []byte {
 	w := writer{b: watchFrame(token, after)}
 	w.b[6] = watchOwn // the flags of the header

@@ -93,6 +93,8 @@ type Attempt struct {
 // longer receive tasks; ErrStale means that another process has registered under the worker's name. ErrDenied means that the
 // scheduler has rejected the token for a minute.
 //
+// While the scheduler is older than this package, Work takes no tasks, and logs that the scheduler must be upgraded first.
+//
 // When ctx is done, Work takes no new tasks and gives running handlers Options.SoftStop to finish. Then it cancels their
 // contexts and returns their tasks to the scheduler. Those attempts do not count toward a task's attempt limit.
 func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
@@ -110,10 +112,6 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	}
 	handle = Chain(handle, j.options.Middleware...)
 	j.mu.Lock()
-	if len(j.queueTags) > 0 && j.greeting.release < 3 {
-		j.mu.Unlock()
-		return fail(ErrVersion.Code, "Work: Queues needs a scheduler of release 0.3 or later; upgrade dtssd")
-	}
 	w := j.worker
 	if w == nil {
 		w = newWorker(j)
@@ -449,10 +447,6 @@ func (w *worker) facts(a *Attempt, failed *failure) (f facts) {
 		f = failed.facts
 		f.declined = f.declined || atomic.LoadInt32(&a.passedOn) != 0
 	}
-	hasControl := w.j.greeting.release >= 3
-	if f.control != 0 && !hasControl {
-		f.control, f.message = 0, "retry control needs a scheduler of release 0.3 or later; "+f.message
-	}
 	// A handler that has seen its context end may have returned early, even with nil. Any other success survives a shutdown
 	// and a lost lease.
 	mayBeUnfinished := failed != nil || a.interrupted
@@ -463,7 +457,7 @@ func (w *worker) facts(a *Attempt, failed *failure) (f facts) {
 	}
 	f.message, f.stalled = cut(f.message), f.outage || atomic.LoadInt32(&a.stalled) != 0
 	f.keepsRecord = a.stored || f.interrupted // Number counts an interrupted attempt.
-	f.cannotSnooze = !hasControl || a.isCheck
+	f.cannotSnooze = a.isCheck
 	return f
 }
 

@@ -11,14 +11,16 @@ import (
 )
 
 const (
-	gather       = 100 * time.Millisecond
-	briefTask    = 2 * time.Millisecond // A heartbeat waits this long for attempts that have just been assigned.
-	tellAgain    = time.Second          // a report that was not acknowledged
-	timeoutSkew  = time.Second          // The scheduler may notice a timeout this much earlier than the worker.
-	knowsRelease = "dtss:2"             // a tag: it is given tasks that use what release 2 has brought
-	knowsMembers = "dtss:3"             // likewise for release 3, which also sends the member list
-	takesLarge   = "dtss:4"             // likewise for release 4, which has larger payloads
-	takesStrict  = "dtss:5"             // likewise for release 5, which has strict tasks
+	gather      = 100 * time.Millisecond
+	briefTask   = 2 * time.Millisecond // A heartbeat waits this long for attempts that have just been assigned.
+	tellAgain   = time.Second          // a report that was not acknowledged
+	timeoutSkew = time.Second          // The scheduler may notice a timeout this much earlier than the worker.
+
+	// A worker receives the tasks that need a protocol release only if it has the tag of that release.
+	knowsRelease = "dtss:2"
+	knowsMembers = "dtss:3" // It also receives the member list.
+	takesLarge   = "dtss:4" // larger payloads
+	takesStrict  = "dtss:5" // strict tasks
 )
 
 // A worker is this program at work. It speaks as an agent does: man pages dtss_link(7) and dtss_failure_model(7). Its lock is
@@ -60,6 +62,8 @@ type worker struct {
 
 	started   time.Time
 	described bool // The description of its process was sent to this leader on this connection.
+
+	reportedSession uint64 // the last session for which it has logged that the scheduler is too old
 
 	incarnation uint64
 	identity    []byte
@@ -421,7 +425,7 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	a.lease = time.Duration(r.u64()) * time.Millisecond
 	a.Number = int(r.u32())
 	r.u32() // the length of what follows
-	queue := a.specified(r.inner())
+	a.specified(r.inner())
 	if len(r.b) > 0 {
 		news := r.u32()
 		if a.hasAlternative = news&assignAlternative != 0; news&assignToken != 0 {
@@ -441,15 +445,14 @@ func (w *worker) assigned(r *reader, from time.Time) {
 		}
 	}
 	isFull, mayWait := w.active[a.Task] == nil && len(w.active) >= w.slots, w.offered && a.Number == 1
-	leaving := w.isStopping()
+	// An older leader can resend an assignment that its predecessor has made.
+	givesBack := w.isStopping() || w.awaitsUpgrade()
 	w.held[a.Fence] = a
 	switch {
-	case mayWait && (leaving || (isFull && len(w.prefetched) >= w.j.prefetchLimit())):
+	case mayWait && (givesBack || (isFull && len(w.prefetched) >= w.j.prefetchLimit())):
 		a.state, a.outcome = ended, returned
-	case leaving:
+	case givesBack:
 		a.state, a.cause = ended, causeReleased
-	case !w.serves(queue): // The scheduler was replaced by an older one.
-		a.state, a.cause, a.message = ended, causeRejected, "the worker does not serve this queue"
 	case isFull && mayWait:
 		a.returnAt = time.Now().Add(prefetchWait * time.Millisecond)
 		w.prefetched = append(w.prefetched, a)
@@ -463,17 +466,8 @@ func (w *worker) assigned(r *reader, from time.Time) {
 	w.advance()
 }
 
-func (w *worker) serves(queue string) bool {
-	for _, name := range w.j.options.Queues {
-		if name == queue {
-			return true
-		}
-	}
-	return len(w.j.options.Queues) == 0
-}
-
-// specified takes what a handler needs to know of a specification. It returns the task's queue.
-func (a *Attempt) specified(r *reader) string {
+// specified takes what a handler needs to know of a specification.
+func (a *Attempt) specified(r *reader) {
 	t, owner, mask := decodeOwnedTask(r)
 	a.isCheck = mask&newsChecks != 0
 	a.Owner, a.MaxAttempts, a.timeout, a.after = owner, t.Attempts, t.Timeout, t.After
@@ -491,7 +485,6 @@ func (a *Attempt) specified(r *reader) string {
 	if a.Queue == "" {
 		a.Queue = "default"
 	}
-	return a.Queue
 }
 
 func (w *worker) stopped(r *reader) {

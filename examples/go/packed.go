@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// Released formats carry some values in other fields. Only this file packs and unpacks them, as lib/codec/legacy does:
+// The protocol carries some values in other fields. Only this file packs and unpacks them, as lib/codec/legacy does:
 //
 //	err      a circumstance above every errno value, or packedDelay with flags and the delay
 //	detail   image_digest=DIGEST; usage=PEAKKiB,CPUms,DURATIONms; warn=CODE(ARGUMENT); MESSAGE, with any of these parts
@@ -29,8 +29,8 @@ const (
 	circumstancePrefetched  circumstance = packedPrefetched
 )
 
-// pack returns the fields err and detail for a scheduler of this release.
-func (o *outcome) pack(release int) (err int, detail string) {
+// pack returns the fields err and detail of a report.
+func (o *outcome) pack() (err int, detail string) {
 	err = int(o.circumstance)
 	if o.circumstance == circumstanceDelay {
 		delay := ms(o.delay)
@@ -42,13 +42,13 @@ func (o *outcome) pack(release int) (err int, detail string) {
 		}
 	}
 	message := o.message
-	if len(o.warnings) > 0 && release >= 5 {
+	if len(o.warnings) > 0 {
 		if message != "" {
 			message = "; " + message
 		}
 		message = cut(packWarnings(o.warnings) + message)
 	}
-	if o.took == 0 || release < 4 {
+	if o.took == 0 {
 		return err, message
 	}
 	if detail = "usage=,," + strconv.FormatInt(o.took.Milliseconds()+1, 10) + "ms"; message != "" {
@@ -60,8 +60,8 @@ func (o *outcome) pack(release int) (err int, detail string) {
 	return err, detail
 }
 
-// packWarnings omits the arguments for which there is no room. It writes the older codes first, because a scheduler stops
-// at a code that it does not know.
+// packWarnings omits the arguments for which there is no room. It writes the codes in the order of their
+// numbers, because a reader stops at a code that it does not know.
 func packWarnings(warnings map[string]string) string {
 	parts, room := codesOf(warningBits(names(warnings)...)), packedWarningsMax
 	for _, code := range parts {
@@ -142,22 +142,4 @@ func (d *decoding) isText(s string) bool {
 		}
 	}
 	return d.texts[s]
-}
-
-// Schedulers before release 0.5 send no reasons. Only this file may recognise their messages, which can no longer change.
-
-// legacyErrorReason returns the specific reason for a failed response, or "".
-func legacyErrorReason(e *Error) string {
-	if e.cell && (e.Is(ErrNotLeader) || e.Is(ErrUnknown)) && strings.HasPrefix(e.About, "cell ") {
-		return "cell_unavailable"
-	}
-	return ""
-}
-
-// legacyDialReason returns the specific reason for a rejected request for a link, or "".
-func legacyDialReason(message string) string {
-	if strings.HasPrefix(message, "this task cannot use the scheduler") {
-		return "invalid_owner"
-	}
-	return ""
 }
