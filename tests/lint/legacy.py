@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-LEGACY = re.compile(r"lib/codec/(legacy/|outcome\.h)|examples/(common/packed\.h|go/legacy\.go|python/dtss/_legacy\.py)")
+LEGACY = re.compile(r"lib/codec/(legacy/|outcome\.h)|examples/(common/packed\.h|go/packed\.go|python/dtss/_packed\.py)")
 # Released constants are only defined in these files. The simulator's checker shares no code with the library.
 EXEMPT = re.compile(r"^include/dtss/|/declared\.go$|^lib/sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''

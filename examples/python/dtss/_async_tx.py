@@ -61,7 +61,7 @@ async def submit(outboxes: Any, tx: Any, submit_with: Callable[[Any], R]) -> R:
     if connection is not None and connection.dialect.driver == "aiosqlite":
         return cast(R, await driver._execute(outside_steps().run, submit_with, driver._conn))
     with outboxes.sql.requiring_store("the database"):
-        draft = Draft(*await first_row(connection, driver, *outboxes.sql.draft_query()))
+        draft = Draft(*await first_row(connection, driver, outboxes.sql.draft_query()))
         job = await aside(outside_steps().run, submit_with, draft)
         draft.ref, = await first_row(connection, driver, *draft.statement)
     return cast(R, job)

@@ -132,8 +132,8 @@ class Host(Protocol):
     def note(self, fence: int, text: str) -> None:
         """Add a line to the attempt's stderr."""
 
-    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
-        """Pass on the values of Attempt.progress(). Return False if the scheduler does not support them."""
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
+        """Pass on the values of Attempt.progress()."""
 
     def begin_wait(self, fence: int, job: int) -> None:
         """Lend the attempt's slot to this job. The ID 0 stands for a job in another store."""
@@ -228,10 +228,9 @@ class Attempt:
             problem = "progress() has ignored a call; done and total must be finite numbers that are not negative"
         elif self._pid != os.getpid():
             problem = "progress() has no effect in a child process of the job"
-        elif self._host.progress(self.fence, report):
-            return
         else:
-            problem = "progress() needs a scheduler of release 0.3 or later; upgrade dtssd"
+            self._host.progress(self.fence, report)
+            return
         if problem not in self._warnings:
             self._warnings.add(problem)
             log.warning("dtss: job %d (%s): %s", self.job, self._task.name, problem)

@@ -12,15 +12,15 @@ import warnings
 from contextlib import suppress
 from typing import Any, Callable, Dict, Iterable, List, Optional, Set, Tuple
 
-from . import _convert, _json, _legacy, _loss, _numbers, _order
+from . import _convert, _json, _loss, _numbers, _order, _packed
 from ._annotations import annotation_of, is_model, parts_of, signature_of
 from ._convert import Origin, Returned
 from ._declared import DTSS_RESULT_LEN_MAX, DTSS_SPEC_SMALL_MAX, DTSS_TAG_LEN_MAX
 from ._escape import escaped
 from ._exceptions import Error, Unstorable
 from ._findings import UNKNOWN_FIELD, VALUE_CHANGED, Finding, Findings
-from ._legacy import Form, form_of
 from ._models import UnknownField
+from ._packed import Form, form_of
 from ._records import tag_prefix
 from ._warnings import caller
 
@@ -71,7 +71,7 @@ def _is_exact(value: Any) -> bool:
 
 
 def _compact(value: Any, text: str) -> bytes:
-    """A long text is stored as UTF-8. A shorter one keeps the escapes of release 0.3, because keys compare payloads."""
+    """A long text is stored as UTF-8. A shorter one keeps its escapes, because keys compare stored payloads."""
     if len(text) > DTSS_SPEC_SMALL_MAX:
         with suppress(UnicodeEncodeError):  # A lone surrogate needs its escape.
             return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode()
@@ -130,7 +130,7 @@ def is_json(value: Any) -> bool:
 
 def unchecked(result: bytes) -> Returned:
     """Prepare a result for another annotation than the one that its worker has checked."""
-    return Returned(_legacy.loads(result), Origin.RESULT if form_of(result) is Form.PLAIN else Origin.CONVERTED)
+    return Returned(_packed.loads(result), Origin.RESULT if form_of(result) is Form.PLAIN else Origin.CONVERTED)
 
 
 def _describe(name: str) -> str:
@@ -194,7 +194,7 @@ class Shape:
             raise TypeError(f"{self.name}: {error}; {INJECTED}") from None
 
     def _bind(self, arguments: Tuple[Any, ...], named: Dict[str, Any]) -> Dict[str, Any]:
-        """Skipped parameters get their defaults, as in release 0.2, unless JSON cannot represent the default."""
+        """Skipped parameters get their defaults, unless JSON cannot represent the default."""
         if self._ordinary and not named and self._required <= len(arguments) <= len(self.parameters):
             return dict(zip(self.names, arguments))
         bound = self._bound(arguments, named)
@@ -274,7 +274,7 @@ class Shape:
                 continue
             if (restores := self.restores(name, value)) or (name in self.typed and text != b"null"):
                 converted[name] = "restored" if restores else ""
-        return tag, _compact(values, _encode(values)) + _legacy.suffix_for(values)
+        return tag, _compact(values, _encode(values)) + _packed.suffix_for(values)
 
     def restores(self, name: str, value: Any) -> bool:
         """Whether a value that equals its JSON, such as a StrEnum, needs the annotation and is restored by it."""
@@ -290,7 +290,7 @@ class Shape:
         return False
 
     def warn(self, name: str, change: str) -> None:
-        """Tell the caller how a value changes, if it does. Released programs pass such values, so this is no error."""
+        """Tell the caller how a value changes, if it does. Working programs pass such values, so this is no error."""
         if change:
             warnings.warn(f"{self.name}: {_describe(name)} {change}", RuntimeWarning, caller()[1])
 
@@ -375,7 +375,7 @@ class Shape:
 
     def check_order(self, name: str, text: bytes, found: Findings) -> None:
         """Add a finding if a stored result has a NamedTuple whose fields are in another order in this annotation."""
-        if (written := _legacy.stamps_in(text)) and (problem := _order.problem(self.stamps(name), written)):
+        if (written := _packed.stamps_in(text)) and (problem := _order.problem(self.stamps(name), written)):
             found.append(self.finding(name, f"{self.name}: {_describe(name)}: {problem}", UNKNOWN_FIELD))
 
     def unpack_result(self, result: bytes, remote: bool, found: Findings) -> Any:
@@ -387,8 +387,8 @@ class Shape:
             return self.adopt("return", unchecked(result), found) if remote else from_json(result)
         self.check_order("return", result, found)
         if form is Form.INEXACT:
-            return self.decode("return", Returned(_legacy.loads(result), Origin.INEXACT), found)
-        return self.decode("return", _legacy.loads(result), found, is_stored=True)
+            return self.decode("return", Returned(_packed.loads(result), Origin.INEXACT), found)
+        return self.decode("return", _packed.loads(result), found, is_stored=True)
 
     def canonical(self, payload: bytes) -> bytes:
         """Return a form of the payload that depends neither on the order of keys nor on explicit defaults."""
@@ -425,7 +425,7 @@ class Shape:
         return self.call_of(values, tag)
 
     def _warn_of_mismatch(self, name: str, values: Dict[str, Any], tag: str) -> None:
-        """Report an argument that a deploy may have retyped or renamed. Released programs pass such arguments."""
+        """Report an argument that a deploy may have retyped or renamed. Working programs pass such arguments."""
         if self.is_annotated(name) and name not in self.typed and _json.is_plain(values[name]) \
                 and '"$job"' not in json.dumps(values[name]):
             self.adopt(name, values[name], [])
@@ -488,11 +488,11 @@ class Shape:
         try:
             data = _convert.encode(value)
             text = _encode(data).encode()
-            form = self._form(value, _legacy.loads(text + _legacy.suffix_for(data)), found)
-            mark = _legacy.suffix_for(data, form, self.stamps("return") if with_stamps else ())
+            form = self._form(value, _packed.loads(text + _packed.suffix_for(data)), found)
+            mark = _packed.suffix_for(data, form, self.stamps("return") if with_stamps else ())
         except Exception as error:
             raise Unstorable(f"{what} is not a JSON value and cannot be converted: {error}") from None
-        text = _legacy.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
+        text = _packed.mark_text(to_result(from_json(text), what, DTSS_RESULT_LEN_MAX - len(mark)), value, data)
         return to_result(text + mark, what, DTSS_RESULT_LEN_MAX, raw=True)
 
     def _form(self, value: Any, data: Any, found: Findings) -> Form:

@@ -19,7 +19,7 @@ class Finding(NamedTuple):
     code: str
     subject: str  # the parameter or field, for the stored warning; never a value
     problem: str  # the error message for a job that is declined or fails
-    is_enforced: bool = True  # False: every release has run such a job, so an ordinary one only gains the warning.
+    is_enforced: bool = True  # False: an ordinary job runs anyway, and only gains the warning.
 
 
 Findings = List[Finding]

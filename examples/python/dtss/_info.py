@@ -175,7 +175,7 @@ class Incomplete(Refused):
 def from_all_cells(read: Callable[[Any], List[T]], attribute: str) -> List[T]:
     """`read` gets None, or a flag for each cell if its result may lack cells."""
     try:
-        return read(None)  # A scheduler of release 0.2 would reject a request that accepts missing cells.
+        return read(None)  # Only a request that needs all cells reports why one is missing.
     except Refused as error:
         if not lacks_cell(error):
             raise

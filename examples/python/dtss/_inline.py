@@ -423,9 +423,8 @@ class InlineHub:
     def note(self, fence: int, text: str) -> None:
         """There is no stored output, and the caller logs its warnings."""
 
-    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
         self._running[fence].progress[:] = [report]
-        return True
 
     def begin_wait(self, fence: int, job: int) -> None:
         pass

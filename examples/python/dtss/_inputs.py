@@ -19,7 +19,7 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from . import _declared as c
-from . import _findings, _foreign, _json, _legacy, _order, _read_ahead, _splice
+from . import _findings, _foreign, _json, _order, _packed, _read_ahead, _splice
 from ._annotations import is_model
 from ._call import RawShape, Shape, code_of, from_json, is_json, to_json, unchecked
 from ._control import Fatal
@@ -28,9 +28,9 @@ from ._exceptions import Error, Outage, Refused
 from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import JobInfo, info_of
 from ._interrupt import deadline
-from ._legacy import Form, form_of
 from ._models import UnknownField, pairs, sets_a_default
 from ._options import Options
+from ._packed import Form, form_of
 from ._records import Work
 from ._spec import (AFTER_WHEN, CHANGED_HEADER, CONVERTED_HEADER, NIL_HEADER, ORDER_HEADER, UNSET_HEADER, Packed,
                     dependency_id, has_room, unique_key)
@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from . import Job, Queue, Task
 
 TAG = "dtss:inputs"
-TYPED_TAG = "dtss:typed"  # A worker of release 0.3 would pass unconverted arguments, and reject failed inputs.
+TYPED_TAG = "dtss:typed"  # The worker must convert arguments, and accept failed inputs.
 BYTES_MAX = 64 << 20  # of a payload with its results filled in
 ROW = re.compile(rb'\{"\$row":([0-9]+)\}')
 
@@ -116,7 +116,7 @@ def pack(task: Task[Any, Any], args: Tuple[Any, ...], kwargs: Dict[str, Any], op
     if ("encoded" in typed.values() and shape.name in task.queue.tasks) or (uses and options.when != "succeeded"):
         tags.append(TYPED_TAG)
     if converted and shape.name not in task.queue.tasks:
-        payload = _legacy.mark_text(payload, [args, kwargs], encode([args, kwargs]))
+        payload = _packed.mark_text(payload, [args, kwargs], encode([args, kwargs]))
     options = options._replace(after=after, tags=[*options.tags, *tags])
     if typed:  # Even an empty list tells the worker to leave the other arguments alone.
         payload, options = _add_conversion_headers(shape, [args, kwargs], payload, options, converted, found)
@@ -132,11 +132,11 @@ def _add_conversion_headers(shape: Shape, arguments: List[Any], payload: bytes, 
     if any(shape.names_a_class(name, is_model) for name in converted):
         derives_key = options.unique and options.key is None and not options.after
         if derives_key and sets_a_default(arguments, encode(arguments)):
-            options = options._replace(key=unique_key(shape, payload, _legacy.key_marks(payload)))
-        payload, headers[UNSET_HEADER] = _legacy.detach(payload)
+            options = options._replace(key=unique_key(shape, payload, _packed.key_marks(payload)))
+        payload, headers[UNSET_HEADER] = _packed.detach(payload)
     if found and VALUE_CHANGED not in options.allow and has_room(headers):
         headers[CHANGED_HEADER] = found[0].subject
-    return payload, options._replace(headers=headers, inherited=False)
+    return payload, options._replace(headers=headers)
 
 
 def link(name: str, call: Packed, ref_of: Callable[[Any], Optional[str]]) -> Tuple[Packed, List[str]]:
@@ -290,7 +290,7 @@ def _is_damaged(shape: Optional[Shape], producer: Producer, result: bytes, to_mo
     if not producer.has_changed_value or form_of(result) is not Form.INEXACT:
         return False
     if shape is not None and shape.names_a_class("return"):
-        return not shape.is_wider(_legacy.loads(result))
+        return not shape.is_wider(_packed.loads(result))
     return to_model
 
 
@@ -327,7 +327,7 @@ def _as_returned(task: Task[Any, Any], name: str, producer: Producer, result: by
         return unchecked(result)
     if in_doubt and not remote and has_class:  # row 3
         task.shape.check_order(name, result, found)
-        return Returned(_legacy.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
+        return Returned(_packed.loads(result), Origin.INEXACT if shape.names_a_class("return") else Origin.CONVERTED)
     of_result: Findings = []
     try:
         value = shape.unpack_result(result, remote, of_result)
@@ -421,7 +421,7 @@ def unpack(task: Task[Any, Any], work: Work, headers: Dict[str, str],
     results_are_json = not (has_remote_types or any(isinstance(r, Error) or _is_converted(r) for r in results.values()))
     if task._raw or (arguments_are_json and results_are_json):
         return shape.unpack(_spliced(work.payload, results) if results else work.payload, work.tag)
-    values = _legacy.loads(work.payload, headers.get(UNSET_HEADER))
+    values = _packed.loads(work.payload, headers.get(UNSET_HEADER))
     needed = {name: _conversion(shape, name, work.payload, headers) for name in values}
     producer = functools.lru_cache(maxsize=None)(functools.partial(_producer, task.queue, work))
 

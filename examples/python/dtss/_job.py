@@ -18,8 +18,8 @@ from ._exceptions import NOT_FOUND, Error, Refused, Stopped, because, lacks_cell
 from ._findings import VALUE_CHANGED, Finding, Findings, Policy
 from ._info import Eta, JobInfo
 from ._interrupt import aside, deadline, time_left
-from ._legacy import Form, form_of
 from ._native import OVERRUN_S, PATIENCE_S
+from ._packed import Form, form_of
 from ._postgres import Lookup, Row
 from ._records import View, tag_prefix
 from ._safe_points import checkpoint, interruptible
@@ -251,7 +251,7 @@ class Job(Generic[R]):
         if not found:
             return
         policy = self._policy or self.queue._hub.describe(view.id, lambda job: Policy(
-            self.queue._strict_default or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
+            self.queue.strict or bool(job.spec[0].strict), codes_in(job.spec[0].allow)))
         if problem := _findings.refusal(found, policy):
             raise Error(problem)
         if attempt := current():

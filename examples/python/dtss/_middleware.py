@@ -80,8 +80,7 @@ class Hooks:
         call = Call(name, queue if options.queue is None else options.queue, args, kwargs, headers)
         for hook in self.on_submit:
             interruptible(hook, call)
-        inherited = bool(trace) and not options.headers and call.headers == trace
-        return call, options._replace(headers=pairs("headers", call.headers), inherited=inherited)
+        return call, options._replace(headers=pairs("headers", call.headers))
 
     def run(self, call: Call, function: Callable[..., Any], drive: Callable[[Any], Any]) -> Any:
         """Call the function inside all middleware. drive() runs a coroutine and returns its result."""

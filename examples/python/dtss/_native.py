@@ -17,10 +17,8 @@ from ._records import FACTS, SUCCEEDED, Outcome, View, Work, _detailed_view, _re
 from ._system import IS_PORTABLE, needs_linux
 from ._warnings import NUMBERS, listed, warn
 
-# Earlier releases defined these names here. Pickles still refer to the exceptions through this module.
-from ._exceptions import (NOT_FOUND, BadTransaction, Code, Error, Outage, Rejected, Stopped, StopReason,  # noqa: F401
-                          Unstorable, _rebuild, because, lacks_cell, outages)
-from ._records import DECLINED, RELEASED, tag_prefix  # noqa: F401
+# Pickles refer to the exceptions through this module; see the end of _exceptions.py.
+from ._exceptions import BadTransaction, Code, Error, Outage, Rejected, Stopped, Unstorable, _rebuild  # noqa: F401
 
 if TYPE_CHECKING:
     import asyncio
@@ -412,8 +410,6 @@ class Hub:
         if self._explained(code) == c.DTSS_E_DENIED:
             raise Refused(code, "permission denied: this token has another role or other queues; "
                                 "create a worker token with `dtss token create NAME --role worker`")
-        if code == c.DTSS_E_VERSION:
-            raise Refused(code, "queues= needs a scheduler of release 0.3 or later; upgrade dtssd")
         return _ok(code)
 
     def restrict(self, queues: List[str]) -> int:
@@ -447,8 +443,8 @@ class Hub:
         """Store output in the background. Call this before end()."""
         _ok(_lib.hub_log(self._hub, work.task, work.fence, stream, offset, data, min(len(data), c.DTSS_LOG_CHUNK_MAX)))
 
-    def progress(self, fence: int, done: int, total: int, message: bytes) -> int:
-        return int(_lib.hub_progress(self._hub, fence, done, total, message))
+    def progress(self, fence: int, done: int, total: int, message: bytes) -> None:
+        _lib.hub_progress(self._hub, fence, done, total, message)
 
     def stopping(self, work: Work) -> bool:
         return int(_lib.hub_stopping(self._hub, work.fence)) != 0

@@ -240,7 +240,6 @@ class Options(NamedTuple):
     allow: Sequence[str] = ()
     computed: Mapping[str, Computed] = NOTHING
     replaced: Mapping[str, Any] = NOTHING  # the concurrency or rate, possibly Computed, that options() has replaced
-    inherited: bool = False  # The only headers are the submitter's trace context, which the caller has not asked for.
 
     def changed(self, changes: Mapping[str, Any], parameters: Sequence[str] = ()) -> Options:
         values: Dict[str, Any] = {}

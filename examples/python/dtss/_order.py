@@ -3,7 +3,7 @@
 Detects that a deploy has reordered the fields of a NamedTuple, whose JSON is an array without their names.
 
 A stamp has 32 bits for the set of names and 16 for their order. Arguments have their stamps in a header. The results
-and steps of strict jobs have them in white space; see _legacy.py.
+and steps of strict jobs have them in white space; see _packed.py.
 """
 from typing import Any, Dict, Iterable, List
 from zlib import crc32

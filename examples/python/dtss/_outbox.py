@@ -47,10 +47,8 @@ class _Table:
     """The outbox table of a registered file."""
 
     def __init__(self, registration: Dict[str, str]) -> None:
-        # A scheduler of release 0.2 supports only write-back tables.
-        self.schema = registration.get("read_only_sql", registration["sql"]).split(";")
+        self.schema = registration["read_only_sql"].split(";")
         self.inserts, self.pruned_at = 0, time.monotonic()
-        self.links = bool(registration.get("after_refs"))  # A scheduler of release 0.3 would reject such a row.
 
     def prune_is_due(self) -> bool:
         self.inserts += 1
@@ -91,7 +89,7 @@ class Outboxes:
         expiry, own, cells = self._cells.get(spec.queue, (0.0, 0, []))
         if self.store and (time.monotonic() >= expiry or (cells and _cell_obstacle(spec, own, cells))):
             queue = _deferred.load("urllib.parse").quote(spec.queue or b"default", safe="")
-            with suppress(OSError, ValueError, KeyError, Refused):  # absent, or too old
+            with suppress(OSError, ValueError, KeyError, Refused):  # A transaction needs no scheduler.
                 found = self._request("GET", f"/queues/{queue}/cells", None, CELLS_WAIT_S)
                 own, cells = found["cell"], found["queues"][0]["cells"] if found["version"] else []
             self._cells[spec.queue] = time.monotonic() + CELLS_KEPT_S, own, cells
@@ -126,7 +124,7 @@ class Outboxes:
 
     def _ref_in(self, file: str, row: int, ref: bytes, tx: Any) -> Optional[str]:
         """A row of another file or of another open transaction is not visible, and neither is one after a rollback."""
-        if isinstance(tx, _sqlite().Connection) and file in self._tables and self._tables[file].links:
+        if isinstance(tx, _sqlite().Connection) and file in self._tables:
             with suppress(_sqlite().OperationalError):  # The table may not exist.
                 if tx.execute("SELECT 1 FROM dtss_outbox WHERE id = ? AND ref = ?", (row, ref)).fetchall():
                     return ref.hex()
@@ -247,11 +245,10 @@ class Outboxes:
                     if renewal.get("code") == "UNSUPPORTED":  # The store has moved to PostgreSQL.
                         del self._tables[file]
                         raise BadTransaction(renewal["error"])
-                    self._tables[file].links = bool(renewal.get("after_refs"))
                     return renewal
             return {}
         registration = self._retry(lambda: self._request("POST", "/outboxes", os.fsencode(file)))
-        if "sql" not in registration:
+        if "read_only_sql" not in registration:
             raise BadTransaction(registration["error"])
         self._tables[file] = _Table(registration)
         return registration

@@ -53,13 +53,13 @@ class Lookup(Row):
 class Draft:
     """Stands in for an async connection. SqlOutbox.insert() leaves a statement here, which the caller then runs."""
 
-    def __init__(self, identity: str, transaction: int, links: bool) -> None:
-        self.identity, self.transaction, self.links = identity, transaction, links
+    def __init__(self, identity: str, transaction: int) -> None:
+        self.identity, self.transaction = identity, transaction
         self.statement: Tuple[Any, ...] = ()
         self.ref = ""  # the result of the statement
 
     def ref_in(self, tx: Any) -> Optional[str]:
-        return self.ref if self.links and isinstance(tx, Draft) and tx.transaction == self.transaction else None
+        return self.ref if isinstance(tx, Draft) and tx.transaction == self.transaction else None
 
 
 def is_postgres(tx: object) -> bool:
@@ -186,10 +186,9 @@ class SqlOutbox:
             raise BadTransaction(f"schema {self.name} of {database} holds store {identity}, "
                                  f"but the scheduler uses store {self._identity}")
 
-    def draft_query(self) -> Tuple[str, str]:
-        """Return a query for the arguments of a Draft, and its parameter."""
-        return (f"SELECT {self._schema}.store_identity(), txid_current(), to_regproc(%s::text) IS NOT NULL",
-                self._schema.replace("%%", "%") + ".outbox_link")
+    def draft_query(self) -> str:
+        """Return a query for the arguments of a Draft."""
+        return f"SELECT {self._schema}.store_identity(), txid_current()"
 
     def _insert_draft(self, draft: Draft, task: str, payload: bytes) -> Row:
         """The program may lack a synchronous driver for a _Reader, so the scheduler looks up the job's ID."""
@@ -215,10 +214,9 @@ class SqlOutbox:
                    functools.partial(self._ref_in, ref))
 
     def _ref_in(self, ref: str, tx: Any) -> Optional[str]:
-        """A schema of release 0.3 lacks the function. A row of another open transaction is not visible."""
-        sql = (f"SELECT ref::text FROM {self._schema}.submissions WHERE ref = %s::uuid AND processed_at IS NULL "
-               "AND to_regproc(%s) IS NOT NULL")
-        row = driver_of(tx) and _select(tx, sql, ref, self._schema.replace("%%", "%") + ".outbox_link")
+        """A row of another open transaction is not visible."""
+        sql = f"SELECT ref::text FROM {self._schema}.submissions WHERE ref = %s::uuid AND processed_at IS NULL"
+        row = driver_of(tx) and _select(tx, sql, ref)
         return row[0] if row else None
 
     def _job_id(self, reader: _Reader, ref: str) -> Optional[int]:

@@ -216,8 +216,8 @@ class Child:
     def note(self, fence: int, text: str) -> None:
         self._call("note", fence, text)
 
-    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
-        return bool(self._call("progress", fence, report))
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
+        self._call("progress", fence, report)
 
     def begin_wait(self, fence: int, job: int) -> None:
         self._call("begin_wait", fence, job)

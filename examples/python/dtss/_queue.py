@@ -8,7 +8,7 @@ import os
 import threading
 import time
 import weakref
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, nullcontext
 from datetime import timedelta
 from typing import (TYPE_CHECKING, Any, Callable, Coroutine, Counter, Dict, Iterable, Iterator, List, Mapping,
                     Optional, Sequence, Tuple, TypeVar, Union, cast, overload)
@@ -34,7 +34,7 @@ from ._postgres import REF, REF_LABEL, Lookup, Row, Uncommitted, is_postgres
 from ._rejections import Rejections
 from ._row_check import check_row
 from ._run import declare, work
-from ._spec import Packed, as_json, base_spec, drop_inherited_headers, payload_of, use_start_times
+from ._spec import Packed, as_json, base_spec, payload_of, use_start_times
 from ._sqlalchemy import unwrap_sqlalchemy
 from ._stored_schedules import ScheduleInfo
 from ._task import AsyncTask, Task
@@ -67,9 +67,7 @@ class Queue:
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
                  submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False) -> None:
         self._is_inline = _options._flag("inline", inline)
-        self._strict_given: bool = _options.CHECKS["strict"]("strict", strict)
-        if not self._has_own_strict():
-            self.strict: bool = self._strict_given
+        self.strict: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
             raise Error(f"{path!r}: ca=, client_cert= and client_key= need a dtsss:// or https:// address")
@@ -87,26 +85,15 @@ class Queue:
         self.tasks: Dict[str, Task[Any, Any]] = {}
         self._remote: Dict[str, Shape] = {}
         self._schedules: Dict[str, _schedule.Schedule] = {}
-        self._earlier_keys: Dict[Tuple[str, str], Dict[str, JobInfo]] = {}  # by task and queue; see _keys.py
         self._steps: Counter[str] = Counter()
         self._hooks = Hooks()
         self._own: Optional[Hub] = None
-        self._elsewhere = self._takes_delays = self._has_logged_inline = False
+        self._elsewhere = self._has_logged_inline = False
         self._waiting: Dict[int, List[asyncio.Future[None]]] = {}
         self._lock, self._joining = threading.Lock(), threading.Lock()
         self._working = threading.Lock()
         self._lifecycle = Lifecycle()
         _queues.add(self)
-
-    def _has_own_strict(self) -> bool:
-        """Whether a subclass uses the name for a method or a read-only property, and so for something else."""
-        member = getattr(type(self), "strict", None)
-        return callable(member) or (isinstance(member, property) and member.fset is None)
-
-    @property
-    def _strict_default(self) -> bool:
-        """The default of the option strict for the tasks that are defined from now on."""
-        return self._strict_given if self._has_own_strict() else self.strict
 
     @property
     def schedules(self) -> Dict[str, str]:
@@ -232,10 +219,8 @@ class Queue:
             check_row(made)
             if not (is_postgres(tx) and is_remote(self.path)):  # A PostgreSQL store needs no running scheduler.
                 self._hub_to_submit()
-            if spec.delay_ms and (spec.key is None or not self._outboxes_take_delays(tx)):
+            if spec.key is None:  # A key compares the delay.
                 use_start_times(made)
-            if getattr(made, "inherited", False) and not self._outboxes_take_delays(tx):
-                drop_inherited_headers(made)
             self._outboxes.check_cell(spec)
             row = self._outboxes.insert(tx, as_json(spec, getattr(made, "refs", ())), payload_of(spec))
         if spec.key is not None and not spec.flags & c.DTSS_SPEC_UNIQUE and not spec.allow & BITS["rejected_late"]:
@@ -250,15 +235,6 @@ class Queue:
     def _for_inline(self, function: Callable[[Any], R]) -> Callable[[Any], R]:
         """Wrap a function that runs inline jobs. Only dtss.django moves them to another thread."""
         return function
-
-    def _outboxes_take_delays(self, tx: Any) -> bool:
-        """A scheduler of release 0.2 would reject such a row after the commit. It cannot list its outboxes either."""
-        if is_postgres(tx):
-            return True
-        if not self._takes_delays and self.path is not None:
-            with suppress(OSError, ValueError):
-                self._takes_delays = "outboxes" in self._outboxes._request("GET", "/outboxes")
-        return self._takes_delays
 
     def _watch(self, id: int) -> asyncio.Future[None]:
         """Done when that job may have ended."""
@@ -321,15 +297,14 @@ class Queue:
         All options of Task.options() are accepted too.
         """
         if function is None:
-            if soft_timeout is not None:  # A subclass's method may lack this parameter.
-                options["soft_timeout"] = soft_timeout
-            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on, **options)
+            return functools.partial(self.task, name=name, raw=raw, remote=remote, retry_on=retry_on,
+                                     soft_timeout=soft_timeout, **options)
         shape = (RawShape if raw else Shape)(name or name_of(function), function)
         if "tx" in shape.signature.parameters:
             raise Error(f"{shape.name}: the parameter name tx is reserved for submit(tx=); rename the parameter")
         if self._hooks.awaited:
             require_async(shape.name, function)
-        chosen = Options(strict=self._strict_default).changed(options, shape.names)
+        chosen = Options(strict=self.strict).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
         task._soft_timeout = _options.soft_timeout(soft_timeout, chosen.timeout, function)
         task._needs_retries = retry_on is not BaseException and "retries" not in options
@@ -500,7 +475,7 @@ class Queue:
         pull is "missing", "always" or "never", and network is "none", "bridge" or "host". The other options are those
         of Task.options(). The job's result is the bytes that the command wrote to $DTSS_RESULT, or None.
         """
-        chosen = Options(strict=self._strict_default).changed({**options, "tags": tags}).resolved({})
+        chosen = Options(strict=self.strict).changed({**options, "tags": tags}).resolved({})
         if None in [*chosen.debounce, *([] if name else [*chosen.concurrency, *chosen.rate])]:
             raise Error('a limit of a container job needs a key, such as concurrency={"db": 3} or debounce={"site": 5}')
         chosen = self._before_submit(_options.text("name", name), (), {}, chosen)[2]
@@ -536,12 +511,7 @@ class Queue:
         The scheduler searches its jobs from the newest on, so keep a job's ID if you look the job up often.
         """
         encoded, name = _options.text("key", key).encode(), task.name if isinstance(task, Task) else task
-        try:
-            found = _info.find(self._bounded_hub, None, queue, name, None, None, 1, None, None, encoded)
-        except Refused as error:
-            if error.code != c.DTSS_E_VERSION or error._detail:
-                raise
-            raise Refused(error.code, "find_job() needs a scheduler of release 0.9 or later; upgrade dtssd") from None
+        found = _info.find(self._bounded_hub, None, queue, name, None, None, 1, None, None, encoded)
         if not found:
             return None
         known = self.tasks.get(found[0].name)

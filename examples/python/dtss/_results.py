@@ -2,7 +2,7 @@
 """Converts a result to the type that the caller of Job.result_as() names."""
 from typing import Any
 
-from . import _convert, _legacy, _order
+from . import _convert, _order, _packed
 from ._annotations import parts_of
 from ._attempt import log
 from ._call import code_of, unchecked
@@ -32,7 +32,7 @@ def convert(result: bytes, kind: Any, what: str, found: Findings) -> Any:
             add(code_of(reading.skipped), reading.skipped)
         if reading.doubt:
             add(VALUE_CHANGED, reading.doubt)
-    if written := _legacy.stamps_in(result):
+    if written := _packed.stamps_in(result):
         if problem := _order.problem(_order.stamps_of(part for part, _ in parts_of(kind)), written):
             add(UNKNOWN_FIELD, problem)
     return value

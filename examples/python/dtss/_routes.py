@@ -16,7 +16,7 @@ import time
 from typing import TYPE_CHECKING, Any, Dict, Iterable, List, Optional, Sequence, Set
 
 from . import _declared as c
-from . import _inputs, _legacy, _options
+from . import _inputs, _options, _packed
 from ._attempt import log
 from ._escape import escaped
 from ._exceptions import Error, Refused
@@ -70,7 +70,7 @@ class Routes:
 
     def advertised(self, offer: Offer) -> List[str]:
         takes = None if not self.shared else "payloads" if self.raw else "tagged"  # Jobs of raw tasks require no tag.
-        return self.tags + self.own + _legacy.worker_tags(takes, offer.prefetch, offer.preferred)
+        return self.tags + self.own + _packed.worker_tags(takes, offer.prefetch, offer.preferred)
 
     def runs(self, name: str) -> bool:
         task = self.queue.tasks.get(name)

@@ -13,7 +13,6 @@ from ._exceptions import Error, Refused
 from ._native import Hub
 from ._options import seconds, text, texts
 from ._records import Work
-from ._spec import use_start_times
 from ._typing import Duration
 
 if TYPE_CHECKING:
@@ -70,15 +69,8 @@ class Schedule(NamedTuple):
         if made.dynamic:  # The worker must not report the options that the caller has replaced; see _stale.py.
             task._options = task._announced
         call = task._pack(self.args, dict(self.kwargs), hooks=False)
-        made.task = specs = self.task._specs([call])
-        try:
-            hub.schedule(made)
-        except Refused as error:
-            if error.code == c.DTSS_E_VERSION and made.dynamic:
-                raise Refused(error.code, "schedule() needs a scheduler of release 0.8 or later") from None
-            if error.code != c.DTSS_E_VERSION or not use_start_times(specs):
-                raise
-            hub.schedule(made)
+        made.task = self.task._specs([call])
+        hub.schedule(made)
 
 
 def put_dynamic(queue: Queue, name: str, when: Union[str, timedelta, When], task: Task[Any, Any],

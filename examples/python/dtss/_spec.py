@@ -21,7 +21,7 @@ AFTER_WHEN = list(WHEN.values())  # by the value of enum dtss_after_when
 EPOCH = datetime.fromtimestamp(0, timezone.utc)
 # The package sets these headers for the worker. The task and middleware do not see them.
 CONVERTED_HEADER, EXPIRES_HEADER = "dtss-converted", "dtss-expires"
-UNSET_HEADER = "dtss-unset"  # Release 0.4 does not set it; see _legacy.py.
+UNSET_HEADER = "dtss-unset"  # It lists the unset fields of models; see _packed.py.
 DEFAULTS_HEADER = "dtss-defaults"  # For Go. In the payload, they would change the tag and what a key compares.
 ORDER_HEADER = "dtss-order"  # The JSON of a NamedTuple lacks the names of its fields.
 NIL_HEADER = "dtss-nil"  # Go sets it: null may stand for an empty collection.
@@ -76,7 +76,6 @@ def specs(name: str, queue: str, calls: List[Packed], group: Optional[str], tagg
         if None in options.debounce:  # A call replaces only a call with the same arguments.
             spec.debounce = key_of_call(name, payload).encode()
     made.keep = templates, payloads  # The structs point into these objects.
-    made.inherited = all(call.options.inherited and call.options.expires is None for call in calls)
     return made
 
 
@@ -85,26 +84,15 @@ def spec_from(template: Any, payload: bytes) -> Any:
     made: Any = (c.dtss_task_spec * 1).from_buffer_copy(template)
     spec, pointer = made[0], ctypes.c_char_p(payload)
     spec.payload, spec.payload_len = ctypes.c_size_t.from_buffer(pointer).value, len(payload)
-    made.keep, made.inherited = (template, pointer), False
+    made.keep = template, pointer
     return made
 
 
-def use_start_times(made: Any) -> bool:
-    """Replace delays with start times, which a scheduler of release 0.2 understands. Return whether there were any."""
-    delayed = [spec for spec in made if spec.delay_ms]
-    for spec in delayed:
-        spec.not_before_ns, spec.delay_ms = time.time_ns() + spec.delay_ms * 10 ** 6, 0
-    return bool(delayed)
-
-
-def drop_inherited_headers(made: Any) -> bool:
-    """A scheduler of release 0.2 has no headers. An inherited trace context must not make the submission fail."""
-    if not made.inherited:
-        return False
-    made.inherited = False
+def use_start_times(made: Any) -> None:
+    """Replace delays with start times, so that they count from now and not from a transaction's commit."""
     for spec in made:
-        spec.header_count = 0
-    return True
+        if spec.delay_ms:
+            spec.not_before_ns, spec.delay_ms = time.time_ns() + spec.delay_ms * 10 ** 6, 0
 
 
 def texts_of(array: Any, count: int) -> List[str]:
@@ -159,8 +147,7 @@ def dependency_id(job: Any, name: str) -> int:
         return int(job.id)
     except Uncommitted:
         raise Uncommitted(f"{name}: a job that it depends on has no ID, because its transaction is still open or was "
-                          "rolled back. Commit that transaction first, or submit both jobs in it, which needs a "
-                          "scheduler of release 0.4 or later") from None
+                          "rolled back. Commit that transaction first, or submit both jobs in it") from None
 
 
 def _array(kind: Any, rows: Sequence[Tuple[Any, ...]]) -> Tuple[Any, int]:

@@ -43,8 +43,7 @@ def replaced(decorator: Options, call: Options) -> str:
 def with_header(options: Options, value: str) -> Options:
     if not has_room(options.headers):
         return options
-    return options._replace(headers={**options.headers, PER_CALL_HEADER: value},
-                            inherited=options.inherited or not options.headers)
+    return options._replace(headers={**options.headers, PER_CALL_HEADER: value})
 
 
 def _listed(value: str) -> Tuple[str, ...]:

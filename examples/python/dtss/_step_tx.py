@@ -110,6 +110,6 @@ def rejecting_uncommitted(step: str, warn: Callable[[str], None]) -> Iterator[No
     if any(getattr(each, "is_active", False) for each in transactions) or _unflushed().keys() - before.keys():
         raise Unstorable(f"step {step} cannot be recorded: its changes are in an open SQLAlchemy transaction, and a "
                          "retry would skip the step after a rollback; commit inside the step")
-    if any(map(_is_open, transactions)):  # Released programs do this, so it cannot be an error.
+    if any(map(_is_open, transactions)):  # Working programs do this, so it cannot be an error.
         warn(f"step {step} has submitted a job in a transaction that is still open; after a rollback, a retry skips "
              "the step and that job is lost; commit inside the step, or submit outside it")

@@ -3,10 +3,10 @@
 Steps: functions whose results are stored, so that a later attempt does not run them again.
 
 A call has two names. Both start with the name of the enclosing step, and end with the key or, from the second call on,
-with a number. The short name has function names, as in release 0.2: "pay_seller/pay#2", 'mail["a"]'. The full name has
-modules too: "@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
+with a number. The short name has function names: "pay_seller/pay#2", 'mail["a"]'. The full name has modules too:
+"@shop.pay_seller/shop.pay#2". A call is stored under its short name unless another call has taken it.
 
-The stored value is the result as JSON, with digests of the arguments and of the full name; see _legacy.py.
+The stored value is the result as JSON, with digests of the arguments and of the full name; see _packed.py.
 """
 from __future__ import annotations
 
@@ -29,14 +29,14 @@ from contextlib import contextmanager, suppress
 from typing import Any, Callable, Counter, Dict, Iterator, List, NamedTuple, Optional, Set, Tuple, Union
 
 from . import _declared as c
-from . import _legacy, _numbers, _step_django, _step_tx
+from . import _numbers, _packed, _step_django, _step_tx
 from ._attempt import Attempt, _Declined, current, log, running
 from ._call import Shape, from_json, is_interactive, is_json, name_of, to_result
 from ._exceptions import Error, Refused, Unstorable, outages
 from ._findings import Findings
 from ._interrupt import aside
-from ._legacy import unpack_step
 from ._models import UnknownField
+from ._packed import unpack_step
 from ._safe_points import interruptible
 
 Key = Union[None, bool, str, Callable[..., Any]]
@@ -82,7 +82,7 @@ class Steps:
         self.calls: Counter[str] = Counter()  # by full name
         self.taken: Dict[str, str] = {}  # the full name of the call that uses each short name in this attempt
         self.callers: Dict[str, Tuple[Step, Any]] = {}  # the step and the object of each keyed call, by full name
-        self.counts: Counter[str] = Counter()  # by function name, as release 0.2 counts
+        self.counts: Counter[str] = Counter()  # data 0.2: calls are counted by function name
         self.positions = {name: at for at, (name, _) in enumerate(self.unsent)}
         self.flat = {name: None for name, value in self.unsent if _is_flat(name, value)}  # not yet replayed, in order
         self.inherited: Dict[str, Set[str]] = {}  # the short names of stored steps, by enclosing step
@@ -132,8 +132,8 @@ class Steps:
 
     def _pass(self, name: str) -> None:
         """
-        Release 0.2 numbered all calls of a function together, nested or not, and recorded a step after the steps that
-        it called. So earlier records that were not replayed belong to this step, and their numbers are used up.
+        data 0.2: all calls of a function are numbered together, nested or not, and a step follows the steps that it
+        called. So earlier records that were not replayed belong to this step, and their numbers are used up.
         """
         while self.flat:
             first = next(iter(self.flat))
@@ -175,7 +175,7 @@ class Steps:
     def complete(self, call: Call, before: _step_django.Marks, name: str, value: bytes) -> bytes:
         """Record a step now, or when the transactions that it has used commit."""
         _step_django.reject_manual(name)
-        marked = _legacy.transactional_step(value) if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
+        marked = _packed.transactional_step(value) if len(value) < c.DTSS_STEP_VALUE_LEN_MAX else value
         deferred = _step_django.Deferred(before, value, lambda: self.record(name, marked))
         if not deferred.hooks:
             return self.record(name, value)
@@ -201,7 +201,7 @@ class Steps:
 
 
 def _is_flat(name: str, value: bytes) -> bool:
-    """Whether release 0.2 stored the record."""
+    """data 0.2: whether the record has neither digests nor a full name."""
     return not (unpack_step(value).arguments or name.startswith(FULL))
 
 
@@ -251,7 +251,7 @@ def _digest(values: Any) -> bytes:
         text = _describe(values, [])
     except (RecursionError, RuntimeError, ValueError):  # The value contains itself, is changing, or is a huge integer.
         text = "?"
-    return _legacy.step_digest(text)
+    return _packed.step_digest(text)
 
 
 def _warn(attempt: Attempt, text: str) -> bool:
@@ -401,7 +401,7 @@ class Step:
         found: Findings = []
         self.shape.check_order("return", stored.text, found)
         try:
-            result = self.shape.decode("return", _legacy.loads(stored.text), found, is_stored=True)
+            result = self.shape.decode("return", _packed.loads(stored.text), found, is_stored=True)
         except UnknownField as error:
             raise _Declined(error) from None
         attempt._settle(found, Error)
@@ -412,14 +412,14 @@ class Step:
         what, result = f"the result of step {call.name}", _numbers.scalars(result)
         try:
             value = to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX)
-            mark = _legacy.typed_step_prefix() if self.shape.restores("return", result) else b""
+            mark = _packed.typed_step_prefix() if self.shape.restores("return", result) else b""
         except Unstorable as refusal:
             if self.signature.return_annotation is self.signature.empty or is_json(result):
                 raise
             found: Findings = []
             data = self.shape.convert("return", result, refusal, found)
             attempt._settle(found, Unstorable)
-            mark = _legacy.typed_step_prefix(data, self.shape.stamps("return") if attempt._work.is_strict else ())
+            mark = _packed.typed_step_prefix(data, self.shape.stamps("return") if attempt._work.is_strict else ())
             result = json.loads(json.dumps(data))
         if mark:
             value = mark + to_result(result, what, c.DTSS_STEP_VALUE_LEN_MAX - len(mark))

@@ -19,8 +19,7 @@ from ._job import Job, Jobs
 from ._options import Options
 from ._outbox import CELL_SHIFT
 from ._safe_points import interruptible
-from ._spec import (DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, drop_inherited_headers, spec_from, specs,
-                    use_start_times, with_unique_key)
+from ._spec import DEFAULTS_HEADER, SUBMIT_MANY_MAX, Packed, base_spec, spec_from, specs, with_unique_key
 from ._typing import (P, R, T1, T2, T3, T4, T5, Duration, Exceptions, Given, Keyed, LongCall, Takes0, Takes1, Takes2,
                       Takes3, Takes4, Takes5)
 from ._warnings import DtssWarning, relayed, warn
@@ -30,7 +29,6 @@ if TYPE_CHECKING:
 
 Self = TypeVar("Self")
 CELERY_METHODS = {"delay": "submit(...)", "apply_async": "options(...).submit(...)"}
-SKEW_NS = 60 * 10 ** 9  # With a scheduler of release 0.2, delays this close count as equal for an idempotency key.
 
 
 class Task(Generic[P, R]):
@@ -97,8 +95,8 @@ class Task(Generic[P, R]):
     def _spec(self, call: Packed) -> Any:
         """Most calls differ from the previous one only in their payload."""
         options, (tag, template) = call.options, self._template
-        if options is not self._options or options.debounce or options.inherited or options.after \
-                or options.expires is not None or options.when != "succeeded":
+        if options is not self._options or options.debounce or options.after or options.expires is not None \
+                or options.when != "succeeded":
             return self._specs([call])
         if tag != (needed := call.tag if self.queue.path else ""):
             template = base_spec(self.name, self.queue.name, options, None, needed)
@@ -116,15 +114,12 @@ class Task(Generic[P, R]):
         if hooks and self._per_call:  # Calls that share their options also share the work of converting them.
             options = self._announced if options is self._options else _stale.with_header(options, self._per_call)
         if self.name in self.queue._remote and not self._raw and (defaults := self.shape.omitted(args, kwargs)):
-            options = options._replace(headers={**options.headers, DEFAULTS_HEADER: defaults},
-                                       inherited=options.inherited or not options.headers)
+            options = options._replace(headers={**options.headers, DEFAULTS_HEADER: defaults})
         try:
             call: Optional[Packed] = Packed(*self.shape.pack(args, kwargs), options)
         except Error:  # Looking for jobs and for values to convert only now keeps ordinary calls fast.
             call = None
         call = with_unique_key(self.shape, call or _inputs.pack(self, args, kwargs, options))
-        if options.unique and options.key is None:
-            call = _keys.with_earlier_key(self, call)
         if options.unique and not call.options.after:
             _unique.warn_if_own(self, call)
         return call
@@ -142,29 +137,12 @@ class Task(Generic[P, R]):
             warn([DtssWarning(text, code)])
 
     def _submit(self, made: Any) -> List[int]:
-        delay_ms = made[0].delay_ms
         try:
             return self.queue._submit(made)
         except Refused as error:
             if error._job and (ids := _keys.resubmit(self, made, error._job)):
                 return ids
-            if error.code != c.DTSS_E_VERSION or not (use_start_times(made) | drop_inherited_headers(made)):
-                raise
-        return self._submit_to_release_0_2(made, delay_ms)
-
-    def _submit_to_release_0_2(self, made: Any, delay_ms: int) -> List[int]:
-        """The start time moves with each submit. That alone must not cause a conflict."""
-        try:
-            return self.queue._submit(made)
-        except Refused as conflict:
-            try:
-                known = self.queue._hub.task(conflict._job)
-            except Refused:
-                raise conflict from None
-            if abs(known.not_before_ns - known.created_ns - delay_ms * 10 ** 6) > SKEW_NS:
-                raise
-        made[0].not_before_ns = known.not_before_ns
-        return self.queue._submit(made)
+            raise
 
     def _warn_if_repeated(self, call: Packed) -> None:
         attempt = current()

@@ -179,8 +179,8 @@ class Worker:
             if fence in self.slots.started and len(self._notes.setdefault(fence, [])) < NOTES_MAX:
                 self._notes[fence].append(text + "\n")
 
-    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> bool:
-        return self.hub.progress(fence, *report) != c.DTSS_E_VERSION
+    def progress(self, fence: int, report: Tuple[int, int, bytes]) -> None:
+        self.hub.progress(fence, *report)
 
     def begin_wait(self, fence: int, job: int) -> None:
         with self._changed:

@@ -167,16 +167,3 @@ def test_a_row_needs_the_rows_that_it_depends_on(on_file, db):
     with pytest.raises(dtss.Error, match="a row that this one depends on was rejected"):
         child.id
     assert len(on_file.jobs()) == 1
-
-
-def test_a_scheduler_of_release_0_3_gets_no_row_with_refs(on_file, db, monkeypatch):
-    request = on_file._outboxes._request
-    monkeypatch.setattr(on_file._outboxes, "_request", lambda *arguments: {
-        name: value for name, value in request(*arguments).items() if name != "after_refs"})
-    invert, show = tasks_of(on_file)
-    with db, pytest.raises(dtss.Uncommitted, match="needs a scheduler of release 0.4"):
-        show.submit(first := invert.submit(2, tx=db), tx=db)
-    with db:
-        job = show.submit(first, tx=db)
-    on_file.work(until_idle=True)
-    assert job.result(0) == [0.5]

@@ -166,19 +166,6 @@ def test_a_key_with_a_delay_returns_the_same_job_in_a_transaction(q):
     db.close()
 
 
-def test_a_key_with_a_delay_works_with_a_scheduler_that_knows_only_start_times(memory, monkeypatch):
-    def submit(hub, specs, count, real=dtss._native.Hub.submit):
-        if specs[0].delay_ms:
-            raise dtss.Refused(dtss._declared.DTSS_E_VERSION)
-        return real(hub, specs, count)
-
-    monkeypatch.setattr(dtss._native.Hub, "submit", submit)
-    task = memory.task(lambda: None).options(key="k", delay=3600)
-    assert task.submit().id == task.submit().id and task.submit().state == "delayed"
-    with pytest.raises(dtss.Refused, match="job 1 has this key"):
-        task.options(delay=7200).submit()
-
-
 def test_an_argument_that_json_would_change_is_explained(memory):
     task = memory.task(lambda x: None)
     for value, reason in ({"a": [{7: 1}]}, "the key 7 becomes a string"), ([1, (2,)], "a tuple becomes a list"):

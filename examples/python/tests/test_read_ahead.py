@@ -103,13 +103,6 @@ def test_a_subclass_gets_each_call_and_no_outdated_state(task):
     assert calls == [job.id for job in later]
 
 
-def test_a_scheduler_that_cannot_report_a_success_in_one_request(task, monkeypatch):
-    """An old scheduler responds that the attempt does not exist, as every scheduler does for an unknown job."""
-    jobs, call = finished(task, range(20)), dtss._native._lib.hub_call_success
-    monkeypatch.setattr(dtss._native._lib, "hub_call_success", lambda hub, id, out: call(hub, 10 ** 9, out))
-    assert jobs.results() == list(map(make, range(20)))
-
-
 def test_the_timeout_holds_while_a_batch_gets_no_response(server):
     class Freezing(dtss.Job):
         def result(self, timeout=None):

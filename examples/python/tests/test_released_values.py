@@ -109,23 +109,11 @@ def test_a_partial_update_does_not_match_another_of_0_5(on_file, Order):
     assert submit("tx", echo_of(on_file, Order, unique=True), Order(id=1, note=None)).id != old.id
 
 
-@pytest.mark.parametrize("how", ["submit", "many", "tx"])
-def test_a_unique_call_that_sets_a_default_matches_the_job_of_0_4(on_file, Order, how):
-    key = key_of(b'{"value": {"currency": "EUR", "id": 1, "note": null}}')
-    old = foreign(on_file, "echo0(value)", b'{"value":{"id":1,"currency":"EUR","note":null}}', "dtss:typed", key=key,
-                  unique=True, headers={"dtss-converted": "value"})
-    echo, orders = echo_of(on_file, Order, unique=True), [Order(id=1, note=None), Order(id=1, currency="EUR")]
-    assert [submit(how, echo, order).id for order in orders] == [old.id] * 2
-
-
-@pytest.mark.parametrize("unique", [False, True])
-def test_a_model_with_a_set_matches_its_unsorted_job(on_file, pydantic, unique):
+def test_a_model_with_a_set_matches_its_unsorted_job(on_file, pydantic):
     Model = pydantic.create_model("Model", ids=(FrozenSet[int], ...))
-    key = key_of(b'{"value": {"ids": [8, 0]}}') if unique else "k"
-    old = foreign(on_file, "echo0(value)", b'{"value":{"ids":[8,0]}}', "dtss:typed", key=key, unique=unique,
+    old = foreign(on_file, "echo0(value)", b'{"value":{"ids":[8,0]}}', "dtss:typed", key="k",
                   headers={"dtss-converted": "value"})
-    assert echo_of(on_file, Model, **{"unique": True} if unique else {"key": "k"}).submit(
-        Model(ids=[8, 0])).id == old.id
+    assert echo_of(on_file, Model, key="k").submit(Model(ids=[8, 0])).id == old.id
 
 
 def test_a_key_matches_the_bytes_of_a_model_and_a_skipped_enum_default(on_file, pydantic):

@@ -69,7 +69,7 @@ class Backend(BaseTaskBackend):
         chosen = registered.options(**options)
         stored = _keys.encode(args), {name: _keys.encode(value) for name, value in kwargs.items()}
         call = chosen._pack(tuple(stored[0]), stored[1])
-        if stored != (args, kwargs):  # A worker of release 0.3 would not restore the keys.
+        if stored != (args, kwargs):  # The worker must restore the keys.
             call = call._replace(options=call.options._replace(tags=[*call.options.tags, TYPED_TAG]))
         chosen._submit_call(call, None)  # submit() would take an argument named tx.
         result = _results.ready(task, envelope, args, kwargs)
@@ -92,7 +92,7 @@ def _register(task: Any, options: Mapping[str, Any]) -> None:
     _results.tasks[name] = task
     queue.tasks[name] = DtssTask(queue, runner, Shape(name, runner),
                                  Options(timeout=options.get("timeout"), queue=task.queue_name,
-                                         strict=queue._strict_default))
+                                         strict=queue.strict))
     queue.tasks[name].shape.typed = {}  # Django passes JSON, whatever the annotations say.
 
 

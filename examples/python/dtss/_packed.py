@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: MIT
 r"""
-Packs and unpacks the values that released formats carry in white space, which other readers of JSON ignore, or in tags.
+Packs and unpacks the values that stored formats carry in white space, which other readers of JSON ignore, or in tags.
 
     payload      JSON [TRAILER]
     result       JSON [[TRAILER] [STAMP...] MARK]
@@ -100,7 +100,7 @@ class StepValue(NamedTuple):
     text: bytes  # JSON; for loads() if is_typed
     is_transactional: bool  # "\t": the step was part of a Django transaction.
     is_typed: bool  # "\n": the return annotation restores the result.
-    arguments: bytes  # The two digests may be cut off at the size limit, and release 0.2 stored none.
+    arguments: bytes  # The two digests may be cut off at the size limit. data 0.2: there are none.
     full_name: bytes
 
 
