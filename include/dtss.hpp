@@ -1410,7 +1410,7 @@ class core
 		settle();
 	}
 
-	/* A stuck node of release 0.4 offers no slots instead. */
+	/* Whether the worker can run a task: it has slots, and not all of its handlers wait for other tasks. */
 	static bool can_progress(const dtss_worker_view &w)
 	{
 		return runs_handlers(w) && w.max_tasks > 0 &&
@@ -1813,9 +1813,7 @@ class attempt : public detail::declinable<attempt>
 		problem why;
 
 		progress(done, total, message, why);
-		if (why.code == DTSS_E_VERSION && !warned_.exchange(true))
-			log("dtss: warning: progress needs a scheduler of release 0.3 or later\n");
-		if (why && why.code != DTSS_E_VERSION)
+		if (why)
 			throw error(why);
 	}
 #endif
@@ -2055,7 +2053,7 @@ class attempt : public detail::declinable<attempt>
 		return find_step(name, value);
 	}
 
-	/* This step is recorded first. It tells the steps of this release from those of 0.2, which had no enclosing names. */
+	/* This step is recorded first. data 0.2: it is missing, and the names of steps lack those of the enclosing steps. */
 	static const char *scoped_mark()
 	{
 		return "dtss:scoped";
@@ -2069,7 +2067,7 @@ class attempt : public detail::declinable<attempt>
 		return rc < 0 ? rc : append_step(name, value);
 	}
 
-	/* Like recall(), but a value that release 0.2 stored under a nested step's own name goes to the first step that asks. */
+	/* Like recall(). data 0.2: a value that is stored under a nested step's own name goes to the first step that asks. */
 	int resume(const std::string &full, const std::string &name, std::string &value)
 	{
 		int rc = recall(scoped_mark(), value);
@@ -2143,7 +2141,6 @@ class attempt : public detail::declinable<attempt>
 	/* With the core's lock. Decides the outcome, once the result is stored or is not needed. cause is EXIT or RELEASED. */
 	void conclude(dtss_node *node, dtss_cause cause)
 	{
-		const dtss_progress none = { 0, 0, "" };
 		const bool has_succeeded = cause == DTSS_CAUSE_EXIT && exit_code_ == 0 && !declined_ && !stalled_;
 		dtss_attempt_facts facts = dtss_attempt_facts();
 		dtss_typed_outcome outcome = dtss_typed_outcome();
@@ -2163,10 +2160,8 @@ class attempt : public detail::declinable<attempt>
 		facts.outage = outage_ ? DTSS_CIRCUMSTANCE_TRANSIENT : DTSS_CIRCUMSTANCE_NONE;
 		facts.has_stalled = stalled_;
 		facts.is_declined = declined_;
-		/* number() counts an interrupted attempt. A scheduler that lacks snoozes also lacks progress reports. */
+		/* number() counts an interrupted attempt. */
 		facts.is_interrupted = facts.is_aborted = facts.keeps_record = interrupted_;
-		facts.cannot_snooze = interrupted_ &&
-				      dtss_node_progress(node, dtss_now(), fence_, &none) == DTSS_E_VERSION;
 		outcome.size = sizeof outcome;
 		(void)dtss_attempt_classify(&facts, &outcome);
 		for (const auto &warning : warnings_)
@@ -2187,11 +2182,10 @@ class attempt : public detail::declinable<attempt>
 	int exit_code_;
 	dtss_control control_ = DTSS_CONTROL_NONE;
 	std::uint64_t delay_ms_ = 0;
-	std::atomic<bool> warned_{ false };   /* about progress */
 	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
 	std::atomic<bool> outage_{ false };   /* An outage has made one of the handler's calls fail. */
 	std::atomic<bool> stalled_{ false };  /* An outage has delayed a step or an input. */
-	std::atomic<bool> unscoped_{ false }; /* Steps that earlier attempts recorded are those of release 0.2. */
+	std::atomic<bool> unscoped_{ false }; /* data 0.2: the recorded steps have no enclosing names. */
 	std::mutex steps_mutex_;              /* protects the next three */
 	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
 	std::map<std::string, unsigned> uses_;
@@ -2501,7 +2495,7 @@ class node
 	/* The id of the task, which is stored from here on. */
 	std::uint64_t submit(const dtss_task_spec &spec, problem &why)
 	{
-		return submit_delayed(spec, 0, why);
+		return submit_task(spec, why);
 	}
 	std::uint64_t submit(const task &t, problem &why)
 	{
@@ -2516,12 +2510,6 @@ class node
 		changed.headers.insert(trace.begin(), trace.end());
 		for (auto *hook = core_->on_submit.next.load(); hook != nullptr; hook = hook->next.load())
 			hook->value(changed);
-		std::uint64_t id = submit_checked(changed, why);
-
-		if (why.code != DTSS_E_VERSION || !t.headers.empty() || changed.headers != trace)
-			return id;
-		changed.headers
-			.clear(); /* An inherited trace context must not make a scheduler of release 0.2 reject it. */
 		return submit_checked(changed, why);
 	}
 
@@ -2614,7 +2602,7 @@ class node
 			request.cell_flags = DTSS_CELLS_ONE;
 			request.cell = static_cast<std::uint32_t>(f.cell);
 		}
-		read_all(); /* A scheduler of release 0.2 would reject DTSS_CELLS_PARTIAL. */
+		read_all(); /* Only a request that needs all cells reports why one is missing. */
 		if (why && f.cell == -1 && detail::lacks_cell(why)) {
 			const problem cause = why;
 
@@ -3122,7 +3110,7 @@ class node
 	{
 		attempt *a = current();
 		dtss_request request = dtss_request();
-		problem ignored; /* An older scheduler has no limits, and the wait itself reports other errors. */
+		problem ignored; /* The wait itself reports errors. */
 		auto take = [&why](const dtss_answer &answer) {
 			if (answer.u.wait_check.conflict != nullptr) {
 				why.set(DTSS_E_STATE);
@@ -3182,50 +3170,20 @@ class node
 		return id;
 	}
 
-	/* For a scheduler of release 0.2, a delay becomes a start time. */
-	std::uint64_t submit_task(dtss_task_spec spec, problem &why)
+	/* A conflict names the task that has the key, and the field that differs. */
+	std::uint64_t submit_task(const dtss_task_spec &spec, problem &why)
 	{
-		const std::uint64_t delay_ms = spec.delay_ms;
-		const std::uint64_t id = submit_delayed(spec, 0, why);
-
-		if (delay_ms == 0 || why.code != DTSS_E_VERSION)
-			return id;
-		spec.not_before_ns = dtss_now().wall_ns + static_cast<std::int64_t>(delay_ms) * 1000000;
-		spec.delay_ms = 0;
-		return submit_delayed(spec, delay_ms, why);
-	}
-
-	/*
-	 * delay_ms is the delay from which the start time was computed, or 0. If the task that has the key was delayed by as much,
-	 * to within a minute, its start time is submitted instead. A real conflict names that task and the field that differs.
-	 */
-	std::uint64_t submit_delayed(const dtss_task_spec &spec, std::uint64_t delay_ms, problem &why)
-	{
-		std::uint64_t id = submit_once(spec, why);
+		const std::uint64_t id = submit_once(spec, why);
 		dtss_request request = dtss_request();
-		std::int64_t start_ns = 0;
 		std::string field;
 		problem unknown;
-		auto take = [&](const dtss_answer &answer) {
-			const dtss_task_view &known = *answer.u.task;
-			std::int64_t known_ms = (known.spec->not_before_ns - known.created_ns) / 1000000;
-
-			field = detail::differing(spec, known);
-			if (delay_ms > 0 && std::llabs(known_ms - static_cast<std::int64_t>(delay_ms)) <= 60000)
-				start_ns = known.spec->not_before_ns;
-		};
+		auto take = [&](const dtss_answer &answer) { field = detail::differing(spec, *answer.u.task); };
 
 		if (why.code != DTSS_E_CONFLICT || why.conflict == 0)
 			return id;
 		request.type = DTSS_REQUEST_GET;
 		request.u.task.v = why.conflict;
 		ask(request, take, unknown);
-		if (start_ns != 0) {
-			dtss_task_spec again = spec;
-
-			again.not_before_ns = start_ns;
-			return submit_delayed(again, 0, why);
-		}
 		why.set(DTSS_E_CONFLICT, "key \"" + detail::string_of(spec.key) + "\" belongs to task " +
 						 std::to_string(why.conflict) +
 						 (field.empty() ? "" : ", which differs in " + field));

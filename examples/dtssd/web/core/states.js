@@ -81,12 +81,9 @@ export function warningText({ code, message }) {
   return [`${capitalize(message)} (`, h("code", null, code), ")"];
 }
 
-/**
- * A leader of release 0.4 sends no reason during an upgrade. Its left-out tasks must not look like failures.
- * @param {Stateful} task
- */
-export function isLeftOut({ state, reason, cause }) {
-  return reason ? reason === "left_out" : state === "skipped" && cause === "rule";
+/** @param {Stateful} task */
+export function isLeftOut({ reason }) {
+  return reason === "left_out";
 }
 
 /**

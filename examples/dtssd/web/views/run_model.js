@@ -44,7 +44,7 @@ export function withStale(run, tasks) {
 }
 
 /**
- * Like optional(), but also resolves to null while the scheduler keeps no runs, such as during an upgrade.
+ * Like optional(), but also resolves to null while the scheduler keeps no runs, such as while it converts an old store.
  * @template T @param {Promise<T>} response @returns {Promise<T | null>}
  */
 export function withRuns(response) {
