@@ -12,6 +12,7 @@
 #define HANDLERS_MAX 200
 #define PROFILE_TAGS_MAX 248 /* tags, signatures and queues together */
 #define ERROR_LEN_MAX 1000000
+#define UNSTATED_RELEASE 9 /* compat 0.9: a worker that states no release follows the manual of 0.9. */
 
 /* The members of all bodies. */
 struct body {
@@ -19,7 +20,7 @@ struct body {
 	const char **handlers, **queues, **tags, **started, **returned;
 	struct body *complete;
 	size_t handler_count, queue_count, tag_count, complete_count, started_count, returned_count;
-	uint32_t max, slots, prefetch, retry, extended_leases, report_retry;
+	uint32_t max, slots, prefetch, retry, extended_leases, report_retry, release;
 	uint64_t wait_ms, retry_after_ms, delay_ms, duration_ms;
 	struct dtss_progress progress;
 	struct dtss_worker_process process;
@@ -74,6 +75,8 @@ static const struct json_field request_fields[] = {
 	PROCESS_HOST,
 	PROCESS_PID,
 	PROCESS_START,
+	{ BODY(release), .kind = &kind_number, .min = UNSTATED_RELEASE, .max = UINT32_MAX,
+	  .about = "The worker's protocol release; an older scheduler rejects the request" },
 };
 const struct json_shape api_lease_request = { JSON_SHAPE("LeaseRequest", request_fields, struct body) };
 
@@ -139,7 +142,7 @@ static int process_check(struct parsed *in)
 static void handle(struct exchange *x, int (*step)(struct exchange *x, struct parsed *in))
 {
 	const int is_empty = !x->body || strspn(x->body, " \t\r\n") == x->body_len;
-	struct parsed in = { .body.max = 1 };
+	struct parsed in = { .body.max = 1, .body.release = UNSTATED_RELEASE };
 
 	in.json = is_empty ? json_read_text(&in.reader, "{}", 2) : json_read_text(&in.reader, x->body, x->body_len);
 	if (!in.json || json_read(&in.reader, in.json, x->route->takes, &in.body) != 0 || process_check(&in) != 0 ||
@@ -269,13 +272,13 @@ static int handlers_take(struct parsed *in, const char **tags, size_t *count, st
 	return 0;
 }
 
-/* Adds one tag for each release, oldest first, as far as there is room. */
-static void release_tags_add(struct text *tags, size_t room)
+/* Adds one tag for each release up to the worker's, oldest first, as far as there is room. */
+static void release_tags_add(struct text *tags, uint32_t worker_release, size_t room)
 {
 	char tag[DTSS_TAG_LEN_MAX + 1];
 
-	for (int release = 2; release <= DTSS_RELEASE && room > 0; release++, room--)
-		text_add(tags, tag, (size_t)snprintf(tag, sizeof tag, DTSS_TAG_RELEASE "%d", release) + 1);
+	for (uint32_t release = 2; release <= worker_release && room > 0; release++, room--)
+		text_add(tags, tag, (size_t)snprintf(tag, sizeof tag, DTSS_TAG_RELEASE "%" PRIu32, release) + 1);
 }
 
 /* Lists the tags of the worker's heartbeats, which include its queues and those of its token. */
@@ -313,7 +316,7 @@ static int profile_take(struct exchange *x, struct parsed *in, struct text *tags
 		return problem_of(&in->reader.problem, rc, &found, -1);
 	for (size_t i = 0; i < hb->tag_count; i++)
 		text_add(tags, hb->tags[i], strlen(hb->tags[i]) + 1);
-	release_tags_add(tags, DTSS_WORKER_TAGS_MAX - hb->tag_count);
+	release_tags_add(tags, b->release, DTSS_WORKER_TAGS_MAX - hb->tag_count);
 	return 0;
 }
 
@@ -389,13 +392,29 @@ static void take_reports(struct exchange *x, struct lease_call *c, const struct 
 	lease_call_advance(x, 0);
 }
 
+/* A worker takes jobs only from a scheduler of its own release or a later one. */
+static int release_check(struct parsed *in)
+{
+	struct problem *p = &in->reader.problem;
+
+	if (in->body.release <= DTSS_RELEASE)
+		return 0;
+	problem_set(p, DTSS_E_UNSUPPORTED,
+		    "the scheduler runs release 0.%d, which is too old for this worker; upgrade the scheduler first",
+		    DTSS_RELEASE);
+	(void)snprintf(p->field, sizeof p->field, "release");
+	return p->code;
+}
+
 static int take_step(struct exchange *x, struct parsed *in)
 {
 	const struct body *b = &in->body;
 	struct text tags = { 0 }, handlers = { 0 };
 	struct lease_call *c = NULL;
-	int rc = completions_take(x, in);
+	int rc = release_check(in);
 
+	if (rc == 0)
+		rc = completions_take(x, in);
 	if (rc == 0 && b->max > 0 && x->server->stopping)
 		rc = problem_set(&in->reader.problem, DTSS_E_CLOSED, "the scheduler is shutting down");
 	if (rc == 0 && b->max > 0)

@@ -26,9 +26,9 @@ export function checkFields(what: string, value: object, known: string[]): void 
   if (unknown !== undefined) throw new TypeError(`${what}: unknown field "${unknown}"; expected one of ${known.join(", ")}`);
 }
 
-/** Use this with `catch`, to get undefined for an object that does not exist. */
+/** Use this with `catch`, to get undefined for an object that does not exist. An unknown path does not show that. */
 export function ignoreNotFound(error: unknown): undefined {
-  if (error instanceof DtssError && error.code === "NOT_FOUND") return undefined;
+  if (error instanceof DtssError && error.code === "NOT_FOUND" && error.reason !== "unknown_path") return undefined;
   throw error;
 }
 

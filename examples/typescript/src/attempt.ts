@@ -40,9 +40,9 @@ export interface Outcome {
 export interface Host {
   readonly bigint: boolean;
   readonly hooks: Hooks;
+  /** The members of a request that describe the worker's process. */
+  readonly description: object;
   post<T>(path: string, body: object, call?: Call): Promise<T>;
-  /** Like post, but add the description of the worker's process if the scheduler accepts it. */
-  postDescribed<T>(path: string, body: object, call: Call): Promise<T>;
   warn(message: string, cause?: unknown): void;
 }
 
@@ -201,7 +201,7 @@ export class Attempt {
 
   private sendExtension(body: object, call?: Call): Promise<Extension> {
     const firstResponseMs = this.expiresInMs / SILENCE_SHARE;
-    return this.host.postDescribed(`/leases/${this.lease.lease}/extend`, body, { firstResponseMs, ...call });
+    return this.host.post(`/leases/${this.lease.lease}/extend`, { ...body, ...this.host.description }, { firstResponseMs, ...call });
   }
 
   private noteTurn(now: number): void {

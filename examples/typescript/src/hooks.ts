@@ -21,7 +21,7 @@ export interface JobFailure extends JobStart {
    * attempt, or the error that kept the result from being recorded.
    */
   readonly error: unknown;
-  /** Whether the job runs again. It is undefined if the scheduler has not said so, as one of release 0.8 never does. */
+  /** Whether the job runs again. It is undefined if the scheduler has not responded. */
   readonly willRetry: boolean | undefined;
   readonly durationMs: number;
 }

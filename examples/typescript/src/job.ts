@@ -41,7 +41,7 @@ export interface Job {
   readonly id: number;
   /** The first attempt has the number 1. */
   readonly attempt: number;
-  /** The fencing token, which is higher for each later attempt. A scheduler of release 0.6 sends none. */
+  /** The fencing token, which is higher for each later attempt. */
   readonly fence?: number;
   /** The bearer token that acts for the job's owner until the attempt ends; see Client.forJob. It is not enumerable. */
   readonly token?: string;

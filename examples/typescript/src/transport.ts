@@ -6,6 +6,7 @@ import * as https from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { urlToHttpOptions } from "node:url";
+import { olderRelease, tooOld } from "./release.js";
 import { stringify } from "./values.js";
 
 /** How long a request is repeated during an outage, by default. */
@@ -25,6 +26,9 @@ const LAST_STEPS = 10;
 const STEP_MS = 100;
 const PAUSE_MS_MAX = 1_000;
 const RETRIED_STATUSES = [307, 429, 502, 503, 504];
+/** With these reasons, a scheduler rejects a request that is either wrong or too new for it. */
+const UNKNOWN_REASONS = ["unknown_path", "unknown_parameter", "unknown_field"];
+const API_PATH = "/api/v2";
 
 /** `code` and `reason` are the scheduler's, or UNAVAILABLE if it did not respond; see dtss_reasons(7). */
 export class DtssError extends Error {
@@ -75,6 +79,8 @@ export interface Call {
 interface ErrorDetails {
   field?: string;
   will_retry?: boolean;
+  /** The transport adds the release of an older scheduler that does not know the request. */
+  olderRelease?: number;
 }
 
 const details = new WeakMap<Error, ErrorDetails>();
@@ -147,7 +153,7 @@ export class Transport {
       const parsed = new URL(address), { protocol, hostname, port } = urlToHttpOptions(parsed);
       const { Agent } = protocol === "https:" ? https : http;
       const agent = new Agent({ keepAlive: true, ca }), unpooled = new Agent({ ca });
-      return { protocol, hostname, port, agent, unpooled, prefix: `${parsed.pathname.replace(/\/$/, "")}/api/v2` };
+      return { protocol, hostname, port, agent, unpooled, prefix: parsed.pathname.replace(/\/$/, "") };
     });
   }
 
@@ -158,11 +164,12 @@ export class Transport {
       call.signal?.throwIfAborted();
       const index = this.current;
       const responseMs = Math.min(RESPONSE_MS, (failures === 1 && call.firstResponseMs) || Infinity);
-      const { data, error, leader } = await this.send(index, path, body, call, responseMs);
+      const { data, error, leader } = await this.send(index, API_PATH + path, body, call, responseMs);
       this.hasReachedScheduler ||= error?.code !== "UNAVAILABLE";
       if (!error) return data ?? Buffer.alloc(0);
       call.signal?.throwIfAborted();
       call.onFailure?.(error);
+      if (UNKNOWN_REASONS.includes(error.reason)) throw await this.explain(error, index, call);
       untrusted = error.reason === "UNTRUSTED" ? untrusted + 1 : 0;
       if (untrusted >= count) throw error;
       // After any other failure, the request may have taken effect, so only the same request is safe.
@@ -182,6 +189,16 @@ export class Transport {
       const pauseMs = Math.min(25 * 2 ** (failures - count), PAUSE_MS_MAX / count) * (1 - Math.random() / 2);
       await sleep(pauseMs, undefined, { signal: call.signal }).catch(() => undefined);
     }
+  }
+
+  /** If the scheduler that does not know a request is older than this package, add the fix to its error. */
+  private async explain(error: DtssError, index: number, { signal, deadline }: Call): Promise<DtssError> {
+    const { data } = await this.send(index, "/healthz", undefined, { signal, deadline }, RESPONSE_MS);
+    const release = olderRelease(data);
+    if (release === undefined) return error;
+    const explained = new DtssError(`${error.message}; ${tooOld(release, "request")}`, error.code, error.reason, error.status);
+    details.set(explained, { ...detailsOf(error), olderRelease: release });
+    return explained;
   }
 
   private send(index: number, path: string, body: string | undefined, call: Call, responseMs: number): Promise<Reply> {

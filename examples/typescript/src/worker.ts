@@ -6,6 +6,7 @@ import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { type AnyHandler, Attempt, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
 import type { Hooks } from "./hooks.js";
+import { RELEASE, tooOld } from "./release.js";
 import { Reserve } from "./reserve.js";
 import { type Call, DtssError, type Transport, detailsOf } from "./transport.js";
 import { parse } from "./values.js";
@@ -25,8 +26,8 @@ const LEASES_MAX = 1_000;
 const SLICE_MS = 500;
 const CATCH_UP_MS = 1_000;
 const OUTAGE_REPORT_MS = 60_000;
-/** An older scheduler rejects the members of a request that it does not know. It may have been upgraded after this time. */
-const ASK_AGAIN_MS = 60_000;
+/** A scheduler that is too old for the worker is asked for jobs again after this time. */
+const UPGRADE_POLL_MS = 1_000;
 /** A proxy may reject one outcome every time, for example because of its content. These pages take about six minutes. */
 const OUTCOME_PAGES_MAX = 500;
 
@@ -48,8 +49,8 @@ export interface WorkOptions extends Hooks {
   /** How long running jobs may continue at a shutdown, up to a day (default: 25,000). */
   graceMs?: number;
   /**
-   * Receives outages, unrecorded outcomes, stuck handlers, failed hooks and rounded integers (default: print them). It must not
-   * throw. For the errors of handlers, see onFailure.
+   * Receives outages, a scheduler that is too old, unrecorded outcomes, stuck handlers, failed hooks and rounded integers
+   * (default: print them). It must not throw. For the errors of handlers, see onFailure.
    */
   onError?: (error: Error) => void;
 }
@@ -74,12 +75,15 @@ interface Page {
   recall?: boolean;
 }
 
+/** Every request for jobs states the worker's release. An older scheduler rejects that member, so it can lease no job. */
+const isTooOld = (error: unknown) => detailsOf(error).field === "release";
+
 export class Worker implements Host {
   readonly bigint: boolean;
   readonly hooks: Hooks;
   private readonly handlers = new Map<string, AnyHandler>();
   private readonly identity: object;
-  private readonly description = { host: hostname() || "localhost", pid: process.pid, started_at: new Date().toISOString() };
+  readonly description = { host: hostname() || "localhost", pid: process.pid, started_at: new Date().toISOString() };
   /** The attempts whose handlers run, or whose outcomes are being reported. */
   private readonly running = new Set<Attempt>();
   private readonly pending = new Set<Promise<void>>();
@@ -107,8 +111,9 @@ export class Worker implements Host {
   private sliceEndsAt = 0;
   private catchingUp?: Promise<void>;
   private outageReportedAt = -Infinity;
-  private extendedLeasesRefusedAt = -Infinity;
-  private extrasRefusedAt = -Infinity;
+  /** While the worker waits for an upgrade of the scheduler, the time at which it asks for jobs again. */
+  private asksAgainAt?: number;
+  private hasReportedOldScheduler = false;
   private refusal?: Error;
 
   constructor(private transport: Transport, handlers: Record<string, AnyHandler>, private options: WorkOptions) {
@@ -164,6 +169,9 @@ export class Worker implements Host {
     const now = performance.now();
     for (const attempt of this.running) attempt.tick(now);
     this.fill();
+    if (this.asksAgainAt === undefined || now < this.asksAgainAt) return;
+    this.asksAgainAt = undefined;
+    this.schedule();
   }
 
   private track(promise: Promise<void>): void {
@@ -189,25 +197,6 @@ export class Worker implements Host {
     return parse<T>(await request.finally(() => this.requests.delete(request)));
   }
 
-  postDescribed<T>(path: string, body: object, call: Call): Promise<T> {
-    return this.postWithExtras(path, body, this.description, call);
-  }
-
-  /** Add members that are new in release 0.9. If the scheduler rejects one of them, repeat the request without them. */
-  private async postWithExtras<T>(path: string, body: object, extras: object, call: Call): Promise<T> {
-    if (performance.now() < this.extrasRefusedAt + ASK_AGAIN_MS) return this.post(path, body, call);
-    const isRefused = (error: DtssError) => error.reason === "unknown_field" && (detailsOf(error).field ?? "") in extras;
-    // The refused request has had no effect, so it must not pause prefetching.
-    const onFailure = (error: DtssError) => void (isRefused(error) || call.onFailure?.(error));
-    try {
-      return await this.post(path, { ...body, ...extras }, { ...call, onFailure });
-    } catch (error) {
-      if (!isRefused(error as DtssError)) throw error;
-      this.extrasRefusedAt = performance.now();
-      return this.post(path, body, call);
-    }
-  }
-
   /** Make a lease call after this turn of the event loop, so that the jobs that end in it share the call. */
   private schedule(): void {
     if (this.isScheduled) return;
@@ -222,7 +211,7 @@ export class Worker implements Host {
   /** Return what the next lease call asks for. With prefetching, the scheduler counts the jobs that the worker has. */
   private demand(): Demand {
     const { concurrency: slots = 1, prefetch = 0 } = this.options, max = Math.min(slots + prefetch, LEASES_MAX);
-    if (this.leasing.signal.aborted || this.isPrefetching) return { max: 0 };
+    if (this.leasing.signal.aborted || this.isPrefetching || this.asksAgainAt !== undefined) return { max: 0 };
     if (this.mayPrefetch()) return { max, slots, prefetch: max - slots };
     return { max: Math.max(0, this.free - this.offered) };
   }
@@ -239,35 +228,34 @@ export class Worker implements Host {
   private async lease(demand: Demand): Promise<void> {
     const completions = this.completions.splice(0), { started, returned } = this.reserve.takeNews();
     const waits = demand.max > 0 && !this.isWaiting && !completions.length && !returned.length;
-    const offered = demand.slots ? 0 : demand.max, asks = performance.now() >= this.extendedLeasesRefusedAt + ASK_AGAIN_MS;
+    const offered = demand.slots ? 0 : demand.max;
     const prefetches = this.mayPrefetch(), knownReturns = this.reportedReturns + returned.length;
     const call: Call = waits ? { waitMs: LEASE_WAIT_MS, signal: this.waiting.signal } : { pagesMax: 0 };
     const body = {
+      ...(demand.max > 0 && { release: RELEASE, ...this.description }),
       ...this.identity,
       ...demand,
       wait_ms: call.waitMs ?? 0,
       complete: completions.map(({ body, durationMs }) => (prefetches ? { ...body, duration_ms: durationMs } : body)),
-      extended_leases: asks || undefined,
+      extended_leases: true,
       started: started.length ? started : undefined,
       returned: returned.length ? returned.map((each) => each.lease) : undefined,
     };
     let reply: Page = { leases: [], completed: [] };
     // The leases in a lost response occupy slots until they expire, unless the worker counts its free slots itself.
-    if (demand.max) call.onFailure = () => this.pausePrefetching(this.leaseMs + LAST_LEASE_MS);
+    if (demand.max) call.onFailure = (error) => isTooOld(error) || this.pausePrefetching(this.leaseMs + LAST_LEASE_MS);
     clearTimeout(this.gathering);
     this.gathering = undefined;
     this.offered += offered;
     this.isWaiting ||= waits;
     if (demand.slots) this.isPrefetching = true;
     try {
-      reply = await (demand.max ? this.postDescribed<Page>("/leases", body, call) : this.post<Page>("/leases", body, call));
+      reply = await this.post<Page>("/leases", body, call);
+      if (demand.max) this.hasReportedOldScheduler = false;
     } catch (error) {
-      const mentionsPrefetching = prefetches || body.started || body.returned;
-      const isOldScheduler = (asks || mentionsPrefetching) && (error as DtssError).reason === "unknown_field";
-      if (isOldScheduler && mentionsPrefetching) this.pausePrefetching(ASK_AGAIN_MS);
-      else if (isOldScheduler) this.extendedLeasesRefusedAt = performance.now();
       // A rejected batch may be the fault of one result, so its jobs report separately instead.
-      if (waits && !isOldScheduler && !this.leasing.signal.aborted) this.leasing.abort((this.refusal = error as Error));
+      if (isTooOld(error)) this.awaitUpgrade(error);
+      else if (waits && !this.leasing.signal.aborted) this.leasing.abort((this.refusal = error as Error));
       for (const lease of returned) this.release(lease);
     }
     if (waits) this.isWaiting = false;
@@ -281,6 +269,13 @@ export class Worker implements Host {
     // Jobs that the scheduler has sent before it knew of a return would overtake the returned ones.
     this.fill(reply.recall || (reply.leases.length > 0 && this.reserve.returnCount > knownReturns));
     this.schedule();
+  }
+
+  /** Pause the requests for jobs. Extensions and outcomes do not state the release, so running jobs continue. */
+  private awaitUpgrade(error: unknown): void {
+    this.asksAgainAt = performance.now() + UPGRADE_POLL_MS;
+    if (!this.hasReportedOldScheduler) this.warn(tooOld(detailsOf(error).olderRelease, "worker"));
+    this.hasReportedOldScheduler = true;
   }
 
   /** Give the free slots to the oldest leases, after giving back those that must not wait any longer. */
@@ -349,7 +344,7 @@ export class Worker implements Host {
     const send = async (action: string, content: object) => {
       const path = `/leases/${lease.lease}/${action}`;
       const extras = this.hooks.onFailure && action !== "complete" ? { report_retry: true } : {};
-      const reply = await this.postWithExtras<{ will_retry?: boolean }>(path, content, extras, { pagesMax: OUTCOME_PAGES_MAX });
+      const reply = await this.post<{ will_retry?: boolean }>(path, { ...content, ...extras }, { pagesMax: OUTCOME_PAGES_MAX });
       attempt?.noteRetry(reply.will_retry);
     };
     await send(verb, body).catch((error: Error) => {

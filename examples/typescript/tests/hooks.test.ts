@@ -102,16 +102,6 @@ scenario("a result that cannot be stored reaches only the failure hook", async (
   assert.deepEqual(await outcomes(1), [["DtssError", false]]);
 });
 
-scenario("the failure hook does not guess what an older scheduler has decided", async (t) => {
-  const { server, client } = await setUp(t), { hooks, outcomes } = observe();
-  const json = { error: "unknown", code: "INVALID", reason: "unknown_field", field: "report_retry" };
-  const url = await gateway(t, server.url, (_, body) => (body.includes(json.field) ? { status: 400, json } : undefined));
-  work(t, new Client<Jobs>({ url }), { any: () => Promise.reject(new Fatal()) }, hooks);
-  const id = await client.submit("any", null);
-  assert.deepEqual(await outcomes(1), [["Fatal", undefined]]);
-  assert.equal((await server.task(id)).state, "failed");
-});
-
 scenario("a hook that throws, rejects or hangs changes no outcome and holds no slot", async (t) => {
   const throws = () => assert.fail("no"), hangs = () => new Promise(() => {});
   for (const hook of [throws, fail, hangs]) {

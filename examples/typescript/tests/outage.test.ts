@@ -58,13 +58,3 @@ scenario("a loss counts if the job has blocked the event loop", async (t) => {
   assert.equal(await client.result(id), "done");
   assert.equal((await server.task(id)).lost_count, 1);
 });
-
-scenario("a worker stops asking for extended leases if the scheduler does not know them", async (t) => {
-  const { server, client } = await setUp(t);
-  const json = { error: 'unknown field "extended_leases"', code: "INVALID", reason: "unknown_field" };
-  let refusals = 0;
-  const url = await gateway(t, server.url, (_, body) =>
-    body.includes("extended_leases") ? (refusals++, { status: 400, json }) : undefined);
-  const { errors } = work(t, new Client<Jobs>({ url }), { add });
-  assert.deepEqual([await client.result(await client.submit("add", { a: 1, b: 2 })), refusals, errors], [3, 1, []]);
-});

@@ -88,19 +88,13 @@ scenario("the leases of a lost response do not occupy the worker's slots", async
   assert.notEqual((await server.task(lost)).state, "succeeded");
 });
 
-scenario("a worker does not prefetch by default, or from an older scheduler", async (t) => {
-  for (const prefetch of [undefined, 8]) {
-    const { server, client } = await setUp(t), json = { error: "unknown", code: "INVALID", reason: "unknown_field" };
-    let refusals = 0, plain = 0;
-    const url = await gateway(t, server.url, (_, body) => {
-      if (/"(slots|prefetch|started|returned|duration_ms)"/.test(body)) return (refusals++, { status: 400, json });
-      plain += Number(!body.includes("extended_leases"));
-      return undefined;
-    });
-    const ids = await client.submitMany("add", SUMS), { errors } = work(t, new Client<Jobs>({ url }), { add }, { prefetch });
-    assert.equal(await client.result(ids[49]), 50);
-    assert.deepEqual([refusals, plain, errors], [prefetch ? 1 : 0, 0, []]);
-  }
+scenario("a worker does not prefetch by default", async (t) => {
+  const { server, client } = await setUp(t), bodies: string[] = [];
+  const url = await gateway(t, server.url, (_, body) => void bodies.push(body));
+  const ids = await client.submitMany("add", SUMS);
+  work(t, new Client<Jobs>({ url }), { add });
+  assert.equal(await client.result(ids[49]), 50);
+  assert.deepEqual(bodies.filter((body) => /"(slots|prefetch|started|returned|duration_ms)"/.test(body)), []);
 });
 
 scenario("prefetch is checked, and is cut to the scheduler's limit", async (t) => {

@@ -75,6 +75,7 @@ static const char *const lease_scenarios[] = {
 	"a_late_success_precedes_new_leases",
 	"a_worker_may_stop_asking",
 	"leases_survive_a_restart",
+	"a_worker_gets_only_the_jobs_of_its_release",
 	"an_extended_lease_bridges_a_silence",
 	"an_extended_lease_ends_after_its_promise",
 	"a_new_leader_extends_the_leases_of_live_workers",

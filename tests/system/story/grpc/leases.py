@@ -504,6 +504,24 @@ def the_json_poll_delivers_a_payload():
     assert b'"some arguments"' in bytes.fromhex(assignment["spec_bytes"])
 
 
+def a_worker_gets_only_the_jobs_of_its_release():
+    server = Server()
+    version = json.loads(server.request("healthz").text)["version"]
+    release = int(version.split(".")[1])
+    newer, ordinary = submit(server, tags=[f"dtss:{release}"]), submit(server, tags=["dtss:9"])
+    lease = one(server, max=2)
+    same(lease["id"], ordinary)
+    same(take(server, release=9), [])
+
+    status, error = server.probe("/leases", asking(release=release + 1, complete=[{"lease": lease["lease"]}]))
+    same((status, error["field"]), (400, "release"))
+    has(error["error"], f"runs release 0.{release}, which is too old for this worker; upgrade the scheduler first")
+    assert view(server, ordinary)["state"] != "succeeded"
+    fails("INVALID_ARGUMENT", "release", server.stub().Lease, worker="w", handlers=["h"], release=8)
+    taken, = server.stub().Lease(worker="w", handlers=["h"], release=release, wait_ms=LONG_MS).leases
+    same(taken.id, newer)
+
+
 def grpc_has_the_process_and_the_verdict():
     server = Server()
     api = server.stub()

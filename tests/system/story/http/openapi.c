@@ -657,8 +657,8 @@ static void call_lease_routes(struct described *d, struct http_reply *reply, con
 		described_call(
 			d, reply, run, "POST", LEASES,
 			"{\"worker\":\"l\",\"handlers\":[\"h\"],\"queues\":[\"l\"],\"tags\":[],\"max\":1," PROCESS
-			"\"wait_ms\":9000,\"extended_leases\":true,\"complete\":[{\"lease\":\"a\",\"result\":1},"
-			"{\"lease\":\"b\",\"result_base64\":\"\"}]}");
+			"\"wait_ms\":9000,\"extended_leases\":true,\"release\":10,"
+			"\"complete\":[{\"lease\":\"a\",\"result\":1},{\"lease\":\"b\",\"result_base64\":\"\"}]}");
 		snprintf(text, sizeof text, LEASES "/%s/%s", http_text(reply, "leases.0.lease"), calls[i][1]);
 		if (strcmp(calls[i][1], "extend") == 0)
 			http_post(reply, run, TASKS "/cancel?queue=l", "");
