@@ -8,8 +8,7 @@ import re
 import sys
 from pathlib import Path
 
-LEGACY = {"examples/dtss-agent/daemon/reexec/legacy.h",
-          "examples/dtssd/web/core/legacy.js", "examples/python/dtss/_legacy.py", "examples/go/legacy.go"}
+LEGACY = {"examples/dtss-agent/daemon/reexec/legacy.h"}
 NOT_PRODUCT = re.compile(r"^lib/(sim|conform)/|^examples/dtss-sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''
 REGEX = r"/(?:(?<=[(=,!&|] /)|(?<=[(!]/))(?:\\.|[^/\\\n])+/"  # a literal of JavaScript
