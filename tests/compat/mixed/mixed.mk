@@ -20,3 +20,6 @@ $(BUILD)/ledger-go-last: tests/compat/mixed/ledger.go $(last_release)/commit
 $(BUILD)/ledger-c-last: tests/compat/mixed/ledger.c $(last_release)/commit
 	$(call say,CC $<)
 	$(quiet)$(CC) $(C11) -I$(last_release)/build/stage/include $< -L$(last_release)/build/stage/lib -ldtss-app -o $@
+
+# note.cjs loads the compiled TypeScript package.
+mixed-programs: $(BUILD)/typescript/package.json
