@@ -49,7 +49,12 @@ queued_jobs_of() {
 	rm -rf "$tmp"/*.db* && xz -dc "${1%/*}/queued.db.xz" >"$tmp/store.db" && shift && linked_to_store "$@"
 }
 
-# headers_of FILE: unpacks the headers of the release to which the file belongs, and prints their directory.
+# build_cpp FILE INCLUDE_DIR: builds a C++ program as $tmp/program.
+build_cpp() {
+	${CXX:-c++} -std=c++11 -I"$2" "$1" -L"$stage/lib" -ldtss-app -ldtss -pthread -o "$tmp/program"
+}
+
+# headers_of FILE: unpacks the headers that lie beside the file, and prints their directory.
 headers_of() {
 	rm -rf "$tmp/include" && tar -xJf "${1%/*}/include.tar.xz" -C "$tmp" && echo "$tmp/include"
 }
@@ -59,19 +64,15 @@ headers_of() {
 output_of() {
 	case $1 in *.c | *.cpp) include=${2:-$(headers_of "$1")} || return ;; esac
 	case $1 in
-	*_app.c)
+	*/program_app_*.c)
 		${CC:-cc} -std=c99 -I"$include" "$1" -L"$stage/lib" -ldtss-app -ldtss -o "$tmp/program" &&
 			linked "$tmp/program"
 		;;
 	*.c)
 		${CC:-cc} -std=c99 -I"$include" "$1" -L"$stage/lib" -ldtss -o "$tmp/program" && timeout 30 "$tmp/program"
 		;;
-	*.cpp)
-		case $1 in *_app.cpp) app=-ldtss-app ;; *) app='' ;; esac
-		${CXX:-c++} -std=c++11 -I"$include" "$1" -L"$stage/lib" ${app:+"$app"} -ldtss -pthread \
-			-o "$tmp/program" &&
-			linked "$tmp/program"
-		;;
+	*/queued.cpp) build_cpp "$1" "$include" && queued_jobs_of "$1" "$tmp/program" work ;;
+	*.cpp) build_cpp "$1" "$include" && linked "$tmp/program" ;;
 	*/queued.go) build_go "$1" && queued_jobs_of "$1" "$tmp/program" work ;;
 	*.go) build_go "$1" && linked "$tmp/program" ;;
 	*_grpc.py) linked sh "$source/tests/system/story/grpc/python.sh" "$1" ;;

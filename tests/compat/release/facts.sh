@@ -1,12 +1,12 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# facts.sh SOURCE BUILD STAGE [FILE]: prints the names and numbers that programs and scripts depend on, one fact per line:
-# constants, struct layouts, exported functions, commands, options and dtssd.conf settings. facts.txt has this output of all
-# releases. Each fact appears there once, after the version of the first release that had it, and must remain true.
+# facts.sh SOURCE BUILD STAGE FILE: prints the names and numbers that programs and scripts depend on, one fact per line:
+# constants, struct layouts, exported functions, commands, options and dtssd.conf settings. last/facts.txt has this output of the last
+# release, and each of its lines must remain true.
 #
-# Layouts and limits are printed for the names that facts.txt or FILE mentions.
+# Layouts and limits are printed for the names that FILE mentions.
 set -u
-source=$1 build=$2 stage=$3 more=${4:-/dev/null} python=unused
+source=$1 build=$2 stage=$3 names=$4 python=unused
 here=$(cd "${0%/*}" && pwd)
 # shellcheck source=tests/compat/release/common.sh
 . "$here/common.sh"
@@ -18,13 +18,13 @@ constants() { # NAME = 1 and X(NAME, 1, ...), wherever the lines are broken; the
 }
 
 layouts_and_limits() { # a limit may be raised, so its fact is a lower bound
-	cut -d ' ' -f 2- "$here/facts.txt" | cat - "$more" | awk '
+	awk '
 		BEGIN { print "#include <stddef.h>\n#include <stdio.h>\n#include <dtss.h>\nint main(void)\n{" }
 		function show(name, value) { if (!seen[name]++) print "printf(\"" name " %zu\\n\", " value ");" }
 		/^struct dtss_/ { show("struct " $2, "sizeof(struct " $2 ")") }
 		/^dtss_[a-z_]*\./ { dot = index($1, "."); show($1, "offsetof(struct " substr($1, 1, dot - 1) ", " substr($1, dot + 1) ")") }
 		/^DTSS_[A-Z0-9_]* >= / && !seen[$0]++ { print "if (" $0 ") puts(\"" $0 "\");" }
-		END { print "}" }' >"$tmp/layout.c"
+		END { print "}" }' "$names" >"$tmp/layout.c"
 	${CC:-cc} -std=c99 -I"$source/include" "$tmp/layout.c" -o "$tmp/layout" && "$tmp/layout"
 }
 
@@ -37,15 +37,13 @@ functions() {
 help_of() { # PROGRAM [COMMAND]...: its help, without the examples
 	path=$build/$1
 	shift
-	{ # Before 0.5, dtss has no help --all, and --help lists everything.
-		if [ "$path $#" != "$build/dtss 0" ] || ! "$path" help --all 2>/dev/null; then "$path" "$@" --help; fi
-	} | sed '/^Examples:/,/^$/d'
+	if [ "$path $#" = "$build/dtss 0" ]; then "$path" help --all; else "$path" "$@" --help; fi | sed '/^Examples:/,/^$/d'
 }
 
 options() { # PROGRAM [COMMAND]...: its options, whether they take a value, and their short forms
 	help_of "$@" | awk -v command="$*" '
 		!/^ +(-[a-zA-Z], )?--[a-z]/ { next }
-		{ letter = match($0, /\(-[a-zA-Z]\)/) ? substr($0, RSTART + 1, 2) : "" } # as 0.2 shows a short form
+		{ letter = "" }
 		$1 ~ /^-.,$/ { letter = substr($1, 1, 2); sub(/-., /, "") }
 		{ print command, $1 ($0 ~ /^ +[^ ]+ [A-Z]/ ? " VALUE" : "") }
 		letter { print command, letter, "is", $1 }'

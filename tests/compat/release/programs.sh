@@ -1,23 +1,18 @@
 #!/bin/sh
 # SPDX-License-Identifier: MIT
-# programs.sh SOURCE BUILD STAGE PYTHON NAME: checks the file NAME of each release against the current build, and prints
-# the differences. A program or a trace must still produce its recorded output. All releases share one facts.txt, and each of
-# its lines must still be true.
+# programs.sh PATTERN: checks the files of tests/compat that match the pattern against the current build, and prints the
+# differences. A program or a trace must still produce its recorded output, and each line of facts.txt must still be true.
 set -u
-source=$1 build=$2 stage=$3 python=$4 name=$5 code=0
-releases=$source/tests/compat/release
+source=$DTSS_SOURCE build=$DTSS_BUILD stage=$DTSS_STAGE python=$DTSS_PYTHON pattern=$1 code=0
+here=$source/tests/compat/release
 # shellcheck source=tests/compat/release/common.sh
-. "$releases/common.sh"
+. "$here/common.sh"
 export GOCACHE="$build/go/cache"
 
-check_facts() {
-	sh "$releases/facts.sh" "$source" "$build" "$stage" >"$tmp/facts"
-	absent=$([ -e "$stage/lib/libdtss-raft.so" ] || echo '/^[^ ]* libdtss-raft /d') # make check does not need libraft
-	sed "$absent" "$releases/facts.txt" | awk '
-		FILENAME != "-" { is_true[$0] = 1; next }
-		{ fact = substr($0, length($1) + 2); checked++ }
-		!is_true[fact] { print "facts.txt: true since " $1 ", but no longer: " fact; failed = 1 }
-		END { exit failed || !checked }' "$tmp/facts" -
+check_facts() { # FILE
+	sh "$here/facts.sh" "$source" "$build" "$stage" "$1" >"$tmp/facts"
+	absent=$([ -e "$stage/lib/libdtss-raft.so" ] || echo '/^libdtss-raft /d') # make check does not need libraft
+	[ -s "$1" ] && ! sed "$absent" "$1" | grep -vxFf "$tmp/facts" | sed 's/^/facts.txt: no longer true: /' | grep .
 }
 
 check_output() { # FILE [INCLUDE_DIR]
@@ -25,17 +20,15 @@ check_output() { # FILE [INCLUDE_DIR]
 	diff "$(expected_of "$1")" "$tmp/output" || { echo "$*: the output differs from the recorded one"; code=1; }
 }
 
-if [ "$name" = facts.txt ]; then
-	check_facts
-	exit
-fi
-for file in "$releases"/../data/*/"$name"; do
-	case $name in
+for file in "$source"/tests/compat/$pattern; do
+	case $file in
+	*/facts.txt) check_facts "$file" || code=1 ;;
+	*/proto) sh "$source/tests/system/story/grpc/python.sh" "$here/proto.py" "$file" "$build/proto/all.desc" || code=1 ;;
+	*/queued.cpp) check_output "$file" "$stage/include" ;;
 	*.c | *.cpp) # a binary from the release must still run, and its source must still compile
 		check_output "$file"
 		check_output "$file" "$stage/include"
 		;;
-	proto) sh "$source/tests/system/story/grpc/python.sh" "$releases/proto.py" "$file" "$build/proto/all.desc" || code=1 ;;
 	*.go) ! command -v go >/dev/null || check_output "$file" ;; # make check reports a missing go
 	*) check_output "$file" ;;
 	esac

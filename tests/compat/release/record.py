@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: MIT
-"""record.py BUILD DIR: record how the programs in BUILD respond to scenario.py. record.sh calls it.
+"""record.py BUILD DATA LAST: record how the programs in BUILD respond to scenario.py. record.sh calls it.
 
-DIR receives http.jsonl (requests and responses), store.db and scheduler.trace (the state that the requests left),
-outbox.sql, and cli.jsonl (commands and their output). http.c and cli.c replay them against the current programs.
+DATA receives store.db and scheduler.trace (the state that the requests left), outbox.sql, and in http.jsonl the
+requests that read the store and continue its work. LAST receives all requests in http.jsonl, and the commands with
+their output in cli.jsonl. data.c and last.c replay them against the current programs.
 
 The store is written with the clock set 60 years ahead. Otherwise its idempotency keys and finished tasks would expire,
 and the tests would start to fail a day after the recording.
@@ -121,7 +122,7 @@ def ask(url, method, path, body, key=None):
         line["key"] = headers["Idempotency-Key"] = key
     if isinstance(body, str):
         body = body.replace("$DIR", os.getcwd()).encode()
-    elif isinstance(body, (dict, list)):  # The same bytes as http.c sends, because an idempotency key hashes them.
+    elif isinstance(body, (dict, list)):  # The same bytes as in the replay, because an idempotency key hashes them.
         body = json.dumps(body, separators=(",", ":"), ensure_ascii=False).encode()
     reply = request(method, url + path, (body or b"") if method == "POST" else None, headers)
     kind = reply.headers.get("Content-Type", "")
@@ -173,7 +174,7 @@ def write_lines(path, lines):
     path.write_text("".join(json.dumps(line, separators=(",", ":"), ensure_ascii=False) + "\n" for line in lines))
 
 
-def record_http(build, to):
+def record_http(build, to, last):
     with scheduler(build, to, env=future_clock()) as dtssd:
         url = dtssd.url
         lines = play(url, "make", scenario.GIVEN + scenario.WAITING + scenario.added_in_0_2(step_encoder(build)) +
@@ -184,10 +185,12 @@ def record_http(build, to):
         [trace] = pathlib.Path("store.db.trace").iterdir()
         shutil.copyfile(trace, to / "scheduler.trace")
     with scheduler(build, to, to / "store.db") as dtssd:
-        lines += play(dtssd.url, "resume",
-                      scenario.RESUME + scenario.ADDED_IN_0_6 + scenario.ADDED_IN_0_7 + scenario.ADDED_IN_0_8)
+        lines += play(dtssd.url, "resume", scenario.RESUME)
+        lines += play(dtssd.url, "more", scenario.ADDED_IN_0_6 + scenario.ADDED_IN_0_7 + scenario.ADDED_IN_0_8 +
+                      scenario.ADDED_IN_0_9)
     check_routes(lines)
-    write_lines(to / "http.jsonl", lines)
+    write_lines(last / "http.jsonl", lines)
+    write_lines(to / "http.jsonl", [line for line in lines if line["part"] in ("look", "resume")])
     return next(line for line in lines if line["path"].endswith("/outboxes") and line["body"])["answer"]["sql"]
 
 
@@ -211,23 +214,23 @@ def run_command(env, command, volatile=None):
     return {**line, "stdout": re.sub(volatile, ANY, done.stdout) if volatile else done.stdout}
 
 
-def record_cli(build, to):
+def record_cli(build, to, last):
     with scheduler(build, to, to / "store.db") as dtssd:
-        env = {"PATH": f"{build}:{os.environ['PATH']}", "DTSS_URL": dtssd.url, "RELEASE": str(to), "TZ": "UTC",
-               "XDG_STATE_HOME": os.path.abspath("state")}
+        env = {"PATH": f"{build}:{os.environ['PATH']}", "DTSS_URL": dtssd.url, "TZ": "UTC",
+               "DATA": str(to), "LAST": str(last), "XDG_STATE_HOME": os.path.abspath("state")}
         with start_agent("--server", dtssd.url, "--name", "w", "--tags", "x,steps", "--slots", "2", "--work-dir",
                          os.path.abspath("work"), "--path", f"{build}:/usr/bin:/bin", site=dtssd.site,
                          env={**dict.fromkeys(os.environ), **env}):
-            write_lines(to / "cli.jsonl", [run_command(env, *([command] if isinstance(command, str) else command))
-                                           for command in scenario.COMMANDS])
+            write_lines(last / "cli.jsonl", [run_command(env, *([command] if isinstance(command, str) else command))
+                                             for command in scenario.COMMANDS])
 
 
-def main(build, to):
-    record_outbox(record_http(build, to), to)
-    record_cli(build, to)
+def main(build, to, last):
+    record_outbox(record_http(build, to, last), to)
+    record_cli(build, to, last)
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 3:
+    if len(sys.argv) != 4:
         sys.exit(__doc__)
     main(*(pathlib.Path(name).resolve() for name in sys.argv[1:]))

@@ -3,7 +3,7 @@
 #define TESTS_RELEASE_RECORDED_H
 
 /*
- * Loads the recordings of each release and compares them with the current output.
+ * Loads the recordings of a release and compares them with the current output.
  *
  * In a recording, RECORDED_ANY stands for a value that must be present but is not pinned, such as an error message or
  * a random number. Inside a string it matches one or more characters other than tab and newline.
@@ -16,9 +16,6 @@
 #include <string.h>
 
 #define RECORDED_ANY "<*>"
-/* In 0.1.0, retrying task 4 created only task 16. Later releases also resubmit its skipped dependent as task 17, which
- * is blocked, so each later task has the next ID. */
-#define RECORDED_FOLLOWED_AFTER 16
 
 static int recorded_legacy;      /* The recording is that of 0.1.0, which does not use RECORDED_ANY. */
 static int recorded_other_store; /* The scheduler does not run on the recorded store, so timestamps differ. */
@@ -43,15 +40,6 @@ static inline int recorded_matches(const char *pattern, const char *text)
 		if (recorded_matches(any + strlen(RECORDED_ANY), text + 1))
 			return 1;
 	return 0;
-}
-
-/* Returns the number that the current scheduler must report in place of a recorded one. */
-static inline json_int_t recorded_number(const char *name, json_int_t was)
-{
-	int more = strcmp(name, "id") == 0 ? was > RECORDED_FOLLOWED_AFTER :
-					     strcmp(name, "submitted") == 0 || strcmp(name, "blocked") == 0;
-
-	return recorded_legacy && recorded_other_store ? was + more : was;
 }
 
 static inline int recorded_is_time(const json_t *value)
@@ -108,8 +96,6 @@ static inline int recorded_same(const char *name, const json_t *was, const json_
 		return 0;
 	if (json_is_string(was))
 		return recorded_matches(json_string_value(was), json_string_value(is));
-	if (json_is_integer(was))
-		return recorded_number(name, json_integer_value(was)) == json_integer_value(is);
 	if (json_is_array(was))
 		return recorded_same_array(name, was, is);
 	if (!json_is_object(was))
@@ -135,14 +121,14 @@ static inline json_t *recorded_json_lines(const char *text)
 	return all;
 }
 
-static inline json_t *recorded_load(const char *release, const char *name)
+static inline json_t *recorded_load(const char *directory, const char *name)
 {
 	char path[512], *text = NULL;
 	size_t cap = 0;
 	json_t *lines;
 	FILE *file;
 
-	(void)snprintf(path, sizeof path, "%s/%s", release, name);
+	(void)snprintf(path, sizeof path, "%s/%s", directory, name);
 	file = fopen(path, "re");
 	ck_assert_msg(file && getdelim(&text, &cap, '\0', file) > 0, "cannot read %s", path);
 	(void)fclose(file);
@@ -151,23 +137,26 @@ static inline json_t *recorded_load(const char *release, const char *name)
 	return lines;
 }
 
-/* Calls check with the directory of each release that has a file of this name. */
-static inline void recorded_each(const char *name, void (*check)(const char *release))
+/* Returns the path of tests/compat/NAME in a static buffer, which the next call overwrites. */
+static inline const char *recorded_path(const char *name)
 {
+	static char path[512];
 	const char *source = getenv("DTSS_SOURCE");
-	char pattern[512];
-	glob_t found;
 
-	(void)snprintf(pattern, sizeof pattern, "%s/tests/compat/data/*/%s", source ? source : ".", name);
-	ck_assert_msg(glob(pattern, 0, NULL, &found) == 0, "no file matches %s", pattern);
-	for (size_t i = 0; i < found.gl_pathc; i++) {
-		char *release = found.gl_pathv[i];
+	(void)snprintf(path, sizeof path, "%s/tests/compat/%s", source ? source : ".", name);
+	return path;
+}
 
-		*strrchr(release, '/') = '\0';
-		recorded_legacy = strcmp(strrchr(release, '/'), "/0.1.0") == 0;
-		check(release);
-	}
-	globfree(&found);
+static inline int recorded_compare_versions(const void *a, const void *b)
+{
+	return strverscmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Lists the directories of tests/compat/data, the oldest release first. The caller calls globfree(). */
+static inline void recorded_releases(glob_t *ret)
+{
+	ck_assert_msg(glob(recorded_path("data/*"), 0, NULL, ret) == 0, "tests/compat/data is empty");
+	qsort(ret->gl_pathv, ret->gl_pathc, sizeof ret->gl_pathv[0], recorded_compare_versions);
 }
 
 #endif

@@ -307,6 +307,19 @@ ADDED_IN_0_8 = [
     *[post("tasks/cancel?queue=short", body) for body in ({"ids": [1]}, {"dryRun": True}, [1], {"reason": "late"})],
     post("tasks/remove?queue=short&name="),
 ]
+DESCRIBED = {**TAKE[2], "worker": "described", "tags": ["described"],
+             "host": "box", "pid": 7, "started_at": "2026-01-01T00:00:00Z"}
+# The descriptions of workers, which a scheduler does not store, will_retry, and the repair of upstream runs.
+ADDED_IN_0_9 = [
+    post("tasks", {"handler": "email", "queue": "described", "tags": ["described"],
+                   "retry": {"attempts_max": 2, "backoff_ms_min": 1}}),
+    post("leases", DESCRIBED), post("leases/$LEASE/release", {"report_retry": True}),
+    *[post("leases", DESCRIBED), post("leases/$LEASE/fail", {"error": "down", "report_retry": True})] * 2,
+    post("leases", {**DESCRIBED, "host": "x" * 256}),
+    *[post("schedules/flow/rerun", {**YEAR, "dry_run": True, "upstream": True, "stale": stale})
+      for stale in (True, False)],
+    post("tasks/cancel?queue=described", []),
+]
 
 AFTER_COUNT = r"(?<=\d ).+"
 # Shell commands, run in order against the recorded store and a real agent named w. Their exit status and stdout are
@@ -340,18 +353,18 @@ COMMANDS = [
     "dtss wait s && dtss logs s",
     "dtss schedule backfill --dry-run --from 2026-01-01T00:00:00Z --to 2026-01-03T00:00:00Z s", "dtss schedule rm s",
     "dtss signal --json nobody-waits", "dtss group close open",
-    'dtss submit --key k -f "$RELEASE/workflow.yaml" --set day=monday', "dtss wait --group etl-k",
+    'dtss submit --key k -f "$LAST/workflow.yaml" --set day=monday', "dtss wait --group etl-k",
     "dtss ls --group etl-k --columns id,name,state,tags,labels,command", "dtss logs --group etl-k",
-    'dtss submit -f "$RELEASE/workflow.yaml"',
+    'dtss submit -f "$LAST/workflow.yaml"',
     ("dtss stats | grep -E '^(totals|grants|epoch) '", r"(?<=grants {12})\d+"),  # Prefetching can add grants.
     "python3 -c 'import sqlite3, sys; sqlite3.connect(\"app.db\").executescript(sys.stdin.read())' "
-    '<"$RELEASE/outbox.sql" && dtss outbox app.db',
+    '<"$DATA/outbox.sql" && dtss outbox app.db',
     'while found=$(dtss ls --name mail) && [ -z "$found" ]; do :; done; dtss wait --name mail && dtss logs --name mail',
     "dtss queue ls --json", "dtss queue set mail --rate none", "dtss queue resume mail",
     "dtss limit set crm --rate 5/s", "dtss limit ls", 'run=$(dtss schedule fire flow) && dtss wait --group "$run"',
     "dtss ls --name load --columns name,state", "dtss token ls", "dtss eta --json 3",
     "dtss submit --dry-run --image busybox --volume /in:/data --secret A --concurrency db=1 --fair-key t -- true >&2",
-    'dtss apply --project shop --set day=sunday "$RELEASE/workflow.yaml" >&2',
+    'dtss apply --project shop --set day=sunday "$LAST/workflow.yaml" >&2',
     'run=$(dtss schedule fire etl) && dtss wait --group "$run" && dtss logs --group "$run" --name full',
     'run=$(dtss runs etl | cut -f1) && dtss rerun --set day=monday "$run" && dtss wait --group "$run"',
     "dtss runs etl | cut -f1,3-5", "dtss runs --json sales-1", "dtss rerun --dry-run --failed sales-1 >&2",
@@ -372,4 +385,5 @@ COMMANDS = [
     "A=b dtss run --tag x --shared --no-requeue -- printenv A",
     'id=$(dtss submit --hold --tag x --name late -- sleep 600) && dtss timeout "$id" 50ms >&2 && dtss release "$id"',
     "dtss wait --name late", "dtss errors --name late | cut -f1,2,6,7", "dtss retry --json --name late --timeout 10ms",
+    "dtss rerun --schedule etl --stale --upstream", "dtss rerun --schedule etl --upstream",
 ]

@@ -14,6 +14,7 @@ archive before 0.5. KIND.json holds the responses that the release gave after a 
 record.py.
 """
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -184,17 +185,27 @@ def both_cells(site, build, env=None):
         yield url, far
 
 
+def build_queued_go(site, release):
+    """Return the release's queued.go as a program. It stays beside Go's cache, so that all kinds of store share it."""
+    package = os.environ.get("DTSS_GO", SOURCE / "examples/go")
+    module = pathlib.Path(os.environ["GOCACHE"]).with_name(f"queued-{release.name}")
+    module.mkdir(parents=True, exist_ok=True)
+    with open(module / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        (module / "go.mod").write_text(f'module queued\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "{package}"\n')
+        shutil.copyfile(release / "queued.go", module / "main.go")
+        env = {"GOFLAGS": "", "GOPROXY": "off", "GOCACHE": os.environ["GOCACHE"], "HOME": str(site.dir)}
+        site.spawn("go", "build", "-buildvcs=false", "-o", "queued", ".", cwd=module, env=env).finish()
+    return module / "queued"
+
+
 def run_queued(site, release, name, mode):
     """Run queued.py or queued.go, and return its output."""
     address = site.env["DTSS_URL"].replace("http:", "dtss:")
     if name == "queued.py":
         return site.spawn("python3", "-B", release / name, mode, address,
                           env={"PYTHONPATH": os.environ["DTSS_PYTHON"]}).finish()[0]
-    package = os.environ.get("DTSS_GO", SOURCE / "examples/go")
-    pathlib.Path("go.mod").write_text(f'module queued\ngo 1.18\nrequire dtss v0.0.0\nreplace dtss => "{package}"\n')
-    shutil.copyfile(release / name, "main.go")
-    env = {"GOFLAGS": "", "GOPROXY": "off", "GOCACHE": os.environ["GOCACHE"], "HOME": str(site.dir)}
-    return site.spawn("go", "run", "-buildvcs=false", ".", mode, address, env=env).finish()[0]
+    return site.spawn(build_queued_go(site, release), mode, address).finish()[0]
 
 
 def create_0_5(site, build):

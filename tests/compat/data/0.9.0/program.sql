@@ -1,4 +1,4 @@
--- SQL calls for 0.8.0. They need a running scheduler; program.sql.txt is their output.
+-- SQL calls for 0.9.0. They need a running scheduler; program.sql.txt is their output.
 CREATE TEMPORARY TABLE refs (n int, ref uuid);
 INSERT INTO refs VALUES (1, dtss.submit('{"argv": ["true"], "name": "one", "key": "k", "hold": true}'));
 INSERT INTO refs VALUES (2, dtss.submit('{"argv": ["true"], "name": "one", "key": "k", "hold": true}'));

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: MIT
 """One cell with the largest task IDs, on each kind of store."""
 
-import json
 import os
 from pathlib import Path
 
 from cells import Cell, cell_of
-from harness import SOURCE, Process, cleanup, has, main, same, until
+from harness import Process, cleanup, has, main, same, until
 
 LAST = 255
 FIRST_ID = (LAST << 40) + 1
@@ -76,7 +75,7 @@ def a_bad_cell_number_is_rejected():
 
 
 def an_older_agent_is_rejected():
-    heartbeat = json.loads((SOURCE / "tests/compat/data/0.1.0/heartbeat.json").read_text())
+    heartbeat = {"name": "w1", "incarnation": 1, "number": 1, "max_tasks": 4, "tags": ["gpu"]}  # It states no release.
     path = f"/workers/{heartbeat['name']}/poll"
     Cell(0, store="memory").call(path, heartbeat)
     response = Cell(1, store="memory").request(path, heartbeat)
