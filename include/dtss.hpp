@@ -1620,6 +1620,8 @@ class core
 		if (answer.result < 0) {
 			const bool has_text = answer.problem.expected != nullptr && answer.problem.expected[0] != '\0';
 			const bool is_sentence = has_text && answer.result == DTSS_E_DENIED;
+			const bool is_too_old = answer.result == DTSS_E_VERSION &&
+						string_of(answer.problem.field).empty();
 
 			c->why->set(answer.result,
 				    answer.problem.field != nullptr && !is_sentence ? answer.problem.field : "");
@@ -1631,6 +1633,8 @@ class core
 				c->why->text =
 					answer.problem.expected + ("; " + string_of(dtss_strerror(answer.result)));
 			else if (has_text && !is_sentence && string_of(answer.problem.field) == DTSS_CELL_FIELD)
+				c->why->text = answer.problem.expected;
+			else if (has_text && is_too_old)
 				c->why->text = answer.problem.expected;
 			else if (has_text)
 				c->why->text += ": " + std::string(answer.problem.expected);
@@ -2182,11 +2186,11 @@ class attempt : public detail::declinable<attempt>
 	int exit_code_;
 	dtss_control control_ = DTSS_CONTROL_NONE;
 	std::uint64_t delay_ms_ = 0;
-	bool interrupted_ = false;            /* stop() has ended one of the handler's waits. */
-	std::atomic<bool> outage_{ false };   /* An outage has made one of the handler's calls fail. */
-	std::atomic<bool> stalled_{ false };  /* An outage has delayed a step or an input. */
-	std::atomic<bool> unscoped_{ false }; /* data 0.2: the recorded steps have no enclosing names. */
-	std::mutex steps_mutex_;              /* protects the next three */
+	bool interrupted_ = false;                      /* stop() has ended one of the handler's waits. */
+	std::atomic<bool> outage_{ false };             /* An outage has made one of the handler's calls fail. */
+	std::atomic<bool> stalled_{ false };            /* An outage has delayed a step or an input. */
+	std::atomic<bool> unscoped_{ false };           /* data 0.2: the recorded steps have no enclosing names. */
+	std::mutex steps_mutex_;                        /* protects the next three */
 	std::map<std::uint32_t, std::string> warnings_; /* the detail of each reason */
 	std::map<std::string, unsigned> uses_;
 	std::uint64_t logged_ = 0;

@@ -10,9 +10,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/files.h"
+#include "common/release.h"
+#include "common/tool.h"
 
 #define NEAR_TRIES 5
 #define NEAR_PROBE_MS 5000 /* A scheduler that is slower than this gets the benefit of the doubt. */
+#define NEAR_DTSSD_S (2 * ALONE_OTHERS_MS / 1000) /* It waits for the old scheduler, and then loads the store. */
 
 /* Returns 1 if the scheduler exits instead of serving a new connection, as it does when its file was removed or replaced. */
 static int near_is_leaving(const char *socket_path)
@@ -111,6 +114,57 @@ void near_again(const struct near *near)
 		(void)near->wire->ops->dial(near->wire, dtss_now()); /* else it is tried again with the next request */
 	}
 	near_renew_alias(near);
+}
+
+static int near_is_older(const struct near *near)
+{
+	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int is_older;
+
+	if (fd < 0)
+		return 0;
+	is_older = unix_connect(fd, near->path) == 0 && release_of_scheduler(fd, NEAR_PROBE_MS) == RELEASE_OLDER;
+	close(fd);
+	return is_older;
+}
+
+/* Sets the advice that applies if an older scheduler still serves the file afterwards. */
+static void near_run_dtssd(struct near *near, const char *program)
+{
+	char file[sizeof near->path], output[PROBLEM_SENTENCE_MAX / 2];
+	const char *const version[] = { program, "--version", NULL }, *const serve[] = { program, "--for", file, NULL };
+	const size_t cap = sizeof near->advice;
+
+	(void)snprintf(file, sizeof file, "%.*s", (int)(strlen(near->path) - strlen(".sock")), near->path);
+	if (tool_run(version, NEAR_DTSSD_S, output, sizeof output) != 0 || !strchr(output, ' ')) {
+		(void)snprintf(near->advice, cap, "cannot run %.200s to replace it", program);
+	} else if (release_is_older(strrchr(output, ' ') + 1)) {
+		(void)snprintf(near->advice, cap, "%.200s is too old to replace it, so upgrade that program", program);
+	} else if (tool_run(serve, NEAR_DTSSD_S, output, sizeof output) != 0) {
+		near->has_failed_to_replace = 1;
+		(void)snprintf(near->advice, cap, "%.200s --for failed to replace it", program);
+	} else {
+		(void)snprintf(
+			near->advice, cap,
+			"it was not started automatically or cannot be stopped from here, so restart it with %.200s",
+			program);
+	}
+}
+
+int near_replace_older(struct near *near)
+{
+	const char *program = getenv("DTSSD"); /* near_open() has set it. */
+
+	if (!near->wire || !program || near->has_failed_to_replace)
+		return 0;
+	if (near_is_older(near)) {
+		near_run_dtssd(near, program);
+		near_again(near);
+		if (near_is_older(near))
+			return 0;
+	}
+	near->advice[0] = '\0';
+	return 1;
 }
 
 void near_close(struct near *near)

@@ -72,6 +72,9 @@ func (j *Jobs) exchange(ctx context.Context, kind uint32, frame func(token uint6
 		j.mu.Unlock()
 		return nil, fail(-3, "the request is too large (%d bytes); the limit is %d", len(c.frame), frameMax)
 	}
+	if changesState(kind) || kind == askQueueSet || kind == askLimitSet {
+		j.beginWriting()
+	}
 	if j.worker != nil && j.worker.announced {
 		j.worker.accompany()
 	}

@@ -152,13 +152,17 @@ func dialFile(ctx context.Context, path string) (*wire, error) {
 	return &wire{Conn: conn, in: bufio.NewReaderSize(conn, readSize)}, nil
 }
 
+// dtssdProgram returns the path of dtssd, or its name in PATH.
+func dtssdProgram() string {
+	if program := os.Getenv("DTSSD"); program != "" {
+		return program
+	}
+	return "dtssd"
+}
+
 // serve returns when somebody serves the file, or says why it cannot be.
 func serve(ctx context.Context, path string) error {
-	program := os.Getenv("DTSSD")
-	if program == "" {
-		program = "dtssd"
-	}
-	said, err := exec.CommandContext(ctx, program, "--for", path).CombinedOutput()
+	said, err := exec.CommandContext(ctx, dtssdProgram(), "--for", path).CombinedOutput()
 	var status *exec.ExitError
 	if errors.As(err, &status) {
 		line := string(bytes.SplitN(said, []byte("\n"), 2)[0])

@@ -65,6 +65,8 @@ type Jobs struct {
 	submitted bool      // It has submitted tasks, on which later ones may depend.
 	elsewhere time.Time // since when the address has led to another cell; only the goroutine that connects uses it
 
+	replacement replacement // of an older automatic scheduler
+
 	checkMissed time.Time // when the scheduler last failed to validate a task in time
 }
 
@@ -366,6 +368,7 @@ func (j *Jobs) keep(w *wire) {
 			j.end(ErrClosed)
 			return
 		}
+		j.replaceIfDue(ctx)
 		j.shareMembers()
 		select {
 		case <-j.done:
@@ -418,6 +421,10 @@ func (j *Jobs) serve(c *wire) {
 		j.mu.Unlock()
 		return
 	default:
+	}
+	if j.declines() {
+		j.mu.Unlock()
+		return
 	}
 	j.conn, j.out, j.more = c, nil, more
 	j.put()

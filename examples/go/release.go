@@ -14,7 +14,11 @@ import (
 const lastRelease = release - 1
 
 // tooOld returns the message about a scheduler of this release. subject is "client", "request" or "worker".
-func tooOld(scheduler uint32, subject string) string {
+// advice says why the scheduler was not replaced, or is "".
+func tooOld(scheduler uint32, subject, advice string) string {
+	if advice != "" {
+		subject += " (" + advice + ")"
+	}
 	return fmt.Sprintf("the scheduler runs release 0.%d, which is too old for this %s; upgrade the scheduler first",
 		scheduler, subject)
 }
@@ -25,7 +29,7 @@ func (j *Jobs) checkRelease(g greeting) error {
 		return nil
 	}
 	err := fail(ErrVersion.Code, "%s", j.path)
-	err.text = tooOld(g.release, "client")
+	err.text = tooOld(g.release, "client", "")
 	return err
 }
 
@@ -38,7 +42,7 @@ func (j *Jobs) explainVersion(err error) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.greeting.release < release {
-		e.text = tooOld(j.greeting.release, "request")
+		e.text = tooOld(j.greeting.release, "request", j.replacement.advice)
 	}
 	return err
 }
@@ -53,6 +57,6 @@ func (w *worker) awaitsUpgrade() bool {
 func (w *worker) reportOldScheduler() {
 	if g := w.j.greeting; w.awaitsUpgrade() && w.reportedSession != g.session {
 		w.reportedSession = g.session
-		log.Printf("dtss: %s", tooOld(g.release, "worker"))
+		log.Printf("dtss: %s", tooOld(g.release, "worker", w.j.replacement.advice))
 	}
 }

@@ -112,6 +112,7 @@ func (j *Jobs) Work(ctx context.Context, n int, handle Handler) error {
 	}
 	handle = Chain(handle, j.options.Middleware...)
 	j.mu.Lock()
+	j.beginWriting()
 	w := j.worker
 	if w == nil {
 		w = newWorker(j)

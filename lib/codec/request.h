@@ -25,6 +25,8 @@
 
 /* For a valid request: returns 1 and a copy of its task query, or 0 and zeros if it has none. */
 int request_task_query(const struct dtss_request *r, struct dtss_task_query *ret_query);
+/* Returns 1 if the request changes nothing, so that it can be repeated. */
+int request_only_reads(const struct dtss_request *request);
 /* Length as for dtss_spec_encode(). The request must have passed request_check(). */
 size_t request_encode(const struct dtss_request *request, void *buf, size_t cap);
 /* The same for a request to another cell. The request must have passed request_check_forwarded(). */

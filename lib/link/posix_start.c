@@ -15,6 +15,13 @@
 
 extern char **environ;
 
+const char *posix_start_program(void)
+{
+	const char *program = getenv("DTSSD");
+
+	return program != NULL ? program : "dtssd";
+}
+
 /*
  * Nobody serves the file, so somebody is made to. What is started ends as soon as the file is served, by it in the background
  * or by another that was earlier; or it says why it cannot be.
@@ -22,18 +29,18 @@ extern char **environ;
  *      program ── dtssd --for FILE ─┬─ ends: 0 ──► the program dials
  *                                   └─ goes on in the background
  */
-static int start_spawn(struct posix_wire *wire, int said, pid_t *ret_pid)
+static int start_spawn(char *option, char *value, int said, pid_t *ret_pid)
 {
-	const char *program = getenv("DTSSD") != NULL ? getenv("DTSSD") : "dtssd";
-	char *argv[4], name[] = "dtssd", flag[] = "--for";
+	const char *program = posix_start_program();
+	char *argv[4], name[] = "dtssd";
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	sigset_t signals;
 	int error = posix_spawn_file_actions_init(&actions);
 
 	argv[0] = name;
-	argv[1] = flag;
-	argv[2] = wire->path;
+	argv[1] = option;
+	argv[2] = value;
 	argv[3] = NULL;
 	if (error != 0)
 		return error;
@@ -88,32 +95,41 @@ static int start_error(int status, int is_silent)
 	return strcmp(dtss_errname(error), "DTSS_E_?") != 0 && error < 0 ? error : DTSS_E_IO;
 }
 
-int posix_start(struct posix_wire *wire)
+int posix_start_run(char *option, char *value, char *ret_output, size_t cap, int *ret_status)
 {
-	char said[POSIX_TEXT_MAX / 2];
-	const char *why;
-	int fds[2], error, status = 0;
-	pid_t pid, ended;
+	int fds[2], error;
+	pid_t pid;
 
+	*ret_status = 0;
 	if (pipe(fds) < 0)
-		return posix_wire_say(wire, DTSS_E_IO, "%s: cannot start dtssd: %s", wire->path, strerror(errno));
+		return -1;
 	(void)fcntl(fds[0], F_SETFD, FD_CLOEXEC);
 	(void)fcntl(fds[1], F_SETFD, FD_CLOEXEC);
-	error = start_spawn(wire, fds[1], &pid);
+	error = start_spawn(option, value, fds[1], &pid);
 	(void)close(fds[1]);
-	if (error != 0) {
-		(void)close(fds[0]);
+	if (error == 0) {
+		while (waitpid(pid, ret_status, 0) < 0 && errno == EINTR)
+			;
+		start_listen(fds[0], ret_output, cap);
+	}
+	(void)close(fds[0]);
+	return error;
+}
+
+int posix_start(struct posix_wire *wire)
+{
+	char said[POSIX_TEXT_MAX / 2], option[] = "--for";
+	const char *why;
+	int status, error = posix_start_run(option, wire->path, said, sizeof said, &status);
+
+	if (error < 0)
+		return posix_wire_say(wire, DTSS_E_IO, "%s: cannot start dtssd: %s", wire->path, strerror(errno));
+	if (error != 0)
 		return posix_wire_say(wire, error == ENOMEM ? DTSS_E_NOMEM : DTSS_E_UNSUPPORTED,
 				      "%s: no scheduler is serving this file, and dtssd cannot be started: %s",
 				      wire->path, strerror(error));
-	}
-	do
-		ended = waitpid(pid, &status, 0);
-	while (ended < 0 && errno == EINTR);
-	start_listen(fds[0], said, sizeof said);
-	(void)close(fds[0]);
 	/* a program that waits for all its children by itself has it already: then the socket says what came of it */
-	if (ended < 0 || (WIFEXITED(status) && WEXITSTATUS(status) == 0))
+	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
 	why = start_reason(said);
 	return posix_wire_say(wire, start_error(status, why[0] == '\0'), "%s",

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "base/check.h"
 #include "link/posix_wire.h"
+#include "link/replace.h"
 #include <dtss/error.h>
 
 #define SOCKET_SECURING_MS 10 /* A layer may make progress without an event on the socket. */
@@ -229,6 +230,11 @@ static const struct dtss_wire_ops socket_ops = { sizeof(struct dtss_wire_ops),
 						 socket_can_fail_over,
 						 socket_members,
 						 socket_reason };
+
+int link_is_file(const struct dtss_wire *wire)
+{
+	return wire->ops == &socket_ops && ((const struct posix_wire *)wire)->is_file;
+}
 
 /* A program that changes its directory must find the same store when it dials again. */
 static void socket_keep_path(struct posix_wire *wire, const char *path)

@@ -141,5 +141,12 @@ void posix_list_learn(struct posix_list *list, const char *json);
 void posix_list_members(struct posix_list *list, const char *const *urls, size_t count, uint64_t *ret_denied_ns);
 /* posix_start.c: 0: somebody serves the file now. */
 int posix_start(struct posix_wire *wire);
+/* Returns the path of dtssd, or its name in PATH. */
+const char *posix_start_program(void);
+/*
+ * Runs dtssd with one option, whose value may be NULL, and waits for it. Returns 0 with its output and its wait status, which is 0
+ * if the program has reaped it already. Returns -1 with errno if there is no pipe, or the errno with which the start has failed.
+ */
+int posix_start_run(char *option, char *value, char *ret_output, size_t cap, int *ret_status);
 
 #endif

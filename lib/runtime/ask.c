@@ -15,7 +15,7 @@
 struct ask_failure {
 	int error;
 	uint32_t reason;
-	char cell_problem[]; /* "" unless another cell has caused the error */
+	char cell_problem[]; /* "" unless another cell or an older scheduler has caused the error */
 };
 static pthread_once_t ask_key_once = PTHREAD_ONCE_INIT;
 static pthread_key_t ask_key;
@@ -108,6 +108,15 @@ static void ask_note_missing(struct hub *h, char *missing)
 		missing[cells.missing[i]] = 1;
 }
 
+/* Any request can be too new for its scheduler, also one that has no buffer for a message. */
+static void ask_explain_version(struct hub_ask *ask, const char *sentence)
+{
+	if (ask->message != NULL)
+		snprintf(ask->message, HUB_MESSAGE_MAX, "%s", sentence);
+	if (ask->cell_problem != NULL)
+		snprintf(ask->cell_problem, HUB_MESSAGE_MAX, "%s", sentence);
+}
+
 void hub_answered(struct hub *h, const struct dtss_answer *answer)
 {
 	struct hub_ask *ask = (struct hub_ask *)(uintptr_t)answer->token;
@@ -125,6 +134,8 @@ void hub_answered(struct hub *h, const struct dtss_answer *answer)
 		*(uint64_t *)ask->out = answer->u.submit.conflict.v;
 	if (answer->result < 0 && ask->message != NULL && problem->field != NULL && problem->field[0] != '\0')
 		ask_explain(answer, ask->reason, ask->message);
+	else if (answer->result == DTSS_E_VERSION && problem->expected != NULL)
+		ask_explain_version(ask, problem->expected);
 	ask->is_renamed = answer->result < 0 && ask->renamed_field != NULL && problem->field != NULL &&
 			  strcmp(problem->field, ask->renamed_field) == 0;
 	if (ask->is_renamed)

@@ -141,7 +141,8 @@ void hub_destroy(struct hub *hub);
 int hub_link_problem(struct hub *hub, char *message);
 /*
  * Returns the enum dtss_reason for the error that this thread's last request has returned; a second call returns only the
- * general reason. cell_problem, which may be NULL, receives the message if another cell has caused the error, or else "".
+ * general reason. cell_problem, which may be NULL, receives the message if another cell or an older scheduler has caused the
+ * error, or else "".
  */
 int hub_failure(int error, char *cell_problem);
 /* Copies the code of a reason, or of the error's general reason if reason is 0. */

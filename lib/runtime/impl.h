@@ -38,11 +38,11 @@ struct hub_ask {
 	void *out;
 	char *message;
 	struct hub_warnings **warnings; /* NULL, or where the warnings of the response go */
-	char *cell_problem;             /* gets the message only if another cell has caused the error */
-	char *missing;                  /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
-	uint64_t due_ns;                /* when a submit is withdrawn, on the monotonic clock; 0: never */
-	const char *renamed_field;      /* NULL, or a field that the caller names itself */
-	int is_renamed; /* 1: The problem is about that field, and message has only what was expected. */
+	char *cell_problem; /* gets the message only if another cell or an older scheduler has caused the error */
+	char *missing;      /* NULL, or DTSS_CELLS_MAX flags for the cells that the response may lack */
+	uint64_t due_ns;    /* when a submit is withdrawn, on the monotonic clock; 0: never */
+	const char *renamed_field; /* NULL, or a field that the caller names itself */
+	int is_renamed;            /* 1: The problem is about that field, and message has only what was expected. */
 	int is_cell_problem;
 	uint32_t reason; /* of the error in the response; 0: there was no such response */
 	int result;

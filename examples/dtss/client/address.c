@@ -97,6 +97,8 @@ static int address_near(struct cli *cli, const char *path)
 		say("%s", p.sentence);
 		return -1;
 	}
+	if (adds_work(cli) || (cli->command->flags & COMMAND_CHANGES_TASKS && !cli->dry_run))
+		(void)near_replace_older(&cli->near); /* An older scheduler still serves ordinary requests. */
 	address_headers(cli);
 	return 0;
 }

@@ -15,18 +15,19 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/release.h"
 #include "common/unix_path.h"
 #include "dtssd/link/file_socket.h"
 
-#define RETRY_MS 1 /* Automatic schedulers try every 20 ms, so this process usually gets the byte first. */
 #define RESPONSE_MS 1000
 #define NAME_CAP (PATH_MAX + sizeof ".lock")
 
-enum server_state {
-	SERVER_ABSENT,  /* Nobody listens on the socket. */
-	SERVER_LEAVING, /* An automatic scheduler has been asked to stop, or will be once it has started. */
-	SERVER_STAYING  /* It was started explicitly, or this process cannot identify or signal it. */
+enum lock_byte {
+	BYTE_SERVER = 0,  /* Its holder serves the file, or is about to. */
+	BYTE_REPLACER = 1 /* Its holder is the only automatic scheduler that may stop an older one. */
 };
+
+enum target { TARGET_ANY, TARGET_OLDER }; /* which automatic schedulers are stopped */
 
 /* Companion files lie beside the target of a symbolic link. Returns -1 if the store does not exist. */
 static int companion_name(const char *path, const char *suffix, char ret_name[NAME_CAP])
@@ -40,9 +41,9 @@ static int companion_name(const char *path, const char *suffix, char ret_name[NA
 }
 
 /* Returns 0 only while another process has locked the byte. A missing lock file is left for the store to create. */
-static int lock_byte(struct handover *h, const char *path)
+static int lock_byte(struct handover *h, const char *path, enum lock_byte at)
 {
-	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_len = 1 };
+	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = at, .l_len = 1 };
 	char name[NAME_CAP];
 
 	if (h->lock_fd < 0 && companion_name(path, ".lock", name) == 0)
@@ -52,7 +53,7 @@ static int lock_byte(struct handover *h, const char *path)
 	return errno != EAGAIN && errno != EACCES;
 }
 
-/* Earlier releases have no request that reveals this, so the command line decides. */
+/* No request reveals this, so the command line decides. */
 static int is_automatic(pid_t pid)
 {
 	char name[64], arguments[PATH_MAX];
@@ -77,25 +78,36 @@ static int has_started(int connection)
 	return shutdown(connection, SHUT_WR) == 0 && poll(&closed, 1, RESPONSE_MS) == 1;
 }
 
-/* *signalled is the last process that got the signal. A second one would cut its shutdown short. */
-static enum server_state stop_peer(int connection, const char *path, pid_t *signalled)
+/* Two processes must not both signal the scheduler, so the other one gets no result until the first has finished. */
+static enum release_age ask_release(struct handover *h, int connection, const char *path)
+{
+	return lock_byte(h, path, BYTE_REPLACER) ? release_of_scheduler(connection, RESPONSE_MS) : RELEASE_UNKNOWN;
+}
+
+static enum server_state stop_peer(struct handover *h, int connection, const char *path, enum target target)
 {
 	const pid_t pid = file_socket_peer(connection); /* It is 0 in another PID namespace. */
 
-	if (pid > 0 && pid == *signalled)
+	if (pid > 0 && pid == h->signalled)
 		return SERVER_LEAVING;
 	if (pid <= 0 || !is_automatic(pid))
 		return SERVER_STAYING;
-	if (!has_started(connection))
+	if (target == TARGET_OLDER) {
+		const enum release_age age = ask_release(h, connection, path);
+
+		if (age != RELEASE_OLDER)
+			return age == RELEASE_UNKNOWN ? SERVER_LEAVING : SERVER_STAYING;
+	} else if (!has_started(connection)) {
 		return SERVER_LEAVING;
+	}
 	if (kill(pid, SIGTERM) != 0)
 		return errno == ESRCH ? SERVER_LEAVING : SERVER_STAYING;
-	*signalled = pid;
+	h->signalled = pid;
 	log_line(LOG_INFO, "taking %s over from the automatic scheduler with process ID %d", path, (int)pid);
 	return SERVER_LEAVING;
 }
 
-static enum server_state stop_server(const char *path, pid_t *signalled)
+static enum server_state stop_server(struct handover *h, const char *path, enum target target)
 {
 	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	enum server_state state = SERVER_ABSENT;
@@ -104,9 +116,14 @@ static enum server_state stop_server(const char *path, pid_t *signalled)
 	if (fd < 0)
 		return SERVER_ABSENT;
 	if (companion_name(path, ".sock", name) == 0 && unix_connect(fd, name) == 0)
-		state = stop_peer(fd, path, signalled);
+		state = stop_peer(h, fd, path, target);
 	close(fd);
 	return state;
+}
+
+enum server_state handover_stop_older(struct handover *h, const char *path)
+{
+	return stop_server(h, path, TARGET_OLDER);
 }
 
 static uint64_t now_ms(void)
@@ -115,10 +132,11 @@ static uint64_t now_ms(void)
 }
 
 /* Returns once no automatic scheduler can have the store, or waiting is pointless. */
-static void await_byte(struct handover *h, const char *path, pid_t *signalled, uint64_t until_ms)
+static void await_byte(struct handover *h, const char *path, uint64_t until_ms)
 {
-	while (!lock_byte(h, path) && stop_server(path, signalled) != SERVER_STAYING && now_ms() < until_ms)
-		poll(NULL, 0, RETRY_MS);
+	while (!lock_byte(h, path, BYTE_SERVER) && stop_server(h, path, TARGET_ANY) != SERVER_STAYING &&
+	       now_ms() < until_ms)
+		poll(NULL, 0, HANDOVER_RETRY_MS);
 }
 
 int handover_open_store(struct handover *h, const char *path, struct dtss_store **ret_store, char *message,
@@ -126,19 +144,18 @@ int handover_open_store(struct handover *h, const char *path, struct dtss_store 
 {
 	const uint64_t until_ms = now_ms() + ALONE_OTHERS_MS;
 	uint64_t busy_until_ms;
-	pid_t signalled = 0;
 	int rc;
 
-	await_byte(h, path, &signalled, until_ms);
+	await_byte(h, path, until_ms);
 	/* A killed scheduler may release the byte before the store, and a client may be creating the store right now. */
 	busy_until_ms = now_ms() + ALONE_BUSY_MS;
 	while ((rc = dtss_sqlite_open(ret_store, path, message, message_cap)) == DTSS_E_BUSY &&
-	       now_ms() < busy_until_ms && stop_server(path, &signalled) != SERVER_STAYING) {
-		poll(NULL, 0, RETRY_MS);
-		await_byte(h, path, &signalled, until_ms);
+	       now_ms() < busy_until_ms && stop_server(h, path, TARGET_ANY) != SERVER_STAYING) {
+		poll(NULL, 0, HANDOVER_RETRY_MS);
+		await_byte(h, path, until_ms);
 	}
 	if (rc == 0)
-		(void)lock_byte(h, path); /* A new store has only now got its lock file. */
+		(void)lock_byte(h, path, BYTE_SERVER); /* A new store has only now got its lock file. */
 	else
 		handover_release(h);
 	return rc;

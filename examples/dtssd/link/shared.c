@@ -8,14 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/descriptors.h"
 #include "common/holder.h"
 #include "common/log.h"
-#include "common/unix_path.h"
 #include "dtssd/base/file_owner.h"
+#include "dtssd/link/handover.h"
 
 #define OTHERS_MS 20 /* between two looks at whoever has the file */
 
@@ -64,10 +63,14 @@ void shared_open_log(const struct shared *s)
 	static char log[PATH_LEN_MAX + 8];
 
 	snprintf(log, sizeof log, "%s.log", s->path);
-	if (log_to(log) != 0 || chdir("/") != 0 || !freopen("/dev/null", "w", stdout)) {
+	if (log_to(log) != 0 || chdir("/") != 0 || !freopen("/dev/null", "r", stdin) ||
+	    !freopen("/dev/null", "w", stdout)) {
 		log_line(LOG_ERROR, "%s: %s", log, strerror(errno));
 		shared_fail(s, DTSS_E_IO);
 	}
+	if (s->replaced)
+		log_line(LOG_INFO, "replaced the automatic scheduler of an older release with process ID %d",
+			 (int)s->replaced);
 }
 
 void shared_ready(struct shared *s)
@@ -102,17 +105,6 @@ static int find_file(struct shared *s, const char *file)
 	return 0;
 }
 
-static int is_served(const struct shared *s)
-{
-	char path[PATH_LEN_MAX + 8];
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), rc;
-
-	snprintf(path, sizeof path, "%s.sock", s->path);
-	rc = unix_connect(fd, path);
-	close(fd);
-	return rc == 0;
-}
-
 /*
  * Who serves a file, or is about to, has locked a byte of the store's lock file. So one that another server has not let go yet is
  * waited for, and one that a program has for itself is not.
@@ -144,12 +136,38 @@ static void unmark_file(const struct shared *s)
 		unlink(path); /* Safe to delete: mark_file() has created it with O_EXCL, and it holds no data. */
 }
 
+/* Opens the store, if necessary after stopping an older automatic scheduler. Returns 1 if another scheduler keeps serving it. */
+static int await_store(struct shared *s, struct dtss_store **ret_store, char *message, size_t message_cap)
+{
+	struct handover handover = { .lock_fd = -1 };
+	uint64_t until_ns = dtss_now().mono_ns + ALONE_OTHERS_MS * NS_PER_MS;
+	enum server_state server = SERVER_ABSENT;
+	int rc = DTSS_E_BUSY, ours = 0;
+
+	for (;;) {
+		if (!ours && mark_file(s)) {
+			ours = 1;
+			until_ns = dtss_now().mono_ns + ALONE_BUSY_MS * NS_PER_MS;
+		}
+		if (ours)
+			rc = dtss_sqlite_open(ret_store, s->path, message, message_cap);
+		if (rc != DTSS_E_BUSY)
+			break;
+		server = handover_stop_older(&handover, s->path);
+		if (server == SERVER_STAYING || dtss_now().mono_ns >= until_ns)
+			break;
+		poll(NULL, 0, handover.signalled ? HANDOVER_RETRY_MS : OTHERS_MS);
+	}
+	handover_release(&handover);
+	s->replaced = handover.signalled;
+	return rc == DTSS_E_BUSY && server != SERVER_ABSENT ? 1 : rc;
+}
+
 /* 1: somebody else serves it; 0: it is ours; or an error. */
 static int take_file(struct shared *s, struct dtss_store **ret_store)
 {
 	char message[PROBLEM_SENTENCE_MAX] = "";
-	uint64_t begun_ns, waited_ms;
-	int rc = DTSS_E_BUSY, ours = 0;
+	int rc;
 
 	if (file_owner_become(s->path) != 0) {
 		log_line(LOG_ERROR, "%s: cannot switch to the file's owner: %s", s->path, strerror(errno));
@@ -159,20 +177,9 @@ static int take_file(struct shared *s, struct dtss_store **ret_store)
 		log_line(LOG_ERROR, "%s", message);
 		return DTSS_E_BUSY;
 	}
-	begun_ns = dtss_now().mono_ns;
-	for (;;) {
-		ours = ours || mark_file(s);
-		if (ours)
-			rc = dtss_sqlite_open(ret_store, s->path, message, sizeof message);
-		if (rc != DTSS_E_BUSY)
-			break;
-		if (is_served(s))
-			return 1;
-		waited_ms = (dtss_now().mono_ns - begun_ns) / NS_PER_MS;
-		if (waited_ms >= (ours ? ALONE_BUSY_MS : ALONE_OTHERS_MS))
-			break;
-		poll(NULL, 0, OTHERS_MS);
-	}
+	rc = await_store(s, ret_store, message, sizeof message);
+	if (rc > 0)
+		return rc;
 	if (rc != 0 && rc != DTSS_E_BUSY)
 		unmark_file(s);
 	if (rc != 0)

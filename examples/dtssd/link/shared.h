@@ -2,6 +2,7 @@
 #ifndef DTSSD_SHARED_H
 #define DTSSD_SHARED_H
 
+#include <sys/types.h>
 #include <dtss.h>
 #include "common/limits.h"
 
@@ -13,9 +14,10 @@
  *	                               └─ shared_take() ── opens it ── shared_ready() ──► serves on
  */
 struct shared {
-	int told;   /* where the word goes */
-	int mark;   /* of the file; -1: none yet */
-	int marked; /* it was not there before */
+	int told;       /* where the word goes */
+	int mark;       /* of the file; -1: none yet */
+	int marked;     /* it was not there before */
+	pid_t replaced; /* the older automatic scheduler that it has stopped, or 0 */
 	char path[PATH_LEN_MAX];
 };
 

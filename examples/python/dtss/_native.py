@@ -29,6 +29,7 @@ DIRECT_MS = 20  # A thread waits this long for a response itself, without hearin
 PATIENCE_S = c.DTSS_LINK_PATIENCE_MS / 1000
 OVERRUN_S = 1  # After a timeout, the hub has this long to report the outcome of a request.
 UNREACHABLE = (c.DTSS_E_DENIED, c.DTSS_E_NOT_LEADER, c.DTSS_E_UNKNOWN)  # A broken link can cause these errors.
+EXPLAINED = (*UNREACHABLE, c.DTSS_E_VERSION)  # Any request can fail with these, and with a message from the library.
 
 
 def _converted(first: Any, convert: Callable[[Any], T], free: Callable[[Any], None]) -> List[T]:
@@ -113,8 +114,8 @@ class Hub:
         if not code or code > 0:  # A void function returns None.
             return code
         code = _with_reason(code, _lib.hub_failure(code, message := message_buffer()))
-        if code in UNREACHABLE and message.value:
-            raise _refused(code, message.value, True)
+        if code in EXPLAINED and message.value:
+            raise _refused(code, message.value, code in UNREACHABLE)
         return code
 
     def _call(self, begin: Callable[..., int], *arguments: Any) -> Any:
@@ -233,7 +234,7 @@ class Hub:
             return self.task(task)
         if reply.error < 0:
             code = self._explained(_with_reason(reply.error, reply.reason))
-            raise _refused(code, reply.message if code in UNREACHABLE else b"", bool(reply.is_cell_problem))
+            raise _refused(code, reply.message if code in EXPLAINED else b"", bool(reply.is_cell_problem))
         return _detailed_view(reply)
 
     def begin_read(self, task: int, is_detailed: bool) -> Any:

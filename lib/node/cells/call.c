@@ -313,26 +313,6 @@ void cell_result_missing(struct node_request *whole, const struct cell_set *miss
 
 /* ---- asking ---- */
 
-/* Some types of request only read for some of their operations. */
-static int call_reads(const struct dtss_request *request)
-{
-	if (request->type == DTSS_REQUEST_GROUP)
-		return !request->u.group.close;
-	if (request->type == DTSS_REQUEST_CELLS) /* A copy of the map changes nothing that its repetition would not. */
-		return request->u.cells != NULL &&
-		       (request->u.cells->op == DTSS_CELL_LIST || request->u.cells->op >= DTSS_CELL_STATUS);
-	if (request->type == DTSS_REQUEST_TOKEN)
-		return request->u.tokens != NULL && request->u.tokens->op == DTSS_TOKEN_LIST;
-	if (request->type == DTSS_REQUEST_RUNS)
-		return request->u.runs != NULL && request->u.runs->op != DTSS_RUNS_STOP_BACKFILL &&
-		       (request->u.runs->op != DTSS_RUNS_RERUN || request->u.runs->flags & DTSS_RERUN_DRY);
-	if (request->type == DTSS_REQUEST_SCHEDULE)
-		return request->u.schedule != NULL && (request->u.schedule->what == DTSS_SCHEDULE_GET ||
-						       request->u.schedule->what == DTSS_SCHEDULE_CHECK ||
-						       request->u.schedule->what == DTSS_SCHEDULE_LIST);
-	return request_is(request->type, REQUEST_READS);
-}
-
 static struct node_request *call_part(struct dtss_node *n, struct node_request *whole, uint32_t cell,
 				      const struct dtss_request *request, uint32_t flags, cell_done *done)
 {
@@ -341,7 +321,7 @@ static struct node_request *call_part(struct dtss_node *n, struct node_request *
 
 	if (p != NULL) {
 		*p = (struct cell_part){ .cell = cell, .node = n, .done = done, .flags = flags };
-		part->cell.reads = call_reads(request) || flags & CELL_ASK_LOOKUP;
+		part->cell.reads = request_only_reads(request) || flags & CELL_ASK_LOOKUP;
 		p->repeatable = part->cell.reads || request->type == DTSS_REQUEST_LOG_APPEND ||
 				(request->once != NULL && request_is(request->type, REQUEST_ONCE));
 		part->cell.part = p;

@@ -178,6 +178,7 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 	struct link_welcome w = { 0 };
 	int rc = link_welcome_decode(frame, len, &w);
 
+	n->linked->refusal[0] = '\0';
 	if (rc < 0)
 		return rc;
 	n->error = w.result == DTSS_E_IO || w.result == DTSS_E_CORRUPT ? w.result : 0; /* Its store has failed. */
@@ -206,8 +207,10 @@ static int linked_welcome(struct dtss_node *n, struct dtss_time now, const uint8
 	}
 	if (w.result < 0)
 		return w.result;
-	linked_welcomed(n, now, &w);
-	return 0;
+	rc = node_linked_check_release(n, w.release);
+	if (rc == 0)
+		linked_welcomed(n, now, &w);
+	return rc;
 }
 
 static int linked_frame(struct dtss_node *n, struct dtss_time now, const uint8_t *frame, size_t len)
@@ -304,6 +307,10 @@ int node_linked_round(struct dtss_node *n, struct dtss_time now)
 		linked_break(n, now, DTSS_E_NOT_LEADER);
 		more = 1;
 	}
+	if (node_linked_must_replace(n)) {
+		linked_break(n, now, DTSS_E_CLOSED);
+		more = 1;
+	}
 	if (n->agent != NULL && n->linked->refused_ns != 0)
 		(void)dtss_agent_alone(n->agent, now, n->linked->refused_ns);
 	if (n->agent != NULL)
@@ -378,7 +385,7 @@ static void linked_forked(struct dtss_node *n)
 	struct node_linked *l = n->linked;
 
 	n->forked = 0;
-	l->dialing = l->replaced = l->elsewhere = l->moving = 0;
+	l->dialing = l->replaced = l->elsewhere = l->moving = l->has_written = 0;
 	if (n->given != NULL)
 		node_request_free(n, n->given);
 	n->given = NULL;

@@ -5,6 +5,7 @@
 #include <dtss/link.h>
 #include <dtss/message.h>
 #include "link/hello.h"
+#include "link/replace.h"
 #include "link/stream.h"
 #include "node/kernel/node.h"
 
@@ -18,6 +19,8 @@
  *
  *      asked:  oldest ─ ─ sent ─ ─ unsent ─ ─ newest        after a break all are unsent
  */
+
+#define LINKED_TOO_OLD_MAX (LINK_ADVICE_MAX + 128)
 
 enum linked_state { LINKED_AWAY = 0, LINKED_GREETING = 1, LINKED_HERE = 2 };
 
@@ -66,6 +69,13 @@ struct node_linked {
 	uint64_t watch_after; /* ... after this one */
 	uint64_t onces;       /* requests that are to be done once, so far */
 
+	/* linked_release.c */
+	int has_written;    /* 1: it has made a request that changes something */
+	int replace_failed; /* 1: dtssd has failed to replace an older scheduler, and no current one has been seen since */
+	uint64_t replace_session;         /* the session that follows the last attempt at that */
+	char advice[LINK_ADVICE_MAX];     /* why that attempt has left the scheduler in place, or "" */
+	char refusal[LINKED_TOO_OLD_MAX]; /* why this client has refused the last welcome, or "" */
+
 	int (*is_cancelled)(void *ctx); /* NULL, except during dtss_private_open() */
 	void *cancel_ctx;
 };
@@ -82,6 +92,21 @@ int node_linked_encode(struct node_request *r, const struct dtss_request *reques
 		       uint8_t *room, size_t cap);
 void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
+/* linked_release.c */
+/* Writes the message for a scheduler of that release. what is "client", "request" or "worker". */
+void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what,
+			 char ret_text[LINKED_TOO_OLD_MAX]);
+/* Adds that message to the response of an older scheduler that could not decode the request. */
+void node_linked_explain_version(const struct node_linked *l, struct node_request *r);
+/* Call it for each valid request, before that is sent. */
+void node_linked_note_request(struct node_linked *l, const struct dtss_request *request);
+/* Returns 1 if the link must be closed, so that the next welcome leads to the replacement of its scheduler. */
+int node_linked_must_replace(const struct dtss_node *n);
+/*
+ * Returns 0 if a welcome from that release is acceptable, or DTSS_E_VERSION if the release is too old. Returns DTSS_E_CLOSED after
+ * it has tried to replace the scheduler, which blocks like the start of one.
+ */
+int node_linked_check_release(struct dtss_node *n, uint32_t release);
 /* linked_probe.c */
 /* Returns the reason for which a scheduler rejected the last dial, or DTSS_REASON_NONE. */
 uint32_t node_linked_reason(const struct node_linked *l);

@@ -57,6 +57,8 @@ const char *node_linked_why(const struct node_linked *l)
 	if (l->elsewhere && l->error != DTSS_E_DENIED)
 		return "the address leads to another cell; a worker, or a client whose submit got no response, keeps "
 		       "dialling until it reaches its own cell";
+	if (l->error == DTSS_E_VERSION && l->refusal[0] != '\0')
+		return l->refusal;
 	if (l->wire == NULL || l->state == LINKED_HERE || l->wire->ops->why == NULL)
 		return "";
 	why = l->wire->ops->why(l->wire);
@@ -119,6 +121,7 @@ void node_linked_ask(struct dtss_node *n, struct dtss_time now, struct node_requ
 	r->link.token = asked.token = ++n->serial;
 	r->link.queued_ns = now.mono_ns;
 	n->linked->submitted |= asked.type == DTSS_REQUEST_SUBMIT;
+	node_linked_note_request(n->linked, &asked);
 	linked_once(n->linked, now, &asked, &once, key);
 	room = link_stream_room(&n->linked->out, 1, &cap);
 	rc = node_linked_encode(r, &asked, NULL, room, cap);
@@ -214,6 +217,7 @@ int node_linked_answer(struct dtss_node *n, const uint8_t *frame, size_t len)
 	r->answer = r->link.response->answer;
 	r->answer.token = token;
 	r->reason = dtss_reason_code(r->link.response->reason)[0] != '\0' ? r->link.response->reason : DTSS_REASON_NONE;
+	node_linked_explain_version(n->linked, r);
 	if (r->link.sent > 1 && linked_may_have_acted(r))
 		r->answer.result = DTSS_E_UNKNOWN;
 	node_answer(n, r, r->answer.result, 0);

@@ -79,11 +79,11 @@ int dtss_private_admit(struct dtss_node *n, struct dtss_time now)
 const char *dtss_private_link_problem(const struct dtss_node *n)
 {
 	const struct node_linked *l = n->linked;
+	const int needs_user = l->error == DTSS_E_IO || l->error == DTSS_E_DENIED || l->error == DTSS_E_VERSION;
 
 	if (n->state == DTSS_NODE_RECOVERING && (n->error == DTSS_E_IO || n->error == DTSS_E_CORRUPT))
 		return "the scheduler's store has failed (see the scheduler's log)";
-	return l->error == DTSS_E_IO || l->error == DTSS_E_DENIED || (l->elsewhere && !l->moving) ? node_linked_why(l) :
-												    "";
+	return needs_user || (l->elsewhere && !l->moving) ? node_linked_why(l) : "";
 }
 
 uint64_t dtss_private_session(const struct dtss_node *n)

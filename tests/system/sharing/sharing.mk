@@ -2,7 +2,7 @@
 # A store file that passes between its owner's scheduler and automatic ones, also those of the last release.
 
 .PHONY: check-sharing
-check-sharing: $(addprefix $(BUILD)/,dtssd dtss supervise sharing-client no-sockets.so wrapper-go wrapper-python) for-python \
+check-sharing: $(addprefix $(BUILD)/,dtssd dtss dtss-agent supervise sharing-client no-sockets.so wrapper-go wrapper-python) for-python \
 	last-release
 	@$(test_environment) cd tests/system/sharing && \
 	$(supervise) $(test_python) -B -m pytest -q -p no:cacheprovider --tb=short $(pytest_selection)

@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: MIT */
+#include <stdio.h>
+#include "codec/request.h"
+#include "node/client/linked.h"
+
+/*
+ * What a client does about a scheduler of an older release. It has no fallback: it replaces that scheduler if it is an automatic
+ * one, and otherwise says what to upgrade.
+ *
+ *      first change, or a worker ──► hang up ──► WELCOME ──► dtssd --for FILE ──► hang up ──► WELCOME, which is accepted
+ *
+ * The attempt is made before the welcome is accepted, so no change is in flight and no worker is told of the old scheduler.
+ */
+
+#define LINKED_OLDEST_RELEASE (DTSS_RELEASE - 1)
+
+void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what,
+			 char ret_text[LINKED_TOO_OLD_MAX])
+{
+	const int has_advice = l->advice[0] != '\0';
+
+	(void)snprintf(
+		ret_text, LINKED_TOO_OLD_MAX,
+		"the scheduler runs release 0.%u, which is too old for this %s%s%s%s; upgrade the scheduler first",
+		(unsigned)release, what, has_advice ? " (" : "", l->advice, has_advice ? ")" : "");
+}
+
+void node_linked_explain_version(const struct node_linked *l, struct node_request *r)
+{
+	struct dtss_problem *problem = &r->answer.problem;
+	const int is_explained = problem->expected != NULL && problem->expected[0] != '\0';
+	char text[LINKED_TOO_OLD_MAX];
+	const char *copy;
+
+	if (r->answer.result != DTSS_E_VERSION || l->release >= DTSS_RELEASE || is_explained)
+		return;
+	node_linked_too_old(l, l->release, "request", text);
+	copy = keep_string(&r->keep, text);
+	problem->field = "";
+	problem->expected = copy != NULL ? copy : "";
+}
+
+void node_linked_note_request(struct node_linked *l, const struct dtss_request *request)
+{
+	const int only_counts = request->type == DTSS_REQUEST_MANY && request->u.many->flags & DTSS_MANY_COUNT;
+
+	l->has_written |= !request_only_reads(request) && !only_counts;
+}
+
+/* After a failure, two clients would otherwise stop the old scheduler in turn, each time that it has broken the other's link. */
+static int linked_wants_replacement(const struct dtss_node *n, uint32_t release, uint64_t session)
+{
+	const struct node_linked *l = n->linked;
+
+	if (release >= DTSS_RELEASE || l->replace_session == session || l->replace_failed)
+		return 0;
+	return (l->has_written || n->agent != NULL) && link_is_file(l->wire);
+}
+
+int node_linked_must_replace(const struct dtss_node *n)
+{
+	return n->linked->state == LINKED_HERE && linked_wants_replacement(n, n->linked->release, n->linked->session);
+}
+
+int node_linked_check_release(struct dtss_node *n, uint32_t release)
+{
+	struct node_linked *l = n->linked;
+
+	if (release < LINKED_OLDEST_RELEASE) {
+		node_linked_too_old(l, release, "client", l->refusal);
+		return DTSS_E_VERSION;
+	}
+	if (linked_wants_replacement(n, release, l->session + 1)) {
+		l->replace_session = l->session + 1;
+		l->replace_failed = link_replace_scheduler(l->wire, l->advice) < 0;
+		return DTSS_E_CLOSED;
+	}
+	if (release >= DTSS_RELEASE) {
+		l->replace_failed = 0;
+		l->advice[0] = '\0';
+	}
+	return 0;
+}
