@@ -132,13 +132,11 @@ def test_a_copy_has_the_same_mark(store, command):
     assert store.mark() == 2
 
 
-def test_the_last_release_opens_a_marked_file_and_keeps_its_jobs(store):
-    store.owner(FOREVER).stop()
-    store.site.env["DTSSD"] = str(LAST_DTSSD)
+@pytest.mark.parametrize("owner, automatic", [(BUILD / "dtssd", LAST_DTSSD), (LAST_DTSSD, BUILD / "dtssd")],
+                         ids=["today", "last"])
+def test_each_release_obeys_the_mark_of_the_other(store, owner, automatic):
+    store.owner(FOREVER, program=owner).stop()
+    store.site.env["DTSSD"] = str(automatic)
     store.submit("dtss")
-    assert_kept(store)
-    store.stop_automatic()
-
-    store.owner(program=LAST_DTSSD).submit()
     assert_kept(store)
     assert store.mark() == 2
