@@ -342,17 +342,12 @@ int courier_get_all(struct courier *c, char paths[][HTTP_TARGET_MAX], size_t cou
 
 int bundle_manifest(struct courier *c, const char *path, struct manifest *ret)
 {
-	const int asks_times = !c->state || !c->state->lacks_times;
 	char timed[HTTP_TARGET_MAX], *text;
 	size_t len;
 	int rc;
 
 	snprintf(timed, sizeof timed, "%s&times=1", path);
-	rc = courier_get(c, asks_times ? timed : path, &text, &len);
-	if (asks_times && rc == DTSS_E_STATE && c->status == 400) {
-		rc = courier_get(c, path, &text, &len);
-		c->state->lacks_times = rc == 0;
-	}
+	rc = courier_get(c, timed, &text, &len);
 	*ret = (struct manifest){ 0 };
 	if (text && manifest_parse(ret, text, len, &c->problem) != 0) /* The scheduler has parsed it before. */
 		return c->problem.code == DTSS_E_INVALID ? DTSS_E_CORRUPT : c->problem.code;

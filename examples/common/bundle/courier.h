@@ -30,7 +30,6 @@ struct courier_state {
 	uint64_t failing_ms; /* since when no request has succeeded; 0: the last one did */
 	uint64_t reported_ms;
 	uint64_t stale_ms; /* when a request last timed out; see curl_avoid_stale() */
-	int lacks_times;   /* 1: the scheduler is of release 0.4, and refuses to serve modification times. */
 	int is_serial;     /* 1: only one request is in flight. */
 	uint64_t done_bytes, total_bytes;
 	int home_fd, dir_fd; /* the caller's directory and the tree; -1 outside courier_enter() */

@@ -66,7 +66,7 @@ struct timespec manifest_time(const struct manifest *m, size_t i);
 int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p);
 /*
  * Checks that every entry can be created and, unless count is 0, that it matches one of the artifact patterns. Returns 0, or
- * DTSS_E_INVALID with the problem. Release 0.4 has stored manifests that fail this check, so manifest_parse() omits it.
+ * DTSS_E_INVALID with the problem. data 0.4: stored manifests may fail this check, so manifest_parse() omits it.
  */
 int manifest_check(const struct manifest *m, const char *const *patterns, size_t count, struct problem *p);
 void manifest_fini(struct manifest *m);

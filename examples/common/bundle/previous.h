@@ -16,6 +16,6 @@ enum previous {
 	PREVIOUS_UNAVAILABLE = 4 /* The scheduler has not delivered the checkpoint, through no fault of the task. */
 };
 
-#define PREVIOUS_PARAMETER "&previous=" /* It comes last in the query, so that it can be cut off for release 0.4. */
+#define PREVIOUS_PARAMETER "&previous="
 
 #endif

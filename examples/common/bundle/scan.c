@@ -242,8 +242,7 @@ static int match(struct walk *w, const char *pattern, enum follow follow)
 		const char *name = child->d_name, *below = pattern_step(pattern, name);
 		char narrow[NAME_MAX + 1];
 
-		if (!below &&
-		    w->flags & BUNDLE_FOLLOW) /* Older schedulers and clients would reject such an artifact. */
+		if (!below && w->flags & BUNDLE_FOLLOW) /* The scheduler matches an artifact's pattern byte by byte. */
 			below = pattern_step(pattern, pattern_narrow(narrow, sizeof narrow, name));
 		if (below == pattern)
 			rc = visit_child(w, name, pattern - 1, FOLLOW_NONE);

@@ -125,15 +125,9 @@ static int list_entries(struct sending *s)
 /* The scheduler refuses here what it could not store, before anything is read. */
 static int announce(struct sending *s)
 {
-	struct courier *c = s->courier;
-	int rc;
-
 	courier_queue(current(s), "GET", "/files?bytes=%llu&upload=%d", (unsigned long long)s->scan.bytes,
 		      strcmp(s->path, "/files/uploads") == 0);
-	rc = courier_wait(c, current(s));
-	return rc == DTSS_E_STATE && c->status == 404 ?
-		       problem_set(&c->problem, rc, "files need a scheduler of release 0.4 or later") :
-		       rc;
+	return courier_wait(s->courier, current(s));
 }
 
 static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
@@ -163,13 +157,6 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 	s->manifest = (struct text){ 0 };
 	courier_queue(p, "POST", "%s", s->path);
 	rc = courier_wait(s->courier, p);
-	if (rc == DTSS_E_STATE && s->courier->status == 400) { /* A scheduler of release 0.4 refuses the times. */
-		const char *cut = strstr(s->path, PREVIOUS_PARAMETER);
-
-		p->body_len = plain_len;
-		courier_queue(p, "POST", "%.*s", cut ? (int)(cut - s->path) : HTTP_TARGET_MAX, s->path);
-		rc = courier_wait(s->courier, p);
-	}
 	response = rc == 0 ? json_loadb(p->response.bytes, p->response.len, 0, NULL) : NULL;
 	id = json_string_value(json_object_get(response, "id"));
 	if (id && strncmp(id, ret_id, DIGEST_LEN) == 0)

@@ -103,7 +103,7 @@ static enum child_verdict classify(int rc)
 		return CHILD_UNAVAILABLE;
 	if (strcmp(c->code, "FENCED") == 0)
 		return CHILD_STOPPED;
-	if (c->status == 400) /* This is how release 0.4 reports that it has no file storage. */
+	if (c->status == 400) /* UNSUPPORTED means that the scheduler has no file storage. */
 		return strcmp(c->code, "UNSUPPORTED") == 0 ? CHILD_UNAVAILABLE : CHILD_FAILED;
 	return !child.job->is_sending && (c->status == 404 || c->status == 409 || c->status == 410) ? CHILD_FAILED :
 												      CHILD_UNAVAILABLE;
@@ -282,13 +282,11 @@ static void list_parts(const struct part *dependency, const struct text *respons
 
 /*
  * Sends the query for several parts at once, and passes the responses to use() in order. If any of a batch fails, use() gets
- * NULL and makes its own requests, which wait for an outage, name the part in an error, and suit older schedulers.
+ * NULL and makes its own requests, which wait for an outage and name the part in an error.
  */
 static void for_each_part(const struct part *parts, size_t total, const char *query,
 			  void (*use)(const struct part *part, const struct text *response))
 {
-	int tries_batches = total > 1;
-
 	for (size_t at = 0; at < total; at += COURIER_WINDOW) {
 		const size_t count = total - at < COURIER_WINDOW ? total - at : COURIER_WINDOW;
 		char routes[COURIER_WINDOW][HTTP_TARGET_MAX];
@@ -298,8 +296,7 @@ static void for_each_part(const struct part *parts, size_t total, const char *qu
 		for (size_t i = 0; i < count; i++)
 			route_of(routes[i], &parts[at + i], query);
 		child.is_batch = 1;
-		has_responses = tries_batches && courier_get_all(&child.courier, routes, count, responses) == 0;
-		tries_batches &= child.courier.status != 400;
+		has_responses = total > 1 && courier_get_all(&child.courier, routes, count, responses) == 0;
 		child.is_batch = 0;
 		child.courier.problem.sentence[0] = '\0';
 		for (size_t i = 0; i < count; i++) {

@@ -149,7 +149,7 @@ static int visit(const char *full, const char *base, const struct stat *st)
 	is_upload = was_received(received_hash(path, st, 1));
 	*(is_upload ? &search.uploads : &search.others) |= patterns;
 	is_similar = match_suffix(path, patterns && !is_upload) && !search.has_link;
-	/* Before an upgrade, release 0.4 may have listed the file by its path alone. */
+	/* data 0.4: the list of received files has only their paths. */
 	if (patterns || is_upload || was_received(received_hash(path, st, 0)) ||
 	    was_received(text_hash(TEXT_HASH, path, strlen(path))))
 		return 0;
