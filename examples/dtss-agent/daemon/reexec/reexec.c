@@ -10,7 +10,6 @@
 #include "common/descriptors.h"
 #include "common/log.h"
 #include "dtss-agent/daemon/daemon.h"
-#include "dtss-agent/daemon/reexec/legacy.h"
 #include "dtss-agent/daemon/reexec/transfer.h"
 
 int command_line_copy(struct command_line *line, int argc, char **argv)
@@ -55,36 +54,16 @@ static void reexec_abandon(struct agent_daemon *d, struct dtss_time now, const c
 
 /* ---- checking the new program ---- */
 
-#define CHECK_OPTION "--can-resume=" STATE_FORMAT
-
-/* A release that cannot meet a need rejects its option as unknown. */
-static const struct {
-	const char *option, *refusal;
-} checks[] = {
-	[REEXEC_NEEDS_TASKS] = { CHECK_OPTION,
-				 "it cannot take over running tasks from this release; restart the agent instead" },
-	[REEXEC_NEEDS_ARTIFACTS] = { CHECK_OPTION "+artifacts",
-				     "it cannot store the artifacts of running tasks; drain the worker first" },
-	[REEXEC_NEEDS_EXTENDED_LEASES] = { CHECK_OPTION "+leases",
-					   "it cannot take over tasks with extended leases; drain the worker first" },
-};
+#define CHECK_PREFIX "--can-resume=" STATE_FORMAT
+#define CHECK_OPTION                                                                                                   \
+	CHECK_PREFIX "+leases" /* A program that cannot resume every task rejects this option as unknown. */
 
 int reexec_is_check_option(const char *argument)
 {
-	for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++)
-		if (strcmp(argument, checks[i].option) == 0)
-			return 1;
-	return 0;
-}
-
-static enum reexec_need current_need(const struct agent_daemon *d)
-{
-	if (attempts_have_extended_lease(&d->attempts))
-		return REEXEC_NEEDS_EXTENDED_LEASES;
-	for (const struct attempt *a = d->attempts.first; a; a = a->next)
-		if (a->state != ATTEMPT_ENDED && a->files.patterns.len > 0)
-			return REEXEC_NEEDS_ARTIFACTS;
-	return REEXEC_NEEDS_TASKS;
+	/* compat 0.9: that agent passes these while no task has an extended lease. */
+	if (strcmp(argument, CHECK_PREFIX) == 0 || strcmp(argument, CHECK_PREFIX "+artifacts") == 0)
+		return 1;
+	return strcmp(argument, CHECK_OPTION) == 0;
 }
 
 static void check_begin(struct agent_daemon *d, struct dtss_time now)
@@ -93,14 +72,13 @@ static void check_begin(struct agent_daemon *d, struct dtss_time now)
 	const char **argv = calloc((size_t)line->argc + 2, sizeof *argv);
 	int err;
 
-	d->reexec.checked_need = current_need(d);
 	if (!argv) {
 		err = ENOMEM;
 	} else if (stat(reexec_program(d), &d->reexec.checked) < 0) {
 		err = errno;
 	} else {
 		argv[0] = reexec_program(d);
-		argv[1] = checks[d->reexec.checked_need].option;
+		argv[1] = CHECK_OPTION;
 		memcpy(argv + 2, line->argv + 1, (size_t)(line->argc - 1) * sizeof *argv);
 		err = tool_start(&d->reexec.check, argv, "", REEXEC_CHECK_MS);
 	}
@@ -125,8 +103,6 @@ static void check_step(struct agent_daemon *d, struct dtss_time now)
 		r->since_ns = now.mono_ns;
 	} else if (!r->check.err[0]) {
 		reexec_abandon(d, now, "it ended without a message and may be damaged; install it again");
-	} else if (legacy_lacks_check_option(r->check.err)) {
-		reexec_abandon(d, now, checks[r->checked_need].refusal);
 	} else {
 		reexec_abandon(d, now, r->check.err);
 	}
@@ -204,7 +180,7 @@ static void wait_step(struct agent_daemon *d, struct dtss_time now)
 	const uint64_t waited_ms = (now.mono_ns - d->reexec.since_ns) / NS_PER_MS;
 	const size_t unsettled = attempts_unsettled(&d->attempts) + (size_t)d->attempts.detects_gpus;
 
-	if (unsettled == 0 && check_is_current(d) && current_need(d) <= d->reexec.checked_need) {
+	if (unsettled == 0 && check_is_current(d)) {
 		reexec_now(d, now);
 	} else if (unsettled == 0) {
 		check_begin(d, now);

@@ -29,13 +29,6 @@ struct command_line {
 	int argc;
 };
 
-/* What the new program must be able to take over. A program that can do one of these can also do the earlier ones. */
-enum reexec_need {
-	REEXEC_NEEDS_TASKS,          /* since 0.3 */
-	REEXEC_NEEDS_ARTIFACTS,      /* since 0.4 */
-	REEXEC_NEEDS_EXTENDED_LEASES /* since 0.7 */
-};
-
 enum reexec_phase { REEXEC_IDLE, REEXEC_CHECKING, REEXEC_WAITING };
 
 enum reexec_reason {
@@ -48,8 +41,7 @@ struct reexec {
 	enum reexec_phase phase;
 	struct tool check;
 	struct stat checked; /* the program's file */
-	enum reexec_need checked_need;
-	uint64_t since_ns; /* of the phase REEXEC_WAITING */
+	uint64_t since_ns;   /* of the phase REEXEC_WAITING */
 };
 
 struct agent_daemon;

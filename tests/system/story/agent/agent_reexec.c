@@ -149,7 +149,8 @@ END_TEST
 START_TEST(an_unsuitable_program_is_not_executed)
 {
 	static const char *const cases[][2] = {
-		{ INSTALL("printf '#!/bin/sh\\necho unknown option $1 >&2; exit 2\\n'"), "restart the agent instead" },
+		{ INSTALL("printf '#!/bin/sh\\necho unknown option $1 >&2; exit 2\\n'"),
+		  "unknown option --can-resume" },
 		{ INSTALL("printf '#!/bin/sh\\nkill -KILL $$\\n'"), "may be damaged" },
 		{ INSTALL("echo damaged"), "the file cannot be executed" },
 		{ "rm dtss-agent", "No such file or directory" },
@@ -174,27 +175,8 @@ START_TEST(an_unsuitable_program_is_not_executed)
 }
 END_TEST
 
-/* The script responds as release 0.3 does. The task starts while the first check is in progress. */
-START_TEST(a_program_that_would_lose_artifacts_is_not_executed)
-{
-	cluster_open_with_agent(&c);
-	yields("mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\ncd $PWD; touch checking\n"
-	       "[ \\$1 = --can-resume=1 ] || { echo unknown option \\$1 >&2; exit 2; }\n"
-	       "until [ -e held ]; do sleep 0.02; done; echo ready\nEND\n",
-	       "");
-	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
-	cluster_file_appears(&c, "checking");
-	yields("dtss submit --artifact out -- sh -c \"echo kept >out; cd $PWD; touch held; " AWAIT("go") "\"", "1\n");
-	cluster_log_has(&c, "one", "cannot store the artifacts of running tasks");
-	yields("mv real dtss-agent", "");
-	reexec();
-	yields("touch go; dtss run --after 1 -- cat out", "kept\n");
-	expect_one_attempt(1, "succeeded");
-}
-END_TEST
-
-/* The script responds as release 0.6 does. The later tasks take heartbeats, whose responses bring the extended lease. */
-START_TEST(a_program_that_cannot_read_extended_leases_is_not_executed)
+/* The script rejects the check's option. The later tasks take heartbeats, whose responses bring the extended lease. */
+START_TEST(a_program_that_cannot_resume_is_not_executed)
 {
 	cluster_open_with_agent(&c);
 	yields("dtss submit --no-requeue -- sh -c \"cd $PWD; touch held; " AWAIT("go") "\"", "1\n");
@@ -202,11 +184,10 @@ START_TEST(a_program_that_cannot_read_extended_leases_is_not_executed)
 	yields("dtss run -- true; dtss run -- true", "");
 	reexec();
 	yields("mv dtss-agent real; cat >dtss-agent <<END; chmod +x dtss-agent\n#!/bin/sh\n"
-	       "case \\$1 in --can-resume=1 | --can-resume=1+artifacts) echo ready; exit;; esac\n"
 	       "echo unknown option \\$1 >&2; exit 2\nEND\n",
 	       "");
 	ck_assert_int_eq(kill(c.agents[0], SIGUSR2), 0);
-	cluster_log_has(&c, "one", "cannot take over tasks with extended leases");
+	cluster_log_has(&c, "one", "unknown option --can-resume=1+leases");
 	yields("touch go", "");
 	expect_one_attempt(1, "succeeded");
 }
@@ -269,8 +250,7 @@ Suite *suite_story_agent_reexec(void)
 	tcase_add_test(tcase, it_works_while_the_scheduler_is_down);
 	tcase_add_test(tcase, a_busy_agent_runs_every_task_once);
 	tcase_add_test(tcase, an_unsuitable_program_is_not_executed);
-	tcase_add_test(tcase, a_program_that_cannot_read_extended_leases_is_not_executed);
-	tcase_add_test(tcase, a_program_that_would_lose_artifacts_is_not_executed);
+	tcase_add_test(tcase, a_program_that_cannot_resume_is_not_executed);
 	tcase_add_loop_test(tcase, the_new_guard_kills_the_tasks_of_a_killed_agent, 0, 2);
 	tcase_add_test(tcase, an_agent_that_cannot_restore_its_state_starts_afresh);
 	tcase_add_test(tcase, a_package_upgrade_signals_only_an_agent_that_supports_it);
