@@ -19,6 +19,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <deque>
@@ -50,6 +51,8 @@ extern "C" {
 DTSS_API int dtss_private_work_done(struct dtss_node *node, uint64_t fence, uint64_t mono_ns);
 DTSS_API int dtss_private_timed_out(const struct dtss_node *n, uint64_t fence);
 }
+/* Nor is this, which returns 1 and a message once for each connection to a scheduler that is too old for the worker. */
+extern "C" DTSS_API int dtss_private_release_warning(struct dtss_node *n, char *text, size_t cap);
 /* Nor is this variant of dtss_node_open(), which gives up waiting for the scheduler once is_cancelled(ctx) is true. */
 extern "C" DTSS_API int dtss_private_open(struct dtss_node **ret_node, const struct dtss_node_config *cfg,
 					  struct dtss_time now, int (*is_cancelled)(void *ctx), void *ctx);
@@ -1658,6 +1661,15 @@ class core
 		return ms < 60000 ? static_cast<int>(ms) : 60000;
 	}
 
+	/* A worker that waits for an upgrade of its scheduler gets no error from any call, so it would be silent. */
+	void warn_of_release()
+	{
+		char text[1024];
+
+		if (dtss_private_release_warning(node_, text, sizeof text) == 1)
+			(void)std::fprintf(stderr, "dtss: %s\n", text);
+	}
+
 	void keep()
 	{
 		std::unique_lock<std::mutex> lock(mutex_);
@@ -1669,6 +1681,7 @@ class core
 
 			due_ = 0;
 			settle();
+			warn_of_release();
 			store_ends();
 			work_came_.notify_one();
 			/* one that has failed answers every request with its error */

@@ -55,13 +55,25 @@ static void agent_action_attempt(struct dtss_agent *a, struct agent_attempt *t, 
 	}
 }
 
+static struct agent_attempt *agent_action_due(const struct dtss_agent *a)
+{
+	struct agent_attempt *t = a->agenda_first;
+
+	while (t != NULL && agent_awaits_release(a, t))
+		t = t->agenda_next;
+	return t;
+}
+
 /* A notice comes before what follows from it, and a heartbeat after everything else, so that it says all of it. */
 int dtss_agent_next_action(struct dtss_agent *a, struct dtss_agent_action *ret_action)
 {
+	struct agent_attempt *due;
+
 	DTSS_ASSERT(a != NULL);
 	DTSS_ASSERT(ret_action != NULL);
 	agent_prefetch_fill(a);
-	if (!a->notice_reset && !a->notice_stale && a->agenda_first == NULL && !a->send)
+	due = agent_action_due(a);
+	if (!a->notice_reset && !a->notice_stale && due == NULL && !a->send)
 		return 0;
 	memset(ret_action, 0, sizeof *ret_action);
 	ret_action->size = sizeof *ret_action;
@@ -71,8 +83,8 @@ int dtss_agent_next_action(struct dtss_agent *a, struct dtss_agent_action *ret_a
 	} else if (a->notice_stale) {
 		a->notice_stale = 0;
 		ret_action->type = DTSS_AGENT_STALE;
-	} else if (a->agenda_first != NULL) {
-		agent_action_attempt(a, a->agenda_first, ret_action);
+	} else if (due != NULL) {
+		agent_action_attempt(a, due, ret_action);
 	} else {
 		agent_heartbeat_make(a);
 		ret_action->type = DTSS_AGENT_SEND;

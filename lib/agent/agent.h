@@ -130,6 +130,7 @@ struct dtss_agent {
 	uint64_t stood_ns;          /* in all */
 	uint64_t asked;             /* the heartbeat whose answer says whether they go on; 0: it has not asked */
 	uint32_t scheduler_release; /* as it said with its last answer */
+	uint64_t release_epoch;     /* the epoch of that scheduler */
 	struct agent_cluster cluster;
 	struct dtss_mem mem;
 	struct dtss_time now; /* of the last verb */
@@ -146,6 +147,7 @@ struct dtss_agent {
 	uint64_t incarnation;
 	uint64_t kill_grace_ms;
 	uint32_t max_tasks;
+	uint32_t release;    /* of the configuration, but at most DTSS_RELEASE */
 	uint32_t containers; /* enum dtss_containers_flag */
 
 	/* what the scheduler said */
@@ -288,6 +290,17 @@ void agent_prefetch_poll(struct dtss_agent *a);
 uint64_t agent_report_ns(const struct dtss_agent *a, uint32_t delay_ms); /* when a new report is due */
 /* Returns 1 if the end of the attempt may wait for other reports. A crash during that wait repeats the attempt's work. */
 int agent_attempt_brief(const struct dtss_agent *a, const struct agent_attempt *t);
+
+/* release.c */
+/*
+ * Returns 1 if the scheduler has stated a release. A program that builds its own responses may state none, and then gets no
+ * stop deadline, and no usage or duration in the detail of an outcome.
+ */
+int agent_scheduler_is_stated(const struct dtss_agent *a);
+/* Returns 1 if the attempt must not start until the scheduler that assigned it has stated its release. */
+int agent_awaits_release(const struct dtss_agent *a, const struct agent_attempt *t);
+/* Returns an unstarted attempt to a scheduler that is too old, or asks for the response that the attempt awaits. */
+void agent_release_check(struct dtss_agent *a, struct agent_attempt *t);
 
 /* last.c */
 int agent_recall(struct dtss_agent *a, const struct dtss_message *last); /* DTSS_E_INVALID, DTSS_E_NOMEM */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
+#include "agent/tune.h"
 #include "base/check.h"
 #include "codec/message.h"
 
@@ -136,6 +137,7 @@ void agent_answer(struct dtss_agent *a, const struct dtss_message_answer *m)
 	    memcmp(a->identity, m->identity, DTSS_IDENTITY_LEN) != 0) {
 		agent_answer_reset(a, m->identity);
 		a->epoch = m->epoch;
+		agent_release_learn(a, m->epoch, m->release);
 		if (m->result == DTSS_E_STALE)
 			agent_answer_stale(a);
 		return;
@@ -143,7 +145,7 @@ void agent_answer(struct dtss_agent *a, const struct dtss_message_answer *m)
 	if (m->epoch < a->epoch)
 		return;
 	agent_follow(a, m->epoch);
-	a->scheduler_release = m->release ? m->release : 1;
+	agent_release_learn(a, m->epoch, m->release);
 	if (agent_identity_known(m->identity))
 		memcpy(a->identity, m->identity, DTSS_IDENTITY_LEN);
 	if (m->number > a->answered) {

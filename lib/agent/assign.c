@@ -185,7 +185,7 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 			      uint64_t *ret_timeout_ms, struct agent_refusal *ret_refusal)
 {
 	int is_full = !waits && a->alive >= a->max_tasks && (a->prefetched > 0 || agent_used(a) >= a->max_tasks);
-	const int may_wait = a->has_offered && m->attempt == 1 && a->scheduler_release >= 4;
+	const int may_wait = a->has_offered && m->attempt == 1;
 	int result = is_full ? agent_assign_is_spare(a, m) : 0;
 
 	if (result < 0)
@@ -211,7 +211,7 @@ static int agent_assign_judge(struct dtss_agent *a, const struct dtss_message_as
 		ret_refusal->detail = result == DTSS_E_VERSION ? "the specification was written by a newer version" :
 								 "the specification cannot be read";
 	} else if (result == 0 && !dtss_tags_serve(a->tags, a->tag_count, spec_queue(m->spec, m->spec_len))) {
-		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* A scheduler before 0.3 ignores queue tags. */
+		ret_refusal->cause = DTSS_CAUSE_REJECTED;
 		ret_refusal->detail = "the worker does not serve the task's queue";
 	} else if ((container_needs_encoded(m->spec, m->spec_len) & ~a->containers) != 0) {
 		ret_refusal->cause = DTSS_CAUSE_REJECTED; /* The scheduler may not have seen the change yet. */
@@ -273,5 +273,6 @@ int agent_assign(struct dtss_agent *a, const struct dtss_message_assign *m)
 		agent_assign_refuse(a, t, &refusal);
 	else
 		agent_assign_accept(a, t, refusal.lacks_slot);
+	agent_release_check(a, t);
 	return 0;
 }

@@ -182,6 +182,7 @@ static void agent_defaults(struct dtss_agent *a, const struct dtss_agent_config 
 	DTSS_ASSERT(cfg->incarnation > 0);
 	DTSS_ASSERT(a->count == 0);
 	a->incarnation = cfg->incarnation;
+	a->release = cfg->release < DTSS_RELEASE ? cfg->release : DTSS_RELEASE;
 	a->max_tasks = cfg->max_tasks > 0 ? cfg->max_tasks : 1;
 	a->kill_grace_ms = cfg->kill_grace_ms > 0 ? cfg->kill_grace_ms : DTSS_KILL_GRACE_MS_DEFAULT;
 	a->long_poll = (cfg->flags & DTSS_AGENT_LONG_POLL) != 0;

@@ -21,7 +21,7 @@ void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms)
 	if (a->stop_ns != 0 && a->stop_ns <= stop_ns)
 		return;
 	a->stop_ns = stop_ns;
-	if (a->scheduler_release >= 7)
+	if (agent_scheduler_is_stated(a))
 		agent_changed(a);
 }
 

@@ -52,7 +52,7 @@ int dtss_agent_usage(struct dtss_agent *a, uint64_t fence, uint64_t peak_bytes, 
 		return DTSS_E_NOT_FOUND;
 	if (!agent_attempt_alive(t))
 		return DTSS_E_STATE;
-	t->has_usage = a->scheduler_release >= 3; /* An older scheduler would show the values as part of the message. */
+	t->has_usage = (uint8_t)agent_scheduler_is_stated(a);
 	t->peak_kib = peak_bytes / 1024 + (peak_bytes % 1024 != 0);
 	t->cpu_ms = cpu_ms;
 	return 0;
@@ -63,7 +63,7 @@ static uint64_t agent_wall_ms(const struct dtss_agent *a, const struct agent_att
 {
 	const uint64_t end_ns = t->done_ns ? t->done_ns : a->now.mono_ns;
 
-	return a->scheduler_release >= 4 && t->assigned_ns ? (end_ns - t->assigned_ns) / NS_PER_MS + 1 : 0;
+	return agent_scheduler_is_stated(a) && t->assigned_ns ? (end_ns - t->assigned_ns) / NS_PER_MS + 1 : 0;
 }
 
 int agent_ended(struct dtss_agent *a, struct dtss_time now, uint64_t fence, struct dtss_typed_outcome o)

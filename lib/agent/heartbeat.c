@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "agent/agent.h"
+#include "agent/tune.h"
 #include "base/check.h"
 #include "base/units.h"
 
@@ -164,9 +165,8 @@ static void agent_heartbeat_self(const struct dtss_agent *a, struct dtss_heartbe
 	hb->fence_seen = a->fence_seen;
 	hb->kind = DTSS_WORKER_AGENT;
 	hb->flags = a->draining ? DTSS_HEARTBEAT_STOPPING : 0;
-	if (a->number - a->answered <= DTSS_AGENT_UNANSWERED_MAX) /* A scheduler of 0.2 would reject it for ever. */
-		hb->flags |= a->cluster.version << DTSS_HEARTBEAT_MEMBERS_SHIFT;
-	hb->max_tasks = a->orphans > 0 ? 0 : a->max_tasks;
+	hb->flags |= a->cluster.version << DTSS_HEARTBEAT_MEMBERS_SHIFT;
+	hb->max_tasks = a->orphans > 0 || agent_scheduler_is_too_old(a) ? 0 : a->max_tasks;
 	hb->used = agent_used(a);
 	hb->address = a->address;
 	hb->tags = a->tags;
@@ -175,12 +175,11 @@ static void agent_heartbeat_self(const struct dtss_agent *a, struct dtss_heartbe
 	hb->resource_count = a->resource_count;
 }
 
-/* An older scheduler rejects the field, and one may have taken over while heartbeats go unanswered. */
 static uint32_t agent_heartbeat_stop_ms(const struct dtss_agent *a)
 {
 	const uint64_t stop_ms = a->stop_ns > a->now.mono_ns ? (a->stop_ns - a->now.mono_ns) / NS_PER_MS + 1 : 1;
 
-	if (a->stop_ns == 0 || a->scheduler_release < 7 || a->number - a->answered > DTSS_AGENT_UNANSWERED_MAX)
+	if (a->stop_ns == 0 || !agent_scheduler_is_stated(a))
 		return 0;
 	return stop_ms <= UINT32_MAX ? (uint32_t)stop_ms : 0; /* A later heartbeat announces a distant deadline. */
 }

@@ -125,7 +125,7 @@ static void save_agent(struct wire_out *out, const struct dtss_agent *from)
 	wire_put64(out, 0);
 }
 
-/* Release 0.6 rejects this extension field, so a state without extended leases leaves it out. */
+/* A state without extended leases leaves this extension field out. */
 static void save_extended_leases(struct wire_out *out, const struct dtss_agent *from)
 {
 	uint32_t count = 0;
@@ -141,10 +141,13 @@ static void save_extended_leases(struct wire_out *out, const struct dtss_agent *
 
 size_t dtss_agent_save(const struct dtss_agent *a, void *buf, size_t cap)
 {
+	struct dtss_agent saved = *a;
 	struct wire_out out;
 
+	if (a->release_epoch != a->epoch) /* The format has one epoch, so it omits the release of an earlier leader. */
+		saved.scheduler_release = 0;
 	wire_begin(&out, buf, cap, WIRE_AGENT, 0);
-	save_agent(&out, a);
+	save_agent(&out, &saved);
 	save_extended_leases(&out, a);
 	return wire_end(&out);
 }
@@ -242,6 +245,7 @@ static int restore_numbers(struct wire_in *in, struct dtss_agent *to)
 	size_t i;
 
 	AGENT_MAP(SAVE_GET)
+	to->release_epoch = to->epoch;
 	to->stop_ns = to->draining ? to->drain_ns : 0;
 	for (i = 0; i < DTSS_AGENT_SENT_MAX; i++)
 		to->sent[i] = wire_get64(in);
@@ -270,6 +274,8 @@ static int restore_agent(struct wire_in *in, struct dtss_agent *a)
 		result = restore_attempts(in, a);
 	if (result < 0)
 		return result;
+	for (size_t i = 0; i < a->count; i++) /* The previous program may have been of the scheduler's release. */
+		agent_release_check(a, a->attempts[i]);
 	if (wire_get_news(in, AGENT_NEWS_EXTENDED) & AGENT_NEWS_EXTENDED) {
 		for (size_t i = 0; i < a->count; i++) {
 			a->attempts[i]->extended_from_ns = wire_get64(in);

@@ -28,6 +28,10 @@ void agent_stop_by(struct dtss_agent *a, struct dtss_time now, uint64_t stop_ms)
 int agent_has_alternative(const struct dtss_agent *a, uint64_t fence);
 /* Returns the length of a lease, or 0 if the agent holds no attempt. */
 uint64_t agent_held_lease_ms(const struct dtss_agent *a);
+/* Records the release of the scheduler that leads in this epoch. 0: it states none, and is then never too old. */
+void agent_release_learn(struct dtss_agent *a, uint64_t epoch, uint32_t release);
+/* Returns 1 if the release that was recorded last is below the worker's own. The agent then offers no slot. */
+int agent_scheduler_is_too_old(const struct dtss_agent *a);
 uint32_t agent_prefetched(const struct dtss_agent *a); /* the number of attempts that wait for a slot */
 /* Starts the first of them, for a driver that has a free slot but has not yet reported the last end. Returns 1, or 0. */
 int agent_prefetch_pull(struct dtss_agent *a, struct dtss_time now);

@@ -11,7 +11,7 @@
 #define HUB_AGAIN_NS UINT64_C(1000000000) /* what the store refused for now is tried again so much later */
 #define HUB_FULL_NS UINT64_C(100000000)   /* A store that is being pruned has room sooner. */
 #define HUB_WARN_NS UINT64_C(60000000000) /* between two log lines about lost results */
-#define HUB_RESULT_TOO_NEW "a result over 64 KiB needs release 0.4 on every scheduler, and a store that supports it"
+#define HUB_RESULT_TOO_NEW "a result over 64 KiB needs a store that supports it"
 
 int hub_is_outage(int error)
 {
@@ -267,8 +267,6 @@ int hub_classify(struct hub *h, uint64_t fence, struct dtss_attempt_facts *facts
 
 	/* The node replaces a cancellation with the real cause, such as a lost lease. */
 	facts->stop = stopping == 2 ? DTSS_CAUSE_TIMEOUT : stopping == 1 ? DTSS_CAUSE_CANCEL : DTSS_CAUSE_NONE;
-	/* A scheduler that lacks snoozes also lacks progress reports. */
-	facts->cannot_snooze = facts->is_interrupted && hub_progress(h, fence, 0, 0, "") == DTSS_E_VERSION;
 	rc = dtss_attempt_classify(facts, ret_outcome);
 	return rc < 0 ? rc : ret_outcome->cause == DTSS_CAUSE_EXIT && ret_outcome->exit_code == 0;
 }

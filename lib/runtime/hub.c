@@ -67,6 +67,14 @@ static void hub_log_disk(struct hub *h)
 	h->logged = h->works ? info.error : 0;
 }
 
+static void hub_log_release(struct hub *h)
+{
+	char message[HUB_MESSAGE_MAX];
+
+	if (h->works && dtss_private_release_warning(h->node, message, sizeof message))
+		(void)fprintf(stderr, "dtss: %s\n", message);
+}
+
 /* Taking reads from the connection too, so answers and ends are looked at after it. */
 static void hub_turns(struct hub *h, int may_connect)
 {
@@ -80,6 +88,7 @@ static void hub_turns(struct hub *h, int may_connect)
 		deadline_ns = hub_turn_deadlines(h, now);
 		(void)dtss_node_step(h->node, now); /* what goes wrong is told to those who ask */
 		hub_log_disk(h);
+		hub_log_release(h);
 		hub_turn_events(h);
 		hub_turn_takes(h, now);
 		resume_ns = hub_turn_resume(h, &now);

@@ -156,7 +156,7 @@ void hub_forked(struct hub *hub);
  * After DTSS_E_CONFLICT, ret_ids[0] is the task that has the idempotency key. If a scheduler has not responded after
  * timeout_ms, the result is DTSS_E_UNKNOWN if the request was sent, and otherwise DTSS_E_NOT_LEADER.
  * With is_follow_up, the request may use the allowance that running jobs have in a full store or backlog. Set it only to
- * repeat a request that has failed with DTSS_REASON_STORE_FULL, because an older scheduler would reject it.
+ * repeat a request that has failed with DTSS_REASON_STORE_FULL.
  * Here and in hub_schedule(), the response's warnings go to *ret_warnings, which starts as NULL.
  */
 int hub_submit(struct hub *hub, const struct dtss_task_spec *specs, size_t count, int is_follow_up, uint64_t timeout_ms,

@@ -177,7 +177,7 @@ static void story_pump(struct agent_story *s)
 	}
 }
 
-int story_open_failing(struct agent_story *s, uint32_t max_tasks, size_t fail_at)
+static int story_create(struct agent_story *s, uint32_t max_tasks, uint32_t release, size_t fail_at)
 {
 	static const char *const tags[] = { "gpu", "linux" };
 	static const struct dtss_resource resources[] = { { "memory", 1024 } };
@@ -200,12 +200,23 @@ int story_open_failing(struct agent_story *s, uint32_t max_tasks, size_t fail_at
 	cfg.resources = resources;
 	cfg.resource_count = 1;
 	cfg.max_tasks = max_tasks;
+	cfg.release = release;
 	cfg.kill_grace_ms = 2000;
 	cfg.heartbeat_ms = 10000;
 	result = dtss_agent_create(&s->agent, &cfg, &s->mem.mem);
 	if (result == 0)
 		story_pump(s);
 	return result;
+}
+
+int story_open_failing(struct agent_story *s, uint32_t max_tasks, size_t fail_at)
+{
+	return story_create(s, max_tasks, 0, fail_at);
+}
+
+void story_open_release(struct agent_story *s, uint32_t max_tasks, uint32_t release)
+{
+	ck_assert_int_eq(story_create(s, max_tasks, release, 0), 0);
 }
 
 void story_open(struct agent_story *s, uint32_t max_tasks)

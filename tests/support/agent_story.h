@@ -49,6 +49,8 @@ struct agent_story {
 void story_open(struct agent_story *s, uint32_t max_tasks);
 /* The same with this allocation failing: DTSS_E_NOMEM. */
 int story_open_failing(struct agent_story *s, uint32_t max_tasks, size_t fail_at);
+/* Like story_open(), for a worker that states this release. */
+void story_open_release(struct agent_story *s, uint32_t max_tasks, uint32_t release);
 void story_close(struct agent_story *s); /* and nothing is leaked */
 /* Time passes, tick by tick as the agent asks for it. */
 void story_until(struct agent_story *s, uint64_t ms);

@@ -362,6 +362,7 @@ pid_t cluster_agent(struct cluster *c, enum cluster_rights rights, const char *n
 	return c->agents[c->agent_count++] = cluster_spawn(c, rights, argv, err, err);
 }
 
+/* An agent offers its slots only with its second heartbeat. */
 static int agent_is_online(const struct cluster *c, const char *name)
 {
 	json_t *answer = cluster_call(c, "GET", "/api/v2/workers", NULL, NULL), *worker;
@@ -370,7 +371,8 @@ static int agent_is_online(const struct cluster *c, const char *name)
 
 	json_array_foreach (json_object_get(answer, "workers"), i, worker)
 		online |= strcmp(cluster_text(worker, "name"), name) == 0 &&
-			  strcmp(cluster_text(worker, "status"), "online") == 0;
+			  strcmp(cluster_text(worker, "status"), "online") == 0 &&
+			  json_integer_value(json_object_get(worker, "max_tasks")) > 0;
 	json_decref(answer);
 	return online;
 }

@@ -93,7 +93,6 @@ struct attempt *attempt_new(struct attempts *all, const struct kin *kin)
 	a->state = ATTEMPT_INTENDED;
 	stream_init(&a->streams[0], "stdout");
 	stream_init(&a->streams[1], "stderr");
-	a->streams[0].news = a->streams[1].news = dtss_agent_scheduler_release(all->engine) >= 2;
 	input_init(&a->input);
 	steps_init(&a->steps);
 	a->steps.secrets = &a->secrets;
@@ -370,7 +369,6 @@ static void attempt_clear(struct attempts *all, struct attempt *a, struct dtss_t
 
 static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dtss_time now)
 {
-	const uint32_t release = dtss_agent_scheduler_release(all->engine);
 	uint64_t again = DTSS_NEVER;
 	int delivered = 1;
 
@@ -401,11 +399,9 @@ static uint64_t attempt_step(struct attempts *all, struct attempt *a, struct dts
 	if (a->state == ATTEMPT_INTENDED || a->state == ATTEMPT_ENDED)
 		return again;
 	input_pump(&a->input, all->client, a->input_path, now.mono_ns, &again);
-	a->steps.progress.unsupported = release > 0 && release < 3;
 	if (a->files.patterns.len > 0)
 		a->steps.over =
 			"a task with artifacts cannot use dtss step, because a retry would lack the files of skipped steps; split it into tasks";
-	a->steps.adds_details = dtss_agent_scheduler_release(all->engine) >= 5;
 	a->steps.dir = attempt_has_own_directory(a) ? a->dir : NULL;
 	steps_step(&a->steps, all->client, a->steps_path, a->log_path, now.mono_ns, &again);
 	a->is_silent &= a->steps.sending == 0;

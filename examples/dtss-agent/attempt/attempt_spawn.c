@@ -97,9 +97,9 @@ int attempt_prepare(struct attempt *a, const struct attempts *all, const struct 
 		dtss_spec_free(spec, dtss_mem_libc());
 		return err; /* it is not the task's fault: another agent may */
 	}
-	if (!err && dtss_agent_scheduler_release(all->engine) >= 2)
+	if (!err)
 		err = heritage_init(&a->heritage, all->dir, a->kin.fence, spec);
-	if (!err && dtss_agent_scheduler_release(all->engine) >= 3 && group_outcome_wanted(spec))
+	if (!err && group_outcome_wanted(spec))
 		err = heritage_want_outcome(&a->heritage, a->kin.task);
 	a->heritage.parallel = all->capacity->downloads;
 	a->spawn.state_home = all->state_home;

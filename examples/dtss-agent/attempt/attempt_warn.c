@@ -43,7 +43,7 @@ void attempt_warn_of_environment(struct attempt *a, const struct dtss_task_spec 
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_OTHER_ENVIRONMENT, "");
 }
 
-/* A stored warning would fail a strict task that earlier releases ran, so such a task only has the remark in its outcome. */
+/* This warning must not fail a strict task, so such a task only has the remark in its outcome. */
 void attempt_warn_of_access(struct attempt *a)
 {
 	if (a->misses_env && !a->warnings.is_strict)
@@ -62,7 +62,7 @@ static int lists_all_results(const char *text)
 	return 0;
 }
 
-/* A stored warning would fail a strict task that earlier releases ran, so such a task gets a line in its stderr instead. */
+/* This warning must not fail a strict task, so such a task gets a line in its stderr instead. */
 static void warn_of_incomplete_array(const struct attempts *all, struct attempt *a)
 {
 	char id[24], text[128];
@@ -77,7 +77,7 @@ static void warn_of_incomplete_array(const struct attempts *all, struct attempt 
 		attempt_note(all, a, text);
 }
 
-/* A stored warning would fail a strict task that earlier releases ran, so such a task gets only the line in its stderr. */
+/* This warning must not fail a strict task, so such a task gets only the line in its stderr. */
 void attempt_warn_of_literal(const struct attempts *all, struct attempt *a, const char *what, const char *line)
 {
 	if (a->warnings.allow & DTSS_WARNING_BIT(DTSS_WARNING_LITERAL_VALUE))
@@ -108,7 +108,7 @@ void attempt_warn_of_kills(struct attempt *a, int count)
 		warnings_add(&a->warnings, NULL, DTSS_WARNING_KILLED_PROCESSES, text);
 }
 
-/* A stored warning would fail a strict task that earlier releases ran, so such a task gets a line in its stderr instead. */
+/* This warning must not fail a strict task, so such a task gets a line in its stderr instead. */
 void attempt_warn_of_daemons(const struct attempts *all, struct attempt *a, const struct kin_left *left)
 {
 	char text[48];

@@ -279,7 +279,7 @@ static void ask_next(struct heritage *h, struct heritage_ask *ask, struct post_c
 	ask->open = 1;
 	snprintf(full, sizeof full, "%s&of=%llu&page=%zu", path, (unsigned long long)h->parts[ask->part].task,
 		 h->parts[ask->part].page);
-	if (h->parts[ask->part].skip > 0) /* An older scheduler rejects this parameter, but never asks for it. */
+	if (h->parts[ask->part].skip > 0)
 		snprintf(full + strlen(full), sizeof full - strlen(full), "&skip=%zu", h->parts[ask->part].skip);
 	if (post_transfer(client, &ask->post, full, calloc(1, 1), 0) < 0)
 		ask_failed(h, ask, now_ns);

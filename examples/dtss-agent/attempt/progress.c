@@ -8,8 +8,6 @@
 
 const char *progress_note(struct progress_feed *p, const char *text, size_t len)
 {
-	if (p->unsupported)
-		return "dtss progress needs a scheduler of release 0.3 or later; upgrade dtssd";
 	if (len > STEP_PROGRESS_MAX)
 		return "the progress message is too long";
 	memcpy(p->text, text, len);

@@ -9,7 +9,6 @@
 struct progress_feed {
 	char text[STEP_PROGRESS_MAX + 1]; /* "": the task has reported none */
 	int changed;                      /* since it was sent */
-	int unsupported;                  /* The scheduler is older than 0.3. */
 	uint64_t sent_ns;
 	struct post post;
 };

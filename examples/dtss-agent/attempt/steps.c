@@ -184,8 +184,7 @@ static void details_add(struct steps *s, const struct steps_client *c)
 {
 	const uint32_t value = htole32(c->hash | (count_files(s) > c->files));
 
-	if (c->hash && s->adds_details &&
-	    s->len < STEPS_DETAILED_MAX) /* If this fails, the step is skipped without a check. */
+	if (c->hash && s->len < STEPS_DETAILED_MAX) /* If this fails, the step is skipped without a check. */
 		(void)book_add(s, &(struct dtss_step){ STEP_DETAILS, &value, sizeof value });
 }
 

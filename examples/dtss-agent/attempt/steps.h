@@ -21,11 +21,11 @@
  *	   command
  *	     └─"+VALUE"──► book, longer by one ──► POST .../log ──acknowledged──► "="
  *
- * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!". Release 0.2 responds with an error.
- * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=". Releases before 0.5 respond with an error.
+ * "|INODE" asks whether a skipped step's pipe is the task's own output, and gets "=" or "!".
+ * "~ARGUMENTS", each with a NUL, may precede "?", and gets "=".
  * "%DONE TOTAL MESSAGE" reports progress, and gets "=" at once.
  * "^" with a received_hash() gets "=" if the task has received that file, and otherwise "!".
- * "<" with the two bytes of step_previous() gets "=". Releases before 0.5 respond with an error.
+ * "<" with the two bytes of step_previous() gets "=".
  *
  * A name that was used before in this attempt gets the next number, however that step came to its end; one whose command
  * failed keeps its own for the next try.
@@ -48,8 +48,7 @@ struct steps {
 	uint64_t outputs[2];           /* the inodes of the task's stdout and stderr pipes */
 	const struct secrets *secrets; /* a step whose name or value contains one is refused */
 	struct warnings *warnings;
-	const char *dir;  /* the temporary directory in which the task runs; NULL: it runs elsewhere */
-	int adds_details; /* 0: the scheduler would list a record of details as a step. */
+	const char *dir; /* the temporary directory in which the task runs; NULL: it runs elsewhere */
 	struct post post;
 	uint64_t retry_ns; /* not before */
 	uint32_t failures; /* in a row */

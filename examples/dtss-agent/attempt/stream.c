@@ -97,7 +97,7 @@ void stream_put(struct stream *s, const char *dir, const char *data, size_t len)
 	}
 	if (n == len)
 		return;
-	if (!s->full && s->news && !s->held)
+	if (!s->full && !s->held)
 		s->pass = malloc(STREAM_PASS_MAX);
 	s->full = 1;
 	pass_put(s, data + n, len - n);
@@ -156,7 +156,7 @@ void stream_end(struct stream *s, uint64_t now_ns)
 		notice = snprintf(notice_text, sizeof notice_text,
 				  "\n[dtss-agent: %llu bytes are left out here; the last %zu follow]\n",
 				  (unsigned long long)left_out, kept);
-	s->apart = s->news && left_out > 0;
+	s->apart = left_out > 0;
 	if (s->apart)
 		s->tail_len = (size_t)sprintf(s->tail, "%llu %llu %d %zu\n", (unsigned long long)s->size,
 					      (unsigned long long)left_out, notice, kept);
@@ -341,7 +341,7 @@ static void recent_step(struct stream *s, struct post_client *client, const char
 {
 	uint64_t due_ns = s->recent.sent < s->beyond ? s->recent.next_ns : s->recent.repeat_ns;
 
-	if (!s->beyond || s->ended || !s->news || s->recent.refused)
+	if (!s->beyond || s->ended || s->recent.refused)
 		return;
 	if (now_ns >= due_ns) {
 		recent_send(s, client, path, now_ns);

@@ -37,8 +37,7 @@ struct stream {
 	char *ring;      /* tail_max bytes; byte n of beyond stands at n % that */
 	char *tail;      /* after the end: notice and ring, as they are sent */
 	size_t tail_len;
-	int news;   /* the scheduler can pass on, and keeps the tail apart when something is left out */
-	int apart;  /* it does */
+	int apart;  /* the tail is sent apart, because something is left out */
 	char *pass; /* what was not passed on yet; NULL: nobody follows */
 	size_t pass_len;
 	uint64_t passed;  /* bytes behind the spool */

@@ -348,14 +348,22 @@ static void daemon_result(struct agent_daemon *d, int32_t result)
 	d->result = result;
 }
 
-/* An older scheduler ignores the queue tags, and would keep assigning tasks that this agent must reject. */
-static void daemon_check_queues(struct agent_daemon *d, const struct dtss_message_answer *answer)
+static int daemon_scheduler_is_too_old(const struct agent_daemon *d)
 {
-	if (d->settings->queues.count == 0 || answer->result != DTSS_OK || answer->release >= 3 || d->over)
+	const uint32_t release = dtss_agent_scheduler_release(d->engine);
+
+	return release > 0 && release < DTSS_RELEASE;
+}
+
+/* The engine takes no task from a scheduler that is too old. This logs the reason once for each connection. */
+static void daemon_check_release(struct agent_daemon *d, const struct dtss_message_answer *answer)
+{
+	if (answer->result != DTSS_OK || !daemon_scheduler_is_too_old(d) || answer->epoch == d->warned_epoch)
 		return;
-	log_line(LOG_ERROR, "--queues: the scheduler at %s cannot restrict an agent to queues; upgrade it to 0.3",
-		 daemon_server(d));
-	d->over = d->status = 1;
+	d->warned_epoch = answer->epoch;
+	log_line(LOG_WARNING,
+		 "the scheduler runs release 0.%u, which is too old for this worker; upgrade the scheduler first",
+		 dtss_agent_scheduler_release(d->engine));
 }
 
 static void daemon_check_name(const struct agent_daemon *d, const struct dtss_message_answer *answer)
@@ -397,9 +405,10 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 			if (d->notice_number && message->u.answer.number >= d->notice_number)
 				d->notice_ns = 0;
 			daemon_result(d, message->u.answer.result);
-			if (d->result == DTSS_OK && journal_answered(&d->journal) == 0)
+			if (d->result == DTSS_OK && journal_answered(&d->journal) == 0 &&
+			    !daemon_scheduler_is_too_old(d))
 				capacity_confirm(&d->capacity, d->engine, now);
-			daemon_check_queues(d, &message->u.answer);
+			daemon_check_release(d, &message->u.answer);
 			daemon_check_name(d, &message->u.answer);
 			daemon_check_disk(d, &message->u.answer);
 			finder_learn(&d->finder, &message->u.answer);
@@ -417,7 +426,10 @@ static void daemon_messages(struct agent_daemon *d, struct dtss_time now)
 	}
 	finder_step(&d->finder, now);
 	daemon_link(d, now);
-	online_report(d->link == AGENT_LINK_UP && d->result == DTSS_OK && !d->over && !d->signals);
+	if (d->link != AGENT_LINK_UP)
+		d->warned_epoch = 0;
+	online_report(d->link == AGENT_LINK_UP && d->result == DTSS_OK && !daemon_scheduler_is_too_old(d) && !d->over &&
+		      !d->signals);
 	if (agent_transport_wants_heartbeat(d->transport))
 		dtss_agent_again(d->engine, now);
 	/* A farewell would make lost what the next agent can still report of the one before. */

@@ -98,12 +98,13 @@ struct agent_daemon {
 	uint64_t reasons[LINK_REASONS_MAX]; /* hashes of the reasons that were logged since link changed */
 	size_t reason_count;
 	int was_up;
-	uint64_t outage_ns; /* when the lost link deserves a warning; 0: none is due */
-	int disk_full;      /* 1: the scheduler has reported that, and it was logged */
-	int32_t result;     /* of the last answer */
-	uint64_t stood_ns;  /* how long it had stood still, as it was told last */
-	uint64_t alone_ns;  /* until when work goes on without a scheduler, likewise; 0: there is one */
-	uint64_t fenced;    /* attempts whose expired lease has been logged */
+	uint64_t outage_ns;    /* when the lost link deserves a warning; 0: none is due */
+	uint64_t warned_epoch; /* of the scheduler whose old release was logged on this connection; 0: none */
+	int disk_full;         /* 1: the scheduler has reported that, and it was logged */
+	int32_t result;        /* of the last answer */
+	uint64_t stood_ns;     /* how long it had stood still, as it was told last */
+	uint64_t alone_ns;     /* until when work goes on without a scheduler, likewise; 0: there is one */
+	uint64_t fenced;       /* attempts whose expired lease has been logged */
 	struct curl_waitfd *fds;
 	size_t fds_cap;
 	char *worker;    /* the name in a URL */

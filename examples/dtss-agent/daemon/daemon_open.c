@@ -262,8 +262,9 @@ static int daemon_open_engine(struct agent_daemon *d, const struct state *saved)
 	}
 	dtss_agent_stats(d->engine, &stats);
 	d->untold = stats.held;
-	if (d->capacity.provisional)
-		capacity_hold(&d->capacity, d->engine, dtss_now(), 0);
+	/* The first response tells whether the scheduler is too old. A task that came with it would lose an attempt. */
+	d->capacity.provisional = 1;
+	capacity_hold(&d->capacity, d->engine, dtss_now(), 0);
 	return 0;
 }
 

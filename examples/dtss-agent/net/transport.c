@@ -8,8 +8,6 @@
 #include "dtss-agent/net/long_poll.h"
 #include "dtss-agent/net/uplink.h"
 
-#define LINK_RELEASE 2 /* the first whose schedulers have a link */
-
 /*
  *	POLLING ── a poll is answered ──► DIALLING ── 101 ──► TRYING ── a frame comes ──► LINKED
  *	   ▲─────────────────────────────────┴─── refused, broken or silent ──┴──────────────┘
@@ -123,7 +121,7 @@ static void transport_polled(struct agent_transport *t, const struct dtss_messag
 	if (answer->result != DTSS_OK || answer->away_ms > 0)
 		return;
 	t->wants_heartbeat |= answer->number == t->number;
-	if (t->way == WAY_POLLING && !t->poll_only && answer->release >= LINK_RELEASE)
+	if (t->way == WAY_POLLING && !t->poll_only)
 		transport_dial(t, answer);
 }
 

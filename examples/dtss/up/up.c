@@ -266,6 +266,8 @@ static int agent_serves(const struct cli *cli, const struct home *h, struct call
 		    strcmp(task_text(worker, "status"), "online") != 0 ||
 		    task_number(worker, "incarnation") < (json_int_t)since_ms)
 			continue;
+		if (task_number(worker, "max_tasks") == 0) /* It offers its slots after the first response. */
+			return 0;
 		snprintf(about, SENTENCE_MAX, "agent %s with %lld slots", name,
 			 (long long)task_number(worker, "max_tasks"));
 		return 1;

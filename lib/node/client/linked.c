@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "agent/tune.h"
 #include "codec/wire.h"
 #include "link/tcp_state.h"
 #include "node/client/linked.h"
@@ -138,8 +139,10 @@ static void linked_welcomed(struct dtss_node *n, struct dtss_time now, const str
 	l->cell = link_client_cell(w->client);
 	l->elsewhere = l->moving = 0;
 	n->state = DTSS_NODE_LEADING;
-	if (n->agent != NULL)
+	if (n->agent != NULL) {
 		dtss_agent_again(n->agent, now);
+		agent_release_learn(n->agent, w->epoch, w->release);
+	}
 }
 
 /* A worker belongs to its cell. Only that cell knows whether it has executed a submit that got no response. */

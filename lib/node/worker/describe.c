@@ -9,7 +9,6 @@
  * in memory. So the description follows an accepted heartbeat: the first of each link and of each epoch.
  */
 
-#define DESCRIBE_FIRST_RELEASE 9
 #define DESCRIBE_REPEAT_MS 60000 /* This repairs a lost description, for example of a worker that was forgotten. */
 
 void dtss_private_describe(struct dtss_node *n, const struct dtss_worker_process *process)
@@ -53,7 +52,7 @@ int node_describe_pump(struct dtss_node *n, struct dtss_time now)
 	d->is_due = 0;
 	if (n->sched != NULL)
 		(void)description_set(n->sched, &description);
-	if (l->wire == NULL || l->state != LINKED_HERE || l->release < DESCRIBE_FIRST_RELEASE)
+	if (l->wire == NULL || l->state != LINKED_HERE)
 		return 0;
 	r = node_request_new(n, 0, request.type);
 	if (r == NULL)

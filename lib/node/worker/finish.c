@@ -1,26 +1,10 @@
 /* SPDX-License-Identifier: MIT */
-#include <stdio.h>
 #include <string.h>
 #include "agent/tune.h"
 #include "codec/outcome.h"
 #include "codec/spec_flow.h"
 #include "node/worker/local.h"
 #include "node/worker/tune.h"
-
-/* A scheduler before 0.3 would ignore retry control, so the attempt fails with an explanation instead. */
-static void node_finish_control(const struct dtss_node *n, const struct node_taken *taken,
-				struct dtss_typed_outcome *outcome, char *detail, size_t cap)
-{
-	const uint32_t control = outcome_control(outcome, NULL);
-
-	if (control == DTSS_CONTROL_SNOOZE && taken->stored)
-		outcome->has_stored = 1;
-	if (control == DTSS_CONTROL_NONE || n->linked->wire == NULL || n->linked->release >= 3)
-		return;
-	(void)snprintf(detail, cap, "retry control needs a scheduler of release 0.3 or later%s%s",
-		       outcome->message != NULL ? "; " : "", outcome->message != NULL ? outcome->message : "");
-	*outcome = (struct dtss_typed_outcome){ .cause = DTSS_CAUSE_EXIT, .exit_code = 1, .message = detail };
-}
 
 /* A transient outcome replaces a timeout; see agent/ended.c. Any other stop replaces the outcome, and its circumstance too. */
 static void node_finish_transient(const struct node_taken *taken, struct dtss_typed_outcome *outcome)
@@ -53,10 +37,10 @@ void dtss_node_work_done(struct dtss_node *node, uint64_t fence)
 static int node_finish_report(struct dtss_node *n, struct dtss_time now, struct node_taken *taken,
 			      struct dtss_typed_outcome o)
 {
-	char detail[2 * DTSS_DETAIL_LEN_MAX]; /* The agent cuts it at a character boundary. */
 	int rc;
 
-	node_finish_control(n, taken, &o, detail, sizeof detail);
+	if (outcome_control(&o, NULL) == DTSS_CONTROL_SNOOZE && taken->stored)
+		o.has_stored = 1;
 	node_finish_transient(taken, &o);
 	if (outcome_is_plain(&o) && !taken->stored &&
 	    (spec_has_condition(&taken->spec) || taken->spec.check_every_ms != 0))
@@ -85,8 +69,8 @@ void dtss_private_succeed(struct dtss_node *n, struct dtss_time now, uint64_t fe
 							   .circumstance = DTSS_CIRCUMSTANCE_PROVISIONAL };
 	struct node_taken *taken = node_taken_find(n, fence);
 
-	if (n->linked->state != LINKED_HERE || n->linked->release < 4 || strcmp(n->linked->store, "sqlite") != 0 ||
-	    taken == NULL || taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
+	if (n->linked->state != LINKED_HERE || strcmp(n->linked->store, "sqlite") != 0 || taken == NULL ||
+	    taken->state != NODE_TAKEN_GIVEN || taken->stop != NODE_STOP_NONE)
 		return;
 	(void)node_linked_put(n); /* The result must arrive first. */
 	taken->provisional = node_finish_report(n, now, taken, success) == 0;

@@ -62,6 +62,7 @@ int node_local_open(struct dtss_node *n, struct dtss_time now)
 		return rc;
 	}
 	agent_delay_starts(n->agent, n->local->start_delay_ms);
+	agent_release_learn(n->agent, n->epoch, n->linked->wire != NULL ? n->linked->release : DTSS_RELEASE);
 	return dtss_agent_resize(n->agent, now, n->cfg.slots); /* 0 would be its default */
 }
 
@@ -127,11 +128,6 @@ static void node_local_forget(struct dtss_node *n, uint64_t fence)
 
 static void node_local_send(struct dtss_node *n, struct dtss_time now, const struct dtss_message *message)
 {
-	/* After a reconnection, an older scheduler would take the report for final. Its replacement brings another heartbeat. */
-	for (size_t i = 0; n->linked->wire != NULL && n->linked->release < 4 && i < message->u.heartbeat.report_count;
-	     i++)
-		if (outcome_circumstance(message->u.heartbeat.reports[i].outcome.err) == DTSS_CIRCUMSTANCE_PROVISIONAL)
-			return;
 	if (n->linked->wire != NULL)
 		node_linked_send(n, message);
 	else if (n->local->far->ops->send(n->local->far, NULL, message) == DTSS_E_NOMEM)
@@ -198,12 +194,14 @@ static void node_local_given_up(struct dtss_node *n, const struct dtss_message_s
 		taken->given_up = 1;
 }
 
-/* A connected worker reports its scheduler's full disk or table of workers as its own error, so that the program can log it. */
-static void node_local_disk(struct dtss_node *n, const struct dtss_message_answer *answer)
+/* A connected worker reports why its scheduler gives it no jobs as its own error, so that the program can log it. */
+static void node_local_obstacle(struct dtss_node *n, const struct dtss_message_answer *answer)
 {
 	const int is_disk_full = answer->ack_count > 0 && answer->acks[0].result == DTSS_E_NOSPC;
-	const int error = answer->result == DTSS_OK && is_disk_full ? DTSS_E_NOSPC : answer->result;
+	int error = answer->result == DTSS_OK && is_disk_full ? DTSS_E_NOSPC : answer->result;
 
+	if (error == 0 && agent_scheduler_is_too_old(n->agent))
+		error = DTSS_E_VERSION;
 	if (n->linked->wire == NULL || n->state != DTSS_NODE_LEADING || n->error == error ||
 	    (answer->result != DTSS_OK && answer->result != DTSS_E_FULL))
 		return;
@@ -224,7 +222,7 @@ static void node_local_message(struct dtss_node *n, struct dtss_time now, const 
 		n->local->admitted |= message->u.answer.result == DTSS_OK;
 		n->local->denied = message->u.answer.result == DTSS_E_DENIED;
 		n->local->news |= (uint32_t)n->local->denied;
-		node_local_disk(n, &message->u.answer);
+		node_local_obstacle(n, &message->u.answer);
 		if (message->u.answer.result == DTSS_OK)
 			node_describe_accepted(n, now, message->u.answer.epoch);
 	}

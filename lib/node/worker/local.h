@@ -89,6 +89,7 @@ struct node_local {
 	uint32_t news;             /* 1: something came that the program has to look at */
 	uint64_t progress_due_ns;  /* when progress is sent next; 0: no attempt has any */
 	uint64_t progress_gate_ns; /* the earliest time at which it may be sent again */
+	uint64_t warned_session;   /* the last connection about which dtss_private_release_warning() has warned */
 	/* After dtss_private_retag(), the agent borrows these: the program's tags, and then the release tags. */
 	const char *advertised[DTSS_WORKER_TAGS_MAX];
 	struct node_description description;

@@ -84,8 +84,6 @@ int dtss_node_progress(struct dtss_node *node, struct dtss_time now, uint64_t fe
 	taken = node->forked ? NULL : node_taken_find(node, fence);
 	if (taken == NULL || taken->state != NODE_TAKEN_GIVEN)
 		return DTSS_E_NOT_FOUND;
-	if (node->linked->wire != NULL && node->linked->release < 3)
-		return DTSS_E_VERSION;
 	if (taken->progress == NULL)
 		taken->progress = node->mem.alloc(node->mem.ctx, sizeof *taken->progress);
 	if (taken->progress == NULL)

@@ -53,17 +53,6 @@ static int node_take_one(struct dtss_node *n, struct dtss_time now, struct dtss_
 	return 0;
 }
 
-/* A scheduler before release 3 takes queue tags for ordinary ones, and would assign tasks of any queue. */
-static int node_take_ignores_queues(const struct dtss_node *n)
-{
-	size_t i;
-
-	for (i = 0; n->linked->state == LINKED_HERE && n->linked->release < 3 && i < n->cfg.tag_count; i++)
-		if (dtss_tag_is_queue(n->cfg.tags[i]))
-			return 1;
-	return 0;
-}
-
 int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_work *ret_work)
 {
 	int i, rc = 0, more = 1;
@@ -79,8 +68,6 @@ int dtss_node_take(struct dtss_node *node, struct dtss_time now, struct dtss_wor
 		return DTSS_E_STALE;
 	if (node->local->denied || node_linked_denied(node->linked, now, DTSS_LINK_PATIENCE_MS))
 		return DTSS_E_DENIED;
-	if (node_take_ignores_queues(node))
-		return DTSS_E_VERSION;
 	if (node->agent == NULL) {
 		if (node->sched == NULL && node->linked->state != LINKED_HERE)
 			return 0;

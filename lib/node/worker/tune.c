@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
+#include <stdio.h>
 #include "agent/tune.h"
 #include "codec/spec.h"
 #include "node/worker/local.h"
@@ -84,6 +85,19 @@ const char *dtss_private_link_problem(const struct dtss_node *n)
 	if (n->state == DTSS_NODE_RECOVERING && (n->error == DTSS_E_IO || n->error == DTSS_E_CORRUPT))
 		return "the scheduler's store has failed (see the scheduler's log)";
 	return needs_user || (l->elsewhere && !l->moving) ? node_linked_why(l) : "";
+}
+
+int dtss_private_release_warning(struct dtss_node *n, char *text, size_t cap)
+{
+	const struct node_linked *l = n->linked;
+
+	if (l->state != LINKED_HERE || n->error != DTSS_E_VERSION || n->local->warned_session == l->session)
+		return 0;
+	n->local->warned_session = l->session;
+	(void)snprintf(text, cap,
+		       "the scheduler runs release 0.%u, which is too old for this worker; upgrade the scheduler first",
+		       (unsigned)l->release);
+	return 1;
 }
 
 uint64_t dtss_private_session(const struct dtss_node *n)

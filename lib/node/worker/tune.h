@@ -41,6 +41,11 @@ DTSS_API void dtss_private_unwatch(struct dtss_node *n);
 DTSS_API int dtss_private_admit(struct dtss_node *n, struct dtss_time now);
 /* Returns why the link is down, if waiting is unlikely to fix it; or "". */
 DTSS_API const char *dtss_private_link_problem(const struct dtss_node *n);
+/*
+ * Returns 1 once for each connection on which the worker waits because its scheduler is too old, and then writes the message
+ * for the program's log to text, which has cap bytes. Returns 0 otherwise.
+ */
+DTSS_API int dtss_private_release_warning(struct dtss_node *n, char *text, size_t cap);
 /* Returns a number that changes with each new connection to the scheduler; 0 if the node has its own store. */
 DTSS_API uint64_t dtss_private_session(const struct dtss_node *n);
 /* Ends a submit that is waiting for the link: with DTSS_E_UNKNOWN if it was sent, and otherwise with DTSS_E_NOT_LEADER. */

@@ -42,7 +42,7 @@ void app_failure_turn(struct dtss_app *app)
 	if (call != NULL && app->failure_user != NULL) {
 		app->unread++;
 		app_event_add(app, call);
-	} else { /* An event loop that was written for release 0.4 expects only the events of its own calls. */
+	} else { /* Unless the program has asked for this event, it expects only those of its own calls. */
 		free(call);
 	}
 	pthread_mutex_unlock(&app->lock);

@@ -127,7 +127,7 @@ static int submit_specs(struct dtss_app *app, const struct dtss_task_spec *specs
 	ask.request.u.submit.specs = specs;
 	ask.request.u.submit.count = count;
 	rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);
-	/* Only the repetition is marked, because a request may reach an older scheduler after a failover. */
+	/* Only the repetition is marked, so the allowance of running jobs is used only when the store is full. */
 	if (job != NULL && rc == DTSS_E_FULL && ask.reason == DTSS_REASON_STORE_FULL) {
 		ask.request.reserved = REQUEST_FOLLOW_UP;
 		rc = hub_ask(app->hub, &ask, DTSS_REQUEST_SUBMIT);

@@ -51,7 +51,8 @@ class Stage:
         """Start a real agent for the tasks with the tag real. Its clock runs."""
         self.dtssd.agent("real", "--tags", "real", "--slots", "1", "--path", f"{self.site.build}:/usr/bin:/bin",
                          "--container-engine", "none")
-        until(lambda: any(one["name"] == "real" for one in self.dtssd.call("/workers")["workers"]), "the agent")
+        until(lambda: any(one["name"] == "real" and one["max_tasks"] for one in self.dtssd.call("/workers")["workers"]),
+              "the agent")
 
     def portable(self, text: str) -> str:
         text = text.replace(f"{self.dtssd.host}:{self.dtssd.port}", "<address>").replace(str(self.site.path), "<dir>")

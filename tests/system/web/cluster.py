@@ -45,7 +45,8 @@ class Cluster(Site):
 
         def is_online():
             assert agent.poll() is None, agent.log()
-            return (name, "online") in [(w["name"], w["status"]) for w in self.api("GET", "workers")["workers"]]
+            workers = self.api("GET", "workers")["workers"]
+            return (name, "online") in [(w["name"], w["status"]) for w in workers if w["max_tasks"] > 0]
 
         until(is_online, f"agent {name} is online")
 

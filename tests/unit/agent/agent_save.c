@@ -77,7 +77,7 @@ START_TEST(a_failed_restore_leaves_nothing)
 }
 END_TEST
 
-START_TEST(the_usage_is_reported_only_to_a_scheduler_that_knows_it)
+START_TEST(the_usage_is_reported_only_to_a_scheduler_that_states_its_release)
 {
 	struct dtss_message answer = { .size = sizeof answer, .type = DTSS_MESSAGE_ANSWER };
 	const struct dtss_outcome *outcome;
@@ -85,7 +85,8 @@ START_TEST(the_usage_is_reported_only_to_a_scheduler_that_knows_it)
 	uint64_t peak, cpu_ms;
 
 	story_open(&s, 1);
-	answer.u.answer = (struct dtss_message_answer){ .number = 1, .incarnation = 5, .release = (uint32_t)_i };
+	answer.u.answer =
+		(struct dtss_message_answer){ .number = 1, .incarnation = 5, .release = _i ? DTSS_RELEASE : 0 };
 	ck_assert_int_eq(dtss_agent_message(s.agent, (struct dtss_time){ 0 }, &answer), 0);
 	ck_assert_int_eq(dtss_agent_usage(s.agent, 1, 1, 1), DTSS_E_NOT_FOUND);
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
@@ -94,31 +95,32 @@ START_TEST(the_usage_is_reported_only_to_a_scheduler_that_knows_it)
 	ck_assert_int_eq(story_exit(&s, 1, 3), 0);
 	ck_assert_int_eq(dtss_agent_usage(s.agent, 1, 1, 1), DTSS_E_STATE);
 	outcome = &dtss_agent_last(s.agent)->u.heartbeat.reports[0].outcome;
-	ck_assert_str_eq(outcome->detail, _i == 3 ? "image_digest=" DIGEST "; usage=2KiB,70ms; said the driver" :
-						    "image_digest=" DIGEST "; said the driver");
+	ck_assert_str_eq(outcome->detail, _i ? "image_digest=" DIGEST "; usage=2KiB,70ms; said the driver" :
+					       "image_digest=" DIGEST "; said the driver");
 	ck_assert_str_eq(dtss_outcome_image(outcome, NULL), "said the driver");
-	ck_assert_int_eq(dtss_outcome_usage(outcome, &peak, &cpu_ms), _i == 3);
-	ck_assert(_i == 3 ? peak == 2048 && cpu_ms == 70 : peak == 0 && cpu_ms == 0);
+	ck_assert_int_eq(dtss_outcome_usage(outcome, &peak, &cpu_ms), _i);
+	ck_assert(_i ? peak == 2048 && cpu_ms == 70 : peak == 0 && cpu_ms == 0);
 	story_close(&s);
 }
 END_TEST
 
-START_TEST(the_duration_is_reported_only_to_a_scheduler_that_knows_it)
+START_TEST(the_duration_is_reported_only_to_a_scheduler_that_states_its_release)
 {
 	struct dtss_message answer = { .size = sizeof answer, .type = DTSS_MESSAGE_ANSWER };
 	const struct dtss_outcome success = { .cause = DTSS_CAUSE_EXIT };
 	struct agent_story s;
 
 	story_open(&s, 1);
-	answer.u.answer = (struct dtss_message_answer){ .number = 1, .incarnation = 5, .release = (uint32_t)_i };
+	answer.u.answer =
+		(struct dtss_message_answer){ .number = 1, .incarnation = 5, .release = _i ? DTSS_RELEASE : 0 };
 	ck_assert_int_eq(dtss_agent_message(s.agent, (struct dtss_time){ .mono_ns = 100000000 }, &answer), 0);
 	ck_assert_int_eq(story_assign(&s, 7, 1, 0), 0);
 	ck_assert_int_eq(dtss_agent_usage(s.agent, 1, 1024, 70), 0);
 	ck_assert_int_eq(dtss_agent_tick(s.agent, (struct dtss_time){ .mono_ns = 399500000 }), 0);
 	dtss_agent_work_done(s.agent, 1);
 	ck_assert_int_eq(dtss_agent_ended(s.agent, (struct dtss_time){ .mono_ns = 900000000 }, 1, &success), 0);
-	ck_assert_str_eq(dtss_agent_last(s.agent)->u.heartbeat.reports[0].outcome.detail,
-			 _i == 3 ? "usage=1KiB,70ms" : "usage=1KiB,70ms,300ms");
+	ck_assert_pstr_eq(dtss_agent_last(s.agent)->u.heartbeat.reports[0].outcome.detail,
+			  _i ? "usage=1KiB,70ms,300ms" : NULL);
 	story_close(&s);
 }
 END_TEST
@@ -130,8 +132,8 @@ Suite *suite_unit_agent_save(void)
 
 	tcase_add_test(tcase, a_restored_agent_acts_like_the_saved_one);
 	tcase_add_test(tcase, a_failed_restore_leaves_nothing);
-	tcase_add_loop_test(tcase, the_usage_is_reported_only_to_a_scheduler_that_knows_it, 2, 4);
-	tcase_add_loop_test(tcase, the_duration_is_reported_only_to_a_scheduler_that_knows_it, 3, 5);
+	tcase_add_loop_test(tcase, the_usage_is_reported_only_to_a_scheduler_that_states_its_release, 0, 2);
+	tcase_add_loop_test(tcase, the_duration_is_reported_only_to_a_scheduler_that_states_its_release, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include <dtss/version.h>
 #include "agent/tune.h"
 #include "support/fixture/agent.h"
 
@@ -101,9 +102,9 @@ START_TEST(a_stop_deadline_ends_every_grace)
 }
 END_TEST
 
-START_TEST(a_drain_announces_its_deadline_to_a_scheduler_that_knows_it)
+START_TEST(a_drain_announces_its_deadline_to_a_scheduler_that_states_its_release)
 {
-	s.release = _i ? 7 : 6;
+	s.release = _i ? DTSS_RELEASE : 0;
 	story_answer(&s, s.sent, DTSS_OK);
 	ck_assert_int_eq(story_drain(&s, 5000), 0);
 	ck_assert_ptr_nonnull(strstr(s.trace, " stopping"));
@@ -124,7 +125,7 @@ Suite *suite_unit_agent_terms(void)
 	tcase_add_test(tcase, it_is_not_added_to_the_shutdown_grace);
 	tcase_add_test(tcase, a_refusal_renews_only_the_ordinary_lease);
 	tcase_add_test(tcase, a_stop_deadline_ends_every_grace);
-	tcase_add_loop_test(tcase, a_drain_announces_its_deadline_to_a_scheduler_that_knows_it, 0, 2);
+	tcase_add_loop_test(tcase, a_drain_announces_its_deadline_to_a_scheduler_that_states_its_release, 0, 2);
 	suite_add_tcase(suite, tcase);
 	return suite;
 }

@@ -110,15 +110,16 @@ END_TEST
 START_TEST(the_middle_of_too_much_is_left_out)
 {
 	const int lines = (DTSS_LOG_STREAM_MAX + 3 * DTSS_LOG_TAIL_MAX) / 16;
-	char last[32];
+	char last[32], start[128];
 
 	put_lines(0, lines);
 	end();
 	ck_assert_uint_eq(s.size, DTSS_LOG_STREAM_MAX);
 	ck_assert_uint_gt(s.tail_len, DTSS_LOG_TAIL_MAX);
 	ck_assert_uint_le(s.tail_len, DTSS_LOG_TAIL_MAX + DTSS_LOG_NOTICE_MAX);
-	ck_assert_int_eq(strncmp(s.tail, "\n[dtss-agent: 131072 bytes are left out here; the last 65536 follow]\n", 69),
-			 0);
+	snprintf(start, sizeof start, "%d 131072 69 65536\n%s", DTSS_LOG_STREAM_MAX,
+		 "\n[dtss-agent: 131072 bytes are left out here; the last 65536 follow]\n");
+	ck_assert_int_eq(strncmp(s.tail, start, strlen(start)), 0);
 	snprintf(last, sizeof last, "%015d\n", lines - 1);
 	ck_assert_int_eq(memcmp(s.tail + s.tail_len - 16, last, 16), 0);
 	snprintf(last, sizeof last, "%015d\n", lines - DTSS_LOG_TAIL_MAX / 16);
@@ -186,7 +187,6 @@ static int step_at(struct stream *stream, uint64_t seconds)
 
 START_TEST(an_outage_blocks_the_process_only_briefly)
 {
-	s.news = 1;
 	stream_limit(&s, 64);
 	for (int line = 0; stream_wanted(&s); line++)
 		put_lines(line, line + 1);

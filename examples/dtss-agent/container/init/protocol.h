@@ -50,7 +50,7 @@ enum init_event {
 	INIT_OUT_OF_MEMORY, /* the kernel has killed a process of this container for lack of memory */
 	INIT_EXITED,        /* value: the status from waitpid() */
 	INIT_USAGE,         /* usage: the figures so far; it comes with each sample, and before INIT_EXITED */
-	INIT_LEFT_RUNNING   /* value: the number of background processes after a success; an older agent ignores it */
+	INIT_LEFT_RUNNING   /* value: the number of background processes after a success */
 };
 
 /* A message from dtss-init. */

@@ -28,7 +28,7 @@ static void kin_transfer(struct kin *kin, struct state s)
 static void outcome_transfer(struct dtss_typed_outcome *outcome, char detail[DTSS_DETAIL_LEN_MAX + 1], struct state s)
 {
 	char text[DTSS_DETAIL_LEN_MAX + 1];
-	struct dtss_outcome packed = fault_pack(*outcome, text); /* Older agents save the packed form. */
+	struct dtss_outcome packed = fault_pack(*outcome, text); /* The state has the packed form. */
 
 	STATE_NUMBER(s, "cause", packed.cause);
 	STATE_NUMBER(s, "exit_code", packed.exit_code);
@@ -101,7 +101,7 @@ static void stream_transfer(struct stream *stream, const struct secrets *secrets
 	state_bytes(s, "ring", &stream->ring, &ring_len, (size_t)stream->tail_max);
 	state_bytes(s, "tail", &stream->tail, &stream->tail_len, 0);
 	state_bytes(s, "pass", &stream->pass, &stream->pass_len, STREAM_PASS_MAX);
-	STATE_NUMBER(s, "news", stream->news);
+	(void)state_flag(s, "news", 1); /* compat 0.9: without it, that agent may truncate long output. */
 	STATE_NUMBER(s, "apart", stream->apart);
 	STATE_NUMBER(s, "passed", stream->passed);
 	STATE_NUMBER(s, "sent", stream->sent);
@@ -167,8 +167,8 @@ static void warnings_transfer(struct warnings *w, struct state s)
 /* ---- containers ---- */
 
 /*
- * Release 0.3 could save a damaged specification. A running container needs it only for the memory limit in a message, which
- * is no reason to give up the tasks.
+ * data 0.3: the saved specification may be damaged. A running container needs it only for the memory limit in a message,
+ * which is no reason to give up the tasks.
  */
 static void spec_transfer(struct container *c, struct state s)
 {
@@ -254,7 +254,10 @@ static void container_transfer(struct attempt *a, const struct attempts *all, st
 
 /* ---- attempts ---- */
 
-/* Users can be added and removed meanwhile, so the IDs confirm the index. Release 0.4 saved no IDs, but they own the place. */
+/*
+ * Users can be added and removed meanwhile, so the IDs confirm the index.
+ * data 0.4: the state has no IDs, so they are those of the owner of the attempt's directory.
+ */
 static void account_transfer(struct attempt *a, const struct accounts *accounts, struct state s)
 {
 	const struct account *account = a->spawn.account ? a->spawn.account : accounts->all;

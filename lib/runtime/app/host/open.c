@@ -25,7 +25,7 @@ static void host_pause(struct dtss_store *store)
 
 /*
  * Waits until the store responds to an optional operation. Returns the enum dtss_sums_flag of a SUMS, or 0. A missing
- * operation is only a warning, because programs of release 0.4 run on such stores.
+ * operation is only a warning, because jobs can still run on such a store.
  */
 static int host_probe_store(struct dtss_store *store, uint32_t type, const char *if_missing)
 {
@@ -185,7 +185,7 @@ static void host_retire_worker(struct host *host, const char *name)
 	(void)dtss_node_request(host->node, dtss_now(), &request);
 }
 
-/* The default is that of dtssd. A store of release 0.1 keeps everything, as that release promised. */
+/* The default is that of dtssd. data 0.1: such a store keeps everything, as that release promised. */
 static int host_set_retention(struct host *host, const struct dtss_retention *retention, int sums_flags)
 {
 	static const struct dtss_retention_rule rules[] = {

@@ -162,17 +162,6 @@ START_TEST(invalid_progress_is_rejected)
 }
 END_TEST
 
-START_TEST(an_older_scheduler_does_not_ignore_them)
-{
-	program.node->linked->release = 2;
-	ck_assert_int_eq(report(1, 1, NULL), DTSS_E_VERSION);
-	ck_assert_int_eq(snooze(), 0);
-	ck_assert_uint_eq(get()->state, DTSS_TASK_FAILED);
-	ck_assert_str_eq(get()->attempts[0].outcome.detail,
-			 "retry control needs a scheduler of release 0.3 or later; 429");
-}
-END_TEST
-
 Suite *suite_unit_node_control(void)
 {
 	Suite *s = suite_create("unit_node_control");
@@ -184,7 +173,6 @@ Suite *suite_unit_node_control(void)
 	tcase_add_test(t, progress_is_coalesced_and_causes_no_commit);
 	tcase_add_test(t, progress_reappears_after_a_restart);
 	tcase_add_test(t, invalid_progress_is_rejected);
-	tcase_add_test(t, an_older_scheduler_does_not_ignore_them);
 	suite_add_tcase(s, t);
 	return s;
 }

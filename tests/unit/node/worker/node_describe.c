@@ -157,14 +157,6 @@ START_TEST(a_worker_describes_itself_in_a_new_epoch_on_the_same_link)
 }
 END_TEST
 
-START_TEST(an_older_scheduler_gets_no_description)
-{
-	program.node->linked->release = 8;
-	begin_work();
-	ck_assert_ptr_null(listed("p").host);
-}
-END_TEST
-
 Suite *suite_unit_node_describe(void)
 {
 	Suite *s = suite_create("unit/node_describe");
@@ -176,7 +168,6 @@ Suite *suite_unit_node_describe(void)
 	tcase_add_test(tc, a_host_has_1_to_255_bytes);
 	tcase_add_test(tc, a_worker_describes_itself_to_the_next_scheduler);
 	tcase_add_test(tc, a_worker_describes_itself_in_a_new_epoch_on_the_same_link);
-	tcase_add_test(tc, an_older_scheduler_gets_no_description);
 	suite_add_tcase(s, tc);
 	return s;
 }

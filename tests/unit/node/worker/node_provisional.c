@@ -131,13 +131,10 @@ START_TEST(a_success_is_not_stored_without_its_result)
 }
 END_TEST
 
-START_TEST(another_store_or_an_older_scheduler_needs_the_final_report)
+START_TEST(another_store_needs_the_final_report)
 {
 	send_result(0);
-	if (_i == 0)
-		bridge.lead->store_info.reserved = DTSS_STORE_HAS_ARCHIVE;
-	else
-		worker.node->linked->release = 3;
+	bridge.lead->store_info.reserved = DTSS_STORE_HAS_ARCHIVE;
 	ck_assert_int_eq(response(), 0);
 	expect_unfinished();
 	finish(&success, DTSS_TASK_SUCCEEDED);
@@ -165,7 +162,7 @@ Suite *suite_unit_node_provisional(void)
 	tcase_add_loop_test(tcase, a_pending_end_agrees_with_dtss_node_end, 0, 2);
 	tcase_add_test(tcase, a_rejected_result_can_fail_its_attempt);
 	tcase_add_loop_test(tcase, a_success_is_not_stored_without_its_result, 0, 3);
-	tcase_add_loop_test(tcase, another_store_or_an_older_scheduler_needs_the_final_report, 0, 2);
+	tcase_add_test(tcase, another_store_needs_the_final_report);
 	tcase_add_test(tcase, the_response_may_be_lost);
 	suite_add_tcase(suite, tcase);
 	return suite;
