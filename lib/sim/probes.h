@@ -415,6 +415,10 @@
 	X(SIM_PROBE_PREFETCH_LOST, "a prefetched task was lost with its worker")                                       \
 	X(SIM_PROBE_PREFETCH_WIDENED, "a distant worker got more tasks than its pace allows")
 
+#define SIM_PROBE_UPGRADE_MAP(X)                                                                                       \
+	X(SIM_PROBE_OLD_LEADER_ASSIGNS, "a scheduler assigned a task to a worker of a later release")                  \
+	X(SIM_PROBE_OLD_LEADER_SERVES, "a worker started a task from a scheduler of the last release")
+
 #define SIM_PROBE_MAP(X)                                                                                               \
 	SIM_PROBE_TASK_MAP(X)                                                                                          \
 	SIM_PROBE_ATTEMPT_MAP(X)                                                                                       \
@@ -425,7 +429,8 @@
 	SIM_PROBE_LIMIT_MAP(X)                                                                                         \
 	SIM_PROBE_RUN_MAP(X)                                                                                           \
 	SIM_PROBE_FLOW_MAP(X)                                                                                          \
-	SIM_PROBE_PREFETCH_MAP(X)
+	SIM_PROBE_PREFETCH_MAP(X)                                                                                      \
+	SIM_PROBE_UPGRADE_MAP(X)
 
 enum sim_probe {
 #define SIM_PROBE_ENUM(name, text) name,

@@ -350,8 +350,9 @@ void hand_power(struct sim *s);
 void hand_end(struct sim *s, uint64_t id); /* of a task that succeeded */
 
 void worker_init(struct sim *s, uint32_t index);
-uint32_t worker_release(const struct sim *s, uint32_t index); /* of its agent */
-int client_schedules_notify(const struct sim *s);             /* 1: schedules have expect_ms, and notifications. */
+uint32_t worker_release(const struct sim *s, uint32_t index);        /* of its agent */
+uint32_t worker_leader_release(const struct sim *s, uint64_t epoch); /* as the responses of that epoch state it */
+int client_schedules_notify(const struct sim *s); /* 1: schedules have expect_ms, and notifications. */
 int worker_has_spare_slot(const struct sim *s, uint32_t index);
 int worker_queues_used(const struct sim *s); /* 1: some workers of this run serve only one queue */
 void worker_turn(struct sim *s, uint32_t index);

@@ -46,11 +46,22 @@ static uint32_t worker_zones(const struct sim *s, uint32_t index)
 	return (uint32_t)(s->workers[index].incarnation + index) & SIM_ALL_ZONES;
 }
 
+/* Programs may state no release, or one from 3 on. */
 uint32_t worker_release(const struct sim *s, uint32_t index)
 {
 	if (s->shared.on && index % 4 == 1)
-		return 2;
-	return index % 2 ? 1 : index == 6 ? DTSS_SPEC_RELEASE : DTSS_RELEASE;
+		return 3;
+	if (index % 2 == 1)
+		return 0;
+	return index == 6 ? DTSS_RELEASE - 1 : DTSS_RELEASE;
+}
+
+/* While there are faults, every other leader of some runs claims to be of the last release, as during an upgrade. */
+uint32_t worker_leader_release(const struct sim *s, uint64_t epoch)
+{
+	const int is_upgrading = s->faults_on && s->sched_cfg.seed % 31 < 4;
+
+	return is_upgrading && (s->sched_cfg.seed + epoch) % 2 == 0 ? DTSS_RELEASE - 1 : DTSS_RELEASE;
 }
 
 int worker_has_spare_slot(const struct sim *s, uint32_t index)
@@ -335,6 +346,8 @@ static void worker_deliver(struct sim *s, uint32_t index, struct sim_item *item)
 		sim_violate(s, "codec", "a message cannot be decoded", item->len, 0);
 		return;
 	}
+	if (m->type == DTSS_MESSAGE_ANSWER && m->u.answer.release != 0)
+		m->u.answer.release = worker_leader_release(s, m->u.answer.epoch);
 	judge_answered(s, index, m);
 	judge_timeout_answered(s, index, m);
 	judge_delivered(s, index, m);
@@ -345,6 +358,8 @@ static void worker_deliver(struct sim *s, uint32_t index, struct sim_item *item)
 	dtss_agent_stats(w->agent, &after);
 	if (m->type == DTSS_MESSAGE_ASSIGN && after.held > before.held)
 		judge_assigned(s, index, &m->u.assign);
+	if (m->type == DTSS_MESSAGE_ASSIGN && worker_leader_release(s, m->u.assign.epoch) < worker_release(s, index))
+		SOMETIMES(s, SIM_PROBE_OLD_LEADER_ASSIGNS);
 	dtss_message_free(m, &s->arena.mem);
 	worker_actions(s, index);
 }

@@ -57,13 +57,13 @@ void judge_standbys(struct sim *s, const struct dtss_sched *leader)
 	}
 }
 
-/* An agent of an older release gets no grace period, so an outage does stop its tasks. So does a firewall. */
+/* An agent that states no release gets no grace period, so an outage does stop its tasks. So does a firewall. */
 void judge_restarted(struct sim *s, uint32_t worker, uint64_t task)
 {
 	if (s->shared.firewall_ns && worker == s->shared.firewall_worker &&
 	    s->true_ns < s->shared.firewall_ns + s->sched_cfg.lease_ms * NS_PER_MS)
 		return;
-	if (s->shared.gentle && !(s->shared.outages && worker_release(s, worker) < 3))
+	if (s->shared.gentle && !(s->shared.outages && worker_release(s, worker) == 0))
 		sim_violate(s, "S36", "a failover or a store outage stopped a healthy task", task, worker);
 }
 

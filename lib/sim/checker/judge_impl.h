@@ -292,6 +292,9 @@ void judge_follow(struct sim *s, uint32_t worker, uint64_t epoch); /* its agent 
 uint64_t judge_lease_from(const struct sim *s, uint32_t worker, const struct judge_fence *f);
 uint64_t judge_absence_ns(const struct sim *s, const struct judge_worker *w); /* on the leader's clock; 0: a lease */
 
+/* --- worker/judge_release.c --- */
+void judge_release_launched(struct sim *s, uint32_t worker, uint64_t fence);
+
 /* --- judge_replaced.c --- */
 uint64_t judge_replaces(const char *const *tags, size_t count); /* the incarnation that the tags declare dead, or 0 */
 void judge_proof_heard(struct judge_worker *w, const struct dtss_heartbeat *hb);

@@ -406,6 +406,7 @@ void judge_started(struct sim *s, uint32_t worker, const struct dtss_agent_start
 		SOMETIMES(s, SIM_PROBE_STARTED_TOO_LATE);
 	judge_beside(s, worker, start);
 	judge_prefetch_launched(s, worker, start->fence);
+	judge_release_launched(s, worker, start->fence);
 	for (i = 0; i < s->worker_count; i++)
 		for (n = 0; n < SIM_PROCS_MAX; n++) {
 			const struct sim_proc *p = &s->workers[i].procs[n];

@@ -123,7 +123,7 @@ static void agent_denied(struct sim *s, uint32_t worker, const struct sim_questi
 {
 	const struct dtss_time now = clock_now(s, SIM_PLACE_WORKERS + worker);
 	struct dtss_agent *agent = s->workers[worker].agent;
-	const int ignores_name = !s->shared.gentle && worker % 2 == 0; /* as release 0.3 does */
+	const int ignores_name = !s->shared.gentle && worker % 2 == 0; /* It calls dtss_agent_not_leader(). */
 	const char *url;
 
 	if (q->response == SIM_FIREWALL)

@@ -147,6 +147,8 @@ static const uint32_t must[] = {
 	SIM_PROBE_PREFETCH_RECALLED, /* S53 */
 	SIM_PROBE_PREFETCH_RETURNED,
 	SIM_PROBE_PREFETCH_WIDENED,
+	SIM_PROBE_OLD_LEADER_ASSIGNS, /* S73 */
+	SIM_PROBE_OLD_LEADER_SERVES,
 };
 
 START_TEST(clusters_with_faults_keep_their_promises)
