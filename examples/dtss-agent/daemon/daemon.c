@@ -355,15 +355,22 @@ static int daemon_scheduler_is_too_old(const struct agent_daemon *d)
 	return release > 0 && release < DTSS_RELEASE;
 }
 
-/* The engine takes no task from a scheduler that is too old. This logs the reason once for each connection. */
+/* The engine takes no task from a scheduler that is too old. Once for each connection, this replaces it or logs why not. */
 static void daemon_check_release(struct agent_daemon *d, const struct dtss_message_answer *answer)
 {
+	struct near *near = &d->client.near;
+	char advice[sizeof near->advice + sizeof " ()"] = "";
+
 	if (answer->result != DTSS_OK || !daemon_scheduler_is_too_old(d) || answer->epoch == d->warned_epoch)
 		return;
 	d->warned_epoch = answer->epoch;
+	if (near_replace_older(near))
+		return;
+	if (near->advice[0])
+		(void)snprintf(advice, sizeof advice, " (%s)", near->advice);
 	log_line(LOG_WARNING,
-		 "the scheduler runs release 0.%u, which is too old for this worker; upgrade the scheduler first",
-		 dtss_agent_scheduler_release(d->engine));
+		 "the scheduler runs release 0.%u, which is too old for this worker%s; upgrade the scheduler first",
+		 dtss_agent_scheduler_release(d->engine), advice);
 }
 
 static void daemon_check_name(const struct agent_daemon *d, const struct dtss_message_answer *answer)

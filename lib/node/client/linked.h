@@ -94,8 +94,7 @@ void node_linked_push(struct dtss_node *n, struct node_request *r);
 void node_linked_watch(struct dtss_node *n, struct dtss_time now);
 /* linked_release.c */
 /* Writes the message for a scheduler of that release. what is "client", "request" or "worker". */
-void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what,
-			 char ret_text[LINKED_TOO_OLD_MAX]);
+void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what, char *text, size_t cap);
 /* Adds that message to the response of an older scheduler that could not decode the request. */
 void node_linked_explain_version(const struct node_linked *l, struct node_request *r);
 /* Call it for each valid request, before that is sent. */
@@ -131,6 +130,7 @@ void node_linked_send(struct dtss_node *n, const struct dtss_message *message);
 #define node_linked_denied(l, now, for_ms) 0
 #define node_linked_why(l) ""
 #define node_linked_reason(l) 0
+#define node_linked_too_old(l, release, what, text, cap) ((void)(text), (void)(cap))
 #define node_linked_put(n) 0
 #define node_linked_send(n, message) ((void)0)
 #define node_linked_withdraw(n, token) ((void)(n), (void)(token))

@@ -14,13 +14,12 @@
 
 #define LINKED_OLDEST_RELEASE (DTSS_RELEASE - 1)
 
-void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what,
-			 char ret_text[LINKED_TOO_OLD_MAX])
+void node_linked_too_old(const struct node_linked *l, uint32_t release, const char *what, char *text, size_t cap)
 {
 	const int has_advice = l->advice[0] != '\0';
 
 	(void)snprintf(
-		ret_text, LINKED_TOO_OLD_MAX,
+		text, cap,
 		"the scheduler runs release 0.%u, which is too old for this %s%s%s%s; upgrade the scheduler first",
 		(unsigned)release, what, has_advice ? " (" : "", l->advice, has_advice ? ")" : "");
 }
@@ -34,7 +33,7 @@ void node_linked_explain_version(const struct node_linked *l, struct node_reques
 
 	if (r->answer.result != DTSS_E_VERSION || l->release >= DTSS_RELEASE || is_explained)
 		return;
-	node_linked_too_old(l, l->release, "request", text);
+	node_linked_too_old(l, l->release, "request", text, sizeof text);
 	copy = keep_string(&r->keep, text);
 	problem->field = "";
 	problem->expected = copy != NULL ? copy : "";
@@ -67,7 +66,7 @@ int node_linked_check_release(struct dtss_node *n, uint32_t release)
 	struct node_linked *l = n->linked;
 
 	if (release < LINKED_OLDEST_RELEASE) {
-		node_linked_too_old(l, release, "client", l->refusal);
+		node_linked_too_old(l, release, "client", l->refusal, sizeof l->refusal);
 		return DTSS_E_VERSION;
 	}
 	if (linked_wants_replacement(n, release, l->session + 1)) {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/worker/tune.h"
-#include <stdio.h>
 #include "agent/tune.h"
 #include "codec/spec.h"
 #include "node/worker/local.h"
@@ -94,9 +93,7 @@ int dtss_private_release_warning(struct dtss_node *n, char *text, size_t cap)
 	if (l->state != LINKED_HERE || n->error != DTSS_E_VERSION || n->local->warned_session == l->session)
 		return 0;
 	n->local->warned_session = l->session;
-	(void)snprintf(text, cap,
-		       "the scheduler runs release 0.%u, which is too old for this worker; upgrade the scheduler first",
-		       (unsigned)l->release);
+	node_linked_too_old(l, l->release, "worker", text, cap);
 	return 1;
 }
 

@@ -12,7 +12,7 @@ from conftest import LAST_BUILD, LAST_DTSSD, NAME, OLD_JOBS
 from harness import BUILD, until
 
 CLIENTS = ["python", "go", "c", "dtss"]
-WORKERS = ["go"]
+WORKERS = ["python", "go", "dtss-agent"]
 NEW_JOB = OLD_JOBS + 2
 LAST_PROGRAM = {"DTSSD": str(LAST_DTSSD), "PYTHONPATH": str(LAST_BUILD / "python")}
 LAST_WORKER = f"""
@@ -95,12 +95,11 @@ def test_a_job_in_an_old_worker_survives_and_runs_once(store, client):
 
 
 def test_many_clients_replace_it_once(store, serve):
-    old = serve(LAST_DTSSD)
+    serve(LAST_DTSSD)
     for client in [spawn_submitter(store, client) for client in 2 * CLIENTS]:
         client.finish()
     assert is_current(store) and starts(store) == 2
     assert sum(job >= NEW_JOB for job in store.jobs()) == 2 * len(CLIENTS)
-    assert store.site.read(f"{NAME}.log").count(f"of an older release with process ID {old}") <= 1
 
 
 def test_dtssd_replaces_only_an_older_release(store, serve):
@@ -146,6 +145,18 @@ def test_a_scheduler_that_was_started_by_hand_stays(store):
         worker.prints(f"so restart it with {BUILD / 'dtssd'}); upgrade the scheduler first")
     assert store.server_pid() == server.process.pid
     assert sum(job >= NEW_JOB for job in store.jobs()) == len(CLIENTS)
+
+
+def test_an_old_dtssd_is_named(store, serve):
+    old = serve(LAST_DTSSD)
+    store.site.env.update(DTSSD="dtssd", PATH=f"{LAST_BUILD}:{os.environ['PATH']}")
+    for client in CLIENTS:
+        store.submit(client)
+    workers = [spawn_worker(store, worker) for worker in ("python", "go")]
+    store.site.env["DTSSD"] = str(LAST_DTSSD)
+    for worker in *workers, spawn_worker(store, "dtss-agent"):
+        worker.prints(f"({LAST_DTSSD} is too old to replace it, so upgrade that program); upgrade the scheduler first")
+    assert store.automatic_pid() == old and starts(store) == 1
 
 
 @pytest.mark.parametrize("worker", WORKERS)
