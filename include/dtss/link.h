@@ -100,6 +100,9 @@ DTSS_API void *dtss_guest_next(struct dtss_node *node);
 DTSS_API const void *dtss_guest_data(const struct dtss_guest *guest, size_t *ret_len);
 /* So much of that was written. */
 DTSS_API void dtss_guest_written(struct dtss_guest *guest, size_t len);
+/* If the client was refused because its release is too old, returns a line for your log, which is valid until the guest is
+ * closed. Otherwise NULL. */
+DTSS_API const char *dtss_guest_refusal(const struct dtss_guest *guest);
 /* end: enum dtss_guest_end. NULL is fine. */
 DTSS_API void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t end);
 

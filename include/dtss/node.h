@@ -593,6 +593,8 @@ DTSS_API int dtss_node_files(struct dtss_node *node, const char *expected);
 /* Returns 1 if the member has no file storage although another one of its cluster has, else 0. member is one from
  * the last dtss_node_cluster(), or NULL for this node. Such a member leads only while no other can. */
 DTSS_API int dtss_node_lacks_files(const struct dtss_node *node, const struct dtss_member *member);
+/* Returns why the node has failed, if its error code does not explain that. Otherwise NULL. Static storage. */
+DTSS_API const char *dtss_node_failure(const struct dtss_node *node);
 /* Returns the newest release whose data the node's cluster may store, or 0 unless the node leads a cluster. */
 DTSS_API uint32_t dtss_node_cluster_release(const struct dtss_node *node);
 /* Returns a set of enum dtss_pause. It is 0 for a client, and while the store is not loaded. */

@@ -10,6 +10,8 @@
 
 /* The protocol release, which schedulers, workers and clients announce to each other. It is the minor version. */
 #define DTSS_RELEASE 10
+/* The lowest protocol release that a client may announce on a link. */
+#define DTSS_CLIENT_RELEASE_MIN 8
 
 /* Every function that a program may call carries this mark; all other symbols stay inside the shared library. A vendored copy
  * may define it as empty, and so export nothing under -fvisibility=hidden. */

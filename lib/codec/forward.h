@@ -10,8 +10,6 @@
 struct answer_held;
 
 #define FORWARD_FLAGS 31 /* enum cell_ask_flag */
-/* A further flag: the client is of that release. Cells of that release reject the flag. It is 0 from release 5 on. */
-#define FORWARD_RELEASE(release) ((8U << (release)) & UINT8_MAX)
 #define FORWARD_HOPS_MAX 4
 
 struct request_origin {

@@ -54,9 +54,9 @@ int spec_strip(struct dtss_task_spec *spec);
  */
 void spec_redact(struct dtss_task_spec *spec, enum spec_access level, struct dtss_pair *env);
 
-/* Returns the oldest release that can decode a valid task, apart from its size. */
+/* Returns the oldest release that has all the fields of a valid task. */
 uint32_t spec_release(const struct dtss_task_spec *spec);
-/* Removes what a client of that release, at least 2, cannot decode. after_when is changed in place. */
+/* Removes the fields that a client of that release does not know. */
 void spec_strip_for_client(struct dtss_task_spec *spec, uint32_t release);
 /* Removes what a worker of that release, at least 2, cannot decode and does not need. */
 void spec_strip_for_worker(struct dtss_task_spec *spec, uint32_t release);

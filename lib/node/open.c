@@ -43,6 +43,11 @@ static int node_open_config(struct dtss_node *n)
 	if (n->cfg.wire != NULL &&
 	    (c->store != NULL || c->transport != NULL || c->trace != NULL || c->accounting || c->paused))
 		return DTSS_E_INVALID; /* who leads has those */
+	if (c->wire != NULL && c->release < DTSS_CLIENT_RELEASE_MIN) {
+		n->problem = "release: expected 0, or at least 8, in a program that connects to a scheduler; "
+			     "compile the program with the current headers";
+		return DTSS_E_INVALID;
+	}
 	c->holder = keep_string(&n->keep, c->holder != NULL ? c->holder : "node");
 	if (c->worker == NULL)
 		c->worker = n->cfg.wire != NULL ? "" : "local"; /* over a link it is told who it is */

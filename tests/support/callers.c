@@ -4,6 +4,7 @@
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/request.h"
+#include "node/server/guest.h"
 #include "support/callers.h"
 
 #define FRAME_MAX 16384
@@ -27,6 +28,7 @@ void callers_open(int way)
 	memset(&callers, 0, sizeof callers);
 	callers.way = (enum callers_way)way;
 	callers.release = DTSS_RELEASE;
+	callers.fields_release = 0;
 	callers.rig.accounting = 1;
 	rig_open(&callers.rig);
 }
@@ -96,6 +98,8 @@ struct link_welcome link_hello(struct dtss_guest *guest, const char *worker, uin
 	ck_assert_int_eq(link_send(guest, frame, link_hello_encode(&hello, frame, sizeof frame)), 0);
 	ck_assert(link_take(guest));
 	ck_assert_int_eq(link_welcome_decode(callers.frame, callers.frame_len, &welcome), 0);
+	if (callers.fields_release != 0)
+		guest->release = callers.fields_release;
 	return welcome;
 }
 

@@ -11,7 +11,9 @@ enum callers_way { CALLERS_IN_PROCESS, CALLERS_OVER_LINK, CALLERS_WAYS };
 struct callers {
 	struct rig rig;
 	enum callers_way way;
-	uint32_t release;          /* in the HELLO of the next links */
+	uint32_t release; /* in the HELLO of the next links */
+	/* If not 0, the next links get only the task fields of this release, as the last release does once a field is added. */
+	uint32_t fields_release;
 	struct dtss_answer answer; /* the last response; valid until the next request */
 	struct answer_held *held;
 	uint8_t *frame; /* the last frame that was taken from a link */

@@ -35,7 +35,7 @@ static const struct json_field member_fields[] = {
 	{ MEMBER(seq), .kind = &kind_number, .about = "Last event that the member has stored or applied" },
 	{ MEMBER(lag_ms), .kind = &kind_number, .about = "How long the member has been behind the store" },
 	{ MEMBER(age_ms), .kind = &kind_number, .about = "Time since the member last registered in the store" },
-	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 5 is version 0.5" },
+	{ MEMBER(release), .kind = &kind_number, .about = "Protocol release of the member; 10 is version 0.10" },
 	{ .name = "clock_skew_ms",
 	  .kind = &kind_number,
 	  .min = INT64_MIN,
@@ -154,7 +154,7 @@ static const char *upgrade_warning(const struct server *s, const struct dtss_clu
 	const struct dtss_member *older = NULL;
 
 	for (size_t i = 0; s->membership->is_upgrading && i < cluster->member_count; i++)
-		if (cluster->members[i].release < DTSS_RELEASE &&
+		if (cluster->members[i].release == DTSS_RELEASE - 1 &&
 		    (!older || cluster->members[i].age_ms < older->age_ms))
 			older = &cluster->members[i];
 	if (!older)

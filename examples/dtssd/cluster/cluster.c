@@ -24,7 +24,6 @@
 #define TWIN_SIGN_MS 700     /* between two of them, because readings come in a burst during a takeover */
 #define RECOVERY_MS 2500     /* without a problem, after which the end of an outage is logged */
 #define TOKEN_CHECK_MS 10000 /* between two checks of the other members' tokens */
-#define PAUSE_RELEASE 5      /* the first that obeys --paused */
 #define TAKEOVER_MS                                                                                                    \
 	3000 /* for a standby to take a free lease, and for agents to find it; they probe at least every 2 s */
 
@@ -107,8 +106,11 @@ static void update_problem(struct membership *m, struct dtss_node *self, const s
 
 	if (node->state == DTSS_NODE_FAILED || (rc != 0 && !info.problem[0])) {
 		const int error = rc != 0 ? rc : node->error;
+		const char *reason = dtss_node_failure(self);
 
-		log_line(LOG_ERROR, "cannot use the store: %s", info.problem[0] ? info.problem : dtss_strerror(error));
+		if (!reason)
+			reason = info.problem[0] ? info.problem : dtss_strerror(error);
+		log_line(LOG_ERROR, "cannot use the store: %s", reason);
 		m->exit_status = EXIT_FAILURE;
 		return;
 	}
@@ -217,7 +219,7 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 /*
  * A fresh copy of a store has the original's leader and its unexpired lease. The leader of the first reading is therefore named
  * only after it has registered again, as it does every second. Any later leader has taken its lease in this store. A Raft member
- * reads from a live quorum, and the entry of a release before 0.4 has no time.
+ * reads from a live quorum.
  */
 static void update_unproven(struct membership *m, const struct dtss_cluster *cluster)
 {
@@ -232,7 +234,6 @@ static void update_unproven(struct membership *m, const struct dtss_cluster *clu
 	m->unproven = !m->joined || hash == m->unproven ? hash : 0;
 }
 
-/* A member of an older release can read a pause, but does not obey it. It can join at any time, so no refusal could prevent that. */
 static void update_pause(struct server *s, const struct dtss_cluster *cluster, const struct dtss_member *self)
 {
 	struct membership *m = s->membership;
@@ -249,13 +250,6 @@ static void update_pause(struct server *s, const struct dtss_cluster *cluster, c
 				 "the standby %s was started with --paused, so it will pause the cluster when it takes "
 				 "over; to prevent that, restart it without the option",
 				 m->advertise.url);
-	for (size_t i = 0; (is_paused || m->wants_pause) && i < cluster->member_count; i++)
-		if (cluster->members[i].release < PAUSE_RELEASE && cluster->members[i].age_ms < MEMBER_SILENT_MS)
-			snprintf(
-				m->pause_warning, sizeof m->pause_warning,
-				"the member %s runs a release before 0.5 and ignores --paused: whenever it leads, tasks, "
-				"schedules and cleanup run; stop or upgrade it",
-				cluster->members[i].url);
 	if (m->pause_warning[0] && !was_logged)
 		log_line(LOG_ERROR, "%s", m->pause_warning);
 }
@@ -266,13 +260,14 @@ static void update_upgrade(struct membership *m, const struct dtss_cluster *clus
 	int is_upgrading = release ? release < DTSS_RELEASE : m->is_upgrading;
 
 	for (size_t i = 0; !release && i < cluster->member_count; i++)
-		is_upgrading |= cluster->members[i].release < DTSS_RELEASE;
+		is_upgrading |= cluster->members[i].release == DTSS_RELEASE - 1;
 	if (is_upgrading && !m->is_upgrading)
-		log_line(LOG_INFO, "the upgrade to 0.%d becomes final 10 seconds after the last older scheduler stops",
-			 DTSS_RELEASE);
+		log_line(LOG_INFO,
+			 "the upgrade to 0.%d becomes final 10 seconds after the last scheduler of 0.%d stops",
+			 DTSS_RELEASE, DTSS_RELEASE - 1);
 	if (!is_upgrading && m->is_upgrading)
-		log_line(LOG_INFO, "the upgrade to 0.%d is final: older releases can no longer use this store",
-			 DTSS_RELEASE);
+		log_line(LOG_INFO, "the upgrade to 0.%d is final: release 0.%d can no longer use this store",
+			 DTSS_RELEASE, DTSS_RELEASE - 1);
 	m->is_upgrading = is_upgrading;
 }
 

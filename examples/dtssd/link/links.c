@@ -9,6 +9,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "common/clock.h"
+#include "common/log.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/base/poller.h"
 #include "dtssd/link/file_socket.h"
@@ -21,6 +22,7 @@
 #define LINKS_READ 65536
 /* A process that dies closes its files some time before it can be seen that it has ended. */
 #define LINKS_END_MS 1000
+#define REFUSAL_LOG_MS 60000 /* between two log lines about a client that is too old */
 
 /* A program, and its process when it runs here: it may end while a child of it has the connection, too. */
 struct link {
@@ -51,9 +53,10 @@ struct links {
 	struct poller *poller; /* An event's data is the links, a link, or the link's second byte for its process. */
 	struct file_socket listener;
 	uint64_t due_ns;
-	int accepted;       /* a connection was accepted in this round */
-	size_t round_bytes; /* that were read in this round */
-	uint64_t read_ns;   /* when the reading of this round ended */
+	uint64_t refusal_ns; /* It logs no refused client before this time. */
+	int accepted;        /* a connection was accepted in this round */
+	size_t round_bytes;  /* that were read in this round */
+	uint64_t read_ns;    /* when the reading of this round ended */
 	struct gather gather;
 	unsigned char buffer[LINKS_READ];
 };
@@ -184,6 +187,17 @@ static void hang_up(struct link *link)
 	link->fd = -1;
 }
 
+/* A refused client may connect again every second. */
+static void log_refusal(struct link *link, struct dtss_time now)
+{
+	const char *refusal = dtss_guest_refusal(link->guest);
+
+	if (!refusal || now.mono_ns < link->links->refusal_ns)
+		return;
+	log_line(LOG_WARNING, "%s", refusal);
+	link->links->refusal_ns = now.mono_ns + REFUSAL_LOG_MS * NS_PER_MS;
+}
+
 static void finish(struct link *link, struct dtss_time now)
 {
 	struct links *l = link->links;
@@ -193,6 +207,7 @@ static void finish(struct link *link, struct dtss_time now)
 		poller_remove(l->poller, link->process);
 		close(link->process);
 	}
+	log_refusal(link, now);
 	dtss_guest_close(link->guest, now, link->dead ? DTSS_GUEST_GONE : DTSS_GUEST_AWAY);
 	*(link->prev ? &link->prev->next : &l->list) = link->next;
 	if (link->next)

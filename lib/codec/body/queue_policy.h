@@ -10,7 +10,6 @@
 
 #define QUEUE_RULES (DTSS_QUEUE_DEFAULT_RETRIES + 1)
 #define QUEUE_RULES_ALL ((UINT64_C(1) << QUEUE_RULES) - 1)
-#define QUEUE_RULES_0_4 ((UINT64_C(1) << DTSS_QUEUE_DEFAULT_RETRIES) - 1) /* Release 0.4 can decode only these. */
 #define QUEUE_POLICY_BYTES (16 + 8 * QUEUE_RULES)
 #define QUEUE_POLICY_NEWS 1  /* in the stored settings of a queue */
 #define QUEUE_RETRIES_NEWS 2 /* likewise: the policy has default retries */

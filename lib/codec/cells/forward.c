@@ -8,7 +8,7 @@
 #define FIELDS_ORIGIN(X)                                                                                               \
 	X(U64, version, 0)                                                                                             \
 	X(U8, cell, DTSS_CELLS_MAX - 1)                                                                                \
-	X(U8, flags, UINT8_MAX)                                                                                        \
+	X(U8, flags, FORWARD_FLAGS)                                                                                    \
 	X(KIND, hops, FORWARD_HOPS_MAX)
 
 /* The queues and the users follow. */

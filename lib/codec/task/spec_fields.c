@@ -2,7 +2,7 @@
 #include "codec/spec_flow.h"
 #include "base/check.h"
 
-/* Applies the decisions in the table of task fields: what keys compare, what older releases get, and who sees what. */
+/* Applies the decisions in the table of task fields: what keys compare, which peers get a field, and who sees what. */
 
 /* NOLINTBEGIN(bugprone-macro-parentheses, bugprone-sizeof-expression): The macros take members, and make parts of lists. */
 #define SPEC_REQUIRE(name, condition) typedef char name[(condition) ? 1 : -1]
@@ -139,7 +139,7 @@ static uint32_t spec_release_of_fields(uint64_t news, uint32_t flags)
 	return releases[top] > least ? releases[top] : least;
 }
 
-/* Releases before 0.3 reject a specification that names a task outside cell 0. */
+/* Only a worker with the tag DTSS_TAG_RELEASE_3 gets a specification that names a task outside cell 0. */
 static int spec_names_cell(const struct dtss_task_spec *spec)
 {
 	for (size_t i = 0; i < spec->after_count; i++)
@@ -159,7 +159,7 @@ static uint32_t spec_release_of_values(const struct dtss_task_spec *spec, uint32
 
 uint32_t spec_release(const struct dtss_task_spec *spec)
 {
-	return spec_release_of_values(spec, spec_release_of_fields(spec_news(spec), spec->flags));
+	return spec_release_of_fields(spec_news(spec), spec->flags);
 }
 
 const char *spec_worker_tag(uint32_t release)
@@ -199,18 +199,5 @@ void spec_strip_for_worker(struct dtss_task_spec *spec, uint32_t release)
 
 void spec_strip_for_client(struct dtss_task_spec *spec, uint32_t release)
 {
-	uint8_t *when = (uint8_t *)spec->after_when;
-
-	spec_strip_for_worker(spec, release);
 	spec_clear(spec, spec_newer_than(release));
-	for (size_t i = 0; release < 4 && when != NULL && i < spec->after_count; i++)
-		if (when[i] > DTSS_AFTER_EACH) /* It becomes the nearest older condition. */
-			when[i] = when[i] == DTSS_AFTER_ELSE ? DTSS_AFTER_NOTOK : DTSS_AFTER_OK;
-	if (release < 3 && spec_names_cell(spec)) {
-		spec->after = NULL;
-		spec->after_when = NULL;
-		spec->after_count = 0;
-		spec->array = spec->array_of != 0 ? NULL : spec->array; /* An index is not a valid array. */
-		spec->array_of = 0;
-	}
 }

@@ -101,8 +101,6 @@ static int token_check_rights(struct token_change *c)
 	if (default_users > 0 && (who->user_count == 0 || who->role > DTSS_ROLE_SUBMITTER))
 		return token_refuse(c, DTSS_E_INVALID, "user",
 				    "a default user only for an admin, operator or submitter");
-	if (default_users > 0 && !node_gate_pass(c->n, 4))
-		return token_refuse(c, DTSS_E_UNSUPPORTED, "user", "no default user " GATE_UNTIL_UPGRADED("0.4"));
 	if (who->user_count > default_users && who->role != DTSS_ROLE_SUBMITTER)
 		return token_refuse(c, DTSS_E_INVALID, "run_as", "none, because it applies only to the role submitter");
 	if ((c->token.flags & ~(uint32_t)(DTSS_TOKEN_INVITATION | DTSS_TOKEN_DEFAULT_USER)) != 0)
@@ -121,8 +119,6 @@ static int token_check_owner(struct token_change *c)
 
 	if (c->token.owner == NULL)
 		return 0;
-	if (!node_gate_pass(c->n, 6))
-		return token_refuse(c, DTSS_E_UNSUPPORTED, "owner", "no owner " GATE_UNTIL_UPGRADED("0.6"));
 	if (owner == NULL || !token_can_be_owner(owner) || token_is_dead(owner, c->now))
 		return token_refuse(c, DTSS_E_INVALID, "owner",
 				    "the name of an active submitter token that has no owner itself");

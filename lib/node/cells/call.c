@@ -147,45 +147,18 @@ static void call_part_answered(struct dtss_node *n, struct node_request *part)
 	node_queue_push(&n->calls->answered, part);
 }
 
-/* Returns the first release that can decode the request, and names the feature. Returns 0 if every cell can. */
-static int call_first_release(const struct node_request *part, const char **ret_feature)
+/* A cell of the last release cannot decode a newer request. Clients handle that as they handle an unfinished upgrade. */
+static void call_explain_version(const struct dtss_node *n, struct node_request *part)
 {
-	const struct node_request *whole = part->cell.part->whole;
-	static const struct {
-		uint32_t type;
-		int release;
-		const char *feature;
-	} types[] = { { DTSS_REQUEST_PRIORITY, 5, "priority" },
-		      { DTSS_REQUEST_PROMOTE, 6, "promote" },
-		      { DTSS_REQUEST_TIMEOUT, 7, "timeout" } };
+	const uint32_t cell = part->cell.part->cell;
 
-	for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-		if (types[i].type == whole->answer.type) {
-			*ret_feature = types[i].feature;
-			return types[i].release;
-		}
-	}
-	if (whole->change != NULL || part->cell.part->has_error_filter) {
-		*ret_feature = whole->change != NULL ? "change" : "filter";
-		return 7;
-	}
-	*ret_feature = whole->mark != NULL && whole->answer.type != DTSS_REQUEST_RETRY ? "reason" : "runs";
-	return whole->answer.type == DTSS_REQUEST_RUNS || whole->workflow != NULL || whole->mark != NULL ? 4 : 0;
-}
-
-/* An older cell cannot decode a newer request. Clients handle that as they handle an unfinished upgrade. */
-static void call_explain_version(struct node_request *part)
-{
-	const char *feature;
-	const int release = call_first_release(part, &feature);
-
-	if (part->answer.result != DTSS_E_VERSION || release == 0)
+	if (part->answer.result != DTSS_E_VERSION || n->cells == NULL || !cell_peer_is_older(n->cells->peers[cell]))
 		return;
-	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u", release,
-		       (unsigned)part->cell.part->cell);
+	(void)snprintf(part->expected, sizeof part->expected, "release 0.%d in cell %u; upgrade that cell first",
+		       DTSS_RELEASE, (unsigned)cell);
 	part->answer.result = DTSS_E_UNSUPPORTED;
 	part->reason = DTSS_REASON_CELL_OUTDATED;
-	part->answer.problem = (struct dtss_problem){ feature, part->expected, 0 };
+	part->answer.problem = (struct dtss_problem){ "request", part->expected, 0 };
 }
 
 static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_request *part)
@@ -203,7 +176,7 @@ static void call_finish(struct dtss_node *n, struct dtss_time now, struct node_r
 	whole->cell.call->pending--;
 	if (!call_is_open(n, whole))
 		return;
-	call_explain_version(part);
+	call_explain_version(n, part);
 	if (part->cell.part->done != NULL) {
 		part->cell.part->done(n, now, whole, part);
 	} else if (whole->cell.call->pending == 0 && (all_done = whole->cell.call->all_done) != NULL) {
@@ -341,7 +314,6 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 		       const struct request_origin *origin)
 {
 	uint8_t bytes[CALL_FRAME_MIN];
-	struct dtss_task_query query;
 	struct dtss_problem problem;
 	int rc = origin != NULL ? request_check_forwarded(request, &problem) : request_check(request, &problem);
 
@@ -349,7 +321,6 @@ static int call_encode(struct dtss_node *n, struct node_request *r, const struct
 		node_answer_problem(n, r, rc, &problem);
 		return 1;
 	}
-	r->cell.part->has_error_filter = request_task_query(request, &query) && query_parts(&query) & QUERY_NEWS(0);
 	rc = node_linked_encode(r, request, origin, bytes, sizeof bytes);
 	if (rc < 0)
 		node_answer(n, r, rc, 0);
@@ -373,8 +344,6 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	const struct request_origin *before = p->whole != NULL ? p->whole->sender.origin : NULL;
 	struct request_origin origin = { .cell = cell_self(n), .flags = p->flags & FORWARD_FLAGS };
 
-	if (part->sender.older_release == 2)
-		origin.flags |= FORWARD_RELEASE(2);
 	origin.hops = before != NULL && !(p->flags & CELL_ASK_LOCAL) ? before->hops + 1 : 1;
 	if (n->cells == NULL || !cell_set_has(&n->cells->members, p->cell)) {
 		cell_refuse(n, part, DTSS_E_NOT_FOUND, p->cell, "is not in the cell map");
@@ -385,10 +354,6 @@ static void call_remote(struct dtss_node *n, struct dtss_time now, struct node_r
 	} else if (n->cells->peers[p->cell] == NULL) {
 		node_answer(n, part, DTSS_E_NOMEM, 0);
 	} else {
-		if (part->sender.older_release >= 3 && request->type == DTSS_REQUEST_SCHEDULE &&
-		    request->u.schedule->what == DTSS_SCHEDULE_PUT &&
-		    !cell_peer_is_older(n->cells->peers[p->cell], part->sender.older_release))
-			origin.flags |= FORWARD_RELEASE(part->sender.older_release);
 		origin.version = n->cells->version;
 		if (cell_is_restored(n) &&
 		    cell_map(n)->recovery.base != 0) /* It asks for the versions that it has lost. */

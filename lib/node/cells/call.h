@@ -49,7 +49,6 @@ struct cell_part {
 	cell_done *done;
 	struct cell_peer *peer; /* while it waits for another cell */
 	int repeatable;         /* 1: It may be sent again after its link broke. */
-	int has_error_filter;   /* 1: Its query has a filter by error or argument. */
 	int finished;           /* 1: Its callback has been called. */
 };
 

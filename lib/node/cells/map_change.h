@@ -27,9 +27,8 @@ struct map_change {
 	struct node_request *result;        /* of a token change: its part */
 	const struct dtss_request *waiting; /* a token change, until it is started */
 	int revokes;                        /* 1: that change is a revocation */
-	uint64_t
-		rules; /* those of the queue's policy. An older cell cannot decode the removal of a rule that it lacks. */
-	uint64_t key_ttl_ms; /* PLACE: the longest among the old cells */
+	uint64_t rules;                     /* those of the queue's policy */
+	uint64_t key_ttl_ms;                /* PLACE: the longest among the old cells */
 	/* ADD: the key overrides that the new cell has not been sent yet */
 	const struct dtss_limit_settings *overrides;
 	size_t override_count;

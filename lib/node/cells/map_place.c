@@ -79,7 +79,7 @@ static void place_clear_settings(struct dtss_node *n, struct dtss_time now, cons
 	const struct dtss_queue_settings none = { .size = sizeof none,
 						  .queue = c->request.queue,
 						  .fields = MAP_QUEUE_FIELDS | (c->rules != 0 ? DTSS_SHARE_POLICY : 0),
-						  .policy.remove = c->rules != 0 ? QUEUE_RULES_0_4 | c->rules : 0 };
+						  .policy.remove = c->rules != 0 ? QUEUE_RULES_ALL : 0 };
 	const struct dtss_request set = { .size = sizeof set,
 					  .type = DTSS_REQUEST_QUEUE_SET,
 					  .u.queue_settings = &none };

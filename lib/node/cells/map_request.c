@@ -130,7 +130,7 @@ static struct dtss_queue_settings status_settings(struct dtss_node *n, const cha
 
 	(void)dtss_sched_queue_get(n->sched, queue, &v); /* An unknown queue has no settings. */
 	if (v.policy.set != 0)
-		v.policy.remove = QUEUE_RULES_0_4 & ~v.policy.set;
+		v.policy.remove = QUEUE_RULES_ALL & ~v.policy.set;
 	return (struct dtss_queue_settings){ .size = sizeof(struct dtss_queue_settings),
 					     .queue = queue,
 					     .fields = MAP_QUEUE_FIELDS | (v.policy.set != 0 ? DTSS_SHARE_POLICY : 0),

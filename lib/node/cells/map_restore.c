@@ -219,23 +219,6 @@ static void restore_audit_unknown(struct dtss_node *n, const struct node_request
 		n->torn = 1; /* An action must not be stored without its entry. */
 }
 
-/* A cell that cannot decode one token refuses all later changes of tokens, including revocations. */
-static int restore_token_is_too_new(const struct dtss_node *n, const struct dtss_token_request *request)
-{
-	const int has_owner = token_owner(request->token) != NULL;
-
-	if (n->cells == NULL || request->op != DTSS_TOKEN_CREATE || request->token == NULL ||
-	    !(has_owner || request->token->flags & DTSS_TOKEN_DEFAULT_USER))
-		return 0;
-	for (size_t cell = 0; cell < DTSS_CELLS_MAX; cell++) {
-		const struct cell_peer *peer = n->cells->peers[cell];
-
-		if (peer != NULL && (peer->down_ns != DTSS_NEVER || cell_peer_is_older(peer, has_owner ? 5 : 3)))
-			return 1;
-	}
-	return 0;
-}
-
 /* An unknown name is recorded too, because a lost version may have it. */
 int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			 const struct dtss_token_request *request)
@@ -250,17 +233,6 @@ int cell_map_admit_token(struct dtss_node *n, struct dtss_time now, struct node_
 			r, &(struct dtss_problem){ DTSS_CELL_FIELD,
 						   "tokens can be changed only in cell 0; send the request there", 0 });
 		return DTSS_E_STATE;
-	}
-	if (restore_token_is_too_new(n, request)) {
-		static const struct dtss_problem user = {
-			"user", "no default user until every cell is reachable and runs release 0.4", 0
-		};
-		static const struct dtss_problem owner = {
-			"owner", "no owner until every cell is reachable and runs release 0.6", 0
-		};
-
-		node_answer_words(r, token_owner(request->token) != NULL ? &owner : &user);
-		return DTSS_E_UNSUPPORTED;
 	}
 	rc = map_check_store(n, now);
 	if (rc < 0 || n->map == NULL || !n->map->is_recovering || (rc = cell_map_newest(n, &r->keep, &map)) < 0)

@@ -322,7 +322,7 @@ uint64_t cell_peer_next_ns(const struct cell_peer *peer)
 	return peer_give_up_ns(peer) < next ? peer_give_up_ns(peer) : next;
 }
 
-int cell_peer_is_older(const struct cell_peer *peer, uint32_t release)
+int cell_peer_is_older(const struct cell_peer *peer)
 {
-	return peer->link != NULL && peer->link->linked->release >= 3 && peer->link->linked->release <= release;
+	return peer != NULL && peer->link != NULL && peer->link->linked->release < DTSS_RELEASE;
 }

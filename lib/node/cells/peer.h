@@ -29,8 +29,8 @@ void cell_peer_close(struct cell_peer *peer); /* Its parts fail. NULL is fine. *
 int cell_peer_move(struct cell_peer *peer, const char *urls, const char *token);
 /* Sends a part that has its frame, or fails it. */
 void cell_peer_send(struct cell_peer *peer, struct dtss_time now, struct node_request *part);
-/* Returns 1 if the cell is known to run that release or an earlier one. */
-int cell_peer_is_older(const struct cell_peer *peer, uint32_t release);
+/* Returns 1 if the link to the cell has shown a lower protocol release than this one. peer may be NULL. */
+int cell_peer_is_older(const struct cell_peer *peer);
 void cell_peer_withdraw(struct node_request *part);
 int cell_peer_round(struct cell_peer *peer, struct dtss_time now); /* It may close a temporary peer. */
 uint64_t cell_peer_next_ns(const struct cell_peer *peer);

@@ -21,6 +21,12 @@ void dtss_node_info(const struct dtss_node *node, struct dtss_node_info *ret_inf
 	ret_info->error = DTSS_E_FORKED;
 }
 
+const char *dtss_node_failure(const struct dtss_node *node)
+{
+	DTSS_ASSERT(node != NULL);
+	return node->problem;
+}
+
 struct dtss_sched *dtss_node_sched(struct dtss_node *node)
 {
 	DTSS_ASSERT(node != NULL);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/record.h"
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/kernel/node.h"
@@ -15,8 +14,6 @@
  *
  * Every kind of restore makes the fencing tokens skip ahead, and a proven loss changes the identity. The value PAUSE_LINEAGE
  * has both as of the last restore that a leader has noticed. A store that was never restored lacks that value.
- *
- * Neither value needs the release gate: release 0.4 keeps values that it does not know, and never waits after a restore.
  */
 #define PAUSE_LINEAGE "lineage"
 #define PAUSE_RECONNECT_MS 3000 /* An agent without a scheduler tries again at least every 2 seconds. */
@@ -39,15 +36,11 @@ static uint8_t pause_encode(uint32_t reasons)
 static int pause_store(struct dtss_node *n, struct dtss_time now, uint32_t reasons, pause_writer *write)
 {
 	const uint8_t byte = pause_encode(reasons);
-	int rc = 0;
+	int rc;
 
 	if (reasons == n->pause.reasons)
 		return 0;
-	/* Release 0.4 would ignore the pause, so it must refuse the store. In a shared store, only the gate writes the marker. */
-	if (n->cluster == NULL && (reasons ^ n->pause.reasons) & DTSS_PAUSE_OPERATOR)
-		rc = write(n, now, RECORD_VALUE_RELEASE_5, reasons & DTSS_PAUSE_OPERATOR ? "" : NULL, 0);
-	if (rc >= 0 || rc == DTSS_E_NOT_FOUND)
-		rc = write(n, now, PAUSE_VALUE, reasons != 0 ? &byte : NULL, sizeof byte);
+	rc = write(n, now, PAUSE_VALUE, reasons != 0 ? &byte : NULL, sizeof byte);
 	if (rc < 0)
 		return rc;
 	n->pause.reasons = reasons;

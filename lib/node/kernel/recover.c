@@ -87,8 +87,8 @@ static int recover_start(struct dtss_node *n, struct dtss_time now, struct dtss_
 	rc = node_engine_lead(n, now);
 	if (rc == 1)
 		n->sched = NULL; /* No request may see the engine yet. */
-	if (rc == 0 && empty)
-		rc = node_gate_new_store(n, now);
+	if (rc == 0)
+		rc = node_gate_lead(n, now, empty);
 	if (rc == 0)
 		rc = n->hooks->lead(n, now);
 	if (rc == 0) {

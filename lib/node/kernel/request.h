@@ -25,7 +25,7 @@ struct node_sender {
 	size_t *request_count;               /* The kernel counts the guest's requests here. */
 	node_callback *deliver;              /* takes over the answered request; NULL: it is for the program */
 	const struct request_origin *origin; /* NULL unless another cell has forwarded the request */
-	/* The release of the client, or of the one that the other cell speaks for, if it lacks some task fields; else 0. */
+	/* The release of the client or forwarding cell, if it lacks some task fields; else 0. */
 	uint32_t older_release;
 };
 

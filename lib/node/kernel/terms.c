@@ -55,8 +55,7 @@ uint64_t node_terms_longest_lease_ms(const struct dtss_node *n)
 
 static int terms_may_grant(struct dtss_node *n)
 {
-	return n->terms.away_ms != 0 && n->state == DTSS_NODE_LEADING && !n->quiet && !n->leaving &&
-	       node_gate_pass(n, 7);
+	return n->terms.away_ms != 0 && n->state == DTSS_NODE_LEADING && !n->quiet && !n->leaving;
 }
 
 /* Returns 1 if the node may grant now. It first records the length, so that a restore of a later backup allows for it. */

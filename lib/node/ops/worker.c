@@ -32,8 +32,6 @@ static void worker_control(struct dtss_node *n, struct dtss_time now, struct nod
 		node_answer_invalid(n, r, "worker", "the name of a worker");
 		return;
 	}
-	if (r->mark != NULL && node_gate_refuse(n, r, 4, "reason"))
-		return;
 	rc = worker_store_reason(n, now, worker, r->mark);
 	if (rc == 0)
 		rc = change(n, now, worker);

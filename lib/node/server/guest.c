@@ -305,8 +305,8 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 			n->ops->cells->waiters_note(n, r);
 		if (guest->filter == GUEST_FILTER_ON && r->answer.type == DTSS_REQUEST_GET && r->answer.result == 0)
 			node_guest_subscribe(n, r);
-		if (guest->release < DTSS_RELEASE && r->answer.result == 0)
-			node_older_response(r, guest->release);
+		if (r->answer.result == 0)
+			node_older_response(r);
 		guest->broken = guest_put(n, guest, r) != 0;
 		node_guest_ready(guest);
 	}
@@ -317,13 +317,9 @@ static void guest_deliver(struct dtss_node *n, struct node_request *r)
 
 struct node_sender node_guest_sender(struct dtss_guest *guest, const struct request_origin *origin)
 {
-	uint32_t release = 2;
+	const uint32_t older_release = guest->release < DTSS_SPEC_RELEASE ? guest->release : 0;
 
-	while (release < DTSS_SPEC_RELEASE && release < guest->release &&
-	       (origin == NULL || (origin->flags & FORWARD_RELEASE(release)) == 0))
-		release++;
-	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin,
-				     release < DTSS_SPEC_RELEASE ? release : 0 };
+	return (struct node_sender){ guest, &guest->asked, guest_deliver, origin, older_release };
 }
 
 struct node_request *node_guest_request_new(struct dtss_guest *guest, uint64_t token, uint32_t type)

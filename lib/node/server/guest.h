@@ -58,6 +58,7 @@ struct dtss_guest {
 	void *ctx;
 	char *actor;                            /* NULL: not told */
 	const struct dtss_principal *principal; /* in keep; NULL: no restriction */
+	const char *refusal;                    /* in keep; see dtss_guest_refusal() */
 	struct keep keep;
 	uint32_t release;                 /* from its HELLO */
 	char client[LINK_CLIENT_MAX + 1]; /* "": it has not said HELLO */

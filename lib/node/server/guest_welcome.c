@@ -192,6 +192,21 @@ static int guest_deny(const struct dtss_guest *guest, const char *field, const c
 	return DTSS_E_DENIED;
 }
 
+/* A welcome has no room for an explanation, so the server logs it. */
+static int guest_refuse_release(struct dtss_guest *guest, uint32_t release)
+{
+	char text[DTSS_ACTOR_LEN_MAX + 256];
+
+	(void)snprintf(text, sizeof text,
+		       "refused the client %s: it announces protocol release %lu, but %d or later is required; "
+		       "upgrade its libdtss library or package",
+		       guest->actor != NULL ? guest->actor : "(unnamed)", (unsigned long)release,
+		       DTSS_CLIENT_RELEASE_MIN);
+	if (guest->refusal == NULL)
+		guest->refusal = keep_string(&guest->keep, text);
+	return DTSS_E_VERSION;
+}
+
 /* 0, or why it cannot be welcomed now. */
 static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello, struct link_welcome *welcome)
 {
@@ -199,6 +214,8 @@ static int guest_enter(struct dtss_guest *guest, const struct link_hello *hello,
 
 	if (guest->principal != NULL && guest->principal->role == 0)
 		return guest_deny(guest, "principal", "the client has no valid token");
+	if (hello->release < DTSS_CLIENT_RELEASE_MIN)
+		return guest_refuse_release(guest, hello->release);
 	if (n->sched == NULL)
 		return n->state == DTSS_NODE_FAILED ? n->error : DTSS_E_NOT_LEADER;
 	if (n->map != NULL && n->ops->cells->turns_away(n, guest->peer ? NULL : hello, welcome))
@@ -253,4 +270,9 @@ int node_guest_welcome(struct dtss_guest *guest, struct dtss_time now, const uin
 	link_stream_added(&guest->out, link_welcome_encode(&welcome, room, cap));
 	node_guest_ready(guest);
 	return 0;
+}
+
+const char *dtss_guest_refusal(const struct dtss_guest *guest)
+{
+	return guest->refusal;
 }

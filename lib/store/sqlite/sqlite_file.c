@@ -95,10 +95,10 @@ int sqlite_file_check_header(const struct sqlite_message *message, const unsigne
 	if (sqlite_file_number(header, SQLITE_FILE_APPLICATION) != SQLITE_FILE_ID)
 		return sqlite_say(message, DTSS_E_NOT_OURS,
 				  "not a store: this SQLite database belongs to another program");
-	if (version > SQLITE_FILE_VERSION)
+	if (version > SQLITE_FILE_VERSION_MARKED)
 		return sqlite_say(message, DTSS_E_VERSION,
 				  "the store has format %lu, but this version supports formats up to %d",
-				  (unsigned long)version, SQLITE_FILE_VERSION);
+				  (unsigned long)version, SQLITE_FILE_VERSION_MARKED);
 	if (version == 0 || version == 1) /* 1 was never released */
 		return sqlite_say(message, DTSS_E_CORRUPT,
 				  "the store is corrupt: its header has no valid format version");

@@ -301,10 +301,10 @@ static int sqlite_load_head(struct sqlite_store *s)
 /* The header of the file was looked at before; but a newer release may have said it in the WAL alone. Nothing is changed. */
 static int sqlite_refuse(struct sqlite_store *s, const struct sqlite_message *message, int format)
 {
-	s->failed = format > SQLITE_FILE_VERSION ? DTSS_E_VERSION : DTSS_E_CORRUPT;
+	s->failed = format > SQLITE_FILE_VERSION_MARKED ? DTSS_E_VERSION : DTSS_E_CORRUPT;
 	sqlite_disconnect(s);
 	return sqlite_say(message, s->failed, "the store has format %d, but this version supports formats up to %d",
-			  format, SQLITE_FILE_VERSION);
+			  format, SQLITE_FILE_VERSION_MARKED);
 }
 
 int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
@@ -318,7 +318,7 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 	db = s->writer;
 	if (rc == SQLITE_OK)
 		rc = sqlite_format_raise(s->writer, &format);
-	if (rc == SQLITE_OK && format != SQLITE_FILE_VERSION)
+	if (rc == SQLITE_OK && format != SQLITE_FILE_VERSION && format != SQLITE_FILE_VERSION_MARKED)
 		return sqlite_refuse(s, message, format);
 	if (rc == SQLITE_OK) {
 		rc = sqlite_open_reader(s);

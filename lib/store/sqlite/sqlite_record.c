@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "codec/record.h"
 #include "store/sqlite/sqlite.h"
 
@@ -205,6 +206,23 @@ static int sqlite_spec_write(struct sqlite_store *s, const struct dtss_record *r
 	return rc == SQLITE_OK ? sqlite_record_drop(s, r, STATEMENT_SPEC_DROP) : rc;
 }
 
+static int sqlite_is_marker(const struct dtss_record *r)
+{
+	return r->kind == DTSS_RECORD_VALUE && r->key_len == strlen(RECORD_VALUE_RELEASE_10) &&
+	       memcmp(r->key, RECORD_VALUE_RELEASE_10, r->key_len) == 0;
+}
+
+/* The last release takes a new epoch before it reads any record, but it checks the file's version before that. */
+static int sqlite_marker_put(struct sqlite_store *s, const struct dtss_record *r)
+{
+	char sql[sizeof "PRAGMA user_version=2147483647"];
+	int rc;
+
+	(void)sqlite3_snprintf(sizeof sql, sql, "PRAGMA user_version=%d", SQLITE_FILE_VERSION_MARKED);
+	rc = sqlite3_exec(s->writer, sql, NULL, NULL, NULL);
+	return rc == SQLITE_OK ? sqlite_record_put(s, r, STATEMENT_NAMED_PUT) : rc;
+}
+
 static int sqlite_record_write(struct sqlite_store *s, const struct dtss_record *r)
 {
 	int dropped = (r->flags & DTSS_RECORD_DELETE) != 0;
@@ -217,6 +235,8 @@ static int sqlite_record_write(struct sqlite_store *s, const struct dtss_record 
 		return sqlite_first_put(s, r);
 	if (r->kind == DTSS_RECORD_SPEC)
 		return sqlite_spec_write(s, r);
+	if (!dropped && sqlite_is_marker(r))
+		return sqlite_marker_put(s, r);
 	DTSS_ASSERT(shape != 0 && shape != DTSS_SHAPE_TASK);
 	return dropped ? sqlite_record_drop(s, r, sqlite_shapes[shape].drop) :
 			 sqlite_record_put(s, r, sqlite_shapes[shape].put);

@@ -6,9 +6,11 @@
 
 #define SQLITE_FILE_ID 0x44545353 /* "DTSS" */
 #define SQLITE_FILE_VERSION 5     /* 3 and 4 were never released */
+/* A file with the marker of the release gate has the same tables, but this number, so that the last release never writes to it. */
+#define SQLITE_FILE_VERSION_MARKED 6
 
 /*
- * To change the schema: 1. increase SQLITE_FILE_VERSION; 2. let sqlite_upgrade.c copy files of every version since the
+ * To change the schema: 1. increase both numbers; 2. let sqlite_upgrade.c copy files of every version since the
  * first release into a new one; 3. keep a file of the old version in tests/unit/golden; 4. say so in dtss_persistence(7);
  * 5. list its columns in sqlite_diagnose.c.
  *

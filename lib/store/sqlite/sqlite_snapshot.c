@@ -72,11 +72,11 @@ static int snapshot_start_reading(struct sqlite_snapshot *s)
 				  sqlite_snapshot_fail(s, rc);
 	if (rc != SQLITE_OK || error < 0)
 		return error;
-	if (format > SQLITE_FILE_VERSION)
+	if (format > SQLITE_FILE_VERSION_MARKED)
 		return sqlite_say(s->message, DTSS_E_VERSION,
 				  "the store has format %llu, but this version supports formats up to %d",
-				  (unsigned long long)format, SQLITE_FILE_VERSION);
-	s->format = (int)format;
+				  (unsigned long long)format, SQLITE_FILE_VERSION_MARKED);
+	s->format = format == SQLITE_FILE_VERSION_MARKED ? SQLITE_FILE_VERSION : (int)format;
 	error = sqlite_snapshot_number(s, "SELECT value FROM meta WHERE key = 'epoch'", &s->epoch);
 	if (error < 0)
 		return error;

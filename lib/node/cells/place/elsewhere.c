@@ -70,7 +70,7 @@ static void elsewhere_ask(struct dtss_node *n, struct dtss_time now, struct node
 				   elsewhere_listed) == NULL;
 }
 
-/* part is NULL after the first questions have been sent. A cell of release 0.3 has no runs. */
+/* part is NULL after the first questions have been sent. A cell whose store lacks SCAN has no runs. */
 static void elsewhere_listed(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			     struct node_request *part)
 {
@@ -79,8 +79,7 @@ static void elsewhere_listed(struct dtss_node *n, struct dtss_time now, struct n
 	struct dtss_run_request query = e->query;
 	struct elsewhere_run *copy;
 
-	e->lacks_cell |= part != NULL && page == NULL && part->answer.result != DTSS_E_UNSUPPORTED &&
-			 part->answer.result != DTSS_E_VERSION;
+	e->lacks_cell |= part != NULL && page == NULL && part->answer.result != DTSS_E_UNSUPPORTED;
 	for (size_t i = 0; page != NULL && i < page->count && (copy = keep_take(&r->keep, sizeof *copy)) != NULL; i++) {
 		run_keep(&r->keep, &copy->run, page->runs[i]);
 		copy->next = e->runs;

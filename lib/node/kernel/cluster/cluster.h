@@ -46,7 +46,6 @@ struct node_skew {
 struct node_storage {
 	uint8_t is_here;                   /* 1: this node has it */
 	uint8_t is_in_use;                 /* 1: this node has seen a running member that has it */
-	uint8_t is_gate_open;              /* 1: this node may register that it has it */
 	uint8_t members[DTSS_MEMBERS_MAX]; /* in the order of the view */
 };
 
@@ -72,15 +71,15 @@ struct node_cluster {
 	uint64_t due_ns;             /* when to register again */
 	uint64_t seen_epoch;         /* the newest batch that this node has stored or applied */
 	uint64_t seen_seq;
-	uint64_t live_epoch;     /* the last epoch in which this node has seen a leader at work; 0: none */
-	uint64_t behind_seq;     /* a head that it has read and not reached; 0: none */
-	uint64_t behind_ns;      /* when it read that head */
-	uint64_t read_ns;        /* when it read the view */
-	uint64_t upgraded_ns;    /* when the gate opens for lowest_release, unless that changes */
-	uint32_t lowest_release; /* of the members in the last view; 0: no view yet */
-	uint8_t answered;        /* 1: a MEMBER has completed, with or without an error */
-	uint8_t shown;           /* 1: the program has had a chance to read the view */
-	uint8_t loss;            /* 1: a heartbeat proved a loss that the store does not know of */
+	uint64_t live_epoch;    /* the last epoch in which this node has seen a leader at work; 0: none */
+	uint64_t behind_seq;    /* a head that it has read and not reached; 0: none */
+	uint64_t behind_ns;     /* when it read that head */
+	uint64_t read_ns;       /* when it read the view */
+	uint64_t first_read_ns; /* when it read its first view */
+	uint64_t upgraded_ns;   /* when the gate opens, unless a member of the last release appears */
+	uint8_t answered;       /* 1: a MEMBER has completed, with or without an error */
+	uint8_t shown;          /* 1: the program has had a chance to read the view */
+	uint8_t loss;           /* 1: a heartbeat proved a loss that the store does not know of */
 	struct node_setting pending[DTSS_SETTINGS_MAX];
 	size_t pending_count;
 	struct node_grace grace;
@@ -115,8 +114,9 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now); /* MEMBER has r
 int node_skew_defers(const struct dtss_node *n); /* 1: the node should not ask for the leader lease yet */
 
 /* storage.c */
-uint32_t node_storage_release(struct dtss_node *n); /* Returns the field release of this node's next registration. */
-void node_storage_view(struct node_cluster *c);     /* Call for each new view, before anything reads its releases. */
+uint32_t
+node_storage_release(const struct dtss_node *n); /* Returns the field release of this node's next registration. */
+void node_storage_view(struct node_cluster *c);  /* Call for each new view, before anything reads its releases. */
 /* Returns 1 if this node has no file storage, but a running member has. With is_ready, that must be a current standby. */
 int node_storage_elsewhere(const struct node_cluster *c, int is_ready);
 

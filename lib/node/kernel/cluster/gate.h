@@ -5,36 +5,40 @@
 #include <dtss/node.h>
 
 /*
- * The release gate. During a rolling upgrade, members of two releases share one store, so the leader must not store anything
- * that the older members cannot read. Once every member runs a release, the leader stores its marker, which older releases
- * reject as newer data. The marker opens that release's gate for good: no older member can load the store or follow its log.
+ * The release gate keeps the last release from misreading new data. Such data is stored only together with or after the marker of
+ * this release, a value that makes the last release refuse the store. The marker is never removed.
  *
- * A store that is not shared has no marker, and its gate is always open. There, each new kind of record must have its own
- * extension bit, so that an older release rejects the store only if the feature was used.
+ * During a rolling upgrade, members of both releases share one store. The leader stores the marker once every member runs this
+ * release, and refuses requests for new data until then.
+ *
+ * A store that is not shared gets the marker with the first request for new data. Until then, both releases can open it.
+ *
+ * Before a request stores anything that the last release would misread, it must call node_gate_refuse() with DTSS_RELEASE.
  */
 
-/* After an outage of the store, the older members need time to register again. */
+#define GATE_LAST_RELEASE (DTSS_RELEASE - 1) /* the oldest that may share a store with this one */
+
+/* After an outage of the store, the members of the last release need time to register again. */
 #define GATE_SETTLE_MS 10000
 
 struct node_request;
 
-#define GATE_FIRST_RELEASE 4 /* Earlier releases have no marker. */
+/*
+ * Returns 0 if the request may store data of that release. Otherwise it responds to the request with the reason and returns 1.
+ * The engine must lead, and feature must be a string constant. The call may add the marker to the open batch, so it should be the
+ * request's last check.
+ */
+int node_gate_refuse(struct dtss_node *n, struct dtss_time now, struct node_request *r, uint32_t release,
+		     const char *feature);
 
-/* The end of an error message. version is a string literal, such as "0.5". */
-#define GATE_UNTIL_UPGRADED(version)                                                                                   \
-	"until every scheduler has run release " version " for 10 seconds; see dtss cluster status"
-
-/* The next three functions need an engine that leads. A release is a value of DTSS_RELEASE, at least GATE_FIRST_RELEASE. */
-
-/* Returns the newest release whose data may be stored. */
-uint32_t node_gate_release(const struct dtss_node *n);
-/* Returns 1 if data of that release may be stored, else 0. */
-int node_gate_pass(const struct dtss_node *n, uint32_t release);
-/* If that release's gate is closed, responds to the request with the reason and returns 1. feature must be a string constant. */
-int node_gate_refuse(struct dtss_node *n, struct node_request *r, uint32_t release, const char *feature);
-
-/* Call right after the engine of an empty store has begun to lead. */
-int node_gate_new_store(struct dtss_node *n, struct dtss_time now);
+/*
+ * Returns 1 if the standby, which must have loaded the store, may ask for the leader lease. A member that is older than the last
+ * release could not follow this leader. If such a member is running, the node fails. If it may have stopped, the node waits until
+ * that member has been silent for GATE_SETTLE_MS.
+ */
+int node_gate_may_lead(struct dtss_node *n);
+/* Adds the markers that are due to the first batch of a new leader. is_new: the store was empty. Fails with DTSS_E_NOMEM. */
+int node_gate_lead(struct dtss_node *n, struct dtss_time now, int is_new);
 /* Call for each new view of the members, before read_ns is updated. */
 void node_gate_view(struct dtss_node *n, struct dtss_time now);
 

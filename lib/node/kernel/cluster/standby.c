@@ -8,7 +8,7 @@
  * in flight at a time, and each round handles one, so that renewals and the program's own work go on in between.
  *
  * FOLLOW returns DTSS_E_AGAIN both at the head and without a connection. The standby therefore leads only when a MEMBER that
- * was sent after its LEAD shows that it has reached the head. No older leader can move the head after that LEAD.
+ * was sent after its LEAD shows that it has reached the head. No previous leader can move the head after that LEAD.
  */
 
 /* The next step needs a view of the cluster that is newer than this moment. */
@@ -180,6 +180,14 @@ static void standby_promote(struct dtss_node *n, struct dtss_time now)
 		standby_failed(n, now, rc == DTSS_E_CORRUPT && followed ? DTSS_E_COMPACTED : rc);
 }
 
+static void standby_try_to_lead(struct dtss_node *n, struct dtss_time now)
+{
+	if (node_gate_may_lead(n) && !node_skew_defers(n))
+		(void)node_lead(n, now); /* It handles its own errors. */
+	else if (n->state != DTSS_NODE_FAILED)
+		node_standby_led(n, now, DTSS_E_NOT_LEADER);
+}
+
 uint64_t node_standby_next_ns(const struct dtss_node *n)
 {
 	const struct node_cluster *c = n->cluster;
@@ -207,10 +215,8 @@ int node_standby_round(struct dtss_node *n, struct dtss_time now)
 		standby_promote(n, now);
 	else if (n->epoch != 0 && (snapshot_seq(s->sched) > head || n->is_taking_over))
 		rc = DTSS_E_COMPACTED; /* The store has lost batches, or another node has led meanwhile. */
-	else if (n->epoch == 0 && idle && node_skew_defers(n))
-		node_standby_led(n, now, DTSS_E_NOT_LEADER);
 	else if (n->epoch == 0 && idle)
-		(void)node_lead(n, now); /* It handles its own errors. */
+		standby_try_to_lead(n, now);
 	else
 		rc = standby_follow(n);
 	if (rc < 0)

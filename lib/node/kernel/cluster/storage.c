@@ -5,25 +5,16 @@
 /*
  * Tasks with files cannot run under a leader without file storage, so such a member lets the others lead; see skew.c.
  *
- * A member with file storage sets STORAGE_FEATURE in the upper half of the release that it registers. Release 0.4 would show
- * that as a wrong release, so the bit is set only behind the gate of release 0.5. The node's view has the plain release.
+ * A member with file storage sets STORAGE_FEATURE in the upper half of the release that it registers.
+ * The node's view has the plain release.
  */
 #define STORAGE_RELEASE_MASK UINT32_C(0xffff)
 #define STORAGE_FEATURE (UINT32_C(1) << 16)
 #define STORAGE_FRESH_MS 5000 /* Older entries may be those of dead processes. */
 
-uint32_t node_storage_release(struct dtss_node *n)
+uint32_t node_storage_release(const struct dtss_node *n)
 {
-	struct node_cluster *c = n->cluster;
-	const struct dtss_sched *s = n->sched;
-	const void *data;
-	size_t len;
-
-	if (s == NULL && c->standby.loaded)
-		s = c->standby.sched;
-	if (s != NULL)
-		c->storage.is_gate_open = value_get(s, RECORD_VALUE_RELEASE_5, &data, &len) == 0;
-	return DTSS_RELEASE | (c->storage.is_here && c->storage.is_gate_open ? STORAGE_FEATURE : 0);
+	return DTSS_RELEASE | (n->cluster->storage.is_here ? STORAGE_FEATURE : 0);
 }
 
 void node_storage_view(struct node_cluster *c)
@@ -58,7 +49,7 @@ int dtss_node_lacks_files(const struct dtss_node *node, const struct dtss_member
 	if (member == NULL || member == c->self)
 		return !c->storage.is_here;
 	for (size_t i = 0; i < c->view.member_count; i++)
-		if (member == &c->members[i]) /* A member that is loading has not seen the gate yet. */
+		if (member == &c->members[i]) /* compat 0.9: a member reports the feature only once it has loaded. */
 			return !c->storage.members[i] && member->age_ms < STORAGE_FRESH_MS &&
 			       (member->state == DTSS_NODE_STANDBY || member->state == DTSS_NODE_LEADING);
 	return 0;

@@ -180,9 +180,7 @@ int after_run_check_schedule(struct dtss_node *n, struct node_request *r, const 
 
 	for (size_t i = 0; i < plan_task_count(def); i++) {
 		(void)spec_resolve(&spec, plan_task(def, i));
-		if ((spec_release(&spec) >= GATE_FIRST_RELEASE &&
-		     node_gate_refuse(n, r, spec_release(&spec), "tasks")) ||
-		    (spec_has_text(spec.after_run) && awaited_check(n, r, &spec, def, i, is_preview)))
+		if (spec_has_text(spec.after_run) && awaited_check(n, r, &spec, def, i, is_preview))
 			return 1;
 		waits |= spec_has_text(spec.after_run);
 	}

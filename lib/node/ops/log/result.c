@@ -21,14 +21,9 @@ int node_result_check(struct dtss_node *n, struct node_request *r, const struct 
 		node_answer_invalid(n, r, "offset", "0, because a result cannot be split into chunks");
 		return 0;
 	}
-	if (chunk->len <= DTSS_RESULT_SMALL_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
+	if (chunk->len <= DTSS_RESULT_LEN_MAX || r->answer.type == DTSS_REQUEST_LOG_READ)
 		return 1;
-	if (chunk->len > DTSS_RESULT_LEN_MAX)
-		node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 2097152 bytes");
-	else if (!node_gate_pass(n, 4))
-		node_answer_error(n, r, DTSS_E_UNSUPPORTED, "result", "at most 64 KiB " GATE_UNTIL_UPGRADED("0.4"));
-	else
-		return 1;
+	node_answer_error(n, r, DTSS_E_TOO_BIG, "len", "a result of at most 2097152 bytes");
 	return 0;
 }
 

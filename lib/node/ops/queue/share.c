@@ -92,10 +92,6 @@ void node_op_queue_set(struct dtss_node *n, struct dtss_time now, struct node_re
 		node_answer_invalid(n, r, "size", SHARE_KNOWN_SIZE);
 		return;
 	}
-	if (settings.policy.set != 0 && node_gate_refuse(n, r, 4, "policy"))
-		return;
-	if (settings.policy.set >> DTSS_QUEUE_DEFAULT_RETRIES & 1 && node_gate_refuse(n, r, 5, "default_retries"))
-		return;
 	name = keep_string(&r->keep, settings.queue);
 	rc = r->keep.failed ? DTSS_E_NOMEM : node_engine_queue_set(n, now, &settings);
 	if (rc >= 0 && settings.fields & DTSS_SHARE_PAUSED && !settings.paused)

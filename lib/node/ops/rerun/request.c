@@ -346,8 +346,7 @@ void node_op_runs(struct dtss_node *n, struct dtss_time now, struct node_request
 		(void)node_deny_role(n, r, "admin, operator or submitter to change runs");
 	else if (writes && n->quiet)
 		node_answer(n, r, DTSS_E_NOSPC, 0);
-	else if (node_runs_refuse(n, r) || ((q.flags & DTSS_RERUN_STRICT || q.allow != 0) &&
-					    node_gate_refuse(n, r, 5, q.allow != 0 ? "allow" : "strict")))
+	else if (node_runs_refuse(n, r))
 		return;
 	else if (q.op == DTSS_RUNS_LIST)
 		run_list(n, r, &q, 0, runs_listed);

@@ -253,7 +253,6 @@ void run_schedule_changed(struct dtss_node *n, struct dtss_time now, const char 
 	size_t cursor = 0;
 	void *line;
 
-	pauses = pauses && node_gate_pass(n, 5); /* A leader of release 0.4 would never start them. */
 	while (map_next(&n->ops->runs.lines, &cursor, &line)) {
 		struct node_run *first = line;
 
@@ -408,20 +407,19 @@ int node_runs_ready(struct dtss_node *n)
 {
 	struct node_runs *all = &n->ops->runs;
 
-	if (all->state == RUNS_OFF && n->store_info.reserved & DTSS_STORE_HAS_ARCHIVE && node_gate_pass(n, 4))
+	if (all->state == RUNS_OFF && n->store_info.reserved & DTSS_STORE_HAS_ARCHIVE)
 		all->state = group_total(n->sched) == 0 ? RUNS_READY : RUNS_UPGRADING;
 	return all->state == RUNS_READY;
 }
 
 int node_runs_refuse(struct dtss_node *n, struct node_request *r)
 {
-	if (node_runs_ready(n) || node_gate_refuse(n, r, 4, "runs"))
-		return n->ops->runs.state != RUNS_READY;
-	node_answer_error(
-		n, r, DTSS_E_UNSUPPORTED, "runs",
-		n->ops->runs.state == RUNS_UPGRADING ?
-			"a completed upgrade; the runs of release 0.3 are getting their records, so try again soon" :
-			"a store that supports the operation SCAN");
+	if (node_runs_ready(n))
+		return 0;
+	node_answer_error(n, r, DTSS_E_UNSUPPORTED, "runs",
+			  n->ops->runs.state == RUNS_UPGRADING ?
+				  "a completed upgrade; the stored runs are getting their records, so try again soon" :
+				  "a store that supports the operation SCAN");
 	return 1;
 }
 

@@ -3,13 +3,13 @@
 #include <string.h>
 #include "base/hash.h"
 #include "core/driver.h"
-#include "node/kernel/cluster/gate.h"
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/kernel/older.h"
 #include "node/kernel/warn.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_notify.h"
+#include "node/ops/task/admission.h"
 #include "node/ops/task/graph_warn.h"
 #include "node/ops/schedule/schedule_rename.h"
 
@@ -232,17 +232,12 @@ static int schedule_warn_reverted(struct dtss_node *n, struct node_request *r, s
 	return node_warn(n, r, task, 0, DTSS_WARNING_SCHEDULE_REVERTED, message);
 }
 
-/* In a workflow, the fields of release 0.5 rely on the records of its runs. Returns 1 if it has refused the request. */
-static int schedule_refuse_newer(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+/* In a workflow, these fields rely on the records of its runs. Returns 1 if it has refused the request. */
+static int schedule_refuse_without_runs(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
 {
-	const char *field = def->expect_ms != 0       ? "expect_ms" :
-			    def->max_active_runs != 0 ? "max_active_runs" :
-			    def->renamed_from != NULL ? "renamed_from" :
-							NULL;
+	const int needs_runs = def->expect_ms != 0 || def->max_active_runs != 0 || def->renamed_from != NULL;
 
-	if (def->dynamic && node_gate_refuse(n, r, 8, "dynamic"))
-		return 1;
-	return field != NULL && (node_gate_refuse(n, r, 5, field) || (def->task_count > 0 && node_runs_refuse(n, r)));
+	return def->task_count > 0 && needs_runs && node_runs_refuse(n, r);
 }
 
 /* Returns 1 if it has refused an expect_ms that healthy runs would miss. A signal can start a run at any time. */
@@ -298,9 +293,11 @@ static void schedule_put(struct dtss_node *n, struct dtss_time now, struct node_
 	}
 	old = schedule_find_replaced(n, &def, &at);
 	if (schedule_refuse_put(n, r, what, &def, old) || schedule_refuse_caps(n, r, &def) ||
-	    schedule_refuse_newer(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
+	    schedule_refuse_without_runs(n, r, &def) || node_files_refuse(n, r, def.task, plan_task_count(&def)) ||
 	    after_run_check_schedule(n, r, &def, what == DTSS_SCHEDULE_CHECK) ||
 	    node_warn_graph(n, r, def.task, plan_task_count(&def), DTSS_GRAPH_ONE_GROUP))
+		return;
+	if (what != DTSS_SCHEDULE_CHECK && node_admit_refuse_newer(n, now, r, def.task, plan_task_count(&def)))
 		return;
 	rc = schedule_decode(n, &def, &made);
 	if (rc == 0) {
@@ -472,7 +469,7 @@ static int schedule_refuse_workflow(struct dtss_node *n, struct node_request *r,
 
 	if (defines && request->schedule != NULL && size_import(&def, sizeof def, request->schedule) == 0 &&
 	    def.task_count > 0)
-		return node_gate_refuse(n, r, 4, "source");
+		return 0;
 	if (request->what == DTSS_SCHEDULE_FIRE && r->workflow->source == NULL)
 		return 0;
 	node_answer_invalid(n, r, "parameters", "a source and parameters only in a schedule that runs a workflow");

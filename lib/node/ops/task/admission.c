@@ -5,7 +5,7 @@
 #include <string.h>
 #include "codec/cut.h"
 
-#define ADMISSION_LOST "lost-caps/" /* An empty value for each marked queue. Earlier releases ignore it. */
+#define ADMISSION_LOST "lost-caps/" /* An empty value for each marked queue. */
 
 static const char *admission_lost_name(char ret_name[DTSS_VALUE_NAME_LEN_MAX + 1], const char *queue)
 {
@@ -135,6 +135,23 @@ int node_admit_refuse_run(struct dtss_node *n, struct node_request *r, const str
 	for (size_t i = 0; i < plan_task_count(def); i++)
 		if (node_admit_refuse(n, r, p, &def->task[i], flags | ADMISSION_UNGROUPED, i))
 			return 1;
+	return 0;
+}
+
+int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_task_spec *specs, size_t count)
+{
+	struct dtss_task_spec spec;
+
+	if (DTSS_SPEC_RELEASE <= GATE_LAST_RELEASE)
+		return 0; /* The last release knows every field. */
+	for (size_t i = 0; i < count; i++) {
+		const int is_valid = size_import(&spec, sizeof spec, (const char *)specs + i * specs->size) == 0 &&
+				     dtss_spec_check(&spec, NULL) == 0;
+
+		if (is_valid && node_gate_refuse(n, now, r, spec_release(&spec), "tasks"))
+			return 1;
+	}
 	return 0;
 }
 

@@ -39,6 +39,12 @@ int node_admit_refuse(struct dtss_node *n, struct node_request *r, const struct 
 /* As node_admit_refuse(), for all tasks of a run of the schedule. */
 int node_admit_refuse_run(struct dtss_node *n, struct node_request *r, const struct dtss_principal *p,
 			  const struct dtss_schedule *def, unsigned flags);
+/*
+ * Passes the release gate for the fields of count tasks, as node_gate_refuse() does. Returns 1 if it has answered r. Invalid tasks
+ * are left to the engine's checks.
+ */
+int node_admit_refuse_newer(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct dtss_task_spec *specs, size_t count);
 /* As node_admit(), for count tasks of one owner that no request has caused. It may also fail as node_owner_rights() does. */
 int node_admit_for_owner(struct dtss_node *n, const struct dtss_task_spec *specs, size_t count, unsigned flags,
 			 struct admission_problem *ret_problem);

@@ -70,8 +70,6 @@ void node_op_expedite(struct dtss_node *n, struct dtss_time now, struct node_req
 void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		      const struct dtss_request *request)
 {
-	if (node_gate_refuse(n, r, 5, "priority"))
-		return;
 	r->task = request->u.priority.task;
 	OP_CONTROL(r).priority = request->u.priority.value;
 	if (!control_refuse(n, r))
@@ -82,8 +80,6 @@ void node_op_priority(struct dtss_node *n, struct dtss_time now, struct node_req
 void node_op_timeout(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		     const struct dtss_request *request)
 {
-	if (node_gate_refuse(n, r, 7, "timeout"))
-		return;
 	r->task = request->u.timeout.task;
 	OP_CONTROL(r).timeout_ms = request->u.timeout.ms;
 	if (!control_refuse(n, r))

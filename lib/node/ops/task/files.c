@@ -33,8 +33,6 @@ int node_files_refuse(struct dtss_node *n, struct node_request *r, const struct 
 		if (!spec_has_files(one))
 			continue;
 		problem.field = one->artifact_count > 0 ? "artifacts" : "uploads";
-		if (node_gate_refuse(n, r, 4, problem.field))
-			return 1;
 		if (n->ops->has_files || (r->answer.type == DTSS_REQUEST_SUBMIT && node_submit_adds(n, one, 1) <= 0))
 			continue; /* A repeated key still finds its task. */
 		if (problem.expected[0] == '\0')

@@ -129,30 +129,6 @@ void node_submit_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 
-/* Returns the index of the first task whose record some member of the cluster could not read, or count. */
-static size_t node_submit_too_new(const struct dtss_node *n, const struct dtss_task_spec *specs, size_t count,
-				  struct dtss_problem *problem)
-{
-	uint32_t lowest = node_gate_release(n);
-	struct dtss_task_spec known;
-	size_t i;
-
-	for (i = 0; lowest < DTSS_SPEC_RELEASE && i < count; i++) {
-		if (size_import(&known, sizeof known, (const char *)specs + i * specs->size) != 0 ||
-		    dtss_spec_check(&known, NULL) != 0)
-			continue;
-		if (lowest < 4 && (known.flags & DTSS_SPEC_UNIQUE) != 0)
-			*problem = (struct dtss_problem){ "unique", "an ordinary key " GATE_UNTIL_UPGRADED("0.4"), 0 };
-		else if (lowest < 4 && spec_is_large(dtss_spec_encode(&known, NULL, 0)))
-			*problem = (struct dtss_problem){ "payload",
-							  "a task of at most 256 KiB " GATE_UNTIL_UPGRADED("0.4"), 0 };
-		else if (spec_release(&known) <= lowest)
-			continue;
-		return i;
-	}
-	return count;
-}
-
 static void node_submit_unpark(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       const struct dtss_store_done *done)
 {
@@ -208,8 +184,7 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 {
 	const struct dtss_task_spec *specs = request->u.submit.specs;
 	size_t count = request->u.submit.count;
-	struct dtss_problem problem = { "tasks", "fields that every scheduler supports; finish upgrading the cluster",
-					0 };
+	struct dtss_problem problem = { 0 };
 
 	if (specs == NULL || count == 0 || count > DTSS_SUBMIT_MANY_MAX) {
 		node_answer_invalid(n, r, "tasks", "1 to 10000 task specifications");
@@ -235,13 +210,10 @@ void node_op_submit(struct dtss_node *n, struct dtss_time now, struct node_reque
 			node_submit_adopt(n, now, r, NULL);
 		return;
 	}
-	problem.index = node_submit_too_new(n, specs, count, &problem);
-	if (problem.index < count)
-		node_answer_problem(n, r, DTSS_E_UNSUPPORTED, &problem);
-	else if (node_store_lacks_room(n, OP_SUBMIT(r).is_follow_up) && node_submit_adds(n, specs, count) > 0)
+	if (node_store_lacks_room(n, OP_SUBMIT(r).is_follow_up) && node_submit_adds(n, specs, count) > 0)
 		node_answer_full(n, r, DTSS_E_FULL);
 	else if (!node_files_refuse(n, r, specs, count) && !after_run_check_submit(n, r, specs, count) &&
-		 !node_warn_graph(n, r, specs, count, 0))
+		 !node_warn_graph(n, r, specs, count, 0) && !node_admit_refuse_newer(n, now, r, specs, count))
 		node_submit_run(n, now, r, specs, count);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -8,7 +9,8 @@
 
 /* Moves bytes between the socket of a client and the node. */
 
-#define CLIENT_READS_MAX 16 /* in one round, so that one client cannot hold up the others */
+#define CLIENT_READS_MAX 16     /* in one round, so that one client cannot hold up the others */
+#define CLIENT_REFUSAL_MS 60000 /* between two log lines about a client that is too old */
 
 int host_socket(int fd)
 {
@@ -44,12 +46,24 @@ void host_client_add(struct host *host, int fd, int is_local, struct dtss_time n
 	host->clients[host->client_count++] = client;
 }
 
-void host_client_drop(struct host_client *client, struct dtss_time now)
+/* A refused client may connect again every second. */
+static void host_client_log_refusal(struct host *host, const struct host_client *client, struct dtss_time now)
+{
+	const char *refusal = client->guest != NULL ? dtss_guest_refusal(client->guest) : NULL;
+
+	if (refusal == NULL || now.mono_ns < host->refusal_ns)
+		return;
+	(void)fprintf(stderr, "dtss: %s\n", refusal);
+	host->refusal_ns = now.mono_ns + CLIENT_REFUSAL_MS * NS_PER_MS;
+}
+
+void host_client_drop(struct host *host, struct host_client *client, struct dtss_time now)
 {
 	if (client->fd < 0)
 		return;
 	(void)shutdown(client->fd, SHUT_RDWR); /* A forked child may have a copy of the descriptor. */
 	(void)close(client->fd);
+	host_client_log_refusal(host, client, now);
 	dtss_guest_close(client->guest, now, DTSS_GUEST_AWAY);
 	client->fd = -1;
 	client->guest = NULL;
@@ -120,7 +134,7 @@ void host_client_read(struct host *host, struct host_client *client, struct dtss
 		return;
 	if ((client->guest == NULL ? host_client_read_head(host, client, now) :
 				     host_client_read_link(host, client, now)) < 0)
-		host_client_drop(client, now);
+		host_client_drop(host, client, now);
 }
 
 void host_client_write(struct host *host, struct host_client *client, struct dtss_time now)
@@ -138,11 +152,11 @@ void host_client_write(struct host *host, struct host_client *client, struct dts
 		sent = send(client->fd, data, len, HOST_NOSIGNAL);
 	if (data == NULL || (sent < 0 && errno != EAGAIN && errno != EINTR)) {
 		(void)host_client_read_link(host, client, now); /* Its last reports still count. */
-		host_client_drop(client, now);
+		host_client_drop(host, client, now);
 		return;
 	}
 	if (sent > 0)
 		dtss_guest_written(client->guest, (size_t)sent);
 	if (was_full && !dtss_guest_full(client->guest) && dtss_guest_read(client->guest, now, "", 0) < 0)
-		host_client_drop(client, now);
+		host_client_drop(host, client, now);
 }

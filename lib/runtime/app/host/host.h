@@ -60,11 +60,12 @@ struct host {
 	struct dtss_transport *transport;
 	void *zone;
 	int stopping;
-	uint64_t epoch;     /* in which it leads a cluster; 0: it does not */
-	int listener;       /* -1: it is not a member of a cluster */
-	uint64_t accept_ns; /* It accepts no connection before this time. */
-	uint64_t warn_ns;   /* It logs no full disk before this time. */
-	uint64_t losses_ns; /* It logs only a new kind of loss before this time. */
+	uint64_t epoch;      /* in which it leads a cluster; 0: it does not */
+	int listener;        /* -1: it is not a member of a cluster */
+	uint64_t accept_ns;  /* It accepts no connection before this time. */
+	uint64_t warn_ns;    /* It logs no full disk before this time. */
+	uint64_t refusal_ns; /* It logs no refused client before this time. */
+	uint64_t losses_ns;  /* It logs only a new kind of loss before this time. */
 	struct prune_losses logged;
 	char token[HOST_TOKEN_MAX + 1];
 	char url[DTSS_MEMBER_URL_MAX + 1];     /* at which the other members reach it */
@@ -94,7 +95,7 @@ int host_wire_open(struct host *host, struct dtss_wire **ret_wire);
 /* client.c */
 int host_socket(int fd); /* Makes a new socket non-blocking and private to this program. Returns fd. */
 void host_client_add(struct host *host, int fd, int is_local, struct dtss_time now);
-void host_client_drop(struct host_client *client, struct dtss_time now);
+void host_client_drop(struct host *host, struct host_client *client, struct dtss_time now);
 short host_client_events(const struct host_client *client);
 void host_client_read(struct host *host, struct host_client *client, struct dtss_time now);
 void host_client_write(struct host *host, struct host_client *client, struct dtss_time now);

@@ -77,8 +77,10 @@ static int host_has_failed(struct host *host, struct dtss_time now)
 
 	dtss_node_info(host->node, &info);
 	if (info.state == DTSS_NODE_FAILED && host->failure == 0) {
+		const char *reason = dtss_node_failure(host->node);
+
 		(void)fprintf(stderr, "dtss: the scheduler in this process has stopped because its store failed: %s\n",
-			      dtss_strerror(info.error));
+			      reason != NULL ? reason : dtss_strerror(info.error));
 		host->failure = info.error;
 	} else if (info.error == DTSS_E_NOSPC && now.mono_ns >= host->warn_ns) {
 		(void)fprintf(stderr, "dtss: the store refuses new data, so jobs may have to wait: %s\n",
@@ -124,7 +126,7 @@ static void host_sweep(struct host *host, struct dtss_time now, int drop_all)
 			host->clients[kept++] = client;
 			continue;
 		}
-		host_client_drop(client, now);
+		host_client_drop(host, client, now);
 		free(client);
 	}
 	host->client_count = kept;

@@ -156,20 +156,6 @@ START_TEST(an_older_worker_gets_no_task_that_it_cannot_decode)
 }
 END_TEST
 
-START_TEST(an_older_client_sees_no_id_that_it_would_reject)
-{
-	const struct dtss_after after = { { DTSS_CELL_FIRST_ID(cells[_i]) }, 0, 0 };
-	struct dtss_task_spec child = { .after = &after, .after_count = 1 }, index = { .array_of = after.task.v };
-
-	index.array = "3";
-	spec_strip_for_client(&child, 2);
-	spec_strip_for_client(&index, 2);
-	ck_assert_uint_eq(child.after_count, cells[_i] == 0);
-	ck_assert_uint_eq(index.array_of, cells[_i] == 0);
-	ck_assert_int_eq(index.array != NULL, cells[_i] == 0);
-}
-END_TEST
-
 Suite *suite_unit_cell_ids(void)
 {
 	Suite *s = suite_create("unit/cell_ids");
@@ -182,7 +168,6 @@ Suite *suite_unit_cell_ids(void)
 	tcase_add_loop_test(c, a_store_that_failed_over_before_its_first_write_fits_any_cell, 0, CELLS);
 	tcase_add_loop_test(c, a_dependency_in_another_cell_is_not_found, 0, CELLS);
 	tcase_add_loop_test(c, an_older_worker_gets_no_task_that_it_cannot_decode, 0, CELLS);
-	tcase_add_loop_test(c, an_older_client_sees_no_id_that_it_would_reject, 0, CELLS);
 	suite_add_tcase(s, c);
 	return s;
 }

@@ -303,46 +303,24 @@ static int put_as_release(uint32_t release, const struct dtss_principal *p)
 	};
 	int result;
 
-	callers.release = release;
+	callers.fields_release = release;
 	result = ask_schedule_as(p, (struct dtss_schedule_request){ .what = DTSS_SCHEDULE_PUT, .schedule = &older });
-	callers.release = DTSS_RELEASE;
+	callers.fields_release = 0;
 	return result;
 }
 
-START_TEST(a_client_of_release_2_cannot_drop_fields_that_it_does_not_know)
-{
-	static const char *const secret = "KEY";
-	const struct dtss_principal *const editor = _i == 3 ? NULL : &as_alice; /* Only a principal keeps the owner. */
-
-	open_with_schedule(CALLERS_OVER_LINK);
-	task.argv = &secret;
-	task.argc = 1;
-	ck_assert_int_eq(put(&as_alice), 0);
-	ck_assert_int_eq(put_as_release(2, &as_alice), 0);
-	ck_assert_str_eq(shown(NULL, def.name)->schedule->task->owner, "alice");
-	def.task_count = _i == 0;
-	task.fair_key = _i == 1 ? "tenant" : NULL;
-	task.secrets = &secret;
-	task.secret_count = _i == 2;
-	ck_assert_int_eq(put(&as_alice), 0);
-	assert_problem(put_as_release(2, editor), DTSS_E_UNSUPPORTED, "schedule", "upgrade the program");
-	ck_assert_str_eq(shown(NULL, def.name)->schedule->signal, "go");
-	ck_assert_int_eq(put(&as_alice), 0);
-}
-END_TEST
-
 START_TEST(an_older_client_cannot_drop_control_flow)
 {
-	const uint32_t release = 2 + (uint32_t)_i;
+	const uint32_t release = 3;
 
 	open_with_schedule(CALLERS_OVER_LINK);
 	ck_assert_int_eq(put_as_release(release, &as_alice), 0);
 	task.allow_failure = 1;
 	ck_assert_int_eq(put(&as_alice), 0);
 	assert_problem(put_as_release(release, &as_alice), DTSS_E_UNSUPPORTED, "schedule", "remove the schedule first");
-	callers.release = release;
+	callers.fields_release = release;
 	ck_assert_uint_eq(shown(NULL, def.name)->schedule->task->allow_failure, 0);
-	callers.release = DTSS_RELEASE;
+	callers.fields_release = 0;
 	ck_assert_uint_eq(shown(NULL, def.name)->schedule->task->allow_failure, 1);
 	ck_assert_int_eq(put_as_release(DTSS_RELEASE, &as_alice), 0);
 }
@@ -378,8 +356,7 @@ Suite *suite_unit_access_schedules(void)
 	tcase_add_loop_test(tcase, a_scheduled_task_joins_no_foreign_group, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_schedule_leaves_the_runs_of_an_earlier_namesake_alone, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_backfill_ignores_the_runs_of_an_earlier_namesake, 0, CALLERS_WAYS);
-	tcase_add_loop_test(tcase, a_client_of_release_2_cannot_drop_fields_that_it_does_not_know, 0, 4);
-	tcase_add_loop_test(tcase, an_older_client_cannot_drop_control_flow, 0, 2);
+	tcase_add_test(tcase, an_older_client_cannot_drop_control_flow);
 	tcase_add_test(tcase, a_condition_is_as_private_as_the_command);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -554,19 +554,6 @@ START_TEST(an_attempt_acts_for_its_owner_until_it_ends)
 }
 END_TEST
 
-START_TEST(a_client_of_an_older_release_gets_no_owner)
-{
-	const struct dtss_task_spec spec = spec_in("a");
-
-	callers_open(CALLERS_OVER_LINK);
-	callers.release = 2;
-	ck_assert_int_eq(ask_task_as(&as_alice, DTSS_REQUEST_GET, submit_as(&as_alice, &spec)), 0);
-	ck_assert_ptr_null(callers.answer.u.task->spec->owner);
-	callers.release = 3;
-	ck_assert_str_eq(task_unredacted((dtss_task_id){ 1 })->spec->owner, "alice");
-}
-END_TEST
-
 START_TEST(a_malformed_principal_is_rejected)
 {
 	struct dtss_principal bad[] = { as_alice, as_alice, as_alice, as_alice, as_alice };
@@ -616,7 +603,6 @@ Suite *suite_unit_access_tasks(void)
 	tcase_add_loop_test(tcase, responses_are_redacted_by_role, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, a_copied_input_number_names_no_foreign_input, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, an_attempt_acts_for_its_owner_until_it_ends, 0, CALLERS_WAYS);
-	tcase_add_test(tcase, a_client_of_an_older_release_gets_no_owner);
 	tcase_add_test(tcase, a_malformed_principal_is_rejected);
 	tcase_add_loop_test(tcase, a_release_needs_the_current_rights, 0, CALLERS_WAYS);
 	tcase_add_loop_test(tcase, only_the_owner_makes_an_array_create_an_index, 0, CALLERS_WAYS);

@@ -227,42 +227,6 @@ START_TEST(a_key_override_reaches_every_cell)
 }
 END_TEST
 
-static void put_as_release(uint32_t release, uint32_t entry)
-{
-	const struct dtss_schedule_request put = { sizeof put, DTSS_SCHEDULE_PUT, .schedule = &def };
-	const struct dtss_request asked = { .size = sizeof asked, .type = DTSS_REQUEST_SCHEDULE, .u.schedule = &put };
-	const struct dtss_guest_config config = { .size = sizeof config };
-	const struct link_hello hello = { release, 0, "", "" };
-	struct dtss_guest *guest;
-	char frames[1024];
-	size_t len = link_hello_encode(&hello, frames, sizeof frames);
-
-	len += request_encode(&asked, frames + len, sizeof frames - len);
-	ck_assert_int_eq(dtss_guest_open(&guest, net.cells[entry].node, &config), 0);
-	ck_assert_int_eq(dtss_guest_read(guest, net_now(&net), frames, len), 0);
-	net_pass(&net, 100);
-	dtss_guest_close(guest, net_now(&net), DTSS_GUEST_AWAY);
-}
-
-START_TEST(an_older_client_drops_no_fields_through_any_cell)
-{
-	for (uint32_t round = 0; round < 4; round++) {
-		const uint32_t release = 2 + round / 2, is_newer = round % 2;
-
-		tasks[0].fair_key = round > 0 ? "tenant" : NULL;
-		tasks[0].allow_failure = round == 3;
-		def.when = "0 3 * * *";
-		ck_assert_int_eq(ask(0, DTSS_SCHEDULE_PUT, NULL), 0);
-		tasks[0].fair_key = NULL;
-		tasks[0].allow_failure = 0;
-		def.when = "0 4 * * *";
-		put_as_release(release, (uint32_t)_i);
-		ck_assert_int_eq(ask(0, DTSS_SCHEDULE_GET, "nightly"), 0);
-		ck_assert_str_eq(answer.u.schedules.views->schedule->when, is_newer ? "0 3 * * *" : "0 4 * * *");
-	}
-}
-END_TEST
-
 START_TEST(a_name_in_two_cells_is_paused_and_removed_in_both)
 {
 	tasks[0].queue = "two";
@@ -296,7 +260,6 @@ Suite *suite_unit_cell_place_schedule(void)
 	tcase_add_test(tcase, a_partial_signal_is_an_error_and_safe_to_repeat);
 	tcase_add_test(tcase, settings_reach_every_cell_of_a_queue);
 	tcase_add_test(tcase, a_key_override_reaches_every_cell);
-	tcase_add_loop_test(tcase, an_older_client_drops_no_fields_through_any_cell, 0, 3);
 	tcase_add_loop_test(tcase, a_name_in_two_cells_is_paused_and_removed_in_both, 0, 3);
 	suite_add_tcase(suite, tcase);
 	return suite;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
-#include "node/kernel/older.h"
 #include "support/fixture/node.h"
 
 Suite *suite_unit_node_older(void);
@@ -89,75 +88,9 @@ START_TEST(a_program_of_release_3_gets_no_large_task)
 }
 END_TEST
 
-START_TEST(a_client_of_release_3_gets_an_error_for_a_large_task)
-{
-	struct dtss_task_spec small = { .size = sizeof small, .payload = payload, .payload_len = 200000 },
-			      large = small;
-	const struct dtss_task_view views[] = { { .id = { 1 }, .spec = &small }, { .id = { 2 }, .spec = &large } };
-	const struct dtss_task_view *const tasks[] = { &views[0], &views[1] };
-	struct node_request response = { .answer = { .type = _i % 2 ? DTSS_REQUEST_FIND : DTSS_REQUEST_GET } };
-	const int has_large = _i / 2;
-
-	large.payload_len = DTSS_SPEC_SMALL_MAX;
-	if (_i % 2) {
-		response.answer.u.list.tasks = tasks;
-		response.answer.u.list.count = 1 + (size_t)has_large;
-	} else {
-		response.answer.u.task = tasks[has_large];
-	}
-	node_older_response(&response, 3);
-	ck_assert_int_eq(response.answer.result, has_large ? DTSS_E_VERSION : 0);
-	ck_assert_str_eq(response.field, has_large ? "task 2" : "");
-}
-END_TEST
-
-START_TEST(an_older_program_gets_no_priority_event)
-{
-	static const struct dtss_event events[] = { { .seq = 1, .task = 1, .type = DTSS_EVENT_TASK },
-						    { .seq = 2, .task = 1, .type = DTSS_EVENT_PRIORITY } };
-	struct node_request response = { .answer = { .type = DTSS_REQUEST_EVENTS,
-						     .u.events = { .events = events, .count = 2 } } };
-
-	node_older_response(&response, 4);
-	ck_assert_uint_eq(response.answer.u.events.events[0].type, DTSS_EVENT_TASK);
-	ck_assert_uint_eq(response.answer.u.events.events[1].type, DTSS_EVENT_VALUE);
-	ck_assert_uint_eq(response.answer.u.events.events[1].seq, 2);
-	keep_fini(&response.keep);
-}
-END_TEST
-
-START_TEST(an_older_program_sees_a_queue_without_its_policy)
-{
-	struct dtss_queue_view view = { .size = sizeof view, .policy.set = 1U << DTSS_QUEUE_MAX_GPU };
-	const struct dtss_queue_counts counts = { .view = &view };
-	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
-
-	view.policy.set |= 1U << DTSS_QUEUE_DEFAULT_RETRIES;
-	node_older_response(&response, 4);
-	ck_assert_uint_eq(view.policy.set, 1U << DTSS_QUEUE_MAX_GPU);
-	node_older_response(&response, 3);
-	ck_assert_uint_eq(view.policy.set, 0);
-}
-END_TEST
-
-START_TEST(an_older_program_sees_a_queue_without_its_health)
-{
-	struct dtss_queue_view view = { .size = sizeof view, .health = { 1234, 50, 48, 1 } };
-	const struct dtss_queue_counts counts = { .view = &view };
-	struct node_request response = { .answer = { .type = DTSS_REQUEST_QUEUES, .u.queues = { &counts, 1, 0 } } };
-
-	node_older_response(&response, 6);
-	ck_assert_uint_eq(view.health.failing, 1);
-	node_older_response(&response, 5);
-	ck_assert_mem_eq(&view.health, &(struct dtss_queue_health){ 0 }, sizeof view.health);
-}
-END_TEST
-
 START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .key = "k", .flags = DTSS_SPEC_UNIQUE };
-	const struct dtss_task_view view = { .id = { 1 }, .spec = &spec };
-	struct node_request response = { .answer = { .type = DTSS_REQUEST_GET, .u.task = &view } };
 	const struct dtss_node_config cfg = { .size = sizeof cfg, .release = (uint32_t)_i, .slots = 1 };
 	struct dtss_node *node;
 	struct dtss_work work;
@@ -169,35 +102,10 @@ START_TEST(an_older_program_sees_a_unique_task_with_an_ordinary_key)
 	ck_assert_str_eq(work.spec->key, "k");
 	ck_assert_uint_eq(work.spec->flags, _i == 3 ? 0 : DTSS_SPEC_UNIQUE);
 	dtss_node_close(node);
-	node_older_response(&response, 3);
-	ck_assert_uint_eq(spec.flags, 0);
 }
 END_TEST
 
 static const char *const command[] = { "true" };
-
-START_TEST(an_older_client_sees_a_task_without_its_control_flow)
-{
-	const struct dtss_after after[] = { { .task = { 1 } }, { .task = { 2 } }, { .task = { 3 } } };
-	const uint8_t older[] = { DTSS_AFTER_OK, DTSS_AFTER_NOTOK, DTSS_AFTER_OK };
-	uint8_t when[] = { DTSS_AFTER_JOIN, DTSS_AFTER_ELSE, DTSS_AFTER_ITEMS }, got[512], expected[512];
-	const struct dtss_task_spec plain = {
-		.size = sizeof plain, .after = after, .after_count = 3, .after_when = older
-	};
-	struct dtss_task_spec spec = plain;
-	const struct dtss_task_view view = { .id = { 4 }, .spec = &spec };
-	struct node_request response = { .answer = { .type = DTSS_REQUEST_GET, .u.task = &view } };
-	const size_t len = dtss_spec_encode(&plain, expected, sizeof expected);
-
-	spec.after_when = when;
-	spec.run_if = spec.run_unless = spec.after_run = "x";
-	spec.allow_failure = spec.check_every_ms = spec.give_up_ms = spec.after_run_same_time = 1;
-	spec.after_run_offset_ms = -1;
-	node_older_response(&response, 3);
-	ck_assert_uint_eq(dtss_spec_encode(&spec, got, sizeof got), len);
-	ck_assert_mem_eq(got, expected, len);
-}
-END_TEST
 
 START_TEST(only_a_current_worker_gets_checks_and_they_do_not_add_up)
 {
@@ -277,12 +185,7 @@ Suite *suite_unit_node_older(void)
 	tcase_add_checked_fixture(tc, set_up, node_teardown);
 	tcase_add_loop_test(tc, only_a_current_worker_is_sent_the_owner_and_the_sharing_fields, 0, 6);
 	tcase_add_loop_test(tc, a_program_of_release_3_gets_no_large_task, 0, 3);
-	tcase_add_loop_test(tc, a_client_of_release_3_gets_an_error_for_a_large_task, 0, 4);
-	tcase_add_test(tc, an_older_program_gets_no_priority_event);
-	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_policy);
-	tcase_add_test(tc, an_older_program_sees_a_queue_without_its_health);
 	tcase_add_loop_test(tc, an_older_program_sees_a_unique_task_with_an_ordinary_key, 3, 5);
-	tcase_add_test(tc, an_older_client_sees_a_task_without_its_control_flow);
 	tcase_add_loop_test(tc, only_a_current_worker_gets_checks_and_they_do_not_add_up, 0, 2);
 	tcase_add_test(tc, the_large_payloads_of_one_submit_are_limited);
 	tcase_add_test(tc, a_notification_keeps_the_owner_but_no_secret);

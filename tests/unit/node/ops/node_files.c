@@ -158,7 +158,7 @@ START_TEST(an_older_client_neither_sees_nor_drops_files)
 	task.artifact_count = 1;
 	id = submit_as(NULL, &task);
 	ck_assert_int_eq(put(NULL), 0);
-	callers.release = (uint32_t)_i;
+	callers.fields_release = (uint32_t)_i;
 	ck_assert_int_eq(ask_task_as(&as_admin, DTSS_REQUEST_GET, id), 0);
 	ck_assert(!callers.answer.u.task->spec->uploads && !callers.answer.u.task->spec->artifact_count);
 	ck_assert_int_eq(ask_schedule_as(&as_admin,
@@ -167,7 +167,7 @@ START_TEST(an_older_client_neither_sees_nor_drops_files)
 	ck_assert_ptr_null(callers.answer.u.schedules.views->schedule->task->uploads);
 	task = spec_in("shared");
 	assert_problem(put(&as_admin), DTSS_E_UNSUPPORTED, "schedule", "remove the schedule first");
-	callers.release = DTSS_RELEASE;
+	callers.fields_release = 0;
 	ck_assert_str_eq(task_unredacted(id)->spec->uploads, HASH);
 }
 END_TEST

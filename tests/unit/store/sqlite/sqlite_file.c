@@ -172,12 +172,12 @@ END_TEST
 
 START_TEST(a_newer_format_is_refused)
 {
-	static const unsigned char newer[4] = { 0, 0, 0, 6 };
+	static const unsigned char newer[4] = { 0, 0, 0, 7 };
 
 	make_store();
 	change(60, newer, 4); /* user_version */
 	check_refused(DTSS_E_VERSION);
-	ck_assert_ptr_nonnull(strstr(message, "format 6"));
+	ck_assert_ptr_nonnull(strstr(message, "format 7"));
 }
 END_TEST
 

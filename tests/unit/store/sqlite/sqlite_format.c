@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <dtss/node.h>
+#include "node/kernel/cluster/gate.h"
 #include "store/sqlite/sqlite.h"
 #include "support/store/store_kit.h"
 
@@ -140,6 +142,31 @@ START_TEST(an_upgrade_keeps_the_original_of_an_earlier_upgrade)
 }
 END_TEST
 
+/* The last release refuses a higher version before it writes anything. */
+START_TEST(the_marker_of_the_release_gate_raises_the_version)
+{
+	const struct dtss_task_spec spec = { .size = sizeof spec };
+	struct dtss_node_config config = { .size = sizeof config };
+	char message[256] = "";
+	struct dtss_node *node;
+	dtss_task_id id;
+
+	close_store();
+	ck_assert_int_eq(unlink(k.path), 0);
+	for (int is_marked = 0; is_marked < 2; is_marked++) {
+		ck_assert_int_eq(dtss_sqlite_open(&config.store, k.path, message, sizeof message), DTSS_OK);
+		ck_assert_int_eq(dtss_node_open(&node, &config, dtss_now()), DTSS_OK);
+		if (is_marked)
+			ck_assert_int_eq(node_gate_refuse(node, dtss_now(), NULL, DTSS_RELEASE, "feature"), 0);
+		ck_assert_int_eq(dtss_node_submit(node, dtss_now(), &spec, &id), DTSS_OK);
+		dtss_node_close(node);
+		ck_assert_int_eq(ask("PRAGMA user_version"), is_marked ? 6 : 5);
+	}
+	ck_assert_int_eq(dtss_sqlite_open(&k.store, k.path, message, sizeof message), DTSS_OK);
+	ck_assert_int_eq(ask("SELECT count(*) FROM task"), 2);
+}
+END_TEST
+
 /* A newer release that was killed: its number stands in the WAL, and not yet in the file. */
 START_TEST(a_newer_format_is_refused_wherever_it_stands)
 {
@@ -150,14 +177,14 @@ START_TEST(a_newer_format_is_refused_wherever_it_stands)
 	close_store();
 	ck_assert_int_eq(sqlite3_open(k.path, &db), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_db_config(db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL), SQLITE_OK);
-	ck_assert_int_eq(sqlite3_exec(db, "PRAGMA user_version=6", NULL, NULL, NULL), SQLITE_OK);
+	ck_assert_int_eq(sqlite3_exec(db, "PRAGMA user_version=7", NULL, NULL, NULL), SQLITE_OK);
 	ck_assert_int_eq(sqlite3_close(db), SQLITE_OK);
 	ck_assert_int_eq(dtss_sqlite_open(&k.store, k.path, message, sizeof message), DTSS_E_VERSION);
-	ck_assert_msg(strstr(message, "format 6") != NULL, "%s", message);
+	ck_assert_msg(strstr(message, "format 7") != NULL, "%s", message);
 	snprintf(wal, sizeof wal, "%s-wal", k.path);
 	ck_assert_int_eq(stat(wal, &st), 0);
 	ck_assert_int_gt(st.st_size, 0);
-	ck_assert_int_eq(ask("PRAGMA user_version"), 6);
+	ck_assert_int_eq(ask("PRAGMA user_version"), 7);
 }
 END_TEST
 
@@ -412,6 +439,7 @@ Suite *suite_unit_sqlite_format(void)
 	tcase_add_loop_test(tc, a_damaged_chunk_fails_only_its_own_reads, 0,
 			    sizeof chunk_damages / sizeof *chunk_damages);
 	tcase_add_test(tc, older_releases_can_add_and_remove_chunks);
+	tcase_add_test(tc, the_marker_of_the_release_gate_raises_the_version);
 	tcase_add_test(tc, a_newer_format_is_refused_wherever_it_stands);
 	tcase_add_test(tc, a_first_attempt_is_found_wherever_its_batch_had_it);
 	tcase_add_test(tc, a_first_attempt_goes_into_the_history_with_its_task);
