@@ -4,7 +4,7 @@
 
 #include <dtss/token.h>
 
-/* The structures of programs from before 0.6 end in front of these fields. Each function accepts NULL. */
+/* A caller's structure may end before these fields, as its size shows. Each function accepts NULL. */
 
 /* Returns the name of the client if it acts for another owner, and otherwise NULL. */
 static inline const char *principal_actor(const struct dtss_principal *p)

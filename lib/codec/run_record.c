@@ -82,7 +82,7 @@ void run_get(struct pass *p, struct dtss_run *to)
 	to->selected = pass_texts(p, to->selected_count, DTSS_NAME_LEN_MAX);
 }
 
-/* An extension bit without a field. Release 0.4 would never start a paused run, so it must refuse the store. */
+/* An extension bit without a field. It is set in the record of a paused run. */
 #define RUN_NEWS_PAUSED 1
 
 size_t run_record_encode(const struct run_record *record, void *buf, size_t cap)

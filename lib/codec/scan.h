@@ -14,7 +14,7 @@ static inline int scan_check(const struct dtss_scan *scan)
 }
 
 /*
- * A wrapper that was written for release 0.3 passes on the features of the store inside it, but it may reject a SCAN, or queue one
+ * A wrapper that does not know SCAN passes on the features of the store inside it, but it may reject a SCAN, or queue one
  * without its strings. This operation fails with DTSS_E_TOO_BIG only if submit reaches a store that knows SCAN.
  */
 static inline struct dtss_store_op scan_probe(void)

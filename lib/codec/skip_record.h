@@ -12,7 +12,7 @@
 #define SKIPS_BYTES_MAX (WIRE_HEADER + 48 + DTSS_SKIPS_MAX * SKIP_BYTES)
 
 struct skips {
-	int64_t created_ns; /* of the schedule; release 0.4 may have replaced it by another of that name */
+	int64_t created_ns; /* of the schedule. data 0.4: it may have been replaced by another of that name. */
 	uint64_t timetable; /* a hash of the expression, the zone and the rules */
 	uint64_t accounted; /* how many of the schedule's skips these records explain, or a backfill has made up for */
 	uint32_t count;

@@ -21,7 +21,7 @@
  *      interfaces  C_ONLY: C and the link. HTTP_ONLY: also JSON. NO_SQL: also gRPC. SQL(name, type): all of them, under that
  *                  name; store/postgres/schema_fields.h has the types.
  *
- * The FIRST rows are those of release 0.1, whose place in the encoding is fixed. The X rows follow in the order of their bits,
+ * The FIRST rows have a fixed place in the encoding. The X rows follow in the order of their bits,
  * and a released row keeps its kind, bit, release and key. task/spec_fields.c does not compile unless the table is complete.
  */
 /* clang-format off */

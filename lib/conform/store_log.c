@@ -61,7 +61,7 @@ static void case_output(struct conform *c)
 	expect_streams(c, DTSS_LOG_STDOUT, DTSS_LOG_STDERR_REST);
 }
 
-/* A store that was written before release 0.4 rejects the largest result. One that accepts it must return all of it. */
+/* A store may reject the largest result. One that accepts it must return all of it. */
 static void check_largest_result(struct conform *c)
 {
 	struct dtss_store_op op = conform_op(DTSS_STORE_LOG_APPEND);

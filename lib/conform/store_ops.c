@@ -203,7 +203,7 @@ int dtss_store_conform(const struct dtss_conform_config *cfg)
 	static const struct conform_case *const tables[] = { conform_commit_cases,  conform_event_cases,
 							     conform_history_cases, conform_log_cases,
 							     conform_archive_cases, NULL };
-	/* This case runs only on request, because a store_open that was written for release 0.5 does not expect it. */
+	/* This case runs only on request, because store_open must be prepared for it. */
 	static const struct conform_case lock_cases[] = {
 		{ "lock/second", conform_case_lock, "A store whose leadership does not expire can be open only once." },
 		{ NULL, NULL, NULL }

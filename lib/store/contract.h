@@ -10,7 +10,7 @@
 
 /* Rules of the store contract that the stores share. They are inline because most stores are libraries of their own. */
 
-/* The sizes that releases 0.1 and 0.2 gave these structures. */
+/* The smallest sizes that a caller may give for these structures. */
 #define CONTRACT_INFO_SIZE_FIRST offsetof(struct dtss_store_info, shared)
 #define CONTRACT_OP_SIZE_FIRST offsetof(struct dtss_store_op, epoch)
 
@@ -21,7 +21,7 @@
 /* Another one: FIND accepts a query with QUERY_HINTED; see codec/hints.h. */
 #define STORE_TAKES_HINTS 0x20000000u
 
-/* Resets the caller's structure. Programs for release 0.2 did not have to set its size, so it may hold any number. */
+/* Resets the caller's structure. The caller need not have set its size, so it may hold any number. */
 static inline void contract_info_reset(struct dtss_store_info *info)
 {
 	size_t size = info->size == sizeof *info ? sizeof *info : CONTRACT_INFO_SIZE_FIRST;

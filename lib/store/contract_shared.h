@@ -14,7 +14,7 @@ struct contract_cluster {
 	struct dtss_setting settings[DTSS_SETTINGS_MAX];
 };
 
-/* The value of the column member.state. Its upper half holds the wall clock; release 0.3 reads only the lower half. */
+/* The value of the column member.state. Its upper half holds the wall clock. */
 static inline uint64_t contract_member_state(const struct dtss_member *m)
 {
 	return m->state != 0 ? (uint64_t)m->reserved << 32 | m->state : 0;

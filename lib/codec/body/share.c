@@ -101,9 +101,9 @@ const struct dtss_queue_settings *share_get_queue_settings(struct pass *p)
 	return room;
 }
 
-/* This bit in the byte of paused announces a policy, so a queue without one keeps the encoding of release 0.3. */
+/* This bit in the byte of paused announces a policy. */
 #define QUEUE_VIEW_HAS_POLICY UINT64_C(2)
-#define QUEUE_VIEW_HAS_HEALTH UINT64_C(4) /* likewise, since 0.6 */
+#define QUEUE_VIEW_HAS_HEALTH UINT64_C(4) /* likewise, the health figures */
 
 static void put_queue_view(struct wire_out *out, const struct dtss_queue_view *view)
 {

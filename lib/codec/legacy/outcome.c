@@ -10,8 +10,8 @@
  * struct dtss_outcome cannot grow, so its err and detail carry what later releases have added. Only this file knows how.
  * Unpacking and packing again changes no byte: an unknown number stays in err, and unknown text stays in the message.
  *
- * A circumstance is a number above every errno value. Schedulers that are older than a circumstance ignore it, but those
- * before 0.4 must never receive a provisional success. examples/go/declare.sh reads these definitions.
+ * A circumstance is a number above every errno value. A scheduler ignores one that it does not know.
+ * examples/go/declare.sh reads these definitions.
  */
 #define PACKED_PERMANENT 65536
 #define PACKED_DECLINED 65537
@@ -351,7 +351,7 @@ void dtss_outcome_unpack(const struct dtss_outcome *outcome, struct dtss_typed_o
 	memcpy(ret_typed, &o, o.size < sizeof o ? o.size : sizeof o);
 }
 
-/* ---- questions about an outcome, and the functions of release 0.3 ---- */
+/* ---- questions about an outcome, and the public functions for packed outcomes ---- */
 
 int outcome_has_room_for_duration(const char *detail)
 {

@@ -11,7 +11,9 @@ static inline int prefetch_unstarted(const struct attempt *a)
 	return !a->started_ns && attempt_circumstance(a) == DTSS_CIRCUMSTANCE_PREFETCHED;
 }
 
-/* Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it, unless release 0.3 has counted it. */
+/*
+ * Returns 1 if the task's only attempt was returned unstarted. The next attempt overwrites it, unless it was counted (data 0.3).
+ */
 static inline int prefetch_returned(const struct task *t)
 {
 	return t->attempt_count == 1 && !t->free_count && prefetch_unstarted(t->tries->at) &&

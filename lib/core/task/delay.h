@@ -5,8 +5,8 @@
 #include "core/engine.h"
 
 /*
- * P11: a delay and a debounce period are durations. They are timed and stored like a retry backoff, in a form that release
- * 0.3 also reads. The task keeps the equivalent start time too, for display and for those older schedulers.
+ * P11: a delay and a debounce period are durations. They are timed and stored like a retry backoff.
+ * The task keeps the equivalent start time too, for display.
  */
 
 /*

@@ -68,7 +68,7 @@ static int timeout_check_worker(struct dtss_sched *s, const struct task *t)
 	if (a->incarnation == a->worker->incarnation && worker_tagged(s, a->worker_name->text, DTSS_TAG_TIMEOUTS))
 		return 0;
 	return sched_refuse(s, DTSS_E_STATE, DTSS_REASON_TIMEOUT_FIXED, "worker",
-			    "dtss-agent 0.7 or later as its worker; other workers cannot follow a new limit");
+			    "a current dtss-agent as its worker; other workers cannot follow a new limit");
 }
 
 static void timeout_apply(struct dtss_sched *s, struct dtss_time now, struct task *t, uint64_t timeout_ms)

@@ -10,7 +10,7 @@
  *
  *      "tokens"        the key for attempt tokens, and a stamp that every change renews. It is never removed.
  *      "token/NAME"    the hash and the rights of one token
- *      "actor/NAME"    the same for a token that has an owner. Release 0.5 ignores it, and may add "token/NAME", which hides it.
+ *      "actor/NAME"    the same for a token that has an owner. data 0.5: a "token/NAME" beside it hides it.
  */
 #define TOKEN_STAMP_LEN 16 /* the time of the change, and the last event before it */
 #define TOKEN_HEAD_LEN (DTSS_TOKEN_KEY_LEN + TOKEN_STAMP_LEN)

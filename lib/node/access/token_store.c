@@ -261,7 +261,8 @@ static int tokens_refresh(struct dtss_node *n, const struct dtss_sched *s)
 	if (rc == 0)
 		token_bind_all(t->list, t->count);
 	for (size_t i = 0; rc == 0 && i < t->count; i++)
-		if (t->list[i]->flags & DTSS_TOKEN_SUSPENDED) /* A server from before 0.6 does not know the flag. */
+		if (t->list[i]->flags &
+		    DTSS_TOKEN_SUSPENDED) /* A server that embeds the node need not check the flag. */
 			((struct dtss_principal *)t->list[i]->principal)->role = 0;
 	memcpy(t->head, head, sizeof head);
 	t->version = in_use > 0 ? ++t->copies : 0;

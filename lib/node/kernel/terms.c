@@ -6,7 +6,7 @@
 #include "node/kernel/node.h"
 
 /*
- * Release 0.6 ignores both of these values, and then only waits longer.
+ * The stored values:
  *
  *      TERMS_LONGEST   u64: the longest lease that a leader of this store has been ready to grant
  *      TERMS_STOPS     u64 lease_ms of the leader | for each attempt with a stop deadline: u64 task, u64 fence, u64 wait_ms

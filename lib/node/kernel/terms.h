@@ -14,7 +14,7 @@ struct node_terms {
 	int has_new_stops;             /* 1: the stored stop deadlines are out of date. */
 };
 
-/* Returns how many attempts of the heartbeat can have terms. That is 0 for a worker before release 0.7. */
+/* Returns how many attempts of the heartbeat can have terms. That is 0 for a worker without the tag dtss:7. */
 size_t node_terms_room(const struct dtss_heartbeat *hb);
 /* Call this after the engine has accepted a heartbeat. Adds the terms to the response, and makes it wait until they are durable. */
 void node_terms_heartbeat(struct dtss_node *n, struct dtss_time now, const struct dtss_message *m,

@@ -3,8 +3,7 @@
 
 /*
  * The functions that add rows to the outbox and read them. A row can depend on earlier rows, which its member after_refs
- * lists. outbox_read() holds it back until they are tasks, and then returns it with their IDs. So a scheduler of release 0.3
- * reads it correctly too.
+ * lists. outbox_read() holds it back until they are tasks, and then returns it with their IDs.
  */
 const char *const pg_outbox_rows[] = {
 	/* Returns the greatest xid of the rows. The new row must come after them, or the reader's position could pass it. */

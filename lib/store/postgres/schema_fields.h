@@ -7,7 +7,7 @@
 
 /* The parts of the schema that follow from the table of task fields. */
 
-/* An SQL expression. Each field since release 0.5 raises the revision, so that existing stores get functions that accept it. */
+/* An SQL expression. Each field whose release is 5 or later raises the revision, so that existing stores get functions that accept it. */
 #define PG_REVISION_SQL "(" PG_NUMBER(PG_REVISION) SPEC_NEWS_MAP(PG_FIELD_REVISION) ")"
 #define PG_FIELD_REVISION(member, kind, count, bit, release, ...) PG_SINCE_##release
 #define PG_SINCE_2

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include "store/raft/channel.h"
 
-/* The file is the line "dtss-raft 1 ID TICKET", and a line with its checksum, which release 0.3 omits and ignores. */
+/* The file is the line "dtss-raft 1 ID TICKET", and a line with its checksum, which is absent in data 0.3. */
 #define MAGIC "dtss-raft "
 #define FORMAT MAGIC "1 "
 #define ID_DIGITS 16

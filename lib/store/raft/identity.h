@@ -8,7 +8,7 @@
 #include "store/replicated/log.h"
 
 #define RS_IDENTITY_FILE "member"
-#define RS_IDENTITY_UNCHECKED 1 /* from rs_identity_read(): the file is from release 0.3, and has no checksum */
+#define RS_IDENTITY_UNCHECKED 1 /* from rs_identity_read(): the file has no checksum (data 0.3) */
 #define RS_SECRET_LEN 32
 #define RS_CREDENTIAL_LEN ((size_t)2 * (8 + 8 + RS_SECRET_LEN))
 

@@ -56,7 +56,7 @@ struct rs_proposal {
 	raft_term term;
 };
 
-/* What a member reports about itself at every tick. Release 0.3 reports none of these. */
+/* What a member reports about itself at every tick. */
 enum rs_trait {
 	RS_TRAITS_KNOWN = 1,
 	RS_TRAIT_VERIFIED = 2,  /* Its replica has taken in the snapshot, and the entries up to its joining. */

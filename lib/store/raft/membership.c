@@ -67,10 +67,9 @@ static void change(struct rs *s, raft_id id, const char *url, int role)
 	raft_configuration_close(&next);
 }
 
-/* A member of release 0.3 cannot report this, but the leader has verified the snapshot that it sent. */
 static int has_verified(const struct rs_peer *peer)
 {
-	return peer != NULL && (peer->traits == 0 || (peer->traits & RS_TRAIT_VERIFIED));
+	return peer != NULL && (peer->traits & RS_TRAIT_VERIFIED);
 }
 
 /* Returns the URL that a member itself reports, or "" if it is offline. */

@@ -159,7 +159,7 @@ static uint64_t own_traits(const struct rs *s)
 
 /*
  * libraft's own heartbeats wait behind the entries. This one follows the index 0, so it fits every log and changes none.
- * Its fifth value is the last index that the peer has acknowledged in this term. Release 0.3 sends 0, and ignores the value.
+ * Its fifth value is the last index that the peer has acknowledged in this term.
  */
 static void send_heartbeat(struct rs *s, raft_id id)
 {

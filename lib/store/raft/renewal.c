@@ -4,8 +4,8 @@
  * The leader then also asks the voters directly, on the connection that carries no entries.
  *
  * A voter confirms only within the leader's Raft term, and every vote that it grants later tells the candidate how old its last
- * renewal is. Any two majorities overlap, so the next leader waits just as if the entry had reached its log. A candidate of
- * release 0.3 would ignore that age, so the confirmations count only if every voter is known to be newer.
+ * renewal is. Any two majorities overlap, so the next leader waits just as if the entry had reached its log. The
+ * confirmations count only once every voter has reported its traits, which shows that it follows this rule.
  */
 #include "store/raft/member.h"
 

@@ -4,7 +4,7 @@
  * follower passes the leader's InstallSnapshot message to libraft once it has stored the whole file.
  *
  * The data of the mark is two words: the checksum of the file, and that of the mark up to there. The sender and the receiver
- * both verify the file. Release 0.3 writes marks without data, and passes on those with data.
+ * both verify the file. data 0.3: a mark may lack these words.
  */
 #include <errno.h>
 #include <string.h>

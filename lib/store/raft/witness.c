@@ -7,7 +7,7 @@
  * can make the whole cluster lose acknowledged changes.
  *
  * The witness is written after libraft's files and before any acknowledgment, so a torn write always lies beyond it. It is
- * only a lower bound, and therefore needs no fsync unless it goes back. Release 0.3 ignores the file.
+ * only a lower bound, and therefore needs no fsync unless it goes back.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -183,7 +183,7 @@ static int put_settings(struct repl_change *c, uint32_t count)
 						DTSS_REPLICATED_BYTES_MIN, BYTES_MAX_SETTING);
 }
 
-/* The member's wall clock follows the settings, and is absent from an entry of release 0.3. */
+/* The member's wall clock follows the settings. data 0.3: an entry may lack it. */
 static uint32_t peek_wall_s(struct wire_in in, uint32_t setting_count)
 {
 	for (uint32_t i = 0; i < setting_count && !in.failed; i++) {

@@ -21,7 +21,7 @@ static void put_registration(struct wire_out *out, const struct dtss_registratio
 		wire_put_string(out, r->settings[i].name);
 		wire_put_string(out, r->settings[i].value);
 	}
-	wire_put32(out, m->reserved); /* Release 0.3 neither writes nor reads this wall clock. */
+	wire_put32(out, m->reserved); /* The member's wall clock. */
 }
 
 static void put_import(struct wire_out *out, const struct dtss_import *import)

@@ -5,8 +5,8 @@
 /*
  * Checksums for the rows of the table log: output, results, steps and standard input.
  *
- * They have a table of their own, so that releases 0.2 and 0.3 can still use the file. Those add rows without a checksum, and
- * the trigger removes the checksums of the rows that they delete. A checksum without a row therefore proves damage too.
+ * They have a table of their own, and the trigger removes the checksums of deleted rows. data 0.3: a row may have no
+ * checksum. A checksum without a row therefore proves damage too.
  *
  * The first append creates the table. Opening a file must not, because that would invalidate the checksum of a backup.
  */

@@ -9,7 +9,7 @@
 
 enum retention_mark {
 	RETENTION_UNMARKED = 0,
-	RETENTION_KEPT = 1,      /* Release 0.1 has created the store. This mark is never changed. */
+	RETENTION_KEPT = 1,      /* data 0.1: the store predates retention. This mark is never changed. */
 	RETENTION_CONFIGURED = 2 /* The owner's scheduler has retention settings. */
 };
 

@@ -63,7 +63,7 @@ class Peer:
 
     def __init__(self, server):
         self.frames, self.url, self.member = server.frames, "http://%s:%d" % server.server_address, None
-        self.traits = 0  # as release 0.3
+        self.traits = 0
 
     def send(self, kind, values, entries=()):
         """Each frame has its own connection, because the member closes one that is silent."""

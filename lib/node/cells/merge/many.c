@@ -2,7 +2,7 @@
 #include "node/cells/merge/merge.h"
 
 /*
- * MANY goes cell by cell, because a client of 0.2 can pass on only one ID, and that ID then tells the cell.
+ * MANY goes cell by cell, because a client may pass on only one ID instead of a cursor, and that ID then tells the cell.
  *
  * The operation must not reach tasks that are submitted while it runs. So each cell is first asked for its next ID, which also
  * finds a missing cell before anything changes. These bounds are the cursor, and the highest one is the member below. A client

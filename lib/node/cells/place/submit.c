@@ -298,7 +298,7 @@ static int place_needs_plan(const struct dtss_node *n, const struct node_request
 	return 0;
 }
 
-/* A repeated request must choose the same cell, even if that cell is down. A client of 0.1 has only task keys. */
+/* A repeated request must choose the same cell, even if that cell is down. It may have only task keys. */
 static uint64_t place_spread(struct dtss_node *n, const struct node_request *r, const struct dtss_task_spec *first)
 {
 	if (first->key != NULL)

@@ -62,7 +62,7 @@ int after_run_is_replaced(const struct node_schedule *one, const struct dtss_run
 void after_run_keep_day(struct keep *k, struct dtss_task_spec *spec, int64_t created_ns);
 
 /* after_run_rule.c */
-/* Prepends a timetable that is being replaced to the value "former/NAME", which 0.4 ignores. Returns 0 or an engine error. */
+/* Prepends a timetable that is being replaced to the value "former/NAME". Returns 0 or an engine error. */
 int after_run_keep_times(struct dtss_node *n, struct dtss_time now, const struct dtss_schedule *def);
 /* Returns the query for a schedule's runs at those times. It borrows the name. */
 struct dtss_run_request after_run_query(const char *schedule, struct span times);

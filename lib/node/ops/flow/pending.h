@@ -42,7 +42,7 @@ void node_items_read(struct dtss_node *n, struct node_request *r, dtss_task_id s
 
 /*
  * items_parse.c: writes the verdict on a result to out, which has len + 2 bytes, and returns its length. If is_accepted is 1, the
- * result has had items before, perhaps in release 0.4, and JSON that is not an array is read as lines again.
+ * result has had items before (data 0.4), and JSON that is not an array is read as lines again.
  */
 size_t items_parse(const uint8_t *result, size_t len, int is_accepted, uint8_t *out);
 

@@ -23,7 +23,7 @@ static int upstream_is_repairable(const struct dtss_node *n, const struct node_r
 
 /*
  * Returns 1 if the awaited run has a newer success, and is stale only because of its own tasks, as after a retry. Without
- * DTSS_RERUN_UPSTREAM, only the waiting run is repaired then, because scripts for release 0.5 may rely on that.
+ * DTSS_RERUN_UPSTREAM, only the waiting run is repaired then.
  */
 static int upstream_was_retried(const struct run_awaited *one)
 {

@@ -13,7 +13,7 @@
  *      archive/s SCHEDULE-HASH TIME ID   to list the runs of its schedule
  *      archive/t TIME ID                 to list all runs
  *      archive/i ID                      to remove the oldest records
- *      archive/p SCHEDULE-HASH TIME ID   its last success before its latest try, if any; release 0.4 ignores this one
+ *      archive/p SCHEDULE-HASH TIME ID   its last success before its latest try, if any
  *
  * A name can be used again once its run's idempotency keys have expired. It then means the newest run that has it.
  */

@@ -6,8 +6,8 @@
 #include "node/ops/ops.h"
 
 /*
- * The source and the parameters of a scheduled workflow. They are a value of their own, so that the schedule's definition stays
- * readable by clients of release 0.3.
+ * The source and the parameters of a scheduled workflow. They are a value of their own, apart from the schedule's
+ * definition.
  */
 #define WORKFLOW_KIND "workflow/"
 
@@ -102,7 +102,7 @@ int run_override(struct dtss_node *n, struct node_request *r, struct dtss_run *r
 				n, r, given->name,
 				run->parameter_count > 0 ?
 					"the workflow has no such parameter" :
-					"the workflow has no parameters, or its definition is from release 0.3 and has to be deployed again from its file");
+					"the workflow has no parameters, or was stored without them; deploy it again from its file");
 		if (own->flags & DTSS_PARAMETER_FIXED && strcmp(own->value, given->value) != 0)
 			return definition_refuse(
 				n, r, given->name,

@@ -5,8 +5,8 @@
 #include "node/ops/schedule/schedule_rename.h"
 
 /*
- * The input records of runs, under the keys "archive/w RUN-ID TASK-ID". They last as long as the record of their run. Release
- * 0.4 never reads these keys, so they need no release gate. A later release may append fields.
+ * The input records of runs, under the keys "archive/w RUN-ID TASK-ID". They last as long as the record of their run.
+ * A later release may append fields.
  */
 #define FIELDS_INPUT(X)                                                                                                \
 	X(U64, first, 0)                                                                                               \

@@ -104,7 +104,7 @@ struct run_list {
 
 /*
  * The top byte of a record's flags counts the times that its schedule had on its day; 0: unknown, or too many. Unlike the value
- * "former/NAME", it outlasts the schedule and reaches other cells. Release 0.4 ignores it, and clients do not get it.
+ * "former/NAME", it outlasts the schedule and reaches other cells. Clients do not get it.
  */
 #define RUN_DAY_TIMES_SHIFT 24
 #define RUN_DAY_TIMES_MAX 50
@@ -249,7 +249,7 @@ int node_run_retry(struct dtss_node *n, struct dtss_time now, struct node_reques
 void node_run_retried(struct dtss_node *n, struct dtss_time now, struct node_run *entry, int has_retried);
 /* Removes the label, and adds it again unless value is NULL. */
 void run_set_label(struct keep *k, struct dtss_task_spec *spec, const char *name, const char *value);
-void run_unchain(struct keep *k, struct dtss_task_spec *spec); /* Drops the links by which release 0.3 ordered runs. */
+void run_unchain(struct keep *k, struct dtss_task_spec *spec); /* data 0.3: drops the links that ordered runs. */
 
 /* ---- upgrade.c ---- */
 

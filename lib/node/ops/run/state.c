@@ -116,7 +116,7 @@ static int state_must_wait(struct dtss_node *n, const struct dtss_run *run, cons
 
 	if (first == NULL || group->is_busy)
 		return 0;
-	/* Release 0.3 made a run wait for the group of the previous one, which therefore cannot wait for it. */
+	/* data 0.3: a run waits for the group of the previous one, which therefore cannot wait for it. */
 	for (const struct node_run *entry = first; group->is_awaited && entry != NULL;
 	     entry = run_line_next(first, entry))
 		if (entry->record.run.flags & DTSS_RUN_UPGRADED && entry->record.run.tries == 1)

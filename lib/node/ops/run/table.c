@@ -359,7 +359,7 @@ static int table_is_draining(const struct dtss_run *run)
 	return run_is_active(run);
 }
 
-/* A store that has only had groups is marked too, so that no later leader searches it for runs of release 0.3. */
+/* A store that has only had groups is marked too, so that no later leader searches it for runs without records (data 0.3). */
 static int table_save(struct dtss_node *n, struct dtss_time now)
 {
 	struct node_runs *all = &n->ops->runs;

@@ -133,7 +133,7 @@ static int tries_has_output(const struct run_try *try, uint64_t used)
 	return view->state == DTSS_TASK_SUCCEEDED || keep_links(view)->array.succeeded > 0 || try->has_retried_success;
 }
 
-/* A command reads the newest successful try when it starts. Only the tries of release 0.4 are ordered by the clock. */
+/* A command reads the newest successful try when it starts. data 0.4: those tries are ordered by the clock. */
 int run_task_has_missed(const struct run_task *task, size_t i, const struct dtss_task_view *try, uint64_t last_fence)
 {
 	const struct dtss_task_view *own = task->basis->view;

@@ -4,7 +4,7 @@
 #include "node/ops/ops.h"
 
 /*
- * Gives the runs of release 0.3 their records. It pages through the tasks that are in groups, and recognizes a workflow by the
+ * data 0.3: gives runs their records. It pages through the tasks that are in groups, and recognizes a workflow by the
  * names that were given to its group or its keys. The engine's counts tell whether a run has lost tasks.
  */
 #define UPGRADE_PAGE 256
