@@ -300,6 +300,8 @@
 
 #define SIM_PROBE_STORE_MAP(X)                                                                                         \
 	X(SIM_PROBE_LEAD_GIVEN, "a scheduler became the leader")                                                       \
+	X(SIM_PROBE_GATE_CLOSED, "a leader wrote beside a member of the last release")                                 \
+	X(SIM_PROBE_GATE_OUTLASTED, "a scheduler led after a member that was too old had fallen silent")               \
 	X(SIM_PROBE_LEAD_RESIGNED, "a leader resigned")                                                                \
 	X(SIM_PROBE_LEAD_OF_DEAD_OVER, "a scheduler took over after a dead leader's term expired")                     \
 	X(SIM_PROBE_LEAD_OVER_COMMIT, "a scheduler took over while another's commit was in flight")                    \

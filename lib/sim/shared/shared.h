@@ -89,6 +89,7 @@ struct sim_shared {
 	uint64_t head_epoch, head_seq, head_hash;
 	struct shared_member members[DTSS_MEMBERS_MAX]; /* by holder */
 	size_t member_count;
+	int has_registered; /* 1: a scheduler has registered in this run */
 	enum shared_promotion promotion;
 	struct dtss_cluster fork; /* Only its fork_* fields and lost are used. */
 	uint64_t task_floor, fence_floor;
@@ -120,6 +121,10 @@ int shared_load(struct sim *s, struct sim_disk_op *o);
 /* shared_members.c */
 void shared_member_keep(struct sim *s, struct sim_disk_op *o, const struct dtss_registration *registration);
 int shared_register(struct sim *s, struct sim_disk_op *o);
+
+/* shared_gate.c */
+uint32_t shared_gate_crashed_release(const struct sim *s); /* of the member that crashed before the run; 0: none */
+void shared_gate_check(struct sim *s, const struct dtss_batch *batch); /* Call before the batch is stored. */
 
 /* shared_promote.c */
 void shared_promote(struct sim *s);

@@ -97,11 +97,24 @@ static void members_respond(struct sim *s, struct sim_disk_op *o, uint64_t now_n
 	}
 }
 
+static void members_put_crashed(struct sim *s, uint64_t now_ns)
+{
+	const struct shared_member crashed = {
+		.member = { .release = shared_gate_crashed_release(s), .state = DTSS_NODE_STANDBY }, .holder = "crashed"
+	};
+
+	if (crashed.member.release != 0)
+		members_put(&s->shared, &crashed, now_ns);
+}
+
 int shared_register(struct sim *s, struct sim_disk_op *o)
 {
 	uint64_t now_ns = clock_now(s, SIM_PLACE_STORE).mono_ns;
 	struct shared_member *m = (void *)o->bytes;
 
+	if (!s->shared.has_registered)
+		members_put_crashed(s, now_ns);
+	s->shared.has_registered = 1;
 	members_expire(&s->shared, now_ns);
 	if (m) {
 		members_put(&s->shared, m, now_ns);

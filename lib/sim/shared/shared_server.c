@@ -130,6 +130,7 @@ int shared_commit(struct sim *s, uint32_t scheduler, const struct dtss_batch *ba
 			    sh->head_seq);
 		return DTSS_E_EPOCH;
 	}
+	shared_gate_check(s, batch);
 	DTSS_ASSERT(shared_store_records(s, batch) == 0);
 	server_log(s, batch);
 	judge_batch(s, scheduler, batch);
