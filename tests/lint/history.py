@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: MIT
-"""Report release numbers in the manual's text.
+"""Report HISTORY sections and release numbers in the given pages, or in the whole manual.
 
-They belong in dtss_versions(7), in a HISTORY section of one sentence, and in the tables that specify formats.
+Release numbers belong in dtss_versions(7), and in the tables that specify formats.
 Examples may contain any number, and a number with a unit is a measurement.
 """
 from __future__ import annotations
@@ -11,15 +11,16 @@ import sys
 from pathlib import Path
 from typing import Iterator
 
+from compat import UNIT, current_minor
+
 # The tables of these pages specify stored and wire formats, or hold measurements.
 PAGES_WITH_TABLES = {"dtss_link.7", "dtss_stores.7", "dtss_record_encode.3", "dtss_performance.7", "dtss_scaling.7"}
-UNIT = r"%|\s+(?:[mun]?s|seconds?|[KMG]i?B|CPUs?|cores?|times)\b"
-RELEASE = re.compile(rf"(?<![\w.=:])v?0\.[1-9](?:\.[0-9x])?(?!\w|\.\d|{UNIT})")
+MINORS = "|".join(str(minor) for minor in range(1, current_minor(Path()) + 1))
+RELEASE = re.compile(rf"(?<![\w.=:])v?0\.(?:{MINORS})(?:\.[0-9x])?(?!\w|\.\d|{UNIT})")
 MDOC_EXAMPLE = r"^\.Bd -literal.*?^\.Ed$|^\.Dl [^\n]*"
 MDOC_TABLE = r"^\.Bl -column.*?^\.El$"
 MARKDOWN_EXAMPLE = r"^ *```.*?^ *```$|`[^`\n]*`"
-HISTORY = r"^\.Sh HISTORY\n(.*?)(?=^\.Sh |\Z)"
-HISTORY_WORDS_MAX = 30
+HISTORY = re.compile(r'^(?:\.S[hs] "?|#+ )HISTORY"?$', re.M | re.I)
 OTHER_PRODUCTS = r"^\| (?:LibYAML|dask-jobqueue|batchtools) [^\n]*"  # rows with their own version numbers
 
 
@@ -28,29 +29,32 @@ def blank(pattern: str, text: str) -> str:
     return re.sub(pattern, lambda match: "\n" * match[0].count("\n"), text, flags=re.M | re.S)
 
 
-def check_history(text: str) -> bool:
-    """Whether the HISTORY section, if there is one, is a single short sentence."""
-    section = "".join(re.findall(HISTORY, text, re.M | re.S))
-    words = re.sub(r"^\.[A-Z][a-z]", "", section, flags=re.M).split()
-    return len(words) <= HISTORY_WORDS_MAX and not any(word.endswith(".") for word in words[:-1])
+def line_of(match: re.Match[str]) -> int:
+    return match.string.count("\n", 0, match.start()) + 1
 
 
 def check_page(page: Path) -> Iterator[str]:
     text = page.read_text()
+    for match in HISTORY.finditer(text):
+        yield f"{page}:{line_of(match)}: remove this section; the manual describes only the current release"
+    if page.name == "dtss_versions.7":
+        return
     if page.suffix == ".md":
         text = blank(f"{MARKDOWN_EXAMPLE}|{OTHER_PRODUCTS}", text)
     else:
-        if not check_history(text):
-            yield f"{page}: HISTORY must be one sentence of at most {HISTORY_WORDS_MAX} words"
-        text = blank(f"{HISTORY}|{MDOC_EXAMPLE}" + (f"|{MDOC_TABLE}" if page.name in PAGES_WITH_TABLES else ""), text)
+        text = blank(MDOC_EXAMPLE + (f"|{MDOC_TABLE}" if page.name in PAGES_WITH_TABLES else ""), text)
     for match in RELEASE.finditer(text):
-        line = text.count("\n", 0, match.start()) + 1
-        yield f"{page}:{line}: release {match[0]} belongs in dtss_versions(7); if it is a measurement, give its unit"
+        yield f"{page}:{line_of(match)}: release {match[0]} belongs in dtss_versions(7); if it is a measurement, give its unit"
+
+
+def manual() -> list[Path]:
+    return sorted([*Path("man").glob("*.[1-8]"), *Path("man/guide").glob("*.md"), *Path("examples").glob("*/README.md"),
+                   Path("README.md"), Path(".github/SECURITY.md")])
 
 
 def main() -> int:
-    pages = [*Path("man").glob("*.[1-8]"), *Path("man/guide").glob("*.md"), *Path("examples").glob("*/README.md")]
-    problems = [problem for page in sorted(pages) if page.name != "dtss_versions.7" for problem in check_page(page)]
+    pages = [Path(name) for name in sys.argv[1:]] or manual()
+    problems = [problem for page in pages for problem in check_page(page)]
     for problem in problems:
         print(f"history: {problem}")
     return 1 if problems else 0
