@@ -237,7 +237,7 @@ cromwell: slurm-python
 	command -v micromamba >/dev/null || { echo 'deps: Cromwell comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
 	echo 'deps: installing Cromwell from conda-forge in $(TOOLS)/cromwell'; \
 	micromamba create -qy --no-pyc -p $(abspath $(TOOLS))/cromwell --override-channels -c conda-forge cromwell=89 >/dev/null
-# Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, since 0.15, FreeBSD.
+# Debian has no Zig. Its C compiler comes with the headers and library stubs of macOS and, in Zig 0.15 or later, FreeBSD.
 zig:
 	@[ ! -x $(TOOLS)/zig/bin/zig ] || exit 0; \
 	command -v micromamba >/dev/null || { echo 'deps: Zig comes from conda-forge; put micromamba in PATH' >&2; exit 1; }; \
