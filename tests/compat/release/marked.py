@@ -46,7 +46,7 @@ def check(site, archive):
     same(dtss("submit", "--", "true"), ["3"])
     # A pass of retention takes a few rounds of the scheduler's loop, and each of these requests takes several.
     same([dtss("ls", "--columns", "id") for _ in range(4)], [["1", "2", "3"]] * 4)
-    has(automatic.log(), "applies no retention")
+    has(site.read(f"{NAME}.log"), "applies no retention")
     automatic.stop()
 
     # Only the mark has kept the task.
