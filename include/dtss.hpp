@@ -400,14 +400,14 @@ inline const char *inputs_tag()
 	return "dtss:inputs";
 }
 
-namespace legacy /* packs values into other fields, as released formats require */
+namespace packed /* packs values into other fields, as released formats require */
 {
 /* Returns the tag that offers to prefetch count tasks, or the default number if count is 0. */
 inline std::string prefetch_tag(int count)
 {
 	return count > 0 ? DTSS_TAG_PREFETCH + std::to_string(count) : DTSS_TAG_PREFETCH_AUTO;
 }
-} /* namespace legacy */
+} /* namespace packed */
 
 /* Returns the payload with replace(id, is_whole_payload) in place of each reference. */
 template <class F> std::string replace_references(const std::string &payload, F replace)
@@ -1049,7 +1049,7 @@ class core
 							"; expected -1 (off) to " + std::to_string(DTSS_PREFETCH_MAX));
 			return;
 		}
-		const std::string offer = legacy::prefetch_tag(o.prefetch);
+		const std::string offer = packed::prefetch_tag(o.prefetch);
 		const std::size_t spare_tags = DTSS_SPEC_RELEASE + 3; /* The library adds up to this many tags. */
 
 		if (o.prefetch >= 0 && tags.size() + spare_tags < DTSS_WORKER_TAGS_MAX)

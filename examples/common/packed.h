@@ -6,7 +6,7 @@
 #include <string.h>
 #include <dtss.h>
 
-/* The programs pack values into other fields only here. lib/codec/legacy describes the tags and the arguments of warnings. */
+/* The programs pack values into other fields only here. lib/codec/packed describes the tags and the arguments of warnings. */
 
 /* The lower 26 bits of here_host identify a directory. The upper ones are those of its machine's fingerprint. */
 #define PACKED_DIRECTORY_BITS ((UINT64_C(1) << 26) - 1)

@@ -4,7 +4,7 @@
 set -eu
 root=$(dirname "$0")/../..
 dir=$(mktemp -d) && trap 'rm -rf "$dir"' EXIT
-grep '^#define PACKED_' "$root/lib/codec/legacy/outcome.c" >"$dir/packed.h"
+grep '^#define PACKED_' "$root/lib/codec/packed/outcome.c" >"$dir/packed.h"
 cat >"$dir/declare.c" <<'END'
 #include <ctype.h>
 #include <stdio.h>

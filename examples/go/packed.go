@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// The protocol carries some values in other fields. Only this file packs and unpacks them, as lib/codec/legacy does:
+// The protocol carries some values in other fields. Only this file packs and unpacks them, as lib/codec/packed does:
 //
 //	err      a circumstance above every errno value, or packedDelay with flags and the delay
 //	detail   image_digest=DIGEST; usage=PEAKKiB,CPUms,DURATIONms; warn=CODE(ARGUMENT); MESSAGE, with any of these parts

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "agent/agent.h"
 #include "codec/container.h"
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 #include "codec/spare.h"
 #include "codec/turn.h"
 #include "base/check.h"

@@ -2,7 +2,7 @@
 #include "agent/agent.h"
 #include "agent/tune.h"
 #include "base/check.h"
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 
 /*
  * S53: an assignment that finds no free slot stays QUEUED, off the agenda, and the driver does not hear of it. These attempts get
@@ -13,9 +13,9 @@
 
 void agent_prefetch_configure(struct dtss_agent *a)
 {
-	a->prefetch_max = legacy_prefetch(a->tags, a->tag_count, DTSS_PREFETCH_AUTO);
+	a->prefetch_max = packed_prefetch(a->tags, a->tag_count, DTSS_PREFETCH_AUTO);
 	a->has_offered |= a->prefetch_max > 0;
-	a->has_spare_slot = legacy_has_spare_slot(a->tags, a->tag_count);
+	a->has_spare_slot = packed_has_spare_slot(a->tags, a->tag_count);
 	if (a->prefetched > a->prefetch_max)
 		agent_prefetch_return(a, 0);
 }

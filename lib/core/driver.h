@@ -8,7 +8,7 @@
  */
 #include <dtss/sched.h>
 #include <dtss/share.h>
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 #include "base/sentence.h"
 #include "codec/record.h"
 #include "core/config.h"

@@ -169,7 +169,7 @@ struct attempt {
 	uint8_t waits;      /* volatile: it has waited for a task of its own queue; see limit_wait.c */
 	uint8_t notes;      /* volatile: enum attempt_note */
 	int32_t exit_code;
-	int32_t packed_err; /* It and the detail are kept as they are stored; only codec/legacy interprets them. */
+	int32_t packed_err; /* It and the detail are kept as they are stored; only codec/packed interprets them. */
 	char *detail;       /* owned, or NULL */
 };
 

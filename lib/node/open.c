@@ -10,7 +10,7 @@
 static void node_open_tags(struct dtss_node *n)
 {
 	struct dtss_node_config *c = &n->cfg;
-	size_t i, more = n->cfg.wire != NULL && legacy_takes(c->tags, c->tag_count) == 0 &&
+	size_t i, more = n->cfg.wire != NULL && packed_takes(c->tags, c->tag_count) == 0 &&
 			 c->tag_count < DTSS_WORKER_TAGS_MAX - 1;
 	const char **copy = keep_array(&n->keep, c->tag_count + more, sizeof *copy);
 

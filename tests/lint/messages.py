@@ -8,7 +8,6 @@ import re
 import sys
 from pathlib import Path
 
-LEGACY = {"examples/dtss-agent/daemon/reexec/legacy.h"}
 NOT_PRODUCT = re.compile(r"^lib/(sim|conform)/|^examples/dtss-sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''
 REGEX = r"/(?:(?<=[(=,!&|] /)|(?<=[(!]/))(?:\\.|[^/\\\n])+/"  # a literal of JavaScript
@@ -80,7 +79,7 @@ class Source:
 def main() -> int:
     paths = [str(path) for top in ("lib", "examples", "include") for path in sorted(Path(top).rglob("*"))
              if path.suffix in (".c", ".h", ".cpp", ".hpp", ".py", ".go", ".js")]
-    sources = [Source(p, Path(p).read_text()) for p in paths if p not in LEGACY and not NOT_PRODUCT.search(p)]
+    sources = [Source(p, Path(p).read_text()) for p in paths if not NOT_PRODUCT.search(p)]
     ours = "\n".join(text for source in sources for text in source.built())
     shared = {name: text for s in sources for name, text in s.constants.items() if name.isupper() and "_" in name}
     findings = [finding for source in sources for finding in source.findings(ours, shared)]

@@ -1,3 +1,3 @@
 #!/bin/sh
-# messages.sh: no code matches the text of our own messages, apart from one file per client for older servers.
+# messages.sh: no code matches the text of our own messages.
 exec python3 tests/lint/messages.py

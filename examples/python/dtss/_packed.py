@@ -124,7 +124,7 @@ def step_digest(text: str) -> bytes:
 
 
 def worker_tags(takes: Optional[str], prefetch: Optional[int], preferred: Iterable[int]) -> List[str]:
-    """Return the tags for these settings; see lib/codec/legacy/tags.c. None takes all tasks, or prefetches "auto"."""
+    """Return the tags for these settings; see lib/codec/packed/tags.c. None takes all tasks, or prefetches "auto"."""
     tags = [f"dtss:takes:{takes}"] if takes else []
     tags += [] if prefetch == 0 else [f"dtss:prefetch:{prefetch or 'auto'}"]
     return tags + [f"dtss:prefers:{job}" for job in preferred]

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <dtss/node.h>
 #include "base/sentence.h"
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 #include "codec/outcome.h"
 
 /*
@@ -86,15 +86,15 @@ static void warning_advise_artifacts(struct sentence *out, const char *list)
 	char one[2] = "";
 	size_t len;
 
-	sentence_add(out, *legacy_files_next(list, &len) == '\0' ? "it with" : "them with");
-	if (legacy_files_are_incomplete(list)) {
+	sentence_add(out, *packed_files_next(list, &len) == '\0' ? "it with" : "them with");
+	if (packed_files_are_incomplete(list)) {
 		sentence_add(out, " patterns that match them all, such as --artifact '*'");
 		return;
 	}
 	while (*list != '\0') {
 		const char *name = list, *quote = "";
 
-		list = legacy_files_next(list, &len);
+		list = packed_files_next(list, &len);
 		for (size_t i = 0; i < len; i++)
 			quote = strchr(" !\"#$&'()*<>?[\\]`{|}~", name[i]) != NULL ? "'" : quote;
 		sentence_add(out, " --artifact ");
@@ -110,7 +110,7 @@ static struct dtss_warning warning_describe(const struct dtss_task_view *task, u
 					    const char *argument)
 {
 	const struct warning_wording wording = warning_wording(reason);
-	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument && legacy_killed_daemon(argument);
+	const int has_daemon = reason == DTSS_WARNING_KILLED_PROCESSES && argument && packed_killed_daemon(argument);
 	struct dtss_warning w = { reason, attempt ? DTSS_SUBJECT_ATTEMPT : DTSS_SUBJECT_TASK, attempt, 0, 1, "" };
 	struct sentence out = { w.message, DTSS_WARNING_LEN_MAX };
 	const int is_index = task->spec->array_of != 0 && task->spec->array != NULL;

@@ -13,7 +13,7 @@ int prefer_any(const struct worker *w)
 	uint32_t i;
 
 	for (i = 0; w->kind == DTSS_WORKER_AGENT && i < w->shape.tag_count; i++)
-		if (legacy_preference(w->shape.tags[i]) != 0)
+		if (packed_preference(w->shape.tags[i]) != 0)
 			return 1;
 	return 0;
 }
@@ -23,7 +23,7 @@ static int prefer_grant(struct dtss_sched *s, struct dtss_time now, struct worke
 	uint32_t i;
 
 	for (i = 0; i < w->shape.tag_count && *budget != 0; i++) {
-		uint64_t id = legacy_preference(w->shape.tags[i]);
+		uint64_t id = packed_preference(w->shape.tags[i]);
 		struct task *t = id != 0 ? task_find(s, id) : NULL;
 
 		if (t == NULL || !t->ready.queued || !pool_fits(&w->entry, &t->lane->requirement->pool))

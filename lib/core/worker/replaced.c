@@ -13,7 +13,7 @@
 static int replaced_proves(uint64_t old, uint64_t incarnation, const char *const *tags, size_t tag_count)
 {
 	DTSS_ASSERT(old < incarnation);
-	return incarnation == old + 1 || legacy_replaces(tags, tag_count, old);
+	return incarnation == old + 1 || packed_replaces(tags, tag_count, old);
 }
 
 int worker_outlived(const struct dtss_sched *s, const struct worker *w, uint64_t incarnation)

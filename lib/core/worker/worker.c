@@ -56,7 +56,7 @@ void worker_deafen(struct worker *w, uint64_t task, uint64_t fence)
 
 static void worker_adopt(const struct dtss_sched *s, struct worker *w, const struct worker_shape *shape)
 {
-	uint8_t takes = legacy_takes(shape->tags, shape->tag_count);
+	uint8_t takes = packed_takes(shape->tags, shape->tag_count);
 
 	DTSS_ASSERT(shape->made);
 	DTSS_ASSERT(shape->tag_count <= shape->tag_cap && shape->resource_count <= shape->resource_cap);
@@ -64,8 +64,8 @@ static void worker_adopt(const struct dtss_sched *s, struct worker *w, const str
 	worker_say(w);
 	w->entry.refuses = takes ? TAKES_ALL ^ takes : 0;
 	w->prefetch.max =
-		legacy_prefetch(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
-	w->spare.is_offered = (uint8_t)legacy_has_spare_slot(shape->tags, shape->tag_count);
+		packed_prefetch(shape->tags, shape->tag_count, sched_since(s, RULES_0_5) ? DTSS_PREFETCH_AUTO : 0);
+	w->spare.is_offered = (uint8_t)packed_has_spare_slot(shape->tags, shape->tag_count);
 	w->has_release_7 = 0;
 	for (uint32_t i = 0; i < shape->tag_count; i++)
 		w->has_release_7 |= strcmp(shape->tags[i], DTSS_TAG_RELEASE "7") == 0;

@@ -125,7 +125,7 @@ static struct dtss_time forecast_now(const struct forecast *f)
 /* A task that asks for a certain worker cannot run on its copy. An assignment is a start here, so nothing is prefetched. */
 static int forecast_keeps_tag(const char *tag, int is_copy)
 {
-	return legacy_prefetch(&tag, 1, DTSS_PREFETCH_AUTO) == 0 && !legacy_has_spare_slot(&tag, 1) &&
+	return packed_prefetch(&tag, 1, DTSS_PREFETCH_AUTO) == 0 && !packed_has_spare_slot(&tag, 1) &&
 	       (!is_copy || strncmp(tag, DTSS_TAG_ON, strlen(DTSS_TAG_ON)) != 0);
 }
 

@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 #include "base/units.h"
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 #include "runtime/app/error.h"
 #include "runtime/impl.h"
 

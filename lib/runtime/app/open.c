@@ -169,7 +169,7 @@ static int app_prepare(struct dtss_app *app, const struct dtss_app_options *opti
 	if (rc < 0)
 		return rc;
 	if (options->prefetch >= 0)
-		legacy_pack_prefetch(app->prefetch_tag, (uint32_t)options->prefetch);
+		packed_write_prefetch(app->prefetch_tag, (uint32_t)options->prefetch);
 	app->stack_bytes = (size_t)options->stack_bytes;
 	app->failure_user = options->failure_user;
 	app->tag_count = options->tag_count;

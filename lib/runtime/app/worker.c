@@ -111,7 +111,7 @@ static void app_keep_survey(struct hub_ask *ask, const struct dtss_answer *answe
 		const struct dtss_task_view *view = answer->u.list.tasks[i];
 
 		if (view->spec->name != NULL && app_handler_in(app->handlers, view->spec->name) != NULL)
-			legacy_pack_preference(survey->tags[survey->count++], view->id.v);
+			packed_write_preference(survey->tags[survey->count++], view->id.v);
 		if (survey->count == APP_PREFERRED_MAX)
 			survey->cursor = view->id.v;
 	}

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
 #include "base/sentence.h"
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 
 /*
  * A heartbeat cannot grow, so a worker sends these settings as tags, which older schedulers ignore. Numbers are decimal.
@@ -15,7 +15,7 @@
  */
 #define TAG_PREFERS "dtss:prefers:"
 
-static void legacy_pack_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], const char *prefix, uint64_t number)
+static void packed_write_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], const char *prefix, uint64_t number)
 {
 	struct sentence out = { ret_tag, DTSS_TAG_LEN_MAX };
 
@@ -24,14 +24,14 @@ static void legacy_pack_tag(char ret_tag[DTSS_TAG_LEN_MAX + 1], const char *pref
 }
 
 /* Reads the digits at the start of text, but stops once the number exceeds max. Returns the rest of the text. */
-static const char *legacy_tag_number(const char *text, uint64_t max, uint64_t *ret_number)
+static const char *packed_tag_number(const char *text, uint64_t max, uint64_t *ret_number)
 {
 	for (*ret_number = 0; *text >= '0' && *text <= '9' && *ret_number <= max; text++)
 		*ret_number = *ret_number * 10 + (uint64_t)(*text - '0');
 	return text;
 }
 
-static int legacy_has_tag(const char *const *tags, size_t count, const char *tag)
+static int packed_has_tag(const char *const *tags, size_t count, const char *tag)
 {
 	while (count-- > 0)
 		if (tags[count] != NULL && strcmp(tags[count], tag) == 0)
@@ -39,33 +39,33 @@ static int legacy_has_tag(const char *const *tags, size_t count, const char *tag
 	return 0;
 }
 
-uint8_t legacy_takes(const char *const *tags, size_t count)
+uint8_t packed_takes(const char *const *tags, size_t count)
 {
 	uint8_t takes = 0;
 
-	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_COMMANDS))
+	if (packed_has_tag(tags, count, DTSS_TAG_TAKES_COMMANDS))
 		takes |= TAKES_COMMAND;
-	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_PAYLOADS))
+	if (packed_has_tag(tags, count, DTSS_TAG_TAKES_PAYLOADS))
 		takes |= TAKES_UNTAGGED | TAKES_TAGGED;
-	if (legacy_has_tag(tags, count, DTSS_TAG_TAKES_TAGGED))
+	if (packed_has_tag(tags, count, DTSS_TAG_TAKES_TAGGED))
 		takes |= TAKES_TAGGED;
 	return takes;
 }
 
-int legacy_has_spare_slot(const char *const *tags, size_t count)
+int packed_has_spare_slot(const char *const *tags, size_t count)
 {
-	return legacy_has_tag(tags, count, DTSS_TAG_SPARE_SLOT);
+	return packed_has_tag(tags, count, DTSS_TAG_SPARE_SLOT);
 }
 
-int legacy_replaces(const char *const *tags, size_t count, uint64_t incarnation)
+int packed_replaces(const char *const *tags, size_t count, uint64_t incarnation)
 {
 	char tag[DTSS_TAG_LEN_MAX + 1];
 
-	legacy_pack_tag(tag, DTSS_TAG_REPLACES, incarnation);
-	return legacy_has_tag(tags, count, tag);
+	packed_write_tag(tag, DTSS_TAG_REPLACES, incarnation);
+	return packed_has_tag(tags, count, tag);
 }
 
-uint32_t legacy_prefetch(const char *const *tags, size_t count, uint32_t automatic)
+uint32_t packed_prefetch(const char *const *tags, size_t count, uint32_t automatic)
 {
 	uint64_t most = 0;
 
@@ -75,31 +75,31 @@ uint32_t legacy_prefetch(const char *const *tags, size_t count, uint32_t automat
 		if (strcmp(tags[i], DTSS_TAG_PREFETCH_AUTO) == 0)
 			number = automatic;
 		else if (strncmp(tags[i], DTSS_TAG_PREFETCH, sizeof DTSS_TAG_PREFETCH - 1) == 0)
-			(void)legacy_tag_number(tags[i] + sizeof DTSS_TAG_PREFETCH - 1, DTSS_PREFETCH_MAX, &number);
+			(void)packed_tag_number(tags[i] + sizeof DTSS_TAG_PREFETCH - 1, DTSS_PREFETCH_MAX, &number);
 		most = number > most ? number : most;
 	}
 	return most < DTSS_PREFETCH_MAX ? (uint32_t)most : DTSS_PREFETCH_MAX;
 }
 
-void legacy_pack_prefetch(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count)
+void packed_write_prefetch(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count)
 {
 	if (count > 0)
-		legacy_pack_tag(ret_tag, DTSS_TAG_PREFETCH, count);
+		packed_write_tag(ret_tag, DTSS_TAG_PREFETCH, count);
 	else
 		memcpy(ret_tag, DTSS_TAG_PREFETCH_AUTO, sizeof DTSS_TAG_PREFETCH_AUTO);
 }
 
-uint64_t legacy_preference(const char *tag)
+uint64_t packed_preference(const char *tag)
 {
 	uint64_t id;
 
 	if (strncmp(tag, TAG_PREFERS, sizeof TAG_PREFERS - 1) != 0)
 		return 0;
-	tag = legacy_tag_number(tag + sizeof TAG_PREFERS - 1, DTSS_TASK_ID_MAX, &id);
+	tag = packed_tag_number(tag + sizeof TAG_PREFERS - 1, DTSS_TASK_ID_MAX, &id);
 	return *tag == '\0' && id <= DTSS_TASK_ID_MAX ? id : 0;
 }
 
-void legacy_pack_preference(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t task)
+void packed_write_preference(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t task)
 {
-	legacy_pack_tag(ret_tag, TAG_PREFERS, task);
+	packed_write_tag(ret_tag, TAG_PREFERS, task);
 }

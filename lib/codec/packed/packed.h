@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
-#ifndef DTSS_CODEC_LEGACY_H
-#define DTSS_CODEC_LEGACY_H
+#ifndef DTSS_CODEC_PACKED_H
+#define DTSS_CODEC_PACKED_H
 
 #include <dtss/worker.h>
 #include "codec/spec.h"
@@ -23,27 +23,27 @@ static inline uint8_t takes_sort_of(const struct dtss_task_spec *spec)
 }
 
 /* Returns the set of sorts that a worker's tags name. If it is empty, the worker takes all tasks. */
-uint8_t legacy_takes(const char *const *tags, size_t count);
+uint8_t packed_takes(const char *const *tags, size_t count);
 /* Returns 1 if a worker with these tags has a spare slot for notifications. */
-int legacy_has_spare_slot(const char *const *tags, size_t count);
+int packed_has_spare_slot(const char *const *tags, size_t count);
 /* Returns 1 if a worker with these tags has cleaned up after that incarnation of itself. */
-int legacy_replaces(const char *const *tags, size_t count, uint64_t incarnation);
+int packed_replaces(const char *const *tags, size_t count, uint64_t incarnation);
 /* Returns how many assignments the tags offer to prefetch, at most DTSS_PREFETCH_MAX. "auto" counts as automatic. */
-uint32_t legacy_prefetch(const char *const *tags, size_t count, uint32_t automatic);
+uint32_t packed_prefetch(const char *const *tags, size_t count, uint32_t automatic);
 /* Writes the tag that offers to prefetch count assignments, or "auto" if count is 0. */
-void legacy_pack_prefetch(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count);
+void packed_write_prefetch(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint32_t count);
 /* Returns the ID of the task that the tag asks for, or 0 if the tag is not a preference. */
-uint64_t legacy_preference(const char *tag);
+uint64_t packed_preference(const char *tag);
 /* Writes the tag that asks for this task. */
-void legacy_pack_preference(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t task);
+void packed_write_preference(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t task);
 
 /* ---- argument.c ---- */
 
 /* Sets *ret_len to the length of the first name in a list of files. Returns the rest of the list, which may be "". */
-const char *legacy_files_next(const char *list, size_t *ret_len);
+const char *packed_files_next(const char *list, size_t *ret_len);
 /* Returns 1 if the list only counts some of its files. */
-int legacy_files_are_incomplete(const char *list);
+int packed_files_are_incomplete(const char *list);
 /* Returns 1 if the argument of killed_processes names a daemon. */
-int legacy_killed_daemon(const char *argument);
+int packed_killed_daemon(const char *argument);
 
 #endif

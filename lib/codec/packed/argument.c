@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
-#include "codec/legacy/legacy.h"
+#include "codec/packed/packed.h"
 
 /*
  * A warning has one text argument. These two warnings have several values in it, which examples/common/packed.h packs:
@@ -9,7 +9,7 @@
  *	killed_processes    "3" or "3 (daemon NAME)"
  */
 
-const char *legacy_files_next(const char *list, size_t *ret_len)
+const char *packed_files_next(const char *list, size_t *ret_len)
 {
 	for (*ret_len = 0; list[*ret_len] != '\0'; ++*ret_len)
 		if (strncmp(list + *ret_len, ", ", 2) == 0)
@@ -17,17 +17,17 @@ const char *legacy_files_next(const char *list, size_t *ret_len)
 	return "";
 }
 
-int legacy_files_are_incomplete(const char *list)
+int packed_files_are_incomplete(const char *list)
 {
 	const char *last = "";
 	size_t len;
 
-	while (*(list = legacy_files_next(list, &len)) != '\0')
+	while (*(list = packed_files_next(list, &len)) != '\0')
 		last = list;
 	return strncmp(last, "and ", 4) == 0;
 }
 
-int legacy_killed_daemon(const char *argument)
+int packed_killed_daemon(const char *argument)
 {
 	return strchr(argument, '(') != NULL;
 }
