@@ -238,4 +238,4 @@ check-grpcurl: $(addprefix $(BUILD)/,dtssd dtss-agent supervise)
 # ---- the other directories ------------------------------------------------------------------------------------------
 
 # Other rules name the libraries of app.mk as prerequisites, so it comes first.
-include tests/system/app/app.mk $(filter-out %/app.mk %/table.mk,$(sort $(wildcard tests/*/*.mk tests/*/*/*.mk)))
+include tests/system/app/app.mk $(filter-out %/app.mk %/table.mk %/turns.mk,$(sort $(wildcard tests/*/*.mk tests/*/*/*.mk)))

@@ -62,6 +62,22 @@ def paths_select_suites():
     assert {Path(path).parent for path in shown[2:-1]} == {TESTS / "system/story/redis"}, shown
 
 
+def each_turn_runs_every_suite_and_the_turns_sanitize_all() -> None:
+    def selected(variables: str, turn: str) -> set[str]:
+        return set(make(f"--eval=show: ; @echo {variables}", "show", f"TURN={turn}").split())
+
+    def without_asan(names: set[str]) -> set[str]:
+        return {name.removesuffix("-asan") for name in names}
+
+    everything = "$(ci_set) $(quick_suites) $(rest_suites) $(asan_suites)"
+    sanitized = "$(filter %-asan,$(ci_set)) $(asan_suites)"
+    turns = [str(turn) for turn in range(int(*selected("$(turn_count)", "")))]
+    expected = without_asan(selected(everything, ""))
+    for turn in turns:
+        assert without_asan(selected(everything, turn)) == expected, f"turn {turn} leaves out a suite"
+    assert set().union(*(selected(sanitized, turn) for turn in turns)) == selected(sanitized, "")
+
+
 def make_deps_installs_for_the_selected_suites_only():
     plan = make("--dry-run", "deps", "SUITES=files sqlite unit/map")
     assert "seaweedfs=" in plan and "deps-raft.sh" in plan and "libsqlite" in plan and "chromium" not in plan
@@ -117,6 +133,7 @@ def a_selection_that_cannot_apply_is_refused():
 
 for test in (each_row_is_complete, the_table_has_every_check, each_row_has_its_folder_and_known_needs,
              the_readme_names_at_most_ten_folders, paths_select_suites, make_deps_installs_for_the_selected_suites_only,
+             each_turn_runs_every_suite_and_the_turns_sanitize_all,
              the_design_names_real_folders_and_suites, the_design_stays_short,
              the_longest_suites_start_first_within_the_budget, a_failure_stops_no_other_suite_and_is_printed_last,
              the_failed_tests_are_listed_at_the_end, a_selection_that_cannot_apply_is_refused):

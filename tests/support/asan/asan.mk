@@ -16,10 +16,9 @@ asan: stage python
 asan_build := $(BUILD)/asan-trap
 in_asan_build = $(sanitized_make) BUILD=$(asan_build) CFLAGS='$(ASAN_CFLAGS) -fsanitize-undefined-trap-on-error'
 
-# The edges, where our code meets processes, files and other languages. These suites run only programs, so an ordinary
-# test runner serves, and the Python package and the C++ program use the instrumented library.
-asan_suites := $(call suite_files,story/agent story/cli story/cli_flow story/cli_apply story/cli_earlier story/share \
-	story/wrappers story/python story/app story/app_cluster)
+# The stories of turns.mk run only programs, so an ordinary test runner serves. The Python package and the C++ program use
+# the instrumented library.
+asan_suites := $(call suite_files,$(filter story/%,$(sanitized)))
 $(eval $(call runner_rules,-asan,$(asan_suites),programs))
 asan-programs: stage
 	@+$(in_asan_build) $(addprefix $(asan_build)/,dtssd dtss dtss-agent probe supervise wrapper-cpp wrapper-python app-member \

@@ -20,5 +20,7 @@ named_suites := $(strip $(filter $(row_names),$(requested)) \
 	$(filter-out rest,$(foreach f,$(filter $(shared_folders),$(requested)),$(call rows_with,2,$(f) $(f)/%))))
 runs_ci := $(filter ci,$(SUITES))
 c_selection := $(filter-out $(row_names) clients ci,$(requested))
-all_set := $(call rows_with,3,all)
-ci_set := $(call rows_with,3,all ci)
+
+include tests/support/sets/turns.mk
+all_set := $(call in_this_turn,$(call rows_with,3,all))
+ci_set := $(call in_this_turn,$(call rows_with,3,all ci))
