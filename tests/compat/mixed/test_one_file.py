@@ -7,7 +7,7 @@ import struct
 from collections import Counter
 
 import pytest
-from harness import Scheduler, is_alive, until
+from harness import Scheduler, has, is_alive, until
 from ledgers import LANGUAGES, Commands, Program, runs
 from releases import NEW, OLD
 
@@ -35,6 +35,22 @@ def test_schedulers_and_agents_take_turns(site):
         assert runs(site) == Counter(list(tasks))
         tasks[f"turn{turn}"] = commands.submit(f"turn{turn}")
         server.stop()
+
+
+def test_the_last_release_refuses_a_marked_file_and_leaves_it_unchanged(site):
+    """A new cluster has today's marker from its start, and a copy of its store keeps the marker."""
+    cluster = Scheduler(f"raft:{site.path}/raft", "", "--open-loopback", site=site)
+    task = Commands(site, NEW, "--url", cluster.url).submit("queued")
+    cluster.stop()
+    site.spawn(NEW / "dtss", "store", "copy", f"raft:{site.path}/raft", "jobs.db").finish()
+    before = (site.path / "jobs.db").read_bytes()
+
+    has(Scheduler("sqlite:jobs.db", site=site, program=OLD / "dtssd", start=False).fails(), "newer")
+    assert (site.path / "jobs.db").read_bytes() == before
+
+    server = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site)
+    with server.agent("agent"):
+        assert Commands(site, NEW, "--url", server.url).result(task) == "queued"
 
 
 @pytest.mark.parametrize("language", LANGUAGES)

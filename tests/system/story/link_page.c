@@ -33,6 +33,18 @@ START_TEST(the_program_of_the_page_submits_a_task)
 }
 END_TEST
 
+/* An old client cannot show why it is refused, so the scheduler logs that. The next client is served. */
+START_TEST(a_client_below_the_floor_is_refused_and_logged)
+{
+	outside_ok(TAKE_PROGRAM, "");
+	outside_ok("export PATH=$DTSS_BUILD:$PATH; "
+		   "python3 -c 'import link; link.RELEASE = 7; link.main(\"jobs.db\")' >/dev/null 2>&1; "
+		   "python3 -c 'import link; link.RELEASE = 8; link.main(\"jobs.db\")' && "
+		   "grep -c 'announces protocol release 7.*8 or later is required' jobs.db.log",
+		   "task 1\n1\n");
+}
+END_TEST
+
 Suite *suite_story_link_page(void)
 {
 	Suite *s = suite_create("story_link_page");
@@ -41,6 +53,7 @@ Suite *suite_story_link_page(void)
 	tcase_add_checked_fixture(t, outside_enter, outside_leave);
 	tcase_add_test(t, the_program_of_the_page_makes_its_example);
 	tcase_add_test(t, the_program_of_the_page_submits_a_task);
+	tcase_add_test(t, a_client_below_the_floor_is_refused_and_logged);
 	suite_add_tcase(s, t);
 	return s;
 }
