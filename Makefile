@@ -101,7 +101,8 @@
 #: WITH_ZLIB=no builds without zlib, and so without compressed gRPC requests.
 #: WEB_ROOTS= builds the web UI without its JavaScript libraries. WITH_CONTAINERS=no builds an agent that
 #: cannot run containers. WITH_RAFT=no builds without libraft, and WITH_FILES=no without libarchive and S3.
-#: PORTABLE=yes builds on Linux what plain make builds on macOS: the libraries, and a Python package without programs.
+#: WITH_DTSSD=no builds the Python package without dtssd, and so without store files.
+#: PORTABLE=yes builds on Linux what plain make builds on macOS: the libraries, dtssd with SQLite, and dtss.
 
 BUILD ?= build
 # Test programs that make deps-proof unpacks instead of installing them.

@@ -75,7 +75,7 @@ function begin_library() {
 	print "#if defined(DTSS_FULL) && defined(__SIZEOF_LONG__) && __SIZEOF_LONG__ == 4"
 	print "#ifndef _FILE_OFFSET_BITS\n#define _FILE_OFFSET_BITS 64\n#endif"
 	print "#if !defined(_TIME_BITS) && _FILE_OFFSET_BITS == 64 && __INCLUDE_LEVEL__ == 0\n#define _TIME_BITS 64\n#endif\n#endif"
-	print "#ifndef DTSS_FULL\n#define DTSS_PORTABLE\n#endif"
+	print "#ifndef DTSS_FULL\n#define DTSS_WITHOUT_OS\n#endif"
 	print "#include \"dtss.h\"\n"
 }
 

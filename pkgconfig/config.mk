@@ -36,6 +36,7 @@ portable := $(if $(macos),yes,$(filter yes,$(PORTABLE)))
 all_backends := $(backends)
 ifdef portable
 backends := sqlite
+override WITH_GRPC := no
 endif
 
 # Warnings are errors only in CI, so that a newer compiler does not break the build for users.
@@ -64,7 +65,7 @@ endif
 HARDEN += $(call taken,-ffile-prefix-map="$$PWD"=.) # for reproducible builds
 
 C99 := -std=c99 -pedantic $(WARN)
-C11 := -std=c11 -D_GNU_SOURCE $(WARN) $(if $(portable),-DDTSS_POSIX_ONLY)
+C11 := -std=c11 -D_GNU_SOURCE $(WARN) $(if $(portable),-DDTSS_PORTABLE)
 
 # On a 32-bit system, glibc supports files over 2 GiB and times after 2038 only on request. Only lib/ gets 64-bit time,
 # because the programs exchange time_t values with GnuTLS, which may have been built without it.
@@ -106,6 +107,8 @@ $(call say,LD $@)
 $(quiet)$(CC) $(CFLAGS) $(HARDEN_LINK) $(LDFLAGS) -o $@ $(1)
 endef
 
-as_needed := -Wl,--as-needed
+# Apple's linker has no --as-needed, and makes every program position-independent.
+as_needed := $(if $(macos),,-Wl,--as-needed)
+pie := $(if $(macos),,-pie)
 comma := ,
 .PHONY: FORCE

@@ -15,13 +15,15 @@ jobs:
       - uses: actions/checkout@v4
       - name: Install as the guide says
         run: |
-          brew install pkgconf
+          brew install pkgconf sqlite libmicrohttpd jansson libyaml gnutls python
+          PKG_CONFIG_PATH="$(brew --prefix sqlite)/lib/pkgconfig"
+          export PKG_CONFIG_PATH
           python3 -m venv "$RUNNER_TEMP/venv"
           "$RUNNER_TEMP/venv/bin/pip" install --verbose ./examples/python pytest
-      - name: Run the tests of the suite portable that need neither dtssd nor the stand-in
+      - name: Run the suite portable without its stand-in
         env:
-          PYTHONPATH: ${{ github.workspace }}/tests/support/python:${{ github.workspace }}/tests/system/portable
+          PYTHONPATH: ${{ github.workspace }}/tests/support/python
         run: |
           sed -n 's|^test_|examples/python/tests/&|p' tests/system/portable/package_tests.txt |
-            xargs "$RUNNER_TEMP/venv/bin/python" -m pytest --tb=short -p without_files \
-              tests/system/portable/test_local.py tests/system/portable/test_left_out.py
+            xargs "$RUNNER_TEMP/venv/bin/python" -m pytest --tb=short tests/system/portable \
+              --ignore tests/system/portable/test_standin.py

@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "common/place.h"
 
@@ -175,7 +176,7 @@ static int env_write(const char *dir, const char *path, const char *text, size_t
 	fd = open(fresh, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	if (write(fd, text, len) != (ssize_t)len || fsync(fd) != 0 || rename(fresh, path) != 0)
+	if (write(fd, text, len) != (ssize_t)len || descriptor_sync(fd) != 0 || rename(fresh, path) != 0)
 		err = errno ? -errno : -ENOSPC;
 	if (err)
 		(void)unlink(fresh);

@@ -8,7 +8,10 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/log.h"
+#include "common/os/host.h"
+#include "common/os/libc.h"
 #include "common/saved.h"
 
 int files_standard(void)
@@ -147,7 +150,7 @@ ssize_t file_head(const char *path, char *buf, size_t cap)
 
 int file_sync(const char *path)
 {
-	const int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd < 0 ? -1 : fsync(fd);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC), rc = fd < 0 ? -1 : descriptor_sync(fd);
 
 	if (fd >= 0)
 		close(fd);
@@ -183,7 +186,7 @@ int token_read(struct token *token, const char *path, struct problem *p)
 	while ((line = saved_line(&rest)) && !(line = saved_trim(line))[0])
 		;
 	rc = token_set(token, line ? line : "", p);
-	explicit_bzero(text, len);
+	erase_secret(text, len);
 	free(text);
 	if (rc != 0 || stat(path, &st) != 0)
 		return rc;
@@ -209,8 +212,7 @@ int token_equals(const struct token *token, const char *text)
 
 void program_beside(const char *name, char path[PATH_LEN_MAX])
 {
-	ssize_t len = readlink("/proc/self/exe", path, PATH_LEN_MAX - 64);
-	char *slash = len > 0 ? memrchr(path, '/', (size_t)len) : NULL;
+	char *slash = host_program(path, PATH_LEN_MAX - 64) == 0 ? strrchr(path, '/') : NULL;
 
 	if (slash)
 		snprintf(slash + 1, 64, "%s", name);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "common/release.h"
 #include "common/tool.h"
@@ -21,7 +22,7 @@
 static int near_is_leaving(const char *socket_path)
 {
 	static const char request[] = "GET /healthz HTTP/1.0\r\n\r\n";
-	struct pollfd probe = { .fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), .events = POLLIN };
+	struct pollfd probe = { .fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_BLOCKING), .events = POLLIN };
 	char response[512];
 	int leaving;
 
@@ -64,7 +65,10 @@ static int near_name(struct near *near)
 	}
 	near->alias = unix_alias(near->path, near->socket);
 	near->has_alias = near->alias >= 0;
-	return near->has_alias ? 0 : -1;
+	near->is_indirect = !near->has_alias && errno == ENOTSUP;
+	if (near->is_indirect)
+		snprintf(near->socket, sizeof near->socket, "/dev/null");
+	return near->has_alias || near->is_indirect ? 0 : -1;
 }
 
 int near_open(struct near *near, const char *file, struct problem *p)
@@ -100,7 +104,7 @@ static void near_renew_alias(const struct near *near)
 
 	if (fd < 0)
 		return;
-	(void)dup3(fd, near->alias, O_CLOEXEC); /* If this fails, so does the next connection. */
+	(void)descriptor_dup_onto(fd, near->alias); /* If this fails, so does the next connection. */
 	close(fd);
 }
 

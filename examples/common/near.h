@@ -15,6 +15,7 @@ struct near {
 	char socket[UNIX_PATH_CAP];  /* the same, or a short alias of it; "": none */
 	int alias;                   /* the descriptor behind that alias */
 	int has_alias;
+	int is_indirect; /* No alias is possible: socket leads nowhere, and each connection needs a shortcut to path. */
 	struct dtss_wire *wire;            /* as long as it is open, he stays */
 	int has_failed_to_replace;         /* Each further attempt could stop the old scheduler again. */
 	char advice[PROBLEM_SENTENCE_MAX]; /* why an older scheduler still serves the file, or "" */

@@ -2,18 +2,15 @@
 #include "common/place.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "common/caller_env.h"
-#include "common/files.h"
-#include "common/packed.h"
 #include "common/limits.h"
-#include "common/statx.h"
+#include "common/os/host.h"
+#include "common/packed.h"
 #include "common/task_spec.h"
 #include "common/text.h"
 
@@ -25,11 +22,11 @@
  * machine-id(5) is for this machine alone, so nothing leaves it but half of a sum.
  */
 
-/* Of the identity in a file; 0: there is none. */
-static uint64_t place_identity(const char *path)
+/* Returns the hash of an ID, or 0 if there is none. */
+static uint64_t place_identity(ssize_t (*read_id)(char[HOST_ID_CAP]))
 {
-	char text[65];
-	const ssize_t len = file_head(path, text, sizeof text);
+	char text[HOST_ID_CAP];
+	const ssize_t len = read_id(text);
 
 	return len > 1 ? text_hash(TEXT_HASH, text, (size_t)len) : 0;
 }
@@ -43,7 +40,7 @@ static uint64_t place_number(uint64_t identity, const uint64_t *parts, size_t si
 
 uint64_t place_boot(void)
 {
-	return place_identity("/proc/sys/kernel/random/boot_id");
+	return place_identity(host_boot_id);
 }
 
 int place_of(const char *path, struct place *ret_place)
@@ -51,20 +48,20 @@ int place_of(const char *path, struct place *ret_place)
 	static _Thread_local uint64_t boot_id, machine_id;
 	static _Thread_local time_t read_at = -1;
 	const time_t now = time(NULL);
-	struct statx st;
+	struct host_file file;
 
-	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) < 0)
+	if (host_file_of(path, &file) != 0)
 		return -errno;
-	uint64_t boot[] = { st.stx_dev_major, st.stx_dev_minor, st.stx_ino };
-	uint64_t host[] = { st.stx_ino, (uint64_t)st.stx_btime.tv_sec, st.stx_btime.tv_nsec };
+	uint64_t boot[] = { file.device_major, file.device_minor, file.inode };
+	uint64_t host[] = { file.inode, file.birth_s, file.birth_ns };
 
 	if (now != read_at || !boot_id || !machine_id) { /* An agent gets here twice for each task. */
 		boot_id = place_boot();
-		machine_id = place_identity("/etc/machine-id");
+		machine_id = place_identity(host_machine_id);
 		read_at = now;
 	}
 	ret_place->boot = place_number(boot_id, boot, sizeof boot);
-	ret_place->host = st.stx_mask & STATX_BTIME ? place_number(machine_id, host, sizeof host) : 0;
+	ret_place->host = file.has_birth ? place_number(machine_id, host, sizeof host) : 0;
 	return 0;
 }
 
@@ -76,8 +73,8 @@ int place_same(const struct place *a, const struct place *b)
 /* Machines that were cloned from one image can share a machine ID, and containers often have none. */
 uint64_t place_machine(void)
 {
-	const uint64_t id = place_identity("/etc/machine-id");
-	char name[HOST_NAME_MAX + 1] = "";
+	const uint64_t id = place_identity(host_machine_id);
+	char name[256] = "";
 
 	(void)gethostname(name, sizeof name - 1);
 	return place_number(text_hash(TEXT_HASH, name, strlen(name)), &id, sizeof id);

@@ -2,6 +2,7 @@
 /* Takes the place of libdtss-raft in programs that are built without it. No Raft store exists then. */
 #include <stdio.h>
 #include <dtss.h>
+#include "common/os/libc.h"
 
 #ifndef WITH_RAFT
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -9,7 +10,9 @@
 
 static int absent(char *message, size_t message_cap)
 {
-	if (message)
+	if (message && build_is_portable())
+		snprintf(message, message_cap, "a Raft store needs Linux; this portable build has only SQLite");
+	else if (message)
 		snprintf(
 			message, message_cap,
 			"this program was built without Raft support, which needs libraft 0.22, libuv and libzstd (the packages "

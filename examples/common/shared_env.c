@@ -10,6 +10,7 @@
 #include <dtss.h>
 #include "common/caller_env.h"
 #include "common/limits.h"
+#include "common/os/libc.h"
 #include "common/output.h"
 #include "common/saved.h"
 
@@ -40,7 +41,7 @@ static int travels(const char *variable)
 
 json_t *shared_env_capture(void)
 {
-	const char *const program = program_invocation_short_name;
+	const char *const program = program_short_name();
 	const mode_t mask = umask(077); /* It can be read only by setting it. */
 	json_t *env = json_object();
 	int rc = json_object_set_new(env, SHARED_ENV_UMASK, json_sprintf("%03o", (unsigned)mask));

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/descriptors.h"
 #include "common/limits.h"
 #include "common/output.h"
 #include "common/unix_path.h"
@@ -53,7 +54,7 @@ __attribute__((format(printf, 1, 2))) static void say(const char *format, ...)
 /* 0, or -1: told. */
 static int step_connect(struct step *step, const char *path, const char *consequence)
 {
-	step->fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
+	step->fd = descriptor_socket(AF_UNIX, SOCK_SEQPACKET, DESCRIPTOR_BLOCKING);
 	if (step->fd >= 0 && unix_connect(step->fd, path) == 0)
 		return 0;
 	say("cannot connect to the agent at $DTSS_STEPS (%s); %s", strerror(errno), consequence);

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "common/output.h"
 #include "common/saved.h"
@@ -174,7 +175,7 @@ static int write_whole(int fd, const char *text, mode_t mode)
 {
 	if (dprintf(fd, "%s", text) < 0 || fchmod(fd, mode) != 0)
 		return -1;
-	return fsync(fd);
+	return descriptor_sync(fd);
 }
 
 int system_file_write(const char *path, const char *text, mode_t mode, struct problem *p)

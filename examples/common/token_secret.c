@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 #include "common/files.h"
+#include "common/os/libc.h"
 #include "common/text.h"
 
 #define SIGNATURE_BYTES 32
@@ -55,7 +57,7 @@ static int sign(const uint8_t *key, const char *text, uint8_t ret_signature[SIGN
 
 int token_secret_random(uint8_t *ret_bytes, size_t len)
 {
-	return getrandom(ret_bytes, len, 0) == (ssize_t)len ? 0 : DTSS_E_IO;
+	return getentropy(ret_bytes, len) == 0 ? 0 : DTSS_E_IO;
 }
 
 int token_secret_new(char ret_text[TOKEN_SECRET_CAP], uint8_t ret_hash[DTSS_TOKEN_HASH_LEN], struct problem *p)
@@ -71,7 +73,7 @@ int token_secret_new(char ret_text[TOKEN_SECRET_CAP], uint8_t ret_hash[DTSS_TOKE
 		text_hex(ret_text + strlen(TOKEN_PREFIX), bytes, sizeof bytes);
 		rc = token_secret_hash(ret_text, ret_hash);
 	}
-	explicit_bzero(bytes, sizeof bytes);
+	erase_secret(bytes, sizeof bytes);
 	return rc == 0 ? 0 : problem_set(p, rc, "cannot generate a token: %s", dtss_strerror(rc));
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 
 #define EXIT_NOT_FOUND 127
 
@@ -15,7 +16,7 @@ int tool_run(const char *const *args, unsigned timeout_s, char *output, size_t c
 	pid_t child;
 
 	output[0] = '\0';
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	if (descriptor_pipe(ends, DESCRIPTOR_BLOCKING) != 0)
 		return -1;
 	child = fork();
 	if (child == 0) {

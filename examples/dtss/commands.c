@@ -331,7 +331,7 @@ const struct command commands[] = {
 	  "Test on this machine whether a workflow survives crashes.\n"
 	  "The workflow runs many times, each time in a fresh copy of the current directory. After a normal first "
 	  "run, each run kills one task or step and compares the outcome with the first run.",
-	  0, 0, .run = command_rehearse, .flags = COMMAND_LOCAL | COMMAND_RUNS_WORKFLOW },
+	  0, 0, .run = command_rehearse, .flags = COMMAND_NEEDS_LINUX | COMMAND_LOCAL | COMMAND_RUNS_WORKFLOW },
 	{ "workflow schema", "", "Print the JSON Schema of workflow files, for editors.", 0, 0, .run = command_schema,
 	  .flags = COMMAND_LOCAL },
 	{ "group ls", "", "List the groups and count their tasks by state.", 0, 0, .run = command_group_ls },
@@ -348,11 +348,11 @@ const struct command commands[] = {
 	{ "up", "",
 	  "Start your own scheduler and agent in the background.\n"
 	  "The options are saved and apply to later calls until you override them. dtss up prints the path of its state directory, DIR. Other HTTP clients, such as curl, need the bearer token in DIR/token.",
-	  0, 0, .run = command_up, .flags = COMMAND_LOCAL | COMMAND_NO_REHEARSAL },
+	  0, 0, .run = command_up, .flags = COMMAND_NEEDS_LINUX | COMMAND_LOCAL | COMMAND_NO_REHEARSAL },
 	{ "down", "",
 	  "Stop the scheduler and agent that dtss up started.\n"
 	  "Running tasks get 10 seconds to finish. Unfinished tasks run after the next dtss up.",
-	  0, 0, .run = command_down, .flags = COMMAND_LOCAL | COMMAND_NO_REHEARSAL },
+	  0, 0, .run = command_down, .flags = COMMAND_NEEDS_LINUX | COMMAND_LOCAL | COMMAND_NO_REHEARSAL },
 	{ "store backup", "FILE",
 	  "Copy the store to a new file, even while the scheduler is running.\n"
 	  "By default, this copies the store that dtss up uses. Use --path to select another local store, or --store for Redis or Raft. FILE must not exist.",

@@ -5,33 +5,44 @@
 #include <string.h>
 #include "common/nearest.h"
 #include "common/task_filters.h"
+#include "dtss/base/platform.h"
 
 #define WORD_MAX 32
 
 /* This text and the next prompt must fit in 24 lines of 80 columns. */
-const char help_brief[] = "usage: dtss [OPTION]... COMMAND\n"
-			  "Run commands now, later or on a schedule. Try: dtss up && dtss run -- uname -a\n"
-			  "\n"
-			  "  up, down       Start or stop your scheduler (up --install: also at boot)\n"
-			  "  run            Run a command and stream its output\n"
-			  "  submit         Queue a command or a workflow (--each: one task per item)\n"
-			  "  schedule       Run a command regularly (schedule add, ls, edit, rm)\n"
-			  "\n"
-			  "  ls, errors     List tasks, or count the failed ones by error\n"
-			  "  logs           Print a task's output\n"
-			  "  show           Show a task's details\n"
-			  "  why            Explain why a task is waiting, or why it failed\n"
-			  "  wait           Wait for tasks to finish\n"
-			  "  top, ui        Watch the tasks and workers, here or in a browser\n"
-			  "\n"
-			  "  cancel         Cancel tasks\n"
-			  "  retry          Run finished tasks again\n"
-			  "  hold, release  Keep waiting tasks from starting, or let them start\n"
-			  "  priority       Change the priority of waiting tasks\n"
-			  "  rm             Remove finished tasks\n"
-			  "\n"
-			  "Use \"dtss help COMMAND\" for the examples and options of a command,\n"
-			  "and \"dtss help --all\" for all commands and the connection options.\n";
+const char *help_brief(void)
+{
+	static const char with_up[] = "Run commands now, later or on a schedule. Try: dtss up && dtss run -- uname -a\n"
+				      "\n"
+				      "  up, down       Start or stop your scheduler (up --install: also at boot)\n";
+	static const char without_up[] = "Manage the tasks of a store or a scheduler. Try: dtss --path jobs.db ls\n"
+					 "The commands up, down and rehearse need Linux.\n"
+					 "\n";
+	static const char common[] = "  run            Run a command and stream its output\n"
+				     "  submit         Queue a command or a workflow (--each: one task per item)\n"
+				     "  schedule       Run a command regularly (schedule add, ls, edit, rm)\n"
+				     "\n"
+				     "  ls, errors     List tasks, or count the failed ones by error\n"
+				     "  logs           Print a task's output\n"
+				     "  show           Show a task's details\n"
+				     "  why            Explain why a task is waiting, or why it failed\n"
+				     "  wait           Wait for tasks to finish\n"
+				     "  top, ui        Watch the tasks and workers, here or in a browser\n"
+				     "\n"
+				     "  cancel         Cancel tasks\n"
+				     "  retry          Run finished tasks again\n"
+				     "  hold, release  Keep waiting tasks from starting, or let them start\n"
+				     "  priority       Change the priority of waiting tasks\n"
+				     "  rm             Remove finished tasks\n"
+				     "\n"
+				     "Use \"dtss help COMMAND\" for the examples and options of a command,\n"
+				     "and \"dtss help --all\" for all commands and the connection options.\n";
+	static char text[sizeof with_up + sizeof without_up + sizeof common];
+
+	snprintf(text, sizeof text, "usage: dtss [OPTION]... COMMAND\n%s%s",
+		 platform.is_linux_build ? with_up : without_up, common);
+	return text;
+}
 
 /* ---- commands by topic ---- */
 

@@ -5,7 +5,7 @@
 #include "dtss/base/cli.h"
 
 /* The whole text of dtss --help. */
-extern const char help_brief[];
+const char *help_brief(void);
 /* Writes the summary of dtss help --all, which lists the commands by topic, and returns text. */
 const char *help_overview(char *text, size_t cap);
 /* Prints the commands that start with a word such as "schedule". */

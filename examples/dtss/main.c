@@ -9,6 +9,7 @@
 #include "common/json/json_container.h"
 #include "common/log.h"
 #include "dtss/base/interrupt.h"
+#include "dtss/base/platform.h"
 #include "dtss/client/address.h"
 #include "dtss/client/cells.h"
 #include "dtss/client/filter.h"
@@ -138,7 +139,7 @@ static int parse_program(struct cli *cli, int argc, char **argv)
 		.ctx = cli,
 		.groups = help_groups_for(NULL),
 		.examples = help_examples_for(NULL),
-		.brief = help_brief,
+		.brief = help_brief(),
 	};
 	char *help[] = { argv[0], (char *)"--help", NULL };
 	int at = options_parse(&o, argc, argv), second = 0;
@@ -317,7 +318,7 @@ int main(int argc, char **argv)
 	rc = at = parse_program(&cli, argc, argv);
 	if (at > 0)
 		rc = parse_command(&cli, argc - at, argv + at);
-	if (rc >= 0 && (each_read(&cli) != 0 || check_option_pairs(&cli) != 0))
+	if (rc >= 0 && (platform_refuses(&cli) || each_read(&cli) != 0 || check_option_pairs(&cli) != 0))
 		return finish(&cli, cli.command->flags & COMMAND_WRAPS ? CLI_NOT_RUN : CLI_FAILED);
 	if (rc >= 0 && prepare(&cli) == 0)
 		return finish(&cli, run_command(&cli));

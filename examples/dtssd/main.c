@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/blocks.h"
 #include "common/files.h"
 #include "common/holder.h"
 #include "common/log.h"
+#include "common/os/signals.h"
 #include "common/zoneinfo.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/cells/wires.h"
@@ -30,6 +30,7 @@
 #include "dtssd/events/feed.h"
 #include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
+#include "dtssd/base/http_mode.h"
 #include "dtssd/base/listen.h"
 #include "dtssd/base/poller.h"
 #include "dtssd/base/machine.h"
@@ -351,7 +352,8 @@ static int open_auth(struct dtssd *d)
 
 static int open_server(struct dtssd *d)
 {
-	unsigned files = d->server.tls ? TLS_LINK_FILES : 1;
+	const unsigned files = d->server.tls ? TLS_LINK_FILES : 1, wanted = d->settings.http.connections_max;
+	const unsigned watched = http_mode_descriptors(wanted * files);
 
 	d->signal_fd = machine_signals();
 	d->server.sched = &d->sched;
@@ -361,7 +363,9 @@ static int open_server(struct dtssd *d)
 	d->server.now = dtss_now();
 	d->server.due_ns = DTSS_NEVER;
 	d->http = d->settings.http;
-	d->http.connections_max = machine_connections(d->settings.http.connections_max * files) / files;
+	d->http.connections_max = machine_connections(watched) / files;
+	if (watched < wanted * files && wanted != HTTP_CONNECTIONS_MAX)
+		log_line(LOG_WARNING, "this build serves at most %u HTTP connections, not %u", watched / files, wanted);
 	if (d->signal_fd >= 0 && server_open(&d->server, d->listen_fd, &d->http) == 0)
 		return 0;
 	log_line(LOG_ERROR, "cannot start the HTTP server");
@@ -553,14 +557,14 @@ static int wait_for_news(struct dtssd *d)
 {
 	struct server *s = &d->server;
 	struct wait_list *waits = &d->waits;
-	struct signalfd_siginfo info;
+	int number;
 
 	wait_list_clear(waits);
 	wait_list_add(waits, d->signal_fd, POLLIN);
 	wait_list_add(waits, dtss_node_fd(s->node), POLLIN);
 	wait_list_add(waits, sql_outbox_fd(s->sql_outbox), POLLIN);
 	wait_list_add(waits, past_fd(s), POLLIN);
-	wait_list_add(waits, s->files->pool.fd, POLLIN);
+	wait_list_add(waits, s->files->pool.done.fd, POLLIN);
 	poller_enlist(d->wires.poller, waits);
 	poller_enlist(leases_poller(s), waits);
 	poller_enlist(links_poller(s->links), waits);
@@ -570,9 +574,10 @@ static int wait_for_news(struct dtssd *d)
 		cell_wires_look(&d->wires);
 	if (poller_has_news(leases_poller(s), waits))
 		leases_notice_closed(s);
-	if (!wait_list_has_news(waits, d->signal_fd) || read(d->signal_fd, &info, sizeof info) != sizeof info)
+	number = wait_list_has_news(waits, d->signal_fd) ? signals_read(d->signal_fd) : 0;
+	if (number == 0)
 		return is_unused(d);
-	if (info.ssi_signo != SIGHUP)
+	if (number != SIGHUP)
 		return 1;
 	reload(d);
 	return 0;

@@ -69,6 +69,7 @@ static void hand_over(struct server *s, struct connection *c, enum protocol prot
 	if (c->http2)
 		tls_stream_shutdown(tls_session_gnutls(c->tls), c->fd);
 	MHD_resume_connection(c->mhd);
+	s->resumed = 1;
 }
 
 void preface_suspend(struct server *s)

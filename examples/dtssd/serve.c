@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include "dtssd/base/http_mode.h"
+#include "dtssd/base/poller.h"
 #include "dtssd/http/server.h"
 
 #include <errno.h>
@@ -7,7 +9,6 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include "common/log.h"
-#include "dtssd/base/poller.h"
 #include "dtssd/agents/recent.h"
 #include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
@@ -59,7 +60,7 @@ static struct MHD_Daemon *start_daemon(struct server *s, int listen_fd, const st
 		{ MHD_OPTION_END, 0, NULL },
 	};
 
-	return MHD_start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG |
+	return MHD_start_daemon(http_mode_flags() | MHD_ALLOW_SUSPEND_RESUME | MHD_ALLOW_UPGRADE | MHD_USE_ERROR_LOG |
 					(listen_fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0) | (tls ? MHD_USE_TLS : 0),
 				0, NULL, NULL, server_access, s, MHD_OPTION_EXTERNAL_LOGGER, http_log, NULL,
 				MHD_OPTION_ARRAY, port, MHD_OPTION_NOTIFY_COMPLETED, server_completed, NULL,
@@ -132,15 +133,11 @@ void server_look(struct server *s)
 	grpc_read(s);
 }
 
-static int daemon_fd(struct MHD_Daemon *daemon)
-{
-	return daemon ? MHD_get_daemon_info(daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd : -1;
-}
-
 void server_enlist(const struct server *s, struct wait_list *list)
 {
-	wait_list_add(list, daemon_fd(s->daemon), POLLIN);
-	wait_list_add(list, daemon_fd(s->plain), POLLIN);
+	http_mode_enlist(s->daemon, list);
+	if (s->plain)
+		http_mode_enlist(s->plain, list);
 	tls_enlist(s->tls, list);
 	poller_enlist(s->connections.silent_poller, list);
 	poller_enlist(grpc_poller(s), list);

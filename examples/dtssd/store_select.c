@@ -7,6 +7,7 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/os/libc.h"
 #include "dtssd/config/settings.h"
 #include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
@@ -39,6 +40,9 @@ static int open_postgres(struct dtss_store **ret_store, const struct settings *s
 {
 	(void)ret_store;
 	(void)settings;
+	if (build_is_portable())
+		return report(DTSS_E_UNSUPPORTED,
+			      "a PostgreSQL store needs Linux; this portable build has only SQLite");
 	return report(
 		DTSS_E_UNSUPPORTED,
 		"this dtssd was built without PostgreSQL support; install the package libpq-dev and build it again");
@@ -75,6 +79,8 @@ static int open_redis(struct dtss_store **ret_store, const struct settings *sett
 	(void)ret_store;
 	(void)settings;
 	(void)watch;
+	if (build_is_portable())
+		return report(DTSS_E_UNSUPPORTED, "a Redis store needs Linux; this portable build has only SQLite");
 	return report(
 		DTSS_E_UNSUPPORTED,
 		"this dtssd was built without Redis support; install the packages libhiredis-dev and libzstd-dev and build it again");

@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/http"
 	"os"
@@ -19,9 +18,8 @@ import (
 )
 
 const (
-	startStatus = 64       // of a dtssd that could not serve the file: this, and the number of the error
-	socketPath  = 107      // what the path of a socket may have
-	openPath    = 0x200000 // O_PATH of Linux
+	startStatus = 64                                      // of a dtssd that could not serve the file: this, and the number of the error
+	socketPath  = len(syscall.RawSockaddrUnix{}.Path) - 1 // the longest path that fits into a socket address
 
 	readSize = 64 << 10         // A batch of assignments takes one read.
 	silence  = 15 * time.Second // A machine that is silent for so long is given up, with half a default lease left.
@@ -90,13 +88,13 @@ func dial(ctx context.Context, path string) (*wire, error) {
 		return nil, fail(-2, "path: expected a file or dtss://HOST:PORT; an empty path (in-memory) requires the build tag dtss_embed")
 	}
 	w, err := dialFile(ctx, path)
-	if !errors.Is(err, ErrNotFound) {
-		return w, err
+	for starts := 0; errors.Is(err, ErrNotFound) && starts < startsMax; starts++ {
+		if err := serve(ctx, path); err != nil {
+			return nil, err
+		}
+		w, err = dialFile(ctx, path)
 	}
-	if err := serve(ctx, path); err != nil {
-		return nil, err
-	}
-	if w, err = dialFile(ctx, path); errors.Is(err, ErrNotFound) {
+	if errors.Is(err, ErrNotFound) {
 		return nil, fail(-21, "%s: dtssd was started, but is no longer serving this file", path)
 	}
 	return w, err
@@ -126,23 +124,48 @@ func socketOf(path string) (string, error) {
 	return real + ".sock", err
 }
 
+// Linux replaces these two.
+var (
+	shorten = shortenByLink
+	// On macOS, a full backlog also refuses a connection. dtssd --for then waits until the backlog has room.
+	startsMax = 5
+)
+
+// shortenByLink gives a socket a short path, which is valid until release is called. The link is in a private directory, so no
+// other user can replace it, and the kernel checks the permissions along its target. TMPDIR may be too long for this purpose.
+func shortenByLink(socket string) (short string, release func(), err error) {
+	dir, err := os.MkdirTemp("/tmp", "dtss-")
+	if err != nil {
+		return "", nil, err
+	}
+	short = filepath.Join(dir, "s")
+	release = func() { os.RemoveAll(dir) } // Safe to delete: this call has created it, and RemoveAll follows no link.
+	if err := os.Symlink(socket, short); err != nil {
+		release()
+		return "", nil, err
+	}
+	return short, release, nil
+}
+
+// dialSocket connects to a Unix socket, whose absolute path may be longer than an address can hold.
+func dialSocket(ctx context.Context, socket string) (net.Conn, error) {
+	if len(socket) > socketPath {
+		short, release, err := shorten(socket)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+		socket = short
+	}
+	return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+}
+
 func dialFile(ctx context.Context, path string) (*wire, error) {
 	socket, err := socketOf(path)
 	if err != nil {
 		return nil, fail(-15, "%s: %v", path, err)
 	}
-	if len(socket) > socketPath { // A descriptor of the socket file gives it a short name.
-		fd, err := syscall.Open(socket, openPath|syscall.O_CLOEXEC, 0)
-		if err == syscall.ENOENT {
-			return nil, fail(-5, "%s: no scheduler is serving this file", path)
-		}
-		if err != nil {
-			return nil, fail(-15, "%s: %v", path, err)
-		}
-		defer syscall.Close(fd)
-		socket = fmt.Sprintf("/proc/self/fd/%d", fd)
-	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", socket)
+	conn, err := dialSocket(ctx, socket)
 	if errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.ECONNREFUSED) {
 		return nil, fail(-5, "%s: no scheduler is serving this file", path)
 	}

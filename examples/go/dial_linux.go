@@ -2,11 +2,15 @@
 
 package dtss
 
-import "syscall"
+import (
+	"fmt"
+	"syscall"
+)
 
 const (
-	tcpUserTimeout   = 18 // TCP_USER_TIMEOUT, which package syscall lacks on some architectures
-	stallRetransmits = 3  // A lossy line rarely loses this many in a row. They take 1.4 s or more.
+	openPath         = 0x200000 // O_PATH
+	tcpUserTimeout   = 18       // TCP_USER_TIMEOUT, which package syscall lacks on some architectures
+	stallRetransmits = 3        // A lossy line rarely loses this many in a row. They take 1.4 s or more.
 )
 
 // Keep-alive probes are not sent while data is unacknowledged, as a worker's heartbeats would be.
@@ -17,6 +21,16 @@ func init() {
 		})
 	}
 	isStalled = hasStalled
+	shorten, startsMax = shortenByDescriptor, 1
+}
+
+// shortenByDescriptor is like shortenByLink, but creates no file.
+func shortenByDescriptor(socket string) (short string, release func(), err error) {
+	fd, err := syscall.Open(socket, openPath|syscall.O_CLOEXEC, 0)
+	if err != nil {
+		return "", nil, err
+	}
+	return fmt.Sprintf("/proc/self/fd/%d", fd), func() { syscall.Close(fd) }, nil
 }
 
 // Package syscall has no function for TCP_INFO. This one reads its first four bytes, of which the third is tcpi_retransmits.

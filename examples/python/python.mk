@@ -3,18 +3,20 @@
 
 PACKAGE ?= $(BUILD)/python
 # The dtss command starts the other two programs from its own directory.
-python_programs := $(filter dtssd dtss dtss-agent,$(built))
+python_programs := $(filter $(if $(filter no,$(WITH_DTSSD)),,dtssd) dtss dtss-agent,$(built))
+# Only store files need dtssd. On macOS, and with WITH_DTSSD=no, the package is built even if dtssd cannot be.
+$(if $(filter-out yes no,$(WITH_DTSSD)),$(error WITH_DTSSD=$(WITH_DTSSD): expected yes or no))
+python_missing := $(if $(filter no,$(or $(WITH_DTSSD),$(if $(macos),no))),,$(strip $(missing_dtssd)))
 python_files := $(patsubst examples/python/%,$(PACKAGE)/%,$(call under,examples/python/dtss,*.py) examples/python/dtss/py.typed) \
-	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so $(python_programs) $(if $(missing_tls),,libhubtls.so) $(if $(portable),portable))
+	$(addprefix $(PACKAGE)/dtss/,_declared.py libhub.so $(python_programs) $(if $(missing_tls),,libhubtls.so))
 .PHONY: python python-needs
 
 # A sanitized build leaves the package alone if it uses that of the ordinary build.
-python: $(if $(and $(SANITIZE),$(filter-out $(BUILD)/%,$(PACKAGE))),,$(if $(strip $(missing_dtssd)),python-needs,$(python_files)))
-	@rm -f $(addprefix $(PACKAGE)/dtss/,$(if $(portable),dtssd dtss dtss-agent,portable))
-	@$(if $(and $(portable),$(missing_tls)),echo 'skipped: dtsss:// in the Python package needs pkg-config and libcurl',:)
-# This file tells the package that it has no programs. The rule above removes what the other kind of build has left.
-$(PACKAGE)/dtss/portable:
-	@mkdir -p $(@D) && touch $@
+python: $(if $(and $(SANITIZE),$(filter-out $(BUILD)/%,$(PACKAGE))),,$(if $(python_missing),python-needs,$(python_files)))
+ifeq ($(filter dtssd,$(python_programs)),)
+	@rm -f $(PACKAGE)/dtss/dtssd
+	@$(if $(WITH_DTSSD),:,echo 'skipped: store files in the Python package need dtssd, which needs $(missing_dtssd)')
+endif
 python-needs:
 	$(call require,the Python package,$(missing_dtssd))
 $(PACKAGE)/dtss/%: examples/python/dtss/%

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 #include "link/posix_wire.h"
@@ -41,43 +42,74 @@ static int unix_file(struct posix_wire *wire, char *ret_path, size_t cap)
 			      len < 0 ? strerror(errno) : "the path is too long");
 }
 
-/* On Linux, a path that is too long for a socket address is replaced by a descriptor of the socket file: *ret_alias. */
-static int unix_address(const char *path, struct sockaddr_un *address, int *ret_alias)
-{
-	memset(address, 0, sizeof *address);
-	address->sun_family = AF_UNIX;
-	*ret_alias = -1;
-	if (strlen(path) < sizeof address->sun_path) {
-		memcpy(address->sun_path, path, strlen(path) + 1);
-		return 0;
-	}
-#ifdef __linux__
-	*ret_alias = open(path, O_PATH | O_CLOEXEC);
-	(void)snprintf(address->sun_path, sizeof address->sun_path, "/proc/self/fd/%d", *ret_alias);
-#else
-	errno = ENAMETOOLONG;
-#endif
-	return *ret_alias < 0 ? -1 : 0;
-}
-
-static int unix_connect(const char *path)
+/* The path must fit into a socket address. */
+static int unix_connect_short(const char *path)
 {
 	struct sockaddr_un address;
-	int alias, error, rc = unix_address(path, &address, &alias), fd = -1;
+	int error, fd = posix_socket_prepare(socket(AF_UNIX, POSIX_STREAM, 0));
 
-	if (rc == 0)
-		fd = posix_socket_prepare(socket(AF_UNIX, POSIX_STREAM, 0));
-	if (fd >= 0)
-		rc = connect(fd, (const struct sockaddr *)&address, sizeof address);
-	if (fd >= 0 && rc == 0)
-		rc = fcntl(fd, F_SETFL, O_NONBLOCK); /* On macOS, send() blocks in spite of MSG_DONTWAIT. */
+	if (fd < 0)
+		return -1;
+	memset(&address, 0, sizeof address);
+	address.sun_family = AF_UNIX;
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	/* On macOS, send() blocks in spite of MSG_DONTWAIT. */
+	if (connect(fd, (const struct sockaddr *)&address, sizeof address) == 0 && fcntl(fd, F_SETFL, O_NONBLOCK) == 0)
+		return fd;
 	error = errno;
-	if (alias >= 0)
-		(void)close(alias);
-	if (fd >= 0 && rc < 0)
-		(void)close(fd);
+	(void)close(fd);
 	errno = error;
-	return rc < 0 ? -1 : fd;
+	return -1;
+}
+
+#ifdef __linux__
+static int unix_connect_by_descriptor(const char *path)
+{
+	char alias[32];
+	int error, fd, held = open(path, O_PATH | O_CLOEXEC);
+
+	if (held < 0)
+		return -1;
+	(void)snprintf(alias, sizeof alias, "/proc/self/fd/%d", held);
+	fd = unix_connect_short(alias);
+	error = errno;
+	(void)close(held);
+	errno = error;
+	return fd;
+}
+#endif
+
+/*
+ * The link is in a private directory, so no other user can replace it. It grants no access, because the kernel checks the
+ * permissions along its target, which must be an absolute path. TMPDIR may be too long for this purpose.
+ */
+static int unix_connect_by_link(const char *path)
+{
+	char directory[] = "/tmp/dtss-XXXXXX", alias[32];
+	int error, fd = -1;
+
+	if (mkdtemp(directory) == NULL)
+		return -1;
+	(void)snprintf(alias, sizeof alias, "%s/s", directory);
+	if (chmod(directory, S_IRWXU) == 0 && symlink(path, alias) == 0) /* The umask may forbid searching it. */
+		fd = unix_connect_short(alias);
+	error = errno;
+	(void)unlink(alias);    /* Safe to delete: this call has created the link. */
+	(void)rmdir(directory); /* Safe to delete: this call has created the directory. */
+	errno = error;
+	return fd;
+}
+
+/* Returns a connected socket, or -1 with errno. A path that is too long for a socket address gets a short alias. */
+static int unix_connect(const char *path)
+{
+	if (strlen(path) < sizeof((struct sockaddr_un *)NULL)->sun_path)
+		return unix_connect_short(path);
+#ifdef __linux__
+	if (access("/proc/self/fd", F_OK) == 0)
+		return unix_connect_by_descriptor(path);
+#endif
+	return unix_connect_by_link(path);
 }
 
 int posix_unix_connect(struct posix_wire *wire)

@@ -108,6 +108,12 @@ static int socket_closed(struct posix_wire *wire)
 	return DTSS_E_CLOSED;
 }
 
+#ifdef __linux__
+#define STARTS_MAX 1
+#else
+#define STARTS_MAX 5
+#endif
+
 /* Somebody serves the file, or is made to: one that has just ended is followed by another. */
 static int socket_dial_file(struct posix_wire *wire, struct dtss_time now)
 {
@@ -116,14 +122,15 @@ static int socket_dial_file(struct posix_wire *wire, struct dtss_time now)
 	if (wire->state == POSIX_UPGRADING)
 		return posix_upgrade_go_on(wire);
 	rc = posix_unix_connect(wire);
-	if (rc == DTSS_E_NOT_FOUND) {
+	/* On macOS, a full backlog also refuses a connection. dtssd --for then waits until the backlog has room. */
+	for (int starts = 0; rc == DTSS_E_NOT_FOUND && starts < STARTS_MAX; starts++) {
 		rc = posix_start(wire);
 		if (rc < 0)
 			return rc;
 		rc = posix_unix_connect(wire);
-		if (rc == DTSS_E_NOT_FOUND)
-			rc = DTSS_E_CLOSED; /* it was served, and has been killed since: the next call begins another */
 	}
+	if (rc == DTSS_E_NOT_FOUND)
+		rc = DTSS_E_CLOSED; /* it was served, and has been killed since: the next call begins another */
 	if (rc == 0 && wire->token[0] != '\0') /* Only HTTP can carry a token. */
 		return posix_upgrade_begin(wire, now);
 	if (rc == 0)

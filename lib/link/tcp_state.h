@@ -3,7 +3,7 @@
 #define DTSS_LINK_TCP_STATE_H
 
 /* The kernel's view of a wire's connection. A build without sockets has none. */
-#ifdef DTSS_PORTABLE
+#ifdef DTSS_WITHOUT_OS
 #define link_is_tcp(fd) ((void)(fd), 0)
 #define link_tcp_is_stalled(fd) ((void)(fd), 0)
 #else

@@ -143,7 +143,7 @@ static int node_open_wire(struct dtss_node_config *c)
 		return DTSS_E_INVALID;
 #if defined(DTSS_OMIT_LINK)
 	return 0; /* node_features_start() gives the reason. */
-#elif defined(DTSS_PORTABLE)
+#elif defined(DTSS_WITHOUT_OS)
 	return DTSS_E_UNSUPPORTED;
 #else
 	return dtss_wire_open(&c->wire, c->path, c->token, c->mem);

@@ -73,7 +73,7 @@ static int tls_enter(sigset_t *ret_set)
 /* Discards a pending SIGPIPE. sigwait() would block if another thread took the signal first, so Linux does not use it. */
 static void tls_discard_signal(const sigset_t *set)
 {
-#if defined(DTSS_POSIX_ONLY) || defined(__APPLE__)
+#if defined(DTSS_PORTABLE) || defined(__APPLE__)
 	sigset_t pending;
 	int number;
 

@@ -148,7 +148,7 @@ write_program() {
 		END { print "void (*volatile all[])(void) = { " all "};\nint main(void) { return !all[0]; }" }'
 }
 
-# The Makefile builds the libraries, and for macOS also those of the Python package. Nothing is run.
+# The Makefile builds the libraries, and for macOS also the programs and the Python package. Nothing is run.
 cross_build() {
 	zig=$(command -v "${TOOLS:-$BUILD/tools}/zig/bin/zig") || { need zig; zig=zig; }
 	export ZIG_GLOBAL_CACHE_DIR="$top/cache" ZIG_LOCAL_CACHE_DIR="$top/cache"
@@ -157,7 +157,8 @@ cross_build() {
 	suffix=so packages=sqlite3 libs=-lsqlite3 goals='lib stage' products=
 	case $target in *-macos)
 		cc=$cc.13.0 suffix=dylib libs='-lsqlite3 -lcurl' goals='all stage python'
-		packages='sqlite3 libcurl' products='python/dtss/libhub.so python/dtss/libhubtls.so' ;;
+		packages='sqlite3 libcurl yaml-0.1 jansson libmicrohttpd gnutls libarchive expat'
+		products='dtssd dtss python/dtss/libhub.so python/dtss/libhubtls.so' ;;
 	esac
 	CC=$cc sh "$here/stub.sh" "$dir/stubs" $suffix $packages
 	PKG_CONFIG_LIBDIR=$dir/stubs PKG_CONFIG_PATH='' $MAKE -s --no-print-directory BUILD="$dir" CC="$cc" AR="$zig ar" \

@@ -11,6 +11,7 @@
 #include "common/away.h"
 #include "common/clock.h"
 #include "common/curl_stale.h"
+#include "common/descriptors.h"
 
 #define TICK_MS 100
 #define BACKOFF_MS_MIN 25U
@@ -99,8 +100,8 @@ int courier_enter(struct courier *c, const char *dir)
 		return DTSS_E_NOMEM;
 	s = c->state;
 	s->done_bytes = s->total_bytes = 0;
-	s->home_fd = open(".", O_PATH | O_CLOEXEC);
-	s->dir_fd = open(dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	s->home_fd = descriptor_directory(".");
+	s->dir_fd = descriptor_directory(dir);
 	if (s->dir_fd < 0 || fchdir(s->dir_fd) != 0) {
 		problem_set(&c->problem, bundle_read_error(errno), "cannot enter %s: %s", dir, strerror(errno));
 		courier_leave(c);

@@ -4,6 +4,7 @@
 #include <dlfcn.h>
 #include <string.h>
 #include "common/bundle/bundle.h"
+#include "common/os/libc.h"
 
 struct libarchive libarchive;
 
@@ -21,7 +22,7 @@ const char *bundle_unsupported(void)
 
 	if (libarchive.error_number)
 		return NULL;
-	handle = dlopen("libarchive.so.13", RTLD_LAZY);
+	handle = dlopen(LIBRARY_FILE("libarchive", "13"), RTLD_LAZY);
 #define RESOLVE(name) &&resolve(handle, "archive_" #name, &libarchive.name)
 	if (handle LIBARCHIVE_FUNCTIONS(RESOLVE) && resolve(handle, "archive_errno", &libarchive.error_number))
 		return NULL;

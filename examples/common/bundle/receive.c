@@ -7,6 +7,8 @@
 #include <unistd.h>
 #include "common/bundle/courier.h"
 #include "common/bundle/libarchive.h"
+#include "common/descriptors.h"
+#include "common/os/libc.h"
 
 /* Each file is written under a temporary name and then renamed, so an interruption leaves no truncated file. */
 #define EXTRACT_FLAGS                                                                                                  \
@@ -92,7 +94,7 @@ static int copy_data(struct receiving *r, uint64_t size, const char *path, int f
 			return cannot_write(r, path, 0);
 		/* Gigabytes of unwritten pages would later stall the commits of a store on the same disk. */
 		if (fd >= 0 && len == BLOCK_BYTES_MAX)
-			(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+			descriptor_start_sync(fd);
 		r->data += len;
 		r->left -= len;
 		r->courier->state->done_bytes += len;
@@ -221,7 +223,7 @@ static int receive_entry(struct receiving *r, const struct manifest_record *e, c
 		return copy_data(r, e->size, NULL, -1);
 	if (e->type == RECORD_DIRECTORY)
 		return lstat(path, &st) == 0 ? 0 : create(r, e, path, path);
-	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(basename(path) - path), path, r->temporary);
+	snprintf(temporary, sizeof temporary, "%.*s%s", (int)(path_last_part(path) - path), path, r->temporary);
 	rc = create(r, e, temporary, path);
 	if (rc == 0 && r->manifest->times) /* A file system that cannot set the time must not prevent the transfer. */
 		(void)utimensat(AT_FDCWD, temporary,

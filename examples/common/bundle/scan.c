@@ -12,6 +12,7 @@
 #include "common/bundle/libarchive.h"
 #include "common/bundle/pattern.h"
 #include "common/bundle/resolve.h"
+#include "common/os/libc.h"
 #include "common/step.h"
 
 #define DEEP_WILDCARDS_MAX 3 /* Each "**" multiplies the work by the depth of the tree. */
@@ -121,7 +122,7 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	if (!r.name || !source || (target && !r.target) ||
 	    grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
-	s->entries[s->count++] = (struct scanned){ r, source, 0, st->st_dev, st->st_ino, st->st_mtim };
+	s->entries[s->count++] = (struct scanned){ r, source, 0, st->st_dev, st->st_ino, stat_modified(st) };
 	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
 }
 
@@ -283,7 +284,7 @@ static int is_intact(const struct walk *w, const struct scanned *link, const cha
 	char path[2 * PATH_LEN_MAX], found[PATH_LEN_MAX];
 	const char *target = link->record.target;
 	const struct scanned *entry;
-	size_t len = (size_t)(basename(link->record.name) - link->record.name);
+	size_t len = (size_t)(path_last_part(link->record.name) - link->record.name);
 
 	for (size_t dots; (dots = strspn(target, ".")) > 0 && dots == strcspn(target, "/");
 	     target += dots + strspn(target + dots, "/")) {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include "common/bundle/bundle.h"
 #include "common/memory.h"
+#include "common/os/libc.h"
 
 struct scanned {
 	struct manifest_record record; /* first, so that an entry can be compared with a record */
@@ -26,7 +27,7 @@ struct tree_scan {
 /* Identifies a file as a task has received it. The ctime is not used, because a script often makes an upload executable. */
 static inline uint64_t received_hash(const char *path, const struct stat *st, int is_upload)
 {
-	const int64_t stamp[] = { st->st_size, st->st_mtim.tv_sec, st->st_mtim.tv_nsec, is_upload };
+	const int64_t stamp[] = { st->st_size, stat_modified(st).tv_sec, stat_modified(st).tv_nsec, is_upload };
 
 	return text_hash(text_hash(TEXT_HASH, path, strlen(path)), stamp, sizeof stamp);
 }

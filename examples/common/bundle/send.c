@@ -8,6 +8,7 @@
 #include "common/bundle/courier.h"
 #include "common/bundle/previous.h"
 #include "common/bundle/scan.h"
+#include "common/os/libc.h"
 
 #define OWN_BLOCKS_MIN                                                                                                 \
 	262144 /* A file of this size shares no block, so it is stored once whatever its neighbors are. */
@@ -60,8 +61,8 @@ static int is_unchanged(int fd, const struct scanned *file)
 	struct stat st;
 
 	return fstat(fd, &st) == 0 && st.st_dev == file->device && st.st_ino == file->inode &&
-	       (uint64_t)st.st_size == file->record.size && st.st_mtim.tv_sec == file->modified.tv_sec &&
-	       st.st_mtim.tv_nsec == file->modified.tv_nsec;
+	       (uint64_t)st.st_size == file->record.size && stat_modified(&st).tv_sec == file->modified.tv_sec &&
+	       stat_modified(&st).tv_nsec == file->modified.tv_nsec;
 }
 
 static int read_file(struct sending *s, const struct scanned *file, int fd)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/os/libc.h"
 
 static const char *const pull_names[] = { "missing", "always", "never" };
 static const char *const network_names[] = { NULL, "none", "bridge", "host" };
@@ -34,7 +35,7 @@ int json_image_take(struct problem *p, json_t *task, const struct json_field *fi
 /* Returns the volume with the current directory before its source, or NULL and sets errno. */
 static char *from_here(const char *volume)
 {
-	char *here = get_current_dir_name(), *absolute = NULL;
+	char *here = current_directory(), *absolute = NULL;
 
 	while (strncmp(volume, "./", 2) == 0)
 		volume += 2 + strspn(volume + 2, "/");

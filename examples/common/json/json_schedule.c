@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/file_pattern.h"
 #include "common/json/json_warning.h"
+#include "common/os/libc.h"
 #include "common/units.h"
 
 /* Schedules, as struct dtss_schedule has them. */
@@ -48,7 +49,7 @@ static const char *file_dir(const char **text, char dir[DTSS_NAME_LEN_MAX + 1])
 	}
 	if ((*text)[0] == '/')
 		return "";
-	typed = get_current_dir_name(); /* Unlike getcwd(), this keeps a symbolic link that a deployment may switch. */
+	typed = current_directory(); /* Unlike getcwd(), this keeps a symbolic link that a deployment may switch. */
 	fits = typed && snprintf(dir, DTSS_NAME_LEN_MAX + 1, "%s", typed) <= DTSS_NAME_LEN_MAX;
 	free(typed);
 	return fits ? dir : NULL;

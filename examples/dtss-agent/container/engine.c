@@ -16,7 +16,8 @@
 
 static int sockets_add(struct engine_sockets *sockets, const char *dir, const char *name)
 {
-	const int fits = snprintf(sockets->paths[sockets->count], UNIX_PATH_CAP, "%s%s", dir, name) < UNIX_PATH_CAP;
+	const int fits = (size_t)snprintf(sockets->paths[sockets->count], UNIX_PATH_CAP, "%s%s", dir, name) <
+			 UNIX_PATH_CAP;
 
 	sockets->count += (size_t)fits;
 	return fits;

@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/descriptors.h"
+#include "common/os/libc.h"
 
 /* Asks git, if it is installed, for the commit of a file. */
 #define GIT_SILENCE_MS 30000
@@ -58,7 +60,7 @@ static void read_status(const char *directory, const char *name, char text[OUTPU
 	pid_t pid;
 
 	text[0] = '\0';
-	if (pipe2(ends, O_CLOEXEC) != 0)
+	if (descriptor_pipe(ends, DESCRIPTOR_BLOCKING) != 0)
 		return;
 	pid = spawn_status(directory, name, ends[1]);
 	close(ends[1]);

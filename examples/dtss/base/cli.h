@@ -167,7 +167,8 @@ enum command_flag {
 	COMMAND_DEPLOYS = 8192,        /* Its tasks take nothing from the caller's directory or environment. */
 	COMMAND_SETS_PRIORITY = 16384, /* Its last operand is a priority, and the others cannot name groups. */
 	COMMAND_TAKES_RUN = 32768,     /* Its operand may name a run in place of a task. */
-	COMMAND_SERIAL = 65536         /* It asks about one task at a time. */
+	COMMAND_SERIAL = 65536,        /* It asks about one task at a time. */
+	COMMAND_NEEDS_LINUX = 1 << 17  /* A portable build refuses it. */
 };
 
 struct command {

@@ -12,9 +12,11 @@ void task_set_add(struct task_set *set, json_int_t id, uint32_t state)
 	set->counts[state]++;
 }
 
-static int compare(const void *a, const void *b, void *ctx)
+static _Thread_local const struct task_set *sorted_set; /* qsort() passes no context. */
+
+static int compare(const void *a, const void *b)
 {
-	const struct task_set_one *tasks = ctx;
+	const struct task_set_one *tasks = sorted_set->tasks;
 	size_t left = *(const size_t *)a, right = *(const size_t *)b;
 
 	if (tasks[left].id != tasks[right].id)
@@ -30,7 +32,8 @@ void task_set_sort(struct task_set *set)
 		abort();
 	for (size_t i = 0; i < set->count; i++)
 		set->by_id[i] = i;
-	qsort_r(set->by_id, set->count, sizeof *set->by_id, compare, set->tasks);
+	sorted_set = set;
+	qsort(set->by_id, set->count, sizeof *set->by_id, compare);
 }
 
 void task_set_replace(struct task_set *set, size_t i, json_int_t id)

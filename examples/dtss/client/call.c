@@ -12,8 +12,10 @@
 #include "common/memory.h"
 #include "common/system_unit.h"
 #include "dtss/base/member.h"
+#include "dtss/base/platform.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/client/file_socket.h"
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
 #include "dtss/client/key.h"
@@ -57,8 +59,7 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	     curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
 	/* Each new connection resolves the name again, because the scheduler may have moved since the last one failed. */
 	ok = ok && curl_easy_setopt(*easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L) == CURLE_OK;
-	ok = ok &&
-	     (!cli->near.socket[0] || curl_easy_setopt(*easy, CURLOPT_UNIX_SOCKET_PATH, cli->near.socket) == CURLE_OK);
+	ok = ok && (!cli->near.socket[0] || file_socket_use(*easy, &cli->near) == 0);
 	curl_avoid_stale(*easy, stale_ms);
 #if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
 	(void)curl_easy_setopt(*easy, CURLOPT_QUICK_EXIT, 1L); /* who leaves does not wait for a name to be resolved */
@@ -504,7 +505,7 @@ void call_tell(const struct cli *cli, const struct call *call)
 	else if (call->status == 0 && !cli->named && profile_needs_root())
 		say("no scheduler is running at %s; " PROFILE_SUDO_ADVICE, cli->url);
 	else if (call->status == 0 && !cli->named)
-		say("no scheduler is running at %s; start one with `dtss up`", cli->url);
+		say("no scheduler is running at %s; %s", cli->url, platform.start_hint);
 	else if (call->status == 0)
 		say("cannot reach the scheduler at %s (%s); start dtssd there, or change --url or DTSS_URL", cli->url,
 		    call->error);
@@ -521,7 +522,7 @@ void call_tell(const struct cli *cli, const struct call *call)
 		    cli->url, call->status);
 	else
 		say("server at %s does not look like a scheduler (HTTP %ld); %s", cli->url, call->status,
-		    cli->named ? "check --url or DTSS_URL" : "start one with `dtss up`");
+		    cli->named ? "check --url or DTSS_URL" : platform.start_hint);
 }
 
 int call_tell_quiet(const struct cli *cli, const struct call *call)

@@ -5,11 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "common/os/libc.h"
 
 void certificate_free(struct certificate *c)
 {
 	if (c->key)
-		explicit_bzero(c->key, strlen(c->key));
+		erase_secret(c->key, strlen(c->key));
 	free(c->key);
 	free(c->cert);
 	*c = (struct certificate){ 0 };
@@ -62,7 +63,7 @@ static int pair_import(struct pair *pair, const struct certificate *pem)
 static int take_text(char **ret, gnutls_datum_t *pem)
 {
 	*ret = strndup((const char *)pem->data, pem->size);
-	explicit_bzero(pem->data, pem->size);
+	erase_secret(pem->data, pem->size);
 	gnutls_free(pem->data);
 	return *ret ? 0 : GNUTLS_E_MEMORY_ERROR;
 }

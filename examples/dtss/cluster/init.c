@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/conf_line.h"
+#include "common/descriptors.h"
 #include "common/saved.h"
 #include "common/system_unit.h"
 #include "common/token_secret.h"
@@ -277,7 +278,7 @@ static int fill(int fd, const struct plan *plan, enum profile_file file)
 		return -1;
 	if (fchown(fd, owner_of(plan, file), (gid_t)-1) != 0)
 		return -1;
-	return fsync(fd);
+	return descriptor_sync(fd);
 }
 
 static int create(const struct plan *plan, enum profile_file file)

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/saved.h"
 #include "dtss/cluster/certificate.h"
 #include "dtss/cluster/setup.h"
@@ -44,7 +45,7 @@ static int replace_file(const char *name, const char *old, const char *cert, str
 		return problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 	/* Safe to overwrite: this CA has issued the old certificate, and the complete replacement is synced first. */
 	if (write_renewed(fd, old, cert) != 0 || fchown(fd, st.st_uid, st.st_gid) != 0 ||
-	    fchmod(fd, st.st_mode & 0777) != 0 || fsync(fd) != 0 || rename(fresh, path) != 0) {
+	    fchmod(fd, st.st_mode & 0777) != 0 || descriptor_sync(fd) != 0 || rename(fresh, path) != 0) {
 		problem_set(p, DTSS_E_IO, "cannot replace %s: %s", name, strerror(errno));
 		(void)unlink(fresh);
 	}

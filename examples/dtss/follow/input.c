@@ -9,7 +9,6 @@
 #include <sys/ioctl.h>
 #include <sys/random.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <dtss.h>
 #include "dtss/client/again.h"
@@ -19,11 +18,11 @@
 /* Nobody types into it, and it is not /dev/null. */
 static int has_input(void)
 {
-	struct stat st;
+	struct stat st, null;
 
 	if (isatty(STDIN_FILENO) || fstat(STDIN_FILENO, &st) < 0 || S_ISDIR(st.st_mode))
 		return 0;
-	return !(S_ISCHR(st.st_mode) && st.st_rdev == makedev(1, 3));
+	return !(S_ISCHR(st.st_mode) && stat("/dev/null", &null) == 0 && st.st_rdev == null.st_rdev);
 }
 
 /* A shell without arguments needs a script as its input. */
@@ -107,7 +106,7 @@ int input_open(struct cli *cli, struct input *in)
 	if (cli->no_input || !has_input())
 		return 0;
 	in->buf = malloc(INPUT_CHUNK_MAX);
-	if (!in->buf || getrandom(&number, sizeof number, 0) != sizeof number) {
+	if (!in->buf || getentropy(&number, sizeof number) != 0) {
 		say("%s", strerror(errno));
 		return -1;
 	}

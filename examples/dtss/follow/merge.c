@@ -7,9 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "common/os/parent.h"
 
 /*
  * Each task is followed by a process of its own, which writes as if it were alone:
@@ -74,8 +74,7 @@ static int source_start(struct cli *cli, struct source *source, int (*print)(str
 	if (source->pid == 0) {
 		int status;
 
-		(void)prctl(PR_SET_PDEATHSIG, SIGTERM);
-		if (getppid() != parent || dup2(fds[1], STDOUT_FILENO) < 0)
+		if (parent_watch(parent) != 0 || dup2(fds[1], STDOUT_FILENO) < 0)
 			_exit(CLI_FAILED);
 		close(fds[0]);
 		close(fds[1]);

@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/signalfd.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/os/signals.h"
 #include "dtss/follow/input.h"
 #include "dtss/output/records.h"
 #include "dtss/output/warn.h"
@@ -182,7 +182,7 @@ static int watch_open(struct watch *w)
 	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* as nohup(1) asks */
 		sigaddset(&set, SIGHUP);
 	if (w->plan->body && sigprocmask(SIG_BLOCK, &set, NULL) == 0)
-		w->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+		w->signals = signals_open(&set);
 	for (unsigned bit = WATCH_STDOUT; bit <= WATCH_STDERR; bit++) {
 		if (!(w->plan->streams & bit))
 			continue;
@@ -207,7 +207,7 @@ static void watch_close(struct watch *w)
 	if (w->multi)
 		(void)curl_multi_cleanup(w->multi);
 	if (w->signals >= 0)
-		close(w->signals);
+		signals_close(w->signals);
 }
 
 json_t *watch_task(struct cli *cli, const struct watch_plan *plan)

@@ -39,7 +39,7 @@ struct watch {
 	int searching;          /* 1: the next question looks for the leader, and nothing else is started */
 	uint64_t resume_ms;     /* nothing is begun before */
 	uint64_t explain_ms;    /* UINT64_MAX: no more */
-	int signals;            /* a signalfd, or -1 */
+	int signals;            /* from signals_open(), or -1 */
 	int cancel;             /* to be asked for */
 	int leaving;            /* a signal came */
 	uint32_t signal;        /* the first one, or 0 */

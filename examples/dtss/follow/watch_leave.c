@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtss/follow/watch_impl.h"
 
-#include <sys/signalfd.h>
 #include <unistd.h>
+#include "common/os/signals.h"
 #include "dtss/base/interrupt.h"
 
 /* 1: the scheduler may have heard of the task, though it has not said so. */
@@ -49,17 +49,17 @@ static int watch_is_repeated(const struct watch *w, uint32_t number)
 
 void watch_signals(struct watch *w)
 {
-	struct signalfd_siginfo info;
+	const int number = w->signals < 0 ? 0 : signals_read(w->signals);
 
-	if (w->signals < 0 || read(w->signals, &info, sizeof info) != sizeof info)
+	if (number == 0)
 		return;
-	interrupt_note((int)info.ssi_signo);
+	interrupt_note(number);
 	if (w->leaving) {
-		if (!watch_is_repeated(w, info.ssi_signo))
+		if (!watch_is_repeated(w, (uint32_t)number))
 			watch_part(w);
 		return;
 	}
-	w->signal = info.ssi_signo;
+	w->signal = (uint32_t)number;
 	w->signal_ms = watch_ms();
 	watch_cancel(w);
 	if (w->over)

@@ -79,7 +79,7 @@ static int home_token(const struct home *h)
 	snprintf(fresh, sizeof fresh, "%s.new", h->token_file);
 	/* Safe to overwrite: the directory's lock is held, and there is no token yet. */
 	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-	ok = fd >= 0 && getrandom(secret, sizeof secret, 0) == sizeof secret;
+	ok = fd >= 0 && getentropy(secret, sizeof secret) == 0;
 	for (size_t i = 0; i < sizeof secret; i++)
 		snprintf(text + 2 * i, 4, "%02x\n", secret[i]);
 	ok = ok && write(fd, text, sizeof text - 1) == sizeof text - 1 && rename(fresh, h->token_file) == 0;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "common/system_unit.h"
@@ -175,7 +176,7 @@ static int append_settings(const struct install *in)
 	if (!in->additions[0])
 		return 0;
 	fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
-	is_written = fd >= 0 && dprintf(fd, "\n%s", in->additions) > 0 && fsync(fd) == 0;
+	is_written = fd >= 0 && dprintf(fd, "\n%s", in->additions) > 0 && descriptor_sync(fd) == 0;
 	if (!is_written)
 		say("cannot write %s: %s", path, strerror(errno));
 	else if (!in->new_config)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+#include "common/os/libc.h"
 #include "common/saved.h"
 #include "common/store_address.h"
 #include "dtss/install/install.h"

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+#include "common/os/libc.h"
 #include "common/saved.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/reader.h"
@@ -322,7 +323,7 @@ static int check_other_code(const json_t *argv)
 	size_t i;
 
 	json_array_foreach (argv, i, value) {
-		const char *word = json_string_value(value), *name = basename(word);
+		const char *word = json_string_value(value), *name = path_last_part(word);
 		const int is_sql = strchr(word, ' ') && (in_sql || (may_be_in_sql && !is_prose(word)));
 		const int names_sql_shell = strcmp(name, "sqlite3") == 0 || strcmp(name, "duckdb") == 0;
 

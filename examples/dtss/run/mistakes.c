@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/json/json_container.h"
+#include "common/os/libc.h"
 #include "common/rfc3339.h"
 #include "common/script.h"
 #include "dtss/files/files.h"
@@ -38,7 +39,7 @@ static int is_listed(const char *list, const char *word, size_t len)
 
 static const char *extension(const char *path)
 {
-	return strrchr(basename(path), '.') ? strrchr(path, '.') : "";
+	return strrchr(path_last_part(path), '.') ? strrchr(path, '.') : "";
 }
 
 static int is_file(const char *path, int access_mode)
@@ -151,7 +152,7 @@ static int check_stray(const struct cli *cli, const char *word, int has_dashes)
 static int check_pattern(const struct cli *cli, char **words, int count, int end)
 {
 	const char *option = json_object_get(cli->task, "uploads") ? "upload" : "artifact";
-	const char *name = basename(words[0]);
+	const char *name = path_last_part(words[0]);
 	char problem[PART_MAX], fix[PART_MAX];
 
 	if (!json_object_get(cli->given, option) || end == count || access(words[0], F_OK) != 0 ||
@@ -164,7 +165,7 @@ static int check_pattern(const struct cli *cli, char **words, int count, int end
 
 static int check_late_option(const struct cli *cli, char **words, int count, int end)
 {
-	const char *program = basename(words[0]);
+	const char *program = path_last_part(words[0]);
 	struct option_def defs[COMMAND_OPTIONS_MAX];
 	const size_t def_count = cli->table->options(cli->command, defs);
 	char problem[PART_MAX], fix[PART_MAX];
@@ -193,7 +194,8 @@ static int check_late_option(const struct cli *cli, char **words, int count, int
 /* Such a script may be correct without its directives, so the warning never refuses one, even in strict mode. */
 static void check_directives(const struct cli *cli, char **words, int count)
 {
-	const char *script = words[count > 1 && is_listed(" sh bash ", basename(words[0]), strlen(basename(words[0])))];
+	const char *script =
+		words[count > 1 && is_listed(" sh bash ", path_last_part(words[0]), strlen(path_last_part(words[0])))];
 	FILE *file = is_file(script, R_OK) ? fopen(script, "re") : NULL;
 	char head[SCRIPT_HEAD_BYTES] = "\n";
 	json_t *policy;
@@ -214,7 +216,7 @@ static void check_directives(const struct cli *cli, char **words, int count)
 /* GNU parallel itself may be the command, also after a wrapper such as nice. */
 static int has_parallel_items(char **words, int count)
 {
-	for (int i = 0; i < count && !strstr(basename(words[i]), "parallel"); i++)
+	for (int i = 0; i < count && !strstr(path_last_part(words[i]), "parallel"); i++)
 		if (is_listed(" ::: :::: ", words[i], strlen(words[i])))
 			return 1;
 	return 0;
@@ -318,7 +320,8 @@ int mistakes_check_programs(const json_t *policy, const json_t *task, int checks
 		return -1;
 	if (!dir || !checks_command || !program || task_has_files(task))
 		return 0;
-	if (is_listed(" sh bash ", basename(program), strlen(basename(program))) && json_lists(task, "argv", "-c") &&
+	if (is_listed(" sh bash ", path_last_part(program), strlen(path_last_part(program))) &&
+	    json_lists(task, "argv", "-c") &&
 	    (count == 3 || json_object_get(json_object_get(task, "labels"), "crontab")))
 		return check_script(policy, "the command", json_string_value(json_array_get(argv, count - 1)), dir);
 	if (program[0] != '/' && strchr(program, '/') && !is_shell_command(program) &&

@@ -69,7 +69,8 @@ static void add_row(struct table *t, const struct period *period, const json_t *
 	const char *other = other_note(run);
 	const char *commit = task_text(run, "commit");
 
-	snprintf(brief, sizeof brief, "%.12s%s", commit, strlen(commit) > 12 ? strchrnul(commit + 12, '-') : "");
+	snprintf(brief, sizeof brief, "%.12s%s", commit,
+		 strlen(commit) > 12 ? commit + 12 + strcspn(commit + 12, "-") : "");
 	period_run_text(period, run, t->cli->terminal, scheduled);
 	snprintf(tries, sizeof tries, "%lld", (long long)task_number(run, "tries"));
 	task_span(run, "started", "finished", runtime, sizeof runtime);

@@ -55,9 +55,9 @@ static const char *find(const char *const *list, const char *word, size_t len)
 
 void crontab_command_name(const char *word, size_t len, char ret_name[CRONTAB_PROGRAM_MAX])
 {
-	const char *slash = memrchr(word, '/', len);
-
-	word = slash ? slash + 1 : word;
+	while (len > 0 && word[len - 1] != '/')
+		len--;
+	word += len;
 	if (strspn(word, LETTERS) == 0)
 		word = "job";
 	len = strspn(word, LETTERS ".-");

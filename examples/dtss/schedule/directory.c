@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "common/json/json_container.h"
 #include "common/json/json_schedule.h"
+#include "common/os/libc.h"
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
@@ -67,7 +68,7 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 {
 	json_t *chosen = chosen_directory(definition, old);
 	const char *here = task_text(old, "here");
-	char *current = get_current_dir_name();
+	char *current = current_directory();
 	const int is_current = current && strcmp(current, here) == 0;
 
 	free(current);

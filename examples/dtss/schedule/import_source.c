@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/os/libc.h"
 
 /* A crontab is known by its path as typed, so that current/crontab stays the same file when a deployment switches the link. */
 
@@ -32,7 +33,7 @@ static int append_component(char path[PATH_MAX], const char *name)
 
 int import_typed_path(const char *file, char ret_path[PATH_MAX])
 {
-	char *dir = file[0] == '/' ? strdup("") : get_current_dir_name(), *whole = NULL, *rest;
+	char *dir = file[0] == '/' ? strdup("") : current_directory(), *whole = NULL, *rest;
 	int rc = dir && asprintf(&whole, "%s/%s", dir, file) >= 0 ? 0 : -1;
 
 	free(dir);

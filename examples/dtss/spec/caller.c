@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/json/json_container.h"
+#include "common/os/libc.h"
 #include "common/packed.h"
 #include "common/place.h"
 #include "common/token_secret.h"
@@ -80,7 +81,7 @@ int caller_place(struct cli *cli)
 		return 0; /* A container has neither our directory nor our environment. */
 	if (!cwd && task_has_files(cli->task) && !task_notifies(cli->task))
 		return 0;
-	here = get_current_dir_name();
+	here = current_directory();
 	rc = cwd ? caller_absolute(cli->task, cwd, here) : caller_here(cli, here);
 	free(here);
 	return rc;

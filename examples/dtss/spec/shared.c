@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "common/json/json_container.h"
+#include "common/os/libc.h"
 #include "common/shared_env.h"
 #include "dtss/files/files.h"
 #include "dtss/spec/caller.h"
@@ -64,7 +65,7 @@ int shared_resolve(const struct cli *cli, json_t *task, int is_own)
 	if (task_text(task, "cwd")[0] == '/')
 		return 0;
 	/* A schedule keeps its directory in here when its file is replaced. */
-	here = json_object_get(task, "here") ? strdup(task_text(task, "here")) : get_current_dir_name();
+	here = json_object_get(task, "here") ? strdup(task_text(task, "here")) : current_directory();
 	rc = caller_absolute(task, task_text(task, "cwd"), here);
 	free(here);
 	return rc;

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "common/store_address.h"
 
 #define MEMBER_SILENCE_MS                                                                                              \
@@ -39,7 +40,10 @@ int copy_parse_store(struct copy_store *s, const char *operand, const char *role
 		return -1;
 	}
 	if (!(is_target ? s->backend->open_target : s->backend->open_source)) {
-		say("cannot use this %s, because dtss was built without %s", role, s->backend->package);
+		if (build_is_portable() && s->backend != &copy_sqlite)
+			say("cannot use this %s, because all stores but SQLite need Linux", role);
+		else
+			say("cannot use this %s, because dtss was built without %s", role, s->backend->package);
 		return -1;
 	}
 	return 0;

@@ -36,11 +36,13 @@ static char *row_make(const struct rows *rows, const json_t *task, const char *c
 	return row;
 }
 
+static _Thread_local const struct rows *sorted_rows; /* qsort() passes no context. */
+
 /* What has nothing in a column comes last, whichever way it is sorted. */
-static int row_compare(const void *a, const void *b, void *ctx)
+static int row_compare(const void *a, const void *b)
 {
 	const char *left = *(char *const *)a, *right = *(char *const *)b;
-	const struct rows *rows = ctx;
+	const struct rows *rows = sorted_rows;
 
 	for (size_t i = 0; i < rows->cells; i++) {
 		left = row_next(left);
@@ -61,8 +63,9 @@ static int row_compare(const void *a, const void *b, void *ctx)
 
 void rows_sort(struct rows *rows)
 {
+	sorted_rows = rows;
 	if (rows->sort)
-		qsort_r(rows->all, rows->count, sizeof *rows->all, row_compare, rows);
+		qsort(rows->all, rows->count, sizeof *rows->all, row_compare);
 	for (; rows->limit && rows->count > rows->limit; rows->count--)
 		free(rows->all[rows->count - 1]);
 }

@@ -37,7 +37,7 @@ struct wait_cell {
 	int is_skipped;      /* It has been unreachable in this refresh. */
 };
 
-struct wait {
+struct waiter {
 	struct cli *cli;
 	struct task_set *set;
 	struct call call;
@@ -71,7 +71,7 @@ uint32_t wait_state(const json_t *task)
 
 /* ---- looks ---- */
 
-static const struct task_set_one *nth(const struct wait *w, size_t i)
+static const struct task_set_one *nth(const struct waiter *w, size_t i)
 {
 	return &w->set->tasks[w->set->by_id[i]];
 }
@@ -82,12 +82,12 @@ static unsigned cell_of(json_int_t id)
 }
 
 /* The first task after the i-th that is in another cell. */
-static size_t cell_end(const struct wait *w, size_t i)
+static size_t cell_end(const struct waiter *w, size_t i)
 {
 	return task_set_from(w->set, (json_int_t)((uint64_t)nth(w, i)->id | DTSS_CELL_LAST_ID(0)) + 1);
 }
 
-static size_t count_live(const struct wait *w, size_t i, size_t end)
+static size_t count_live(const struct waiter *w, size_t i, size_t end)
 {
 	size_t count = 0;
 
@@ -97,7 +97,7 @@ static size_t count_live(const struct wait *w, size_t i, size_t end)
 }
 
 /* After a request for that cell during a refresh. Returns 1 if it failed because the cell is unreachable. */
-static int cell_failed(struct wait *w, unsigned number)
+static int cell_failed(struct waiter *w, unsigned number)
 {
 	struct wait_cell *cell = &w->cells[number];
 
@@ -116,14 +116,14 @@ static int cell_failed(struct wait *w, unsigned number)
 	return 1;
 }
 
-static int is_awaited(const struct wait *w, json_int_t id)
+static int is_awaited(const struct waiter *w, json_int_t id)
 {
 	size_t i = task_set_from(w->set, id);
 
 	return i < w->set->count && nth(w, i)->id == id;
 }
 
-static void see_task(struct wait *w, json_int_t id, json_t *task)
+static void see_task(struct waiter *w, json_int_t id, json_t *task)
 {
 	if (task && !w->checked && !w->deadlock && !task_is_final(task) && is_awaited(w, id))
 		w->deadlock = deadlock_check(w->cli, id) != 0;
@@ -136,7 +136,7 @@ static void see_task(struct wait *w, json_int_t id, json_t *task)
 }
 
 /* Leaves it in w->call. 0, or -1: told, and there is no use in going on. */
-static int look_at(struct wait *w, json_int_t id)
+static int look_at(struct waiter *w, json_int_t id)
 {
 	int rc;
 
@@ -148,7 +148,7 @@ static int look_at(struct wait *w, json_int_t id)
 }
 
 /* How many would come with a page of the list that begins with this one. */
-static size_t near_by(const struct wait *w, size_t i)
+static size_t near_by(const struct waiter *w, size_t i)
 {
 	const size_t end = task_set_from(w->set, nth(w, i)->id + LIST_PAGE);
 
@@ -156,7 +156,7 @@ static size_t near_by(const struct wait *w, size_t i)
 }
 
 /* Gives the first that was not looked at, or 0: told. */
-static size_t look_at_page(struct wait *w, size_t i)
+static size_t look_at_page(struct waiter *w, size_t i)
 {
 	char path[96];
 	json_t *page, *task;
@@ -189,14 +189,14 @@ static size_t look_at_page(struct wait *w, size_t i)
 }
 
 /* Only the first look is prefetched, because a later one must not see a state from before the events that it follows. */
-static void prefetch_looks(const struct wait *w, size_t i)
+static void prefetch_looks(const struct waiter *w, size_t i)
 {
 	for (const size_t end = w->checked ? i : prefetch_batch(i, w->set->count); i < end; i++)
 		if (near_by(w, i) < WAIT_PAGE_MIN)
 			prefetch_get(NULL, 0, "/tasks/%lld", (long long)nth(w, i)->id);
 }
 
-static int look_at_all(struct wait *w)
+static int look_at_all(struct waiter *w)
 {
 	size_t i = 0;
 
@@ -217,7 +217,7 @@ static int look_at_all(struct wait *w)
 /* ---- events ---- */
 
 /* What happens from here on will be among the events. */
-static int events_from_here(struct wait *w, unsigned cell)
+static int events_from_here(struct waiter *w, unsigned cell)
 {
 	int rc;
 
@@ -232,7 +232,7 @@ static int events_from_here(struct wait *w, unsigned cell)
 	return rc;
 }
 
-static void see_event(struct wait *w, const json_t *event)
+static void see_event(struct waiter *w, const json_t *event)
 {
 	uint32_t from = state_of(event, "from"), to = state_of(event, "to");
 
@@ -243,7 +243,7 @@ static void see_event(struct wait *w, const json_t *event)
 		task_set_see(w->set, task_number(event, "task"), to);
 }
 
-static size_t take_events(struct wait *w, unsigned cell)
+static size_t take_events(struct waiter *w, unsigned cell)
 {
 	char *rest = w->call.text, *line;
 	size_t count = 0;
@@ -261,7 +261,7 @@ static size_t take_events(struct wait *w, unsigned cell)
 }
 
 /* 0, or -1: told. When there are none to be had, the next look is at all. */
-static int read_events(struct wait *w, unsigned cell)
+static int read_events(struct waiter *w, unsigned cell)
 {
 	char path[64];
 	int rc;
@@ -282,7 +282,7 @@ static int read_events(struct wait *w, unsigned cell)
 }
 
 /* Calls ask() for each cell that has a live task, and directs its requests to that cell. 0, or -1: told. */
-static int each_cell(struct wait *w, int (*ask)(struct wait *w, unsigned cell))
+static int each_cell(struct waiter *w, int (*ask)(struct waiter *w, unsigned cell))
 {
 	int rc = 0;
 
@@ -296,7 +296,7 @@ static int each_cell(struct wait *w, int (*ask)(struct wait *w, unsigned cell))
 }
 
 /* 0, or -1: told. */
-static int refresh_tasks(struct wait *w)
+static int refresh_tasks(struct waiter *w)
 {
 	uint64_t begin_ms = clock_ms();
 
@@ -314,7 +314,7 @@ static int refresh_tasks(struct wait *w)
 }
 
 /* The tasks of a cell that stays unreachable count as failed, and main() names the cell. 0, or -1: told. */
-static int refresh(struct wait *w)
+static int refresh(struct waiter *w)
 {
 	int rc;
 
@@ -338,7 +338,7 @@ static int refresh(struct wait *w)
 }
 
 /* Asks each cell for the tasks that have warnings. */
-static void look_for_warnings(struct wait *w)
+static void look_for_warnings(struct waiter *w)
 {
 	struct call call = { .quiet = 1, .advisory = 1, .skips_cells = 1 };
 	char path[96];
@@ -363,13 +363,13 @@ static void look_for_warnings(struct wait *w)
 
 /* ---- what is said ---- */
 
-static int is_told(const struct wait *w)
+static int is_told(const struct waiter *w)
 {
 	return w->cli->operand_count > 0 || w->failed <= JOBS_TOLD_MAX;
 }
 
 /* 0, or -1: told. */
-static int tell(struct wait *w, const struct task_set_one *one)
+static int tell(struct waiter *w, const struct task_set_one *one)
 {
 	char sentence[SENTENCE_MAX], remark[SENTENCE_MAX], end[64];
 	const char *words;
@@ -417,7 +417,7 @@ static int tell(struct wait *w, const struct task_set_one *one)
 
 /* Whoever names a task or a group means what it has come to, so what took its place is waited for. 1: that has not ended, or is not
  * there yet; 0: nothing more comes; -1: told. */
-static int goes_on(struct wait *w, size_t i)
+static int goes_on(struct waiter *w, size_t i)
 {
 	const struct task_set_one *one = &w->set->tasks[i];
 	json_int_t next = 1;
@@ -442,7 +442,7 @@ static int goes_on(struct wait *w, size_t i)
 	return clock_ms() - w->next_ms < WAIT_NEXT_MS;
 }
 
-static int tell_ended(struct wait *w)
+static int tell_ended(struct waiter *w)
 {
 	int rc = 0;
 
@@ -455,7 +455,7 @@ static int tell_ended(struct wait *w)
 }
 
 /* Why the first of those that wait does, when none runs. */
-static void explain(struct wait *w, char *buf, size_t cap)
+static void explain(struct waiter *w, char *buf, size_t cap)
 {
 	size_t len = strlen(buf);
 	char path[64];
@@ -471,13 +471,13 @@ static void explain(struct wait *w, char *buf, size_t cap)
 }
 
 /* Of one array its indices are told. */
-static const struct task_set *shown_set(const struct wait *w, struct task_set *indices)
+static const struct task_set *shown_set(const struct waiter *w, struct task_set *indices)
 {
 	return w->set->count == 1 && indices_seen(w->call.json, indices) ? indices : w->set;
 }
 
 /* An array counts its created indices, and some of those wait. With more than a page of running ones, that count stands. */
-static void count_running_indices(const struct wait *w, struct task_set *indices)
+static void count_running_indices(const struct waiter *w, struct task_set *indices)
 {
 	size_t *counts = indices->counts, running;
 	struct call call = { .quiet = 1 };
@@ -493,7 +493,7 @@ static void count_running_indices(const struct wait *w, struct task_set *indices
 	call_fini(&call);
 }
 
-static void show(struct wait *w, uint64_t now)
+static void show(struct waiter *w, uint64_t now)
 {
 	struct task_set indices = { 0 };
 	const struct task_set *set = shown_set(w, &indices);
@@ -513,7 +513,7 @@ static void show(struct wait *w, uint64_t now)
 }
 
 /* What it has come to, for who has watched it. */
-static void show_end(struct wait *w)
+static void show_end(struct waiter *w)
 {
 	char line[SENTENCE_MAX], span[32];
 	struct task_set indices = { 0 };
@@ -527,7 +527,7 @@ static void show_end(struct wait *w)
 }
 
 /* The longer it takes, the less often; and looks at many tasks are never most of the scheduler's work. */
-static void pause_after(const struct wait *w, uint64_t asked_ms)
+static void pause_after(const struct waiter *w, uint64_t asked_ms)
 {
 	uint64_t now = clock_ms(), pause_ms = (now - w->begin_ms) / WAIT_COST;
 	struct task_set indices = { 0 };
@@ -541,7 +541,7 @@ static void pause_after(const struct wait *w, uint64_t asked_ms)
 
 int wait_for(struct cli *cli, struct task_set *set)
 {
-	struct wait w = { .cli = cli, .set = set, .begin_ms = clock_ms() };
+	struct waiter w = { .cli = cli, .set = set, .begin_ms = clock_ms() };
 	int rc;
 
 	if (set->count == 1)

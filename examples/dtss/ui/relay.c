@@ -2,6 +2,7 @@
 #include "dtss/ui/relay.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -9,14 +10,18 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/clock.h"
+#include "common/descriptors.h"
 #include "dtss/base/cli.h"
 
 #define ENDS_MAX 128 /* two for each connection; further connections wait */
 #define BUFFER_LEN 16384
+#define SECRET_WAIT_MS 5000 /* A connection that has not shown the secret by then loses its place. */
 
 /* One socket of a connection. The ends at 2n and 2n + 1 are partners. */
 struct end {
-	int fd; /* -1: unused */
+	int fd;                 /* -1: unused */
+	uint64_t secret_due_ms; /* 0: admitted. Until then, it has no partner. */
 	size_t sent, len;
 	char received[BUFFER_LEN]; /* for the partner */
 };
@@ -26,7 +31,7 @@ int relay_open(struct relay *r)
 	struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
 	socklen_t len = sizeof at;
 
-	*r = (struct relay){ .fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0),
+	*r = (struct relay){ .fd = descriptor_socket(AF_INET, SOCK_STREAM, DESCRIPTOR_NONBLOCKING),
 			     .owners = { OWNER_UNTOLD, -1, 0 } };
 	if (r->fd < 0 || bind(r->fd, (struct sockaddr *)&at, len) != 0 || listen(r->fd, SOMAXCONN) != 0 ||
 	    getsockname(r->fd, (struct sockaddr *)&at, &len) != 0) {
@@ -35,10 +40,9 @@ int relay_open(struct relay *r)
 	}
 	r->port = ntohs(at.sin_port);
 	owners_open(&r->owners, r->fd);
-	if (r->owners.way != OWNER_UNTOLD)
+	if (r->owners.way != OWNER_UNTOLD || secret_create(&r->secret) == 0)
 		return 0;
-	say("cannot keep other users out, because this system does not report who owns a connection; "
-	    "serve the store with dtssd --store and --token-file instead");
+	say("cannot generate a secret for the address of the web UI: %s", strerror(errno));
 	return -1;
 }
 
@@ -49,14 +53,14 @@ void relay_close(struct relay *r)
 	owners_close(&r->owners);
 }
 
-/* The socket gets a name from the kernel, which tells dtssd that a browser is behind it. */
+/* The socket gets a name, which tells dtssd that a browser is behind it. */
 static int connect_scheduler(const struct near *near)
 {
-	const struct sockaddr any_name = { .sa_family = AF_UNIX };
-	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	int fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_BLOCKING);
 
 	near_again(near);
-	if (fd >= 0 && bind(fd, &any_name, sizeof any_name.sa_family) == 0 && unix_connect(fd, near->path) == 0)
+	if (fd >= 0 && unix_bind_any(fd) == 0 && unix_connect(fd, near->path) == 0 &&
+	    fcntl(fd, F_SETFL, O_NONBLOCK) == 0)
 		return fd;
 	say("cannot connect to %s: %s", near->path, strerror(errno));
 	if (fd >= 0)
@@ -66,11 +70,16 @@ static int connect_scheduler(const struct near *near)
 
 static void accept_browser(struct relay *r, const struct near *near, struct end pair[2])
 {
-	int browser = accept4(r->fd, NULL, NULL, SOCK_CLOEXEC), scheduler = -1, one = 1;
+	int browser = descriptor_accept(r->fd, DESCRIPTOR_NONBLOCKING), scheduler = -1, one = 1;
 	uid_t uid;
 
 	if (browser < 0)
 		return;
+	(void)setsockopt(browser, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
+	if (r->secret.path[0]) {
+		pair[0] = (struct end){ .fd = browser, .secret_due_ms = clock_ms() + SECRET_WAIT_MS };
+		return;
+	}
 	if (owners_find(&r->owners, browser, &uid) == 0) {
 		if (uid == 0 || uid == geteuid())
 			scheduler = connect_scheduler(near);
@@ -81,9 +90,31 @@ static void accept_browser(struct relay *r, const struct near *near, struct end 
 		close(browser);
 		return;
 	}
-	(void)setsockopt(browser, IPPROTO_TCP, TCP_NODELAY, &one, sizeof one);
 	pair[0] = (struct end){ .fd = browser };
 	pair[1] = (struct end){ .fd = scheduler };
+}
+
+/* Reads a browser's request line, and connects it if it has the secret. Returns 0, or -1 if the connection has ended. */
+static int admit(struct relay *r, const struct near *near, struct end pair[2])
+{
+	struct end *browser = &pair[0];
+	const ssize_t n = recv(browser->fd, browser->received + browser->len, BUFFER_LEN - browser->len, 0);
+	char response[SECRET_RESPONSE_CAP];
+	enum secret_verdict verdict;
+
+	if (n == 0 || (n < 0 && errno != EAGAIN))
+		return -1;
+	browser->len += n > 0 ? (size_t)n : 0;
+	verdict = secret_check(&r->secret, browser->received, &browser->len, response);
+	if (verdict == SECRET_INCOMPLETE)
+		return browser->len < BUFFER_LEN && clock_ms() < browser->secret_due_ms ? 0 : -1;
+	if (verdict == SECRET_ANSWERED) {
+		(void)send(browser->fd, response, strlen(response), MSG_NOSIGNAL); /* The connection ends anyway. */
+		return -1;
+	}
+	browser->secret_due_ms = 0;
+	pair[1] = (struct end){ .fd = connect_scheduler(near) };
+	return pair[1].fd < 0 ? -1 : 0;
 }
 
 /* Returns 0, or -1 if the connection has ended. It reads only into an empty buffer, so nothing is lost at the end. */
@@ -111,7 +142,7 @@ static struct end *prepare_poll(struct end *ends, struct pollfd *fds)
 	struct end *unused = NULL;
 
 	for (size_t i = 0; i < ENDS_MAX; i++) {
-		if (ends[i].fd < 0 || ends[i].sent == ends[i].len)
+		if (ends[i].fd < 0 || ends[i].secret_due_ms || ends[i].sent == ends[i].len)
 			fds[i] = (struct pollfd){ .fd = ends[i].fd, .events = POLLIN };
 		else
 			fds[i] = (struct pollfd){ .fd = ends[i ^ 1].fd, .events = POLLOUT };
@@ -119,6 +150,20 @@ static struct end *prepare_poll(struct end *ends, struct pollfd *fds)
 			unused = &ends[i];
 	}
 	return unused;
+}
+
+static void serve_end(struct relay *r, const struct near *near, struct end *ends, size_t i, int is_ready)
+{
+	struct end *end = &ends[i], *partner = &ends[i ^ 1];
+
+	if (end->fd < 0 || !(is_ready || end->secret_due_ms))
+		return;
+	if ((end->secret_due_ms ? admit(r, near, end) : copy(end, partner)) == 0)
+		return;
+	close(end->fd);
+	if (partner->fd >= 0)
+		close(partner->fd);
+	end->fd = partner->fd = -1;
 }
 
 void relay_run(struct relay *r, const struct near *near)
@@ -132,15 +177,10 @@ void relay_run(struct relay *r, const struct near *near)
 		struct end *unused = prepare_poll(ends, fds);
 
 		fds[ENDS_MAX] = (struct pollfd){ .fd = unused ? r->fd : -1, .events = POLLIN };
-		if (poll(fds, ENDS_MAX + 1, -1) < 0 && errno != EINTR)
+		if (poll(fds, ENDS_MAX + 1, r->secret.path[0] ? SECRET_WAIT_MS : -1) < 0 && errno != EINTR)
 			break;
-		for (size_t i = 0; i < ENDS_MAX; i++) {
-			if (!fds[i].revents || ends[i].fd < 0 || copy(&ends[i], &ends[i ^ 1]) == 0)
-				continue;
-			close(ends[i].fd);
-			close(ends[i ^ 1].fd);
-			ends[i].fd = ends[i ^ 1].fd = -1;
-		}
+		for (size_t i = 0; i < ENDS_MAX; i++)
+			serve_end(r, near, ends, i, fds[i].revents != 0);
 		if (unused && fds[ENDS_MAX].revents)
 			accept_browser(r, near, unused);
 	}

@@ -4,15 +4,18 @@
 
 #include "common/near.h"
 #include "common/owner.h"
+#include "dtss/ui/secret.h"
 
 /*
  * The scheduler of a store file listens on a Unix socket, which a browser cannot use. The relay copies bytes between it and
- * a loopback port. The scheduler sees this process as its client, so the relay accepts only the same user and root.
+ * a loopback port. The scheduler sees this process as its client, so the relay accepts only the same user and root, or,
+ * where it cannot tell the user, only requests that contain its secret.
  */
 struct relay {
 	int fd;
 	unsigned port;
 	struct owners owners;
+	struct secret secret;
 };
 
 /* Returns 0, or -1 after printing an error. */

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/os/libc.h"
+#include "dtss/base/platform.h"
 #include "dtss/client/again.h"
 #include "dtss/client/members.h"
 #include "dtss/ui/relay.h"
@@ -40,22 +42,24 @@ static int open_browser(const char *url)
 	const char *program = env_value("BROWSER");
 	int rc;
 
-	if (!program && !env_value("DISPLAY") && !env_value("WAYLAND_DISPLAY"))
+	if (!program && platform.opener_needs_display && !env_value("DISPLAY") && !env_value("WAYLAND_DISPLAY"))
 		return -1;
-	program = program ? program : "xdg-open";
+	program = program ? program : platform.opener;
 	rc = spawn_detached(program, url);
 	if (rc != 0)
 		say("cannot start %s: %s; set BROWSER to the name of your browser's program", program, strerror(rc));
 	return rc;
 }
 
-static void show(const char *base, const char *code)
+/* Prints the address with path, and opens the one with browser_path. Both are empty unless the relay has a secret. */
+static void show(const char *base, const char *path, const char *browser_path, const char *code)
 {
-	char url[URL_LEN_MAX + CODE_LEN_MAX + 8];
+	const char *fragment = code[0] ? "#code=" : "";
+	char url[URL_LEN_MAX + SECRET_PATH_CAP + CODE_LEN_MAX + 8];
 
-	snprintf(url, sizeof url, "%s/%s%s", base, code[0] ? "#code=" : "", code);
-	puts(url);
+	printf("%s%s/%s%s\n", base, path, fragment, code);
 	(void)fflush(stdout); /* An error is reported at the end. */
+	snprintf(url, sizeof url, "%s%s/%s%s", base, browser_path, fragment, code);
 	if (open_browser(url) != 0)
 		say("open this address in a browser%s", code[0] ? "; it signs you in once, within 5 minutes" : "");
 }
@@ -67,7 +71,7 @@ static int serve_file(const struct cli *cli, const char *code)
 
 	if (relay_open(&relay) == 0) {
 		snprintf(base, sizeof base, "http://127.0.0.1:%u", relay.port);
-		show(base, code);
+		show(base, relay.secret.path, relay.secret.ticket, code);
 		say("serving the web UI of %s; press Ctrl-C to stop", cli->url);
 		relay_run(&relay, &cli->near);
 	}
@@ -98,6 +102,6 @@ int command_ui(struct cli *cli)
 		return CLI_FAILED;
 	if (cli->near.socket[0])
 		return serve_file(cli, code);
-	show(members_url(), code);
+	show(members_url(), "", "", code);
 	return CLI_OK;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "dtss/base/cli.h"
 #include "dtss/up/up.h"
 #include "dtss/view/view.h"
@@ -125,7 +126,7 @@ int chosen_write(const struct cli *cli, const struct home *h)
 	}
 	if (file && h->cluster[0])
 		put(file, "--cluster", h->cluster);
-	ok = file && fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
+	ok = file && fflush(file) == 0 && !ferror(file) && descriptor_sync(fileno(file)) == 0;
 	if (file)
 		ok = fclose(file) == 0 && ok;
 	if (ok && rename(fresh, path) == 0)

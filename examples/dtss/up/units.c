@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/text.h"
 #include "common/tool.h"
 #include "common/utf8.h"
@@ -206,7 +207,7 @@ static int unit_store(const char *name, const char *body)
 	snprintf(fresh, sizeof fresh, "%s.new", path);
 	/* Safe to overwrite: check_owner() has found no unit, or an unchanged one of this state directory. */
 	fd = ok ? open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0644) : -1;
-	ok = fd >= 0 && dprintf(fd, HEADER "%s", checksum(body), body) > 0 && fsync(fd) == 0 &&
+	ok = fd >= 0 && dprintf(fd, HEADER "%s", checksum(body), body) > 0 && descriptor_sync(fd) == 0 &&
 	     rename(fresh, path) == 0;
 	if (!ok)
 		say("cannot write %s: %s", path, strerror(errno));

@@ -10,6 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/descriptors.h"
 #include "common/packed.h"
 #include "dtss/client/address.h"
 #include "dtss/client/again.h"
@@ -53,7 +54,7 @@ static int port_is_free(unsigned port)
 	struct sockaddr_in at = { .sin_family = AF_INET,
 				  .sin_port = htons((uint16_t)port),
 				  .sin_addr = { htonl(INADDR_LOOPBACK) } };
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), one = 1, rc;
+	int fd = descriptor_socket(AF_INET, SOCK_STREAM, DESCRIPTOR_BLOCKING), one = 1, rc;
 
 	if (fd < 0)
 		return 0;
@@ -75,7 +76,7 @@ static int port_reserve(unsigned port)
 
 	if (fd >= 0)
 		close(fd);
-	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_BLOCKING);
 	snprintf(at.sun_path + 1, sizeof at.sun_path - 1, "dtss-up-%u", port);
 	return fd < 0 || bind(fd, (struct sockaddr *)&at, sizeof at) == 0 || errno != EADDRINUSE;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/unix_path.h"
 
 /* The other end of dtss step, see step.c, which an agent is elsewhere. */
@@ -17,7 +18,7 @@ int steps_serve(struct process *p)
 	for (size_t i = 0; i < STAGE_CLIENTS_MAX; i++)
 		p->clients[i].fd = -1;
 	snprintf(path, sizeof path, "%s/steps", p->place);
-	p->steps_fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	p->steps_fd = descriptor_socket(AF_UNIX, SOCK_SEQPACKET, DESCRIPTOR_NONBLOCKING);
 	return p->steps_fd < 0 || unix_bind(p->steps_fd, path) < 0 || listen(p->steps_fd, STAGE_CLIENTS_MAX) < 0 ? -1 :
 														   0;
 }
@@ -150,7 +151,7 @@ void stage_steps_look(struct stage *s, struct process *p)
 
 	for (i = 0; i < STAGE_CLIENTS_MAX && p->steps_fd >= 0; i++)
 		if (p->clients[i].fd < 0)
-			p->clients[i].fd = accept4(p->steps_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+			p->clients[i].fd = descriptor_accept(p->steps_fd, DESCRIPTOR_NONBLOCKING);
 	for (i = 0; i < STAGE_CLIENTS_MAX; i++) {
 		struct client *c = &p->clients[i];
 		ssize_t n = c->fd < 0 || p->killed ? -1 : recv(c->fd, message, sizeof message - 1, 0);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <unistd.h>
 #include "dtss/base/task_set.h"
 #include "dtss/client/again.h"
 #include "dtss/client/runs.h"
@@ -96,7 +97,7 @@ static int new_key(char key[WORKFLOW_KEY_LEN + 1])
 
 	unsigned char noise[WORKFLOW_KEY_LEN];
 
-	if (getrandom(noise, sizeof noise, 0) != sizeof noise)
+	if (getentropy(noise, sizeof noise) != 0)
 		return -1;
 	for (size_t i = 0; i < WORKFLOW_KEY_LEN; i++)
 		key[i] = letters[noise[i] % 32];

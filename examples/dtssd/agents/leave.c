@@ -5,21 +5,18 @@
 #include <string.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/os/host.h"
 #include "dtssd/agents/mail.h"
 #include "dtssd/member/membership.h"
 
-/* Without the file, as in some containers, the address alone has to do. */
+/* Without a machine ID, as in some containers, the address alone has to do. */
 uint64_t leave_door(const char *where)
 {
-	FILE *file = fopen("/etc/machine-id", "re");
-	char machine[64] = "";
+	char machine[HOST_ID_CAP];
+	const ssize_t len = host_machine_id(machine);
 	uint64_t hash;
 
-	if (file && !fgets(machine, sizeof machine, file))
-		machine[0] = '\0';
-	if (file)
-		(void)fclose(file);
-	hash = text_hash(text_hash(TEXT_HASH, machine, strlen(machine)), where, strlen(where));
+	hash = text_hash(text_hash(TEXT_HASH, machine, len > 0 ? (size_t)len : 0), where, strlen(where));
 	return hash ? hash : 1;
 }
 

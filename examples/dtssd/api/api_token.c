@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "common/token_secret.h"
 #include "dtssd/auth/caller.h"
 
@@ -54,7 +55,7 @@ static void ask(struct exchange *x, struct dtss_token_request *tokens, answered_
 
 static void creation_free(void *state)
 {
-	explicit_bzero(state, sizeof(struct creation));
+	erase_secret(state, sizeof(struct creation));
 	free(state);
 }
 

@@ -5,18 +5,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
+#include "common/os/wakeup.h"
 #include "dtssd/http/server.h"
 
 /*
- *	loop ── past_explain() ──► thread: replays, explains ── eventfd ──► loop: past_answer() ──► reply
+ *	loop ── past_explain() ──► thread: replays, explains ── wakeup ──► loop: past_answer() ──► reply
  *
  * The thread has the job for itself until it has written to the descriptor; the exchange is the loop's alone.
  */
 struct past {
 	pthread_t thread;
-	int fd;
+	struct wakeup done;
 	struct exchange *exchange; /* NULL: nobody waits any more */
 	const char *trace;
 	dtss_task_id task;
@@ -86,8 +85,7 @@ static void *past_run(void *arg)
 	else
 		past_look(p, replay);
 	dtss_replay_destroy(replay);
-	if (eventfd_write(p->fd, 1) != 0)
-		abort(); /* it has never been written to before */
+	wakeup_send(&p->done);
 	return NULL;
 }
 
@@ -102,7 +100,7 @@ static void past_free(struct server *s)
 	struct past *p = s->past;
 
 	s->past = NULL;
-	close(p->fd);
+	wakeup_close(&p->done);
 	text_fini(&p->text);
 	free(p);
 }
@@ -121,10 +119,8 @@ static int past_begin(struct exchange *x, uint64_t id, uint64_t seq)
 	p->task.v = id;
 	p->seq = seq;
 	p->cell = x->server->sched->cell;
-	p->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (p->fd < 0 || pthread_create(&p->thread, NULL, past_run, p) != 0) {
-		if (p->fd >= 0)
-			close(p->fd);
+	if (wakeup_open(&p->done) != 0 || pthread_create(&p->thread, NULL, past_run, p) != 0) {
+		wakeup_close(&p->done);
 		free(p);
 		return DTSS_E_AGAIN;
 	}
@@ -164,16 +160,15 @@ void past_explain(struct exchange *x, uint64_t id, uint64_t seq)
 
 int past_fd(const struct server *s)
 {
-	return s->past ? s->past->fd : -1;
+	return s->past ? s->past->done.fd : -1;
 }
 
 void past_answer(struct server *s)
 {
 	struct past *p = s->past;
 	struct exchange *x;
-	eventfd_t ends;
 
-	if (!p || eventfd_read(p->fd, &ends) != 0)
+	if (!p || !wakeup_take(&p->done))
 		return;
 	pthread_join(p->thread, NULL);
 	x = p->exchange;

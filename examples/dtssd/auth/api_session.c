@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "common/saved.h"
 #include "common/token_secret.h"
 #include "dtssd/auth/caller.h"
@@ -186,7 +187,7 @@ static void sign_in_with_code(struct exchange *x, const char *code)
 	if (!entry)
 		return;
 	sign_in_with_token(x, entry->token.text);
-	explicit_bzero(entry, sizeof *entry);
+	erase_secret(entry, sizeof *entry);
 }
 
 void api_sign_in(struct exchange *x)

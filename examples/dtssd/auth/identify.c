@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/socket.h>
 #include <unistd.h>
+#include "common/os/unix_peer.h"
 #include "common/token_secret.h"
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
@@ -40,27 +40,20 @@ static const char *admin_name(uid_t uid)
 }
 
 /* When root serves another user's file, that user could change the tokens in it anyway. */
-static const char *socket_admin(const struct ucred *peer)
+static const char *socket_admin(const struct unix_peer *peer)
 {
 	return peer->uid != 0 && peer->uid == file_owner_adopted() ? CALLER_DAEMON : admin_name(peer->uid);
-}
-
-static int socket_peer(int fd, struct ucred *ret_peer)
-{
-	socklen_t len = sizeof *ret_peer;
-
-	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, ret_peer, &len);
 }
 
 /* With --token-file every TCP connection needs a token, and creating a stored token must not relax that. */
 static const char *local_admin(const struct exchange *x)
 {
 	struct server *s = x->server;
-	struct ucred peer;
+	struct unix_peer peer;
 	uid_t uid;
 
 	if (x->peer->near)
-		return socket_peer(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
+		return unix_peer_of(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
 	if (s->token->text[0])
 		return NULL;
 	if (s->users)
@@ -321,9 +314,9 @@ struct caller *auth_socket(struct auth *a, int fd)
 {
 	int known = !a || auth_update(a);
 	struct caller *c = NULL;
-	struct ucred peer;
+	struct unix_peer peer;
 
-	if (socket_peer(fd, &peer) != 0)
+	if (unix_peer_of(fd, &peer) != 0)
 		return NULL;
 	if (peer.pid == getpid() && auth_in_use(a)) /* the thread that reads the outboxes */
 		(void)caller_new(a, CALLER_OUTBOX, DTSS_TOKEN_OUTBOX, &c);

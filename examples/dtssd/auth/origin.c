@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include "common/os/unix_peer.h"
 #include "dtssd/http/server.h"
 #include "dtssd/http/tls.h"
 #include "dtssd/member/membership.h"
@@ -106,11 +107,7 @@ static int is_in_certificate(const struct exchange *x, const char *host, size_t 
 /* Programs connect to the file socket from an unnamed socket, and the relay of "dtss ui" from a named one. */
 static int is_local_program(const struct exchange *x)
 {
-	struct sockaddr_storage peer;
-	socklen_t len = sizeof peer;
-
-	return x->peer->near && getpeername(x->peer->fd, (struct sockaddr *)&peer, &len) == 0 &&
-	       len <= sizeof peer.ss_family;
+	return x->peer->near && unix_peer_is_unnamed(x->peer->fd);
 }
 
 static int is_own_name(const struct exchange *x, const char *host, size_t len)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/auth/seal.h"
 
-#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "common/text.h"
 #include "common/token_secret.h"
 
@@ -21,7 +21,7 @@ static int open_cipher(struct seal_secret secret, gnutls_aead_cipher_hd_t *ret_c
 	if (rc == 0)
 		rc = gnutls_aead_cipher_init(ret_cipher, GNUTLS_CIPHER_AES_256_GCM,
 					     &(gnutls_datum_t){ key, sizeof key });
-	explicit_bzero(key, sizeof key);
+	erase_secret(key, sizeof key);
 	return rc;
 }
 
@@ -29,18 +29,18 @@ int seal(struct seal_secret secret, const char *token, int64_t expires_ns, char 
 {
 	uint8_t plain[sizeof expires_ns + TOKEN_LEN_MAX], bytes[SEAL_BYTES_MAX];
 	size_t token_len = strnlen(token, TOKEN_LEN_MAX), len = sizeof bytes - SEAL_NONCE_LEN;
-	uint64_t expiry = htobe64((uint64_t)expires_ns);
 	gnutls_aead_cipher_hd_t cipher;
 	int rc;
 
 	if (token_secret_random(bytes, SEAL_NONCE_LEN) != 0 || open_cipher(secret, &cipher) != 0)
 		return DTSS_E_IO;
-	memcpy(plain, &expiry, sizeof expiry);
-	memcpy(plain + sizeof expiry, token, token_len);
+	for (size_t i = 0; i < sizeof expires_ns; i++) /* big-endian */
+		plain[i] = (uint8_t)((uint64_t)expires_ns >> (56 - 8 * i));
+	memcpy(plain + sizeof expires_ns, token, token_len);
 	rc = gnutls_aead_cipher_encrypt(cipher, bytes, SEAL_NONCE_LEN, NULL, 0, SEAL_TAG_LEN, plain,
-					sizeof expiry + token_len, bytes + SEAL_NONCE_LEN, &len);
+					sizeof expires_ns + token_len, bytes + SEAL_NONCE_LEN, &len);
 	gnutls_aead_cipher_deinit(cipher);
-	explicit_bzero(plain, sizeof plain);
+	erase_secret(plain, sizeof plain);
 	if (rc != 0)
 		return DTSS_E_IO;
 	text_hex(ret_text, bytes, SEAL_NONCE_LEN + len);
@@ -52,7 +52,7 @@ int unseal(struct seal_secret secret, const char *text, struct token *ret_token,
 	uint8_t plain[sizeof *ret_expires_ns + TOKEN_LEN_MAX], bytes[SEAL_BYTES_MAX];
 	size_t len = sizeof bytes, plain_len = sizeof plain;
 	gnutls_aead_cipher_hd_t cipher;
-	uint64_t expiry;
+	uint64_t expiry = 0;
 	int rc;
 
 	if (gnutls_hex_decode(&(gnutls_datum_t){ (uint8_t *)text, (unsigned)strlen(text) }, bytes, &len) != 0 ||
@@ -65,11 +65,12 @@ int unseal(struct seal_secret secret, const char *text, struct token *ret_token,
 	gnutls_aead_cipher_deinit(cipher);
 	if (rc != 0)
 		return DTSS_E_INVALID;
-	memcpy(&expiry, plain, sizeof expiry);
-	*ret_expires_ns = (int64_t)be64toh(expiry);
+	for (size_t i = 0; i < sizeof expiry; i++)
+		expiry = expiry << 8 | plain[i];
+	*ret_expires_ns = (int64_t)expiry;
 	memset(ret_token, 0, sizeof *ret_token);
 	memcpy(ret_token->text, plain + sizeof expiry, plain_len - sizeof expiry);
-	explicit_bzero(plain, sizeof plain);
+	erase_secret(plain, sizeof plain);
 	return 0;
 }
 #else

@@ -7,14 +7,45 @@
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#ifndef DTSS_PORTABLE
+#include <sys/fsuid.h>
+#endif
 #include "common/limits.h"
+#include "common/log.h"
 
 #define NO_GROUP 65534
 
 static uid_t adopted; /* the owner of the store that root is serving, or 0 */
+
+#ifdef DTSS_PORTABLE
+
+int file_owner_become(const char *file)
+{
+	struct stat st;
+
+	if (geteuid() != 0 || stat(file, &st) != 0 || st.st_uid == 0)
+		return 0;
+	log_line(LOG_ERROR, "%s: sharing another user's store as root needs Linux; run dtssd as its owner", file);
+	errno = EACCES;
+	return -1;
+}
+
+int file_owner_adopt(const char *file)
+{
+	return file_owner_become(file);
+}
+
+void file_owner_enter(void)
+{
+}
+
+void file_owner_leave(void)
+{
+}
+
+#else
 
 /* data 0.2: it left these files to root. The owner may control the directory, so links are left alone. */
 static void return_files(const char *file, uid_t user, gid_t group)
@@ -82,18 +113,19 @@ static int owns_directory(const char *file, uid_t user)
 	return stat(directory, &st) == 0 && (st.st_uid == user || (st.st_mode & S_IWOTH));
 }
 
-void file_owner_adopt(const char *file)
+int file_owner_adopt(const char *file)
 {
 	struct stat st;
 
 	if (getuid() != 0 || geteuid() != 0 || stat(file, &st) != 0 || st.st_uid == 0 ||
 	    !owns_directory(file, st.st_uid) || setresuid(st.st_uid, -1, -1) != 0)
-		return;
+		return 0;
 	if (can_use(file))
 		adopted = st.st_uid;
 	(void)!setresuid(0, -1, -1); /* An effective user of root may always do this. */
 	if (adopted != 0)
 		return_files(file, st.st_uid, st.st_gid);
+	return 0;
 }
 
 void file_owner_enter(void)
@@ -110,6 +142,8 @@ void file_owner_leave(void)
 		(void)setfsuid(0);
 	errno = error;
 }
+
+#endif
 
 uid_t file_owner_adopted(void)
 {

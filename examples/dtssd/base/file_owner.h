@@ -14,8 +14,9 @@ int file_owner_become(const char *file);
  * A scheduler that was started explicitly stays root, because its configuration may need that. After file_owner_adopt(), the
  * files that a thread creates between the other two calls belong to the store's owner. The owner gains nothing by the socket,
  * since it can already write to the store and its directory. Otherwise these functions do nothing. The last preserves errno.
+ * A portable build cannot act for another user. There, file_owner_become() and file_owner_adopt() log that and return -1.
  */
-void file_owner_adopt(const char *file);
+int file_owner_adopt(const char *file);
 void file_owner_enter(void);
 void file_owner_leave(void);
 uid_t file_owner_adopted(void); /* the owner for whom root serves the store, or 0 */

@@ -10,8 +10,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/limits.h"
 #include "common/options.h"
+#include "common/os/tcp.h"
 
 int listen_is_address(const char *value)
 {
@@ -39,14 +41,13 @@ static int bind_to(const struct addrinfo *found, int backlog, unsigned write_ms,
 {
 	struct sockaddr_storage bound;
 	socklen_t len = sizeof bound;
-	int one = 1, fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), error;
+	int one = 1, fd = descriptor_socket(found->ai_family, SOCK_STREAM, DESCRIPTOR_NONBLOCKING), error;
 
 	if (fd < 0)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
-	    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &write_ms, sizeof write_ms) != 0 ||
-	    bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, backlog) != 0 ||
-	    getsockname(fd, (struct sockaddr *)&bound, &len) != 0) {
+	    tcp_set_write_timeout(fd, write_ms) != 0 || bind(fd, found->ai_addr, found->ai_addrlen) != 0 ||
+	    listen(fd, backlog) != 0 || getsockname(fd, (struct sockaddr *)&bound, &len) != 0) {
 		error = errno;
 		close(fd);
 		errno = error;
@@ -87,7 +88,7 @@ void listen_tune(int fd)
 
 	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) != 0)
 		return;
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_s, sizeof probe_s);
+	(void)tcp_set_probe_delay(fd, probe_s);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof probe_s);
 	(void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
 }

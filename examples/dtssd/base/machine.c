@@ -1,18 +1,26 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/base/machine.h"
 
-#include <malloc.h>
+#include <limits.h>
 #include <signal.h>
 #include <sys/resource.h>
-#include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <time.h>
+#ifdef __GLIBC__
+#include <malloc.h>
+#endif
 #include "common/cgroup_limit.h"
 #include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/os/signals.h"
 
 #define FILES_AMPLE 4096 /* Only a very large cluster needs more descriptors. */
+#ifdef __APPLE__
+#define FILES_MAX OPEN_MAX /* Its setrlimit() may refuse more. */
+#else
+#define FILES_MAX RLIM_INFINITY
+#endif
 
 /* The C library would raise the length from which it gives memory back with each long body, and give back what is at its top
  * with each little thing. */
@@ -93,7 +101,7 @@ unsigned machine_connections(unsigned wanted)
 
 	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + HTTP_FILES_KEPT)
 		return wanted;
-	files.rlim_cur = files.rlim_max;
+	files.rlim_cur = files.rlim_max < FILES_MAX ? files.rlim_max : FILES_MAX;
 	if (setrlimit(RLIMIT_NOFILE, &files) != 0)
 		log_line(LOG_WARNING, "cannot raise the limit on open files");
 	if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + HTTP_FILES_KEPT)
@@ -114,7 +122,5 @@ int machine_signals(void)
 	sigaddset(&set, SIGHUP);
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ, SIG_IGN); /* The store takes a limit of file sizes for a full disk. */
-	if (sigprocmask(SIG_BLOCK, &set, NULL) != 0)
-		return -1;
-	return signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	return signals_open(&set);
 }

@@ -4,10 +4,7 @@
 
 #include "dtssd/base/wait_list.h"
 
-/*
- * A set of descriptors that reports which of them are ready. dtssd uses poller_epoll.c. poller_poll.c is the same for systems
- * without epoll. dtssd is not ported to any, so only the unit test builds that file.
- */
+/* A set of descriptors that reports which of them are ready. A portable build has poller_poll.c in place of poller_epoll.c. */
 struct poller;
 
 #define POLLER_EVENTS_MAX 256 /* of one poller_ready() */
@@ -41,12 +38,18 @@ void poller_remove(struct poller *poller, int fd);
  * turns, so that a busy one cannot starve the others.
  */
 int poller_ready(struct poller *poller, struct poller_event *ret_events, int most);
-/* Waits for a member to be ready, for less than a second. Returns 1 if one is. poll() rounds up to milliseconds. */
+/* Waits for a member to be ready, for less than a second. Returns 1 if one is. A portable build rounds up to milliseconds. */
 int poller_wait(struct poller *poller, long timeout_ns);
 
 /* Makes the list's wait end when a member is ready. poller may be NULL. */
 void poller_enlist(const struct poller *poller, struct wait_list *list);
 /* Returns 1 if a member may be ready after that wait. poller may be NULL. */
 int poller_has_news(const struct poller *poller, const struct wait_list *list);
+
+/* For the implementations: returns `to` if events has one of the bits of `from`, or else 0. */
+static inline unsigned poller_translate(unsigned events, unsigned from, unsigned to)
+{
+	return events & from ? to : 0;
+}
 
 #endif

@@ -9,16 +9,6 @@ struct poller {
 	int fd;
 };
 
-static const struct {
-	unsigned ours;
-	uint32_t epoll;
-} flags[] = {
-	{ POLLER_IN, EPOLLIN },        { POLLER_OUT, EPOLLOUT },
-	{ POLLER_CLOSED, EPOLLRDHUP }, { POLLER_FAILED, EPOLLHUP | EPOLLERR },
-	{ POLLER_PEEKS, EPOLLET },     { POLLER_ONCE, EPOLLONESHOT },
-};
-#define FLAGS (sizeof flags / sizeof flags[0])
-
 struct poller *poller_open(void)
 {
 	struct poller *poller = malloc(sizeof *poller);
@@ -40,9 +30,10 @@ static int control(struct poller *poller, int operation, int fd, unsigned events
 {
 	struct epoll_event event = { .data.ptr = data };
 
-	for (size_t i = 0; i < FLAGS; i++)
-		if (events & flags[i].ours)
-			event.events |= flags[i].epoll;
+	event.events = poller_translate(events, POLLER_IN, EPOLLIN) | poller_translate(events, POLLER_OUT, EPOLLOUT) |
+		       poller_translate(events, POLLER_CLOSED, EPOLLRDHUP) |
+		       poller_translate(events, POLLER_PEEKS, EPOLLET) |
+		       poller_translate(events, POLLER_ONCE, EPOLLONESHOT);
 	return epoll_ctl(poller->fd, operation, fd, &event);
 }
 
@@ -67,10 +58,13 @@ int poller_ready(struct poller *poller, struct poller_event *ret_events, int mos
 	const int count = epoll_wait(poller->fd, ready, most < POLLER_EVENTS_MAX ? most : POLLER_EVENTS_MAX, 0);
 
 	for (int i = 0; i < count; i++) {
-		ret_events[i] = (struct poller_event){ .data = ready[i].data.ptr };
-		for (size_t j = 0; j < FLAGS; j++)
-			if (ready[i].events & flags[j].epoll)
-				ret_events[i].events |= flags[j].ours;
+		const uint32_t events = ready[i].events;
+
+		ret_events[i].data = ready[i].data.ptr;
+		ret_events[i].events = poller_translate(events, EPOLLIN, POLLER_IN) |
+				       poller_translate(events, EPOLLOUT, POLLER_OUT) |
+				       poller_translate(events, EPOLLRDHUP, POLLER_CLOSED) |
+				       poller_translate(events, EPOLLHUP | EPOLLERR, POLLER_FAILED);
 	}
 	return count > 0 ? count : 0;
 }

@@ -4,10 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "common/clock.h"
-
-#ifndef POLLRDHUP
-#define POLLRDHUP POLLHUP /* On macOS, a connection that is closed in one direction reports this. */
-#endif
+#include "common/os/sockets.h"
 
 struct member {
 	void *data;
@@ -61,10 +58,9 @@ static int is_member(const struct poller *poller, int fd)
 
 int poller_add(struct poller *poller, int fd, unsigned events, void *data)
 {
-	int wanted = events & (POLLER_IN | POLLER_CLOSED) ? POLLIN : 0;
+	const unsigned wanted = poller_translate(events, POLLER_IN | POLLER_CLOSED, POLLIN) |
+				poller_translate(events, POLLER_OUT, POLLOUT);
 
-	if (events & POLLER_OUT)
-		wanted |= POLLOUT;
 	if (fd < 0) {
 		errno = EBADF;
 		return -1;
@@ -94,24 +90,17 @@ void poller_remove(struct poller *poller, int fd)
 		poller->end--;
 }
 
-static int peer_has_closed(int fd)
-{
-	return poll(&(struct pollfd){ .fd = fd, .events = POLLRDHUP }, 1, 0) == 1;
-}
-
 /* Returns the events to report after poll(). */
 static unsigned take_events(struct poller *poller, int fd)
 {
 	struct member *member = &poller->members[fd];
-	const int found = poller->fds[fd].revents;
+	const unsigned found = (unsigned short)poller->fds[fd].revents;
 	const int is_read = (member->events & POLLER_IN) && !(member->events & POLLER_PEEKS);
-	unsigned events = found & POLLIN ? POLLER_IN : 0;
+	unsigned events = poller_translate(found, POLLIN, POLLER_IN) | poller_translate(found, POLLOUT, POLLER_OUT);
 
-	if (found & POLLOUT)
-		events |= POLLER_OUT;
-	if (found && (member->events & POLLER_CLOSED) && peer_has_closed(fd))
+	if (found && (member->events & POLLER_CLOSED) && socket_peer_has_closed(fd))
 		events |= POLLER_CLOSED;
-	events = (events & member->events) | (found & (POLLHUP | POLLERR) ? POLLER_FAILED : 0);
+	events = (events & member->events) | poller_translate(found, POLLHUP | POLLERR, POLLER_FAILED);
 	member->has_unread = (found & POLLIN) && !is_read;
 	if (found & POLLNVAL)
 		events = 0;

@@ -2,12 +2,12 @@
 #include "dtssd/base/users.h"
 
 #include <grp.h>
-#include <poll.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "common/os/sockets.h"
 
 #define USER_NAME_MAX 64
 #define SERVED_MAX 160
@@ -85,9 +85,7 @@ int users_serve(struct users *u, int fd, uid_t *ret_uid)
 
 int users_gave_up(int fd, uid_t uid)
 {
-	struct pollfd peer = { .fd = fd, .events = POLLRDHUP };
-
-	return uid == USERS_NOBODY && poll(&peer, 1, 0) == 1;
+	return uid == USERS_NOBODY && socket_peer_has_closed(fd);
 }
 
 void users_refuse_v1(const struct users *u, uid_t uid, struct problem *p)

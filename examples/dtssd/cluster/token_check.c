@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/limits.h"
 #include "dtssd/member/advertise.h"
 
@@ -41,7 +42,7 @@ static int connect_to(const struct advertise *member)
 	if (getaddrinfo(host, rest[0] == ':' ? rest + 1 : "80", &hints, &found) != 0)
 		return -1;
 	for (const struct addrinfo *a = found; a && fd < 0; a = a->ai_next) {
-		fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+		fd = descriptor_socket(a->ai_family, SOCK_STREAM, DESCRIPTOR_BLOCKING);
 		if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) != 0 ||
 				setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) != 0 ||
 				connect(fd, a->ai_addr, a->ai_addrlen) != 0)) {

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/files.h"
+#include "common/os/host.h"
 #include "common/store_address.h"
 #include "common/text.h"
 #include "dtssd/config/settings.h"
@@ -36,8 +37,8 @@ char *site_of_store(char ret_site[SITE_LEN + 1], const struct settings *settings
 	static const char *const libpq[] = { "PGHOST",    "PGHOSTADDR",    "PGPORT",      "PGDATABASE",
 					     "PGSERVICE", "PGSERVICEFILE", "PGSYSCONFDIR" };
 	const char *raft = store_raft_dir(settings->store);
-	char machine[65], cwd[PATH_LEN_MAX];
-	uint64_t hash = hash_text(TEXT_HASH, file_head("/etc/machine-id", machine, sizeof machine) > 0 ? machine : "");
+	char machine[HOST_ID_CAP], cwd[PATH_LEN_MAX];
+	uint64_t hash = hash_text(TEXT_HASH, host_machine_id(machine) > 0 ? machine : "");
 	struct stat st;
 
 	if (stat(file, &st) == 0)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/events/stream.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
+#include "common/os/tcp.h"
 
 struct reason {
 	const char *name;
@@ -99,11 +98,9 @@ static ssize_t stream_read(void *cls, uint64_t pos, char *buf, size_t max)
 static void tune_socket(int fd)
 {
 	const int buffer = STREAM_SOCKET_BYTES;
-	const unsigned timeout_ms = STREAM_PEER_MS;
 
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof buffer);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms,
-			 sizeof timeout_ms); /* fails on a file socket */
+	(void)tcp_set_write_timeout(fd, STREAM_PEER_MS); /* fails on a file socket */
 }
 
 int stream_begin(struct stream *stream, int has_position)

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "dtssd/files/api_files.h"
 #include "dtssd/files/files.h"
 
@@ -203,7 +204,7 @@ static void reply_file(struct outgoing *out)
 		reply_nomem(out->exchange);
 		return;
 	}
-	for (const unsigned char *at = (const unsigned char *)basename(out->path); *at; at++)
+	for (const unsigned char *at = (const unsigned char *)path_last_part(out->path); *at; at++)
 		snprintf(disposition + strlen(disposition), 4, isalnum(*at) || strchr("._-", *at) ? "%c" : "%%%02X",
 			 *at);
 	MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE, "application/octet-stream");

@@ -3,8 +3,6 @@
 
 #include <signal.h>
 #include <string.h>
-#include <sys/eventfd.h>
-#include <unistd.h>
 
 static void *pool_run(void *ctx)
 {
@@ -28,7 +26,7 @@ static void *pool_run(void *ctx)
 		pthread_mutex_lock(&pool->lock);
 		job->next = pool->finished;
 		pool->finished = job;
-		(void)eventfd_write(pool->fd, 1);
+		wakeup_send(&pool->done);
 	}
 	pthread_mutex_unlock(&pool->lock);
 	manifest_fini(&session.manifest);
@@ -42,7 +40,7 @@ void file_pool_init(struct file_pool *pool, struct repository *repository, const
 	pool->prototype.repository = repository;
 	pool->prototype.storage =
 		(struct storage){ .location = location, .is_stopping = &pool->is_stopping, .marker = &pool->marker };
-	pool->fd = -1;
+	pool->done.fd = -1;
 	pthread_mutex_init(&pool->lock, NULL);
 	pthread_cond_init(&pool->has_work, NULL);
 }
@@ -51,9 +49,9 @@ void file_pool_add(struct file_pool *pool, struct file_job *job)
 {
 	sigset_t all, before;
 
-	if (pool->fd < 0)
-		pool->fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	if (pool->fd >= 0 && pool->thread_count <= pool->job_count && pool->thread_count < POOL_THREADS) {
+	if (pool->done.fd < 0)
+		(void)wakeup_open(&pool->done);
+	if (pool->done.fd >= 0 && pool->thread_count <= pool->job_count && pool->thread_count < POOL_THREADS) {
 		sigfillset(&all);
 		pthread_sigmask(SIG_SETMASK, &all, &before);
 		pool->thread_count += pthread_create(&pool->threads[pool->thread_count], NULL, pool_run, pool) == 0;
@@ -87,7 +85,6 @@ static void count_error(struct file_pool *pool, const struct file_job *job)
 void file_pool_step(struct file_pool *pool)
 {
 	struct file_job *job, *next;
-	eventfd_t count;
 
 	if (pool->job_count == 0)
 		return;
@@ -95,7 +92,7 @@ void file_pool_step(struct file_pool *pool)
 	job = pool->finished;
 	pool->finished = NULL;
 	if (job)
-		(void)eventfd_read(pool->fd, &count);
+		(void)wakeup_take(&pool->done);
 	pthread_mutex_unlock(&pool->lock);
 	for (; job; job = next) {
 		next = job->next;
@@ -113,6 +110,5 @@ void file_pool_fini(struct file_pool *pool)
 	pthread_mutex_unlock(&pool->lock);
 	for (size_t i = 0; i < pool->thread_count; i++)
 		pthread_join(pool->threads[i], NULL);
-	if (pool->fd >= 0)
-		close(pool->fd);
+	wakeup_close(&pool->done);
 }

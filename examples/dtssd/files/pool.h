@@ -2,6 +2,7 @@
 #ifndef DTSSD_FILES_POOL_H
 #define DTSSD_FILES_POOL_H
 
+#include "common/os/wakeup.h"
 #include "dtssd/files/repository.h"
 
 /* Threads that hash and use the storage, so that the scheduler's loop never waits for either. They start on demand. */
@@ -20,7 +21,7 @@ enum file_error { FILE_ERROR_FULL, FILE_ERROR_UNAVAILABLE, FILE_ERROR_OTHER, FIL
 
 struct file_pool {
 	struct file_session prototype; /* Each thread has a copy. */
-	int fd;                        /* readable when a job is done; -1 before the first job */
+	struct wakeup done;            /* sent when a job is done; not open before the first job */
 	atomic_int is_stopping;
 	_Atomic(const char *) marker;
 	pthread_t threads[POOL_THREADS];

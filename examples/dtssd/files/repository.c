@@ -21,11 +21,6 @@ static int set_compare(const void *a, const void *b)
 	return ((uintptr_t)a > (uintptr_t)b) - ((uintptr_t)a < (uintptr_t)b);
 }
 
-static void set_release(void *key)
-{
-	(void)key;
-}
-
 void name_set_add(struct name_set *set, const char *name)
 {
 	set->is_incomplete |= !tsearch(set_key(name), &set->root, set_compare);
@@ -38,7 +33,8 @@ int name_set_has(const struct name_set *set, const char *name)
 
 void name_set_clear(struct name_set *set)
 {
-	tdestroy(set->root, set_release);
+	while (set->root) /* A node begins with its key. */
+		tdelete(*(void **)set->root, &set->root, set_compare);
 	*set = (struct name_set){ 0 };
 }
 

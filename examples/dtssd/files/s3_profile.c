@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/files/s3_profile.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
 #include <poll.h>
@@ -9,12 +10,13 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "common/clock.h"
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "common/log.h"
+#include "common/os/libc.h"
 #include "common/saved.h"
 
 #define FILE_BYTES_MAX (1 << 20)
@@ -104,7 +106,7 @@ static void profile_read(struct profile *p, const char *variable, const char *fi
 			set(p, trim(line), trim(end + 1));
 		}
 	}
-	explicit_bzero(text, len);
+	erase_secret(text, len);
 	free(text);
 }
 
@@ -179,8 +181,9 @@ static void process_log(int errors)
 static json_t *process_run(const struct storage *s, char *command, struct problem *p)
 {
 	const uint64_t until_ms = clock_ms() + PROCESS_MS;
-	const int output = memfd_create("credentials", MFD_CLOEXEC);
-	const int errors = memfd_create("credential errors", MFD_CLOEXEC);
+	const int output = descriptor_memory_file("credentials");
+	const int needs_linux = output < 0 && errno == ENOTSUP;
+	const int errors = descriptor_memory_file("credential errors");
 	const pid_t pid = output < 0 || errors < 0 ? -1 : process_start(command, output, errors);
 	char text[OUTPUT_BYTES_MAX];
 	int status = -1;
@@ -199,7 +202,9 @@ static json_t *process_run(const struct storage *s, char *command, struct proble
 		process_log(errors);
 	if (errors >= 0)
 		close(errors);
-	if (status != 0 && WIFEXITED(status))
+	if (needs_linux)
+		problem_set(p, DTSS_E_AGAIN, "credential_process needs Linux; put keys in the profile instead");
+	else if (status != 0 && WIFEXITED(status))
 		problem_set(p, DTSS_E_AGAIN, "credential_process has exited with status %d", WEXITSTATUS(status));
 	else if (status != 0)
 		problem_set(p, DTSS_E_AGAIN, "credential_process could not start, or did not exit within 30 seconds");

@@ -5,6 +5,7 @@
 #include <dtss.h>
 #include <expat.h>
 #include <string.h>
+#include "common/os/libc.h"
 
 #define EXPAT_FUNCTIONS(X)                                                                                             \
 	X(ParserCreate) X(ParserFree) X(SetUserData) X(SetElementHandler) X(SetCharacterDataHandler) X(Parse)
@@ -30,7 +31,7 @@ static int resolve(void *handle, const char *name, void *ret_function)
 
 int xml_load(void)
 {
-	void *handle = dlopen("libexpat.so.1", RTLD_LAZY);
+	void *handle = dlopen(LIBRARY_FILE("libexpat", "1"), RTLD_LAZY);
 
 #define RESOLVE(name) &&resolve(handle, "XML_" #name, &expat.name)
 	return handle EXPAT_FUNCTIONS(RESOLVE);
@@ -62,7 +63,7 @@ static void end_element(void *ctx, const char *name)
 		r->rc = DTSS_E_CORRUPT;
 	if (r->rc != 0)
 		return;
-	r->rc = r->visit(r->ctx, strchrnul(r->path.bytes + 1, '/'), r->text.bytes);
+	r->rc = r->visit(r->ctx, r->path.bytes + 1 + strcspn(r->path.bytes + 1, "/"), r->text.bytes);
 	r->path.len -= strlen(name) + 2;
 	r->text.len = 0;
 }

@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/files.h"
+#include "common/os/libc.h"
 #include "dtssd/files/storage.h"
 
 #define RESERVE_BYTES (UINT64_C(1) << 30) /* The task store may be on the same disk, and must stay writable. */
@@ -60,7 +62,7 @@ static int sync_parent(const char *path)
 {
 	char parent[PATH_LEN_MAX];
 
-	snprintf(parent, sizeof parent, "%.*s.", (int)(basename(path) - path), path);
+	snprintf(parent, sizeof parent, "%.*s.", (int)(path_last_part(path) - path), path);
 	return file_sync(parent) == 0 ? 0 : errno;
 }
 
@@ -94,7 +96,7 @@ static int write_durably(int fd, const char *data, size_t len)
 			return errno;
 		at += (size_t)n;
 	}
-	return fdatasync(fd) == 0 ? 0 : errno;
+	return descriptor_sync_data(fd) == 0 ? 0 : errno;
 }
 
 static int directory_put(struct storage *s, const char *key, const void *data, size_t len)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 /* The only file of this directory in a build without gRPC. */
 #include "common/log.h"
+#include "common/os/libc.h"
 #include "dtssd/grpc/grpc.h"
 #include "dtssd/http/server.h"
 
@@ -11,7 +12,9 @@ int grpc_adopt(struct server *s, struct connection *c, const struct grpc_method 
 	(void)s;
 	(void)c;
 	(void)services;
-	if (!reported)
+	if (!reported && build_is_portable())
+		log_line(LOG_WARNING, "rejected an HTTP/2 connection, because gRPC needs Linux");
+	else if (!reported)
 		log_line(LOG_WARNING, "rejected an HTTP/2 connection, because this build has no gRPC; install "
 				      "libnghttp2-dev, libprotobuf-c-dev, protobuf-c-compiler and libprotobuf-dev, "
 				      "and build dtssd again");

@@ -50,7 +50,7 @@ $(proto_build)/%.pb-c.o: $(proto_build)/all.desc
 grpc_stamp := $(BUILD)/grpc.$(if $(grpc),yes,no)
 grpc_objects := $(call objects,$(sort $(grpc_absent) $(grpc_sources) \
 	$(shell grep -rl --include='*.c' -e WITH_GRPC -e 'pb-c[.]h' examples $(wildcard tests))))
-$(grpc_objects): private examples_cflags += $(grpc_cflags)
+$(grpc_objects): examples_cflags += $(grpc_cflags)
 $(grpc_objects): $(grpc_stamp) $(if $(grpc),$(proto_build)/all.desc)
 $(grpc_stamp):
 	@mkdir -p $(@D) && rm -f $(BUILD)/grpc.* && touch $@

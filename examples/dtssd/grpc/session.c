@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 #include <errno.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include "common/log.h"
+#include "common/os/tcp.h"
 #include "dtssd/metrics/metrics.h"
 #include "dtssd/grpc/h2.h"
 #include "dtssd/base/listen.h"
@@ -207,10 +206,8 @@ int h2_session_write(struct h2_session *session)
 /* The kernel finds a peer that has vanished. A peer that is only slow is subject to the limits of its streams. */
 static void tune_socket(int fd)
 {
-	const int timeout_ms = STREAM_PEER_MS;
-
 	listen_tune(fd);
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &timeout_ms, sizeof timeout_ms);
+	(void)tcp_set_write_timeout(fd, STREAM_PEER_MS);
 }
 
 static int session_start(struct h2_session *session)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/http/connection.h"
 
-#include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -10,10 +9,9 @@
 #include "common/clock.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/os/tcp.h"
 #include "dtssd/tls/stream.h"
 #include "dtssd/http/tls.h"
-
-#define CLOSE_WAIT 8 /* TCP_CLOSE_WAIT, which <linux/tcp.h> leaves out: the peer has said its last */
 
 const struct http_limits http_limits_default = {
 	.head_ms = HTTP_HEAD_MS,
@@ -154,20 +152,18 @@ void connection_shut(struct connection *c, const char *why)
  */
 static void look(struct connection *c)
 {
-	struct tcp_info info = { 0 };
-	socklen_t len = sizeof info;
+	struct tcp_progress progress;
 	int unread = 1;
 
 	c->look_ns = next_look_ns(c);
-	if (getsockopt(c->fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0)
+	if (tcp_get_progress(c->fd, &progress) != 0)
 		return;
-	if (info.tcpi_state == CLOSE_WAIT && ioctl(c->fd, FIONREAD, &unread) == 0 && unread == 0)
+	if (progress.is_peer_closed && ioctl(c->fd, FIONREAD, &unread) == 0 && unread == 0)
 		connection_shut(c, "the client disconnected");
-	else if (c->state == CONNECTION_IDLE && c->received != CONNECTION_UNSEEN &&
-		 c->received != info.tcpi_bytes_received)
+	else if (c->state == CONNECTION_IDLE && c->received != CONNECTION_UNSEEN && c->received != progress.received)
 		connection_enter(c, CONNECTION_HEAD);
 	else
-		c->received = info.tcpi_bytes_received;
+		c->received = progress.received;
 }
 
 void connections_sweep(struct connections *all)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: MIT */
+#include "common/os/sockets.h"
 #include "dtssd/http/server.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/http/cell_headers.h"
@@ -92,13 +92,11 @@ int exchange_socket(const struct exchange *x)
 
 int exchange_left(const struct exchange *x)
 {
-	struct pollfd fd = { .fd = exchange_socket(x), .events = POLLRDHUP };
-
 	if (!x->connection) /* The client left while the store was working. */
 		return 1;
 	if (x->relay) /* A cancelled call ends its exchange at once. */
 		return 0;
-	return poll(&fd, 1, 0) == 1 && (fd.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
+	return socket_peer_has_closed(exchange_socket(x));
 }
 
 /* ---- asking the node ---- */

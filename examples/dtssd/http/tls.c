@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: MIT */
+#include "common/os/libc.h"
+#include "dtssd/base/poller.h"
 #include "dtssd/http/tls.h"
 
 #ifdef WITH_GNUTLS
@@ -13,7 +15,6 @@
 #include <time.h>
 #include <unistd.h>
 #include "common/log.h"
-#include "dtssd/base/poller.h"
 #include "dtssd/http/server.h"
 #include "dtssd/tls/stream.h"
 
@@ -310,9 +311,13 @@ static void log_expiry(const struct tls *tls, const char *file)
 /* Returns a number that changes with the file. It is 0 for a pipe, because reading that again could block. */
 static uint64_t file_stamp(const char *path)
 {
+	struct timespec changed;
 	struct stat st;
 
-	return stat(path, &st) == 0 && S_ISREG(st.st_mode) ? text_hash(st.st_ino, &st.st_ctim, sizeof st.st_ctim) : 0;
+	if (stat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return 0;
+	changed = stat_changed(&st);
+	return text_hash(st.st_ino, &changed, sizeof changed);
 }
 
 static int open_pollers(struct tls *tls)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: MIT */
 /* Demands: the calls that wait for jobs, and the grants that they receive. */
+#include "dtssd/base/poller.h"
 #include "dtssd/lease/proxy_internal.h"
 
 #include <string.h>
-#include "dtssd/base/poller.h"
 #include "dtssd/base/proxy_worker.h"
 
 #define DECLINE_NS (1000 * NS_PER_MS) /* So long after its deadline, a call looks behind the jobs that it declines. */

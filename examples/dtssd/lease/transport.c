@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: MIT */
 /* The transport between the node and the proxies. It passes other workers' messages to the agents' transport. */
+#include "dtssd/base/poller.h"
 #include "dtssd/lease/proxy_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include "dtssd/base/poller.h"
 
 /* The node lists only durable terms. They count from the heartbeat that it responds to. */
 static void take_terms(struct proxy *p, const struct dtss_terms *terms, uint64_t number)

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/descriptors.h"
+#include "common/os/unix_peer.h"
 #include "common/unix_path.h"
 #include "dtssd/base/file_owner.h"
 
@@ -15,11 +17,10 @@ int file_socket_listen(struct file_socket *s, const char *file)
 	mode_t mask = umask(0177);
 	int rc = -1;
 
-	file_owner_adopt(file);
 	snprintf(s->path, sizeof s->path, "%s.sock", file);
-	s->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	s->fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_NONBLOCKING);
 	/* Safe to delete: the name is reserved for the store's socket, and this process holds the store's lock. */
-	if (s->fd >= 0 && (unlink(s->path) == 0 || errno == ENOENT)) {
+	if (s->fd >= 0 && file_owner_adopt(file) == 0 && (unlink(s->path) == 0 || errno == ENOENT)) {
 		file_owner_enter();
 		rc = unix_bind(s->fd, s->path);
 		file_owner_leave();
@@ -46,8 +47,7 @@ void file_socket_close(struct file_socket *s)
 
 pid_t file_socket_peer(int fd)
 {
-	struct ucred peer;
-	socklen_t len = sizeof peer;
+	struct unix_peer peer;
 
-	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.pid : 0;
+	return unix_peer_of(fd, &peer) == 0 ? peer.pid : 0;
 }

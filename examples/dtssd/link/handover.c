@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "common/clock.h"
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
@@ -109,7 +110,7 @@ static enum server_state stop_peer(struct handover *h, int connection, const cha
 
 static enum server_state stop_server(struct handover *h, const char *path, enum target target)
 {
-	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	const int fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_NONBLOCKING);
 	enum server_state state = SERVER_ABSENT;
 	char name[NAME_CAP];
 

@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include "common/clock.h"
+#include "common/descriptors.h"
 #include "common/log.h"
+#include "common/os/process_watch.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/base/poller.h"
 #include "dtssd/link/file_socket.h"
@@ -23,6 +24,9 @@
 /* A process that dies closes its files some time before it can be seen that it has ended. */
 #define LINKS_END_MS 1000
 #define REFUSAL_LOG_MS 60000 /* between two log lines about a client that is too old */
+/* A process that has no descriptor is checked at these intervals, while it is connected and afterwards. */
+#define LINKS_CHECK_MS 1000
+#define LINKS_CHECK_LOST_MS 10
 
 /* A program, and its process when it runs here: it may end while a child of it has the connection, too. */
 struct link {
@@ -31,8 +35,8 @@ struct link {
 	struct dtss_guest *guest;
 	struct caller *caller; /* NULL: no restriction */
 	struct link_end end;
-	int fd;      /* -1: it is over, and waits to be seen as ended */
-	int process; /* a pidfd; -1: it is elsewhere */
+	int fd; /* -1: it is over, and waits to be seen as ended */
+	struct process_watch process;
 	int blocked; /* it takes no more now */
 	unsigned events;
 	int dead;  /* its process has ended */
@@ -54,9 +58,10 @@ struct links {
 	struct file_socket listener;
 	uint64_t due_ns;
 	uint64_t refusal_ns; /* It logs no refused client before this time. */
-	int accepted;        /* a connection was accepted in this round */
-	size_t round_bytes;  /* that were read in this round */
-	uint64_t read_ns;    /* when the reading of this round ended */
+	int accepted;       /* a connection was accepted in this round */
+	int has_given_back; /* libmicrohttpd must run to close a connection, and without epoll it does not wake the loop. */
+	size_t round_bytes; /* that were read in this round */
+	uint64_t read_ns;   /* when the reading of this round ended */
 	struct gather gather;
 	unsigned char buffer[LINKS_READ];
 };
@@ -102,7 +107,7 @@ static size_t accept_all(struct links *l)
 	size_t count = 0;
 	int fd;
 
-	while ((fd = accept4(l->listener.fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK)) >= 0) {
+	while ((fd = descriptor_accept(l->listener.fd, DESCRIPTOR_NONBLOCKING)) >= 0) {
 		struct caller *caller = auth_socket(l->auth, fd);
 		pid_t peer = file_socket_peer(fd);
 		int rc;
@@ -160,11 +165,15 @@ int links_add(struct links *l, int fd, const char *actor, const struct caller *c
 			       .caller = copy,
 			       .end = end,
 			       .fd = fd,
+			       .process.fd = -1,
 			       .events = POLLER_IN,
 			       .known = end.call != NULL };
-	link->process = end.local ? (int)syscall(SYS_pidfd_open, file_socket_peer(fd), 0) : -1;
-	if (link->process >= 0)
-		(void)poller_add(l->poller, link->process, POLLER_IN, (char *)link + 1);
+	if (end.local)
+		link->process = process_watch_open(file_socket_peer(fd));
+	if (link->process.fd >= 0)
+		(void)poller_add(l->poller, link->process.fd, POLLER_IN, (char *)link + 1);
+	if (link->process.polled_pid)
+		l->due_ns = 0;
 	if (l->list)
 		l->list->prev = link;
 	l->list = link;
@@ -184,6 +193,7 @@ static void hang_up(struct link *link)
 		link->end.call(link->end.ctx);
 	else
 		close(link->fd);
+	link->links->has_given_back |= link->end.call != NULL;
 	link->fd = -1;
 }
 
@@ -203,9 +213,9 @@ static void finish(struct link *link, struct dtss_time now)
 	struct links *l = link->links;
 
 	hang_up(link);
-	if (link->process >= 0) {
-		poller_remove(l->poller, link->process);
-		close(link->process);
+	if (link->process.fd >= 0) {
+		poller_remove(l->poller, link->process.fd);
+		close(link->process.fd);
 	}
 	log_refusal(link, now);
 	dtss_guest_close(link->guest, now, link->dead ? DTSS_GUEST_GONE : DTSS_GUEST_AWAY);
@@ -218,13 +228,20 @@ static void finish(struct link *link, struct dtss_time now)
 	free(link);
 }
 
+static void sweep_by(struct links *l, uint64_t when_ns)
+{
+	if (when_ns < l->due_ns)
+		l->due_ns = when_ns;
+}
+
 /* Its connection is over. Whether its process ends too is known in a moment; the sweep does the rest. */
 static void lose(struct link *link, struct dtss_time now)
 {
+	const int may_exit = (link->process.fd >= 0 || link->process.polled_pid) && !link->dead;
+
 	hang_up(link);
-	link->until_ns = now.mono_ns + (link->process < 0 || link->dead ? 0 : LINKS_END_MS * NS_PER_MS);
-	if (link->until_ns < link->links->due_ns)
-		link->links->due_ns = link->until_ns;
+	link->until_ns = now.mono_ns + (may_exit ? LINKS_END_MS * NS_PER_MS : 0);
+	sweep_by(link->links, link->process.polled_pid ? now.mono_ns : link->until_ns);
 }
 
 /* Who sends more than he takes answers for is not read from, until he has. */
@@ -312,6 +329,22 @@ static void give(struct link *link, struct dtss_time now)
 
 /* ---- a round ---- */
 
+static void lose_process(struct link *link, struct dtss_time now)
+{
+	if (link->fd >= 0)
+		take(link, now); /* what it said before it ended counts */
+	link->dead = 1;
+	lose(link, now);
+}
+
+static void check_process(struct link *link, struct dtss_time now)
+{
+	if (process_has_exited(link->process.polled_pid))
+		lose_process(link, now);
+	else
+		sweep_by(link->links, now.mono_ns + (link->fd < 0 ? LINKS_CHECK_LOST_MS : LINKS_CHECK_MS) * NS_PER_MS);
+}
+
 /* Those whose process was given its time to end. */
 static void sweep(struct links *l, struct dtss_time now)
 {
@@ -322,26 +355,25 @@ static void sweep(struct links *l, struct dtss_time now)
 	l->due_ns = DTSS_NEVER;
 	for (struct link *link = l->list; link; link = next) {
 		next = link->next;
+		if (link->process.polled_pid)
+			check_process(link, now);
 		if (link->fd < 0 && link->until_ns <= now.mono_ns)
 			finish(link, now);
-		else if (link->fd < 0 && link->until_ns < l->due_ns)
-			l->due_ns = link->until_ns;
+		else if (link->fd < 0)
+			sweep_by(l, link->until_ns);
 	}
 }
 
 static void look(struct links *l, const struct poller_event *event, struct dtss_time now)
 {
-	int is_process = (uintptr_t)event->data & 1;
+	const int is_process = ((uintptr_t)event->data & 1) != 0;
 	struct link *link = (void *)((char *)event->data - is_process);
 
 	if (event->data == l) {
 		accept_all(l);
 		l->accepted = 1;
 	} else if (is_process) {
-		if (link->fd >= 0)
-			take(link, now); /* what it said before it ended counts */
-		link->dead = 1;
-		lose(link, now);
+		lose_process(link, now);
 	} else if (link->fd >= 0) {
 		if (event->events & POLLER_OUT)
 			give(link, now);
@@ -377,6 +409,7 @@ int links_read(struct links *l, struct dtss_time now)
 
 	l->round_bytes = 0;
 	l->accepted = 0;
+	l->has_given_back = 0;
 	for (int looks = 0; looks < LINKS_LOOKS && count > 0 && l->round_bytes < LINKS_ROUND_BYTES; looks++) {
 		count = poller_ready(l->poller, events, most);
 		for (int i = 0; i < count; i++)
@@ -431,7 +464,7 @@ const struct poller *links_poller(const struct links *l)
 
 uint64_t links_next_ns(const struct links *l)
 {
-	return l->due_ns;
+	return l->has_given_back ? 0 : l->due_ns;
 }
 
 size_t links_count(const struct links *l)
@@ -444,8 +477,10 @@ void links_close(struct links *l, struct dtss_time now)
 	if (!l)
 		return;
 	links_unlisten(l);
-	while (l->list)
-		finish(l->list, now);
+	for (struct link *link = l->list, *next; link; link = next) {
+		next = link->next;
+		finish(link, now);
+	}
 	poller_close(l->poller);
 	free(l);
 }

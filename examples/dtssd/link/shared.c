@@ -28,7 +28,7 @@ int shared_begin(struct shared *s)
 
 	*s = (struct shared){ .mark = -1 };
 	descriptors_close(3, DESCRIPTOR_LAST); /* those of the program that began it */
-	if (pipe2(fds, O_CLOEXEC) != 0 || (pid = fork()) < 0) {
+	if (descriptor_pipe(fds, DESCRIPTOR_BLOCKING) != 0 || (pid = fork()) < 0) {
 		log_line(LOG_ERROR, "%s", strerror(errno));
 		return EXIT_FAILURE;
 	}

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/os/libc.h"
 
 #define PRUNE_PERCENT 90 /* of the size limit; the node starts to prune above it */
 #define WARN_PERCENT 75  /* Pruning ends at 80%, so the warning stays while it recurs. */
@@ -94,10 +95,10 @@ static void watch_ahead(struct store_watch *w, uint64_t now_ns)
 	if (!w->ahead_path[0] || now_ns < w->ahead_check_ns)
 		return;
 	w->ahead_check_ns = now_ns + AHEAD_CHECK_MS * NS_PER_MS;
-	if (stat(w->ahead_path, &st) != 0 ||
-	    (st.st_mtim.tv_sec == w->ahead_changed.tv_sec && st.st_mtim.tv_nsec == w->ahead_changed.tv_nsec))
+	if (stat(w->ahead_path, &st) != 0 || (stat_modified(&st).tv_sec == w->ahead_changed.tv_sec &&
+					      stat_modified(&st).tv_nsec == w->ahead_changed.tv_nsec))
 		return;
-	w->ahead_changed = st.st_mtim;
+	w->ahead_changed = stat_modified(&st);
 	log_line(
 		LOG_WARNING,
 		"a replica with changes that the store's log has lost was set aside as %s; restore it with dtss store restore, "

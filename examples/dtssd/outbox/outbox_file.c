@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "common/log.h"
+#include "common/os/libc.h"
 
 #define SECOND_NS UINT64_C(1000000000)
 #define LOCKED_MS 20                     /* One locked file holds up the others no longer than this. */
@@ -88,11 +89,12 @@ int outbox_file_changed(struct outbox_file *file)
 	stamp.device = st.st_dev;
 	stamp.inode = st.st_ino;
 	stamp.size = (uint64_t)st.st_size;
-	stamp.changed_ns = (uint64_t)st.st_ctim.tv_sec * SECOND_NS + (uint64_t)st.st_ctim.tv_nsec;
+	stamp.changed_ns = (uint64_t)stat_changed(&st).tv_sec * SECOND_NS + (uint64_t)stat_changed(&st).tv_nsec;
 	if (memcmp(&stamp, &file->stamp, sizeof stamp) != 0)
 		file->idle_until_ns = 0;
 	file->stamp = stamp;
-	if (wal < 0 || (uint64_t)now.wall_ns - stamp.changed_ns < (st.st_ctim.tv_nsec ? TICK_NS : COARSE_TICK_NS))
+	if (wal < 0 ||
+	    (uint64_t)now.wall_ns - stamp.changed_ns < (stat_changed(&st).tv_nsec ? TICK_NS : COARSE_TICK_NS))
 		file->trust_ns = 0;
 	else
 		file->trust_ns = wal ? now.mono_ns + WAL_RECHECK_NS : UINT64_MAX;

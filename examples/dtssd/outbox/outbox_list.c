@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "common/descriptors.h"
 #include "common/files.h"
 #include "dtssd/base/file_owner.h"
 
@@ -77,7 +78,7 @@ static int list_write(const struct outbox_list *list, size_t omit, const char *f
 	ok = out != NULL;
 	for (size_t i = 0; ok && i < list->count; i++)
 		ok = i == omit || fprintf(out, "%s\n", list->paths[i]) >= 0;
-	ok = ok && fflush(out) == 0 && fsync(fileno(out)) == 0;
+	ok = ok && fflush(out) == 0 && descriptor_sync(fileno(out)) == 0;
 	if (out && fclose(out) != 0)
 		ok = 0;
 	if (!ok || rename(temporary, file) != 0 || file_sync(dirname(temporary)) != 0)

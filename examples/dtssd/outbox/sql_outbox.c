@@ -5,9 +5,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
+#include "common/os/wakeup.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/http/server.h"
 #include "dtssd/outbox/outbox_task.h"
@@ -28,11 +27,12 @@ struct sql_outbox {
 	pthread_t thread;
 	struct sql_reader *reader;
 	struct ask ask;
-	int event_fd;
+	struct wakeup wakeup;
+	clockid_t clock;      /* of the timed waits for changed */
 	pthread_mutex_t lock; /* for the members below */
 	pthread_cond_t changed;
 	uint64_t epoch; /* 0: this scheduler does not lead */
-	int stop;
+	int stop, has_stopped;
 	const struct dtss_request *request; /* for the main thread to take */
 	uint64_t request_epoch;             /* in which its rows were read */
 	struct problem *outcome;            /* NULL: no response is awaited */
@@ -71,7 +71,7 @@ static int submit(void *ctx, uint64_t epoch, const struct dtss_request *request,
 	o->request = request;
 	o->request_epoch = epoch;
 	o->outcome = ret_problem;
-	(void)eventfd_write(o->event_fd, 1);
+	wakeup_send(&o->wakeup);
 	while (o->outcome && !o->stop)
 		pthread_cond_wait(&o->changed, &o->lock);
 	pthread_mutex_unlock(&o->lock);
@@ -102,7 +102,7 @@ static void *run(void *ctx)
 
 		pthread_mutex_unlock(&o->lock);
 		pause_ms = sql_reader_work(o->reader, epoch);
-		until = time_after(CLOCK_MONOTONIC, epoch ? pause_ms : STANDBY_MS);
+		until = time_after(o->clock, epoch ? pause_ms : STANDBY_MS);
 		pthread_mutex_lock(&o->lock);
 		for (size_t i = 0; i < LOOKUPS_MAX; i++)
 			if (o->lookups[i].is_wanted)
@@ -110,6 +110,8 @@ static void *run(void *ctx)
 		while (!o->stop && o->epoch == epoch && pthread_cond_timedwait(&o->changed, &o->lock, &until) == 0)
 			;
 	}
+	o->has_stopped = 1;
+	pthread_cond_signal(&o->changed);
 	pthread_mutex_unlock(&o->lock);
 	return NULL;
 }
@@ -147,7 +149,6 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	const struct dtss_request *taken;
 	struct dtss_request request;
 	uint64_t epoch;
-	eventfd_t count;
 	int known;
 
 	if (!o)
@@ -163,7 +164,7 @@ void sql_outbox_step(struct sql_outbox *o, struct server *s)
 	pthread_mutex_unlock(&o->lock);
 	if (!taken)
 		return;
-	(void)eventfd_read(o->event_fd, &count);
+	(void)wakeup_take(&o->wakeup);
 	request = *taken;
 	request.token = (uint64_t)(uintptr_t)&o->ask;
 	known = auth_update(s->auth);
@@ -195,14 +196,13 @@ void sql_outbox_find(struct sql_outbox *o, struct sql_lookup *row)
 
 int sql_outbox_fd(const struct sql_outbox *o)
 {
-	return o ? o->event_fd : -1;
+	return o ? o->wakeup.fd : -1;
 }
 
 static void outbox_free(struct sql_outbox *o)
 {
 	sql_reader_close(o->reader);
-	if (o->event_fd >= 0)
-		close(o->event_fd);
+	wakeup_close(&o->wakeup);
 	pthread_cond_destroy(&o->changed);
 	pthread_mutex_destroy(&o->lock);
 	free(o);
@@ -211,22 +211,17 @@ static void outbox_free(struct sql_outbox *o)
 int sql_outbox_open(struct sql_outbox **ret_outbox, const char *conninfo, const char *schema)
 {
 	struct sql_outbox *o = calloc(1, sizeof *o);
-	pthread_condattr_t monotonic;
 	sigset_t all, before;
 	int started;
 
 	if (!o)
 		return DTSS_E_NOMEM;
 	pthread_mutex_init(&o->lock, NULL);
-	pthread_condattr_init(&monotonic);
-	pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
-	pthread_cond_init(&o->changed, &monotonic);
-	pthread_condattr_destroy(&monotonic);
-	o->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	o->clock = wakeup_condition_init(&o->changed);
 	o->reader = sql_reader_open(conninfo, schema ? schema : "dtss", &(struct sql_leader){ leads, submit, o });
 	sigfillset(&all); /* Signals are for the main thread. */
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	started = o->event_fd >= 0 && o->reader && pthread_create(&o->thread, NULL, run, o) == 0;
+	started = wakeup_open(&o->wakeup) == 0 && o->reader && pthread_create(&o->thread, NULL, run, o) == 0;
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	if (!started) {
 		outbox_free(o);
@@ -239,15 +234,20 @@ int sql_outbox_open(struct sql_outbox **ret_outbox, const char *conninfo, const 
 /* A connection attempt cannot be interrupted. It must not delay the exit, so the thread then keeps its memory. */
 void sql_outbox_close(struct sql_outbox *o)
 {
-	struct timespec until = time_after(CLOCK_REALTIME, JOIN_MS);
+	struct timespec until;
+	int has_stopped;
 
 	if (!o)
 		return;
+	until = time_after(o->clock, JOIN_MS);
 	pthread_mutex_lock(&o->lock);
 	o->stop = 1;
 	pthread_cond_signal(&o->changed);
+	while (!o->has_stopped && pthread_cond_timedwait(&o->changed, &o->lock, &until) == 0)
+		;
+	has_stopped = o->has_stopped;
 	pthread_mutex_unlock(&o->lock);
-	if (pthread_timedjoin_np(o->thread, NULL, &until) == 0)
+	if (has_stopped && pthread_join(o->thread, NULL) == 0)
 		outbox_free(o);
 	else
 		pthread_detach(o->thread);

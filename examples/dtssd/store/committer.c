@@ -4,9 +4,9 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 #include "common/limits.h"
+#include "common/os/wakeup.h"
 #include "dtssd/store/batch_copy.h"
 
 /*
@@ -21,9 +21,9 @@ struct committer {
 	struct dtss_store store; /* first */
 	struct dtss_store_ops ops;
 	struct dtss_store *inner;
-	size_t owed;        /* operations whose completions were not handed out yet */
-	unsigned followers; /* small commits that the thread still makes after a large one */
-	int fd;             /* readable while it is DONE */
+	size_t owed;          /* operations whose completions were not handed out yet */
+	unsigned followers;   /* small commits that the thread still makes after a large one */
+	struct wakeup wakeup; /* readable while it is DONE */
 	pthread_t thread;
 	pthread_mutex_t lock;
 	pthread_cond_t changed;
@@ -64,7 +64,7 @@ static void *committer_run(void *arg)
 			return NULL;
 		committer_work(c);
 		committer_enter(c, COMMITTER_DONE);
-		eventfd_write(c->fd, 1); /* It fails only when its counter is full. */
+		wakeup_send(&c->wakeup);
 	}
 }
 
@@ -138,12 +138,11 @@ static int committer_poll(struct dtss_store *store, struct dtss_store_done *ret_
 {
 	struct committer *c = (struct committer *)store;
 	enum committer_state state = c->state;
-	eventfd_t count;
 	int rc = 0;
 
 	if (state == COMMITTER_IDLE) {
 		rc = c->inner->ops->poll(c->inner, ret_done);
-	} else if (state == COMMITTER_DONE && eventfd_read(c->fd, &count) == 0) {
+	} else if (state == COMMITTER_DONE && wakeup_take(&c->wakeup)) {
 		c->state = COMMITTER_IDLE;
 		*ret_done = c->done;
 		rc = c->polled;
@@ -156,7 +155,7 @@ static int committer_fd(struct dtss_store *store)
 {
 	struct committer *c = (struct committer *)store;
 
-	return c->state >= COMMITTER_BUSY ? c->fd : -1;
+	return c->state >= COMMITTER_BUSY ? c->wakeup.fd : -1;
 }
 
 static void committer_close(struct dtss_store *store)
@@ -167,7 +166,7 @@ static void committer_close(struct dtss_store *store)
 	committer_enter(c, COMMITTER_CLOSED);
 	pthread_join(c->thread, NULL);
 	inner->ops->close(inner);
-	close(c->fd);
+	wakeup_close(&c->wakeup);
 	free(c->copy.room);
 	free(c);
 }
@@ -196,16 +195,14 @@ struct committer *committer_open(struct dtss_store **store)
 		.ops = { sizeof c->ops, (*store)->ops->name, committer_info, committer_load, committer_submit,
 			 committer_poll, committer_fd, committer_close },
 		.inner = *store,
-		.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 		.changed = PTHREAD_COND_INITIALIZER,
 	};
-	if (c->fd >= 0 && committer_start(c) == 0) {
+	if (wakeup_open(&c->wakeup) == 0 && committer_start(c) == 0) {
 		*store = &c->store;
 		return c;
 	}
-	if (c->fd >= 0)
-		close(c->fd);
+	wakeup_close(&c->wakeup);
 	free(c);
 	return NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/os/libc.h"
 #include "common/task_spec.h"
 #include "common/utf8.h"
 
@@ -64,7 +65,7 @@ static void copy_edges(struct scan *scan, struct brief *task, const struct dtss_
 
 static const char *copy_command(struct scan *scan, const struct dtss_task_spec *spec)
 {
-	const int is_script = spec->argc == 3 && strcmp(basename(spec->argv[0]), "sh") == 0 &&
+	const int is_script = spec->argc == 3 && strcmp(path_last_part(spec->argv[0]), "sh") == 0 &&
 			      strcmp(spec->argv[1], "-c") == 0;
 	char text[2 * COMMAND_BYTES] = "", cut[COMMAND_BYTES];
 

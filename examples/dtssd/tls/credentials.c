@@ -8,6 +8,7 @@
 #include <time.h>
 #include "common/clock.h"
 #include "common/files.h"
+#include "common/os/libc.h"
 #include "common/rfc3339.h"
 
 #ifdef WITH_GNUTLS
@@ -50,7 +51,7 @@ static int load_chain(struct credentials *c, const char *path, struct problem *p
 		return rc;
 	rc = gnutls_x509_crt_list_import(c->chain, &len, &pem, GNUTLS_X509_FMT_PEM,
 					 GNUTLS_X509_CRT_LIST_IMPORT_FAIL_IF_EXCEED);
-	explicit_bzero(pem.data, pem.size); /* The file may hold the key too. */
+	erase_secret(pem.data, pem.size); /* The file may hold the key too. */
 	free(pem.data);
 	if (rc <= 0)
 		return problem_set(p, DTSS_E_INVALID, "--tls-cert %s: expected 1 to %d certificates in PEM format",
@@ -92,7 +93,7 @@ static int load_key(struct credentials *c, const struct credential_files *files,
 		rc = problem_set(p, DTSS_E_INVALID, "cannot use --tls-cert %s with --tls-key %s: %s", files->cert,
 				 files->key, gnutls_strerror(rc));
 	gnutls_x509_privkey_deinit(key);
-	explicit_bzero(pem.data, pem.size);
+	erase_secret(pem.data, pem.size);
 	free(pem.data);
 	return rc != 0 ? rc : check_mode(files->key, p);
 }

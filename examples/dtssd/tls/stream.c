@@ -52,7 +52,7 @@ const void *tls_stream_take_over(void *session, const void *data, size_t *len)
 }
 
 /*
- * Decrypts everything that it takes from the socket, because epoll cannot see bytes that wait here. The buffer has room
+ * Decrypts everything that it takes from the socket, because a poller cannot see bytes that wait here. The buffer has room
  * for that, and for the beginning of a record that came earlier.
  */
 static ssize_t read_records(gnutls_session_t session, int fd, unsigned char *buffer, size_t cap)

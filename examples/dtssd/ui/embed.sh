@@ -28,7 +28,7 @@ embed() {
 	type=$(media_type "$1")
 	checksum=$(cksum <"$1")
 	printf '{ "%s", "%s", "\\"%x-%x\\"", %s, ""\n' "$2" "$type" "${checksum% *}" "${checksum#* }" "${checksum#* }"
-	od -An -v -to1 "$1" | sed 's/  */\\/g; s/.*/"&"/'
+	od -An -v -to1 "$1" | sed 's/ *$//; s/  */\\/g; s/.*/"&"/' # The od of macOS pads the last line.
 	echo '},'
 }
 

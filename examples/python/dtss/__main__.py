@@ -11,7 +11,7 @@ from typing import Any, List, NoReturn
 
 from . import Error, Queue, _work_command
 from ._schedule import PRUNE_HELP
-from ._system import IS_PORTABLE, needs_linux
+from ._system import advice_for_missing
 
 EXAMPLES = """Examples:
   python -m dtss work tasks:q                    run jobs from the queue q in tasks.py
@@ -55,16 +55,13 @@ def run_declare(given: argparse.Namespace) -> None:
 
 def run_dtss(arguments: List[str], name: str = "dtss") -> NoReturn:
     """Replace this process with a program in the package."""
-    if IS_PORTABLE:
-        sys.exit(needs_linux(f"{name}: this command"))
     program = Path(__file__).with_name(name)
     for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores these, and the command would inherit that.
         signal.signal(number, signal.SIG_DFL)
     try:
         os.execv(program, [str(program), *arguments])
     except OSError as error:
-        sys.exit(f"dtss: cannot run {program}: {error.strerror}; install libcurl and libyaml with their headers "
-                 "(libcurl4-openssl-dev and libyaml-dev), and install this package again")
+        sys.exit(f"dtss: cannot run {program}: {error.strerror}; {advice_for_missing(name)}")
 
 
 def command() -> NoReturn:
@@ -95,8 +92,6 @@ def is_sqlite(path: str) -> bool:
 
 
 def run_ui(given: argparse.Namespace) -> None:
-    if IS_PORTABLE:
-        raise Error(needs_linux("the command ui"))
     store = given.store or os.environ.get("DTSS_PATH") or only_store()
     if not os.path.isfile(store):
         raise Error(f"{store}: no such file; expected the store file that your program passes to dtss.open()")

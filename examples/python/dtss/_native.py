@@ -14,7 +14,7 @@ from ._exceptions import Refused, Unavailable, _ok, _refused, _with_reason
 from ._interrupt import deadline, interruptibly, time_left, under_gevent
 from ._library import _brief, _here, _lib, cut, message_buffer, strings
 from ._records import FACTS, SUCCEEDED, Outcome, View, Work, _detailed_view, _result_of, _success_view, _work, view_of
-from ._system import IS_PORTABLE, needs_linux
+from ._system import advice_for_missing, lacks_dtssd
 from ._warnings import NUMBERS, listed, warn
 
 # Pickles refer to the exceptions through this module; see the end of _exceptions.py.
@@ -69,8 +69,6 @@ class Hub:
 
     def __init__(self, path: Optional[str], token: Optional[str], worker: Optional[str] = None,
                  files: Files = Files()) -> None:
-        if IS_PORTABLE and path and not is_remote(path):
-            raise Refused(c.DTSS_E_UNSUPPORTED, needs_linux(f"{path}: a store file"))
         config = c.hub_config(path and os.fsencode(path), None if token is None else token.encode(),
                               worker and worker.encode(),
                               _tls_wire(path, token, files) if path and uses_tls(path) else None)
@@ -94,7 +92,10 @@ class Hub:
                 self.close()
             raise
         if code < 0:
-            error = _refused(_with_reason(code, reason.value), message.value, False)
+            text = message.value
+            if code == c.DTSS_E_UNSUPPORTED and path and not is_remote(path) and lacks_dtssd():
+                text += f"; this package was built without dtssd, so {advice_for_missing('dtssd')}".encode()
+            error = _refused(_with_reason(code, reason.value), text, False)
             error._is_down = code in (c.DTSS_E_NOT_FOUND, c.DTSS_E_CLOSED)
             raise error
 

@@ -21,6 +21,7 @@ from ._native import PATIENCE_S
 from ._postgres import Row, SqlOutbox, Uncommitted, driver_of, is_postgres
 from ._safe_points import abandonable
 from ._spec import pairs_of
+from ._system import short_path
 
 if TYPE_CHECKING:
     import http.client
@@ -325,13 +326,10 @@ class Outboxes:
         if is_remote(self.store):
             return client.HTTPConnection(address, timeout=timeout)
         server = client.HTTPConnection("localhost")
-        place = os.open(self.store + ".sock", os.O_PATH)  # Its path may be too long for a socket's address.
-        try:
+        with short_path(self.store + ".sock") as path:
             server.sock = socket.socket(socket.AF_UNIX)
             server.sock.settimeout(timeout)
-            server.sock.connect(f"/proc/self/fd/{place}")
-        finally:
-            os.close(place)
+            server.sock.connect(path)
         return server
 
 

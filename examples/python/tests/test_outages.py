@@ -53,14 +53,14 @@ def test_a_fan_in_waits_for_its_inputs(place, server, outage, options, worker):
 
 
 STEP = """
-    import os, signal, time
+    import os, signal, subprocess, time
     import dtss
     q = dtss.open("{address}")
 
     def freeze(where):
         if where == "{where}" and dtss.current().number == 1:
             os.kill({pid}, signal.SIGSTOP)
-            while open("/proc/{pid}/stat").read().split()[2] != "T":
+            while not subprocess.check_output(["ps", "-o", "stat=", "-p", "{pid}"]).strip().startswith(b"T"):
                 time.sleep(0.01)
 
     @q.step

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: MIT
 """A connection breaks, and the thread that makes the next one is not the thread that waits for answers."""
+import os
+
+import pytest
 
 RELAY = """
     import select, socket, threading
@@ -23,6 +26,7 @@ RELAY = """
 """
 
 
+@pytest.mark.skipif(not hasattr(os, "sched_setscheduler"), reason="needs the scheduling policies of Linux")
 def test_a_call_that_makes_the_new_connection_gets_its_answer(place):
     assert place.run(RELAY + """
     def submit():

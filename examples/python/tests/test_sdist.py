@@ -24,8 +24,8 @@ def test_the_source_distribution_has_all_that_make_needs(tmp_path):
     assert "-o build/python/dtss/libhub.so" in plan and "-o build/dtssd" in plan
 
 
-@pytest.mark.parametrize("setting, is_built", [("PORTABLE=", False), ("PORTABLE=yes", True), ("macos=yes", True)])
-def test_only_a_portable_build_needs_no_other_package(tmp_path, setting, is_built):
+@pytest.mark.parametrize("setting, is_built", [("WITH_DTSSD=", False), ("WITH_DTSSD=no", True), ("macos=yes", True)])
+def test_without_the_packages_of_dtssd_only_linux_fails_by_default(tmp_path, setting, is_built):
     plan = subprocess.run(["make", "-n", "python", f"BUILD={tmp_path}", "PKG_CONFIG=false", setting], check=True,
                           cwd=BACKEND.parents[2], env={"PATH": os.environ["PATH"]}, stdout=subprocess.PIPE, text=True)
     assert (f"-o {tmp_path}/python/dtss/libhub.so" in plan.stdout) == is_built

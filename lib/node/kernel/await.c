@@ -23,7 +23,7 @@ struct node_patience node_patience(const struct dtss_node *n, struct dtss_time n
 	return p;
 }
 
-#ifdef DTSS_PORTABLE
+#ifdef DTSS_WITHOUT_OS
 /* The C library alone cannot wait on a descriptor. */
 int node_posix_wait(struct dtss_node *n, struct node_patience *p, uint64_t until_ns, int transport)
 {

@@ -194,8 +194,12 @@ static int connect_open_store(int kind, const char *location, struct dtss_app_op
 	int rc = 0;
 
 	if (kind == CONNECT_POSTGRES) {
+#if defined(DTSS_PORTABLE) || defined(__APPLE__)
+		rc = postgres_open == NULL ? app_fail(DTSS_E_UNSUPPORTED, "a PostgreSQL store needs Linux") : 0;
+#else
 		if (postgres_open == NULL)
 			rc = connect_load("libdtss-postgres", "dtss_postgres_open", &postgres_open);
+#endif
 		if (postgres_open == NULL)
 			return rc;
 		if (connect_starts(location, "postgres:") && !connect_starts(location, "postgres://"))

@@ -143,6 +143,21 @@ int dtss_sqlite_is_open(const char *path)
 	return is_open;
 }
 
+/*
+ * Locks or unlocks PATH.lock without waiting, and fails like flock(). On macOS, flock() conflicts with dtssd's lock on byte 0 of
+ * the file, so byte 1 is locked instead. Linux keeps flock(), because earlier releases use it.
+ */
+static int lock_set(int fd, int is_locked)
+{
+#if (defined(DTSS_PORTABLE) || defined(__APPLE__)) && defined(F_OFD_SETLK)
+	struct flock byte = { .l_type = is_locked ? F_WRLCK : F_UNLCK, .l_whence = SEEK_SET, .l_start = 1, .l_len = 1 };
+
+	return fcntl(fd, F_OFD_SETLK, &byte);
+#else
+	return flock(fd, is_locked ? LOCK_EX | LOCK_NB : LOCK_UN);
+#endif
+}
+
 /* *ret_fd is -1 when there is none and create is not set. */
 static int lock_file(const struct sqlite_message *message, int create, int is_ours, int *ret_fd)
 {
@@ -159,7 +174,7 @@ static int lock_file(const struct sqlite_message *message, int create, int is_ou
 		return DTSS_OK;
 	if (fd < 0)
 		return sqlite_file_say(message, "cannot create the store's lock file");
-	if (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+	if (lock_set(fd, 1) < 0) {
 		error = errno == EWOULDBLOCK ? sqlite_say(message, DTSS_E_BUSY, "%s", busy) :
 					       sqlite_file_say(message, "cannot lock the store");
 		(void)close(fd);
@@ -269,8 +284,8 @@ void sqlite_unlock(struct sqlite_store *s)
 		link = &(*link)->next;
 	*link = s->next;
 	lock_drop_claim(s);
-	(void)flock(s->lock_fd, LOCK_UN); /* A new child may not have closed its copy of the descriptor yet. */
-	(void)close(s->lock_fd);          /* nothing was written to it */
+	(void)lock_set(s->lock_fd, 0); /* A new child may not have closed its copy of the descriptor yet. */
+	(void)close(s->lock_fd);       /* nothing was written to it */
 	s->lock_fd = -1;
 	(void)pthread_mutex_unlock(&lock_guard);
 }

@@ -10,6 +10,12 @@ for package; do
 	case $package in
 	sqlite3) library=sqlite3 headers=sqlite3.h ;;
 	libcurl) library=curl headers=curl ;;
+	yaml-0.1) library=yaml headers=yaml.h ;;
+	jansson) library=jansson headers='jansson.h jansson_config.h' ;;
+	libmicrohttpd) library=microhttpd headers=microhttpd.h ;;
+	gnutls) library=gnutls headers=gnutls ;;
+	libarchive) library=archive headers='archive.h archive_entry.h' ;;
+	expat) library=expat headers='expat.h expat_external.h' ;;
 	*) echo "stub.sh: unknown package $package" >&2; exit 1 ;;
 	esac
 	[ ! -f "$dir/$package.pc" ] || continue

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: MIT
 # make check-portable: builds with PORTABLE=yes, and tests that build under a stand-in for macOS.
-# The remote scheduler is the ordinary dtssd.
 
 portable_build := $(BUILD)/portable
 # CI builds it from nothing for a few short tests, so optimization would cost more time than it saves.
@@ -11,12 +10,11 @@ portable_python_tests = $(addprefix examples/python/tests/,$(shell grep '^test_'
 portable-programs:
 	@+$(submake) PORTABLE=yes BUILD=$(portable_build) PACKAGE=$(portable_build)/python $(portable_flags) python
 
-check-portable: portable-programs $(addprefix $(portable_build)/,standin.so dtss-linux-probe) $(BUILD)/supervise python-launcher \
-		$(BUILD)/dtssd
-	@$(test_environment) export DTSS_BUILD=$(abspath $(BUILD)) DTSS_PYTHON=$(abspath $(portable_build))/python; \
-	$(test_python) -m compileall -q $$DTSS_PYTHON && PYTHONPATH=$$DTSS_PYTHON:$(harness):$(abspath tests/system/portable) \
+check-portable: portable-programs $(addprefix $(portable_build)/,standin.so dtss-linux-probe) $(BUILD)/supervise python-launcher
+	@$(test_environment) export DTSS_BUILD=$(abspath $(portable_build)) DTSS_PYTHON=$(abspath $(portable_build))/python; \
+	$(test_python) -m compileall -q $$DTSS_PYTHON && PYTHONPATH=$$DTSS_PYTHON:$(harness) \
 	$(supervise) sh tests/system/portable/standin/run.sh $(portable_build)/standin.so \
-		$(test_python) -B -m pytest -q -p no:cacheprovider -p without_files --tb=short \
+		$(test_python) -B -m pytest -q -p no:cacheprovider --tb=short \
 		tests/system/portable $(portable_python_tests) $(pytest_selection)
 
 $(portable_build)/standin.so: $(wildcard tests/system/portable/standin/*.[ch])

@@ -21,7 +21,7 @@ def verdicts(command, env, directory):
 
 @pytest.mark.parametrize("env, expected", [(None, "refused"), (PLAIN, "present")], ids=["standin", "linux"])
 def test_the_calls_of_linux_are_refused(tmp_path, env, expected):
-    found = verdicts([BUILD / "portable/dtss-linux-probe"], env, tmp_path)
+    found = verdicts([BUILD / "dtss-linux-probe"], env, tmp_path)
     assert found == dict.fromkeys(found, expected)
     assert set(re.findall(r"^REPLACE\(([a-z]\w+)", (HERE / "standin/missing.c").read_text(), re.M)) < set(found)
 

@@ -25,7 +25,8 @@ struct implementation {
 
 static const struct implementation built = { FUNCTIONS };
 
-/* dtssd does not use the implementation with poll(), so it is compiled here under other names. */
+/* An ordinary build leaves out the portable code, so it is compiled here under other names. */
+#define DTSS_PORTABLE 1
 #define poller_open portable_open
 #define poller_close portable_close
 #define poller_add portable_add
@@ -35,7 +36,9 @@ static const struct implementation built = { FUNCTIONS };
 #define poller_wait portable_wait
 #define poller_enlist portable_enlist
 #define poller_has_news portable_has_news
+#define socket_peer_has_closed portable_peer_has_closed
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
+#include "common/os/sockets.c"      /* NOLINT(bugprone-suspicious-include) */
 #include "dtssd/base/poller_poll.c" /* NOLINT(bugprone-suspicious-include) */
 
 static const struct implementation portable = { FUNCTIONS };

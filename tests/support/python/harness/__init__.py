@@ -8,7 +8,7 @@ from .distance import DelayingProxy, PostgresProxy
 from .events import Stream
 from .http import NO_RESPONSE, receive, request, send
 from .manual import blocks, session, source, unescape
-from .process import BUILD, SOURCE, Process, Site, cleanup, is_alive, main
+from .process import BUILD, SOURCE, Process, Site, cleanup, is_alive, main, process_state
 from .proxy import Proxy
 from .scheduler import Scheduler
 from .servers import Postgres, nginx, postgres, redis

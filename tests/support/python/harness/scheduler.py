@@ -65,7 +65,7 @@ class Scheduler(Client):
     def freeze(self):
         """Its connections stay open but silent, as behind a cut network."""
         self.process.send_signal(signal.SIGSTOP)
-        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED)
+        os.waitpid(self.process.pid, os.WUNTRACED)
 
     def thaw(self):
         self.process.send_signal(signal.SIGCONT)

@@ -15,9 +15,14 @@ static long refuse_pthread(struct call *call)
 	return standin_is_from_product(call) ? ENOSYS : standin_pass(call);
 }
 
+/* On macOS, libmicrohttpd has neither epoll nor kqueue. */
+static long refuse_epoll(struct call *call)
+{
+	return standin_is_from(call, "libmicrohttpd") ? standin_fail(ENOSYS) : refuse(call);
+}
+
 REPLACE(accept4, refuse)
 REPLACE(dup3, refuse)
-REPLACE(epoll_create1, refuse)
 REPLACE(eventfd, refuse)
 REPLACE(fallocate, refuse)
 REPLACE(getrandom, refuse)
@@ -36,4 +41,5 @@ REPLACE(sync_file_range, refuse)
 REPLACE(syscall, refuse)
 REPLACE(timerfd_create, refuse)
 REPLACE(__ppoll_chk, refuse)
+REPLACE(epoll_create1, refuse_epoll)
 REPLACE(pthread_timedjoin_np, refuse_pthread)
