@@ -15,10 +15,10 @@ jobs:
       - uses: actions/checkout@v4
       - name: Install as the guide says
         run: |
-          brew install pkgconf sqlite libmicrohttpd jansson libyaml gnutls python
+          brew install pkgconf sqlite libmicrohttpd jansson libyaml gnutls
           PKG_CONFIG_PATH="$(brew --prefix sqlite)/lib/pkgconfig"
           export PKG_CONFIG_PATH
-          python3 -m venv "$RUNNER_TEMP/venv"
+          /usr/bin/python3 -m venv "$RUNNER_TEMP/venv"
           "$RUNNER_TEMP/venv/bin/pip" install --verbose ./examples/python pytest
       - name: Run the suite portable without its stand-in
         env:

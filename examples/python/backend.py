@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import io
+import os
 import re
 import shutil
 import subprocess
@@ -12,12 +13,11 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
 # The source distribution has the layout of the repository, and only the parts that `make python` reads.
 SOURCES = ["LICENSE", "Makefile", "include", "lib", "pkgconfig", "examples/programs.mk", "examples/common",
            "examples/dtss", "examples/dtss-agent", "examples/dtss-slurm", "examples/dtssd", "examples/python"]
 # The list of packages comes last, so that it can be copied up to the end of the line.
-NEEDED = ("on macOS, building dtss needs Apple's command line tools; "
+NEEDED = ('on macOS, see "macOS and Windows" in man/guide/first-steps.md; '
           "on Debian or Ubuntu, building dtss needs these packages: gcc libc6-dev make pkg-config libsqlite3-dev "
           "libmicrohttpd-dev libjansson-dev libcurl4-openssl-dev libyaml-dev libgnutls28-dev")
 METADATA = """Metadata-Version: 2.1
@@ -47,11 +47,22 @@ dtss = dtss.testing
 """
 
 
+def find_root() -> Path:
+    """
+    Return the top of the source tree. Before version 21.3, pip builds a copy of this folder alone, and does not say
+    where the original is. The shell's directory leads to it if the user has followed the manual.
+    """
+    own, shell = Path(__file__).resolve(), Path(os.environ.get("PWD", "/"))
+    for root in *own.parents[2:3], shell, *shell.parents:
+        backend = root / "examples/python/backend.py"
+        if (root / "Makefile").is_file() and backend.is_file() and backend.read_bytes() == own.read_bytes():
+            return root
+    raise SystemExit("dtss must be built inside its source tree, and pip before 21.3 builds a copy of one folder; "
+                     "run pip in the source tree, or first run: pip install --upgrade pip")
+
+
 def find_version() -> str:
-    if not (ROOT / "Makefile").exists():
-        raise SystemExit("dtss must be built inside the libdtss repository; "
-                         "use: pip install 'git+URL#subdirectory=examples/python'")
-    return re.findall(r'#define DTSS_VERSION "(.*)"', (ROOT / "include/dtss/version.h").read_text())[0]
+    return re.findall(r'#define DTSS_VERSION "(.*)"', (find_root() / "include/dtss/version.h").read_text())[0]
 
 
 def metadata() -> bytes:
@@ -89,23 +100,23 @@ def pack_wheel(built: Path, wheel_directory: str) -> str:
 
 
 def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
-    find_version()
+    root = find_root()
     try:
         # The variable CI would turn warnings into errors, and a user's CI may have a newer compiler.
-        subprocess.run(["make", "-s", "-j2", "python", "WERROR="], cwd=ROOT, check=True)
+        subprocess.run(["make", "-s", "-j2", "python", "WERROR="], cwd=root, check=True)
     except FileNotFoundError:
         raise SystemExit(f"make was not found; {NEEDED}") from None
     except subprocess.CalledProcessError:
         raise SystemExit(f"the build failed, see the output above; {NEEDED}") from None
     with tempfile.TemporaryDirectory() as copy:  # The files in build/ keep their debugging information.
-        package = shutil.copytree(ROOT / "build/python/dtss", Path(copy) / "dtss")
+        package = shutil.copytree(root / "build/python/dtss", Path(copy) / "dtss")
         if (package / "libhub.so").read_bytes().startswith(b"\x7fELF"):  # The linker of macOS omits it already.
             subprocess.run(["strip", "--strip-unneeded", *package.glob("*.so"), *package.glob("dtss*")], check=True)
         return pack_wheel(Path(copy), wheel_directory)
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
-    name = f"dtss-{find_version()}"
+    root, name = find_root(), f"dtss-{find_version()}"
     project = Path(__file__).with_name("pyproject.toml").read_bytes().replace(b'["."]', b'["examples/python"]')
     with tarfile.open(Path(sdist_directory) / f"{name}.tar.gz", "w:gz") as archive:
         def add(path: str, data: bytes, source: Path) -> None:
@@ -117,6 +128,6 @@ def build_sdist(sdist_directory: str, config_settings: object = None) -> str:
         add("PKG-INFO", metadata(), Path(__file__))
         add("pyproject.toml", project, Path(__file__))
         for source in SOURCES:
-            for file in files_in(ROOT / source):
-                add(file.relative_to(ROOT).as_posix(), file.read_bytes(), file)
+            for file in files_in(root / source):
+                add(file.relative_to(root).as_posix(), file.read_bytes(), file)
     return f"{name}.tar.gz"

@@ -23,9 +23,11 @@
 #define RESPONSE_MS 1000
 #define NAME_CAP (PATH_MAX + sizeof ".lock")
 
+/* The locks on FILE.lock. Byte 1 belongs to the store, which locks it on macOS. */
 enum lock_byte {
-	BYTE_SERVER = 0,  /* Its holder serves the file, or is about to. */
-	BYTE_REPLACER = 1 /* Its holder is the only automatic scheduler that may stop an older one. */
+	BYTE_SERVER = 0,   /* Its holder serves the file, or is about to. */
+	BYTE_REPLACER = 2, /* Its holder is the only automatic scheduler that may stop an older one. */
+	BYTE_AUTOMATIC = 3 /* Its holder has opened the store, and is an automatic scheduler. */
 };
 
 enum target { TARGET_ANY, TARGET_OLDER }; /* which automatic schedulers are stopped */
@@ -41,21 +43,47 @@ static int companion_name(const char *path, const char *suffix, char ret_name[NA
 	return 0;
 }
 
-/* Returns 0 only while another process has locked the byte. A missing lock file is left for the store to create. */
-static int lock_byte(struct handover *h, const char *path, enum lock_byte at)
+static struct flock write_lock(enum lock_byte at)
 {
-	struct flock byte = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = at, .l_len = 1 };
+	return (struct flock){ .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = at, .l_len = 1 };
+}
+
+/* Returns 1 if the lock file is open. A missing one is left for the store to create. */
+static int open_lock_file(struct handover *h, const char *path)
+{
 	char name[NAME_CAP];
 
 	if (h->lock_fd < 0 && companion_name(path, ".lock", name) == 0)
 		h->lock_fd = open(name, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-	if (h->lock_fd < 0 || fcntl(h->lock_fd, F_OFD_SETLK, &byte) == 0)
+	return h->lock_fd >= 0;
+}
+
+/* Returns 0 only while another process has locked the byte. */
+static int lock_byte(struct handover *h, const char *path, enum lock_byte at)
+{
+	struct flock byte = write_lock(at);
+
+	if (!open_lock_file(h, path) || fcntl(h->lock_fd, F_OFD_SETLK, &byte) == 0)
 		return 1;
 	return errno != EAGAIN && errno != EACCES;
 }
 
-/* No request reveals this, so the command line decides. */
-static int is_automatic(pid_t pid)
+void handover_mark_automatic(int lock_fd)
+{
+	struct flock byte = write_lock(BYTE_AUTOMATIC);
+
+	(void)fcntl(lock_fd, F_OFD_SETLK, &byte); /* Without the lock, this scheduler is merely not replaced. */
+}
+
+static int is_marked_automatic(struct handover *h, const char *path)
+{
+	struct flock byte = write_lock(BYTE_AUTOMATIC);
+
+	return open_lock_file(h, path) && fcntl(h->lock_fd, F_OFD_GETLK, &byte) == 0 && byte.l_type != F_UNLCK;
+}
+
+/* compat 0.9: its automatic scheduler does not lock BYTE_AUTOMATIC. It runs only on Linux, which shows its command line. */
+static int has_automatic_option(pid_t pid)
 {
 	char name[64], arguments[PATH_MAX];
 	ssize_t len;
@@ -91,7 +119,7 @@ static enum server_state stop_peer(struct handover *h, int connection, const cha
 
 	if (pid > 0 && pid == h->signalled)
 		return SERVER_LEAVING;
-	if (pid <= 0 || !is_automatic(pid))
+	if (pid <= 0 || !(is_marked_automatic(h, path) || has_automatic_option(pid)))
 		return SERVER_STAYING;
 	if (target == TARGET_OLDER) {
 		const enum release_age age = ask_release(h, connection, path);

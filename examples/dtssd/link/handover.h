@@ -17,7 +17,7 @@
  * of opening the store; see shared.c. If it gets the byte first, it is stopped in the same way.
  *
  * An automatic scheduler takes the file over too, but only from one of an older release. Many clients may start one at the same
- * time, so only the one that has locked the second byte of FILE.lock sends the signal.
+ * time, so only the one that has locked another byte of FILE.lock sends the signal.
  */
 struct handover {
 	int lock_fd;     /* of FILE.lock; -1: it is not open */
@@ -42,6 +42,8 @@ int handover_open_store(struct handover *h, const char *path, struct dtss_store 
  * it returns SERVER_STAYING, and then call handover_release(). Each call waits at most a few seconds for a response.
  */
 enum server_state handover_stop_older(struct handover *h, const char *path);
+/* Tells other schedulers that this one may be replaced, until the descriptor of FILE.lock is closed. Call it with the store open. */
+void handover_mark_automatic(int lock_fd);
 /* Unlocks the byte, so that clients stop waiting for a socket that this process will not provide. */
 void handover_release(struct handover *h);
 

@@ -58,7 +58,7 @@ struct links {
 	struct file_socket listener;
 	uint64_t due_ns;
 	uint64_t refusal_ns; /* It logs no refused client before this time. */
-	int accepted;       /* a connection was accepted in this round */
+	int accepted;        /* a connection was accepted in this round */
 	int has_given_back; /* libmicrohttpd must run to close a connection, and without epoll it does not wake the loop. */
 	size_t round_bytes; /* that were read in this round */
 	uint64_t read_ns;   /* when the reading of this round ended */

@@ -178,14 +178,15 @@ static int take_file(struct shared *s, struct dtss_store **ret_store)
 		return DTSS_E_BUSY;
 	}
 	rc = await_store(s, ret_store, message, sizeof message);
-	if (rc > 0)
+	if (rc == 0)
+		handover_mark_automatic(s->mark);
+	if (rc >= 0)
 		return rc;
-	if (rc != 0 && rc != DTSS_E_BUSY)
+	if (rc != DTSS_E_BUSY)
 		unmark_file(s);
-	if (rc != 0)
-		log_line(LOG_ERROR, "%s%s%s%s", message[0] ? "" : s->path, message[0] ? "" : ": ",
-			 message[0] ? message : dtss_strerror(rc),
-			 rc == DTSS_E_BUSY ? "; that process does not share the store with other programs" : "");
+	log_line(LOG_ERROR, "%s%s%s%s", message[0] ? "" : s->path, message[0] ? "" : ": ",
+		 message[0] ? message : dtss_strerror(rc),
+		 rc == DTSS_E_BUSY ? "; that process does not share the store with other programs" : "");
 	return rc;
 }
 

@@ -56,7 +56,7 @@ for _module in _job, _task:
 def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str] = None,
          queue: str = "default", schema: str = "dtss", ca: File = None, client_cert: File = None,
          client_key: File = None, submit_timeout: Duration = PATIENCE_S, strict: bool = False,
-         inline: bool = False) -> Queue:
+         inline: bool = False, ignore_timeouts: bool = False) -> Queue:
     """
     Open a job queue.
 
@@ -72,6 +72,8 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
            seconds or timedelta after which submit() stops waiting for the scheduler and raises Unavailable
     strict the default of the option strict for all jobs; it also refuses results that would be read changed
     inline for tests and development: submit() runs the job at once, and no store is opened
+    ignore_timeouts
+           for development: the tasks get no timeout or soft_timeout, so that a worker with threads can run them all
     """
     return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key,
-                 submit_timeout, strict, inline)
+                 submit_timeout, strict, inline, ignore_timeouts)

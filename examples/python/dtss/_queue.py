@@ -65,8 +65,10 @@ class Queue:
 
     def __init__(self, path: Optional[str] = None, token: Optional[str] = None, name: str = "default",
                  schema: str = "dtss", ca: File = None, client_cert: File = None, client_key: File = None,
-                 submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False) -> None:
+                 submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False,
+                 ignore_timeouts: bool = False) -> None:
         self._is_inline = _options._flag("inline", inline)
+        self._ignores_timeouts = _options._flag("ignore_timeouts", ignore_timeouts)
         self.strict: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):
@@ -306,7 +308,8 @@ class Queue:
             require_async(shape.name, function)
         chosen = Options(strict=self.strict).changed(options, shape.names)
         task = Task(self, function, shape, chosen, _options.exception_types(retry_on))
-        task._soft_timeout = _options.soft_timeout(soft_timeout, chosen.timeout, function)
+        soft_limit = _options.soft_timeout(soft_timeout, chosen.timeout, function)
+        task._soft_timeout = None if self._ignores_timeouts else soft_limit
         task._needs_retries = retry_on is not BaseException and "retries" not in options
         if remote:
             self._remote[task.name] = shape

@@ -38,7 +38,7 @@ WARNINGS_MAX = 20
 SCHEDULES_CACHED = 10_000
 NO_TASK = "it has no task of that name"
 TIMEOUT_ADVICE = "use work(processes=N) or --processes N" if CAN_FORK else \
-    "child processes need Linux, so make the function async or remove its timeout"
+    "child processes need Linux, so for development, add ignore_timeouts=True to dtss.open() or Django's setting DTSS"
 NEEDS_PROCESS = f"it has a timeout, and a thread cannot be stopped; {TIMEOUT_ADVICE}"
 
 

@@ -37,6 +37,8 @@ class Task(Generic[P, R]):
     def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options,
                  retry_on: Exceptions = BaseException) -> None:
         functools.update_wrapper(self, function)
+        if queue._ignores_timeouts:
+            options = options._replace(timeout=None)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
         self._soft_timeout: Optional[float] = None  # Only the registered task has it, because the worker applies it.
@@ -288,14 +290,15 @@ class Task(Generic[P, R]):
         You can change `timeout` only if the task was registered with one.
         """
         registered = self.queue.tasks.get(self.name)
-        if changes.get("timeout") is not None and registered and registered._options.timeout is None:
+        sets_timeout = changes.get("timeout") is not None and not self.queue._ignores_timeouts
+        if sets_timeout and registered and registered._options.timeout is None:
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")
         options = self._options.overridden(changes, self.shape.names)
         copy = Task(self.queue, self.function, self.shape, options, self._retry_on)
         copy._decorator = self._decorator
-        if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, options)):
-            copy._per_call, copy._announced = per_call, _stale.with_header(options, per_call)
+        if self.queue.path is not None and (per_call := _stale.replaced(self._decorator, copy._options)):
+            copy._per_call, copy._announced = per_call, _stale.with_header(copy._options, per_call)
         return copy
 
 

@@ -3,6 +3,7 @@
 import email
 import os
 import runpy
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -22,6 +23,17 @@ def test_the_source_distribution_has_all_that_make_needs(tmp_path):
     plan = subprocess.run(["make", "-n", "python"], cwd=root, env=env,
                           stdout=subprocess.PIPE, text=True, check=True).stdout
     assert "-o build/python/dtss/libhub.so" in plan and "-o build/dtssd" in plan
+
+
+def test_a_copy_of_the_folder_finds_the_source_tree(tmp_path, monkeypatch):
+    """pip 21.2, which Apple ships, builds such a copy."""
+    find_root = runpy.run_path(shutil.copy(BACKEND, tmp_path))["find_root"]
+    for directory in BACKEND.parents[2], BACKEND.parent:
+        monkeypatch.setenv("PWD", str(directory))
+        assert find_root() == BACKEND.parents[2]
+    monkeypatch.setenv("PWD", "/")
+    with pytest.raises(SystemExit, match="pip install --upgrade pip"):
+        find_root()
 
 
 @pytest.mark.parametrize("setting, is_built", [("WITH_DTSSD=", False), ("WITH_DTSSD=no", True), ("macos=yes", True)])

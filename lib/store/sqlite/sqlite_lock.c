@@ -144,8 +144,8 @@ int dtss_sqlite_is_open(const char *path)
 }
 
 /*
- * Locks or unlocks PATH.lock without waiting, and fails like flock(). On macOS, flock() conflicts with dtssd's lock on byte 0 of
- * the file, so byte 1 is locked instead. Linux keeps flock(), because earlier releases use it.
+ * Locks or unlocks PATH.lock without waiting, and fails like flock(). On macOS, flock() conflicts with dtssd's locks on bytes of
+ * the file, so byte 1 is locked instead. Linux keeps flock(), which also excludes the programs of earlier releases.
  */
 static int lock_set(int fd, int is_locked)
 {

@@ -16,13 +16,21 @@ from harness import BUILD, SOURCE, Scheduler, Site, is_alive, until
 # The lease is longer than any wait of a test, so a job that runs again shows that its worker's death was noticed.
 LONG_LEASE = "lease_ms = 600000\n"
 TASKS = """
-    import asyncio, os, subprocess
+    import asyncio, os, subprocess, time
     import dtss
     q = dtss.open(os.environ.get("STORE", "jobs.db") or None)
 
     @q.task
     def add(a, b):
         return a + b
+
+    @q.task
+    def await_gate():
+        with open("starts", "a") as starts:
+            print("started", file=starts)
+        while not os.path.exists("gate"):
+            time.sleep(0.01)
+        return dtss.current().number
 
     @q.task
     def hang_once():
@@ -86,6 +94,12 @@ def test_the_example_of_the_readme(project):
     assert project.python(program) == ("6 words\n", "")
 
 
+def test_the_example_of_the_main_readme(project):
+    project.write("tasks.py", re.search(r"```python\n(.*?)```", (SOURCE / "README.md").read_text(), re.S)[1])
+    project.worker()
+    assert project.python("print(divide.submit(6, 3).result())") == ("2.0\n", "")
+
+
 def test_a_job_is_submitted_with_a_transaction(project):
     assert project.python("""
         import sqlite3
@@ -141,6 +155,18 @@ def test_a_second_scheduler_cannot_open_the_file(project):
     assert project.schedulers() == [] and first.process.poll() is None
 
 
+def test_a_scheduler_takes_the_file_over_and_keeps_the_running_job(project):
+    waiter = project.spawn(sys.executable, "-c", "from tasks import *; print(await_gate.submit().result())")
+    project.worker()
+    until(lambda: project.read("starts"), "the job runs")
+    [automatic] = project.schedulers()
+    owner = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=project)
+    assert f"over from the automatic scheduler with process ID {automatic}" in owner.log()
+    until(lambda: not is_alive(automatic), "the automatic scheduler exits")
+    project.write("gate", "")
+    assert waiter.finish()[0] == "1\n" and project.read("starts") == "started\n"
+
+
 def test_programs_that_start_together_share_one_scheduler(project):
     program = "from tasks import *; print(add.submit(1, 2).id)"
     clients = [project.spawn(sys.executable, "-c", program) for _ in range(4)]
@@ -158,7 +184,23 @@ def test_the_options_for_child_processes_are_refused(project, option, value):
 @pytest.mark.parametrize("option", ["timeout", "soft_timeout"])
 def test_a_synchronous_task_with_a_timeout_gets_advice_that_works(project, option):
     error = project.python(f"q.task(name='slow', {option}=5)(lambda: None); q.work()", 1, env={"STORE": ""})[1]
-    assert "need Linux, so make the function async" in error and "processes=" not in error.splitlines()[-1]
+    assert "add ignore_timeouts=True to dtss.open()" in error and "processes=" not in error.splitlines()[-1]
+
+
+@one_directory
+def test_with_ignore_timeouts_a_thread_runs_a_job_beyond_its_limits(project):
+    assert project.python("""
+        q = dtss.open("jobs.db", ignore_timeouts=True)
+
+        @q.task(name="slow", soft_timeout=0.01, timeout=0.02)
+        def slow():
+            time.sleep(0.3)
+            return dtss.current().stopping
+
+        jobs = slow.submit(), slow.options(timeout=0.05, priority=1).submit()
+        q.work(threads=2, until_idle=True)
+        print(*(job.result() for job in jobs))
+    """) == ("False False\n", "")
 
 
 @one_directory

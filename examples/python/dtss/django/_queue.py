@@ -32,7 +32,8 @@ from .._warnings import DtssWarning, warn
 from . import _discovery
 
 R = TypeVar("R")
-OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key", "submit_timeout", "strict", "inline")
+OPEN_KEYS = ("path", "token", "schema", "ca", "client_cert", "client_key", "submit_timeout", "strict", "inline",
+             "ignore_timeouts")
 SUBMIT_TIMEOUT_S = 10  # Gunicorn kills a worker whose request takes 30 seconds.
 KEYS = (*OPEN_KEYS, "queue", "database", "on_commit", "imports")
 ADVICE = 'set "on_commit": True in the setting DTSS to submit after the commit instead, which is not atomic'
