@@ -8,10 +8,11 @@
  * Replaces an automatic scheduler of an older release; see "Upgrading an automatic scheduler" in dtss_sharing(7). A build without
  * sockets has no such scheduler.
  */
-#define LINK_ADVICE_MAX                                                                                                \
-	384 /* A message with this advice still fits into the 512 bytes that the Python package shows. */
 
-#ifdef DTSS_PORTABLE
+/* A message with this advice still fits into the 512 bytes that the Python package shows. */
+#define LINK_ADVICE_MAX 384
+
+#ifdef DTSS_WITHOUT_OS
 #define link_is_file(wire) ((void)(wire), 0)
 #define link_replace_scheduler(wire, ret_advice) ((void)(wire), (void)(ret_advice), 0)
 #else
