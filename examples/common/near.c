@@ -122,7 +122,7 @@ void near_again(const struct near *near)
 
 static int near_is_older(const struct near *near)
 {
-	const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const int fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_BLOCKING);
 	int is_older;
 
 	if (fd < 0)

@@ -71,8 +71,7 @@ static enum MHD_Result post(struct MHD_Connection *c, const char *url, struct te
 		depot.blocks_in++;
 	} else {
 		manifest_fini(&depot.manifest);
-		is_bad = manifest_parse(&depot.manifest, body->bytes, body->len, &p) ||
-			 (depot.is_old && depot.manifest.times);
+		is_bad = manifest_parse(&depot.manifest, body->bytes, body->len, &p);
 		if (!is_bad) /* The ID does not cover the times. */
 			digest_of(hash, depot.manifest.text, depot.manifest.len);
 	}

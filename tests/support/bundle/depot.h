@@ -15,7 +15,6 @@ extern struct depot {
 	atomic_int failures; /* This many POST requests get failure_status, which may be DEPOT_DISCONNECT. */
 	atomic_uint failure_status;
 	atomic_int is_damaged; /* 1: the last block is sent with a wrong byte. */
-	atomic_int is_old;     /* 1: a manifest with modification times is refused, as by release 0.4. */
 } depot;
 
 int depot_available(void); /* If not, reports that the tests are skipped. */

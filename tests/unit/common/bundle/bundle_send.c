@@ -150,14 +150,11 @@ START_TEST(a_large_file_is_sent_once_under_any_name)
 }
 END_TEST
 
-START_TEST(times_are_sent_unless_the_scheduler_refuses_them)
+START_TEST(times_are_sent)
 {
 	depot_shell("echo x >in/a && touch -d @1000 in/a");
 	assert_sends("a", 0, "a");
 	ck_assert(depot.manifest.times && manifest_time(&depot.manifest, 0).tv_sec == 1000);
-	depot.is_old = 1;
-	assert_sends("a", 0, "a");
-	ck_assert_ptr_null(depot.manifest.times);
 }
 END_TEST
 
@@ -216,7 +213,7 @@ Suite *suite_unit_bundle_send(void)
 	tcase_add_test(tc, limits_are_checked_before_anything_is_sent);
 	tcase_add_loop_test(tc, a_file_that_changes_is_not_sent, 0, 4);
 	tcase_add_test(tc, a_large_file_is_sent_once_under_any_name);
-	tcase_add_test(tc, times_are_sent_unless_the_scheduler_refuses_them);
+	tcase_add_test(tc, times_are_sent);
 	tcase_add_test(tc, only_temporary_failures_are_repeated);
 	tcase_add_test(tc, blocks_stop_sharing_the_line_after_one_was_cut_off);
 	return suite;
