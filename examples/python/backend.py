@@ -53,7 +53,7 @@ def find_root() -> Path:
     where the original is. The shell's directory leads to it if the user has followed the manual.
     """
     own, shell = Path(__file__).resolve(), Path(os.environ.get("PWD", "/"))
-    for root in *own.parents[2:3], shell, *shell.parents:
+    for root in own.parent.parent.parent, shell, *shell.parents:
         backend = root / "examples/python/backend.py"
         if (root / "Makefile").is_file() and backend.is_file() and backend.read_bytes() == own.read_bytes():
             return root
@@ -94,7 +94,7 @@ def pack_wheel(built: Path, wheel_directory: str) -> str:
         add(f"{info}/METADATA", metadata())
         add(f"{info}/WHEEL", WHEEL.format(tag=tag).encode())
         add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
-        add(f"{info}/LICENSE", (ROOT / "LICENSE").read_bytes())
+        add(f"{info}/LICENSE", (find_root() / "LICENSE").read_bytes())
         wheel.writestr(f"{info}/RECORD", "".join(record) + f"{info}/RECORD,,\n")
     return name
 

@@ -73,7 +73,7 @@ def open(path: Union[str, os.PathLike[str], None] = None, *, token: Optional[str
     strict the default of the option strict for all jobs; it also refuses results that would be read changed
     inline for tests and development: submit() runs the job at once, and no store is opened
     ignore_timeouts
-           for development: the tasks get no timeout or soft_timeout, so that a worker with threads can run them all
+           for development: synchronous tasks get no timeout or soft_timeout, so that threads can run them
     """
     return Queue(None if path is None else os.fspath(path), token, queue, schema, ca, client_cert, client_key,
                  submit_timeout, strict, inline, ignore_timeouts)

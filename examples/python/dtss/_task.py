@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 import itertools
 import uuid
 from datetime import datetime
@@ -37,7 +38,8 @@ class Task(Generic[P, R]):
     def __init__(self, queue: Queue, function: Callable[P, R], shape: Shape, options: Options,
                  retry_on: Exceptions = BaseException) -> None:
         functools.update_wrapper(self, function)
-        if queue._ignores_timeouts:
+        self._ignores_timeout = queue._ignores_timeouts and not inspect.iscoroutinefunction(function)
+        if self._ignores_timeout:
             options = options._replace(timeout=None)
         self.queue, self.function, self.name, self._options = queue, function, shape.name, options
         self.shape, self._raw, self._retry_on = shape, isinstance(shape, RawShape), retry_on
@@ -290,7 +292,7 @@ class Task(Generic[P, R]):
         You can change `timeout` only if the task was registered with one.
         """
         registered = self.queue.tasks.get(self.name)
-        sets_timeout = changes.get("timeout") is not None and not self.queue._ignores_timeouts
+        sets_timeout = changes.get("timeout") is not None and not self._ignores_timeout
         if sets_timeout and registered and registered._options.timeout is None:
             raise Error(f"{self.name}: options(timeout=) requires a timeout= in @q.task, "
                         "because a task without one may run in a thread, which cannot be stopped")

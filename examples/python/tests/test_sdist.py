@@ -5,6 +5,7 @@ import os
 import runpy
 import shutil
 import subprocess
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -27,13 +28,15 @@ def test_the_source_distribution_has_all_that_make_needs(tmp_path):
 
 def test_a_copy_of_the_folder_finds_the_source_tree(tmp_path, monkeypatch):
     """pip 21.2, which Apple ships, builds such a copy."""
-    find_root = runpy.run_path(shutil.copy(BACKEND, tmp_path))["find_root"]
+    pack_wheel = runpy.run_path(shutil.copy(BACKEND, tmp_path))["pack_wheel"]
     for directory in BACKEND.parents[2], BACKEND.parent:
         monkeypatch.setenv("PWD", str(directory))
-        assert find_root() == BACKEND.parents[2]
+        with zipfile.ZipFile(tmp_path / pack_wheel(tmp_path, str(tmp_path))) as wheel:
+            [licence] = [wheel.read(name) for name in wheel.namelist() if name.endswith("/LICENSE")]
+        assert licence == (BACKEND.parents[2] / "LICENSE").read_bytes()
     monkeypatch.setenv("PWD", "/")
     with pytest.raises(SystemExit, match="pip install --upgrade pip"):
-        find_root()
+        pack_wheel(tmp_path, str(tmp_path))
 
 
 @pytest.mark.parametrize("setting, is_built", [("WITH_DTSSD=", False), ("WITH_DTSSD=no", True), ("macos=yes", True)])

@@ -204,8 +204,11 @@ def test_with_ignore_timeouts_a_thread_runs_a_job_beyond_its_limits(project):
 
 
 @one_directory
-def test_an_async_task_times_out(project):
-    assert "timed out" in project.python("""
+@pytest.mark.parametrize("ignores", [False, True])
+def test_an_async_task_times_out(project, ignores):
+    assert "timed out" in project.python(f"""
+        q = dtss.open(ignore_timeouts={ignores})
+
         @q.task(name="slow", timeout=0.05)
         async def slow():
             await asyncio.sleep(600)
