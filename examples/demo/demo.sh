@@ -38,6 +38,7 @@ prepare() {
 	mkdir "$dir/src" && cd "$dir/src" && cp -r "$root/include" . && mkdir examples objects &&
 		cp -r "$root/examples/common" "$root/examples/dtss" examples || fail 'cannot copy the sources'
 	rm examples/common/bundle/{libarchive,receive,scan,send}.c # These need optional packages, and absent.c replaces them.
+	rm examples/dtss/linux_absent.c examples/common/os/owner_absent.c # Only macOS uses these replacements.
 	mapfile -t sources < <(find examples/common examples/dtss -name '*.c' | sort)
 	cat >compile <<-END
 		#!/bin/sh

@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include "common/blocks.h"
 #include "common/files.h"
-#include "common/holder.h"
+#include "common/sharing/holder.h"
 #include "common/log.h"
 #include "common/os/signals.h"
 #include "common/zoneinfo.h"

@@ -3,7 +3,7 @@
 #define AGENT_FILES_CHILD_H
 
 #include "common/files.h"
-#include "common/near.h"
+#include "common/sharing/near.h"
 #include "common/step.h"
 #include "dtss-agent/files/leftover.h"
 

@@ -7,7 +7,7 @@
 #include <curl/curl.h>
 #include <dtss/limits.h>
 #include <dtss/tls.h>
-#include "common/near.h"
+#include "common/sharing/near.h"
 
 /* Fields that requests may still point to, though newer ones have others. */
 struct post_past {

@@ -9,7 +9,7 @@
 #include "common/clock.h"
 #include "common/files.h"
 #include "common/json/json.h"
-#include "common/near.h"
+#include "common/sharing/near.h"
 #include "common/options.h"
 #include "common/output.h"
 #include "dtss/base/bounds.h"

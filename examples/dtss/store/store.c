@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <dtss.h>
-#include "common/holder.h"
+#include "common/sharing/holder.h"
 #include "common/store_address.h"
 #include "dtss/store/copy.h"
 #include "dtss/store/locate.h"

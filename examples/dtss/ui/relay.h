@@ -2,7 +2,7 @@
 #ifndef DTSS_RELAY_H
 #define DTSS_RELAY_H
 
-#include "common/near.h"
+#include "common/sharing/near.h"
 #include "common/owner.h"
 #include "dtss/ui/secret.h"
 

@@ -16,7 +16,7 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
-#include "common/release.h"
+#include "common/sharing/release.h"
 #include "common/unix_path.h"
 #include "dtssd/link/file_socket.h"
 

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/descriptors.h"
-#include "common/holder.h"
+#include "common/sharing/holder.h"
 #include "common/log.h"
 #include "dtssd/base/file_owner.h"
 #include "dtssd/link/handover.h"

@@ -23,12 +23,12 @@ def test_pip_installs_less_than_20_mb(tmp_path, monkeypatch):
     (tmp_path / "build").mkdir()
     (tmp_path / "build/python").symlink_to(Path(dtss.__file__).parents[1])
     for name in "Makefile", "LICENSE", "include":
-        (tmp_path / name).symlink_to(BACKEND["ROOT"] / name)
+        (tmp_path / name).symlink_to(BACKEND["find_root"]() / name)
     if b"__asan_init" in Path(dtss.__file__).with_name("libhub.so").read_bytes():
         pytest.skip("a sanitized build is larger")
     run = subprocess.run
     monkeypatch.setattr(subprocess, "run", lambda command, **options: command[0] == "make" or run(command, **options))
-    monkeypatch.setitem(BACKEND["build_wheel"].__globals__, "ROOT", tmp_path)
+    monkeypatch.setitem(BACKEND["build_wheel"].__globals__, "find_root", lambda: tmp_path)
     with zipfile.ZipFile(tmp_path / BACKEND["build_wheel"](str(tmp_path))) as wheel:
         assert sum(file.file_size for file in wheel.infolist()) < 20 * 10 ** 6
         assert wheel.getinfo("dtss/dtssd").external_attr >> 16 & 0o100

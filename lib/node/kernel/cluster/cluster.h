@@ -114,9 +114,9 @@ void node_skew_check(struct dtss_node *n, struct dtss_time now); /* MEMBER has r
 int node_skew_defers(const struct dtss_node *n); /* 1: the node should not ask for the leader lease yet */
 
 /* storage.c */
-uint32_t
-node_storage_release(const struct dtss_node *n); /* Returns the field release of this node's next registration. */
-void node_storage_view(struct node_cluster *c);  /* Call for each new view, before anything reads its releases. */
+/* Returns the field release of this node's next registration. */
+uint32_t node_storage_release(const struct dtss_node *n);
+void node_storage_view(struct node_cluster *c); /* Call for each new view, before anything reads its releases. */
 /* Returns 1 if this node has no file storage, but a running member has. With is_ready, that must be a current standby. */
 int node_storage_elsewhere(const struct node_cluster *c, int is_ready);
 

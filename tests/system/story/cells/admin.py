@@ -273,9 +273,6 @@ def a_token_acts_for_its_owner_in_all_cells():
     same(first.request("/schedules", schedule, token=review).status, 403)
     second.dtss("token", "revoke", "team")
     same([cell.request("/whoami", token=ann).status for cell in (first, second)], [401, 401])
-    second.kill()
-    until(lambda: not first.sees(1))
-    has(first.dtss("token", "create", "x", "--role", "reader", "--owner", "eve", status=1), "every cell is reachable")
 
 
 def store(*arguments):

@@ -413,8 +413,8 @@ START_TEST(a_definition_from_release_0_3_has_no_parameters_to_override)
 	cluster_write(&c, "w.yaml", "set: {v: x}\ntasks: {a: echo $v >>log}\n");
 	cluster_write(&c, "script", ADD);
 	expect(WITHOUT_RUNS "'sh script'; dtss wait $(dtss schedule fire w)", "");
-	exits("dtss schedule fire w --set v=y", 1, "0.3");
-	exits("dtss rerun w@1 --set v=y", 1, "0.3");
+	exits("dtss schedule fire w --set v=y", 1, "deploy it again from its file");
+	exits("dtss rerun w@1 --set v=y", 1, "deploy it again from its file");
 	expect(EDIT "dtss rerun w@1 --latest --set v=y --wait; xargs <log", "w@1\nx y\n");
 }
 END_TEST

@@ -144,7 +144,7 @@ def test_the_manual_s_recipe_submits_a_python_job(echo: Any, caplog: Any) -> Non
 
 
 def test_a_sqlite_outbox_notices_a_move_to_postgresql(echo: Any, tmp_path: Any) -> None:
-    table = _outbox._Table({"sql": ""})  # as if the file had been registered before the move
+    table = _outbox._Table({"read_only_sql": ""})  # as if the file had been registered before the move
     table.pruned_at -= _outbox.PRUNE_S
     echo.queue._outboxes._tables[str(tmp_path / "app.db")] = table
     with closing(sqlite3.connect(tmp_path / "app.db")) as lite, mock.patch.object(_outbox, "PRUNE_WAIT_S", 30):

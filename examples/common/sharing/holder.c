@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/holder.h"
+#include "common/sharing/holder.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/release.h"
+#include "common/sharing/release.h"
 
 #include <poll.h>
 #include <stdlib.h>

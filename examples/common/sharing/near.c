@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "common/near.h"
+#include "common/sharing/near.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include "common/descriptors.h"
 #include "common/files.h"
-#include "common/release.h"
+#include "common/sharing/release.h"
 #include "common/tool.h"
 
 #define NEAR_TRIES 5
