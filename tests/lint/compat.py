@@ -15,8 +15,8 @@ from typing import Iterator
 
 PRODUCT = ("lib", "include", "examples", "pkgconfig")
 SKIPPED_FOLDERS = {"tests", "testdata", "node_modules", "dist", "build", "__pycache__"}
-SOURCE_SUFFIXES = {"", ".bash", ".c", ".cpp", ".go", ".h", ".hpp", ".in", ".js", ".mjs", ".mk", ".proto", ".py", ".service",
-                   ".sh", ".ts"}
+SOURCE_SUFFIXES = {"", ".bash", ".c", ".cpp", ".go", ".h", ".hpp", ".in", ".js", ".mjs", ".mk", ".proto", ".py",
+                   ".service", ".sh", ".ts"}
 # These name old releases by design: the rules by which old traces replay, and the simulator, which plays old workers.
 MAY_NAME_RELEASES = ("lib/core/rules.h", "lib/sim/")
 FIXTURES = "tests/compat/data"
@@ -27,7 +27,8 @@ NUMBER = rf"0\.([1-9][0-9]*)(?!\w|{UNIT})"
 COMPAT_MARK = re.compile(rf"\bcompat{GAP}{NUMBER}", re.I)
 DATA_MARK = re.compile(rf"\bdata{GAP}{NUMBER}", re.I)
 SINCE = re.compile(rf'\bsince{GAP}(?:release{GAP})?{NUMBER}|\.since = "0\.', re.I)
-MENTION = re.compile(rf"\b(?:releases?|versions?|libdtss|before|than|until|of|in|by|from|with|under){GAP}{NUMBER}", re.I)
+WORD_BEFORE = "releases?|versions?|libdtss|before|than|until|of|in|by|from|with|under"
+MENTION = re.compile(rf"\b(?:{WORD_BEFORE}){GAP}{NUMBER}", re.I)
 
 
 def current_minor(root: Path) -> int:
@@ -82,7 +83,7 @@ def check_mentions(text: str, releases: Releases) -> Iterator[tuple[int, str]]:
         minor = int(mention[1])
         is_explained = minor in marked or DATA_MARK.search(paragraph_at(text, mention.start()))
         if minor < releases.last and not is_explained:
-            yield mention.start(), f'release 0.{minor} is mentioned without the mark "data 0.{minor}"; see dtss_hacking(7)'
+            yield mention.start(), f'0.{minor} is mentioned without the mark "data 0.{minor}"; see dtss_hacking(7)'
 
 
 def check_source(name: str, text: str, releases: Releases, is_exempt: bool) -> Iterator[tuple[int, str]]:

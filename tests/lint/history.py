@@ -44,7 +44,8 @@ def check_page(page: Path) -> Iterator[str]:
     else:
         text = blank(MDOC_EXAMPLE + (f"|{MDOC_TABLE}" if page.name in PAGES_WITH_TABLES else ""), text)
     for match in RELEASE.finditer(text):
-        yield f"{page}:{line_of(match)}: release {match[0]} belongs in dtss_versions(7); if it is a measurement, give its unit"
+        yield (f"{page}:{line_of(match)}: release {match[0]} belongs in dtss_versions(7); "
+               "if it is a measurement, give its unit")
 
 
 def manual() -> list[Path]:

@@ -4,7 +4,8 @@ import re
 import sys
 from pathlib import Path
 
-MODULES = re.compile(r"lib/codec/(packed/|outcome\.h)|examples/(common/packed\.h|go/packed\.go|python/dtss/_packed\.py)")
+MODULES = re.compile(r"lib/codec/(packed/|outcome\.h)"
+                     r"|examples/(common/packed\.h|go/packed\.go|python/dtss/_packed\.py)")
 # Released constants are only defined in these files. The simulator's checker shares no code with the library.
 EXEMPT = re.compile(r"^include/dtss/|/declared\.go$|^lib/sim/|/tests/|_test\.go$|^examples/python/\w+\.py$")
 STRING = r'''"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`[^`]*`'''

@@ -68,7 +68,7 @@ class Queue:
                  submit_timeout: Duration = PATIENCE_S, strict: bool = False, inline: bool = False,
                  ignore_timeouts: bool = False) -> None:
         self._is_inline = _options._flag("inline", inline)
-        self._ignores_timeouts = _options._flag("ignore_timeouts", ignore_timeouts)
+        self._ignores_timeouts: bool = _options._flag("ignore_timeouts", ignore_timeouts)
         self.strict: bool = _options.CHECKS["strict"]("strict", strict)
         self.submit_timeout: float = _options.number(float, 0.001)("submit_timeout", submit_timeout)
         if (ca or client_cert or client_key) and not uses_tls(path):

@@ -30,6 +30,9 @@ static const struct {
 	{ BIT(PROMOTE) | BIT(FAILOVER), "a scheduler proved that a promotion had lost batches" },
 	/* S39, S40, S41: owners, tokens and the audit log survive failovers. */
 	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "tokens were listed after a revocation" },
+	/* S74: a scheduler of an earlier release has crashed just before the start. */
+	{ BIT(FAILOVER), "a leader wrote beside a member of the last release" },
+	{ BIT(FAILOVER), "a scheduler led after a member that was too old had fallen silent" },
 };
 
 static uint64_t probe_hits(const struct dtss_sim *sim, const char *wanted)
