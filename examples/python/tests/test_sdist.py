@@ -28,6 +28,7 @@ def test_the_source_distribution_has_all_that_make_needs(tmp_path):
 
 def test_a_copy_of_the_folder_finds_the_source_tree(tmp_path, monkeypatch):
     """pip 21.2, which Apple ships, builds such a copy."""
+    shutil.copy(BACKEND.with_name("README.md"), tmp_path)
     pack_wheel = runpy.run_path(shutil.copy(BACKEND, tmp_path))["pack_wheel"]
     for directory in BACKEND.parents[2], BACKEND.parent:
         monkeypatch.setenv("PWD", str(directory))
