@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "common/os/libc.h"
 #include "common/saved.h"
@@ -19,6 +20,53 @@ static int starts_with(const char *text, const char *prefix)
 
 /* ---- the drop-in ---- */
 
+/* Returns 1 for a directory of the standard hierarchy, which is the system's even while it is empty. */
+static int is_system_directory(const char *dir)
+{
+	static const char *const standard[] = {
+		"/",
+		"/boot",
+		"/etc",
+		"/etc/opt",
+		"/home",
+		"/media",
+		"/mnt",
+		"/opt",
+		"/run",
+		"/srv",
+		"/usr",
+		"/usr/games",
+		"/usr/local",
+		"/usr/local/bin",
+		"/usr/local/etc",
+		"/usr/local/games",
+		"/usr/local/include",
+		"/usr/local/lib",
+		"/usr/local/libexec",
+		"/usr/local/sbin",
+		"/usr/local/share",
+		"/usr/local/src",
+		"/usr/src",
+		"/var",
+		"/var/backups",
+		"/var/cache",
+		"/var/lib",
+		"/var/local",
+		"/var/log",
+		"/var/mail",
+		"/var/opt",
+		"/var/spool",
+	};
+	struct stat st, other;
+
+	if (stat(dir, &st) != 0 || st.st_uid != 0)
+		return 0; /* The operator has given it away, and a service may be using it. */
+	for (size_t i = 0; i < LENGTH(standard); i++)
+		if (stat(standard[i], &other) == 0 && other.st_dev == st.st_dev && other.st_ino == st.st_ino)
+			return 1;
+	return 0;
+}
+
 /* Notes the directory in the first len bytes of path. The service can write to its state directory anyway. */
 static int add_directory(struct install *in, const char *path, size_t len)
 {
@@ -31,6 +79,11 @@ static int add_directory(struct install *in, const char *path, size_t len)
 		return -1;
 	}
 	snprintf(dir, PATH_LEN_MAX, "%.*s", (int)len, path);
+	if (is_system_directory(dir)) {
+		say("%s is a system directory, which the service must not own; choose a subdirectory, such as %s/dtss",
+		    dir, dir);
+		return -1;
+	}
 	in->dir_count++;
 	return 0;
 }
@@ -85,14 +138,14 @@ static int make_drop_in(struct install *in)
 
 /* ---- the environment ---- */
 
-/* Returns 1 if the service needs this NAME=VALUE from the caller's environment. */
+/* Returns 1 if the service needs this NAME=VALUE from the caller's environment. All variables of libpq start with PG. */
 static int is_passed_on(const struct install *in, const char *entry)
 {
 	const size_t name_len = strspn(entry, VARIABLE_CHARACTERS);
 
 	if (entry[name_len] != '=' || entry[name_len + 1] == '\0')
 		return 0;
-	if (starts_with(entry, "PGPASSWORD="))
+	if (starts_with(entry, "PG"))
 		return store_type_of(conf_file_get(&in->config, "store")) == STORE_TYPE_POSTGRES;
 	return starts_with(entry, "AWS_") && starts_with(conf_file_get(&in->config, "files"), "s3://");
 }

@@ -98,6 +98,12 @@ mv /usr/lib/systemd/system/dtssd.service /
 refuses 'from the Debian package dtss'
 mv /dtssd.service /usr/lib/systemd/system/
 
+fresh 'system directories'
+before=$(stat -c '%U %a' /opt /srv)
+refuses 'choose a subdirectory, such as /opt/dtss' --store sqlite:/opt/dtss.db
+refuses '/srv/. is a system directory' --files /srv/.
+expect 'their owners and modes' "$before" "$(stat -c '%U %a' /opt /srv)"
+
 fresh 'a service that does not start'
 systemd-run --quiet --unit=blocker dtssd --listen 127.0.0.1:8443 --store memory
 eventually dtss --url http://127.0.0.1:8443 stats
@@ -180,13 +186,14 @@ saved() { # NAME: Prints the variable as systemd passes it to a service.
 	systemd-run --quiet --service-type oneshot --property EnvironmentFile=/etc/dtss/dtssd.env sh -c 'env >/saved'
 	sed -n "s/^$1=//p" /saved
 }
-(PGPASSWORD=$password AWS_ACCESS_KEY_ID=one AWS_SESSION_TOKEN=of-one AWS_REGION=here \
+(PGPASSWORD=$password PGSSLMODE=verify-full AWS_ACCESS_KEY_ID=one AWS_SESSION_TOKEN=of-one AWS_REGION=here \
 	init --install --store "$store" --files s3://bucket/prefix)
 printed 'dtssd.service has exited'
 expect 'the private file' 'root 600' "$(stat -c '%U %a' /etc/dtss/dtssd.env)"
 (AWS_ACCESS_KEY_ID=two init --install)
 expect 'the saved variables' "$password|two||here" \
 	"$(saved PGPASSWORD)|$(saved AWS_ACCESS_KEY_ID)|$(saved AWS_SESSION_TOKEN)|$(saved AWS_REGION)"
+expect 'another variable of libpq' verify-full "$(saved PGSSLMODE)"
 ! grep -qF '"b"' $conf $drop_in /out || wrong 'the password is not private'
 
 [ $bad = 0 ]
