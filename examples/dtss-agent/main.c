@@ -19,6 +19,7 @@
 #include "dtss-agent/net/join.h"
 
 #define PROGRAM "dtss-agent"
+#define CHECK_ACCOUNTS_OPTION "--check-accounts"
 #define SERVER_DEFAULT "http://127.0.0.1:8080"
 #define PATH_DEFAULT "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -288,17 +289,19 @@ static const struct option_def defs[] = {
 	  .set = set_path },
 	{ "state-home", "DIR", "set XDG_STATE_HOME to DIR for tasks that run as the agent's user (default: unset)",
 	  .set = set_state_home },
-	{ "user", "NAME", "run tasks as user NAME (default: the agent's user)", TEXT(user),
-	  .flags = SERVICE_OPTION_ROOT },
+	{ "user", "NAME", "run tasks as user NAME (default: the agent's user; with --install, " SERVICE_TASK_USER ")",
+	  TEXT(user) },
 	{ "users", "NAME,NAME",
 	  "let tasks choose one of these users (a name or UID:GID) with their --user option (repeatable)",
-	  .set = set_users, .flags = SERVICE_OPTION_ROOT },
+	  .set = set_users },
 	{ "users-file", "FILE", "like --users, with one user on each line of FILE; SIGHUP rereads it",
-	  FILE_NAME(users_file), .flags = SERVICE_OPTION_PATH | SERVICE_OPTION_ROOT },
+	  FILE_NAME(users_file), .flags = SERVICE_OPTION_PATH },
 	{ "secrets-dir", "DIR",
 	  "read a task's secret NAME from DIR/QUEUE/NAME or DIR/dtss.QUEUE.NAME (default: $CREDENTIALS_DIRECTORY)",
 	  TEXT(secrets_dir), .flags = SERVICE_OPTION_PATH },
-	{ "allow-root", NULL, "allow tasks to run as root", FLAG(allow_root), .flags = SERVICE_OPTION_ROOT },
+	{ "allow-shared-secrets", NULL, "start even if a task could read the secrets of other queues",
+	  FLAG(allow_shared_secrets) },
+	{ "allow-root", NULL, "allow tasks to run as root", FLAG(allow_root) },
 	{ "container-engine", "URL",
 	  "run container tasks with the Docker or Podman engine at URL, such as unix:///var/run/docker.sock; auto tries "
 	  "$DOCKER_HOST, then the usual sockets (default: none)",
@@ -307,7 +310,7 @@ static const struct option_def defs[] = {
 	  .set = set_volume, .flags = SERVICE_OPTION_PATH },
 	{ "allow-host-network", NULL, "let container tasks use this machine's network", FLAG(containers.host_network) },
 	{ "image-user", NULL, "run container tasks that name no user as their image's USER",
-	  FLAG(containers.image_user), .flags = SERVICE_OPTION_ROOT },
+	  FLAG(containers.image_user) },
 	{ "pull-timeout", "SECONDS", "abandon a pull after this time and try again later (default: 600)",
 	  SECONDS(containers.pull_ms, DTSS_PULL_MS_MAX) },
 	{ "token-file", "FILE", "read the bearer token from FILE (default: the token in $DTSS_TOKEN)",
@@ -319,6 +322,8 @@ static const struct option_def defs[] = {
 	  "run the agent with the other options as the Debian package's service, now and at every boot; return once "
 	  "the worker is online (needs root)",
 	  FLAG(installs), .flags = SERVICE_OPTION_OMITTED },
+	{ "defaults", NULL, "with --install, discard the options of the last installation", FLAG(uses_defaults),
+	  .flags = SERVICE_OPTION_OMITTED },
 	{ "ca", "FILE", "trust only the CA certificates in FILE (default: $DTSS_CA, then the system's CAs)",
 	  FILE_NAME(tls.ca), .flags = SERVICE_OPTION_PATH },
 	{ "client-cert", "FILE", "authenticate with the client certificate in FILE (default: $DTSS_CLIENT_CERT)",
@@ -341,10 +346,11 @@ static const struct option_def defs[] = {
 };
 
 static const struct option_group groups[] = {
-	{ "Connection", "server join install token-file ca client-cert client-key retry-tls name poll address" },
+	{ "Connection",
+	  "server join install defaults token-file ca client-cert client-key retry-tls name poll address" },
 	{ "Capacity", "slots prefetch queues tags resource enforce" },
 	{ "Task execution",
-	  "user users users-file allow-root secrets-dir work-dir cache-size path state-home grace file-quiet" },
+	  "user users users-file allow-root secrets-dir allow-shared-secrets work-dir cache-size path state-home grace file-quiet" },
 	{ "Containers", "container-engine allow-volume allow-host-network image-user pull-timeout" },
 	{ "Logging", "log-format log-file" },
 	{ NULL, NULL },
@@ -516,6 +522,19 @@ static int check(struct settings *s)
 	return fputs(REEXEC_CHECK_PASSED, stdout) < 0;
 }
 
+/* The Debian package starts its new program in this mode before an upgrade. It changes nothing. */
+static int check_accounts(struct settings *s)
+{
+	struct accounts accounts = { 0 };
+	int rc;
+
+	log_open(PROGRAM, LOG_TEXT, LOG_ERROR);
+	if ((rc = check_options(s)) == 0)
+		rc = agent_daemon_accounts(s, &accounts);
+	accounts_close(&accounts);
+	return rc;
+}
+
 /* saved is the state of the agent's previous program, or NULL. */
 static int serve(struct settings *s, const struct state *saved)
 {
@@ -600,19 +619,24 @@ int main(int argc, char **argv)
 		.examples = examples,
 	};
 	const int checks = argc > 1 && reexec_is_check_option(argv[1]);
+	const int checks_accounts = argc > 1 && strcmp(argv[1], CHECK_ACCOUNTS_OPTION) == 0;
 	int rc;
 
 	if (argc == 2 && strcmp(argv[1], CHILD_OPTION) == 0)
 		child_main();
-	argc -= checks;
-	argv += checks;
+	argc -= checks + checks_accounts;
+	argv += checks + checks_accounts;
 	rc = prepare_process(&settings, argc, argv) < 0 ? -2 : options_parse(&options, argc, argv);
 	if (rc < 0)
 		rc = options_status(rc);
 	else if (rc < argc)
 		rc = options_refuse(PROGRAM, "unexpected argument %s", argv[rc]);
+	else if (settings.uses_defaults && !settings.installs)
+		rc = options_refuse(PROGRAM, "--defaults applies only to --install");
+	else if (checks_accounts)
+		rc = check_accounts(&settings);
 	else if (settings.installs && !checks)
-		rc = install_service(&settings, check_options);
+		rc = install_service(&settings, &options, check_options);
 	else
 		rc = checks ? check(&settings) : start(&settings);
 	command_line_free(&settings.command);

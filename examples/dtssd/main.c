@@ -359,6 +359,7 @@ static int open_server(struct dtssd *d)
 	d->server.sched = &d->sched;
 	d->server.hosts = d->settings.hosts;
 	d->server.origins = d->settings.origins;
+	d->server.own_agent = d->settings.own_agent;
 	d->server.trace = d->trace[0] ? d->trace : NULL;
 	d->server.now = dtss_now();
 	d->server.due_ns = DTSS_NEVER;

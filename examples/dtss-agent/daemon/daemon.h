@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdint.h>
 #include <dtss.h>
+#include "common/agent_headers.h"
 #include "common/files.h"
 #include "dtss-agent/attempt/attempt.h"
 #include "dtss-agent/base/limits.h"
@@ -39,11 +40,13 @@ struct settings {
 	char *users;            /* more, whom tasks may name */
 	const char *users_file; /* and more, or NULL */
 	int allow_root;
+	int allow_shared_secrets;
 	int enforce;
 	struct container_options containers;
 	int poll_only;
 	int retries_tls;
 	int installs;
+	int uses_defaults;            /* 1: --install discards the options of the last installation */
 	struct service_option *given; /* the options as typed, for --install */
 	const char *token_file;
 	const char *join;           /* the line of --join, or NULL */
@@ -67,6 +70,7 @@ struct agent_daemon {
 	struct post probe; /* after a TLS failure, finds out whether handshakes succeed */
 	struct journal journal;
 	char prefetch_tag[DTSS_TAG_LEN_MAX + 1];
+	char boot_header[sizeof AGENT_BOOT_HEADER ": " + AGENT_BOOT_ID_CAP];
 	char replaces[JOURNAL_ENDED_MAX][DTSS_TAG_LEN_MAX + 1]; /* tags that declare earlier agents dead, or empty */
 	struct guard guard;
 	struct capacity capacity;
@@ -121,7 +125,10 @@ int agent_daemon_open(struct agent_daemon *d, const struct settings *settings, c
 /* Checks, without starting anything, that an agent of this name could start. A NULL name skips the journal. Returns the
  * same. */
 int agent_daemon_check(const struct settings *settings, const char *name);
-/* Looks up the users that the settings name. Returns 0, or 2 after logging an error. Close the accounts in either case. */
+/*
+ * Looks up the users that the settings name, and checks that the secrets are safe from them. Returns 0, or 2 after logging an error.
+ * Close the accounts in either case.
+ */
 int agent_daemon_accounts(const struct settings *settings, struct accounts *accounts);
 int agent_daemon_run(struct agent_daemon *d); /* the exit status */
 /* For anything that can be waited for, but not after that time; daemon_wait.c. */

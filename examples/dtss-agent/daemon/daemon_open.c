@@ -22,6 +22,7 @@
 #include "dtss-agent/files/unsent.h"
 #include "dtss-agent/net/transport.h"
 #include "dtss-agent/secret/ca_copy.h"
+#include "dtss-agent/secret/exposure.h"
 
 /* The agent empties this directory, so it must not adopt one that somebody else has filled. Call it before the lock is created. */
 static int daemon_check_dir(const char *base)
@@ -138,13 +139,15 @@ static int daemon_open_dir(struct agent_daemon *d, const char *base, int in_use)
 
 int agent_daemon_accounts(const struct settings *s, struct accounts *accounts)
 {
+	const int may_share_secrets = s->allow_shared_secrets || s->state_home; /* dtss up serves one person. */
 	char refusal[256];
 
-	if (accounts_open(accounts, s->user, s->users, s->allow_root, refusal) == 0 &&
-	    (!s->users_file || accounts_read(accounts, s->users_file, s->allow_root, refusal) == 0))
-		return 0;
-	log_line(LOG_ERROR, "%s", refusal);
-	return 2;
+	if (accounts_open(accounts, s->user, s->users, s->allow_root, refusal) != 0 ||
+	    (s->users_file && accounts_read(accounts, s->users_file, s->allow_root, refusal) != 0)) {
+		log_line(LOG_ERROR, "%s", refusal);
+		return 2;
+	}
+	return s->secrets_dir && !may_share_secrets ? exposure_check_secrets(accounts, s->secrets_dir) : 0;
 }
 
 static int daemon_open_accounts(struct agent_daemon *d)
@@ -188,6 +191,11 @@ static int daemon_open_signals(struct agent_daemon *d)
 		return -1;
 	d->signal_fd = signalfd(-1, &mask, SFD_CLOEXEC | SFD_NONBLOCK);
 	return d->signal_fd < 0 ? -1 : prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+}
+
+static int daemon_has_credential(const struct agent_daemon *d)
+{
+	return d->settings->token.text[0] || d->settings->tls.cert;
 }
 
 size_t agent_daemon_tags(const struct agent_daemon *d, const char *tags[DTSS_WORKER_TAGS_MAX])
@@ -277,6 +285,10 @@ static int daemon_open_client(struct agent_daemon *d)
 		return 1;
 	}
 	d->client.tls = d->settings->tls;
+	snprintf(d->boot_header, sizeof d->boot_header, AGENT_BOOT_HEADER ": %s", d->journal.boot);
+	d->client.poll_headers[0] = d->boot_header;
+	if (daemon_has_credential(d) && exposure_of_token(&d->accounts))
+		d->client.poll_headers[1] = (char *)AGENT_EXPOSED_HEADER ": 1";
 	credentials_recall_members(d->settings, &d->finder.addresses);
 	d->finder.transport = d->transport;
 	d->finder.engine = d->engine;
@@ -307,9 +319,8 @@ static void daemon_open_boots(struct agent_daemon *d, const char *base)
 static void daemon_warn_of_accounts(const struct agent_daemon *d)
 {
 	const struct settings *s = d->settings;
-	const int has_credential = s->token.text[0] || s->tls.cert;
+	const int has_credential = daemon_has_credential(d);
 	const int is_personal = s->state_home && !s->tls.ca; /* dtss up gives its token to the tasks on purpose. */
-	struct stat st;
 
 	if (geteuid() == 0 && (!d->accounts.all[0].drop || d->accounts.all[0].uid == 0))
 		log_line(LOG_INFO, "tasks run as root and have full control of this machine");
@@ -329,11 +340,6 @@ static void daemon_warn_of_accounts(const struct agent_daemon *d)
 				account->name, has_credential ? "the agent's credentials" : "",
 				has_credential && s->secrets_dir ? " and " : "",
 				s->secrets_dir ? "the secrets of all queues" : "");
-		else if (s->secrets_dir && stat(s->secrets_dir, &st) == 0 && daemon_may_pass(account, &st))
-			log_line(LOG_WARNING,
-				 "tasks of user %s can enter the secrets directory %s; make root its owner and run "
-				 "chmod 700 on it",
-				 account->name, s->secrets_dir);
 	}
 }
 

@@ -15,14 +15,14 @@
 #include "common/system_unit.h"
 #include "dtss-agent/base/limits.h"
 #include "dtss-agent/daemon/credentials.h"
+#include "dtss-agent/install/kept_options.h"
 #include "dtss-agent/install/service_files.h"
 #include "dtss-agent/net/join.h"
 
 #define ONLINE_POLL_MS 100
 
 struct installation {
-	struct account account; /* the service's user */
-	struct stat dir;        /* the work directory */
+	struct stat dir; /* the work directory */
 	const struct join *joined;
 	int made_dir;
 	int is_redeemed; /* 1: this run has exchanged an invitation for a token */
@@ -48,7 +48,8 @@ static int check_unit(void)
 	char *options;
 	int is_edited;
 
-	if (system_unit_check(SERVICE_NAME, &p) != 0 || system_unit_options(SERVICE_NAME, &options, &p) != 0)
+	if (system_unit_check(SERVICE_NAME, &p) != 0 || system_unit_check_user(SERVICE_NAME, "root", &p) != 0 ||
+	    system_unit_options(SERVICE_NAME, &options, &p) != 0)
 		return fail("%s", p.sentence);
 	is_edited = options[strspn(options, " \t\n")] != '\0';
 	free(options);
@@ -77,17 +78,16 @@ static void leave_environment(void)
 	(void)unsetenv("DTSS_TOKEN"); /* The saved token takes precedence. */
 }
 
-static int find_account(const struct settings *s, struct account *account)
+/* A task of the service's own user could read the worker's token and all secrets. */
+static int choose_task_user(const struct settings *s, const struct options *parser)
 {
-	const char *name = SERVICE_USER;
-	struct problem p = { 0 };
+	static char *args[] = { (char *)SERVICE_NAME, (char *)"--user=" SERVICE_TASK_USER, NULL };
+	int rc;
 
-	for (const struct service_option *o = s->given; o; o = o->next)
-		if (o->def->flags & SERVICE_OPTION_ROOT)
-			name = "root";
-	if (account_find(account, name) != 0)
-		return fail("cannot find the user %s; reinstall the package dtss", name);
-	return system_unit_check_user(SERVICE_NAME, name, &p) != 0 ? fail("%s", p.sentence) : 0;
+	if (s->user || s->allow_root)
+		return 0;
+	rc = options_parse(parser, 2, args);
+	return rc < 0 ? options_status(rc) : 0;
 }
 
 /* systemd hands its state directory to the service's user at each start. Another directory may hold other people's files. */
@@ -101,18 +101,17 @@ static int open_work_dir(struct settings *s, struct installation *in)
 		    snprintf(s->work_dir, sizeof s->work_dir, "%s", o->value) >= (int)sizeof s->work_dir)
 			return fail("--work-dir: the path is too long");
 	in->made_dir = mkdir(s->work_dir, 0700) == 0;
-	if (in->made_dir ? lchown(s->work_dir, in->account.uid, in->account.gid) != 0 : errno != EEXIST)
+	if (!in->made_dir && errno != EEXIST)
 		return fail("cannot create the work directory %s: %s", s->work_dir, strerror(errno));
 	if (stat(s->work_dir, &in->dir) != 0 || !S_ISDIR(in->dir.st_mode))
 		return fail("the work directory %s is not a directory", s->work_dir);
 	if (stat(SERVICE_WORK_DIR, &standard) == 0 && standard.st_dev == in->dir.st_dev &&
 	    standard.st_ino == in->dir.st_ino)
 		return 0;
-	if (in->dir.st_uid != in->account.uid)
-		return fail(
-			"--work-dir %s must belong to the service's user, %s; name a new directory, or stop the service "
-			"and run chown -R %s: on this one",
-			s->work_dir, in->account.name, in->account.name);
+	if (in->dir.st_uid != 0)
+		return fail("--work-dir %s must belong to root; name a new directory, or stop the service and run "
+			    "chown -R root: on this one",
+			    s->work_dir);
 	return 0;
 }
 
@@ -190,7 +189,7 @@ static int start_service(const struct settings *s, const struct installation *in
 {
 	struct system_unit_start start;
 	struct problem p = { 0 };
-	const int changed = service_files_write(s, in->account.uid == 0, &p);
+	const int changed = service_files_write(s, &p);
 	const int restarts = changed > 0 || in->is_redeemed;
 
 	if (changed < 0)
@@ -199,28 +198,28 @@ static int start_service(const struct settings *s, const struct installation *in
 		fprintf(stderr,
 			SERVICE_NAME ": restarting the service with the new %s; unfinished tasks return to the "
 				     "scheduler\n",
-			changed ? "options, which replace all earlier ones" : "credentials");
+			changed ? "options" : "credentials");
 	if (system_unit_start(&start, SERVICE_NAME, restarts, &p) != 0)
 		return fail("%s", p.sentence);
 	if (wait_until_online(s, &start) != 0)
 		return 1;
-	output_printf(stdout, "worker %s is online; " SERVICE_NAME ".service runs as %s and starts at boot\n",
-		      in->joined->name, in->account.name);
+	output_printf(stdout, "worker %s is online; " SERVICE_NAME ".service runs tasks as %s and starts at boot\n",
+		      in->joined->name, s->user ? s->user : "root");
 	return 0;
 }
 
-static int install_as(struct settings *s, struct installation *in, preflight_options_fn *check_options)
+static int check_and_start(struct settings *s, struct installation *in, preflight_options_fn *check_options)
 {
 	int rc;
 
 	if ((rc = open_work_dir(s, in)) != 0 || (s->join && (rc = check_cluster(s)) != 0))
 		return rc;
-	if ((rc = preflight_run(s, &in->account, check_options)) != 0 || (rc = redeem(s, in)) != 0)
+	if ((rc = preflight_run(s, check_options)) != 0 || (rc = redeem(s, in)) != 0)
 		return rc;
 	return start_service(s, in);
 }
 
-int install_service(struct settings *s, preflight_options_fn *check_options)
+int install_service(struct settings *s, const struct options *parser, preflight_options_fn *check_options)
 {
 	struct installation in = { 0 };
 	int rc;
@@ -231,13 +230,12 @@ int install_service(struct settings *s, preflight_options_fn *check_options)
 				      "--install takes the token from an invitation; remove --token-file");
 	if ((rc = service_options_prepare(s->given)) != 0 || (rc = check_unit()) != 0)
 		return rc;
+	if ((rc = kept_options_apply(s, parser)) != 0 || (rc = choose_task_user(s, parser)) != 0)
+		return rc;
 	leave_environment();
-	rc = find_account(s, &in.account);
-	if (rc == 0)
-		rc = install_as(s, &in, check_options);
+	rc = check_and_start(s, &in, check_options);
 	if (rc != 0 && in.made_dir)
 		(void)rmdir(
 			s->work_dir); /* Safe to delete: this run made it, and rmdir() removes only an empty directory. */
-	account_fini(&in.account);
 	return rc;
 }

@@ -2,7 +2,6 @@
 #include "dtss-agent/install/preflight.h"
 
 #include <errno.h>
-#include <grp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -11,16 +10,6 @@
 #include "dtss-agent/install/service_files.h"
 
 #define CGROUP_ROOT "/sys/fs/cgroup"
-#define ADD_USER "add --user NAME, so that the service runs as root and its tasks as NAME"
-
-/* A relative path may work here although the service cannot pass through the directories above it. */
-static int check_paths(const struct settings *s)
-{
-	for (const struct service_option *o = s->given; o; o = o->next)
-		if (o->def->flags & SERVICE_OPTION_PATH && access(o->value, F_OK) != 0 && errno == EACCES)
-			return options_refuse(SERVICE_NAME, "--%s %s: %s", o->def->name, o->value, strerror(errno));
-	return 0;
-}
 
 static int has_controller(const char *list, const char *name)
 {
@@ -32,7 +21,7 @@ static int has_controller(const char *list, const char *name)
 	return 0;
 }
 
-/* The agent's own check would change the caller's control group. Under version 2, the unit delegates a group to any user. */
+/* The agent's own check would change the caller's control group. */
 static int check_enforce(void)
 {
 	char controllers[256];
@@ -43,33 +32,23 @@ static int check_enforce(void)
 	if (access(CGROUP_ROOT "/memory", F_OK) != 0 || access(CGROUP_ROOT "/cpu", F_OK) != 0)
 		return options_refuse(SERVICE_NAME,
 				      "--enforce: " CGROUP_ROOT " lacks the memory or the cpu controller");
-	if (geteuid() != 0)
-		return options_refuse(SERVICE_NAME, "--enforce needs root with control groups version 1; " ADD_USER);
 	return 0;
 }
 
-/* The service is not given the socket's group: its tasks would inherit the group, and with it full control of the machine. */
-static int check_engine(const struct container_options *o)
+static void warn_of_missing_engine(const struct container_options *o)
 {
 	struct engine_sockets sockets = o->sockets;
-	const char *denied = NULL;
 
 	if (o->automatic)
 		engine_sockets_usual(&sockets, NULL);
-	for (size_t i = 0; i < sockets.count; i++) {
+	for (size_t i = 0; i < sockets.count; i++)
 		if (access(sockets.paths[i], R_OK | W_OK) == 0)
-			return 0;
-		if (errno == EACCES && !denied)
-			denied = sockets.paths[i];
-	}
-	if (denied)
-		return options_refuse(SERVICE_NAME, "--container-engine: no permission to use %s; " ADD_USER, denied);
+			return;
 	if (sockets.count > 0)
 		fprintf(stderr,
 			SERVICE_NAME ": warning: found no container engine at %s; the worker takes no container "
 				     "tasks until there is one\n",
 			sockets.paths[0]);
-	return 0;
 }
 
 static int check_all(struct settings *s, preflight_options_fn *check_options)
@@ -77,8 +56,9 @@ static int check_all(struct settings *s, preflight_options_fn *check_options)
 	char message[PATH_LEN_MAX];
 	int rc;
 
-	if ((rc = check_paths(s)) != 0 || (rc = check_options(s)) != 0 || (rc = check_engine(&s->containers)) != 0)
+	if ((rc = check_options(s)) != 0)
 		return rc;
+	warn_of_missing_engine(&s->containers);
 	if (s->enforce && (rc = check_enforce()) != 0)
 		return rc;
 	s->enforce = 0;
@@ -91,22 +71,11 @@ static int check_all(struct settings *s, preflight_options_fn *check_options)
 	return 0;
 }
 
-static int become(const struct account *account)
-{
-	if (setgroups((size_t)account->group_count, account->groups) != 0 || setgid(account->gid) != 0)
-		return -1;
-	return setuid(account->uid);
-}
-
-int preflight_run(struct settings *s, const struct account *account, preflight_options_fn *check_options)
+int preflight_run(struct settings *s, preflight_options_fn *check_options)
 {
 	const pid_t pid = fork();
 	int status;
 
-	if (pid == 0 && become(account) != 0) {
-		fprintf(stderr, SERVICE_NAME ": cannot switch to the user %s: %s\n", account->name, strerror(errno));
-		_exit(1);
-	}
 	if (pid == 0)
 		_exit(check_all(s, check_options));
 	if (pid < 0 || waitpid(pid, &status, 0) < 0) {
@@ -115,9 +84,8 @@ int preflight_run(struct settings *s, const struct account *account, preflight_o
 	}
 	if (status == 0)
 		return 0;
-	fprintf(stderr,
-		SERVICE_NAME ": the service, which runs as %s, could not start with these options; nothing was "
-			     "installed, and no invitation was used\n",
-		account->name);
+	fputs(SERVICE_NAME ": the service could not start with these options; nothing was installed, and no invitation "
+			   "was used\n",
+	      stderr);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }

@@ -8,9 +8,9 @@
 typedef int preflight_options_fn(struct settings *s);
 
 /*
- * Checks, in a child process with the rights of the account, that the service could start with these settings. It leaves a running
- * service alone. The work directory must exist. Returns 0, or an exit status after printing an error.
+ * Checks, in a child process, that the service could start with these settings. It leaves a running service alone. The work
+ * directory must exist. Returns 0, or an exit status after printing an error.
  */
-int preflight_run(struct settings *s, const struct account *account, preflight_options_fn *check_options);
+int preflight_run(struct settings *s, preflight_options_fn *check_options);
 
 #endif

@@ -87,8 +87,8 @@ static void print_option(FILE *out, const char *name, const char *value)
 
 static void print_options(FILE *out, const struct settings *s)
 {
-	fputs("# The options of dtss-agent.service. To change them, run dtss-agent --install again.\n"
-	      "INSTALL_OPTIONS=\"--retry-tls",
+	fputs("# The options of dtss-agent.service. To change them, run dtss-agent --install again.\n" SERVICE_OPTIONS_START
+	      "--retry-tls",
 	      out);
 	print_option(out, "work-dir", s->work_dir);
 	/* The spent invitation matters only before --server, where it permits sending the saved token to that address. */
@@ -102,7 +102,7 @@ static void print_options(FILE *out, const struct settings *s)
 	fputs("\"\n", out);
 }
 
-static void print_drop_in(FILE *out, const struct settings *s, int as_root)
+static void print_drop_in(FILE *out, const struct settings *s)
 {
 	fputs("[Unit]\nRequiresMountsFor=\"", out);
 	for (const char *c = s->work_dir; *c; c++) {
@@ -120,11 +120,10 @@ static void print_drop_in(FILE *out, const struct settings *s, int as_root)
 		"TimeoutStopSec=%llu\n",
 		2ULL * s->grace_ms / 1000 + STOP_MARGIN_S);
 	/* systemd sets the mode again at every reload, and other users' tasks must still reach their directories. */
-	if (as_root)
-		fputs("User=root\nGroup=root\nStateDirectoryMode=0711\n", out);
+	fputs("User=root\nGroup=root\nStateDirectoryMode=0711\n", out);
 }
 
-int service_files_write(const struct settings *s, int as_root, struct problem *p)
+int service_files_write(const struct settings *s, struct problem *p)
 {
 	char *options = NULL, *drop_in = NULL;
 	size_t options_len, drop_in_len;
@@ -137,7 +136,7 @@ int service_files_write(const struct settings *s, int as_root, struct problem *p
 		failed |= fclose(options_out) != 0;
 	}
 	if (drop_in_out) {
-		print_drop_in(drop_in_out, s, as_root);
+		print_drop_in(drop_in_out, s);
 		failed |= fclose(drop_in_out) != 0;
 	}
 	first = failed ? problem_set(p, DTSS_E_NOMEM, "out of memory") :

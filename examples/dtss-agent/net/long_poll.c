@@ -84,6 +84,8 @@ static int long_poll_post(struct long_poll *t, struct post *post, char *body)
 	if (is_overdue)
 		post_client_silent(t->client, t->due_ns - t->silence_ms * NS_PER_MS);
 	post->key.data = t->joins_left > 0 ? joining : NULL;
+	for (size_t i = 0; i < POST_POLL_HEADERS; i++)
+		post->more[i].data = t->client->poll_headers[i];
 	snprintf(path, sizeof path, "%s?wait_ms=%llu", t->path, (unsigned long long)wait_ms);
 	t->again_ns = 0;
 	if (t->due_ns == 0)

@@ -187,6 +187,17 @@ static long post_dns_cache_s(const struct post_client *client, uint64_t now_ns)
 	return since_s < POST_DNS_CACHE_S ? (long)since_s : POST_DNS_CACHE_S;
 }
 
+/* Returns the list of the post's own headers, followed by the common ones. */
+static struct curl_slist *post_chain_headers(struct post *post, struct curl_slist *list)
+{
+	for (size_t i = 0; i < POST_POLL_HEADERS; i++) {
+		post->more[i].next = list;
+		list = post->more[i].data ? &post->more[i] : list;
+	}
+	post->key.next = list;
+	return post->key.data ? &post->key : list;
+}
+
 static int post_start(struct post_client *client, struct post *post, const char *url, struct curl_slist *headers,
 		      size_t len, long timeout_ms)
 {
@@ -218,8 +229,7 @@ int post_begin(struct post_client *client, struct post *post, const char *path, 
 	post_reset(post, body);
 	if (asprintf(&url, "%s%s", client->base, path) < 0)
 		return -1;
-	post->key.next = client->headers[content];
-	rc = post_start(client, post, url, post->key.data ? &post->key : client->headers[content], len, timeout_ms);
+	rc = post_start(client, post, url, post_chain_headers(post, client->headers[content]), len, timeout_ms);
 	free(url);
 	if (rc < 0)
 		return -1;

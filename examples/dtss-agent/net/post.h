@@ -9,6 +9,8 @@
 #include <dtss/tls.h>
 #include "common/sharing/near.h"
 
+#define POST_POLL_HEADERS 2
+
 /* Fields that requests may still point to, though newer ones have others. */
 struct post_past {
 	struct post_past *next;
@@ -18,16 +20,17 @@ struct post_past {
 /* Requests under way to one scheduler. */
 struct post_client {
 	CURLM *multi;
-	struct post_past *past;        /* one for each change of the token */
-	struct curl_slist *headers[2]; /* for JSON, for bytes */
-	char *base;                    /* http://HOST:PORT */
-	struct post *busy;             /* the requests to base that are in flight */
-	int clustered;                 /* a response has shown that the scheduler is one of several */
-	uint64_t failed_ns;            /* when a request last got no response */
-	uint64_t stale_ms;             /* when a connection last proved silent; see curl_avoid_stale() */
-	int tls_failed;                /* 1: a request to base has had a TLS failure; the owner clears it */
-	struct dtss_tls_config tls;    /* resolved; the caller sets it after post_client_init() */
-	struct near near;              /* whoever serves a file; or none */
+	struct post_past *past;                /* one for each change of the token */
+	struct curl_slist *headers[2];         /* for JSON, for bytes */
+	char *base;                            /* http://HOST:PORT */
+	struct post *busy;                     /* the requests to base that are in flight */
+	int clustered;                         /* a response has shown that the scheduler is one of several */
+	uint64_t failed_ns;                    /* when a request last got no response */
+	uint64_t stale_ms;                     /* when a connection last proved silent; see curl_avoid_stale() */
+	int tls_failed;                        /* 1: a request to base has had a TLS failure; the owner clears it */
+	struct dtss_tls_config tls;            /* resolved; the caller sets it after post_client_init() */
+	char *poll_headers[POST_POLL_HEADERS]; /* lines that only polls send, or NULL; the caller sets and owns them */
+	struct near near;                      /* whoever serves a file; or none */
 };
 
 enum post_state { POST_IDLE, POST_BUSY, POST_DONE, POST_CONNECTED };
@@ -49,9 +52,10 @@ struct post {
 	char incomplete[2];                   /* likewise for INCOMPLETE_HEADER */
 	uint64_t retry_after_ms;              /* when the server wants to be asked again; 0: it does not say */
 	char error[CURL_ERROR_SIZE];
-	struct curl_slist key; /* a header that it has before the others; data NULL: none */
-	char *body;            /* what is sent; owned */
-	char *response;        /* what came, with a NUL behind it */
+	struct curl_slist key;                     /* a header that it has before the others; data NULL: none */
+	struct curl_slist more[POST_POLL_HEADERS]; /* likewise */
+	char *body;                                /* what is sent; owned */
+	char *response;                            /* what came, with a NUL behind it */
 	size_t len;
 	size_t cap;
 };

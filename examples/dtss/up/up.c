@@ -239,6 +239,8 @@ static int start_agent(const struct cli *cli, struct home *h)
 		n = add(args, n, "--path", h->path);
 	if (state_home(h, state))
 		n = add(args, n, "--state-home", state);
+	else /* The agent recognizes a personal installation by that option. */
+		args[n++] = (char *)"--allow-shared-secrets";
 	n = add(args, n, "--server", cli->url);
 	if (h->cluster[0])
 		n = add(args, add(args, n, "--ca", cli->tls.ca), "--tag", DTSS_TAG_LOCAL);

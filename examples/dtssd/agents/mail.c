@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/agents/mail.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/agents/assigns.h"
 #include "dtssd/agents/leave.h"
+#include "dtssd/agents/rival.h"
 
 /* What waits for one incarnation of one worker, and the poll that waits for it. */
 struct outbox {
@@ -19,6 +21,8 @@ struct outbox {
 	struct assigns assigns;
 	struct stops stops;
 	struct acks acks;
+	struct rival rival;
+	int is_exposed;    /* 1: its last poll had AGENT_EXPOSED_HEADER */
 	int result;        /* of the answer */
 	int urgent;        /* the answer says more than that all is well: it does not wait for company */
 	uint64_t number;   /* of the heartbeat that the poll brought */
@@ -32,6 +36,7 @@ struct mailroom {
 	struct mail *inbox, **inbox_end;
 	struct mail *lent; /* what ops.poll gave last */
 	struct outbox *changed;
+	const struct server *server; /* NULL until the first poll */
 	uint64_t tidy_ns;
 	size_t count; /* of outboxes */
 	struct outbox *buckets[OUTBOX_BUCKETS];
@@ -198,6 +203,37 @@ static void poll_superseded(struct outbox *box)
 
 /* ---- the room ---- */
 
+/* Returns 1 and the worker if the engine knows this name, else 0. */
+static int find_worker(const struct mailroom *room, const char *name, struct dtss_worker_view *ret_worker)
+{
+	struct dtss_sched *sched = room->server->node ? dtss_node_sched(room->server->node) : NULL;
+
+	return sched && dtss_sched_worker_get(sched, name, ret_worker) == 0;
+}
+
+/* Notes what the poll's headers say about the agent. Returns the result of rival_check(). */
+static int outbox_admit(struct outbox *box, const struct exchange *x, const struct dtss_heartbeat *beat,
+			struct problem *p)
+{
+	const char *boot = exchange_header(x, AGENT_BOOT_HEADER);
+	const struct outbox *registered;
+	struct dtss_worker_view worker;
+
+	snprintf(box->rival.boot, sizeof box->rival.boot, "%s", boot ? boot : "");
+	box->is_exposed = exchange_header(x, AGENT_EXPOSED_HEADER) != NULL;
+	if (!find_worker(box->room, box->name, &worker))
+		return 0;
+	registered = outbox_find(box->room, box->name, worker.incarnation);
+	return rival_check(&box->rival, beat, registered ? &registered->rival : NULL, &worker, box->used_ns, p);
+}
+
+int mail_is_exposed(struct mailroom *room, const struct dtss_worker_view *worker)
+{
+	const struct outbox *box = outbox_find(room, worker->name, worker->incarnation);
+
+	return box && box->is_exposed;
+}
+
 int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, uint64_t wait_ms, struct problem *p)
 {
 	const struct dtss_heartbeat *beat = &mail->message.u.heartbeat.heartbeat;
@@ -207,12 +243,15 @@ int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, u
 		return problem_set(
 			p, DTSS_E_FULL,
 			"too many different agents have polled this scheduler over HTTP in the last minute; try again later");
+	box->used_ns = x->server->now.mono_ns;
+	room->server = x->server;
+	if (outbox_admit(box, x, beat, p) != 0)
+		return p->code;
 	if (box->poll)
 		poll_superseded(box);
 	box->poll = x;
 	box->hurried = 0;
 	box->number = beat->number;
-	box->used_ns = x->server->now.mono_ns;
 	box->until_ns = box->used_ns + wait_ms * NS_PER_MS;
 	x->state = box;
 	x->release = poll_release;
@@ -242,6 +281,17 @@ static void outbox_look(struct outbox *box, struct dtss_time now)
 		exchange_wait(x, (box->until_ns - now.mono_ns) / NS_PER_MS, poll_due);
 }
 
+/* An agent with a link no longer polls, but the headers of its last poll are still needed. */
+static int outbox_is_needed(const struct outbox *box, struct dtss_time now)
+{
+	struct dtss_worker_view worker;
+
+	if (box->poll || box->used_ns + (uint64_t)OUTBOX_KEEP_MS * NS_PER_MS > now.mono_ns)
+		return 1;
+	return box->rival.boot[0] && find_worker(box->room, box->name, &worker) &&
+	       worker.incarnation == box->incarnation && worker.status != DTSS_WORKER_OFFLINE;
+}
+
 /* Workers that have not polled for long are gone; their leases have ended, and what waits for them is void. */
 static void mailroom_tidy(struct mailroom *room, struct dtss_time now)
 {
@@ -254,7 +304,7 @@ static void mailroom_tidy(struct mailroom *room, struct dtss_time now)
 		while (*link) {
 			struct outbox *box = *link;
 
-			if (box->poll || box->used_ns + (uint64_t)OUTBOX_KEEP_MS * NS_PER_MS > now.mono_ns) {
+			if (outbox_is_needed(box, now)) {
 				link = &box->next;
 				continue;
 			}

@@ -26,8 +26,11 @@ int mail_open(struct mailroom **ret_mail, struct dtss_transport **ret_transport)
 void mail_free(struct mail *mail);
 
 /* A heartbeat came in with exchange x, which gets the answer: at once when there is something in it, else when wait_ms
- * are over. One that waits already for the same incarnation ends. 0, or DTSS_E_FULL and nothing happened. */
+ * are over. One that waits already for the same incarnation ends. Returns 0, or DTSS_E_FULL or an error of rival_check(); the
+ * caller then keeps the mail, and replies. */
 int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, uint64_t wait_ms, struct problem *p);
+/* Returns 1 if the worker's agent has reported that its tasks can read its credentials, else 0. */
+int mail_is_exposed(struct mailroom *room, const struct dtss_worker_view *worker);
 /* The polls that wait end at once, so that their agents ask again. */
 void mail_recall(struct mailroom *room);
 /* The leadership has ended: discards what waits for agents, and ends their polls with 503. */

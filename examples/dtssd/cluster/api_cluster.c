@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/agents/exposed.h"
 #include "dtssd/auth/auth.h"
 #include "dtssd/cluster/cluster.h"
 #include "dtssd/files/files.h"
@@ -248,9 +249,10 @@ void api_cluster_get(struct exchange *x)
 	struct dtss_member own = { .holder = m ? m->holder : "dtssd", .url = m ? m->advertise.url : "" };
 	struct shown_member members[DTSS_MEMBERS_MAX + 1];
 	struct dtss_pair settings[DTSS_SETTINGS_MAX];
-	const char *warnings[19];
+	const char *warnings[20];
 	char files[DTSS_MEMBER_URL_MAX + 200], shortages[3][SHORTAGE_CAP], cells[SHORTAGE_CAP];
 	char upgrade[DTSS_MEMBER_URL_MAX + 250], backlog[SHORTAGE_CAP];
+	char exposed[EXPOSED_WARNING_CAP];
 	struct raft_list raft;
 	struct shown_cluster shown = {
 		.shared = m != NULL, .warnings = warnings, .members = members, .settings = settings
@@ -282,6 +284,7 @@ void api_cluster_get(struct exchange *x)
 	add_warning(&shown, warnings, info.state == DTSS_NODE_LEADING ? cells_warning(x->server, cells) : NULL);
 	add_warning(&shown, warnings, backlog_warning(x->server, backlog));
 	add_shortages(&shown, warnings, x->server, shortages);
+	add_warning(&shown, warnings, exposed_workers_warning(x->server, x->principal, exposed));
 	if ((!shown.problem || !shown.problem[0]) &&
 	    (info.error == DTSS_E_NOSPC || (!m && info.state >= DTSS_NODE_RECOVERING)))
 		shown.problem = dtss_strerror(info.error);

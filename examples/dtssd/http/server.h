@@ -81,6 +81,7 @@ struct server {
 	const char *origins;             /* whose pages may call the API with a token; NULL: none */
 	const char *listening;           /* the URL of its port; NULL: it has none */
 	const char *trace;               /* where the node records; NULL: it does not */
+	const char *own_agent;           /* the worker of dtss up, or NULL */
 	struct feed *feed;               /* the event streams; NULL: none is open */
 	struct merged *merged;           /* see events/merged.h; NULL: no client has needed it */
 	struct host *host;               /* the routes that run for other cells; or NULL */

@@ -47,21 +47,19 @@ missing_parts() {
 
 # The next step uses the same invitation, which shows that none of these has spent it.
 bad_options() {
-	mkdir -m 700 /root/secrets /srv/secrets /srv/foreign
-	perl -MIO::Socket::UNIX -e 'umask 077; IO::Socket::UNIX->new(Local => "/run/engine.sock", Listen => 1) or die'
+	mkdir -m 755 /srv/secrets
+	install -d -o ours /srv/foreign
 	refuses 'no such user' --join "$line" --user no-such-user
-	refuses 'use --user NAME' --join "$line" --users ours
-	refuses 'Permission denied' --join "$line" --secrets-dir /srv/secrets
-	refuses 'Permission denied' --join "$line" --log-file /srv/agent.log
-	cd /root && refuses 'Permission denied' --join "$line" --work-dir work
+	refuses 'can enter the secrets directory' --join "$line" --secrets-dir /srv/secrets
+	refuses 'No such file' --join "$line" --log-file /srv/missing/agent.log
+	cd /root && refuses 'no permission to enter /root' --join "$line" --work-dir work
 	cd / && refuses 'must belong to' --join "$line" --work-dir /srv/foreign
-	refuses 'add --user NAME' --join "$line" --container-engine unix:///run/engine.sock
 	grep -qw memory /sys/fs/cgroup/cgroup.controllers || refuses 'controller' --join "$line" --enforce
 	sed -i 's/^OPTIONS=.*/OPTIONS="--tags blue"/' /etc/default/dtss-agent
 	refuses 'OPTIONS in /etc/default/dtss-agent' --join "$line"
 	sed -i 's/^OPTIONS=.*/OPTIONS=""/' /etc/default/dtss-agent
-	mkdir "${drop_in%/*}" && printf '[Service]\nUser=root\n' >"${drop_in%/*}/override.conf"
-	refuses 'sets User=root' --join "$line"
+	mkdir "${drop_in%/*}" && printf '[Service]\nUser=dtss-agent\n' >"${drop_in%/*}/override.conf"
+	refuses 'sets User=dtss-agent' --join "$line"
 	rm -r "${drop_in%/*}"
 	expect 'files after the refusals' '' "$(ls -d $work /root/work $drop_in /etc/dtss/agent.env 2>/dev/null)"
 	expect 'the unit after the refusals' disabled "$(systemctl is-enabled dtss-agent)"
@@ -71,8 +69,8 @@ first_installation() {
 	installs --join "$line" --slots 2 --tags blue
 	dtss workers | grep -q '^w1 *online\|^w1.online' || wrong 'the worker is not online when --install returns'
 	expect 'the unit' enabled "$(systemctl is-enabled dtss-agent)"
-	expect 'the users of service and task' 'dtss-agent dtss-agent' "$(agent_user) $(task_user --tag blue)"
-	expect 'the private files' 'root 600 dtss-agent 600' "$(stat -c '%U %a' /etc/dtss/agent.env $work/join.json | xargs)"
+	expect 'the users of service and task' 'root dtss-task' "$(agent_user) $(task_user --tag blue)"
+	expect 'the private files' 'root 600 root 600' "$(stat -c '%U %a' /etc/dtss/agent.env $work/join.json | xargs)"
 	! grep -qF "${line#*#}" /etc/dtss/agent.env $drop_in || wrong 'the invitation is kept in the options'
 }
 
@@ -82,6 +80,7 @@ repeated_runs() {
 	eventually is "$task" running
 	installs --join "$line" --slots 2 --tags blue
 	installs --tags=blue --slots=2
+	installs
 	refuses 'no such user' --join "$line" --user no-such-user
 	refuses 'another cluster' --join "$(invite theirs w2)"
 	refuses 'another cluster' --join "$(invite theirs w3)" --name w3
@@ -98,9 +97,13 @@ changed_user() {
 	grep -q 'restarting the service' /log || wrong 'the restart is not announced'
 	systemctl reload dtss-agent
 	expect 'a task after a reload' ok "$(dtss run --no-env -- sh -c 'echo >"$DTSS_RESULT" 1 && echo ok')"
-	installs
-	expect 'the users without --user' 'dtss-agent dtss-agent' "$(agent_user) $(task_user)"
-	expect 'files of other users' '' "$(find $work ! -user dtss-agent)"
+	installs --users ours
+	installs --slots 4
+	agent_has --slots=4
+	expect 'the users of earlier runs' 'nobody ours' "$(task_user --tag blue) $(task_user --user ours)"
+	installs --defaults
+	expect 'the users after --defaults' 'root dtss-task' "$(agent_user) $(task_user)"
+	! grep -q -e --slots -e --users /etc/dtss/agent.env || wrong '--defaults keeps options'
 }
 
 revoked_token() {
@@ -111,7 +114,7 @@ revoked_token() {
 	dtss token revoke w1 >/dev/null
 	installs --join "$(invite ours w1)" --slots 1
 	[ "$pid" != "$(agent_pid)" ] || wrong 'the service keeps the revoked token'
-	expect 'a task with the new token' dtss-agent "$(task_user)"
+	expect 'a task with the new token' dtss-task "$(task_user)"
 }
 
 # A boot starts the unit in the same way.
@@ -124,7 +127,7 @@ start_without_scheduler() {
 	systemctl start dtss-agent
 	eventually sh -c "journalctl --unit dtss-agent --after-cursor '$since' | grep -q 'cannot reach the scheduler'"
 	start_cluster ours 8443
-	expect 'a task once the scheduler is back' dtss-agent "$(task_user)"
+	expect 'a task once the scheduler is back' dtss-task "$(task_user)"
 }
 
 unusual_values() {
@@ -134,6 +137,7 @@ unusual_values() {
 	echo ours >users
 	installs --join "$(invite ours w4)" --work-dir work --user nobody --users-file users --tags "$odd" --resource licence=2
 	cd /
+	installs --slots 3 # It must read those values back unchanged.
 	agent_has "--work-dir=/srv/$odd/work"
 	agent_has "--users-file=/srv/$odd/users"
 	expect 'a task with that tag' nobody "$(task_user --tag "$odd" --resource licence=2)"

@@ -121,8 +121,9 @@ def test_a_volume_is_resolved_with_the_tasks_user_and_groups(new_cluster, engine
 
 def test_the_warning_about_the_agents_own_user_names_the_option(new_cluster):
     cluster = new_cluster()
+    (cluster.dir / "secrets").mkdir(0o700)
     cluster.start_agent("a", "--user", "nobody", "--users", "root", "--allow-root", "--secrets-dir",
-                        open_directory(cluster.dir / "secrets"))
+                        cluster.dir / "secrets")
     until(lambda: "remove root from --users" in cluster.log("a"), "the warning")
 
 

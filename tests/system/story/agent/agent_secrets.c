@@ -23,7 +23,8 @@ static void setup_scheduler(void)
 static void setup(void)
 {
 	setup_scheduler();
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", "--secrets-dir", "s", NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "4", "--grace", "1", "--secrets-dir", "s",
+			    "--allow-shared-secrets", NULL);
 	cluster_agent_online(&c, "one");
 }
 
@@ -168,7 +169,7 @@ START_TEST(a_worker_that_cannot_resolve_secrets_does_not_get_the_task)
 	json_decref(response);
 	json_decref(cluster_until(&c, 2, "leased"));
 	yields("dtss ls --state ready --columns id; dtss why 1 | grep -c secrets", "1\n1\n");
-	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--secrets-dir", "s", NULL);
+	(void)cluster_agent(&c, CLUSTER_SAME, "one", "--secrets-dir", "s", "--allow-shared-secrets", NULL);
 	json_decref(cluster_until(&c, 1, "succeeded"));
 }
 END_TEST
@@ -188,14 +189,24 @@ START_TEST(systemd_credentials_are_found_without_an_option)
 }
 END_TEST
 
+START_TEST(tasks_of_the_agents_own_user_cannot_share_the_secrets_of_several_queues)
+{
+	exits("dtss-agent --allow-root --work-dir w --secrets-dir s", 2, "--allow-shared-secrets");
+	yields("mkdir -m 700 flat flat/empty; touch flat/dtss.a.b.ONE flat/dtss.a.b.TWO flat/agent.token; "
+	       "dtss-agent --check-accounts --allow-root --secrets-dir flat; echo $?; touch flat/dtss.a.ONE",
+	       "0\n");
+	exits("CREDENTIALS_DIRECTORY=flat dtss-agent --allow-root --work-dir w", 2, "--allow-shared-secrets");
+	yields("dtss workers", "");
+}
+END_TEST
+
 START_TEST(a_task_of_another_user_gets_the_value_but_not_the_file)
 {
 	(void)cluster_agent(&c, CLUSTER_SAME, "apart", "--user", "nobody", "--secrets-dir", "s", NULL);
 	yields("dtss run --secret KEY -- sh -c 'echo ${#KEY}; test ! -r s/default/KEY'", "15\n");
 	ck_assert_int_eq(cluster_log_count(&c, "apart", "secrets"), 0);
 	yields("chmod 755 s", "");
-	(void)cluster_agent(&c, CLUSTER_SAME, "open", "--user", "nobody", "--secrets-dir", "s", NULL);
-	cluster_log_has(&c, "open", "tasks of user nobody can enter the secrets directory s");
+	exits("dtss-agent --user nobody --secrets-dir s", 2, "tasks of user nobody can enter the secrets directory s");
 }
 END_TEST
 
@@ -239,6 +250,7 @@ Suite *suite_story_agent_secrets(void)
 	tcase_add_test(other, an_agent_without_secrets_fails_the_attempt);
 	tcase_add_test(other, a_worker_that_cannot_resolve_secrets_does_not_get_the_task);
 	tcase_add_test(other, systemd_credentials_are_found_without_an_option);
+	tcase_add_test(other, tasks_of_the_agents_own_user_cannot_share_the_secrets_of_several_queues);
 	if (geteuid() == 0)
 		tcase_add_test(other, a_task_of_another_user_gets_the_value_but_not_the_file);
 	tcase_add_test(other, an_unreadable_secret_fails_the_attempt);

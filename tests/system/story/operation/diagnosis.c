@@ -17,6 +17,8 @@ static const char *const scenarios[] = {
 	"an_address_without_a_store_is_no_split",
 	"a_full_backlog_is_reported",
 	"an_agent_logs_each_reason_of_an_outage",
+	"workers_that_expose_their_token_are_named",
+	"a_clone_is_refused_while_the_original_lives",
 	"a_standby_stands_for_its_leader",
 	"a_slow_commit_may_be_the_network",
 };

@@ -2,12 +2,21 @@
 """dtss cluster status and the logs name a problem and its remedy. The argument names the function to run."""
 import http.server
 import json
+import os
 import re
+import shutil
+import signal
 import socket
+import subprocess
+import sys
+import tempfile
 import threading
 import time
+import uuid
+from pathlib import Path
 
-from harness import Client, Postgres, PostgresProxy, Proxy, Scheduler, cleanup, has, main, require, same, until
+from harness import (Client, Postgres, PostgresProxy, Process, Proxy, Scheduler, cleanup, has, main, require, same,
+                     until)
 
 SPLIT = "so they are not one cluster"
 SLOW_COMMIT_S = 5  # METRICS_COMMIT_SLOW_US
@@ -207,6 +216,59 @@ def an_agent_logs_each_reason_of_an_outage():
     agent.prints("reconnected to the scheduler")
     changes = re.findall("another reason: the server returned HTTP (50.)", agent.log())
     same(changes, ["502", "504"])
+
+
+def workers_that_expose_their_token_are_named() -> None:
+    scheduler = lone("s", token="0123456789abcdef0123456789abcdef")
+    names = ["exposed"]
+    scheduler.agent("exposed")
+    if os.geteuid() == 0:
+        work = cleanup.enter_context(tempfile.TemporaryDirectory(dir="/tmp"))  # The other user must reach it.
+        names.append("separate")
+        scheduler.agent("separate", "--user", "nobody", "--work-dir", work)
+    until(lambda: len(scheduler.call("/workers")["workers"]) == len(names), "the workers have registered")
+    has(status(scheduler, token=scheduler.token)[1], "tasks can read the token of these workers: exposed;")
+    submitter = scheduler.dtss("token", "create", "ann", "--role", "submitter").strip()
+    same(scheduler.call("/cluster", token=submitter)["warnings"], [])
+
+
+def a_clone_is_refused_while_the_original_lives() -> None:
+    if subprocess.run(["unshare", "--mount", "true"], capture_output=True).returncode != 0:
+        print("skipped: another boot ID needs a mount namespace", file=sys.stderr)
+        return
+
+    def start_clone() -> Process:
+        Path("boot").write_text(f"{uuid.uuid4()}\n")
+        script = 'mount --bind boot /proc/sys/kernel/random/boot_id && exec "$@"'
+        return scheduler.agent("w", "--work-dir", "clone", prefix=["unshare", "--mount", "sh", "-c", script, "sh"])
+
+    def expect_the_refusal(clone: Process) -> None:
+        same(clone.wait(), 1)
+        has(clone.log(), "an agent named w is running on another machine")
+        same((original.poll(), len(scheduler.wait_state(task, "running")["attempts"])), (None, 1))
+
+    scheduler = Scheduler("sqlite:s.db", "heartbeat_ms = 200\nsuspicious_ms = 3000\n")
+    original = scheduler.agent("w", "--grace", 1)
+    task = scheduler.submit(argv=["sleep", "600"])
+    scheduler.wait_state(task, "running")
+    shutil.copytree("w", "clone", ignore=shutil.ignore_patterns("agent-w"))
+    expect_the_refusal(start_clone())
+
+    # A restarted scheduler has not heard from the original yet.
+    original.send_signal(signal.SIGSTOP)
+    scheduler.kill()
+    scheduler.start()
+    clone = start_clone()
+    until(lambda: "waiting to see whether" in clone.log(), "the clone waits")
+    original.send_signal(signal.SIGCONT)
+    expect_the_refusal(clone)
+
+    # This is what the machine itself looks like after a power cut.
+    original.send_signal(signal.SIGSTOP)
+    successor = start_clone()
+    until(lambda: "registered with" in successor.log(), "the successor has registered")
+    original.send_signal(signal.SIGCONT)
+    same(original.wait(), 1)
 
 
 main(globals())
