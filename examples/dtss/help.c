@@ -191,7 +191,7 @@ const struct option_group help_store_groups[] = {
 
 static const struct option_group plain_groups[] = {
 	{ "Options",
-	  "concurrency rate max-waiting weight fair-by default-cpus max-cpus default-mem max-mem default-gpus max-gpus default-timeout max-timeout default-priority max-priority default-retries cell cells cell-token-file own-url force shared private role queue user run-as expires overlap by since until add-workers like without policy actor action object owner mine from to attempt previous older-than take-over state stale skipped limit reason cancel on tz system project prune source read-only list remove dry-run key set wait timeout dot json" },
+	  "concurrency rate max-waiting weight fair-by default-cpus max-cpus default-mem max-mem default-gpus max-gpus default-timeout max-timeout default-priority max-priority default-retries cell cells cell-token-file own-url force shared private role queue user run-as expires overlap by since until add-workers like without policy actor action object owner mine from to attempt previous older-than take-over state stale skipped limit reason cancel on tz system project prune source read-only list remove accept drop dry-run key set wait timeout dot json" },
 	{ "Warnings", "strict allow" },
 	{ "Connection", CONNECTION },
 	{ NULL, NULL },

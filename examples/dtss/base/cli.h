@@ -129,7 +129,7 @@ struct cli {
 		uint32_t rules;
 	} cron;
 	struct {
-		int list, remove, read_only;
+		int list, remove, read_only, accept, drop;
 	} outbox;
 	struct {
 		const char *numbers; /* of queue set */

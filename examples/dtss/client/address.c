@@ -77,7 +77,9 @@ static int address_tls(struct cli *cli, int has_tls)
 /* Other commands would find nothing in a new store, so a missing file is a mistyped name. */
 static int adds_work(const struct cli *cli)
 {
-	return cli->command->flags & COMMAND_ADDS_WORK && !cli->dry_run && !cli->outbox.list && !cli->outbox.remove;
+	const int needs_outbox = cli->outbox.list || cli->outbox.remove || cli->outbox.accept || cli->outbox.drop;
+
+	return cli->command->flags & COMMAND_ADDS_WORK && !cli->dry_run && !needs_outbox;
 }
 
 /* The socket's permissions grant access, unless the store has tokens. */

@@ -51,7 +51,7 @@ static int resolve_missing(const char *file, char *ret_path, size_t cap)
 		       -1;
 }
 
-static int remove_outbox(struct cli *cli, struct call *call)
+static int change_outbox(struct cli *cli, struct call *call, const char *route)
 {
 	char path[PATH_MAX];
 
@@ -60,7 +60,7 @@ static int remove_outbox(struct cli *cli, struct call *call)
 		    cli->operands[0]);
 		return CLI_FAILED;
 	}
-	return call_ask(cli, call, "POST", "/outboxes/remove", path) == 0 ? CLI_OK : CLI_FAILED;
+	return call_ask(cli, call, "POST", route, path) == 0 ? CLI_OK : CLI_FAILED;
 }
 
 static int add_outbox(struct cli *cli, struct call *call)
@@ -91,16 +91,23 @@ int command_outbox(struct cli *cli)
 	struct call call = { 0 };
 	int status;
 
-	if (cli->outbox.list + cli->outbox.remove + cli->outbox.read_only > 1)
-		return options_refuse("dtss outbox", "give only one of --list, --remove and --read-only");
+	if (cli->outbox.list + cli->outbox.remove + cli->outbox.read_only + cli->outbox.accept + cli->outbox.drop > 1)
+		return options_refuse("dtss outbox",
+				      "give only one of --list, --remove, --read-only, --accept and --drop");
 	if (cli->outbox.list && cli->operand_count > 0)
 		return options_refuse("dtss outbox", "unexpected argument %s: --list takes no file", cli->operands[0]);
 	if (!cli->outbox.list && cli->operand_count == 0)
 		return options_refuse("dtss outbox", "missing argument: expected FILE or --list");
 	if (cli->outbox.list)
 		status = list_outboxes(cli, &call);
+	else if (cli->outbox.remove)
+		status = change_outbox(cli, &call, "/outboxes/remove");
+	else if (cli->outbox.accept)
+		status = change_outbox(cli, &call, "/outboxes/accept");
+	else if (cli->outbox.drop)
+		status = change_outbox(cli, &call, "/outboxes/drop");
 	else
-		status = cli->outbox.remove ? remove_outbox(cli, &call) : add_outbox(cli, &call);
+		status = add_outbox(cli, &call);
 	call_fini(&call);
 	return status;
 }

@@ -12,6 +12,7 @@
 struct outbox_made {
 	const char *sql, *read_only_sql, *prune_sql;
 	uint32_t after_refs;
+	uint64_t held_rows;
 };
 static const struct json_field made_fields[] = {
 	{ JSON_MEMBER(struct outbox_made, sql), .kind = &kind_text, .flags = JSON_REQUIRED,
@@ -22,11 +23,14 @@ static const struct json_field made_fields[] = {
 	  .about = "SQL that deletes the processed rows of a read-only outbox; empty if there are none" },
 	{ JSON_MEMBER(struct outbox_made, after_refs), .kind = &kind_truth,
 	  .about = "True if a row can depend on earlier rows; absent before release 0.4" },
+	{ JSON_MEMBER(struct outbox_made, held_rows), .kind = &kind_number,
+	  .about = "Number of rows that are held because another store may have run them, as far as is known yet" },
 };
 const struct json_shape api_outbox_made = { JSON_SHAPE("Outbox", made_fields, struct outbox_made), .tolerant = 1 };
 
 struct listed {
 	const char *path, *problem, *processed_ref;
+	uint64_t held_rows;
 	struct outbox_status status;
 };
 static const struct json_field listed_fields[] = {
@@ -36,6 +40,8 @@ static const struct json_field listed_fields[] = {
 	  .about = "Why rows are waiting; empty if nothing is wrong" },
 	{ JSON_MEMBER(struct listed, processed_ref), .kind = &kind_text, .flags = JSON_ALWAYS,
 	  .about = "Hexadecimal ref of the row up to which a read-only outbox has been processed; empty if none" },
+	{ JSON_MEMBER(struct listed, held_rows), .kind = &kind_number,
+	  .about = "Number of rows that are held because another store may have run them" },
 };
 static const struct json_shape listed_shape = { JSON_SHAPE("OutboxStatus", listed_fields, struct listed),
 						.tolerant = 1 };
@@ -86,15 +92,19 @@ static int check_store(const struct exchange *x, struct problem *p)
  * The last processed row stays in the table. Its random ref proves that the rows before it are the ones that the scheduler has
  * seen, so the statement deletes nothing in a file that has been replaced in the meantime.
  */
-static void write_prune_sql(char *sql, size_t cap, const struct outbox_row_name *processed)
+static void write_prune_sql(char *sql, size_t cap, const struct outbox_status *status)
 {
+	char spare_held[40] = "";
+
 	sql[0] = '\0';
-	if (processed->id != 0)
+	if (status->held_count > 0)
+		snprintf(spare_held, sizeof spare_held, " AND id > %lld", (long long)status->last_held_id);
+	if (status->processed.id != 0)
 		snprintf(
 			sql, cap,
 			"DELETE FROM dtss_outbox WHERE id < (SELECT id FROM dtss_outbox WHERE id = %lld AND " OUTBOX_REF_SQL
-			" = '%s');",
-			(long long)processed->id, processed->ref);
+			" = '%s')%s;",
+			(long long)status->processed.id, status->processed.ref, spare_held);
 }
 
 static size_t count_outboxes(const struct exchange *x)
@@ -123,7 +133,7 @@ static int add_outbox(const struct exchange *x, struct outbox_status *ret_status
 void api_outbox(struct exchange *x)
 {
 	char prune[256];
-	const struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune, 1 };
+	struct outbox_made made = { OUTBOX_SQL, OUTBOX_READ_ONLY_SQL, prune, 1, 0 };
 	struct outbox_status status;
 	struct problem p;
 
@@ -131,7 +141,8 @@ void api_outbox(struct exchange *x)
 		reply_problem(x, &p);
 		return;
 	}
-	write_prune_sql(prune, sizeof prune, &status.processed);
+	write_prune_sql(prune, sizeof prune, &status);
+	made.held_rows = status.held_count;
 	reply_object(x, MHD_HTTP_OK, &api_outbox_made, &made);
 }
 
@@ -146,6 +157,7 @@ static int reply_list(struct exchange *x, const struct outbox_list *list, struct
 		outboxes_status(x->server->outboxes, list->paths[i], &all[i].status);
 		all[i].path = list->paths[i];
 		all[i].problem = all[i].status.problem;
+		all[i].held_rows = all[i].status.held_count;
 		all[i].processed_ref = all[i].status.processed.id != 0 ? all[i].status.processed.ref : "";
 	}
 	reply_object(x, MHD_HTTP_OK, &api_outbox_page, &page);
@@ -175,6 +187,30 @@ void api_outbox_remove(struct exchange *x)
 	}
 	api_audit_add(x, "outbox.remove", x->body);
 	api_outboxes_list(x);
+}
+
+/* The body is the path, and the response lists the outboxes. */
+static void decide(struct exchange *x, enum outbox_decision decision, const char *action)
+{
+	struct problem p;
+
+	if (check_store(x, &p) != 0 ||
+	    outboxes_decide(x->server->outboxes, x->body ? x->body : "", decision, &p) != 0) {
+		reply_problem(x, &p);
+		return;
+	}
+	api_audit_add(x, action, x->body);
+	api_outboxes_list(x);
+}
+
+void api_outbox_accept(struct exchange *x)
+{
+	decide(x, OUTBOX_ACCEPT, "outbox.accept");
+}
+
+void api_outbox_drop(struct exchange *x)
+{
+	decide(x, OUTBOX_DROP, "outbox.drop");
 }
 
 static int check_ref(const char *ref, struct problem *p)

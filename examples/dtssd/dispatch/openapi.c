@@ -181,6 +181,8 @@ static const struct raw_route {
 	{ api_schedule_file, "text/plain", NULL, NULL },
 	{ api_outbox, "text/plain", NULL, NULL },
 	{ api_outbox_remove, "text/plain", NULL, NULL },
+	{ api_outbox_accept, "text/plain", NULL, NULL },
+	{ api_outbox_drop, "text/plain", NULL, NULL },
 	{ api_files_block, BYTES, NULL, NULL },
 	{ api_files_upload, BYTES, NULL, NULL },
 	{ api_worker_artifacts, BYTES, NULL, NULL },

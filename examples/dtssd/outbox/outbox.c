@@ -26,6 +26,7 @@ struct outbox {
 	struct outbox *next;
 	struct outbox_table table;
 	char stalled[PROBLEM_SENTENCE_MAX]; /* why rows are left waiting, or "" */
+	uint64_t logged_held;               /* the number of held rows that the log last showed */
 	struct outbox_status status;        /* a copy for the main thread */
 	char client[32];                    /* under which the store keeps its receipt */
 	char path[];
@@ -47,6 +48,7 @@ struct outboxes {
 	struct stat listed; /* the list's file when it was read */
 	int unreadable;     /* The last attempt to read the list failed. */
 	atomic_int removed; /* An outbox was removed after the list was read. */
+	atomic_int decided; /* The ledger has a decision that the accounts may lack. */
 	char file[PATH_LEN_MAX];
 	char paths[PATH_LEN_MAX + 16]; /* FILE.outboxes: a path a line */
 };
@@ -158,6 +160,25 @@ static int take_batch(struct outboxes *o, struct outbox *box)
 	return 0;
 }
 
+static void describe_held(const struct outbox *box, struct problem *ret)
+{
+	problem_set(ret, DTSS_E_STATE,
+		    "rows from before this store's first use of the outbox are held (%llu), because another store may "
+		    "have run them; discard them with dtss outbox --drop, or run them with dtss outbox --accept %s",
+		    (unsigned long long)box->table.held.count, box->path);
+}
+
+static void log_held(struct outbox *box)
+{
+	struct problem p;
+
+	if (box->table.held.count > box->logged_held) {
+		describe_held(box, &p);
+		log_line(LOG_WARNING, "outbox %s: %s", box->path, p.sentence);
+	}
+	box->logged_held = box->table.held.count;
+}
+
 /* Processes one batch of an open file. Returns 1 if more rows may be ready. */
 static int advance(struct outboxes *o, struct outbox *box)
 {
@@ -175,6 +196,9 @@ static int advance(struct outboxes *o, struct outbox *box)
 	outbox_file_recovered(&table->file);
 	if (!o->batch.last)
 		return 1;
+	if (table->account.decision != OUTBOX_UNDECIDED)
+		return outbox_table_settle_held(table) == 0;
+	log_held(box);
 	if (table->stall.count == 0)
 		box->stalled[0] = '\0';
 	if (outbox_stall_due(&table->stall)) {
@@ -187,11 +211,18 @@ static int advance(struct outboxes *o, struct outbox *box)
 
 static void publish(struct outboxes *o, struct outbox *box)
 {
-	const char *error = box->table.file.error;
+	const char *problem = box->table.file.error[0] ? box->table.file.error : box->stalled;
+	struct problem held;
 
+	if (!problem[0] && box->table.held.count > 0) {
+		describe_held(box, &held);
+		problem = held.sentence;
+	}
 	pthread_mutex_lock(&o->lock);
 	box->status.processed = box->table.processed;
-	snprintf(box->status.problem, sizeof box->status.problem, "%s", error[0] ? error : box->stalled);
+	box->status.held_count = box->table.held.count;
+	box->status.last_held_id = box->table.held.last_id;
+	snprintf(box->status.problem, sizeof box->status.problem, "%s", problem);
 	pthread_mutex_unlock(&o->lock);
 }
 
@@ -273,12 +304,22 @@ static void read_list(struct outboxes *o)
 	outbox_list_clear(&list);
 }
 
+static void reload_accounts(struct outboxes *o)
+{
+	for (struct outbox *box = o->list; box; box = box->next) {
+		box->table.account.number = 0;
+		box->table.file.idle_until_ns = 0;
+	}
+}
+
 /* Each file has one batch taken, so that a long backlog holds up no other. Returns 1 when more may wait. */
 static int look_at_all(struct outboxes *o)
 {
 	int more = 0;
 
 	read_list(o);
+	if (atomic_exchange(&o->decided, 0))
+		reload_accounts(o);
 	for (struct outbox *box = o->list; box && !atomic_load(&o->stop); box = box->next)
 		more |= look(o, box);
 	return more;
@@ -367,6 +408,29 @@ void outboxes_status(struct outboxes *o, const char *path, struct outbox_status 
 	pthread_mutex_unlock(&o->lock);
 }
 
+/* Returns 1 or 0, or an error. */
+static int is_registered(const struct outboxes *o, const char *path, struct problem *p)
+{
+	struct outbox_list list;
+	int rc = outbox_list_read(&list, o->paths, p);
+
+	if (rc == 0)
+		rc = outbox_list_find(&list, path) < list.count;
+	outbox_list_clear(&list);
+	return rc;
+}
+
+/* The account must exist before the response, or the rows that the application inserts next would be held. */
+static int register_file(struct outboxes *o, const char *path, struct problem *p)
+{
+	int rc = is_registered(o, path, p);
+
+	if (rc != 0)
+		return rc < 0 ? rc : 0;
+	rc = outbox_ledger_enroll(o->ledger.path, path, p);
+	return rc != 0 ? rc : outbox_list_add(o->paths, path, p);
+}
+
 int outboxes_add(struct outboxes *o, const char *path, struct outbox_status *ret_status, struct problem *p)
 {
 	char real[PATH_MAX];
@@ -384,7 +448,7 @@ int outboxes_add(struct outboxes *o, const char *path, struct outbox_status *ret
 			p, DTSS_E_INVALID,
 			"%s: expected the application's SQLite file, not a special file or the scheduler's store",
 			path);
-	rc = outbox_list_add(o->paths, real, p);
+	rc = register_file(o, real, p);
 	if (rc != 0)
 		return rc;
 	outboxes_status(o, real, ret_status);
@@ -402,6 +466,21 @@ int outboxes_remove(struct outboxes *o, const char *path, struct problem *p)
 		rc = outbox_list_remove(o->paths, real, p);
 	if (rc == 0)
 		atomic_store(&o->removed, 1);
+	return rc;
+}
+
+int outboxes_decide(struct outboxes *o, const char *path, enum outbox_decision decision, struct problem *p)
+{
+	char real[PATH_MAX];
+	const char *outbox = path[0] == '/' && realpath(path, real) ? real : path;
+	int rc = is_registered(o, outbox, p);
+
+	if (rc == 0)
+		return problem_set(p, DTSS_E_NOT_FOUND, "%s is not a registered outbox; see dtss outbox --list", path);
+	if (rc == 1)
+		rc = outbox_ledger_decide(o->ledger.path, outbox, decision, p);
+	if (rc == 0)
+		atomic_store(&o->decided, 1);
 	return rc;
 }
 

@@ -13,11 +13,16 @@
  *	INSERT … COMMIT ──► dtss_outbox ──► submit: tasks and receipt in one commit ──► record the task IDs
  *
  * Until the IDs are recorded, the same rows are read again, and the store answers their submit from its receipt.
+ *
+ * A read-only outbox does not show which rows have become tasks. Its rows from before the registration may have run in another
+ * store, so they are held until the operator accepts or drops them.
  */
 struct outboxes;
 
 struct outbox_status {
-	struct outbox_row_name processed;   /* see struct outbox_table */
+	struct outbox_row_name processed; /* see struct outbox_table */
+	uint64_t held_count;
+	int64_t last_held_id;               /* 0 if no row is held */
 	char problem[PROBLEM_SENTENCE_MAX]; /* why rows are waiting, or "" */
 };
 
@@ -28,6 +33,8 @@ int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const 
 int outboxes_add(struct outboxes *o, const char *path, struct outbox_status *ret_status, struct problem *p);
 /* Rows that are committed after this call stay in the table. */
 int outboxes_remove(struct outboxes *o, const char *path, struct problem *p);
+/* Records what is to become of the held rows of a registered outbox. The thread carries that out soon afterwards. */
+int outboxes_decide(struct outboxes *o, const char *path, enum outbox_decision decision, struct problem *p);
 int outboxes_list(const struct outboxes *o, struct outbox_list *ret_list, struct problem *p);
 void outboxes_status(struct outboxes *o, const char *path, struct outbox_status *ret_status);
 /* Looks up a row of a read-only outbox by its ref in hexadecimal. */

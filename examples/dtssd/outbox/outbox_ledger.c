@@ -8,6 +8,7 @@
 #include "dtssd/base/file_owner.h"
 
 #define LOCKED_MS 100
+#define REQUEST_LOCKED_MS 5000 /* A request that writes may have to wait for a commit of the outbox thread. */
 
 /*
  * The next submit replaces the store's receipt, so every commit must survive a power cut. A restore creates the same tables in
@@ -20,6 +21,8 @@ static const char schema[] =
 	"forgotten_created REAL NOT NULL DEFAULT 0);"
 	"CREATE TABLE IF NOT EXISTS entries(ref TEXT NOT NULL, id INTEGER NOT NULL, outbox INTEGER NOT NULL, "
 	"created REAL NOT NULL, task_id INTEGER, error TEXT, task TEXT, payload BLOB, UNIQUE(ref, id));"
+	"CREATE TABLE IF NOT EXISTS holds(outbox INTEGER PRIMARY KEY, held_before REAL NOT NULL, "
+	"decision INTEGER NOT NULL DEFAULT 0);"
 	"CREATE INDEX IF NOT EXISTS entries_by_outbox ON entries(outbox, id); COMMIT";
 
 /* Runs and frees a statement from sqlite3_mprintf(). */
@@ -41,7 +44,7 @@ void outbox_ledger_close(struct outbox_ledger *ledger)
 	ledger->db = NULL;
 }
 
-static int ledger_open(struct outbox_ledger *ledger)
+static int ledger_open(struct outbox_ledger *ledger, int locked_ms)
 {
 	static const char find[] = "SELECT 1 FROM entries WHERE ref = ? AND id = ?";
 	static const char task[] = "SELECT task_id FROM entries WHERE ref = lower(?)";
@@ -54,7 +57,7 @@ static int ledger_open(struct outbox_ledger *ledger)
 	file_owner_enter();
 	rc = sqlite3_open(ledger->path, &ledger->db);
 	file_owner_leave();
-	if (rc != SQLITE_OK || sqlite3_busy_timeout(ledger->db, LOCKED_MS) != SQLITE_OK ||
+	if (rc != SQLITE_OK || sqlite3_busy_timeout(ledger->db, locked_ms) != SQLITE_OK ||
 	    sqlite3_exec(ledger->db, schema, NULL, NULL, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, find, -1, &ledger->find, NULL) != SQLITE_OK ||
 	    sqlite3_prepare_v2(ledger->db, task, -1, &ledger->task, NULL) != SQLITE_OK ||
@@ -63,23 +66,36 @@ static int ledger_open(struct outbox_ledger *ledger)
 	return 0;
 }
 
+/* The application's file is on this machine, so its rows take their creation times from the same clock. */
+static int add_account(struct outbox_ledger *ledger, const char *path)
+{
+	return run(ledger, sqlite3_mprintf("BEGIN IMMEDIATE; INSERT OR IGNORE INTO outboxes(path) VALUES (%Q);"
+					   "REPLACE INTO holds(outbox, held_before) "
+					   "SELECT last_insert_rowid(), julianday('now') WHERE changes() > 0; COMMIT",
+					   path));
+}
+
 int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct outbox_account *ret_account)
 {
-	static const char sql[] =
-		"SELECT number, position, forgotten_id, forgotten_created FROM outboxes WHERE path = ?";
+	static const char sql[] = "SELECT number, position, forgotten_id, forgotten_created, held_before, decision "
+				  "FROM outboxes LEFT JOIN holds ON outbox = number WHERE path = ?";
 	sqlite3_stmt *select;
 	int found;
 
-	if (ledger_open(ledger) != 0 ||
-	    run(ledger, sqlite3_mprintf("INSERT OR IGNORE INTO outboxes(path) VALUES (%Q)", path)) != 0 ||
+	if (ledger_open(ledger, LOCKED_MS) != 0 || add_account(ledger, path) != 0 ||
 	    sqlite3_prepare_v2(ledger->db, sql, -1, &select, NULL) != SQLITE_OK)
 		return -1;
 	sqlite3_bind_text(select, 1, path, -1, SQLITE_STATIC);
 	found = sqlite3_step(select) == SQLITE_ROW;
 	if (found)
-		*ret_account =
-			(struct outbox_account){ sqlite3_column_int64(select, 0), sqlite3_column_int64(select, 1),
-						 sqlite3_column_int64(select, 2), sqlite3_column_double(select, 3) };
+		*ret_account = (struct outbox_account){
+			.number = sqlite3_column_int64(select, 0),
+			.position = sqlite3_column_int64(select, 1),
+			.forgotten_id = sqlite3_column_int64(select, 2),
+			.forgotten_created = sqlite3_column_double(select, 3),
+			.held_before = sqlite3_column_double(select, 4),
+			.decision = (enum outbox_decision)sqlite3_column_int(select, 5),
+		};
 	sqlite3_finalize(select);
 	return found ? 0 : -1;
 }
@@ -181,6 +197,73 @@ int outbox_ledger_reject(struct outbox_ledger *ledger, const struct outbox_accou
 	sqlite3_bind_value(ledger->add, 7, task);
 	sqlite3_bind_value(ledger->add, 8, payload);
 	return add_entry(ledger, account, row);
+}
+
+/* Safe to delete: the operator has accepted the held rows. */
+int outbox_ledger_release(struct outbox_ledger *ledger, const struct outbox_account *account)
+{
+	return run(ledger, sqlite3_mprintf("DELETE FROM holds WHERE outbox = %lld", (long long)account->number));
+}
+
+/* The hold stays, because the application's file may yet be replaced with one that has further old rows. */
+int outbox_ledger_drop(struct outbox_ledger *ledger, const struct outbox_account *account, int64_t id, double created)
+{
+	static const char sql[] = "UPDATE outboxes SET forgotten_id = max(forgotten_id, ?), "
+				  "forgotten_created = max(forgotten_created, ?) WHERE number = ?";
+	sqlite3_stmt *update;
+	int rc;
+
+	if (sqlite3_prepare_v2(ledger->db, sql, -1, &update, NULL) != SQLITE_OK)
+		return -1;
+	sqlite3_bind_int64(update, 1, id);
+	sqlite3_bind_double(update, 2, created);
+	sqlite3_bind_int64(update, 3, account->number);
+	rc = sqlite3_step(update);
+	sqlite3_finalize(update);
+	if (rc != SQLITE_DONE)
+		return -1;
+	return run(ledger, sqlite3_mprintf("UPDATE holds SET decision = %d WHERE outbox = %lld", OUTBOX_UNDECIDED,
+					   (long long)account->number));
+}
+
+/* ---- requests ---- */
+
+/* The ledger must be ended with request_end() in any case. */
+static int request_begin(struct outbox_ledger *ret_ledger, const char *path)
+{
+	*ret_ledger = (struct outbox_ledger){ .db = NULL };
+	(void)snprintf(ret_ledger->path, sizeof ret_ledger->path, "%s", path);
+	return ledger_open(ret_ledger, REQUEST_LOCKED_MS);
+}
+
+static int request_end(struct outbox_ledger *ledger, int rc, struct problem *p)
+{
+	if (rc != 0)
+		rc = problem_set(p, DTSS_E_IO, "%s: %s", ledger->path, sqlite3_errmsg(ledger->db));
+	outbox_ledger_close(ledger);
+	return rc;
+}
+
+int outbox_ledger_enroll(const char *path, const char *outbox, struct problem *p)
+{
+	struct outbox_ledger ledger;
+	int rc = request_begin(&ledger, path);
+
+	if (rc == 0)
+		rc = add_account(&ledger, outbox);
+	return request_end(&ledger, rc, p);
+}
+
+int outbox_ledger_decide(const char *path, const char *outbox, enum outbox_decision decision, struct problem *p)
+{
+	struct outbox_ledger ledger;
+	int rc = request_begin(&ledger, path);
+
+	if (rc == 0)
+		rc = run(&ledger, sqlite3_mprintf("UPDATE holds SET decision = %d WHERE decision = %d AND "
+						  "outbox = (SELECT number FROM outboxes WHERE path = %Q)",
+						  (int)decision, OUTBOX_UNDECIDED, outbox));
+	return request_end(&ledger, rc, p);
 }
 
 int outbox_ledger_outcome(const char *path, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p)

@@ -22,6 +22,9 @@ struct outbox_ledger {
 	struct sqlite3_stmt *find, *task, *add;
 };
 
+/* The operator's order for the held rows of an outbox. The values are stored. */
+enum outbox_decision { OUTBOX_UNDECIDED = 0, OUTBOX_ACCEPT = 1, OUTBOX_DROP = 2 };
+
 /* The ledger's record of one outbox. */
 struct outbox_account {
 	int64_t number;   /* 0 until it is loaded */
@@ -29,6 +32,9 @@ struct outbox_account {
 	/* Rows with an ID and a creation time up to these were processed, and their entries have been deleted. */
 	int64_t forgotten_id;
 	double forgotten_created;
+	/* Rows that were created before this time are held, because another store may have processed them. 0: none are. */
+	double held_before;
+	enum outbox_decision decision; /* that has yet to be carried out */
 };
 
 struct outbox_row_name {
@@ -42,7 +48,7 @@ struct outbox_outcome {
 	char error[PROBLEM_SENTENCE_MAX]; /* why the row was rejected, or "" */
 };
 
-/* Creates the ledger and the account if they do not exist. */
+/* Creates the ledger and the account if they do not exist. A new account holds all rows that are older than itself. */
 int outbox_ledger_load(struct outbox_ledger *ledger, const char *path, struct outbox_account *ret_account);
 void outbox_ledger_close(struct outbox_ledger *ledger);
 int outbox_ledger_set_position(struct outbox_ledger *ledger, struct outbox_account *account, int64_t position);
@@ -58,7 +64,17 @@ int outbox_ledger_accept(struct outbox_ledger *ledger, struct outbox_account *ac
 int outbox_ledger_reject(struct outbox_ledger *ledger, const struct outbox_account *account,
 			 const struct outbox_row_name *row, const char *reason, const struct sqlite3_value *task,
 			 const struct sqlite3_value *payload);
-/* Uses a connection of its own, so any thread may call it. Returns 0 or DTSS_E_IO. */
+/* Stops holding rows. This and the next function carry out the account's decision; load the account again afterwards. */
+int outbox_ledger_release(struct outbox_ledger *ledger, const struct outbox_account *account);
+/* Makes the rows count as processed whose IDs and creation times are at most these. */
+int outbox_ledger_drop(struct outbox_ledger *ledger, const struct outbox_account *account, int64_t id, double created);
+
+/* The following functions use a connection of their own to the ledger at path, so any thread may call them. 0 or DTSS_E_IO. */
+
+/* Creates the account of an outbox durably, unless it exists. */
+int outbox_ledger_enroll(const char *path, const char *outbox, struct problem *p);
+/* Records a decision durably, unless an earlier one has yet to be carried out. */
+int outbox_ledger_decide(const char *path, const char *outbox, enum outbox_decision decision, struct problem *p);
 int outbox_ledger_outcome(const char *path, const char *ref, struct outbox_outcome *ret_outcome, struct problem *p);
 
 #endif

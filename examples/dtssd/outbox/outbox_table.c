@@ -116,6 +116,22 @@ static void pass_over(struct outbox_table *table, const struct outbox_row_name *
 		table->processed = *name;
 }
 
+/* Returns 1 if a row that this store has not processed is held. A pass may see it again, but it is counted once. */
+static int hold(struct outbox_table *table, const struct outbox_row_name *name)
+{
+	struct outbox_held *held = &table->held;
+
+	if (!table->read_only || name->created >= table->account.held_before)
+		return 0;
+	if (name->id > held->last_id) {
+		held->count++;
+		held->last_id = name->id;
+	}
+	if (name->created > held->last_created)
+		held->last_created = name->created;
+	return 1;
+}
+
 /*
  * Adds the current row to the batch, or passes over it if the batch is still empty. Returns 1 to continue, 0 if the batch
  * ends before this row, or an error. A bad row ends the batch, and is rejected when it is the first of the next.
@@ -137,6 +153,7 @@ static int batch_add(struct outbox_table *table, struct outbox_batch *batch, sql
 	done = table->read_only ? outbox_ledger_has(table->ledger, &table->account, name) : 0;
 	if (done < 0)
 		return ledger_failed(table);
+	done = done || hold(table, name);
 	if (!done) {
 		struct lookup lookup = { table, name->id, batch->count > 0 || table->stall.skipped > 0, 0 };
 
@@ -199,6 +216,13 @@ static int load_account(struct outbox_table *table)
 	return 0;
 }
 
+static void start_over(struct outbox_table *table)
+{
+	if (table->processed.id != 0)
+		table->held = (struct outbox_held){ 0 };
+	table->processed.id = 0;
+}
+
 int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch)
 {
 	static const char sql[] =
@@ -222,7 +246,7 @@ int outbox_table_read(struct outbox_table *table, struct outbox_batch *ret_batch
 		table->read_only = sqlite3_column_int(survey, 0);
 		table->oldest = sqlite3_column_int64(survey, 1);
 		if (!table->read_only || !sqlite3_column_int(survey, 2))
-			table->processed.id = 0; /* The file was replaced, so any of its rows may be new. */
+			start_over(table); /* The file was replaced, so any of its rows may be new. */
 		rc = batch_fill(table, ret_batch);
 	}
 	sqlite3_finalize(survey);
@@ -236,6 +260,24 @@ void outbox_table_rewind(struct outbox_table *table)
 }
 
 /* ---- writing ---- */
+
+int outbox_table_settle_held(struct outbox_table *table)
+{
+	const struct outbox_held *held = &table->held;
+	const int rc = table->account.decision == OUTBOX_ACCEPT ?
+			       outbox_ledger_release(table->ledger, &table->account) :
+			       outbox_ledger_drop(table->ledger, &table->account, held->last_id, held->last_created);
+
+	if (rc != 0)
+		return ledger_failed(table);
+	log_line(LOG_INFO, "outbox %s: %s the held rows (%llu)", table->file.path,
+		 table->account.decision == OUTBOX_ACCEPT ? "accepted" : "dropped", (unsigned long long)held->count);
+	table->account.number = 0;
+	table->processed.id = 0;
+	table->held = (struct outbox_held){ 0 };
+	outbox_table_rewind(table);
+	return 0;
+}
 
 int outbox_table_prepare(struct outbox_table *table, const struct outbox_batch *batch)
 {

@@ -22,6 +22,13 @@
 #define OUTBOX_REF_SQL "substr(lower(hex(ref)), 1, 32)"
 #define OUTBOX_BATCH_ROWS 1000
 
+/* The held rows that have been read so far; see held_before in struct outbox_account. */
+struct outbox_held {
+	uint64_t count;
+	int64_t last_id;
+	double last_created;
+};
+
 struct outbox_table {
 	struct outbox_file file;
 	struct outbox_ledger *ledger;
@@ -31,8 +38,9 @@ struct outbox_table {
 	int read_only;
 	int64_t oldest; /* the lowest ID in the table */
 	int64_t from;   /* After it has skipped a row, the pass continues at this ID. */
-	/* In a read-only outbox, this row and all rows before it have been processed. Its ID is 0 if there is none. */
+	/* In a read-only outbox, this row and all rows before it are processed or held. Its ID is 0 if there is none. */
 	struct outbox_row_name processed;
+	struct outbox_held held;
 };
 
 struct outbox_row {
@@ -65,5 +73,7 @@ int outbox_table_accept(struct outbox_table *table, const struct outbox_batch *b
 int outbox_table_reject(struct outbox_table *table, const struct outbox_batch *batch);
 /* Starts a new pass at the oldest waiting row. The outcome of the last submit must have been recorded. */
 void outbox_table_rewind(struct outbox_table *table);
+/* Carries out the account's decision about the held rows, and starts a new pass, under the same condition. 0 or DTSS_E_AGAIN. */
+int outbox_table_settle_held(struct outbox_table *table);
 
 #endif

@@ -50,6 +50,13 @@ class _Table:
     def __init__(self, registration: Dict[str, str]) -> None:
         self.schema = registration["read_only_sql"].split(";")
         self.inserts, self.pruned_at = 0, time.monotonic()
+        self.has_reported_held = False
+
+    def report_held(self, file: str, registration: Dict[str, Any]) -> None:
+        if registration.get("held_rows") and not self.has_reported_held:
+            self.has_reported_held = True
+            log.warning("dtss: jobs in %s are held (%s), because another store may have run them; discard them with "
+                        "dtss outbox --drop, or run them with dtss outbox --accept", file, registration["held_rows"])
 
     def prune_is_due(self) -> bool:
         self.inserts += 1
@@ -114,7 +121,9 @@ class Outboxes:
             file, ref = os.fsdecode(cursor.execute("PRAGMA database_list").fetchall()[0][2]), os.urandom(16)
             if not file:
                 raise BadTransaction("the scheduler cannot read an in-memory database; connect to a database file")
-            prune = self._register(file).get("prune_sql")
+            registration = self._register(file)
+            self._tables[file].report_held(file, registration)
+            prune = registration.get("prune_sql")
             for statement in self._tables[file].schema:  # A rollback may have taken the table with it.
                 cursor.execute(statement)
             if prune:

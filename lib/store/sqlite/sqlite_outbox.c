@@ -8,7 +8,8 @@
 
 /*
  * dtssd keeps two files next to a store: the list of its outboxes, and a ledger of the rows that have become tasks. A backup
- * carries them as the tables outbox_list, outbox_accounts and outbox_entries, and a restore turns those into files again.
+ * carries them as the tables outbox_list, outbox_accounts, outbox_entries and outbox_holds, and a restore turns those into
+ * files again.
  */
 #define OUTBOX_LIST ".outboxes"
 #define OUTBOX_LINE_MAX (SQLITE_FILE_PATH_MAX + 2)
@@ -19,6 +20,11 @@ static int outbox_run(const struct sqlite_snapshot *copy, char *sql)
 
 	sqlite3_free(sql);
 	return rc == SQLITE_OK ? DTSS_OK : sqlite_snapshot_fail(copy, rc);
+}
+
+static int outbox_has_table(const struct sqlite_snapshot *copy, const char *schema, const char *name)
+{
+	return sqlite3_table_column_metadata(copy->db, schema, name, NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
 }
 
 /* ---- the list ---- */
@@ -138,18 +144,24 @@ static int outbox_ledger_attach(struct sqlite_snapshot *copy, const char *store)
 static int outbox_ledger_embed(const struct sqlite_snapshot *copy)
 {
 	/* Safe to overwrite: this changes only the temporary copy, and the ledger is the original. */
-	return outbox_run(copy, sqlite3_mprintf("DROP TABLE IF EXISTS main.outbox_accounts;"
-						"DROP TABLE IF EXISTS main.outbox_entries;"
-						"CREATE TABLE main.outbox_accounts AS SELECT * FROM ledger.outboxes;"
-						"CREATE TABLE main.outbox_entries AS SELECT * FROM ledger.entries"
-						" WHERE task_id IS NULL OR task_id < %lld",
-						(long long)copy->meta.next_task));
+	int error =
+		outbox_run(copy, sqlite3_mprintf("DROP TABLE IF EXISTS main.outbox_accounts;"
+						 "DROP TABLE IF EXISTS main.outbox_holds;"
+						 "DROP TABLE IF EXISTS main.outbox_entries;"
+						 "CREATE TABLE main.outbox_accounts AS SELECT * FROM ledger.outboxes;"
+						 "CREATE TABLE main.outbox_entries AS SELECT * FROM ledger.entries"
+						 " WHERE task_id IS NULL OR task_id < %lld",
+						 (long long)copy->meta.next_task));
+
+	if (error < 0 || !outbox_has_table(copy, "ledger", "holds")) /* data 0.9: its ledgers hold no rows. */
+		return error;
+	return outbox_run(copy, sqlite3_mprintf("CREATE TABLE main.outbox_holds AS SELECT * FROM ledger.holds"));
 }
 
 /* dtssd's outbox_ledger.c defines these tables, and adds their index. */
 static int outbox_ledger_write(const struct sqlite_snapshot *copy, const char *path)
 {
-	return outbox_run(
+	int error = outbox_run(
 		copy,
 		sqlite3_mprintf(
 			"ATTACH %Q AS restored;"
@@ -162,6 +174,15 @@ static int outbox_ledger_write(const struct sqlite_snapshot *copy, const char *p
 			"INSERT INTO restored.entries SELECT * FROM main.outbox_entries;"
 			"DROP TABLE main.outbox_accounts; DROP TABLE main.outbox_entries",
 			path));
+
+	if (error < 0 || !outbox_has_table(copy, "main", "outbox_holds"))
+		return error;
+	return outbox_run(
+		copy,
+		sqlite3_mprintf(
+			"CREATE TABLE restored.holds(outbox INTEGER PRIMARY KEY, "
+			"held_before REAL NOT NULL, decision INTEGER NOT NULL DEFAULT 0);"
+			"INSERT INTO restored.holds SELECT * FROM main.outbox_holds; DROP TABLE main.outbox_holds"));
 }
 
 /* ---- both ---- */
@@ -178,11 +199,6 @@ int sqlite_outbox_embed(const struct sqlite_snapshot *copy, const struct sqlite_
 	if (result == DTSS_OK)
 		result = outbox_ledger_attach(&reader, source->path);
 	return result == 1 ? outbox_ledger_embed(copy) : result;
-}
-
-static int outbox_has_table(const struct sqlite_snapshot *copy, const char *name)
-{
-	return sqlite3_table_column_metadata(copy->db, "main", name, NULL, NULL, NULL, NULL, NULL, NULL) == SQLITE_OK;
 }
 
 static int outbox_list_extract(const struct sqlite_snapshot *copy, struct sqlite_outbox_files *files)
@@ -209,12 +225,12 @@ int sqlite_outbox_extract(const struct sqlite_snapshot *copy, struct sqlite_outb
 
 	/* A copy that was made by other means has no ledger. The store's own is the best substitute, unless it is damaged. */
 	reader.message = &quiet;
-	if (error == DTSS_OK && !outbox_has_table(copy, "outbox_entries") &&
+	if (error == DTSS_OK && !outbox_has_table(copy, "main", "outbox_entries") &&
 	    outbox_ledger_attach(&reader, store->path) == 1)
 		error = outbox_ledger_embed(copy);
-	if (error == DTSS_OK && outbox_has_table(copy, "outbox_list"))
+	if (error == DTSS_OK && outbox_has_table(copy, "main", "outbox_list"))
 		error = outbox_list_extract(copy, files);
-	if (error < 0 || !outbox_has_table(copy, "outbox_entries"))
+	if (error < 0 || !outbox_has_table(copy, "main", "outbox_entries"))
 		return error;
 	files->ledger_fd = sqlite_copy_create(store, files->ledger);
 	return files->ledger_fd < 0 ? files->ledger_fd : outbox_ledger_write(copy, files->ledger);

@@ -179,6 +179,8 @@ static const struct access_case {
 	{ "POST", V2 "/outboxes", NULL, "$D/app.db", ADMINS },
 	{ "GET", V2 "/outboxes", NULL, NULL, ADMINS },
 	{ "POST", V2 "/outboxes/remove", NULL, "$D/app.db", "NN DD DD DD DD DD" },
+	{ "POST", V2 "/outboxes/accept", NULL, "$D/app.db", "NN DD DD DD DD DD" },
+	{ "POST", V2 "/outboxes/drop", NULL, "$D/app.db", "NN DD DD DD DD DD" },
 	{ "GET", V2 "/outboxes/rows/{name}", V2 "/outboxes/rows/00112233445566778899aabbccddeeff", NULL, ADMINS },
 	{ "POST", V2 "/tokens", NULL, "{\"name\":\"$S\",\"role\":\"admin\"}", ADMINS },
 	{ "GET", V2 "/tokens", NULL, NULL, ADMINS },

@@ -387,6 +387,43 @@ a_trial_restore_takes_no_outbox_from_the_original() {
 	insert app.db second
 }
 
+has_held_rows() {
+	dtss outbox --list | grep -q "are held ($1)"
+}
+
+has_no_held_rows() {
+	dtss outbox --list | grep -q 'ok$'
+}
+
+# The arguments are the decision, and the tasks that result. The application prunes, and the store is restored, before that.
+a_new_store_holds_the_rows_of_the_old_one() {
+	serve
+	register app.db --read-only
+	insert app.db first
+	insert app.db second
+	crash
+	rm -r jobs.db*
+	serve
+	register app.db --read-only
+	insert app.db new
+	insert app.db newer
+	eventually has_held_rows 2
+	register app.db --read-only
+	same "$(names)" "new newer"
+	ok dtss store backup copy
+	crash
+	ok dtss store restore copy
+	serve
+	eventually has_held_rows 2
+	ok dtss outbox "$1" app.db
+	eventually has_no_held_rows
+	crash
+	serve
+	insert app.db last
+	same "$(names)" "$2"
+	ok has_no_held_rows
+}
+
 a_damaged_ledger_is_not_backed_up() {
 	serve
 	register app.db --read-only

@@ -41,6 +41,8 @@ static const char *const scenarios[] = {
 	"undoing_a_restore_brings_the_ledger_back",
 	"a_restore_keeps_outboxes_that_were_registered_later",
 	"a_trial_restore_takes_no_outbox_from_the_original",
+	"a_new_store_holds_the_rows_of_the_old_one --drop 'new newer last'",
+	"a_new_store_holds_the_rows_of_the_old_one --accept 'new newer first second last'",
 	"a_damaged_ledger_is_not_backed_up",
 	"the_next_client_gets_the_new_file 'rm jobs.db' third",
 	"the_next_client_gets_the_new_file 'rm jobs.db*' third",
