@@ -273,7 +273,7 @@ int command_store_copy(struct cli *cli)
 	printf("verified %llu unfinished and %llu finished tasks, %llu bytes of output and %llu events\n",
 	       (unsigned long long)counts[COPY_LIVE], (unsigned long long)counts[COPY_HISTORY],
 	       (unsigned long long)counts[COPY_OUTPUT], (unsigned long long)counts[COPY_EVENTS]);
-	if (c.source.backend == &copy_raft)
+	if (c.source.backend == &copy_raft || c.source.backend == &copy_backup)
 		printf("as after a restore, the store has a new identity, and new task IDs start at %llu\n",
 		       (unsigned long long)c.copied.meta.next_task);
 	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");

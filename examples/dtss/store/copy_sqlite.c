@@ -57,6 +57,10 @@ static int open_file(struct copy_store *s, const char *path)
 	char message[COPY_MESSAGE_MAX];
 	int rc = dtss_sqlite_open(&s->store, path, message, sizeof message);
 
+	if (rc == DTSS_E_STATE) { /* The file is a backup, so it is restored on the way. */
+		s->backend = &copy_backup;
+		return s->backend->open_source(s);
+	}
 	if (rc != 0)
 		say("%s%s", message, rc == DTSS_E_BUSY ? "; stop its scheduler first" : "");
 	return rc != 0 ? -1 : 0;

@@ -196,6 +196,7 @@ static int sqlite_use_wal(sqlite3 *db)
 	return rc == SQLITE_OK ? end : rc;
 }
 
+/* This does not change the file yet. */
 int sqlite_open_writer(struct sqlite_store *s)
 {
 	int rc = sqlite_vfs_register(&s->vfs);
@@ -206,8 +207,13 @@ int sqlite_open_writer(struct sqlite_store *s)
 		rc = sqlite3_extended_result_codes(s->writer, 1);
 	if (rc == SQLITE_OK)
 		rc = sqlite3_busy_timeout(s->writer, s->patience_ms);
-	if (rc == SQLITE_OK)
-		rc = sqlite_use_wal(s->writer);
+	return rc;
+}
+
+static int sqlite_configure_writer(struct sqlite_store *s)
+{
+	int rc = sqlite_use_wal(s->writer);
+
 	if (rc == SQLITE_OK)
 		rc = sqlite3_exec(s->writer, SQLITE_STORE_PRAGMAS SQLITE_CACHE, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
@@ -307,15 +313,50 @@ static int sqlite_refuse(struct sqlite_store *s, const struct sqlite_message *me
 			  format, SQLITE_FILE_VERSION_MARKED);
 }
 
+/* Why a sound file must not be used as a store. */
+enum sqlite_veto { VETO_NONE = 0, VETO_BACKUP = 1 };
+
+/* A backup has a checksum with the next epoch in its upper half; see sqlite_verify.c. Later steps report a missing table. */
+static int sqlite_veto_load(struct sqlite_store *s, enum sqlite_veto *ret_veto)
+{
+	static const char sql[] =
+		"SELECT 1 FROM meta AS seal, meta AS epoch WHERE seal.key = 'backup' AND epoch.key = 'epoch'"
+		" AND (seal.value >> 32) & 0xffffffff = (epoch.value + 1) & 0xffffffff";
+	sqlite3_stmt *st;
+	const int rc = sqlite3_prepare_v2(s->writer, sql, -1, &st, NULL);
+
+	if (rc != SQLITE_OK)
+		return rc == SQLITE_ERROR ? SQLITE_OK : rc;
+	if (sqlite3_step(st) == SQLITE_ROW)
+		*ret_veto = (enum sqlite_veto)sqlite3_column_int(st, 0);
+	return sqlite3_finalize(st);
+}
+
+static int sqlite_refuse_marked(struct sqlite_store *s, const struct sqlite_message *message)
+{
+	sqlite_disconnect(s);
+	s->failed = DTSS_E_STATE;
+	return sqlite_say(message, s->failed,
+			  "the file is a backup, and would reuse task IDs; run dtss store restore --path %s %s",
+			  s->path, s->path);
+}
+
 int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 {
 	char text[SQLITE_TEXT_MAX];
+	enum sqlite_veto veto = VETO_NONE;
 	int rc, error, format = 0;
 	sqlite3 *db;
 
 	DTSS_ASSERT(s->writer == NULL && s->reader == NULL);
 	rc = sqlite_open_writer(s);
 	db = s->writer;
+	if (rc == SQLITE_OK)
+		rc = sqlite_veto_load(s, &veto);
+	if (rc == SQLITE_OK && veto != VETO_NONE)
+		return sqlite_refuse_marked(s, message);
+	if (rc == SQLITE_OK)
+		rc = sqlite_configure_writer(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_format_raise(s->writer, &format);
 	if (rc == SQLITE_OK && format != SQLITE_FILE_VERSION && format != SQLITE_FILE_VERSION_MARKED)

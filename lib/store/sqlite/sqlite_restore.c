@@ -263,7 +263,8 @@ static int restore_locked(const struct sqlite_message *store, const struct sqlit
 		return error;
 	if (r->copy.newest_ns == 0 && stat(backup->path, &st) == 0) /* It has no tasks. */
 		r->copy.newest_ns = (int64_t)st.st_mtime * 1000000000;
-	(void)sqlite_snapshot_read(&quiet, restore_note_old, r); /* It may be missing or damaged. */
+	if (strcmp(store->path, backup->path) != 0) /* A backup that was moved into place has replaced the old store. */
+		(void)sqlite_snapshot_read(&quiet, restore_note_old, r); /* It may be missing or damaged. */
 	if (store->text != NULL && store->cap > 0)
 		store->text[0] = '\0'; /* On success, it holds a warning or nothing. */
 	fd = open(r->copy.path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);

@@ -19,7 +19,7 @@
 /* The history's columns are made row by row, from what was copied before. */
 #define SQLITE_UPGRADE_COPY                                                                                            \
 	"BEGIN;"                                                                                                       \
-	"INSERT OR REPLACE INTO main.meta SELECT key, value FROM old.meta;"                                            \
+	"INSERT OR REPLACE INTO main.meta SELECT key, value FROM old.meta WHERE key <> 'backup';"                      \
 	"INSERT INTO main.meta VALUES('kept', 1);"                                                                     \
 	"INSERT INTO main.task SELECT id, data, first FROM old.task;"                                                  \
 	"INSERT INTO main.spec SELECT id, data FROM old.spec;"                                                         \

@@ -225,7 +225,7 @@ restore_by_hand() {
 	rm jobs.db-wal jobs.db-shm
 	cp copy jobs.db
 	python3 -c 'import sqlite3; sqlite3.connect("jobs.db", isolation_level=None).execute(
-			"DELETE FROM meta WHERE key = ?", ["identity"])'
+			"DELETE FROM meta WHERE key IN (?, ?)", ["identity", "backup"])'
 }
 
 connected_programs_notice_a_restore() {
@@ -437,13 +437,36 @@ a_damaged_ledger_is_not_backed_up() {
 
 # ---- the file of a running store ----
 
-the_next_client_gets_the_new_file() {
+# Unlike a backup, this copy can be used as it is.
+plain_copy() {
+	sql jobs.db "VACUUM INTO '$1'"
+}
+
+a_backup_in_place_of_the_store_must_be_restored() {
+	serve
 	ok add first
 	ok dtss store backup copy
 	ok add second
+	crash
+	cp copy jobs.db
+	refused 1 "a backup.*dtss store restore --path $PWD/jobs.db $PWD/jobs.db" dtssd --store sqlite:jobs.db --listen 127.0.0.1:0
+	refused 2 'is a backup' dtss submit -- true
+	ok cmp copy jobs.db
+	ok dtss store restore --path "$PWD/jobs.db" "$PWD/jobs.db"
+	[ "$(add third)" -gt 100000000 ] || fail "the IDs have not moved"
+	same "$(names)" "first third"
+
+	ok dtss store copy copy other.db
+	[ "$(add fourth --path other.db)" -gt 100000000 ] || fail "the IDs of the copy have not moved"
+}
+
+the_next_client_gets_the_new_file() {
+	ok add first
+	plain_copy copy
+	ok add second
 	sh -c "$1"
 	ok add third
-	ok dtss store backup now
+	plain_copy now
 	same "$(names --path now)" "$2"
 	[ ! -e moved ] || same "$(names --path moved)" "first second"
 }
@@ -486,7 +509,7 @@ only_the_next_scheduler_acknowledges() {
 a_restore_by_sqlite_ends_the_scheduler() {
 	serve
 	ok add first
-	ok dtss store backup copy
+	plain_copy copy
 	ok add second
 	ok python3 -c 'import sqlite3; sqlite3.connect("copy").backup(sqlite3.connect("jobs.db", timeout=30))'
 	only_the_next_scheduler_acknowledges first
@@ -507,6 +530,8 @@ a_stale_log_is_not_applied_to_a_backup_that_was_moved_into_place() {
 	ok add second
 	crash
 	mv copy jobs.db
+	refused 2 'is a backup' dtss ls
+	ok dtss store restore jobs.db
 	same "$(names)" first
 	ok dtss store check
 }

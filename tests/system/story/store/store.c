@@ -50,6 +50,7 @@ static const char *const scenarios[] = {
 	"the_next_client_gets_the_new_file 'mv copy jobs.db' 'first third'",
 	"the_next_client_gets_the_new_file 'cp copy jobs.db' 'first third'",
 	"the_next_client_gets_the_new_file ': >jobs.db' third",
+	"a_backup_in_place_of_the_store_must_be_restored",
 	"a_renamed_store_can_be_opened_at_once",
 	"a_second_name_gets_no_second_scheduler",
 	"a_restore_by_sqlite_ends_the_scheduler",
