@@ -370,8 +370,12 @@ const struct command commands[] = {
 	{ "store copy", "SOURCE TARGET",
 	  "Copy a stopped scheduler's store to a new store of any kind, and verify it.\nEach store "
 	  "is a file name, sqlite:FILE, postgres:CONNINFO, a postgres:// or redis:// URL, or "
-	  "raft:DIR. TARGET must be new.",
+	  "raft:DIR. TARGET must be new. Schedulers refuse SOURCE afterwards.",
 	  2, 2, .run = command_store_copy, .flags = COMMAND_LOCAL },
+	{ "store reopen", "STORE",
+	  "Let schedulers use the source of dtss store copy again.\n"
+	  "Stop using the copy first, or unfinished tasks and schedules run twice.",
+	  1, 1, .run = command_store_reopen, .flags = COMMAND_LOCAL },
 	{ "store gc", "",
 	  "Remove the uploads and artifacts that no task or schedule refers to.\n"
 	  "The scheduler must be running. It also does this every hour; see dtss_files(7).",

@@ -18,7 +18,7 @@ _dtss_seconds() {
 	group) echo ls close ;;
 	limit) echo ls set ;;
 	queue) echo ls pause resume set ;;
-	store) echo backup restore check copy gc ;;
+	store) echo backup restore check copy reopen gc ;;
 	token) echo create ls rotate revoke ;;
 	workers) echo ls forget ;;
 	workflow) echo schema ;;

@@ -223,6 +223,7 @@ static const struct {
 	{ "store copy",
 	  { { "Move a stopped scheduler's store to PostgreSQL", "dtss store copy jobs.db postgres://dtss@db/jobs" },
 	    { "Move it back", "dtss store copy postgres://dtss@db/jobs jobs-new.db" } } },
+	{ "store reopen", { { "Go back to the source of a copy", "dtss store reopen jobs.db" } } },
 	{ "store gc", { { "Also remove unused uploads that are only an hour old", "dtss store gc --older-than 1h" } } },
 	{ "ui",
 	  { { "Open the web UI of your scheduler", "dtss ui" },

@@ -413,7 +413,7 @@ static const struct option_def options[] = {
 	{ "store", "STORE", "use the Redis or Raft store at this address: a redis:// URL or raft:DIR", TEXT(store),
 	  .commands = "store.backup store.restore" },
 	{ "store-schema", "NAME", "the schema of the PostgreSQL store (default: dtss)", TEXT(store_schema),
-	  .commands = "store.copy" },
+	  .commands = "store.copy store.reopen" },
 	{ "install", NULL, "install and start systemd user units, so that tasks and schedules survive a reboot",
 	  FLAG(install), .commands = "up" },
 	{ "uninstall", NULL, "stop and remove those units; tasks and schedules are kept", FLAG(uninstall),

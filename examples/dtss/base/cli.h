@@ -268,6 +268,7 @@ int command_group_ls(struct cli *cli);
 int command_group_close(struct cli *cli);
 int command_store(struct cli *cli); /* backup, restore, check */
 int command_store_copy(struct cli *cli);
+int command_store_reopen(struct cli *cli);
 int command_store_gc(struct cli *cli);
 int command_token_create(struct cli *cli);
 int command_token_ls(struct cli *cli);

@@ -67,10 +67,22 @@ static int parse(const struct cli *cli, struct copy *c)
 	return 0;
 }
 
+static int has_moved_setting(const struct dtss_cluster *cluster)
+{
+	for (size_t i = 0; i < cluster->setting_count; i++)
+		if (strcmp(cluster->settings[i].name, COPY_MOVED_SETTING) == 0)
+			return 1;
+	return 0;
+}
+
 static const struct dtss_cluster *read_stopped_cluster(struct copy_store *s)
 {
 	const struct dtss_cluster *cluster = copy_read_cluster(s, NULL, 0);
 
+	if (cluster && has_moved_setting(cluster)) {
+		(void)copy_refuse_moved(s);
+		return NULL;
+	}
 	for (size_t i = 0; cluster && i < cluster->member_count; i++) {
 		const struct dtss_member *member = &cluster->members[i];
 
@@ -245,6 +257,11 @@ static int transfer(struct copy *c)
 	}
 	if (c->source.backend->print_omissions)
 		c->source.backend->print_omissions(&c->source);
+	if (c->source.backend->mark_moved && c->source.backend->mark_moved(&c->source) != 0) {
+		say("the copy is complete, but the source is not marked as moved; remove the source, or its unfinished "
+		    "tasks and schedules may run twice");
+		return -1;
+	}
 	return 0;
 }
 
@@ -276,11 +293,40 @@ int command_store_copy(struct cli *cli)
 	if (c.source.backend == &copy_raft || c.source.backend == &copy_backup)
 		printf("as after a restore, the store has a new identity, and new task IDs start at %llu\n",
 		       (unsigned long long)c.copied.meta.next_task);
-	printf("use only one of the two stores from now on, or unfinished tasks and schedules will run twice\n");
+	if (c.source.backend->mark_moved)
+		puts("schedulers now refuse the source; to undo that, run dtss store reopen SOURCE");
+	if (c.source.backend == &copy_raft)
+		puts("the other members of its cluster are not marked, so do not start them again");
 	if (c.target.backend == &copy_redis)
 		puts(REMOVE_REPLICAS);
 	store_print_files_note("copied", NULL);
 	puts("if the new store uses the same file storage, start it and run dtss store gc --take-over");
+	return CLI_OK;
+}
+
+int command_store_reopen(struct cli *cli)
+{
+	struct copy_store s = { .schema = cli->store_schema ? cli->store_schema : "dtss" };
+	int rc;
+
+	if (cli->path || cli->url) {
+		say("%s does not apply to store reopen; name the store as STORE", cli->path ? "--path" : "--url");
+		return CLI_USAGE;
+	}
+	if (copy_parse_store(&s, cli->operands[0], "STORE", 0) != 0)
+		return CLI_USAGE;
+	if (cli->store_schema && s.backend != &copy_postgres) {
+		say("--store-schema needs a PostgreSQL store");
+		return CLI_USAGE;
+	}
+	copy_catch_signals();
+	rc = s.backend->reopen(&s);
+	copy_close_store(&s);
+	if (rc != 0)
+		return CLI_FAILED;
+	output_printf(stdout,
+		      "reopened %s; do not use its copy too, or unfinished tasks and schedules will run twice\n",
+		      s.name);
 	return CLI_OK;
 }
 

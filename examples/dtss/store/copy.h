@@ -13,6 +13,7 @@
  */
 
 #define COPY_MESSAGE_MAX 2048
+#define COPY_MOVED_SETTING "moved" /* the mark of a Redis source; lib/store/replicated/lead.c obeys it */
 #define COPY_PATH_MAX (PATH_LEN_MAX + 64)
 
 /* The source or the target. */
@@ -40,6 +41,10 @@ struct copy_backend {
 	int (*check_submissions)(struct copy_store *source);
 	/* Optional: makes further submissions fail until a scheduler leads the source in a later epoch. */
 	int (*stop_submissions)(struct copy_store *source, uint64_t epoch);
+	/* Optional: makes schedulers refuse the open source, whose copy is complete. */
+	int (*mark_moved)(struct copy_store *source);
+	/* Undoes that. It sets name, and the store is not open yet. */
+	int (*reopen)(struct copy_store *s);
 	/* Optional: prints what else of the source has to be set up again. */
 	void (*print_omissions)(struct copy_store *source);
 	/* Optional: records that the owner has configured retention. Only a file has automatic schedulers, which need that. */
@@ -69,6 +74,13 @@ void copy_close_store(struct copy_store *s); /* and cleans up */
 /* Restores a backup into a new Redis or Raft store. Returns the exit status. */
 int copy_restore(const char *address, const char *backup);
 
+/* ---- copy_sqlite.c: the mark of a source that is an SQLite store or a replica; dtss_sqlite_open() obeys it ---- */
+
+/* Returns 1 if the file has the mark, and 0 if it has none or cannot be read. Prints nothing. */
+int copy_file_is_moved(const char *path);
+/* Adds or removes the mark durably. */
+int copy_file_set_moved(const char *path, int is_moved);
+
 /* ---- copy_store.c: blocking calls on a store ---- */
 
 /* From now on, SIGINT, SIGTERM and SIGHUP make these calls fail. */
@@ -76,6 +88,8 @@ void copy_catch_signals(void);
 int copy_check_signal(void);
 /* Prints why the store could not do that, and returns -1. */
 int copy_fail(const struct copy_store *s, const char *action, int error);
+/* Prints that the source has already been moved, and returns -1. */
+int copy_refuse_moved(const struct copy_store *source);
 /* These three return the operation's result, and print nothing. */
 int copy_submit(struct copy_store *s, struct dtss_store_op *op);
 int copy_wait(struct copy_store *s, struct dtss_store_done *ret_done);

@@ -15,6 +15,7 @@
 #define CONNECT_TIMEOUT_S "10"
 #define QUERY_TIMEOUT "60s"
 #define LOCK_TIMEOUT "3s"
+#define REFUSED_STATE "DT001" /* the SQLSTATE that makes a scheduler give up; see lib/store/postgres/schema.h */
 #define UNDEFINED_TABLE "42P01"
 #define LOCK_NOT_AVAILABLE "55P03"
 
@@ -119,6 +120,47 @@ static void print_omissions(struct copy_store *source)
 		    rows, permissions);
 }
 
+static int change_schema(const struct copy_store *s, const char *sql)
+{
+	PGresult *result = PQexec(s->state, sql);
+	const char *message = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+	const int has_failed = PQresultStatus(result) != PGRES_COMMAND_OK;
+
+	if (has_failed)
+		say("%s: cannot change the store: %s", s->name, message ? message : "the connection was lost");
+	PQclear(result);
+	return has_failed ? -1 : 0;
+}
+
+/* Every new leader raises the epoch, so the trigger stops schedulers of any release. */
+static int mark_moved(struct copy_store *source)
+{
+	const char *schema = source->schema;
+	char sql[1024];
+
+	(void)snprintf(sql, sizeof sql,
+		       "SET LOCAL statement_timeout = '" QUERY_TIMEOUT "'; SET LOCAL synchronous_commit = on; "
+		       "CREATE FUNCTION \"%s\".refuse_moved() RETURNS trigger LANGUAGE plpgsql AS $fn$ BEGIN "
+		       "RAISE 'the store was moved with dtss store copy; use the copy, or run dtss store reopen "
+		       "--store-schema %s with its address' USING ERRCODE = '" REFUSED_STATE "'; END $fn$; "
+		       "CREATE TRIGGER moved BEFORE UPDATE OF epoch ON \"%s\".head "
+		       "FOR EACH ROW EXECUTE FUNCTION \"%s\".refuse_moved()",
+		       schema, schema, schema, schema);
+	return change_schema(source, sql);
+}
+
+static int check_not_moved(const struct copy_store *source)
+{
+	char moved[160];
+	long long count;
+
+	(void)snprintf(moved, sizeof moved, "head WHERE to_regproc('\"%s\".refuse_moved') IS NOT NULL", source->schema);
+	count = count_rows(source, moved);
+	if (count > 0)
+		return copy_refuse_moved(source);
+	return count == 0 ? 0 : -1;
+}
+
 static int check_source(const struct copy_store *source)
 {
 	char restored[128];
@@ -126,7 +168,7 @@ static int check_source(const struct copy_store *source)
 
 	if (count > 0)
 		say("%s: the store is an unfinished copy", source->name);
-	if (count != 0)
+	if (count != 0 || check_not_moved(source) != 0)
 		return -1;
 	/* The first leader after such a change skips the task IDs that may have been lost. A copy would reuse them. */
 	(void)snprintf(restored, sizeof restored, "head WHERE lineage <> \"%s\".lineage()", source->schema);
@@ -138,18 +180,42 @@ static int check_source(const struct copy_store *source)
 	return count == 0 ? 0 : -1;
 }
 
-/* Opening a store would create it, so the source is looked for first. The store words any connection error. */
-static int open_source(struct copy_store *source)
+/* Returns 1 if it has connected. */
+static int connect_source(struct copy_store *source)
 {
 	const char *const keys[] = { "connect_timeout", "dbname", NULL };
 	const char *const values[] = { CONNECT_TIMEOUT_S, source->address, NULL };
 
-	if (set_name(source, "source") != 0)
-		return -1;
 	source->state = PQconnectdbParams(keys, values, 1);
-	if (PQstatus(source->state) == CONNECTION_OK && check_source(source) != 0)
+	return PQstatus(source->state) == CONNECTION_OK;
+}
+
+/* Opening a store would create it, so the source is looked for first. The store words any connection error. */
+static int open_source(struct copy_store *source)
+{
+	if (set_name(source, "source") != 0 || (connect_source(source) && check_source(source) != 0))
 		return -1;
 	return open_store(source);
+}
+
+/* Safe to delete: only the trigger of mark_moved() depends on the function. */
+static int reopen(struct copy_store *s)
+{
+	char sql[320];
+
+	if (set_name(s, "store") != 0)
+		return -1;
+	if (!connect_source(s)) { /* The message of libpq may quote a password. */
+		say("%s: cannot connect; check the address, the password and that the server is running", s->name);
+		return -1;
+	}
+	if (count_rows(s, "head") < 0)
+		return -1;
+	(void)snprintf(sql, sizeof sql,
+		       "SET LOCAL statement_timeout = '" QUERY_TIMEOUT "'; SET LOCAL client_min_messages = warning; "
+		       "DROP FUNCTION IF EXISTS \"%s\".refuse_moved() CASCADE",
+		       s->schema);
+	return change_schema(s, sql);
 }
 
 static int open_target(struct copy_store *target)
@@ -167,6 +233,8 @@ const struct copy_backend copy_postgres = {
 	.open_target = open_target,
 	.check_submissions = check_submissions,
 	.stop_submissions = stop_submissions,
+	.mark_moved = mark_moved,
+	.reopen = reopen,
 	.print_omissions = print_omissions,
 	.clean_up = clean_up,
 	.not_empty_hint = "a scheduler or a copy has used it; choose another --store-schema or drop the schema"

@@ -96,7 +96,9 @@ static int read_cluster_tables(struct scratch *scratch, time_t *ret_active)
 	sqlite3 *db = NULL;
 	int failed = sqlite3_open_v2(scratch->file, &db, SQLITE_OPEN_READONLY, NULL) != SQLITE_OK;
 
-	(void)sqlite3_prepare_v2(db, "SELECT name, value FROM setting ORDER BY name", -1, &settings, NULL);
+	(void)sqlite3_prepare_v2(db,
+				 "SELECT name, value FROM setting WHERE name <> '" COPY_MOVED_SETTING "' ORDER BY name",
+				 -1, &settings, NULL);
 	while (settings && scratch->setting_count < DTSS_SETTINGS_MAX && sqlite3_step(settings) == SQLITE_ROW) {
 		struct dtss_setting *setting = &scratch->settings[scratch->setting_count++];
 
@@ -227,8 +229,11 @@ static int open_raft_source(struct copy_store *source)
 	time_t active;
 	struct tm utc;
 
-	if (locate_raft(source, replica) != 0 || !scratch_new(source) || lock_member(source, replica) != 0 ||
-	    open_restored(source, replica, &active) != 0)
+	if (locate_raft(source, replica) != 0 || !scratch_new(source) || lock_member(source, replica) != 0)
+		return -1;
+	if (copy_file_is_moved(replica))
+		return copy_refuse_moved(source);
+	if (open_restored(source, replica, &active) != 0)
 		return -1;
 	if (active != 0 && gmtime_r(&active, &utc) && strftime(when, sizeof when, "%F %T UTC", &utc) > 0)
 		say("warning: the Raft member %s may be out of date: its data is from %s, when the cluster "
@@ -236,6 +241,21 @@ static int open_raft_source(struct copy_store *source)
 		    "stopped last instead",
 		    source->name, when);
 	return 0;
+}
+
+/* A stopped cluster cannot commit anything, so only this member gets the mark. */
+static int mark_raft_moved(struct copy_store *source)
+{
+	char replica[COPY_PATH_MAX];
+
+	return raft_replica(source, replica) == 0 ? copy_file_set_moved(replica, 1) : -1;
+}
+
+static int reopen_raft(struct copy_store *s)
+{
+	char replica[COPY_PATH_MAX];
+
+	return locate_raft(s, replica) == 0 ? copy_file_set_moved(replica, 0) : -1;
 }
 
 #ifdef WITH_RAFT
@@ -257,6 +277,8 @@ const struct copy_backend copy_raft = {
 	.open_target = open_raft_target,
 #endif
 	.locate_replica = locate_raft_backup,
+	.mark_moved = mark_raft_moved,
+	.reopen = reopen_raft,
 	.print_omissions = print_warnings,
 	.clean_up = clean_up,
 	.not_empty_hint = "name a new directory",
@@ -303,10 +325,24 @@ static int locate_redis(struct copy_store *source, char ret_path[COPY_PATH_MAX])
 	return 0;
 }
 
+static int mark_redis_moved(struct copy_store *source)
+{
+	return copy_read_cluster(source, &(struct dtss_setting){ COPY_MOVED_SETTING, "1" }, 1) ? 0 : -1;
+}
+
+static int reopen_redis(struct copy_store *s)
+{
+	if (open_redis_source(s) != 0)
+		return -1;
+	return copy_read_cluster(s, &(struct dtss_setting){ COPY_MOVED_SETTING, NULL }, 1) ? 0 : -1;
+}
+
 const struct copy_backend copy_redis = {
 	.open_source = open_redis_source,
 	.open_target = open_redis_target,
 	.locate_replica = locate_redis,
+	.mark_moved = mark_redis_moved,
+	.reopen = reopen_redis,
 	.clean_up = clean_up,
 	.not_empty_hint = "it already holds a store; add ?prefix=NAME with an unused NAME to the URL",
 };

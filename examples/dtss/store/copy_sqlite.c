@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 /* A target is built in a temporary directory next to it, and gets its name when it is complete. */
 
 #define NAME_CAP (PATH_LEN_MAX + 64)
+#define LOCKED_MS 5000
 
 struct draft {
 	char parent[NAME_CAP];
@@ -52,12 +54,61 @@ static int set_name(struct copy_store *s)
 	return 0;
 }
 
+/* *ret_db must be closed in any case. */
+static int connect_file(const char *path, sqlite3 **ret_db)
+{
+	const int rc = sqlite3_open_v2(path, ret_db, SQLITE_OPEN_READWRITE, NULL);
+
+	return rc == SQLITE_OK ? sqlite3_busy_timeout(*ret_db, LOCKED_MS) : rc;
+}
+
+int copy_file_is_moved(const char *path)
+{
+	sqlite3_stmt *select = NULL;
+	sqlite3 *db;
+	int is_moved = 0;
+
+	if (connect_file(path, &db) == SQLITE_OK &&
+	    sqlite3_prepare_v2(db, "SELECT 1 FROM meta WHERE key = 'moved'", -1, &select, NULL) == SQLITE_OK)
+		is_moved = sqlite3_step(select) == SQLITE_ROW;
+	(void)sqlite3_finalize(select);
+	(void)sqlite3_close(db);
+	return is_moved;
+}
+
+/* Safe to delete: the row is only the mark, and the operator has asked for its removal. */
+int copy_file_set_moved(const char *path, int is_moved)
+{
+	const char *sql = is_moved ? "REPLACE INTO meta VALUES('moved', 1)" : "DELETE FROM meta WHERE key = 'moved'";
+	sqlite3 *db;
+	int rc = connect_file(path, &db);
+
+	if (rc == SQLITE_OK)
+		rc = sqlite3_exec(db, "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON", NULL, NULL, NULL);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_exec(db, sql, NULL, NULL, NULL);
+	if (rc != SQLITE_OK)
+		say("%s: cannot change the store: %s", path, sqlite3_errmsg(db));
+	(void)sqlite3_close(db);
+	return rc == SQLITE_OK ? 0 : -1;
+}
+
+static int mark_moved(struct copy_store *source)
+{
+	return copy_file_set_moved(source->address, 1);
+}
+
+static int reopen(struct copy_store *s)
+{
+	return set_name(s) == 0 && store_hold(s->address) ? copy_file_set_moved(s->address, 0) : -1;
+}
+
 static int open_file(struct copy_store *s, const char *path)
 {
 	char message[COPY_MESSAGE_MAX];
 	int rc = dtss_sqlite_open(&s->store, path, message, sizeof message);
 
-	if (rc == DTSS_E_STATE) { /* The file is a backup, so it is restored on the way. */
+	if (rc == DTSS_E_STATE && !copy_file_is_moved(path)) { /* It is a backup, which is restored on the way. */
 		s->backend = &copy_backup;
 		return s->backend->open_source(s);
 	}
@@ -199,6 +250,8 @@ static void clean_up(struct copy_store *s)
 const struct copy_backend copy_sqlite = { .open_source = open_source,
 					  .open_target = open_target,
 					  .check_submissions = check_submissions,
+					  .mark_moved = mark_moved,
+					  .reopen = reopen,
 					  .mark_retention = mark_retention,
 					  .publish = publish,
 					  .clean_up = clean_up,

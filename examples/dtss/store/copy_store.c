@@ -53,6 +53,13 @@ int copy_fail(const struct copy_store *s, const char *action, int error)
 	return -1;
 }
 
+int copy_refuse_moved(const struct copy_store *source)
+{
+	say("%s: the store was moved with dtss store copy; use the copy, or run dtss store reopen with this store's address",
+	    source->name);
+	return -1;
+}
+
 int copy_submit(struct copy_store *s, struct dtss_store_op *op)
 {
 	int rc;

@@ -29,7 +29,7 @@ int refuse_replicated(const char *source)
 int refuse_postgres(const char *source)
 {
 	say("%s names a PostgreSQL store, but backup, restore and check do not work on one; use pg_dump, "
-	    "pg_restore and pg_amcheck, or stop the schedulers and use dtss store copy; see dtss_admin(7)",
+	    "pg_restore and pg_amcheck; see dtss_admin(7)",
 	    source);
 	return -1;
 }

@@ -74,11 +74,30 @@ int repl_refuse_import(struct repl_lane *lane)
 	return repl_fail(lane, DTSS_E_STATE, "the store is an unfinished copy; run dtss store copy again");
 }
 
+/* dtss store copy leaves this setting in a Redis source. The replica must be current. */
+static int refuse_moved(struct repl_lane *lane)
+{
+	struct repl_store *s = lane->store;
+	uint64_t is_moved = 0;
+
+	(void)pthread_mutex_lock(&s->replica_lock);
+	if (!s->replica.damaged) /* A replica that cannot be read cannot lead either. */
+		(void)replica_number(&s->replica, &is_moved, "SELECT 1 FROM setting WHERE name = 'moved'");
+	(void)pthread_mutex_unlock(&s->replica_lock);
+	if (!is_moved)
+		return DTSS_OK;
+	return repl_fail(
+		lane, DTSS_E_STATE,
+		"the store was moved with dtss store copy; use the copy, or run dtss store reopen with this store's URL");
+}
+
 int repl_lead(struct repl_lane *lane, struct lane_op *o)
 {
 	uint64_t ttl_ms = o->op.u.lead.ttl_ms != 0 ? o->op.u.lead.ttl_ms : TTL_MS_DEFAULT;
 	int error = catch_up(lane, LEAD_WAIT_MS);
 
+	if (error == DTSS_OK)
+		error = refuse_moved(lane);
 	if (error == DTSS_OK)
 		error = take_over(lane, o, o->op.u.lead.holder, ttl_ms < TTL_MS_MAX ? ttl_ms : TTL_MS_MAX);
 	if (error == DTSS_E_NOT_LEADER) {

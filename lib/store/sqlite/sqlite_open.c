@@ -314,14 +314,18 @@ static int sqlite_refuse(struct sqlite_store *s, const struct sqlite_message *me
 }
 
 /* Why a sound file must not be used as a store. */
-enum sqlite_veto { VETO_NONE = 0, VETO_BACKUP = 1 };
+enum sqlite_veto { VETO_NONE = 0, VETO_BACKUP = 1, VETO_MOVED = 2 };
 
-/* A backup has a checksum with the next epoch in its upper half; see sqlite_verify.c. Later steps report a missing table. */
+/*
+ * A backup has a checksum with the next epoch in its upper half; see sqlite_verify.c. dtss store copy adds the row "moved" to its
+ * source. Later steps report a missing table.
+ */
 static int sqlite_veto_load(struct sqlite_store *s, enum sqlite_veto *ret_veto)
 {
 	static const char sql[] =
 		"SELECT 1 FROM meta AS seal, meta AS epoch WHERE seal.key = 'backup' AND epoch.key = 'epoch'"
-		" AND (seal.value >> 32) & 0xffffffff = (epoch.value + 1) & 0xffffffff";
+		" AND (seal.value >> 32) & 0xffffffff = (epoch.value + 1) & 0xffffffff"
+		" UNION ALL SELECT 2 FROM meta WHERE key = 'moved'";
 	sqlite3_stmt *st;
 	const int rc = sqlite3_prepare_v2(s->writer, sql, -1, &st, NULL);
 
@@ -332,10 +336,14 @@ static int sqlite_veto_load(struct sqlite_store *s, enum sqlite_veto *ret_veto)
 	return sqlite3_finalize(st);
 }
 
-static int sqlite_refuse_marked(struct sqlite_store *s, const struct sqlite_message *message)
+static int sqlite_refuse_marked(struct sqlite_store *s, const struct sqlite_message *message, enum sqlite_veto veto)
 {
 	sqlite_disconnect(s);
 	s->failed = DTSS_E_STATE;
+	if (veto == VETO_MOVED)
+		return sqlite_say(message, s->failed,
+				  "the store was moved with dtss store copy; use the copy, or run dtss store reopen %s",
+				  s->path);
 	return sqlite_say(message, s->failed,
 			  "the file is a backup, and would reuse task IDs; run dtss store restore --path %s %s",
 			  s->path, s->path);
@@ -354,7 +362,7 @@ int sqlite_connect(struct sqlite_store *s, const struct sqlite_message *message)
 	if (rc == SQLITE_OK)
 		rc = sqlite_veto_load(s, &veto);
 	if (rc == SQLITE_OK && veto != VETO_NONE)
-		return sqlite_refuse_marked(s, message);
+		return sqlite_refuse_marked(s, message, veto);
 	if (rc == SQLITE_OK)
 		rc = sqlite_configure_writer(s);
 	if (rc == SQLITE_OK)

@@ -98,6 +98,7 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 	(void)snprintf(
 		sql, sizeof sql,
 		SQLITE_VERIFY_UNSEAL
+		"DELETE FROM meta WHERE key = 'moved';"
 		"UPDATE meta SET value = %lld WHERE key = 'after_epoch' AND value = %lld;" /* see sqlite_index.c */
 		"INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
 		epoch, (long long)copy->epoch, DTSS_IDENTITY_LEN, epoch);

@@ -91,6 +91,7 @@ def test_after_a_takeover_the_source_removes_nothing(api, site, storage):
     assert ADVICE in copy.dtss("store", "gc", status=1)
     copy.dtss("store", "gc", "--take-over", "--older-than", "0")
     after = copy.produce(b"after")
+    site.dtss([], "store", "reopen", "store.db")
     for _ in range(2):  # The second time, the source has the later epoch.
         api.member.start()
         assert ADVICE in api.gc(409)

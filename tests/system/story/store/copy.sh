@@ -153,6 +153,7 @@ cluster_settings_are_copied_or_printed() {
 	ok dtss store copy "$URL" jobs.db
 	has out '^keep = forever$'
 	sql "CREATE DATABASE ${URL##*/}_2 OWNER dtss"
+	ok dtss store reopen "$URL"
 	ok dtss store copy "$URL" "${URL}_2"
 	start "${URL}_2"
 	curl -fs "$DTSS_URL/api/v2/cluster" >out
@@ -178,6 +179,24 @@ a_source_in_use_is_refused() {
 	start "$URL"
 	refused 1 "in use by the scheduler $DTSS_URL" dtss store copy "$URL" back.db
 	[ ! -e back.db ] || fail "the target exists"
+}
+
+a_moved_source_is_refused_until_it_is_reopened() {
+	start sqlite:jobs.db
+	ok add queued
+	stop
+	unset DTSS_URL
+	ok dtss store copy jobs.db "$URL"
+	refused 2 "was moved.*dtss store reopen $PWD/jobs.db" dtss --path jobs.db submit -- true
+	ok dtss store copy "$URL" back.db
+	for source in sqlite:jobs.db "$URL"; do
+		refused 1 'was moved.*dtss store reopen' timeout 60 dtssd --store "$source" --listen 127.0.0.1:0
+		refused 1 'was moved.*dtss store reopen' dtss store copy "$source" again.db
+		ok dtss store reopen "$source"
+		start "$source"
+		same "$(names)" queued
+		stop
+	done
 }
 
 a_restored_source_needs_a_scheduler_first() {
@@ -281,6 +300,7 @@ a_copied_source_refuses_submissions_until_it_is_led() {
 	eventually grep -q 'this store was copied' old.log
 	submit_is_refused
 
+	ok dtss store reopen "$URL"
 	start "$URL"
 	sql "BEGIN; $SUBMIT; ROLLBACK" >out
 	stop

@@ -57,18 +57,24 @@ a_store_survives_a_round_trip() {
 	ok dtss store copy jobs.db "$(address a)"
 	has out 'verified 22 unfinished and 10 finished'
 	[ -z "${REDIS:-}" ] || has out 'remove replica.db'
+	ok dtss store reopen jobs.db
 	refused 1 'the target is not empty' dtss store copy jobs.db "$(address a)"
 	ok dtss store copy "$(address a)" "$(address b)"
 	ok dtss store copy "$(address b)" back.db
 	same_contents jobs.db back.db
 	same "$(ls -A tmp)" ""
 
+	refused 1 'was moved.*dtss store reopen' timeout 60 dtssd --store "$(address b)" ${REDIS:+--state-dir moved} \
+		--listen 127.0.0.1:0
+	refused 1 'was moved.*dtss store reopen' dtss store copy "$(address b)" again.db
+	ok dtss store reopen "$(address b)"
 	start b 'tasks_max = 500
 store_bytes_max = 50000000'
 	ok dtss show 1
 	refused 1 'the store is in use' dtss store copy "$(address b)" busy.db
 	stop
-	ok dtss store copy "$(address b)" settings.db
+	# The scheduler that was refused counts as a member for a few seconds.
+	eventually sh -c 'dtss store copy "$0" settings.db >out 2>&1' "$(address b)"
 	has out '^tasks_max = 500$'
 	! grep -q store_bytes_max out || fail "SQLite would reject store_bytes_max"
 	refused 1 'no store at this address\|cannot read the replica' dtss store copy "$(address absent)" absent.db

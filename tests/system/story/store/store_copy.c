@@ -14,6 +14,7 @@ static const char *const scenarios[] = {
 	"the_records_of_runs_are_copied",
 	"a_large_store_works_after_each_move",
 	"a_source_in_use_is_refused",
+	"a_moved_source_is_refused_until_it_is_reopened",
 	"a_restored_source_needs_a_scheduler_first",
 	"a_used_target_is_refused",
 	"bad_operands_are_refused_without_printing_a_password",
