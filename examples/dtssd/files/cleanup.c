@@ -57,7 +57,7 @@ static void report_duplicate(struct file_cleanup *c)
 		return;
 	snprintf(
 		f->cleanup_warning, sizeof f->cleanup_warning,
-		"files are stored twice: the subdirectory %s of the file storage belongs to another store, such as the "
+		"files of this store are also in the subdirectory %s of the file storage, which belongs to another store, such as the "
 		"original of a restore; if that store is no longer in use, delete the subdirectory and run dtss store gc",
 		c->sweep.duplicate);
 	if (!was_logged)

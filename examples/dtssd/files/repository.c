@@ -219,8 +219,42 @@ static int renew(struct file_session *s, const char *key, const char *text, int 
 	return s->storage.ops->put(&s->storage, key, text, strlen(text));
 }
 
+struct block {
+	struct file_session *session;
+	const char *hash;
+	const void *data;
+	size_t len;
+};
+
+/* Returns 1 if the other store has the block intact, and this store now shares it. */
+static int link_from_store(void *ctx, const struct storage_object *store)
+{
+	const struct block *block = ctx;
+	struct file_session *s = block->session;
+	char key[STORAGE_KEY_CAP], own_key[STORAGE_KEY_CAP];
+
+	repository_key(key, store->name, "blocks", block->hash);
+	repository_key(own_key, s->store, "blocks", block->hash);
+	return has_content(s, key, block->data, block->len) == 1 &&
+	       s->storage.ops->link(&s->storage, key, own_key) == 0;
+}
+
+enum block_origin { BLOCK_SENT, BLOCK_ADOPTED };
+
+/* A block that cannot be linked, as on a file system without hard links, is written. */
+static int write_block(struct block *block, enum block_origin origin, const char *key)
+{
+	struct storage *storage = &block->session->storage;
+	const int may_link = origin == BLOCK_ADOPTED && storage->ops->link;
+
+	if (may_link && storage->ops->list(storage, "stores/", link_from_store, block) == 1)
+		return 0;
+	/* Safe to overwrite: the key is the hash of this data, so any other content is damage. */
+	return storage->ops->put(storage, key, block->data, block->len);
+}
+
 /* Returns 1 if the block was already stored, 0 if it is now, or an error. */
-static int store_block(struct file_session *s, const char *hash, const void *data, size_t len)
+static int store_block(struct file_session *s, const char *hash, const void *data, size_t len, enum block_origin origin)
 {
 	struct repository *r = s->repository;
 	char key[STORAGE_KEY_CAP];
@@ -243,8 +277,8 @@ static int store_block(struct file_session *s, const char *hash, const void *dat
 			&s->storage.problem, DTSS_E_NOSPC,
 			"the file storage is full; remove tasks and run dtss store gc, or raise files_bytes_max (%llu)",
 			(unsigned long long)r->bytes_max);
-	else /* Safe to overwrite: the key is the hash of this data, so any other content is damage. */
-		rc = s->storage.ops->put(&s->storage, key, data, len);
+	else
+		rc = write_block(&(struct block){ s, hash, data, len }, origin, key);
 	r->bytes -= rc != 0 ? added : 0;
 	return rc;
 }
@@ -256,7 +290,7 @@ static int store_block(struct file_session *s, const char *hash, const void *dat
 static int store_bundle(struct file_session *s, const char *ref, const struct manifest *m)
 {
 	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1];
-	int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len);
+	int rc = store_block(s, digest_of(hash, m->text, m->len), m->text, m->len, BLOCK_SENT);
 
 	repository_protect(s->repository, ref);
 	if (rc >= 0)
@@ -316,7 +350,7 @@ int repository_put_block(struct file_session *s, const char *hash, const char *s
 		return problem_set(&s->storage.problem, DTSS_E_INVALID,
 				   "expected a body of 1 byte to 2 MiB with the SHA-256 %s", hash);
 	writers = begin_writing(s->repository);
-	rc = store_block(s, hash, data, len);
+	rc = store_block(s, hash, data, len, BLOCK_SENT);
 	if (rc >= 0)
 		rc = renew(s, receipt_key(key, s, hash, sender), "", rc);
 	--*writers;
@@ -359,7 +393,7 @@ int repository_adopt(struct file_session *s, const char *ref)
 			continue;
 		rc = repository_get_block(s, hash, 1, &t);
 		if (rc == 0)
-			rc = store_block(s, hash, t.bytes, t.len);
+			rc = store_block(s, hash, t.bytes, t.len, BLOCK_ADOPTED);
 		rc = rc < 0 ? rc : 0;
 	}
 	t.len = 0;

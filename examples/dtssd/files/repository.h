@@ -85,7 +85,7 @@ int repository_previous(struct file_session *s, const char *ref);
 int repository_set_previous(struct file_session *s, const char *ref, int previous);
 int repository_is_open(const struct file_session *s, const char *ref);
 int repository_get_block(struct file_session *s, const char *hash, int verify, struct text *ret);
-/* Copies a bundle from another store. */
+/* Copies a bundle from another store. In a directory, the two stores share its blocks through hard links. */
 int repository_adopt(struct file_session *s, const char *ref);
 
 #endif

@@ -50,6 +50,8 @@ struct storage_ops {
 	/* dir ends with a slash. A missing directory is empty. Only the result 0 means that every object was visited. */
 	int (*list)(struct storage *s, const char *dir, storage_visit_fn *visit, void *ctx);
 	void (*close)(struct storage *s); /* may be NULL */
+	/* May be NULL. Durably gives an object a second key, which takes no space. Either key can be removed or replaced alone. */
+	int (*link)(struct storage *s, const char *key, const char *new_key);
 };
 
 extern const struct storage_ops storage_directory;

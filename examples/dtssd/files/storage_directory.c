@@ -124,6 +124,19 @@ static int directory_put(struct storage *s, const char *key, const void *data, s
 	return if_mounted(s, err ? s->problem.code : 0);
 }
 
+static int directory_link(struct storage *s, const char *key, const char *new_key)
+{
+	char path[PATH_LEN_MAX], new_path[PATH_LEN_MAX];
+	int err;
+
+	if (if_mounted(s, 0) != 0)
+		return DTSS_E_AGAIN;
+	err = make_parents(s, path_of(new_path, s, new_key));
+	if (!err)
+		err = link(path_of(path, s, key), new_path) == 0 ? sync_parent(new_path) : errno;
+	return if_mounted(s, err ? fail(s, "write to", err) : 0);
+}
+
 static int directory_get(struct storage *s, const char *key, struct text *ret)
 {
 	char path[PATH_LEN_MAX];
@@ -184,4 +197,10 @@ static int directory_list(struct storage *s, const char *key, storage_visit_fn *
 	return if_mounted(s, rc);
 }
 
-const struct storage_ops storage_directory = { directory_put, directory_get, directory_remove, directory_list, NULL };
+const struct storage_ops storage_directory = {
+	.put = directory_put,
+	.get = directory_get,
+	.remove = directory_remove,
+	.list = directory_list,
+	.link = directory_link,
+};

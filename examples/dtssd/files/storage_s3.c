@@ -551,7 +551,7 @@ static int choose_address(const char *bucket, struct problem *p)
 
 const struct storage_ops *storage_s3(const char *location, struct problem *p)
 {
-	static const struct storage_ops ops = { s3_put, s3_get, s3_remove, s3_list, s3_close };
+	static const struct storage_ops ops = { s3_put, s3_get, s3_remove, s3_list, s3_close, NULL };
 	const char *bucket = location + strlen("s3://");
 
 	if (!bucket[0] || strlen(location) > LOCATION_LEN_MAX || bucket[strspn(bucket, KEY_CHARACTERS)] ||

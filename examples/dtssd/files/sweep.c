@@ -236,6 +236,19 @@ static int visit_ref(void *ctx, const struct storage_object *ref)
 	return is_live && rc != 0 ? rc : check_leading(w);
 }
 
+/* Returns 1 for a ref that could not be copied, but is still readable in another store, and protects the blocks copied so far. */
+static int awaits_adoption(struct sweep *w, const char *ref)
+{
+	struct file_session *s = w->session;
+
+	if (w->adoption.code == 0 || repository_open(s, ref) != 0)
+		return 0;
+	repository_protect(s->repository, s->hash);
+	for (size_t i = 0; i < s->manifest.block_count; i++)
+		repository_protect(s->repository, s->manifest.blocks[i].name);
+	return 1;
+}
+
 /*
  * A missing ref may come back, as when a directory is only partly copied or mounted, and any block could belong to it. Every
  * submitter can name an upload that does not exist, so that does not stop the cleanup, but keeps the blocks of no known ref.
@@ -247,7 +260,7 @@ static int check_refs(struct sweep *w)
 	if (refs->failed || w->unused.failed || w->required.is_incomplete || w->found.is_incomplete)
 		return problem_set(&w->session->storage.problem, DTSS_E_AGAIN, "out of memory");
 	for (size_t at = 0; at < refs->len; at += strlen(refs->bytes + at) + 1) {
-		if (name_set_has(&w->found, refs->bytes + at))
+		if (name_set_has(&w->found, refs->bytes + at) || awaits_adoption(w, refs->bytes + at))
 			continue;
 		if (ref_fence(refs->bytes + at))
 			return problem_set(&w->session->storage.problem, DTSS_E_CORRUPT,
@@ -332,8 +345,9 @@ static int visit_foreign_ref(void *ctx, const struct storage_object *ref)
 		rc = repository_adopt(s, ref->name);
 	if (rc == 0 || rc == DTSS_E_AGAIN)
 		return rc;
-	w->adoption = s->storage.problem; /* The other bundles can still be saved. */
-	return 0;
+	problem_set(&w->adoption, s->storage.problem.code, "cannot copy %s from the subdirectory %s: %s", ref->name,
+		    w->visited, s->storage.problem.sentence);
+	return 0; /* The other bundles can still be saved. */
 }
 
 /* The original of a restored store, or the cell that received an upload, does not know that this store needs the files. */

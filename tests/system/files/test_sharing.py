@@ -29,15 +29,32 @@ def test_a_restored_copy_deletes_nothing_and_copies_its_files(api, site, storage
     assert restored.artifact(task) == b"before"
     restored.gc()
     assert original <= storage.find() and len(storage.copies(b"after")) == 1
-    assert "files are stored twice" in restored.dtss("cluster", "status")
-    assert "stored twice" not in api.dtss("cluster", "status")
+    assert "also in the subdirectory" in restored.dtss("cluster", "status")
+    assert "also in the subdirectory" not in api.dtss("cluster", "status")
     for key in original:
         storage.remove(key)
     restored.gc()
-    assert "stored twice" not in restored.dtss("cluster", "status")
+    assert "also in the subdirectory" not in restored.dtss("cluster", "status")
     restored.post(f"/tasks/{held}/release")
     restored.wait(held)
     assert restored.artifact(task) == b"before" and restored.output(held) == "upload"
+
+
+def test_a_restored_copy_needs_no_space_for_its_blocks(api, site, storage):
+    api.produce(b"before")
+    back_up(site)
+    site.serve(storage, BRIEF, store="restored.db").gc()
+    first, second = [storage.location / key for key in storage.copies(b"before")]
+    assert first.samefile(second)
+
+
+def test_a_file_that_cannot_be_copied_is_not_called_missing(api, site, storage):
+    task = api.produce(b"x" * 2_000_000)
+    back_up(site)
+    restored = Client(site.scheduler(storage, BRIEF + "files_bytes_max = 1048576\n", store="restored.db").start())
+    error = restored.dtss("store", "gc", status=1)
+    assert "files_bytes_max" in error and "missing" not in error
+    assert restored.artifact(task) == b"x" * 2_000_000
 
 
 def test_damaged_files_do_not_keep_the_others_from_being_copied(api, site, storage):
