@@ -63,6 +63,8 @@ int node_access_description(struct dtss_node *n, struct node_request *r, const s
 int node_access_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request);
 
 /* --- response.c --- */
+/* Makes a variable of shared_env what others than the owner see. Only the umask, which is no secret, keeps its value. */
+void node_access_hide_shared(struct dtss_pair *variable);
 void node_access_response(struct dtss_node *n, struct node_request *r);
 
 #endif

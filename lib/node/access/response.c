@@ -1,8 +1,31 @@
 /* SPDX-License-Identifier: MIT */
+#include <string.h>
 #include "codec/spec.h"
 #include "node/access/access.h"
 
 /* Filters and redacts a successful response. Everything that it points to is a copy in the request's arena. */
+
+void node_access_hide_shared(struct dtss_pair *variable)
+{
+	if (strcmp(variable->name, "DTSS_UMASK") != 0)
+		variable->value = "";
+}
+
+/* Before the first token, the server's own admins submitted tasks without an owner. */
+static int response_is_former_owner(const struct dtss_principal *p, const struct dtss_task_spec *spec)
+{
+	return spec->owner == NULL && p->role == DTSS_ROLE_ADMIN &&
+	       strncmp(p->name, DTSS_TOKEN_RESERVED, strlen(DTSS_TOKEN_RESERVED)) == 0;
+}
+
+/* Puts the shared environment of whole back into a redacted specification, with its values or only with its names. */
+static void response_shared_env(struct dtss_task_spec *spec, const struct dtss_task_spec *whole, int shows_values)
+{
+	spec->shared_env = whole->shared_env;
+	spec->shared_env_count = whole->shared_env_count;
+	for (size_t i = 0; !shows_values && i < spec->shared_env_count; i++)
+		node_access_hide_shared((struct dtss_pair *)&spec->shared_env[i]);
+}
 
 /* task is NULL for the specification of a schedule. */
 static void response_redact(const void *principal, struct dtss_task_spec *spec, const struct dtss_task_view *task)
@@ -11,6 +34,8 @@ static void response_redact(const void *principal, struct dtss_task_spec *spec, 
 	const struct dtss_task_spec whole = *spec;
 
 	dtss_principal_redact(p, spec, (struct dtss_pair *)spec->env);
+	if (spec->shared_env_count < whole.shared_env_count)
+		response_shared_env(spec, &whole, response_is_former_owner(p, spec));
 	/* A worker has got the payload of its attempts, and could get that of a ready task by taking it. */
 	if (p->role == DTSS_ROLE_WORKER && task != NULL &&
 	    (task->state == DTSS_TASK_READY || dtss_principal_may_task(p, DTSS_RIGHT_WORK, task))) {
@@ -26,9 +51,13 @@ static void response_owner_schedules(struct node_request *r)
 		const struct dtss_schedule *def = r->answer.u.schedules.views[i].schedule;
 		struct dtss_task_spec *tasks = (struct dtss_task_spec *)def->task;
 
-		for (size_t k = 0; k < plan_task_count(def); k++)
+		for (size_t k = 0; k < plan_task_count(def); k++) {
+			const struct dtss_task_spec whole = tasks[k];
+
 			spec_redact(&tasks[k], def->task_count > 0 ? SPEC_ACCESS_PRIVATE : SPEC_ACCESS_COMMAND,
 				    (struct dtss_pair *)tasks[k].env);
+			response_shared_env(&tasks[k], &whole, 0);
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
 #include <string.h>
+#include "base/text.h"
 #include "codec/cut.h"
 #include "codec/scope.h"
 #include "node/access/access.h"
@@ -82,9 +83,31 @@ static int schedules_check_loan(struct dtss_node *n, struct node_request *r, con
 	return 0;
 }
 
-/* Another editor has read the definition without here_env, and must not lose it by sending the definition back. */
+/* Returns 1 if the task has the shared environment of old, as another editor has read it. */
+static int schedules_has_hidden_env(const struct dtss_task_spec *task, const struct dtss_task_spec *old)
+{
+	if (task->shared_env == NULL || task->shared_env_count != old->shared_env_count)
+		return 0;
+	for (size_t i = 0; i < old->shared_env_count; i++) {
+		struct dtss_pair shown = old->shared_env[i];
+
+		node_access_hide_shared(&shown);
+		if (!text_same(task->shared_env[i].name, shown.name) ||
+		    !text_same(task->shared_env[i].value, shown.value))
+			return 0;
+	}
+	return 1;
+}
+
+/* Another editor has read the definition without the owner's environment, and must not lose it by sending it back. */
 static void schedules_restore(struct dtss_task_spec *task, const struct dtss_schedule *old)
 {
+	for (size_t i = 0; i < plan_task_count(old); i++) {
+		const int is_same_task = old->task_count == 0 || text_same(task->name, old->task[i].name);
+
+		if (is_same_task && schedules_has_hidden_env(task, &old->task[i]))
+			task->shared_env = old->task[i].shared_env;
+	}
 	for (size_t i = 0; i < plan_task_count(old) && task->here_env == 0 && task->here != NULL; i++)
 		if (old->task[i].here != NULL && strcmp(old->task[i].here, task->here) == 0 &&
 		    old->task[i].here_host == task->here_host)

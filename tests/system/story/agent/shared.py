@@ -142,8 +142,15 @@ def tokens_stay_behind():
         sh(f"dtss wait {task} >&2; dtss logs {task}", "42\n")
         for shown in task - 1, task:
             require("DTSS_TOKEN" not in s.call(f"/tasks/{shown}")["shared_env"], "the token is stored")
-    same([s.call(f"/tasks/{task}", token=token).get("shared_env", {}).get("SEED") for token in (ann, reader)],
-         ["42", None])
+    operator = s.dtss("token", "create", "olga", "--role", "operator").strip()
+    viewers = ann, reader, operator, s.token
+    same([s.call(f"/tasks/{task}", token=token)["shared_env"]["SEED"] for token in viewers], ["42", "", "", ""])
+    shared = {"SEED": "42", "DTSS_UMASK": "027"}
+    s.call("/schedules", {"name": "s", "cron": "@yearly", "task": {"argv": ["true"], "cwd": "/", "shared_env": shared}},
+           token=ann)
+    s.dtss("schedule", "edit", "s", "--timeout", "1h", token=operator)
+    same([s.call("/schedules/s", token=token)["task"]["shared_env"] for token in (ann, operator)],
+         [shared, {**shared, "SEED": ""}])
     require("SEED" not in s.dtss("audit", "--json"), "the audit log has the environment")
 
 
