@@ -93,7 +93,6 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 		error = sqlite_outbox_extract(copy, &r->outboxes);
 	if (error < 0)
 		return error;
-	sqlite_tokens_note(&r->tokens, copy, SQLITE_TOKENS_NEW);
 	restore_advance(r, &copy->meta);
 	(void)snprintf(
 		sql, sizeof sql,
@@ -105,6 +104,8 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 	rc = sqlite3_exec(copy->db, sql, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
 		rc = restore_put_meta(copy);
+	if (rc == SQLITE_OK)
+		rc = sqlite_tokens_carry(&r->tokens, copy);
 	return rc == SQLITE_OK ? sqlite_snapshot_summary(copy, r->summary) : sqlite_snapshot_fail(copy, rc);
 }
 
@@ -114,7 +115,7 @@ static int restore_note_old(struct sqlite_snapshot *old, void *ctx)
 
 	r->old = old->meta;
 	r->old_epoch = old->epoch;
-	sqlite_tokens_note(&r->tokens, old, SQLITE_TOKENS_OLD);
+	sqlite_tokens_note_old(&r->tokens, old);
 	return DTSS_OK;
 }
 

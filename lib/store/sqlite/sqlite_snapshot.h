@@ -60,14 +60,17 @@ int sqlite_copy_make(const struct sqlite_message *source, struct sqlite_copy *co
 
 /* The access tokens of a store that is replaced, and of its replacement. A zeroed structure is empty. */
 struct sqlite_tokens {
-	sqlite3 *db; /* in memory */
-	int is_known[2];
-	int has_cells; /* 1: The backup has a cell map. */
+	sqlite3 *old;      /* a copy in memory of those of the replaced store; NULL: it cannot be read */
+	sqlite3 *restored; /* likewise, those of the backup; NULL if they were replaced */
+	int are_carried;   /* 1: the replacement has the tokens of the replaced store. */
+	int has_cells;     /* 1: The backup has a cell map. */
 };
-enum sqlite_tokens_side { SQLITE_TOKENS_OLD, SQLITE_TOKENS_NEW };
 
-void sqlite_tokens_note(struct sqlite_tokens *t, const struct sqlite_snapshot *from, enum sqlite_tokens_side side);
-/* Appends a line to the message for each way in which the replacement changes who has access. */
+/* Reads the tokens of the store that is replaced. It may be damaged. */
+void sqlite_tokens_note_old(struct sqlite_tokens *t, const struct sqlite_snapshot *old);
+/* Puts them into the private copy of the backup, unless they are older or unrelated. Returns an SQLite result code. */
+int sqlite_tokens_carry(struct sqlite_tokens *t, const struct sqlite_snapshot *copy);
+/* If the tokens were not carried over, appends a line to the message that says who has access now. */
 void sqlite_tokens_warn(const struct sqlite_tokens *t, int had_store, const struct sqlite_message *message);
 void sqlite_tokens_close(struct sqlite_tokens *t);
 

@@ -17,7 +17,7 @@ static const char *const scenarios[] = {
 	"a_trigger_without_a_watcher_is_reported",
 	"on_each_selects_the_workers_of_the_queue",
 	"the_audit_trail_names_fields_and_slots",
-	"a_restore_reports_the_tokens_that_it_changes",
+	"a_restore_keeps_revocations_and_rotations",
 	"rejections_are_plain_sentences",
 	"teammates_share_an_owner",
 	"a_reader_of_the_owner_does_a_dry_run",

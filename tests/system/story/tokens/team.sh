@@ -245,28 +245,38 @@ the_audit_trail_names_fields_and_slots() {
 	same "$(dtss audit --action schedule | wc -l) $(dtss audit --action task.cancel --object 1 | wc -l)" "4 1"
 }
 
-a_restore_reports_the_tokens_that_it_changes() {
-	ok dtss store backup --path jobs.db open.db
-	token bob submitter && token ci submitter && token kept reader && token w worker
-	ok dtss store backup --path jobs.db backup.db
-	ok dtss token revoke bob w
-	ok dtss token rotate ci
-	token late reader
+# restore_keeps_tokens BACKUP
+restore_keeps_tokens() {
 	crash
 	unset DTSS_URL
-	ok dtss store restore --path jobs.db backup.db
-	has out '^dtss: warning: .*revoke or rotate them again: bob, ci, w$'
-	has out '^dtss: warning: .*no longer exist: late$'
-	ok dtss store restore --path jobs.db backup.db
+	ok dtss store restore --path jobs.db "$1"
 	lacks out warning
+	serve
+	export DTSS_URL="$url"
+	for name in bob ci w; do
+		refused 1 'rejected the token' as "$name" ls
+	done
+	for name in ci.new kept late; do
+		ok as "$name" ls
+	done
+}
+
+a_restore_keeps_revocations_and_rotations() {
+	ok dtss store backup --path jobs.db open.db
+	token bob admin && token ci submitter && token kept reader && token w worker && token gone admin
+	ok dtss token revoke gone
+	ok dtss store backup --path jobs.db backup.db
+	ok dtss token revoke bob w
+	dtss token rotate ci --overlap 0 >ci.new
+	token late reader
+	ok dtss store backup --path jobs.db newer.db
+	restore_keeps_tokens backup.db
+	restore_keeps_tokens open.db
+	unset DTSS_URL
 	ok dtss store restore --path new.db backup.db
-	has out 'warning: tokens that were revoked or rotated after the backup are valid again'
-	has out 'issued since the backup, by creation or rotation, no longer work'
-	ok dtss store restore --path jobs.db open.db
-	has out 'warning: the backup is older than the first token'
-	has out 'no longer exist: bob, ci, kept, w$'
-	ok dtss store restore --path jobs.db open.db
-	lacks out warning
+	has out '^dtss: warning: .*are valid again.*valid until they expire: bob, ci, kept, w$'
+	ok dtss store restore --path new.db newer.db
+	has out 'valid until they expire: ci, kept, late$'
 }
 
 rejections_are_plain_sentences() {
@@ -315,7 +325,10 @@ teammates_share_an_owner() {
 	crash
 	unset DTSS_URL
 	ok dtss store restore --path jobs.db backup.db
-	has out 'revoke or rotate them again: ann$'
+	serve
+	export DTSS_URL="$url"
+	refused 1 'wrong, expired or revoked' as ann ls
+	ok as bob ls
 }
 
 a_reader_of_the_owner_does_a_dry_run() {
