@@ -42,7 +42,7 @@ $(BUILD)/examples/%.o: examples/%.c | $(staged_headers)
 	$(quiet)$(CC) $(C11) $(CFLAGS) $(HARDEN) -fPIE -I$(BUILD)/stage/include -Iexamples $(examples_cflags) \
 		$(depend) -c $< -o $@
 
-$(call objects,$(addprefix examples/dtss/store/,store.c copy_sqlite.c copy_replicated.c)): examples_cflags += \
+$(call objects,$(addprefix examples/dtss/store/,store.c copy_sqlite.c copy_replicated.c copy_settings.c)): examples_cflags += \
 	$(if $(filter sqlite,$(built_backends)),-DWITH_SQLITE)
 
 # C files may test WITH_POSTGRES, WITH_REDIS and WITH_RAFT. They are compiled again when the set of backends has changed.

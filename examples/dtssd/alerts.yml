@@ -122,7 +122,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The store is at {{ $value | humanizePercentage }} of its size limit
-          description: Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max.
+          description: Above 90%, tasks under the default retention are removed early. A full store rejects tasks. Raise store_bytes_max.
       - alert: DtssBacklogNearlyFull
         expr: max by (job) (dtss_tasks_bytes / dtss_tasks_bytes_max) > 0.75
         for: 10m

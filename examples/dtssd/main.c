@@ -39,6 +39,7 @@
 #include "dtssd/metrics/metrics.h"
 #include "dtssd/outbox/outbox.h"
 #include "dtssd/api/past.h"
+#include "dtssd/config/kept.h"
 #include "dtssd/config/retention.h"
 #include "dtssd/raft/founder.h"
 #include "dtssd/raft/raft.h"
@@ -123,11 +124,10 @@ static void apply_extended_leases(struct dtssd *d)
 	(void)dtss_node_extend_leases(d->server.node, policy(d)->long_job_ms, away_ms(d)); /* Both have been checked. */
 }
 
-/* A program that only reads must not cause the default retention to delete anything. */
+/* A program that only reads must not cause retention to delete anything. */
 static int must_defer_retention(const struct dtssd *d)
 {
-	return retention_is_automatic(&d->settings) && d->mark == KEEPER_UNMARKED &&
-	       !dtss_node_has_activity(d->server.node);
+	return d->settings.file && !retention_is_given(&d->settings) && !dtss_node_has_activity(d->server.node);
 }
 
 static void apply_retention(struct dtssd *d)
@@ -135,10 +135,6 @@ static void apply_retention(struct dtssd *d)
 	d->mark = keeper_mark(d->keeper, dtss_now());
 	if (d->server.membership && !d->cluster_settings.loaded)
 		return;
-	if (!retention_is_automatic(&d->settings)) {
-		committer_wait(d->committer);
-		keeper_save_mark(d->keeper, retention_is_configured(&d->settings));
-	}
 	d->is_retention_deferred = must_defer_retention(d);
 	if (!d->is_retention_deferred)
 		retention_apply(d->server.node, policy(d), d->mark);
@@ -219,6 +215,21 @@ static const char *store_name(const struct dtssd *d)
 	return path ? path : in_memory(d) ? "memory" : store_type_name(store_type_of(d->settings.store));
 }
 
+/* The engine's limits must be known before the node loads the store. After an error, the store has been closed. */
+static int load_kept_settings(struct dtssd *d, struct dtss_store *store)
+{
+	struct problem p;
+	const int rc = kept_settings_merge(&d->settings, d->keeper, &p);
+
+	if (rc != 0) {
+		log_line(LOG_ERROR, "%s", p.sentence);
+		store->ops->close(store);
+	}
+	d->sched.key_ttl_ms = d->settings.sched.key_ttl_ms;
+	d->sched.keys_max = d->settings.sched.keys_max;
+	return rc;
+}
+
 /* The node owns store and transport from here on. */
 static int open_node(struct dtssd *d)
 {
@@ -240,6 +251,8 @@ static int open_node(struct dtssd *d)
 	}
 	if (rc == 0)
 		rc = keeper_open(&d->keeper, &config.store);
+	if (rc == 0)
+		rc = load_kept_settings(d, config.store);
 	if (rc == 0 && !in_memory(d) && !d->server.membership)
 		d->committer = committer_open(&config.store);
 	if (rc == 0)
@@ -459,9 +472,10 @@ static int start(struct dtssd *d)
 		shared_ready(&d->shared);
 		log_line(LOG_INFO, "serving %s", d->file);
 		settings_log_overrides(&d->settings);
-		retention_log_automatic(&d->settings, d->mark);
+		kept_settings_log(&d->settings);
 		return 0;
 	}
+	kept_settings_log(&d->settings);
 	if (d->server.membership)
 		log_line(LOG_INFO, "joining the cluster as %s at %s", d->membership.holder,
 			 d->membership.advertise.url);
@@ -512,9 +526,11 @@ static void reload(struct dtssd *d)
 	struct problem p;
 	int changes;
 
+	committer_wait(d->committer);
 	if (settings_again(&fresh, d->argc, d->argv, &p) != 0 ||
 	    (fresh.token_file && token_read(&token, fresh.token_file, &p) != 0) ||
-	    (d->server.tls && fresh.tls.cert && tls_reload(d->server.tls, &fresh.tls, &p) != 0)) {
+	    (d->server.tls && fresh.tls.cert && tls_reload(d->server.tls, &fresh.tls, &p) != 0) ||
+	    kept_settings_merge(&fresh, d->keeper, &p) != 0) {
 		log_line(LOG_ERROR, "SIGHUP: reload failed, keeping the current settings: %s", p.sentence);
 		settings_fini(&fresh);
 		return;
@@ -537,6 +553,7 @@ static void reload(struct dtssd *d)
 	d->http.connections_max = connections_max;
 	log_open("dtssd", d->settings.log_format, LOG_INFO);
 	settings_log_overrides(&fresh);
+	kept_settings_log(&d->settings);
 	log_line(LOG_INFO, "SIGHUP: reloaded the settings, %d changed", changes);
 	settings_fini(&fresh);
 }

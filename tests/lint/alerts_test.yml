@@ -333,7 +333,7 @@ tests:
           - exp_labels: { severity: warning, job: dtss }
             exp_annotations:
               summary: "The store is at 80% of its size limit"
-              description: "Above 90%, finished tasks are removed regardless of the setting keep. Raise store_bytes_max."
+              description: "Above 90%, tasks under the default retention are removed early. A full store rejects tasks. Raise store_bytes_max."
   - name: the backlog nears its limit
     interval: 1m
     input_series:

@@ -5,6 +5,7 @@
 #include <string.h>
 #include "common/os/libc.h"
 #include "common/store_address.h"
+#include "dtss/store/copy_settings.h"
 
 #define MEMBER_SILENCE_MS                                                                                              \
 	5000 /* A scheduler registers every second, so one that is silent for this long has stopped. */
@@ -152,9 +153,14 @@ static int pass_settings(struct copy *c, const struct dtss_setting *all, size_t 
 	size_t count = 0;
 
 	(void)c->target.store->ops->info(c->target.store, &target);
-	for (size_t i = 0; i < all_count; i++)
-		if (target.bytes_max != 0 || strcmp(all[i].name, BYTES_MAX_SETTING) != 0)
+	for (size_t i = 0; i < all_count; i++) {
+		const int saved = target.shared ? 0 : copy_save_setting(&c->target, &all[i]);
+
+		if (saved < 0)
+			return -1;
+		if (!saved && (target.bytes_max != 0 || strcmp(all[i].name, BYTES_MAX_SETTING) != 0))
 			settings[count++] = all[i];
+	}
 	if (count == 0)
 		return 0;
 	if (target.shared)
@@ -169,8 +175,11 @@ static int pass_settings(struct copy *c, const struct dtss_setting *all, size_t 
 /* Nothing keeps a scheduler from starting on a shared source, so it is checked again. */
 static int finish_source(struct copy *c)
 {
+	const int is_plain_file = !c->source_info.shared && c->source.setting_count == 0;
 	const struct dtss_cluster *cluster;
 
+	if (is_plain_file && copy_load_settings(&c->source, (c->copied.flags & DTSS_SUMS_CONFIGURED) != 0) != 0)
+		return -1;
 	if (!c->source_info.shared)
 		return pass_settings(c, c->source.settings, c->source.setting_count);
 	cluster = read_stopped_cluster(&c->source);
@@ -228,7 +237,6 @@ void copy_close_store(struct copy_store *s)
 
 static int finish(struct copy *c)
 {
-	const int has_mark = (c->copied.flags & DTSS_SUMS_CONFIGURED) != 0;
 	const uint32_t flags = c->copied.flags & DTSS_SUMS_KEPT;
 	struct dtss_import end = { .step = DTSS_IMPORT_END, .flags = flags, .epoch = c->epoch };
 
@@ -237,8 +245,6 @@ static int finish(struct copy *c)
 		return -1;
 	if (check_submissions(&c->source) != 0 || finish_source(c) != 0 || make_room(&c->target) != 0 ||
 	    copy_write_end(c->writer, &end) != 0)
-		return -1;
-	if (has_mark && c->target.backend->mark_retention && c->target.backend->mark_retention(&c->target) != 0)
 		return -1;
 	close_store(&c->target);
 	return c->target.backend->publish ? c->target.backend->publish(&c->target) : 0;

@@ -47,8 +47,6 @@ struct copy_backend {
 	int (*reopen)(struct copy_store *s);
 	/* Optional: prints what else of the source has to be set up again. */
 	void (*print_omissions)(struct copy_store *source);
-	/* Optional: records that the owner has configured retention. Only a file has automatic schedulers, which need that. */
-	int (*mark_retention)(struct copy_store *target);
 	/* Optional: makes a complete target available, after its store was closed. */
 	int (*publish)(struct copy_store *target);
 	/* Optional: frees state and removes temporary files, after the store was closed. */

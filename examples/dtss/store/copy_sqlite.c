@@ -192,16 +192,6 @@ static int open_target(struct copy_store *target)
 	return open_file(target, draft->path);
 }
 
-static int mark_retention(struct copy_store *target)
-{
-	const int rc = dtss_sqlite_mark_retention(target->store, 1);
-
-	if (rc == 0)
-		return 0;
-	say("%s: cannot save the retention mark: %s", target->name, dtss_strerror(rc));
-	return -1;
-}
-
 static int publish(struct copy_store *target)
 {
 	const struct draft *draft = target->state;
@@ -252,7 +242,6 @@ const struct copy_backend copy_sqlite = { .open_source = open_source,
 					  .check_submissions = check_submissions,
 					  .mark_moved = mark_moved,
 					  .reopen = reopen,
-					  .mark_retention = mark_retention,
 					  .publish = publish,
 					  .clean_up = clean_up,
 					  .not_empty_hint = "choose another name or remove it first" };

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/config/retention.h"
 
+#include <dtss/retention.h>
 #include <stdlib.h>
 #include <string.h>
 #include "common/log.h"
@@ -91,88 +92,68 @@ static int read_rules(const char *text, struct rules *rules, struct problem *p)
 	return rc;
 }
 
+static void free_rules(struct rules *rules)
+{
+	if (rules)
+		free(rules->text);
+	free(rules);
+}
+
 int retention_check(const char *text, struct problem *p)
 {
 	struct rules *rules = calloc(1, sizeof *rules);
 	int rc = rules ? read_rules(text, rules, p) : problem_set(p, DTSS_E_NOMEM, "out of memory");
 
-	if (rules)
-		free(rules->text);
-	free(rules);
+	free_rules(rules);
 	return rc;
 }
 
 /* ---- telling the node ---- */
 
-/* The last matching rule applies, so a general rule at the end silently overrides the specific ones before it. */
-static void warn_overridden(const struct dtss_retention *r)
+/* The caller frees *ret_rules with free_rules() in any case. fallback applies without the setting keep. */
+static int read_policy(const struct settings *s, const char *fallback, struct rules **ret_rules)
 {
-	for (const struct dtss_retention_rule *a = r->rules; a < r->rules + r->rule_count; a++) {
-		for (const struct dtss_retention_rule *b = a + 1; b < r->rules + r->rule_count; b++) {
-			const uint32_t earlier = a->states ? a->states : UINT32_MAX,
-				       later = b->states ? b->states : UINT32_MAX;
+	struct rules *rules = *ret_rules = calloc(1, sizeof *rules);
+	struct problem p;
+	const int rc = rules ? read_rules(s->keep ? s->keep : fallback, rules, &p) : DTSS_E_NOMEM;
 
-			if (b->queue && (!a->queue || strcmp(a->queue, b->queue) != 0))
-				continue;
-			if (a->queue && !b->queue ? (earlier & later) != 0 : (earlier & ~later) == 0)
-				log_line(
-					LOG_WARNING,
-					"keep: rule %td overrides the more specific rule %td, because the last matching "
-					"rule applies; put the specific rule last",
-					b - r->rules + 1, a - r->rules + 1);
-		}
+	if (rc == 0) {
+		rules->retention.run_age_ms = s->run_age_ms;
+		rules->retention.run_count_max = s->run_count_max;
 	}
+	return rc;
 }
 
-int retention_is_configured(const struct settings *s)
+int retention_is_given(const struct settings *s)
 {
-	return s->keep || s->run_age_ms || s->run_count_max;
+	return settings_given(s, "keep") || settings_given(s, "run_age_ms") || settings_given(s, "run_count_max");
 }
 
-int retention_is_automatic(const struct settings *s)
+int retention_exceeds_default(const struct settings *s)
 {
-	return s->file && !retention_is_configured(s);
-}
+	struct rules *rules;
+	const int exceeds = read_policy(s, RETENTION_DEFAULT, &rules) != 0 ||
+			    dtss_retention_exceeds_default(&rules->retention) != 0;
 
-static int is_exempt_from_default(const struct settings *s, enum keeper_mark mark)
-{
-	if (mark == KEEPER_CONFIGURED)
-		return retention_is_automatic(s);
-	return mark != KEEPER_UNMARKED;
+	free_rules(rules);
+	return exceeds;
 }
 
 void retention_apply(struct dtss_node *node, const struct settings *s, enum keeper_mark mark)
 {
-	const int is_exempt = is_exempt_from_default(s, mark);
-	const char *fallback = is_exempt ? "forever" : RETENTION_DEFAULT;
-	const char *text = s->keep ? s->keep : fallback;
-	const int keeps_all = is_exempt && !retention_is_configured(s);
-	struct rules *rules = calloc(1, sizeof *rules);
-	struct problem p;
-	int rc = rules ? read_rules(text, rules, &p) : DTSS_E_NOMEM;
+	const int is_exempt = mark == KEEPER_UNKNOWN || mark == KEEPER_ALL;
+	const int keeps_all = is_exempt && !s->keep && !s->run_age_ms && !s->run_count_max;
+	struct rules *rules;
+	int rc = read_policy(s, is_exempt ? "forever" : RETENTION_DEFAULT, &rules);
 
 	if (!s->keep && mark == KEEPER_ALL)
 		log_line(
 			LOG_INFO,
 			"this store keeps all finished tasks; to remove old ones, set keep to a value such as \"" RETENTION_DEFAULT
 			"\", see dtssd.conf(5)");
-	if (rc == 0) {
-		warn_overridden(&rules->retention);
-		rules->retention.run_age_ms = s->run_age_ms;
-		rules->retention.run_count_max = s->run_count_max;
+	if (rc == 0)
 		rc = dtss_node_retention(node, keeps_all ? NULL : &rules->retention);
-	}
 	if (rc != 0)
 		log_line(LOG_WARNING, "cannot apply the setting keep; retention is unchanged: %s", dtss_strerror(rc));
-	if (rules)
-		free(rules->text);
-	free(rules);
-}
-
-void retention_log_automatic(const struct settings *s, enum keeper_mark mark)
-{
-	if (retention_is_automatic(s) && mark == KEEPER_CONFIGURED)
-		log_line(LOG_INFO,
-			 "this automatic scheduler applies no retention, because a scheduler with its own retention "
-			 "settings has used the store; see RETENTION in dtss_stores(7)");
+	free_rules(rules);
 }

@@ -454,6 +454,13 @@ int settings_set(struct settings *s, const char *key, const char *value, struct 
 	return set_cluster_key(s, &at, key_find(key), value, p);
 }
 
+int settings_inherit(struct settings *s, const char *key, const char *value, struct problem *p)
+{
+	const struct place at = { .file = "the settings in the store" };
+
+	return strcasecmp(value, SETTING_DEFAULT) == 0 ? 0 : set_key(s, &at, key_find(key), value, p);
+}
+
 /* Outside a path, a no-break space would silently become part of a host or queue name. key is NULL if it is unknown. */
 static int check_characters(const struct place *at, const struct option_def *key, const struct conf_line *line,
 			    struct problem *p)
@@ -713,9 +720,8 @@ static int adopt_key(struct settings *s, struct settings *fresh, const struct op
 }
 
 /* A member of a cluster applies these through the store. */
-static int adopt_given(struct settings *s, struct settings *fresh)
+static int count_cluster_changes(const struct settings *s, const struct settings *fresh)
 {
-	struct settings old = *s;
 	int changes = 0;
 
 	for (size_t i = 0; i < s->given_count; i++)
@@ -729,18 +735,25 @@ static int adopt_given(struct settings *s, struct settings *fresh)
 
 		changes += !was || strcmp(was->value ? was->value : "", is->value ? is->value : "") != 0;
 	}
+	return changes;
+}
+
+static void swap_given(struct settings *s, struct settings *fresh)
+{
+	const struct settings old = *s;
+
 	memcpy(s->given, fresh->given, sizeof s->given);
 	s->given_count = fresh->given_count;
 	memcpy(fresh->given, old.given, sizeof old.given);
 	fresh->given_count = old.given_count;
-	return changes;
 }
 
 int settings_adopt(struct settings *s, struct settings *fresh)
 {
 	const int shared = store_type_of(s->store) != STORE_TYPE_LOCAL;
-	int changes = shared ? adopt_given(s, fresh) : 0;
+	int changes = shared ? count_cluster_changes(s, fresh) : 0;
 
+	swap_given(s, fresh);
 	for (const struct option_def *key = keys; key < keys + LENGTH(keys); key++)
 		if (!(key->flags & KEY_START) && !(shared && key->flags & KEY_CLUSTER))
 			changes += adopt_key(s, fresh, key);

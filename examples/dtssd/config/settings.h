@@ -77,6 +77,8 @@ void settings_init(struct settings *s);
 int settings_is_cluster_wide(const char *name);
 /* Sets such a key. Returns 0, or the problem. */
 int settings_set(struct settings *s, const char *key, const char *value, struct problem *p);
+/* Sets such a key to the value that the store has saved, so that it does not count as given. Returns 0, or the problem. */
+int settings_inherit(struct settings *s, const char *key, const char *value, struct problem *p);
 /* Returns NULL unless that cluster-wide key was set. */
 const struct dtss_setting *settings_given(const struct settings *s, const char *key);
 /* Checks that the values go together. The error message starts with origin. */

@@ -33,12 +33,13 @@ static void watch_pruning(struct store_watch *w, struct dtss_node *node, const s
 	if (!leading || info->bytes <= info->bytes_max / 100 * PRUNE_PERCENT) {
 		w->pruning = 0;
 	} else if (!w->pruning && now_ns >= w->pruning_log_ns) {
-		log_line(LOG_WARNING,
-			 "the store is above %d%% of its size limit of %" PRIu64 " bytes; removing the oldest finished "
-			 "tasks and their output, regardless of the setting keep, and if necessary the oldest "
-			 "records of runs whose tasks are gone, which a backfill can then repeat; "
-			 "idempotency keys are limited to a third of the store; to keep more, raise %s",
-			 PRUNE_PERCENT, info->bytes_max, store_limit_name(node, info));
+		log_line(
+			LOG_WARNING,
+			"the store is above %d%% of its size limit of %" PRIu64 " bytes; removing the oldest finished "
+			"tasks and their output, unless a setting keeps them longer than the default, and if necessary the oldest "
+			"records of runs whose tasks are gone, which a backfill can then repeat; "
+			"idempotency keys are limited to a third of the store; to keep more, raise %s",
+			PRUNE_PERCENT, info->bytes_max, store_limit_name(node, info));
 		w->pruning = 1;
 		w->pruning_log_ns = now_ns + OUTAGE_LOG_MS * NS_PER_MS;
 	}
@@ -53,10 +54,12 @@ static void watch_full(struct store_watch *w, struct dtss_node *node, const stru
 		w->full_logged = 0;
 		w->size_warning[0] = '\0';
 		if (info->bytes > info->bytes_max / 100 * WARN_PERCENT)
-			snprintf(w->size_warning, sizeof w->size_warning,
-				 "the store is above %d%% of its size limit; above %d%%, the oldest finished tasks are "
-				 "removed regardless of the setting keep; to keep them, raise %s",
-				 WARN_PERCENT, PRUNE_PERCENT, store_limit_name(node, info));
+			snprintf(
+				w->size_warning, sizeof w->size_warning,
+				"the store is above %d%% of its size limit; above %d%%, the oldest finished tasks are "
+				"removed early, unless a setting keeps them longer than the default; a full store rejects "
+				"new tasks; raise %s",
+				WARN_PERCENT, PRUNE_PERCENT, store_limit_name(node, info));
 		return;
 	}
 	snprintf(w->size_warning, sizeof w->size_warning,

@@ -58,13 +58,15 @@ enum keeper_mark keeper_mark(struct keeper *k, struct dtss_time now)
 	return k->mark;
 }
 
+struct dtss_store *keeper_store(const struct keeper *k)
+{
+	return k->shim.inner;
+}
+
 void keeper_save_mark(struct keeper *k, int is_configured)
 {
 	const int rc = dtss_sqlite_mark_retention(k->shim.inner, is_configured);
 
-	if (rc == 0 && k->mark == KEEPER_CONFIGURED && !is_configured)
-		log_line(LOG_WARNING, "this store had its own retention settings, but this scheduler has none, so the "
-				      "default retention now removes old tasks; see keep in dtssd.conf(5)");
 	if (rc == 0 && (k->mark == KEEPER_CONFIGURED || k->mark == KEEPER_UNMARKED))
 		k->mark = is_configured ? KEEPER_CONFIGURED : KEEPER_UNMARKED;
 	if (rc < 0 && rc != DTSS_E_UNSUPPORTED)

@@ -13,7 +13,7 @@ struct keeper;
 enum keeper_mark {
 	KEEPER_UNKNOWN,    /* the store has not responded yet, so nothing may be removed */
 	KEEPER_ALL,        /* the store was created by a release that kept everything */
-	KEEPER_CONFIGURED, /* the last scheduler of the store's owner had retention settings */
+	KEEPER_CONFIGURED, /* the store's owner keeps more than the default */
 	KEEPER_UNMARKED
 };
 
@@ -21,6 +21,8 @@ enum keeper_mark {
 int keeper_open(struct keeper **ret_keeper, struct dtss_store **store);
 /* Never waits. While the mark is unknown, it repeats a failed query about once a second. */
 enum keeper_mark keeper_mark(struct keeper *k, struct dtss_time now);
+/* Returns the store that the keeper wraps. */
+struct dtss_store *keeper_store(const struct keeper *k);
 /*
  * Sets or clears KEEPER_CONFIGURED in a SQLite file, unless the mark is KEEPER_ALL, and logs a failure. Other stores have no
  * such mark. No other thread may use the store during the call.

@@ -4,6 +4,7 @@
 #include "codec/scan.h"
 #include "store/contract.h"
 #include "store/sqlite/sqlite.h"
+#include "store/sqlite/sqlite_settings.h"
 
 /*
  * The vtable. A write goes into the open transaction when it is submitted, straight from the caller's memory; the first
@@ -285,4 +286,19 @@ int dtss_sqlite_mark_retention(struct dtss_store *store, int is_configured)
 		return DTSS_E_UNSUPPORTED;
 	sqlite_forget(sqlite_of(store));
 	return sqlite_retention_mark(sqlite_of(store), is_configured);
+}
+
+int dtss_sqlite_setting_get(struct dtss_store *store, const char *name, char *ret_value, size_t cap)
+{
+	if (store->ops != &sqlite_ops)
+		return DTSS_E_UNSUPPORTED;
+	return sqlite_setting_get(sqlite_of(store), name, ret_value, cap);
+}
+
+int dtss_sqlite_setting_set(struct dtss_store *store, const char *name, const char *value)
+{
+	if (store->ops != &sqlite_ops)
+		return DTSS_E_UNSUPPORTED;
+	sqlite_forget(sqlite_of(store));
+	return sqlite_setting_set(sqlite_of(store), name, value);
 }

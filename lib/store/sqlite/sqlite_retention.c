@@ -2,15 +2,15 @@
 #include "store/sqlite/sqlite.h"
 
 /*
- * The row "kept" of the table meta exempts a file from the default retention. It holds no rule, because the rules belong to the
- * owner's configuration. Releases before 0.9 treat every value but 0 as "keep everything".
+ * The row "kept" of the table meta exempts a file from the default retention. It holds no rule; dtssd saves its rules as a
+ * setting. Releases before 0.9 treat every value but 0 as "keep everything".
  */
 #define RETENTION_KEY "kept"
 
 enum retention_mark {
 	RETENTION_UNMARKED = 0,
 	RETENTION_KEPT = 1,      /* data 0.1: the store predates retention. This mark is never changed. */
-	RETENTION_CONFIGURED = 2 /* The owner's scheduler has retention settings. */
+	RETENTION_CONFIGURED = 2 /* The owner's scheduler keeps more than the default. */
 };
 
 int sqlite_retention_flags(struct sqlite_store *s, uint32_t *ret_flags)

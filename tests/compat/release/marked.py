@@ -46,11 +46,11 @@ def check(site, archive):
     same(dtss("submit", "--", "true"), ["3"])
     # A pass of retention takes a few rounds of the scheduler's loop, and each of these requests takes several.
     same([dtss("ls", "--columns", "id") for _ in range(4)], [["1", "2", "3"]] * 4)
-    has(site.read(f"{NAME}.log"), "applies no retention")
+    has(site.read(f"{NAME}.log"), "keep = forever is saved in the store")
     automatic.stop()
 
     # Only the mark has kept the task.
-    owner = Scheduler(f"sqlite:{NAME}", site=site)
+    owner = Scheduler(f"sqlite:{NAME}", "keep = default\n", site=site)
     until(lambda: owner.request("/tasks/1").status in (404, 410), "the default retention removes the old task")
 
 

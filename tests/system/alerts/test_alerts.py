@@ -354,11 +354,11 @@ def test_data_loss_and_the_size_limit(site, monitor):
     s.config.write_text("lead_ms = 1000\n")
     settle([s.start()])
     assert "does not set store_bytes_max, but the cluster keeps the value 4194304" in s.process.log()
-    assert s.log().count("does not set") == 1 and "regardless of the setting keep" not in status(s)
+    assert s.log().count("does not set") == 1 and "above 75% of its size limit" not in status(s)
     monitor.expect()
     while metric(s, "store_bytes") < 0.77 * 4194304:
         s.submit(hold=True, env={"A": os.urandom(50000).hex()})
-    assert "regardless of the setting keep" in status(s)
+    assert "above 75% of its size limit" in status(s)
     monitor.expect("StoreNearlyFull", may=["StoreFails"], minutes=12)
     monitor.evaluate()
 

@@ -8,8 +8,8 @@ from conftest import LAST_DTSSD, NAME, OLD_JOBS
 from harness import BUILD, fake_clock, until
 
 FOREVER = "keep = forever\n"
-MARK_CLEARED = "warning: this store had its own retention settings"
-NO_RETENTION = "this automatic scheduler applies no retention"
+RESET = "keep = default\n"
+SAVED = "keep = forever is saved in the store; to reset it, set keep = default"
 
 
 def assert_kept(store):
@@ -45,18 +45,18 @@ def owner_in_the_past(store, config):
 class TestAutomaticScheduler:
     def test_before_a_rule(self, store, client):
         assert_default_follows_a_submission(store, client)
-        assert store.mark() == 0 and NO_RETENTION not in store.site.read(f"{NAME}.log")
+        assert store.mark() == 0 and SAVED not in store.site.read(f"{NAME}.log")
 
     def test_after_a_rule(self, store, client):
         store.owner(FOREVER).stop()
         store.read(client)
         store.submit(client)
         assert_kept(store)
-        assert store.mark() == 2 and NO_RETENTION in store.site.read(f"{NAME}.log")
+        assert store.mark() == 2 and SAVED in store.site.read(f"{NAME}.log")
 
-    def test_after_the_rule_is_removed(self, store, client):
+    def test_after_the_rule_is_reset(self, store, client):
         store.owner(FOREVER).stop()
-        owner_in_the_past(store, "").stop()
+        owner_in_the_past(store, RESET).stop()
         assert store.mark() == 0
         assert_default_follows_a_submission(store, client)
 
@@ -75,43 +75,59 @@ def test_a_schedule_that_fires_does_not_start_the_default(store):
 def test_dtssd_before_a_rule(store):
     server = store.owner()
     assert_removed(store)
-    assert store.mark() == 0 and MARK_CLEARED not in server.log()
+    assert store.mark() == 0 and SAVED not in server.log()
 
 
-@pytest.mark.parametrize("setting", [FOREVER, "keep = 90d\n", "run_age_ms = 1000\n", "run_count_max = 5\n"])
-def test_each_setting_marks_the_file_before_dtssd_listens(store, setting):
+@pytest.mark.parametrize("setting, mark", [("keep = 90d\n", 2), ("keep = queue=other 1d\n", 2), ("keep = 7d\n", 0),
+                                           ("run_count_max = 5000000\n", 2), ("run_count_max = 5\n", 0)])
+def test_a_setting_that_keeps_more_marks_the_file_before_dtssd_listens(store, setting, mark):
     owner_in_the_past(store, setting).kill()
-    store.submit("dtss")
-    assert_kept(store)
+    assert store.mark() == mark
 
 
-def test_dtssd_after_the_rule_is_removed(store):
-    server = store.owner(FOREVER)
-    assert_kept(store)
-    server.stop()
-    server.config.write_text("")
-    server.start()
-    assert_removed(store)
-    assert store.mark() == 0 and MARK_CLEARED in server.log()
-
-
-def test_a_reload_sets_and_clears_the_mark(store):
+@pytest.mark.parametrize("program", [BUILD / "dtssd", LAST_DTSSD], ids=["today", "last"])
+def test_a_rule_stays_until_it_is_reset(store, program):
+    store.owner(FOREVER, program=program).stop()
     server = store.owner()
-    for config, mark in (FOREVER, 2), ("", 0), (FOREVER, 2):
-        server.config.write_text(config)
-        server.process.send_signal(signal.SIGHUP)
-        until(lambda: store.mark() == mark, f"the mark is {mark}")
+    assert_kept(store)
+    assert SAVED in server.log()
+    server.config.write_text(RESET)
+    server.process.send_signal(signal.SIGHUP)
+    assert_removed(store)
+    assert store.mark() == 0
 
 
-def test_a_program_in_its_own_process_sets_and_clears_the_mark(store):
-    run_private_program(store, "submit", "default", KEEP_ALL="1")
+def test_a_saved_rule_still_removes_what_it_does_not_keep(store):
+    owner_in_the_past(store, "keep = 35d\n").stop()
+    assert_default_follows_a_submission(store, "dtss")
     assert store.mark() == 2
+
+
+def test_a_reload_without_the_rule_keeps_it(store):
+    server = store.owner(FOREVER)
+    server.config.write_text("")
+    server.process.send_signal(signal.SIGHUP)
+    until(lambda: SAVED in server.log(), "the reload has finished")
+    assert_kept(store)
+
+
+def test_the_lifetime_of_keys_stays_with_the_file(store):
+    server = owner_in_the_past(store, f"keep = 90d\nkey_ttl_ms = {90 * 86400000}\n")
+    task = server.submit(key="order")
+    server.call(f"/tasks/{task}/cancel", {})
+    server.stop()
+    run_private_program(store, "submit", "default")
+    server = store.owner()
+    assert [server.submit(key="order") for _ in range(4)] == [task] * 4
+
+
+def test_the_rules_of_a_program_outlast_starts_without_them(store):
+    owner_in_the_past(store, "keep = 35d\n").stop()
+    run_private_program(store, "submit", "default", KEEP_ALL="1")
+    run_private_program(store, "submit", "default")
     store.submit("dtss")
     assert_kept(store)
-    store.stop_automatic()
-
-    run_private_program(store, "cancelled", 1)
-    assert store.mark() == 0
+    assert store.mark() == 2
 
 
 def test_the_mark_of_release_0_1_is_never_changed(store):
@@ -125,11 +141,13 @@ def test_the_mark_of_release_0_1_is_never_changed(store):
 
 
 @pytest.mark.parametrize("command", [["copy"], ["backup", "--path"]])
-def test_a_copy_has_the_same_mark(store, command):
-    store.owner(FOREVER).stop()
+def test_a_copy_has_the_same_settings(store, command):
+    store.owner("keep = 90d\nkeys_max = 2000000\nlease_ms = 20000\n").stop()
     store.site.spawn("dtss", "store", *command, NAME, "other.db").finish()
     store.path = store.site.path / "other.db"
     assert store.mark() == 2
+    assert store.query("SELECT * FROM meta WHERE key LIKE 'setting:%' ORDER BY key") == [
+        ("setting:keep", "90d"), ("setting:keys_max", "2000000")]
 
 
 @pytest.mark.parametrize("owner, automatic", [(BUILD / "dtssd", LAST_DTSSD), (LAST_DTSSD, BUILD / "dtssd")],

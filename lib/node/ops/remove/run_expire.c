@@ -2,6 +2,7 @@
 #include <string.h>
 #include "node/ops/flow/after_run.h"
 #include "node/ops/run/stale.h"
+#include "node/ops/task/retention_rules.h"
 
 /*
  * Retention of runs. Retention selects single tasks, and each one that is in a group comes here first:
@@ -120,6 +121,19 @@ static void expire_postpone(struct dtss_node *n, struct node_request *r)
 	node_queue_push(&n->ops->needed.waiting, r);
 }
 
+/* Returns 1 if one task keeps its whole run from this removal. */
+static int expire_task_keeps_run(const struct dtss_node *n, struct dtss_time now, const struct node_expiry *expiry,
+				 const struct dtss_task_view *view)
+{
+	const char *queue = access_queue(view->spec);
+
+	if (node_prune_spares(n, now, view->finished_ns))
+		return 1;
+	if (expiry->reason == EXPIRY_AGE) /* A task can be younger than its run if the clocks of two leaders differ. */
+		return view->finished_ns >= node_retention_until(n, now, queue, view->state);
+	return expiry->rule == 0 && node_prune_protects(n, queue, view->state);
+}
+
 static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)
 {
 	const struct run_try *try;
@@ -130,13 +144,8 @@ static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct 
 		expire_postpone(n, r);
 		return;
 	}
-	/* A task can be younger than its run if the clocks of two leaders differ. */
 	for (try = read->tries; try != NULL; try = try->next) {
-		const struct dtss_task_view *view = try->view;
-
-		if (node_prune_spares(n, now, view->finished_ns) ||
-		    (OP_REMOVE(r).expiry->reason == EXPIRY_AGE &&
-		     view->finished_ns >= node_retention_until(n, now, access_queue(view->spec), view->state))) {
+		if (expire_task_keeps_run(n, now, OP_REMOVE(r).expiry, try->view)) {
 			expire_decide(n, r, read->run); /* Retention comes back when that task is old enough. */
 			return;
 		}

@@ -2,14 +2,18 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "node/ops/task/retention_rules.h"
 #include "store/contract.h"
 
 /*
- * When a store nears its size limit, the oldest finished tasks go with their output, whatever the retention rules say. They leave
+ * When a store nears its size limit, the oldest finished tasks go with their output, before their age limit. They leave
  * through the engine's batches, a page at a time. The store's size is read again after each page. Idempotency keys outlive their
  * tasks, so the oldest of them go first if they take more than their share. A bounded store keeps its unsuccessful tasks,
  * which may need a retry, until they crowd out new work.
  * The records of runs outlive their tasks too. They go first if they take more than their share, and otherwise last.
+ *
+ * The owner of a bounded store has asked for all this. Any other store has a limit by default, so it keeps whatever a setting
+ * keeps longer than the default does, and becomes full instead.
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
@@ -39,6 +43,17 @@ static int prune_is_bounded(const struct dtss_node *n)
 int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t finished_ns)
 {
 	return prune_is_bounded(n) && (uint64_t)now.wall_ns - (uint64_t)finished_ns < PRUNE_GRACE_MS * NS_PER_MS;
+}
+
+int node_prune_protects(const struct dtss_node *n, const char *queue, uint32_t state)
+{
+	return !prune_is_bounded(n) && node_retention_protects(n, queue, state);
+}
+
+static int prune_protects_keys(const struct dtss_node *n)
+{
+	return !prune_is_bounded(n) &&
+	       (n->sched_cfg.key_ttl_ms > DTSS_KEY_TTL_MS_DEFAULT || n->sched_cfg.keys_max > DTSS_KEYS_MAX_DEFAULT);
 }
 
 /* Returns the most bytes of all unfinished tasks, of one result and of an attempt's steps. */
@@ -208,6 +223,8 @@ int node_prune_wants_runs(const struct dtss_node *n)
 
 	if (!p->active || p->has_seen_runs || !prune_can_run(n) || runs->state != RUNS_READY || runs->count == 0)
 		return 0;
+	if (!prune_is_bounded(n) && node_retention_protects_runs(n))
+		return 0;
 	return n->store_info.bytes > prune_mark(n, PRUNE_LOW_PERCENT) && (has_no_tasks_left || exceeds_share);
 }
 
@@ -252,7 +269,7 @@ static int prune_keys(struct dtss_node *n, struct dtss_time now)
 	struct node_prune *p = &n->ops->prune;
 	int rc = 0;
 
-	if (before <= share)
+	if (before <= share || prune_protects_keys(n))
 		return 0;
 	for (int i = 0; i < DTSS_LIST_MAX && rc == 0 && key_stored_bytes(n->sched) > share; i++)
 		rc = node_engine_forget_key(n, now);
@@ -301,6 +318,7 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 	}
 	memset(&query, 0, sizeof query);
 	query.size = sizeof query;
+	query.states = prune_is_bounded(n) ? 0 : node_retention_unprotected_states(n);
 	query.limit = DTSS_LIST_MAX;
 	query.since_ns = 1; /* This orders the tasks by when they finished. */
 	query.after = p->after;
@@ -308,7 +326,7 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 	memset(&op, 0, sizeof op);
 	op.type = DTSS_STORE_ENDED;
 	op.u.find = &query;
-	if (node_store_submit(n, &op, &p->serial) < 0)
+	if ((!prune_is_bounded(n) && query.states == 0) || node_store_submit(n, &op, &p->serial) < 0)
 		prune_rest(p, now);
 }
 
@@ -342,6 +360,8 @@ int node_prune_done(struct dtss_node *n, struct dtss_time now, const struct dtss
 			p->due_ns = node_ns_after(now, PRUNE_GRACE_POLL_MS);
 			return 1;
 		}
+		if (node_prune_protects(n, task->queue, task->state))
+			continue;
 		if (p->keeps_failures && task->state != DTSS_TASK_SUCCEEDED) {
 			p->kept += task->bytes;
 			continue;

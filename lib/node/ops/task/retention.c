@@ -2,6 +2,7 @@
 #include <string.h>
 #include "core/driver.h"
 #include "node/ops/ops.h"
+#include "node/ops/task/retention_rules.h"
 
 /*
  * Finished tasks go when they are old, or too many. They leave by the engine's batches, as if somebody removed them, so that
@@ -27,14 +28,11 @@
 #define NODE_RETENTION_START_MS 60000 /* a machine that starts asks others for the time */
 #define NODE_RETENTION_SET_MS 3600000
 
-#define RETENTION_ENDED                                                                                                \
-	(1u << DTSS_TASK_SUCCEEDED | 1u << DTSS_TASK_FAILED | 1u << DTSS_TASK_CANCELLED | 1u << DTSS_TASK_SKIPPED |    \
-	 1u << DTSS_TASK_EXPIRED | 1u << DTSS_TASK_QUARANTINED)
-
 struct retention_rule {
-	struct dtss_retention_rule said;
-	uint32_t states; /* that no later rule decides about */
-	uint64_t after;  /* how far it has looked */
+	const struct dtss_retention_rule *said;
+	uint32_t states;     /* in which it governs any task */
+	int exceeds_default; /* 1: it keeps some of them longer than the default does. */
+	uint64_t after;      /* how far it has looked */
 	int64_t after_ns;
 	uint64_t over_count; /* so many are to go */
 	uint64_t over_bytes;
@@ -45,9 +43,9 @@ struct retention_rule {
 
 struct node_retention {
 	struct keep keep;
-	struct retention_rule *rules;
+	struct dtss_retention policy;
+	struct retention_rule *rules; /* one for each rule of the policy */
 	size_t rule_count;
-	uint64_t run_age_ms, run_count_max;
 	size_t at;       /* the rule that is looked at; rule_count: SUMS comes first */
 	uint64_t serial; /* of the store's operation; 0: none is asked */
 	uint64_t due_ns;
@@ -64,73 +62,39 @@ struct node_retention {
 
 /* ---- rules ---- */
 
-static int retention_fits(const struct retention_rule *rule, const char *queue, uint32_t state)
+/* Notes the states in which each rule governs the tasks of this queue. */
+static void retention_note_states(struct node_retention *t, const char *queue)
 {
-	return (rule->said.states >> state & 1) != 0 &&
-	       (rule->said.queue == NULL || strcmp(rule->said.queue, queue) == 0);
-}
+	for (uint32_t state = DTSS_TASK_SUCCEEDED; state < DTSS_TASK_STATES; state++) {
+		const size_t i = retention_rule_of(&t->policy, queue, state);
 
-/* The last that fits; rule_count: none does. */
-static size_t retention_decides(const struct node_retention *t, const char *queue, uint32_t state)
-{
-	size_t i = t->rule_count;
-
-	while (i > 0 && !retention_fits(&t->rules[i - 1], queue, state))
-		i--;
-	return i > 0 ? i - 1 : t->rule_count;
-}
-
-/* What rules behind it decide about for all of its queues is not its business. */
-static void retention_narrow(struct node_retention *t, size_t i)
-{
-	const char *queue = t->rules[i].said.queue;
-	size_t j;
-
-	t->rules[i].states = t->rules[i].said.states;
-	for (j = i + 1; j < t->rule_count; j++) {
-		const struct dtss_retention_rule *later = &t->rules[j].said;
-
-		if (later->queue == NULL || (queue != NULL && strcmp(queue, later->queue) == 0))
-			t->rules[i].states &= ~later->states;
+		if (i == t->rule_count)
+			continue;
+		t->rules[i].states |= 1u << state;
+		t->rules[i].exceeds_default |= retention_rule_exceeds_default(t->rules[i].said, state);
 	}
 }
 
 static int retention_copy(struct node_retention *t, const struct dtss_retention *from)
 {
+	struct dtss_retention_rule *copies = keep_array(&t->keep, from->rule_count, sizeof *copies);
 	size_t i;
 
 	t->rules = keep_array(&t->keep, from->rule_count, sizeof *t->rules);
-	t->rule_count = from->rule_count;
-	t->run_age_ms = from->run_age_ms != 0 ? from->run_age_ms : DTSS_RUN_AGE_MS_DEFAULT;
-	t->run_count_max = from->run_count_max != 0 ? from->run_count_max : DTSS_RUN_COUNT_DEFAULT;
+	t->at = t->rule_count = t->policy.rule_count = from->rule_count;
+	t->policy.rules = copies;
+	t->policy.run_age_ms = from->run_age_ms != 0 ? from->run_age_ms : DTSS_RUN_AGE_MS_DEFAULT;
+	t->policy.run_count_max = from->run_count_max != 0 ? from->run_count_max : DTSS_RUN_COUNT_DEFAULT;
 	for (i = 0; i < t->rule_count && !t->keep.failed; i++) {
-		t->rules[i].said = from->rules[i];
-		t->rules[i].said.queue = keep_string(&t->keep, from->rules[i].queue);
-		if (t->rules[i].said.states == 0)
-			t->rules[i].said.states = RETENTION_ENDED;
+		copies[i] = from->rules[i];
+		copies[i].queue = keep_string(&t->keep, from->rules[i].queue);
+		t->rules[i].said = &copies[i];
 	}
-	for (i = 0; i < t->rule_count && !t->keep.failed; i++)
-		retention_narrow(t, i);
-	t->at = t->rule_count;
-	return t->keep.failed ? DTSS_E_NOMEM : 0;
-}
-
-static int retention_check(const struct dtss_retention *r)
-{
-	size_t i;
-
-	if (r->rule_count > DTSS_RETENTION_RULES_MAX || r->run_age_ms > INT64_MAX / NS_PER_MS)
-		return DTSS_E_TOO_BIG;
-	if (r->rule_count > 0 && r->rules == NULL)
-		return DTSS_E_INVALID;
-	for (i = 0; i < r->rule_count; i++) {
-		const struct dtss_retention_rule *rule = &r->rules[i];
-
-		if ((rule->states & ~RETENTION_ENDED) != 0 || rule->reserved != 0)
-			return DTSS_E_INVALID;
-		if (rule->age_ms > DTSS_DURATION_MS_MAX)
-			return DTSS_E_TOO_BIG;
-	}
+	if (t->keep.failed)
+		return DTSS_E_NOMEM;
+	retention_note_states(t, NULL);
+	for (i = 0; i < t->rule_count; i++)
+		retention_note_states(t, copies[i].queue);
 	return 0;
 }
 
@@ -147,15 +111,13 @@ void node_retention_close(struct dtss_node *n)
 
 int dtss_node_retention(struct dtss_node *node, const struct dtss_retention *retention)
 {
-	struct dtss_retention known = { 0 };
+	struct dtss_retention known;
 	struct node_retention *t;
 	int rc;
 
 	if (!node_is_own(node))
 		return DTSS_E_FORKED;
-	rc = retention != NULL ? size_import(&known, sizeof known, retention) : 0;
-	if (rc == 0)
-		rc = retention_check(&known);
+	rc = retention_import(&known, retention);
 	if (rc < 0)
 		return rc;
 	t = known.rule_count > 0 ? node->mem.alloc(node->mem.ctx, sizeof *t) : NULL;
@@ -235,12 +197,12 @@ static int64_t retention_until(const struct node_retention *t, uint64_t age_ms, 
 int64_t node_retention_until(const struct dtss_node *n, struct dtss_time now, const char *queue, uint32_t state)
 {
 	struct node_retention *t = n->ops->retention;
-	const size_t rule = t != NULL ? retention_decides(t, queue, state) : 0;
+	const size_t rule = t != NULL ? retention_rule_of(&t->policy, queue, state) : 0;
 
 	if (t == NULL || rule == t->rule_count)
 		return 0;
 	retention_clock(t, now);
-	return retention_until(t, t->rules[rule].said.age_ms, now);
+	return retention_until(t, t->rules[rule].said->age_ms, now);
 }
 
 int64_t node_retention_runs_until(const struct dtss_node *n, struct dtss_time now)
@@ -250,12 +212,35 @@ int64_t node_retention_runs_until(const struct dtss_node *n, struct dtss_time no
 	if (t == NULL)
 		return 0;
 	retention_clock(t, now);
-	return retention_until(t, t->run_age_ms, now);
+	return retention_until(t, t->policy.run_age_ms, now);
 }
 
 uint64_t node_retention_runs_max(const struct dtss_node *n)
 {
-	return n->ops->retention != NULL ? n->ops->retention->run_count_max : UINT64_MAX;
+	return n->ops->retention != NULL ? n->ops->retention->policy.run_count_max : UINT64_MAX;
+}
+
+int node_retention_protects(const struct dtss_node *n, const char *queue, uint32_t state)
+{
+	const struct node_retention *t = n->ops->retention;
+	const size_t rule = t != NULL ? retention_rule_of(&t->policy, queue, state) : 0;
+
+	return t == NULL || rule == t->rule_count || t->rules[rule].exceeds_default;
+}
+
+uint32_t node_retention_unprotected_states(const struct dtss_node *n)
+{
+	const struct node_retention *t = n->ops->retention;
+	uint32_t states = 0;
+
+	for (size_t i = 0; t != NULL && i < t->rule_count; i++)
+		states |= t->rules[i].exceeds_default ? 0 : t->rules[i].states;
+	return states;
+}
+
+int node_retention_protects_runs(const struct dtss_node *n)
+{
+	return n->ops->retention == NULL || retention_runs_exceed_default(&n->ops->retention->policy);
 }
 
 /* The oldest that the rule may decide about. 0: there is nothing to ask. */
@@ -265,14 +250,14 @@ static int retention_query(struct dtss_node *n, struct dtss_time now, struct dts
 	const struct retention_rule *rule = &t->rules[t->at];
 	uint64_t more = 2 * (snapshot_next_task(n->sched) - t->page_task);
 	int over = rule->over_count > 0 || rule->over_bytes > 0;
-	int64_t until = retention_until(t, rule->said.age_ms, now);
+	int64_t until = retention_until(t, rule->said->age_ms, now);
 
 	if (rule->states == 0 || (!over && until == 0))
 		return 0;
 	memset(ret_query, 0, sizeof *ret_query);
 	ret_query->size = sizeof *ret_query;
 	ret_query->states = rule->states;
-	ret_query->queue = rule->said.queue;
+	ret_query->queue = rule->said->queue;
 	ret_query->limit = more < DTSS_LIST_MAX - NODE_RETENTION_PAGE ? (uint32_t)more + NODE_RETENTION_PAGE :
 									DTSS_LIST_MAX;
 	if (node_store_is_remote(n) || now.mono_ns < t->hurry_ns) /* A remote page costs round trips at any size. */
@@ -382,7 +367,7 @@ static void retention_sums(struct node_retention *t, const struct dtss_store_don
 	for (i = 0; i < done->u.sums.count; i++) {
 		const struct dtss_sum *sum = &done->u.sums.sums[i];
 
-		at = retention_decides(t, sum->queue, sum->state);
+		at = retention_rule_of(&t->policy, sum->queue, sum->state);
 		if (at == t->rule_count)
 			continue;
 		t->rules[at].over_count += sum->count;
@@ -390,7 +375,7 @@ static void retention_sums(struct node_retention *t, const struct dtss_store_don
 	}
 	for (i = 0; i < t->rule_count; i++) {
 		struct retention_rule *rule = &t->rules[i];
-		uint64_t count = rule->said.count_max, bytes = rule->said.bytes_max;
+		uint64_t count = rule->said->count_max, bytes = rule->said->bytes_max;
 
 		rule->over_count -= rule->over_count < rule->kept_count ? rule->over_count : rule->kept_count;
 		rule->over_bytes -= rule->over_bytes < rule->kept_bytes ? rule->over_bytes : rule->kept_bytes;
@@ -408,8 +393,8 @@ static int retention_task(struct dtss_node *n, struct dtss_time now, const struc
 	const enum expiry_reason reason = rule->over_count > 0 || rule->over_bytes > 0 ? EXPIRY_LIMIT : EXPIRY_AGE;
 	int rc;
 
-	if (retention_decides(t, task->queue, task->state) == t->at) {
-		if (task->finished_ns >= retention_until(t, rule->said.age_ms, now) && reason == EXPIRY_AGE)
+	if (retention_rule_of(&t->policy, task->queue, task->state) == t->at) {
+		if (task->finished_ns >= retention_until(t, rule->said->age_ms, now) && reason == EXPIRY_AGE)
 			return 0;
 		rc = node_remove_expired(
 			n, (dtss_task_id){ task->id },

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/retention.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -6,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "base/size.h"
 #include "runtime/app/host/host.h"
 #include "runtime/impl.h"
 
@@ -15,7 +17,8 @@
 	5000 /* A store that reports a problem, such as a refused connection, has this long to recover. */
 #define HOST_POLL_MS 20
 #define HOST_MEMBER_GONE_MS 10000 /* A running member registers every second. */
-#define HOST_DAY_MS UINT64_C(86400000)
+#define HOST_KEYS_MAX 100000000   /* the most that dtssd accepts as keys_max */
+#define HOST_KEEP_SETTING "keep"  /* under which dtssd saves its rules */
 
 static void host_pause(struct dtss_store *store)
 {
@@ -61,14 +64,46 @@ static int host_probe_store(struct dtss_store *store, uint32_t type, const char 
 }
 
 /* The node owns the store and the transport from here on, also if it fails. */
+/* Returns the limit to apply. One above its default stays with a SQLite file, as under dtssd. given is 0 if it is not set. */
+static uint64_t host_keep_limit(struct dtss_store *store, const char *name, uint64_t given, uint64_t fallback)
+{
+	char text[24];
+	int rc;
+
+	(void)snprintf(text, sizeof text, "%llu", (unsigned long long)given);
+	if (given == 0)
+		rc = dtss_sqlite_setting_get(store, name, text, sizeof text);
+	else
+		rc = dtss_sqlite_setting_set(store, name, given > fallback ? text : NULL);
+	if (rc < 0 && rc != DTSS_E_UNSUPPORTED && rc != DTSS_E_NOT_FOUND)
+		(void)fprintf(stderr, "dtss: cannot keep the setting %s in the store: %s\n", name, dtss_strerror(rc));
+	return strtoull(text, NULL, 10);
+}
+
+/* Returns the engine's configuration: room, or given if the engine will reject that. given may be NULL. */
+static const struct dtss_config *host_sched_config(struct dtss_store *store, const struct dtss_config *given,
+						   struct dtss_config *room)
+{
+	*room = (struct dtss_config){ 0 };
+	if (given != NULL && size_import(room, sizeof *room, given) != 0)
+		return given;
+	room->size = sizeof *room;
+	if (room->key_ttl_ms <= DTSS_DURATION_MS_MAX)
+		room->key_ttl_ms = host_keep_limit(store, "key_ttl_ms", room->key_ttl_ms, DTSS_KEY_TTL_MS_DEFAULT);
+	if (room->keys_max <= HOST_KEYS_MAX)
+		room->keys_max = (uint32_t)host_keep_limit(store, "keys_max", room->keys_max, DTSS_KEYS_MAX_DEFAULT);
+	return room;
+}
+
 static int host_open_node(struct host *host, const struct dtss_app_options *options)
 {
 	char message[DTSS_APP_ERROR_MAX] = "", holder[DTSS_NAME_LEN_MAX + 1], name[33] = "";
+	struct dtss_config sched;
 	const struct dtss_node_config config = {
 		.size = sizeof config,
 		.store = host->store,
 		.transport = host->transport,
-		.sched = options->scheduler,
+		.sched = host_sched_config(host->store, options->scheduler, &sched),
 		.holder = holder,
 		.worker = HOST_HOLDER, /* It never works, so it must not reserve a useful name. */
 		.zone = hub_zone,
@@ -185,29 +220,43 @@ static void host_retire_worker(struct host *host, const char *name)
 	(void)dtss_node_request(host->node, dtss_now(), &request);
 }
 
-/* The default is that of dtssd. data 0.1: such a store keeps everything, as that release promised. */
-static int host_set_retention(struct host *host, const struct dtss_retention *retention, int sums_flags)
+/* dtssd cannot know the program's rules, so the mark without a saved setting makes it keep everything. */
+static void host_mark_retention(struct host *host, const struct dtss_retention *retention)
+{
+	int rc = dtss_sqlite_mark_retention(host->store, dtss_retention_exceeds_default(retention) != 0);
+
+	if (rc == 0)
+		rc = dtss_sqlite_setting_set(host->store, HOST_KEEP_SETTING, NULL);
+	/* The jobs can run without the mark, so a full disk must not keep the program from starting. */
+	if (rc < 0 && rc != DTSS_E_UNSUPPORTED)
+		(void)fprintf(stderr, "dtss: cannot update the store's retention mark: %s\n", dtss_strerror(rc));
+}
+
+/* Returns 1 if another program has given the store its own rules. data 0.1: that release promised to keep everything. */
+static int host_has_other_rules(const struct dtss_cluster *cluster, int sums_flags)
+{
+	for (size_t i = 0; i < cluster->setting_count; i++)
+		if (strcmp(cluster->settings[i].name, HOST_KEEP_SETTING) == 0)
+			return 1;
+	return (sums_flags & (DTSS_SUMS_KEPT | DTSS_SUMS_CONFIGURED)) != 0;
+}
+
+/* The default is that of dtssd. */
+static int host_set_retention(struct host *host, const struct dtss_retention *retention, int has_other_rules)
 {
 	static const struct dtss_retention_rule rules[] = {
-		{ .age_ms = 30 * HOST_DAY_MS },
-		{ .states = 1U << DTSS_TASK_SUCCEEDED, .age_ms = 7 * HOST_DAY_MS },
+		{ .age_ms = DTSS_UNSUCCESSFUL_AGE_MS_DEFAULT },
+		{ .states = 1U << DTSS_TASK_SUCCEEDED, .age_ms = DTSS_SUCCEEDED_AGE_MS_DEFAULT },
 	};
 	static const struct dtss_retention fallback = { .size = sizeof fallback,
 							.rules = rules,
 							.rule_count = sizeof rules / sizeof rules[0] };
-	const int is_configured = retention != NULL;
-	int rc;
+	const int rc = dtss_node_retention(host->node, retention == NULL && !has_other_rules ? &fallback : retention);
 
-	if (!is_configured && !(sums_flags & DTSS_SUMS_KEPT))
-		retention = &fallback;
-	rc = dtss_node_retention(host->node, retention);
 	if (rc < 0)
 		return app_fail(rc, "options.retention: %s; see dtss_node_retention(3)", dtss_strerror(rc));
-
-	/* The jobs can run without the mark, so a full disk must not keep the program from starting. */
-	rc = dtss_sqlite_mark_retention(host->store, is_configured);
-	if (rc < 0 && rc != DTSS_E_UNSUPPORTED)
-		(void)fprintf(stderr, "dtss: cannot update the store's retention mark: %s\n", dtss_strerror(rc));
+	if (retention != NULL)
+		host_mark_retention(host, retention);
 	return 0;
 }
 
@@ -236,7 +285,7 @@ static int host_prepare(struct host *host, const struct dtss_app_options *option
 	else if ((rc = host_check_members(&cluster)) < 0 || (rc = host_check_token(host)) < 0)
 		return rc;
 	host_mark_closing(host, 0);
-	return host_set_retention(host, options->retention, sums_flags);
+	return host_set_retention(host, options->retention, host_has_other_rules(&cluster, sums_flags));
 }
 
 void host_close_parts(struct dtss_store *store, struct dtss_transport *transport)

@@ -19,7 +19,6 @@ static const char *const scenarios[] = {
 	"a_failed_notification_is_reported",
 	"the_indices_and_retries_of_an_array_are_found",
 	"schedules_keep_their_meaning",
-	"an_overridden_keep_rule_is_logged",
 	"no_example_of_the_manual_warns",
 };
 

@@ -261,15 +261,6 @@ def schedules_keep_their_meaning():
     err("dtss schedule import --strict --dry-run tab")
 
 
-def an_overridden_keep_rule_is_logged():
-    for rules, warns in (("succeeded 7d, 30d", True), ("queue=audit forever, succeeded 7d", True),
-                         ("30d, succeeded 7d 1000000, queue=night failed 90d, queue=audit forever", False)):
-        server = Scheduler("memory", f"keep = {rules}\n")
-        server.submit()
-        same((rules, "keep: rule 2 overrides" in server.log(), "keep: " in server.log()), (rules, warns, warns))
-        server.kill()
-
-
 def check_example(arguments, example):
     """Return the complaints about an example, after supplying the uploads and parameters that it needs."""
     for _ in range(10):

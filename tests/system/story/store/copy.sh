@@ -148,13 +148,13 @@ a_large_store_works_after_each_move() {
 }
 
 cluster_settings_are_copied_or_printed() {
-	start "$URL" 'keep = forever'
+	start "$URL" 'keep = forever
+lease_ms = 20000'
 	stop
 	ok dtss store copy "$URL" jobs.db
-	has out '^keep = forever$'
+	has out '^lease_ms = 20000$'
 	sql "CREATE DATABASE ${URL##*/}_2 OWNER dtss"
-	ok dtss store reopen "$URL"
-	ok dtss store copy "$URL" "${URL}_2"
+	ok dtss store copy jobs.db "${URL}_2"
 	start "${URL}_2"
 	curl -fs "$DTSS_URL/api/v2/cluster" >out
 	has out '"keep":"forever"'

@@ -191,8 +191,7 @@ set_limit() {
 }
 
 history_is_pruned_first_and_then_submissions_are_rejected() {
-	start a 'store_bytes_max = 5000000
-keep = forever'
+	start a 'store_bytes_max = 5000000'
 	agent "$DTSS_URL"
 	ok dtss submit --name running -- sh -c "until [ -e $PWD/stop ]; do sleep 0.05; done; echo late; echo 42 >\$DTSS_RESULT"
 	for i in 1 2 3 4 5 6; do
@@ -200,7 +199,7 @@ keep = forever'
 	done
 	eventually sh -c '! dtss show 2'
 	ok dtss show 7
-	has dtssd.log 'warning: the store is above 90% .* regardless of the setting keep'
+	has dtssd.log 'warning: the store is above 90% .* removing the oldest finished tasks'
 	same "$(metric dtss_store_bytes_max)" 5000000
 
 	ok dtss submit --hold --name repeated --key known -- true
@@ -230,6 +229,20 @@ keep = forever'
 	has dtssd.log 'the store is below its size limit again'
 	ok dtss cluster status
 	! grep -q 'size limit' out || fail "the warning has stayed"
+}
+
+history_that_a_rule_keeps_fills_the_store() {
+	start a 'store_bytes_max = 4194304
+keep = queue=held forever, 7d'
+	count=0
+	while fill --hold --queue held >out 2>&1; do
+		[ $((count += 1)) -lt 100 ] || fail "the store has no limit"
+		ok dtss cancel "$count"
+	done
+	has out 'the store has reached its size limit of 4194304 bytes'
+	same "$(dtss ls --queue held | wc -l)" "$count"
+	set_limit 50000000
+	ok fill --hold
 }
 
 # keyed FIRST LAST: submits held tasks with keys of 200 bytes.

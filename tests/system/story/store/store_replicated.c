@@ -23,6 +23,7 @@ static const char *const scenarios[] = {
 	"a_backup_after_a_failover_has_a_checksum",
 	"addresses_are_checked_and_passwords_are_not_printed",
 	"history_is_pruned_first_and_then_submissions_are_rejected",
+	"history_that_a_rule_keeps_fills_the_store",
 	"the_oldest_keys_make_room_for_new_tasks",
 };
 #define SCENARIOS ((int)(sizeof scenarios / sizeof scenarios[0]))

@@ -351,7 +351,7 @@ static void leave_records(int count)
 	}
 	retain(5, 0);
 	slots_pass(10);
-	ck_assert_int_eq(dtss_node_retention(slots.node, NULL), 0);
+	retain(0, 0);
 }
 
 static size_t records_left(void)
