@@ -456,6 +456,9 @@ func (j *Jobs) result(ctx context.Context, id uint64, isInput bool) (result []by
 	if err != nil {
 		return nil, false, err
 	}
+	if v.State != Succeeded && v.RetriedBy != 0 { // The outcome is that of the retry, which has been removed.
+		return nil, false, fmt.Errorf("task %d was retried as task %d, which has been removed: %w", v.ID, v.RetriedBy, ErrNotFound)
+	}
 	if v.State != Succeeded {
 		return nil, false, j.taskError(ctx, v)
 	}

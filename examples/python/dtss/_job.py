@@ -377,6 +377,8 @@ class Job(Generic[R]):
         return view
 
     def _stored(self, view: View) -> Optional[bytes]:
+        if view.state != "succeeded" and view.retried_by:  # The outcome is that of the retry, which has been removed.
+            raise Refused(c.DTSS_E_NOT_FOUND, f"{self} was retried as job {view.retried_by}, which has been removed")
         if view.state != "succeeded":
             raise Failed(self, view)
         return self.queue._hub.result(view.id) if view.result is None and not view.has_no_result else view.result

@@ -129,6 +129,17 @@ def test_a_removed_dependency_fails_the_job_with_its_id(place, on_file):
         again.result(0)
 
 
+def test_a_job_whose_retry_was_removed_does_not_count_as_failed(place, on_file):
+    job = on_file.task(name="pay")(lambda: "paid").submit()
+    job.cancel()
+    retry = job.retry()
+    on_file.work(until_idle=True)
+    assert job.result(0) == "paid"
+    place.dtss("rm", str(retry.id))
+    with pytest.raises(dtss.Refused, match="which has been removed"):
+        on_file.job(job.id).result(0)
+
+
 def test_the_failed_original_of_a_retried_dependency_can_be_removed(place, on_file):
     values = [7, None, None]
     fetch = on_file.task(name="fetch")(lambda: values.pop() + 0)

@@ -175,8 +175,11 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;
         if (code !== "STATE" && code !== "NOT_FOUND") throw error;
-        const task = await this[readInfo](id, { signal, timeoutMs: deadline - performance.now() });
-        if (code === "NOT_FOUND") return undefined as Result; // The task exists, so it has succeeded without a result.
+        const read = (one: JobId) => this[readInfo](one, { signal, timeoutMs: deadline - performance.now() });
+        let task = await read(id);
+        // NOT_FOUND means that a try has succeeded without a result, or that one was removed. Reading the latter throws.
+        while (task.state !== "succeeded" && task.retried_by) task = await read(task.retried_by as JobId);
+        if (code === "NOT_FOUND" && task.state === "succeeded") return undefined as Result;
         throw new JobFailed(id, task.state, task.reason, task.attempts?.at(-1)?.detail || task.reason_text);
       }
     }

@@ -19,6 +19,16 @@ export async function wrongTypes(client: Client<Jobs>): Promise<string> {
   return client.result(await client.submit("add", { a: 1, b: 2 }));
 }
 
+scenario("a job whose retry was removed has no result", async (t) => {
+  const { server, client } = await setUp(t);
+  const id = await client.submit("add", { a: 1, b: 2 });
+  await client.cancel(id);
+  const retry = await server.api<{ id: number }>(`/tasks/${id}/retry`, "POST");
+  await client.cancel(retry.id);
+  await server.api(`/tasks/${retry.id}/remove`, "POST");
+  await assert.rejects(client.result(id), { code: "NOT_FOUND" });
+});
+
 scenario("values and the results of dependencies arrive unchanged", async (t) => {
   const { client } = await setUp(t);
   const { errors } = work(t, client, { "add(a,b)": add, any: (args, job) => (args === "inputs" ? job.dependencies : args) });

@@ -164,6 +164,10 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 		sim_violate(s, "S3", "a task was removed without a request", e->task, 0);
 	if (array->state < DTSS_TASK_SUCCEEDED)
 		sim_violate(s, "S33", "retention removed a part of an unfinished array", e->task, t->array_of);
+	if (t->state == DTSS_TASK_SUCCEEDED && t->retry_of && !t->home && !t->prunable &&
+	    !judge_task(s, t->retry_of)->removed)
+		sim_violate(s, "S33", "retention removed a succeeded retry before the try that it replaced", e->task,
+			    t->retry_of);
 	if (t->array_of)
 		SOMETIMES(s, SIM_PROBE_INDEX_EXPIRED);
 	run->expired = 1;

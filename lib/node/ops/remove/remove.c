@@ -12,6 +12,8 @@
  *
  * Retention also treats an array, its retries and their indices as one result. They all stay until the latest retry has ended,
  * and age from then on. A retry repeats only the unsuccessful indices, so the others stay as long as their array does.
+ *
+ * Readers reach a job's outcome from its first try, so retention keeps a succeeded retry for as long as the try that it replaced.
  */
 #define REMOVAL_NAMES_MAX 16 /* Of an array with more retries, the first ones and the last one are checked. */
 #define OPEN_GROUP_TASKS_MAX 100000
@@ -29,9 +31,12 @@ struct node_removal {
 	dtss_task_id array; /* the latest try of the task's array, if retention has checked that; otherwise 0 */
 	const char *queue;
 	int64_t finished_ns;
-	uint64_t peers;   /* The name by which the unsuccessful tasks of its group keep a succeeded task, or 0. */
-	uint64_t name;    /* While a dependent is being looked up, the ID that it refers to; otherwise 0. */
-	uint64_t suspect; /* A dependent that needed the task at the first look, which did not wait for the store. */
+	uint64_t peers;     /* The name by which the unsuccessful tasks of its group keep a succeeded task, or 0. */
+	uint64_t name;      /* While a dependent is being looked up, the ID that it refers to; otherwise 0. */
+	uint64_t own_array; /* the try of its array that has created the task, if that is an index */
+	uint64_t earlier;   /* The try that must be gone before the task may go, or 0. */
+	int reads_earlier;  /* 1: that try is being looked up. */
+	uint64_t suspect;   /* A dependent that needed the task at the first look, which did not wait for the store. */
 };
 
 int node_remove_now(struct dtss_node *n, struct dtss_time now, dtss_task_id id, uint32_t state)
@@ -115,6 +120,16 @@ static void removal_lineage(struct node_removal *m, const struct node_found *fou
 	removal_name(m, found->view->id.v);
 }
 
+/* try is the task or, for an index that is no retry itself, its array. */
+static void removal_note_earlier(struct node_request *r, const struct dtss_task_view *try)
+{
+	struct node_removal *m = OP_REMOVE(r).removal;
+	const struct node_expiry *expiry = OP_REMOVE(r).expiry;
+
+	if (expiry != NULL && expiry->reason != EXPIRY_OVERFLOW && m->state == DTSS_TASK_SUCCEEDED && m->earlier == 0)
+		m->earlier = try->retry_of.v;
+}
+
 static run_read_done removal_run_read;
 
 /* Returns 1 if the record of the task's run must be read first. A copy that needs no change may be outdated. */
@@ -156,6 +171,12 @@ static void removal_check(struct dtss_node *n, struct dtss_time now, struct node
 	struct node_removal *m = OP_REMOVE(r).removal;
 	int rc;
 
+	if (m->earlier != 0 && n->ops->needed.state == NEEDED_KNOWN) {
+		m->reads_earlier = 1;
+		r->task.v = m->earlier;
+		node_lookup(n, r); /* It waits for the store, because that try may just have been removed. */
+		return;
+	}
 	for (size_t i = 0; n->ops->needed.state == NEEDED_KNOWN && i < m->name_count; i++) {
 		m->name = m->names[i];
 		r->task.v = node_needed_by(n, m->name);
@@ -226,12 +247,14 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 	}
 	m->is_loss = m->run != NULL && OP_REMOVE(r).expiry == NULL && found->links.successor == 0;
 	removal_lineage(m, found);
+	removal_note_earlier(r, view);
 	if (OP_REMOVE(r).expiry != NULL && found->links.successor == 0 && group_is_final(view->spec))
 		removal_name(m, node_needed_group(group_of(view->spec))); /* A user may remove it. */
 	else if (removal_waits_for_retry(n, now, r))
 		m->peers = node_needed_group(m->group);
 	removal_name(m, m->peers);
 	if (view->spec->array_of != 0) {
+		m->own_array = view->spec->array_of;
 		r->task.v = spec_array_origin(view->spec);
 		node_lookup_ask(n, r);
 	} else if (OP_REMOVE(r).expiry != NULL && view->spec->array != NULL) {
@@ -287,6 +310,8 @@ static void removal_array(struct dtss_node *n, struct dtss_time now, struct node
 {
 	dtss_task_id next = retry_newest(n->sched, r->task);
 
+	if (found != NULL && r->task.v == OP_REMOVE(r).removal->own_array)
+		removal_note_earlier(r, found->view);
 	if (found != NULL)
 		removal_lineage(OP_REMOVE(r).removal, found);
 	else
@@ -337,11 +362,30 @@ static void removal_dependent(struct dtss_node *n, struct dtss_time now, struct 
 	}
 }
 
+static void removal_earlier(struct dtss_node *n, struct dtss_time now, struct node_request *r,
+			    const struct node_found *found)
+{
+	struct node_removal *m = OP_REMOVE(r).removal;
+
+	if (found != NULL) {
+		const struct dtss_task_view *try = found->view;
+		const int64_t until_ns = node_retention_until(n, now, access_queue(try->spec), try->state);
+
+		node_remove_decline(n, r, try->finished_ns < until_ns + EXPIRY_SOON_NS);
+		return;
+	}
+	m->earlier = 0;
+	m->reads_earlier = 0;
+	removal_check(n, now, r);
+}
+
 int node_remove_found(struct dtss_node *n, struct dtss_time now, struct node_request *r, const struct node_found *found)
 {
 	const struct node_removal *m = r->answer.type == DTSS_REQUEST_REMOVE ? OP_REMOVE(r).removal : NULL;
 
-	if (m != NULL && m->id.v != 0)
+	if (m != NULL && m->reads_earlier)
+		removal_earlier(n, now, r, found);
+	else if (m != NULL && m->id.v != 0)
 		(m->name != 0 ? removal_dependent : removal_array)(n, now, r, found);
 	else if (found != NULL)
 		removal_begin(n, now, r, found);

@@ -180,6 +180,23 @@ START_TEST(the_last_rule_that_fits_decides)
 }
 END_TEST
 
+START_TEST(of_two_conflicting_rules_the_longer_one_wins)
+{
+	const struct dtss_retention_rule rules[] = { { .queue = "audit" },
+						     { .queue = "night", .age_ms = HOUR },
+						     { .age_ms = DAY } };
+	dtss_task_id audit, night;
+
+	keep(rules, 3);
+	audit = cancelled("audit");
+	night = cancelled("night");
+	rig_pass(&r, 3 * HOUR);
+	ck_assert(there(night));
+	rig_pass(&r, DAY);
+	ck_assert(there(audit) && !there(night));
+}
+END_TEST
+
 /* Whoever submits the same again is not told that it is new. */
 START_TEST(keys_stay_as_long_as_promised)
 {
@@ -271,6 +288,32 @@ static void ask(uint32_t type, dtss_task_id id)
 	ck_assert_int_eq(rig_ask_task(&r, type, id, &answer), 0);
 	rig_pass(&r, 1000);
 }
+
+/* S33. The second case retries an array, whose new index has no link to the old one. */
+START_TEST(a_succeeded_retry_stays_as_long_as_the_try_before_it)
+{
+	const struct dtss_retention_rule rules[] = { { .age_ms = DAY }, { .states = SUCCEEDED, .age_ms = HOUR } };
+	struct dtss_task_spec spec = rig_spec("pay");
+	struct dtss_answer answer;
+	dtss_task_id first, retry, ran;
+
+	keep(rules, 2);
+	spec.array = _i == 1 ? "0" : NULL;
+	first = submit(&spec);
+	ask(DTSS_REQUEST_CANCEL, first);
+	ck_assert_int_eq(rig_ask_task(&r, DTSS_REQUEST_RETRY, first, &answer), 0);
+	retry = answer.u.retry;
+	r.slots = 1;
+	rig_heartbeat(&r);
+	ran = r.assign.task;
+	rig_reports(&r, ran, r.assign.fence, DTSS_REPORT_ENDED, 0);
+	rig_heartbeat(&r);
+	rig_pass(&r, DAY - HOUR);
+	ck_assert(there(first) && there(retry) && there(ran));
+	rig_pass(&r, 3 * HOUR);
+	ck_assert(!there(first) && !there(retry) && !there(ran));
+}
+END_TEST
 
 /* All indices but the last one succeed. Unsuccessful ones would stay in the engine, where retention cannot remove them. */
 static dtss_task_id slow_array(void)
@@ -465,6 +508,8 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_test(t, the_oldest_go_when_there_are_too_many);
 	tcase_add_test(t, the_oldest_go_when_they_take_too_much);
 	tcase_add_test(t, the_last_rule_that_fits_decides);
+	tcase_add_test(t, of_two_conflicting_rules_the_longer_one_wins);
+	tcase_add_loop_test(t, a_succeeded_retry_stays_as_long_as_the_try_before_it, 0, 2);
 	tcase_add_test(t, keys_stay_as_long_as_promised);
 	tcase_add_test(t, nonsense_changes_nothing);
 	tcase_add_loop_test(t, an_unsuccessful_group_keeps_its_succeeded_tasks, 0, 2);
