@@ -138,12 +138,12 @@ groups:
           summary: The 95th percentile of store commit time is {{ $value | humanizeDuration }} on {{ $labels.instance }}
           description: Every task submission waits for a commit. Check the store's disk, and the network to a remote store.
       - alert: DtssFileStorageNearlyFull
-        expr: dtss_files_bytes / dtss_files_bytes_max > 0.9
+        expr: dtss_files_bytes / dtss_files_bytes_max > 0.75
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: The file storage is at {{ $value | humanizePercentage }} of its size limit
-          description: "Remove tasks and run `dtss store gc`, or raise files_bytes_max."
+          description: "After a week, old artifacts that nobody has fetched are removed. Remove tasks and run `dtss store gc`, or raise files_bytes_max."
       - alert: DtssFileStorageFull
         expr: increase(dtss_files_errors_total{reason="full"}[5m]) > 0
         labels: { severity: critical }

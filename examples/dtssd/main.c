@@ -130,6 +130,15 @@ static int must_defer_retention(const struct dtssd *d)
 	return d->settings.file && !retention_is_given(&d->settings) && !dtss_node_has_activity(d->server.node);
 }
 
+/* Explicit rules apply as they are written. */
+static void guard_artifacts(struct dtssd *d)
+{
+	struct file_service *files = d->server.files;
+
+	if (files && files->location[0])
+		unfetched_guard(&files->unfetched, d->server.node, !policy(d)->keep);
+}
+
 static void apply_retention(struct dtssd *d)
 {
 	d->mark = keeper_mark(d->keeper, dtss_now());
@@ -138,6 +147,7 @@ static void apply_retention(struct dtssd *d)
 	d->is_retention_deferred = must_defer_retention(d);
 	if (!d->is_retention_deferred)
 		retention_apply(d->server.node, policy(d), d->mark);
+	guard_artifacts(d);
 	d->server.tasks_bytes_max = policy(d)->tasks_bytes_max;
 	if (d->server.tasks_bytes_max == 0) /* A store in memory has a second copy of each task. */
 		d->server.tasks_bytes_max = machine_backlog_limit() / (in_memory(d) ? 2 : 1);
@@ -466,6 +476,7 @@ static int start(struct dtssd *d)
 		return status;
 	if (file_service_open(&d->server, &d->settings, d->file, &p) != 0)
 		return options_refuse("dtssd", "--files: %s", p.sentence);
+	guard_artifacts(d);
 	if (open_links(d) != 0 || open_server(d) != 0)
 		return EXIT_FAILURE;
 	if (d->settings.file) {

@@ -21,6 +21,13 @@ extern "C" {
 DTSS_API int dtss_retention_exceeds_default(const struct dtss_retention *retention);
 
 /*
+ * Lets keeps() exempt a task from its age limit by returning 1. It must not call the node. The guard lasts until the policy is
+ * replaced, and each call makes retention look at the exempted tasks again. Returns 0 or DTSS_E_FORKED.
+ */
+DTSS_API int dtss_node_retention_guard(struct dtss_node *node,
+				       int (*keeps)(void *ctx, const struct dtss_task_view *task), void *ctx);
+
+/*
  * Copies the setting that a SQLite store has saved under this name to ret_value, with a NUL. Returns 0, DTSS_E_NOT_FOUND,
  * DTSS_E_TOO_BIG if it does not fit, DTSS_E_UNSUPPORTED if the store is not from dtss_sqlite_open(), or the error of a failed read.
  */

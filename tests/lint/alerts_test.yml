@@ -353,7 +353,7 @@ tests:
   - name: the file storage nears its limit
     interval: 1m
     input_series:
-      - { series: 'dtss_files_bytes{job="dtss",instance="a:8080"}', values: 95x12 }
+      - { series: 'dtss_files_bytes{job="dtss",instance="a:8080"}', values: 80x12 }
       - { series: 'dtss_files_bytes_max{job="dtss",instance="a:8080"}', values: 100x12 }
     alert_rule_test:
       - eval_time: 12m
@@ -361,8 +361,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: dtss, instance: "a:8080" }
             exp_annotations:
-              summary: "The file storage is at 95% of its size limit"
-              description: "Remove tasks and run `dtss store gc`, or raise files_bytes_max."
+              summary: "The file storage is at 80% of its size limit"
+              description: "After a week, old artifacts that nobody has fetched are removed. Remove tasks and run `dtss store gc`, or raise files_bytes_max."
   - name: the file storage is full
     interval: 1m
     input_series:

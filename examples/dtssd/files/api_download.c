@@ -17,6 +17,7 @@ struct outgoing {
 	uint64_t attempt, block, times, with_block;
 	const char *path; /* owned; NULL unless one file is streamed */
 	int is_list;
+	int is_input;    /* 1: an agent fetches the files for a dependent task. */
 	int is_required; /* 1: a missing ref is an error. */
 	char ref[REF_CAP];
 	size_t held;
@@ -115,9 +116,8 @@ static int load_small_block(struct outgoing *out, struct file_session *s)
 	return rc;
 }
 
-static int load(struct file_job *job, struct file_session *s)
+static int load_part(struct outgoing *out, struct file_session *s)
 {
-	struct outgoing *out = (struct outgoing *)job;
 	const struct manifest *m = &s->manifest;
 	const int rc = (out->block || out->sent) && repository_is_open(s, out->ref) ? 0 : repository_open(s, out->ref);
 	const int previous = out->is_list && (rc == 0 || rc == DTSS_E_NOT_FOUND) ? repository_previous(s, out->ref) : 0;
@@ -145,6 +145,26 @@ static int load(struct file_job *job, struct file_session *s)
 	else
 		text_add(&out->body, m->text, m->len);
 	return out->times ? repository_add_times(s, &out->body) : 0;
+}
+
+/* Returns 1 if the part that has been loaded completes a download. An agent may have all blocks in its cache. */
+static int is_last_part(const struct outgoing *out, const struct manifest *m)
+{
+	if (out->path)
+		return out->size == m->bytes && out->sent + out->body.len - out->at >= out->size;
+	if (out->is_input)
+		return out->block == 0;
+	return out->block == m->block_count && !out->is_list;
+}
+
+static int load(struct file_job *job, struct file_session *s)
+{
+	struct outgoing *out = (struct outgoing *)job;
+	const int rc = load_part(out, s);
+
+	if (rc == 0 && out->is_required && ref_fence(out->ref) && is_last_part(out, &s->manifest))
+		unfetched_mark_fetched(s, out->ref);
+	return rc;
 }
 
 /* ---- on the loop ---- */
@@ -303,8 +323,12 @@ static void send_attempt(struct outgoing *out, const struct dtss_task_view *task
 
 void reply_artifacts(struct exchange *x, const struct dtss_task_view *task, uint64_t block)
 {
-	if (outgoing_create(x, block))
-		send_attempt(x->state, task);
+	struct outgoing *out = outgoing_create(x, block);
+
+	if (!out)
+		return;
+	out->is_input = 1;
+	send_attempt(out, task);
 }
 
 void reply_uploads(struct exchange *x, const struct dtss_task_spec *spec, uint64_t block)

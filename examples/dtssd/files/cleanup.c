@@ -17,8 +17,9 @@
 #define CLEANUP_AGAIN_MS 60000
 #define BARE_AGAIN_MS 5000
 #define UNUSED_MS 86400000
-#define VALID_MS 1500 /* The loop runs at least once a second. */
-#define PAGE 100      /* One page is read per round. */
+#define REFUSAL_MS 86400000 /* A storage counts as crowded for this long after it has refused a file. */
+#define VALID_MS 1500       /* The loop runs at least once a second. */
+#define PAGE 100            /* One page is read per round. */
 
 struct cleaned {
 	uint64_t removed, removed_bytes, bytes;
@@ -89,6 +90,7 @@ static void finished(struct file_job *job)
 	const char *prefix = p ? "cannot remove unused files: " : "";
 	struct file_service *f = c->files;
 
+	unfetched_publish(&f->unfetched);
 	c->state = CLEANUP_IDLE;
 	c->early_ns =
 		c->files->server->now.mono_ns + (c->is_early && !cleaned.removed ? CLEANUP_AGAIN_MS * NS_PER_MS : 0);
@@ -127,7 +129,11 @@ static void finished(struct file_job *job)
 
 static int run_finish(struct file_job *job, struct file_session *session)
 {
-	return sweep_finish(&((struct file_cleanup *)job)->sweep, session);
+	struct file_cleanup *c = (struct file_cleanup *)job;
+
+	if (c->has_all_tasks && !c->failure.code)
+		unfetched_assess(&c->files->unfetched.scan, session);
+	return sweep_finish(&c->sweep, session);
 }
 
 static void finish(struct file_cleanup *c)
@@ -181,6 +187,15 @@ static void mark_schedules(struct file_cleanup *c, const struct dtss_answer *ans
 		next_cell(c);
 }
 
+/* The task has this position in the node's last response. */
+static void note_producer(struct file_cleanup *c, const struct dtss_task_view *task, size_t position)
+{
+	struct dtss_task_links links = { .size = sizeof links };
+
+	(void)dtss_node_answer_links(c->files->server->node, position, &links); /* Otherwise it has none. */
+	unfetched_note(&c->files->unfetched, task, &links);
+}
+
 static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 {
 	char ref[REF_CAP];
@@ -189,6 +204,8 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		const struct dtss_task_view *task = answer->u.list.tasks[i];
 
 		mark_uploads(c, task->spec);
+		if (c->cell == 0)
+			note_producer(c, task, i);
 		for (size_t a = task->attempt_count; c->cell == 0 && task->spec->artifact_count > 0 && a-- > 0;) {
 			const struct dtss_outcome *outcome = &task->attempts[a].outcome;
 
@@ -212,6 +229,7 @@ static void mark_tasks(struct file_cleanup *c, const struct dtss_answer *answer)
 		}
 	}
 	c->last_task = answer->u.list.next;
+	c->has_all_tasks |= c->cell == 0 && c->last_task == 0;
 	/* A file that was stored during this scan has added bytes. */
 	if (c->may_be_bare && c->needs_files && c->files->repository.bytes == 0) {
 		c->files->is_bare = 1;
@@ -306,6 +324,10 @@ static void begun(struct file_job *job)
 
 static void begin(struct file_cleanup *c, uint64_t age_ms, struct exchange *client)
 {
+	const struct dtss_time now = c->files->server->now;
+	const uint64_t full_ns = c->files->pool.full_ns;
+
+	unfetched_begin(&c->files->unfetched, now.wall_ns, full_ns && now.mono_ns < full_ns + REFUSAL_MS * NS_PER_MS);
 	*c = (struct file_cleanup){ .job = { .run = run_begin, .done = begun },
 				    .files = c->files,
 				    .state = CLEANUP_WAITING,

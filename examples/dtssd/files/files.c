@@ -9,7 +9,6 @@
 #include "dtssd/config/settings.h"
 #include "dtssd/files/api_files.h"
 
-#define NEARLY_FULL_PERCENT 90
 #define REFUSAL_SHOWN_MS 300000 /* A smaller write may succeed meanwhile, so a success does not end the warning. */
 
 static int choose_storage(struct file_service *f, const char *setting, const char *store_file, struct problem *p)
@@ -96,6 +95,7 @@ void file_service_close(struct file_service *f)
 	ownership_stop(&f->ownership);
 	file_pool_fini(&f->pool);
 	sweep_clear(&f->cleanup.sweep);
+	unfetched_fini(&f->unfetched);
 	name_set_clear(&f->repository.in_use);
 	free(f->check.members);
 	free(f);
@@ -165,11 +165,13 @@ const char *file_service_full_warning(const struct file_service *f, char *text, 
 
 	if (pool->full_ns && f->server->now.mono_ns < pool->full_ns + REFUSAL_SHOWN_MS * NS_PER_MS)
 		snprintf(text, cap, "a file was refused in the last 5 minutes: %s", pool->full.sentence);
-	else if (file_service_epoch(f) && bytes > bytes_max / 100 * NEARLY_FULL_PERCENT)
+	else if (file_service_epoch(f) && bytes > bytes_max / 100 * CROWDED_PERCENT)
 		snprintf(text, cap,
 			 "the file storage uses %llu of %llu bytes; remove tasks and run dtss store gc, or raise "
-			 "files_bytes_max",
-			 (unsigned long long)bytes, (unsigned long long)bytes_max);
+			 "files_bytes_max%s",
+			 (unsigned long long)bytes, (unsigned long long)bytes_max,
+			 f->unfetched.is_enabled ? "; after a week, old artifacts that nobody has fetched are removed" :
+						   "");
 	else
 		return NULL;
 	return text;

@@ -5,6 +5,7 @@
 #include "dtssd/files/cells.h"
 #include "dtssd/files/ownership.h"
 #include "dtssd/files/sweep.h"
+#include "dtssd/files/unfetched.h"
 #include "dtssd/http/server.h"
 
 /* The scheduler's side of uploads and artifacts; see dtss_files(7). */
@@ -32,6 +33,7 @@ struct file_cleanup {
 	struct problem failure;
 	struct ask ask;
 	int has_schedules; /* 1: all schedules have been read. */
+	int has_all_tasks; /* 1: all tasks of this cell have been read. */
 	char last_schedule[DTSS_NAME_LEN_MAX + 1];
 	uint64_t last_task;
 	size_t cell; /* whose schedules or tasks are being read: 0 is this one, and i the other cell i - 1 */
@@ -63,6 +65,7 @@ struct file_service {
 	struct ownership ownership;
 	struct cell_check cells;
 	struct file_cleanup cleanup;
+	struct unfetched unfetched;
 	struct member_check check;
 	char cleanup_warning[PROBLEM_SENTENCE_MAX + 32]; /* from the last cleanup; "": none */
 	int is_bare; /* 1: the directory looks like a bare mount point, so writes wait. */

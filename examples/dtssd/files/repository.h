@@ -15,6 +15,8 @@
  *	STORE/times/REF                       the hash of a ref's manifest, and the latest modification times of its entries
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
  *	STORE/previous/REF                    an attempt's enum previous, as a digit; it outlasts a superseded ref
+ *	STORE/fetched/REF                     empty: somebody has received these artifacts; see unfetched.h
+ *	STORE/crowded                         since when the storage has been nearly full, in seconds since 1970
  *	STORE/owner                           see ownership.h
  *	STORE/epochs/EPOCH.PROCESS            data 0.4: a process that has led the store
  *	stores/STORE                          a store that has written here

@@ -314,6 +314,14 @@ static int visit_previous(void *ctx, const struct storage_object *previous)
 	return rc < 0 ? rc : 0;
 }
 
+static int visit_fetched(void *ctx, const struct storage_object *marker)
+{
+	struct sweep *w = ctx;
+	const int rc = name_set_has(&w->live, marker->name) ? 0 : remove_unused(w, "fetched", marker->name);
+
+	return rc < 0 ? rc : 0;
+}
+
 static int visit_block(void *ctx, const struct storage_object *block)
 {
 	struct sweep *w = ctx;
@@ -378,6 +386,7 @@ int sweep_finish(struct sweep *w, struct file_session *s)
 	rc = rc != 0 ? rc : list(w, s->store, "blocks", visit_block);
 	rc = rc != 0 ? rc : list(w, s->store, "times", visit_times);
 	rc = rc != 0 ? rc : list(w, s->store, "previous", visit_previous);
+	rc = rc != 0 ? rc : list(w, s->store, "fetched", visit_fetched);
 	if (rc == 0)
 		s->storage.problem = w->adoption;
 	pthread_mutex_lock(&s->repository->lock);

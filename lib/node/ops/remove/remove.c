@@ -3,6 +3,7 @@
 #include "codec/array_labels.h"
 #include "node/ops/deps/array.h"
 #include "node/ops/ops.h"
+#include "node/ops/task/retention_rules.h"
 
 /*
  * S33: a task stays while a dependent is unfinished or can be retried, because that dependent needs its outcome and its
@@ -226,6 +227,11 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		int rc = node_remove_now(n, now, view->id, view->state); /* The engine says why it refuses. */
 
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
+		return;
+	}
+	if (OP_REMOVE(r).expiry != NULL && OP_REMOVE(r).expiry->reason == EXPIRY_AGE &&
+	    node_retention_guards(n, view)) {
+		node_remove_decline(n, r, 0);
 		return;
 	}
 	if (OP_REMOVE(r).expiry != NULL && node_run_removal(n, now, r, view))

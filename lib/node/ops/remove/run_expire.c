@@ -130,7 +130,8 @@ static int expire_task_keeps_run(const struct dtss_node *n, struct dtss_time now
 	if (node_prune_spares(n, now, view->finished_ns))
 		return 1;
 	if (expiry->reason == EXPIRY_AGE) /* A task can be younger than its run if the clocks of two leaders differ. */
-		return view->finished_ns >= node_retention_until(n, now, queue, view->state);
+		return view->finished_ns >= node_retention_until(n, now, queue, view->state) ||
+		       node_retention_guards(n, view);
 	return expiry->rule == 0 && node_prune_protects(n, queue, view->state);
 }
 

@@ -58,6 +58,8 @@ struct node_retention {
 	int64_t proven_ns;  /* Until then, ages are measured up to this time; see retention_prove(). */
 	uint64_t hurry_ns;  /* the end of NODE_RETENTION_HURRY_MS; 0: it has not begun */
 	int started;
+	int (*guard)(void *ctx, const struct dtss_task_view *task); /* NULL: none */
+	void *guard_ctx;
 };
 
 /* ---- rules ---- */
@@ -158,6 +160,30 @@ void node_retention_again(struct dtss_node *n)
 		t->rules[i].after_ns = 0;
 		t->rules[i].kept_count = t->rules[i].kept_bytes = 0;
 	}
+}
+
+int dtss_node_retention_guard(struct dtss_node *node, int (*keeps)(void *ctx, const struct dtss_task_view *task),
+			      void *ctx)
+{
+	struct node_retention *t;
+
+	if (!node_is_own(node))
+		return DTSS_E_FORKED;
+	t = node->ops->retention;
+	if (t == NULL)
+		return 0;
+	t->guard = keeps;
+	t->guard_ctx = ctx;
+	t->again_ns = t->due_ns = 0;
+	node->dirty = 1;
+	return 0;
+}
+
+int node_retention_guards(const struct dtss_node *n, const struct dtss_task_view *task)
+{
+	const struct node_retention *t = n->ops->retention;
+
+	return t != NULL && t->guard != NULL && t->guard(t->guard_ctx, task);
 }
 
 void node_retention_kept(struct dtss_node *n, const struct node_expiry *expiry)
@@ -276,6 +302,8 @@ static void retention_rest(struct dtss_node *n, struct dtss_time now)
 	uint64_t next_task = n->sched != NULL ? snapshot_next_task(n->sched) : t->next_task;
 
 	t->due_ns = node_ns_after(now, next_task != t->next_task ? NODE_RETENTION_REST_MS : NODE_RETENTION_IDLE_MS);
+	if (t->again_ns == 0) /* The guard has changed during this pass. */
+		t->due_ns = 0;
 	t->next_task = next_task;
 }
 

@@ -23,6 +23,8 @@ int node_retention_protects(const struct dtss_node *n, const char *queue, uint32
 uint32_t
 node_retention_unprotected_states(const struct dtss_node *n); /* the states in which any task is not protected */
 int node_retention_protects_runs(const struct dtss_node *n);  /* the records of runs */
+/* retention.c: returns 1 if the program has exempted the task from its age limit. */
+int node_retention_guards(const struct dtss_node *n, const struct dtss_task_view *task);
 /* prune.c: returns 1 if the size limit must not remove such a task. */
 int node_prune_protects(const struct dtss_node *n, const char *queue, uint32_t state);
 
