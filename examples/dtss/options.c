@@ -374,6 +374,8 @@ static const struct option_def options[] = {
 	  .flags = UP_AGENT },
 	{ "listen", "HOST:PORT", "listen on this address (default: 127.0.0.1:8080, or the next free port)",
 	  .set = up_set, .commands = "up" },
+	{ "allow-plaintext", NULL, "allow a non-loopback address without TLS; use it only on a private network",
+	  .set = up_set, .commands = "up" },
 	{ "config", "FILE", "read the scheduler's settings from FILE; see dtssd.conf(5)", .set = up_set,
 	  .commands = "up", .flags = UP_PATH },
 	{ "host", "NAME", "a DNS name or IP address at which other machines reach this one (required) (repeatable)",

@@ -335,6 +335,16 @@ static int store_is_new(const struct dtssd *d)
 	return access(path, F_OK) != 0 && errno == ENOENT;
 }
 
+static int refuse_plaintext(const char *listen)
+{
+	return options_refuse(
+		"dtssd",
+		"--listen %s is not a loopback address and TLS is off, so tokens would cross the network in "
+		"clear text; set up TLS with dtss cluster init or, behind a TLS proxy or on a private network, "
+		"add --allow-plaintext (in dtssd.conf: allow-plaintext = yes)",
+		listen);
+}
+
 /* The port of HTTP, and who may come in there. 0, or the exit status. */
 static int open_port(struct dtssd *d, char *where, size_t cap)
 {
@@ -350,6 +360,8 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 		return -d->listen_fd;
 	if (!d->token.text[0] && !listen_is_loopback(d->listen_fd) && store_is_new(d))
 		return auth_refuse_address(d->settings.listen);
+	if (!d->server.tls && !listen_is_loopback(d->listen_fd) && !d->settings.allow_plaintext)
+		return refuse_plaintext(d->settings.listen);
 	if (d->token.text[0] || d->settings.open_loopback)
 		return 0;
 	users_open(&d->users, d->listen_fd);
@@ -360,17 +372,8 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 /* Whether an address may be served depends on the store's tokens. Returns 0, or the exit status. */
 static int open_auth(struct dtssd *d)
 {
-	int status;
-
 	d->server.token = &d->token;
-	status = auth_open(&d->auth, &d->server, d->listen_fd, d->settings.listen);
-	if (status == 0 && d->auth.exposed[0] && !d->server.tls)
-		log_line(
-			LOG_WARNING,
-			"--listen %s is not a loopback address and TLS is off, so tokens and tasks cross the network in "
-			"clear text; set --tls-cert and --tls-key, or see dtss_security(7)",
-			d->settings.listen);
-	return status;
+	return auth_open(&d->auth, &d->server, d->listen_fd, d->settings.listen);
 }
 
 static int open_server(struct dtssd *d)

@@ -272,6 +272,9 @@ static const struct option_def keys[] = {
 	{ "tls-ca", "FILE",
 	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)",
 	  TEXT(tls.ca, set_text, KEY_PATH), .expected = FILE_NAME },
+	{ "allow-plaintext", NULL,
+	  "listen on a non-loopback address without TLS; use it only behind a TLS proxy or on a private network",
+	  .set = set_yes, AT(allow_plaintext), .flags = KEY_PINNABLE },
 	{ "open-loopback", NULL,
 	  "if no token is configured, accept requests from all local users (default: only from root and the "
 	  "user who runs dtssd; see dtssd(8) for how to admit a group)",
@@ -327,7 +330,7 @@ static const struct option_def keys[] = {
 };
 
 static const struct option_group groups[] = {
-	{ "Network and access", "listen default-listen token-file open-loopback" },
+	{ "Network and access", "listen default-listen token-file allow-plaintext open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
 	{ "Storage", "store default-store store-schema state-dir files trace for paused own-agent" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
@@ -338,9 +341,9 @@ static const struct option_group groups[] = {
 
 static const struct option_example examples[] = {
 	{ "Try a scheduler on a free port, with nothing saved to disk", "dtssd --listen 127.0.0.1:0 --store memory" },
-	{ "Create a token and accept clients and agents from other machines",
+	{ "Create a token and accept clients and agents from a private network",
 	  "(umask 077; head -c 32 /dev/urandom | base64 >token)\n"
-	  "dtssd --listen 0.0.0.0:8080 --token-file token --store sqlite:dtssd.db" },
+	  "dtssd --listen 0.0.0.0:8080 --allow-plaintext --token-file token --store sqlite:dtssd.db" },
 	{ NULL, NULL },
 };
 
@@ -495,7 +498,7 @@ static int read_line(struct settings *s, struct place *at, char *text, struct pr
 	if (key->flags & KEY_OPTION_ONLY)
 		return bad_value(p, at, key->name, "this option is allowed only on the command line");
 	if (at->is_pinned && !(key->flags & KEY_PINNABLE))
-		return bad_value(p, at, key->name, "a pinned file can set only listen and store");
+		return bad_value(p, at, key->name, "a pinned file can set only listen, store and allow-plaintext");
 	if (at->lines[key - keys]) /* One of the two lines has no effect, which is never intended. */
 		fprintf(stderr, "dtssd: %s:%d: %s is also set on line %d; remove one of the two lines\n", at->file,
 			at->line, key->name, at->lines[key - keys]);

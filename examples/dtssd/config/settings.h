@@ -40,6 +40,7 @@ struct settings {
 	char *token_file;
 	struct credential_files tls; /* cert is NULL: the port is plain */
 	char *own_agent;
+	int allow_plaintext;
 	int open_loopback;
 	int paused;
 	enum log_format log_format;

@@ -46,7 +46,7 @@ class Lab:
         token = cleanup.secret_file("token", TOKEN)
         cleanup.write("dtssd.conf", f"kill_grace_ms = {kill_grace_s * 1000}\n")
         self.scheduler.start(["dtssd", "--listen", f"{self.scheduler.address}:{PORT}", "--store", "sqlite:s.db",
-                              "--token-file", token, "--config", "dtssd.conf"])
+                              "--allow-plaintext", "--token-file", token, "--config", "dtssd.conf"])
         until(self.api.leads, "the scheduler leads")
         for name, options in AGENTS.items():
             self.worker.site.spawn("dtss-agent", "--allow-root", "--server", self.api.url, "--name", name, "--slots", 8,

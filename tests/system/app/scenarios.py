@@ -389,9 +389,12 @@ def a_member_advertises_its_address():
     member.close()
     local = cluster.location.replace("127.0.0.1", os.environ["POSTGRES_DIR"])
     try:
-        member = cluster.member(local, listen="0.0.0.0:7000", prepare=enter_private_network).opened(1)
+        refused = cluster.member(local, listen="0.0.0.0:7000", prepare=enter_private_network)
     except subprocess.SubprocessError:
         return  # Only root can make the network namespace in which it is safe to listen on every address.
+    assert "DTSS_ALLOW_PLAINTEXT=1" in refused.refused("DTSS_E_INVALID")
+    member = cluster.member(local, listen="0.0.0.0:7000", prepare=enter_private_network,
+                            env={"DTSS_ALLOW_PLAINTEXT": "1"}).opened(1)
     until(lambda: f"http://{socket.gethostname()}:7000" in cluster.sql("SELECT url FROM @.member"))
     run_job(member, member, "everywhere")
     member.close()

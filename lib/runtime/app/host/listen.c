@@ -98,6 +98,19 @@ static int listen_is_wildcard(const struct listen_address *address)
 	return strcmp(address->host, "0.0.0.0") == 0 || strcmp(address->host, "::") == 0;
 }
 
+/* The address must be numeric. */
+static int listen_is_loopback(const struct listen_address *address)
+{
+	return strncmp(address->host, "127.", strlen("127.")) == 0 || strcmp(address->host, "::1") == 0;
+}
+
+static int listen_allows_plaintext(void)
+{
+	const char *value = getenv("DTSS_ALLOW_PLAINTEXT");
+
+	return value != NULL && strcmp(value, "1") == 0;
+}
+
 int host_listen(struct host *host, const struct dtss_app_options *options)
 {
 	struct listen_address advertised = { "", "" }, own;
@@ -112,6 +125,13 @@ int host_listen(struct host *host, const struct dtss_app_options *options)
 	own = advertised;
 	if ((rc = listen_bind(host, options->listen, &own)) < 0)
 		return rc;
+	if (!listen_is_loopback(&own) && !listen_allows_plaintext())
+		return app_fail(
+			DTSS_E_INVALID,
+			"options.listen: %s is not a loopback address, and members send the token and all jobs in "
+			"clear text; on a private network, set DTSS_ALLOW_PLAINTEXT=1 in the environment, and "
+			"otherwise connect to a dtssd that has TLS from dtss cluster init",
+			options->listen);
 	memcpy(advertised.port, own.port, sizeof own.port);
 	if (listen_is_wildcard(&own)) {
 		(void)gethostname(advertised.host, LISTEN_HOST_MAX);

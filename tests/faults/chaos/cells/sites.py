@@ -57,7 +57,7 @@ class Deployment:
                 store = self.store.options(s) if site.number == REPLICATED else \
                     ["--store", "sqlite:" + self.path(s.name + ".db")]
                 s.start([f"{self.build}/dtssd", "--cell", str(site.number), "--listen", f"{s.address}:{PORT}", *store,
-                         *token])
+                         "--allow-plaintext", *token])
             self.leader(site)
         self.store.begin_audit()
         first = self.sites[0]

@@ -36,7 +36,7 @@ class Cluster:
         for s in self.schedulers:
             s.start([f"{self.build}/dtssd", "--listen", f"{s.address}:{PORT}", *self.store.options(s),
                      "--token-file", self.path("token"), "--config", self.path("dtssd.conf"),
-                     "--trace", self.path(s.name + ".trace")])
+                     "--allow-plaintext", "--trace", self.path(s.name + ".trace")])
             until(lambda: (self.get(s, "/healthz") or {}).get("leader_url"), f"{s.name} knows the leader")
         for i, a in enumerate(self.agents):
             a.start([f"{self.build}/dtss-agent", "--server", self.urls, "--name", a.name, "--slots", "6", "--grace",

@@ -143,7 +143,8 @@ END_TEST
 static const struct {
 	const char *command, *message;
 } mistakes[] = {
-	{ "echo 'keep = 1d' >pin; refused --pinned pin", "pin:1: keep: a pinned file can set only listen and store" },
+	{ "echo 'keep = 1d' >pin; refused --pinned pin",
+	  "pin:1: keep: a pinned file can set only listen, store and allow-plaintext" },
 	{ "echo 'listen = 80' >pin; refused --pinned pin", "pin:1: listen: expected HOST:PORT" },
 	{ "mkdir pin.d; refused --pinned pin.d", "pin.d" },
 	{ "echo 'pinned = pin' >conf; refused --config conf",

@@ -274,11 +274,13 @@ def two_machines(site: Installation) -> None:
         else:
             output = site.run(f"{machines[name].user} {command}").stdout.strip()
     require(output == "worker" != socket.gethostname(), output)
-    require("clear text" not in read("sched/.local/state/dtss/dtssd.log"), "a warning despite TLS")
     require("is ignored" not in read("sched/.local/state/dtss/dtssd.log"), "--start overrides its own configuration")
-    site.start(f"exec {worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token --store memory 2>plain.log")
-    until(lambda: "TLS is off, so tokens and tasks cross the network in clear text" in read("plain.log"),
-          "the warning")
+    plain = f"{worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token"
+    for store in "memory", "raft:$PWD/raft":
+        site.run(f"{plain} --store {store} 2>refusal; echo $?", "2\n")
+        require("dtss cluster init" in read("refusal") and "--allow-plaintext" in read("refusal"), read("refusal"))
+    site.start(f"exec {plain} --store memory --allow-plaintext >plain.out")
+    until(lambda: read("plain.out") == "listening on http://0.0.0.0:8080\n", "the scheduler without TLS")
 
 
 if __name__ == "__main__":

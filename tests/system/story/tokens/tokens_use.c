@@ -239,7 +239,7 @@ START_TEST(stored_tokens_allow_a_public_address)
 	cli_shell(&c, &run, "unshare -rn true");
 	if (!privilege_available(run.status == 0, __func__, "a network namespace"))
 		return;
-#define LISTEN "unshare -rn dtssd --listen 0.0.0.0:0 --store sqlite:"
+#define LISTEN "unshare -rn dtssd --listen 0.0.0.0:0 --allow-plaintext --store sqlite:"
 	yields(LISTEN "new.db; echo $?; ls new.db* 2>/dev/null | wc -l", "2\n0\n");
 	ck_assert_int_eq(dtssd_stop(&server, SIGTERM), 0);
 	yields(LISTEN "$SERVER/s.db; echo $?", "2\n");
