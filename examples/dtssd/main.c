@@ -30,6 +30,7 @@
 #include "dtssd/events/feed.h"
 #include "dtssd/files/files.h"
 #include "dtssd/grpc/grpc.h"
+#include "dtssd/base/admin_listener.h"
 #include "dtssd/base/http_mode.h"
 #include "dtssd/base/listen.h"
 #include "dtssd/base/poller.h"
@@ -596,12 +597,15 @@ static int wait_for_news(struct dtssd *d)
 	wait_list_add(waits, dtss_node_fd(s->node), POLLIN);
 	wait_list_add(waits, sql_outbox_fd(s->sql_outbox), POLLIN);
 	wait_list_add(waits, past_fd(s), POLLIN);
+	wait_list_add(waits, admin_listener_fd(d->auth.admin), POLLIN);
 	wait_list_add(waits, s->files->pool.done.fd, POLLIN);
 	poller_enlist(d->wires.poller, waits);
 	poller_enlist(leases_poller(s), waits);
 	poller_enlist(links_poller(s->links), waits);
 	server_enlist(s, waits);
 	wait_list_wait(waits, idle_ms(d));
+	if (wait_list_has_news(waits, admin_listener_fd(d->auth.admin)))
+		admin_listener_accept(d->auth.admin, server_adopt, s);
 	if (poller_has_news(d->wires.poller, waits))
 		cell_wires_look(&d->wires);
 	if (poller_has_news(leases_poller(s), waits))
@@ -735,6 +739,8 @@ static void serve(struct dtssd *d)
 	while (leave_goes_on(s) && !(again = wait_for_news(d)))
 		one_round(d);
 	s->stopping = 1;
+	admin_listener_close(d->auth.admin);
+	d->auth.admin = NULL;
 	close(MHD_quiesce_daemon(s->daemon));
 	d->stop_ns = dtss_now().mono_ns + (s->membership ? HANDOVER_MS : STOP_MS) * NS_PER_MS;
 	one_round(d);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include "common/admin_socket.h"
 
 struct reply {
 	char *text;
@@ -36,9 +37,12 @@ static char *call(const struct cluster *c, const char *method, const char *path,
 {
 	struct reply reply = { calloc(1, 1), 0, 1 };
 	CURL *curl = curl_easy_init();
-	char url[512];
+	char url[512], admin[PATH_LEN_MAX];
+	const int is_admin = admin_socket_find(c->url, admin); /* It exists once the store has tokens. */
 
-	snprintf(url, sizeof url, "%s%s", c->url, path);
+	snprintf(url, sizeof url, "%s%s", is_admin ? "http://localhost" : c->url, path);
+	if (is_admin)
+		curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, admin);
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
 	curl_easy_setopt(curl, CURLOPT_PROXY, "");

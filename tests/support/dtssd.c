@@ -93,6 +93,7 @@ void dtssd_start(struct dtssd_run *run, ...)
 	strcpy(run->dir, "/tmp/dtss-test-XXXXXX");
 	ck_assert(mkdtemp(run->dir) != NULL);
 	snprintf(run->err, sizeof run->err, "%s/err", run->dir);
+	ck_assert_int_eq(setenv("XDG_STATE_HOME", run->dir, 0), 0); /* for the admin socket */
 	va_start(more, run);
 	launch(run, more);
 	va_end(more);
@@ -134,6 +135,10 @@ static int remove_one(const char *path, const struct stat *st, int flag, struct 
 
 void dtssd_clean(struct dtssd_run *run)
 {
+	const char *state = getenv("XDG_STATE_HOME");
+
+	if (state && strcmp(state, run->dir) == 0)
+		ck_assert_int_eq(unsetenv("XDG_STATE_HOME"), 0);
 	if (run->pid > 0)
 		dtssd_stop(run, SIGKILL);
 	if (run->dir[0])

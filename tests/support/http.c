@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "common/admin_socket.h"
 
 #define CALL_TIMEOUT_MS 20000L
 
@@ -50,16 +51,25 @@ void http_free(struct http_reply *reply)
 	memset(reply, 0, sizeof *reply);
 }
 
+/* As with dtss, a request without a credential goes to the admin socket if there is one. http_raw() always uses TCP. */
+static int has_credential(const char *header)
+{
+	return header && (strstr(header, "Authorization:") || strstr(header, "Cookie:"));
+}
+
 void http_call(struct http_reply *reply, const struct dtssd_run *run, const char *method, const char *path,
 	       const char *header, const char *body, size_t len)
 {
 	struct curl_slist *headers = curl_slist_append(NULL, header ? header : "X-Test: yes");
 	CURL *curl = curl_easy_init();
-	char url[4096];
+	char url[4096], admin[PATH_LEN_MAX];
+	const int is_admin = !has_credential(header) && admin_socket_find(run->url, admin);
 	CURLcode rc;
 
 	http_free(reply);
-	snprintf(url, sizeof url, "%s%s", run->url, path);
+	snprintf(url, sizeof url, "%s%s", is_admin ? "http://localhost" : run->url, path);
+	if (is_admin)
+		curl_easy_setopt(curl, CURLOPT_UNIX_SOCKET_PATH, admin);
 	curl_easy_setopt(curl, CURLOPT_URL, url);
 	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
 	curl_easy_setopt(curl, CURLOPT_NOBODY, strcmp(method, "HEAD") == 0 ? 1L : 0L);

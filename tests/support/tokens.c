@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <unistd.h>
+#include "support/cluster.h"
 
 static void tokens_post(struct http_reply *reply, const char *url, const char *path, const char *body, long status)
 {
@@ -61,4 +62,17 @@ void tokens_save(const struct test_token *token, const char *path)
 	ck_assert_int_ge(fd, 0);
 	ck_assert_int_gt(dprintf(fd, "%s\n", token->text), 0);
 	ck_assert_int_eq(close(fd), 0);
+}
+
+void tokens_restart_agent(struct cluster *c)
+{
+	struct test_token token;
+	char path[128];
+
+	cluster_stop_agents(c);
+	tokens_create(&token, c->url, "one", "worker", NULL);
+	cluster_path(c, "one.token", path);
+	tokens_save(&token, path);
+	(void)cluster_agent(c, CLUSTER_SAME, "one", "--slots", "4", "--token-file", path, NULL);
+	cluster_agent_online(c, "one");
 }

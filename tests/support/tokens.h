@@ -21,5 +21,8 @@ void tokens_revoke(const char *url, const char *name);
 void tokens_adopt(struct test_token *ret, const char *text);
 /* Writes a file for --token-file. Only its owner can read it. */
 void tokens_save(const struct test_token *token, const char *path);
+/* After the first token, an agent needs one too. This replaces that of cluster_open_with_agent() by one that has it. */
+struct cluster;
+void tokens_restart_agent(struct cluster *c);
 
 #endif

@@ -19,6 +19,7 @@
 #include "dtss/client/identity.h"
 #include "common/token_secret.h"
 #include "dtss/client/key.h"
+#include "dtss/client/local_admin.h"
 #include "dtss/client/members.h"
 #include "dtss/client/pool.h"
 #include "dtss/client/probe.h"
@@ -34,16 +35,16 @@ int call_prepare(const struct cli *cli, CURL **easy, const char *method, const c
 	return call_prepare_at(cli, easy, method, "/api/v2", path);
 }
 
-int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, const char *prefix, const char *path)
+/* near is NULL for TCP. */
+static int prepare(const struct cli *cli, CURL **easy, const char *method, const char *url, const struct near *near)
 {
-	const char *base = cli->near.socket[0] ? NEAR_URL : members_url();
-	char *url = NULL;
 	int ok;
 
-	near_again(&cli->near);
+	if (near)
+		near_again(near);
 	if (!*easy)
 		*easy = curl_easy_init();
-	if (!*easy || asprintf(&url, "%s%s%s", base, prefix, path) < 0)
+	if (!*easy)
 		return out_of_memory();
 	curl_easy_reset(*easy);
 	ok = curl_easy_setopt(*easy, CURLOPT_URL, url) == CURLE_OK &&
@@ -59,15 +60,32 @@ int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, cons
 	     curl_easy_setopt(*easy, CURLOPT_PROXY, "") == CURLE_OK;
 	/* Each new connection resolves the name again, because the scheduler may have moved since the last one failed. */
 	ok = ok && curl_easy_setopt(*easy, CURLOPT_DNS_CACHE_TIMEOUT, 0L) == CURLE_OK;
-	ok = ok && (!cli->near.socket[0] || file_socket_use(*easy, &cli->near) == 0);
+	ok = ok && (!near || file_socket_use(*easy, near) == 0);
 	curl_avoid_stale(*easy, stale_ms);
 #if LIBCURL_VERSION_NUM >= 0x075700                            /* 7.87 */
 	(void)curl_easy_setopt(*easy, CURLOPT_QUICK_EXIT, 1L); /* who leaves does not wait for a name to be resolved */
 #endif
-	free(url);
 	if (!ok)
 		say("cannot set up an HTTP request to %s", cli->url);
 	return ok ? 0 : -1;
+}
+
+int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, const char *prefix, const char *path)
+{
+	const struct near *near = local_admin_socket(cli);
+	char *url;
+	int rc;
+
+	if (asprintf(&url, "%s%s%s", near ? NEAR_URL : members_url(), prefix, path) < 0)
+		return out_of_memory();
+	rc = prepare(cli, easy, method, url, near);
+	free(url);
+	return rc;
+}
+
+int call_prepare_url(const struct cli *cli, CURL **easy, const char *method, const char *url)
+{
+	return prepare(cli, easy, method, url, cli->near.socket[0] ? &cli->near : NULL);
 }
 
 static size_t call_receive(char *data, size_t one, size_t count, void *ctx)

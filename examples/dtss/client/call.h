@@ -56,6 +56,8 @@ enum call_type { CALL_JSON = 0, CALL_LINES = 1, CALL_BYTES = 2 };
 int call_prepare(const struct cli *cli, CURL **easy, const char *method, const char *path);
 /* The same for a path below another prefix. */
 int call_prepare_at(const struct cli *cli, CURL **easy, const char *method, const char *prefix, const char *path);
+/* The same for a whole URL, which may be that of another scheduler than the current one. */
+int call_prepare_url(const struct cli *cli, CURL **easy, const char *method, const char *url);
 /* Makes it ready for curl. body NULL: none; else it must live until the answer is there. 0, or -1: told. */
 int call_begin(const struct cli *cli, struct call *call, const char *method, const char *path, enum call_type type,
 	       const char *body);

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include "dtss/base/member.h"
 #include "dtss/client/call.h"
+#include "dtss/client/local_admin.h"
 #include "dtss/client/pool.h"
 
 #define LINK_SCHEME "dtss://"
@@ -266,6 +267,8 @@ int members_skip_rejecting(const struct cli *cli)
 {
 	struct member *rejecting = &members.all[members.current];
 
+	if (local_admin_has_appeared(cli))
+		return 1;
 	if (members.count < 2 || members.epoch != 0)
 		return 0;
 	if (!members_advance(cli)) {

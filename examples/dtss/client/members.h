@@ -39,7 +39,8 @@ void members_header(const char *line, size_t len);
 void members_confirm(void);
 /* Selects the next scheduler after a failed request. Returns 0 at the end of the list, where the caller should pause. */
 int members_advance(const struct cli *cli);
-/* The current scheduler has rejected the token. Returns 1 if it is not known to lead, and another one has been selected. */
+/* The current scheduler has rejected the token. Returns 1 if the request should be repeated: the scheduler's admin socket has
+ * appeared, or it is not known to lead and another one has been selected. */
 int members_skip_rejecting(const struct cli *cli);
 
 #endif

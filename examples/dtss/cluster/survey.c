@@ -81,9 +81,9 @@ static int begin_request(struct survey *s, struct target *t)
 
 	t->status = 0;
 	t->error[0] = t->leader[0] = t->store[0] = '\0';
-	if (call_prepare_at(s->cli, &t->easy, "GET", "", "") != 0)
-		return -1;
 	(void)snprintf(url, sizeof url, "%s/readyz", t->url);
+	if (call_prepare_url(s->cli, &t->easy, "GET", url) != 0)
+		return -1;
 	/* These cannot fail. A timeout of 0 would mean no limit. */
 	(void)curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS,
 			       now_ms < s->deadline_ms ? (long)(s->deadline_ms - now_ms) : 1L);
@@ -93,8 +93,7 @@ static int begin_request(struct survey *s, struct target *t)
 	(void)curl_easy_setopt(t->easy, CURLOPT_WRITEFUNCTION, skip_body);
 	(void)curl_easy_setopt(t->easy, CURLOPT_ERRORBUFFER, t->error);
 	(void)curl_easy_setopt(t->easy, CURLOPT_PRIVATE, t);
-	if (curl_easy_setopt(t->easy, CURLOPT_URL, url) != CURLE_OK ||
-	    curl_multi_add_handle(s->multi, t->easy) != CURLM_OK)
+	if (curl_multi_add_handle(s->multi, t->easy) != CURLM_OK)
 		return out_of_memory();
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include "common/os/libc.h"
 #include "dtss/base/platform.h"
 #include "dtss/client/again.h"
+#include "dtss/client/local_admin.h"
 #include "dtss/client/members.h"
 #include "dtss/ui/relay.h"
 #include "dtss/view/view.h"
@@ -64,7 +65,7 @@ static void show(const char *base, const char *path, const char *browser_path, c
 		say("open this address in a browser%s", code[0] ? "; it signs you in once, within 5 minutes" : "");
 }
 
-static int serve_file(const struct cli *cli, const char *code)
+static int serve_socket(const struct cli *cli, const struct near *near, const char *code)
 {
 	struct relay relay;
 	char base[32];
@@ -73,7 +74,7 @@ static int serve_file(const struct cli *cli, const char *code)
 		snprintf(base, sizeof base, "http://127.0.0.1:%u", relay.port);
 		show(base, relay.secret.path, relay.secret.ticket, code);
 		say("serving the web UI of %s; press Ctrl-C to stop", cli->url);
-		relay_run(&relay, &cli->near);
+		relay_run(&relay, near);
 	}
 	relay_close(&relay);
 	return CLI_FAILED;
@@ -97,11 +98,13 @@ static int fetch_code(const struct cli *cli, char code[CODE_LEN_MAX + 1])
 int command_ui(struct cli *cli)
 {
 	char code[CODE_LEN_MAX + 1];
+	const struct near *near;
 
 	if (fetch_code(cli, code) != 0)
 		return CLI_FAILED;
-	if (cli->near.socket[0])
-		return serve_file(cli, code);
+	near = local_admin_socket(cli);
+	if (near)
+		return serve_socket(cli, near, code);
 	show(members_url(), "", "", code);
 	return CLI_OK;
 }

@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "common/options.h"
 #include "common/token_secret.h"
+#include "dtssd/base/admin_listener.h"
 #include "dtssd/base/listen.h"
 #include "dtssd/http/server.h"
 
@@ -122,8 +123,8 @@ static int check_protection(const struct auth *a)
 		return EXIT_FAILURE;
 	}
 	if (a->tokens.version != 0) {
-		log_line(LOG_INFO, "the store has tokens: clients need one, except this user and root %s",
-			 s->token->text[0] ? "on the file socket" : "on this machine");
+		log_line(LOG_INFO,
+			 "the store has tokens: clients need one, except this user and root on a Unix socket");
 		return 0;
 	}
 	if (s->token->text[0])
@@ -133,6 +134,14 @@ static int check_protection(const struct auth *a)
 	if (s->users && users_announce(s->users, &p) != 0)
 		return options_refuse("dtssd", "%s", p.sentence);
 	return 0;
+}
+
+/* With --token-file, that token is the way in for local admins. */
+static int needs_admin_socket(const struct auth *a)
+{
+	const struct server *s = a->server;
+
+	return a->tokens.version != 0 && s->listening && !s->token->text[0] && !s->stopping && !a->admin;
 }
 
 int auth_update(struct auth *a)
@@ -150,6 +159,8 @@ int auth_update(struct auth *a)
 		rc = index_hashes(a);
 	if (rc == 0 && (!a->checked || a->checked_in_use != (a->tokens.version != 0))) {
 		a->exit_status = check_protection(a);
+		if (!a->exit_status && needs_admin_socket(a))
+			a->admin = admin_listener_open(a->listen_fd);
 		a->checked = 1;
 		a->checked_in_use = a->tokens.version != 0;
 	} else if (rc != 0 && rc != DTSS_E_AGAIN && rc != DTSS_E_NOMEM) {
@@ -171,7 +182,7 @@ static int issue_attempt_token(void *ctx, dtss_task_id task, uint64_t fence,
 
 int auth_open(struct auth *a, struct server *s, int listen_fd, const char *listen)
 {
-	*a = (struct auth){ .server = s, .owners = { OWNER_UNTOLD, -1, 0 } };
+	*a = (struct auth){ .server = s, .listen_fd = listen_fd, .owners = { OWNER_UNTOLD, -1, 0 } };
 	s->auth = a;
 	if (listen_fd >= 0 && !listen_is_loopback(listen_fd))
 		snprintf(a->exposed, sizeof a->exposed, "%s", listen);
@@ -186,6 +197,7 @@ void auth_close(struct auth *a)
 {
 	if (!a->server)
 		return;
+	admin_listener_close(a->admin);
 	owners_close(&a->owners);
 	free(a->by_hash);
 	free(a->codes);

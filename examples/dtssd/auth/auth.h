@@ -15,6 +15,7 @@
 #define AUTH_SWEEP_MS 1000
 #define AUTH_ADDRESS_CAP 272
 
+struct admin_listener;
 struct caller;
 struct exchange;
 struct server;
@@ -31,6 +32,8 @@ struct auth {
 	int checked;                       /* The rule for clients without a token has been checked and logged ... */
 	int checked_in_use;                /* ... for a store with tokens. */
 	struct owners owners;              /* unless the server's users has them */
+	int listen_fd;                     /* of the port; -1: there is none */
+	struct admin_listener *admin;      /* NULL until the store has tokens, and with --token-file */
 	struct sign_in_codes *codes;       /* NULL: none was issued yet */
 	struct caller *open;               /* of the exchanges in progress */
 	uint64_t swept_version;

@@ -45,20 +45,25 @@ static const char *socket_admin(const struct unix_peer *peer)
 	return peer->uid != 0 && peer->uid == file_owner_adopted() ? CALLER_DAEMON : admin_name(peer->uid);
 }
 
-/* With --token-file every TCP connection needs a token, and creating a stored token must not relax that. */
+/* The account of a TCP client does not count, because it may be that of a proxy or a tunnel. */
 static const char *local_admin(const struct exchange *x)
 {
-	struct server *s = x->server;
 	struct unix_peer peer;
+
+	return x->peer->near && unix_peer_of(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
+}
+
+/* A member that cannot load its store may have no tokens at all, and its operator needs the metrics and the member list. */
+static int is_local_status_request(const struct exchange *x)
+{
+	struct server *s = x->server;
 	uid_t uid;
 
-	if (x->peer->near)
-		return unix_peer_of(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
-	if (s->token->text[0])
-		return NULL;
+	if (s->auth->checked_in_use || (x->route && !(x->route->flags & ROUTE_STANDBY)))
+		return 0;
 	if (s->users)
-		return admin_name(x->peer->user);
-	return owners_find(&s->auth->owners, x->peer->fd, &uid) == 0 ? admin_name(uid) : NULL;
+		return admin_name(x->peer->user) != NULL;
+	return owners_find(&s->auth->owners, x->peer->fd, &uid) == 0 && admin_name(uid);
 }
 
 static int is_file_token(const struct exchange *x, const char *bearer)
@@ -105,13 +110,13 @@ static enum auth_verdict with_tokens(const struct exchange *x, const char *beare
 	return admin ? caller_new(x->server->auth, CALLER_LOCAL, admin, ret_caller) : AUTH_INVALID;
 }
 
-/* Until the store is loaded, only callers that would be admins with stored tokens are served. */
+/* Until the store is loaded, only admins and local status requests are served. */
 static enum auth_verdict without_tokens(const struct exchange *x, const char *bearer, int known,
 					struct caller **ret_caller)
 {
 	if (x->server->token->text[0] && !x->peer->near && !is_file_token(x, bearer))
 		return AUTH_INVALID;
-	if (!known && !is_file_token(x, bearer) && !local_admin(x))
+	if (!known && !is_file_token(x, bearer) && !local_admin(x) && !is_local_status_request(x))
 		return AUTH_UNKNOWN;
 	return caller_new(x->server->auth, CALLER_UNRESTRICTED, NULL, ret_caller);
 }

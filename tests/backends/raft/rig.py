@@ -32,7 +32,7 @@ class Member(Scheduler):
                          host=site.host(number), port=0, start=False)
 
     def choose_token(self, token):
-        return self.site.token if token is None else token
+        return (self.site.token or None) if token is None else token
 
     def wait(self):
         status, self.process = self.process.wait(), None

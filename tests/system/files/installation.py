@@ -5,6 +5,7 @@ import os
 
 import harness
 from harness import receive, send, until
+from harness.admin import admin_path, connect_admin
 from rig import Site
 from storages import sha256
 
@@ -31,7 +32,8 @@ class Client:
 
     def begin(self, method, path, body=None, headers=()):
         """Send a request, and return its connection."""
-        return send(method, f"{self.member.url}/api/v2{path}", body, headers, self.token, self.site.ca)
+        unix = None if self.token else connect_admin(admin_path(self.member.url, self.site.env))
+        return send(method, f"{self.member.url}/api/v2{path}", body, headers, self.token, self.site.ca, unix=unix)
 
     def call(self, method, path, body=None):
         response = receive(self.begin(method, path, body))

@@ -2,6 +2,7 @@
 """The clients of a scheduler: HTTP calls, the dtss command and agents."""
 import json
 
+from .admin import admin_path, connect_admin
 from .checks import until
 from .http import NO_RESPONSE, receive, send
 from .process import cleanup
@@ -13,7 +14,10 @@ def start_agent(*options, site=cleanup, program="dtss-agent", allow_root=True, *
 
 
 class Client:
-    """A token of None stands for the client's own. An empty token stands for none."""
+    """A token of None stands for the client's own. An empty token stands for none.
+
+    A client that has no token of its own uses the scheduler's admin socket if there is one, as dtss does.
+    """
 
     def __init__(self, url, site=cleanup, token=None):
         self.url, self.site, self.token = url, site, token
@@ -29,6 +33,8 @@ class Client:
     def send(self, path, body=None, headers=None, token=None, method=None, **options):
         """A path with a leading slash is under /api/v2. The default method is POST with a body, and GET without."""
         url = self.url + ("/api/v2" if path[0] == "/" else "/") + path
+        if self.choose_token(token) is None and not {"Authorization", "Cookie"} & set(dict(headers or {})):
+            options["unix"] = connect_admin(admin_path(self.url, self.site.env))
         return send(method or ("GET" if body is None else "POST"), url, body,
                     {"Connection": "close", **dict(headers or {})}, self.choose_token(token), self.site.ca, **options)
 

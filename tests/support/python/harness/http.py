@@ -22,16 +22,23 @@ class Response(namedtuple("Response", "status headers data")):
         return json.loads(self.data) if self.headers.get_content_type() == "application/json" else self.data
 
 
-def send(method, url, body=None, headers=None, token=None, ca=None, seconds=None, buffer=None):
-    """Send a request, and return its connection. A dict or a list is sent as JSON. buffer sets SO_RCVBUF."""
+def send(method, url, body=None, headers=None, token=None, ca=None, seconds=None, buffer=None, unix=None):
+    """Send a request, and return its connection. A dict or a list is sent as JSON. buffer sets SO_RCVBUF.
+
+    unix is a connected Unix socket to use in place of TCP.
+    """
     scheme, _, address, *path = url.split("/", 3)
     headers, seconds = dict(headers or {}), seconds or wait_limit()
-    if scheme == "https:":
+    if unix:
+        connection = http.client.HTTPConnection("localhost", timeout=seconds)
+        connection.sock = unix
+        unix.settimeout(seconds)
+    elif scheme == "https:":
         context = ssl.create_default_context(cafile=ca)
         connection = http.client.HTTPSConnection(address, timeout=seconds, context=context)
     else:
         connection = http.client.HTTPConnection(address, timeout=seconds)
-    if buffer:
+    if buffer and not unix:
         connection.sock = socket.socket()
         connection.sock.settimeout(seconds)
         connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, buffer)

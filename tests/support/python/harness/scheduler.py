@@ -4,6 +4,7 @@ import os
 import signal
 from pathlib import Path
 
+from .admin import admin_path, remove_stale
 from .checks import until
 from .client import Client
 from .process import cleanup
@@ -25,6 +26,7 @@ class Scheduler(Client):
         self.config = config if isinstance(config, Path) else site.path / f"{stem}.conf"
         if self.config is not config:
             self.config.write_text(config)
+        site.callback(lambda: remove_stale(admin_path(self.url, site.env)))
         if token:
             self.token_file = site.secret_file(f"{stem}.token", token)
             self.options += ["--token-file", self.token_file]

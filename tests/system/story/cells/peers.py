@@ -80,7 +80,7 @@ def a_task_uses_all_cells():
     a.dtss("queue", "set", "far", "--cells", "1")
     alice = a.dtss("token", "create", "alice", "--role", "submitter").strip()
     a.agent("near", "--queues", "default")
-    b.agent("far", "--queues", "far")
+    b.agent("far", "--queues", "far", token=a.dtss("token", "create", "far", "--role", "worker").strip())
     dtss = BUILD / "dtss"
     for token, outer, inner in (alice, "default", "far"), (a.token, "far", "default"):
         child = dtss, "run", "--queue", inner, "--", "echo", "x"

@@ -188,8 +188,7 @@ def a_principal_gets_only_its_events():
     same({event["task"] for event in streams["alice"].rest("revoked")} - {1}, set())
     same(streams["idle"].rest("revoked") + quiet.rest("revoked"), [])
     same(Stream(server, token=tokens["alice"]).response.status, 401)
-    while before.expect().get("task") != 3:  # The scheduler's own user became an admin with the first token.
-        pass
+    same([event for event in before.rest("revoked") if "task" in event], [])  # It was opened without a token.
 
 
 def printed(follower, count):

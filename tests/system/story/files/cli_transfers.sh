@@ -197,7 +197,10 @@ schedules_keep_their_uploads_until_they_are_edited() {
 }
 
 apply_deploys_changed_files_only() {
-	start
+	serve
+	export DTSS_URL="$url"
+	(umask 077 && dtss token create one --role worker >one.token 2>/dev/null)
+	background dtss-agent --server "$url" --name one --slots 4 --token-file one.token --allow-root 2>>agent.log
 	workflow 'schedule: {on_signal: s}'
 	printf '%s\n' 'schedule: {on_signal: s}' 'tasks: {a: {run: x, artifacts: x}, b: {run: ./x, after: a}}' >f/x.yaml
 	echo 'tasks: {a: {run: ./x, artifacts: x}}

@@ -19,6 +19,7 @@ from google.protobuf import descriptor_pb2
 import frames
 from frames import Connection, dial, frame, framed, unframed
 from harness import BUILD, WAIT_S, cleanup, main, same, until
+from harness.admin import admin_path, connect_admin
 from stubs import Server, fails, message, stub
 
 HEALTH, SCHEDULER = "grpc.health.v1.Health", "dtss.v1.Scheduler"
@@ -41,7 +42,7 @@ def request(name, **fields):
 
 
 def metric(server, name):
-    with dial(server) as peer, peer.makefile("rb") as stream:
+    with connect_admin(admin_path(server.url, os.environ)) or dial(server) as peer, peer.makefile("rb") as stream:
         peer.sendall(b"GET /metrics HTTP/1.0\r\n\r\n")
         found = re.search(f"^dtss_{re.escape(name)} (.*)$", stream.read().decode(), re.M)
     return int(found[1]) if found else 0
@@ -438,7 +439,7 @@ def roles_revocation_and_audit_apply():
         fails("UNAUTHENTICATED", "token", ended)
     await_calls(server, 1)
     assert other.is_active()
-    same(server.stub().Get(id=1).id, 1)  # The scheduler's own user needs no token, as over HTTP.
+    fails("UNAUTHENTICATED", "token", server.stub().Get, id=1)  # The account of a TCP client does not count.
 
 
 def other_local_users_are_rejected():

@@ -371,6 +371,7 @@ static void create_token(const char *name, const char *role)
 START_TEST(only_those_who_may_retry_a_task_may_repair_its_run)
 {
 	cluster_write(&c, "w.yaml", "tasks: {a: echo a >>log; exit 1}\n");
+	tokens_restart_agent(&c);
 	create_token("alice", "submitter");
 	create_token("bob", "submitter");
 	create_token("reader", "reader");

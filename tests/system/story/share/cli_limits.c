@@ -141,6 +141,7 @@ END_TEST
 
 START_TEST(keys_belong_to_their_owner_until_they_are_shared)
 {
+	tokens_restart_agent(c);
 	create_token("alice", "submitter");
 	create_token("bob", "submitter");
 	expect(ALICE "submit --concurrency db=1" STAYS IS(1, "running") BOB "run --concurrency db=1 echo mine; " BOB

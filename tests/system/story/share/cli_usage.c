@@ -2,6 +2,7 @@
 #include <check.h>
 #include <signal.h>
 #include "support/fixture/script.h"
+#include "support/tokens.h"
 
 /* Accounting and log records: see dtss-usage(1) and dtss-logs(1). */
 
@@ -45,6 +46,7 @@ END_TEST
 
 START_TEST(a_submitter_sees_only_its_own)
 {
+	tokens_restart_agent(&c);
 	expect("umask 077; for who in ann bob; do dtss token create $who --role submitter >$who; "
 	       "dtss --token-file $who run -n echo $who; done; "
 	       "dtss usage | cut -f 1,2; dtss --token-file bob usage | cut -f 1,2; dtss logs --json 1 | grep -o '\"owner\":\"ann\"'",

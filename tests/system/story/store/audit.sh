@@ -138,16 +138,19 @@ tokens_and_invitations_are_recorded_without_their_text() {
 	ok env DTSS_TOKEN="$token" dtss cancel 1
 	refused 1 'admin or operator' env DTSS_TOKEN="$token" dtss audit
 	has dtssd.log 'denied a request from ci at 127.0.0.1 for /api/v2/audit: .*admin or operator'
-	invitation=$(curl -fs -d '{"name":"w"}' "$DTSS_URL/api/v2/invitations" | grep -o 'dtss_[0-9a-f]*')
+	admin=$(dtss token create boss --role admin 2>/dev/null)
+	invitation=$(curl -fs -H "Authorization: Bearer $admin" -d '{"name":"w"}' "$DTSS_URL/api/v2/invitations" |
+	 grep -o 'dtss_[0-9a-f]*')
 	ok curl -fs -H "Authorization: Bearer $invitation" -d '{"name":"w"}' "$DTSS_URL/api/v2/join"
 	ok dtss token revoke ci
 	same "$(trail --actor ci)" "ci task.submit 1;ci task.cancel 1;"
 	ok dtss audit
-	same "$(cut -f 4,5 out | grep -v task | xargs)" "token.create ci invitation.create w invitation.use w token.revoke ci"
+	same "$(cut -f 4,5 out | grep -v task | xargs)" \
+		"token.create ci token.create boss invitation.create w invitation.use w token.revoke ci"
 	has out 'token.create	ci	role submitter; run as build; queues a,b$'
-	has out '	dtss:[a-z]*	127.0.0.1	token.revoke'
+	has out '	dtss:[a-z]*	local	token.revoke'
 	refused 1 token env DTSS_TOKEN="$token" dtss audit
-	ok curl -fs "$DTSS_URL/metrics"
+	ok curl -fs -H "Authorization: Bearer $admin" "$DTSS_URL/metrics"
 	has out '^dtss_rejections_total{reason="unauthenticated"} 1$'
 	has out '^dtss_rejections_total{reason="forbidden"} 1$'
 	same "$(dtss audit --json | cat - dtssd.log | grep -c -e "$token" -e "$invitation")" 0

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <dtss.h>
+#include "common/admin_socket.h"
 #include "common/unix_path.h"
 #include "support/fixture/http.h"
 #include "support/raw.h"
@@ -216,8 +217,8 @@ START_TEST(the_first_token_ends_access_without_one_for_good)
 	assert_ends_by(link, raw_now_ms() + REVOCATION_MS);
 	if (stream >= 0)
 		assert_ends_by(stream, raw_now_ms() + REVOCATION_MS);
-	assert_open(own_stream);
-	close(own_stream);
+	assert_ends_by(own_stream, raw_now_ms() + REVOCATION_MS);
+	close(begin_with_status(UPGRADE, NULL, "401"));
 	if (geteuid() == 0)
 		close(begin_as_nobody(UPGRADE, &alice, "101"));
 	tokens_revoke(run.url, "alice");
@@ -284,6 +285,24 @@ START_TEST(with_a_token_file_a_program_may_send_any_host_to_the_file_socket)
 	ck_assert_int_gt(dprintf(fd, "GET " WHOAMI " HTTP/1.1\r\nHost: unix\r\nConnection: close\r\n\r\n"), 0);
 	ck_assert_msg(http_raw_until(fd, response, sizeof response, "HTTP/1.1 200"), "%s", response);
 	close(fd);
+}
+END_TEST
+
+/* A proxy that runs as the test's user sends such requests. */
+START_TEST(the_local_account_counts_only_on_the_admin_socket)
+{
+	char path[PATH_LEN_MAX];
+	struct stat st;
+
+	dtssd_start(&run, "--store", "memory", NULL);
+	tokens_create(&alice, run.url, "alice", "reader", NULL);
+	ck_assert(admin_socket_find(run.url, path));
+	ck_assert_int_eq(stat(path, &st), 0);
+	ck_assert_uint_eq(st.st_mode & 0777, 0600);
+	assert_socket_response(path, NULL, own_name());
+	close(begin_with_status("GET " WHOAMI " HTTP/1.1\r\nHost: localhost\r\n", NULL, "401"));
+	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
+	ck_assert_int_ne(stat(path, &st), 0);
 }
 END_TEST
 
@@ -374,6 +393,7 @@ Suite *suite_story_tokens(void)
 	tcase_add_loop_test(tc, the_first_token_ends_access_without_one_for_good, 0, 2);
 	tcase_add_test(tc, the_file_socket_needs_a_token_from_other_users);
 	tcase_add_test(tc, with_a_token_file_a_program_may_send_any_host_to_the_file_socket);
+	tcase_add_test(tc, the_local_account_counts_only_on_the_admin_socket);
 	tcase_add_test(tc, web_pages_cannot_use_the_rights_of_the_local_user);
 	tcase_add_test(tc, a_repeated_create_request_does_not_replay_the_token);
 	tcase_add_test(tc, an_admin_can_revoke_its_own_token);

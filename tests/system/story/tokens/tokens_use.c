@@ -160,7 +160,8 @@ END_TEST
 START_TEST(no_token_appears_in_a_file_log_metric_or_response)
 {
 	start_attempt();
-	yields("curl -s -d '{}' $DTSS_URL/api/v2/invitations | sed 's/.*\"token\":\"//; s/\".*//' >invitation && "
+	yields("curl -s --unix-socket $SERVER/s.db.sock -d '{}' localhost/api/v2/invitations | "
+	       "sed 's/.*\"token\":\"//; s/\".*//' >invitation && "
 	       "curl -s -H \"Authorization: Bearer $(cat invitation)\" -d '{\"name\": \"v\"}' $DTSS_URL/api/v2/join | "
 	       "sed 's/.*\"token\":\"//; s/\".*//' >joined && cat alice w attempt invitation joined | grep -c '^dtss'",
 	       "5\n");
