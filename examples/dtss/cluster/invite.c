@@ -12,6 +12,7 @@
 #include "dtss/client/again.h"
 #include "dtss/cluster/setup.h"
 #include "dtss/home/profile.h"
+#include "dtss/output/private.h"
 #include "dtss/view/view.h"
 
 #define CA_TEXT_MAX 8192 /* what an agent accepts */
@@ -82,6 +83,8 @@ int command_cluster_invite(struct cli *cli)
 	if (cli->operand_count > 0 && json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)
 		return options_refuse("dtss cluster invite", "NAME: expected printable ASCII characters");
 	if (cli->tls.ca && read_ca(cli->tls.ca, ca) != 0)
+		return CLI_FAILED;
+	if (make_stdout_private() != 0)
 		return CLI_FAILED;
 	rc = call_post(cli, &call, "/invitations", cli->task);
 	if (rc == 0) {

@@ -5,6 +5,7 @@
 #include "common/token_secret.h"
 #include "dtss/client/again.h"
 #include "dtss/client/cells.h"
+#include "dtss/output/private.h"
 #include "dtss/output/table.h"
 #include "dtss/token/owned.h"
 #include "dtss/view/view.h"
@@ -91,6 +92,8 @@ int command_token_create(struct cli *cli)
 				      "missing --role: expected admin, operator, submitter, reader or worker");
 	if (json_object_set_new(cli->task, "name", json_string(cli->operands[0])) != 0)
 		return options_refuse("dtss token create", "NAME: expected printable ASCII characters");
+	if (make_stdout_private() != 0)
+		return CLI_FAILED;
 	first = is_first(cli);
 	rc = call_post(cli, &call, "/tokens", cli->task);
 	if (rc == 0)
@@ -167,6 +170,8 @@ int command_token_rotate(struct cli *cli)
 	struct call call = { .once = 1 };
 	int rc = token_path(cli->operands[0], "rotate", path);
 
+	if (rc == 0)
+		rc = make_stdout_private();
 	if (rc == 0)
 		rc = call_post(cli, &call, path, cli->task);
 	if (rc == 0)

@@ -15,7 +15,7 @@ from installation import AWAIT_GO, Installation, need_program, read, until
 BLOCKS = {
     "dtss_versions.7": {"dtss drain --wait NAME": "upgrade_agent", "systemctl stop": "downgrade"},
     "dtssd.8": {"$ dtssd &": "first_steps", "dtssd --listen 127.0.0.1:0": "first_steps", "(umask 077; head": "remote_access",
-                "(umask 077; dtss token": "tokens", "dtss token create dtss:outbox": "tokens",
+                "dtss token create ci": "tokens", "dtss token create dtss:outbox": "tokens",
                 "scrape_configs": "prometheus", "server {": "proxy.py", "usermod": "not run: it changes the system",
                 "$ echo 'keep": "command_pages.py"},
     "dtss-agent.8": {"dtss-agent --server": "remote_access", "# install": "secrets",
@@ -130,7 +130,7 @@ def remote_access(site: Installation) -> None:
 
 def tokens(site: Installation) -> None:
     site.scheduler()
-    site.run(recipes("dtssd.8", "(umask 077; dtss token")[0], "1\n")
+    site.run(recipes("dtssd.8", "dtss token create ci")[0], "1\n")
     site.run("dtss ls --owner ci --columns id", "1\n")
     site.run(recipes("dtssd.8", "dtss token create dtss:outbox")[0])
     site.run("dtss token ls | grep -c '^dtss:outbox.submitter.*mail'", "1\n")

@@ -67,6 +67,14 @@ START_TEST(the_cli_creates_lists_and_rotates_tokens)
 }
 END_TEST
 
+START_TEST(a_file_that_receives_a_token_is_private)
+{
+	yields("umask 022; dtss token create ci --role reader >a && dtss token rotate ci --json >b && "
+	       "dtss token ls >c && stat -c %a a b c",
+	       "600\n600\n644\n");
+}
+END_TEST
+
 static const char *const mistakes[][2] = {
 	{ "create x", "missing --role" },
 	{ "create x --role boss", "--role: expected admin, operator, submitter, reader or worker" },
@@ -264,6 +272,7 @@ Suite *suite_story_tokens_use(void)
 	tcase_set_timeout(tc, 90);
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, the_cli_creates_lists_and_rotates_tokens);
+	tcase_add_test(tc, a_file_that_receives_a_token_is_private);
 	tcase_add_test(tc, the_first_token_warns_of_the_keys_of_earlier_tasks);
 	tcase_add_test(tc, mistakes_are_explained_and_leave_the_store_without_tokens);
 	tcase_add_test(tc, the_first_token_loses_and_repeats_no_submission);
