@@ -10,21 +10,15 @@
 
 _Static_assert(sizeof CLOSE_HEADER <= SECRET_PATH_CAP, "the header must fit into the room that the path leaves");
 
-static int random_path(char ret_path[SECRET_PATH_CAP])
+int secret_create(struct secret *s)
 {
 	uint8_t bytes[SECRET_BYTES];
 
 	if (token_secret_random(bytes, sizeof bytes) != 0)
 		return -1;
-	ret_path[0] = '/';
-	text_hex(ret_path + 1, bytes, sizeof bytes);
+	s->path[0] = '/';
+	text_hex(s->path + 1, bytes, sizeof bytes);
 	return 0;
-}
-
-int secret_create(struct secret *s)
-{
-	s->ticket_is_used = 0;
-	return random_path(s->path) == 0 && random_path(s->ticket) == 0 ? 0 : -1;
 }
 
 /* The time that this takes does not depend on where the first difference is. */
@@ -55,7 +49,8 @@ static size_t rewrite(char *request, size_t len, char *target, const char *heade
 	return (size_t)(at - request) + headers_len;
 }
 
-enum secret_verdict secret_check(struct secret *s, char *request, size_t *len, char ret_response[SECRET_RESPONSE_CAP])
+enum secret_verdict secret_check(const struct secret *s, char *request, size_t *len,
+				 char ret_response[SECRET_RESPONSE_CAP])
 {
 	const char *line_end = memchr(request, '\n', *len);
 	char *space = line_end ? memchr(request, ' ', (size_t)(line_end - request)) : NULL;
@@ -66,15 +61,8 @@ enum secret_verdict secret_check(struct secret *s, char *request, size_t *len, c
 		*len = rewrite(request, *len, space + 1, line_end + 1);
 		return SECRET_ADMITTED;
 	}
-	if (space && !s->ticket_is_used && is_under(space + 1, line_end, s->ticket)) {
-		s->ticket_is_used = 1;
-		snprintf(ret_response, SECRET_RESPONSE_CAP,
-			 "HTTP/1.1 303 See Other\r\nLocation: %s/\r\nContent-Length: 0\r\n" CLOSE_HEADER "\r\n",
-			 s->path);
-	} else {
-		snprintf(ret_response, SECRET_RESPONSE_CAP,
-			 "HTTP/1.1 403 Forbidden\r\nContent-Type: text/plain\r\n" CLOSE_HEADER
-			 "\r\nOpen the whole address that dtss ui has printed.\n");
-	}
+	snprintf(ret_response, SECRET_RESPONSE_CAP,
+		 "HTTP/1.1 403 Forbidden\r\nContent-Type: text/plain\r\n" CLOSE_HEADER
+		 "\r\nOpen the whole address that dtss ui has printed.\n");
 	return SECRET_ANSWERED;
 }

@@ -13,9 +13,7 @@
 #define SECRET_RESPONSE_CAP 256
 
 struct secret {
-	char path[SECRET_PATH_CAP];   /* "/" and random digits; "": no secret is needed */
-	char ticket[SECRET_PATH_CAP]; /* Redirects to path once. Other users can read it in a browser's command line. */
-	int ticket_is_used;
+	char path[SECRET_PATH_CAP]; /* "/" and random digits; "": no secret is needed */
 };
 
 enum secret_verdict {
@@ -27,6 +25,7 @@ enum secret_verdict {
 /* Returns 0, or -1 if there are no random numbers. */
 int secret_create(struct secret *s);
 /* Checks the first *len bytes of a connection. An admitted request only becomes shorter. */
-enum secret_verdict secret_check(struct secret *s, char *request, size_t *len, char ret_response[SECRET_RESPONSE_CAP]);
+enum secret_verdict secret_check(const struct secret *s, char *request, size_t *len,
+				 char ret_response[SECRET_RESPONSE_CAP]);
 
 #endif

@@ -11,6 +11,7 @@
 #include "dtss/client/local_admin.h"
 #include "dtss/client/members.h"
 #include "dtss/ui/relay.h"
+#include "dtss/ui/start_page.h"
 #include "dtss/view/view.h"
 
 #define CODE_LEN_MAX 64
@@ -38,30 +39,33 @@ static int spawn_detached(const char *program, const char *url)
 }
 
 /* Without a display, xdg-open would start a text browser, which cannot show the UI. */
-static int open_browser(const char *url)
+static int open_browser(const char *url, int is_secret)
 {
 	const char *program = env_value("BROWSER");
+	char page[START_PAGE_PATH_CAP];
 	int rc;
 
 	if (!program && platform.opener_needs_display && !env_value("DISPLAY") && !env_value("WAYLAND_DISPLAY"))
 		return -1;
+	if (is_secret && start_page_write(url, page) != 0)
+		return -1;
 	program = program ? program : platform.opener;
-	rc = spawn_detached(program, url);
+	rc = spawn_detached(program, is_secret ? page : url);
 	if (rc != 0)
 		say("cannot start %s: %s; set BROWSER to the name of your browser's program", program, strerror(rc));
 	return rc;
 }
 
-/* Prints the address with path, and opens the one with browser_path. Both are empty unless the relay has a secret. */
-static void show(const char *base, const char *path, const char *browser_path, const char *code)
+/* Prints the address, and opens it. path is empty unless the relay has a secret. */
+static void show(const char *base, const char *path, const char *code)
 {
 	const char *fragment = code[0] ? "#code=" : "";
 	char url[URL_LEN_MAX + SECRET_PATH_CAP + CODE_LEN_MAX + 8];
 
-	printf("%s%s/%s%s\n", base, path, fragment, code);
+	snprintf(url, sizeof url, "%s%s/%s%s", base, path, fragment, code);
+	puts(url);
 	(void)fflush(stdout); /* An error is reported at the end. */
-	snprintf(url, sizeof url, "%s%s/%s%s", base, browser_path, fragment, code);
-	if (open_browser(url) != 0)
+	if (open_browser(url, path[0] || code[0]) != 0)
 		say("open this address in a browser%s", code[0] ? "; it signs you in once, within 5 minutes" : "");
 }
 
@@ -72,7 +76,7 @@ static int serve_socket(const struct cli *cli, const struct near *near, const ch
 
 	if (relay_open(&relay) == 0) {
 		snprintf(base, sizeof base, "http://127.0.0.1:%u", relay.port);
-		show(base, relay.secret.path, relay.secret.ticket, code);
+		show(base, relay.secret.path, code);
 		say("serving the web UI of %s; press Ctrl-C to stop", cli->url);
 		relay_run(&relay, near);
 	}
@@ -105,6 +109,6 @@ int command_ui(struct cli *cli)
 	near = local_admin_socket(cli);
 	if (near)
 		return serve_socket(cli, near, code);
-	show(members_url(), "", "", code);
+	show(members_url(), "", code);
 	return CLI_OK;
 }

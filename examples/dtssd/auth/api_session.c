@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <dtss/session.h>
 #include "common/os/libc.h"
 #include "common/saved.h"
 #include "common/token_secret.h"
@@ -15,6 +16,8 @@
 #define CODE_BYTES 16
 #define CODE_LIFETIME_S 300
 #define CODES_MAX 64
+#define SIGN_OUT_CHECK_MS 10
+#define SIGN_OUT_WAIT_S 20
 
 /* Single-use codes exist only in memory. When there are too many, a new one replaces the oldest. */
 struct sign_in_codes {
@@ -27,7 +30,7 @@ struct sign_in_codes {
 };
 
 struct fields {
-	const char *token, *code;
+	const char *token, *code, *key, *link_key;
 	uint32_t signed_in;
 };
 
@@ -40,6 +43,11 @@ const struct json_shape api_sign_in_request = { JSON_SHAPE("SignInRequest", requ
 static const struct json_field session_fields[] = {
 	{ JSON_MEMBER(struct fields, signed_in), .kind = &kind_truth, .flags = JSON_THERE,
 	  .about = "True if the client uses a session cookie" },
+	{ JSON_MEMBER(struct fields, key), .kind = &kind_text,
+	  .about = "After signing in: the value of the header " SESSION_KEY_HEADER ", which the cookie needs" },
+	{ JSON_MEMBER(struct fields, link_key), .kind = &kind_text,
+	  .about = "After signing in: the value of the parameter " SESSION_LINK_PARAMETER
+		   ", which replaces that header in a GET" },
 };
 const struct json_shape api_session = { JSON_SHAPE("Session", session_fields, struct fields) };
 
@@ -101,7 +109,10 @@ static int code_issue(struct exchange *x, const struct sign_in_code **ret_entry)
 	return token_set(&entry->token, auth_bearer(x), &p);
 }
 
-/* Other local users can read a code in the browser's command line, so they may not use it. NULL: it has replied. */
+/*
+ * Returns NULL after it has replied.
+ * compat 0.9: its dtss ui puts the code on the browser's command line, so other local users may not use a code.
+ */
 static struct sign_in_code *code_find(struct exchange *x, const char *code)
 {
 	struct sign_in_codes *codes = x->server->auth ? x->server->auth->codes : NULL;
@@ -164,19 +175,23 @@ int api_sign_in_refuses(struct exchange *x)
 static void sign_in_with_token(struct exchange *x, const char *token)
 {
 	enum auth_verdict verdict = auth_check_token(x, token);
-	char value[SEAL_TEXT_CAP];
+	char value[SEAL_TEXT_CAP], key[2 * SESSION_KEY_LEN + 1], link_key[2 * SESSION_KEY_LEN + 1];
+	struct session session;
 	int rc;
 
 	if (verdict == AUTH_INVALID) {
 		reply_unauthorized(x, "the token is wrong, expired or revoked");
 		return;
 	}
-	rc = verdict == AUTH_VALID ? session_create(x->server, token, value) : DTSS_E_AGAIN;
+	rc = verdict == AUTH_VALID ? session_create(x->server, token, &session, value) : DTSS_E_AGAIN;
 	if (rc != 0) {
 		reply_failure(x, rc);
 		return;
 	}
-	reply_session(x, 1);
+	text_hex(key, session.key, SESSION_KEY_LEN);
+	text_hex(link_key, session.link_key, SESSION_KEY_LEN);
+	reply_object(x, MHD_HTTP_OK, &api_session,
+		     &(struct fields){ .signed_in = 1, .key = key, .link_key = link_key });
 	session_set_cookie(x, value);
 }
 
@@ -213,10 +228,52 @@ void api_sign_in(struct exchange *x)
 	json_decref(body);
 }
 
-void api_sign_out(struct exchange *x)
+struct sign_out {
+	uint64_t id;
+	int64_t expires_ns;
+	uint64_t until_ns; /* of the wait for the store */
+};
+
+static void reply_signed_out(struct exchange *x)
 {
 	reply_session(x, 0);
 	session_set_cookie(x, "");
+}
+
+/* The response waits until the store has the record, so that no crash brings the session back. */
+static void end_session(struct exchange *x)
+{
+	const struct sign_out *out = x->state;
+	const int rc = dtss_node_end_session(x->server->node, x->server->now, out->id, out->expires_ns);
+
+	if (rc == 0)
+		reply_signed_out(x);
+	else if (rc == DTSS_E_AGAIN && x->server->now.mono_ns < out->until_ns)
+		exchange_wait(x, SIGN_OUT_CHECK_MS, end_session);
+	else
+		reply_error(x, rc, "cannot sign out: %s", dtss_strerror(rc));
+}
+
+void api_sign_out(struct exchange *x)
+{
+	struct session session;
+	struct sign_out *out;
+
+	if (x->caller->proof != PROOF_COOKIE) {
+		reply_signed_out(x);
+		return;
+	}
+	if (session_find(x, &session) != AUTH_VALID) { /* That may have changed while the body arrived. */
+		reply_error(x, DTSS_E_AGAIN, "cannot sign out, because the session cannot be checked; try again");
+		return;
+	}
+	out = exchange_state(x, sizeof *out, free);
+	if (!out)
+		return;
+	*out = (struct sign_out){ session.id, session.expires_ns,
+				  x->server->now.mono_ns + SIGN_OUT_WAIT_S * (uint64_t)NS_PER_S };
+	x->caller->proof = PROOF_NONE; /* Otherwise auth_sweep() would end this request together with its session. */
+	end_session(x);
 }
 
 void api_session_get(struct exchange *x)

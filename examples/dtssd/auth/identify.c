@@ -150,12 +150,17 @@ enum auth_verdict auth_check_token(const struct exchange *x, const char *token)
 }
 
 /* An invalid cookie counts as none. A link takes no cookie, because it would outlive the session. */
-static int by_cookie(const struct exchange *x, struct caller **ret_caller)
+static enum auth_verdict by_cookie(const struct exchange *x, struct caller **ret_caller)
 {
-	struct token token;
+	struct session session;
+	enum auth_verdict verdict;
 
-	return !(x->route && (x->route->flags & ROUTE_LINK)) && session_token(x, &token) &&
-	       by_token(x, token.text, ret_caller) == AUTH_VALID;
+	if (x->route && (x->route->flags & ROUTE_LINK))
+		return AUTH_INVALID;
+	verdict = session_find(x, &session);
+	if (verdict != AUTH_VALID)
+		return verdict;
+	return by_token(x, session.token.text, ret_caller) == AUTH_VALID ? AUTH_VALID : AUTH_INVALID;
 }
 
 static enum caller_proof proof_of(const struct exchange *x, const struct caller *c, const char *bearer)
@@ -185,10 +190,11 @@ enum auth_verdict auth_request(struct exchange *x)
 	enum auth_verdict verdict = AUTH_INVALID;
 	struct caller *c = NULL;
 	/* A proxy may ask for a password, so a header with another scheme does not hide the cookie. */
-	int has_session = !(bearer && bearer[0]) && !joins && by_cookie(x, &c);
+	const enum auth_verdict cookie = (bearer && bearer[0]) || joins ? AUTH_INVALID : by_cookie(x, &c);
+	const int has_session = cookie != AUTH_INVALID;
 
 	if (has_session)
-		verdict = AUTH_VALID;
+		verdict = cookie;
 	else if (a && auth_in_use(a))
 		verdict = with_tokens(x, bearer, joins, &c);
 	else if (!joins)

@@ -10,6 +10,7 @@
 #include "dtssd/auth/api_session.h"
 #include "dtssd/auth/caller.h"
 #include "dtssd/auth/origin.h"
+#include "dtssd/auth/session.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/cells/peer.h"
 #include "dtssd/files/api_files.h"
@@ -66,6 +67,8 @@ static enum MHD_Result admit_parameter(void *cls, enum MHD_ValueKind kind, const
 	struct problem p;
 
 	(void)kind;
+	if (strcmp(key, SESSION_LINK_PARAMETER) == 0) /* It is a credential, which any route accepts. */
+		return MHD_YES;
 	for (size_t i = 0; query && i < query->count; i++) {
 		nearest_try(&near, query->fields[i].name);
 		if (strcmp(query->fields[i].name, key) != 0)

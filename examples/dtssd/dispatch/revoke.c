@@ -27,9 +27,9 @@ static int became_admin(struct exchange *x)
 
 static int session_ended(const struct exchange *x)
 {
-	struct token token;
+	struct session session;
 
-	return x->caller->proof == PROOF_COOKIE && !session_token(x, &token);
+	return x->caller->proof == PROOF_COOKIE && session_find(x, &session) == AUTH_INVALID;
 }
 
 static void sweep_exchange(const struct auth *a, struct exchange *x)

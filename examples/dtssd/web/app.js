@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // Starts the UI: signs in, draws the navigation and the connection banner, and hands over to the router.
-import { ApiError, failures, post } from "./core/api.js";
+import { ApiError, failures, keepSession, post } from "./core/api.js";
 import { cellNames, missingCells } from "./core/cells.js";
 import { act, clearMessages, toast } from "./core/dialog.js";
 import { byId, h, patch } from "./core/dom.js";
@@ -22,8 +22,14 @@ const SESSION_ENDED =
 /** @type {"starting" | "signed-out" | "ready"} */
 let phase = "starting";
 
+function signOut() {
+  return act(async () => {
+    keepSession(await post("/signout"));
+    signIn("");
+  });
+}
+
 function drawSidebar() {
-  const signOut = () => act(() => post("/signout").then(() => signIn("")));
   document.body.dataset.phase = phase;
   patch(
     byId("sidebar"),
@@ -113,7 +119,8 @@ function signIn(problem) {
 async function redeemCode() {
   const code = new URLSearchParams(location.hash.slice(1)).get("code");
   history.replaceState(null, "", "#/");
-  return post("/session", { body: { code } }).then(() => "", errorText);
+  const signedIn = post("/session", { body: { code } }).then(keepSession);
+  return signedIn.then(() => "", errorText);
 }
 
 async function start() {

@@ -116,14 +116,13 @@ def test_a_connection_of_the_ui_ends_after_one_request(home, store):
     assert exchange(url, *text).startswith("HTTP/1.1 200")
 
 
-def test_the_browser_gets_an_address_that_works_once(home, store):
+def test_the_secret_is_not_on_the_browsers_command_line(home, store):
     home.write("browser", '#!/bin/sh\necho "$1" >opened\n')
     (home.path / "browser").chmod(0o700)
     url = home.ui(store, BROWSER="./browser")
-    ticket = urlsplit(until(lambda: home.read("opened").strip())).path
-    assert ticket != urlsplit(url).path
-    assert f"Location: {urlsplit(url).path}\n" in exchange(url, f"GET {ticket} HTTP/1.1\r\n\r\n")
-    assert exchange(url, f"GET {ticket} HTTP/1.1\r\n\r\n").startswith("HTTP/1.1 403")
+    page = home.path / until(lambda: home.read("opened").strip())
+    assert urlsplit(url).path not in str(page)
+    assert url in page.read_text() and page.stat().st_mode & 0o777 == 0o600
 
 
 @pytest.fixture

@@ -78,13 +78,19 @@ class Page:
         """For example: page.open(cluster, "#/tasks?state=failed")."""
         self.driver.get(f"{cluster.url}/{route}")
 
-    def sign_in(self, cluster, token=None):
-        """Sets the session cookie without the form. The default token is the admin's."""
+    def sign_in(self, cluster, token=None, also=()):
+        """Signs in without the form. The default token is the admin's. also lists further members that get the keys."""
         response = request("POST", f"{cluster.url}/api/v2/session", {"token": token or cluster.admin})
         cookie = response.headers["Set-Cookie"]
         name, value = cookie.split(";")[0].split("=")
         self.driver.execute_cdp_cmd("Network.setCookie", {"name": name, "value": value, "url": cluster.url,
                                                           "path": "/api/v2", "httpOnly": True, "sameSite": "Strict"})
+        keys, origins = response.value, [member.url for member in (cluster, *also)]
+        self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": f"""
+            if ({origins}.includes(location.origin) && !localStorage.getItem("{keys['key']}")) {{
+                localStorage.setItem("{keys['key']}", "set once");
+                localStorage.setItem("dtss:session:/", {response.text.strip()!r});
+            }}"""})
 
     def js(self, script, *arguments):
         """Runs the body of a function in the page. If it returns a promise, this returns the promise's value."""

@@ -139,6 +139,18 @@ def test_dtss_ui_starts_the_browser_or_says_why_not(new_cluster):
     until(lambda: opened.read_text() == f"{cluster.url}/\n", ignore=FileNotFoundError)
 
 
+def test_dtss_ui_keeps_its_code_off_the_command_line(page, new_cluster):
+    cluster = new_cluster(agents=(), tokens=True)
+    cluster.write("browser", '#!/bin/sh\necho "$@" >opened\n')
+    (cluster.dir / "browser").chmod(0o700)
+    cluster.env.update(BROWSER="./browser", XDG_STATE_HOME=str(cluster.dir))
+    code = cluster.dtss("ui").partition("#code=")[2]
+    argument = until(lambda: cluster.read("opened").strip())
+    assert code and code not in argument and os.stat(argument).st_mode & 0o777 == 0o600
+    page.driver.get(f"file://{argument}")
+    page.find("button", "Sign out")
+
+
 @pytest.fixture
 def relay(new_cluster):
     """A scheduler that needs a token on its port, and the address at which "dtss ui --path" serves its file."""

@@ -67,7 +67,7 @@ def test_a_standby_redirects_and_takes_over_the_session(postgres, page, new_clus
     until(leader.scheduler.leads)
     standby = new_cluster(agents=(), tokens=leader.admin, options=options)
     page.allow(DISCONNECTED)
-    page.sign_in(leader, leader.token("ann", "reader"))
+    page.sign_in(leader, leader.token("ann", "reader"), also=[standby])  # as behind one address
     page.open(standby, "#/tasks")
     page.find(".principal", "ann")
     assert page.driver.current_url == leader.url + "/#/tasks"

@@ -2,6 +2,7 @@
 #include <check.h>
 #include <string.h>
 #include <dtss.h>
+#include <dtss/session.h>
 #include "codec/record.h"
 #include "support/fail_mem.h"
 
@@ -189,6 +190,25 @@ START_TEST(the_record_that_marks_a_store_with_tokens_has_an_extension_bit)
 }
 END_TEST
 
+START_TEST(a_full_list_of_ended_sessions_revives_none)
+{
+	const int64_t first_ns = now.wall_ns + INT64_C(3600000) * NS_PER_MS;
+	const int64_t count = DTSS_SESSIONS_ENDED_MAX + 2;
+
+	pass(1);
+	for (int64_t i = 0; i < count; i++)
+		ck_assert_int_eq(dtss_node_end_session(node, now, (uint64_t)i, first_ns + i), DTSS_E_AGAIN);
+	for (int steps = 0; dtss_node_end_session(node, now, 0, first_ns) != 0; steps++) {
+		ck_assert_int_lt(steps, 10);
+		pass(1);
+	}
+	for (int64_t i = 0; i < count; i++)
+		ck_assert_int_eq(dtss_node_session_ended(node, (uint64_t)i, first_ns + i), 1);
+	ck_assert_int_eq(dtss_node_session_ended(node, UINT64_MAX, first_ns + 1), 1);
+	ck_assert_int_eq(dtss_node_session_ended(node, UINT64_MAX, first_ns + 2), 0);
+}
+END_TEST
+
 Suite *suite_unit_node_token(void)
 {
 	Suite *suite = suite_create("unit/node_token");
@@ -199,6 +219,7 @@ Suite *suite_unit_node_token(void)
 	tcase_add_test(tc, a_name_that_may_own_tasks_is_remembered);
 	tcase_add_test(tc, an_expired_invitation_is_rejected_and_then_removed);
 	tcase_add_test(tc, names_have_limits);
+	tcase_add_test(tc, a_full_list_of_ended_sessions_revives_none);
 	tcase_add_test(alone, joining_is_atomic_without_memory);
 	tcase_add_test(alone, the_record_that_marks_a_store_with_tokens_has_an_extension_bit);
 	suite_add_tcase(suite, tc);

@@ -49,6 +49,41 @@ export function apiUrl(path, query) {
   return `api/v2${path}${queryString(query)}`;
 }
 
+// The session cookie works only together with a key. A cookie reaches every port of the host, but this storage does not.
+const KEYS = `dtss:session:${location.pathname}`;
+/** @type {{key?: string, link_key?: string}} Used if the browser has no storage. */
+let ownKeys = {};
+
+/** @returns {typeof ownKeys} */
+function sessionKeys() {
+  try {
+    return JSON.parse(localStorage.getItem(KEYS) || "null") || ownKeys;
+  } catch {
+    return ownKeys;
+  }
+}
+
+/** Remembers the keys in a response to signing in. A response without keys removes them. @param {typeof ownKeys} response */
+export function keepSession({ key, link_key }) {
+  ownKeys = { key, link_key };
+  try {
+    localStorage.setItem(KEYS, JSON.stringify(ownKeys));
+  } catch {
+    // The session then lasts as long as this page.
+  }
+}
+
+/** @returns {Record<string, string>} */
+export function sessionHeaders() {
+  const { key } = sessionKeys();
+  return key ? { "Dtss-Session-Key": key } : {};
+}
+
+/** The URL for a link, which cannot send a header. @param {string} path @param {Query} [query] */
+export function downloadUrl(path, query) {
+  return apiUrl(path, { ...query, link_key: sessionKeys().link_key });
+}
+
 /** @param {Response} response */
 async function errorOf(response) {
   // A standby redirects to the leader, which is another origin.
@@ -90,6 +125,7 @@ export async function request(method, path, options, read) {
       headers: {
         ...(method === "GET" && PARTIAL),
         ...(json !== undefined && { "Content-Type": "application/json" }),
+        ...sessionHeaders(),
         ...headers,
       },
       body: json,

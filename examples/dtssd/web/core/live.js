@@ -3,7 +3,7 @@
 //
 // A browser opens only six connections to a server, so one visible tab holds a lock, reads the event stream and
 // notifies the others. The events only trigger a reload, so a gap in the stream needs no replay.
-import { PARTIAL, apiUrl, failures, get } from "./api.js";
+import { PARTIAL, apiUrl, failures, get, sessionHeaders } from "./api.js";
 
 const RETRY_MS = 2000;
 const SILENCE_MS = 25000;
@@ -71,7 +71,7 @@ async function recover() {
  */
 async function readStream(signal) {
   const response = await fetch(apiUrl("/events", { coalesce: 1 }), {
-    headers: { Accept: "text/event-stream", ...PARTIAL },
+    headers: { Accept: "text/event-stream", ...PARTIAL, ...sessionHeaders() },
     cache: "no-store",
     redirect: "manual",
     signal,

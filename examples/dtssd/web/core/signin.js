@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The sign-in form.
-import { ApiError, post } from "./api.js";
+import { ApiError, keepSession, post } from "./api.js";
 import { h, patch } from "./dom.js";
 import { errorText, field, notice } from "./widgets.js";
 
@@ -10,7 +10,8 @@ export function showSignIn(root, problem, done) {
   const onsubmit = (event) => {
     event.preventDefault();
     const token = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("token")).trim();
-    post("/session", { body: { token } }).then(done, (error) =>
+    const signedIn = post("/session", { body: { token } }).then(keepSession);
+    signedIn.then(done, (error) =>
       showSignIn(
         root,
         error instanceof ApiError && error.status === 401

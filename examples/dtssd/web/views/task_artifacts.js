@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The files that a task has produced, as downloads.
-import { ApiError, apiUrl } from "../core/api.js";
+import { ApiError, downloadUrl } from "../core/api.js";
 import { h } from "../core/dom.js";
 import { bytes, plural } from "../core/format.js";
 import { card } from "../core/widgets.js";
@@ -36,7 +36,7 @@ export function artifactsLoader(page) {
 function row(id, attempt, { path, type, size = 0, target }) {
   const name = h("bdi.mono", null, path);
   if (type === "link") return h("li", null, h("span", null, name, " links to ", h("bdi.mono", null, target)));
-  const link = { href: apiUrl(`/tasks/${id}/files`, { attempt, path }), download: path.split("/").pop() };
+  const link = { href: downloadUrl(`/tasks/${id}/files`, { attempt, path }), download: path.split("/").pop() };
   return h("li", null, h("a", link, name), h("span.hint", null, bytes(size)));
 }
 

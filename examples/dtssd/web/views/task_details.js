@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The cards of the task page that describe the task: attempts, specification, related tasks, steps and result.
-import { apiUrl } from "../core/api.js";
+import { downloadUrl } from "../core/api.js";
 import { cellOf } from "../core/cells.js";
 import { copyable } from "../core/dialog.js";
 import { h } from "../core/dom.js";
@@ -408,7 +408,7 @@ export function resultCard({ id }, result) {
   const download = h(
     "a.button.quiet.small",
     {
-      href: apiUrl(`/tasks/${id}/result`, { first: 1 }),
+      href: downloadUrl(`/tasks/${id}/result`, { first: 1 }),
       download: `task-${id}.result`,
       title: "Download",
       "aria-label": "Download the result",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: MIT
 // The card with a task's output. It polls once a second until the attempt has ended.
-import { apiUrl } from "../core/api.js";
+import { downloadUrl } from "../core/api.js";
 import { toast } from "../core/dialog.js";
 import { element, h } from "../core/dom.js";
 import { bytes } from "../core/format.js";
@@ -39,7 +39,7 @@ function controls(page, { id, attempts = [], one_output: merged }, { attempt, st
     h(
       "a.button.quiet.small",
       {
-        href: apiUrl(`/tasks/${id}/log`, { attempt, stream }),
+        href: downloadUrl(`/tasks/${id}/log`, { attempt, stream }),
         download: `task-${id}-${attempt}-${stream}.log`,
         title: "Download",
         "aria-label": `Download ${stream}`,

@@ -20,10 +20,17 @@ Suite *suite_story_session(void);
 static struct dtssd_run run;
 static struct http_reply reply;
 static struct test_token admin;
-static char token_file[] = "/tmp/dtss-session.XXXXXX", cookie[512];
+static char token_file[] = "/tmp/dtss-session.XXXXXX", cookie[512], key[64], link_key[64];
 
+/* A cookie is sent with the header in key, as the web UI does. */
 static void call(const char *method, const char *path, const char *headers, const char *body, long status)
 {
+	char with_key[2048];
+
+	if (headers && key[0] && strstr(headers, "Cookie:")) {
+		(void)snprintf(with_key, sizeof with_key, "%s\r\n%s", headers, key);
+		headers = with_key;
+	}
 	http_call(&reply, &run, method, path, headers, body, body ? strlen(body) : 0);
 	ck_assert_msg(reply.status == status, "%s %s: expected %ld, got %ld %s", method, path, status, reply.status,
 		      reply.body);
@@ -46,8 +53,11 @@ static void sign_in(const char *member, const char *secret, long status)
 	call("POST", V2 "/session", NULL, body, status);
 	set = strstr(reply.headers, "Set-Cookie: ");
 	ck_assert_int_eq(set != NULL, status == 200);
-	if (set)
-		(void)snprintf(cookie, sizeof cookie, "%.*s", (int)strcspn(set + 4, ";"), set + 4);
+	if (!set)
+		return;
+	(void)snprintf(cookie, sizeof cookie, "%.*s", (int)strcspn(set + 4, ";"), set + 4);
+	(void)snprintf(key, sizeof key, "Dtss-Session-Key: %s", http_text(&reply, "key"));
+	(void)snprintf(link_key, sizeof link_key, "%s", http_text(&reply, "link_key"));
 }
 
 static void create_reader(struct test_token *ret)
@@ -130,6 +140,7 @@ START_TEST(a_session_of_the_token_file_ends_when_that_changes)
 	call("POST", V2 "/tasks", cookie, SUBMIT, 201);
 	call("POST", V2 "/signout", cookie, "", 200);
 	ck_assert_ptr_nonnull(strstr(reply.headers, "=; Max-Age=0;"));
+	sign_in("token", FILE_TOKEN, 200);
 	ck_assert_int_eq(dtssd_stop(&run, SIGTERM), 0);
 	tokens_adopt(&other, "another-" FILE_TOKEN);
 	tokens_save(&other, token_file);
@@ -138,18 +149,62 @@ START_TEST(a_session_of_the_token_file_ends_when_that_changes)
 }
 END_TEST
 
+/* The second run uses a stored token. */
+START_TEST(signing_out_ends_only_that_session_and_survives_a_crash)
+{
+	char other_cookie[sizeof cookie], other_key[sizeof key];
+	struct test_token token = admin;
+
+	if (_i)
+		create_reader(&token);
+	sign_in("token", token.text, 200);
+	memcpy(other_cookie, cookie, sizeof cookie);
+	memcpy(other_key, key, sizeof key);
+	sign_in("token", token.text, 200);
+	call("POST", V2 "/signout", cookie, "", 200);
+	call("GET", V2 "/whoami", cookie, NULL, 401);
+	ck_assert_int_eq(dtssd_stop(&run, SIGKILL), 128 + SIGKILL);
+	dtssd_again(&run, "--token-file", token_file, NULL);
+	call("GET", V2 "/whoami", cookie, NULL, 401);
+	memcpy(key, other_key, sizeof key);
+	call("GET", V2 "/whoami", other_cookie, NULL, 200);
+}
+END_TEST
+
+START_TEST(a_cookie_needs_its_key_and_a_link_key_only_reads)
+{
+	char path[128];
+
+	sign_in("token", FILE_TOKEN, 200);
+	call("GET", V2 "/tasks", key, NULL, 401);
+	(void)snprintf(key, sizeof key, "Dtss-Session-Key: %.32s", link_key);
+	call("POST", V2 "/tasks", cookie, SUBMIT, 401);
+	key[0] = '\0';
+	call("GET", V2 "/tasks", cookie, NULL, 401);
+	call("GET", V2 "/tasks?link_key=", cookie, NULL, 401);
+	(void)snprintf(path, sizeof path, V2 "/tasks?link_key=%s", link_key);
+	call("GET", path, cookie, NULL, 200);
+	call("GET", path, NULL, NULL, 401);
+	call("POST", path, cookie, SUBMIT, 401);
+}
+END_TEST
+
 START_TEST(expiry_ends_a_session_and_its_open_requests)
 {
 	const int64_t expires_ns = dtss_now().wall_ns + INT64_C(1000000000);
-	char value[SEAL_TEXT_CAP], request[2048], response[1024];
+	char value[SEAL_TEXT_CAP], name[128], request[2048], response[1024];
+	const struct seal_secret secret = { FILE_TOKEN, strlen(FILE_TOKEN), name };
+	struct session session;
 	int fd;
 
 	sign_in("token", FILE_TOKEN, 200);
 	call("POST", V2 "/tasks", cookie, SUBMIT, 201);
-	ck_assert_int_eq(seal((struct seal_secret){ FILE_TOKEN, strlen(FILE_TOKEN) }, FILE_TOKEN, expires_ns, value),
-			 0);
+	ck_assert_int_eq(sscanf(cookie, "Cookie: %127[^=]", name), 1);
+	ck_assert_int_eq(unseal(secret, strchr(cookie, '=') + 1, &session), 0);
+	session.expires_ns = expires_ns;
+	ck_assert_int_eq(seal(secret, &session, value), 0);
 	memcpy(strchr(cookie, '=') + 1, value, strlen(value) + 1);
-	(void)snprintf(request, sizeof request, "GET " V2 "/tasks/1/log?follow=1 HTTP/1.1\r\n%s\r\n\r\n",
+	(void)snprintf(request, sizeof request, "GET " V2 "/tasks/1/log?follow=1 HTTP/1.1\r\n%s\r\n%s\r\n\r\n", key,
 		       cookie_and("Host: localhost\r\nConnection: close"));
 	fd = http_raw(&run, request, strlen(request));
 	while (recv(fd, response, sizeof response, 0) > 0)
@@ -234,6 +289,8 @@ Suite *suite_story_session(void)
 	if (tls_available()) {
 		tcase_add_test(tc, a_session_has_its_tokens_rights_until_revocation);
 		tcase_add_test(tc, a_session_of_the_token_file_ends_when_that_changes);
+		tcase_add_loop_test(tc, signing_out_ends_only_that_session_and_survives_a_crash, 0, 2);
+		tcase_add_test(tc, a_cookie_needs_its_key_and_a_link_key_only_reads);
 		tcase_add_test(tc, expiry_ends_a_session_and_its_open_requests);
 		tcase_add_test(tc, a_cookie_works_only_unchanged_and_from_the_same_origin);
 		tcase_add_test(tc, bad_requests_to_sign_in_are_rejected);

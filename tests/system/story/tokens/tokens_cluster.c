@@ -75,6 +75,30 @@ START_TEST(tokens_and_attempt_tokens_survive_a_failover)
 }
 END_TEST
 
+START_TEST(signing_out_ends_the_session_on_every_member)
+{
+	char body[256], headers[1024];
+	size_t leader, other;
+	const char *set;
+
+	ha_open(&h, NULL, 3, NULL);
+	leader = ha_leader(&h);
+	tokens_create(&alice, h.c.url, "alice", "operator", NULL);
+	snprintf(body, sizeof body, "{\"token\": \"%s\"}", alice.text);
+	http_post(&reply, &h.members[leader], "/api/v2/session", body);
+	set = strstr(reply.headers, "Set-Cookie: ") + strlen("Set-");
+	snprintf(headers, sizeof headers, "%.*s\r\nDtss-Session-Key: %s", (int)strcspn(set, ";"), set,
+		 http_text(&reply, "key"));
+	http_call(&reply, &h.members[leader], "POST", "/api/v2/signout", headers, "", 0);
+	ck_assert_int_eq(reply.status, 200);
+	ck_assert_int_eq(ha_stop(&h, leader, SIGKILL), 128 + SIGKILL);
+	other = ha_leader(&h);
+	http_call(&reply, &h.members[other], "GET", "/api/v2/stats", headers, NULL, 0);
+	ck_assert_int_eq(reply.status, 401);
+	ha_close(&h);
+}
+END_TEST
+
 START_TEST(sql_rows_have_the_rights_of_a_submitter)
 {
 	PGconn *db;
@@ -150,6 +174,7 @@ Suite *suite_story_tokens_cluster(void)
 	tcase_set_timeout(tc, 120);
 	tcase_add_checked_fixture(tc, NULL, teardown);
 	tcase_add_test(tc, tokens_and_attempt_tokens_survive_a_failover);
+	tcase_add_test(tc, signing_out_ends_the_session_on_every_member);
 	tcase_add_test(tc, sql_rows_have_the_rights_of_a_submitter);
 	tcase_add_test(tc, tokens_are_copied_with_the_store);
 	tcase_add_test(tc, a_member_that_has_not_loaded_its_store_serves_only_admins);
