@@ -211,7 +211,48 @@ int certificate_covers(const char *pem, const char *host)
 	gnutls_x509_crt_deinit(cert);
 	return good;
 }
+
+/* Returns the number of certificates, which is 0 after an error. Free them with list_free(). */
+static unsigned list_import(gnutls_x509_crt_t **ret_list, const char *pem)
+{
+	const gnutls_datum_t text = { (unsigned char *)pem, (unsigned)strlen(pem) };
+	unsigned count = 0;
+
+	if (gnutls_x509_crt_list_import2(ret_list, &count, &text, GNUTLS_X509_FMT_PEM, 0) == 0)
+		return count;
+	*ret_list = NULL;
+	return 0;
+}
+
+static void list_free(gnutls_x509_crt_t *list, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++)
+		gnutls_x509_crt_deinit(list[i]);
+	gnutls_free(list);
+}
+
+int certificate_is_signed_by(const char *pem, const char *ca_pem)
+{
+	const unsigned flags = GNUTLS_VERIFY_DISABLE_TIME_CHECKS | GNUTLS_VERIFY_DISABLE_TRUSTED_TIME_CHECKS;
+	gnutls_x509_crt_t *chain, *cas;
+	const unsigned chain_count = list_import(&chain, pem), ca_count = list_import(&cas, ca_pem);
+	unsigned status = GNUTLS_CERT_INVALID;
+	int rc = -1;
+
+	if (chain_count > 0 && ca_count > 0)
+		rc = gnutls_x509_crt_list_verify(chain, chain_count, cas, ca_count, NULL, 0, flags, &status);
+	list_free(chain, chain_count);
+	list_free(cas, ca_count);
+	return rc == 0 && status == 0;
+}
 #else
+int certificate_is_signed_by(const char *pem, const char *ca_pem)
+{
+	(void)pem;
+	(void)ca_pem;
+	return 0;
+}
+
 int certificate_covers(const char *pem, const char *host)
 {
 	(void)pem;

@@ -33,6 +33,8 @@ int certificate_create(struct certificate *ret, const struct certificate_request
 		       const struct certificate *issuer, struct problem *p);
 /* Returns 1 if the PEM certificate is valid for this host, 0 if it is not, and -1 if it has expired. */
 int certificate_covers(const char *pem, const char *host);
+/* Returns 1 if one of the CAs in ca_pem has signed the PEM certificate chain, whether or not they have expired. */
+int certificate_is_signed_by(const char *pem, const char *ca_pem);
 void certificate_free(struct certificate *c);
 
 #endif

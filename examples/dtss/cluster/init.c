@@ -116,6 +116,21 @@ static int check_pairs(const struct plan *plan)
 	return 0;
 }
 
+/* Clients get ca.pem, so they would reject a scheduler whose certificate it does not verify. */
+static int check_issuer(const struct plan *plan, const char *pem)
+{
+	char *ca = read_text(plan, PROFILE_CA);
+	const int is_signed = ca && certificate_is_signed_by(pem, ca);
+
+	if (ca && !is_signed)
+		say("the certificate %s exists, but %s does not verify it; to create a new one, remove it and its key "
+		    "%s, and run this command again",
+		    plan->profile.paths[PROFILE_SERVER], plan->profile.paths[PROFILE_CA],
+		    plan->profile.paths[PROFILE_SERVER_KEY]);
+	free(ca);
+	return is_signed ? 0 : -1;
+}
+
 static int check_server(const struct plan *plan)
 {
 	char *pem = read_text(plan, PROFILE_SERVER);
@@ -124,6 +139,8 @@ static int check_server(const struct plan *plan)
 
 	for (size_t i = 0; pem && i < given.host_count && !missing; i++)
 		missing = (covers = certificate_covers(pem, given.hosts[i])) > 0 ? NULL : given.hosts[i];
+	if (pem && !missing)
+		rc = check_issuer(plan, pem);
 	free(pem);
 	if (missing)
 		say("the certificate %s exists, but %s%s; to create a new one, remove it and its key %s, and "

@@ -181,6 +181,8 @@ int command_cluster_status(struct cli *cli)
 		if (status == CLI_OK &&
 		    !json_is_true(json_object_get(json_array_get(json_object_get(call.json, "members"), 0), "leader")))
 			print_leader_warnings(cli, json_object_get(call.json, "warnings"));
+		if (survey_report_unverified(cli, call.json))
+			status = CLI_FAILED;
 	}
 	if (survey_report_split(survey))
 		status = CLI_FAILED;

@@ -7,6 +7,7 @@
 #include "common/limits.h"
 #include "dtss/client/call.h"
 #include "dtss/client/members.h"
+#include "dtss/view/view.h"
 
 /*
  * Every request is GET /readyz, on which a leader checks and reports its store, and a standby names its leader. It needs no
@@ -20,12 +21,13 @@
 
 /* One listed address, and the latest response on its behalf. */
 struct target {
-	const char *listed;
+	const char *listed;       /* NULL: the cluster has named the address, and its leader is of no interest */
 	char url[URL_MEMBER_MAX]; /* the listed address, or the leader that it has named */
 	int has_responded;        /* 1: the listed address itself has. */
 	CURL *easy;
 	long status; /* 0: There was no response, and error has the reason. */
 	char error[CURL_ERROR_SIZE];
+	int is_unverified;           /* 1: that reason is a TLS failure that repeating cannot fix */
 	char leader[URL_MEMBER_MAX]; /* the value of LEADER_HEADER, or "" */
 	char store[STORE_DIGITS + 1];
 };
@@ -107,12 +109,12 @@ static int end_request(struct survey *s, struct target *t, CURLcode result)
 	if (result != CURLE_OK) {
 		if (!t->error[0])
 			(void)snprintf(t->error, sizeof t->error, "%s", curl_easy_strerror(result));
-		(void)dtss_tls_explain(&s->cli->tls, (int)result, t->error, t->error, sizeof t->error);
+		t->is_unverified = dtss_tls_explain(&s->cli->tls, (int)result, t->error, t->error, sizeof t->error);
 		return 0;
 	}
 	(void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &t->status);
 	t->has_responded = 1;
-	if (!is_first_response || !members_may_follow(t->listed, t->leader))
+	if (!is_first_response || !t->listed || !members_may_follow(t->listed, t->leader))
 		return 0;
 	memcpy(t->url, t->leader, sizeof t->url);
 	return begin_request(s, t) == 0 ? 1 : -1;
@@ -227,7 +229,8 @@ static void skip_silent_addresses(const struct survey *s)
 		members_select(i);
 }
 
-struct survey *survey_run(const struct cli *cli)
+/* Returns NULL after printing an error. */
+static struct survey *survey_new(const struct cli *cli)
 {
 	struct survey *s = calloc(1, sizeof *s);
 
@@ -237,7 +240,14 @@ struct survey *survey_run(const struct cli *cli)
 		return NULL;
 	}
 	s->cli = cli;
-	if (!members_listed(1))
+	return s;
+}
+
+struct survey *survey_run(const struct cli *cli)
+{
+	struct survey *s = survey_new(cli);
+
+	if (!s || !members_listed(1))
 		return s;
 	while (members_listed(s->count))
 		s->count++;
@@ -272,6 +282,43 @@ int survey_report_split(const struct survey *survey)
 		say("these schedulers have unrelated stores, so they are not one cluster; give them the same shared store, "
 		    "or correct the list of addresses; see \"Split cluster\" in dtss_cluster(7)");
 	return refusals > 0;
+}
+
+static int verify_members(struct survey *s, const json_t *cluster)
+{
+	const json_t *member;
+	size_t i;
+
+	begin_round(s, "*");
+	json_array_foreach (json_object_get(cluster, "members"), i, member) {
+		const char *url = task_text(member, "url");
+		const int is_running = task_number(member, "age_ms") < MEMBER_SILENT_MS;
+
+		if (!is_running || strncmp(url, "https://", strlen("https://")) != 0 || s->count == DTSS_MEMBERS_MAX)
+			continue;
+		(void)snprintf(s->targets[s->count].url, URL_MEMBER_MAX, "%s", url);
+		if (begin_request(s, &s->targets[s->count++]) != 0)
+			return -1;
+	}
+	return finish_round(s, s->count);
+}
+
+int survey_report_unverified(const struct cli *cli, const json_t *cluster)
+{
+	struct survey *s = survey_new(cli);
+	int has_failed;
+
+	if (!s)
+		return 1;
+	has_failed = verify_members(s, cluster) != 0;
+	for (const struct target *t = s->targets; t < s->targets + s->count; t++) {
+		if (t->is_unverified)
+			say("cannot verify the member %s, so clients cannot use it as the leader: %s", t->url,
+			    t->error);
+		has_failed |= t->is_unverified;
+	}
+	survey_free(s);
+	return has_failed;
 }
 
 void survey_free(struct survey *survey)

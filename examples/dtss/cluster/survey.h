@@ -15,6 +15,11 @@ struct survey;
 struct survey *survey_run(const struct cli *cli);
 /* Names the leaders that have refused the first leader's store. Returns 1 if there is one. */
 int survey_report_split(const struct survey *survey);
+/*
+ * Connects to each running member of the cluster that uses TLS, and names those whose certificate this client rejects.
+ * Returns 1 if there is one, or after printing another error. A member that cannot be reached does not count.
+ */
+int survey_report_unverified(const struct cli *cli, const json_t *cluster);
 void survey_free(struct survey *survey);
 
 #endif

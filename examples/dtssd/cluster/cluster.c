@@ -35,6 +35,7 @@ void membership_init(struct membership *m, const struct settings *settings)
 	snprintf(m->holder, sizeof m->holder, "%s-%d%c%s", host[0] ? host : "dtssd", (int)getpid(), SITE_MARK,
 		 site_of_store(site, settings, ""));
 	m->wants_pause = settings->paused;
+	m->ca = settings->tls.ca ? settings->tls.ca : getenv("DTSS_CA");
 }
 
 /*
@@ -181,7 +182,12 @@ static void judge_token(struct membership *m, const struct token_verdict *verdic
 {
 	char warning[sizeof m->token_warning] = "";
 
-	if (verdict->rejected)
+	if (verdict->has_other_ca)
+		snprintf(warning, sizeof warning,
+			 "the members %s and %s have certificates from different CAs; give all schedulers the same "
+			 "ca.pem and a certificate that it verifies; see dtss-cluster(1)",
+			 m->advertise.url, verdict->rejector);
+	else if (verdict->rejected)
 		snprintf(warning, sizeof warning,
 			 "the members %s and %s have different tokens; give all schedulers the same --token-file",
 			 m->advertise.url, verdict->rejector);
@@ -209,8 +215,10 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 		   (s->token->text[0] || s->auth->known)) {
 		m->token_check_ns = s->now.mono_ns + TOKEN_CHECK_MS * NS_PER_MS;
 		/* Without --token-file, a member of a store with tokens has none to compare. */
-		m->token_checking = (s->token->text[0] || !auth_in_use(s->auth)) &&
-				    token_check_begin(cluster, m->advertise.url, s->token);
+		const int has_token = s->token->text[0] || !auth_in_use(s->auth);
+
+		m->token_checking = token_check_begin(cluster, m->advertise.url, has_token ? s->token : NULL,
+						      m->ca && m->ca[0] ? m->ca : NULL);
 		if (!m->token_checking)
 			judge_token(m, &verdict);
 	}

@@ -15,6 +15,7 @@ struct membership {
 	char holder[DTSS_NAME_LEN_MAX + 1]; /* host, process ID and site; the node appends a random number */
 	struct dtss_store *store;           /* owned by the node */
 	struct raft_port *raft;             /* NULL unless the store is a Raft store */
+	const char *ca;                     /* the file that verifies the other members; NULL or "": none was named */
 	int exit_status;                    /* not 0: the member cannot continue, and has logged why */
 	struct store_watch watch;
 	struct clock_watch clocks;
@@ -31,7 +32,7 @@ struct membership {
 	char leader_url[DTSS_MEMBER_URL_MAX + 1];      /* "": no leader is known */
 	char problem[DTSS_STORE_PROBLEM_MAX];          /* why the store is unavailable; "": it works */
 	char timing_warning[PROBLEM_SENTENCE_MAX];     /* "": a failover ends before task leases do */
-	char token_warning[3 * DTSS_MEMBER_URL_MAX];   /* "": no member is known to reject this member's token */
+	char token_warning[3 * DTSS_MEMBER_URL_MAX];   /* "": no member is known to have another token or CA */
 	char pause_warning[DTSS_MEMBER_URL_MAX + 160]; /* "": no running member would ignore a pause */
 	int wants_pause; /* 1: --paused was given, and the pause is not in the store yet */
 

@@ -21,6 +21,7 @@ struct layer {
 	atomic_int *closed; /* NULL: it is a client, and owns the session and the credentials */
 	void *credentials;
 	const char *ca;
+	int met_unknown_ca;
 	char host[DTSS_MEMBER_URL_MAX + 1];
 #ifdef WITH_GNUTLS
 	gnutls_typed_vdata_st expected[2]; /* the host and the key purpose; GnuTLS keeps a pointer to them */
@@ -89,9 +90,11 @@ static int client_begin(struct layer *l, int fd, const char *address)
 	return 0;
 }
 
+#define UNKNOWN_CA (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA | GNUTLS_CERT_SIGNATURE_FAILURE)
+
 static const char *certificate_problem(unsigned status)
 {
-	if (status & (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA | GNUTLS_CERT_SIGNATURE_FAILURE))
+	if (status & UNKNOWN_CA)
 		return "its certificate is signed by an unknown CA; specify the right CA file with --tls-ca";
 	if (status & GNUTLS_CERT_UNEXPECTED_OWNER)
 		return "its certificate is not valid for the host of its URL";
@@ -111,8 +114,12 @@ static int layer_handshake(struct dtss_layer *base, int fd, const char *address)
 		return rc;
 	if (!gnutls_error_is_fatal(rc))
 		return DTSS_E_AGAIN;
-	if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR)
-		return fail(l, DTSS_E_IO, certificate_problem(gnutls_session_get_verify_cert_status(l->session)));
+	if (rc == GNUTLS_E_CERTIFICATE_VERIFICATION_ERROR) {
+		const unsigned status = gnutls_session_get_verify_cert_status(l->session);
+
+		l->met_unknown_ca = (status & UNKNOWN_CA) != 0;
+		return fail(l, DTSS_E_IO, certificate_problem(status));
+	}
 	if (rc == GNUTLS_E_UNEXPECTED_PACKET || rc == GNUTLS_E_UNSUPPORTED_VERSION_PACKET ||
 	    rc == GNUTLS_E_RECORD_OVERFLOW)
 		return fail(l, DTSS_E_IO, "that port does not use TLS; use an http:// URL");
@@ -228,6 +235,16 @@ static struct dtss_layer *layer_new(struct layer initial)
 struct dtss_layer *tls_layer_client(const char *ca)
 {
 	return layer_new((struct layer){ .fd = -1, .ca = ca });
+}
+
+struct dtss_layer *tls_layer_plain(int fd)
+{
+	return layer_new((struct layer){ .fd = fd });
+}
+
+int tls_layer_met_unknown_ca(const struct dtss_layer *layer)
+{
+	return ((const struct layer *)layer)->met_unknown_ca;
 }
 
 struct dtss_layer *tls_layer_accepted(void *session, int fd, atomic_int *closed)

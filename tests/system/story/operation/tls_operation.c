@@ -7,6 +7,7 @@
 #include "support/ha.h"
 #include "support/outside.h"
 #include "support/postgres.h"
+#include "support/store/shared_store.h"
 #include "support/tls.h"
 
 Suite *suite_story_tls_operation(void);
@@ -28,6 +29,7 @@ static const char *const scripts[] = {
 	"tls_server.py mistakes",
 	"tls_setup.py init_and_renew",
 	"tls_setup.py second_scheduler",
+	"tls_setup.py foreign_certificate",
 	"tls_setup.py advertise",
 	"tls_setup.py mistakes",
 	"tls_setup.py install_mistakes",
@@ -127,6 +129,12 @@ START_TEST(clients_follow_a_redirect_after_cluster_init)
 }
 END_TEST
 
+START_TEST(a_standby_with_another_ca_or_token_cannot_join)
+{
+	outside_ok("python3 -B \"$DTSS_SOURCE\"/tests/system/story/operation/tls_setup.py foreign_standby", "");
+}
+END_TEST
+
 Suite *suite_story_tls_operation(void)
 {
 	Suite *suite = suite_create("story/tls_operation");
@@ -137,6 +145,8 @@ Suite *suite_story_tls_operation(void)
 	if (!tls_available())
 		return suite;
 	tcase_add_loop_test(tcase, the_script_passes, 0, sizeof scripts / sizeof scripts[0]);
+	if (shared_store_is_tested("redis"))
+		tcase_add_test(tcase, a_standby_with_another_ca_or_token_cannot_join);
 	if (postgres_available()) {
 		tcase_add_test(tcase, a_standby_redirects_to_the_https_url_of_the_leader);
 		tcase_add_loop_test(tcase, clients_follow_a_redirect_after_cluster_init, 0, 2);

@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from harness import BUILD, Process, Scheduler, blocks, require, source
+from harness import BUILD, Process, Scheduler, blocks, redis, require, source
 from installation import Installation, read, until
 
 PROFILE = "config/dtss"
@@ -50,6 +50,40 @@ def init_and_renew(site: Installation) -> None:
     site.run("dtss submit -- true", "2\n")
     stale = site.run(f"dtss --url https://localhost:{site.port} --ca {PROFILE}/ca.pem ls", status=1)
     require("localhost" in stale.stderr and "token" not in stale.stderr, stale)
+
+
+def foreign_certificate(site: Installation) -> None:
+    site.run(f"dtss cluster init --host 127.0.0.1; mv {PROFILE} other; dtss cluster init --host 127.0.0.1")
+    site.run(f"cp other/server.pem other/server.key {PROFILE}")
+    result = site.run("dtss cluster init --host 127.0.0.1", "", 1)
+    require("ca.pem does not verify it" in result.stderr, result)
+
+
+def foreign_standby(site: Installation) -> None:
+    port = site.reserve_port()
+    redis(site, "redis", "127.0.0.1", port, "--appendonly", "yes", "--appendfsync", "always")
+    site.run(f"dtss cluster init --host 127.0.0.1; mv {PROFILE} other")
+    site.run(f"dtss cluster init --host 127.0.0.1 --port {site.port}")
+
+    def member(name: str, certificate: str, ca: str | None, token: str, **how: int) -> Scheduler:
+        return Scheduler(f"redis://127.0.0.1:{port}", "", "--state-dir", name, "--token-file", f"{token}/admin.token",
+                         "--tls-cert", f"{certificate}/server.pem", "--tls-key", f"{certificate}/server.key",
+                         *(["--tls-ca", f"{ca}/ca.pem"] if ca else []), site=site, name=name, start=False, **how)
+
+    member("leader", PROFILE, PROFILE, PROFILE, port=site.port).start()
+    site.run("dtss submit --hold -- true", "1\n")
+    for name, profiles, reason in [("own", ("other", "other", "other"), "from different CAs"),
+                                   ("certificate", ("other", PROFILE, PROFILE), "from different CAs"),
+                                   ("token", (PROFILE, PROFILE, "other"), "have different tokens")]:
+        log = member(name, *profiles).fails(status=2)
+        require(reason in log, log)
+    member("good", PROFILE, PROFILE, PROFILE).start()
+    site.run("dtss cluster status")
+
+    unchecked = member("unchecked", "other", None, PROFILE).start()
+    until(lambda: unchecked.url in site.run("dtss cluster status || true").stdout, "the leader lists the member")
+    result = site.run("dtss cluster status", status=1)
+    require(f"cannot verify the member {unchecked.url}" in result.stderr, result)
 
 
 def second_scheduler(site: Installation) -> None:
