@@ -20,6 +20,7 @@
 #include "dtssd/cluster/pause.h"
 #include "dtssd/store/committer.h"
 #include "dtssd/store_select.h"
+#include "dtssd/store_setup.h"
 #include "dtssd/config/site.h"
 #include "dtssd/outbox/sql_outbox.h"
 #include "dtssd/lease/proxy.h"
@@ -42,7 +43,6 @@
 #include "dtssd/api/past.h"
 #include "dtssd/config/kept.h"
 #include "dtssd/config/retention.h"
-#include "dtssd/raft/founder.h"
 #include "dtssd/raft/raft.h"
 #include "dtssd/dispatch/host.h"
 #include "dtssd/http/server.h"
@@ -184,7 +184,9 @@ static int open_store(struct dtssd *d, struct dtss_store **ret_store)
 		log_line(LOG_INFO, "using the state directory %s", statedir);
 		snprintf(path, sizeof path, "%s/dtssd.db", statedir);
 	}
-	rc = holder_take(path, message, sizeof message);
+	rc = setup_admit_file(settings, path, message, sizeof message);
+	if (rc == 0)
+		rc = holder_take(path, message, sizeof message);
 	if (rc == 0)
 		rc = handover_open_store(&d->handover, path, ret_store, message, sizeof message);
 	if (rc != 0)
@@ -432,8 +434,6 @@ static int open_membership(struct dtssd *d)
 			 "--tls-cert %s is not valid for %s, so clients that are redirected there will reject it; set "
 			 "--advertise to a URL with a name from the certificate",
 			 d->settings.tls.cert, d->membership.advertise.url);
-	if (raft_founder_check(&d->settings, d->server.tls, d->listen_fd, d->membership.advertise.url) != 0)
-		return EXIT_FAILURE;
 	membership_init(&d->membership, &d->settings);
 	settings_init(&d->cluster_settings.current);
 	d->cluster_settings.current.sched.cell = d->settings.sched.cell;
@@ -772,6 +772,10 @@ int main(int argc, char **argv)
 	if (status < 0) {
 		settings_log_overrides(&d.settings); /* An overridden store may be why another setting was refused. */
 		status = options_status(status);
+	} else if (d.settings.check) {
+		status = setup_check(&d.settings);
+	} else if (d.settings.create_store) {
+		status = setup_create(&d.settings);
 	} else if (!d.settings.file || (status = shared_begin(&d.shared)) < 0) {
 		status = start(&d);
 	}

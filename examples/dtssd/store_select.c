@@ -65,12 +65,6 @@ static int open_redis(struct dtss_store **ret_store, const struct settings *sett
 	rc = dtss_redis_open(ret_store, &config, message, sizeof message);
 	if (rc == 0)
 		log_line(LOG_INFO, "using a Redis store, with the replica %s/" STORE_REPLICA_FILE, config.state_dir);
-	if (rc == 0 && strstr(config.url, "+sentinel://")) {
-		watch->failover_warning =
-			"Redis replicates asynchronously, so a failover can lose acknowledged tasks and repeat running "
-			"ones; before SENTINEL FAILOVER, run CLIENT PAUSE 60000 WRITE on the primary; see dtss_admin(7)";
-		log_line(LOG_WARNING, "%s", watch->failover_warning);
-	}
 	return report(rc, message);
 }
 #else

@@ -67,6 +67,9 @@ func startRaft(ctx context.Context, t *testing.T) (leader *exec.Cmd, addresses [
 			"--store", fmt.Sprint("raft:", dir, "/", i))
 		if i > 0 {
 			server.Args = append(server.Args, "--join", "http://"+addresses[0])
+		} else {
+			// If founding the cluster fails, the start fails too, and its log has the reason.
+			_ = exec.Command(program, "--create-store", "--store", "raft:"+dir+"/0").Run()
 		}
 		var log strings.Builder
 		server.Stderr = &log

@@ -86,7 +86,9 @@ enum dtss_durability {
 enum dtss_store_feature {
 	DTSS_STORE_HAS_ARCHIVE = 1, /* It supports SCAN. Without this, workflow runs have no records. */
 	/* A read can cost a round trip, so a node asks for more at a time, and lets some reads overtake. */
-	DTSS_STORE_HAS_REMOTE_READS = 2
+	DTSS_STORE_HAS_REMOTE_READS = 2,
+	/* An operator can recover lost batches, so a leader that learns of a loss pauses until it is resumed. */
+	DTSS_STORE_PAUSES_AFTER_LOSS = 4
 };
 
 /* Only a store with DTSS_STORE_HAS_REMOTE_READS gets these flags, and it may ignore them. */

@@ -268,6 +268,21 @@ void cluster_prepare(struct cluster *c, const char *config)
 	file_copy(path, c->probe);
 }
 
+static void found_raft_cluster(struct cluster *c)
+{
+	char program[512], out[128], err[128];
+	char *argv[] = { program,    (char *)"--create-store", (char *)"--store",
+			 c->address, (char *)"--state-dir",    c->store,
+			 NULL };
+	int status = -1;
+
+	snprintf(program, sizeof program, "%s/dtssd", getenv("DTSS_BUILD"));
+	cluster_path(c, "dtssd.out", out);
+	cluster_path(c, "found.log", err);
+	(void)waitpid(cluster_spawn(c, CLUSTER_SAME, argv, out, err), &status, 0);
+	ck_assert_msg(status == 0, "dtssd cannot found a cluster; see %s", err);
+}
+
 static void prepare_shared_store(struct cluster *c)
 {
 	struct postgres pg;
@@ -283,6 +298,7 @@ static void prepare_shared_store(struct cluster *c)
 		snprintf(c->address, sizeof c->address, "%s", c->redis->url);
 	} else {
 		snprintf(c->address, sizeof c->address, "raft:%s/raft", c->store);
+		found_raft_cluster(c);
 	}
 }
 

@@ -93,6 +93,13 @@ int ha_fails(struct ha *h, size_t i, char *err, size_t cap)
 	return status;
 }
 
+static void found_cluster(const char *store)
+{
+	char err[1024];
+
+	ck_assert_msg(dtssd_fails(err, sizeof err, "--create-store", "--store", store, NULL) == 0, "%s", err);
+}
+
 void ha_start(struct ha *h, size_t i)
 {
 	struct dtssd_run *run = &h->members[i];
@@ -102,6 +109,8 @@ void ha_start(struct ha *h, size_t i)
 	member_arguments(h, i, &a);
 	member_path(h, i, "log", log);
 	snprintf(run->err, sizeof run->err, "%.95s", log);
+	if (is_kind(h, "raft") && a.option == NULL && access(a.store + strlen("raft:"), F_OK) != 0)
+		found_cluster(a.store);
 	dtssd_again(run, "--store", a.store, "--config", a.config, a.option, a.value, NULL);
 	h->count = i < h->count ? h->count : i + 1;
 	h->c.servers[0] = '\0';

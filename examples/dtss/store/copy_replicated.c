@@ -288,10 +288,10 @@ const struct copy_backend copy_raft = {
 
 #ifdef WITH_REDIS
 /* The name omits the URL, which may contain a password. */
-static int open_redis(struct copy_store *s, const char *role)
+static int open_redis(struct copy_store *s, const char *url, const char *role)
 {
 	const struct scratch *scratch = scratch_new(s);
-	struct dtss_redis_config config = { .size = sizeof config, .url = s->address };
+	struct dtss_redis_config config = { .size = sizeof config, .url = url };
 	char message[COPY_MESSAGE_MAX];
 
 	(void)snprintf(s->name, sizeof s->name, "Redis %s", role);
@@ -301,11 +301,28 @@ static int open_redis(struct copy_store *s, const char *role)
 	return opened(dtss_redis_open(&s->store, &config, message, sizeof message), message);
 }
 
+/* A backup, or a move to a safer store, must work whatever the server's durability. */
+static int open_redis_for_reading(struct copy_store *source)
+{
+	const char *address = source->address, *query = strchr(address, '?');
+	char *url;
+	int rc;
+
+	if (query && strstr(query, "allow_data_loss="))
+		return open_redis(source, address, "store");
+	if (asprintf(&url, "%s%s%sallow_data_loss=yes", address, query ? "" : "?",
+		     query && !strchr("?&", address[strlen(address) - 1]) ? "&" : "") < 0)
+		return out_of_memory();
+	rc = open_redis(source, url, "store");
+	free(url);
+	return rc;
+}
+
 /* Reading the cluster waits until the replica is current. */
 static int open_redis_source(struct copy_store *source)
 {
-	const struct dtss_cluster *cluster = open_redis(source, "store") == 0 ? copy_read_cluster(source, NULL, 0) :
-										NULL;
+	const struct dtss_cluster *cluster = open_redis_for_reading(source) == 0 ? copy_read_cluster(source, NULL, 0) :
+										   NULL;
 
 	if (cluster && cluster->epoch == 0)
 		say("%s: there is no store at this address; check the database number and the prefix", source->name);
@@ -314,7 +331,7 @@ static int open_redis_source(struct copy_store *source)
 
 static int open_redis_target(struct copy_store *target)
 {
-	return open_redis(target, "target");
+	return open_redis(target, target->address, "target");
 }
 
 static int locate_redis(struct copy_store *source, char ret_path[COPY_PATH_MAX])

@@ -275,7 +275,6 @@ void api_cluster_get(struct exchange *x)
 		add_warning(&shown, warnings, m->pause_warning);
 		add_warning(&shown, warnings, m->watch.size_warning);
 		add_warning(&shown, warnings, m->watch.durability_warning);
-		add_warning(&shown, warnings, m->watch.failover_warning);
 		add_warning(&shown, warnings, m->clocks.warning);
 		add_warning(&shown, warnings, files_warning(x->server, &cluster, files, sizeof files));
 		add_warning(&shown, warnings, upgrade_warning(x->server, &cluster, upgrade, sizeof upgrade));

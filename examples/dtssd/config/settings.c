@@ -220,6 +220,12 @@ static const struct option_def keys[] = {
 	  TEXT(default_store, set_store, KEY_START | KEY_OPTION_ONLY) },
 	{ "pinned", "FILE", "if FILE exists, let its listen and store override the configuration file",
 	  TEXT(pinned, set_text, KEY_START | KEY_OPTION_ONLY), .expected = FILE_NAME },
+	{ "require-store", NULL, "exit if the SQLite file is missing, instead of creating it", .set = set_yes,
+	  AT(require_store), .flags = KEY_START },
+	{ "create-store", NULL, "create the SQLite file or found a Raft cluster, unless the store exists, and exit",
+	  .set = set_yes, AT(create_store), .flags = KEY_START | KEY_OPTION_ONLY },
+	{ "check", NULL, "check the settings, and those of a Redis server, and exit", .set = set_yes, AT(check),
+	  .flags = KEY_START | KEY_OPTION_ONLY },
 	{ "store-schema", "NAME", "keep the PostgreSQL tables in this schema (default: dtss)",
 	  TEXT(store_schema, set_text, 0), .expected = "expected the name of a schema" },
 	{ "state-dir", "DIR",
@@ -230,8 +236,7 @@ static const struct option_def keys[] = {
 	{ "advertise", "URL",
 	  "tell clients and agents of a cluster to reach this scheduler at URL (default: the --listen address, with the host name in place of a wildcard)",
 	  TEXT(advertise, set_advertise, 0) },
-	{ "join", "URL",
-	  "if the Raft directory is empty, join the cluster of the member at URL (default: start a new cluster)",
+	{ "join", "URL", "if the Raft directory is empty, join the cluster of the member at URL",
 	  TEXT(join, set_url, KEY_START) },
 	{ "join-token-file", "FILE",
 	  "join with the admin token in FILE (default: the token of --token-file, then $DTSS_TOKEN)",
@@ -270,7 +275,7 @@ static const struct option_def keys[] = {
 	  "accept client certificates signed by a CA in FILE; the certificate's common name selects the token whose rights the client gets",
 	  TEXT(tls.client_ca, set_text, KEY_PATH | KEY_LIVE_IF_TLS), .expected = FILE_NAME },
 	{ "tls-ca", "FILE",
-	  "verify other cells and Raft members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)",
+	  "verify other cells and cluster members with the CAs in FILE (default: $DTSS_CA, then the system's CAs)",
 	  TEXT(tls.ca, set_text, KEY_PATH), .expected = FILE_NAME },
 	{ "allow-plaintext", NULL,
 	  "listen on a non-loopback address without TLS; use it only behind a TLS proxy or on a private network",
@@ -332,10 +337,11 @@ static const struct option_def keys[] = {
 static const struct option_group groups[] = {
 	{ "Network and access", "listen default-listen token-file allow-plaintext open-loopback" },
 	{ "TLS, see dtss_security(7)", "tls-cert tls-key tls-client-ca tls-ca" },
-	{ "Storage", "store default-store store-schema state-dir files trace for paused own-agent" },
+	{ "Storage",
+	  "store default-store require-store create-store store-schema state-dir files trace for paused own-agent" },
 	{ "High availability, see dtss_cluster(7) and dtss_raft(7)", "advertise join join-token-file" },
 	{ "Scaling out, see dtss_cells(7)", "cell" },
-	{ "Configuration and logging", "config pinned log-format log-file" },
+	{ "Configuration and logging", "config pinned check log-format log-file" },
 	{ NULL, NULL },
 };
 
@@ -613,6 +619,9 @@ static int check_store(struct settings *s, struct problem *p)
 		return problem_set(
 			p, DTSS_E_INVALID,
 			"--cell cannot be used with --for, which opens no port for other cells to connect to");
+	if (s->file && (s->create_store || s->check))
+		return problem_set(p, DTSS_E_INVALID, "--%s cannot be used with --for",
+				   s->check ? "check" : "create-store");
 	if (s->store_schema && type != STORE_TYPE_POSTGRES)
 		return refuse_for_store(s, "store-schema", "PostgreSQL", p);
 	if ((s->state_dir || s->store_bytes_max) && !store_has_replica(s->store))

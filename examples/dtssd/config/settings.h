@@ -11,7 +11,7 @@
 
 #define SETTING_DEFAULT "default" /* as the value of a cluster-wide key */
 #define SETTINGS_OF_CLUSTER "the cluster's settings"
-#define SETTINGS_OPTIONS_MAX 32 /* command-line options */
+#define SETTINGS_OPTIONS_MAX 40 /* command-line options */
 
 /* A line of the configuration file that has no effect, because its key was given a different value elsewhere. */
 struct settings_override {
@@ -43,6 +43,9 @@ struct settings {
 	int allow_plaintext;
 	int open_loopback;
 	int paused;
+	int require_store; /* A missing SQLite file is an error. */
+	int create_store;  /* It exits once the store exists. */
+	int check;         /* It exits once it has checked the settings and the Redis server. */
 	enum log_format log_format;
 	int log_format_set;       /* on the command line */
 	char *log_file;           /* NULL: stderr */

@@ -20,7 +20,6 @@ struct store_watch {
 
 	int was_persistent;             /* the durability class has been above D0 */
 	const char *durability_warning; /* NULL: it still is, or never was */
-	const char *failover_warning;   /* NULL: the store does not use Sentinel */
 };
 
 /* Call after each step of the node, once the store has connected. Logs what has changed. */

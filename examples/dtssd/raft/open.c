@@ -7,6 +7,7 @@
 #include "dtssd/config/settings.h"
 #include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
+#include "dtssd/store_setup.h"
 #include "dtssd/tls/layer.h"
 
 #define ELECTIONS_PER_LEASE 3 /* An election takes up to two timeouts, so it ends before the old leader's lease does. */
@@ -77,6 +78,8 @@ int raft_store_open(struct dtss_store **ret_store, const struct settings *settin
 		return DTSS_E_NOMEM;
 	}
 	rc = choose_ca(port, settings, &p);
+	if (rc == 0)
+		rc = setup_admit_raft(settings, &p);
 	if (rc == 0)
 		rc = choose_token(&token, settings, s, &p);
 	if (rc == 0)

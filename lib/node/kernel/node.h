@@ -285,6 +285,7 @@ int node_store_try(struct dtss_node *n, struct node_request *r, struct dtss_stor
 void node_store_ask(struct dtss_node *n, struct node_request *r, struct dtss_store_op *op, node_resume *resume);
 void node_store_refresh(struct dtss_node *n);        /* Reads the identity, durability and size of a store again. */
 int node_store_is_remote(const struct dtss_node *n); /* 1: a read can cost a round trip, whatever its size. */
+int node_store_pauses_after_loss(const struct dtss_node *n); /* 1: it has DTSS_STORE_PAUSES_AFTER_LOSS. */
 
 /* posix_wait.c */
 int node_store_fd(const struct dtss_node *n);     /* of the store, or of a client's link; -1: none */

@@ -76,6 +76,16 @@ static int pause_was_failover(const struct dtss_node *n)
 	return c != NULL && c->live_epoch != 0 && c->live_epoch < c->view.fork_epoch && c->view.lost == 0;
 }
 
+/* Returns the reasons to pause after a restore. Work on a store that has lost batches could repeat their tasks. */
+static uint32_t pause_after_restore(const struct dtss_node *n)
+{
+	const int has_lost = n->cluster != NULL && n->cluster->view.lost != 0;
+
+	if (has_lost && node_store_pauses_after_loss(n))
+		return DTSS_PAUSE_RESTORE | DTSS_PAUSE_OPERATOR;
+	return DTSS_PAUSE_RESTORE;
+}
+
 /* Starts the wait if the store was restored. A node that no agent can reach has nobody to wait for. */
 static int pause_notice_restore(struct dtss_node *n, struct dtss_time now, pause_writer *write)
 {
@@ -89,7 +99,7 @@ static int pause_notice_restore(struct dtss_node *n, struct dtss_time now, pause
 	if (skipped != 0 && (value_get(n->sched, PAUSE_LINEAGE, &old, &len) != 0 || len != sizeof lineage ||
 			     memcmp(old, lineage, len) != 0)) {
 		if ((n->transport != NULL || n->cluster != NULL) && !pause_was_failover(n))
-			rc = pause_store(n, now, n->pause.reasons | DTSS_PAUSE_RESTORE, write);
+			rc = pause_store(n, now, n->pause.reasons | pause_after_restore(n), write);
 		if (rc == 0)
 			rc = write(n, now, PAUSE_LINEAGE, lineage, sizeof lineage);
 	}

@@ -20,6 +20,11 @@ int node_store_is_remote(const struct dtss_node *n)
 	return (n->store_info.reserved & DTSS_STORE_HAS_REMOTE_READS) != 0;
 }
 
+int node_store_pauses_after_loss(const struct dtss_node *n)
+{
+	return (n->store_info.reserved & DTSS_STORE_PAUSES_AFTER_LOSS) != 0;
+}
+
 /* These requests read many tasks in sequence, and do not rely on the order in which other requests continue. */
 static int node_read_may_overtake(const struct node_request *r, const struct dtss_store_op *op)
 {

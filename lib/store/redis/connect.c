@@ -55,7 +55,69 @@ static void note_settings(struct rd_log *log, const struct rd_server *server)
 	(void)pthread_mutex_unlock(&log->lock);
 }
 
-/* Once the store runs, an unsafe eviction policy only lowers the durability class. Stopping would not protect the keys. */
+#define ACCEPT_RISK "add allow_data_loss=yes to the URL's parameters"
+#define SYNC_SETTINGS "appendonly yes, appendfsync always and no-appendfsync-on-rewrite no"
+
+static int check_sync(struct rd_conn *conn, enum rd_sync sync)
+{
+	switch (sync) {
+	case RD_SYNC_OFF:
+	case RD_SYNC_LATE:
+		return rd_fail(conn, DTSS_E_UNSUPPORTED,
+			       "%s does not sync every write, so a crash would lose tasks; set " SYNC_SETTINGS
+			       ", or " ACCEPT_RISK,
+			       conn->peer);
+	case RD_SYNC_HIDDEN:
+		return rd_fail(conn, DTSS_E_UNSUPPORTED,
+			       "%s hides appendfsync and no-appendfsync-on-rewrite, so a crash may lose tasks; allow "
+			       "CONFIG GET, or " ACCEPT_RISK,
+			       conn->peer);
+	case RD_SYNC_PENDING:
+		return rd_fail(conn, DTSS_E_AGAIN, "%s is busy, or is still writing its append-only file", conn->peer);
+	case RD_SYNC_ALWAYS:
+		break;
+	}
+	return DTSS_OK;
+}
+
+/* Fails for a server that can lose acknowledged writes. A running store that accepts the risk goes on even under eviction. */
+static int check_settings(struct rd_conn *conn, const struct rd_server *server, int established)
+{
+	const struct rd_url *url = &conn->log->url;
+
+	if (server->policy[0] != '\0' && !(established && url->allows_data_loss))
+		return rd_fail(
+			conn, DTSS_E_UNSUPPORTED,
+			"%s has maxmemory-policy %s, which could evict the store's keys; set it to noeviction or "
+			"to a volatile-* policy",
+			conn->peer, server->policy);
+	if (url->allows_data_loss)
+		return DTSS_OK;
+	if (url->service != NULL)
+		return rd_fail(conn, DTSS_E_UNSUPPORTED,
+			       "Redis replicates asynchronously, so a Sentinel failover can lose tasks; use a single "
+			       "Redis server, Raft or PostgreSQL, or " ACCEPT_RISK);
+	return check_sync(conn, server->sync);
+}
+
+static void cancel_lanes(struct rd_log *log)
+{
+	(void)pthread_mutex_lock(&log->lock);
+	for (int i = 0; i < REPLICATED_LANES; i++)
+		rd_cancel(&log->lanes[i].server);
+	(void)pthread_mutex_unlock(&log->lock);
+}
+
+/* Whichever lane finds that the server has become unsafe, the others must stop writing through their open connections. */
+static int enforce_settings(struct rd_conn *conn, const struct rd_server *server, int established)
+{
+	const int error = check_settings(conn, server, established);
+
+	if (error == DTSS_E_UNSUPPORTED && established)
+		cancel_lanes(conn->log);
+	return error;
+}
+
 static int prepare(struct rd_conn *conn, int established)
 {
 	struct rd_log *log = conn->log;
@@ -64,12 +126,8 @@ static int prepare(struct rd_conn *conn, int established)
 
 	if (error == DTSS_OK)
 		error = rd_server_read(conn, &server);
-	if (error == DTSS_OK && server.policy[0] != '\0' && !established)
-		error = rd_fail(
-			conn, DTSS_E_UNSUPPORTED,
-			"%s has maxmemory-policy %s, which could evict the store's keys; set it to noeviction or "
-			"to a volatile-* policy",
-			conn->peer, server.policy);
+	if (error == DTSS_OK)
+		error = enforce_settings(conn, &server, established);
 	if (error == DTSS_OK && log->url.database != 0)
 		error = select_database(conn, log->url.database);
 	if (error == DTSS_OK)
@@ -140,15 +198,13 @@ int rd_refresh(struct rd_lane *lane)
 	if (!due || !is_open(conn))
 		return DTSS_OK;
 	error = rd_server_read(conn, &server);
-	if (error == DTSS_OK)
+	if (error == DTSS_OK) {
 		note_settings(log, &server);
+		error = enforce_settings(conn, &server, 1);
+	}
 	if (error < 0)
 		rd_hang_up(conn);
-	if (error == DTSS_OK && strcmp(server.id, conn->server_id) != 0) { /* All lanes must learn the new ID. */
-		(void)pthread_mutex_lock(&log->lock);
-		for (int i = 0; i < REPLICATED_LANES; i++)
-			rd_cancel(&log->lanes[i].server);
-		(void)pthread_mutex_unlock(&log->lock);
-	}
+	if (error == DTSS_OK && strcmp(server.id, conn->server_id) != 0) /* All lanes must learn the new ID. */
+		cancel_lanes(log);
 	return error < 0 ? DTSS_E_AGAIN : DTSS_OK;
 }

@@ -58,6 +58,7 @@ int rd_log_open(struct replicated_log **ret_log, const char *url, const char *pa
 	}
 	for (int i = 0; i <= RD_KEYS; i++)
 		(void)snprintf(log->keys[i], sizeof log->keys[i], "%s:%s", log->url.prefix, suffixes[i]);
+	log->base.pauses_after_loss = log->url.service == NULL; /* Sentinel is there to go on without an operator. */
 	if (log->url.service != NULL)
 		log->lanes[REPLICATED_LANE_MEMBER].server.silence_ms = RD_WATCH_MS;
 	*ret_log = &log->base;

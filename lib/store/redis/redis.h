@@ -119,7 +119,17 @@ int rd_tls_start(struct rd_conn *conn, const char *host);
 
 /* ---- server.c, sentinel.c, connect.c ---- */
 
+/* Whether a server has each write on its disk before it responds. */
+enum rd_sync {
+	RD_SYNC_ALWAYS,
+	RD_SYNC_OFF,     /* It has no append-only file. */
+	RD_SYNC_LATE,    /* It syncs that file after it has responded. */
+	RD_SYNC_HIDDEN,  /* It rejects CONFIG GET. */
+	RD_SYNC_PENDING, /* It is too early to tell: the server is busy, or its first rewrite may still be running. */
+};
+
 struct rd_server {
+	enum rd_sync sync;
 	char id[RD_SERVER_ID_MAX];
 	char policy[32]; /* an eviction policy that could drop the store's keys; "": they are safe */
 	uint32_t durability;

@@ -66,8 +66,10 @@ static int config_is(struct rd_conn *conn, const char *name, const char *expecte
 	redisReply *reply = conn->config_hidden ? NULL : rd_say(conn, "CONFIG", "GET", name, NULL);
 	const redisReply *value = rd_field(reply, name);
 	int result = value == NULL ? -1 : strcmp(value->str, expected) == 0;
+	const int is_busy = reply != NULL && reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY", 4) == 0;
 
-	conn->config_hidden |= reply != NULL && reply->type == REDIS_REPLY_ERROR && strncmp(reply->str, "BUSY", 4) != 0;
+	/* A managed service may respond with an empty list instead of an error. */
+	conn->config_hidden |= reply != NULL && value == NULL && !is_busy;
 	freeReplyObject(reply);
 	return result;
 }
@@ -90,16 +92,35 @@ static int has_aof(struct rd_log *log, const char *info)
 	return complete;
 }
 
-/* INFO shows whether there is an append-only file. Only CONFIG shows when it is synchronized, or that RDB files are saved. */
-static uint32_t durability(struct rd_conn *conn, const char *info)
+/* INFO shows whether there is an append-only file. Only CONFIG shows when it is synchronized. */
+static enum rd_sync read_sync(struct rd_conn *conn, const char *info, int is_complete)
 {
-	if (!has_aof(conn->log, info))
-		return config_is(conn, "save", "") == 0 ? DTSS_DURABILITY_D1 : DTSS_DURABILITY_D0;
-	if (conn->log->url.service != NULL || !info_is(info, "connected_slaves", "0"))
-		return DTSS_DURABILITY_D1;
-	if (config_is(conn, "appendfsync", "always") == 1 && config_is(conn, "no-appendfsync-on-rewrite", "no") == 1)
-		return DTSS_DURABILITY_D2;
-	return DTSS_DURABILITY_D1;
+	int always, during_rewrite;
+
+	if (!info_is(info, "aof_enabled", "1"))
+		return RD_SYNC_OFF;
+	always = config_is(conn, "appendfsync", "always");
+	during_rewrite = config_is(conn, "no-appendfsync-on-rewrite", "no");
+	if (always == 0 || during_rewrite == 0)
+		return RD_SYNC_LATE;
+	if (conn->config_hidden)
+		return RD_SYNC_HIDDEN;
+	return always == 1 && during_rewrite == 1 && is_complete ? RD_SYNC_ALWAYS : RD_SYNC_PENDING;
+}
+
+/* Sets the sync mode and the durability class. Without an append-only file, the class depends on the RDB files. */
+static void read_durability(struct rd_conn *conn, const char *info, struct rd_server *server)
+{
+	const int is_complete = has_aof(conn->log, info);
+	const int may_fail_over = conn->log->url.service != NULL || !info_is(info, "connected_slaves", "0");
+
+	server->sync = read_sync(conn, info, is_complete);
+	if (server->policy[0] != '\0' || (!is_complete && config_is(conn, "save", "") != 0))
+		server->durability = DTSS_DURABILITY_D0;
+	else if (server->sync == RD_SYNC_ALWAYS && !may_fail_over)
+		server->durability = DTSS_DURABILITY_D2;
+	else
+		server->durability = DTSS_DURABILITY_D1;
 }
 
 /*
@@ -133,7 +154,7 @@ int rd_server_read(struct rd_conn *conn, struct rd_server *ret_server)
 		(void)info_value(reply->str, "maxmemory_policy", value);
 		safe = value[0] == '\0' || strcmp(value, "noeviction") == 0 || strncmp(value, "volatile-", 9) == 0;
 		(void)snprintf(ret_server->policy, sizeof ret_server->policy, "%.31s", safe ? "" : value);
-		ret_server->durability = safe ? durability(conn, reply->str) : DTSS_DURABILITY_D0;
+		read_durability(conn, reply->str, ret_server);
 		ret_server->sees_listeners = safe && !conn->config_hidden && conn->log->url.service == NULL &&
 					     info_is(reply->str, "connected_slaves", "0");
 	}

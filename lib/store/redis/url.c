@@ -33,6 +33,7 @@ struct parser {
 	struct rd_url *url;
 	unsigned form;
 	const char *database;
+	const char *allow_data_loss;
 	const char *password; /* given apart from the URL */
 	char *problem;
 };
@@ -182,6 +183,7 @@ static int parse_parameter(struct parser *p, char *name)
 	} known[] = {
 		{ "prefix", &url->prefix, 0 },
 		{ "db", &p->database, 0 },
+		{ "allow_data_loss", &p->allow_data_loss, 0 },
 		{ "password_file", &url->login.password_file, 0 },
 		{ "sentinel_user", &url->sentinel_login.user, FORM_SENTINEL },
 		{ "sentinel_password_file", &url->sentinel_login.password_file, FORM_SENTINEL },
@@ -207,8 +209,8 @@ static int parse_parameter(struct parser *p, char *name)
 		return decode(p, value, name);
 	}
 	return reject(p,
-		      "unknown parameter \"%.40s\"; the parameters are prefix, db, password_file, sentinel_user, "
-		      "sentinel_password_file, ca_file, cert_file and key_file",
+		      "unknown parameter \"%.40s\"; the parameters are prefix, db, allow_data_loss, password_file, "
+		      "sentinel_user, sentinel_password_file, ca_file, cert_file and key_file",
 		      name);
 }
 
@@ -220,6 +222,9 @@ static int check(const struct parser *p)
 	url->database = p->database != NULL ? number(p->database, DATABASE_MAX) : 0;
 	if (url->database < 0)
 		return reject(p, "the database \"%.40s\" must be a number from 0 to %d", p->database, DATABASE_MAX);
+	url->allows_data_loss = p->allow_data_loss != NULL && strcmp(p->allow_data_loss, "yes") == 0;
+	if (p->allow_data_loss != NULL && !url->allows_data_loss && strcmp(p->allow_data_loss, "no") != 0)
+		return reject(p, "allow_data_loss is \"%.40s\"; expected yes or no", p->allow_data_loss);
 	if (strlen(url->prefix) > RD_PREFIX_LEN_MAX || url->prefix[strspn(url->prefix, ALPHANUMERIC "._-:")] != '\0')
 		return reject(p, "the prefix \"%.70s\" must have at most %d letters, digits, dots, colons, - and _",
 			      url->prefix, RD_PREFIX_LEN_MAX);

@@ -33,6 +33,7 @@ struct rd_url {
 	struct rd_login sentinel_login;
 	int database;
 	const char *prefix;
+	int allows_data_loss; /* 1: the server may be one that can lose acknowledged writes */
 	int tls;
 	const char *ca_file;
 	const char *cert_file;

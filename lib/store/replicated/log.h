@@ -98,6 +98,7 @@ struct replicated_log {
 	const struct replicated_log_ops *ops;         /* first in every adapter */
 	void (*warn)(void *ctx, const char *message); /* reports repaired damage; may be NULL */
 	void *warn_ctx;
+	int pauses_after_loss; /* 1: the store has DTSS_STORE_PAUSES_AFTER_LOSS */
 };
 
 struct replicated_log_ops {

@@ -27,6 +27,8 @@ static int store_info(struct dtss_store *store, struct dtss_store_info *ret_info
 					.reserved = DTSS_STORE_HAS_ARCHIVE | STORE_TAKES_HINTS };
 	struct repl_store *s = (struct repl_store *)store;
 
+	if (s->log->pauses_after_loss)
+		info.reserved |= DTSS_STORE_PAUSES_AFTER_LOSS;
 	info.size = ret_info->size >= sizeof info ? sizeof info : CONTRACT_INFO_SIZE_FIRST;
 	(void)pthread_mutex_lock(&s->base.lock);
 	memcpy(info.identity, s->identity, DTSS_IDENTITY_LEN);

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
 #include "bench/ha/ha.h"
 #include "bench/support/beat.h"
 #include "bench/support/web.h"
@@ -46,6 +48,20 @@ static int is_built(enum kind kind)
 
 /* ---- clusters ---- */
 
+/* It does nothing for a member that has run before. */
+static void found_cluster(const char *program, const char *store, const char *state_dir)
+{
+	const pid_t pid = fork();
+	int status = -1;
+
+	if (pid == 0) {
+		(void)!freopen("/dev/null", "w", stderr);
+		execl(program, program, "--create-store", "--store", store, "--state-dir", state_dir, (char *)NULL);
+		_exit(EXIT_FAILURE);
+	}
+	ha_require(pid > 0 && waitpid(pid, &status, 0) == pid && status == 0, "cannot found the Raft cluster");
+}
+
 /* Starts a member again, or for the first time if it is the next. */
 static void member_start(struct members *m, size_t i)
 {
@@ -71,6 +87,8 @@ static void member_start(struct members *m, size_t i)
 		(void)snprintf(store, sizeof store, "raft:%s/raft", d->dir);
 	else
 		(void)snprintf(store, sizeof store, "redis://127.0.0.1:%u", m->redis.daemon.port);
+	if (m->kind == KIND_RAFT && !argv[9])
+		found_cluster(program, store, d->dir);
 	file = fopen(config, "we");
 	ha_require(file && fputs(CONFIG, file) >= 0 && fclose(file) == 0, "cannot write the configuration");
 	if (daemon_start(d, argv, err, line, sizeof line) != 0 || !strstr(line, "listening on")) {

@@ -27,7 +27,7 @@ int rdkit_try(struct rdkit *k, const char *format, ...)
 	va_end(arguments);
 	ck_assert(signal(SIGPIPE, SIG_IGN) != SIG_ERR); /* The store's own threads block it. */
 	*k = (struct rdkit){ .log = NULL };
-	result = rd_log_open(&k->log, url, NULL, k->call.problem);
+	result = rd_log_open(&k->log, redis_lossy(url), NULL, k->call.problem);
 	if (result == DTSS_OK)
 		result = rdkit_status(k);
 	if (result != DTSS_E_NOT_FOUND)

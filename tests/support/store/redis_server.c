@@ -150,6 +150,14 @@ void redis_start(struct redis_server *r, const char *settings)
 	redis_until(r, "PING", "PONG");
 }
 
+const char *redis_lossy(const char *url)
+{
+	static _Thread_local char text[1200];
+
+	snprintf(text, sizeof text, "%s%callow_data_loss=yes", url, strchr(url, '?') ? '&' : '?');
+	return text;
+}
+
 void redis_open(struct redis_server *r, const char *settings)
 {
 	redis_prepare(r);

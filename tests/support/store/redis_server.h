@@ -25,6 +25,8 @@ struct redis_server {
 int redis_available(void);
 
 /* settings: lines of redis.conf, or "". Without any, the server persists nothing. It responds when these functions return. */
+/* Returns the URL with the parameter that admits a server which can lose writes. The next call overwrites the text. */
+const char *redis_lossy(const char *url);
 void redis_open(struct redis_server *r, const char *settings);
 void redis_open_replica(struct redis_server *r, const struct redis_server *primary); /* it has synchronized */
 void redis_open_sentinel(struct redis_server *r, const struct redis_server *primary, const char *settings);

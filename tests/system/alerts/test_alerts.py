@@ -332,7 +332,7 @@ def test_data_loss_and_the_size_limit(site, monitor):
     port = site.reserve_port()
     server = redis(site, site.path / "redis", "127.0.0.1", port)
     config = "lead_ms = 1000\nstore_bytes_max = 4194304\n"
-    s = start(monitor, f"redis://127.0.0.1:{port}", config, "--state-dir", "state")
+    s = start(monitor, f"redis://127.0.0.1:{port}?allow_data_loss=yes", config, "--state-dir", "state")
     settle([s])
     monitor.expect()
     for losses, restarts in (1, False), (2, False), (1, True):
@@ -345,6 +345,8 @@ def test_data_loss_and_the_size_limit(site, monitor):
         if restarts:
             s.start()
         wait_for(s, "store_losses_total", losses)
+        until(lambda: s.probe("/cluster")[1].get("paused"), "the loss pauses the scheduler")
+        s.spawn("cluster", "resume").finish()
         settle([s])
         monitor.expect("DataLost", may=["StoreFails"])
         monitor.expect(minutes=54)
@@ -374,7 +376,7 @@ class SlowProxy(Proxy):
 def start_on_postgres(monitor, count, config=""):
     """Each member reaches the database through its own proxy."""
     database = Postgres(monitor.site)
-    store = database.start("fsync=off")
+    store = database.start("fsync=off", "dtss.allow_data_loss=yes")
     port = (database.dir / "port").read_text().strip()
     for _ in range(count):
         proxy = SlowProxy(types.SimpleNamespace(host="127.0.0.1", port=int(port)), monitor.site)
@@ -467,7 +469,7 @@ def test_database_faults(monitor):
     request.close()
     monitor.expect("StoreUnavailable", "NotLeading")
     s.proxy.delay_s = 0
-    database.start("fsync=off")
+    database.start("fsync=off", "dtss.allow_data_loss=yes")
     settle(members)
     monitor.expect()
     monitor.evaluate()

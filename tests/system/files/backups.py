@@ -54,7 +54,7 @@ class SqliteFile(SqliteBackup):
 class PostgresDump(Method):
     def create(self):
         self.server = Postgres(self)
-        self.store = self.server.start("fsync=off")
+        self.store = self.server.start("fsync=off", "dtss.allow_data_loss=yes")
         return [self.store]
 
     def back_up(self, member):
@@ -78,7 +78,7 @@ class PostgresPhysical(PostgresDump):
         if not name:
             self.server.control("kill")
             shutil.copy(self.server.dir / "port", copy.dir)
-        store = copy.start("fsync=off")
+        store = copy.start("fsync=off", "dtss.allow_data_loss=yes")
         copy.control("promote")
         return [store]
 
@@ -90,7 +90,8 @@ class RedisBackup(Method):
         return redis(self.site, self.site.path / f"{name}.redis", host, port), port
 
     def options(self, port, name, query=""):
-        return [f"redis://{self.site.host(100)}:{port}{query}", "--state-dir", self.site.path / f"{name}.state"]
+        return [f"redis://{self.site.host(100)}:{port}?allow_data_loss=yes{query}",
+                "--state-dir", self.site.path / f"{name}.state"]
 
     def create(self):
         self.process, self.port = self.start("production")
@@ -100,7 +101,7 @@ class RedisBackup(Method):
         self.store_command("backup", "--store", member.store, self.backup)
 
     def restore(self, name):
-        options = self.options(self.port, name or "new", f"?prefix={name or 'new'}")
+        options = self.options(self.port, name or "new", f"&prefix={name or 'new'}")
         self.store_command("restore", "--store", options[0], self.backup)
         return options
 

@@ -56,6 +56,9 @@ def restore(site, method, api, before, second):
     api.member.stop()
     site.agent([api.member], "spare", "--tag", "spare")
     start(site, api.member, method.restore(None))
+    if isinstance(method, RedisRdb):  # The replica is ahead of the snapshot.
+        assert api.get("/cluster")["paused"]
+        api.dtss("cluster", "resume")
     api.wait(second)
     assert clean.exists(), "the first task was killed without its grace period"
     api.post("/files/gc?age_ms=0&take_over=1")

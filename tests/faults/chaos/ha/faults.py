@@ -164,6 +164,9 @@ def lagging_replica(cluster):
     last_fence = max(fence for _, _, fence, _ in cluster.runs())
     cluster.store.promote_copy()
     until(lambda: (cluster.get(cluster.leader(), "/api/v2/cluster") or {}).get("lost"), "the loss is reported")
+    if cluster.store.pauses_after_loss:
+        until(lambda: (cluster.get(cluster.leader(), "/api/v2/cluster") or {}).get("paused"), "the cluster pauses")
+        cluster.dtss("cluster", "resume")
     new = run_tasks()
     fences = [fence for _, task, fence, _ in cluster.runs() if task in new]
     if min(new) <= max(lost) or min(fences) <= last_fence:

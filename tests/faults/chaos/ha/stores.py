@@ -21,6 +21,8 @@ GRANT INSERT ON audit TO dtss
 
 
 class Postgres:
+    pauses_after_loss = False
+
     def __init__(self, cluster):
         self.cluster = cluster
         self.host = Host("database", 2, cluster.directory)
@@ -96,6 +98,8 @@ class Replicated:
 
 
 class Redis(Replicated):
+    pauses_after_loss = True
+
     def __init__(self, cluster):
         super().__init__(cluster)
         self.host = Host("database", 2, cluster.directory)
@@ -140,8 +144,10 @@ class Raft(Replicated):
     def options(self, scheduler):
         first = self.cluster.schedulers[0]
         join = [] if scheduler is first else ["--join", f"http://{first.address}:{PORT}"]
-        return ["--store", "raft:" + self.cluster.path(scheduler.name + ".raft"),
-                "--state-dir", self.state_dir(scheduler), *join]
+        options = ["--store", "raft:" + self.cluster.path(scheduler.name + ".raft"),
+                   "--state-dir", self.state_dir(scheduler), *join]
+        subprocess.run([f"{self.cluster.build}/dtssd", "--create-store", *options], check=True, capture_output=True)
+        return options
 
     def hosts(self, scheduler):
         return [other for other in self.cluster.schedulers if other is not scheduler]

@@ -14,7 +14,7 @@ class Scheduler(Client):
     """config is the text of the configuration file, or its Path. With port 0, dtssd chooses one at the first start.
 
     With a name, all its processes append to NAME.log in the site. A start uses the current values of the attributes
-    store, options, port, env and prefix.
+    store, options, port, env and prefix. On a Raft store, only the first start founds a cluster, unless it joins one.
     """
 
     def __init__(self, store="sqlite:s.db", config="", *options, site=cleanup, token=None, name=None,
@@ -22,6 +22,7 @@ class Scheduler(Client):
         self.site, self.token, self.name, self.program = site, token, name, program
         self.scheme, self.host, self.port = "http", host, site.reserve_port(host) if port is None else port
         self.store, self.options, self.env, self.prefix, self.process = store, list(options), {}, [], None
+        self.may_found = True
         stem = name or site.new_name("dtssd")
         self.config = config if isinstance(config, Path) else site.path / f"{stem}.conf"
         if self.config is not config:
@@ -40,8 +41,13 @@ class Scheduler(Client):
     def launch(self, *options):
         """Start it, without waiting."""
         store = ["--store", self.store] if self.store else []
-        self.process = self.site.spawn(self.program, "--listen", f"{self.host}:{self.port}", "--config", self.config,
-                                       *store, *self.options, *options, env=self.env, prefix=self.prefix, log=self.name)
+        command = [self.program, "--listen", f"{self.host}:{self.port}", "--config", self.config, *store, *self.options,
+                   *options]
+        if self.may_found and str(self.store).startswith("raft:") and "--join" not in command:
+            # The start reports any error again. compat 0.9: it rejects the option, and founds a cluster without it.
+            self.site.spawn(*command, "--create-store", env=self.env, prefix=self.prefix).finish(None)
+        self.may_found = False
+        self.process = self.site.spawn(*command, env=self.env, prefix=self.prefix, log=self.name)
         return self
 
     def start(self, *options):

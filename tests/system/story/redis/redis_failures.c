@@ -52,7 +52,7 @@ START_TEST(a_lost_response_to_an_append_stores_the_task_once)
 	redis_open(&server, "");
 	proxy_open(&proxy, server.url);
 	snprintf(url, sizeof url, "redis%.50s", proxy.url + strlen("http"));
-	ha_open_on(&h, "redis", url, 1, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(url), 1, LONG_LEAD);
 	proxy_cut_after(&proxy, "conspicuous");
 	http_post(&reply, &h.members[0], "/api/v2/tasks",
 		  "{\"argv\":[\"conspicuous\"],\"name\":\"first\",\"hold\":true}");
@@ -98,7 +98,7 @@ START_TEST(a_sentinel_failover_that_loses_the_tail_is_reported)
 	redis_open_replica(&replica, &server);
 	redis_open_sentinel(&sentinel, &server, "sentinel failover-timeout main 5000");
 	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
-	ha_open_on(&h, "redis", url, 2, SHORT_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(url), 2, SHORT_LEAD);
 	http_get(&reply, &h.members[0], "/healthz");
 	ck_assert_str_eq(http_text(&reply, "durability"), "D1");
 	(void)submit("kept");
@@ -114,6 +114,7 @@ START_TEST(a_sentinel_failover_that_loses_the_tail_is_reported)
 	cluster_log_has(&h.c, "member1", "error: data loss: ");
 	ck_assert_int_gt(submit("new"), lost + GAP / 2);
 	ck_assert_str_eq(names(), "kept new\n");
+	shell("dtss cluster status --json | grep -E '\"paused\": ?false'");
 	ck_assert_int_eq(ha_stop(&h, ha_settled(&h), SIGTERM), 0);
 	ck_assert_str_eq(names(), "kept new\n");
 	http_free(&reply);
@@ -133,9 +134,7 @@ START_TEST(a_planned_failover_with_paused_writes_loses_nothing)
 	redis_open_replica(&replica, &server);
 	redis_open_sentinel(&sentinel, &server, "");
 	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
-	ha_open_on(&h, "redis", url, 1, SHORT_LEAD);
-	cluster_log_has(&h.c, "member0", "warning: Redis replicates asynchronously");
-	shell("dtss cluster status 2>&1 | grep 'CLIENT PAUSE 60000 WRITE'");
+	ha_open_on(&h, "redis", redis_lossy(url), 1, SHORT_LEAD);
 	(void)submit("before");
 	redis_until(&sentinel, "SENTINEL REPLICAS main", "master-link-status\nok");
 	await_replica();
@@ -157,7 +156,7 @@ START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
 	char state[128], text[512];
 
 	redis_open(&server, "");
-	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, SHORT_LEAD);
 	ha_state_dir(&h, 0, state);
 	(void)submit("saved");
 	redis_say(&server, "SAVE");
@@ -168,6 +167,7 @@ START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
 	cluster_log_has(&h.c, "member0", text);
 	(void)ha_leader(&h);
 	ck_assert_str_eq(names(), "saved\n");
+	shell("dtss cluster status --json | grep -E '\"paused\": ?true' && dtss cluster resume");
 	snprintf(text, sizeof text, "dtss store restore --path lost.db %s/replica.db.ahead", state);
 	ck_assert_ptr_nonnull(strstr(shell(text), "2 unfinished"));
 
@@ -180,6 +180,7 @@ START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
 	ha_start(&h, 0);
 	(void)ha_leader(&h);
 	ck_assert_str_eq(names(), "saved\n");
+	shell("dtss cluster status --json | grep -E '\"paused\": ?true' && dtss cluster resume");
 	snprintf(text, sizeof text, "dtss store restore --path first.db %s/replica.db.ahead.1", state);
 	ck_assert_ptr_nonnull(strstr(shell(text), "2 unfinished"));
 
@@ -191,7 +192,7 @@ START_TEST(a_replica_that_is_ahead_is_set_aside_and_can_be_restored)
 	redis_start(&server, "");
 	(void)submit("z");
 	ck_assert_int_eq(ha_stop(&h, 0, SIGTERM), 0);
-	snprintf(h.store, sizeof h.store, "%s?prefix=new", server.url);
+	snprintf(h.store, sizeof h.store, "%s?allow_data_loss=yes&prefix=new", server.url);
 	snprintf(text, sizeof text,
 		 "TMPDIR=$PWD dtss store restore --store '%.99s' %s/replica.db.ahead && rm %s/replica.db", h.store,
 		 state, state);
@@ -205,7 +206,7 @@ END_TEST
 START_TEST(eviction_that_is_switched_on_later_is_reported)
 {
 	redis_open(&server, DURABLE);
-	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, LONG_LEAD);
 	(void)submit("first");
 	redis_say(&server, "CONFIG SET maxmemory-policy allkeys-lru");
 	cluster_log_has(&h.c, "member0", "warning: the store's durability class has dropped to D0");
@@ -217,12 +218,36 @@ START_TEST(eviction_that_is_switched_on_later_is_reported)
 }
 END_TEST
 
+static const char *const unsafe_changes[][3] = {
+	{ "appendfsync everysec", "does not sync every write", "appendfsync always" },
+	{ "maxmemory-policy allkeys-lru", "could evict", "maxmemory-policy noeviction" },
+};
+
+START_TEST(nothing_is_acknowledged_while_redis_is_unsafe)
+{
+	struct http_reply reply = { 0 };
+
+	redis_open(&server, DURABLE);
+	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	(void)submit("first");
+	redis_say(&server, "CONFIG SET %s", unsafe_changes[_i][0]);
+	cluster_log_has(&h.c, "member0", unsafe_changes[_i][1]);
+	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"rejected\"}");
+	ck_assert_int_eq(reply.status, 503);
+	redis_say(&server, "CONFIG SET %s", unsafe_changes[_i][2]);
+	(void)submit("second");
+	ck_assert_str_eq(names(), "first second\n");
+	http_free(&reply);
+	close_all();
+}
+END_TEST
+
 START_TEST(a_scheduler_that_starts_on_a_redis_replica_logs_it)
 {
 	redis_open(&server, "");
-	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, SHORT_LEAD);
 	redis_open_replica(&replica, &server);
-	snprintf(h.store, sizeof h.store, "%s", replica.url);
+	snprintf(h.store, sizeof h.store, "%.200s", redis_lossy(replica.url));
 	ha_start(&h, 1);
 	cluster_log_has(&h.c, "member1", "is a replica; the store needs the primary");
 	redis_close(&replica);
@@ -235,7 +260,7 @@ START_TEST(a_flushed_redis_stops_every_scheduler)
 	char err[2048];
 
 	redis_open(&server, "");
-	ha_open_on(&h, "redis", server.url, 2, NULL);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 2, NULL);
 	(void)submit("first");
 	redis_say(&server, "FLUSHALL");
 	for (size_t i = 0; i < 2; i++) {
@@ -254,7 +279,7 @@ START_TEST(a_full_redis_rejects_new_tasks_until_there_is_room)
 	struct http_reply reply = { 0 };
 
 	redis_open(&server, "maxmemory 32mb");
-	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, LONG_LEAD);
 	(void)submit("first");
 	redis_say(&server, "SETRANGE other 40000000 x");
 	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"rejected\"}");
@@ -290,10 +315,10 @@ START_TEST(two_primaries_can_have_two_leaders)
 
 	redis_open(&server, "");
 	redis_open_replica(&replica, &server);
-	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, SHORT_LEAD);
 	await_replica();
 	redis_say(&replica, "REPLICAOF NO ONE");
-	snprintf(h.store, sizeof h.store, "%s", replica.url);
+	snprintf(h.store, sizeof h.store, "%.200s", redis_lossy(replica.url));
 	ha_start(&h, 1);
 	cluster_log_has(&h.c, "member1", "leading, epoch");
 	for (size_t i = 0; i < 2; i++) {
@@ -327,6 +352,7 @@ Suite *suite_story_redis_failures(void)
 	tcase_add_test(tcase, a_planned_failover_with_paused_writes_loses_nothing);
 	tcase_add_test(tcase, a_replica_that_is_ahead_is_set_aside_and_can_be_restored);
 	tcase_add_test(tcase, eviction_that_is_switched_on_later_is_reported);
+	tcase_add_loop_test(tcase, nothing_is_acknowledged_while_redis_is_unsafe, 0, 2);
 	tcase_add_test(tcase, a_scheduler_that_starts_on_a_redis_replica_logs_it);
 	tcase_add_test(tcase, a_flushed_redis_stops_every_scheduler);
 	tcase_add_test(tcase, a_full_redis_rejects_new_tasks_until_there_is_room);

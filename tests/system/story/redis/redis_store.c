@@ -10,6 +10,7 @@
 Suite *suite_story_redis_store(void);
 
 #define SECRET "hunter2"
+#define DURABLE "appendonly yes\nappendfsync always\n"
 #define LONG_LEAD "lead_ms = 600000\n"
 
 static struct redis_server server;
@@ -26,7 +27,7 @@ static void close_all(void)
 START_TEST(an_empty_state_directory_recovers_everything_from_redis)
 {
 	redis_open(&server, "");
-	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD "store_bytes_max = 4194304\n");
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, LONG_LEAD "store_bytes_max = 4194304\n");
 	(void)cluster_agent(&h.c, CLUSTER_SAME, "one", "--grace", "1", NULL);
 	shell("dtss submit --name early -- sh -c 'echo out; echo 42 >$DTSS_RESULT' && dtss wait 1 &&"
 	      "dtss schedule add nightly --every 24h -- true");
@@ -52,7 +53,7 @@ END_TEST
 START_TEST(the_store_recovers_after_results_have_exceeded_its_limit)
 {
 	redis_open(&server, "maxmemory 16mb");
-	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, LONG_LEAD);
 	shell("for i in $(seq 150); do echo '{\"argv\":[\"sh\",\"-c\",\"head -c 60000 /dev/urandom >$DTSS_RESULT\"]}'; done |"
 	      " curl -fsS -H 'Content-Type: application/x-ndjson' --data-binary @- \"$DTSS_URL/api/v2/tasks\" >/dev/null &&"
 	      "dtss submit --hold $(seq -f --after=%.0f 150) -- true && dtss submit --hold --after=151 -- true");
@@ -107,7 +108,7 @@ START_TEST(redis_cli_shows_each_change_of_a_task)
 		redis_say(&server, "ACL SETUSER app on >right ~* &* +@all -pubsub");
 		snprintf(text, sizeof text, "redis://app:right@127.0.0.1:%d?prefix=jobs", server.port);
 	}
-	ha_open_on(&h, "redis", text, 2, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(text), 2, LONG_LEAD);
 	snprintf(text, sizeof text, "exec redis-cli -s %s %s", server.socket,
 		 _i == 0 ? "subscribe dtss:events" : "psubscribe 'jobs:even?s'");
 	cli_shell_start(&h.c, &subscriber, text);
@@ -148,7 +149,7 @@ START_TEST(healthz_reports_the_durability_class)
 	redis_open(&server, classes[_i][0]);
 	redis_say(&server, "ACL SETUSER app on >" SECRET " ~* &* +@all");
 	snprintf(url, sizeof url, "redis+unix://app:" SECRET "@%s", server.socket);
-	ha_open_on(&h, "redis", url, 1, LONG_LEAD);
+	ha_open_on(&h, "redis", redis_lossy(url), 1, LONG_LEAD);
 	http_get(&reply, &h.members[0], "/healthz");
 	ck_assert_str_eq(http_text(&reply, "durability"), classes[_i][1]);
 	snprintf(url, sizeof url, "! grep -a " SECRET " /proc/%d/cmdline member0.log", (int)h.members[0].pid);
@@ -162,6 +163,11 @@ static const char *const mistakes[][3] = {
 	{ "maxmemory-policy allkeys-lru", "redis://", "maxmemory-policy allkeys-lru, which could evict" },
 	{ "user app on >right ~* &* +@all", "redis://app:" SECRET "@", "rejected the password of user \"app\"" },
 	{ "", "redis://:a/" SECRET "@", "write / as %2F" },
+	{ "save 3600 1", "redis://",
+	  "set appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or add allow_data_loss=yes" },
+	{ "appendonly yes", "redis://", "does not sync every write" },
+	{ DURABLE "no-appendfsync-on-rewrite yes", "redis://", "does not sync every write" },
+	{ DURABLE "rename-command CONFIG \"\"", "redis://", "allow CONFIG GET, or add allow_data_loss=yes" },
 };
 
 START_TEST(a_mistake_at_startup_gives_one_error)
@@ -175,6 +181,40 @@ START_TEST(a_mistake_at_startup_gives_one_error)
 		dtssd_fails(err, sizeof err, "--listen", "127.0.0.1:0", "--store", url, "--state-dir", state, NULL), 0);
 	ck_assert_msg(strstr(err, mistakes[_i][2]) && cli_count(err, "error: ") == 1 && !strstr(err, SECRET), "%s",
 		      err);
+	ck_assert_int_eq(dtssd_fails(err, sizeof err, "--check", "--store", url, NULL), 1);
+	ck_assert_msg(strstr(err, mistakes[_i][2]), "%s", err);
+	ck_assert_str_eq(redis_say(&server, "DBSIZE"), "0");
+	redis_close(&server);
+}
+END_TEST
+
+START_TEST(a_running_store_can_be_checked_and_backed_up_whatever_its_durability)
+{
+	char text[512];
+
+	redis_open(&server, "");
+	ha_open_on(&h, "redis", redis_lossy(server.url), 1, LONG_LEAD);
+	shell("dtss submit --hold -- true");
+	ck_assert_int_eq(dtssd_fails(text, sizeof text, "--check", "--store", h.store, NULL), 0);
+	ck_assert_str_eq(text, "");
+	snprintf(text, sizeof text, "TMPDIR=$PWD dtss store backup --store %s backup.db", server.url);
+	ck_assert_ptr_nonnull(strstr(shell(text), "1 unfinished"));
+	close_all();
+}
+END_TEST
+
+START_TEST(sentinel_needs_the_parameter)
+{
+	struct redis_server sentinel;
+	char err[2048], url[128];
+
+	redis_open(&server, DURABLE);
+	redis_open_sentinel(&sentinel, &server, "");
+	snprintf(url, sizeof url, "redis+sentinel://127.0.0.1:%d/main", sentinel.port);
+	while (dtssd_fails(err, sizeof err, "--check", "--store", url, NULL) == 0) /* A Sentinel has only 500 ms. */
+		ck_assert_msg(strstr(err, "cannot check the store"), "%s", err);
+	ck_assert_msg(strstr(err, "a Sentinel failover can lose tasks"), "%s", err);
+	redis_close(&sentinel);
 	redis_close(&server);
 }
 END_TEST
@@ -193,5 +233,7 @@ Suite *suite_story_redis_store(void)
 	tcase_add_loop_test(tcase, redis_cli_shows_each_change_of_a_task, 0, 3);
 	tcase_add_loop_test(tcase, healthz_reports_the_durability_class, 0, sizeof classes / sizeof classes[0]);
 	tcase_add_loop_test(tcase, a_mistake_at_startup_gives_one_error, 0, sizeof mistakes / sizeof mistakes[0]);
+	tcase_add_test(tcase, a_running_store_can_be_checked_and_backed_up_whatever_its_durability);
+	tcase_add_test(tcase, sentinel_needs_the_parameter);
 	return suite;
 }

@@ -19,6 +19,7 @@ start() {
 	printf 'lead_ms = 1000\n%s\n' "${2:-}" >conf
 	: >listening
 	[ -z "${REDIS:-}" ] || mkdir -p "$1"
+	[ -n "${REDIS:-}" ] || dtssd --create-store --store "$(address "$1")" 2>>dtssd.log
 	background dtssd --store "$(address "$1")" ${REDIS:+--state-dir "$1/replica"} --config conf \
 		--listen 127.0.0.1:0 >listening 2>>dtssd.log
 	scheduler=$!

@@ -497,6 +497,10 @@ only_the_next_scheduler_acknowledges() {
 	eventually grep -q 'removed or replaced' dtssd.log
 	wait "$scheduler"
 	same $? 1
+	if [ ! -e jobs.db ]; then
+		refused 1 'remove jobs.db.lock' timeout 30 dtssd --store sqlite:jobs.db --listen 127.0.0.1:0
+		rm jobs.db.lock
+	fi
 	serve
 	eventually grep -q '^status' submit.out
 	if grep -q '^status 0' submit.out; then
@@ -521,6 +525,28 @@ a_scheduler_exits_when_its_file_is_removed() {
 	ok add first
 	rm jobs.db
 	only_the_next_scheduler_acknowledges ""
+}
+
+a_missing_store_is_not_replaced_silently() {
+	refused 1 'dtssd --create-store --store sqlite:jobs.db' timeout 30 dtssd --require-store --store sqlite:jobs.db \
+		--listen 127.0.0.1:0
+	[ ! -e jobs.db ] && [ ! -e jobs.db.lock ] || fail "the refusal has left a file"
+	serve
+	has dtssd.log 'creating a new, empty store in jobs.db'
+	ok add first
+	ok dtssd --create-store --store sqlite:jobs.db
+	kill "$scheduler"
+	wait "$scheduler"
+
+	mv jobs.db away.db
+	refused 1 'its lock file shows that it has existed' timeout 30 dtssd --store sqlite:jobs.db --listen 127.0.0.1:0
+	[ ! -e jobs.db ] || fail "the refusal has created a store"
+	mv away.db jobs.db
+	same "$(names)" first
+
+	ok dtssd --create-store --require-store --store sqlite:new.db
+	background dtssd --require-store --store sqlite:new.db --listen 127.0.0.1:0 >required 2>&1
+	eventually grep -q 'listening on' required
 }
 
 a_stale_log_is_not_applied_to_a_backup_that_was_moved_into_place() {

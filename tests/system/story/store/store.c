@@ -55,6 +55,7 @@ static const char *const scenarios[] = {
 	"a_second_name_gets_no_second_scheduler",
 	"a_restore_by_sqlite_ends_the_scheduler",
 	"a_scheduler_exits_when_its_file_is_removed",
+	"a_missing_store_is_not_replaced_silently",
 	"a_stale_log_is_not_applied_to_a_backup_that_was_moved_into_place",
 	"another_programs_checkpoint_is_harmless",
 	"long_paths_work",

@@ -81,7 +81,7 @@ START_TEST(a_state_directory_belongs_to_one_store_and_one_node)
 {
 	struct dtss_store *first;
 
-	redis_open(&server, "");
+	redis_open(&server, "appendonly yes\nappendfsync always");
 	redis_say(&server, "CONFIG SET requirepass a/%%%%b");
 	snprintf(server.password, sizeof server.password, "a/%%b");
 	expect(open_with("", "wrong", "a"), DTSS_E_INVALID, "rejected the password");
