@@ -56,9 +56,8 @@ move dtss '*'
 # and of an option that comes twice the last counts.
 unit() { # NAME SED-EXPRESSION...
 	name=$1; shift
-	mkdir -p debian/dtss/usr/lib/systemd/system debian/dtss/etc/default debian/dtss/etc/dtss debian/dtss/DEBIAN
-	cp "$here/$name.default" "debian/dtss/etc/default/$name"
-	echo "/etc/default/$name" >>debian/dtss/DEBIAN/conffiles
+	mkdir -p debian/dtss/usr/lib/systemd/system debian/dtss/etc/dtss debian/dtss/DEBIAN
+	cp "$here/$name.default" debian/dtss/usr/share/dtss/
 	sed -e '/^# .*Copy to/,/^\[Unit\]/{/^\[Unit\]/!d}' -e '/^# For .*machine/d' \
 		-e "s|^ExecStart=/usr/local\(.*\)|EnvironmentFile=/etc/default/$name\nExecStart=/usr\1 \$OPTIONS|" "$@" \
 		"$here/../../examples/$name/$name.service" >"debian/dtss/usr/lib/systemd/system/$name.service"
@@ -66,7 +65,10 @@ unit() { # NAME SED-EXPRESSION...
 unit dtss-agent
 install -m 644 "$here"/dtss-renew.* debian/dtss/usr/lib/systemd/system/
 unit dtssd -e 's|^\(StateDirectory=dtss\)$|\1d|; s|/var/lib/dtss/|/var/lib/dtssd/|' \
-	-e 's|\(/usr/bin/dtssd\) \(.*\) \$OPTIONS|\1 --config /etc/dtss/package.conf \2 --pinned /etc/dtss/pinned.conf $OPTIONS|'
+	-e 's|\(/usr/bin/dtssd\) \(.*\) \$OPTIONS|\1 --config /etc/dtss/package.conf \2 --pinned /etc/dtss/pinned.conf $STORE_OPTIONS $OPTIONS|'
+scheduler_unit=debian/dtss/usr/lib/systemd/system/dtssd.service
+settings=$(sed -n 's|^ExecStart=/usr/bin/dtssd \(.*\) \$STORE_OPTIONS.*|\1|p' $scheduler_unit)
+sed "s|@SETTINGS@|$settings|" "$here/dtssd-store.in" | sed -i '/^ExecStart=/r /dev/stdin' $scheduler_unit
 
 find debian/libdtss*0 -type f -exec chmod 644 {} + -exec strip -R .comment -R .note --strip-unneeded {} +
 find debian/dtss/usr -type f \( -path '*/bin/*' -o -name dtss-slurm \) -exec strip -R .comment -R .note --strip-unneeded {} +
@@ -83,6 +85,7 @@ notice=debian/dtss/usr/share/dtss/web-licences.txt
 { echo && cat $notice && rm $notice; } >>debian/dtss/usr/share/doc/dtss/copyright
 { echo && cat "$here/../libc-notice.txt" && echo "See /usr/share/common-licenses/LGPL-2.1."; } >>debian/dtss/usr/share/doc/dtss/copyright
 for script in preinst postinst prerm postrm; do install -m 755 "$here/$script" debian/dtss/DEBIAN/; done
+install -m 755 debian/dtss/usr/bin/dtssd debian/dtss/usr/bin/dtss-agent debian/dtss/DEBIAN/ # for the checks of preinst
 for name in "" -app -sqlite -sim; do echo "libdtss$name $soversion libdtss0 (>= $version)"; done >debian/libdtss0/DEBIAN/shlibs
 for package in ${libraries#libdtss0}; do echo "${package%0} $soversion $package (>= $version)" >"debian/$package/DEBIAN/shlibs"; done
 for package in $libraries; do echo 'activate-noawait ldconfig' >"debian/$package/DEBIAN/triggers"; done

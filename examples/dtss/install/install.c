@@ -237,6 +237,8 @@ int install_apply(struct cli *cli, const struct install *in, const char *url)
 	/* Safe to delete: the service no longer reads this file, and dtssd.conf names the same store if it holds any data. */
 	if (unlink(SERVICE_PINNED_FILE) == 0)
 		output_printf(stdout, "%-7s %s\n", "removed", SERVICE_PINNED_FILE);
+	if (in->has_new_store) /* Safe to delete: the file is empty, and stands for the previous store. */
+		(void)unlink(SERVICE_STORE_MARK);
 	(void)fflush(stdout); /* The list comes before any error; main() reports write errors. */
 	if (in->old_listen)
 		say("the service's address changes from %s to %s; any client or agent that used the old one now needs "

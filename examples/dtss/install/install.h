@@ -17,7 +17,8 @@
 #define SERVICE_STATE_DIR "/var/lib/dtssd"
 #define SERVICE_PINNED_FILE PROFILE_SYSTEM_DIR "/pinned.conf"
 #define SERVICE_ENV_FILE PROFILE_SYSTEM_DIR "/dtssd.env"
-#define SERVICE_DIRS_MAX 3 /* for the store, its replica and the files */
+#define SERVICE_STORE_MARK PROFILE_SYSTEM_DIR "/store-created" /* Without it, the next start creates a missing store. */
+#define SERVICE_DIRS_MAX 3                                     /* for the store, its replica and the files */
 
 /* A scheduler that joins an existing cluster does not get these, because it must not change that cluster's shared settings. */
 #define NEW_CLUSTER_RESERVE                                                                                            \
@@ -37,6 +38,7 @@ struct install {
 	struct conf_file config; /* dtssd.conf with these lines */
 	char *old_listen;        /* the address of a service that has a store, if it changes; else NULL */
 	int joins;               /* 1: this is a further scheduler of an existing cluster */
+	int has_new_store;       /* 1: the service gets another store, because its present one holds no data */
 
 	/* install_plan_unit() */
 	char dirs[SERVICE_DIRS_MAX][PATH_LEN_MAX]; /* in which the service writes, besides its state directory */

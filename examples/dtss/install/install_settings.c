@@ -325,6 +325,7 @@ static int plan(struct install *in, const struct service *s)
 		return -1;
 	}
 	in->joins = in->has_token && in->new_config && !s->has_store;
+	in->has_new_store = strcmp(store, s->store) != 0;
 	if (check_option(s, "store", in->store) != 0 || check_option(s, "files", in->files) != 0)
 		return -1;
 	if (check_store_stays(s, in, store) != 0 || check_data_settings_stay(s) != 0 ||

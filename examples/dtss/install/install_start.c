@@ -206,6 +206,8 @@ int install_start(struct cli *cli, const struct install *in, const char *url, in
 	rc = system_unit_start(&start, SERVICE_NAME, has_changed || !is_ready(&call), &p);
 	if (rc != 0)
 		say("%s", p.sentence);
+	if (rc != 0 && start.since.tv_sec != 0) /* The creation of the store may have failed. */
+		system_unit_print_log(&start);
 	if (rc == 0)
 		rc = wait_until_ready(cli, in, &start, &call);
 	if (rc == 0)

@@ -127,11 +127,14 @@ static int make_drop_in(struct install *in)
 		return out_of_memory();
 	(void)fputs("[Unit]\n", out);
 	print_directories(out, in, "RequiresMountsFor");
-	/* Every release understands this command line, so a downgrade of the package keeps the store. */
+	/*
+	 * The package's unit creates the store with STORE_SETTINGS, and sets STORE_OPTIONS. An older unit does neither, so every
+	 * release understands this command line, and a downgrade of the package keeps the store.
+	 */
 	(void)fprintf(out,
-		      "\n[Service]\nEnvironmentFile=-" SERVICE_ENV_FILE "\nExecStart=\n"
-		      "ExecStart=/usr/bin/dtssd --config %s $OPTIONS\n",
-		      in->config.path);
+		      "\n[Service]\nEnvironmentFile=-" SERVICE_ENV_FILE "\nEnvironment=\"STORE_SETTINGS=--config %s\"\n"
+		      "ExecStart=\nExecStart=/usr/bin/dtssd --config %s $STORE_OPTIONS $OPTIONS\n",
+		      in->config.path, in->config.path);
 	print_directories(out, in, "ReadWritePaths");
 	return fclose(out) == 0 ? 0 : out_of_memory();
 }

@@ -98,11 +98,30 @@ mv /usr/lib/systemd/system/dtssd.service /
 refuses 'from the Debian package dtss'
 mv /dtssd.service /usr/lib/systemd/system/
 
+refuses_a_missing_store() { # FILE
+	systemctl stop dtssd
+	mkdir /unmounted && mv "$1"* /unmounted/
+	systemctl start dtssd
+	eventually sh -c 'systemctl show --property Result dtssd | grep -q exit-code'
+	[ ! -e "$1" ] || wrong 'the service has created a new store'
+	systemctl stop dtssd
+	rm -r /unmounted
+}
+
+fresh "the package's service without its store"
+use_service
+refuses_a_missing_store /var/lib/dtssd/dtssd.db
+installs --store sqlite:/srv/store/dtssd.db
+case='an installed service without its store'
+refuses_a_missing_store /srv/store/dtssd.db
+! init --install || wrong 'a second --install succeeds'
+[ ! -e /srv/store/dtssd.db ] || wrong 'a second --install has created a new store'
+
 fresh 'system directories'
-before=$(stat -c '%U %a' /opt /srv)
+modes=$(stat -c '%U %a' /opt /srv)
 refuses 'choose a subdirectory, such as /opt/dtss' --store sqlite:/opt/dtss.db
 refuses '/srv/. is a system directory' --files /srv/.
-expect 'their owners and modes' "$before" "$(stat -c '%U %a' /opt /srv)"
+expect 'their owners and modes' "$modes" "$(stat -c '%U %a' /opt /srv)"
 
 fresh 'a service that does not start'
 systemd-run --quiet --unit=blocker dtssd --listen 127.0.0.1:8443 --store memory

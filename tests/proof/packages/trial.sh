@@ -68,6 +68,7 @@ pin() {
 	expect 'the pinned settings' '' "$(pinned)"
 	expect 'warnings about overridden settings so far' 0 "$(journalctl -u dtssd | grep -c 'is ignored')"
 	echo 'store = sqlite:/var/lib/dtssd/other.db' >>/etc/dtss/package.conf
+	runuser -u dtss -- dtssd --create-store --store sqlite:/var/lib/dtssd/other.db
 	systemctl restart dtssd
 	eventually dtss stats
 	eventually logs "using the store sqlite:/var/lib/dtssd/other.db"

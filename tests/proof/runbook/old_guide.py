@@ -91,7 +91,7 @@ def copy_new_package(book: Runbook, *machines: Machine) -> None:
 def upgrade(book: Runbook, machine: Machine, prompt: str) -> None:
     """Type the guide's upgrade command for a prompt on this machine.
 
-    It would fail if dpkg asked about the edited files in /etc/default, which the package must therefore leave alone.
+    It would fail if dpkg asked about the edited files in /etc/default.
     """
     copy_new_package(book, machine)
     book.type(next(step for step in steps_of("production", "Upgrade the package") if step.prompt == prompt),
