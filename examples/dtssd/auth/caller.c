@@ -128,9 +128,33 @@ static enum auth_verdict check_lease(const struct auth *a, dtss_task_id task, ui
 	return dtss_sched_fence_live(sched, task, fence) ? AUTH_VALID : AUTH_INVALID;
 }
 
+static int asks_for_owners_rights(const struct dtss_task_spec *spec)
+{
+	for (size_t i = 0; i < spec->label_count; i++)
+		if (strcmp(spec->labels[i].name, "dtss:rights") == 0)
+			return strcmp(spec->labels[i].value, "owner") == 0;
+	return 0;
+}
+
+/* Makes an admin or operator a submitter of all queues. It may name only the Unix user that its task already has. */
+static void cap_rights(struct dtss_principal *who, const struct dtss_task_spec *spec)
+{
+	who->role = DTSS_ROLE_SUBMITTER;
+	who->queue_count = 0;
+	who->users = &spec->user;
+	who->user_count = spec->user && spec->user[0];
+}
+
+static int manages(const struct dtss_principal *who)
+{
+	return who->role == DTSS_ROLE_ADMIN || who->role == DTSS_ROLE_OPERATOR;
+}
+
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence, struct caller **ret_caller)
 {
 	enum auth_verdict verdict = check_lease(a, task, fence);
+	uint8_t hash[DTSS_TOKEN_HASH_LEN];
+	struct dtss_principal who;
 	struct dtss_task_view view;
 	int rc;
 
@@ -139,12 +163,14 @@ enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uin
 	rc = dtss_sched_task_get(dtss_node_sched(a->server->node), task, &view);
 	if (rc != 0 || !view.spec->owner)
 		return rc == DTSS_E_NOMEM ? AUTH_UNKNOWN : AUTH_INVALID;
-	verdict = caller_new(a, CALLER_ATTEMPT, view.spec->owner, ret_caller);
-	if (verdict == AUTH_VALID) {
-		(*ret_caller)->principal.task = task;
-		(*ret_caller)->principal.fence = fence;
-	}
-	return verdict;
+	if (!resolve(a, CALLER_ATTEMPT, view.spec->owner, &who, hash))
+		return AUTH_INVALID;
+	if (manages(&who) && !asks_for_owners_rights(view.spec))
+		cap_rights(&who, view.spec);
+	who.task = task;
+	who.fence = fence;
+	*ret_caller = allocate(CALLER_ATTEMPT, &who, hash);
+	return *ret_caller ? AUTH_VALID : AUTH_UNKNOWN;
 }
 
 static int same_names(const char *const *a, size_t a_count, const char *const *b, size_t b_count)
@@ -171,6 +197,8 @@ static int survives_rotation(const struct auth *a, const struct caller *c, const
 		return 0;
 	if (c->kind == CALLER_BEARER)
 		return auth_has_hash(token, c->hash, a->server->now);
+	if (c->kind == CALLER_ATTEMPT && manages(who) && !manages(&c->principal))
+		return 1; /* Its rights are capped, so they differ from those of the token. */
 	return same_rights(&c->principal, who);
 }
 

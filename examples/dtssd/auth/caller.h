@@ -39,7 +39,7 @@ struct caller {
 
 /* Creates the caller that has the current rights of this name; free() it. name NULL: it has no credential. */
 enum auth_verdict caller_new(const struct auth *a, enum caller_kind kind, const char *name, struct caller **ret_caller);
-/* The same for the owner of a task, while this attempt holds its lease. */
+/* The same for the owner of a task, while this attempt holds its lease. It is at most a submitter, unless the task asks. */
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence,
 				    struct caller **ret_caller);
 struct caller *caller_copy(const struct caller *c); /* NULL: out of memory */

@@ -4,6 +4,7 @@
 #include "codec/body/body.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/access/capped.h"
 
 /*
  * Checks the tasks that a request names before the request runs: its target, or the dependencies of a submission. A task
@@ -223,6 +224,6 @@ void node_access_run(struct dtss_node *n, struct dtss_time now, struct node_requ
 	struct node_admission a = { .request = { .size = sizeof a.request, .type = request->type, .u = request->u } };
 
 	a.request.describe = request->describe;
-	if (!admit_objects(n, now, r, &a))
+	if (!node_capped_request(n, r, request) && !admit_objects(n, now, r, &a))
 		node_request_run(n, now, r, &a.request);
 }

@@ -3,6 +3,7 @@
 #include <dtss/token.h>
 #include "codec/scope.h"
 #include "node/access/access.h"
+#include "node/ops/task/attempt_rights.h"
 
 /* The roles that may make each type of request, and the scope of idempotency keys. */
 
@@ -73,6 +74,8 @@ int node_access_role(struct dtss_node *n, struct node_request *r)
 	const struct access_rule rule = access_rules[r->answer.type];
 	const struct dtss_principal *p = r->principal;
 
+	if (rule.roles == ACCESS_MANAGERS && rights_are_capped(n, p))
+		return rights_deny(n, r, "act as an admin or operator");
 	if (!(rule.roles & 1U << p->role))
 		return node_deny_role(n, r, rule.expected);
 	if (p->task.v != 0 && rule.roles & ACCESS_NO_ATTEMPT)

@@ -5,6 +5,7 @@
 #include "codec/cut.h"
 #include "codec/scope.h"
 #include "node/access/access.h"
+#include "node/access/capped.h"
 #include "node/ops/schedule/schedule_preview.h"
 #include "node/ops/schedule/schedule_rename.h"
 
@@ -245,7 +246,7 @@ static int schedules_put(struct dtss_node *n, struct dtss_time now, struct node_
 	request->schedule = def;
 	if (old == NULL || (request->what == DTSS_SCHEDULE_ADD && strcmp(old->plan.def.name, def->name) == 0))
 		return schedules_stamp(n, r, def, NULL, r->principal);
-	return schedules_edit(n, now, r, def, &old->plan.def);
+	return node_capped_schedule(n, r, &old->plan.def) || schedules_edit(n, now, r, def, &old->plan.def);
 }
 
 int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_t what, const struct dtss_schedule *def)
@@ -257,6 +258,8 @@ int node_access_schedule_op(struct dtss_node *n, struct node_request *r, uint32_
 		schedule_missing(n, r);
 		return 1;
 	}
+	if (what != DTSS_SCHEDULE_GET && node_capped_schedule(n, r, def))
+		return 1;
 	if (starts && what != DTSS_SCHEDULE_RESUME && schedules_check_groups(n, r, def))
 		return 1;
 	if (!starts)
@@ -300,6 +303,8 @@ static int schedules_signal(struct dtss_node *n, struct node_request *r, struct 
 		return 1;
 	}
 	scope_name(scoped, request->name, p->name);
+	if (node_capped_signal(n, r, request->name, scoped))
+		return 1;
 	request->name = scoped;
 	for (size_t i = 0; i < n->ops->schedules.count; i++) {
 		const struct node_schedule *one = n->ops->schedules.names[i];
@@ -349,7 +354,9 @@ void node_access_schedule(struct dtss_node *n, struct dtss_time now, struct node
 		one = request.name != NULL ? schedule_find(n, request.name, &at) : NULL;
 		if (request.what == DTSS_SCHEDULE_SIGNAL)
 			answered = schedules_signal(n, r, &request, scoped);
-		else if (request.what != DTSS_SCHEDULE_LIST && one != NULL)
+		else if (request.what == DTSS_SCHEDULE_LIST)
+			answered = node_capped_schedule_list(n, r);
+		else if (one != NULL)
 			answered = node_access_schedule_op(n, r, request.what, &one->plan.def);
 	}
 	if (!answered)

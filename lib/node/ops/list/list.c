@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <string.h>
+#include "base/text.h"
 #include "codec/indices.h"
 #include "codec/prefetch.h"
 #include "codec/task/arguments.h"
@@ -7,6 +8,7 @@
 #include "core/driver.h"
 #include "node/ops/ops.h"
 #include "store/contract.h"
+#include "node/ops/task/attempt_rights.h"
 
 /*
  * A page is what the engine holds and what is history, merged in the order of the query; here by id, the oldest first.
@@ -54,6 +56,8 @@ struct node_list {
 	uint32_t plain;     /* 1: the store rejects the filters of release 3, so the node alone applies them. */
 	uint32_t states;    /* as requested; if these include ready, the query also finds prefetched tasks */
 	const char *arg;    /* the argument filter, if the engine and the store must not get it */
+	int must_be_whole;  /* 1: a task that the caller may not read fails the request; see attempt_rights.h */
+	int has_hidden;     /* 1: such a task has matched */
 	uint64_t block_end; /* of the last array: the id of its last index */
 };
 
@@ -89,6 +93,8 @@ static int node_list_wants(const struct node_request *r, const struct dtss_task_
 		return 0;
 	if (OP_LIST(r).scan->arg != NULL && !arguments_include(view->spec, OP_LIST(r).scan->arg))
 		return 0;
+	if (OP_LIST(r).scan->must_be_whole && !node_access_lists(r, view))
+		OP_LIST(r).scan->has_hidden = 1;
 	return node_list_shows(r, q->flags, view, links);
 }
 
@@ -208,7 +214,8 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 	if (q->limit > NODE_LIST_SLICE || query_has(q, QUERY_BY_HINT | QUERY_BY_NODE) ||
 	    q->flags & DTSS_FIND_WARNINGS || !access_reads_all(p))
 		q->limit = q->error != NULL || q->fingerprint != 0 ? NODE_LIST_ERROR_SLICE : NODE_LIST_SLICE;
-	if (p != NULL && (p->role == DTSS_ROLE_SUBMITTER || access_reads_owner(p)) && q->owner == NULL)
+	if (p != NULL && (p->role == DTSS_ROLE_SUBMITTER || access_reads_owner(p)) && q->owner == NULL &&
+	    !OP_LIST(r).scan->must_be_whole)
 		q->owner = p->name;
 	if (p != NULL && p->role == DTSS_ROLE_READER && p->queue_count == 1 && q->queue == NULL)
 		q->queue = p->queues[0];
@@ -222,10 +229,17 @@ static void node_list_widen(const struct node_request *r, struct dtss_task_query
 		q->arg = NULL;
 }
 
+/* Returns 1 if the query could match the tasks of other owners. Each owner has its own keys. */
+static int node_list_spans_owners(const struct dtss_principal *p, const struct dtss_task_query *q)
+{
+	return p != NULL && q->key == NULL && !text_same(q->owner, p->name);
+}
+
 void node_list_begin(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
 	struct dtss_task_query q;
 	struct node_list *l;
+	int must_be_whole;
 
 	if (request->type == DTSS_REQUEST_LIST) {
 		q = query_of(&request->u.list);
@@ -239,8 +253,15 @@ void node_list_begin(struct dtss_node *n, struct node_request *r, const struct d
 		node_list_ids_begin(n, r, &q);
 		return;
 	}
+	must_be_whole = node_list_spans_owners(r->principal, &q) && rights_are_capped(n, r->principal);
+	/* A refusal that depends on a match would reveal the text of other owners' tasks. */
+	if (must_be_whole && (q.search != NULL || q.error != NULL || q.arg != NULL)) {
+		(void)rights_deny(n, r, "search the tasks of other owners");
+		return;
+	}
 	OP_LIST(r).scan = l = keep_take(&r->keep, sizeof *l);
 	if (l != NULL) {
+		l->must_be_whole = must_be_whole;
 		l->states = q.states;
 		l->limit = q.limit;
 		l->arg = access_manages(r->principal) ? NULL : keep_string(&r->keep, q.arg);
@@ -468,6 +489,10 @@ static void node_list_answer(struct dtss_node *n, struct node_request *r, struct
 	struct node_list *l = OP_LIST(r).scan;
 	struct spot next = page->end, end = query_end(&l->query);
 
+	if (l->has_hidden) {
+		(void)rights_deny(n, r, "list the tasks of other owners");
+		return;
+	}
 	if (page->more)
 		next = node_list_spot(l, l->tasks[l->count - 1]);
 	else if (page->past.id != 0 && query_before(&l->query, next, page->past))

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "codec/cut.h"
+#include "node/ops/task/attempt_rights.h"
 
 #define ADMISSION_LOST "lost-caps/" /* An empty value for each marked queue. */
 
@@ -101,6 +102,12 @@ int node_admit(struct dtss_node *n, const struct dtss_principal *p, const struct
 	int rc = is_restricted ? admission_check_rights(p, spec, ret_problem) : 0;
 	struct dtss_problem cap;
 
+	if (rc == 0 && is_restricted && rights_are_requested(spec) && rights_are_capped(n, p)) {
+		ret_problem->field = "labels";
+		rights_denial(ret_problem->expected, sizeof ret_problem->expected,
+			      "start a task that has its owner's rights");
+		return DTSS_E_DENIED;
+	}
 	if (rc == 0 && is_restricted && !(flags & ADMISSION_UNGROUPED))
 		rc = admission_check_groups(n, p, spec, flags, ret_problem);
 	if (rc == 0 && !(flags & ADMISSION_UNCAPPED) && node_caps_are_lost(n, spec->queue))

@@ -293,6 +293,54 @@ rejections_are_plain_sentences() {
 	has dtssd.log 'the token "brief" has expired'
 }
 
+an_admins_task_is_a_submitter() {
+	token boss admin && token ann submitter
+	worker w
+	ok as boss run -- sh -c 'dtss run -- true && dtss ls && dtss schedule ls && dtss signal go'
+	ok as ann submit --hold -- true
+	ok as ann submit --await go -- true
+	ok as ann schedule add hers --on-signal start -- true
+	for command in 'queue pause default' 'cancel --all' ls 'schedule ls' 'signal go' 'signal start' usage; do
+		refused 1 'permission denied: .*--label dtss:rights=owner' as boss run -- sh -c "dtss $command"
+	done
+	same "$(as ann ls --columns state | xargs)" "held blocked"
+	ok as boss run -- sh -c 'dtss ls --mine && dtss cancel --mine --state held'
+	ok as boss run --label dtss:rights=owner --notify-run "$DTSS_BUILD/dtss cancel 4" -- dtss cancel 3
+	eventually sh -c 'dtss show 4 | grep "^state *cancelled"'
+	same "$(as ann ls --columns state | xargs)" "cancelled cancelled"
+}
+
+a_task_cannot_borrow_its_owners_rights() {
+	token boss admin
+	worker w
+	ok as boss run --label dtss:rights=owner -- true
+	ok as boss schedule add strong --on-signal go --label dtss:rights=owner -- true
+	for command in 'submit --label dtss:rights=owner -- true' 'retry 1' 'schedule fire strong' 'signal go' \
+		'schedule edit strong -- false' 'schedule rm strong'; do
+		refused 1 'permission denied: .*--label dtss:rights=owner' as boss run -- sh -c "dtss $command"
+	done
+	same "$(dtss ls --label dtss:rights=owner --columns id)" 1
+}
+
+# Without its value capped/NAME, a schedule is stored as by a release that did not limit the rights of tasks.
+an_older_schedule_keeps_its_rights() {
+	token boss admin
+	ok as boss schedule add old --cron @yearly -- "$DTSS_BUILD/dtss" queue pause a
+	crash
+	ok python3 -c 'import sqlite3, sys; sqlite3.connect("jobs.db").executescript(sys.argv[1])' \
+		"DELETE FROM named WHERE CAST(name AS TEXT) = 'capped/old'"
+	serve
+	export DTSS_URL="$url"
+	worker w
+	ok as boss schedule edit old --cron @monthly
+	ok as boss schedule add new --cron @yearly -- "$DTSS_BUILD/dtss" queue pause b
+	ok as boss schedule fire old
+	ok as boss schedule fire new
+	ok dtss wait 1
+	! dtss wait 2 || fail "the new schedule has its owner's rights"
+	refused 1 'permission denied' as boss run -- dtss schedule edit old -- false
+}
+
 deploy_as_analytics() {
 	token analytics submitter --queue etl
 	printf 'name: flow\nschedule: {cron: "@yearly"}\nenv: {MODE: full}\ntasks:\n  a:\n    run: "%s ls --mine"\n' "$DTSS_BUILD/dtss" >flow.yaml

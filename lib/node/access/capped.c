@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: MIT */
+#include "node/access/capped.h"
+
+#include "base/text.h"
+#include "core/driver.h"
+
+#define CAPPED_AWAITING_MAX 1000 /* A signal is checked against this many waiting tasks. */
+
+/* Returns 1 if the request names its tasks, their group or array, or the caller as their owner. */
+static int capped_names_tasks(const struct dtss_principal *p, const struct dtss_many *theirs)
+{
+	struct dtss_task_query q;
+	struct dtss_many many;
+
+	if (theirs == NULL || size_import(&many, sizeof many, theirs) != 0 || many.query == NULL ||
+	    size_import(&q, sizeof q, many.query) != 0)
+		return 0;
+	return q.id_count > 0 || q.key != NULL || q.group != NULL || text_same(q.label_name, DTSS_LABEL_ARRAY) ||
+	       text_same(q.owner, p->name);
+}
+
+int node_capped_request(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
+{
+	if (request->type == DTSS_REQUEST_USAGE && rights_are_capped(n, r->principal))
+		return rights_deny(n, r, "report the usage of all owners");
+	if (request->type == DTSS_REQUEST_MANY && rights_are_capped(n, r->principal) &&
+	    !capped_names_tasks(r->principal, request->u.many))
+		return rights_deny(n, r, "change tasks in bulk without naming an owner or group");
+	return 0;
+}
+
+int node_capped_schedule_list(struct dtss_node *n, struct node_request *r)
+{
+	if (!rights_are_capped(n, r->principal))
+		return 0;
+	for (size_t i = 0; i < n->ops->schedules.count; i++)
+		if (!access_owns(r->principal, n->ops->schedules.names[i]->plan.def.task))
+			return rights_deny(n, r, "list the schedules of other owners");
+	return 0;
+}
+
+int node_capped_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
+{
+	return rights_are_capped(n, r->principal) && schedule_is_privileged(n, def) &&
+	       rights_deny(n, r, "change or run a schedule that has its owner's rights");
+}
+
+int node_capped_signal(struct dtss_node *n, struct node_request *r, const char *name, const char *scoped)
+{
+	size_t all, own;
+	uint64_t below;
+	int rc;
+
+	if (!rights_are_capped(n, r->principal))
+		return 0;
+	for (size_t i = 0; i < n->ops->schedules.count; i++) {
+		const struct node_schedule *one = n->ops->schedules.names[i];
+
+		if (!schedule_has_signal(one, name))
+			continue;
+		if (!schedule_has_signal(one, scoped))
+			return rights_deny(n, r, "signal the schedules of other owners");
+		if (node_capped_schedule(n, r, &one->plan.def))
+			return 1;
+	}
+	rc = signal_awaited(n->sched, name, CAPPED_AWAITING_MAX, &all, &below);
+	if (rc >= 0)
+		rc = signal_awaited(n->sched, scoped, CAPPED_AWAITING_MAX, &own, &below);
+	if (rc < 0) {
+		node_answer(n, r, rc, 0);
+		return 1;
+	}
+	return own < all && rights_deny(n, r, "signal the tasks of other owners");
+}
