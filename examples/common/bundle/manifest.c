@@ -18,7 +18,8 @@ void manifest_add(struct text *t, const struct manifest_record *record)
 	if (!record)
 		return;
 	text_add(t, head,
-		 (size_t)snprintf(head, sizeof head, "%c %llu ", record->type, (unsigned long long)record->size));
+		 (size_t)snprintf(head, sizeof head, "%c %.*s%llu ", record->type, (int)record->readers, "00",
+				  (unsigned long long)record->size));
 	text_add(t, record->name, strlen(record->name) + 1);
 	if (record->target)
 		text_add(t, record->target, strlen(record->target) + 1);
@@ -69,6 +70,16 @@ int manifest_path_is_valid(const char *path)
 	return 1;
 }
 
+/* digits ends with a space. */
+static enum record_readers readers_of_size(const char *digits)
+{
+	size_t zeros = strspn(digits, "0");
+
+	if (digits[zeros] == ' ')
+		zeros--; /* The last one is the size. */
+	return zeros < READERS_OWNER ? (enum record_readers)zeros : READERS_OWNER;
+}
+
 /* Returns the start of the next record, or NULL if this one is malformed. */
 static const char *record_read(struct manifest_record *r, const char *at, const char *end)
 {
@@ -76,9 +87,10 @@ static const char *record_read(struct manifest_record *r, const char *at, const 
 
 	if (!at[0] || !strchr("fxdlb", at[0]) || at[1] != ' ' || at[2] < '0' || at[2] > '9')
 		return NULL;
-	*r = (struct manifest_record){ (enum record_type)at[0], strtoull(at + 2, &after, 10), NULL, NULL };
+	*r = (struct manifest_record){ .type = (enum record_type)at[0], .size = strtoull(at + 2, &after, 10) };
 	if (*after != ' ')
 		return NULL;
+	r->readers = readers_of_size(at + 2);
 	r->name = after + 1;
 	at += strlen(at) + 1;
 	if (r->type != RECORD_LINK)

@@ -38,11 +38,15 @@ enum record_type {
 	RECORD_BLOCK = 'b'
 };
 
+/* Who may read an entry. The manifest has this many additional zeros before the size, which any reader of numbers ignores. */
+enum record_readers { READERS_ALL, READERS_GROUP, READERS_OWNER };
+
 struct manifest_record {
 	enum record_type type;
 	uint64_t size;
 	const char *name;   /* the path of an entry, or the hash of a block */
 	const char *target; /* of a link; otherwise NULL */
+	enum record_readers readers;
 };
 
 struct manifest {

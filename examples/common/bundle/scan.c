@@ -116,6 +116,8 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	} else if (!target && !S_ISDIR(st->st_mode)) {
 		return unreadable(w, path, 0, "it is not a regular file, directory or link");
 	}
+	if (!target && !(st->st_mode & S_IROTH))
+		r.readers = st->st_mode & S_IRGRP ? READERS_GROUP : READERS_OWNER;
 	r.name = keep(s, name);
 	r.target = target ? keep_target(w, name, target) : NULL;
 	source = w->alias ? keep(s, path) : r.name;

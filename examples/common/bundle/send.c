@@ -37,8 +37,9 @@ static int flush(struct sending *s)
 
 	if (s->filled == 0)
 		return 0;
-	manifest_add(&s->manifest,
-		     &(struct manifest_record){ RECORD_BLOCK, s->filled, digest_of(hash, p->body, s->filled), NULL });
+	manifest_add(&s->manifest, &(struct manifest_record){ .type = RECORD_BLOCK,
+							      .size = s->filled,
+							      .name = digest_of(hash, p->body, s->filled) });
 	if (s->path) {
 		p->body_len = s->filled;
 		p->is_offer = s->filled >= OFFER_MIN;

@@ -240,16 +240,33 @@ static int spawn_paths(struct spawn *spawn, const char *name, const char *own, c
 	return err ? err : spawn_search(spawn, &n, name, search);
 }
 
-static int spawn_umask(struct spawn *spawn, const char *text, char detail[DTSS_DETAIL_LEN_MAX + 1])
+/* Sets *ret_mask unless text is NULL. name is that of the variable or header. */
+static int umask_parse(mode_t *ret_mask, const char *name, const char *text, char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
 	if (!text)
 		return 0;
 	if (!text[0] || text[strspn(text, "01234567")] || strtoul(text, NULL, 8) > 0777) {
-		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, SHARED_ENV_UMASK ": expected an octal number up to 777");
+		snprintf(detail, DTSS_DETAIL_LEN_MAX + 1, "%s: expected an octal number up to 777", name);
 		return EINVAL;
 	}
-	spawn->umask = (mode_t)strtoul(text, NULL, 8);
+	*ret_mask = (mode_t)strtoul(text, NULL, 8);
 	return 0;
+}
+
+/* The header can only make the umask stricter, and a shared task's own variable overrides it. */
+static int spawn_umask(struct spawn *spawn, const struct dtss_task_spec *spec, const char *caller,
+		       char detail[DTSS_DETAIL_LEN_MAX + 1])
+{
+	const int is_explicit = spawn->is_shared && env_value(spec, NULL, SHARED_ENV_UMASK);
+	mode_t submitters = 0;
+	int err = 0;
+
+	if (spawn->is_shared)
+		err = umask_parse(&spawn->umask, SHARED_ENV_UMASK, env_value(spec, caller, SHARED_ENV_UMASK), detail);
+	if (!err && !is_explicit && !spec->image)
+		err = umask_parse(&submitters, CALLER_UMASK_HEADER, header_value(spec, CALLER_UMASK_HEADER), detail);
+	spawn->umask |= submitters;
+	return err;
 }
 
 int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, const struct dtss_task_spec *spec,
@@ -276,8 +293,8 @@ int spawn_prepare(struct spawn *spawn, const struct dtss_agent_start *start, con
 		caller = caller_env_find(spec->here_env, spec->owner, &spawn->umask, &spawn->foreign_env);
 	spawn->has_caller_env = caller != NULL;
 	err = spawn_environment(spawn, start, spec, caller, search, detail);
-	if (!err && spawn->is_shared)
-		err = spawn_umask(spawn, env_value(spec, caller, SHARED_ENV_UMASK), detail);
+	if (!err)
+		err = spawn_umask(spawn, spec, caller, detail);
 	if (!err)
 		err = spawn_trace_context(spawn, spec);
 	if (!err && !spec->image)

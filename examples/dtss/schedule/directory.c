@@ -11,6 +11,7 @@
 #include "dtss/files/files.h"
 #include "dtss/output/warn.h"
 #include "dtss/schedule/schedules.h"
+#include "dtss/spec/caller.h"
 #include "dtss/view/view.h"
 #include "dtss/workflow/workflow.h"
 
@@ -84,7 +85,7 @@ static int keep(struct cli *cli, const json_t *definition, const json_t *old)
 		if (json_object_get(old, place_members[i]) &&
 		    json_object_set(cli->task, place_members[i], json_object_get(old, place_members[i])) != 0)
 			return -1;
-	return 0;
+	return caller_umask(cli, cli->task);
 }
 
 int schedule_directory_choose(struct cli *cli, const json_t *definition)

@@ -60,6 +60,23 @@ static int caller_here(struct cli *cli, const char *here)
 	return caller_set(cli, "here_host", json_integer((json_int_t)place.host));
 }
 
+int caller_umask(const struct cli *cli, json_t *task)
+{
+	const mode_t mask = umask(077); /* It can be read only by setting it. */
+	json_t *headers = json_object_get(task, "headers");
+
+	umask(mask);
+	if (!(mask & ~(mode_t)022) || cli->no_env || json_task_has_image(task))
+		return 0;
+	if (!headers && json_object_set_new(task, "headers", headers = json_object()) != 0)
+		return out_of_memory();
+	if (!json_is_object(headers) || json_object_get(headers, CALLER_UMASK_HEADER))
+		return 0; /* The scheduler rejects the former. */
+	if (json_object_set_new(headers, CALLER_UMASK_HEADER, json_sprintf("%03o", (unsigned)mask)) != 0)
+		return out_of_memory();
+	return 0;
+}
+
 int caller_place(struct cli *cli)
 {
 	const char *cwd;
@@ -67,6 +84,8 @@ int caller_place(struct cli *cli)
 	int rc;
 
 	if (!cli->file && shared_resolve(cli, cli->task, 1) != 0) /* Each task of a file decides for itself. */
+		return -1;
+	if (caller_umask(cli, cli->task) != 0)
 		return -1;
 	cwd = json_string_value(json_object_get(cli->task, "cwd"));
 	if (cwd && cwd[0] == '\0')

@@ -7,6 +7,8 @@
 /* Adds to cli->task where dtss was called, for a worker that has the same directory; and makes what --cwd says absolute. 0,
  * or -1, which was told. */
 int caller_place(struct cli *cli);
+/* Adds this process's umask to a task if it is stricter than a worker's. caller_place() calls it, and returns the same. */
+int caller_umask(const struct cli *cli, json_t *task);
 /* Likewise, that what the task writes to stderr goes with its stdout, if ours go to the same file. */
 int caller_output(struct cli *cli);
 /* Likewise, in which environment, for a worker that can look it up here. */

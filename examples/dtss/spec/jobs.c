@@ -9,6 +9,7 @@
 #include "common/saved.h"
 #include "dtss/files/files.h"
 #include "dtss/spec/needs.h"
+#include "dtss/spec/caller.h"
 #include "dtss/spec/shared.h"
 #include "dtss/spec/shell_text.h"
 
@@ -361,7 +362,8 @@ json_t *jobs_task(const struct jobs *jobs, size_t i)
 		rc = json_object_set_new(task, "argv", json_pack("[s,s,s]", "/bin/sh", "-c", jobs->lines[i].text)) ||
 		     json_task_bypass_entrypoint(task);
 	if (!jobs->options && json_is_object(task))
-		rc = take_warning_options(task, jobs->cli->task) || take_shared(task, jobs->cli);
+		rc = take_warning_options(task, jobs->cli->task) || take_shared(task, jobs->cli) ||
+		     caller_umask(jobs->cli, task);
 	if (rc == 0 && task && jobs->key && !json_object_get(task, "key") &&
 	    !json_is_true(json_object_get(task, "unique"))) {
 		snprintf(key, sizeof key, "%s-%zu", jobs->key, i + 1);

@@ -38,6 +38,17 @@ START_TEST(a_task_gets_the_umask_along_with_the_environment)
 }
 END_TEST
 
+START_TEST(a_strict_umask_applies_without_the_environment)
+{
+	expect("umask 077; echo 'tasks: {a: {run: touch flow, headers: {a: b}}}' >w.yaml; "
+	       "{ dtss schedule add s --cron @yearly --notify-run 'touch notice' -- touch scheduled && "
+	       "dtss schedule add w --cron @yearly -f w.yaml && umask 022 && dtss schedule edit s --timeout 1h && "
+	       "dtss schedule fire s && dtss wait 1 && dtss wait 2 && dtss schedule fire w && dtss wait 3; } >log 2>&1; "
+	       "stat -c %a scheduled notice flow",
+	       "600\n600\n600\n");
+}
+END_TEST
+
 /* Every fourth task leaves a file, so the others can pass on their directories. */
 START_TEST(consecutive_tasks_share_no_steps_results_or_files)
 {
@@ -108,6 +119,7 @@ Suite *suite_story_agent_shell(void)
 	tcase_add_checked_fixture(tcase, setup, cli_teardown);
 	tcase_add_test(tcase, another_user_can_open_the_standard_streams_by_name);
 	tcase_add_test(tcase, a_task_gets_the_umask_along_with_the_environment);
+	tcase_add_test(tcase, a_strict_umask_applies_without_the_environment);
 	tcase_add_test(tcase, consecutive_tasks_share_no_steps_results_or_files);
 	tcase_add_loop_test(tcase, a_skipped_step_warns_if_its_output_is_missed, 0, sizeof skipped / sizeof skipped[0]);
 	tcase_add_loop_test(tcase, a_task_that_triggers_itself_is_named_in_the_log, 0, 2);

@@ -74,6 +74,16 @@ START_TEST(a_random_tree_arrives_unchanged)
 }
 END_TEST
 
+START_TEST(private_files_stay_private)
+{
+	umask(022);
+	send_after("cd in && mkdir -m 700 d && echo 1 | tee a b c d/x && touch e && chmod 600 a e && chmod 640 b && "
+		   "chmod 700 d/x");
+	ck_assert_int_eq(depot_receive(NULL, 0), 0);
+	depot_shell("cd out && test \"$(stat -c %a a b c d d/x e | xargs)\" = '600 640 644 700 700 600'");
+}
+END_TEST
+
 START_TEST(different_files_are_replaced_only_by_force)
 {
 	send_after("cd in && mkdir d e && echo 1 | tee a b d/1 d/2 e/1 e/2 p && echo 3 >z && ln -s a l && cd ../out && "
@@ -194,6 +204,7 @@ Suite *suite_unit_bundle_receive(void)
 		return suite;
 	tcase_add_checked_fixture(tc, depot_open, depot_close);
 	tcase_add_loop_test(tc, a_random_tree_arrives_unchanged, 0, 4);
+	tcase_add_test(tc, private_files_stay_private);
 	tcase_add_test(tc, different_files_are_replaced_only_by_force);
 	tcase_add_test(tc, the_executable_bit_is_a_difference_but_other_permissions_are_not);
 	tcase_add_loop_test(tc, nothing_is_written_outside_the_directory, 0, 2);
