@@ -35,8 +35,8 @@ def the_table_has_every_check():
     listed = {row[7] for row in ROWS if "check-" in row[7]}
     unmatched = (targets - {"check-all", "check-needs", "check-programs"}) ^ listed
     assert not unmatched, f"these need both a rule and a row in tests/suites.txt: {unmatched}"
-    in_ci = {row[0] for row in ROWS if row[2] != "-"} | {"python"}  # The C suite story/python runs those tests.
-    assert all(row[0] in in_ci or f"{row[0]}-asan" in in_ci for row in ROWS)
+    in_a_set = {row[0] for row in ROWS if row[2] != "-"} | {"python"}  # The C suite story/python runs those tests.
+    assert all(row[0] in in_a_set or f"{row[0]}-asan" in in_a_set for row in ROWS)
 
 
 def each_row_has_its_folder_and_known_needs():

@@ -22,5 +22,5 @@ runs_ci := $(filter ci,$(SUITES))
 c_selection := $(filter-out $(row_names) clients ci,$(requested))
 
 include tests/support/sets/turns.mk
-all_set := $(call in_this_turn,$(call rows_with,3,all))
+all_set := $(call in_this_turn,$(call rows_with,3,all proof))
 ci_set := $(call in_this_turn,$(call rows_with,3,all ci))
