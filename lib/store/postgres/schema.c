@@ -13,7 +13,6 @@ struct survey {
 	int has_schema;
 	int has_format;
 	int has_tables;
-	int is_unsafe; /* fsync is off, and nobody has accepted that */
 };
 
 static int survey(struct pg_conn *conn, struct survey *ret_survey)
@@ -25,18 +24,14 @@ static int survey(struct pg_conn *conn, struct survey *ret_survey)
 	pg_text(&params, conn->target->schema);
 	error = pg_exec(conn,
 			"SELECT current_setting('transaction_read_only')::boolean, count(n.oid) > 0,"
-			" bool_or(c.relname = 'dtss_format'), count(c.oid) > 0,"
-			" current_setting('fsync') = 'off'"
-			"   AND current_setting('dtss.allow_data_loss', true) IS DISTINCT FROM 'yes'"
-			" FROM pg_catalog.pg_namespace n"
+			" bool_or(c.relname = 'dtss_format'), count(c.oid) > 0 FROM pg_catalog.pg_namespace n"
 			" LEFT JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid WHERE n.nspname = $1",
 			&params, &result);
 	pg_params_free(&params);
 	if (error < 0)
 		return error;
 	*ret_survey = (struct survey){ (int)pg_get_int(result, 0, 0), (int)pg_get_int(result, 0, 1),
-				       (int)pg_get_int(result, 0, 2), (int)pg_get_int(result, 0, 3),
-				       (int)pg_get_int(result, 0, 4) };
+				       (int)pg_get_int(result, 0, 2), (int)pg_get_int(result, 0, 3) };
 	PQclear(result);
 	return DTSS_OK;
 }
@@ -165,10 +160,6 @@ static int check_once(struct pg_conn *conn)
 		return error;
 	if (found.read_only)
 		return pg_fail(conn, DTSS_E_AGAIN, "PostgreSQL database \"%s\" is read-only", PQdb(conn->db));
-	if (found.is_unsafe)
-		return pg_fail(conn, conn->established ? DTSS_E_AGAIN : DTSS_E_UNSUPPORTED,
-			       "PostgreSQL has fsync = off, so a power failure would lose tasks; set fsync = on in "
-			       "postgresql.conf, or accept the risk there with dtss.allow_data_loss = yes");
 	if (found.has_format)
 		return check_format(conn);
 	if (conn->established)

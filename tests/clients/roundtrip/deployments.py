@@ -19,7 +19,7 @@ class Deployment:
     QUEUES = {"default": "0", "q" * 255: "0", "west é&%": "1", "spread": "0,1"}
 
     def __init__(self, kind):
-        store = None if kind == "sqlite" else Postgres().start("fsync=off", "dtss.allow_data_loss=yes")
+        store = None if kind == "sqlite" else Postgres().start("fsync=off")
         self.conninfo = store and store.removeprefix("postgres:")
         files = "--files", cleanup.enter_context(tempfile.TemporaryDirectory())
         first = Cell(0, *files, store=store, token="0" * 32)

@@ -24,9 +24,10 @@ struct redis_server {
 /* Whether to add tests that need a server to a suite. Without a server this prints a note; with CI set it is always 1. */
 int redis_available(void);
 
-/* settings: lines of redis.conf, or "". Without any, the server persists nothing. It responds when these functions return. */
 /* Returns the URL with the parameter that admits a server which can lose writes. The next call overwrites the text. */
 const char *redis_lossy(const char *url);
+
+/* settings: lines of redis.conf, or "". Without any, the server persists nothing. It responds when these functions return. */
 void redis_open(struct redis_server *r, const char *settings);
 void redis_open_replica(struct redis_server *r, const struct redis_server *primary); /* it has synchronized */
 void redis_open_sentinel(struct redis_server *r, const struct redis_server *primary, const char *settings);

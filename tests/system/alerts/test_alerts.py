@@ -376,7 +376,7 @@ class SlowProxy(Proxy):
 def start_on_postgres(monitor, count, config=""):
     """Each member reaches the database through its own proxy."""
     database = Postgres(monitor.site)
-    store = database.start("fsync=off", "dtss.allow_data_loss=yes")
+    store = database.start("fsync=off")
     port = (database.dir / "port").read_text().strip()
     for _ in range(count):
         proxy = SlowProxy(types.SimpleNamespace(host="127.0.0.1", port=int(port)), monitor.site)
@@ -469,7 +469,7 @@ def test_database_faults(monitor):
     request.close()
     monitor.expect("StoreUnavailable", "NotLeading")
     s.proxy.delay_s = 0
-    database.start("fsync=off", "dtss.allow_data_loss=yes")
+    database.start("fsync=off")
     settle(members)
     monitor.expect()
     monitor.evaluate()

@@ -54,7 +54,7 @@ class SqliteFile(SqliteBackup):
 class PostgresDump(Method):
     def create(self):
         self.server = Postgres(self)
-        self.store = self.server.start("fsync=off", "dtss.allow_data_loss=yes")
+        self.store = self.server.start("fsync=off")
         return [self.store]
 
     def back_up(self, member):
@@ -78,7 +78,7 @@ class PostgresPhysical(PostgresDump):
         if not name:
             self.server.control("kill")
             shutil.copy(self.server.dir / "port", copy.dir)
-        store = copy.start("fsync=off", "dtss.allow_data_loss=yes")
+        store = copy.start("fsync=off")
         copy.control("promote")
         return [store]
 

@@ -40,10 +40,6 @@ START_TEST(an_absent_server_is_retried_and_a_crash_loses_no_commit)
 	ck_assert_int_eq(pgkit_submit(&a, 2), DTSS_E_UNKNOWN);
 	ck_assert_int_eq(pgkit_renew(&a, DTSS_STORE_RENEW), DTSS_E_AGAIN);
 	postgres_start(&pg, "fsync=off");
-	while (strstr(pgkit_info(&a).problem, "set fsync = on") == NULL)
-		ck_assert_int_lt(pgkit_member(&a, NULL, NULL, 0, &cluster), 0);
-	postgres_stop(&pg);
-	postgres_start(&pg, "fsync=off dtss.allow_data_loss=yes");
 	pgkit_await_lead(&a, "a", 60000, 1);
 	ck_assert_uint_eq(pgkit_load_meta(&a).next_task, 2);
 	ck_assert_int_eq(pgkit_member(&a, NULL, NULL, 0, &cluster), DTSS_OK);
