@@ -33,8 +33,10 @@
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/raft.h>
+#include <dtss/retention.h>
 #include <dtss/run.h>
 #include <dtss/schedule.h>
+#include <dtss/session.h>
 #include <dtss/sim.h>
 #include <dtss/store.h>
 #include <dtss/tls.h>

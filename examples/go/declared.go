@@ -292,6 +292,7 @@ var specFields = [...]byte{
 	53: 'T', // items
 	54: 'P', // shared_env
 	55: 'N', // no_requeue
+	56: 'N', // owner_rights
 }
 
 // The output streams that Jobs.Output can read.

@@ -92,8 +92,9 @@ struct dtss_work {
 };
 
 /*
- * How long finished tasks are kept. The last rule that fits a task decides about it, together with all others that it decides
- * about: the oldest go while there are more than it allows, and each when it is older. Where no rule fits, all are kept.
+ * How long finished tasks are kept. One of the rules that match a task governs it: a later rule replaces an earlier one if it is
+ * more specific, or keeps at least as much. The oldest tasks of a rule are removed while it has more than it allows, and each
+ * task when it is too old. A task that matches no rule is kept.
  */
 struct dtss_retention_rule {
 	const char *queue;  /* NULL: any */

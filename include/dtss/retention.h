@@ -2,7 +2,7 @@
 #ifndef DTSS_RETENTION_H
 #define DTSS_RETENTION_H
 
-/* For servers that own a store, and must not delete what an earlier server has kept. <dtss.h> does not include this header. */
+/* For servers that own a store, and must not delete what an earlier server has kept. */
 #include <dtss/node.h>
 #include <dtss/store.h>
 

@@ -244,10 +244,12 @@ struct dtss_task_spec {
 	const struct dtss_pair *shared_env;
 	size_t shared_env_count; /* at most DTSS_ENV_MAX */
 	uint64_t no_requeue;     /* 1: the task fails if an attempt that may have started is lost or released. */
+	/* 1: the tokens of the task's attempts have all rights of the admin or operator who owns it. 0: at most a submitter's */
+	uint64_t owner_rights;
 };
 
 /* The newest release that has added a field to a task. */
-#define DTSS_SPEC_RELEASE 6
+#define DTSS_SPEC_RELEASE 10
 
 /* A task that was left out by a condition is skipped with this cause. */
 #define DTSS_CAUSE_LEFT_OUT DTSS_CAUSE_RULE

@@ -81,6 +81,10 @@ DTSS_API void dtss_node_attempt_tokens(struct dtss_node *node,
 				       int (*issue)(void *ctx, dtss_task_id task, uint64_t fence,
 						    char ret_token[DTSS_ATTEMPT_TOKEN_LEN_MAX + 1]),
 				       void *ctx);
+/* Turns the principal of a task's owner into that of the task's attempts: an admin or operator becomes a submitter, unless the
+ * task has its owner's rights. The node must lead. The principal may then point into the task, whose view stays valid. */
+DTSS_API void dtss_node_limit_attempt(const struct dtss_node *node, const struct dtss_task_view *task,
+				      struct dtss_principal *principal);
 
 #ifdef __cplusplus
 }

@@ -7,7 +7,7 @@
 
 /* The parts of the schema that follow from the table of task fields. */
 
-/* An SQL expression. Each field whose release is 5 or later raises the revision, so that existing stores get functions that accept it. */
+/* An SQL expression. From release 5 on, each field in SQL raises the revision, so that existing stores get functions that accept it. */
 #define PG_REVISION_SQL "(" PG_NUMBER(PG_REVISION) SPEC_NEWS_MAP(PG_FIELD_REVISION) ")"
 #define PG_FIELD_REVISION(member, kind, count, bit, release, ...) PG_SINCE_##release
 #define PG_SINCE_2
@@ -15,6 +15,7 @@
 #define PG_SINCE_4
 #define PG_SINCE_5 " + 1"
 #define PG_SINCE_6 " + 1"
+#define PG_SINCE_10 /* Its only field is not offered in SQL. */
 
 /*
  * The types in SQL(name, type). Each gives a JSON type, says whether the field is in the lists of ranges, of names and of

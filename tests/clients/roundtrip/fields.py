@@ -201,6 +201,7 @@ TASK = {
     "strict": Field(yes),
     "allow": Field(some_of(WARNINGS), is_set=True),
     "no_requeue": Field(yes),
+    "owner_rights": Field(yes),
     "shared_env": Field(mapping(text(80, prefix="e"), text(300, TEXT, 0), 40)),
     "one_output": Field(yes),
     "here": Field(text(1000, prefix="/")),

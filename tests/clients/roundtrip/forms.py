@@ -145,7 +145,7 @@ CLI = Form("name key queue cwd user image entrypoint pull network priority array
                                                  "max_failed", "notify_run", "allow_failure", "after_run")},
     "run_if": "if", "run_unless": "unless", "check_every_ms": duration("check-every"),
     "give_up_ms": duration("give-up"), "artifacts": "artifact", "strict": "strict", "allow": "allow",
-    "no_requeue": "no-requeue",
+    "no_requeue": "no-requeue", "owner_rights": "owner-rights",
     "labels": ("label", pairs()), "headers": ("header", pairs()), "env": ("env", pairs()), "secrets": "secret",
     "volumes": "volume", "tags": "tag", "prefer_tags": "prefer-tag", "avoid_tags": "avoid-tag", "awaits": "await",
     "resources": ("resource", pairs()), "concurrency": ("concurrency", pairs()), "rate": ("rate", pairs(rate_text)),
@@ -178,7 +178,7 @@ C = Form("""name queue key argv cwd tags after priority start_deadline_ms timeou
     after_run after_run_offset_ms uploads artifacts items""", {
     **{name: (name, int, bool)
        for name in ("one_output", "singleton", "on_failure", "allow_failure", "after_run_same_time", "strict",
-                    "no_requeue")},
+                    "no_requeue", "owner_rights")},
     "allow": ("allow", *bits(WARNINGS)),
     **{name: rows(name, "name", "value") for name in ("env", "shared_env", "labels", "headers")},
     **{name: rows(name, "name", "amount") for name in ("resources", "concurrency")},

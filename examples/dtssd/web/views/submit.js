@@ -114,6 +114,7 @@ const SWITCHES = {
   hold: "Hold until released",
   strict: "Strict: a warning refuses or fails the task",
   no_requeue: "No requeue: fail if the worker is lost or stops",
+  owner_rights: "Owner's rights: the task acts as an admin or operator",
 };
 
 /** @param {HTMLFormElement} form */
