@@ -20,9 +20,10 @@ int retention_runs_exceed_default(const struct dtss_retention *policy);
  * does. A node without a policy keeps everything.
  */
 int node_retention_protects(const struct dtss_node *n, const char *queue, uint32_t state);
-uint32_t
-node_retention_unprotected_states(const struct dtss_node *n); /* the states in which any task is not protected */
-int node_retention_protects_runs(const struct dtss_node *n);  /* the records of runs */
+/* retention.c: returns the set of states in which any task is not protected. */
+uint32_t node_retention_unprotected_states(const struct dtss_node *n);
+/* retention.c: returns 1 if the records of runs are protected. */
+int node_retention_protects_runs(const struct dtss_node *n);
 /* retention.c: returns 1 if the program has exempted the task from its age limit. */
 int node_retention_guards(const struct dtss_node *n, const struct dtss_task_view *task);
 /* prune.c: returns 1 if the size limit must not remove such a task. */

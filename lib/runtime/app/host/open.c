@@ -63,7 +63,6 @@ static int host_probe_store(struct dtss_store *store, uint32_t type, const char 
 	return app_fail(DTSS_E_IO, "cannot open the store: it does not respond");
 }
 
-/* The node owns the store and the transport from here on, also if it fails. */
 /* Returns the limit to apply. One above its default stays with a SQLite file, as under dtssd. given is 0 if it is not set. */
 static uint64_t host_keep_limit(struct dtss_store *store, const char *name, uint64_t given, uint64_t fallback)
 {
@@ -95,6 +94,7 @@ static const struct dtss_config *host_sched_config(struct dtss_store *store, con
 	return room;
 }
 
+/* The node owns the store and the transport from here on, also if it fails. */
 static int host_open_node(struct host *host, const struct dtss_app_options *options)
 {
 	char message[DTSS_APP_ERROR_MAX] = "", holder[DTSS_NAME_LEN_MAX + 1], name[33] = "";
