@@ -12,7 +12,7 @@
 #include <unistd.h>
 #include "common/clock.h"
 #include "common/files.h"
-#include "common/holder.h"
+#include "common/sharing/holder.h"
 #include "common/limits.h"
 #include "common/log.h"
 #include "common/store_address.h"
