@@ -13,6 +13,7 @@
 #include "common/curl_stale.h"
 #include "common/descriptors.h"
 
+#define RESPONSE_BYTES_MAX (MANIFEST_BYTES_MAX + TIMES_BYTES_MAX + MODES_BYTES_MAX)
 #define TICK_MS 100
 #define BACKOFF_MS_MIN 25U
 #define DOUBLINGS_MAX 6         /* up to 1.6 seconds */
@@ -137,7 +138,7 @@ static size_t parcel_receive(char *data, size_t size, size_t count, void *ctx)
 	struct text *response = ctx;
 
 	text_add(response, data, size * count);
-	return response->failed || response->len > MANIFEST_BYTES_MAX + TIMES_BYTES_MAX ? 0 : size * count;
+	return response->failed || response->len > RESPONSE_BYTES_MAX ? 0 : size * count;
 }
 
 static int parcel_start(struct courier *c, struct parcel *p)
@@ -222,7 +223,7 @@ static int parcel_finish(struct courier *c, struct parcel *p, CURLcode result)
 		s->failing_ms = 0;
 		return 0;
 	}
-	if (p->response.len > MANIFEST_BYTES_MAX + TIMES_BYTES_MAX)
+	if (p->response.len > RESPONSE_BYTES_MAX)
 		return problem_set(&c->problem, DTSS_E_TOO_BIG, "the scheduler's response exceeds the limit of 6 MiB");
 	/* On a slow line, blocks that share it would all miss the scheduler's time limit again. */
 	s->is_serial |= p->body_len > 0 && !p->is_offer && (c->status == 0 || c->status == 408);
@@ -347,7 +348,7 @@ int bundle_manifest(struct courier *c, const char *path, struct manifest *ret)
 	size_t len;
 	int rc;
 
-	snprintf(timed, sizeof timed, "%s&times=1", path);
+	snprintf(timed, sizeof timed, "%s&times=1&modes=1", path);
 	rc = courier_get(c, timed, &text, &len);
 	*ret = (struct manifest){ 0 };
 	if (text && manifest_parse(ret, text, len, &c->problem) != 0) /* The scheduler has parsed it before. */

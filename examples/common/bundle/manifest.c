@@ -18,8 +18,7 @@ void manifest_add(struct text *t, const struct manifest_record *record)
 	if (!record)
 		return;
 	text_add(t, head,
-		 (size_t)snprintf(head, sizeof head, "%c %.*s%llu ", record->type, (int)record->readers, "00",
-				  (unsigned long long)record->size));
+		 (size_t)snprintf(head, sizeof head, "%c %llu ", record->type, (unsigned long long)record->size));
 	text_add(t, record->name, strlen(record->name) + 1);
 	if (record->target)
 		text_add(t, record->target, strlen(record->target) + 1);
@@ -41,7 +40,32 @@ struct timespec manifest_time(const struct manifest *m, size_t i)
 	return (struct timespec){ (time_t)(ns / NS_PER_S), (long)(ns % NS_PER_S) };
 }
 
-/* Returns 1 if the rest of the text is a record with a time for each entry. */
+void manifest_add_mode(struct text *t, size_t i, mode_t mode)
+{
+	char text[16];
+
+	text_add(t, text, (size_t)snprintf(text, sizeof text, "%s%03o", i ? "" : "m 0 ", (unsigned)mode & 0777));
+}
+
+mode_t manifest_mode(const struct manifest *m, size_t i)
+{
+	char digits[MODE_LEN + 1] = "";
+
+	if (!m->modes)
+		return 0777;
+	return (mode_t)strtoul(memcpy(digits, m->modes + strlen("m 0 ") + i * MODE_LEN, MODE_LEN), NULL, 8);
+}
+
+/* Returns 1 if the rest of the text is a record with a mode for each entry. */
+static int modes_are_valid(const struct manifest *m, const char *record)
+{
+	const size_t len = strlen("m 0 "), digits = m->entry_count * MODE_LEN;
+
+	return strncmp(record, "m 0 ", len) == 0 && strspn(record + len, "01234567") == digits &&
+	       record + len + digits + 1 == m->text + m->len;
+}
+
+/* Returns 1 if the rest of the text is a record with a time for each entry, and perhaps one with their modes. */
 static int times_read(struct manifest *m, const char *record)
 {
 	const char *at = record + strlen("t 0");
@@ -49,8 +73,13 @@ static int times_read(struct manifest *m, const char *record)
 
 	for (; at[0] == ' ' && strspn(at + 1, "0123456789abcdef") == TIME_LEN - 1; at += TIME_LEN)
 		count++;
-	if (count != m->entry_count || at + 1 != m->text + m->len)
+	if (count != m->entry_count || at[0] != '\0')
 		return 0;
+	if (++at < m->text + m->len) {
+		if (!modes_are_valid(m, at))
+			return 0;
+		m->modes = at;
+	}
 	m->times = record;
 	m->len = (size_t)(record - m->text);
 	return 1;
@@ -70,16 +99,6 @@ int manifest_path_is_valid(const char *path)
 	return 1;
 }
 
-/* digits ends with a space. */
-static enum record_readers readers_of_size(const char *digits)
-{
-	size_t zeros = strspn(digits, "0");
-
-	if (digits[zeros] == ' ')
-		zeros--; /* The last one is the size. */
-	return zeros < READERS_OWNER ? (enum record_readers)zeros : READERS_OWNER;
-}
-
 /* Returns the start of the next record, or NULL if this one is malformed. */
 static const char *record_read(struct manifest_record *r, const char *at, const char *end)
 {
@@ -87,10 +106,9 @@ static const char *record_read(struct manifest_record *r, const char *at, const 
 
 	if (!at[0] || !strchr("fxdlb", at[0]) || at[1] != ' ' || at[2] < '0' || at[2] > '9')
 		return NULL;
-	*r = (struct manifest_record){ .type = (enum record_type)at[0], .size = strtoull(at + 2, &after, 10) };
+	*r = (struct manifest_record){ (enum record_type)at[0], strtoull(at + 2, &after, 10), NULL, NULL };
 	if (*after != ' ')
 		return NULL;
-	r->readers = readers_of_size(at + 2);
 	r->name = after + 1;
 	at += strlen(at) + 1;
 	if (r->type != RECORD_LINK)
@@ -135,7 +153,8 @@ static int records_read(struct manifest *m, struct problem *p)
 		if (at[0] == 't')
 			return problem_set(
 				p, DTSS_E_INVALID,
-				"record %zu of the manifest: expected a last record with a time for each entry", i + 1);
+				"record %zu of the manifest: expected a last record with a time for each entry, followed at most by their modes",
+				i + 1);
 		if (grow_array(&m->entries, &cap, i + 1, sizeof *m->entries) != 0)
 			return problem_set(p, DTSS_E_NOMEM, "out of memory");
 		at = record_read(&m->entries[i], at, end);

@@ -2,6 +2,7 @@
 #ifndef COMMON_BUNDLE_MANIFEST_H
 #define COMMON_BUNDLE_MANIFEST_H
 
+#include <sys/types.h>
 #include <time.h>
 #include "common/problem.h"
 #include "common/text.h"
@@ -11,7 +12,8 @@
  * cut into blocks, which are stored and transferred under their SHA-256. The manifest lists the entries and the blocks. It is
  * stored like a block, and its hash identifies the bundle. dtss_files(7) specifies the format.
  *
- * A record with the modification times may follow a manifest. It is not part of it, so it does not change the hash.
+ * A record with the modification times may follow a manifest, and one with the permissions may follow that. They are not part of
+ * the manifest, so they do not change the hash.
  */
 #define MANIFEST_HEADER "dtss-files 1"
 #define DIGEST_LEN 64
@@ -20,6 +22,8 @@
 #define BUNDLE_ENTRIES_MAX 100000
 #define TIME_LEN 17 /* a space and 16 hexadecimal digits */
 #define TIMES_BYTES_MAX (sizeof "t 0" + TIME_LEN * (size_t)BUNDLE_ENTRIES_MAX)
+#define MODE_LEN 3 /* octal digits */
+#define MODES_BYTES_MAX (sizeof "m 0 " + MODE_LEN * (size_t)BUNDLE_ENTRIES_MAX)
 #define BUNDLE_BYTES_MAX (UINT64_C(64) << 30)
 #define BUNDLE_PATH_LEN_MAX 1024
 
@@ -38,21 +42,18 @@ enum record_type {
 	RECORD_BLOCK = 'b'
 };
 
-/* Who may read an entry. The manifest has this many additional zeros before the size, which any reader of numbers ignores. */
-enum record_readers { READERS_ALL, READERS_GROUP, READERS_OWNER };
-
 struct manifest_record {
 	enum record_type type;
 	uint64_t size;
 	const char *name;   /* the path of an entry, or the hash of a block */
 	const char *target; /* of a link; otherwise NULL */
-	enum record_readers readers;
 };
 
 struct manifest {
 	char *text;
-	size_t len;                      /* without the times */
+	size_t len;                      /* without the times and the modes */
 	const char *times;               /* their record, or NULL */
+	const char *modes;               /* likewise */
 	struct manifest_record *entries; /* sorted by path */
 	size_t entry_count;
 	const struct manifest_record *blocks;
@@ -66,6 +67,10 @@ void manifest_add(struct text *t, const struct manifest_record *record);
 void manifest_add_time(struct text *t, size_t i, struct timespec modified);
 /* Returns the modification time of entry i. m->times must not be NULL. */
 struct timespec manifest_time(const struct manifest *m, size_t i);
+/* Appends the permissions of entry i to the record of the modes. A NUL must follow the last one. */
+void manifest_add_mode(struct text *t, size_t i, mode_t mode);
+/* Returns the permissions of entry i, or 0777 if the manifest has no modes. */
+mode_t manifest_mode(const struct manifest *m, size_t i);
 /* Checks and indexes a manifest. Takes over text, even on failure. Returns 0, or the problem. */
 int manifest_parse(struct manifest *m, char *text, size_t len, struct problem *p);
 /*

@@ -170,12 +170,15 @@ static mode_t file_type(const struct manifest_record *e)
 	return e->type == RECORD_DIRECTORY ? S_IFDIR : S_IFREG;
 }
 
-/* The receiver's umask applies to the result. */
-static mode_t file_permissions(const struct manifest_record *e)
+/* A private entry stays private. The receiver's umask applies to the result. */
+static mode_t file_permissions(const struct manifest *m, const struct manifest_record *e)
 {
-	static const mode_t allowed[] = { [READERS_ALL] = 0777, [READERS_GROUP] = 0770, [READERS_OWNER] = 0700 };
+	const mode_t sent = manifest_mode(m, (size_t)(e - m->entries));
+	const mode_t all = e->type == RECORD_FILE ? 0666 : 0777;
 
-	return allowed[e->readers] & (e->type == RECORD_FILE ? 0666 : 0777);
+	if (sent & S_IROTH)
+		return all;
+	return all & (sent & S_IRGRP ? 0770 : 0700);
 }
 
 static int create(struct receiving *r, const struct manifest_record *e, const char *as, const char *path)
@@ -187,7 +190,7 @@ static int create(struct receiving *r, const struct manifest_record *e, const ch
 		return cannot_write(r, path, ENOMEM);
 	libarchive.entry_copy_pathname(entry, as);
 	libarchive.entry_copy_symlink(entry, e->target);
-	libarchive.entry_set_mode(entry, file_type(e) | file_permissions(e));
+	libarchive.entry_set_mode(entry, file_type(e) | file_permissions(r->manifest, e));
 	rc = libarchive.write_header(r->disk, entry) == ARCHIVE_OK ? 0 : cannot_write(r, path, 0);
 	/* NFS may report a full disk only from close(). libarchive ignores that, but a second descriptor gets the error too. */
 	fd = rc == 0 && e->size > 0 ? open(as, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;

@@ -116,15 +116,15 @@ static int add_entry(struct walk *w, const char *path, const struct stat *st, co
 	} else if (!target && !S_ISDIR(st->st_mode)) {
 		return unreadable(w, path, 0, "it is not a regular file, directory or link");
 	}
-	if (!target && !(st->st_mode & S_IROTH))
-		r.readers = st->st_mode & S_IRGRP ? READERS_GROUP : READERS_OWNER;
 	r.name = keep(s, name);
 	r.target = target ? keep_target(w, name, target) : NULL;
 	source = w->alias ? keep(s, path) : r.name;
 	if (!r.name || !source || (target && !r.target) ||
 	    grow_array(&s->entries, &s->cap, s->count + 1, sizeof *s->entries) != 0)
 		return problem_set(&w->courier->problem, DTSS_E_NOMEM, "out of memory");
-	s->entries[s->count++] = (struct scanned){ r, source, 0, st->st_dev, st->st_ino, stat_modified(st) };
+	s->entries[s->count++] = (struct scanned){
+		r, source, 0, st->st_dev, st->st_ino, stat_modified(st), target ? 0777 : st->st_mode
+	};
 	return s->count > BUNDLE_ENTRIES_MAX * 3 / 2 ? deduplicate(w) : courier_tick(w->courier);
 }
 

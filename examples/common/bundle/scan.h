@@ -15,6 +15,7 @@ struct scanned {
 	dev_t device;       /* These three show whether the file changes before it has been read. */
 	ino_t inode;
 	struct timespec modified;
+	mode_t mode; /* 0777 for a link */
 };
 
 struct tree_scan {

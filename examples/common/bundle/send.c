@@ -37,9 +37,8 @@ static int flush(struct sending *s)
 
 	if (s->filled == 0)
 		return 0;
-	manifest_add(&s->manifest, &(struct manifest_record){ .type = RECORD_BLOCK,
-							      .size = s->filled,
-							      .name = digest_of(hash, p->body, s->filled) });
+	manifest_add(&s->manifest,
+		     &(struct manifest_record){ RECORD_BLOCK, s->filled, digest_of(hash, p->body, s->filled), NULL });
 	if (s->path) {
 		p->body_len = s->filled;
 		p->is_offer = s->filled >= OFFER_MIN;
@@ -132,6 +131,20 @@ static int announce(struct sending *s)
 	return courier_wait(s->courier, current(s));
 }
 
+/* A receiver needs the modes only to keep an entry private. */
+static void add_modes(struct sending *s)
+{
+	size_t readable = 0;
+
+	while (readable < s->scan.count && s->scan.entries[readable].mode & S_IROTH)
+		readable++;
+	if (readable == s->scan.count)
+		return;
+	for (size_t i = 0; i < s->scan.count; i++)
+		manifest_add_mode(&s->manifest, i, s->scan.entries[i].mode);
+	text_add(&s->manifest, "", 1);
+}
+
 static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 {
 	struct parcel *p = current(s);
@@ -147,6 +160,7 @@ static int commit(struct sending *s, char ret_id[BUNDLE_ID_CAP])
 		manifest_add_time(&s->manifest, i, s->scan.entries[i].modified);
 	if (s->scan.count > 0)
 		text_add(&s->manifest, "", 1);
+	add_modes(s);
 	if (rc != 0 || s->manifest.failed)
 		return rc != 0 ? rc : problem_set(&s->courier->problem, DTSS_E_NOMEM, "out of memory");
 	digest_of(ret_id, s->manifest.bytes, plain_len);

@@ -322,8 +322,8 @@ static void receive_all(const uint64_t *sources)
 	if (child.job->has_uploads)
 		receive_bundle(child.job->route, NULL, NULL);
 	for_each_part(dependencies, child.job->source_count, "&indices=1", list_parts);
-	for_each_part((const void *)child.parts.bytes, child.parts.len / sizeof(struct part), "&times=1&with_block=1",
-		      receive_part);
+	for_each_part((const void *)child.parts.bytes, child.parts.len / sizeof(struct part),
+		      "&times=1&modes=1&with_block=1", receive_part);
 	free(dependencies);
 	if (!child.received || fflush(child.received) != 0)
 		finish(CHILD_UNABLE, "cannot write to the agent's work directory");

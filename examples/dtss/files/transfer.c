@@ -153,7 +153,7 @@ int transfer_send(struct transfer *t, const struct bundle_source *source, const 
 
 void transfer_prefetch(const char *path, uint64_t bytes)
 {
-	prefetch_get(NULL, 0, "%s&times=1", path);
+	prefetch_get(NULL, 0, "%s&times=1&modes=1", path);
 	if (bytes > 0 && bytes <= PREFETCH_FILES_MAX)
 		prefetch_get(NULL, 0, "%s&block=1", path);
 }
@@ -167,7 +167,7 @@ static int take_prefetched(struct transfer *t, const char *path, struct manifest
 
 	snprintf(query, sizeof query, "%s&block=1", path);
 	(void)prefetch_take(t->cli, &t->block, query);
-	snprintf(query, sizeof query, "%s&times=1", path);
+	snprintf(query, sizeof query, "%s&times=1&modes=1", path);
 	if (prefetch_take(t->cli, &call, query) && call.text) {
 		is_valid = manifest_parse(ret, call.text, call.len, &t->courier.problem) == 0;
 		call.text = NULL;

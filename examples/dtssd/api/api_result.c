@@ -655,6 +655,7 @@ struct parent {
 	uint64_t indices;
 	uint64_t block;
 	uint64_t times;
+	uint64_t modes;
 	uint64_t with_block;
 	int64_t since_ns; /* as in struct look; not part of the query */
 };
@@ -684,6 +685,8 @@ static const struct json_field files_fields[] = {
 	  .about = "Number of a block, from 1 (default: the manifest)" },
 	{ JSON_MEMBER(struct parent, times), .kind = &kind_number, .max = 1,
 	  .about = "1: add the modification times to the manifest" },
+	{ JSON_MEMBER(struct parent, modes), .kind = &kind_number, .max = 1,
+	  .about = "1: with times, also add the permissions" },
 	{ JSON_MEMBER(struct parent, with_block), .kind = &kind_number, .max = 1,
 	  .about = "1: precede the manifest with a line that has a length, and that many bytes of a small sole block" },
 };

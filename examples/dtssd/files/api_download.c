@@ -14,7 +14,7 @@
 struct outgoing {
 	struct file_job job;
 	struct exchange *exchange;
-	uint64_t attempt, block, times, with_block;
+	uint64_t attempt, block, times, modes, with_block;
 	const char *path; /* owned; NULL unless one file is streamed */
 	int is_list;
 	int is_input;    /* 1: an agent fetches the files for a dependent task. */
@@ -36,6 +36,8 @@ static const struct json_field query_fields[] = {
 	{ JSON_MEMBER(struct outgoing, path), .kind = &kind_text, .about = "Download this file instead" },
 	{ JSON_MEMBER(struct outgoing, times), .kind = &kind_number, .max = 1,
 	  .about = "1: add the modification times to the manifest" },
+	{ JSON_MEMBER(struct outgoing, modes), .kind = &kind_number, .max = 1,
+	  .about = "1: with times, also add the permissions" },
 };
 const struct json_shape api_task_files_query = { JSON_SHAPE("TaskFilesQuery", query_fields, struct outgoing) };
 const struct json_shape api_artifacts_query = {
@@ -144,7 +146,7 @@ static int load_part(struct outgoing *out, struct file_session *s)
 			   &(struct artifact_list){ out->attempt, m->entries, m->entry_count, (uint64_t)previous });
 	else
 		text_add(&out->body, m->text, m->len);
-	return out->times ? repository_add_times(s, &out->body) : 0;
+	return out->times ? repository_add_times(s, out->modes != 0, &out->body) : 0;
 }
 
 /* Returns 1 if the part that has been loaded completes a download. An agent may have all blocks in its cache. */
@@ -288,6 +290,7 @@ static void await_budget(struct exchange *x)
 static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 {
 	const char *times = exchange_parameter(x, "times"); /* The route has checked these. */
+	const char *modes = exchange_parameter(x, "modes");
 	const char *with_block = exchange_parameter(x, "with_block");
 	struct outgoing *out;
 
@@ -300,6 +303,7 @@ static struct outgoing *outgoing_create(struct exchange *x, uint64_t block)
 					  .exchange = x,
 					  .block = block,
 					  .times = times && strchr(times, '1'),
+					  .modes = modes && strchr(modes, '1'),
 					  .with_block = with_block && strchr(with_block, '1'),
 					  .until_ns = x->server->now.mono_ns + BUDGET_WAIT_MS * NS_PER_MS };
 	return out;

@@ -150,15 +150,22 @@ int repository_open(struct file_session *s, const char *ref)
 	return rc;
 }
 
-int repository_add_times(struct file_session *s, struct text *ret)
+int repository_add_times(struct file_session *s, int with_modes, struct text *ret)
 {
+	const size_t times_len = strlen("t 0") + s->manifest.entry_count * TIME_LEN;
+	const size_t modes_len = strlen("m 0 ") + s->manifest.entry_count * MODE_LEN;
 	struct text t = { 0 };
 	const int rc = find(s, "times", s->ref, &t);
+	const int has_modes = t.len == DIGEST_LEN + times_len + modes_len;
+	const int is_whole = has_modes || t.len == DIGEST_LEN + times_len;
 
-	if (rc == 0 && t.len == DIGEST_LEN + strlen("t 0") + s->manifest.entry_count * TIME_LEN &&
-	    memcmp(t.bytes, s->hash, DIGEST_LEN) == 0) {
-		text_add(ret, t.bytes + DIGEST_LEN, t.len - DIGEST_LEN);
+	if (rc == 0 && is_whole && memcmp(t.bytes, s->hash, DIGEST_LEN) == 0) {
+		text_add(ret, t.bytes + DIGEST_LEN, times_len);
 		text_add(ret, "", 1);
+		if (with_modes && has_modes) {
+			text_add(ret, t.bytes + DIGEST_LEN + times_len, modes_len);
+			text_add(ret, "", 1);
+		}
 	}
 	text_fini(&t);
 	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
@@ -300,17 +307,17 @@ static int store_bundle(struct file_session *s, const char *ref, const struct ma
 }
 
 /*
- * The times are apart from the manifest, so that the ID of an upload does not depend on them.
+ * The times and the modes are apart from the manifest, so that the ID of an upload does not depend on them.
  * Safe to overwrite: only the same sender can replace them, and only for the same files.
  */
-static int store_times(struct file_session *s, const char *ref, const struct manifest *m, const char *times)
+static int store_times(struct file_session *s, const char *ref, const struct manifest *m)
 {
 	char key[STORAGE_KEY_CAP], hash[DIGEST_LEN + 1], *text;
 	int rc;
 
-	if (!times)
+	if (!m->times)
 		return 0;
-	if (asprintf(&text, "%s%s", digest_of(hash, m->text, m->len), times) < 0)
+	if (asprintf(&text, "%s%s%s", digest_of(hash, m->text, m->len), m->times, m->modes ? m->modes : "") < 0)
 		return problem_set(&s->storage.problem, DTSS_E_AGAIN, "out of memory");
 	repository_protect(s->repository, ref);
 	rc = renew(s, repository_key(key, s->store, "times", ref), text, 1);
@@ -371,11 +378,27 @@ int repository_commit(struct file_session *s, const char *ref, const char *sende
 					 "you have not sent block %s, or it has expired", m->blocks[i].name);
 	}
 	if (rc == 0)
-		rc = store_times(s, ref, m, m->times);
+		rc = store_times(s, ref, m);
 	if (rc == 0)
 		rc = store_bundle(s, ref, m);
 	--*writers;
 	return rc;
+}
+
+static int adopt_times(struct file_session *s, const char *ref)
+{
+	char key[STORAGE_KEY_CAP];
+	struct text t = { 0 };
+	int rc = find(s, "times", ref, &t);
+
+	text_add(&t, "", 1);
+	repository_protect(s->repository, ref);
+	if (rc == 0 && t.failed)
+		rc = problem_set(&s->storage.problem, DTSS_E_AGAIN, "out of memory");
+	else if (rc == 0)
+		rc = renew(s, repository_key(key, s->store, "times", ref), t.bytes, 1);
+	text_fini(&t);
+	return rc == DTSS_E_NOT_FOUND ? 0 : rc;
 }
 
 int repository_adopt(struct file_session *s, const char *ref)
@@ -396,13 +419,10 @@ int repository_adopt(struct file_session *s, const char *ref)
 			rc = store_block(s, hash, t.bytes, t.len, BLOCK_ADOPTED);
 		rc = rc < 0 ? rc : 0;
 	}
-	t.len = 0;
 	if (rc == 0)
 		rc = repository_set_previous(s, ref, repository_previous(s, ref));
 	if (rc == 0)
-		rc = repository_add_times(s, &t);
-	if (rc == 0)
-		rc = store_times(s, ref, &s->manifest, t.len > 0 && !t.failed ? t.bytes : NULL);
+		rc = adopt_times(s, ref);
 	text_fini(&t);
 	return rc != 0 || *s->storage.is_stopping ? rc : store_bundle(s, ref, &s->manifest);
 }

@@ -12,7 +12,7 @@
  *	STORE/blocks/HASH                     a block or a manifest
  *	STORE/sent/HASH.SENDER                an empty receipt: the block exists, and this sender knows its content
  *	STORE/refs/upload-HASH-SENDER         the hash of an upload's manifest
- *	STORE/times/REF                       the hash of a ref's manifest, and the latest modification times of its entries
+ *	STORE/times/REF                       the hash of a ref's manifest, and the latest times and modes of its entries
  *	STORE/refs/task-ID-FENCE-CREATED      the hash of the manifest of an attempt's artifacts
  *	STORE/previous/REF                    an attempt's enum previous, as a digit; it outlasts a superseded ref
  *	STORE/fetched/REF                     empty: somebody has received these artifacts; see unfetched.h
@@ -79,8 +79,8 @@ int repository_put_block(struct file_session *s, const char *hash, const char *s
 int repository_commit(struct file_session *s, const char *ref, const char *sender, const struct manifest *m);
 /* Loads s->manifest and s->hash. DTSS_E_NOT_FOUND means only that there is no such ref. */
 int repository_open(struct file_session *s, const char *ref);
-/* Appends the record of the open ref's modification times, if it has one. */
-int repository_add_times(struct file_session *s, struct text *ret);
+/* Appends the record of the open ref's modification times, and on request that of its modes, if it has them. */
+int repository_add_times(struct file_session *s, int with_modes, struct text *ret);
 /* Returns the enum previous of an attempt's ref, or an error. */
 int repository_previous(struct file_session *s, const char *ref);
 /* Stores it for a ref that is readable. A value that is not positive is returned as it is. */

@@ -39,6 +39,18 @@ static enum MHD_Result respond(struct MHD_Connection *c, unsigned status, const 
 	return result;
 }
 
+static enum MHD_Result get_manifest(struct MHD_Connection *c, struct text *copy)
+{
+	const struct manifest *m = &depot.manifest;
+
+	text_add(copy, m->text, m->len);
+	if (m->modes && MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "modes")) {
+		text_add(copy, m->times, strlen(m->times) + 1);
+		text_add(copy, m->modes, strlen(m->modes) + 1);
+	}
+	return respond(c, 200, copy->bytes, copy->len);
+}
+
 static enum MHD_Result get(struct MHD_Connection *c, const char *url, struct text *copy)
 {
 	const char *number = MHD_lookup_connection_value(c, MHD_GET_ARGUMENT_KIND, "block");
@@ -47,7 +59,7 @@ static enum MHD_Result get(struct MHD_Connection *c, const char *url, struct tex
 	if (strstr(url, "/files"))
 		return respond(c, !strstr(url, "/blocks/") || block_of(basename(url))->len ? 200 : 404, "{}", 2);
 	if (!block)
-		return respond(c, 200, depot.manifest.text, depot.manifest.len);
+		return get_manifest(c, copy);
 	depot.blocks_out++;
 	text_add(copy, block->bytes, block->len);
 	if (depot.is_damaged && strtoul(number, NULL, 10) == depot.manifest.block_count)

@@ -561,14 +561,14 @@ static void call_file_routes(struct described *d, struct http_reply *reply, cons
 	static const struct step calls[] = {
 		{ "GET", "/files", NULL, 204 },
 		{ "GET", "&block=1", NULL, 200 },
-		{ "GET", "&times=1", NULL, 200 },
+		{ "GET", "&times=1&modes=1", NULL, 200 },
 		{ "GET", "&with_block=1", NULL, 200 },
 		{ "GET", "&of=13&index=0&indices=1", NULL, 204 },
 		{ "POST", "", manifest, 200 },
 		{ "POST", "&previous=2", manifest, 200 },
 		{ "GET", "/artifacts?attempt=1", NULL, 200 },
 		{ "GET", "/files?attempt=1&block=1", NULL, 200 },
-		{ "GET", "/files?attempt=1&times=1", NULL, 200 },
+		{ "GET", "/files?attempt=1&times=1&modes=1", NULL, 200 },
 		{ "GET", "/files?path=a", NULL, 200 },
 	};
 	char text[256], task[64], agent[64];

@@ -155,7 +155,7 @@ END_TEST
 
 START_TEST(an_oversized_response_is_not_requested_again)
 {
-	static char text[MANIFEST_BYTES_MAX + TIMES_BYTES_MAX + 1];
+	static char text[MANIFEST_BYTES_MAX + TIMES_BYTES_MAX + MODES_BYTES_MAX + 1];
 
 	depot.manifest = (struct manifest){ .text = text, .len = _i ? sizeof text : MANIFEST_BYTES_MAX + 1 };
 	depot.courier.retry_ms = 1;

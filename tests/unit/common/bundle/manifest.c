@@ -11,6 +11,7 @@ Suite *suite_unit_manifest(void);
 /* In these texts, "|" stands for a NUL byte. */
 #define HEAD MANIFEST_HEADER "|"
 #define HASH "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+#define TIME "t 0 0000000000000001|"
 #define SAMPLE HEAD "f 0 ..a|d 0 a|f 3 a/. b|x 4 a/c|l 0 z|../t|b 5 " HASH "|b 2 " HASH "|"
 
 static struct manifest m;
@@ -37,6 +38,18 @@ START_TEST(a_manifest_is_written_as_it_is_read)
 		manifest_add(&t, i < 5 ? &m.entries[i] : &m.blocks[i - 5]);
 	ck_assert(t.len == m.len && memcmp(t.bytes, m.text, t.len) == 0);
 	text_fini(&t);
+}
+END_TEST
+
+START_TEST(the_modes_are_not_part_of_the_manifest)
+{
+	static const char text[] = HEAD "f 0 a|" TIME "m 0 640|";
+
+	ck_assert_int_eq(parse(text, strlen(text)), 0);
+	ck_assert_uint_eq(m.len, strlen(HEAD "f 0 a|"));
+	ck_assert_uint_eq(manifest_mode(&m, 0), 0640);
+	ck_assert_int_eq(parse(text, strlen(HEAD "f 0 a|" TIME)), 0);
+	ck_assert_uint_eq(manifest_mode(&m, 0), 0777);
 }
 END_TEST
 
@@ -67,6 +80,11 @@ START_TEST(a_malformed_manifest_is_rejected_with_the_rule)
 		{ HEAD "f 2097153 a|b 2097153 " HASH "|", "2 MiB" },
 		{ HEAD "f 1 a|b 1 " HASH "/|", "SHA-256" },
 		{ HEAD "f 2 a|b 1 " HASH "|", "total size" },
+		{ HEAD "f 0 a|m 0 600|", "TYPE SIZE" },
+		{ HEAD "f 0 a|" TIME "m 0 60|", "modes" },
+		{ HEAD "f 0 a|" TIME "m 0 608|", "modes" },
+		{ HEAD "f 0 a|" TIME "m 0 600600|", "modes" },
+		{ HEAD "f 0 a|" TIME "m 0 600|f 0 b|", "modes" },
 	};
 
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
@@ -135,6 +153,7 @@ Suite *suite_unit_manifest(void)
 	TCase *tc = tcase_create("manifest");
 
 	tcase_add_test(tc, a_manifest_is_written_as_it_is_read);
+	tcase_add_test(tc, the_modes_are_not_part_of_the_manifest);
 	tcase_add_test(tc, a_malformed_manifest_is_rejected_with_the_rule);
 	tcase_add_test(tc, the_limits_are_exact);
 	tcase_add_test(tc, a_mutated_manifest_is_rejected_or_safe);
