@@ -20,9 +20,6 @@
  * A file with an owner serves only that owner's tasks. One without serves unowned tasks and the built-in administrators.
  */
 
-/* A client whose umask is stricter than 022 sends it in this header of a task, in octal, so that it reaches every worker. */
-#define CALLER_UMASK_HEADER "dtss-umask"
-
 /* An agent lists the names of a task's secrets in this variable, separated by commas. Those variables are not saved. */
 #define CALLER_ENV_SECRETS "DTSS_SECRETS"
 /* Returns 1 if that list names the variable, which has the form NAME=VALUE. */

@@ -58,6 +58,9 @@ static inline int packed_has_unset_marks(const struct dtss_task_spec *spec)
 	return spec->payload_len > 0 && ((const char *)spec->payload)[spec->payload_len - 1] == '\r';
 }
 
+/* The header with a submitter's umask, in octal; see lib/codec/packed/umask.c. */
+#define PACKED_UMASK_HEADER "dtss-umask"
+
 /* The names in a list of several files may take this many bytes, so that a count of the others still fits. */
 #define PACKED_FILES_LEN_MAX (DTSS_OUTCOME_ARGUMENT_LEN_MAX - (sizeof ", and 199999 more" - 1))
 

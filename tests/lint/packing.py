@@ -28,6 +28,7 @@ RULES = [
      r"|\bDTSS_TAG_(PREFETCH|PREFETCH_AUTO|REPLACES|QUEUE|TAKES)\b|\b(prefetch|queue)Tag\b",
      {"c": 'puts(DTSS_TAG_REPLACES "7")', "hpp": "DTSS_TAG_PREFETCH + n", "py": 'f"dtss:prefers:{job}"',
       "go": "queueTag + name"}),
+    ("a umask in a header", r"dtss-umask", {"c": 'header_value(spec, "dtss-umask")'}),
     ("marks in white space", r"""\br?b["']( |\\n)*\\[tr]|with\(b["']( |\\n)+["']|\bForm\.\w+\.value\b""",
      {"py": r'result.endswith(b" \t")'}),
 ]

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "common/caller_env.h"
 #include "common/limits.h"
+#include "common/packed.h"
 #include "common/shared_env.h"
 #include "common/utf8.h"
 #include "dtss-agent/base/limits.h"
@@ -253,18 +254,17 @@ static int umask_parse(mode_t *ret_mask, const char *name, const char *text, cha
 	return 0;
 }
 
-/* The header can only make the umask stricter, and a shared task's own variable overrides it. */
+/* The submitter's umask can only make that of a task stricter, unless the task is shared. */
 static int spawn_umask(struct spawn *spawn, const struct dtss_task_spec *spec, const char *caller,
 		       char detail[DTSS_DETAIL_LEN_MAX + 1])
 {
-	const int is_explicit = spawn->is_shared && env_value(spec, NULL, SHARED_ENV_UMASK);
 	mode_t submitters = 0;
 	int err = 0;
 
 	if (spawn->is_shared)
-		err = umask_parse(&spawn->umask, SHARED_ENV_UMASK, env_value(spec, caller, SHARED_ENV_UMASK), detail);
-	if (!err && !is_explicit && !spec->image)
-		err = umask_parse(&submitters, CALLER_UMASK_HEADER, header_value(spec, CALLER_UMASK_HEADER), detail);
+		return umask_parse(&spawn->umask, SHARED_ENV_UMASK, env_value(spec, caller, SHARED_ENV_UMASK), detail);
+	if (!spec->image)
+		err = umask_parse(&submitters, PACKED_UMASK_HEADER, header_value(spec, PACKED_UMASK_HEADER), detail);
 	spawn->umask |= submitters;
 	return err;
 }

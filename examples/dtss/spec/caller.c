@@ -19,6 +19,8 @@
 #include "dtss/spec/shared.h"
 #include "dtss/view/view.h"
 
+#define CALLER_WORKER_UMASK ((mode_t)022)
+
 /* Steals the value. */
 static int caller_set(struct cli *cli, const char *name, json_t *value)
 {
@@ -60,19 +62,27 @@ static int caller_here(struct cli *cli, const char *here)
 	return caller_set(cli, "here_host", json_integer((json_int_t)place.host));
 }
 
-int caller_umask(const struct cli *cli, json_t *task)
+mode_t caller_strict_umask(const struct cli *cli)
 {
 	const mode_t mask = umask(077); /* It can be read only by setting it. */
-	json_t *headers = json_object_get(task, "headers");
 
 	umask(mask);
-	if (!(mask & ~(mode_t)022) || cli->no_env || json_task_has_image(task))
+	return !cli->no_env && (mask & ~CALLER_WORKER_UMASK) ? mask : CALLER_WORKER_UMASK;
+}
+
+int caller_umask(const struct cli *cli, json_t *task)
+{
+	const mode_t mask = caller_strict_umask(cli);
+	const int runs_on_host = !json_task_has_image(task) || task_notifies(task);
+	json_t *headers = json_object_get(task, "headers");
+
+	if (mask == CALLER_WORKER_UMASK || !runs_on_host || json_object_get(task, "shared_env"))
 		return 0;
 	if (!headers && json_object_set_new(task, "headers", headers = json_object()) != 0)
 		return out_of_memory();
-	if (!json_is_object(headers) || json_object_get(headers, CALLER_UMASK_HEADER))
+	if (!json_is_object(headers) || json_object_get(headers, PACKED_UMASK_HEADER))
 		return 0; /* The scheduler rejects the former. */
-	if (json_object_set_new(headers, CALLER_UMASK_HEADER, json_sprintf("%03o", (unsigned)mask)) != 0)
+	if (json_object_set_new(headers, PACKED_UMASK_HEADER, json_sprintf("%03o", (unsigned)mask)) != 0)
 		return out_of_memory();
 	return 0;
 }

@@ -2,12 +2,15 @@
 #ifndef DTSS_CALLER_H
 #define DTSS_CALLER_H
 
+#include <sys/types.h>
 #include "dtss/base/cli.h"
 
 /* Adds to cli->task where dtss was called, for a worker that has the same directory; and makes what --cwd says absolute. 0,
  * or -1, which was told. */
 int caller_place(struct cli *cli);
-/* Adds this process's umask to a task if it is stricter than a worker's. caller_place() calls it, and returns the same. */
+/* Returns this process's umask if it removes a permission that a worker's 022 leaves. Otherwise, and with --no-env, returns 022. */
+mode_t caller_strict_umask(const struct cli *cli);
+/* Adds a strict umask to a task that is not shared. caller_place() calls it, and returns the same. */
 int caller_umask(const struct cli *cli, json_t *task);
 /* Likewise, that what the task writes to stderr goes with its stdout, if ours go to the same file. */
 int caller_output(struct cli *cli);

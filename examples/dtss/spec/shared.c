@@ -37,7 +37,8 @@ static json_t *environment(const struct cli *cli)
 
 	if (!kept && captures)
 		kept = shared_env_capture();
-	else if (!kept && !(kept = json_pack("{s:s}", SHARED_ENV_UMASK, "022")))
+	else if (!kept && !(kept = json_pack("{s:o}", SHARED_ENV_UMASK,
+					     json_sprintf("%03o", (unsigned)caller_strict_umask(cli)))))
 		(void)out_of_memory();
 	return kept;
 }

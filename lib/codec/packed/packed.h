@@ -37,6 +37,11 @@ uint64_t packed_preference(const char *tag);
 /* Writes the tag that asks for this task. */
 void packed_write_preference(char ret_tag[DTSS_TAG_LEN_MAX + 1], uint64_t task);
 
+/* ---- umask.c ---- */
+
+/* Gives a task without headers the submitter's umask of another task, to which it then points. */
+void packed_inherit_umask(struct dtss_task_spec *spec, const struct dtss_task_spec *of);
+
 /* ---- argument.c ---- */
 
 /* Sets *ret_len to the length of the first name in a list of files. Returns the rest of the list, which may be "". */

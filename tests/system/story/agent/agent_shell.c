@@ -49,6 +49,26 @@ START_TEST(a_strict_umask_applies_without_the_environment)
 }
 END_TEST
 
+START_TEST(a_strict_umask_reaches_a_shared_schedule_and_is_no_part_of_a_key)
+{
+	expect("umask 077; { dtss schedule add s --cron @yearly --shared -- touch shared && dtss schedule fire s && "
+	       "dtss wait 1 && dtss submit --key k --notify-run 'touch notice' -- true && dtss wait 2 && dtss wait 3; "
+	       "} >log 2>&1; stat -c %a shared notice; umask 022; dtss submit --key k --notify-run 'touch notice' -- true",
+	       "600\n600\n2\n");
+}
+END_TEST
+
+/* The second upload has the same ID, because the permissions are no part of it. */
+START_TEST(private_uploads_and_artifacts_stay_private)
+{
+	expect("umask 022; echo 1 >in; chmod 600 in; "
+	       "dtss run --upload in --artifact 'out*' -- sh -c 'stat -c %a in; touch out1 out2; chmod 640 out1'; "
+	       "stat -c %a out1 out2; chmod 644 in; dtss run --upload in -- stat -c %a in; "
+	       "dtss show --json 1 2 | grep -o '\"uploads\":\"[0-9a-f]*' | uniq | wc -l",
+	       "600\n640\n644\n644\n1\n");
+}
+END_TEST
+
 /* Every fourth task leaves a file, so the others can pass on their directories. */
 START_TEST(consecutive_tasks_share_no_steps_results_or_files)
 {
@@ -120,6 +140,8 @@ Suite *suite_story_agent_shell(void)
 	tcase_add_test(tcase, another_user_can_open_the_standard_streams_by_name);
 	tcase_add_test(tcase, a_task_gets_the_umask_along_with_the_environment);
 	tcase_add_test(tcase, a_strict_umask_applies_without_the_environment);
+	tcase_add_test(tcase, a_strict_umask_reaches_a_shared_schedule_and_is_no_part_of_a_key);
+	tcase_add_test(tcase, private_uploads_and_artifacts_stay_private);
 	tcase_add_test(tcase, consecutive_tasks_share_no_steps_results_or_files);
 	tcase_add_loop_test(tcase, a_skipped_step_warns_if_its_output_is_missed, 0, sizeof skipped / sizeof skipped[0]);
 	tcase_add_loop_test(tcase, a_task_that_triggers_itself_is_named_in_the_log, 0, 2);
