@@ -6,6 +6,7 @@
 #include "node/cells/map.h"
 #include "node/ops/deps/notice.h"
 #include "node/ops/events/events.h"
+#include "node/ops/task/kept_rights.h"
 #include "node/ops/usage/ledger.h"
 
 /*
@@ -150,6 +151,8 @@ static int features_lead(struct dtss_node *n, struct dtss_time now)
 		rc = node_runs_load(n);
 	if (rc == 0)
 		rc = node_schedules_load(n, now);
+	if (rc == 0 && WITH_ACCESS(token_in_use(n->sched)))
+		rc = kept_rights_end(n, now);
 	if (rc == 0)
 		rc = WITH_CELLS(cell_map_load(n, now));
 	if (rc == 0)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "dtssd/auth/caller.h"
 #include "dtssd/events/cell_page.h"
 #include "dtssd/events/cell_stream.h"
 #include "dtssd/events/cursor.h"
@@ -96,10 +97,20 @@ static void open_stream(struct exchange *x, const struct event_query *query, con
 		feed_open(x, &query->filter, (int)query->coalesce, &after);
 }
 
+/* A capped attempt would miss the events of workers and of other owners. It needs the plain numbers to wait for its own tasks. */
+static int is_narrowed(const struct exchange *x, const struct event_query *query, int is_stream)
+{
+	const struct event_filter *f = &query->filter;
+	const int has_names = is_stream || query->names || event_filter_is_set(f);
+
+	return x->caller && x->caller->is_capped && has_names && !f->task && !f->group && !f->schedule;
+}
+
 void api_events(struct exchange *x)
 {
 	const char *accept = exchange_header(x, MHD_HTTP_HEADER_ACCEPT);
 	const char *last_id = exchange_header(x, LAST_ID_HEADER);
+	const int is_stream = accept && strcasestr(accept, "text/event-stream");
 	struct dtss_request request = { .type = DTSS_REQUEST_EVENTS };
 	struct event_query query = { .after = AFTER_NONE };
 
@@ -108,7 +119,11 @@ void api_events(struct exchange *x)
 	last_id = last_id && last_id[0] ? last_id : NULL;
 	if (!query.cursor && exchange_parameter(x, "cursor"))
 		query.cursor = ""; /* The client would otherwise get other numbers than it expects. */
-	if (accept && strcasestr(accept, "text/event-stream")) {
+	if (is_narrowed(x, &query, is_stream)) {
+		reply_error(x, DTSS_E_DENIED,
+			    "permission denied: this task has only a submitter's rights; to read events without naming "
+			    "a task, group or schedule, submit it with --owner-rights");
+	} else if (is_stream) {
 		open_stream(x, &query, last_id);
 	} else if (query.coalesce || last_id) {
 		reply_field(x, DTSS_E_INVALID, last_id ? LAST_ID_HEADER : "coalesce",

@@ -42,7 +42,11 @@ static struct caller *allocate(enum caller_kind kind, const struct dtss_principa
 
 struct caller *caller_copy(const struct caller *c)
 {
-	return allocate(c->kind, &c->principal, c->hash);
+	struct caller *copy = allocate(c->kind, &c->principal, c->hash);
+
+	if (copy)
+		copy->is_capped = c->is_capped;
+	return copy;
 }
 
 struct caller *caller_of_principal(const struct dtss_principal *principal)
@@ -128,34 +132,13 @@ static enum auth_verdict check_lease(const struct auth *a, dtss_task_id task, ui
 	return dtss_sched_fence_live(sched, task, fence) ? AUTH_VALID : AUTH_INVALID;
 }
 
-static int asks_for_owners_rights(const struct dtss_task_spec *spec)
-{
-	for (size_t i = 0; i < spec->label_count; i++)
-		if (strcmp(spec->labels[i].name, "dtss:rights") == 0)
-			return strcmp(spec->labels[i].value, "owner") == 0;
-	return 0;
-}
-
-/* Makes an admin or operator a submitter of all queues. It may name only the Unix user that its task already has. */
-static void cap_rights(struct dtss_principal *who, const struct dtss_task_spec *spec)
-{
-	who->role = DTSS_ROLE_SUBMITTER;
-	who->queue_count = 0;
-	who->users = &spec->user;
-	who->user_count = spec->user && spec->user[0];
-}
-
-static int manages(const struct dtss_principal *who)
-{
-	return who->role == DTSS_ROLE_ADMIN || who->role == DTSS_ROLE_OPERATOR;
-}
-
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence, struct caller **ret_caller)
 {
 	enum auth_verdict verdict = check_lease(a, task, fence);
 	uint8_t hash[DTSS_TOKEN_HASH_LEN];
 	struct dtss_principal who;
 	struct dtss_task_view view;
+	uint32_t owners_role;
 	int rc;
 
 	if (verdict != AUTH_VALID)
@@ -165,12 +148,15 @@ enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uin
 		return rc == DTSS_E_NOMEM ? AUTH_UNKNOWN : AUTH_INVALID;
 	if (!resolve(a, CALLER_ATTEMPT, view.spec->owner, &who, hash))
 		return AUTH_INVALID;
-	if (manages(&who) && !asks_for_owners_rights(view.spec))
-		cap_rights(&who, view.spec);
+	owners_role = who.role;
+	dtss_node_limit_attempt(a->server->node, &view, &who);
 	who.task = task;
 	who.fence = fence;
 	*ret_caller = allocate(CALLER_ATTEMPT, &who, hash);
-	return *ret_caller ? AUTH_VALID : AUTH_UNKNOWN;
+	if (!*ret_caller)
+		return AUTH_UNKNOWN;
+	(*ret_caller)->is_capped = who.role != owners_role;
+	return AUTH_VALID;
 }
 
 static int same_names(const char *const *a, size_t a_count, const char *const *b, size_t b_count)
@@ -197,8 +183,8 @@ static int survives_rotation(const struct auth *a, const struct caller *c, const
 		return 0;
 	if (c->kind == CALLER_BEARER)
 		return auth_has_hash(token, c->hash, a->server->now);
-	if (c->kind == CALLER_ATTEMPT && manages(who) && !manages(&c->principal))
-		return 1; /* Its rights are capped, so they differ from those of the token. */
+	if (c->is_capped) /* Its rights differ from those of the token. */
+		return who->role == DTSS_ROLE_ADMIN || who->role == DTSS_ROLE_OPERATOR;
 	return same_rights(&c->principal, who);
 }
 

@@ -31,6 +31,7 @@ struct caller {
 	enum caller_kind kind;
 	enum caller_proof proof; /* how an HTTP client sent its token */
 	struct dtss_principal principal;
+	int is_capped; /* 1: an attempt of an admin or operator that has only the role of a submitter */
 	uint8_t hash[DTSS_TOKEN_HASH_LEN]; /* of the token that it sent, or else of that with its name; zeros: none */
 	struct exchange *exchange;         /* NULL: it belongs to a link */
 	struct caller *prev, *next;        /* in auth.open */
@@ -39,7 +40,7 @@ struct caller {
 
 /* Creates the caller that has the current rights of this name; free() it. name NULL: it has no credential. */
 enum auth_verdict caller_new(const struct auth *a, enum caller_kind kind, const char *name, struct caller **ret_caller);
-/* The same for the owner of a task, while this attempt holds its lease. It is at most a submitter, unless the task asks. */
+/* The same for the owner of a task, while this attempt holds its lease. See dtss_node_limit_attempt(). */
 enum auth_verdict caller_of_attempt(const struct auth *a, dtss_task_id task, uint64_t fence,
 				    struct caller **ret_caller);
 struct caller *caller_copy(const struct caller *c); /* NULL: out of memory */

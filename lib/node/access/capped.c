@@ -1,10 +1,28 @@
 /* SPDX-License-Identifier: MIT */
 #include "node/access/capped.h"
 
+#include <dtss/token.h>
 #include "base/text.h"
 #include "core/driver.h"
+#include "node/ops/task/kept_rights.h"
 
 #define CAPPED_AWAITING_MAX 1000 /* A signal is checked against this many waiting tasks. */
+
+/* The submitter may use every queue, and only the Unix user that its task already has. */
+void dtss_node_limit_attempt(const struct dtss_node *node, const struct dtss_task_view *task,
+			     struct dtss_principal *principal)
+{
+	const struct dtss_task_spec *spec;
+
+	DTSS_ASSERT(node != NULL && node->sched != NULL && task != NULL && principal != NULL);
+	spec = task->spec;
+	if (!access_manages(principal) || rights_are_owners(node, task->id.v, spec))
+		return;
+	principal->role = DTSS_ROLE_SUBMITTER;
+	principal->queue_count = 0;
+	principal->users = &spec->user;
+	principal->user_count = spec->user != NULL && spec->user[0] != '\0';
+}
 
 /* Returns 1 if the request names its tasks, their group or array, or the caller as their owner. */
 static int capped_names_tasks(const struct dtss_principal *p, const struct dtss_many *theirs)
@@ -19,14 +37,36 @@ static int capped_names_tasks(const struct dtss_principal *p, const struct dtss_
 	       text_same(q.owner, p->name);
 }
 
+static int capped_misses_group(const struct dtss_node *n, const struct dtss_principal *p, uint32_t type)
+{
+	int (*const next)(const struct dtss_sched *s, const void **at, struct dtss_group *ret) =
+		type == DTSS_REQUEST_GROUPS ? group_next : group_next_recent;
+	struct dtss_group group;
+	const void *at = NULL;
+
+	while (next(n->sched, &at, &group) == 0)
+		if (!node_access_sees_group(n, p, group.name))
+			return 1;
+	return 0;
+}
+
 int node_capped_request(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
-	if (request->type == DTSS_REQUEST_USAGE && rights_are_capped(n, r->principal))
-		return rights_deny(n, r, "report the usage of all owners");
-	if (request->type == DTSS_REQUEST_MANY && rights_are_capped(n, r->principal) &&
-	    !capped_names_tasks(r->principal, request->u.many))
-		return rights_deny(n, r, "change tasks in bulk without naming an owner or group");
-	return 0;
+	const struct dtss_principal *p = r->principal;
+
+	switch (request->type) {
+	case DTSS_REQUEST_USAGE:
+		return rights_are_capped(n, p) && rights_deny(n, r, "report the usage of all owners");
+	case DTSS_REQUEST_MANY:
+		return rights_are_capped(n, p) && !capped_names_tasks(p, request->u.many) &&
+		       rights_deny(n, r, "change tasks in bulk without naming an owner or group");
+	case DTSS_REQUEST_GROUPS:
+	case DTSS_REQUEST_RECENT_GROUPS:
+		return rights_are_capped(n, p) && capped_misses_group(n, p, request->type) &&
+		       rights_deny(n, r, "list the groups of other owners");
+	default:
+		return 0;
+	}
 }
 
 int node_capped_schedule_list(struct dtss_node *n, struct node_request *r)
@@ -39,9 +79,17 @@ int node_capped_schedule_list(struct dtss_node *n, struct node_request *r)
 	return 0;
 }
 
+static int capped_is_privileged(const struct dtss_node *n, const struct dtss_schedule *def)
+{
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		if (def->task[i].owner_rights)
+			return 1;
+	return kept_rights_of_schedule(n, def);
+}
+
 int node_capped_schedule(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def)
 {
-	return rights_are_capped(n, r->principal) && schedule_is_privileged(n, def) &&
+	return rights_are_capped(n, r->principal) && capped_is_privileged(n, def) &&
 	       rights_deny(n, r, "change or run a schedule that has its owner's rights");
 }
 

@@ -5,6 +5,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/ops/task/kept_rights.h"
 
 /* Tokens as values of the engine, and the copy from which a server authenticates. */
 #define TOKEN_VALUE_PREFIX "token/"
@@ -230,6 +231,8 @@ int token_put(struct dtss_node *n, struct dtss_time now, struct keep *k, const c
 	rc = value_get(n->sched, value_name, &other, &len) == 0 ? node_engine_put(n, now, value_name, NULL, 0) : 0;
 	if (rc == 0)
 		rc = node_engine_put(n, now, RECORD_VALUE_TOKENS, head, sizeof head);
+	if (rc == 0)
+		rc = kept_rights_end(n, now);
 	if (rc == 0 && n->ops->cells != NULL)
 		rc = n->ops->cells->map_touch(n, now);
 	node_pending_wake(n, PENDING_AT_ONCE); /* An owner may now read the schedule that its task waits for. */

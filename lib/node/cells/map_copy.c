@@ -4,6 +4,7 @@
 #include "codec/wire.h"
 #include "core/driver.h"
 #include "node/cells/map_store.h"
+#include "node/ops/task/kept_rights.h"
 
 /*
  * The map and the tokens as they travel between cells. Tokens are copied as the engine's values, without decoding:
@@ -160,6 +161,8 @@ int cell_copy_store(struct dtss_node *n, struct dtss_time now, const void *bytes
 	keep_init(&k, &n->mem);
 	if (rc == 0)
 		rc = copy_store_tokens(n, now, in, &k);
+	if (rc == 0 && token_in_use(n->sched))
+		rc = kept_rights_end(n, now);
 	if (rc == 0)
 		rc = cell_map_put(n, now, map);
 	keep_fini(&k);

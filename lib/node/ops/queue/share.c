@@ -4,6 +4,7 @@
 #include "codec/share.h"
 #include "core/driver.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/attempt_rights.h"
 
 /* The requests that change queue settings and key overrides, that list keys, and that check a wait. */
 
@@ -34,11 +35,23 @@ static int share_keep_limits(struct dtss_node *n, struct dtss_time now, struct n
 	return 0;
 }
 
+static int share_lists_other_owner(const struct node_request *r)
+{
+	for (size_t i = 0; i < r->answer.u.limits.count; i++) {
+		const char *owner = r->answer.u.limits.views[i]->owner;
+
+		if (owner != NULL && owner[0] != '\0' && strcmp(owner, r->principal->name) != 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* Key names can be confidential, so a client that may not read every task sees only its own keys and the shared ones. */
 void node_op_limits(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 		    const struct dtss_request *request)
 {
 	const struct dtss_limit_query *theirs = request->u.limit_query;
+	const int is_capped = rights_are_capped(n, r->principal);
 	struct dtss_limit_query query = { .size = sizeof query };
 	int rc;
 
@@ -52,9 +65,15 @@ void node_op_limits(struct dtss_node *n, struct dtss_time now, struct node_reque
 					     "admin, operator or reader of all queues to list another owner's keys");
 			return;
 		}
-		query.owner = r->principal->name;
+		if (!is_capped)
+			query.owner = r->principal->name;
 	}
 	rc = share_keep_limits(n, now, r, &query);
+	if (rc == 0 && is_capped && !r->keep.failed && share_lists_other_owner(r)) {
+		memset(&r->answer.u.limits, 0, sizeof r->answer.u.limits);
+		(void)rights_deny(n, r, "list the keys of other owners");
+		return;
+	}
 	node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 }
 

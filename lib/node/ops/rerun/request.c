@@ -4,6 +4,7 @@
 #include "codec/task/warning.h"
 #include "node/kernel/cluster/gate.h"
 #include "node/ops/rerun/rerun.h"
+#include "node/ops/task/attempt_rights.h"
 
 /* The RUNS request. */
 
@@ -90,6 +91,10 @@ static void runs_listed(struct dtss_node *n, struct dtss_time now, struct node_r
 	struct run_read *read;
 
 	(void)done;
+	if (l->has_hidden && !is_lookup && rights_are_capped(n, r->principal)) {
+		(void)rights_deny(n, r, "list the runs of other owners");
+		return;
+	}
 	while (l->assessed < l->page.count && (is_lookup || !(l->runs[l->assessed]->flags & RUN_MAY_BE_STALE ||
 							      runs_doubts_warnings(l->runs[l->assessed]))))
 		l->runs[l->kept++] = l->runs[l->assessed++];

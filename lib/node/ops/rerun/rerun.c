@@ -7,6 +7,7 @@
 #include "node/ops/deps/array.h"
 #include "node/ops/deps/followers.h"
 #include "node/ops/flow/after_run.h"
+#include "node/ops/task/attempt_rights.h"
 
 /*
  * A rerun does all that was asked, or nothing. It reads and plans every run first, and then changes the engine in one step:
@@ -534,6 +535,10 @@ static void rerun_listed(struct dtss_node *n, struct dtss_time now, struct node_
 	const struct node_schedule *one = schedule_find(n, r->runs.rerun->query.schedule, &at);
 
 	(void)done;
+	if (r->runs.list->has_hidden && rights_are_capped(n, r->principal)) {
+		(void)rights_deny(n, r, "rerun the runs of other owners");
+		return;
+	}
 	for (size_t i = page->count; i-- > 0;) /* Only a day with one time is certain to be replaced as a whole. */
 		if (after_run_is_replaced(one, page, i) &&
 		    after_run_day_flags(one, runs[i]->scheduled_ns) >> RUN_DAY_TIMES_SHIFT == 1)

@@ -4,7 +4,6 @@
 #include "codec/cut.h"
 #include "node/ops/rerun/rerun.h"
 #include "node/ops/schedule/schedule_rename.h"
-#include "node/ops/schedule/schedule_rights.h"
 
 /* Finds the tasks of a run, and the definitions with which a rerun creates them. It changes nothing. */
 
@@ -110,7 +109,6 @@ static void plan_take_definition(struct dtss_node *n, struct keep *k, struct rer
 	for (size_t i = 0; i < count && !k->failed; i++) {
 		slot_task_make(made, &t, i, plan->run.scheduled_ns, payload);
 		slot_task_join(made, plan->run.name, NULL);
-		schedule_rights_apply(n, &one->plan.def, made);
 		if (strcmp(plan->run.workflow, one->plan.def.name) != 0) /* The label must match the name of the run. */
 			run_set_label(k, &made->spec, SLOT_LABEL_SCHEDULE, plan->run.workflow);
 		if (plan->run.local_time != NULL) /* In another time zone, the run might process another day. */

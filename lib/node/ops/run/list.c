@@ -71,6 +71,8 @@ static int run_list_add(struct dtss_node *n, struct node_request *r, struct dtss
 		if (copy != NULL)
 			run_keep(&r->keep, copy, run);
 		l->runs[l->page.count++] = copy;
+	} else if (is_wanted) {
+		l->has_hidden = 1;
 	}
 	l->has_time = is_own || is_superseded;
 	l->page.next_ns = run->scheduled_ns;

@@ -94,6 +94,7 @@ struct run_list {
 	struct dtss_run_request query;
 	int newest_only; /* 1: of the runs of one scheduled time, only the newest is considered. */
 	int has_time;    /* 1: the schedule itself has a run at page.next_ns, not only one that shares its index. */
+	int has_hidden;  /* 1: a run has matched that the caller may not read. */
 	struct dtss_run_page page;
 	const struct dtss_run **runs;
 	uint32_t scans;

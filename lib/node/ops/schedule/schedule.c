@@ -7,7 +7,6 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/task/admission.h"
 #include "node/ops/schedule/schedule_notify.h"
-#include "node/ops/schedule/schedule_rights.h"
 
 #define SCHEDULE_STEP_MAX 1024            /* decisions of one round */
 #define SCHEDULE_LOOK_MS 5000             /* so soon a wall clock that was set is noticed */
@@ -111,7 +110,6 @@ static int submit_task(struct dtss_node *n, struct dtss_time now, const struct n
 	else if (run->in_order)
 		spec->singleton = 1;
 	slot_task_in_backlog(n->ops->schedules.task, one->plan.def.name, run->backlog);
-	schedule_rights_apply(n, &one->plan.def, n->ops->schedules.task);
 	/* L1: a dependency is only the fallback, because outside cell 0 it would rule out a worker of release 0.2. */
 	if (run->after != 0 && slot_label(spec, TURN_LABEL) == NULL) {
 		spec->after = &earlier;

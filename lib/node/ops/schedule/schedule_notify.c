@@ -7,7 +7,6 @@
 #include "codec/scope.h"
 #include "cron/cron.h"
 #include "node/ops/deps/notice.h"
-#include "node/ops/schedule/schedule_rights.h"
 
 /*
  * S65: a notification about a schedule is in the batch that stores its reason, so there is exactly one, whoever leads. For an
@@ -52,7 +51,6 @@ static int notify_send(struct dtss_node *n, struct dtss_time now, const struct n
 		return 0;
 	event.defined = &one->plan.task[event.is_default ? 0 : notify_find(one, states)];
 	slot_task_make(task, &t, (size_t)(event.defined - one->plan.task), slot_ns, NULL);
-	schedule_rights_apply(n, &one->plan.def, task);
 	task->spec.name = one->plan.def.name;
 	task->spec.env = times;
 	task->spec.env_count = slot_ns != 0 ? 2 : 0;

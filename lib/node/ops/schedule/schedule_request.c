@@ -12,7 +12,7 @@
 #include "node/ops/task/admission.h"
 #include "node/ops/task/graph_warn.h"
 #include "node/ops/schedule/schedule_rename.h"
-#include "node/ops/schedule/schedule_rights.h"
+#include "node/ops/task/kept_rights.h"
 
 #define EXPECT_SAMPLES 3000 /* scheduled times; enough for each minute of a working week */
 #define EXPECT_YEAR_S (INT64_C(365) * 86400)
@@ -101,14 +101,14 @@ static int schedule_replace(struct dtss_node *n, struct dtss_time now, struct no
 		made->slots.decided_ns = made->slots.clock_ns = now.wall_ns;
 	made->due_ns = now.wall_ns;
 	if (rc == 0)
-		rc = schedule_rights_mark(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
+		rc = kept_rights_put_schedule(n, now, &made->plan.def, old != NULL ? &old->plan.def : NULL);
 	if (rc == 0)
 		rc = schedule_write(n, now, made, old != NULL && !renames);
 	if (rc != 0)
 		return rc;
 	if (renames) {
 		schedule_rename(n, now, old->plan.def.name, made->plan.def.name);
-		schedule_rights_forget(n, now, old->plan.def.name);
+		kept_rights_forget_schedule(n, now, old->plan.def.name);
 	}
 	after_run_outdate(n, made->plan.def.name, INT64_MIN, INT64_MAX, NULL);
 	if (old != NULL)
@@ -359,7 +359,7 @@ static void schedule_remove(struct dtss_node *n, struct dtss_time now, struct no
 	if (rc == 0) {
 		(void)workflow_describe(n, now, one, NULL); /* One that stays applies only to the same tasks. */
 		schedule_skips_delete(n, now, one);
-		schedule_rights_forget(n, now, one->plan.def.name);
+		kept_rights_forget_schedule(n, now, one->plan.def.name);
 		schedule_value_name(name, "former/", one->plan.def.name);
 		(void)node_engine_attach(n, now, name, NULL, 0); /* One that stays applies only to earlier runs. */
 		after_run_outdate(n, one->plan.def.name, INT64_MIN, INT64_MAX, NULL);

@@ -5,7 +5,6 @@
 #include "node/ops/flow/after_run.h"
 #include "node/ops/ops.h"
 #include "node/ops/schedule/schedule_rename.h"
-#include "node/ops/schedule/schedule_rights.h"
 
 /*
  * The runs of a workflow schedule. A run is a closed group named after the schedule and the run's first task, such as
@@ -172,7 +171,6 @@ static void firing_make_tasks(struct firing *f, const struct schedule_run *run)
 		if (f->is_chained)
 			slot_task_in_turn(task, f->first, NULL);
 		slot_task_in_backlog(task, f->one->plan.def.name, run->backlog);
-		schedule_rights_apply(f->n, &f->one->plan.def, task);
 		keep_spec(&f->keep, &f->specs[i], &task->spec);
 		if (f->keep.failed)
 			return;

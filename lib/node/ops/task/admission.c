@@ -102,8 +102,8 @@ int node_admit(struct dtss_node *n, const struct dtss_principal *p, const struct
 	int rc = is_restricted ? admission_check_rights(p, spec, ret_problem) : 0;
 	struct dtss_problem cap;
 
-	if (rc == 0 && is_restricted && rights_are_requested(spec) && rights_are_capped(n, p)) {
-		ret_problem->field = "labels";
+	if (rc == 0 && is_restricted && rights_are_capped(n, p) && rights_are_owners(n, UINT64_MAX, spec)) {
+		ret_problem->field = "owner_rights";
 		rights_denial(ret_problem->expected, sizeof ret_problem->expected,
 			      "start a task that has its owner's rights");
 		return DTSS_E_DENIED;

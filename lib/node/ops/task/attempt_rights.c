@@ -4,21 +4,22 @@
 #include <stdio.h>
 #include <string.h>
 #include <dtss/token.h>
-#include "base/text.h"
 #include "node/ops/task/admission.h"
+#include "node/ops/task/kept_rights.h"
 
-int rights_are_requested(const struct dtss_task_spec *spec)
+int rights_are_owners(const struct dtss_node *n, uint64_t id, const struct dtss_task_spec *spec)
 {
-	return text_same(slot_label(spec, RIGHTS_LABEL), RIGHTS_OF_OWNER);
+	return spec->owner_rights != 0 || kept_rights_of_task(n, id, spec);
 }
 
-int rights_owner_manages(const struct dtss_node *n, const char *owner)
+/* Returns 1 if the name is that of an admin or operator, or if its token cannot be read. */
+static int rights_owner_manages(const struct dtss_node *n, const char *owner)
 {
 	const struct dtss_principal *rights;
 	struct keep keep;
 	int manages;
 
-	if (owner == NULL || n->sched == NULL)
+	if (n->sched == NULL)
 		return 0;
 	keep_init(&keep, &n->mem);
 	if (node_owner_rights(n, owner, &keep, &rights) < 0)
@@ -38,9 +39,7 @@ int rights_are_capped(const struct dtss_node *n, const struct dtss_principal *p)
 
 void rights_denial(char *ret, size_t cap, const char *action)
 {
-	(void)snprintf(ret, cap,
-		       "this task has only a submitter's rights; to %s, submit it with --label " RIGHTS_LABEL
-		       "=" RIGHTS_OF_OWNER,
+	(void)snprintf(ret, cap, "this task has only a submitter's rights; to %s, submit it with --owner-rights",
 		       action);
 }
 

@@ -15,6 +15,8 @@ static const char *const scenarios[] = {
 	"an_admins_task_is_a_submitter",
 	"a_task_cannot_borrow_its_owners_rights",
 	"an_older_schedule_keeps_its_rights",
+	"an_older_task_keeps_its_rights",
+	"a_restart_gives_no_task_its_owners_rights",
 	"a_rotation_keeps_the_rights_and_overlaps",
 	"an_overlap_ends_also_for_open_requests",
 	"a_trigger_without_a_watcher_is_reported",

@@ -297,48 +297,85 @@ an_admins_task_is_a_submitter() {
 	token boss admin && token ann submitter
 	worker w
 	ok as boss run -- sh -c 'dtss run -- true && dtss ls && dtss schedule ls && dtss signal go'
-	ok as ann submit --hold -- true
+	ok as boss run -- sh -c 'dtss group ls && dtss runs && dtss limit ls && dtss events --task 1 && dtss wait 1 2'
+	ok as ann submit --hold --group hers --concurrency db=1 -- true
 	ok as ann submit --await go -- true
-	ok as ann schedule add hers --on-signal start -- true
-	for command in 'queue pause default' 'cancel --all' ls 'schedule ls' 'signal go' 'signal start' usage; do
-		refused 1 'permission denied: .*--label dtss:rights=owner' as boss run -- sh -c "dtss $command"
+	echo 'tasks: {a: {run: "true"}}' >flow.yaml
+	ok as ann schedule add hers --on-signal start -f flow.yaml
+	ok as ann schedule fire hers
+	ok dtss wait 6
+	for command in 'queue pause default' 'cancel --all' ls 'schedule ls' 'signal go' 'signal start' usage \
+		'group ls' runs 'limit ls' events; do
+		refused 1 'permission denied: .*--owner-rights' as boss run -- sh -c "dtss $command"
 	done
-	same "$(as ann ls --columns state | xargs)" "held blocked"
+	same "$(as ann ls --columns state | xargs)" "held blocked succeeded"
 	ok as boss run -- sh -c 'dtss ls --mine && dtss cancel --mine --state held'
-	ok as boss run --label dtss:rights=owner --notify-run "$DTSS_BUILD/dtss cancel 4" -- dtss cancel 3
-	eventually sh -c 'dtss show 4 | grep "^state *cancelled"'
-	same "$(as ann ls --columns state | xargs)" "cancelled cancelled"
+	ok as boss run --owner-rights --notify-run "$DTSS_BUILD/dtss cancel 5" -- dtss cancel 4
+	eventually sh -c 'dtss show 5 | grep "^state *cancelled"'
+	same "$(as ann ls --columns state | xargs)" "cancelled cancelled succeeded"
 }
 
 a_task_cannot_borrow_its_owners_rights() {
 	token boss admin
 	worker w
-	ok as boss run --label dtss:rights=owner -- true
-	ok as boss schedule add strong --on-signal go --label dtss:rights=owner -- true
-	for command in 'submit --label dtss:rights=owner -- true' 'retry 1' 'schedule fire strong' 'signal go' \
+	ok as boss run --owner-rights -- true
+	ok as boss schedule add strong --on-signal go --owner-rights -- true
+	for command in 'submit --owner-rights -- true' 'retry 1' 'schedule fire strong' 'signal go' \
 		'schedule edit strong -- false' 'schedule rm strong'; do
-		refused 1 'permission denied: .*--label dtss:rights=owner' as boss run -- sh -c "dtss $command"
+		refused 1 'permission denied: .*--owner-rights' as boss run -- sh -c "dtss $command"
 	done
-	same "$(dtss ls --label dtss:rights=owner --columns id)" 1
+	same "$(dtss ls --json | grep -o '"owner_rights"' | wc -l | xargs)" 1
 }
 
-# Without its value capped/NAME, a schedule is stored as by a release that did not limit the rights of tasks.
-an_older_schedule_keeps_its_rights() {
-	token boss admin
-	ok as boss schedule add old --cron @yearly -- "$DTSS_BUILD/dtss" queue pause a
+# Restarts the scheduler on the store as a release would have left it that did not limit the rights of tasks.
+restart_without_limits() {
 	crash
 	ok python3 -c 'import sqlite3, sys; sqlite3.connect("jobs.db").executescript(sys.argv[1])' \
-		"DELETE FROM named WHERE CAST(name AS TEXT) = 'capped/old'"
+		"DELETE FROM named WHERE CAST(name AS TEXT) GLOB 'capped[-/]*'"
+	serve
+	export DTSS_URL="$url"
+}
+
+an_older_schedule_keeps_its_rights() {
+	token boss admin
+	ok as boss schedule add old --cron @yearly --notify-run "$DTSS_BUILD/dtss queue pause b" -- "$DTSS_BUILD/dtss" queue pause a
+	restart_without_limits
+	worker w
+	ok as boss schedule edit old --cron @monthly
+	ok as boss schedule add new --cron @yearly -- "$DTSS_BUILD/dtss" queue pause c
+	ok as boss schedule fire old
+	ok dtss wait 1
+	ok dtss wait 2
+	ok as boss schedule fire new
+	! dtss wait 3 || fail "the new schedule has its owner's rights"
+	for command in 'schedule edit old -- false' 'retry 1' 'retry 2'; do
+		refused 1 'permission denied: .*--owner-rights' as boss run -- sh -c "dtss $command"
+	done
+	! dtss ls --json | grep owner_rights || fail "the last release could not read these tasks"
+}
+
+an_older_task_keeps_its_rights() {
+	token boss admin
+	ok as boss submit --notify-run "$DTSS_BUILD/dtss queue pause b" -- dtss queue pause a
+	restart_without_limits
+	ok as boss submit -- dtss queue pause c
+	crash
 	serve
 	export DTSS_URL="$url"
 	worker w
-	ok as boss schedule edit old --cron @monthly
-	ok as boss schedule add new --cron @yearly -- "$DTSS_BUILD/dtss" queue pause b
-	ok as boss schedule fire old
-	ok as boss schedule fire new
 	ok dtss wait 1
-	! dtss wait 2 || fail "the new schedule has its owner's rights"
-	refused 1 'permission denied' as boss run -- dtss schedule edit old -- false
+	ok dtss wait 3
+	! dtss wait 2 || fail "the new task has its owner's rights"
+}
+
+a_restart_gives_no_task_its_owners_rights() {
+	token boss admin
+	ok as boss submit -- dtss queue pause a
+	crash
+	serve
+	export DTSS_URL="$url"
+	worker w
+	refused 1 'permission denied: .*--owner-rights' dtss wait 1
 }
 
 deploy_as_analytics() {
