@@ -265,7 +265,7 @@ static const char *const mistakes[][2] = {
 	{ "s/^\\tuint64_t singleton;/uint64_t renamed;/", "singleton" },
 	{ "s/X(uploads,/X(image,/", "SPEC_ROW_image" },
 	{ "s/X(uploads, TEXT, _, 49/X(uploads, TEXT, _, 48/", "is_invalid" },
-	{ "s/X(uploads, TEXT, _, 49, 4/X(uploads, TEXT, _, 49, 9/", "DTSS_SPEC_RELEASE_must" },
+	{ "s/X(uploads, TEXT, _, 49, 4/X(uploads, TEXT, _, 49, 30/", "DTSS_SPEC_RELEASE_must" },
 	{ "/X(uploads,/s/COMPARED//", "SPEC_KEY_" },
 	{ "/X(uploads,/s/NEEDED//", "SPEC_WORKER_" },
 	{ "/X(uploads,/s/PUBLIC//", "SPEC_ACCESS_" },
