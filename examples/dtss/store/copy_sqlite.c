@@ -16,6 +16,7 @@
 
 #define NAME_CAP (PATH_LEN_MAX + 64)
 #define LOCKED_MS 5000
+#define MOVED_FORMAT 6 /* compat 0.9: it does not know the mark "moved", but it refuses this format. */
 
 struct draft {
 	char parent[NAME_CAP];
@@ -62,31 +63,54 @@ static int connect_file(const char *path, sqlite3 **ret_db)
 	return rc == SQLITE_OK ? sqlite3_busy_timeout(*ret_db, LOCKED_MS) : rc;
 }
 
-int copy_file_is_moved(const char *path)
+/* Returns the format that the store had before it was marked as moved, or 0 if it has no mark. */
+static int format_before_move(sqlite3 *db)
 {
 	sqlite3_stmt *select = NULL;
-	sqlite3 *db;
-	int is_moved = 0;
+	int format = 0;
 
-	if (connect_file(path, &db) == SQLITE_OK &&
-	    sqlite3_prepare_v2(db, "SELECT 1 FROM meta WHERE key = 'moved'", -1, &select, NULL) == SQLITE_OK)
-		is_moved = sqlite3_step(select) == SQLITE_ROW;
+	if (sqlite3_prepare_v2(db, "SELECT value FROM meta WHERE key = 'moved'", -1, &select, NULL) == SQLITE_OK &&
+	    sqlite3_step(select) == SQLITE_ROW)
+		format = sqlite3_column_int(select, 0);
 	(void)sqlite3_finalize(select);
+	return format;
+}
+
+int copy_file_is_moved(const char *path)
+{
+	sqlite3 *db;
+	const int is_moved = connect_file(path, &db) == SQLITE_OK && format_before_move(db) != 0;
+
 	(void)sqlite3_close(db);
 	return is_moved;
 }
 
 /* Safe to delete: the row is only the mark, and the operator has asked for its removal. */
+static int write_mark(sqlite3 *db, int is_moved)
+{
+	static const char add[] = "INSERT OR IGNORE INTO meta SELECT 'moved', user_version FROM pragma_user_version";
+	const int format = is_moved ? MOVED_FORMAT : format_before_move(db);
+	char pragma[32];
+	const int rc = sqlite3_exec(db, is_moved ? add : "DELETE FROM meta WHERE key = 'moved'", NULL, NULL, NULL);
+
+	if (rc != SQLITE_OK || format == 0)
+		return rc;
+	(void)snprintf(pragma, sizeof pragma, "PRAGMA user_version = %d", format);
+	return sqlite3_exec(db, pragma, NULL, NULL, NULL);
+}
+
 int copy_file_set_moved(const char *path, int is_moved)
 {
-	const char *sql = is_moved ? "REPLACE INTO meta VALUES('moved', 1)" : "DELETE FROM meta WHERE key = 'moved'";
 	sqlite3 *db;
 	int rc = connect_file(path, &db);
 
 	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(db, "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON", NULL, NULL, NULL);
+		rc = sqlite3_exec(db, "PRAGMA synchronous = FULL; PRAGMA fullfsync = ON; BEGIN IMMEDIATE", NULL, NULL,
+				  NULL);
 	if (rc == SQLITE_OK)
-		rc = sqlite3_exec(db, sql, NULL, NULL, NULL);
+		rc = write_mark(db, is_moved);
+	if (rc == SQLITE_OK)
+		rc = sqlite3_exec(db, "COMMIT", NULL, NULL, NULL);
 	if (rc != SQLITE_OK)
 		say("%s: cannot change the store: %s", path, sqlite3_errmsg(db));
 	(void)sqlite3_close(db);

@@ -158,3 +158,13 @@ def test_each_release_obeys_the_mark_of_the_other(store, owner, automatic):
     store.submit("dtss")
     assert_kept(store)
     assert store.mark() == 2
+
+
+def test_the_last_release_refuses_a_moved_file_until_it_is_reopened(store):
+    store.site.spawn("dtss", "store", "copy", NAME, "other.db").finish()
+    older = subprocess.run([LAST_DTSSD, "--store", f"sqlite:{store.path}", "--listen", "127.0.0.1:0"],
+                           capture_output=True, text=True, timeout=60, check=False)
+    assert older.returncode == 1 and "format 6" in older.stderr
+    store.site.spawn("dtss", "store", "reopen", NAME).finish()
+    store.owner(FOREVER, program=LAST_DTSSD)
+    assert_kept(store)
