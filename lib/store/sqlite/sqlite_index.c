@@ -222,6 +222,8 @@ int sqlite_epoch_put(struct sqlite_store *s, uint64_t previous)
 		rc = sqlite_run(s, STATEMENT_AFTER_RESET);
 	if (rc == SQLITE_OK)
 		rc = sqlite_number_put(s, "after_epoch", s->group.epoch);
+	if (rc == SQLITE_OK) /* See sqlite_settings_drop_outdated(). */
+		rc = sqlite_number_put(s, "settings_epoch", s->group.epoch);
 	return rc == SQLITE_OK ? sqlite_number_put(s, "epoch", s->group.epoch) : rc;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "store/sqlite/sqlite.h"
+#include "store/sqlite/sqlite_settings.h"
 
 #define SQLITE_STORE_PRAGMAS                                                                                           \
 	"PRAGMA synchronous=FULL;"            /* every commit is an fsync of the WAL */                                \
@@ -301,6 +302,8 @@ static int sqlite_load_head(struct sqlite_store *s)
 		rc = sqlite_events_load(s);
 	if (rc == SQLITE_OK)
 		rc = sqlite_limit_load(s);
+	if (rc == SQLITE_OK)
+		rc = sqlite_settings_drop_outdated(s);
 	return rc == SQLITE_DONE ? SQLITE_CORRUPT : rc;
 }
 

@@ -94,13 +94,13 @@ static int restore_renew(struct sqlite_snapshot *copy, void *ctx)
 	if (error < 0)
 		return error;
 	restore_advance(r, &copy->meta);
-	(void)snprintf(
-		sql, sizeof sql,
-		SQLITE_VERIFY_UNSEAL
-		"DELETE FROM meta WHERE key = 'moved';"
-		"UPDATE meta SET value = %lld WHERE key = 'after_epoch' AND value = %lld;" /* see sqlite_index.c */
-		"INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
-		epoch, (long long)copy->epoch, DTSS_IDENTITY_LEN, epoch);
+	(void)snprintf(sql, sizeof sql,
+		       SQLITE_VERIFY_UNSEAL
+		       "DELETE FROM meta WHERE key = 'moved';"
+		       /* See sqlite_epoch_put(). */
+		       "UPDATE meta SET value = %lld WHERE key IN ('after_epoch', 'settings_epoch') AND value = %lld;"
+		       "INSERT OR REPLACE INTO meta VALUES('identity', randomblob(%d)), ('epoch', %lld)",
+		       epoch, (long long)copy->epoch, DTSS_IDENTITY_LEN, epoch);
 	rc = sqlite3_exec(copy->db, sql, NULL, NULL, NULL);
 	if (rc == SQLITE_OK)
 		rc = restore_put_meta(copy);

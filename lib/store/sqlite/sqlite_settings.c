@@ -32,6 +32,27 @@ static int setting_run(struct sqlite_store *s, const char *sql, const struct dts
 	return rc;
 }
 
+/*
+ * compat 0.9: it sets the retention mark, but saves no rules, so the saved ones may be shorter than its own. This release repeats
+ * the epoch as settings_epoch, and so knows whether it was the last to lead.
+ *
+ * Safe to delete: a store that has the mark, but no saved rules, keeps all tasks.
+ */
+int sqlite_settings_drop_outdated(struct sqlite_store *s)
+{
+	const struct dtss_setting rules = { "keep", NULL };
+	uint64_t epoch = 0;
+	uint32_t flags = 0;
+	int rc = sqlite_number_get(s, "settings_epoch", &epoch);
+
+	if (rc == SQLITE_OK || rc == SQLITE_DONE)
+		rc = sqlite_retention_flags(s, &flags);
+	if (rc != SQLITE_OK || epoch == s->head.epoch || flags != DTSS_SUMS_CONFIGURED)
+		return rc;
+	rc = setting_run(s, SETTING_DROP, &rules);
+	return rc == SQLITE_DONE ? SQLITE_OK : rc;
+}
+
 static int setting_copy(const char *text, char *ret_value, size_t cap)
 {
 	if (text == NULL)

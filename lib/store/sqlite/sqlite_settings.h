@@ -5,6 +5,8 @@
 #include <dtss/retention.h>
 #include "store/sqlite/sqlite.h"
 
+/* Drops the saved retention rules if the last release may have had others since. Returns an SQLite result code. */
+int sqlite_settings_drop_outdated(struct sqlite_store *s);
 /* Implements dtss_sqlite_setting_get(). */
 int sqlite_setting_get(struct sqlite_store *s, const char *name, char *ret_value, size_t cap);
 /* Implements dtss_sqlite_setting_set(). If the value changes, it also commits the open transaction. */

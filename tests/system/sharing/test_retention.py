@@ -97,6 +97,16 @@ def test_a_rule_stays_until_it_is_reset(store, program):
     assert store.mark() == 0
 
 
+def test_a_saved_rule_does_not_shorten_a_later_one_of_the_last_release(store):
+    owner_in_the_past(store, "keep = 35d\n").stop()
+    store.owner(FOREVER, program=LAST_DTSSD).stop()
+    for _ in range(2):
+        server = store.owner()
+        assert_kept(store)
+        assert SAVED in server.log()
+        server.stop()
+
+
 def test_a_saved_rule_still_removes_what_it_does_not_keep(store):
     owner_in_the_past(store, "keep = 35d\n").stop()
     assert_default_follows_a_submission(store, "dtss")
