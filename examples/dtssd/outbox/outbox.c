@@ -376,6 +376,20 @@ static int begin(struct outboxes *o)
 	return DTSS_E_NOMEM;
 }
 
+/* If only the store's own file was removed, a new store finds the ledger of the old one. */
+static void disown_old_tasks(const struct outboxes *o)
+{
+	const struct dtss_sched *sched = dtss_node_sched(o->node);
+	struct dtss_stats stats = { .size = sizeof stats };
+	struct problem p;
+
+	if (!sched || access(o->ledger.path, F_OK) != 0)
+		return;
+	dtss_sched_stats(sched, &stats);
+	if (stats.totals[0] == 0 && outbox_ledger_disown(o->ledger.path, &p) != 0)
+		log_line(LOG_ERROR, "cannot remove the task IDs of an earlier store from the ledger: %s", p.sentence);
+}
+
 int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const struct dtss_principal *principal,
 		  const char *file)
 {
@@ -391,6 +405,7 @@ int outboxes_open(struct outboxes **ret_outboxes, struct dtss_node *node, const 
 	*ret_outboxes = o;
 	o->node = node;
 	o->principal = principal;
+	disown_old_tasks(o);
 	while (look_at_all(o) && dtss_now().mono_ns < until_ns)
 		;
 	o->node = NULL;

@@ -244,6 +244,19 @@ static int request_end(struct outbox_ledger *ledger, int rc, struct problem *p)
 	return rc;
 }
 
+/* Safe to overwrite: this store will give the same IDs to other tasks. */
+int outbox_ledger_disown(const char *path, struct problem *p)
+{
+	struct outbox_ledger ledger;
+	int rc = request_begin(&ledger, path);
+
+	if (rc == 0)
+		rc = run(&ledger,
+			 sqlite3_mprintf("UPDATE entries SET task_id = NULL, error = 'the row became task ' || "
+					 "task_id || ' of a store that has been removed' WHERE task_id NOT NULL"));
+	return request_end(&ledger, rc, p);
+}
+
 int outbox_ledger_enroll(const char *path, const char *outbox, struct problem *p)
 {
 	struct outbox_ledger ledger;

@@ -71,6 +71,8 @@ int outbox_ledger_drop(struct outbox_ledger *ledger, const struct outbox_account
 
 /* The following functions use a connection of their own to the ledger at path, so any thread may call them. 0 or DTSS_E_IO. */
 
+/* Replaces all task IDs by an error, because they are those of another store. The rows still count as processed. */
+int outbox_ledger_disown(const char *path, struct problem *p);
 /* Creates the account of an outbox durably, unless it exists. */
 int outbox_ledger_enroll(const char *path, const char *outbox, struct problem *p);
 /* Records a decision durably, unless an earlier one has yet to be carried out. */

@@ -424,6 +424,31 @@ a_new_store_holds_the_rows_of_the_old_one() {
 	ok has_no_held_rows
 }
 
+# outcome REF: prints what has become of a row.
+outcome() {
+	curl -fsS "$url/api/v2/outboxes/rows/$1"
+}
+
+has_outcome() {
+	outcome "$1" | grep -q "$2"
+}
+
+a_new_store_does_not_report_the_task_ids_of_the_old_one() {
+	ref=000102030405060708090a0b0c0d0e0f
+	serve
+	register app.db --read-only
+	sql app.db "INSERT INTO dtss_outbox(ref, task) VALUES (x'$ref', '{\"name\": \"old\", \"argv\": [\"true\"]}')"
+	eventually has_outcome "$ref" '"task_id":1\b'
+	crash
+	rm jobs.db jobs.db.lock jobs.db-wal
+	serve
+	insert app.db new
+	same "$(names)" new
+	ok outcome "$ref"
+	has out 'became task 1 of a store that has been removed'
+	lacks out '"task_id":1'
+}
+
 a_damaged_ledger_is_not_backed_up() {
 	serve
 	register app.db --read-only

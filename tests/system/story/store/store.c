@@ -43,6 +43,7 @@ static const char *const scenarios[] = {
 	"a_trial_restore_takes_no_outbox_from_the_original",
 	"a_new_store_holds_the_rows_of_the_old_one --drop 'new newer last'",
 	"a_new_store_holds_the_rows_of_the_old_one --accept 'new newer first second last'",
+	"a_new_store_does_not_report_the_task_ids_of_the_old_one",
 	"a_damaged_ledger_is_not_backed_up",
 	"the_next_client_gets_the_new_file 'rm jobs.db' third",
 	"the_next_client_gets_the_new_file 'rm jobs.db*' third",
