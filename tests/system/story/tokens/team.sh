@@ -277,6 +277,9 @@ a_restore_keeps_revocations_and_rotations() {
 	has out '^dtss: warning: .*are valid again.*valid until they expire: bob, ci, kept, w$'
 	ok dtss store restore --path new.db newer.db
 	has out 'valid until they expire: ci, kept, late$'
+	cp backup.db in-place.db
+	ok dtss store restore --path in-place.db in-place.db
+	has out '^dtss: warning: .*are valid again.*valid until they expire: bob, ci, kept, w$'
 }
 
 rejections_are_plain_sentences() {
