@@ -173,12 +173,18 @@ void reply_nomem(struct exchange *x)
 	reply_error(x, DTSS_E_NOMEM, "%s", dtss_strerror(DTSS_E_NOMEM));
 }
 
+/* Returns 1 if the missing object is not the one that the request names. */
+static int names_other_object(const char *field)
+{
+	return strcmp(field, DTSS_CELL_FIELD) == 0 || strcmp(field, "retried_by") == 0;
+}
+
 void reply_refusal(struct exchange *x, const struct dtss_answer *answer, const char *what)
 {
 	struct problem p = { 0 };
 
 	problem_of_answer(&p, x->server, answer, -1);
-	if (answer->result == DTSS_E_NOT_FOUND && what && strcmp(p.field, DTSS_CELL_FIELD) != 0)
+	if (answer->result == DTSS_E_NOT_FOUND && what && !names_other_object(p.field))
 		problem_set(&p, answer->result, "there is no %s", what);
 	reply_problem(x, &p);
 }

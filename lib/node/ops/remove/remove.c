@@ -15,6 +15,7 @@
  * and age from then on. A retry repeats only the unsuccessful indices, so the others stay as long as their array does.
  *
  * Readers reach a job's outcome from its first try, so retention keeps a succeeded retry for as long as the try that it replaced.
+ * A user may remove it, unless the result of an earlier try would then take its place. A run reports that loss itself.
  */
 #define REMOVAL_NAMES_MAX 16 /* Of an array with more retries, the first ones and the last one are checked. */
 #define OPEN_GROUP_TASKS_MAX 100000
@@ -35,7 +36,7 @@ struct node_removal {
 	uint64_t peers;     /* The name by which the unsuccessful tasks of its group keep a succeeded task, or 0. */
 	uint64_t name;      /* While a dependent is being looked up, the ID that it refers to; otherwise 0. */
 	uint64_t own_array; /* the try of its array that has created the task, if that is an index */
-	uint64_t earlier;   /* The try that must be gone before the task may go, or 0. */
+	uint64_t earlier;   /* An earlier try that may keep the task, or 0. */
 	int reads_earlier;  /* 1: that try is being looked up. */
 	uint64_t suspect;   /* A dependent that needed the task at the first look, which did not wait for the store. */
 };
@@ -129,6 +130,11 @@ static void removal_note_earlier(struct node_request *r, const struct dtss_task_
 
 	if (expiry != NULL && expiry->reason != EXPIRY_OVERFLOW && m->state == DTSS_TASK_SUCCEEDED && m->earlier == 0)
 		m->earlier = try->retry_of.v;
+}
+
+static int removal_may_lead_to_result(const struct node_found *found)
+{
+	return found->view->state == DTSS_TASK_SUCCEEDED || found->links.successor != 0;
 }
 
 static run_read_done removal_run_read;
@@ -254,6 +260,8 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 	m->is_loss = m->run != NULL && OP_REMOVE(r).expiry == NULL && found->links.successor == 0;
 	removal_lineage(m, found);
 	removal_note_earlier(r, view);
+	if (OP_REMOVE(r).expiry == NULL && m->run == NULL && removal_may_lead_to_result(found))
+		m->earlier = view->retry_of.v;
 	if (OP_REMOVE(r).expiry != NULL && found->links.successor == 0 && group_is_final(view->spec))
 		removal_name(m, node_needed_group(group_of(view->spec))); /* A user may remove it. */
 	else if (removal_waits_for_retry(n, now, r))
@@ -368,19 +376,34 @@ static void removal_dependent(struct dtss_node *n, struct dtss_time now, struct 
 	}
 }
 
+static void removal_refuse_retry(struct dtss_node *n, struct node_request *r, const struct dtss_task_view *earlier)
+{
+	char expected[sizeof r->expected];
+	const unsigned long long id = earlier->id.v;
+
+	(void)snprintf(expected, sizeof expected,
+		       "task %llu would report its older result without its retry, task %llu; remove task %llu first",
+		       id, (unsigned long long)OP_REMOVE(r).removal->id.v, id);
+	node_answer_error(n, r, DTSS_E_CONFLICT, "dependents", expected);
+}
+
 static void removal_earlier(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			    const struct node_found *found)
 {
 	struct node_removal *m = OP_REMOVE(r).removal;
 
-	if (found != NULL) {
+	if (found != NULL && OP_REMOVE(r).expiry != NULL) {
 		const struct dtss_task_view *try = found->view;
 		const int64_t until_ns = node_retention_until(n, now, access_queue(try->spec), try->state);
 
 		node_remove_decline(n, r, try->finished_ns < until_ns + EXPIRY_SOON_NS);
 		return;
 	}
-	m->earlier = 0;
+	if (found != NULL && found->view->state == DTSS_TASK_SUCCEEDED) {
+		removal_refuse_retry(n, r, found->view);
+		return;
+	}
+	m->earlier = found != NULL && found->view->retry_of.v < m->earlier ? found->view->retry_of.v : 0;
 	m->reads_earlier = 0;
 	removal_check(n, now, r);
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <stdio.h>
 #include "node/ops/ops.h"
 
 static node_resume lookup_resume;
@@ -114,6 +115,17 @@ static void node_lookup_found(struct dtss_node *n, struct dtss_time now, struct 
 	}
 }
 
+/* The task of the request exists, but r->task, which has replaced it, does not. */
+static void lookup_refuse_removed_retry(struct dtss_node *n, struct node_request *r)
+{
+	char expected[sizeof r->expected];
+
+	(void)snprintf(expected, sizeof expected,
+		       "a retry that still exists, but task %llu has been removed; submit the task again",
+		       (unsigned long long)r->task.v);
+	node_answer_error(n, r, DTSS_E_NOT_FOUND, "retried_by", expected);
+}
+
 static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			  const struct dtss_store_done *done)
 {
@@ -134,6 +146,8 @@ static void lookup_resume(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer(n, r, rc, 0);
 	} else if (r->answer.type == DTSS_REQUEST_LOG_READ && OP_LOG(r).steps != NULL) {
 		node_steps_none(n, r); /* The task whose place it took has been removed. */
+	} else if (r->answer.type == DTSS_REQUEST_RETRY && OP_RETRY(r).known) {
+		lookup_refuse_removed_retry(n, r);
 	} else if (!node_remove_found(n, now, r, NULL)) {
 		node_answer_error(n, r, DTSS_E_NOT_FOUND, "id", "the ID of a task");
 	}

@@ -36,6 +36,7 @@ struct many_item {
 	uint64_t oldest; /* The lowest ID by which a dependent can refer to it. */
 	uint64_t newest_dependency; /* 0: none matters. */
 	uint32_t token;             /* enum many_token, or 0 */
+	int keeps_retries;          /* 1: its retries can be removed only after it; see remove.c. */
 };
 
 /* The token of a part says how it is counted. */
@@ -262,6 +263,8 @@ static struct many_item many_item(uint32_t verb, const struct dtss_task_view *vi
 	if (item.first == 0)
 		item.first = view->retry_of.v != 0 ? view->retry_of.v : item.id;
 	item.oldest = spec->array_of != 0 ? spec_array_origin(spec) : item.first;
+	item.keeps_retries = verb == DTSS_REQUEST_REMOVE && view->state == DTSS_TASK_SUCCEEDED &&
+			     keep_links(view)->successor != 0;
 	if (view->state == DTSS_TASK_SKIPPED || (verb == DTSS_REQUEST_RETRY && group_is_final(spec)))
 		item.token = MANY_FOLLOWS;
 	else if ((verb == DTSS_REQUEST_CANCEL || many_needs_waiting(verb)) && many_is_assigned(view))
@@ -287,9 +290,12 @@ static int many_dependencies_first(const void *a, const void *b)
 	return x->first != y->first ? (x->first > y->first) - (x->first < y->first) : (x->id > y->id) - (x->id < y->id);
 }
 
+/* The tries of one task stay in their order. */
 static int many_dependents_first(const void *a, const void *b)
 {
-	return many_dependencies_first(b, a);
+	const struct many_item *x = a, *y = b;
+
+	return x->first == y->first ? many_dependencies_first(a, b) : many_dependencies_first(b, a);
 }
 
 /* Starts the operation on the next tasks, up to one that may have to wait for the outcome of an earlier one. */
@@ -305,6 +311,8 @@ static void many_wave(struct dtss_node *n, struct dtss_time now, struct node_req
 
 		if (m->item_at > begin && (m->verb == DTSS_REQUEST_RETRY ? item->newest_dependency >= oldest :
 									   item->oldest <= newest_dependency))
+			return;
+		if (m->item_at > begin && item[-1].keeps_retries && item[-1].first == item->first)
 			return;
 		if (m->item_at - begin == NODE_MANY_WAVE && !node_store_is_remote(n) &&
 		    (m->verb == DTSS_REQUEST_RETRY || m->verb == DTSS_REQUEST_REMOVE))

@@ -291,6 +291,33 @@ a_wait_does_not_follow_a_reused_id() {
 	has program.out 'replaced or restored'
 }
 
+# ---- removed tries ----
+
+a_removal_does_not_change_a_result() {
+	serve
+	agent jobs.db
+	ok dtss run --name pay -- sh -c 'echo "try $DTSS_TASK" >"$DTSS_RESULT"'
+	for try in 1 2; do
+		ok dtss retry "$try"
+		ok dtss wait "$((try + 1))"
+	done
+	refused 1 'remove task 2 first' dtss rm 3
+	refused 1 'remove task 1 first' dtss rm 2
+	same "$(dtss result 1)" "try 3"
+	ok dtss rm --name pay
+	same "$(names)" ""
+}
+
+a_removed_retry_is_named() {
+	serve
+	ok add first
+	ok dtss cancel 1
+	ok dtss retry 1
+	ok dtss cancel 2
+	ok dtss rm 2
+	refused 1 'task 2 has been removed; submit the task again' dtss retry 1
+}
+
 # ---- outboxes ----
 
 sql() {

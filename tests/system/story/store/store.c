@@ -45,6 +45,8 @@ static const char *const scenarios[] = {
 	"a_new_store_holds_the_rows_of_the_old_one --accept 'new newer first second last'",
 	"a_new_store_does_not_report_the_task_ids_of_the_old_one",
 	"a_damaged_ledger_is_not_backed_up",
+	"a_removal_does_not_change_a_result",
+	"a_removed_retry_is_named",
 	"the_next_client_gets_the_new_file 'rm jobs.db' third",
 	"the_next_client_gets_the_new_file 'rm jobs.db*' third",
 	"the_next_client_gets_the_new_file 'mv jobs.db moved' third",
