@@ -92,6 +92,15 @@ static int removal_is_pruning(const struct node_request *r)
 	       OP_REMOVE(r).expiry->rule == 0;
 }
 
+static int removal_is_guarded(struct dtss_node *n, const struct node_request *r, const struct dtss_task_view *task)
+{
+	const struct node_expiry *expiry = OP_REMOVE(r).expiry;
+
+	if (removal_is_pruning(r))
+		return node_prune_spares_guarded(n, task, expiry->bytes);
+	return expiry != NULL && expiry->reason == EXPIRY_AGE && node_retention_guards(n, task);
+}
+
 /* The retry of a group repeats only its unsuccessful tasks, so such a task keeps the succeeded ones. */
 static int removal_waits_for_retry(const struct dtss_node *n, struct dtss_time now, const struct node_request *r)
 {
@@ -235,8 +244,7 @@ static void removal_begin(struct dtss_node *n, struct dtss_time now, struct node
 		node_answer_engine(n, r, rc, dtss_sched_seq(n->sched));
 		return;
 	}
-	if (OP_REMOVE(r).expiry != NULL && OP_REMOVE(r).expiry->reason == EXPIRY_AGE &&
-	    node_retention_guards(n, view)) {
+	if (removal_is_guarded(n, r, view)) {
 		node_remove_decline(n, r, 0);
 		return;
 	}

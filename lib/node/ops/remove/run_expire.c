@@ -122,7 +122,7 @@ static void expire_postpone(struct dtss_node *n, struct node_request *r)
 }
 
 /* Returns 1 if one task keeps its whole run from this removal. */
-static int expire_task_keeps_run(const struct dtss_node *n, struct dtss_time now, const struct node_expiry *expiry,
+static int expire_task_keeps_run(struct dtss_node *n, struct dtss_time now, const struct node_expiry *expiry,
 				 const struct dtss_task_view *view)
 {
 	const char *queue = access_queue(view->spec);
@@ -132,7 +132,8 @@ static int expire_task_keeps_run(const struct dtss_node *n, struct dtss_time now
 	if (expiry->reason == EXPIRY_AGE) /* A task can be younger than its run if the clocks of two leaders differ. */
 		return view->finished_ns >= node_retention_until(n, now, queue, view->state) ||
 		       node_retention_guards(n, view);
-	return expiry->rule == 0 && node_prune_protects(n, queue, view->state);
+	return expiry->rule == 0 &&
+	       (node_prune_protects(n, queue, view->state) || node_prune_spares_guarded(n, view, expiry->bytes));
 }
 
 static void expire_tries_read(struct dtss_node *n, struct dtss_time now, struct node_request *r, struct run_read *read)

@@ -13,7 +13,8 @@
  * The records of runs outlive their tasks too. They go first if they take more than their share, and otherwise last.
  *
  * The owner of a bounded store has asked for all this. Any other store has a limit by default, so it keeps whatever a setting
- * keeps longer than the default does, and becomes full instead.
+ * keeps longer than the default does, and becomes full instead. It removes the tasks that the program guards only once they
+ * crowd out the others, because no setting has asked to keep those.
  */
 #define PRUNE_HIGH_PERCENT 90  /* of the limit; pruning starts here */
 #define PRUNE_LOW_PERCENT 80   /* and ends here */
@@ -27,6 +28,7 @@
 #define PRUNE_PARK_MS 2000
 #define PRUNE_STUCK_MS 10000
 #define PRUNE_SMALL_BYTES 256 /* Such a result is always stored, so that its task can release its inputs. */
+#define PRUNE_GUARDED_PARTS 2 /* Guarded tasks may take this part of the limit. */
 #define PRUNE_RUN_PARTS 4     /* The records of runs may take this part of the limit. */
 #define PRUNE_RUN_BYTES 2048  /* the estimated size of one record with its indexes */
 
@@ -48,6 +50,25 @@ int node_prune_spares(const struct dtss_node *n, struct dtss_time now, int64_t f
 int node_prune_protects(const struct dtss_node *n, const char *queue, uint32_t state)
 {
 	return !prune_is_bounded(n) && node_retention_protects(n, queue, state);
+}
+
+int node_prune_spares_guarded(struct dtss_node *n, const struct dtss_task_view *task, uint64_t bytes)
+{
+	struct node_prune *p = &n->ops->prune;
+
+	if (!p->active || p->takes_guarded || prune_is_bounded(n) || !node_retention_guards(n, task))
+		return 0;
+	p->guarded += bytes;
+	return 1;
+}
+
+/* Returns 1 if the guarded tasks take more than their share, or if the store would become full without their removal. */
+static int prune_needs_guarded(const struct dtss_node *n)
+{
+	const struct node_prune *p = &n->ops->prune;
+
+	return p->guarded > n->store_info.bytes_max / PRUNE_GUARDED_PARTS ||
+	       (p->guarded > 0 && p->exhausted && n->store_info.bytes > prune_mark(n, PRUNE_HIGH_PERCENT));
 }
 
 static int prune_protects_keys(const struct dtss_node *n)
@@ -310,11 +331,16 @@ void node_prune(struct dtss_node *n, struct dtss_time now)
 		p->overflows |= n->store_info.bytes > prune_mark(n, PRUNE_LATE_PERCENT);
 	if (prune_keys(n, now) || prune_waits_for_runs(n))
 		return;
+	if (prune_needs_guarded(n)) {
+		p->takes_guarded = 1;
+		p->after = 0;
+		p->after_ns = 0;
+	}
 	if (p->after == 0) {
 		/* The needed tasks may be the inputs of unsuccessful ones. */
 		p->escalates |= p->kept > node_store_share(n) || (p->kept > 0 && p->needed / 2 > node_store_share(n));
 		p->keeps_failures = prune_is_bounded(n) && !p->escalates;
-		p->kept = p->needed = p->escalates = 0;
+		p->kept = p->needed = p->guarded = p->escalates = 0;
 	}
 	memset(&query, 0, sizeof query);
 	query.size = sizeof query;

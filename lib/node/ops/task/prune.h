@@ -34,6 +34,8 @@ struct node_prune {
 	uint8_t keeps_failures; /* 1: this pass removes only succeeded tasks */
 	uint8_t escalates;      /* 1: the next pass removes the others too */
 	uint8_t has_seen_runs;  /* 1: all records of runs have been looked at since the last pass */
+	uint8_t takes_guarded;  /* 1: the guard of retention no longer spares a task */
+	uint64_t guarded;       /* bytes of the tasks that it has spared in this pass */
 	uint64_t kept, needed;  /* bytes of the tasks that this pass has skipped, and has failed to remove */
 	struct prune_losses lost;
 };

@@ -28,5 +28,7 @@ int node_retention_protects_runs(const struct dtss_node *n);
 int node_retention_guards(const struct dtss_node *n, const struct dtss_task_view *task);
 /* prune.c: returns 1 if the size limit must not remove such a task. */
 int node_prune_protects(const struct dtss_node *n, const char *queue, uint32_t state);
+/* prune.c: returns 1 if the size limit spares a task that the program guards. It then counts the bytes against their share. */
+int node_prune_spares_guarded(struct dtss_node *n, const struct dtss_task_view *task, uint64_t bytes);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: MIT */
 #include <check.h>
 #include <string.h>
+#include "node/ops/ops.h"
 #include "support/fixture/node.h"
 
 Suite *suite_unit_node_retention(void);
@@ -194,6 +195,62 @@ START_TEST(of_two_conflicting_rules_the_longer_one_wins)
 	ck_assert(there(night));
 	rig_pass(&r, DAY);
 	ck_assert(there(audit) && !there(night));
+}
+END_TEST
+
+#define STORE_TASKS 100
+
+static const struct dtss_store_ops *real_ops;
+static uint64_t task_bytes;
+
+static uint64_t history_bytes(void)
+{
+	const struct dtss_store_op op = { .size = sizeof op, .type = DTSS_STORE_SUMS };
+	struct dtss_store_done done = { .size = sizeof done };
+	struct dtss_store *store = r.gate->inner;
+
+	ck_assert_int_eq(store->ops->submit(store, &op, 1), 0);
+	ck_assert_int_eq(store->ops->poll(store, &done), 1);
+	return done.u.sums.count > 0 ? done.u.sums.sums[0].bytes : 0;
+}
+
+static int sized_info(struct dtss_store *store, struct dtss_store_info *ret_info)
+{
+	const int rc = real_ops->info(store, ret_info);
+
+	ret_info->bytes = history_bytes();
+	ret_info->bytes_max = STORE_TASKS * task_bytes;
+	return rc;
+}
+
+static int guards_the_oldest(void *ctx, const struct dtss_task_view *task)
+{
+	return task->id.v <= *(const uint64_t *)ctx;
+}
+
+/* The guarded tasks take a third of the limit in the first case, and two thirds in the second. */
+START_TEST(the_size_limit_spares_guarded_tasks_within_their_share)
+{
+	const struct dtss_retention_rule rules[] = { { .age_ms = DAY } };
+	static struct dtss_store_ops ops;
+	uint64_t guarded = _i == 0 ? 33 : 66;
+	dtss_task_id newest;
+
+	for (int i = 0; i < 95; i++)
+		newest = cancelled("default");
+	task_bytes = history_bytes() / 95;
+	keep(rules, 1);
+	ck_assert_int_eq(dtss_node_retention_guard(r.node, guards_the_oldest, &guarded), 0);
+	ops = *(real_ops = r.node->store->ops);
+	ops.info = sized_info;
+	r.node->store->ops = &ops;
+	node_store_refresh(r.node);
+	rig_step(&r);
+	rig_pass(&r, MINUTE);
+	ck_assert_uint_le(history_bytes(), 80 * task_bytes);
+	ck_assert_int_eq(there((dtss_task_id){ 1 }), _i == 0);
+	ck_assert_int_eq(there((dtss_task_id){ guarded + 1 }), _i == 1);
+	ck_assert(there(newest));
 }
 END_TEST
 
@@ -510,6 +567,7 @@ Suite *suite_unit_node_retention(void)
 	tcase_add_test(t, the_last_rule_that_fits_decides);
 	tcase_add_test(t, of_two_conflicting_rules_the_longer_one_wins);
 	tcase_add_loop_test(t, a_succeeded_retry_stays_as_long_as_the_try_before_it, 0, 2);
+	tcase_add_loop_test(t, the_size_limit_spares_guarded_tasks_within_their_share, 0, 2);
 	tcase_add_test(t, keys_stay_as_long_as_promised);
 	tcase_add_test(t, nonsense_changes_nothing);
 	tcase_add_loop_test(t, an_unsuccessful_group_keeps_its_succeeded_tasks, 0, 2);
