@@ -270,4 +270,17 @@ trace = $PWD/trace"
 	ok dtss-sim replay trace
 }
 
+keys_that_a_setting_keeps_fill_the_store() {
+	start a "store_bytes_max = 4194304
+key_ttl_ms = 172800000"
+	first=1
+	while keyed "$first" $((first + 499)) >out 2>&1 || ! dtss cluster status | grep -q 'reached its size limit'; do
+		[ $((first += 500)) -lt 50000 ] || fail "the store has no limit"
+		ok curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
+	done
+	set_limit 50000000
+	ok keyed 1 1
+	has out '"id":1\b'
+}
+
 "$@"

@@ -25,6 +25,7 @@ static const char *const scenarios[] = {
 	"history_is_pruned_first_and_then_submissions_are_rejected",
 	"history_that_a_rule_keeps_fills_the_store",
 	"the_oldest_keys_make_room_for_new_tasks",
+	"keys_that_a_setting_keeps_fill_the_store",
 };
 #define SCENARIOS ((int)(sizeof scenarios / sizeof scenarios[0]))
 

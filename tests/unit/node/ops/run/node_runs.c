@@ -2,6 +2,7 @@
 /* The records of workflow runs, their order, and their retention. */
 #include <check.h>
 #include <string.h>
+#include <dtss/retention.h>
 #include "node/ops/ops.h"
 #include "store/contract.h"
 #include "support/fail_mem.h"
@@ -373,6 +374,18 @@ START_TEST(records_that_exceed_their_share_are_pruned_before_tasks)
 }
 END_TEST
 
+START_TEST(a_full_store_keeps_the_records_that_a_setting_keeps)
+{
+	leave_records(80);
+	retain(0, 2 * DTSS_RUN_COUNT_DEFAULT);
+	pass_with_other_data(105);
+	ck_assert_uint_eq(records_left(), 80);
+	retain(0, 0);
+	pass_with_other_data(105);
+	ck_assert_uint_lt(records_left(), 80);
+}
+END_TEST
+
 /* _i is 1 if the waiting task is held. */
 START_TEST(a_full_store_keeps_the_records_of_active_and_awaited_runs)
 {
@@ -447,6 +460,7 @@ Suite *suite_unit_node_runs(void)
 	tcase_add_test(tcase, pruning_spares_a_task_that_is_younger_than_its_run);
 	tcase_add_test(tcase, removing_a_run_needs_memory_for_only_one_copy_of_it);
 	tcase_add_test(tcase, records_that_exceed_their_share_are_pruned_before_tasks);
+	tcase_add_test(tcase, a_full_store_keeps_the_records_that_a_setting_keeps);
 	tcase_add_loop_test(tcase, a_full_store_keeps_the_records_of_active_and_awaited_runs, 0, 2);
 	tcase_add_test(tcase, a_removal_is_not_remembered_under_the_key_of_another_request);
 	suite_add_tcase(suite, tcase);
