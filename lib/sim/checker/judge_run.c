@@ -180,6 +180,8 @@ void judge_run_expired(struct sim *s, const struct judge_task *t, const struct d
 		SOMETIMES(s, SIM_PROBE_PRUNED);
 		return;
 	}
+	if (client_has_guard(s) && e->task % SIM_GUARDED_EVERY == 0)
+		sim_violate(s, "S45", "a guarded task was removed for its age", e->task, t->run);
 	if (e->wall_ns - t->finished_wall < ms * (int64_t)NS_PER_MS)
 		sim_violate(s, "S45", "a task was removed before its age limit", e->task, t->state);
 	if (!t->home && e->wall_ns - array->finished_wall < array_ms * (int64_t)NS_PER_MS)

@@ -29,6 +29,7 @@ struct sim;
 #define SIM_ARRAYS 4
 #define SIM_OWNER "owner"
 #define SIM_PARAMETER "P" /* of the scheduled workflow */
+#define SIM_GUARDED_EVERY 7
 #define SIM_KEEP_MS 20000 /* the rules of retention */
 #define SIM_KEEP_SUCCEEDED_MS 4000
 #define SIM_KEEP_COUNT 5
@@ -341,6 +342,7 @@ int client_schedule_deliver(struct sim *s, uint32_t scheduler, const struct sim_
 int client_runs(const struct sim *s);           /* 1: an operator backfills, repairs and lists workflow runs */
 int client_retains(const struct sim *s);        /* 1: the schedulers have retention rules */
 int client_limits_history(const struct sim *s); /* 1: a rule limits the count of tasks */
+int client_has_guard(const struct sim *s);      /* 1: each SIM_GUARDED_EVERY-th task is exempt from its age limit */
 int client_retention(const struct sim *s, struct dtss_node *node);
 const struct dtss_workflow *client_job_workflow(const struct sim *s, const struct sim_job *job, uint32_t count);
 int client_awaits_runs(const struct sim *s); /* 1: jobs of submitted workflows wait for runs of s0 */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/retention.h>
 #include "sim/sim.h"
 
 /*
@@ -22,6 +23,18 @@ int client_limits_history(const struct sim *s)
 	return client_uses(s, USE_LOGS) && !draw_is_bounded(s); /* It would excuse any early removal. */
 }
 
+/* One run in five. This is not drawn. */
+int client_has_guard(const struct sim *s)
+{
+	return s->sched_cfg.seed % 5 == 3;
+}
+
+static int retention_guard(void *ctx, const struct dtss_task_view *task)
+{
+	(void)ctx;
+	return task->id.v % SIM_GUARDED_EVERY == 0;
+}
+
 /* Clients must find their jobs, so the rules cover only the default queue, which has the tasks of schedules. */
 int client_retention(const struct sim *s, struct dtss_node *node)
 {
@@ -36,8 +49,12 @@ int client_retention(const struct sim *s, struct dtss_node *node)
 						  .rules = rules,
 						  .rule_count = sizeof rules / sizeof *rules,
 						  .run_count_max = client_uses(s, USE_GPUS) ? SIM_KEEP_RUNS : 0 };
+	int rc;
 
-	return client_retains(s) ? dtss_node_retention(node, &retention) : 0;
+	if (!client_retains(s))
+		return 0;
+	rc = dtss_node_retention(node, &retention);
+	return rc == 0 && client_has_guard(s) ? dtss_node_retention_guard(node, retention_guard, NULL) : rc;
 }
 
 /* The submitted groups that have an odd number are workflows. With draw_is_chained(), all are. */
