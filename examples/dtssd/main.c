@@ -446,6 +446,8 @@ static int open_membership(struct dtssd *d)
 
 static void announce(struct dtssd *d)
 {
+	if (!d->auth.checked) /* The member cannot load its store, which may have tokens. */
+		auth_open_admin_socket(&d->auth);
 	d->announce_ns = 0;
 	printf("listening on %s\n", d->where);
 	if (fflush(stdout) != 0)

@@ -137,11 +137,12 @@ static int check_protection(const struct auth *a)
 }
 
 /* With --token-file, that token is the way in for local admins. */
-static int needs_admin_socket(const struct auth *a)
+void auth_open_admin_socket(struct auth *a)
 {
 	const struct server *s = a->server;
 
-	return a->tokens.version != 0 && s->listening && !s->token->text[0] && !s->stopping && !a->admin;
+	if (s->listening && !s->token->text[0] && !s->stopping && !a->admin)
+		a->admin = admin_listener_open(a->listen_fd);
 }
 
 int auth_update(struct auth *a)
@@ -159,8 +160,8 @@ int auth_update(struct auth *a)
 		rc = index_hashes(a);
 	if (rc == 0 && (!a->checked || a->checked_in_use != (a->tokens.version != 0))) {
 		a->exit_status = check_protection(a);
-		if (!a->exit_status && needs_admin_socket(a))
-			a->admin = admin_listener_open(a->listen_fd);
+		if (!a->exit_status && a->tokens.version != 0)
+			auth_open_admin_socket(a);
 		a->checked = 1;
 		a->checked_in_use = a->tokens.version != 0;
 	} else if (rc != 0 && rc != DTSS_E_AGAIN && rc != DTSS_E_NOMEM) {

@@ -33,7 +33,7 @@ struct auth {
 	int checked_in_use;                /* ... for a store with tokens. */
 	struct owners owners;              /* unless the server's users has them */
 	int listen_fd;                     /* of the port; -1: there is none */
-	struct admin_listener *admin;      /* NULL until the store has tokens, and with --token-file */
+	struct admin_listener *admin;      /* NULL until auth_open_admin_socket() has opened it */
 	struct sign_in_codes *codes;       /* NULL: none was issued yet */
 	struct caller *open;               /* of the exchanges in progress */
 	uint64_t swept_version;
@@ -43,6 +43,9 @@ struct auth {
 /* auth.c. The server needs its node and its token; listen_fd may be -1. Returns 0, or the exit status. */
 int auth_open(struct auth *a, struct server *s, int listen_fd, const char *listen);
 void auth_close(struct auth *a);
+/* Opens the admin socket, unless it is open or dtssd has --token-file. It logs a failure. auth_update() calls it for a store with
+ * tokens. */
+void auth_open_admin_socket(struct auth *a);
 int auth_refuse_address(const char *listen); /* Prints why it needs a token, and returns the exit status. */
 /* Reads the node's tokens again, which invalidates earlier pointers to them. Returns 1 if they are known. */
 int auth_update(struct auth *a);

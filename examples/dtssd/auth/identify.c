@@ -53,13 +53,14 @@ static const char *local_admin(const struct exchange *x)
 	return x->peer->near && unix_peer_of(x->peer->fd, &peer) == 0 ? socket_admin(&peer) : NULL;
 }
 
-/* A member that cannot load its store may have no tokens at all, and its operator needs the metrics and the member list. */
+/* A store without tokens has no admin socket, so its operator needs TCP while a member loads that store again. */
 static int is_local_status_request(const struct exchange *x)
 {
 	struct server *s = x->server;
+	const int had_no_tokens = s->auth->checked && !s->auth->checked_in_use;
 	uid_t uid;
 
-	if (s->auth->checked_in_use || (x->route && !(x->route->flags & ROUTE_STANDBY)))
+	if (!had_no_tokens || (x->route && !(x->route->flags & ROUTE_STANDBY)))
 		return 0;
 	if (s->users)
 		return admin_name(x->peer->user) != NULL;

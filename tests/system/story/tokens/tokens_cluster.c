@@ -151,7 +151,9 @@ START_TEST(a_member_that_has_not_loaded_its_store_serves_only_admins)
 
 	snprintf(store, sizeof store, "postgres:host=127.0.0.1 port=%s", strrchr(url, ':') + 1);
 	dtssd_start(&member, "--store", store, "--open-loopback", NULL);
-	ck_assert_int_eq(status_of(&member, "/metrics", NULL), 200);
+	ck_assert_int_eq(status_of(&member, "/metrics", NULL), 200);               /* on the admin socket */
+	http_call(&reply, &member, "GET", "/metrics", "Cookie: proxy=1", NULL, 0); /* This header selects TCP. */
+	ck_assert_int_eq(reply.status, 503);
 	if (geteuid() == 0) {
 		ck_assert_int_eq(seteuid(NOBODY), 0);
 		ck_assert_int_eq(status_of(&member, "/metrics", NULL), 503);
