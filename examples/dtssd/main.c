@@ -326,8 +326,8 @@ static int open_links(struct dtssd *d)
 	return d->settings.file ? -1 : 0;
 }
 
-/* Such a store has no tokens, and should not be created only to find that out. */
-static int store_is_new(const struct dtssd *d)
+/* Returns 1 if that is known already. A store should not be created, or taken from another scheduler, only to find it out. */
+static int store_lacks_tokens(const struct dtssd *d)
 {
 	char statedir[PATH_LEN_MAX], path[PATH_LEN_MAX + 16];
 	const char *store = d->settings.store;
@@ -335,7 +335,7 @@ static int store_is_new(const struct dtssd *d)
 	if (in_memory(d) || store_type_of(store) != STORE_TYPE_LOCAL || (!store && statedir_name(statedir) != 0))
 		return in_memory(d);
 	snprintf(path, sizeof path, "%s%s", store ? store + strlen("sqlite:") : statedir, store ? "" : "/dtssd.db");
-	return access(path, F_OK) != 0 && errno == ENOENT;
+	return (access(path, F_OK) != 0 && errno == ENOENT) || handover_server_lacks_tokens(path);
 }
 
 static int refuse_plaintext(const char *listen)
@@ -361,7 +361,7 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 	d->listen_fd = listen_open(d->settings.listen, d->server.tls != NULL, d->settings.http.write_ms, where, cap);
 	if (d->listen_fd < 0)
 		return -d->listen_fd;
-	if (!d->token.text[0] && !listen_is_loopback(d->listen_fd) && store_is_new(d))
+	if (!d->token.text[0] && !listen_is_loopback(d->listen_fd) && store_lacks_tokens(d))
 		return auth_refuse_address(d->settings.listen);
 	if (!d->server.tls && !listen_is_loopback(d->listen_fd) && !d->settings.allow_plaintext)
 		return refuse_plaintext(d->settings.listen);
@@ -369,6 +369,8 @@ static int open_port(struct dtssd *d, char *where, size_t cap)
 		return 0;
 	users_open(&d->users, d->listen_fd);
 	d->server.users = &d->users;
+	if (users_check(&d->users, &p) != 0 && store_lacks_tokens(d))
+		return options_refuse("dtssd", "%s", p.sentence);
 	return 0;
 }
 

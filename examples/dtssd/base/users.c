@@ -59,14 +59,21 @@ void users_open(struct users *u, int listen_fd)
 	owners_open(&u->owners, listen_fd);
 }
 
+int users_check(const struct users *u, struct problem *p)
+{
+	if (u->owners.way != OWNER_UNTOLD)
+		return 0;
+	return problem_set(p, DTSS_E_UNSUPPORTED,
+			   "cannot identify the users of local connections on this system, and any client can "
+			   "run commands; use --token-file, or --open-loopback to allow all local users");
+}
+
 int users_announce(const struct users *u, struct problem *p)
 {
 	char text[SERVED_MAX];
 
-	if (u->owners.way == OWNER_UNTOLD)
-		return problem_set(p, DTSS_E_UNSUPPORTED,
-				   "cannot identify the users of local connections on this system, and any client can "
-				   "run commands; use --token-file, or --open-loopback to allow all local users");
+	if (users_check(u, p) != 0)
+		return p->code;
 	log_line(LOG_INFO, "no token is set: accepting requests only from %s%s", served(u, text),
 		 u->owners.way == OWNER_LISTED ?
 			 "; identifying users through /proc/net/tcp because socket diagnostics are unavailable" :

@@ -17,7 +17,9 @@ struct users {
 };
 
 void users_open(struct users *u, int listen_fd);
-/* 0 and a line in the log; or the problem: this machine does not tell who connects. */
+/* Returns 0, or the problem if this system does not report the user of a connection. */
+int users_check(const struct users *u, struct problem *p);
+/* Logs who is served. It fails like users_check(). */
 int users_announce(const struct users *u, struct problem *p);
 /* 1: the user at the other end is served. Else who it is, or USERS_NOBODY: nobody on this machine. */
 #define USERS_NOBODY ((uid_t)-1)

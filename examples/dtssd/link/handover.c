@@ -16,11 +16,13 @@
 #include "common/files.h"
 #include "common/limits.h"
 #include "common/log.h"
+#include "common/sharing/query.h"
 #include "common/sharing/release.h"
 #include "common/unix_path.h"
 #include "dtssd/link/file_socket.h"
 
 #define RESPONSE_MS 1000
+#define HTTP_OK 200
 #define NAME_CAP (PATH_MAX + sizeof ".lock")
 
 /* The locks on FILE.lock. Byte 1 belongs to the store, which locks it on macOS. */
@@ -136,18 +138,43 @@ static enum server_state stop_peer(struct handover *h, int connection, const cha
 	return SERVER_LEAVING;
 }
 
-static enum server_state stop_server(struct handover *h, const char *path, enum target target)
+/* Returns a connection to the scheduler that serves the store, or -1. */
+static int connect_server(const char *path)
 {
 	const int fd = descriptor_socket(AF_UNIX, SOCK_STREAM, DESCRIPTOR_NONBLOCKING);
-	enum server_state state = SERVER_ABSENT;
 	char name[NAME_CAP];
+
+	if (fd < 0 || (companion_name(path, ".sock", name) == 0 && unix_connect(fd, name) == 0))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+static enum server_state stop_server(struct handover *h, const char *path, enum target target)
+{
+	const int fd = connect_server(path);
+	enum server_state state;
 
 	if (fd < 0)
 		return SERVER_ABSENT;
-	if (companion_name(path, ".sock", name) == 0 && unix_connect(fd, name) == 0)
-		state = stop_peer(h, fd, path, target);
+	state = stop_peer(h, fd, path, target);
 	close(fd);
 	return state;
+}
+
+/* With tokens, the response is an error or names a built-in admin. Without them, the caller has no name. */
+int handover_server_lacks_tokens(const char *path)
+{
+	const int fd = connect_server(path);
+	char response[QUERY_RESPONSE_CAP];
+	int status = 0;
+
+	if (fd < 0)
+		return 0;
+	if (query_scheduler(fd, "/api/v2/whoami", RESPONSE_MS, response) == 0)
+		(void)sscanf(response, "HTTP/%*s %3d", &status); /* A malformed response leaves the status 0. */
+	close(fd);
+	return status == HTTP_OK && !strstr(response, "\"name\":");
 }
 
 enum server_state handover_stop_older(struct handover *h, const char *path)

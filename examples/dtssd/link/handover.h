@@ -42,6 +42,8 @@ int handover_open_store(struct handover *h, const char *path, struct dtss_store 
  * it returns SERVER_STAYING, and then call handover_release(). Each call waits at most a few seconds for a response.
  */
 enum server_state handover_stop_older(struct handover *h, const char *path);
+/* Returns 1 if a scheduler serves the store and reports that it has no tokens, and 0 if it has some or that is not known. */
+int handover_server_lacks_tokens(const char *path);
 /* Tells other schedulers that this one may be replaced, until the descriptor of FILE.lock is closed. Call it with the store open. */
 void handover_mark_automatic(int lock_fd);
 /* Unlocks the byte, so that clients stop waiting for a socket that this process will not provide. */

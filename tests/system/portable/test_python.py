@@ -167,6 +167,18 @@ def test_a_scheduler_takes_the_file_over_and_keeps_the_running_job(project):
     assert waiter.finish()[0] == "1\n" and project.read("starts") == "started\n"
 
 
+def test_only_a_scheduler_that_can_check_its_clients_takes_the_file_over(project):
+    worker = project.worker()
+    assert project.python("print(add.submit(1, 2).result())")[0] == "3\n"
+    [automatic] = project.schedulers()
+    owner = Scheduler("sqlite:jobs.db", "", site=project, start=False)
+    assert "cannot identify the users" in owner.fails(status=2)
+    assert project.schedulers() == [automatic] and worker.poll() is None
+    project.spawn("dtss", "token", "create", "--path", "jobs.db", "ann", "--role", "reader").finish()
+    owner.start()
+    assert f"over from the automatic scheduler with process ID {automatic}" in owner.log()
+
+
 def test_programs_that_start_together_share_one_scheduler(project):
     program = "from tasks import *; print(add.submit(1, 2).id)"
     clients = [project.spawn(sys.executable, "-c", program) for _ in range(4)]
