@@ -228,6 +228,7 @@
 	X(SIM_PROBE_STRANGER_REFUSED, "a submitter asked about another owner's task")                                  \
 	X(SIM_PROBE_ATTEMPT_DENIED, "an attempt without a lease tried to act for its owner")                           \
 	X(SIM_PROBE_TOKEN_REVOKED, "tokens were listed after a revocation")                                            \
+	X(SIM_PROBE_SESSION_ENDED, "a session was looked up after its sign-out")                                       \
 	X(SIM_PROBE_AUDIT_READ, "the audit entry of a submission was read")                                            \
 	X(SIM_PROBE_FILE_STARTED, "a watched file triggered a task")                                                   \
 	X(SIM_PROBE_FILE_KNOWN, "a watched file was reported again and triggered nothing")                             \

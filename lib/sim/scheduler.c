@@ -318,6 +318,7 @@ static void scheduler_step(struct sim *s, uint32_t index)
 		agenda_free(s, item);
 	}
 	now = clock_now(s, SIM_PLACE_SCHEDULERS + index);
+	client_sign_out(s, sc->node, now);
 	judge_stood(s, index, sc->asked_ns, now.mono_ns);
 	error = dtss_node_step(sc->node, now);
 	judge_takeover(s, index);

@@ -110,7 +110,7 @@ int dtss_node_end_session(struct dtss_node *node, struct dtss_time now, uint64_t
 		return DTSS_E_UNSUPPORTED;
 	if ((rc = node_refusal(node, DTSS_REQUEST_SUBMIT)) < 0 || (rc = session_read(node->sched, &list)) < 0)
 		return rc;
-	if (session_is_listed(&list, id, expires_ns))
+	if (session_is_listed(&list, id, expires_ns)) /* S40 */
 		return list.seq <= node->stored ? 0 : DTSS_E_AGAIN;
 	rc = session_add(node, now, &list, id, expires_ns);
 	return rc < 0 ? rc : DTSS_E_AGAIN;

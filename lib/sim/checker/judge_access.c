@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/session.h>
 #include "sim/checker/judge_impl.h"
 
 /* S39 to S41: owners, tokens and the audit log. client_access.c makes the requests. */
@@ -21,6 +22,17 @@ static void access_tokens(struct sim *s, uint32_t changes, const struct dtss_ans
 	}
 	if (changes > 1)
 		SOMETIMES(s, SIM_PROBE_TOKEN_REVOKED);
+}
+
+static void access_sessions(struct sim *s, uint32_t scheduler, uint64_t ended)
+{
+	struct dtss_node *node = s->schedulers[scheduler].node;
+
+	for (uint64_t id = 0; id < ended; id++)
+		if (dtss_node_session_ended(node, id, SIM_SESSION_EXPIRY_NS) == 0)
+			sim_violate(s, "S40", "a session that was signed out is valid again", id, ended);
+	if (ended > 0)
+		SOMETIMES(s, SIM_PROBE_SESSION_ENDED);
 }
 
 /* Tokens are created in order, so entry n is that of token n. */
@@ -49,7 +61,7 @@ static void access_job_entries(struct sim *s, uint64_t id, const struct dtss_aud
 	SOMETIMES(s, SIM_PROBE_AUDIT_READ);
 }
 
-void judge_access_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
+void judge_access_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a,
 			  const struct judge_asked *asked)
 {
 	const uint64_t id = s->clients[0].jobs[call->index].id;
@@ -67,8 +79,10 @@ void judge_access_replied(struct sim *s, const struct sim_call *call, const stru
 		return;
 	if (call->kind == ACCESS_AS_ATTEMPT && asked->dead)
 		sim_violate(s, "S39", "an attempt acted for its owner without a lease", id, call->arg);
-	if (call->kind == ACCESS_LIST_TOKENS)
+	if (call->kind == ACCESS_LIST_TOKENS) {
 		access_tokens(s, call->more, a);
+		access_sessions(s, scheduler, call->arg);
+	}
 	if (call->kind == ACCESS_AUDIT_TOKENS)
 		access_token_entries(s, call->more, a->u.audit);
 	if (call->kind == ACCESS_AUDIT_JOB)

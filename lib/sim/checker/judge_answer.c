@@ -421,7 +421,7 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 	else if (call->ask == ASK_PLACE)
 		replied_place(s, call, a);
 	else if (call->ask == ASK_ACCESS)
-		judge_access_replied(s, call, a, asked);
+		judge_access_replied(s, scheduler, call, a, asked);
 	else if (call->ask == ASK_RUN)
 		judge_run_replied(s, call, a, asked);
 	else if (call->ask == ASK_FILE)

@@ -335,7 +335,7 @@ void judge_each_settle(struct sim *s, int same_schedule); /* 0: it was added or 
 void judge_file_task(struct sim *s, uint64_t id, const struct dtss_task_spec *spec);
 int judge_file_key(struct sim *s, const char *key, uint32_t flags); /* 1: the key of this record is a file's */
 void judge_file_settle(struct sim *s);
-void judge_access_replied(struct sim *s, const struct sim_call *call, const struct dtss_answer *a,
+void judge_access_replied(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_answer *a,
 			  const struct judge_asked *asked);
 void judge_file_replied(struct sim *s, const struct sim_call *call, int result, const struct judge_asked *asked);
 void judge_file_end(struct sim *s);

@@ -200,6 +200,8 @@ struct sim_client {
 	uint64_t run_ns;             /* likewise, of ASK_RUN */
 	struct sim_call run_call;    /* the last one; index counts the distinct requests */
 	uint32_t token_changes;      /* that were acknowledged */
+	uint32_t sessions_ended;     /* likewise; the sessions have the IDs from 0 on */
+	int is_signing_out;          /* The next session has not been acknowledged as ended yet. */
 };
 
 /* See client_fork.c. */
@@ -370,10 +372,13 @@ void client_file_answer(struct sim *s, const struct sim_call *call, const struct
 int client_file_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, struct dtss_request *r);
 
 /* --- client_access.c --- */
+#define SIM_SESSION_EXPIRY_NS INT64_MAX
 int client_access(const struct sim *s); /* 1: this run has owners, tokens and an audit log */
 const struct dtss_principal *client_owner(const struct sim *s, uint32_t ask); /* NULL: the request has none */
 void client_token_name(uint32_t token, char *ret_name);                       /* at most SIM_NAME_MAX bytes */
 void client_access_turn(struct sim *s);
+/* Repeats the sign-out that is under way, if any. A sign-out is no request, so a scheduler calls this before each step. */
+void client_sign_out(struct sim *s, struct dtss_node *node, struct dtss_time now);
 void client_access_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply);
 int client_access_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, const struct dtss_request *r);
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: MIT */
 #include <stdio.h>
+#include <dtss/session.h>
 #include "sim/sim.h"
 
 /*
@@ -22,7 +23,10 @@ const struct dtss_principal *client_owner(const struct sim *s, uint32_t ask)
 	return client_access(s) && ask < ASK_DRAIN && ask != ASK_LOG_APPEND ? &owner : NULL;
 }
 
-/* call.index is a job, call.arg the fencing token last seen for it, and call.more the acknowledged token changes. */
+/*
+ * call.index is a job, and call.more the acknowledged token changes. call.arg is the fencing token last seen for the job or, in a
+ * request for the tokens, the number of acknowledged sign-outs. Every such request also begins the next sign-out.
+ */
 void client_access_turn(struct sim *s)
 {
 	struct sim_client *c = &s->clients[0];
@@ -32,8 +36,25 @@ void client_access_turn(struct sim *s)
 	if (!c->jobs[job].id)
 		kind = ACCESS_CHANGE_TOKEN;
 	c->access_ns = 0;
-	if (s->faults_on)
+	if (!s->faults_on)
+		return;
+	if (kind == ACCESS_LIST_TOKENS) {
+		c->is_signing_out = 1;
+		client_ask(s, 0, ASK_ACCESS, job, c->sessions_ended, c->token_changes, kind);
+	} else {
 		client_ask(s, 0, ASK_ACCESS, job, c->jobs[job].fence, c->token_changes, kind);
+	}
+}
+
+void client_sign_out(struct sim *s, struct dtss_node *node, struct dtss_time now)
+{
+	struct sim_client *c = &s->clients[0];
+
+	if (c->is_signing_out && s->faults_on &&
+	    dtss_node_end_session(node, now, c->sessions_ended, SIM_SESSION_EXPIRY_NS) == 0) {
+		c->is_signing_out = 0;
+		c->sessions_ended++;
+	}
 }
 
 void client_access_answer(struct sim *s, const struct sim_call *call, const struct sim_reply *reply)

@@ -30,6 +30,7 @@ static const struct {
 	{ BIT(PROMOTE) | BIT(FAILOVER), "a scheduler proved that a promotion had lost batches" },
 	/* S39, S40, S41: owners, tokens and the audit log survive failovers. */
 	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "tokens were listed after a revocation" },
+	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "a session was looked up after its sign-out" },
 	/* S74: a scheduler of an earlier release has crashed just before the start. */
 	{ BIT(FAILOVER), "a leader wrote beside a member of the last release" },
 	{ BIT(FAILOVER), "a scheduler led after a member that was too old had fallen silent" },
