@@ -227,9 +227,12 @@ static void daemon_token_rejected(struct agent_daemon *d, const char *server)
 		      "if it was rotated, see \"Rotating the token\" in dtss-agent(8)";
 	else if (d->was_up && s->token_file)
 		fix = "put a valid token into the token file";
+	else if (!s->token.text[0])
+		fix = "pass the scheduler's token, or one from dtss token create NAME --role worker, with --token-file or "
+		      "DTSS_TOKEN";
 	if (d->was_up) {
-		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: its token is not valid; %s; retrying",
-			 server, fix);
+		log_line(LOG_WARNING, "the scheduler at %s rejected this agent: %s; %s; retrying", server,
+			 s->token.text[0] ? "its token is not valid" : "it has no token", fix);
 		return;
 	}
 	log_line(LOG_ERROR, "the scheduler at %s %s; %s", server, what, fix);

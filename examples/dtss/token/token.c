@@ -73,8 +73,8 @@ static void print_created(const struct cli *cli, const json_t *token, int first)
 		report_actors(cli, task_text(token, "name"));
 	if (!first)
 		return;
-	say("this is the first token, so clients now need a token. On the scheduler's machine, the dtss commands of root and "
-	    "of the scheduler's own user are exempt unless dtssd has --token-file; see dtss_security(7)");
+	say("this is the first token, so clients and agents now need a token. On the scheduler's machine, the dtss "
+	    "commands of root and of the scheduler's own user are exempt unless dtssd has --token-file; see dtss_security(7)");
 	if (may_have_keys(cli))
 		say("warning: idempotency keys, singletons and limit keys are separate for each token. A key "
 		    "that was used before now is not recognized when an outbox or a client with a new token "
