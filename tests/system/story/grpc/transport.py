@@ -457,8 +457,9 @@ def tls_chooses_the_protocol_by_alpn():
     for name in "ca.pem", "good.pem", "good.key":
         shutil.copy(certs / name, name)
     plain = start(store="sqlite:s.db")
-    size, token = 900000, plain.dtss("token", "create", "alice", "--role", "reader").strip()
+    size = 900000
     task = finished_with_output(plain, size)
+    token = plain.dtss("token", "create", "alice", "--role", "reader").strip()
     plain.stop()
     server = Server(config=f"{TIMEOUTS}tls-cert = good.pem\ntls-key = good.key\ntls-client-ca = ca.pem\n")
     before, ca = sockets(server), Path("ca.pem").read_bytes()

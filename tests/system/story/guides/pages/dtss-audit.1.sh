@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: MIT
 # shellcheck shell=bash
-(umask 077; dtss token create ann --role submitter >ann.token)
+dtss token create ann --role submitter >ann.token
 dtss submit --token-file ann.token --hold -- true
 dtss cancel --token-file ann.token 1
