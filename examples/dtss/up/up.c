@@ -154,14 +154,22 @@ static int agent_name(char name[DTSS_NAME_LEN_MAX + 1])
 	return gethostname(name, DTSS_NAME_LEN_MAX) == 0 && name[0];
 }
 
+/* args has n entries. A unit may start before the store's volume is mounted, so it never creates the store. */
+static int run_scheduler(struct home *h, char **args, size_t n)
+{
+	n = add(args, n, "--log-file", h->scheduler.log);
+	if (h->is_unit)
+		args[n] = (char *)"--require-store";
+	return service_start(&h->scheduler, args);
+}
+
 static int start_configured(struct home *h, const char *dir)
 {
 	char *args[ARGS_MAX] = { NULL };
 	struct profile profile;
 
 	profile_at(&profile, dir);
-	(void)add(args, add(args, 1, "--config", profile.paths[PROFILE_CONFIG]), "--log-file", h->scheduler.log);
-	return service_start(&h->scheduler, args);
+	return run_scheduler(h, args, add(args, 1, "--config", profile.paths[PROFILE_CONFIG]));
 }
 
 static int start_scheduler(const struct cli *cli, struct home *h)
@@ -186,9 +194,7 @@ static int start_scheduler(const struct cli *cli, struct home *h)
 		n = add(args, n, "--config", h->config);
 	if (agent_name(name))
 		n = add(args, n, "--own-agent", name);
-	n = add(args, n, "--token-file", h->token_file);
-	(void)add(args, n, "--log-file", h->scheduler.log);
-	return service_start(&h->scheduler, args);
+	return run_scheduler(h, args, add(args, n, "--token-file", h->token_file));
 }
 
 /* With this variable, dtss in a task finds the scheduler and its token. The default directory of root needs none. */
@@ -479,9 +485,26 @@ static void restart_stopped(struct cli *cli, struct home *h, int had_scheduler, 
 		(void)bring_agent(cli, h, (char[SENTENCE_MAX]){ 0 });
 }
 
+/* The scheduler's unit refuses a missing store, so a scheduler first runs once without it. */
+static int create_store(struct cli *cli, struct home *h)
+{
+	int rc;
+
+	if (cli->defaults)
+		cli->up_count = cli->up_given;
+	h->has_units = 0;
+	rc = start_scheduler(cli, h) == 0 ? wait_until(cli, h, NULL, 0) : -1;
+	if (service_end(&h->scheduler, "waiting for dtssd to stop") != 0)
+		rc = -1;
+	h->scheduler.child = 0;
+	h->has_units = 1;
+	return rc;
+}
+
 static int install(struct cli *cli, struct home *h)
 {
 	const int had_scheduler = service_pid(&h->scheduler) > 0, had_agent = service_pid(&h->agent) > 0;
+	const int may_lack_store = !had_scheduler && !units_installed(h);
 	struct units_backup backup;
 	int was_active;
 
@@ -495,7 +518,8 @@ static int install(struct cli *cli, struct home *h)
 		return -1;
 	was_active = units_installed(h) && unit_is_active(&h->scheduler);
 	units_back_up(h, &backup);
-	if (units_install(h) != 0 || bring_up(cli, h) != 0 || hand_over(cli, h) != 0) {
+	if (units_install(h) != 0 || (may_lack_store && create_store(cli, h) != 0) || bring_up(cli, h) != 0 ||
+	    hand_over(cli, h) != 0) {
 		units_restore(h, &backup);
 		h->has_units = was_active;
 		restart_stopped(cli, h, had_scheduler, had_agent);

@@ -74,6 +74,15 @@ def foreign_units(t: Terminal) -> None:
     has(t.expect("dtss up").err, "outside their units")
 
 
+def unmounted_store(t: Terminal) -> None:
+    t.expect(f"export XDG_STATE_HOME=$HOME/volume && {UP} --install && dtss submit --hold -- true && dtss down")
+    t.expect("mv volume elsewhere")
+    has(t.expect("systemctl --user start default.target", status=1).err, "dtssd.db is missing", "mount its volume")
+    t.expect("dtss up", status=1)
+    t.expect("test ! -e volume/dtss/dtssd.db && rm -r volume && mv elsewhere volume")
+    t.expect("systemctl --user start default.target && dtss ls --columns state", "held\n")
+
+
 def failed_install(t: Terminal) -> None:
     address = t.expect(UP).out
     for broken in "enable|disable", "restart dtss-up-scheduler", "restart dtss-up-agent":

@@ -48,8 +48,9 @@ START_TEST(the_embedding_programs_print_the_documented_output)
 }
 END_TEST
 
-static const char *const situations[] = { "reboot",           "already_up", "foreign_units",  "no_systemd",    "habits",
-					  "missing_programs", "advice",     "failed_install", "short_shutdown" };
+static const char *const situations[] = { "reboot",         "already_up",       "foreign_units", "no_systemd",
+					  "habits",         "missing_programs", "advice",        "failed_install",
+					  "short_shutdown", "unmounted_store" };
 
 START_TEST(the_everyday_commands_work)
 {
