@@ -64,7 +64,7 @@ damaged_output_is_named() {
 	serve
 	agent jobs.db
 	ok dtss run -- sh -c 'seq 30000; echo the-$((1 + 1))-output; echo the-$((1 + 1))-result >"$DTSS_RESULT"'
-	ok dtss store backup good
+	plain_copy good
 	kill -9 "$!"
 	crash
 	overwrite good the-2-output
@@ -473,7 +473,7 @@ a_new_store_does_not_report_the_task_ids_of_the_old_one() {
 	same "$(names)" new
 	ok outcome "$ref"
 	has out 'became task 1 of a store that has been removed'
-	lacks out '"task_id":1'
+	! has_outcome "$ref" '"task_id":1' || fail "the old ID is still reported"
 }
 
 a_damaged_ledger_is_not_backed_up() {
