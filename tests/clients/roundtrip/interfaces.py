@@ -286,7 +286,7 @@ class Sql(Interface):
     """dtss.submit() and the view dtss.tasks. Only cell 0 is on PostgreSQL. The view escapes backslashes."""
 
     # The submitter dtss:outbox cannot see the schedules or use the uploads of other owners.
-    writes = TASK.keys() - {*CALLED, "user", "uploads", "after_run", "after_run_same_time",
+    writes = TASK.keys() - {*CALLED, "user", "owner_rights", "uploads", "after_run", "after_run_same_time",
                             "after_run_offset_ms"}
     reads, filters = {"name", "queue"}, {"queue", "name", "state"}
 

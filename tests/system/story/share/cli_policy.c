@@ -176,7 +176,8 @@ END_TEST
 
 START_TEST(an_owner_does_not_wait_for_the_array_of_another)
 {
-	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", NULL);
+	expect("(umask 077; dtss token create one --role worker >one.token) && echo created", "created");
+	cluster_agent(&c, CLUSTER_SAME, "one", "--slots", "1", "--token-file", "one.token", NULL);
 	expect("for name in ann bob; do dtss token create $name --role submitter >$name; done;" AS(
 		       "ann") "submit --array 1-3 -- sh -c \"$PWD/probe wait $PWD/go; echo ann >>$PWD/order\";"
 			      "until dtss why '1[1]' | grep -q running; do sleep 0.02; done;" AS(
