@@ -234,7 +234,7 @@ int system_unit_start(struct system_unit_start *ret, const char *name, int resta
 {
 	struct problem ignored;
 
-	*ret = (struct system_unit_start){ .name = name };
+	*ret = (struct system_unit_start){ .name = name, .was_enabled = systemctl("is-enabled", name, &ignored) == 0 };
 	if (systemctl("daemon-reload", NULL, p) != 0 || systemctl("enable", name, p) != 0)
 		return p->code;
 	ret->pid = main_pid(name);

@@ -40,6 +40,7 @@ struct system_unit_start {
 	const char *name;
 	struct timespec since; /* the real time before the start; 0 if the service was left running */
 	pid_t pid;             /* the main process after the start; 0 if it has exited already */
+	int was_enabled;       /* 1: the service was enabled before */
 };
 
 /* Reloads the units, enables the service and starts it. A service that runs already is restarted only if restart is set. */

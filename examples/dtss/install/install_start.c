@@ -55,15 +55,29 @@ static int is_ready(const struct call *call)
 	return is_leading(call) || (strcmp(own_state(call), "standby") == 0 && task_text(call->json, "leader_url")[0]);
 }
 
-static void explain_failure(const struct system_unit_start *start, const struct install *in, const struct call *call)
+/*
+ * A new service that exits is disabled again. The cluster may have refused its keys, and if systemd kept restarting it, it would
+ * take the lead as soon as the other members are down.
+ */
+static void give_up(const struct system_unit_start *start, const struct install *in, const struct call *call)
 {
-	if (system_unit_has_exited(start))
+	const int has_exited = system_unit_has_exited(start);
+	const char *state = "stays enabled";
+	struct problem p;
+
+	if (has_exited)
 		say(SERVICE_NAME ".service has exited; its log ends with:");
 	else
 		say(SERVICE_NAME ".service neither leads nor stands by after %d seconds (%s); its log ends with:",
 		    SYSTEM_UNIT_WAIT_S, call_succeeded(call) ? own_state(call) : call->error);
 	system_unit_print_log(start);
-	say("the service stays enabled; fix the cause, or correct %s, and run this command again", in->config.path);
+	if (has_exited && !start->was_enabled) {
+		if (system_unit_stop(SERVICE_NAME, &p) == 0)
+			state = "was stopped and disabled";
+		else
+			say("%s", p.sentence);
+	}
+	say("the service %s; fix the cause, or correct %s, and run this command again", state, in->config.path);
 }
 
 static int wait_until_ready(const struct cli *cli, const struct install *in, const struct system_unit_start *start,
@@ -82,7 +96,7 @@ static int wait_until_ready(const struct cli *cli, const struct install *in, con
 		}
 		(void)usleep(POLL_US);
 	}
-	explain_failure(start, in, call);
+	give_up(start, in, call);
 	return -1;
 }
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: MIT
 """Mistakes while schedulers are installed on PostgreSQL: each gets its remedy, after which the same command works."""
+import re
+
 from clusters import SCHEDULERS, find_leader
 from harness import has, require, same
 from lab import Machine
@@ -14,6 +16,15 @@ def install(machine: Machine, password: str = "my-db-password", status: int = 0)
                              "--store postgres://dtss@db.example.org/dtss --files /srv/files")
     require(result.returncode == status, result)
     return result.stdout + result.stderr
+
+
+def expect_refusal(machine: Machine, pattern: str) -> None:
+    """The scheduler and the command both compare the keys, and either may be first."""
+    output = install(machine, status=1)
+    require(re.search(pattern, output), output)
+    has(output, "was stopped and disabled")
+    same(machine.attempt("systemctl is-enabled dtssd").stdout.strip(), "disabled")
+    require(machine.attempt("systemctl is-active dtssd").stdout.strip() in ("inactive", "failed"), "it still runs")
 
 
 def copy_keys(source: Machine, target: Machine, *names: str) -> None:
@@ -32,12 +43,10 @@ def run(book: Runbook) -> None:
     has(install(first), "leads at")
 
     book.log("a further scheduler without the cluster's keys")
-    has(install(second, status=1), "this CA does not verify its certificate")
-    same(second.attempt("systemctl is-enabled dtssd").stdout.strip(), "disabled")
-    same(second.attempt("systemctl is-active dtssd").stdout.strip(), "inactive")
+    expect_refusal(second, "certificates from different CAs|this CA does not verify its certificate")
     second.run("rm /etc/dtss/server.pem /etc/dtss/server.key")
     copy_keys(first, second, "ca.pem", "ca.key")
-    has(install(second, status=1), "it rejects this admin token")
+    expect_refusal(second, "have different tokens|it rejects this admin token")
     copy_keys(first, second, "admin.token")
     has(install(second), "stands by at")
     same(find_leader(book).name, "sched")
