@@ -258,7 +258,7 @@ the_oldest_keys_make_room_for_new_tasks() {
 trace = $PWD/trace"
 	for first in $(seq 1 500 10000); do
 		eventually keyed "$first" $((first + 499))
-		ok curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
+		eventually curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
 	done
 	eventually dtss submit --hold -- true
 	ok dtss show 10000
@@ -274,11 +274,12 @@ keys_that_a_setting_keeps_fill_the_store() {
 	start a "store_bytes_max = 4194304
 key_ttl_ms = 172800000"
 	first=1
-	while keyed "$first" $((first + 499)) >out 2>&1 || ! dtss cluster status | grep -q 'reached its size limit'; do
+	while keyed "$first" $((first + 499)) >out 2>&1 || ! dtss cluster status 2>&1 | grep -q 'reached its size limit'; do
 		[ $((first += 500)) -lt 50000 ] || fail "the store has no limit"
-		ok curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
+		eventually curl -fsS -X POST "$DTSS_URL/api/v2/tasks/cancel?all=yes"
 	done
 	set_limit 50000000
+	eventually keyed 1 1
 	ok keyed 1 1
 	has out '"id":1\b'
 }
