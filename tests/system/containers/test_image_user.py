@@ -53,9 +53,6 @@ def test_root_and_unknown_names_are_refused(cluster, engine):
 
 
 def test_the_default_user_of_a_token_wins(cluster, engine):
-    cluster.agents["a"].stop()
-    token = cluster.secret_file("a.token", cluster.token("a", "worker"))
-    cluster.start_agent("a", "--container-engine", engine.url, "--token-file", token)
     cluster.env["DTSS_TOKEN"] = cluster.dtss("token", "create", "ann", "--role", "submitter", "--user", "7:8")
     assert cluster.dtss("run", "--network", "none", "--image", image_of(engine, "app")) == "7"
 
