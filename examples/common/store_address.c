@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -94,4 +95,27 @@ int store_has_password(const char *address)
 		if (starts_password_parameter(at)) /* This also finds sslpassword. */
 			return 1;
 	return has_password_before_host(address);
+}
+
+static int has_parameter(const char *query, const char *name)
+{
+	for (const char *mark = query; mark; mark = strchr(mark + 1, '&')) {
+		const char *rest = after(mark + 1, name);
+
+		if (rest && rest[0] == '=')
+			return 1;
+	}
+	return 0;
+}
+
+char *redis_url_with(const char *url, const char *name, const char *value)
+{
+	const char *query = strchr(url, '?'), *separator = "?";
+	char *result;
+
+	if (has_parameter(query, name))
+		return strdup(url);
+	if (query)
+		separator = strchr("?&", url[strlen(url) - 1]) ? "" : "&";
+	return asprintf(&result, "%s%s%s=%s", url, separator, name, value) < 0 ? NULL : result;
 }

@@ -23,5 +23,7 @@ int store_has_password(const char *address);
 /* These return the libpq connection string, or the directory of a Raft member; NULL if the address is of another type. */
 const char *postgres_conninfo(const char *address);
 const char *store_raft_dir(const char *address);
+/* Returns a copy of the Redis URL with this parameter, unless the URL sets it already. Free it. NULL: out of memory. */
+char *redis_url_with(const char *url, const char *name, const char *value);
 
 #endif

@@ -182,7 +182,7 @@ int setup_create(const struct settings *settings)
 /* ---- --check ---- */
 
 #ifdef WITH_REDIS
-/* Safe to delete: check_redis() has made the directory with mkdtemp(), and it holds only a replica. */
+/* Safe to delete: try_redis() has made the directory with mkdtemp(), and it holds only a replica. */
 static void remove_scratch(const char *path)
 {
 	DIR *dir = opendir(path);
@@ -195,7 +195,7 @@ static void remove_scratch(const char *path)
 }
 
 /* The replica is a temporary one, because a running scheduler has locked its own. Opening waits for the first connection. */
-static int check_redis(const char *url)
+static int try_redis(const char *url)
 {
 	const char *variable = getenv("TMPDIR"), *parent = variable && variable[0] ? variable : "/var/tmp";
 	char scratch[PATH_CAP], message[PROBLEM_SENTENCE_MAX] = "";
@@ -214,11 +214,27 @@ static int check_redis(const char *url)
 		if (store->ops->info(store, &info) == 0 && info.problem[0])
 			log_line(LOG_WARNING, "cannot check the store: %s", info.problem);
 		store->ops->close(store);
+	} else if (rc == DTSS_E_STATE) { /* The server is acceptable, and has no store yet. */
+		rc = 0;
 	} else {
 		log_line(LOG_ERROR, "cannot open the store: %s", message);
 	}
 	remove_scratch(scratch);
 	return rc == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int check_redis(const char *address)
+{
+	char *url = redis_url_with(address, "create", "no");
+	int status;
+
+	if (!url) {
+		log_line(LOG_ERROR, "cannot check the store: out of memory");
+		return EXIT_FAILURE;
+	}
+	status = try_redis(url);
+	free(url);
+	return status;
 }
 #else
 static int check_redis(const char *url)

@@ -301,19 +301,14 @@ static int open_redis(struct copy_store *s, const char *url, const char *role)
 	return opened(dtss_redis_open(&s->store, &config, message, sizeof message), message);
 }
 
-/* A backup, or a move to a safer store, must work whatever the server's durability. */
+/* A backup, or a move to a safer store, must work whatever the server's durability. It creates no store. */
 static int open_redis_for_reading(struct copy_store *source)
 {
-	const char *address = source->address, *query = strchr(address, '?');
-	char *url;
-	int rc;
+	char *lenient = redis_url_with(source->address, "allow_data_loss", "yes");
+	char *url = lenient ? redis_url_with(lenient, "create", "no") : NULL;
+	const int rc = url ? open_redis(source, url, "store") : out_of_memory();
 
-	if (query && strstr(query, "allow_data_loss="))
-		return open_redis(source, address, "store");
-	if (asprintf(&url, "%s%s%sallow_data_loss=yes", address, query ? "" : "?",
-		     query && !strchr("?&", address[strlen(address) - 1]) ? "&" : "") < 0)
-		return out_of_memory();
-	rc = open_redis(source, url, "store");
+	free(lenient);
 	free(url);
 	return rc;
 }

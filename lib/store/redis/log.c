@@ -56,6 +56,9 @@ static int log_create(struct replicated_log *base, struct replicated_call *call)
 	uint8_t id[REPLICATED_ID_LEN];
 	char text[RD_ID_TEXT_LEN + 1];
 
+	if (!lane->server.log->url.may_create)
+		return rd_fail(&lane->server, DTSS_E_STATE,
+			       "there is no store at this address; check the database number and the prefix");
 	if (getrandom(id, sizeof id, 0) != sizeof id)
 		return rd_fail(&lane->server, DTSS_E_IO, "cannot generate the store's ID: %s", strerror(errno));
 	for (size_t i = 0; i < sizeof id; i++)

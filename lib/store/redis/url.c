@@ -34,6 +34,7 @@ struct parser {
 	unsigned form;
 	const char *database;
 	const char *allow_data_loss;
+	const char *create;
 	const char *password; /* given apart from the URL */
 	char *problem;
 };
@@ -184,6 +185,7 @@ static int parse_parameter(struct parser *p, char *name)
 		{ "prefix", &url->prefix, 0 },
 		{ "db", &p->database, 0 },
 		{ "allow_data_loss", &p->allow_data_loss, 0 },
+		{ "create", &p->create, 0 },
 		{ "password_file", &url->login.password_file, 0 },
 		{ "sentinel_user", &url->sentinel_login.user, FORM_SENTINEL },
 		{ "sentinel_password_file", &url->sentinel_login.password_file, FORM_SENTINEL },
@@ -209,9 +211,17 @@ static int parse_parameter(struct parser *p, char *name)
 		return decode(p, value, name);
 	}
 	return reject(p,
-		      "unknown parameter \"%.40s\"; the parameters are prefix, db, allow_data_loss, password_file, "
-		      "sentinel_user, sentinel_password_file, ca_file, cert_file and key_file",
+		      "unknown parameter \"%.40s\"; the parameters are prefix, db, allow_data_loss, create, "
+		      "password_file, sentinel_user, sentinel_password_file, ca_file, cert_file and key_file",
 		      name);
+}
+
+static int parse_switch(const struct parser *p, const char *name, const char *value, int *ret_is_on)
+{
+	*ret_is_on = strcmp(value, "yes") == 0;
+	if (!*ret_is_on && strcmp(value, "no") != 0)
+		return reject(p, "%s is \"%.40s\"; expected yes or no", name, value);
+	return DTSS_OK;
 }
 
 static int check(const struct parser *p)
@@ -222,9 +232,10 @@ static int check(const struct parser *p)
 	url->database = p->database != NULL ? number(p->database, DATABASE_MAX) : 0;
 	if (url->database < 0)
 		return reject(p, "the database \"%.40s\" must be a number from 0 to %d", p->database, DATABASE_MAX);
-	url->allows_data_loss = p->allow_data_loss != NULL && strcmp(p->allow_data_loss, "yes") == 0;
-	if (p->allow_data_loss != NULL && !url->allows_data_loss && strcmp(p->allow_data_loss, "no") != 0)
-		return reject(p, "allow_data_loss is \"%.40s\"; expected yes or no", p->allow_data_loss);
+	if (parse_switch(p, "allow_data_loss", p->allow_data_loss ? p->allow_data_loss : "no", &url->allows_data_loss) <
+		    0 ||
+	    parse_switch(p, "create", p->create ? p->create : "yes", &url->may_create) < 0)
+		return DTSS_E_INVALID;
 	if (strlen(url->prefix) > RD_PREFIX_LEN_MAX || url->prefix[strspn(url->prefix, ALPHANUMERIC "._-:")] != '\0')
 		return reject(p, "the prefix \"%.70s\" must have at most %d letters, digits, dots, colons, - and _",
 			      url->prefix, RD_PREFIX_LEN_MAX);

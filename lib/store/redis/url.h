@@ -34,6 +34,7 @@ struct rd_url {
 	int database;
 	const char *prefix;
 	int allows_data_loss; /* 1: the server may be one that can lose acknowledged writes */
+	int may_create;       /* 0: a server without the store's keys is an error */
 	int tls;
 	const char *ca_file;
 	const char *cert_file;

@@ -203,6 +203,22 @@ START_TEST(a_running_store_can_be_checked_and_backed_up_whatever_its_durability)
 }
 END_TEST
 
+START_TEST(a_check_or_a_backup_creates_no_store)
+{
+	char text[2048], url[128];
+
+	redis_open(&server, DURABLE);
+	ha_open_on(&h, "redis", server.url, 1, LONG_LEAD);
+	snprintf(url, sizeof url, "%s/1", server.url);
+	ck_assert_int_eq(dtssd_fails(text, sizeof text, "--check", "--store", url, NULL), 0);
+	ck_assert_str_eq(text, "");
+	snprintf(text, sizeof text, "! TMPDIR=$PWD dtss store backup --store %s backup.db 2>&1", url);
+	ck_assert_ptr_nonnull(strstr(shell(text), "there is no store at this address"));
+	ck_assert_ptr_null(strstr(redis_say(&server, "INFO keyspace"), "db1:"));
+	close_all();
+}
+END_TEST
+
 START_TEST(sentinel_needs_the_parameter)
 {
 	struct redis_server sentinel;
@@ -234,6 +250,7 @@ Suite *suite_story_redis_store(void)
 	tcase_add_loop_test(tcase, healthz_reports_the_durability_class, 0, sizeof classes / sizeof classes[0]);
 	tcase_add_loop_test(tcase, a_mistake_at_startup_gives_one_error, 0, sizeof mistakes / sizeof mistakes[0]);
 	tcase_add_test(tcase, a_running_store_can_be_checked_and_backed_up_whatever_its_durability);
+	tcase_add_test(tcase, a_check_or_a_backup_creates_no_store);
 	tcase_add_test(tcase, sentinel_needs_the_parameter);
 	return suite;
 }
