@@ -185,7 +185,7 @@ static void judge_token(struct membership *m, const struct token_verdict *verdic
 	if (verdict->has_other_ca)
 		snprintf(warning, sizeof warning,
 			 "the members %s and %s have certificates from different CAs; give all schedulers the same "
-			 "ca.pem and a certificate that it verifies; see dtss-cluster(1)",
+			 "--tls-ca file and a certificate that it verifies; see dtss-cluster(1)",
 			 m->advertise.url, verdict->rejector);
 	else if (verdict->rejected)
 		snprintf(warning, sizeof warning,
@@ -217,8 +217,7 @@ static void update_token(struct server *s, const struct dtss_cluster *cluster)
 		/* Without --token-file, a member of a store with tokens has none to compare. */
 		const int has_token = s->token->text[0] || !auth_in_use(s->auth);
 
-		m->token_checking = token_check_begin(cluster, m->advertise.url, has_token ? s->token : NULL,
-						      m->ca && m->ca[0] ? m->ca : NULL);
+		m->token_checking = token_check_begin(cluster, m->advertise.url, has_token ? s->token : NULL, m->ca);
 		if (!m->token_checking)
 			judge_token(m, &verdict);
 	}

@@ -40,6 +40,7 @@ struct probe {
 	int fd;                   /* -1: the member cannot be reached */
 	struct dtss_layer *layer; /* NULL: likewise */
 	enum trust trust;         /* in its certificate */
+	uint64_t ca_id;           /* with TRUST_OTHER_CA, if the certificate names its CA; otherwise 0 */
 	uint64_t deadline_ms;
 };
 
@@ -115,6 +116,7 @@ static int probe_open(struct probe *p, const struct advertise *member)
 		p->trust = TRUST_VERIFIED;
 	else if (tls_layer_met_unknown_ca(p->layer))
 		p->trust = TRUST_OTHER_CA;
+	p->ca_id = tls_layer_unknown_ca_id(p->layer);
 	return rc == 0;
 }
 
@@ -139,12 +141,12 @@ static int probe_transfer(const struct probe *p, int sends, char *bytes, size_t 
 	return 1;
 }
 
-static void note_rejection(const struct advertise *member, int has_other_ca)
+static void note_rejection(const struct advertise *member, int differs_in_ca)
 {
 	if (check.verdict.rejected++ > 0)
 		return;
 	memcpy(check.verdict.rejector, member->url, sizeof member->url);
-	check.verdict.has_other_ca = has_other_ca;
+	check.verdict.has_other_ca = differs_in_ca;
 }
 
 static void compare_token(const struct probe *p, const struct advertise *member)
@@ -162,18 +164,25 @@ static void compare_token(const struct probe *p, const struct advertise *member)
 		note_rejection(member, 0);
 }
 
-/* A CA file that verifies neither certificate proves nothing, because it may be meant only for other cells. */
-static void ask(const struct advertise *member, enum trust own_trust)
+/* If this member can verify neither certificate, only the CAs that they name can be compared. */
+static int has_other_ca(const struct probe *p, const struct probe *self)
+{
+	if (p->trust == TRUST_UNKNOWN || self->trust == TRUST_UNKNOWN)
+		return 0;
+	return p->trust != self->trust || (p->ca_id && self->ca_id && p->ca_id != self->ca_id);
+}
+
+static void ask(const struct advertise *member, const struct probe *self)
 {
 	struct probe p;
 	const int is_open = probe_open(&p, member);
 
-	if (own_trust != TRUST_UNKNOWN && p.trust != TRUST_UNKNOWN && p.trust != own_trust)
+	if (has_other_ca(&p, self))
 		note_rejection(member, 1);
 	else if (is_open && check.has_token)
 		compare_token(&p, member);
 	else
-		check.verdict.accepted += is_open;
+		check.verdict.accepted += is_open || (p.ca_id && p.ca_id == self->ca_id);
 	probe_close(&p);
 }
 
@@ -186,7 +195,7 @@ static void *ask_all(void *unused)
 		(void)probe_open(&self, &check.self);
 	probe_close(&self);
 	for (size_t i = 0; i < check.count; i++)
-		ask(&check.members[i], self.trust);
+		ask(&check.members[i], &self);
 	atomic_store(&check.done, 1);
 	return unused;
 }
@@ -201,7 +210,7 @@ static int may_ask(const struct dtss_member *member)
 int token_check_begin(const struct dtss_cluster *cluster, const char *own_url, const struct token *token,
 		      const char *ca)
 {
-	const int can_compare = uses_tls(own_url) ? ca != NULL : token != NULL;
+	const int can_compare = uses_tls(own_url) || token != NULL;
 	pthread_t thread;
 
 	if (!can_compare || advertise_parse(&check.self, own_url))

@@ -17,7 +17,7 @@ struct token_verdict {
 
 /*
  * Starts a check in a thread. Returns 0 if there is no member to ask, or no thread. The previous check must have ended.
- * Without a token, only certificates are compared. Without ca, the path of a CA file, members that use TLS are skipped.
+ * Without a token, only certificates are compared. ca is the path of a CA file; NULL or "": the system's CAs.
  */
 int token_check_begin(const struct dtss_cluster *cluster, const char *own_url, const struct token *token,
 		      const char *ca);

@@ -11,6 +11,7 @@
 #ifdef WITH_GNUTLS
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
+#include "common/text.h"
 #include "dtssd/tls/credentials.h"
 #endif
 
@@ -22,6 +23,7 @@ struct layer {
 	void *credentials;
 	const char *ca;
 	int met_unknown_ca;
+	uint64_t unknown_ca_id; /* 0: the certificate does not identify its CA's key */
 	char host[DTSS_MEMBER_URL_MAX + 1];
 #ifdef WITH_GNUTLS
 	gnutls_typed_vdata_st expected[2]; /* the host and the key purpose; GnuTLS keeps a pointer to them */
@@ -90,6 +92,7 @@ static int client_begin(struct layer *l, int fd, const char *address)
 	return 0;
 }
 
+#define KEY_ID_MAX 64
 #define UNKNOWN_CA (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNER_NOT_CA | GNUTLS_CERT_SIGNATURE_FAILURE)
 
 static const char *certificate_problem(unsigned status)
@@ -105,6 +108,24 @@ static const char *certificate_problem(unsigned status)
 	return "its certificate is invalid";
 }
 
+/* Returns a hash of the authority key identifier in the server's certificate, or 0. */
+static uint64_t issuer_id(gnutls_session_t session)
+{
+	unsigned count = 0;
+	const gnutls_datum_t *chain = gnutls_certificate_get_peers(session, &count);
+	unsigned char id[KEY_ID_MAX];
+	size_t len = sizeof id;
+	gnutls_x509_crt_t cert;
+	int has_id;
+
+	if (!chain || count == 0 || gnutls_x509_crt_init(&cert) != 0)
+		return 0;
+	has_id = gnutls_x509_crt_import(cert, chain, GNUTLS_X509_FMT_DER) == 0 &&
+		 gnutls_x509_crt_get_authority_key_id(cert, id, &len, NULL) == 0;
+	gnutls_x509_crt_deinit(cert);
+	return has_id ? text_hash(TEXT_HASH, id, len) : 0;
+}
+
 static int layer_handshake(struct dtss_layer *base, int fd, const char *address)
 {
 	struct layer *l = (struct layer *)base;
@@ -118,6 +139,7 @@ static int layer_handshake(struct dtss_layer *base, int fd, const char *address)
 		const unsigned status = gnutls_session_get_verify_cert_status(l->session);
 
 		l->met_unknown_ca = (status & UNKNOWN_CA) != 0;
+		l->unknown_ca_id = l->met_unknown_ca ? issuer_id(l->session) : 0;
 		return fail(l, DTSS_E_IO, certificate_problem(status));
 	}
 	if (rc == GNUTLS_E_UNEXPECTED_PACKET || rc == GNUTLS_E_UNSUPPORTED_VERSION_PACKET ||
@@ -245,6 +267,11 @@ struct dtss_layer *tls_layer_plain(int fd)
 int tls_layer_met_unknown_ca(const struct dtss_layer *layer)
 {
 	return ((const struct layer *)layer)->met_unknown_ca;
+}
+
+uint64_t tls_layer_unknown_ca_id(const struct dtss_layer *layer)
+{
+	return ((const struct layer *)layer)->unknown_ca_id;
 }
 
 struct dtss_layer *tls_layer_accepted(void *session, int fd, atomic_int *closed)

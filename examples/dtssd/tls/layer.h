@@ -16,6 +16,8 @@ struct dtss_layer *tls_layer_plain(int fd);
 int tls_layer_check_ca(const char *origin, const char *ca, struct problem *p);
 /* Returns 1 if a client's handshake has failed because none of its CAs has signed the server's certificate. */
 int tls_layer_met_unknown_ca(const struct dtss_layer *layer);
+/* Returns a number that identifies that unknown CA by the certificate's own claim, or 0. It proves nothing about the server. */
+uint64_t tls_layer_unknown_ca_id(const struct dtss_layer *layer);
 /* Borrows the port's gnutls_session_t, which is NULL without TLS. Closing the layer sets *closed. */
 struct dtss_layer *tls_layer_accepted(void *session, int fd, atomic_int *closed);
 

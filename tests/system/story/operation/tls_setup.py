@@ -74,13 +74,16 @@ def foreign_standby(site: Installation) -> None:
     site.run("dtss submit --hold -- true", "1\n")
     for name, profiles, reason in [("own", ("other", "other", "other"), "from different CAs"),
                                    ("certificate", ("other", PROFILE, PROFILE), "from different CAs"),
+                                   ("no-ca", ("other", None, PROFILE), "from different CAs"),
                                    ("token", (PROFILE, PROFILE, "other"), "have different tokens")]:
         log = member(name, *profiles).fails(status=2)
         require(reason in log, log)
     member("good", PROFILE, PROFILE, PROFILE).start()
+    member("unverifying", PROFILE, None, PROFILE).start()
     site.run("dtss cluster status")
 
-    unchecked = member("unchecked", "other", None, PROFILE).start()
+    site.run(f"mkdir both; cat other/ca.pem {PROFILE}/ca.pem >both/ca.pem")  # The client trusts only one of them.
+    unchecked = member("unchecked", "other", "both", PROFILE).start()
     until(lambda: unchecked.url in site.run("dtss cluster status || true").stdout, "the leader lists the member")
     result = site.run("dtss cluster status", status=1)
     require(f"cannot verify the member {unchecked.url}" in result.stderr, result)
