@@ -362,6 +362,7 @@
 	X(SIM_PROBE_MEMBER_REPLACED, "a scheduler joined at a new address")                                            \
 	X(SIM_PROBE_PROMOTED_CURRENT, "a replica that had every batch was promoted")                                   \
 	X(SIM_PROBE_PROMOTED_LAGGING, "a replica that lacked batches was promoted")                                    \
+	X(SIM_PROBE_LOSS_RESUMED, "an operator resumed a cluster that had paused after a loss")                        \
 	X(SIM_PROBE_LOSS_PROVEN, "a scheduler proved that a promotion had lost batches")
 
 #define SIM_PROBE_LIMIT_MAP(X)                                                                                         \

@@ -76,7 +76,7 @@ static int pause_was_failover(const struct dtss_node *n)
 	return c != NULL && c->live_epoch != 0 && c->live_epoch < c->view.fork_epoch && c->view.lost == 0;
 }
 
-/* Returns the reasons to pause after a restore. Work on a store that has lost batches could repeat their tasks. */
+/* Returns the reasons to pause after a restore. S38: work on a store that has lost batches could repeat their tasks. */
 static uint32_t pause_after_restore(const struct dtss_node *n)
 {
 	const int has_lost = n->cluster != NULL && n->cluster->view.lost != 0;

@@ -159,8 +159,10 @@ void judge_fork_end(struct sim *s)
 		sim_violate(s, "L1", "no new task finished after a promotion", s->fork_client.task,
 			    s->fork_client.step);
 	fork_end_report(s);
-	if (sched)
-		dtss_sched_stats(sched, &stats);
-	if (sched && stats.seq == s->judge.last_seq)
+	if (!sched)
+		return;
+	judge_restore_end(s, (uint32_t)leader);
+	dtss_sched_stats(sched, &stats);
+	if (stats.seq == s->judge.last_seq)
 		fork_end_state(s, sched);
 }

@@ -27,6 +27,31 @@ static int recovery_has_heard(struct sim *s, uint32_t worker)
 	return 0;
 }
 
+/* S38: returns 1 from a proven loss until the operator's decision, on a store that pauses. */
+static int recovery_awaits_operator(const struct sim *s)
+{
+	return s->disk.features & DTSS_STORE_PAUSES_AFTER_LOSS && s->shared.fork.lost && !s->shared.was_resumed;
+}
+
+void judge_restore_resume(struct sim *s)
+{
+	if (!(s->disk.features & DTSS_STORE_PAUSES_AFTER_LOSS) || !s->shared.fork.lost)
+		sim_violate(s, "S38", "a leader has paused without a reason", s->shared.fork.lost, 0);
+	SOMETIMES(s, SIM_PROBE_LOSS_RESUMED);
+	s->shared.was_resumed = 1;
+}
+
+/* A loss may be proven after the first leader has begun to assign tasks. */
+void judge_restore_end(struct sim *s, uint32_t leader)
+{
+	const int has_learned = memcmp(s->shared.connections[leader].identity, s->disk.identity, DTSS_IDENTITY_LEN) ==
+				0;
+	const int is_paused = (dtss_node_paused(s->schedulers[leader].node) & DTSS_PAUSE_OPERATOR) != 0;
+
+	if (recovery_awaits_operator(s) && has_learned && !is_paused)
+		sim_violate(s, "S38", "a leader that learned of a loss has not paused", leader, s->shared.fork.lost);
+}
+
 /* S60. Every leader waits longer than wait_ms for a silent agent, however much the clocks drift. */
 void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 {
@@ -34,6 +59,8 @@ void judge_restore_grant(struct sim *s, const struct dtss_event *e)
 	const uint64_t extension_ms = draw_extends_leases(s) && draw_long_job_ms(s) ? SIM_AWAY_MS / 2 : 0;
 	const uint64_t wait_ms = (s->judge.cfg.lease_ms + extension_ms) / 8 * 7;
 
+	if (sh->restored_ns && recovery_awaits_operator(s))
+		sim_violate(s, "S38", "a task was assigned after a loss before the operator had resumed", e->task, 0);
 	if (!sh->restored_ns || s->wild || s->true_ns > sh->restored_ns + wait_ms * SIM_MS)
 		return;
 	for (uint32_t i = 0; i < s->worker_count; i++)

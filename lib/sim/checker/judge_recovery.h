@@ -10,6 +10,10 @@
 void judge_restore_event(struct sim *s, const struct dtss_event *e);
 /* Call for each assignment after a promotion. */
 void judge_restore_grant(struct sim *s, const struct dtss_event *e);
+/* Call when the operator resumes a paused leader. */
+void judge_restore_resume(struct sim *s);
+/* Call at the end of a run with a promotion, for the scheduler that leads. */
+void judge_restore_end(struct sim *s, uint32_t leader);
 /* Call after the events of a batch, and before judge_schedule_settle(). */
 void judge_overlap_evidence(struct sim *s);
 /* Call whenever the leader is at rest. Returns 1 if that schedule may be waiting for an earlier run's report, or for room in the store. */

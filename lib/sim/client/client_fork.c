@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include "sim/checker/judge_recovery.h"
 #include "sim/sim.h"
 
 /*
@@ -35,11 +36,25 @@ void client_fork_turn(struct sim *s)
 	net_call(s, 0, s->clients[0].scheduler, &call);
 }
 
+/* The operator takes longer than the leader's wait for its agents, which would otherwise hide a missing pause. */
+static void fork_resume(struct sim *s, uint32_t scheduler)
+{
+	struct dtss_node *node = s->schedulers[scheduler].node;
+
+	if (!scheduler_leads(s, scheduler) || dtss_node_paused(node) != DTSS_PAUSE_OPERATOR)
+		return;
+	judge_restore_resume(s);
+	sim_say(s, SIM_PLACE_SCHEDULERS + scheduler, "the operator resumes it");
+	/* If this fails or is not stored, the client's next request finds the pause again. */
+	(void)dtss_node_resume(node, clock_now(s, SIM_PLACE_SCHEDULERS + scheduler));
+}
+
 int client_fork_deliver(struct sim *s, uint32_t scheduler, const struct sim_call *call, uint64_t token)
 {
 	struct dtss_task_spec spec = { .size = sizeof spec, .payload = "work", .payload_len = 4, .priority = 100 };
 	struct dtss_request r = { .size = sizeof r, .token = token };
 
+	fork_resume(s, scheduler);
 	spec.queue = client_retains(s) ? "kept" :
 					 NULL; /* Retention could remove it before the client has seen it finish. */
 	if (call->kind == FORK_UNCORDON) {     /* The first worker can run every task. */

@@ -305,6 +305,8 @@ void disk_inner_open(struct sim *s, int fresh)
 		s->disk.features |= STORE_CHAINS_RESULTS;
 	if (s->shared.on && s->sched_cfg.seed % 3 != 1)
 		s->disk.features |= DTSS_STORE_HAS_REMOTE_READS;
+	if (s->shared.on && s->sched_cfg.seed % 3 == 1) /* as on Redis */
+		s->disk.features |= DTSS_STORE_PAUSES_AFTER_LOSS;
 }
 
 void disk_init(struct sim *s)

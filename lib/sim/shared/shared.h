@@ -95,6 +95,7 @@ struct sim_shared {
 	uint64_t task_floor, fence_floor;
 	uint64_t restored_ns; /* true time of the fork if its first leader knew of a loss, or else 0 */
 	uint32_t awaited;     /* a bit set of the workers for which that leader must wait; see judge_recovery.c */
+	int was_resumed;      /* 1: the operator has ended a pause after a loss */
 	struct shared_connection connections[DTSS_SIM_SCHEDULERS_MAX];
 };
 

@@ -28,6 +28,7 @@ static const struct {
 	{ BIT(FAILOVER) | BIT(STORE_RESET), "a shared store rejected log bytes from a former leader" },
 	/* S37, S38: a lagging replica is promoted. */
 	{ BIT(PROMOTE) | BIT(FAILOVER), "a scheduler proved that a promotion had lost batches" },
+	{ BIT(PROMOTE) | BIT(FAILOVER), "an operator resumed a cluster that had paused after a loss" },
 	/* S39, S40, S41: owners, tokens and the audit log survive failovers. */
 	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "tokens were listed after a revocation" },
 	{ BIT(FAILOVER) | BIT(COMMIT_HANG), "a session was looked up after its sign-out" },
