@@ -93,6 +93,7 @@ void crew_scheduler_start(struct chaos *c, unsigned fsync, int when)
 			 (char *)"dtssd.conf",
 			 (char *)"--token-file",
 			 (char *)"token",
+			 (char *)"--allow-plaintext",
 			 NULL };
 
 	host_path(c, "dtssd", program);
