@@ -223,20 +223,28 @@ static const char *const unsafe_changes[][3] = {
 	{ "maxmemory-policy allkeys-lru", "could evict", "maxmemory-policy noeviction" },
 };
 
+/* The 503 leaves the outcome open, because the write may still succeed once the server is safe again. */
 START_TEST(nothing_is_acknowledged_while_redis_is_unsafe)
 {
 	struct http_reply reply = { 0 };
+	char log_index[32];
 
 	redis_open(&server, DURABLE);
 	ha_open_on(&h, "redis", server.url, 1, SHORT_LEAD);
 	(void)submit("first");
 	redis_say(&server, "CONFIG SET %s", unsafe_changes[_i][0]);
 	cluster_log_has(&h.c, "member0", unsafe_changes[_i][1]);
-	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"rejected\"}");
+	snprintf(log_index, sizeof log_index, "%.31s", redis_say(&server, "HGET dtss:head index"));
+	ck_assert_int_gt(strtoll(log_index, NULL, 10), 0);
+	http_post(&reply, &h.members[0], "/api/v2/tasks", "{\"argv\":[\"true\"],\"name\":\"unacknowledged\"}");
 	ck_assert_int_eq(reply.status, 503);
+	ck_assert_str_eq(redis_say(&server, "HGET dtss:head index"), log_index);
 	redis_say(&server, "CONFIG SET %s", unsafe_changes[_i][2]);
 	(void)submit("second");
-	ck_assert_str_eq(names(), "first second\n");
+	if (strcmp(names(), "first second\n") != 0) {
+		ck_assert_str_eq(run.out, "first second unacknowledged\n");
+		ck_assert_msg(strstr(reply.body, "UNKNOWN"), "%s", reply.body);
+	}
 	http_free(&reply);
 	close_all();
 }
