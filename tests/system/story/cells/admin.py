@@ -227,8 +227,9 @@ def differing_settings_are_reported():
 def tokens_are_valid_in_all_cells():
     first, second, third = Cell(0), Cell(1), Cell(2)
     early = first.dtss("token", "create", "early", "--role", "submitter", "--queue", "far").strip()
-    third.dtss("token", "create", "own", "--role", "admin")
-    has(first.add(third, status=1), "it has stored tokens")
+    Path("own.token").write_text(third.dtss("token", "create", "own", "--role", "admin"))
+    has(first.add(third, status=1), "it requires one of its own admin tokens")
+    has(first.add(third, "--cell-token-file", "own.token", status=1), "it has stored tokens")
     first.add(second)
     first.dtss("queue", "set", "far", "--cells", "1")
     same(cell_of(second.submit(early, queue="far")), 1)
@@ -357,6 +358,8 @@ def a_restored_cell_fetches_the_revocations():
     store("backup", "--path", file, "backup")
     first.dtss("token", "revoke", "olga")
     second.kill()
+    for suffix in "", "-wal", "-shm":  # The restore would take the revocation from the store that it replaces.
+        Path(file + suffix).unlink(missing_ok=True)
     store("restore", "--path", file, "backup")
     first.freeze()
     second.start()
