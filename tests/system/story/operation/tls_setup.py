@@ -66,7 +66,8 @@ def foreign_standby(site: Installation) -> None:
     site.run(f"dtss cluster init --host 127.0.0.1 --port {site.port}")
 
     def member(name: str, certificate: str, ca: str | None, token: str, **how: int) -> Scheduler:
-        return Scheduler(f"redis://127.0.0.1:{port}", "", "--state-dir", name, "--token-file", f"{token}/admin.token",
+        return Scheduler(f"redis://127.0.0.1:{port}", "", "--state-dir", f"{name}.state",
+                         "--token-file", f"{token}/admin.token",
                          "--tls-cert", f"{certificate}/server.pem", "--tls-key", f"{certificate}/server.key",
                          *(["--tls-ca", f"{ca}/ca.pem"] if ca else []), site=site, name=name, start=False, **how)
 
