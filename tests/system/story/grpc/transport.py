@@ -323,10 +323,10 @@ def flow_control_holds_back_one_stream():
     fills_the_socket(lambda: Connection(server, window=2 ** 30), task, size)
 
 
-def fills_the_socket(connect, task, size):
+def fills_the_socket(connect, task, size, fields=()):
     """The client allows more than the kernel can buffer, and reads only after the server has run."""
     connection = connect()
-    streams = [connection.start(LOGS, request("Logs", id=task)) for _ in range(12)]
+    streams = [connection.start(LOGS, request("Logs", id=task), fields=fields) for _ in range(12)]
     connection.send(frames.WINDOW_UPDATE, 0, 0, struct.pack(">I", 2 ** 30))
     other = connect()
     for _ in range(100):
@@ -484,7 +484,8 @@ def tls_chooses_the_protocol_by_alpn():
         connection.send(frames.GOAWAY, 0, 0, bytes(8))
         connection.until(lambda: connection.closed)  # This raises SSLEOFError unless the server sends close_notify.
     until(lambda: sockets(server) == before)
-    fills_the_socket(lambda: Connection(server, window=2 ** 30, peer=secure(["h2"])), task, size)
+    fills_the_socket(lambda: Connection(server, window=2 ** 30, peer=secure(["h2"])), task, size,
+                     [("authorization", f"Bearer {token}")])
     reader = stub(server.channel(grpc.ssl_channel_credentials(ca)), SCHEDULER, token)
     same(sum(len(part.data) for part in reader.Logs(id=task)), size)
     fails("PERMISSION_DENIED", "", reader.Submit, tasks=[{"argv": ["x" * 30000]}] * 100)
