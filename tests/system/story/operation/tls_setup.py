@@ -315,7 +315,7 @@ def two_machines(site: Installation) -> None:
     require("is ignored" not in read("sched/.local/state/dtss/dtssd.log"), "--start overrides its own configuration")
     plain = f"{worker.root} dtssd --listen 0.0.0.0:8080 --token-file $PWD/token"
     for store in "memory", "raft:$PWD/raft":
-        site.run(f"{plain} --store {store} 2>refusal; echo $?", "2\n")
+        site.run(f"{plain} --store {store} 2>refusal", status=2)
         require("dtss cluster init" in read("refusal") and "--allow-plaintext" in read("refusal"), read("refusal"))
     site.start(f"exec {plain} --store memory --allow-plaintext >plain.out")
     until(lambda: read("plain.out") == "listening on http://0.0.0.0:8080\n", "the scheduler without TLS")
