@@ -104,7 +104,7 @@ def rate(r):
 
 
 def volumes(r):
-    return [f"{text(300, WORD + ' é_-', prefix='/')(r)}:/v{at}{text(50, WORD)(r)}{r.choice(['', ':ro', ':rw'])}"
+    return [f"{text(300, WORD + ' é_-', prefix='/')(r)}:/v{at:02}{text(50, WORD)(r)}{r.choice(['', ':ro', ':rw'])}"
             for at in range(length(r, 1, 32))]
 
 
