@@ -20,7 +20,7 @@
 #include "dtssd/cluster/pause.h"
 #include "dtssd/store/committer.h"
 #include "dtssd/store_select.h"
-#include "dtssd/store_setup.h"
+#include "dtssd/config/store_setup.h"
 #include "dtssd/config/site.h"
 #include "dtssd/outbox/sql_outbox.h"
 #include "dtssd/lease/proxy.h"

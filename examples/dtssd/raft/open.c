@@ -7,7 +7,7 @@
 #include "dtssd/config/settings.h"
 #include "dtssd/member/membership.h"
 #include "dtssd/raft/raft.h"
-#include "dtssd/store_setup.h"
+#include "dtssd/config/store_setup.h"
 #include "dtssd/tls/layer.h"
 
 #define ELECTIONS_PER_LEASE 3 /* An election takes up to two timeouts, so it ends before the old leader's lease does. */

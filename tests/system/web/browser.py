@@ -89,7 +89,7 @@ class Page:
         self.driver.execute_cdp_cmd("Page.addScriptToEvaluateOnNewDocument", {"source": f"""
             if ({origins}.includes(location.origin) && !localStorage.getItem("{keys['key']}")) {{
                 localStorage.setItem("{keys['key']}", "set once");
-                localStorage.setItem("dtss:session:/", {response.text.strip()!r});
+                localStorage.setItem("dtss-session:/", {response.text.strip()!r});
             }}"""})
 
     def js(self, script, *arguments):

@@ -50,7 +50,7 @@ export function apiUrl(path, query) {
 }
 
 // The session cookie works only together with a key. A cookie reaches every port of the host, but this storage does not.
-const KEYS = `dtss:session:${location.pathname}`;
+const KEYS = `dtss-session:${location.pathname}`;
 /** @type {{key?: string, link_key?: string}} Used if the browser has no storage. */
 let ownKeys = {};
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: MIT */
-#include "dtssd/store_setup.h"
+#include "dtssd/config/store_setup.h"
 
 #include <dirent.h>
 #include <errno.h>
