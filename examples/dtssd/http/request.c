@@ -65,7 +65,7 @@ const char *exchange_actor(const struct exchange *x, char *text, size_t cap)
 	if (address && address->sa_family == AF_INET6)
 		return inet_ntop(AF_INET6, &((const struct sockaddr_in6 *)(const void *)address)->sin6_addr, text,
 				 (socklen_t)cap);
-	return NULL;
+	return address && address->sa_family == AF_UNIX ? "local" : NULL;
 }
 
 const char *auth_client_name(const struct dtss_principal *principal)
