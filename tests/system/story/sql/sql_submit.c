@@ -270,10 +270,17 @@ START_TEST(shape_errors_are_immediate)
 }
 END_TEST
 
+static int is_absent_from_sql(const struct json_field *field)
+{
+	if (strcmp(field->name, "owner_rights") == 0)
+		return 1;
+	return (field->flags & JSON_CALLED) && strcmp(field->name, "one_output") != 0;
+}
+
 static void assert_known(const struct json_shape *shape, const char *before, const char *after)
 {
 	for (const struct json_field *field = shape->fields; field < shape->fields + shape->count; field++) {
-		int internal = (field->flags & JSON_CALLED) && strcmp(field->name, "one_output") != 0;
+		int internal = is_absent_from_sql(field);
 		json_t *schema = field->kind->describe(field);
 		const char *type = json_string_value(json_object_get(schema, "type"));
 		char task[128], expected[128];
