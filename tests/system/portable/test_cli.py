@@ -21,6 +21,7 @@ class Home(Site):
 
     def ui(self, store, **env):
         """Start dtss ui, and return the address that it prints."""
+        env["XDG_STATE_HOME"] = str(self.path)  # Root's default is the machine's /var/lib/dtss.
         return self.spawn("dtss", "ui", "--path", store, env=env).prints("serving").out.read_text().strip()
 
 

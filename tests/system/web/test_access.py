@@ -110,6 +110,7 @@ def test_tls_makes_the_cookie_secure_and_allows_the_certificates_name(page, new_
 def test_dtss_ui_signs_in_to_dtss_up_once(page, new_cluster):
     home = new_cluster(agents=())
     del home.env["DTSS_URL"]
+    home.env["XDG_STATE_HOME"] = str(home.dir)  # Root's default is the machine's /var/lib/dtss.
     try:
         home.dtss("up", "--listen", "127.0.0.1:0")
         link = home.dtss("ui")
