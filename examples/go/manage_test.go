@@ -230,8 +230,9 @@ func TestATokenLimitsTheManagementCalls(t *testing.T) {
 	go admin.Work(ctx, 1, Names{}.Handle)
 	describedWorker(ctx, t, admin)
 	roles, clients := [...]string{"reader", "submitter", "worker"}, []*Jobs{}
+	first := newToken(t, address, "", "admin")
 	for _, role := range roles {
-		clients = append(clients, joinWithToken(ctx, t, "dtss://"+address, newToken(t, address, "", role)))
+		clients = append(clients, joinWithToken(ctx, t, "dtss://"+address, newToken(t, address, first, role)))
 	}
 	// A list that omits what the token may not see counts as ErrNotFound.
 	listed := func(n int, err error) error {
