@@ -216,8 +216,11 @@ static int parse_parameter(struct parser *p, char *name)
 		      name);
 }
 
+/* If the parameter is absent, *ret_is_on keeps its default. */
 static int parse_switch(const struct parser *p, const char *name, const char *value, int *ret_is_on)
 {
+	if (value == NULL)
+		return DTSS_OK;
 	*ret_is_on = strcmp(value, "yes") == 0;
 	if (!*ret_is_on && strcmp(value, "no") != 0)
 		return reject(p, "%s is \"%.40s\"; expected yes or no", name, value);
@@ -232,9 +235,9 @@ static int check(const struct parser *p)
 	url->database = p->database != NULL ? number(p->database, DATABASE_MAX) : 0;
 	if (url->database < 0)
 		return reject(p, "the database \"%.40s\" must be a number from 0 to %d", p->database, DATABASE_MAX);
-	if (parse_switch(p, "allow_data_loss", p->allow_data_loss ? p->allow_data_loss : "no", &url->allows_data_loss) <
-		    0 ||
-	    parse_switch(p, "create", p->create ? p->create : "yes", &url->may_create) < 0)
+	url->may_create = 1;
+	if (parse_switch(p, "allow_data_loss", p->allow_data_loss, &url->allows_data_loss) < 0 ||
+	    parse_switch(p, "create", p->create, &url->may_create) < 0)
 		return DTSS_E_INVALID;
 	if (strlen(url->prefix) > RD_PREFIX_LEN_MAX || url->prefix[strspn(url->prefix, ALPHANUMERIC "._-:")] != '\0')
 		return reject(p, "the prefix \"%.70s\" must have at most %d letters, digits, dots, colons, - and _",
