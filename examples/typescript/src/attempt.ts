@@ -201,7 +201,8 @@ export class Attempt {
 
   private sendExtension(body: object, call?: Call): Promise<Extension> {
     const firstResponseMs = this.expiresInMs / SILENCE_SHARE;
-    return this.host.post(`/leases/${this.lease.lease}/extend`, { ...body, ...this.host.description }, { firstResponseMs, ...call });
+    const described = { ...body, ...this.host.description };
+    return this.host.post(`/leases/${this.lease.lease}/extend`, described, { firstResponseMs, ...call });
   }
 
   private noteTurn(now: number): void {

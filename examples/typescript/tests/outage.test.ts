@@ -2,7 +2,7 @@
 // Workers that are cut off from a running scheduler.
 import assert from "node:assert/strict";
 import { Client, Fatal, type Job } from "../src/index.js";
-import { type Jobs, SHORT_LEASES, add, scenario, setUp, stopped, work } from "./scenario.js";
+import { type Jobs, SHORT_LEASES, scenario, setUp, stopped, work } from "./scenario.js";
 import { gateway, until } from "./scheduler.js";
 
 const RETRY = { lost_max: 2, backoff_ms_min: 1 };
