@@ -343,7 +343,18 @@ class InlineHub:
                 if each.needs(run):
                     raise Refused(c.DTSS_E_CONFLICT, f"job {each.id} ({each.view.state}) depends on job {id} and could "
                                                      f"not be retried without it; remove job {each.id} first")
+            may_lead_to_result = run.view.state == "succeeded" or run.view.retried_by
+            if may_lead_to_result and (earlier := self._earlier_success(run)):
+                raise Refused(c.DTSS_E_CONFLICT, f"job {earlier.id} would report its older result without its retry, "
+                                                 f"job {id}; remove job {earlier.id} first")
             del self._runs[id]
+
+    def _earlier_success(self, run: Run) -> Optional[Run]:
+        """Return the latest succeeded try from which a reader can reach this one."""
+        for each in self._runs.values():
+            if each.replacement is run:
+                return each if each.view.state == "succeeded" else self._earlier_success(each)
+        return None
 
     def promote(self, id: int) -> None:
         self._run(id)

@@ -158,7 +158,7 @@ def test_a_call_that_0_3_accepts_is_stored_and_passed_as_before(on_file):
         assert exact(seen[job.id]) == exact(json.loads(stored)["value"]) == exact(job.result())
 
 
-def test_jobs_that_0_3_has_queued_still_run(on_file):
+def test_jobs_that_0_3_has_queued_still_run(place, on_file):
     @on_file.task(name="shop.ship")
     def ship(order: Union[UUID, str], price: Decimal, *sizes: Tuple[int, int],
              level: Level = Level.LOW) -> Tuple[str, ...]:
@@ -167,8 +167,11 @@ def test_jobs_that_0_3_has_queued_still_run(on_file):
     with sqlite3.connect("app.db") as db:
         db.executescript(Path(__file__).with_name("queued_by_0_3.sql").read_text())
         new = ship.submit(ID, Decimal(1), tx=db)
+    assert new.id == 1  # The store is new, so it holds the older rows.
+    place.dtss("outbox", "--accept", "app.db")
+    place.until(lambda: len(list(on_file.jobs())) == 3)
     on_file.work(until_idle=True)
-    assert [on_file.job(id).result() for id in range(1, new.id)] == [
+    assert [on_file.job(id).result() for id in (2, 3)] == [
         [repr(str(ID)), "Decimal('1.50')", "()", "<Level.LOW: 1>"],
         ["'x'", "Decimal('2.5')", "((1, 2),)", "<Level.HIGH: 2>"]]
 

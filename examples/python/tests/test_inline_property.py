@@ -25,6 +25,8 @@ def describe(job):
         outcome = job.result(30)
     except dtss.Failed as error:
         outcome = error.state, error.reason, error.dependency is None
+    except dtss.Refused as error:  # Its retry has been removed.
+        outcome = int(error.code)
     return {**info._asdict(), "outcome": outcome, "id": info.id == job.id, "payload": None,
             **{name: bool(getattr(info, name)) for name in ("created", "started", "finished", "retried_by")}}
 
