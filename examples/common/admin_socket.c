@@ -23,9 +23,9 @@ static const struct {
 	{ "::1", "::" },
 };
 
-int admin_socket_path(const char *dir, const char *host, unsigned port, char ret_path[PATH_LEN_MAX])
+int admin_socket_path(const char *dir, const char *host, const char *port, char ret_path[PATH_LEN_MAX])
 {
-	return snprintf(ret_path, PATH_LEN_MAX, "%s/dtssd-%s-%u.sock", dir, host, port) < PATH_LEN_MAX ? 0 : -1;
+	return snprintf(ret_path, PATH_LEN_MAX, "%s/dtssd-%s-%s.sock", dir, host, port) < PATH_LEN_MAX ? 0 : -1;
 }
 
 int admin_socket_is_live(const char *path)
@@ -40,7 +40,7 @@ int admin_socket_is_live(const char *path)
 	return is_live;
 }
 
-static int find_listener(const char *host, unsigned port, char ret_path[PATH_LEN_MAX])
+static int find_listener(const char *host, const char *port, char ret_path[PATH_LEN_MAX])
 {
 	char own[PATH_LEN_MAX];
 
@@ -52,11 +52,10 @@ static int find_listener(const char *host, unsigned port, char ret_path[PATH_LEN
 
 int admin_socket_find(const char *url, char ret_path[PATH_LEN_MAX])
 {
-	char host[ADMIN_SOCKET_HOST_CAP];
-	unsigned port;
+	char host[ADMIN_SOCKET_HOST_CAP], port[sizeof "65535"];
 
-	if (sscanf(url, "%*[a-z]://[%63[0-9a-f:]]:%5u", host, &port) != 2 &&
-	    sscanf(url, "%*[a-z]://%63[^:/]:%5u", host, &port) != 2)
+	if (sscanf(url, "%*[a-z]://[%63[0-9a-f:]]:%5[0-9]", host, port) != 2 &&
+	    sscanf(url, "%*[a-z]://%63[^:/]:%5[0-9]", host, port) != 2)
 		return 0;
 	if (find_listener(host, port, ret_path))
 		return 1;

@@ -13,7 +13,7 @@
 #define ADMIN_SOCKET_HOST_CAP 64
 
 /* Writes the path for a numeric host without brackets. Returns 0, or -1 if the path is too long. */
-int admin_socket_path(const char *dir, const char *host, unsigned port, char ret_path[PATH_LEN_MAX]);
+int admin_socket_path(const char *dir, const char *host, const char *port, char ret_path[PATH_LEN_MAX]);
 /* Returns 1 if a process listens on that path, and this user may connect. It does not block. */
 int admin_socket_is_live(const char *path);
 /* Returns 1 and the path if the scheduler at url has a live socket. The URL's host must be numeric or localhost. */

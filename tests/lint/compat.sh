@@ -15,8 +15,10 @@ version() { # MINOR
 sample() { # FINDINGS FILE TEXT
 	printf '%b\n' "$3" >"$tmp/lib/$2"
 	python3 tests/lint/compat.py "$tmp" >"$tmp/out"
-	[ $? = "$1" ] && [ "$(wc -l <"$tmp/out")" -eq "$1" ] ||
-		{ echo "compat: compat.py should report $1 findings for: $3"; code=1; }
+	if [ $? != "$1" ] || [ "$(wc -l <"$tmp/out")" -ne "$1" ]; then
+		echo "compat: compat.py should report $1 findings for: $3"
+		code=1
+	fi
 	rm "$tmp/lib/$2"
 }
 

@@ -9,8 +9,10 @@ code=0
 sample() { # STATUS PAGE TEXT
 	printf '%b\n' "$3" >"$tmp/$2"
 	python3 -B tests/lint/history.py "$tmp/$2" >"$tmp/out"
-	[ $? = "$1" ] && [ "$(wc -l <"$tmp/out")" -eq "$1" ] ||
-		{ echo "history: history.py should report $1 findings for: $3"; code=1; }
+	if [ $? != "$1" ] || [ "$(wc -l <"$tmp/out")" -ne "$1" ]; then
+		echo "history: history.py should report $1 findings for: $3"
+		code=1
+	fi
 }
 sample 1 page.3 '.Sh HISTORY\nIt is new.'
 sample 1 dtss_versions.7 '.Sh HISTORY\nIt is new.'

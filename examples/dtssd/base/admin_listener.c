@@ -45,7 +45,7 @@ static int choose_path(int tcp_fd, char ret_path[PATH_LEN_MAX], struct problem *
 		return problem_set(p, DTSS_E_IO, "cannot read the address of the port");
 	if (choose_directory(dir, p) != 0)
 		return p->code;
-	if (admin_socket_path(dir, host, (unsigned)atoi(port), ret_path) != 0)
+	if (admin_socket_path(dir, host, port, ret_path) != 0)
 		return problem_set(p, DTSS_E_TOO_BIG, "the path of the state directory is too long");
 	return 0;
 }

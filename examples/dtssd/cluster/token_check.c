@@ -103,7 +103,7 @@ static int probe_open(struct probe *p, const struct advertise *member)
 	int rc;
 
 	*p = (struct probe){ .fd = connect_to(member) };
-	p->deadline_ms = clock_ms() + WAIT_S * 1000;
+	p->deadline_ms = clock_ms() + WAIT_S * UINT64_C(1000);
 	if (p->fd >= 0)
 		p->layer = uses_tls(member->url) ? tls_layer_client(check.ca) : tls_layer_plain(p->fd);
 	if (!p->layer || !uses_tls(member->url))

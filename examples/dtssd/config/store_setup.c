@@ -107,7 +107,7 @@ int setup_admit_raft(const struct settings *settings, struct problem *p)
 	const char *dir = store_raft_dir(settings->store);
 
 	/* The store itself reports a build without Raft, and refuses a replica without a log. */
-	if (!HAS_RAFT || !would_found(settings) || !is_missing(dir, "/" STORE_RAFT_REPLICA_DIR))
+	if (!would_found(settings) || !is_missing(dir, "/" STORE_RAFT_REPLICA_DIR) || !HAS_RAFT)
 		return 0;
 	return problem_set(p, DTSS_E_NOT_FOUND,
 			   "%s has no Raft log; to add or replace a member, add --join with the URL of a running one; "

@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "common/task_spec.h"
 
-#define CROWDED_S (7 * 86400)
+#define CROWDED_S (INT64_C(7) * 86400)
 #define NUMBER_CAP 24
 #define SLOT_CAP 40
 

@@ -22,7 +22,7 @@
 #include "dtssd/link/file_socket.h"
 
 #define RESPONSE_MS 1000
-#define HTTP_OK 200
+#define STATUS_OK "200"
 #define NAME_CAP (PATH_MAX + sizeof ".lock")
 
 /* The locks on FILE.lock. Byte 1 belongs to the store, which locks it on macOS. */
@@ -166,15 +166,14 @@ static enum server_state stop_server(struct handover *h, const char *path, enum 
 int handover_server_lacks_tokens(const char *path)
 {
 	const int fd = connect_server(path);
-	char response[QUERY_RESPONSE_CAP];
-	int status = 0;
+	char response[QUERY_RESPONSE_CAP], status[sizeof STATUS_OK] = "";
 
 	if (fd < 0)
 		return 0;
 	if (query_scheduler(fd, "/api/v2/whoami", RESPONSE_MS, response) == 0)
-		(void)sscanf(response, "HTTP/%*s %3d", &status); /* A malformed response leaves the status 0. */
+		(void)sscanf(response, "HTTP/%*s %3s", status); /* A malformed response leaves it empty. */
 	close(fd);
-	return status == HTTP_OK && !strstr(response, "\"name\":");
+	return strcmp(status, STATUS_OK) == 0 && !strstr(response, "\"name\":");
 }
 
 enum server_state handover_stop_older(struct handover *h, const char *path)

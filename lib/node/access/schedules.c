@@ -175,6 +175,19 @@ static const char *schedules_owner_problem(const struct dtss_token *token, struc
 	return NULL;
 }
 
+/* A submitter's owner_rights has no effect, so it must not come to life when a manager takes the schedule over. */
+static int schedules_gain_rights(struct dtss_node *n, struct node_request *r, const struct dtss_schedule *def,
+				 const struct dtss_schedule *old, const struct dtss_principal *heir)
+{
+	const struct dtss_token *former;
+	int has_option = 0;
+
+	for (size_t i = 0; i < plan_task_count(def); i++)
+		has_option |= def->task[i].owner_rights != 0;
+	return has_option && access_manages(heir) && old->task->owner != NULL &&
+	       token_get(n->sched, old->task->owner, &r->keep, &former) == 0 && !access_manages(former->principal);
+}
+
 /* The new owner gets the output of every run, so it needs the rights to create this schedule itself. */
 static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct node_request *r,
 			       struct dtss_schedule *def, const struct dtss_schedule *old, const char *name)
@@ -199,6 +212,11 @@ static int schedules_hand_over(struct dtss_node *n, struct dtss_time now, struct
 	}
 	if (schedules_stamp(n, r, def, old, token->principal))
 		return 1;
+	if (schedules_gain_rights(n, r, def, old, token->principal)) {
+		node_answer_invalid(n, r, "owner",
+				    "a submitter, because a submitter has given this schedule owner_rights");
+		return 1;
+	}
 	schedules_pass_user(n, r, def, old, token);
 	return schedules_check_rights(n, r, token->principal, def);
 }

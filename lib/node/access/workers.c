@@ -4,6 +4,7 @@
 #include "codec/heartbeat.h"
 #include "core/driver.h"
 #include "node/access/access.h"
+#include "node/ops/task/attempt_rights.h"
 
 /* A worker acts under its own name, on its own attempts, and in the queues of its token. */
 
@@ -153,6 +154,15 @@ int node_access_description(struct dtss_node *n, struct node_request *r, const s
 	return rc < 0;
 }
 
+/* Input can be commands, so a capped attempt must not write that of its owner's privileged task. */
+static int workers_feeds_privileged(struct dtss_node *n, const struct dtss_principal *p, dtss_task_id id)
+{
+	struct dtss_task_view task;
+
+	return rights_are_capped(n, p) && dtss_sched_task_get(n->sched, id, &task) == 0 && access_owns(p, task.spec) &&
+	       rights_are_owners(n, id.v, task.spec);
+}
+
 /* Appending to an unknown task fails with DTSS_E_FENCED, so appending to a foreign one does too. */
 int node_access_append(struct dtss_node *n, struct node_request *r, const struct dtss_request *request)
 {
@@ -171,6 +181,8 @@ int node_access_append(struct dtss_node *n, struct node_request *r, const struct
 		return node_deny_role(n, r, "admin or worker to write an attempt's output");
 	if (access_manages(p))
 		return 0;
+	if (is_input && workers_feeds_privileged(n, p, id))
+		return rights_deny(n, r, "write the input of a task that has its owner's rights");
 	rc = dtss_sched_task_get(n->sched, id, &task);
 	if (rc == 0 && dtss_principal_may_task(p, is_input ? DTSS_RIGHT_CONTROL : DTSS_RIGHT_WORK, &task) &&
 	    (is_input || !workers_is_foreign(p, &task, chunk->fence)))

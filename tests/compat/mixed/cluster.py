@@ -45,7 +45,8 @@ class Cluster:
         """Wait for the marker of today's release. Then stop member 2, which must not start with the old release."""
         until(lambda: FINAL in self.logged(), "the upgrade is final")
         self.members.pop(2).close()
-        has(self.site.member(old, 2, None, *self.options(2)).fails(), "newer")
+        refusal = "newer" if self.site.kind == "postgres" else "format 6"  # The others open their replica first.
+        has(self.site.member(old, 2, None, *self.options(2)).fails(), refusal)
 
     def close(self):
         for member in self.members.values():

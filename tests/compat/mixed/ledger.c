@@ -60,11 +60,11 @@ int main(int argc, char **argv)
 	const struct dtss_app_options options = { .size = sizeof options, .queues = &queue, .queue_count = 1 };
 	char command[LINE_BYTES], argument[LINE_BYTES];
 	struct dtss_app *app;
-	unsigned threads;
+	int threads;
 
 	if (queue == NULL)
 		return 2;
-	threads = (unsigned)strtoul(argv[3], NULL, 10);
+	threads = (int)strtol(argv[3], NULL, 10);
 	must(dtss_app_open(&app, argv[1], &options));
 	must(dtss_app_handle(app, "note", note, NULL));
 	if (threads > 0)

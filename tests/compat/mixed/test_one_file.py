@@ -45,7 +45,7 @@ def test_the_last_release_refuses_a_marked_file_and_leaves_it_unchanged(site):
     site.spawn(NEW / "dtss", "store", "copy", f"raft:{site.path}/raft", "jobs.db").finish()
     before = (site.path / "jobs.db").read_bytes()
 
-    has(Scheduler("sqlite:jobs.db", site=site, program=OLD / "dtssd", start=False).fails(), "newer")
+    has(Scheduler("sqlite:jobs.db", site=site, program=OLD / "dtssd", start=False).fails(), "format 6")
     assert (site.path / "jobs.db").read_bytes() == before
 
     server = Scheduler("sqlite:jobs.db", "", "--open-loopback", site=site)

@@ -69,7 +69,7 @@ static void work(dtss::node &jobs)
 	std::printf("%s\n", jobs.result(id).c_str());
 }
 
-int main(int, char **argv)
+int main(int, char **argv) // NOLINT(bugprone-exception-escape): An exception is meant to fail the test.
 {
 	dtss::options options;
 

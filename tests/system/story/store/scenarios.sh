@@ -582,7 +582,7 @@ a_scheduler_exits_when_its_file_is_removed() {
 a_missing_store_is_not_replaced_silently() {
 	refused 1 'dtssd --create-store --store sqlite:jobs.db' timeout 30 dtssd --require-store --store sqlite:jobs.db \
 		--listen 127.0.0.1:0
-	[ ! -e jobs.db ] && [ ! -e jobs.db.lock ] || fail "the refusal has left a file"
+	if [ -e jobs.db ] || [ -e jobs.db.lock ]; then fail "the refusal has left a file"; fi
 	serve
 	has dtssd.log 'creating a new, empty store in jobs.db'
 	ok add first

@@ -328,6 +328,12 @@ a_task_cannot_borrow_its_owners_rights() {
 		refused 1 'permission denied: .*--owner-rights' as boss run -- sh -c "dtss $command"
 	done
 	same "$(dtss ls --json | grep -o '"owner_rights"' | wc -l | xargs)" 1
+	id=$(as boss submit --hold --owner-rights -- sh)
+	ok as boss run -- sh -c "curl -s -H \"Authorization: Bearer \$DTSS_TOKEN\" -H 'Content-Type: application/octet-stream' \
+		--data-binary date \"\$DTSS_URL/api/v2/tasks/$id/input?offset=0\" | grep -q 'write the input.*--owner-rights'"
+	token ann submitter
+	ok as ann schedule add gift --cron @yearly --owner-rights -- true
+	refused 1 'a submitter has given this schedule owner_rights' as boss schedule edit gift --owner boss
 }
 
 # Restarts the scheduler on the store as a release would have left it that did not limit the rights of tasks.

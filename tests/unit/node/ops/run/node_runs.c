@@ -377,7 +377,7 @@ END_TEST
 START_TEST(a_full_store_keeps_the_records_that_a_setting_keeps)
 {
 	leave_records(80);
-	retain(0, 2 * DTSS_RUN_COUNT_DEFAULT);
+	retain(0, UINT64_C(2) * DTSS_RUN_COUNT_DEFAULT);
 	pass_with_other_data(105);
 	ck_assert_uint_eq(records_left(), 80);
 	retain(0, 0);
