@@ -94,10 +94,23 @@ static int wanted(const char *name, char **names, int count)
 }
 
 /* Suites start in the order of these prefixes, the longest suites first, so that all processes finish at about the same time. */
-static const char *const start_order[] = { "story_python", "story_dtss_sim", "story_hello", "story_clients",
-					   "story_go",     "story_wrappers", "story_store", "torture_chaos",
-					   "release_",     "story_",         "conform_",    "sim_",
-					   "torture_",     "unit_postgres",  "unit_agent",  "" };
+static const char *const start_order[] = { "story_python",
+					   "unit_app",
+					   "story_dtss_sim",
+					   "story_hello",
+					   "story_clients",
+					   "story_go",
+					   "story_wrappers",
+					   "story_store",
+					   "torture_chaos",
+					   "release_",
+					   "story_",
+					   "conform_",
+					   "sim_",
+					   "torture_",
+					   "unit_postgres",
+					   "unit_agent",
+					   "" };
 
 static size_t start_rank(const char *name)
 {

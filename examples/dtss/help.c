@@ -177,7 +177,7 @@ const struct option_group help_rerun_groups[] = {
 static const struct option_group local_groups[] = {
 	{ "Common options", "slots install uninstall" },
 	{ "Agent", "tags resource users secrets-dir container-engine allow-volume allow-host-network" },
-	{ "Scheduler", "listen config store files" },
+	{ "Scheduler", "listen allow-plaintext config store files" },
 	{ "Options",
 	  "defaults file set env check keep dot number tz from dst-gap dst-fold store-schema host port start yes force" },
 	{ "Connection (not used by this command)", CONNECTION },

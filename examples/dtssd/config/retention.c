@@ -4,6 +4,7 @@
 #include <dtss/retention.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/nearest.h"
 #include "common/units.h"
@@ -55,6 +56,9 @@ static int read_word(struct dtss_retention_rule *rule, char *word, int *limited,
 		rule->age_ms = (uint64_t)number;
 	else if (units_amount(word, INT64_MAX, &number) == 0)
 		*(plain ? &rule->count_max : &rule->bytes_max) = (uint64_t)number;
+	else if (!plain && units_time_ms(word, INT64_MAX / NS_PER_MS, &number) == 0)
+		return problem_set(p, DTSS_E_INVALID, "expected an age of at most 365d, or forever, not \"%.40s\"",
+				   word);
 	else
 		return unknown_word(word, p);
 	return 0;

@@ -4,12 +4,15 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include "common/agent_headers.h"
 #include "common/bundle/manifest.h"
 #include "common/json/json_warning.h"
 #include "dtssd/api/api_outbox.h"
 #include "dtssd/api/api_retry.h"
 #include "dtssd/api/api_tail.h"
 #include "dtssd/api/api_token.h"
+#include "dtssd/auth/api_session.h"
+#include "dtssd/auth/session.h"
 #include "dtssd/lists/listing.h"
 #include "dtssd/http/cell_headers.h"
 #include "dtssd/raft/raft.h"
@@ -103,6 +106,11 @@ static json_t *flag_header(const char *name, const char *about)
 	return request_header(name, about, json_pack("{s:s, s:[i]}", "type", "integer", "enum", 1));
 }
 
+static json_t *text_header(const char *name, const char *about)
+{
+	return request_header(name, about, json_pack("{s:s}", "type", "string"));
+}
+
 static void add_request_headers(json_t *array, const struct route *route)
 {
 	if (route->flags & ROUTE_ONCE)
@@ -121,9 +129,17 @@ static void add_request_headers(json_t *array, const struct route *route)
 						    "Set to 1 to accept a result that lacks unreachable cells", 1));
 	}
 	if (!(route->flags & ROUTE_V1))
-		json_array_append_new(array, request_header(STORE_HEADER,
-							    "The expected identity of the store, or * to learn it",
-							    json_pack("{s:s}", "type", "string")));
+		json_array_append_new(array, text_header(STORE_HEADER,
+							 "The expected identity of the store, or * to learn it"));
+	if (route->handle == api_session_get || route->handle == api_sign_out)
+		json_array_append_new(array, text_header(SESSION_KEY_HEADER,
+							 "The key that every request with a session cookie needs"));
+	if (route->handle == api_worker_poll) {
+		json_array_append_new(array, text_header(AGENT_BOOT_HEADER,
+							 "The ID of the current boot of the agent's machine"));
+		json_array_append_new(array, flag_header(AGENT_EXPOSED_HEADER,
+							 "Set to 1 if tasks can read the agent's credentials"));
+	}
 	if (route->handle == api_worker_poll || route->handle == api_link)
 		json_array_append_new(array, flag_header(JOINING_HEADER, "Set to 1 to prefer a cell without workers"));
 	if (route->handle != api_tasks_submit && route->handle != api_runs_submit)

@@ -164,7 +164,7 @@ static void describe_held(const struct outbox *box, struct problem *ret)
 {
 	problem_set(ret, DTSS_E_STATE,
 		    "rows from before this store's first use of the outbox are held (%llu), because another store may "
-		    "have run them; discard them with dtss outbox --drop, or run them with dtss outbox --accept %s",
+		    "have run them; run them with dtss outbox --accept %s, or discard them with --drop",
 		    (unsigned long long)box->table.held.count, box->path);
 }
 

@@ -65,7 +65,7 @@ static int check_sync(struct rd_conn *conn, enum rd_sync sync)
 	case RD_SYNC_LATE:
 		return rd_fail(conn, DTSS_E_UNSUPPORTED,
 			       "%s does not sync every write, so a crash would lose tasks; set " SYNC_SETTINGS
-			       ", or " ACCEPT_RISK,
+			       ", also in redis.conf, or " ACCEPT_RISK,
 			       conn->peer);
 	case RD_SYNC_HIDDEN:
 		return rd_fail(conn, DTSS_E_UNSUPPORTED,

@@ -64,7 +64,7 @@ void repl_report(struct repl_lane *lane, int error)
 		(void)repl_fail(
 			lane, error,
 			"the store has disappeared from %s, which was flushed or replaced; to recover, run dtss "
-			"store restore with the file %.90s; to start empty, remove that file",
+			"store restore --store URL %.90s; to start empty, remove that file",
 			s->log->ops->title, s->replica.path);
 	if (!can_pass(error) && s->base.fatal == 0) {
 		s->base.fatal = error;

@@ -429,19 +429,31 @@ static void random_line(struct rand *r, const char *key, int in_file, unsigned *
 		snprintf(buf, cap, "%s%s: %s\n", in_file ? "" : "    ", key, first);
 }
 
+/* Returns 1 if a line before the offset last gives this key the value, alone or in a list. */
+static int has_value(const char *lines, size_t last, const char *key, const char *value)
+{
+	const size_t value_len = strcspn(value, "\n");
+
+	for (const char *line = lines; line < lines + last; line = strchr(line, '\n') + 1) {
+		const char *name = line + strspn(line, " ");
+
+		if (strncmp(name, key, strlen(key)) == 0 && name[strlen(key)] == ':' &&
+		    memmem(name, strcspn(name, "\n"), value, value_len))
+			return 1;
+	}
+	return 0;
+}
+
 /* Words such as "true" recur, so a line can repeat an earlier one under another name, as await and awaits do. */
 static int repeats_an_alias(const char *lines, size_t last, const struct workflow_key *key)
 {
 	const struct json_field *field = key->member ? key->member : key->option;
-	const char *value = strchr(lines + last, ':');
-	char line[256];
+	const char *value = strchr(lines + last, ':') + strlen(": ");
 
-	for (const struct workflow_key *alias = workflow_keys(); field && alias->name; alias++) {
-		snprintf(line, sizeof line, "%s%s", alias->name, value);
+	for (const struct workflow_key *alias = workflow_keys(); field && alias->name; alias++)
 		if (alias != key && (alias->member == field || alias->option == field) &&
-		    memmem(lines, last, line, strlen(line)))
+		    has_value(lines, last, alias->name, value))
 			return 1;
-	}
 	return 0;
 }
 

@@ -164,7 +164,7 @@ static const char *const mistakes[][3] = {
 	{ "user app on >right ~* &* +@all", "redis://app:" SECRET "@", "rejected the password of user \"app\"" },
 	{ "", "redis://:a/" SECRET "@", "write / as %2F" },
 	{ "save 3600 1", "redis://",
-	  "set appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, or add allow_data_loss=yes" },
+	  "set appendonly yes, appendfsync always and no-appendfsync-on-rewrite no, also in redis.conf, or add allow_data_loss=yes" },
 	{ "appendonly yes", "redis://", "does not sync every write" },
 	{ DURABLE "no-appendfsync-on-rewrite yes", "redis://", "does not sync every write" },
 	{ DURABLE "rename-command CONFIG \"\"", "redis://", "allow CONFIG GET, or add allow_data_loss=yes" },

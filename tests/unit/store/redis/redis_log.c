@@ -130,7 +130,7 @@ START_TEST(a_new_replica_changes_nothing_but_a_demotion_and_promotion_does)
 	redis_say(&server, "REPLICAOF NO ONE");
 	ck_assert_int_eq(rdkit_append(&a, 4, "four"), DTSS_E_EPOCH);
 	rdkit_close(&b);
-	ck_assert_int_eq(rd_log_open(&b.log, server.url, NULL, b.call.problem), DTSS_OK);
+	ck_assert_int_eq(rd_log_open(&b.log, redis_lossy(server.url), NULL, b.call.problem), DTSS_OK);
 	check_new_timeline(&b);
 	redis_close(&replica);
 	close_all();

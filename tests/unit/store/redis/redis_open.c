@@ -65,7 +65,7 @@ START_TEST(an_absent_server_is_retried_and_a_frozen_one_does_not_hold_up_close)
 	redis_prepare(&server);
 	expect(open_with("", NULL, "state"), DTSS_OK, "");
 	await_problem("cannot connect to Redis at 127.0.0.1:");
-	redis_start(&server, "");
+	redis_start(&server, "appendonly yes\nappendfsync always");
 	await_problem("");
 	redis_until(&server, "INFO clients", "blocked_clients:1");
 	ck_assert_int_eq(kill(server.pid, SIGSTOP), 0);
