@@ -384,6 +384,7 @@ struct judge_heard {
 	uint64_t epoch_ns;              /* When it last took a heartbeat with that epoch. */
 	uint64_t ring[JUDGE_HEARD_MAX]; /* of the last that reached it */
 	uint32_t ring_count;
+	uint32_t most_tasks; /* the most slots that a heartbeat of this incarnation has offered */
 	uint8_t stopping;
 	uint8_t fuzzy; /* its load is not exactly known: it said more than its list, or listed what nobody gave it */
 };

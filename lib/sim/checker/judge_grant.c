@@ -179,6 +179,16 @@ static int grant_says_prefetched(struct sim *s, uint64_t fence)
 	return f && f->record.err == JUDGE_UNSTARTED;
 }
 
+/* A record shows only the last change of a batch, in which a worker may have offered its slots and withdrawn them again. */
+static uint32_t grant_slots(const struct sim *s, const struct judge_worker *w)
+{
+	const uint32_t offered = w->heard[s->judge.reign.scheduler].most_tasks;
+
+	if (w->changes <= 1)
+		return w->now.max_tasks;
+	return offered > w->most_tasks ? offered : w->most_tasks;
+}
+
 static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, const struct judge_worker *w,
 		       uint32_t spare)
 {
@@ -189,7 +199,7 @@ static void grant_room(struct sim *s, uint64_t id, const struct judge_task *t, c
 		sim_violate(s, "S21", "a worker without the tags was given the task", id, w->now.number);
 	if (!judge_serves(w, n) && w->changes <= 1)
 		sim_violate(s, "S21", "a worker was given a task of a queue that it does not serve", id, w->now.number);
-	if (w->leased >= (w->changes > 1 ? w->most_tasks : w->now.max_tasks) + judge_prefetch_room(s, w) + spare)
+	if (w->leased >= grant_slots(s, w) + judge_prefetch_room(s, w) + spare)
 		sim_violate(s, "S13", "a worker has more leases than slots", id, w->now.number);
 	for (i = 0; i < JUDGE_RESOURCES_MAX && w->changes <= 1; i++)
 		if (n->amounts[i] && w->taken[i] + n->amounts[i] > w->now.amounts[i])

@@ -187,6 +187,8 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		h->epoch_ns = h->any_ns;
 	h->last_ns = h->any_ns;
 	h->last_true_ns = h->any_true_ns;
+	if (hb->incarnation != h->incarnation || hb->max_tasks > h->most_tasks)
+		h->most_tasks = hb->max_tasks;
 	h->incarnation = hb->incarnation;
 	h->number = hb->number;
 	h->fence_seen = hb->fence_seen;

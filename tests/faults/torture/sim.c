@@ -185,6 +185,13 @@ START_TEST(clusters_with_faults_keep_their_promises)
 }
 END_TEST
 
+/* S13: within one batch, a worker offers its slots, gets a task, and withdraws them from a scheduler that is too old. */
+START_TEST(a_worker_may_withdraw_its_slots_in_the_batch_of_a_grant)
+{
+	run_seed(135687917);
+}
+END_TEST
+
 START_TEST(a_rerun_tells_two_tasks_of_one_job_apart)
 {
 	run_seed(171195803);
@@ -309,6 +316,7 @@ Suite *suite_torture_sim(void)
 	tcase_add_test(clusters, clusters_with_faults_keep_their_promises);
 	tcase_add_test(clusters, a_seed_is_a_run);
 	tcase_add_test(clusters, a_rerun_tells_two_tasks_of_one_job_apart);
+	tcase_add_test(clusters, a_worker_may_withdraw_its_slots_in_the_batch_of_a_grant);
 	tcase_add_test(clusters, a_partly_successful_retry_makes_a_following_array_stale);
 	tcase_add_test(clusters, a_new_leader_may_keep_a_stored_stop_deadline);
 	tcase_add_test(clusters, a_bulk_request_fails_without_memory_for_its_barrier);
