@@ -54,7 +54,10 @@ def test_left_out_tasks_and_allowed_failures_are_no_failures(page, new_cluster):
     page.find("[aria-label=Indices]", "Indices: 0-1")
     page.click("a", "List the indices")
     page.find(".reason", MARKUP)
+    indices = page.driver.current_url
+    page.driver.get("about:blank")  # An open page would send the old session's key with the new cookie.
     page.sign_in(cluster, cluster.token("r", "reader"))
+    page.driver.get(indices)
     page.click("a", "load [0]")
     page.find("[aria-label='Control flow']", "hidden from your role")
 
