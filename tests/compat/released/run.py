@@ -33,7 +33,7 @@ TIMEOUT_S = 900
 
 class Outcome(NamedTuple):
     test: str
-    state: str  # passed, failed or skipped
+    state: str  # passed, failed, skipped or excluded
     output: str
 
 
@@ -142,14 +142,19 @@ def run_typescript(package: Path) -> list[Outcome]:
     status, output = run(node, modules / "typescript/bin/tsc", "-p", "tests", "--typeRoots", modules / "@types",
                          cwd=package)
     outcomes = [Outcome("typescript::types", "failed" if status != 0 else "passed", output)]
+    # A failed test can leave a worker that keeps node running for ever, so the accepted ones are not started.
+    excluded = {test.partition("::")[2] for test in accepted("^typescript$")}
+    others = f"--test-name-pattern=^(?!({'|'.join(map(re.escape, excluded))})$)"
     for file in (package / "tests").glob("*.test.ts"):
         with tempfile.TemporaryDirectory(prefix="dtss-", dir="/tmp") as work:
-            status, output = run(node, "--test-reporter=tap", package / f"dist/tests/{file.stem}.js", cwd=Path(work))
+            status, output = run(node, "--test-reporter=tap", others, package / f"dist/tests/{file.stem}.js",
+                                 cwd=Path(work))
         results = TAP_RESULT.findall(output)
         if not results or f"\n1..{len(results)}\n" not in output or status != any(result[0] for result in results):
             raise Broken(f"{file}: node exited with status {status}\n{output}")
-        outcomes += [Outcome(f"typescript::{name}", "failed" if failed else "skipped" if skipped else "passed", details)
-                     for failed, name, skipped, details in results]
+        for failed, name, skipped, details in results:
+            state = "failed" if failed else "skipped" if skipped else "passed"
+            outcomes.append(Outcome(f"typescript::{name}", "excluded" if name in excluded else state, details))
     return outcomes
 
 
@@ -189,7 +194,7 @@ def check(only: str) -> int:
     outcomes = [outcome for future in futures for outcome in future.result()]
     if not outcomes:
         raise Broken(f"no suite matches {only}")
-    failed = {outcome.test for outcome in outcomes if outcome.state == "failed"}
+    failed = {outcome.test for outcome in outcomes if outcome.state in ("failed", "excluded")}
     for test, state, output in outcomes:
         if state == "skipped" or (state == "failed" and test not in expected):
             print(f"released: {state}: {test}\n{output[-3000:]}")
