@@ -133,6 +133,14 @@ def run_go(suite: str, name: str, program: Path, directory: Path) -> list[Outcom
     return [Outcome(f"{suite}::{name}", state, output)]
 
 
+def skip_scenarios(compiled: Path, names: set[str]) -> None:
+    """A failed test can leave a worker that keeps node running for ever, so those that must fail are not started."""
+    text = compiled.read_text()
+    for name in names:
+        text = text.replace(f'(0, scenario_js_1.scenario)("{name}",', f'require("node:test").skip("{name}",')
+    compiled.write_text(text)
+
+
 def run_typescript(package: Path) -> list[Outcome]:
     """The compiler checks the tests against today's types, and writes its output even if they fail."""
     tools = Path(os.environ["DTSS_TOOLS"])
@@ -142,13 +150,12 @@ def run_typescript(package: Path) -> list[Outcome]:
     status, output = run(node, modules / "typescript/bin/tsc", "-p", "tests", "--typeRoots", modules / "@types",
                          cwd=package)
     outcomes = [Outcome("typescript::types", "failed" if status != 0 else "passed", output)]
-    # A failed test can leave a worker that keeps node running for ever, so the accepted ones are not started.
     excluded = {test.partition("::")[2] for test in accepted("^typescript$")}
-    others = f"--test-name-pattern=^(?!({'|'.join(map(re.escape, excluded))})$)"
     for file in (package / "tests").glob("*.test.ts"):
+        compiled = package / f"dist/tests/{file.stem}.js"
+        skip_scenarios(compiled, excluded)
         with tempfile.TemporaryDirectory(prefix="dtss-", dir="/tmp") as work:
-            status, output = run(node, "--test-reporter=tap", others, package / f"dist/tests/{file.stem}.js",
-                                 cwd=Path(work))
+            status, output = run(node, "--test-reporter=tap", compiled, cwd=Path(work))
         results = TAP_RESULT.findall(output)
         if not results or f"\n1..{len(results)}\n" not in output or status != any(result[0] for result in results):
             raise Broken(f"{file}: node exited with status {status}\n{output}")
