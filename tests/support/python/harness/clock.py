@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: MIT
 """A false wall clock for a process."""
+import os
 from pathlib import Path
 
 
@@ -10,7 +11,9 @@ def fake_clock(setting):
     """
     library = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
     assert library, "libfaketime is missing; run make deps-proof"
-    return {"LD_PRELOAD": str(library), "FAKETIME": setting, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"  # faketime is loaded before it.
+    return {"ASAN_OPTIONS": sanitizer,
+            "LD_PRELOAD": str(library), "FAKETIME": setting, "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 
 class MovingClock:
