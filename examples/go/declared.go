@@ -173,6 +173,10 @@ var errorReasons = map[uint32]string{
 	221: "timeout_fixed",
 	222: "task_retried",
 	223: "task_has_steps",
+	224: "submitter_cancelled",
+	225: "submitter_timed_out",
+	226: "submitter_superseded",
+	227: "submits_itself",
 }
 
 var warningCodes = map[uint32]string{

@@ -112,6 +112,8 @@ struct dtss_job_options {
 	uint64_t allow;  /* The warnings to omit, as a set of DTSS_WARNING_BIT(). */
 	/* The job is quarantined after this many lost attempts, as in crashes. At most 1000; the default is 3. */
 	uint64_t lost_max;
+	/* 1: a handler may submit this job although its own job was cancelled or has timed out, as for a cleanup. */
+	uint64_t detach;
 };
 
 /* One job of a batch. The fields are the arguments of dtss_app_submit(). */

@@ -228,6 +228,13 @@ struct dtss_retry_change {
 	uint32_t steps; /* enum dtss_steps_choice */
 };
 
+/* The attempt that makes a submission. The scheduler refuses one that was cancelled, has timed out or was superseded. */
+struct dtss_submitter {
+	dtss_task_id task; /* a task of the store that gets the request; 0: the submission comes from no attempt */
+	uint64_t fence;    /* the attempt's fencing token; 0 only if task is 0 */
+	uint64_t detach;   /* 1: accept the submission after a cancellation or a timeout too; otherwise 0 */
+};
+
 /* Borrowed for the call. */
 struct dtss_request {
 	size_t size;
@@ -319,6 +326,8 @@ struct dtss_request {
 	const char *mark;
 	/* For RETRY, and not over a link. It fails if the task has been retried before. NULL: nothing changes. */
 	const struct dtss_retry_change *change;
+	/* For SUBMIT; otherwise zero. */
+	struct dtss_submitter submitter;
 };
 
 /* Valid until the next call on the node. With result < 0 only problem is filled in. */

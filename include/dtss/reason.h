@@ -81,7 +81,11 @@
 	X(DTSS_REASON_CELL_SECRET_REPLACED, 220, "cell_secret_replaced", "the cell secret was replaced")               \
 	X(DTSS_REASON_TIMEOUT_FIXED, 221, "timeout_fixed", "the task or its worker cannot follow a new time limit")    \
 	X(DTSS_REASON_TASK_RETRIED, 222, "task_retried", "the task has already been retried")                          \
-	X(DTSS_REASON_TASK_HAS_STEPS, 223, "task_has_steps", "the task has completed steps")
+	X(DTSS_REASON_TASK_HAS_STEPS, 223, "task_has_steps", "the task has completed steps")                           \
+	X(DTSS_REASON_SUBMITTER_CANCELLED, 224, "submitter_cancelled", "the submitting task was cancelled")            \
+	X(DTSS_REASON_SUBMITTER_TIMED_OUT, 225, "submitter_timed_out", "the submitting attempt has timed out")         \
+	X(DTSS_REASON_SUBMITTER_SUPERSEDED, 226, "submitter_superseded", "the submitting attempt was superseded")      \
+	X(DTSS_REASON_SUBMITS_ITSELF, 227, "submits_itself", "a unique task cannot submit itself")
 
 /* The reasons for warnings have values from 300 to 363; see <dtss/warning.h>. */
 #define DTSS_WARNING_MAP(X)                                                                                            \

@@ -13,15 +13,16 @@
  */
 enum sched_rules {
 	RULES_0_1 = 1,
-	RULES_0_2 = 2, /* Retries and skips link tasks; tasks form groups. */
-	RULES_0_3 = 3, /* Every decision that has changed since release 0.2. */
-	RULES_0_4 = 4, /* Every decision that has changed since release 0.3. */
-	RULES_0_5 = 5, /* Every decision that has changed since release 0.4. */
-	RULES_0_6 = 6, /* Every decision that has changed since release 0.5. */
-	RULES_0_7 = 7, /* Every decision that has changed since release 0.6. */
-	RULES_0_8 = 8, /* Every decision that has changed since release 0.7. */
-	RULES_0_9 = 9, /* Every decision that has changed since release 0.8. */
-	RULES_CURRENT = RULES_0_9
+	RULES_0_2 = 2,   /* Retries and skips link tasks; tasks form groups. */
+	RULES_0_3 = 3,   /* Every decision that has changed since release 0.2. */
+	RULES_0_4 = 4,   /* Every decision that has changed since release 0.3. */
+	RULES_0_5 = 5,   /* Every decision that has changed since release 0.4. */
+	RULES_0_6 = 6,   /* Every decision that has changed since release 0.5. */
+	RULES_0_7 = 7,   /* Every decision that has changed since release 0.6. */
+	RULES_0_8 = 8,   /* Every decision that has changed since release 0.7. */
+	RULES_0_9 = 9,   /* Every decision that has changed since release 0.8. */
+	RULES_0_10 = 10, /* Every decision that has changed since release 0.9. */
+	RULES_CURRENT = RULES_0_10
 };
 
 /* Selects the rules of a new engine, before anything is loaded into it. */
