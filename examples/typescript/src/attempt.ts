@@ -4,7 +4,7 @@ import { inspect } from "node:util";
 import type { Hooks, JobStart } from "./hooks.js";
 import { Fatal, type Job, type Progress, RetryAfter, Snooze, Stopped } from "./job.js";
 import { type Call, DtssError, detailsOf } from "./transport.js";
-import { decode, encode, round } from "./values.js";
+import { decode, encode } from "./values.js";
 
 /** A cancellation arrives with an extension, so this bounds its delay. */
 const EXTEND_MS_MAX = 5_000;
@@ -38,7 +38,6 @@ export interface Outcome {
 
 /** The services of the worker. */
 export interface Host {
-  readonly bigint: boolean;
   readonly hooks: Hooks;
   /** The members of a request that describe the worker's process. */
   readonly description: object;
@@ -57,6 +56,10 @@ interface Extension {
 export const isStop = (reason?: string): reason is "cancel" | "timeout" => reason === "cancel" || reason === "timeout";
 
 const wholeMs = (ms: number) => Math.max(0, Math.ceil(ms));
+
+/** A handler that ends with Promise.all over calls without a result returns such an array, which has no data to lose. */
+const isListOfNothing = (result: unknown): result is undefined[] =>
+  Array.isArray(result) && result.every((item) => item === undefined);
 
 function failure(error: unknown): Outcome {
   const text = Buffer.from(inspect(error).replaceAll("\0", "\\0")).toString("utf8", 0, ERROR_BYTES_MAX);
@@ -101,9 +104,7 @@ export class Attempt {
   constructor(private readonly lease: Lease, private readonly host: Host) {
     const { id, attempt, fence, token, queue, traceparent } = lease, { controller } = this;
     const dependencies = lease.dependencies.map((each) => ({ id: each.id, result: decode(each.result, each.result_base64) }));
-    const values = { args: decode(lease.args, lease.args_base64), dependencies };
-    if (!host.bigint) round(values, (message) => host.warn(`job ${id}: ${message}`));
-    this.args = values.args;
+    this.args = decode(lease.args, lease.args_base64);
     // Node.js creates a signal at its first use, which costs more than the rest of a short job.
     this.job = { id, attempt, fence, queue, traceparent, dependencies, get signal() { return controller.signal; } };
     if (token) Object.defineProperty(this.job, "token", { value: token }); // Logging a job must not reveal its token.
@@ -128,11 +129,23 @@ export class Attempt {
     try {
       if (this.stopReason) throw new Stopped(this.stopReason); // It was stopped while it waited for its turn.
       this.result = await handler(this.args, this.job);
-      return { verb: "complete", body: encode("result", this.result) };
+      return this.completion();
     } catch (error) {
       this.noteFailure(error);
       if (error instanceof Snooze) return { verb: "release", body: { delay_ms: wholeMs(error.ms) } };
       return this.stopReason === "shutdown" ? { verb: "release", body: {} } : failure(error);
+    }
+  }
+
+  /** A result that would arrive changed fails the job at once, because a retry would repeat the work and return it again. */
+  private completion(): Outcome {
+    const result = isListOfNothing(this.result) ? Array.from(this.result, () => null) : this.result;
+    try {
+      return { verb: "complete", body: encode("result", result) };
+    } catch (error) {
+      this.noteFailure(error);
+      const text = `the handler has returned a value that cannot be stored: ${error instanceof Error ? error.message : error}`;
+      return { verb: "fail", body: { error: text, retry: false } };
     }
   }
 

@@ -36,7 +36,7 @@ export class Batcher {
 
   /** Store a task whose options satisfy mayShare, and return its ID. `token` replaces the connection's token. */
   submit(task: { queue?: string; handler: string }, token?: string): Promise<number> {
-    const { queue } = task, json = stringify(task, this.transport.bigint), { open } = this;
+    const { queue } = task, json = stringify(task), { open } = this;
     const hasRoom = open && open.jobs.length < JOBS_MAX && open.length + json.length <= LENGTH_MAX;
     if (!hasRoom || open.queue !== queue || open.token !== token) this.flush();
     if (!this.open) process.nextTick(() => this.flush());

@@ -4,8 +4,9 @@ import { send } from "./api.js";
 import type { AnyHandler } from "./attempt.js";
 import { Batcher, mayShare } from "./batch.js";
 import type { Job, Progress } from "./job.js";
+import { checkLossless } from "./lossless.js";
 import { type Call, type Connection, DtssError, OUTAGE_MS, Transport, WAIT_MS } from "./transport.js";
-import { encode, parse, round } from "./values.js";
+import { type Received, encode, parse, valueOf } from "./values.js";
 import { type WorkOptions, Worker } from "./worker.js";
 
 export type { Hooks, JobFailure, JobStart, JobSuccess } from "./hooks.js";
@@ -17,6 +18,7 @@ export { Manager, type WorkerInfo } from "./manager.js";
 export type { LimitInfo, LimitSettings, QueueInfo, QueueSettings } from "./queues.js";
 export type { ScheduleInfo, When } from "./schedules.js";
 export { type Connection, DtssError } from "./transport.js";
+export type { Received } from "./values.js";
 export type { WorkOptions } from "./worker.js";
 
 /** The private members of Client have symbols as keys, because a subclass may use any name for its own members. */
@@ -28,7 +30,7 @@ export type JobId<Result = unknown> = number & { readonly resultType?: Result };
 /** The type of a handler's arguments. */
 export type ArgsOf<F> = F extends (args: infer Args) => unknown ? Args : never;
 type ResultOf<F> = F extends (args: never) => infer Result ? Awaited<Result> : never;
-export type Handler<F> = (args: ArgsOf<F>, job: Job) => ResultOf<F> | Promise<ResultOf<F>>;
+export type Handler<F> = (args: Received<ArgsOf<F>>, job: Job) => ResultOf<F> | Promise<ResultOf<F>>;
 /** A handler that is named like "postage(grams)" also takes Python's calls with that signature. */
 export type Handlers<Jobs> = { [Name in keyof Jobs & string as Name | `${Name}(${string})`]?: Handler<Jobs[Name]> };
 
@@ -100,10 +102,14 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     return client;
   }
 
-  /** Store a job. During an outage, repeat the request for `timeoutMs` (default: 60,000); it takes effect only once. */
+  /**
+   * Store a job. Throws a TypeError if JSON would lose data of `args`. During an outage, repeat the request for `timeoutMs`
+   * (default: 60,000); it takes effect only once.
+   */
   async submit<Name extends keyof Jobs & string>(
     handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
-  ): Promise<JobId<ResultOf<Jobs[Name]>>> {
+  ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>> {
+    checkLossless("options", options);
     const task = { ...options, handler, ...encode("args", args) };
     if (!wait && mayShare(options)) return this[batcher].submit(task, this[jobToken]);
     return (await this.store<{ id: number }>("/tasks", task, wait)).id;
@@ -112,11 +118,15 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
   /** Like submit, but store up to 10,000 jobs atomically. */
   async submitMany<Name extends keyof Jobs & string>(
     handler: Name, list: ArgsOf<Jobs[Name]>[], options?: BatchOptions, wait?: Wait,
-  ): Promise<JobId<ResultOf<Jobs[Name]>>[]> {
+  ): Promise<JobId<Received<ResultOf<Jobs[Name]>>>[]> {
     const { perJob, ...shared } = options ?? {};
     if (perJob !== undefined && !(Array.isArray(perJob) && perJob.length === list.length))
       throw new TypeError(`perJob: expected an array with one entry for each of the ${list.length} jobs`);
-    const tasks = list.map((args, i) => ({ ...shared, ...defined(perJob?.[i]), handler, ...encode("args", args) }));
+    checkLossless("options", shared);
+    const tasks = list.map((args, i) => {
+      checkLossless(`perJob[${i}]`, perJob?.[i]);
+      return { ...shared, ...defined(perJob?.[i]), handler, ...encode("args", args, `list[${i}]`) };
+    });
     if (!tasks.length) return [];
     return (await this.store<{ tasks: { id: number }[] }>("/tasks", tasks, wait)).tasks.map((task) => task.id);
   }
@@ -168,9 +178,7 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
     for (;;) {
       const waitMs = Math.ceil(Math.max(0, Math.min(WAIT_MS, deadline - performance.now())));
       try {
-        const value = valueOf(await this[send](`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline }));
-        const warn = (message: string) => process.emitWarning(`the result of job ${id}: ${message}`, "DtssWarning");
-        return (this.transport.bigint ? value : round(value, warn)) as Result;
+        return valueOf(await this[send](`/tasks/${id}/result?wait_ms=${waitMs}`, { waitMs, signal, deadline })) as Result;
       } catch (error) {
         const code = error instanceof DtssError && error.code;
         if (code === "AGAIN" && performance.now() < deadline) continue;
@@ -193,12 +201,4 @@ export class Client<Jobs = Record<string, (args: unknown) => unknown>> {
 
 function defined(options?: TaskOptions): TaskOptions {
   return Object.fromEntries(Object.entries(options ?? {}).filter(([, value]) => value !== undefined));
-}
-
-function valueOf(data: Buffer): unknown {
-  try {
-    return parse(new TextDecoder("utf-8", { fatal: true }).decode(data));
-  } catch {
-    return data.length ? data : undefined;
-  }
 }

@@ -5,6 +5,7 @@ import { type BulkOptions, type BulkResult, apply } from "./bulk.js";
 import type { JobFilter } from "./filter.js";
 import type { ArgsOf, Client, JobId, JobInfo, TaskOptions, Wait } from "./index.js";
 import * as jobs from "./jobs.js";
+import { checkLossless } from "./lossless.js";
 import { type LimitInfo, type LimitSettings, type QueueInfo, type QueueSettings, limits, setLimit, setQueue } from "./queues.js";
 import * as schedules from "./schedules.js";
 import { encode } from "./values.js";
@@ -122,9 +123,10 @@ export class Manager<Jobs = Record<string, (args: unknown) => unknown>> {
   }
 
   /** Create or replace a schedule that submits this job. The options cannot include `key`. A paused schedule stays paused. */
-  schedule<Name extends keyof Jobs & string>(
+  async schedule<Name extends keyof Jobs & string>(
     name: string, when: schedules.When, handler: Name, args: ArgsOf<Jobs[Name]>, options?: TaskOptions, wait?: Wait,
   ): Promise<void> {
+    checkLossless("options", options);
     return schedules.put(this[api], name, when, { ...options, handler, ...encode("args", args) }, wait);
   }
 

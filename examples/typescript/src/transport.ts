@@ -48,7 +48,7 @@ export interface Connection {
   token?: string;
   /** The certificates to trust, in PEM format (default: the file DTSS_CA, or those of Node.js). */
   ca?: string | Buffer;
-  /** Receive integers beyond Number.MAX_SAFE_INTEGER as bigints, and allow sending bigints (default: round them, and warn). */
+  /** @deprecated This has no effect: an integer beyond Number.MAX_SAFE_INTEGER always arrives as a bigint. */
   bigint?: boolean;
 }
 
@@ -129,7 +129,6 @@ interface Reply {
 }
 
 export class Transport {
-  readonly bigint: boolean;
   private readonly addresses: string[];
   private readonly targets: (http.RequestOptions & { prefix: string; agent: http.Agent; unpooled: http.Agent })[];
   private readonly token?: string;
@@ -142,7 +141,6 @@ export class Transport {
     const { url = DTSS_URL || "http://127.0.0.1:8080", token = DTSS_TOKEN } = connection;
     const ca = connection.ca ?? (DTSS_CA ? readFileSync(DTSS_CA) : undefined);
     this.token = token?.trim();
-    this.bigint = connection.bigint ?? false;
     this.addresses = (Array.isArray(url) ? url : url.split(",")).map((text) => {
       if (!/^\s*https?:\/\/[^/?#@]+(\/[^?#]*)?$/.test(text))
         throw new TypeError(`url: expected http[s]://HOST[:PORT][/PATH], not "${text}"`);
@@ -159,7 +157,7 @@ export class Transport {
 
   /** Return the body of a successful response. Throws the scheduler's refusal, or the reason of the signal. */
   async call(path: string, call: Call): Promise<Buffer> {
-    const body = typeof call.body === "object" ? stringify(call.body, this.bigint) : call.body, count = this.addresses.length;
+    const body = typeof call.body === "object" ? stringify(call.body) : call.body, count = this.addresses.length;
     for (let failures = 1, untrusted = 0, pages = 0; ; failures++) {
       call.signal?.throwIfAborted();
       const index = this.current;

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
+import { types } from "node:util";
 import { type AnyHandler, Attempt, type Host, type Lease, type Outcome, isStop } from "./attempt.js";
 import type { Hooks } from "./hooks.js";
 import { RELEASE, tooOld } from "./release.js";
@@ -49,7 +50,7 @@ export interface WorkOptions extends Hooks {
   /** How long running jobs may continue at a shutdown, up to a day (default: 25,000). */
   graceMs?: number;
   /**
-   * Receives outages, a scheduler that is too old, unrecorded outcomes, stuck handlers, failed hooks and rounded integers
+   * Receives outages, a scheduler that is too old, unrecorded outcomes, stuck handlers and failed hooks
    * (default: print them). It must not throw. For the errors of handlers, see onFailure.
    */
   onError?: (error: Error) => void;
@@ -78,8 +79,15 @@ interface Page {
 /** Every request for jobs states the worker's release. An older scheduler rejects that member, so it can lease no job. */
 const isTooOld = (error: unknown) => detailsOf(error).field === "release";
 
+/** Return the handler. Throws a TypeError if calling it would not run its body. */
+function checked(signature: string, handler: AnyHandler): AnyHandler {
+  if (typeof handler !== "function") throw new TypeError(`handler "${signature}": expected a function`);
+  if (types.isGeneratorFunction(handler))
+    throw new TypeError(`handler "${signature}": the body of a generator function would not run; use an async function`);
+  return handler;
+}
+
 export class Worker implements Host {
-  readonly bigint: boolean;
   readonly hooks: Hooks;
   private readonly handlers = new Map<string, AnyHandler>();
   private readonly identity: object;
@@ -123,10 +131,10 @@ export class Worker implements Host {
     if (!Number.isInteger(prefetch) || prefetch < 0 || prefetch > LEASES_MAX)
       throw new RangeError(`prefetch: expected an integer, 0..1000, not ${prefetch}`);
     if (!(graceMs >= 0 && graceMs <= 86_400_000)) throw new RangeError(`graceMs: expected 0..86400000, not ${graceMs}`);
-    for (const [signature, handler] of Object.entries(handlers)) this.handlers.set(signature.split("(")[0], handler);
-    this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: Object.keys(handlers), queues, tags };
+    const signatures = Object.keys(handlers).filter((signature) => handlers[signature] !== undefined);
+    for (const signature of signatures) this.handlers.set(signature.split("(")[0], checked(signature, handlers[signature]));
+    this.identity = { worker: `${name}~${randomBytes(4).toString("hex")}`, handlers: signatures, queues, tags };
     this.free = concurrency;
-    this.bigint = transport.bigint;
     this.hooks = options;
     setMaxListeners(0, this.reporting.signal);
   }

@@ -19,7 +19,7 @@ const sorted = (sizes: number[]) => sizes.splice(0).sort((a, b) => a - b);
 scenario("submissions of one tick share a request, and each gets the job with its arguments", async (t) => {
   const { client, direct, sizes } = await setUpCounted(t), args = { index: 0 }, calls = [];
   for (; args.index < 5; args.index++) calls.push(client.submit("any", args, { priority: args.index }));
-  const unserializable = assert.rejects(client.submit("any", 1n), TypeError);
+  const unserializable = assert.rejects(client.submit("any", NaN), TypeError);
   const ids = await Promise.all([...calls, client.submit("add", { a: 1, b: 2 })]);
   await unserializable;
   assert.deepEqual([ids, sizes], [[1, 2, 3, 4, 5, 6], [6]]);

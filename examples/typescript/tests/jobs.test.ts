@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: MIT
 // What clients and handlers can do with a job, and large integers.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { Client, type Job, type Progress, Snooze } from "../src/index.js";
@@ -107,30 +106,16 @@ scenario("a handler submits for its job's owner", async (t) => {
 const LARGE = '{"id":1234567890123456789,"low":[-9007199254740993,9007199254740991,0.12345678901234567],' +
   '"text":"\\\\\\" 1234567890123456789\\\\"}';
 
-scenario("a rounded integer is reported", async (t) => {
-  const { server, client } = await setUp(t), exact = new Client<Jobs>({ url: server.url, bigint: true });
-  const { id } = await server.api<{ id: number }>("/tasks", "POST", `{"handler":"any","args":${LARGE}}`);
-  const { errors, stop } = work(t, client, { any: (args) => args });
-  assert.deepEqual(await client.result(id), JSON.parse(LARGE));
-  assert.equal(await client.result(await client.submit("any", 2 ** 60)), 2 ** 60);
-  assert.match(errors.join("\n"), /^job 1: the integer 1234567890123456789 was rounded to 1234567890123456800; .*bigint.*$/);
-  await stop();
-
-  work(t, exact, { any: () => 2n ** 53n + 1n });
-  const warning = once(process, "warning");
-  assert.equal(await client.result(await client.submit("any", null)), 2 ** 53);
-  assert.match((await warning)[0].message, /the result of job 3: the integer 9007199254740993 was rounded/);
-});
-
-scenario("with the option bigint, large integers arrive unchanged", async (t) => {
-  const { server } = await setUp(t), client = new Client<Jobs>({ url: server.url, bigint: true });
+scenario("large integers arrive unchanged", async (t) => {
+  const { server, client } = await setUp(t);
   const { id } = await server.api<{ id: number }>("/tasks", "POST", `{"handler":"any","args":${LARGE}}`);
   const { errors } = work(t, client, { any: (args, job) => job.dependencies[0]?.result ?? args });
   const low = [-9007199254740993n, 9007199254740991, 0.12345678901234566];
   const value = { id: 1234567890123456789n, low, text: '\\" 1234567890123456789\\' };
   assert.deepEqual(await client.result(id), value);
   assert.deepEqual(await client.result(await client.submit("any", null, { after: [id] })), value);
-  for (const args of [10n ** 30n, [10n ** 18n, '"'.repeat(400_000)]])
+  for (const args of [10n ** 30n, 2 ** 60, [-(2 ** 53), 1e21, 2n ** 60n], [10n ** 18n, '"'.repeat(400_000)]])
     assert.deepEqual(await client.result(await client.submit("any", args)), args);
+  assert.equal(await new Client({ url: server.url, bigint: false }).result(await client.submit("any", 2n ** 60n)), 2n ** 60n);
   assert.deepEqual(errors, []);
 });
