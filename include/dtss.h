@@ -30,6 +30,7 @@
 #include <dtss/cell.h>
 #include <dtss/cell_map.h>
 #include <dtss/conform.h>
+#include <dtss/connection.h>
 #include <dtss/forecast.h>
 #include <dtss/link.h>
 #include <dtss/raft.h>

@@ -605,6 +605,7 @@ static int wait_for_news(struct dtssd *d)
 	wait_list_add(waits, s->files->pool.done.fd, POLLIN);
 	poller_enlist(d->wires.poller, waits);
 	poller_enlist(leases_poller(s), waits);
+	poller_enlist(mail_poller(s->mail), waits);
 	poller_enlist(links_poller(s->links), waits);
 	server_enlist(s, waits);
 	wait_list_wait(waits, idle_ms(d));
@@ -614,6 +615,8 @@ static int wait_for_news(struct dtssd *d)
 		cell_wires_look(&d->wires);
 	if (poller_has_news(leases_poller(s), waits))
 		leases_notice_closed(s);
+	if (poller_has_news(mail_poller(s->mail), waits))
+		mail_notice_closed(s->mail);
 	number = wait_list_has_news(waits, d->signal_fd) ? signals_read(d->signal_fd) : 0;
 	if (number == 0)
 		return is_unused(d);

@@ -80,13 +80,14 @@
 	X(TRACE_EXTEND, 45, "extend")                                                                                  \
 	X(TRACE_STOP_BY, 46, "stop_by")                                                                                \
 	X(TRACE_TIMEOUT, 47, "timeout")                                                                                \
-	X(TRACE_EARLY_INDEX, 48, "early_index")
+	X(TRACE_EARLY_INDEX, 48, "early_index")                                                                        \
+	X(TRACE_DISCONNECT, 49, "disconnect")
 
 enum trace_kind {
 #define TRACE_KIND_ENUM(name, value, text) name = value,
 	TRACE_KIND_MAP(TRACE_KIND_ENUM)
 #undef TRACE_KIND_ENUM
-		TRACE_KINDS = 49,
+		TRACE_KINDS = 50,
 	TRACE_NEWS = TRACE_STANDSTILL /* from this one on the first release knew none */
 };
 

@@ -17,6 +17,7 @@
 #include "core/dispatch/pause.h"
 #include "core/worker/contact.h"
 #include "core/worker/description.h"
+#include "core/worker/disconnect.h"
 #include "core/flow/pending.h"
 #include "core/query/find.h"
 #include "core/rules.h"
@@ -253,7 +254,7 @@ int absence_is_unreached(const struct dtss_sched *s, const char *name);
  * and after the last response. Returns the length, which may exceed cap, or 0 if there is no such worker. */
 #define ABSENCE_UNREACHED "unreached"
 size_t absence_encode_unreached(const struct dtss_sched *s, void *buf, size_t cap);
-/* After dtss_sched_leave(): the number of busy online workers that have not sent a heartbeat since. */
+/* After dtss_sched_leave(): the number of busy online or reconnecting workers that have not sent a heartbeat since. */
 size_t absence_untold(const struct dtss_sched *s);
 /* Right after dtss_sched_lead(): waits for busy workers as if the previous leader had left with this away_ms. DTSS_E_NOMEM,
  * DTSS_E_STATE, DTSS_E_TOO_BIG. */

@@ -355,7 +355,8 @@ void worker_shape_resay(struct worker_shape *shape, struct worker_shape *equal);
 /* shape receives the old one. */
 void worker_shape_swap(struct dtss_sched *s, struct worker *w, struct worker_shape *shape);
 void worker_say(struct worker *w); /* its shape says something new: a copy side by side */
-void worker_deafen(struct worker *w, uint64_t task, uint64_t fence); /* 0: it hears again */
+void worker_status(struct dtss_sched *s, struct worker *w, uint32_t status); /* sets it, without an event */
+void worker_deafen(struct worker *w, uint64_t task, uint64_t fence);         /* 0: it hears again */
 void worker_seen(struct dtss_sched *s, struct dtss_time now, struct worker *w);
 struct worker *worker_new(struct dtss_sched *s, const char *name, struct worker_shape *shape); /* takes it over */
 void worker_free(struct dtss_sched *s, struct worker *w);

@@ -127,6 +127,7 @@
 	X(SIM_PROBE_NEW_INCARNATION, "a worker restarted")                                                             \
 	X(SIM_PROBE_NEW_INCARNATION_BUSY, "a worker restarted while it held leases")                                   \
 	X(SIM_PROBE_TWIN_WAITED_FOR, "a lease ran out after a second machine took the name")                           \
+	X(SIM_PROBE_CLOSED_BUSY, "the connection of a worker with leases closed")                                      \
 	X(SIM_PROBE_WORKER_DECLARED_DEAD, "an operator declared a worker dead")                                        \
 	X(SIM_PROBE_LOST_BY_DECLARATION, "an attempt of a worker that was declared dead ended")                        \
 	X(SIM_PROBE_WORKER_UNREACHED, "a leader skipped the grace period of an unreached worker")                      \

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/connection.h>
 #include <stdio.h>
 #include <string.h>
 #include "node/kernel/node.h"
@@ -305,6 +306,20 @@ static void scheduler_note(struct sim *s, uint32_t index)
 	sim_say(s, SIM_PLACE_SCHEDULERS + index, "%s", names[info.state]);
 }
 
+static void scheduler_notice_closed(struct sim *s, uint32_t index)
+{
+	for (uint32_t i = 0; i < s->worker_count; i++) {
+		struct sim_worker *w = &s->workers[i];
+
+		if (w->closed.incarnation == 0 || w->closed.scheduler != index)
+			continue;
+		dtss_node_connection_closed(s->schedulers[index].node, clock_now(s, SIM_PLACE_SCHEDULERS + index),
+					    w->name, w->closed.incarnation, w->closed.heartbeat);
+		judge_closed(s, index, i);
+		w->closed.incarnation = 0;
+	}
+}
+
 static void scheduler_step(struct sim *s, uint32_t index)
 {
 	struct sim_scheduler *sc = &s->schedulers[index];
@@ -313,6 +328,7 @@ static void scheduler_step(struct sim *s, uint32_t index)
 	int error, dies, is_starved;
 
 	nomem_begin_turn(s, index);
+	scheduler_notice_closed(s, index);
 	while ((item = inbox_take(&sc->calls)) != NULL) {
 		scheduler_deliver(s, index, &item->call);
 		agenda_free(s, item);

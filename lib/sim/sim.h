@@ -300,8 +300,16 @@ struct sim_hand {
 	struct dtss_typed_outcome outcome;
 };
 
+/* A worker's connection to a scheduler, as of the last heartbeat that was sent on it. */
+struct sim_connection {
+	uint64_t incarnation, heartbeat;
+	uint32_t scheduler;
+};
+
 struct sim_worker {
-	struct dtss_agent *agent; /* NULL: crashed */
+	struct sim_connection connection;
+	struct sim_connection closed; /* that its scheduler has yet to notice; an incarnation of 0: none */
+	struct dtss_agent *agent;     /* NULL: crashed */
 	char name[SIM_NAME_MAX];
 	char on[24]; /* the tag that binds a task to it; it stands behind the others */
 	const char *tags[4];

@@ -147,6 +147,16 @@ static void worker_reexecute(struct sim *s, uint32_t index)
 	mem->release(mem->ctx, saved, len);
 }
 
+/* In a third of the runs, the scheduler can see that a connection has closed. It notices that in its next turn. */
+static void worker_hang_up(struct sim *s, uint32_t index)
+{
+	struct sim_worker *w = &s->workers[index];
+
+	if (s->sched_cfg.seed % 9 >= 6 &&
+	    !net_is_cut(s, SIM_PLACE_WORKERS + index, SIM_PLACE_SCHEDULERS + w->connection.scheduler))
+		w->closed = w->connection;
+}
+
 static void worker_start(struct sim *s, uint32_t index)
 {
 	struct sim_worker *w = &s->workers[index];
@@ -221,6 +231,7 @@ static void worker_send(struct sim *s, uint32_t index, const struct dtss_message
 	}
 	w->sent_ns = clock_now(s, SIM_PLACE_WORKERS + index).mono_ns;
 	w->sent_true = s->true_ns;
+	w->connection = (struct sim_connection){ w->incarnation, m->u.heartbeat.heartbeat.number, w->scheduler };
 	judge_sent(s, index, m);
 	if (!s->shared.on || shared_agent_sends(s, index))
 		net_send(s, SIM_PLACE_WORKERS + index, SIM_PLACE_SCHEDULERS + w->scheduler, m);
@@ -264,6 +275,7 @@ void worker_crash(struct sim *s, uint32_t index, uint64_t down_ns)
 	if (w->agent) {
 		s->counts.agent_crashes++;
 		sim_say(s, SIM_PLACE_WORKERS + index, "dies");
+		worker_hang_up(s, index);
 		dtss_agent_destroy(w->agent);
 		w->agent = NULL;
 		memset(w->procs, 0, sizeof w->procs);
@@ -330,6 +342,7 @@ static void worker_drained(struct sim *s, uint32_t index)
 			l->stage = 0; /* Its report was acknowledged before its result. */
 	DTSS_ASSERT(proc_next_ns(w) == DTSS_NEVER);
 	sim_say(s, SIM_PLACE_WORKERS + index, "has shut down");
+	worker_hang_up(s, index);
 	dtss_agent_destroy(w->agent);
 	w->agent = NULL;
 	inbox_clear(s, &w->inbox);
@@ -374,8 +387,11 @@ static void worker_act(struct sim *s, uint32_t index)
 	proc_turn(s, index);
 	worker_containers(s, index);
 	DTSS_ASSERT(dtss_agent_tick(w->agent, clock_now(s, SIM_PLACE_WORKERS + index)) == 0);
-	if (++w->turns % WORKER_REEXECUTE_TURNS == 0)
+	if (++w->turns % WORKER_REEXECUTE_TURNS == 0) {
 		worker_reexecute(s, index);
+		if (s->faults_on)
+			worker_hang_up(s, index);
+	}
 	worker_actions(s, index);
 	judge_overdue(s, index);
 	while ((item = inbox_take(&w->inbox)) != NULL) {

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: MIT */
 #include "dtssd/agents/mail.h"
 
+#include <dtss/connection.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "dtssd/agents/assigns.h"
 #include "dtssd/agents/leave.h"
 #include "dtssd/agents/rival.h"
+#include "dtssd/base/poller.h"
 
 /* What waits for one incarnation of one worker, and the poll that waits for it. */
 struct outbox {
@@ -23,6 +25,7 @@ struct outbox {
 	struct acks acks;
 	struct rival rival;
 	int is_exposed;    /* 1: its last poll had AGENT_EXPOSED_HEADER */
+	int is_closed;     /* 1: the agent has closed the connection of its last poll */
 	int result;        /* of the answer */
 	int urgent;        /* the answer says more than that all is well: it does not wait for company */
 	uint64_t number;   /* of the heartbeat that the poll brought */
@@ -37,6 +40,7 @@ struct mailroom {
 	struct mail *lent; /* what ops.poll gave last */
 	struct outbox *changed;
 	const struct server *server; /* NULL until the first poll */
+	struct poller *poller;       /* reports the bucket of an agent that has closed its connection */
 	uint64_t tidy_ns;
 	size_t count; /* of outboxes */
 	struct outbox *buckets[OUTBOX_BUCKETS];
@@ -99,6 +103,43 @@ static void outbox_changed(struct outbox *box)
 	box->room->changed = box;
 }
 
+/* ---- a closed connection ---- */
+
+/* If the watch fails, the closing is noticed when the poll ends. */
+static void outbox_watch(const struct outbox *box)
+{
+	struct mailroom *room = box->room;
+	struct outbox **bucket = &room->buckets[bucket_of(box->name)];
+	const int fd = exchange_socket(box->poll);
+
+	if (fd >= 0 && poller_change(room->poller, fd, POLLER_CLOSED | POLLER_ONCE, bucket) != 0)
+		(void)poller_add(room->poller, fd, POLLER_CLOSED | POLLER_ONCE, bucket);
+}
+
+static void outbox_report_closed(struct outbox *box)
+{
+	const struct server *s = box->room->server;
+
+	box->is_closed = 1;
+	if (s->node)
+		dtss_node_connection_closed(s->node, s->now, box->name, box->incarnation, box->number);
+}
+
+const struct poller *mail_poller(const struct mailroom *room)
+{
+	return room ? room->poller : NULL;
+}
+
+void mail_notice_closed(struct mailroom *room)
+{
+	struct poller_event event;
+
+	while (poller_ready(room->poller, &event, 1) == 1)
+		for (struct outbox *box = *(struct outbox **)event.data; box; box = box->next)
+			if (box->poll && exchange_left(box->poll))
+				outbox_report_closed(box);
+}
+
 /* ---- a poll ends ---- */
 
 /* Takes the poll out of the box. */
@@ -145,6 +186,7 @@ static void outbox_reply(struct outbox *box)
 	struct text t = { 0 };
 
 	if (exchange_left(x)) { /* what waits stays for its next poll */
+		outbox_report_closed(box);
 		text_open(&t, '{');
 		text_close(&t, '}');
 		reply_written(x, MHD_HTTP_OK, &t);
@@ -211,6 +253,15 @@ static int find_worker(const struct mailroom *room, const char *name, struct dts
 	return sched && dtss_sched_worker_get(sched, name, ret_worker) == 0;
 }
 
+/* A worker that is suspicious only because its connection has closed may be reconnecting, so it keeps its name. */
+static int may_be_reconnecting(const struct server *s, const struct dtss_worker_view *worker)
+{
+	const uint64_t suspicious_ms = s->sched->suspicious_ms ? s->sched->suspicious_ms : DTSS_SUSPICIOUS_MS_DEFAULT;
+
+	return worker->status == DTSS_WORKER_SUSPICIOUS &&
+	       s->now.wall_ns - worker->last_seen_ns < (int64_t)(suspicious_ms * NS_PER_MS);
+}
+
 /* Notes what the poll's headers say about the agent. Returns the result of rival_check(). */
 static int outbox_admit(struct outbox *box, const struct exchange *x, const struct dtss_heartbeat *beat,
 			struct problem *p)
@@ -223,6 +274,8 @@ static int outbox_admit(struct outbox *box, const struct exchange *x, const stru
 	box->is_exposed = exchange_header(x, AGENT_EXPOSED_HEADER) != NULL;
 	if (!find_worker(box->room, box->name, &worker))
 		return 0;
+	if (may_be_reconnecting(x->server, &worker))
+		worker.status = DTSS_WORKER_ONLINE;
 	registered = outbox_find(box->room, box->name, worker.incarnation);
 	return rival_check(&box->rival, beat, registered ? &registered->rival : NULL, &worker, box->used_ns, p);
 }
@@ -251,11 +304,13 @@ int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, u
 		poll_superseded(box);
 	box->poll = x;
 	box->hurried = 0;
+	box->is_closed = 0;
 	box->number = beat->number;
 	box->until_ns = box->used_ns + wait_ms * NS_PER_MS;
 	x->state = box;
 	x->release = poll_release;
 	exchange_wait(x, POLL_ANSWER_MS, poll_due);
+	outbox_watch(box);
 	outbox_changed(box);
 	mail->next = NULL;
 	*room->inbox_end = mail;
@@ -269,6 +324,8 @@ static void outbox_look(struct outbox *box, struct dtss_time now)
 
 	if (!x)
 		return;
+	if (box->is_closed) /* The node may have read the poll's heartbeat only after the first report. */
+		outbox_report_closed(box);
 	if (box->answer.len == 0 && outbox_has_work(box) && !box->hurried) {
 		box->hurried = 1;
 		exchange_wait(x, POLL_COMPANY_MS, poll_due);
@@ -439,6 +496,7 @@ static void mail_close(struct dtss_transport *transport)
 			outbox_free(room->buckets[i]);
 		}
 	}
+	poller_close(room->poller);
 	free(room);
 }
 
@@ -455,8 +513,10 @@ int mail_open(struct mailroom **ret_mail, struct dtss_transport **ret_transport)
 {
 	struct mailroom *room = calloc(1, sizeof *room);
 
-	if (!room)
+	if (!room || !(room->poller = poller_open())) {
+		free(room);
 		return DTSS_E_NOMEM;
+	}
 	room->transport.ops = &mail_ops;
 	room->inbox_end = &room->inbox;
 	*ret_mail = room;

@@ -31,6 +31,9 @@ void mail_free(struct mail *mail);
 int mail_deliver(struct mailroom *room, struct mail *mail, struct exchange *x, uint64_t wait_ms, struct problem *p);
 /* Returns 1 if the worker's agent has reported that its tasks can read its credentials, else 0. */
 int mail_is_exposed(struct mailroom *room, const struct dtss_worker_view *worker);
+/* When this poller is ready, a polling agent may have gone. The second function then keeps new tasks from it. */
+const struct poller *mail_poller(const struct mailroom *room);
+void mail_notice_closed(struct mailroom *room);
 /* The polls that wait end at once, so that their agents ask again. */
 void mail_recall(struct mailroom *room);
 /* The leadership has ended: discards what waits for agents, and ends their polls with 503. */

@@ -152,6 +152,8 @@ static void call_free(void *state)
 {
 	struct lease_call *c = state;
 
+	if (!c->demand.x->status) /* A cancelled gRPC call ends without a response. */
+		demand_abandon(&c->demand);
 	call_withdraw(c);
 	call_end_grants(c, &grant_undelivered);
 	delivery_fini(&c->delivery);
@@ -336,6 +338,7 @@ void lease_action_begin(struct action *a, struct job_bytes output, const struct 
 		action_look_up(a);
 		return;
 	}
+	proxy_heard(h.proxy);
 	a->stop = h.stop;
 	a->report.attempt = h.attempt;
 	if (output.data && !succeeds) /* A failure to store it must not delay the outcome. */

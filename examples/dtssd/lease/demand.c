@@ -21,10 +21,19 @@ static void text_swap(struct text *a, struct text *b)
 	*b = kept;
 }
 
+void demand_abandon(struct demand *d)
+{
+	if (d->proxy && d->room > 0)
+		d->proxy->is_closed = 1;
+	d->room = 0;
+}
+
 uint32_t demand_check(struct demand *d)
 {
-	if (d->x->status || exchange_left(d->x))
+	if (d->x->status)
 		d->room = 0;
+	else if (exchange_left(d->x))
+		demand_abandon(d);
 	return d->room;
 }
 
@@ -82,12 +91,18 @@ int proxy_wait(struct demand *d, const char *name, struct text *tags, struct tex
 	text_swap(handlers, &p->handlers);
 	p->wishes = d->wishes;
 	p->has_asked = 1;
+	p->is_closed = 0;
 	*link = d;
 	d->proxy = p;
 	all->demand_count++;
 	demand_watch(d);
 	proxy_touch(p);
 	return 0;
+}
+
+void proxy_heard(struct proxy *p)
+{
+	p->is_closed = 0;
 }
 
 void demand_withdraw(struct demand *d)

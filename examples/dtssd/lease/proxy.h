@@ -100,6 +100,8 @@ int proxy_wait(struct demand *demand, const char *name, struct text *tags, struc
 int proxy_find(const struct exchange *x, dtss_task_id task, uint64_t fence, struct holding *ret_holding);
 /* Copies the description of the worker's process for the list of workers, unless it has no host. The host must be a valid name. */
 void proxy_describe(struct proxy *proxy, const struct dtss_worker_process *process);
+/* Notes that the client has made a call about one of its leases. */
+void proxy_heard(struct proxy *proxy);
 void proxy_extend(struct proxy *proxy, uint64_t fence);
 /* Notes that the client has started this live attempt. That changes nothing unless it was prefetched. */
 void proxy_start(struct proxy *proxy, uint64_t fence);
@@ -112,6 +114,8 @@ void proxy_return(struct proxy *proxy, struct report *report);
 /* Frees a grant. Unless facts is NULL, it first ends the attempt, which no client will run. */
 void grant_end(struct server *s, struct grant *grant, const struct dtss_attempt_facts *facts);
 extern const struct dtss_attempt_facts grant_undelivered;
+/* Notes that the client has gone. The demand need not be waiting. */
+void demand_abandon(struct demand *demand);
 /* These three accept what does not wait, or NULL for the proxy. After the first two, done() is not called. */
 void demand_withdraw(struct demand *demand);
 void report_withdraw(struct report *report);

@@ -28,6 +28,7 @@ struct proxy {
 	struct proxy *next, *next_touched, *next_beat;
 	int is_touched, is_beating, is_recalled, error;
 	int has_asked; /* A request for jobs has come since the last heartbeat, so the previous response has arrived. */
+	int is_closed; /* The client has closed the connection of a waiting call, and has made no call since. */
 	uint32_t bucket;
 	struct wishes wishes;
 	struct text tags, handlers;

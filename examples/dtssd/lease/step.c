@@ -2,6 +2,8 @@
 /* The proxies' part of the event loop: visits those that are touched or due, and rebuilds them under a new leader. */
 #include "dtssd/lease/proxy_internal.h"
 
+#include <dtss/connection.h>
+
 static void proxy_look(struct proxy *p, struct dtss_sched *sched)
 {
 	struct leases *all = p->all;
@@ -14,12 +16,16 @@ static void proxy_look(struct proxy *p, struct dtss_sched *sched)
 	if (p->is_recalled)
 		demands_recall(p);
 	demands_settle(p, sched, proxy_load(p, sched).in_flight);
+	p->is_closed &= !p->demands; /* Another call of the same worker still waits. */
 	p->is_touched = 0;
 	if (proxy_has_news(p, proxy_load(p, sched)) && !p->is_beating) {
 		p->is_beating = 1;
 		p->next_beat = all->beats;
 		all->beats = p;
 	}
+	/* The proxy's own heartbeats make the worker online, so this is repeated after each of them. */
+	if (p->is_closed && !p->is_beating)
+		dtss_node_connection_closed(all->server->node, all->server->now, p->name, p->incarnation, all->number);
 	if (p->due_ns < all->server->now.mono_ns)
 		p->due_ns = all->server->now.mono_ns;
 	p->due_ns += SWEEP_NS - p->due_ns % SWEEP_NS; /* On a grid, a large fleet needs few sweeps. */

@@ -202,6 +202,14 @@ int dtss_sched_leave(struct dtss_sched *s, struct dtss_time now, uint64_t away_m
 	return 0;
 }
 
+/* A worker that is suspicious despite a recent heartbeat has lost its connection, and may be about to reconnect. */
+static int absence_may_hear(const struct dtss_sched *s, const struct worker *w)
+{
+	const int is_recent = w->heartbeat != 0 && w->last_seen_ns + s->cfg.suspicious_ms * NS_PER_MS > s->left_ns;
+
+	return w->status == DTSS_WORKER_ONLINE || (w->status == DTSS_WORKER_SUSPICIOUS && is_recent);
+}
+
 size_t absence_untold(const struct dtss_sched *s)
 {
 	const struct worker *w;
@@ -209,7 +217,7 @@ size_t absence_untold(const struct dtss_sched *s)
 
 	DTSS_ASSERT(s->leaving);
 	for (w = s->first_worker; w; w = w->next)
-		count += w->live && w->status == DTSS_WORKER_ONLINE && w->last_seen_ns <= s->left_ns;
+		count += w->live && absence_may_hear(s, w) && w->last_seen_ns <= s->left_ns;
 	return count;
 }
 

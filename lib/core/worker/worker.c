@@ -215,7 +215,7 @@ void worker_event(struct dtss_sched *s, struct dtss_time now, struct worker *w, 
 	health_worker_left(s);
 }
 
-static void worker_status(struct dtss_sched *s, struct worker *w, uint32_t status)
+void worker_status(struct dtss_sched *s, struct worker *w, uint32_t status)
 {
 	DTSS_ASSERT(s->stats.workers[w->status] > 0);
 	DTSS_ASSERT(status < DTSS_WORKER_STATUSES);

@@ -258,6 +258,11 @@ int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *wo
 	return engine_name(n, TRACE_FORGET, now, worker_declare_dead(n->sched, now, worker), worker);
 }
 
+int node_engine_disconnect(struct dtss_node *n, struct dtss_time now, const char *worker)
+{
+	return engine_name(n, TRACE_DISCONNECT, now, disconnect_worker(n->sched, now, worker), worker);
+}
+
 int node_engine_close(struct dtss_node *n, struct dtss_time now, const char *group)
 {
 	return engine_name(n, TRACE_CLOSE, now, group_close(n->sched, now, group), group);

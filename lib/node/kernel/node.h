@@ -242,6 +242,7 @@ int node_engine_drain(struct dtss_node *n, struct dtss_time now, const char *wor
 int node_engine_cordon(struct dtss_node *n, struct dtss_time now, const char *worker);
 int node_engine_uncordon(struct dtss_node *n, struct dtss_time now, const char *worker);
 int node_engine_forget(struct dtss_node *n, struct dtss_time now, const char *worker);
+int node_engine_disconnect(struct dtss_node *n, struct dtss_time now, const char *worker);
 void node_engine_standstill(struct dtss_node *n, struct dtss_time now, uint64_t ns);
 int node_engine_leave(struct dtss_node *n, struct dtss_time now, uint64_t away_ms);
 int node_engine_forget_key(struct dtss_node *n, struct dtss_time now);

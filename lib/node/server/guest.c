@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: MIT */
+#include <dtss/connection.h>
 #include <string.h>
 #include "codec/answer.h"
 #include "codec/forward.h"
@@ -186,6 +187,9 @@ void dtss_guest_close(struct dtss_guest *guest, struct dtss_time now, uint32_t e
 	/* The processes that an agent started may outlive it. */
 	if ((end == DTSS_GUEST_GONE && !guest->agent) || guest->left)
 		guest_gone(n, now, guest);
+	else if (guest->incarnation != 0)
+		dtss_node_connection_closed(n, now, guest->worker, guest->incarnation,
+					    guest->agent ? guest->heartbeat : UINT64_MAX);
 	node_guest_unname(guest);
 	guest_unready(n->guests, guest);
 	if (guest->watches && n->ops->cells != NULL)

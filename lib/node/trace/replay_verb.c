@@ -242,6 +242,7 @@ static const struct replay_method {
 	[TRACE_UNCORDON] = { .by_name = dtss_sched_uncordon },
 	[TRACE_CLOSE] = { .by_name = group_close },
 	[TRACE_FORGET] = { .by_name = worker_declare_dead },
+	[TRACE_DISCONNECT] = { .by_name = disconnect_worker },
 	[TRACE_LEAD] = { .by_number = dtss_sched_lead },
 	[TRACE_LEAD_TOOK] = { .by_number = sched_lead_took },
 	[TRACE_STANDSTILL] = { .by_number = dtss_sched_standstill },

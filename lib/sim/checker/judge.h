@@ -384,7 +384,9 @@ struct judge_heard {
 	uint64_t epoch_ns;              /* When it last took a heartbeat with that epoch. */
 	uint64_t ring[JUDGE_HEARD_MAX]; /* of the last that reached it */
 	uint32_t ring_count;
-	uint32_t most_tasks; /* the most slots that a heartbeat of this incarnation has offered */
+	uint32_t most_tasks;     /* the most slots that a heartbeat of this incarnation has offered */
+	uint64_t closed_true_ns; /* when it last noticed that a connection of the worker had closed */
+	uint8_t is_closed;       /* That was the worker's newest connection, and no heartbeat has arrived since. */
 	uint8_t stopping;
 	uint8_t fuzzy; /* its load is not exactly known: it said more than its list, or listed what nobody gave it */
 };
@@ -677,6 +679,10 @@ void judge_replied(struct sim *s, uint32_t scheduler, const struct sim_call *cal
 void judge_loaded(struct sim *s, uint32_t scheduler); /* its engine begins with what is stored */
 /* The node was given this message. is_lost: it had no memory for the heartbeat, but may have applied the reports. */
 void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m, int is_lost);
+/* The scheduler has been told of the closed connection of this worker. */
+void judge_closed(struct sim *s, uint32_t scheduler, uint32_t worker);
+/* Returns 1 if the leader knew at that time that the worker had no connection. */
+int judge_is_closed(const struct sim *s, const struct judge_worker *w, uint64_t at_true_ns);
 /* An allocation has failed in this turn. Returns 1 if the node reports that it has postponed work for that reason. */
 int judge_starved(struct sim *s, uint32_t scheduler);
 void judge_told(struct sim *s, uint32_t scheduler, const char *worker, const struct dtss_message *m);

@@ -145,6 +145,8 @@ static void grant_allowed(struct sim *s, uint64_t id, const struct judge_worker 
 		sim_violate(s, "S13", "a task was assigned to an offline worker", id, w->now.number);
 	if (!now || !r->lead_ns)
 		return;
+	if (judge_is_closed(s, w, s->judge.event_true))
+		sim_violate(s, "S13", "a task was assigned to a worker whose connection had closed", id, w->now.number);
 	if (h->stopping && h->last_ns >= r->lead_ns && h->any_true_ns <= s->judge.event_true &&
 	    h->incarnation == w->now.incarnation)
 		sim_violate(s, "S13", "a task was assigned to an agent that is shutting down", id, w->now.number);

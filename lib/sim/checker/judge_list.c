@@ -165,6 +165,8 @@ int judge_open(const struct sim *s, const struct judge_worker *w, uint64_t at_ns
 		return 0;
 	if (!at_ns || !r->lead_ns || h->last_ns <= r->lead_ns || h->any_true_ns > at_true_ns)
 		return 0;
+	if (h->closed_true_ns >= h->last_true_ns)
+		return 0;
 	if (judge_may_be_paused(w) || w->unheard || h->stopping || h->fuzzy || h->incarnation != w->now.incarnation ||
 	    (s->judge.places && w->now.address) || judge_may_isolate(&s->judge, w, at_ns))
 		return 0;

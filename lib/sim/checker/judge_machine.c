@@ -158,6 +158,7 @@ void judge_heard(struct sim *s, uint32_t scheduler, const struct dtss_message *m
 		heard_report(s, &hm->reports[i], is_lost);
 	h->any_ns = judge_now(s, scheduler).mono_ns;
 	h->any_true_ns = s->true_ns;
+	h->is_closed = 0;
 	h->ring[h->ring_count++ % JUDGE_HEARD_MAX] = h->any_ns;
 	if (hb->epoch > h->epoch) {
 		h->epoch = hb->epoch;

@@ -123,7 +123,8 @@ static uint32_t why_ready(struct sim *s, const struct judge_requirement *n, uint
 			fits &= n->amounts[r] <= w->now.amounts[r];
 		big += (uint32_t)fits;
 		open += fits && judge_open(s, w, now, s->true_ns);
-		shut += fits && (w->now.draining || w->now.cordoned || w->now.status == DTSS_WORKER_OFFLINE);
+		shut += fits && (w->now.draining || w->now.cordoned || w->now.status == DTSS_WORKER_OFFLINE ||
+				 judge_is_closed(s, w, s->true_ns));
 	}
 	if (!known)
 		return DTSS_WHY_NO_WORKERS;
